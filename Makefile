@@ -63,8 +63,9 @@ run-operator: ## the operator container on today's octez images (docker/operator
 bench: build ## load the local cluster, print SUMMARY, write build/bench/summary.json
 	@./scripts/bench.py $(ARGS)
 
-bench-sweep: build ## more and more load: build/bench/sweep.csv, and latency against throughput as a plot beside it
+bench-sweep: build ## more and more load: build/bench/sweep.csv, and latency against throughput as a plot; writes docs/performance.md
 	@./scripts/bench.py --duration 20 --sweep 500,2000,5000,10000,20000,40000 $(ARGS)
+	@./scripts/performance.py
 
 bench-rollup: build ## clients to rollup at a fixed rate (MODE=inbox|dal|reveal ARGS="--rate 2000"): JSON and a plot in build/bench
 	@./scripts/bench_rollup.py $(ARGS)

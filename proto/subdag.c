@@ -14,6 +14,7 @@ enum {
     CERTIFICATE_HEADER = 1,
     CERTIFICATE_SIGNATURE = 2,
     CERTIFICATE_SIGNERS = 3,
+    CERTIFICATE_PATHS = 4,
     HEADER_AUTHOR = 1,
     HEADER_ROUND = 2,
     HEADER_EPOCH = 3,
@@ -45,17 +46,14 @@ static size_t header_bytes(const struct header *header)
     return bytes;
 }
 
-/* A bytes field that is not repeated: proto3 leaves it out when it is empty. */
-static size_t optional_bytes(size_t len)
-{
-    return len == 0 ? 0 : pb_bytes_bytes(len);
-}
-
 static size_t certificate_bytes(const struct certificate *certificate)
 {
-    size_t signers = certificate->quorum.count;
-    return pb_bytes_bytes(header_bytes(&certificate->header)) +
-           optional_bytes(signers * sizeof(struct signature)) + optional_bytes(signers);
+    const uint32_t signers = certificate->quorum.count;
+    const size_t bytes = pb_bytes_bytes(header_bytes(&certificate->header));
+
+    if (signers == 0) return bytes; /* proto3 leaves out what is empty */
+    return bytes + pb_bytes_bytes(signers * sizeof(struct signature)) + pb_bytes_bytes(signers) +
+           pb_bytes_bytes(vote_paths_bytes(&certificate->paths, signers));
 }
 
 size_t subdag_certificate_bytes(const struct certificate *certificate)
@@ -99,6 +97,8 @@ static void write_certificate(struct writer *writer,
     pb_write_head(writer, CERTIFICATE_SIGNATURE, quorum->count * sizeof(struct signature));
     writer_copy(writer, quorum->signatures, quorum->count * sizeof(struct signature));
     pb_write_bytes(writer, CERTIFICATE_SIGNERS, (struct bytes){quorum->signers, quorum->count});
+    pb_write_head(writer, CERTIFICATE_PATHS, vote_paths_bytes(&certificate->paths, quorum->count));
+    vote_paths_encode(writer, &certificate->paths, quorum->count);
 }
 
 void subdag_write_start(struct writer *writer, uint64_t id, const struct certificate *leader)
@@ -263,11 +263,22 @@ static bool read_header(struct header *ret_header, struct bytes bytes)
     return reader_done(&reader);
 }
 
+/* A server that knows of none leaves the field out. */
+static bool read_paths(struct vote_paths *ret_paths, struct bytes bytes, uint32_t signers)
+{
+    struct reader reader = reader_make(bytes.data, bytes.len);
+
+    memset(ret_paths, 0, offsetof(struct vote_paths, siblings));
+    if (bytes.len > 0 && signers > 0) vote_paths_decode(ret_paths, &reader, signers);
+    return reader_done(&reader);
+}
+
 enum status subdag_read_certificate(struct certificate *ret_certificate, struct bytes bytes)
 {
     struct bytes header = {NULL, 0};
     struct bytes signatures = {NULL, 0};
     struct bytes signers = {NULL, 0};
+    struct bytes paths = {NULL, 0};
     struct reader reader = reader_make(bytes.data, bytes.len);
     struct pb_field field;
     while (pb_next(&field, &reader)) {
@@ -275,6 +286,7 @@ enum status subdag_read_certificate(struct certificate *ret_certificate, struct 
         if (field.number == CERTIFICATE_HEADER) header = field.bytes;
         if (field.number == CERTIFICATE_SIGNATURE) signatures = field.bytes;
         if (field.number == CERTIFICATE_SIGNERS) signers = field.bytes;
+        if (field.number == CERTIFICATE_PATHS) paths = field.bytes;
     }
     if (!reader_done(&reader) || header.len == 0) return ERR_MALFORMED;
     if (signers.len > AUTHORITIES_MAX) return ERR_MALFORMED;
@@ -284,5 +296,5 @@ enum status subdag_read_certificate(struct certificate *ret_certificate, struct 
     quorum->count = (uint32_t)signers.len;
     if (signers.len > 0) memcpy(quorum->signers, signers.data, signers.len);
     if (signatures.len > 0) memcpy(quorum->signatures, signatures.data, signatures.len);
-    return OK;
+    return read_paths(&ret_certificate->paths, paths, quorum->count) ? OK : ERR_MALFORMED;
 }

@@ -42,6 +42,7 @@ struct verify {
     char *text;
     struct certificate certificate; /* being checked */
     struct certificate leader;
+    struct vote_memo memo;
     struct digest *batches; /* manifest of the item, PREBLOCK_BATCHES_MAX */
     uint32_t batches_count;
     uint64_t transactions;
@@ -120,8 +121,7 @@ static enum status check_certificate(struct verify *verify,
                      status_text(status));
     header_digest(ret_digest, &certificate->header);
     if (verify->contents_only) return OK;
-    status =
-        committee_verify_quorum(verify->committee, SCOPE_HEADER, ret_digest, &certificate->quorum);
+    status = certificate_verify(certificate, &verify->memo, ret_digest, verify->committee);
     if (status != OK)
         return wrong(verify, status, "%s %u (member %u, round %llu): certificate: %s", what, number,
                      certificate->header.author + 1u, (unsigned long long)certificate->header.round,

@@ -26,7 +26,7 @@ TICKS = os.sysconf("SC_CLK_TCK")
 def arguments():
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--nodes", type=int, default=7)
-    parser.add_argument("--faults", type=int, default=0, help="nodes that are not started")
+    parser.add_argument("--faults", type=int, default=0, help="nodes that are killed before the load begins")
     parser.add_argument("--rate", type=int, default=0, help="tx/s offered; 0: all that is taken")
     parser.add_argument("--size", type=int, default=512, help="bytes of a transaction")
     parser.add_argument("--duration", type=int, default=60, help="seconds measured")
@@ -68,6 +68,11 @@ class Cluster:
             found.append(int(file.read_text(encoding="ascii").split()[0]))
         return found
 
+    def kill_node(self, node):
+        file = self.local / f"node-{node}.pid"
+        os.kill(int(file.read_text(encoding="ascii").split()[0]), signal.SIGKILL)
+        file.unlink()
+
     def url(self, node, service):
         return f"http://127.0.0.1:{self.args.port_base + 10 * node + service}"
 
@@ -106,6 +111,8 @@ def last_json(text):
 def measure(args, cluster):
     """What listeners heard: at every node when a rate is given; without one they would cost too much of it."""
     live = args.nodes - args.faults
+    for node in range(live, args.nodes):
+        cluster.kill_node(node + 1)
     tools = f"{args.build}/consensus/tools"
     endpoints = [cluster.url(n, 2) for n in range(1, live + 1)]
     total = args.warm_up + args.duration

@@ -34,8 +34,6 @@ def arguments():
     parser.add_argument("--size", type=int, default=512, help="bytes of a transaction")
     parser.add_argument("--duration", type=int, default=120, help="seconds of load")
     parser.add_argument("--block-time", type=float, default=6, help="seconds between levels")
-    parser.add_argument("--header-delay", type=int, default=200,
-                        help="least ms between headers, half of it between batches: all members share this machine, and L1 takes seconds")
     parser.add_argument("--publishers", type=int, default=7, help="of slots, in mode dal: as many sequencers")
     parser.add_argument("--port-base", type=int, default=61000)
     parser.add_argument("--build", default="build/release")
@@ -70,8 +68,6 @@ class World:
             os.environ, MODE=args.mode, LOCAL=str(self.local), PORT_BASE=str(args.port_base), BUILD=args.build,
             ROLLUP_PORT=str(self.rollup_port), SEQUENCER_PORT=str(self.sequencer_port), FEEDER_PORT=str(args.port_base + 7),
             PUBLISHERS=",".join(account(n + 1) for n in range(args.publishers)), SLOTS=f"0-{slots - 1}",
-            NODE_ARGS=f"--header-delay-min {args.header_delay}ms --batch-delay-min {args.header_delay // 2}ms "
-                      f"--batch-delay-max {args.header_delay // 2}ms",
             ROLLUP_ARGS=f"--block-time {args.block_time * 1000:.0f}ms --log-level debug")
         self.others = []
 

@@ -3,6 +3,7 @@
 #include "common/format/batch.h"
 #include "common/format/bcs.h"
 #include "common/format/crypto.h"
+#include "common/format/votes.h"
 
 _Static_assert(HEADER_BATCHES_MAX < 128 && AUTHORITIES_MAX < 128,
                "the byte bounds count one byte for each length");
@@ -56,25 +57,73 @@ void header_decode(struct header *ret_header, struct reader *reader)
     }
 }
 
-void vote_encode(struct writer *writer, const struct vote *vote)
+void vote_list_encode(struct writer *writer, const struct vote_list *list)
 {
-    writer_copy(writer, vote->header.bytes, sizeof vote->header.bytes);
-    writer_u64(writer, vote->round);
-    writer_u16(writer, vote->author);
-    writer_u16(writer, vote->voter);
-    writer_copy(writer, vote->signature.bytes, sizeof vote->signature.bytes);
+    writer_u64(writer, list->round);
+    writer_u16(writer, list->voter);
+    bcs_write_length(writer, vote_list_count(list, AUTHORITIES_MAX));
+    for (authority_t author = 0; author < AUTHORITIES_MAX; author++) {
+        if (!vote_is_given(&list->headers[author])) continue;
+        writer_u16(writer, author);
+        writer_copy(writer, &list->headers[author], sizeof list->headers[author]);
+    }
+    writer_copy(writer, list->signature.bytes, sizeof list->signature.bytes);
 }
 
-void vote_decode(struct vote *ret_vote, struct reader *reader)
+void vote_list_decode(struct vote_list *ret_list, struct reader *reader)
 {
-    reader_copy(reader, ret_vote->header.bytes, sizeof ret_vote->header.bytes);
-    ret_vote->round = reader_u64(reader);
-    ret_vote->author = reader_u16(reader);
-    ret_vote->voter = reader_u16(reader);
-    if (ret_vote->author >= AUTHORITIES_MAX || ret_vote->voter >= AUTHORITIES_MAX) {
-        reader_fail(reader);
+    uint32_t lowest = 0;
+
+    ret_list->round = reader_u64(reader);
+    ret_list->voter = reader_u16(reader);
+    if (ret_list->voter >= AUTHORITIES_MAX) reader_fail(reader);
+    memset(ret_list->headers, 0, sizeof ret_list->headers);
+    for (uint32_t left = bcs_read_length(reader, AUTHORITIES_MAX); left > 0; left--) {
+        const authority_t author = reader_u16(reader);
+
+        if (author < lowest || author >= AUTHORITIES_MAX) reader_fail(reader);
+        if (reader->failed) return;
+        reader_copy(reader, &ret_list->headers[author], sizeof ret_list->headers[author]);
+        if (!vote_is_given(&ret_list->headers[author])) reader_fail(reader);
+        lowest = author + 1u;
     }
-    reader_copy(reader, ret_vote->signature.bytes, sizeof ret_vote->signature.bytes);
+    reader_copy(reader, ret_list->signature.bytes, sizeof ret_list->signature.bytes);
+}
+
+static size_t siblings_bytes(const struct vote_paths *paths)
+{
+    CHECK(paths->count <= AUTHORITIES_MAX);
+    CHECK(paths->depth <= VOTE_DEPTH_MAX);
+    return sizeof paths->siblings[0] * paths->count * paths->depth;
+}
+
+size_t vote_paths_bytes(const struct vote_paths *paths, uint32_t signers)
+{
+    return 2 + siblings_bytes(paths) + signers;
+}
+
+void vote_paths_encode(struct writer *writer, const struct vote_paths *paths, uint32_t signers)
+{
+    writer_u8(writer, paths->depth);
+    writer_u8(writer, paths->count);
+    writer_copy(writer, paths->siblings, siblings_bytes(paths));
+    writer_copy(writer, paths->numbers, signers);
+}
+
+void vote_paths_decode(struct vote_paths *ret_paths, struct reader *reader, uint32_t signers)
+{
+    uint32_t used = 0;
+
+    CHECK(signers <= AUTHORITIES_MAX);
+    ret_paths->depth = (uint8_t)bcs_read_length(reader, VOTE_DEPTH_MAX);
+    ret_paths->count = (uint8_t)bcs_read_length(reader, signers);
+    reader_copy(reader, ret_paths->siblings, siblings_bytes(ret_paths));
+    for (uint32_t i = 0; i < signers; i++) {
+        ret_paths->numbers[i] = reader_u8(reader);
+        if (ret_paths->numbers[i] == used + 1) used++;
+        if (ret_paths->numbers[i] > used) reader_fail(reader);
+    }
+    if (used != ret_paths->count) reader_fail(reader);
 }
 
 void quorum_encode(struct writer *writer, const struct quorum *quorum)
@@ -105,12 +154,20 @@ void certificate_encode(struct writer *writer, const struct certificate *certifi
 {
     header_encode(writer, &certificate->header);
     quorum_encode(writer, &certificate->quorum);
+    vote_paths_encode(writer, &certificate->paths, certificate->quorum.count);
 }
 
 void certificate_decode(struct certificate *ret_certificate, struct reader *reader)
 {
     header_decode(&ret_certificate->header, reader);
     quorum_decode(&ret_certificate->quorum, reader);
+    vote_paths_decode(&ret_certificate->paths, reader, ret_certificate->quorum.count);
+}
+
+void certificate_copy(struct certificate *ret_certificate, const struct certificate *certificate)
+{
+    memcpy(ret_certificate, certificate,
+           offsetof(struct certificate, paths.siblings) + siblings_bytes(&certificate->paths));
 }
 
 void header_digest(struct digest *ret_digest, const struct header *header)

@@ -3,9 +3,10 @@
  *   header       author u16 | round u64 | epoch u64 | created_at u64 ms
  *                | payload vec<digest 32, worker u32, created_at u64> | system_messages vec (empty)
  *                | parents vec<digest 32>, ascending and distinct
- *   vote         header digest 32 | round u64 | author u16 | voter u16 | signature 64
+ *   vote list    round u64 | voter u16 | vec<author u16, header digest 32>, ascending | signature 64
  *   quorum       signers vec<u8> ascending | signatures vec<64 bytes>, same count
- *   certificate  header | quorum
+ *   paths        depth u8 | vec<depth x digest 32> | a number u8 for each signer; new ones come in order
+ *   certificate  header | quorum | paths
  *
  * The header is byte-identical to Narwhal's V2 header. Its digest is BLAKE2b-256 of these bytes,
  * and is the identity of its certificate, whoever signed. Sources: docs/protocol.md; Narwhal, types
@@ -20,11 +21,13 @@
 #define HEADER_BYTES_MAX \
     (2u + 8u + 8u + 8u + 1u + HEADER_BATCHES_MAX * 44u + 1u + 1u + AUTHORITIES_MAX * 32u)
 #define QUORUM_BYTES_MAX      (1u + AUTHORITIES_MAX + 1u + AUTHORITIES_MAX * 64u)
-#define CERTIFICATE_BYTES_MAX (HEADER_BYTES_MAX + QUORUM_BYTES_MAX)
-#define VOTE_BYTES            (32u + 8u + 2u + 2u + 64u)
+#define VOTE_PATHS_BYTES_MAX  (2u + AUTHORITIES_MAX * (VOTE_DEPTH_MAX * 32u + 1u))
+#define CERTIFICATE_BYTES_MAX (HEADER_BYTES_MAX + QUORUM_BYTES_MAX + VOTE_PATHS_BYTES_MAX)
+#define VOTE_LIST_BYTES_MAX   (8u + 2u + 1u + AUTHORITIES_MAX * 34u + 64u)
 
 void header_encode(struct writer *writer, const struct header *header);
-void vote_encode(struct writer *writer, const struct vote *vote);
+void vote_list_encode(struct writer *writer, const struct vote_list *list);
+void vote_paths_encode(struct writer *writer, const struct vote_paths *paths, uint32_t signers);
 void quorum_encode(struct writer *writer, const struct quorum *quorum);
 void certificate_encode(struct writer *writer, const struct certificate *certificate);
 
@@ -32,9 +35,16 @@ void certificate_encode(struct writer *writer, const struct certificate *certifi
  * is unspecified when the reader failed. An authority at or above AUTHORITIES_MAX fails too: it
  * belongs to no committee, and sets of authorities have no room for it. */
 void header_decode(struct header *ret_header, struct reader *reader);
-void vote_decode(struct vote *ret_vote, struct reader *reader);
+void vote_list_decode(struct vote_list *ret_list, struct reader *reader);
+void vote_paths_decode(struct vote_paths *ret_paths, struct reader *reader, uint32_t signers);
 void quorum_decode(struct quorum *ret_quorum, struct reader *reader);
 void certificate_decode(struct certificate *ret_certificate, struct reader *reader);
+
+/* What vote_paths_encode writes. */
+size_t vote_paths_bytes(const struct vote_paths *paths, uint32_t signers);
+
+/* As an assignment, but the room of paths that there are not, which is most of it, stays untouched. */
+void certificate_copy(struct certificate *ret_certificate, const struct certificate *certificate);
 
 /* Digest of a header: encodes on the stack and hashes. */
 void header_digest(struct digest *ret_digest, const struct header *header);

@@ -126,10 +126,7 @@ void committee_genesis(struct digest *ret_digest,
     crypto_hash(ret_digest, parts, 2);
 }
 
-enum status committee_verify_quorum(const struct committee *committee,
-                                    int scope,
-                                    const struct digest *digest,
-                                    const struct quorum *quorum)
+enum status committee_verify_signers(const struct committee *committee, const struct quorum *quorum)
 {
     if (quorum->count > AUTHORITIES_MAX) return ERR_MALFORMED;
 
@@ -140,7 +137,16 @@ enum status committee_verify_quorum(const struct committee *committee,
         if (signer >= committee->count) return ERR_UNKNOWN_AUTHORITY;
         sum += committee->members[signer].stake;
     }
-    if (sum < committee->quorum) return ERR_QUORUM;
+    return sum < committee->quorum ? ERR_QUORUM : OK;
+}
+
+enum status committee_verify_quorum(const struct committee *committee,
+                                    int scope,
+                                    const struct digest *digest,
+                                    const struct quorum *quorum)
+{
+    const enum status status = committee_verify_signers(committee, quorum);
+    if (status != OK) return status;
 
     for (uint32_t i = 0; i < quorum->count; i++) {
         const struct public_key *key = &committee->members[quorum->signers[i]].key;

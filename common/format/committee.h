@@ -53,9 +53,12 @@ void committee_genesis(struct digest *ret_digest,
                        const struct committee *committee,
                        authority_t authority);
 
-/* Checks a quorum part, cheapest first: signers ascending, known, stake >= Q, then each signature
- * over intent(scope) || digest, stopping at the first bad one. `scope` is an enum crypto_scope.
- * ERR_MALFORMED, ERR_UNKNOWN_AUTHORITY, ERR_QUORUM or ERR_SIGNATURE. */
+/* Checks that the signers are ascending, known, and of stake >= Q. ERR_MALFORMED, ERR_UNKNOWN_AUTHORITY or ERR_QUORUM. */
+enum status committee_verify_signers(const struct committee *committee,
+                                     const struct quorum *quorum);
+
+/* The same, and then each signature over intent(scope) || digest, up to the first bad one: ERR_SIGNATURE. `scope` is an
+ * enum crypto_scope. */
 enum status committee_verify_quorum(const struct committee *committee,
                                     int scope,
                                     const struct digest *digest,

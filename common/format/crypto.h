@@ -14,9 +14,10 @@
 #include "common/format/base.h"
 
 enum crypto_scope {
-    SCOPE_HEADER = 6,      /* a header's digest: the author's signature and every vote */
+    SCOPE_HEADER = 6,      /* a header's digest: its author */
+    SCOPE_VOTES = 7,       /* a vote list's digest (common/format/votes.h) */
     SCOPE_PREBLOCK = 10,   /* a pre-block header's digest: an attestation */
-    SCOPE_CHECKPOINT = 11, /* reserved */
+    SCOPE_CHECKPOINT = 11, /* a checkpoint's digest (consensus/core/checkpoint.h) */
     SCOPE_HANDOVER = 12,   /* reserved */
     SCOPE_UPGRADE = 13,    /* reserved */
     SCOPE_ENVELOPE = 14,   /* an envelope's digest: a submitter (common/format/envelope.h) */

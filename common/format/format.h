@@ -3,7 +3,7 @@
  *   base.h       numbers with meaning, byte views, status codes, checks
  *   limits.h     every limit, with its unit and its reason
  *   types.h      header, vote, certificate, as values           codec.h      as bytes
- *   committee.h  who signs, with what stake; the thresholds
+ *   committee.h  who signs, with what stake; the thresholds     votes.h      what makes a certificate valid
  *   batch.h      transactions as they travel and are stored     page.h       and as pages named by their hash
  *   preblock.h   one numbered, chained, signed item of the sequence
  *   envelope.h   a transaction with its sender's signature      signed_call.h  and one that applications open
@@ -27,5 +27,6 @@
 #include "common/format/preblock.h"
 #include "common/format/signed_call.h"
 #include "common/format/types.h"
+#include "common/format/votes.h"
 
 #endif

@@ -6,6 +6,10 @@
 /* Members of a committee. One byte names a signer; a quorum of equal stakes of 89 is 60 signers. */
 #define AUTHORITIES_MAX 100u
 
+/* Levels of the tree over a vote list, which has a leaf for each member. */
+#define VOTE_DEPTH_MAX 7u
+_Static_assert(AUTHORITIES_MAX <= 1u << VOTE_DEPTH_MAX, "each member has a leaf");
+
 /* Signers of the smallest quorum: 60 x 65 bytes and a pre-block header fit one inbox message. */
 #define QUORUM_SIGNERS_MAX 60u
 

@@ -10,6 +10,7 @@ common_format_sources = files(
   'preblock.c',
   'signed_call.c',
   'status_text.c',
+  'votes.c',
 )
 common_format = static_library('common_format', common_format_sources, include_directories: root)
 common_format_dep = declare_dependency(link_with: common_format, include_directories: root)

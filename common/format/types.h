@@ -1,4 +1,4 @@
-/* The protocol's values as the programs hold them: header, vote, certificate. Their bytes are in
+/* The protocol's values as the programs hold them: header, votes, certificate. Their bytes are in
  * common/format/codec.h; their rules in docs/protocol.md. All are plain values of fixed size: they own
  * nothing and can be copied. */
 #ifndef COMMON_FORMAT_TYPES_H
@@ -58,27 +58,37 @@ struct header {
     struct digest parents[AUTHORITIES_MAX];
 };
 
-/* A signature on a header's digest. Round and author are hints until the header is known. */
-struct vote {
-    struct digest header;
+/* All that a member has voted for in one round so far, under one signature (common/format/votes.h). */
+struct vote_list {
     round_t round;
-    authority_t author;
     authority_t voter;
+    struct digest headers[AUTHORITIES_MAX]; /* by author; zeros: no vote */
     struct signature signature;
 };
 
 /* Signers ascending with one signature each, same order: the quorum part of a certificate, of a
- * header (scope 6) or of a pre-block (scope 10). */
+ * header or of a pre-block. */
 struct quorum {
     uint32_t count;
     uint8_t signers[AUTHORITIES_MAX];
     struct signature signatures[AUTHORITIES_MAX];
 };
 
-/* A header with signatures of stake >= Q. Its identity is the header's digest. */
+/* How a header's digest leads to what each signer of its certificate signed. Equal lists share a path. */
+struct vote_paths {
+    uint8_t depth; /* digests of each path */
+    uint8_t count; /* of paths */
+    uint8_t numbers
+        [AUTHORITIES_MAX]; /* for each signer: its path, from 1; 0: it signed the digest itself */
+    struct digest
+        siblings[AUTHORITIES_MAX * VOTE_DEPTH_MAX]; /* path after path, from the leaf up */
+};
+
+/* A header with signatures of stake >= Q, its author's among them. Its identity is the header's digest. */
 struct certificate {
     struct header header;
     struct quorum quorum;
+    struct vote_paths paths;
 };
 
 /* A certified header, a vertex of the DAG, by name. */

@@ -82,6 +82,7 @@ static void publish_counters(struct api *api)
     counters->transaction_bytes = intake.transaction_bytes;
     counters->batches = intake.batches;
     counters->bytes_in_flight = intake.bytes_in_flight;
+    counters->allowance = intake.allowance;
     counters->tickets = intake.tickets;
     counters->exports = api->exports_count;
     uint64_t values[sizeof *counters / sizeof(uint64_t)];
@@ -98,9 +99,13 @@ static uint64_t next_deadline_us(const struct api *api)
 
 static void turn(struct api *api, uint64_t deadline_us)
 {
+    struct timespec wall;
+
     (void)queue_run(api->queue, deadline_us);
+    clock_gettime(CLOCK_REALTIME, &wall);
     api->now_us = queue_now_us();
-    intake_tick(api->intake, api->now_us);
+    intake_tick(api->intake, api->now_us,
+                (uint64_t)wall.tv_sec * 1000000u + (uint64_t)wall.tv_nsec / 1000u);
     exports_tick(api);
     submit_tick(api);
     submit_resume(api);

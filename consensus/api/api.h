@@ -20,8 +20,7 @@
  *
  *   - Every ticket gets ACCEPTED, CERTIFIED, COMMITTED at most once each, in any order; a higher
  *     level implies the lower ones, so levels may be left out. A ticket ends with COMMITTED or
- *     FAILED, exactly one of them, exactly once. Until CERTIFIED (or its end) its bytes count as
- *     in flight.
+ *     FAILED, exactly one of them, exactly once. Until then its bytes count as in flight.
  *
  *   - An index is wanted only when oldest <= index <= made (or certified) as posted last. Every
  *     want is answered exactly once, by api_post_item or, when the pre-block was pruned or cannot
@@ -33,10 +32,10 @@
  * Acknowledgement levels: `accepted`: in a batch that is durable here; `certified`: the batch is
  * named by a header with a certificate; `committed`: executed by pre-block `index`.
  *
- * Back-pressure: while API_BATCHES_IN_FLIGHT_MAX batches or API_BYTES_IN_FLIGHT_MAX bytes are in
- * flight (API_PRESSED_BYTES_MAX while the loop says that it is pressed), streams are not read any
- * more and unary calls wait, at the most API_WAITING_CALLS_MAX of them; further ones are answered
- * RESOURCE_EXHAUSTED.
+ * Back-pressure: as many bytes may be in flight as are ordered soon (allowance.h), within the bounds below. Beyond that
+ * streams are not read, and take turns with single calls when there is room. Of these at most API_WAITING_CALLS_MAX
+ * wait, and no more bytes than one turn of the allowance takes; further ones are answered RESOURCE_EXHAUSTED with the
+ * time to come again.
  *
  * The posting functions are for the loop thread only; they copy what they are given, never block,
  * and must not be called after api_close. docs/protocol.md, gRPC API. */
@@ -48,7 +47,7 @@
 #include "common/format/format.h"
 #include "consensus/api/accept.h"
 
-/* Sealed batches without a certificate, and their bytes: 256 buffers of 256 KiB. */
+/* Sealed batches that are not ordered, and their bytes: 256 buffers of 256 KiB. */
 #define API_BATCHES_IN_FLIGHT_MAX 256u
 #define API_BYTES_IN_FLIGHT_MAX   (3u * 1024u * 1024u)
 
@@ -82,7 +81,7 @@
 /* Pre-blocks wanted and not answered, over all streams: what may be on its way from the disk at once. */
 #define API_WANTS_MAX 128u
 
-/* Bytes of messages that wait for a limit, over all streams; beyond it they are refused. */
+/* Bytes of messages that wait for room or for a limit, over all streams; beyond it they are refused. */
 #define API_HELD_BYTES_MAX (64u * 1024u * 1024u)
 
 enum api_level {
@@ -129,7 +128,7 @@ struct api_options {
     enum api_level level;             /* acknowledgement of the calls that do not name one */
     size_t batch_bytes;               /* a batch is sealed at this size; 1 .. BATCH_BYTES_MAX */
     uint64_t batch_delay_us_min;      /* idle: an open batch waits this long at the most */
-    uint64_t batch_delay_us_max;      /* under load: grows up to this */
+    uint64_t batch_delay_us_max;      /* under load: the beat */
     struct api_access access;         /* borrowed until api_open returns */
     uint64_t export_stall_us;     /* a subscriber that takes nothing for so long is cut; 0: 30 s */
     uint32_t exports_max;         /* 0: API_EXPORTS_MAX */
@@ -218,6 +217,9 @@ void api_set_access(struct api *api, const struct api_access *access);
 /* core_is_pressed changed. */
 void api_set_pressed(struct api *api, bool pressed);
 
+/* The beat is batch_delay_us_max, doubled so often. */
+void api_set_slower(struct api *api, uint32_t doublings);
+
 /* Counters for the metrics, since the start unless named otherwise. May be called from any thread.
  */
 struct api_counters {
@@ -228,6 +230,7 @@ struct api_counters {
     uint64_t refused_exhausted;   /* calls */
     uint64_t refused_unavailable; /* calls */
     uint64_t bytes_in_flight;     /* now */
+    uint64_t allowance;           /* now: bytes that may be in flight */
     uint64_t tickets;             /* without an end, now */
     uint64_t exports;             /* streams open, now */
     uint64_t exports_held_bytes;  /* read ahead of what they send, now */

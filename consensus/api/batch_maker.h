@@ -1,35 +1,31 @@
 /* When to seal the open batch: the decisions only, no bytes and no clock.
  *
  * Each batch costs every node a message, a write, a hash tail and an acknowledgement, whatever it
- * holds. So a batch waits for company, the longer the more company there is:
+ * holds. And a round costs the same whatever it names. So under load all members seal at the same moments, when a beat
+ * begins: at the multiples of delay_us_max on the wall clock (consensus/core/beat.h). A batch that comes after a pause of
+ * two beats is sealed after delay_us_min, so a single transaction is not kept waiting; a full one at once.
  *
- *     delay = min + (max - min) * load        load = rate / full rate, at most 1
- *     full rate: a fourth of batch_bytes in each delay_us_max
- *
- * where rate is the smoothed intake in bytes a second. An idle node seals after delay_us_min, so a
- * single transaction is not kept waiting; at high rates the batch is full before any delay is over.
  * While the core is pressed (its own payload is not being ordered fast enough) batches grow instead
- * of multiplying: the size goes to BATCH_ENTRIES_BYTES_MAX and the delay to its maximum. Source: measured,
- * 5 ms against 25 ms at 50k transactions a second: 10.9 against 9.0 us each. */
+ * of multiplying: the size goes to BATCH_ENTRIES_BYTES_MAX and the delay to its maximum. */
 #ifndef CONSENSUS_API_BATCH_MAKER_H
 #define CONSENSUS_API_BATCH_MAKER_H
 
 #include "common/format/format.h"
 
 /* Invariants (batch_maker_check): 1 <= batch_bytes <= BATCH_BYTES_MAX; delay_us_min <=
- * delay_us_max; open_bytes > 0 exactly while a batch is open; the deadline of an open batch is at
- * most delay_us_max after its opening. */
+ * delay_us_max; open_bytes > 0 exactly while a batch is open; the deadline of an open batch is not
+ * before its opening. */
 struct batch_maker {
     size_t batch_bytes;
     uint64_t delay_us_min;
     uint64_t delay_us_max;
+    uint32_t doublings; /* of delay_us_max: set by the owner */
     bool pressed;
-    size_t open_bytes;    /* of the open batch; 0: none is open */
-    uint64_t opened_us;   /* of the open batch, or of the last one */
-    uint64_t deadline_us; /* of the open batch */
-    size_t last_bytes;    /* of the last sealed batch */
-    uint64_t rate;        /* smoothed intake, bytes a second */
-    bool any;             /* some batch was opened before */
+    size_t open_bytes;      /* of the open batch; 0: none is open */
+    uint64_t opened_us;     /* of the open batch, or of the last one */
+    uint64_t deadline_us;   /* of the open batch */
+    uint64_t wall_ahead_us; /* the wall clock minus the monotonic one, modulo 2^64 */
+    bool any;               /* some batch was opened before */
 };
 
 /* Delay of more than this is a mistake in the configuration, not a trade. */
@@ -58,6 +54,9 @@ bool batch_maker_is_due(const struct batch_maker *maker, uint64_t now_us);
 
 /* The open batch was sealed; there must be one, checked. */
 void batch_maker_seal(struct batch_maker *maker);
+
+/* Both clocks at one moment. */
+void batch_maker_set_clock(struct batch_maker *maker, uint64_t now_us, uint64_t wall_us);
 
 void batch_maker_set_pressed(struct batch_maker *maker, bool pressed);
 

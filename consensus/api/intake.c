@@ -4,6 +4,7 @@
 #include <time.h>
 
 #include "common/format/format.h"
+#include "consensus/api/allowance.h"
 #include "consensus/api/batch_maker.h"
 
 /* Reached by nothing yet. */
@@ -12,7 +13,7 @@
 struct ticket {
     uint64_t number; /* 0: the slot is free */
     bool sealed;
-    bool in_flight;
+    uint64_t sealed_us;
     int level; /* reached, or LEVEL_NONE */
     size_t bytes;
     struct intake_result result;
@@ -21,9 +22,11 @@ struct ticket {
 
 /* Invariants: tickets number oldest .. next - 1 lie in slots number % API_TICKETS_MAX, ended ones
  * are free; `open` is NULL or holds entries of ticket next - 1, which is not sealed; the counters
- * in flight are sums over tickets with in_flight. */
+ * in flight are sums over sealed tickets. */
 struct intake {
     struct batch_maker maker;
+    struct allowance allowance;
+    uint64_t now_us; /* as it was told last */
     intake_post *post;
     void *context;
     struct buffer *open;
@@ -50,6 +53,7 @@ enum status intake_open(struct intake **ret_intake,
     struct intake *intake = calloc(1, sizeof *intake);
     CHECK(intake != NULL);
     intake->maker = maker;
+    intake->allowance = allowance_make(API_BYTES_IN_FLIGHT_MAX);
     intake->post = post;
     intake->context = context;
     intake->next = 1;
@@ -71,9 +75,16 @@ bool intake_has_room(const struct intake *intake)
 {
     size_t bytes_max = intake->pressed ? API_PRESSED_BYTES_MAX : API_BYTES_IN_FLIGHT_MAX;
     /* A message is cut into at most API_MESSAGE_BATCHES_MAX batches. */
-    return intake->bytes_in_flight < bytes_max &&
+    return intake->bytes_in_flight < u64_min(bytes_max, intake->allowance.bytes) &&
            intake->batches_in_flight < API_BATCHES_IN_FLIGHT_MAX &&
            intake->next - intake->oldest + API_MESSAGE_BATCHES_MAX <= API_TICKETS_MAX;
+}
+
+uint32_t intake_retry_ms(const struct intake *intake, uint64_t waiting_bytes)
+{
+    return allowance_time_ms(&intake->allowance,
+                             u64_minus(intake->bytes_in_flight, intake->allowance.bytes) +
+                                 waiting_bytes);
 }
 
 static struct ticket *ticket_slot(struct intake *intake, uint64_t number)
@@ -116,7 +127,7 @@ static void batch_seal(struct intake *intake)
     struct ticket *ticket = ticket_slot(intake, intake->next - 1);
     CHECK(!ticket->sealed);
     ticket->sealed = true;
-    ticket->in_flight = true;
+    ticket->sealed_us = intake->now_us;
     ticket->bytes = buffer->len;
     intake->bytes_in_flight += buffer->len;
     intake->batches_in_flight++;
@@ -161,6 +172,7 @@ static void take_reserved(struct intake *intake,
                           uint32_t transactions,
                           uint64_t bytes)
 {
+    intake->now_us = now_us;
     if (intake->open_transactions == 0) ticket_open(intake);
     *ret_place = (struct intake_place){
         .ticket = intake->next - 1,
@@ -220,8 +232,10 @@ uint64_t intake_deadline_us(const struct intake *intake)
     return batch_maker_deadline_us(&intake->maker);
 }
 
-void intake_tick(struct intake *intake, uint64_t now_us)
+void intake_tick(struct intake *intake, uint64_t now_us, uint64_t wall_us)
 {
+    intake->now_us = now_us;
+    batch_maker_set_clock(&intake->maker, now_us, wall_us);
     if (batch_maker_is_due(&intake->maker, now_us)) batch_seal(intake);
 }
 
@@ -234,6 +248,11 @@ void intake_set_pressed(struct intake *intake, bool pressed)
 {
     intake->pressed = pressed;
     batch_maker_set_pressed(&intake->maker, pressed);
+}
+
+void intake_set_slower(struct intake *intake, uint32_t doublings)
+{
+    intake->maker.doublings = doublings;
 }
 
 /* ---- what became of it ----------------------------------------------------------------------- */
@@ -261,8 +280,6 @@ void intake_unwait(struct intake_waiter *waiter)
 
 static void leave_flight(struct intake *intake, struct ticket *ticket)
 {
-    if (!ticket->in_flight) return;
-    ticket->in_flight = false;
     CHECK(intake->bytes_in_flight >= ticket->bytes);
     CHECK(intake->batches_in_flight >= 1);
     intake->bytes_in_flight -= ticket->bytes;
@@ -292,7 +309,10 @@ static void tell_waiters(struct ticket *ticket, const struct intake_result *resu
     }
 }
 
-void intake_event(struct intake *intake, uint64_t ticket_number, const struct intake_result *result)
+void intake_event(struct intake *intake,
+                  uint64_t ticket_number,
+                  const struct intake_result *result,
+                  uint64_t now_us)
 {
     CHECK(ticket_number < intake->next);
     struct ticket *ticket = ticket_slot(intake, ticket_number);
@@ -301,7 +321,6 @@ void intake_event(struct intake *intake, uint64_t ticket_number, const struct in
     bool failed = result->failed != NULL;
     if (!failed && (int)result->level <= ticket->level) return;
 
-    if (failed || result->level >= API_LEVEL_CERTIFIED) leave_flight(intake, ticket);
     if (!failed) {
         ticket->level = (int)result->level;
         ticket->result = *result;
@@ -309,6 +328,10 @@ void intake_event(struct intake *intake, uint64_t ticket_number, const struct in
     tell_waiters(ticket, result);
     if (!failed && result->level < API_LEVEL_COMMITTED) return;
     CHECK(link_is_alone(&ticket->waiters));
+    if (!failed)
+        allowance_note_ordered(&intake->allowance, ticket->sealed_us, now_us,
+                               intake->bytes_in_flight);
+    leave_flight(intake, ticket);
     ticket->number = 0;
     intake->counters.tickets--;
     while (intake->oldest < intake->next && ticket_slot(intake, intake->oldest)->number == 0) {
@@ -320,5 +343,6 @@ struct intake_counters intake_get_counters(const struct intake *intake)
 {
     struct intake_counters counters = intake->counters;
     counters.bytes_in_flight = intake->bytes_in_flight;
+    counters.allowance = intake->allowance.bytes;
     return counters;
 }

@@ -6,7 +6,7 @@
  *     events for a ticket (accepted, certified, committed, failed) -> its waiters
  *
  * A ticket is the number of a batch: given when it is opened, so that a waiter can hang on it
- * before it is sealed. Bounds: API_*_MAX in consensus/api/api.h; intake_has_room says whether to
+ * before it is sealed. Bounds: allowance.h, API_*_MAX in api.h; intake_has_room says whether to
  * read on. One message may go over them, by at most its own size.
  *
  * Owned by one thread. */
@@ -51,6 +51,9 @@ void intake_close(struct intake *intake);
 
 bool intake_has_room(const struct intake *intake);
 
+/* When there will be room behind so many bytes that wait for it, at the present rate. */
+uint32_t intake_retry_ms(const struct intake *intake, uint64_t waiting_bytes);
+
 /* Room for `len` bytes behind the open batch, to be filled before anything else is called; seals a
  * batch they would not fit. NULL when `len` is 0 or over BATCH_ENTRIES_BYTES_MAX. */
 uint8_t *intake_reserve(struct intake *intake, size_t len);
@@ -81,12 +84,13 @@ enum status intake_add(struct intake *intake,
 uint64_t intake_deadline_us(const struct intake *intake);
 
 /* Seals the open batch when it is due. */
-void intake_tick(struct intake *intake, uint64_t now_us);
+void intake_tick(struct intake *intake, uint64_t now_us, uint64_t wall_us);
 
 /* Seals the open batch, if any. */
 void intake_flush(struct intake *intake);
 
 void intake_set_pressed(struct intake *intake, bool pressed);
+void intake_set_slower(struct intake *intake, uint32_t doublings);
 
 /* ---- what became of it ----------------------------------------------------------------------- */
 
@@ -103,7 +107,10 @@ void intake_unwait(struct intake_waiter *waiter);
 /* An event from the loop. `failed` NULL: the level was reached; COMMITTED ends the ticket.
  * Otherwise the ticket ends. Events of tickets that ended are ignored; one for a ticket never
  * sealed is our bug. */
-void intake_event(struct intake *intake, uint64_t ticket, const struct intake_result *result);
+void intake_event(struct intake *intake,
+                  uint64_t ticket,
+                  const struct intake_result *result,
+                  uint64_t now_us);
 
 /* For the metrics. */
 struct intake_counters {
@@ -111,6 +118,7 @@ struct intake_counters {
     uint64_t transaction_bytes;
     uint64_t batches;
     uint64_t bytes_in_flight; /* now */
+    uint64_t allowance;       /* now */
     uint64_t tickets;         /* now */
 };
 struct intake_counters intake_get_counters(const struct intake *intake);

@@ -123,8 +123,9 @@ struct api {
     /* submit.c */
     struct link blocked;    /* struct submit, in order of arrival */
     unsigned waiting_calls; /* unary ones among them */
+    uint64_t waiting_bytes; /* of their messages */
     struct link slowed;     /* struct submit: streams that a limit holds back */
-    size_t held_bytes;      /* of their messages */
+    size_t held_bytes;      /* of streams' messages that are blocked or slowed */
     /* export.c */
     struct link exports;
     unsigned exports_count;

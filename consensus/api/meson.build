@@ -1,6 +1,7 @@
 # The gRPC server: transactions in, pre-blocks out.
 consensus_api = static_library('consensus_api',
   'accept.c',
+  'allowance.c',
   'answer.c',
   'api.c',
   'batch_maker.c',

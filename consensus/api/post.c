@@ -13,6 +13,7 @@ enum command_kind {
     COMMAND_READY,
     COMMAND_SERVING,
     COMMAND_PRESSED,
+    COMMAND_SLOWER,
     COMMAND_ACCESS,
     COMMAND_STOP,
     COMMAND_CLOSE,
@@ -31,6 +32,7 @@ struct command {
     bool certified;
     struct buffer *subdag;
     bool on;
+    uint32_t doublings;
     struct api_door *door;
 };
 
@@ -41,9 +43,10 @@ static void run_command(struct queue_tag *tag, bool ok)
     struct command *command = QUEUE_ITEM(tag, struct command, tag);
     struct api *api = command->api;
     CHECK(ok);
+    api->now_us = queue_now_us(); /* the thread may have slept long */
     switch (command->kind) {
     case COMMAND_EVENT:
-        intake_event(api->intake, command->ticket, &command->result);
+        intake_event(api->intake, command->ticket, &command->result, api->now_us);
         break;
     case COMMAND_TIP:
         api->oldest = u64_max(api->oldest, command->oldest);
@@ -68,6 +71,9 @@ static void run_command(struct queue_tag *tag, bool ok)
         break;
     case COMMAND_PRESSED:
         intake_set_pressed(api->intake, command->on);
+        break;
+    case COMMAND_SLOWER:
+        intake_set_slower(api->intake, command->doublings);
         break;
     case COMMAND_ACCESS:
         api_door_inherit(command->door, api->door);
@@ -188,6 +194,13 @@ void api_set_pressed(struct api *api, bool pressed)
 {
     struct command *command = make_command(api, COMMAND_PRESSED);
     command->on = pressed;
+    post(command);
+}
+
+void api_set_slower(struct api *api, uint32_t doublings)
+{
+    struct command *command = make_command(api, COMMAND_SLOWER);
+    command->doublings = doublings;
     post(command);
 }
 

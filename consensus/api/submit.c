@@ -8,7 +8,9 @@
 static void block(struct submit *submit)
 {
     link_append(&submit->call->api->blocked, &submit->blocked);
-    if (submit_is_unary(submit)) submit->call->api->waiting_calls++;
+    if (!submit_is_unary(submit)) return;
+    submit->call->api->waiting_calls++;
+    submit->call->api->waiting_bytes += grpc_byte_buffer_length(submit->held);
 }
 
 static void unblock(struct submit *submit)
@@ -18,12 +20,22 @@ static void unblock(struct submit *submit)
     if (!submit_is_unary(submit)) return;
     CHECK(submit->call->api->waiting_calls >= 1);
     submit->call->api->waiting_calls--;
+    submit->call->api->waiting_bytes -= grpc_byte_buffer_length(submit->held);
 }
 
 /* Room, and nobody who came earlier waits for it. */
 static bool may_go_on(const struct api *api)
 {
     return intake_has_room(api->intake) && link_is_alone(&api->blocked);
+}
+
+/* Large calls do not take the places of those that stay below their equal share. */
+static bool may_wait(const struct api *api, size_t len)
+{
+    const uint64_t allowance = intake_get_counters(api->intake).allowance;
+
+    if (api->waiting_calls == API_WAITING_CALLS_MAX) return false;
+    return api->waiting_bytes < allowance || len <= allowance / (4 * (api->waiting_calls + 1u));
 }
 
 /* True when submissions are taken; else the call is finished. */
@@ -40,6 +52,14 @@ static bool is_open(struct submit *submit)
     return false;
 }
 
+static void refuse_for_now(struct submit *submit, grpc_byte_buffer *message)
+{
+    const struct api *api = submit->call->api;
+    grpc_byte_buffer_destroy(message);
+    submit->call->retry_ms = intake_retry_ms(api->intake, api->waiting_bytes + api->held_bytes);
+    submit_fail(submit, GRPC_STATUS_RESOURCE_EXHAUSTED, "too much is in flight, try again later");
+}
+
 static void take_unary(struct submit *submit, grpc_byte_buffer *message)
 {
     struct refusal refusal;
@@ -51,6 +71,7 @@ static void take_unary(struct submit *submit, grpc_byte_buffer *message)
 static void on_unary_message(struct call *call, grpc_byte_buffer *message)
 {
     struct submit *submit = call->state;
+    call->api->now_us = queue_now_us();
     if (message == NULL) {
         submit_fail(submit, GRPC_STATUS_INVALID_ARGUMENT, "the call carries no message");
         return;
@@ -59,13 +80,11 @@ static void on_unary_message(struct call *call, grpc_byte_buffer *message)
         grpc_byte_buffer_destroy(message);
     } else if (may_go_on(call->api)) {
         take_unary(submit, message);
-    } else if (call->api->waiting_calls < API_WAITING_CALLS_MAX) {
+    } else if (may_wait(call->api, grpc_byte_buffer_length(message))) {
         submit->held = message;
         block(submit);
     } else {
-        grpc_byte_buffer_destroy(message);
-        submit_fail(submit, GRPC_STATUS_RESOURCE_EXHAUSTED,
-                    "too much is in flight, try again later");
+        refuse_for_now(submit, message);
     }
 }
 
@@ -78,6 +97,30 @@ static void read_on(struct submit *submit)
     }
 }
 
+/* Keeps a stream's message for later. False: too much is kept. */
+static bool hold(struct submit *submit, grpc_byte_buffer *message)
+{
+    struct api *api = submit->call->api;
+    size_t len = grpc_byte_buffer_length(message);
+    if (len > API_HELD_BYTES_MAX - api->held_bytes) return false;
+    api->held_bytes += len;
+    submit->held = message;
+    return true;
+}
+
+/* The message that was kept, of any call; NULL when there is none. */
+static grpc_byte_buffer *release(struct submit *submit)
+{
+    struct api *api = submit->call->api;
+    grpc_byte_buffer *message = submit->held;
+    link_remove(&submit->slowed);
+    submit->held = NULL;
+    if (message == NULL || submit_is_unary(submit)) return message;
+    CHECK(api->held_bytes >= grpc_byte_buffer_length(message));
+    api->held_bytes -= grpc_byte_buffer_length(message);
+    return message;
+}
+
 /* A stream's message over a limit waits for its time instead of ending the stream, if there is
  * room. True when it is kept. */
 static bool slow_down(struct submit *submit,
@@ -85,29 +128,25 @@ static bool slow_down(struct submit *submit,
                       grpc_byte_buffer *message)
 {
     struct api *api = submit->call->api;
-    size_t len = grpc_byte_buffer_length(message);
-    if (refusal->retry_ms == 0 || len > API_HELD_BYTES_MAX - api->held_bytes) return false;
-    api->held_bytes += len;
+    if (refusal->retry_ms == 0 || !hold(submit, message)) return false;
     api->counters.slowed++;
-    submit->held = message;
     submit->resume_us = api->now_us + (uint64_t)refusal->retry_ms * 1000u;
     link_append(&api->slowed, &submit->slowed);
     return true;
-}
-
-static void leave_slowed(struct submit *submit)
-{
-    struct api *api = submit->call->api;
-    if (link_is_alone(&submit->slowed)) return;
-    link_remove(&submit->slowed);
-    CHECK(api->held_bytes >= grpc_byte_buffer_length(submit->held));
-    api->held_bytes -= grpc_byte_buffer_length(submit->held);
 }
 
 static void take_of_stream(struct submit *submit, grpc_byte_buffer *message)
 {
     struct refusal refusal;
     bool good = is_open(submit);
+    /* The room that there was when it was asked for may have gone to others. */
+    if (good && !intake_has_room(submit->call->api->intake)) {
+        if (hold(submit, message))
+            block(submit);
+        else
+            refuse_for_now(submit, message);
+        return;
+    }
     if (good) {
         good = submit_take_message(submit, &refusal, message);
         if (!good && slow_down(submit, &refusal, message)) return;
@@ -120,6 +159,7 @@ static void take_of_stream(struct submit *submit, grpc_byte_buffer *message)
 static void on_stream_message(struct call *call, grpc_byte_buffer *message)
 {
     struct submit *submit = call->state;
+    call->api->now_us = queue_now_us();
     if (message != NULL) {
         take_of_stream(submit, message);
         return;
@@ -132,8 +172,7 @@ static void on_end(struct call *call)
 {
     struct submit *submit = call->state;
     unblock(submit);
-    leave_slowed(submit);
-    grpc_byte_buffer_destroy(submit->held);
+    grpc_byte_buffer_destroy(release(submit));
     submit_unwait(submit);
     free(submit);
 }
@@ -192,13 +231,13 @@ void submit_resume(struct api *api)
     while (!link_is_alone(&api->blocked) && intake_has_room(api->intake)) {
         struct submit *submit = LINK_ITEM(api->blocked.next, struct submit, blocked);
         unblock(submit);
-        if (!submit_is_unary(submit)) {
+        grpc_byte_buffer *message = release(submit);
+        if (message == NULL)
             call_receive(submit->call);
-            continue;
-        }
-        grpc_byte_buffer *message = submit->held;
-        submit->held = NULL;
-        take_unary(submit, message);
+        else if (submit_is_unary(submit))
+            take_unary(submit, message);
+        else
+            take_of_stream(submit, message);
     }
 }
 
@@ -209,10 +248,7 @@ void submit_tick(struct api *api)
         struct submit *submit = LINK_ITEM(link, struct submit, slowed);
         link = link->next;
         if (submit->resume_us > api->now_us) continue;
-        leave_slowed(submit);
-        grpc_byte_buffer *message = submit->held;
-        submit->held = NULL;
-        take_of_stream(submit, message);
+        take_of_stream(submit, release(submit));
     }
 }
 

@@ -11,7 +11,7 @@ struct submit {
     struct call *call;
     enum submit_kind kind;
     struct link blocked;         /* in api->blocked while there is no room */
-    grpc_byte_buffer *held;      /* the message: unary, while blocked; a stream's, while slowed */
+    grpc_byte_buffer *held;      /* the message, while it is blocked or slowed */
     struct intake_waiter waiter; /* unary */
     enum api_level level;
     uint32_t offset;    /* unary: in the batch */

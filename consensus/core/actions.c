@@ -106,6 +106,7 @@ void core_broadcast(struct core *core, struct bytes message)
 {
     CHECK(message.len > 0);
     if (core->committee->count == 1) return;
+    core->broadcasts = true;
     core_act(core, CORE_ACTION_BROADCAST)->message = message;
 }
 

@@ -57,14 +57,28 @@ void core_name_batches(struct core *core, const struct header *header, const str
     }
 }
 
-static void acknowledge(struct core *core, const struct core_event *event)
+static void acknowledge_soon(struct core *core, const struct core_event *event)
 {
-    struct core_action *action;
+    CHECK(core->acks_count < CORE_ACKS_MAX);
+    if (core->acks_count == 0) core->acks_due_us = core->now_us + CORE_ACK_US;
+    core->acks[core->acks_count++] = event->batch.info;
+    if (event->batch.bytes >= CORE_ACK_BYTES || core->acks_count == CORE_ACKS_MAX)
+        core->acks_due_us = 0;
+}
 
-    if (!event->batch.streamed) return;
-    action = core_act(core, CORE_ACTION_ACKNOWLEDGE_BATCH);
-    action->peer = batch_member(&event->batch.info.id);
-    action->digest = event->batch.info.digest;
+uint64_t core_acknowledge(struct core *core)
+{
+    if (core->acks_count == 0) return UINT64_MAX;
+    if (!core->broadcasts && core->now_us < core->acks_due_us) return core->acks_due_us;
+    /* Without room they are lost, as they can be with a link. */
+    for (uint32_t i = 0; i < core->acks_count && core_has_room(core); i++) {
+        struct core_action *action = core_act(core, CORE_ACTION_ACKNOWLEDGE_BATCH);
+
+        action->peer = batch_member(&core->acks[i].id);
+        action->digest = core->acks[i].digest;
+    }
+    core->acks_count = 0;
+    return UINT64_MAX;
 }
 
 static void drop(struct core *core, const struct digest *digest)
@@ -110,7 +124,8 @@ void core_batch_stored(struct core *core, const struct core_event *event)
     const struct batch_entry *entry;
     enum status status;
 
-    acknowledge(core, event);
+    if (stored.streamed) acknowledge_soon(core, event);
+    if (stored.sealed) beat_note_stored(&core->beat, core->wall_ms);
     if (number == BATCH_NONE && !orderer_is_open(core->orderer, &stored.info.id)) return;
     if (number == BATCH_NONE && !stored.streamed && !stored.sealed) return;
     status = batch_table_store(&core->batches, &number, &stored, core_quorum_round(core),

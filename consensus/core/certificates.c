@@ -24,7 +24,7 @@ static bool would_know_own(const struct core *core, round_t round)
 
 static bool is_own_header(const struct core *core, round_t round, const struct digest *digest)
 {
-    const struct certifier_slot *slot = certifier_slot(&core->certifier, round, core->self);
+    struct certifier_slot *slot = certifier_slot(&core->certifier, round, core->self);
 
     if (core->own_header.round == round) return digest_equal(&core->own_digest, digest);
     return slot != NULL && certifier_find(slot, digest) != NULL;
@@ -57,7 +57,8 @@ static void check_own_signature(struct core *core,
 
 static void note_proof(struct core *core, const struct certificate *certificate)
 {
-    if (certificate->header.round > core->proof.header.round) core->proof = *certificate;
+    if (certificate->header.round > core->proof.header.round)
+        certificate_copy(&core->proof, certificate);
 }
 
 /* What follows from a certificate that has just entered the DAG. */
@@ -88,6 +89,7 @@ static void after_growth(struct core *core)
 {
     if (core_quorum_round(core) <= core->proposer.round) return;
     proposer_note_round(&core->proposer, core_quorum_round(core), core->now_us);
+    core_prove_passed_by(core);
     /* Who rejoins takes no part in rounds: they say nothing about whether its question was heard. */
     if (!core->rejoin.active) core_restart_retry(core);
 }

@@ -1,19 +1,19 @@
-/* Headers and votes seen, until they are a certificate.
+/* Headers and vote lists seen, until they are a certificate.
  *
- *     slot (author, round):   first header [+ up to two others that votes of stake >= V name]
- *                             one vote per voter, by header digest
+ *     slot (round, member):   its first header [+ up to two others that votes of stake >= V name]
+ *                             its longest vote list, and the longest one that was checked
  *
- * - A header's signature by its author is also its author's vote; it was verified before it came
- *   here.
- * - The first vote of each (voter, author, round) is kept. It is verified only when the stake
- *   naming its header could reach Q, and no more are verified once Q is reached. A bad one is
- *   removed and reported, so that the voter's real vote can still come.
+ * - No signature is checked before something rests on it, and none twice. A certificate takes checked lists as far as
+ *   they go, then the longest others until the stake is Q. The author must be a signer: where its list does not serve,
+ *   its signature on the header does. So a round costs one check for each other member.
+ * - A list is taken when it is longer than the one before: at most as many as there are members. A bad one is removed
+ *   and reported, so that the voter's real one can still come.
  * - Another header than the first enters only when votes of stake >= V name it: at least one honest
  *   voter then has it, and at most two digests can be named like that, so a slot is bounded.
  * - The window is a ring of CERTIFIER_ROUNDS rounds; a higher round takes the place of a lower one.
  *   What falls out is either certified, or so old that its vertex will hardly be ordered any more.
  *
- * Certificates are assembled by everybody; nobody waits for the author. Theory: CONSENSUS 6. */
+ * Certificates are assembled by everybody; nobody waits for the author. Theory: docs/protocol.md, section 11. */
 #ifndef CONSENSUS_CORE_CERTIFIER_H
 #define CONSENSUS_CORE_CERTIFIER_H
 
@@ -28,21 +28,23 @@ _Static_assert(CERTIFIER_ROUNDS > GC_DEPTH + 8, "every votable round of a workin
 /* The first header, and one for each of the two digests that stake >= V can name. */
 #define CERTIFIER_HEADERS 3u
 
+enum signature_state { SIGNATURE_UNCHECKED, SIGNATURE_VALID, SIGNATURE_BAD };
+
 struct certifier_header {
     struct digest digest;
     struct signature signature; /* the author's */
-    struct header *header;      /* alive as long as the slot keeps its round */
+    enum signature_state state;
+    struct header *header; /* alive as long as the slot keeps its round */
 };
 
-struct certifier_vote {
-    struct digest header;
+struct certifier_list {
+    uint32_t count; /* of its votes; 0: there is no list */
     struct signature signature;
-    bool present;
-    bool verified;
+    struct digest *tree; /* of one that is not checked only the leaves */
 };
 
 /* Invariants (certifier_check): headers_count <= CERTIFIER_HEADERS, the first is the first seen;
- * digests differ; certified implies a header with that digest. */
+ * digests differ; a list that is not checked is longer than the checked one. */
 struct certifier_slot {
     round_t round; /* 0: never used */
     authority_t author;
@@ -51,13 +53,15 @@ struct certifier_slot {
     bool evidence; /* two headers of its author were stored as evidence */
     bool named;    /* votes of stake >= V name a header that was unknown */
     struct certifier_header headers[CERTIFIER_HEADERS];
-    struct certifier_vote *votes; /* one per authority */
+    struct certifier_list checked; /* votes that the member gave in this round */
+    struct certifier_list unchecked;
 };
 
 struct certifier {
     const struct committee *committee;
     struct certifier_slot *slots; /* CERTIFIER_ROUNDS x count */
-    uint64_t verified;            /* signatures of votes verified since start */
+    uint8_t depth;                /* of the trees */
+    uint64_t verified;            /* signatures checked since start */
 };
 
 void certifier_place(struct certifier *certifier,
@@ -70,23 +74,40 @@ struct certifier_slot *certifier_slot(const struct certifier *certifier,
                                       authority_t author);
 
 /* The header with this digest in the slot, or NULL. */
-const struct certifier_header *certifier_find(const struct certifier_slot *slot,
-                                              const struct digest *digest);
+struct certifier_header *certifier_find(struct certifier_slot *slot, const struct digest *digest);
 
-/* Adds a well-formed header whose author's signature was verified.
+/* Adds a well-formed header. `verified`: its signature is our own or was checked.
  *   OK             new, and the first of its slot (or an other one that votes of stake >= V name)
  *   ERR_DUPLICATE  known
- *   ERR_CONFLICT   another header is the first, and votes of stake >= V do not name this one: not
- * added ERR_STALE      below the window */
+ *   ERR_CONFLICT   another header is the first, and votes of stake >= V do not name this one: not added
+ *   ERR_STALE      below the window */
 enum status certifier_add_header(struct certifier *certifier,
                                  const struct header *header,
                                  const struct digest *digest,
-                                 const struct signature *signature);
+                                 const struct signature *signature,
+                                 bool verified);
 
-/* Adds a vote of a known voter and author. `verified`: its signature is our own or was checked.
- *   OK; ERR_DUPLICATE the same again; ERR_CONFLICT the voter named another header before (ignored);
- *   ERR_STALE below the window. */
-enum status certifier_add_vote(struct certifier *certifier, const struct vote *vote, bool verified);
+/* True when the author's signature is valid; it is checked at the first call. */
+bool certifier_is_signed(struct certifier *certifier, struct certifier_header *known);
+
+/* Adds a list of a member, unchecked. OK; ERR_DUPLICATE: not longer than the one before; ERR_STALE below the window. */
+enum status certifier_add_list(struct certifier *certifier, const struct vote_list *list);
+
+/* The same for an own list, which is signed here when it is taken. */
+enum status certifier_sign_list(struct certifier *certifier,
+                                const struct vote_list *list,
+                                const struct secret_key *key);
+
+/* The longest list of (round, voter), checked or not; false when there is none. */
+bool certifier_get_list(const struct certifier *certifier,
+                        struct vote_list *ret_list,
+                        round_t round,
+                        authority_t voter);
+
+/* The header of the slot that the voter's longest list names, or NULL. */
+const struct digest *certifier_vote(const struct certifier *certifier,
+                                    const struct certifier_slot *slot,
+                                    authority_t voter);
 
 /* Stake of the voters that name `digest` in the slot, verified or not. */
 stake_t certifier_named_stake(const struct certifier *certifier,
@@ -96,11 +117,11 @@ stake_t certifier_named_stake(const struct certifier *certifier,
 /* A digest named by stake >= V whose header is unknown, if there is one. */
 bool certifier_unknown(const struct certifier *certifier,
                        struct digest *ret_digest,
-                       const struct certifier_slot *slot);
+                       struct certifier_slot *slot);
 
 /* Makes the certificate of `digest` if its header is known, the slot is not certified yet and the
- * votes allow it. Verifies as few votes as possible. Voters with a bad signature are put into
- * `ret_bad` and their votes removed. True when `ret_certificate` was made. */
+ * votes allow it. Members whose signature was found bad on the way are put into `ret_bad`.
+ * True when `ret_certificate` was made. */
 bool certifier_certify(struct certifier *certifier,
                        struct certificate *ret_certificate,
                        struct authority_set *ret_bad,

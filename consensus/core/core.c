@@ -6,7 +6,8 @@
 struct core_parameters core_parameters_default(void)
 {
     return (struct core_parameters){.rule = {.stride = 1, .fast = true, .every = true},
-                                    .header_delay_us_min = 15000,
+                                    .header_delay_us_min = 10000,
+                                    .beat_us = 25000,
                                     .header_delay_us_max = 150000,
                                     .anchor_wait_us_min = 1000,
                                     .idle_delay_us = 1000000,
@@ -146,7 +147,7 @@ static void recv_message(struct core *core, authority_t peer, struct bytes messa
 {
     static receiver *const receivers[] = {
         [WIRE_HEADER] = core_recv_header,
-        [WIRE_VOTE] = core_recv_vote,
+        [WIRE_VOTES] = core_recv_votes,
         [WIRE_CERTIFICATES] = core_recv_certificates,
         [WIRE_ATTESTATION] = core_recv_attestation,
         [WIRE_WANT] = core_recv_want,
@@ -184,9 +185,6 @@ static void handle(struct core *core, const struct core_event *event)
         break;
     case CORE_EVENT_TIMER:
         core->candidates_dirty = true;
-        if (core->deadline_us != UINT64_MAX && core->deadline_us > 0) {
-            proposer_note_late(&core->proposer, u64_minus(core->now_us, core->deadline_us));
-        }
         break;
     case CORE_EVENT_MESSAGE:
         CHECK(event->peer < core->committee->count);
@@ -270,15 +268,20 @@ static uint64_t advance(struct core *core, bool is_message)
         core_work_chunk(core);
     }
     if (core->candidates_dirty) core_vote_candidates(core);
+    core_cast_lists(core);
     core_order(core);
     core_make_preblocks(core);
     core_order(core);
     core_sweep_batches(core);
     deadline = batch_table_rename_due(&core->batches, core->now_us);
     deadline = u64_min(deadline, core_propose(core));
+    deadline = u64_min(deadline, core_acknowledge(core));
     deadline = u64_min(deadline, core_fetch_batches(core));
     deadline = u64_min(deadline, core_synchronize(core));
     deadline = u64_min(deadline, clock_deadline(core));
+    deadline = u64_min(deadline, core->lists_due_us);
+    /* A certificate out of our own list may be the parent that a header waits for. */
+    if (core->candidates_dirty && core->candidates_count > 0) core->more_work = true;
     note_ready(core);
     flush_meta(core);
     return deadline;
@@ -290,6 +293,8 @@ static void begin(struct core *core, const struct core_event *event)
     CHECK(core->started || event->kind == CORE_EVENT_START);
     core->now_us = event->now_us;
     core->wall_ms = event->wall_ms;
+    beat_set_length(&core->beat, core->options.parameters.beat_us << event->slower);
+    core->proposer.pace_us = core->options.parameters.header_delay_us_min << event->slower;
     core->persists_count = 0;
     core->others_count = 0;
     core->arena_used = 0;
@@ -300,6 +305,7 @@ static void begin(struct core *core, const struct core_event *event)
         CHECK(core->ring_used == 0);
     }
     core->more_work = false;
+    core->broadcasts = false;
 }
 
 struct core_actions core_step(struct core *core, const struct core_event *event)
@@ -340,6 +346,8 @@ void core_get_status(const struct core *core, struct core_status *ret_status)
     status->checkpoint = core->checkpointer.newest.checkpoint.round;
     memcpy(status->slots, core->counts.slots, sizeof status->slots);
     status->certificates = core->counts.certificates;
+    status->vote_checks = core->certifier.verified;
+    status->vote_lists = core->counts.lists;
     status->suspended = core->synchronizer.suspended_count;
     status->missing_batches = batch_table_missing(&core->batches);
     status->unnamed_bytes = core->batches.unnamed_bytes[core->self];
@@ -349,6 +357,7 @@ void core_get_status(const struct core *core, struct core_status *ret_status)
     status->clock_ahead_ms = core->counts.clock_ahead_ms;
     status->clock_author = core->counts.clock_author;
     status->clock_fast_ms = core->clock_fast_ms;
+    status->beat_ms = core->beat.length_ms;
     status->ready = core->ready;
     status->syncing = status->peer_round > status->quorum_round + SYNC_AHEAD_ROUNDS;
 }

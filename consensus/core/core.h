@@ -33,7 +33,8 @@ struct core;
 /* All times in microseconds. Defaults: core_parameters_default(). */
 struct core_parameters {
     struct commit_parameters rule;
-    uint64_t header_delay_us_min; /* least time between two own headers */
+    uint64_t header_delay_us_min; /* least mean time between two own headers */
+    uint64_t beat_us;             /* payload is named once in so long (beat.h) */
     uint64_t
         header_delay_us_max; /* longest wait for anchors and stragglers once a quorum is there */
     uint64_t anchor_wait_us_min; /* least adaptive wait for the certificates beyond the quorum */
@@ -74,9 +75,10 @@ enum core_event_kind {
 
 struct core_event {
     enum core_event_kind kind;
-    uint64_t now_us;            /* monotonic clock; never goes back */
-    uint64_t wall_ms;           /* wall clock, ms since the Unix epoch; may jump */
-    authority_t peer;           /* MESSAGE, PEER_UP, PEER_DOWN: who */
+    uint64_t now_us;  /* monotonic clock; never goes back */
+    uint64_t wall_ms; /* wall clock, ms since the Unix epoch; may jump */
+    uint32_t slower;  /* doublings of beat_us and header_delay_us_min, while processors are short */
+    authority_t peer; /* MESSAGE, PEER_UP, PEER_DOWN: who */
     struct bytes message;       /* MESSAGE; alive until the step returns */
     struct {                    /* BATCH_STORED; BATCH_LOST: the digest */
         struct batch_info info; /* the identity is that in its bytes, of a member in this epoch */
@@ -97,7 +99,6 @@ enum core_action_kind {
     CORE_ACTION_BROADCAST,          /* message to every other member */
     CORE_ACTION_SERVE_CERTIFICATES, /* answer peer from TABLE_CERTIFICATES: `refs` */
     CORE_ACTION_SERVE_RANGE,   /* answer peer with certificates of rounds > `round`, ascending */
-    CORE_ACTION_SERVE_HEADER,  /* answer peer with `refs[0]` from TABLE_HEADERS */
     CORE_ACTION_SERVE_PROOF,   /* answer peer with `refs[0]` from `table`: wire_proof_body */
     CORE_ACTION_SERVE_RECORDS, /* answer peer with ordering record `index` from byte `offset` on, and
                                   those before it (wire_record_body) */
@@ -210,10 +211,13 @@ struct core_status {
     uint64_t checkpoint;      /* round of the newest final one; 0: none */
     uint64_t slots[COMMIT_HOWS]; /* decided since start, by enum commit_how */
     uint64_t certificates;       /* accepted into the DAG since start */
+    uint64_t vote_checks;        /* signatures of lists and headers checked for them */
+    uint64_t vote_lists;         /* own ones signed since start */
     uint64_t suspended;          /* certificates waiting for parents now */
     uint64_t missing_batches;    /* batches that a pre-block waits for now */
     uint64_t unnamed_bytes;      /* own batches not yet named, bytes */
     uint64_t unordered_bytes;    /* own payload certified but not ordered, bytes */
+    uint64_t beat_ms;            /* as long as it is now */
     uint64_t refusals[CORE_REFUSALS];
     uint64_t clock_waits;     /* headers of the future that waited for our clock, since start */
     uint64_t clock_ahead_ms;  /* how far the newest of them was ahead of it ... */

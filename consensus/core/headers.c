@@ -39,9 +39,11 @@ static void trim_candidates(struct core *core)
 enum status core_take_header(struct core *core,
                              const struct header *header,
                              const struct digest *digest,
-                             const struct signature *signature)
+                             const struct signature *signature,
+                             bool verified)
 {
-    enum status status = certifier_add_header(&core->certifier, header, digest, signature);
+    enum status status =
+        certifier_add_header(&core->certifier, header, digest, signature, verified);
     struct certifier_slot *slot;
 
     if (status != OK) return status;
@@ -51,11 +53,21 @@ enum status core_take_header(struct core *core,
         (void)dag_note_first_header(core->dag, header, digest);
         core->dag_dirty = true;
         trim_candidates(core);
-        if (header->author != core->self) core_add_candidate(core, header);
+        if (header->author == core->self)
+            core_list_vote(core, header->round);
+        else
+            core_add_candidate(core, header);
     }
     core_name_batches(core, header, NULL);
     core_try_certify(core, slot, digest);
     return OK;
+}
+
+bool core_is_signed(struct core *core, struct certifier_header *known)
+{
+    if (known->state == SIGNATURE_UNCHECKED && !certifier_is_signed(&core->certifier, known))
+        core_refuse_signature(core, known->header->author);
+    return known->state == SIGNATURE_VALID;
 }
 
 /* Two signed headers of one slot: what proves it, durable, once. */
@@ -72,6 +84,7 @@ static void store_evidence(struct core *core,
     if (slot->evidence) return;
     slot->evidence = true;
     if (core->evidence_rows[second->author] == CORE_EVIDENCE_ROWS_MAX) return;
+    if (!core_is_signed(core, &slot->headers[0])) return;
     core->evidence_rows[second->author]++;
     key = core_take(core, CORE_KEY_BYTES_MAX);
     writer = core_writer(core, 2 * HEADER_ROW_BYTES_MAX);
@@ -83,16 +96,13 @@ static void store_evidence(struct core *core,
     core_note(core, TRACE_EQUIVOCATION, second->author, second->round, 0, &slot->headers[0].digest);
 }
 
-/* True when a header of this round is of use now; else it is refused. */
-static bool round_is_useful(struct core *core, authority_t peer, const struct header *header)
+bool core_round_is_useful(struct core *core, authority_t peer, round_t round)
 {
-    if (header->author == peer)
-        synchronizer_note_claim(&core->synchronizer, peer, header->round - 1);
-    if (header->round <= dag_gc_round(core->dag)) {
+    if (round <= dag_gc_round(core->dag)) {
         core_refuse(core, REFUSED_STALE, peer);
         return false;
     }
-    if (header->round > core_quorum_round(core) + 2) {
+    if (round > core_quorum_round(core) + 2) {
         core_refuse(core, REFUSED_AHEAD, peer);
         return false;
     }
@@ -109,7 +119,8 @@ static void check_own(struct core *core, const struct header *header, const stru
         core_alarm(core, "a header signed with our key that we did not make");
         return;
     }
-    if (certifier_slot(&core->certifier, header->round, core->self) == NULL) return;
+    const struct certifier_slot *slot = certifier_slot(&core->certifier, header->round, core->self);
+    if (slot == NULL || slot->headers_count == 0) return;
     core_alarm(core, "another header than ours signed with our key");
 }
 
@@ -128,13 +139,14 @@ void core_recv_header(struct core *core, authority_t peer, struct reader *reader
         core_refuse(core, refusal_of_header(status), peer);
         return;
     }
-    if (!round_is_useful(core, peer, &header)) return;
+    if (header.author == peer) synchronizer_note_claim(&core->synchronizer, peer, header.round - 1);
+    if (!core_round_is_useful(core, peer, header.round)) return;
     header_digest(&digest, &header);
     slot = certifier_slot(&core->certifier, header.round, header.author);
     if (slot != NULL && certifier_find(slot, &digest) != NULL) {
         /* A repeated header gets the same vote again: its sender may have missed it. */
         core_refuse(core, REFUSED_DUPLICATE, peer);
-        if (header.author != core->self) core_send_vote(core, peer, header.round, header.author);
+        if (header.author != core->self) core_send_list(core, peer, header.round);
         return;
     }
     if (slot != NULL && slot->headers_count > 0 && slot->evidence &&
@@ -142,8 +154,10 @@ void core_recv_header(struct core *core, authority_t peer, struct reader *reader
         core_refuse(core, REFUSED_EQUIVOCATION, peer);
         return;
     }
-    if (!crypto_verify(SCOPE_HEADER, &digest, &core->committee->members[header.author].key,
-                       &signature)) {
+    /* The link vouches for an author's first header, until something rests on its signature. */
+    const bool vouched = header.author == peer && (slot == NULL || slot->headers_count == 0);
+    if (!vouched && !crypto_verify(SCOPE_HEADER, &digest,
+                                   &core->committee->members[header.author].key, &signature)) {
         core_refuse_signature(core, peer); /* whoever delivered it */
         return;
     }
@@ -151,7 +165,7 @@ void core_recv_header(struct core *core, authority_t peer, struct reader *reader
         check_own(core, &header, &digest);
         return;
     }
-    status = core_take_header(core, &header, &digest, &signature);
+    status = core_take_header(core, &header, &digest, &signature, !vouched);
     if (slot != NULL && slot->headers_count > 0 &&
         !digest_equal(&slot->headers[0].digest, &digest)) {
         store_evidence(core, &header, &signature);

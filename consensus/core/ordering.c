@@ -272,9 +272,9 @@ static void attestation_of_cell(const struct core *core,
     ret_attestation->signature = cell->signature;
 }
 
-void core_send_attestation(struct core *core, authority_t peer)
+static void send_attestation(struct core *core, authority_t peer, uint64_t index)
 {
-    const struct attestation_cell *cell = attestor_own(&core->attestor, core->attestor.made);
+    const struct attestation_cell *cell = attestor_own(&core->attestor, index);
     struct wire_attestation attestation;
     struct writer writer;
 
@@ -283,6 +283,17 @@ void core_send_attestation(struct core *core, authority_t peer)
     writer = core_writer(core, 128);
     wire_write_attestation(&writer, &attestation);
     core_send_or_broadcast(core, peer, core_written(core, &writer));
+}
+
+/* Oldest first, so that each gets its certificate: followers and the rollup take only so many pre-blocks under one. */
+void core_send_attestations(struct core *core, authority_t peer)
+{
+    const uint64_t made = core->attestor.made;
+    const uint64_t first = u64_min(core->attestor.certified + 1, made);
+
+    for (uint64_t index = u64_max(first, u64_minus(made + 1, UNCERTIFIED_PREBLOCKS_MAX));
+         index <= made; index++)
+        send_attestation(core, peer, index);
 }
 
 /* Signs our own newest pre-block: (index, digest) durable first. */
@@ -298,7 +309,7 @@ static void attest(struct core *core, uint64_t index, const struct digest *diges
                         (struct bytes){value, sizeof digest->bytes});
     crypto_sign(&attestation.signature, SCOPE_PREBLOCK, digest, &core->options.key);
     (void)attestor_add(&core->attestor, &attestation, true);
-    core_send_attestation(core, core->self);
+    send_attestation(core, core->self, index);
 }
 
 /* A new own pre-block: settle what peers already proved, else sign it. */

@@ -8,7 +8,8 @@
  *            honest members had a proof before they signed it, or knew the number as executed, and then it will be
  *            for whoever is behind them
  *
- * What proves a batch is stored as long as the batch is owed: whoever voted for it can name it again and show why. */
+ * What proves a batch is stored as long as the batch is owed: whoever voted for it can name it again and show why. Nearly
+ * always that is the certificate; the signature of a header that we voted for is checked when none came in time. */
 
 void core_prove_batches(struct core *core,
                         const struct header *header,
@@ -25,6 +26,44 @@ void core_prove_batches(struct core *core,
         if (!batch_id_equal(&batch_table_entry(&core->batches, number)->id, &info->id)) continue;
         if (!certificate && batch_member(&info->id) != header->author) continue;
         batch_table_prove(&core->batches, number, &ref, certificate);
+    }
+}
+
+bool core_is_proof(const struct core *core, const struct certifier_header *known)
+{
+    for (uint32_t i = 0; i < known->header->payload_count; i++) {
+        const uint32_t number = batch_table_find(&core->batches, &known->header->payload[i].digest);
+        const struct batch_entry *entry =
+            number == BATCH_NONE ? NULL : batch_table_entry(&core->batches, number);
+
+        if (entry != NULL && !entry->certificate &&
+            digest_equal(&entry->proof.digest, &known->digest))
+            return true;
+    }
+    return known->header->round <= core->passed_round;
+}
+
+static void prove_vote(struct core *core, round_t round, authority_t author)
+{
+    struct certifier_slot *slot = certifier_slot(&core->certifier, round, author);
+    const struct vote_record *record = voter_find(&core->voter, round, author);
+    const struct dag_vertex *vertex = dag_get(core->dag, round, author);
+    struct certifier_header *known;
+
+    if (slot == NULL || record == NULL) return;
+    if (vertex != NULL && !synchronizer_is_implied(&core->synchronizer, round, author)) return;
+    known = certifier_find(slot, &record->header);
+    if (known != NULL && core_is_signed(core, known))
+        core_prove_batches(core, known->header, &known->digest, false);
+}
+
+void core_prove_passed_by(struct core *core)
+{
+    core->passed_round = u64_max(core->passed_round, dag_gc_round(core->dag));
+    while (core->passed_round + CORE_PASSED_ROUNDS < core_quorum_round(core)) {
+        core->passed_round++;
+        for (authority_t a = 0; a < core->committee->count; a++)
+            prove_vote(core, core->passed_round, a);
     }
 }
 
@@ -103,11 +142,12 @@ void core_recv_proof(struct core *core, authority_t peer, struct reader *reader)
     bool is_certificate = reader_u8(reader) == 1;
     bool valid;
 
-    header_decode(&certificate->header, reader);
-    if (is_certificate)
-        quorum_decode(&certificate->quorum, reader);
-    else
+    if (is_certificate) {
+        certificate_decode(certificate, reader);
+    } else {
+        header_decode(&certificate->header, reader);
         reader_copy(reader, signature.bytes, sizeof signature.bytes);
+    }
     if (!reader_done(reader) || header_validate(header, core->committee) != OK) {
         core_refuse(core, REFUSED_MALFORMED, peer);
         return;
@@ -117,10 +157,14 @@ void core_recv_proof(struct core *core, authority_t peer, struct reader *reader)
         return;
     }
     core->proofs_due[peer]--;
+    /* A stored header takes the place of its round at the next start. */
+    if (!is_certificate && header->round > core_quorum_round(core) + 2) {
+        core_refuse(core, REFUSED_AHEAD, peer);
+        return;
+    }
     header_digest(&digest, header);
     if (is_certificate)
-        valid = committee_verify_quorum(core->committee, SCOPE_HEADER, &digest,
-                                        &certificate->quorum) == OK;
+        valid = certificate_verify(certificate, NULL, &digest, core->committee) == OK;
     else
         valid = crypto_verify(SCOPE_HEADER, &digest, &core->committee->members[header->author].key,
                               &signature);

@@ -50,7 +50,7 @@ static void fill_parents(const struct core *core, struct header *header)
 /* The header becomes durable, then it goes to everyone; at home it is the first of its slot. */
 static void publish(struct core *core,
                     const struct header *header,
-                    uint64_t payload_bytes,
+
                     bool work)
 {
     uint8_t *key = core_take(core, CORE_KEY_BYTES_MAX);
@@ -68,19 +68,20 @@ static void publish(struct core *core,
     writer = core_writer(core, HEADER_ROW_BYTES_MAX + 1);
     wire_write_header(&writer, header, &core->own_signature);
     core_broadcast(core, core_written(core, &writer));
-    proposer_note_proposed(&core->proposer, header->round, payload_bytes, work, core->now_us);
+    proposer_note_proposed(&core->proposer, header->round, work, core->now_us);
     core_restart_retry(core);
     core_note(core, TRACE_PROPOSED, core->self, header->round, header->payload_count,
               &core->own_digest);
-    CHECK(core_take_header(core, header, &core->own_digest, &core->own_signature) == OK);
+    CHECK(core_take_header(core, header, &core->own_digest, &core->own_signature, true) == OK);
 }
 
 /* Whether somebody went on to `round`, so that nobody votes for it before others have. */
 static void find_begun(const struct core *core, round_t round, struct proposer_facts *facts)
 {
     const uint64_t latest_ms = core->wall_ms + core->options.parameters.clock_tolerance_ms;
+    stake_t stake = 0;
 
-    facts->begun = facts->ahead = false;
+    facts->ahead = false;
     for (authority_t a = 0; a < core->committee->count; a++) {
         const struct certifier_slot *slot = certifier_slot(&core->certifier, round, a);
 
@@ -88,8 +89,10 @@ static void find_begun(const struct core *core, round_t round, struct proposer_f
         if (slot->headers[0].header->created_at > latest_ms)
             facts->ahead = true;
         else
-            facts->begun = true;
+            stake += core->committee->members[a].stake;
     }
+    facts->begun = stake > 0;
+    facts->joined = stake >= core->committee->validity;
 }
 
 /* How far our clock is ahead shows when nobody took our header of the quorum round in time: the certificates of that round
@@ -127,21 +130,62 @@ static bool may_name_payload(const struct core *core)
            OWN_UNORDERED_BYTES_MAX;
 }
 
+static bool has_payload(const struct core *core)
+{
+    return proposer_has_payload(&core->proposer, &core->batches, core->now_us) &&
+           may_name_payload(core);
+}
+
+/* Somebody's header of the round has payload, so that ours costs no round more. */
+static bool round_has_payload(const struct core *core, round_t round)
+{
+    for (authority_t a = 0; a < core->committee->count; a++) {
+        const struct certifier_slot *slot = certifier_slot(&core->certifier, round, a);
+
+        if (slot != NULL && slot->headers_count > 0 && slot->headers[0].header->payload_count > 0)
+            return true;
+    }
+    return false;
+}
+
+static void fill_payload(struct core *core, struct header *header)
+{
+    header->payload_count = 0;
+    if (beat_payload_wait_us(&core->beat, core->wall_ms) > 0 &&
+        !round_has_payload(core, header->round))
+        return;
+    if (!may_name_payload(core)) return;
+    proposer_fill(&core->proposer, header, &core->batches, core->orderer, core->now_us);
+    if (header->payload_count > 0 && !has_payload(core))
+        beat_note_named(&core->beat, core->wall_ms);
+}
+
 /* Something here that only further rounds can finish. */
 static bool has_work(const struct core *core)
 {
     if (dag_unordered_payload(core->dag) > 0) return true;
-    if (core->attestor.certified < core->attestor.made) return true;
     if (batch_table_passed_by(&core->batches, core_quorum_round(core), 0) != BATCH_NONE)
         return true;
-    return proposer_has_payload(&core->proposer, &core->batches, core->now_us) &&
-           may_name_payload(core);
+    return beat_payload_wait_us(&core->beat, core->wall_ms) == 0 && has_payload(core);
+}
+
+struct authority_set core_awaited(const struct core *core)
+{
+    struct authority_set awaited = {{0, 0}};
+
+    for (authority_t a = 0; a < core->committee->count; a++) {
+        if (a == core->self || (core->synchronizer.peers[a].up &&
+                                !schedule_excludes(orderer_schedule(core->orderer), a)))
+            authority_set_add(&awaited, a);
+    }
+    return awaited;
 }
 
 static void gather_facts(const struct core *core, struct proposer_facts *ret_facts)
 {
     round_t round = core_quorum_round(core);
     const struct schedule *schedule = orderer_schedule(core->orderer);
+    const struct authority_set awaited = core_awaited(core);
     bool decides = core->options.parameters.rule.stride == 1 || round % 2 == 0;
 
     ret_facts->now_us = core->now_us;
@@ -151,10 +195,10 @@ static void gather_facts(const struct core *core, struct proposer_facts *ret_fac
     ret_facts->leader_in = round == 0 || !decides ||
                            dag_get(core->dag, round, schedule_leader(schedule, round)) != NULL;
     ret_facts->slot = decides && (round - ret_facts->anchor_round) % 2 == 1;
-    ret_facts->all_in = true;
+    ret_facts->all_in = ret_facts->leader_in;
     for (authority_t a = 0; a < core->committee->count && round > 0; a++) {
-        if (schedule_excludes(schedule, a)) continue;
-        if (dag_get(core->dag, round, a) == NULL) ret_facts->all_in = false;
+        if (authority_set_has(&awaited, a) && dag_get(core->dag, round, a) == NULL)
+            ret_facts->all_in = false;
     }
 }
 
@@ -183,7 +227,6 @@ uint64_t core_propose(struct core *core)
     struct authority_set parents = parent_authors(core, round);
     struct proposer_facts facts;
     struct header header;
-    uint64_t bytes = 0;
     uint64_t deadline;
 
     if (core->halted || !core_may_sign(core, round + 1)) return UINT64_MAX;
@@ -198,21 +241,22 @@ uint64_t core_propose(struct core *core)
     gather_facts(core, &facts);
     if (!proposer_is_due(&core->proposer, &deadline, &facts,
                          &orderer_schedule(core->orderer)->excluded)) {
-        return deadline;
+        const uint64_t wait_us = beat_payload_wait_us(&core->beat, core->wall_ms);
+
+        return wait_us > 0 && has_payload(core) ? u64_min(deadline, core->now_us + wait_us)
+                                                : deadline;
     }
+    if (beat_batch_wait_us(&core->beat, core->wall_ms) > 0)
+        return core->now_us + beat_batch_wait_us(&core->beat, core->wall_ms);
     recover_lost(core);
     learn_time(core, round);
     header.author = core->self;
     header.round = round + 1;
     header.epoch = core->committee->epoch;
     header.created_at = u64_minus(core->wall_ms, core->clock_fast_ms);
-    header.payload_count = 0;
     fill_parents(core, &header);
-    if (may_name_payload(core)) {
-        bytes =
-            proposer_fill(&core->proposer, &header, &core->batches, core->orderer, core->now_us);
-    }
-    publish(core, &header, bytes, facts.work);
+    fill_payload(core, &header);
+    publish(core, &header, facts.work);
     core->more_work = core->more_work || core->committee->count == 1;
     return UINT64_MAX;
 }

@@ -7,21 +7,51 @@ void proposer_place(struct proposer *proposer,
                     authority_t self)
 {
     CHECK(self < committee->count);
-    proposer->parameters = parameters;
-    proposer->committee = committee;
-    proposer->self = self;
-    proposer->highest = 0;
-    proposer->round = 0;
-    proposer->proposed_us = 0;
-    proposer->wait_since_us = 0;
-    proposer->waiting = true; /* genesis is the quorum of round 0 */
-    proposer->quiet = 0;
-    proposer->doublings = 0;
-    proposer->lateness_us = 0;
-    proposer->payload_rate = 0;
-    proposer->transfer_bytes = 0;
-    memset(proposer->quorum_us, 0, sizeof proposer->quorum_us);
+    /* Genesis is the quorum of round 0. */
+    *proposer = (struct proposer){
+        .parameters = parameters, .committee = committee, .self = self, .waiting = true};
     proposer->lags = region_take(region, sizeof *proposer->lags * committee->count);
+}
+
+static void add_sample(struct proposer_lag *lag, uint64_t sample_us)
+{
+    lag->samples_us[lag->count++ % PROPOSER_SAMPLES] =
+        (uint32_t)u64_min(sample_us, PROPOSER_DELAY_US_MAX);
+}
+
+/* The largest sample but `above`, which are taken out; 0 when there is none. */
+static uint32_t take_largest(uint32_t *samples, size_t count, size_t above)
+{
+    uint32_t sample = 0;
+
+    for (size_t taken = 0; count > 0 && taken <= above; taken++) {
+        size_t largest = 0;
+
+        for (size_t i = 1; i < count; i++) {
+            if (samples[i] > samples[largest]) largest = i;
+        }
+        sample = samples[largest];
+        samples[largest] = 0;
+    }
+    return sample;
+}
+
+static void note_trip(struct proposer *proposer, uint64_t trip_us)
+{
+    add_sample(&proposer->trips, trip_us);
+    struct proposer_lag trips = proposer->trips;
+    const size_t count = u64_min(trips.count, PROPOSER_SAMPLES);
+
+    proposer->delay_us = take_largest(trips.samples_us, count, count / 2) / 2;
+}
+
+uint64_t proposer_delay_us(const struct proposer *proposer)
+{
+    const struct core_parameters *parameters = proposer->parameters;
+    const uint64_t delay_us = u64_max(proposer->delay_us, proposer->pace_us);
+
+    return u64_max(u64_min(delay_us, parameters->header_delay_us_max),
+                   parameters->anchor_wait_us_min);
 }
 
 void proposer_note_round(struct proposer *proposer, round_t round, uint64_t now_us)
@@ -31,6 +61,8 @@ void proposer_note_round(struct proposer *proposer, round_t round, uint64_t now_
          r++) {
         proposer->quorum_us[r % PROPOSER_ROUNDS] = now_us;
     }
+    if (round > proposer->round && round == proposer->highest)
+        note_trip(proposer, now_us - proposer->proposed_us);
     proposer->round = round;
     if (!proposer->waiting && proposer->highest <= round) {
         proposer->waiting = true;
@@ -49,9 +81,7 @@ void proposer_note_certificate(struct proposer *proposer,
     CHECK(author < proposer->committee->count);
     if (round + PROPOSER_ROUNDS <= proposer->round) return;
     if (round <= proposer->round) sample = now_us - proposer->quorum_us[round % PROPOSER_ROUNDS];
-    lag->samples_us[lag->count % PROPOSER_SAMPLES] =
-        (uint32_t)u64_min(sample, PROPOSER_DELAY_US_MAX);
-    lag->count++;
+    add_sample(lag, sample);
 }
 
 void proposer_note_ordered(struct proposer *proposer, bool late)
@@ -67,30 +97,18 @@ void proposer_wake(struct proposer *proposer)
     proposer->quiet = 0;
 }
 
-void proposer_note_late(struct proposer *proposer, uint64_t late_us)
-{
-    uint64_t sample = u64_min(late_us, 100000);
-
-    proposer->lateness_us = (proposer->lateness_us * 15 + sample) / 16;
-}
-
-/* Smoothed over about eight headers. */
-static void note_payload(struct proposer *proposer, uint64_t bytes, uint64_t now_us)
-{
-    uint64_t since_us = u64_max(1000, u64_minus(now_us, proposer->proposed_us));
-
-    proposer->payload_rate = (proposer->payload_rate * 7 + bytes * 1000000 / since_us) / 8;
-}
-
 void proposer_note_proposed(struct proposer *proposer,
                             round_t round,
-                            uint64_t payload_bytes,
+
                             bool work,
                             uint64_t now_us)
 {
+    const uint64_t pace_us = proposer->pace_us;
+
     CHECK(round >= proposer->highest);
     proposer->quiet = work ? 0 : proposer->quiet + 1;
-    note_payload(proposer, payload_bytes, now_us);
+    proposer->paced_us =
+        u64_min(u64_max(proposer->paced_us, now_us), now_us + PROPOSER_BURST * pace_us) + pace_us;
     proposer->highest = round;
     proposer->proposed_us = now_us;
     proposer->waiting = false;
@@ -107,7 +125,7 @@ uint64_t proposer_wait_us(const struct proposer *proposer, const struct authorit
 {
     uint32_t samples[AUTHORITIES_MAX * PROPOSER_SAMPLES];
     size_t count = 0;
-    uint64_t wait = 0;
+    uint64_t wait;
 
     for (authority_t a = 0; a < proposer->committee->count; a++) {
         const struct proposer_lag *lag = &proposer->lags[a];
@@ -117,17 +135,7 @@ uint64_t proposer_wait_us(const struct proposer *proposer, const struct authorit
             samples[count++] = lag->samples_us[i];
         }
     }
-    /* The 95th percentile is the largest but count / 20: take the largest out that often. */
-    for (size_t taken = 0; count > 0 && taken <= count / 20; taken++) {
-        size_t largest = 0;
-
-        for (size_t i = 1; i < count; i++) {
-            if (samples[i] > samples[largest]) largest = i;
-        }
-        wait = samples[largest];
-        samples[largest] = 0;
-    }
-    wait = u64_min(wait, proposer->parameters->header_delay_us_max);
+    wait = u64_min(take_largest(samples, count, count / 20), proposer_delay_us(proposer));
     return u64_max(wait, proposer->parameters->anchor_wait_us_min);
 }
 
@@ -160,17 +168,6 @@ static uint64_t stuck_wait_us(uint64_t wait, uint64_t stuck)
     return delay_doubled(wait, stuck) << u64_min(beyond, 36);
 }
 
-/* Least time between two own headers. */
-static uint64_t pace_us(const struct proposer *proposer)
-{
-    const struct core_parameters *parameters = proposer->parameters;
-    uint64_t rate = u64_min(proposer->payload_rate, PROPOSER_LOAD_RATE);
-    uint64_t pace = parameters->header_delay_us_min + rate * PROPOSER_LOAD_US / PROPOSER_LOAD_RATE +
-                    PROPOSER_LATENESS_FACTOR * proposer->lateness_us;
-
-    return u64_min(pace, u64_max(parameters->header_delay_us_min, parameters->header_delay_us_max));
-}
-
 /* Time between two own headers that nobody needs. */
 static uint64_t idle_us(const struct proposer *proposer)
 {
@@ -185,7 +182,8 @@ bool proposer_is_due(const struct proposer *proposer,
 {
     const struct core_parameters *parameters = proposer->parameters;
     uint64_t stuck = stuck_rounds(proposer, facts->anchor_round);
-    uint64_t ready_us = proposer->proposed_us + pace_us(proposer);
+    uint64_t ready_us =
+        facts->joined ? 0 : u64_minus(proposer->paced_us, PROPOSER_BURST * proposer->pace_us);
 
     *ret_deadline_us = UINT64_MAX;
     if (proposer->highest > proposer->round) return false;
@@ -208,12 +206,12 @@ bool proposer_is_due(const struct proposer *proposer,
 
 /* ---- payload --------------------------------------------------------------------------------- */
 
-/* While the links to a quorum lag more than a round's transfer, only acknowledged batches are
+/* While the links to a quorum lag more than twice a beat's transfer, only acknowledged batches are
  * named. */
 static bool links_lag(const struct proposer *proposer, const struct batch_table *batches)
 {
     return batch_table_quorum_lag(batches) >
-           u64_max(PROPOSER_LAG_BYTES_MAX, proposer->transfer_bytes);
+           u64_max(PROPOSER_LAG_BYTES_MAX, 2 * proposer->transfer_bytes);
 }
 
 /* Acknowledgements can be lost with a link: after a while a batch is named without, and who misses it
@@ -273,11 +271,11 @@ static bool number_may_begin(struct batch_table *batches,
            batch_table_may_begin(batches, entry->id.number);
 }
 
-uint64_t proposer_fill(struct proposer *proposer,
-                       struct header *header,
-                       struct batch_table *batches,
-                       const struct orderer *orderer,
-                       uint64_t now_us)
+void proposer_fill(struct proposer *proposer,
+                   struct header *header,
+                   struct batch_table *batches,
+                   const struct orderer *orderer,
+                   uint64_t now_us)
 {
     uint32_t number = batches->lists[BATCH_LIST_NAMEABLE].first;
     bool lagging = links_lag(proposer, batches);
@@ -312,7 +310,6 @@ uint64_t proposer_fill(struct proposer *proposer,
     }
     proposer->transfer_bytes = batch_table_take_acked(batches);
     CHECK(header->payload_count <= HEADER_BATCHES_MAX);
-    return filling.bytes;
 }
 
 uint64_t proposer_unordered_bytes(const struct proposer *proposer,
@@ -341,5 +338,4 @@ void proposer_check(const struct proposer *proposer)
 {
     CHECK(proposer->waiting || proposer->highest > proposer->round);
     CHECK(proposer->doublings <= 24);
-    CHECK(proposer->lateness_us <= 100000);
 }

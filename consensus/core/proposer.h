@@ -3,20 +3,17 @@
  * R is the highest round whose certificates in the DAG reach Q. A header of R+1 is proposed, if no
  * own header >= R+1 exists, when the wait is over and there is a reason:
  *
- *   work     own payload pending; an unordered vertex with payload in the DAG; the newest own
- *            pre-block is not certified
+ *   work     own payload pending, when the beat allows (beat.h); an unordered vertex with payload in the DAG
  *   reason   work; somebody's header of R+1; the idle tick
  *   tick     idle_delay_us after the last own header, doubled with every PROPOSER_QUIET_ROUNDS own
  *            headers without work: an idle network costs nothing, on its disks neither
- *   wait     for the certificates of R of all authors the schedule does not exclude, the leader
- *            first of all: p95 of the authors' lag behind the quorum, [anchor_wait_us_min,
- *            header_delay_us_max]. For a missing leader it doubles with each round r whose decider
+ *   wait     for the certificates of R of all authors in reach that have a slot, the leader
+ *            first of all: p95 of the authors' lag behind the quorum, at most one message delay:
+ *            a slow member costs the others no more. For a missing leader it doubles with each round r whose decider
  *            was above r + 2, and after four doublings header_delay_us_max too; each other round
  *            halves it.
- *   pace     header_delay_us_min between own headers; longer by up to PROPOSER_LOAD_US the more
- *            payload they carry, since a round costs its signatures whatever is in it and a busy
- *            machine spends them better on payload; and longer when this machine is late: the
- *            lateness of the core's own timers is what it can see of a saturated processor.
+ *   pace     each own header uses up header_delay_us_min, of which PROPOSER_BURST are there in advance: the rounds of
+ *            a beat follow each other at once, and nobody can drive them on like that. Headers of stake V end it.
  *
  * A jump to a higher round does not restart a running wait: else a node that is being overtaken
  * would never propose. All times are monotonic, microseconds.
@@ -61,13 +58,8 @@ _Static_assert(PROPOSER_NUMBERS_PER_ROUND > EXECUTED_WINDOW,
 /* Nameable batches looked at for one header. */
 #define PROPOSER_SCAN_MAX 1024u
 
-/* The pace grows by this much per microsecond of timer lateness. */
-#define PROPOSER_LATENESS_FACTOR 4u
-
-/* Own payload, bytes a second, at which the pace is longer by PROPOSER_LOAD_US, and in proportion
- * below. Measured, 7 nodes on two cores, nothing synced: rounds of 40 ms cost half of the machine. */
-#define PROPOSER_LOAD_RATE (4u * 1024u * 1024u)
-#define PROPOSER_LOAD_US   80000u
+/* Own headers that may follow one without a pause. */
+#define PROPOSER_BURST 2u
 
 /* Rounds after which an own header that is not certified is taken for lost, and its batches are
  * named again. Naming twice is harmless: the second is skipped. */
@@ -89,9 +81,11 @@ struct proposer {
     bool waiting;
     uint32_t quiet;                      /* own headers since there was work */
     uint32_t doublings;                  /* of the wait for a leader */
-    uint64_t lateness_us;                /* smoothed */
-    uint64_t payload_rate;               /* of own headers, bytes a second, smoothed */
+    uint64_t pace_us;                    /* header_delay_us_min, or longer: set by the owner */
+    uint64_t paced_us;                   /* until when own headers have used up their time */
     uint64_t quorum_us[PROPOSER_ROUNDS]; /* by round: when it got its quorum */
+    struct proposer_lag trips;           /* from an own header to the quorum of its round */
+    uint64_t delay_us;                   /* half their median */
     struct proposer_lag *lags;           /* per author */
     uint64_t transfer_bytes;             /* own bulk bytes acknowledged by Q in the last round */
 };
@@ -105,6 +99,7 @@ struct proposer_facts {
     bool all_in;          /* every author not excluded is in */
     bool work;            /* something that only further rounds can finish */
     bool begun;           /* somebody made a header of R+1 */
+    bool joined;          /* stake V did */
     bool ahead;           /* somebody did whose clock is ahead: nobody may vote for it yet */
 };
 
@@ -129,16 +124,17 @@ void proposer_note_ordered(struct proposer *proposer, bool late);
 /* Somebody may need rounds: the idle tick is as short as after work. */
 void proposer_wake(struct proposer *proposer);
 
-/* A timer event came `late_us` after its deadline. */
-void proposer_note_late(struct proposer *proposer, uint64_t late_us);
-
-/* A header of `round` with so much payload was proposed (or recovered: `now_us` of START); `work`: it had more reason
+/* A header of `round` was proposed (or recovered: `now_us` of START); `work`: it had more reason
  * than that time passed. */
 void proposer_note_proposed(struct proposer *proposer,
                             round_t round,
-                            uint64_t payload_bytes,
+
                             bool work,
                             uint64_t now_us);
+
+/* One message delay, as rounds went lately, but the pace at least: below that, schedulers and disks differ more than
+ * networks. In [anchor_wait_us_min, header_delay_us_max]. */
+uint64_t proposer_delay_us(const struct proposer *proposer);
 
 /* p95 of the lags of the authors not in `excluded`, clamped as the wait is. */
 uint64_t proposer_wait_us(const struct proposer *proposer, const struct authority_set *excluded);
@@ -154,16 +150,16 @@ bool proposer_is_due(const struct proposer *proposer,
 bool proposer_is_stuck(const struct proposer *proposer, round_t anchor_round);
 
 /* Fills the payload of `header` from the nameable batches and moves them to NAMED: at most
- * HEADER_BATCHES_MAX and HEADER_PAYLOAD_BYTES_MAX; returns its bytes. While the bulk links lag only batches that stake
+ * HEADER_BATCHES_MAX and HEADER_PAYLOAD_BYTES_MAX. While the bulk links lag only batches that stake
  * Q acknowledged. Batches that `orderer` executed are forgotten instead.
  *
  * A number is named for the first time only while that can close none that is sealed here and not ordered
  * (batch_table_may_begin), and none above what its round allows (PROPOSER_NUMBERS_PER_ROUND). */
-uint64_t proposer_fill(struct proposer *proposer,
-                       struct header *header,
-                       struct batch_table *batches,
-                       const struct orderer *orderer,
-                       uint64_t now_us);
+void proposer_fill(struct proposer *proposer,
+                   struct header *header,
+                   struct batch_table *batches,
+                   const struct orderer *orderer,
+                   uint64_t now_us);
 
 /* True when proposer_fill would name something. */
 bool proposer_has_payload(const struct proposer *proposer,

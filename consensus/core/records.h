@@ -41,7 +41,8 @@ enum core_table {
     TABLE_OWN_HEADERS,           /* round u64 -> header | signature */
     TABLE_HEADERS,               /* round u64 | author u16 | digest 32 -> header | signature */
     TABLE_VOTES,                 /* round u64 | author u16 -> header digest */
-    TABLE_EVIDENCE,              /* round u64 | author u16 -> two conflicting signed headers */
+    TABLE_EVIDENCE, /* round u64 | author u16 -> two conflicting signed headers; with a digest
+ behind: a second certificate, or two vote lists */
     CORE_TABLES
 };
 

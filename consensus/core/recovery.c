@@ -220,8 +220,7 @@ static enum status recover_certificate(struct core *core, struct bytes value)
     header_digest(&digest, &certificate.header);
     /* Implied when the node stopped: checked now, so that it can be a parent. */
     if (!verified && certificate.header.round > dag_gc_round(core->dag)) {
-        verified = committee_verify_quorum(core->committee, SCOPE_HEADER, &digest,
-                                           &certificate.quorum) == OK;
+        verified = certificate_verify(&certificate, NULL, &digest, core->committee) == OK;
     }
     status = dag_insert(core->dag, &certificate.header, &digest);
     if (status == ERR_STALE) {
@@ -233,6 +232,20 @@ static enum status recover_certificate(struct core *core, struct bytes value)
                              certificate.header.author, !verified);
     if (verified && certificate.header.round > core->proof.header.round) core->proof = certificate;
     return OK;
+}
+
+/* A header is stored with the signature that it came with, checked or not. */
+static bool proves_something(const struct core *core,
+                             const struct header *header,
+                             const struct digest *digest,
+                             const struct signature *signature)
+{
+    for (uint32_t i = 0; i < header->payload_count; i++) {
+        if (orderer_is_open(core->orderer, &header->payload[i].id))
+            return crypto_verify(SCOPE_HEADER, digest,
+                                 &core->committee->members[header->author].key, signature);
+    }
+    return false;
 }
 
 static enum status recover_header(struct core *core, struct bytes value, bool own)
@@ -255,10 +268,11 @@ static enum status recover_header(struct core *core, struct bytes value, bool ow
             core->own_number = u64_max(core->own_number, header.payload[i].id.number);
     }
     if (header.round <= dag_gc_round(core->dag)) {
-        if (!own) recover_collected(core, &header, &digest, false);
+        if (!own && proves_something(core, &header, &digest, &signature))
+            recover_collected(core, &header, &digest, false);
         return OK;
     }
-    (void)certifier_add_header(&core->certifier, &header, &digest, &signature);
+    (void)certifier_add_header(&core->certifier, &header, &digest, &signature, own);
     return OK;
 }
 
@@ -271,7 +285,7 @@ static enum status recover_vote(struct core *core, struct bytes key, struct byte
         return ERR_CORRUPT;
     if (ref.round == 0) return ERR_CORRUPT;
     memcpy(ref.digest.bytes, value.data, value.len);
-    voter_record(&core->voter, &ref, NULL);
+    voter_record(&core->voter, &ref);
     return OK;
 }
 
@@ -351,6 +365,8 @@ static void name_recovered(struct core *core)
 
         if (slot->headers_count == 0) continue;
         header = slot->headers[0].header;
+        /* Lists are not stored, and others may still wait for ours. */
+        if (slot->round >= core_quorum_round(core)) core_list_vote(core, slot->round);
         if (dag_certified(core->dag, slot->round, slot->author) != NULL) {
             slot->certified = true;
             continue;
@@ -360,7 +376,8 @@ static void name_recovered(struct core *core)
         }
         core_name_batches(core, header, NULL);
         if (slot->author == core->self) continue;
-        core_prove_batches(core, header, &slot->headers[0].digest, false);
+        if (certifier_is_signed(&core->certifier, &slot->headers[0]))
+            core_prove_batches(core, header, &slot->headers[0].digest, false);
         core_add_candidate(core, header);
     }
 }
@@ -385,7 +402,7 @@ void core_start(struct core *core)
     if (core->own_header.round > core->proposer.highest) {
         core->proposer.highest = core->own_header.round;
     }
-    proposer_note_proposed(&core->proposer, core->proposer.highest, 0, true, core->now_us);
+    proposer_note_proposed(&core->proposer, core->proposer.highest, true, core->now_us);
     proposer_note_round(&core->proposer, core_quorum_round(core), core->now_us);
     core_restart_retry(core);
     core->dag_dirty = true;
@@ -395,5 +412,6 @@ void core_start(struct core *core)
     /* A store made by --rejoin says so for ever; once it has its floor, that is over. */
     if ((core->options.rejoin && core->floor == 0) || core->rejoin.active) core_rejoin_start(core);
     name_recovered(core);
+    core_prove_passed_by(core);
     look_up_missing(core);
 }

@@ -81,7 +81,7 @@ static enum status proof_round(const struct core *core, round_t *ret_round, stru
     if (status != OK) return status;
     header_digest(&digest, &certificate.header);
     *ret_round = certificate.header.round;
-    return committee_verify_quorum(core->committee, SCOPE_HEADER, &digest, &certificate.quorum);
+    return certificate_verify(&certificate, NULL, &digest, core->committee);
 }
 
 void core_recv_rejoin_answer(struct core *core, authority_t peer, struct reader *reader)

@@ -4,7 +4,8 @@
  *   core.c          life, the step's switch, deadline, status, check
  *   actions.c       the list of actions and the arena behind it
  *   headers.c       HEADER: first-seen headers, evidence
- *   votes.c         our votes; VOTE: certificates out of votes, asking for unknown headers
+ *   votes.c         our votes
+ *   lists.c         VOTES, out and in: certificates out of them, asking for unknown headers
  *   certificates.c  certificates into the DAG, suspended ones, garbage collection
  *   checkpoints.c   checkpoints made, signed, made final and served
  *   restore.c       starting again from one
@@ -24,6 +25,7 @@
 
 #include "consensus/core/attestor.h"
 #include "consensus/core/batch_table.h"
+#include "consensus/core/beat.h"
 #include "consensus/core/certifier.h"
 #include "consensus/core/checkpointer.h"
 #include "consensus/core/core.h"
@@ -65,7 +67,7 @@
 /* Names of one WANT that are answered (STORAGE_KEYS_MAX). */
 #define CORE_SERVE_NAMES 256u
 
-/* What a peer may have read for it. Each certificate or header that it names, and each range, uses up some of its
+/* What a peer may have read for it. Each certificate or proof that it names, and each range, uses up some of its
  * time, of which it has CORE_READ_US_MAX in advance: 4,000 names a second and 2,000 at once, or 50 ranges and 25. */
 #define CORE_NAME_US     250u
 #define CORE_RANGE_US    20000u
@@ -87,6 +89,15 @@
 /* Answers to WANT_PROOF that one peer may still give: each is checked. */
 #define CORE_PROOFS_DUE_MAX (4u * HEADER_ADOPTED_MAX)
 
+/* A header without a certificate so many rounds below the quorum round is taken for passed by. */
+#define CORE_PASSED_ROUNDS 2u
+
+/* A batch below this size makes no link lag: its acknowledgement leaves with our next header or votes, or after so
+ * long, or when so many wait. */
+#define CORE_ACK_BYTES (64u * 1024u)
+#define CORE_ACK_US    20000u
+#define CORE_ACKS_MAX  AUTHORITIES_MAX
+
 /* Evidence rows of one author since the start: one is proof enough, and it can make one per round. */
 #define CORE_EVIDENCE_ROWS_MAX 16u
 
@@ -99,6 +110,12 @@ struct core_candidate {
     authority_t author;
     uint8_t verdict; /* enum vote_verdict when last judged */
     uint64_t since_us;
+};
+
+/* Votes of ours that are in no list yet. */
+struct core_list {
+    round_t round; /* 0: none */
+    uint64_t due_us;
 };
 
 /* An ordering record whose pre-blocks are not made. */
@@ -150,6 +167,7 @@ struct core {
     struct certifier certifier;
     struct voter voter;
     struct proposer proposer;
+    struct beat beat;
     struct synchronizer synchronizer;
     struct attestor attestor;
     struct checkpointer checkpointer;
@@ -167,7 +185,15 @@ struct core {
 
     struct core_candidate *candidates; /* CERTIFIER_ROUNDS x count */
     uint32_t candidates_count;
-    bool candidates_dirty; /* something they wait for may have come */
+    bool candidates_dirty;                    /* something they wait for may have come */
+    struct core_list lists[CERTIFIER_ROUNDS]; /* by round */
+    uint64_t lists_due_us;                    /* none is due before */
+    round_t
+        passed_round; /* what we voted for up to it has a certificate, or its signature was checked */
+
+    struct batch_info acks[CORE_ACKS_MAX]; /* durable here, and their authors not told yet */
+    uint32_t acks_count;
+    uint64_t acks_due_us;
 
     uint8_t *ring; /* bytes of pending ordering records */
     size_t ring_capacity;
@@ -198,6 +224,7 @@ struct core {
     round_t release_round; /* letting suspended certificates in was cut here; UINT64_MAX: not */
     bool dag_dirty;        /* the commit rule may have something new */
     bool more_work;        /* the step was cut */
+    bool broadcasts;       /* the step sends something to everybody */
     bool ready;
     bool meta_preblock_dirty;
     bool meta_certified_dirty;
@@ -216,6 +243,7 @@ struct core {
     struct {
         uint64_t slots[COMMIT_HOWS];
         uint64_t certificates;
+        uint64_t lists;
         uint64_t refusals[CORE_REFUSALS];
         uint64_t clock_waits;
         uint64_t clock_ahead_ms;
@@ -291,11 +319,18 @@ static inline round_t core_quorum_round(const struct core *core)
 
 void core_recv_header(struct core *core, authority_t peer, struct reader *reader);
 
-/* Takes a well-formed header with a verified signature into its slot. */
+/* True when a header or votes of this round are of use now; else they are refused. */
+bool core_round_is_useful(struct core *core, authority_t peer, round_t round);
+
+/* Takes a well-formed header into its slot: one whose signature is `verified`, or that came over its author's link. */
 enum status core_take_header(struct core *core,
                              const struct header *header,
                              const struct digest *digest,
-                             const struct signature *signature);
+                             const struct signature *signature,
+                             bool verified);
+
+/* True when the author's signature is valid. Found bad, it cuts the author's link. */
+bool core_is_signed(struct core *core, struct certifier_header *known);
 
 /* The header, first of its slot, waits for our vote. */
 void core_add_candidate(struct core *core, const struct header *header);
@@ -305,19 +340,26 @@ void core_add_candidate(struct core *core, const struct header *header);
 /* Judges the candidates again and votes for those that are ready. */
 void core_vote_candidates(struct core *core);
 
-/* Our recorded vote of (round, author) to `peer`, or to all when peer is self; nothing without one.
- */
-void core_send_vote(struct core *core, authority_t peer, round_t round, authority_t author);
-
-void core_recv_vote(struct core *core, authority_t peer, struct reader *reader);
-
-/* Makes the certificate of a slot's header if its votes allow it. */
-void core_try_certify(struct core *core, struct certifier_slot *slot, const struct digest *digest);
-
 void core_persist_header(struct core *core,
                          const struct vertex_ref *ref,
                          const struct header *header,
                          const struct signature *signature);
+
+/* ---- lists.c --------------------------------------------------------------------------------- */
+
+/* A vote or header of ours in this round is recorded: it leaves with the next list. */
+void core_list_vote(struct core *core, round_t round);
+
+/* Signs and sends the lists whose time has come. */
+void core_cast_lists(struct core *core);
+
+/* Our newest list of the round to `peer`, or to all when peer is self; nothing without one. */
+void core_send_list(struct core *core, authority_t peer, round_t round);
+
+void core_recv_votes(struct core *core, authority_t peer, struct reader *reader);
+
+/* Makes the certificate of a slot's header if its votes allow it. */
+void core_try_certify(struct core *core, struct certifier_slot *slot, const struct digest *digest);
 
 /* Asks voters for headers that stake >= V names and that are not here. */
 void core_ask_headers(struct core *core);
@@ -352,7 +394,7 @@ void core_order(struct core *core);
 void core_make_preblocks(struct core *core);
 void core_recv_attestation(struct core *core, authority_t peer, struct reader *reader);
 void core_recv_preblock_certificate(struct core *core, authority_t peer, struct reader *reader);
-void core_send_attestation(struct core *core, authority_t peer);
+void core_send_attestations(struct core *core, authority_t peer);
 
 /* Puts a record at the end of the pending ring and pins its batches. */
 void core_pend(struct core *core, const struct ordering_record *record);
@@ -406,6 +448,9 @@ uint64_t core_restore_turn(struct core *core);
 
 /* ---- propose.c ------------------------------------------------------------------------------- */
 
+/* Members whose vertices are waited for: in reach, and with a slot. */
+struct authority_set core_awaited(const struct core *core);
+
 /* Proposes when it is time; returns when to come back. */
 uint64_t core_propose(struct core *core);
 
@@ -415,6 +460,9 @@ void core_batch_stored(struct core *core, const struct core_event *event);
 void core_batch_lost(struct core *core, const struct digest *digest);
 void core_recv_batch_ack(struct core *core, authority_t peer, struct reader *reader);
 void core_recv_no_batch(struct core *core, authority_t peer, struct reader *reader);
+
+/* Sends the acknowledgements that wait when it is time; returns when to come back. */
+uint64_t core_acknowledge(struct core *core);
 
 /* When a batch of this author that is missing is asked for, if its stream does not bring it before. */
 uint64_t core_fetch_at(const struct core *core, authority_t author);
@@ -436,6 +484,12 @@ void core_prove_batches(struct core *core,
                         const struct header *header,
                         const struct digest *digest,
                         bool certificate);
+
+/* True when the header's row would prove batches as soon as it is written, so that its signature must be good. */
+bool core_is_proof(const struct core *core, const struct certifier_header *known);
+
+/* The quorum round has moved: headers that we voted for and that it passed by prove their batches themselves. */
+void core_prove_passed_by(struct core *core);
 
 /* Asks the peer, whose header waits for them. */
 void core_want_proofs(struct core *core, authority_t peer, const struct header *header);

@@ -19,7 +19,7 @@ static void send_position(struct core *core, authority_t peer)
     synchronizer_note_question(&core->synchronizer, peer);
 }
 
-/* Position, newest header, votes of the current and the previous round, newest attestation. */
+/* Position, newest header, votes of the current and the previous round, attestations. */
 static void send_state(struct core *core, authority_t peer)
 {
     round_t round = core_quorum_round(core);
@@ -32,11 +32,9 @@ static void send_state(struct core *core, authority_t peer)
         wire_write_header(&writer, &core->own_header, &core->own_signature);
         core_send_or_broadcast(core, peer, core_written(core, &writer));
     }
-    for (authority_t a = 0; a < core->committee->count; a++) {
-        core_send_vote(core, peer, round, a);
-        core_send_vote(core, peer, round + 1, a);
-    }
-    core_send_attestation(core, peer);
+    core_send_list(core, peer, round);
+    core_send_list(core, peer, round + 1);
+    core_send_attestations(core, peer);
     core_send_checkpoint_signature(core, peer);
 }
 
@@ -92,7 +90,7 @@ static uint64_t repeat_attestation(struct core *core)
     }
     if (core->now_us < core->attest_at_us) return core->attest_at_us;
     send_position(core, core->self);
-    core_send_attestation(core, core->self);
+    core_send_attestations(core, core->self);
     core->attest_delay_us = u64_min(2 * core->attest_delay_us, CORE_RETRY_US_MAX);
     core->attest_at_us = core->now_us + core->attest_delay_us;
     return core->attest_at_us;
@@ -194,32 +192,25 @@ void core_recv_want(struct core *core, authority_t peer, struct reader *reader)
     action->refs_count = kept;
 }
 
+/* Who asks for one below the window is so far behind that it gets the certificate with a range. */
 void core_recv_want_header(struct core *core, authority_t peer, struct reader *reader)
 {
-    struct vertex_ref *ref = core_take(core, sizeof *ref);
-    const struct certifier_header *known = NULL;
+    struct certifier_header *known = NULL;
     struct certifier_slot *slot;
-    struct core_action *action;
+    struct vertex_ref ref;
     struct writer writer;
 
-    vertex_decode(ref, reader);
-    if (!reader_done(reader) || ref->author >= core->committee->count) {
+    vertex_decode(&ref, reader);
+    if (!reader_done(reader) || ref.author >= core->committee->count) {
         core_refuse(core, REFUSED_MALFORMED, peer);
         return;
     }
-    slot = certifier_slot(&core->certifier, ref->round, ref->author);
-    if (slot != NULL) known = certifier_find(slot, &ref->digest);
-    if (known != NULL) {
-        writer = core_writer(core, HEADER_ROW_BYTES_MAX + 1);
-        wire_write_header(&writer, known->header, &known->signature);
-        core_send(core, peer, core_written(core, &writer));
-        return;
-    }
-    if (!may_read(core, peer, CORE_NAME_US)) return;
-    action = core_act(core, CORE_ACTION_SERVE_HEADER);
-    action->peer = peer;
-    action->refs = ref;
-    action->refs_count = 1;
+    slot = certifier_slot(&core->certifier, ref.round, ref.author);
+    if (slot != NULL) known = certifier_find(slot, &ref.digest);
+    if (known == NULL || !core_is_signed(core, known)) return;
+    writer = core_writer(core, HEADER_ROW_BYTES_MAX + 1);
+    wire_write_header(&writer, known->header, &known->signature);
+    core_send(core, peer, core_written(core, &writer));
 }
 
 static void send_preblock_certificate(struct core *core, authority_t peer)
@@ -299,7 +290,7 @@ void core_recv_certificates(struct core *core, authority_t peer, struct reader *
 static authority_t author_of(const struct core *core, round_t round, const struct digest *digest)
 {
     for (authority_t a = 0; a < core->committee->count; a++) {
-        const struct certifier_slot *slot = certifier_slot(&core->certifier, round, a);
+        struct certifier_slot *slot = certifier_slot(&core->certifier, round, a);
         const struct suspended *waiting = synchronizer_suspended(&core->synchronizer, round, a);
 
         if (slot != NULL && certifier_find(slot, digest) != NULL) return a;

@@ -115,7 +115,7 @@ enum status synchronizer_suspend(struct synchronizer *synchronizer,
     }
     CHECK(index < SUSPENDED_MAX);
     entry = &synchronizer->pool[index];
-    entry->certificate = *certificate;
+    certificate_copy(&entry->certificate, certificate);
     entry->digest = *digest;
     entry->round = round;
     *place = index + 1;
@@ -285,8 +285,8 @@ static enum status chunk_verify(struct synchronizer *synchronizer,
         chunk_decode(chunk, scratch, item);
         known = item_is_known(synchronizer, dag, item, &scratch->header);
         if (!item->reached && !known) {
-            if (committee_verify_quorum(synchronizer->committee, SCOPE_HEADER, &item->digest,
-                                        &scratch->quorum) != OK)
+            if (certificate_verify(scratch, &synchronizer->memo, &item->digest,
+                                   synchronizer->committee) != OK)
                 return ERR_SIGNATURE;
             item->verified = true;
         }
@@ -320,8 +320,8 @@ static enum status chunk_check(struct synchronizer *synchronizer,
     item = &chunk->items[chunk->next++];
     chunk_decode(chunk, ret_certificate, item);
     *ret_digest = item->digest;
-    return committee_verify_quorum(synchronizer->committee, SCOPE_HEADER, &item->digest,
-                                   &ret_certificate->quorum) == OK
+    return certificate_verify(ret_certificate, &synchronizer->memo, &item->digest,
+                              synchronizer->committee) == OK
                ? OK
                : ERR_SIGNATURE;
 }

@@ -120,6 +120,7 @@ struct synchronizer {
     struct sync_request requests[SYNC_REQUESTS];
     uint32_t range_turn; /* who is asked for a range next */
     struct chunk chunk;
+    struct vote_memo memo;
     uint64_t
         want_at_us; /* when missing certificates are asked for next; UINT64_MAX: nothing to ask */
     uint64_t want_delay_us; /* doubles up to the retry bound while nothing comes */

@@ -152,9 +152,7 @@ enum vote_verdict voter_judge(const struct voter *voter,
     return judge_batches(context, header);
 }
 
-void voter_record(struct voter *voter,
-                  const struct vertex_ref *ref,
-                  const struct signature *signature)
+void voter_record(struct voter *voter, const struct vertex_ref *ref)
 {
     struct vote_record *record = record_place(voter, ref->round, ref->author);
 
@@ -163,8 +161,6 @@ void voter_record(struct voter *voter,
     if (record->round == ref->round) CHECK(digest_equal(&record->header, &ref->digest));
     record->round = ref->round;
     record->header = ref->digest;
-    record->is_signed = signature != NULL;
-    if (signature != NULL) record->signature = *signature;
     voter->highest = u64_max(voter->highest, ref->round);
 }
 

@@ -1,7 +1,7 @@
 /* Votes: which headers this node signs, and the record of what it signed.
  *
  * A vote for header h is given only if (CONSENSUS 6)
- *   - h is well-formed and its author's signature verifies (checked before it comes here);
+ *   - h is well-formed, and came over its author's link or with its valid signature (before it comes here);
  *   - round >= gc_round + 2, or round 1 with the genesis digests as parents;
  *   - round > floor (a rejoining node signs nothing at or below it);
  *   - every parent certificate is in the DAG here with checked signatures, nothing excused by
@@ -43,8 +43,6 @@ enum vote_verdict {
 struct vote_record {
     round_t round; /* 0: none */
     struct digest header;
-    struct signature signature;
-    bool is_signed; /* false after recovery: sign again when it is needed */
 };
 
 /* Invariants (voter_check): the record at place (round mod VOTER_ROUNDS, author) is of that place.
@@ -69,17 +67,15 @@ struct vote_context {
 
 void voter_place(struct voter *voter, struct region *region, const struct committee *committee);
 
-/* Applies the rules to a well-formed, signed header. Changes nothing. */
+/* Applies the rules to a well-formed header. Changes nothing. */
 enum vote_verdict voter_judge(const struct voter *voter,
                               const struct vote_context *context,
                               const struct header *header,
                               const struct digest *digest);
 
-/* Notes a vote that is given, or a recovered record (signature NULL). A different record for the
+/* Notes a vote that is given, or a recovered record. A different record for the
  * same slot is a failed CHECK: voter_judge said so. Records below the kept rounds are ignored. */
-void voter_record(struct voter *voter,
-                  const struct vertex_ref *ref,
-                  const struct signature *signature);
+void voter_record(struct voter *voter, const struct vertex_ref *ref);
 
 /* The record of (round, author), or NULL. */
 struct vote_record *voter_find(const struct voter *voter, round_t round, authority_t author);

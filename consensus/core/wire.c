@@ -32,8 +32,7 @@ static bool row_is_good(const struct wire_answer *answer, struct bytes value)
 
     if (certificate_row_read(&certificate, &verified, value) != OK) return false;
     header_digest(&digest, &certificate.header);
-    return committee_verify_quorum(answer->committee, SCOPE_HEADER, &digest, &certificate.quorum) ==
-           OK;
+    return certificate_verify(&certificate, NULL, &digest, answer->committee) == OK;
 }
 
 bool wire_answer_append(struct wire_answer *answer, struct bytes value)
@@ -66,15 +65,6 @@ struct bytes wire_answer_finish(struct wire_answer *answer, bool last)
     begin = answer->writer.data + (ANSWER_PREFIX_BYTES - front.len);
     memcpy(begin, prefix, front.len);
     return (struct bytes){begin, answer->writer.len - (ANSWER_PREFIX_BYTES - front.len)};
-}
-
-struct bytes wire_header_body(uint8_t *memory, struct bytes value)
-{
-    CHECK(memory != NULL);
-    CHECK(value.len <= HEADER_BYTES_MAX + 64);
-    memory[0] = WIRE_HEADER;
-    memcpy(memory + 1, value.data, value.len);
-    return (struct bytes){memory, value.len + 1};
 }
 
 struct bytes wire_proof_body(uint8_t *memory, struct bytes value, bool certificate)
@@ -137,10 +127,10 @@ void wire_write_header(struct writer *writer,
     writer_copy(writer, signature->bytes, sizeof signature->bytes);
 }
 
-void wire_write_vote(struct writer *writer, const struct vote *vote)
+void wire_write_votes(struct writer *writer, const struct vote_list *list)
 {
-    writer_u8(writer, WIRE_VOTE);
-    vote_encode(writer, vote);
+    writer_u8(writer, WIRE_VOTES);
+    vote_list_encode(writer, list);
 }
 
 /* An attestation and a checkpoint's signature have one shape. */

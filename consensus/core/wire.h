@@ -3,8 +3,8 @@
  * driver.
  *
  *   control
- *    1 HEADER          header | signature 64          new or repeated; also the author's vote
- *    2 VOTE            vote
+ *    1 HEADER          header | signature 64          new or repeated
+ *    2 VOTES           vote list
  *    3 CERTIFICATES    last u8 | vec<certificate>     answer to 5 and 6; last = 1: the answer is
  *                      complete
  *    4 ATTESTATION     index u64 | digest 32 | authority u16 | signature 64
@@ -41,7 +41,7 @@
 
 enum wire_kind {
     WIRE_HEADER = 1,
-    WIRE_VOTE = 2,
+    WIRE_VOTES = 2,
     WIRE_CERTIFICATES = 3,
     WIRE_ATTESTATION = 4,
     WIRE_WANT = 5,
@@ -96,10 +96,6 @@ bool wire_answer_append(struct wire_answer *answer, struct bytes value);
 /* The frame body. */
 struct bytes wire_answer_finish(struct wire_answer *answer, bool last);
 
-/* The answer to SERVE_HEADER: a HEADER body from a TABLE_HEADERS or TABLE_OWN_HEADERS value.
- * `memory` takes HEADER_BYTES_MAX + 65 bytes. */
-struct bytes wire_header_body(uint8_t *memory, struct bytes value);
-
 /* The answer to SERVE_PROOF: a PROOF body from a TABLE_CERTIFICATES or TABLE_HEADERS value. `memory` takes
  * CERTIFICATE_BYTES_MAX + 2 bytes. */
 struct bytes wire_proof_body(uint8_t *memory, struct bytes value, bool certificate);
@@ -153,7 +149,7 @@ void vertex_decode(struct vertex_ref *ret_ref, struct reader *reader);
 void wire_write_header(struct writer *writer,
                        const struct header *header,
                        const struct signature *signature);
-void wire_write_vote(struct writer *writer, const struct vote *vote);
+void wire_write_votes(struct writer *writer, const struct vote_list *list);
 void wire_write_attestation(struct writer *writer, const struct wire_attestation *attestation);
 void wire_write_want(struct writer *writer, const struct vertex_ref *refs, size_t count);
 void wire_write_want_range(struct writer *writer, round_t after);

@@ -47,7 +47,7 @@ enum mesh_link { MESH_CONTROL = 0, MESH_BULK = 1 };
 #define MESH_LINKS 2u
 
 /* Raised when hello, framing or the meaning of a frame changes incompatibly. */
-#define MESH_VERSION 1u
+#define MESH_VERSION 2u
 
 /* Where frames are placed in their buffers: the fields of a BATCH end at BUFFER_BATCH. */
 #define MESH_PREFIX_BYTES 4u

@@ -12,6 +12,7 @@
 #include "consensus/node/readiness.h"
 #include "consensus/node/serve.h"
 #include "consensus/node/snapshot.h"
+#include "consensus/node/tempo.h"
 #include "consensus/node/worker.h"
 
 /* Headers that wait for our clock (core_status.clock_waits). */
@@ -56,6 +57,7 @@ struct node {
     bool batch_awaited;        /* the outbox holds something for it */
     uint64_t token;            /* of that batch; commits are numbered from 1 */
     uint64_t durable;          /* highest commit known durable */
+    struct tempo tempo;
     bool pressed;
     bool ready;   /* the core said so, once */
     bool serving; /* what the gRPC health service was told last */

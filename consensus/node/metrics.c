@@ -61,6 +61,9 @@ static void write_rounds(FILE *out, const struct core_status *status)
           "Certificates taken in since the start.");
     gauge(out, "narwhal_primary_certificates_suspended", (double)status->suspended,
           "Certificates that wait for their parents.");
+    counter(out, "dsn_vote_lists_total", status->vote_lists, "Own vote lists signed.");
+    counter(out, "dsn_vote_checks_total", status->vote_checks,
+            "Signatures checked to make certificates of vertices.");
     counter(out, "dsn_anchors_direct_total", status->slots[COMMIT_DIRECT],
             "Anchors ordered by certified children.");
     counter(out, "dsn_anchors_fast_total", status->slots[COMMIT_FAST],
@@ -93,6 +96,8 @@ static void write_core(FILE *out, const struct snapshot *snapshot)
           "Own batches that no header names yet.");
     gauge(out, "dsn_unordered_bytes", (double)status->unordered_bytes,
           "Own payload that is certified and not ordered.");
+    gauge(out, "dsn_beat_seconds", (double)status->beat_ms / 1000,
+          "From one round with payload to the next; longer while processors are short.");
     gauge(out, "dsn_ready", snapshot->readiness.kind == READINESS_READY,
           "1 when /readyz says 200.");
     gauge(out, "dsn_clock_behind_seconds", (double)snapshot->clock_behind_ms / 1000,
@@ -164,7 +169,8 @@ static void write_api(FILE *out, const struct api_counters *api)
     counter(out, "dsn_submissions_unavailable_total", api->refused_unavailable,
             "Calls refused: not ready, or stopping.");
     gauge(out, "dsn_bytes_in_flight", (double)api->bytes_in_flight,
-          "Submitted bytes without a certificate.");
+          "Submitted bytes that are not ordered.");
+    gauge(out, "dsn_allowance_bytes", (double)api->allowance, "As many may be.");
     gauge(out, "dsn_exporter_clients", (double)api->exports, "Export streams.");
     gauge(out, "dsn_exporter_held_bytes", (double)api->exports_held_bytes,
           "Pre-blocks read ahead for them.");

@@ -24,7 +24,7 @@
 /* Records that nothing waits for (others' certificates, most of all) go with the next ones that
  * something waits for, or alone when they are so old or so many: a synced write costs the same whatever
  * is in it. */
-#define LAZY_US    20000u
+#define LAZY_US    100000u
 #define LAZY_BYTES (256u * 1024u)
 
 uint64_t node_now_us(void)
@@ -109,6 +109,7 @@ void node_feed(struct node *node, struct core_event *event)
     if (node->stopping) return;
     event->now_us = node_now_us();
     event->wall_ms = node_wall_ms();
+    event->slower = node->tempo.doublings;
     actions = core_step(node->core, event);
     node->steps++;
     for (size_t i = 0; i < actions.count; i++)
@@ -318,7 +319,13 @@ static void on_repaired(void *context, const struct digest *digest, bool back)
 
 /* ---- housekeeping ---------------------------------------------------------------------------- */
 
-/* Once a second: repairs; retention by count of pre-blocks and by bytes of the batch log; a snapshot. */
+static void keep_tempo(struct node *node)
+{
+    if (tempo_note(&node->tempo, node_now_us(), tempo_waited_us()))
+        api_set_slower(node->api, node->tempo.doublings);
+}
+
+/* Once a second: the tempo; repairs; retention by count of pre-blocks and by bytes of the batch log; a snapshot. */
 static void on_housekeeping(evutil_socket_t fd, short what, void *context)
 {
     struct node *node = context;
@@ -328,6 +335,7 @@ static void on_housekeeping(evutil_socket_t fd, short what, void *context)
 
     (void)fd;
     (void)what;
+    keep_tempo(node);
     worker_turn(node->worker);
     core_get_status(node->core, &status);
     storage_get_stats(node->storage, &stats);
@@ -512,8 +520,7 @@ static void open_parts(struct node *node)
         .api = node->api, .storage = node->client, .repair = on_lacking, .context = node};
 
     node->worker = worker_open(&options);
-    node->serve = serve_open(node->mesh, node->client, &node->options.committee->committee,
-                             node->options.self);
+    node->serve = serve_open(node->mesh, node->client, &node->options.committee->committee);
     node->exports = exports_open(&exports);
     node->outbox = outbox_open();
     node->hold = hold_open(node->base, node->options.retain_for, node->options.retain_for_count);
@@ -536,6 +543,22 @@ static void start(struct node *node)
                     status.preblock_index, status.certified_index);
     node_feed(node, &event);
     node_restore_batches(node);
+    keep_tempo(node);
+}
+
+/* By default timers go by a clock that ticks every few milliseconds, which is as long as a round may take. */
+static struct event_base *open_base(void)
+{
+    struct event_config *config = event_config_new();
+    struct event_base *base;
+
+    CHECK(config != NULL);
+    event_config_set_flag(config, EVENT_BASE_FLAG_PRECISE_TIMER);
+    base = event_base_new_with_config(config);
+    CHECK(base != NULL);
+    event_config_free(config);
+    event_base_priority_init(base, 2);
+    return base;
 }
 
 enum status node_open(struct node **ret_node, char *ret_error, const struct node_options *options)
@@ -546,9 +569,7 @@ enum status node_open(struct node **ret_node, char *ret_error, const struct node
     CHECK(node != NULL);
     node->options = *options;
     node->started_us = node_now_us();
-    node->base = event_base_new();
-    CHECK(node->base != NULL);
-    event_base_priority_init(node->base, 2);
+    node->base = open_base();
     node->board = snapshot_board_new();
     CHECK(pthread_mutex_init(&node->dag_lock, NULL) == 0);
     status = node_access_open(node, ret_error);

@@ -64,7 +64,6 @@ void node_perform(struct node *node, const struct core_action *action)
         break;
     case CORE_ACTION_SERVE_CERTIFICATES:
     case CORE_ACTION_SERVE_RANGE:
-    case CORE_ACTION_SERVE_HEADER:
     case CORE_ACTION_SERVE_PROOF:
     case CORE_ACTION_SERVE_RECORDS:
         serve_begin(node->serve, action);

@@ -8,22 +8,19 @@ struct serve {
     struct mesh *mesh;
     struct storage_client *storage;
     const struct committee *committee; /* the caller's, outlives this */
-    authority_t self;
     uint32_t reading[AUTHORITIES_MAX];
     uint8_t memory[WIRE_ANSWER_BYTES_MAX]; /* one answer at a time is built here */
 };
 
 struct serve *serve_open(struct mesh *mesh,
                          struct storage_client *storage,
-                         const struct committee *committee,
-                         authority_t self)
+                         const struct committee *committee)
 {
     struct serve *serve = calloc(1, sizeof *serve);
     CHECK(serve != NULL);
     serve->mesh = mesh;
     serve->storage = storage;
     serve->committee = committee;
-    serve->self = self;
     return serve;
 }
 
@@ -77,26 +74,6 @@ static struct storage_request *request_proof(const struct core_action *action)
     return request;
 }
 
-static struct storage_request *request_header(const struct serve *serve,
-                                              const struct core_action *action)
-{
-    struct storage_request *request = storage_request_new(STORAGE_READ_ROWS);
-    uint8_t key[CORE_KEY_BYTES_MAX];
-    size_t len;
-
-    CHECK(action->refs_count == 1);
-    if (action->refs[0].author == serve->self) {
-        request->table = TABLE_OWN_HEADERS;
-        len = key_of_number(key, action->refs[0].round);
-    } else {
-        request->table = TABLE_HEADERS;
-        len = key_of_vertex(key, &action->refs[0]);
-    }
-    request->bytes_max = WIRE_ANSWER_BYTES_MAX;
-    (void)storage_request_add_key(request, (struct bytes){key, len});
-    return request;
-}
-
 /* What the answer must know of the question, packed into the request's token. */
 static uint64_t token_of(authority_t peer, uint32_t offset)
 {
@@ -139,9 +116,6 @@ void serve_begin(struct serve *serve, const struct core_action *action)
         break;
     case CORE_ACTION_SERVE_RANGE:
         request = request_range(action);
-        break;
-    case CORE_ACTION_SERVE_HEADER:
-        request = request_header(serve, action);
         break;
     case CORE_ACTION_SERVE_PROOF:
         request = request_proof(action);
@@ -234,8 +208,6 @@ enum status serve_completed(struct serve *serve, struct storage_request *request
         send_certificates(serve, peer, request);
     else if (status == OK && request->table == TABLE_ORDERING)
         send_records(serve, peer, request);
-    else if (request->status == OK && request->rows_count == 1)
-        send_body(serve, peer, wire_header_body(serve->memory, request->rows[0].value));
     storage_request_free(request);
     return status;
 }

@@ -43,7 +43,7 @@ static const struct config_field fields[] = {
     {"commit_rule", CONFIG_CHOICE, FIELD(commit_rule), "all-anchors", 0, 0, rule_choices,
      "must be the same on all nodes", 0},
     {"header_delay_min", CONFIG_DURATION, FIELD(header_delay_min), "0us", 0, 0, NULL,
-     "least time between two own headers; 0us: the core's default", 0},
+     "least mean time between two own headers; 0us: the core's default", 0},
     {"header_delay_max", CONFIG_DURATION, FIELD(header_delay_max), "0us", 0, 10000000, NULL,
      "longest wait for anchors and stragglers; 0us: the core's default", 0},
     {"anchor_wait_min", CONFIG_DURATION, FIELD(anchor_wait_min), "0us", 0, 0, NULL,
@@ -61,7 +61,9 @@ static const struct config_field fields[] = {
     {"batch_delay_min", CONFIG_DURATION, FIELD(batch_delay_min), "0us", 0, 0, NULL,
      "an open batch waits this long when idle; 0us: the API's default", 0},
     {"batch_delay_max", CONFIG_DURATION, FIELD(batch_delay_max), "0us", 0, 0, NULL,
-     "and up to this under load; 0us: the API's default", 0},
+     "under load until the next beat of this length, best the same at all members; 0us: the API's "
+     "default",
+     0},
     {"acknowledge", CONFIG_CHOICE, FIELD(acknowledge), "certified", 0, 0, level_choices,
      "level at which submissions that do not name one are answered", 0},
     {"export_stall", CONFIG_DURATION, FIELD(export_stall), "30s", 1000000, 0, NULL,
@@ -246,6 +248,7 @@ static void apply_core(struct core_parameters *ret, const struct settings *setti
     ret->rule = rules[settings->commit_rule];
     ret->header_delay_us_min = or_default(settings->header_delay_min, base.header_delay_us_min);
     ret->header_delay_us_max = or_default(settings->header_delay_max, base.header_delay_us_max);
+    ret->beat_us = or_default(settings->batch_delay_max, base.beat_us);
     ret->anchor_wait_us_min = or_default(settings->anchor_wait_min, base.anchor_wait_us_min);
     ret->idle_delay_us = or_default(settings->idle_delay, base.idle_delay_us);
     ret->retry_delay_us = or_default(settings->retry_delay, base.retry_delay_us);

@@ -102,8 +102,7 @@ static enum status history_decode(struct history *history,
     header_digest(&digest, &history->certificate.header);
     if (!digest_equal(&digest, &ref->digest)) return ERR_CORRUPT;
     if (verified) return OK;
-    return committee_verify_quorum(history->committee, SCOPE_HEADER, &digest,
-                                   &history->certificate.quorum);
+    return certificate_verify(&history->certificate, NULL, &digest, history->committee);
 }
 
 static enum status history_read_row(struct history *history,

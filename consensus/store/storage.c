@@ -8,7 +8,7 @@
 
 /* Least time from one group to the next: what comes meanwhile shares a write and a sync. On a disk that
  * is slower than this it changes nothing. */
-#define GROUP_US_MIN 3000u
+#define GROUP_US_MIN 1000u
 
 uint64_t storage_now_us(void)
 {

@@ -138,6 +138,7 @@ struct export
     struct saved *saved;
     struct tally tally;
     uint64_t started_ms;
+    bool uncovered; /* the last one written has its certificate in a later one */
     struct error_line error;
 };
 
@@ -147,11 +148,13 @@ static bool on_export_item(void *context, const struct verify_item *item, struct
     struct export *export = context;
     const uint64_t to = export->settings->to_id;
 
-    if ((to == 0 && item->preblock.timestamp >= export->started_ms) ||
-        (to != 0 && item->preblock.index > to)) {
+    const bool beyond =
+        to == 0 ? item->preblock.timestamp >= export->started_ms : item->preblock.index > to;
+    if (beyond && !export->uncovered) {
         event_base_loopbreak(export->base);
         return true;
     }
+    export->uncovered = !item->certified;
     add_up(&export->tally, &item->preblock, subdag.len);
     event_add(export->idle, &idle);
     if (saved_write(export->saved, subdag) != OK) {
@@ -261,6 +264,7 @@ struct import {
     struct certified *certified; /* NULL before the first item */
     struct tally tally;
     uint64_t before; /* last pre-block that was there */
+    uint64_t last;   /* of the file, when it is beyond that */
 };
 
 static bool on_import_item(void *context, const struct verify_item *item, struct bytes subdag)
@@ -284,6 +288,7 @@ static enum status import_item(struct import *import,
     if (subdag_open(&opened, subdag) != OK)
         return error_line_set(error, ERR_CORRUPT, "an item is no pre-block");
     if (opened.id <= import->before) return OK; /* it is there */
+    import->last = opened.id;
     if (import->certified == NULL) {
         if (import->before > 0 && opened.id > import->before + 1)
             return error_line_set(error, ERR_MISSING,
@@ -315,6 +320,9 @@ static enum status run_import(struct import *import,
         if ((status = import_item(import, committee, subdag, error)) != OK) return status;
     if (status == ERR_CORRUPT)
         return error_line_set(error, status, "the snapshot is damaged or cut");
+    if (import->last > archive_last(import->archive))
+        return error_line_set(error, ERR_QUORUM, "no certificate in it covers pre-block %" PRIu64,
+                              import->last);
     return OK;
 }
 

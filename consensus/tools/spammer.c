@@ -59,7 +59,7 @@ static const struct config_field fields[] = {
      "streams, with --rate or --max-rate", 'c'},
     {"group", CONFIG_U32, FIELD(group), "100", 1, 10000, NULL,
      "transactions per message, with --rate or --max-rate", 0},
-    {"window", CONFIG_SIZE, FIELD(window), "1MiB", 65536, 67108864, NULL,
+    {"window", CONFIG_SIZE, FIELD(window), "128KiB", 65536, 67108864, NULL,
      "bytes on their way per stream", 0},
     {"duration", CONFIG_DURATION, FIELD(duration), "0us", 0, 0, NULL,
      "stop after so long; 0us: never", 'd'},

@@ -23,6 +23,7 @@
 #include "consensus/mesh/queue.h"
 #include "consensus/order/ordering_record.h"
 #include "consensus/order/schedule.h"
+#include "tests/lib/certify.h"
 
 #define MEMBERS    4u
 #define CREATED_MS 1700000000000u
@@ -37,7 +38,7 @@ struct world {
     struct header header; /* of member 0, round 1 */
     struct digest header_digest;
     struct signature author_signature;
-    struct quorum quorum; /* of members 0, 1, 2 over the header */
+    struct certificate certificate; /* of the header, by members 0, 1, 2 */
     struct preblock preblock;
     struct digest preblock_digest;
 };
@@ -273,21 +274,26 @@ static void show_header(const struct world *world)
     print_hex("the author's signature", world->author_signature.bytes, 64);
 }
 
-static void make_vote(struct vote *ret_vote, const struct world *world)
+static void make_list(struct vote_list *ret_list, const struct world *world)
 {
-    *ret_vote = (struct vote){.header = world->header_digest, .round = 1, .author = 0, .voter = 1};
-    ret_vote->signature = world->quorum.signatures[1];
+    *ret_list = (struct vote_list){.round = 1, .voter = 1, .headers = {world->header_digest}};
+    ret_list->signature = world->certificate.quorum.signatures[1];
 }
 
 static void show_vote(const struct world *world)
 {
-    uint8_t memory[VOTE_BYTES];
+    uint8_t memory[VOTE_LIST_BYTES_MAX];
     struct writer writer = writer_make(memory, sizeof memory);
-    struct vote vote;
+    struct vote_list list;
+    struct digest root;
 
-    make_vote(&vote, world);
-    vote_encode(&writer, &vote);
-    print_written("vote of member 1: header digest | round | author | voter | signature", &writer);
+    make_list(&list, world);
+    vote_list_digest(&root, &list, &world->committee);
+    print_digest("digest of round | root of the tree over this header digest and three times zeros",
+                 &root);
+    vote_list_encode(&writer, &list);
+    print_written("vote list of member 1: round | voter | 01 | author | header digest | signature",
+                  &writer);
 }
 
 static void show_certificate(const struct world *world)
@@ -295,11 +301,14 @@ static void show_certificate(const struct world *world)
     uint8_t memory[CERTIFICATE_BYTES_MAX];
     struct writer writer = writer_make(memory, sizeof memory);
 
-    quorum_encode(&writer, &world->quorum);
+    quorum_encode(&writer, &world->certificate.quorum);
     print_written("quorum of members 0, 1, 2: 03 | 00 01 02 | 03 | 3 x signature", &writer);
     writer = writer_make(memory, sizeof memory);
+    vote_paths_encode(&writer, &world->certificate.paths, world->certificate.quorum.count);
+    print_written("paths; member 0 signed the header: 02 | 01 | 2 x digest | 00 01 01", &writer);
+    writer = writer_make(memory, sizeof memory);
     header_encode(&writer, &world->header);
-    printf("certificate: the header above (%zu bytes) | this quorum\n", writer.len);
+    printf("certificate: the header above (%zu bytes) | this quorum | these paths\n", writer.len);
 }
 
 static void show_leaders(const struct world *world)
@@ -392,16 +401,13 @@ static void show_long_frames(const struct world *world)
     static uint8_t row[CERTIFICATE_BYTES_MAX + 1];
     struct writer writer = writer_make(memory, sizeof memory);
     struct writer value = writer_make(row, sizeof row);
-    static struct certificate certificate;
     struct wire_answer answer;
     struct quorum quorum;
     struct bytes body;
 
-    certificate.header = world->header;
-    certificate.quorum = world->quorum;
     wire_write_header(&writer, &world->header, &world->author_signature);
     print_frame_head("HEADER", &writer);
-    certificate_row_write(&value, &certificate, true);
+    certificate_row_write(&value, &world->certificate, true);
     wire_answer_begin(&answer, memory, &world->committee);
     CHECK(wire_answer_append(&answer, writer_view(&value)));
     body = wire_answer_finish(&answer, true);
@@ -413,7 +419,7 @@ static void show_long_frames(const struct world *world)
     wire_write_preblock_certificate(&writer, &world->preblock, &quorum);
     print_frame_head("PREBLOCK_CERTIFICATE", &writer);
     writer = writer_make(memory, sizeof memory);
-    wire_write_rejoin_answer(&writer, 0x1122334455667788u, &certificate);
+    wire_write_rejoin_answer(&writer, 0x1122334455667788u, &world->certificate);
     print_frame_head("REJOIN_ANSWER to nonce 1122334455667788", &writer);
 }
 
@@ -424,11 +430,11 @@ static void show_control_frames(const struct world *world)
     struct vertex_ref ref = {.round = 1, .author = 0, .digest = world->header_digest};
     struct wire_position position = {.quorum_round = 9, .anchor_round = 7, .certified_index = 3};
     struct wire_attestation attestation = {.index = 1, .digest = world->preblock_digest};
-    struct vote vote;
+    struct vote_list list;
 
-    make_vote(&vote, world);
-    wire_write_vote(&writer, &vote);
-    print_frame("VOTE", &writer);
+    make_list(&list, world);
+    wire_write_votes(&writer, &list);
+    print_frame("VOTES", &writer);
     writer = writer_make(memory, sizeof memory);
     crypto_sign(&attestation.signature, SCOPE_PREBLOCK, &world->preblock_digest, &world->keys[0]);
     wire_write_attestation(&writer, &attestation);
@@ -536,7 +542,7 @@ static void show_limits(const struct world *world)
            WIRE_ANSWER_BYTES_MAX);
     printf("| send queue of a link: control; bulk, bytes; frames | %u; %u; %u |\n",
            MESH_CONTROL_QUEUE_BYTES_MAX, MESH_BULK_QUEUE_BYTES_MAX, MESH_QUEUE_FRAMES_MAX);
-    printf("| submissions not certified: batches; bytes | %u; %u |\n", API_BATCHES_IN_FLIGHT_MAX,
+    printf("| submissions not ordered: batches; bytes | %u; %u |\n", API_BATCHES_IN_FLIGHT_MAX,
            API_BYTES_IN_FLIGHT_MAX);
     printf("| calls per port; waiting submissions; export streams | %u; %u; %u |\n", API_CALLS_MAX,
            API_WAITING_CALLS_MAX, API_EXPORTS_MAX);
@@ -624,7 +630,8 @@ int main(int argc, char **argv)
     make_committee(&world);
     make_batch(&world);
     make_header(&world);
-    sign_quorum(&world.quorum, &world, SCOPE_HEADER, &world.header_digest);
+    world.certificate.header = world.header;
+    certify_header(&world.certificate, &world.committee, world.keys, 3);
     make_preblock(&world);
     if (argc == 2 && strcmp(argv[1], "pages") == 0) {
         show_pages();

@@ -167,14 +167,19 @@ def build():
     payload = [batch_digest + uint(0, 4) + uint(1, 8)]
     header = uint(0, 2) + uint(1, 8) + uint(0, 8) + uint(CREATED, 8) + vec(payload) + vec([]) + vec(sorted(genesis))
     header_digest = digest(header)
-    signatures = [sign(seed, 6, header_digest) for seed in SEEDS[:3]]
+    path = [bytes(32), digest(bytes(64))]
+    votes_root = digest(uint(1, 8) + digest(digest(header_digest + path[0]) + path[1]))
+    signatures = [sign(SEEDS[0], 6, header_digest)] + [sign(seed, 7, votes_root) for seed in SEEDS[1:3]]
+    paths = uint(2, 1) + vec([b"".join(path)]) + bytes([0, 1, 1])
     quorum = vec([b"\0", b"\1", b"\2"]) + vec(signatures)
     vertex = uint(1, 8) + uint(0, 2) + header_digest
-    vote = header_digest + uint(1, 8) + uint(0, 2) + uint(1, 2) + signatures[1]
+    vote = uint(1, 8) + uint(1, 2) + vec([uint(0, 2) + header_digest]) + signatures[1]
     out["header of member 0, round 1, with the batch above"] = header
     out["header digest"] = header_digest
     out["the author's signature"] = signatures[0]
-    out["vote of member 1: header digest | round | author | voter | signature"] = vote
+    out["digest of round | root of the tree over this header digest and three times zeros"] = votes_root
+    out["vote list of member 1: round | voter | 01 | author | header digest | signature"] = vote
+    out["paths; member 0 signed the header: 02 | 01 | 2 x digest | 00 01 01"] = paths
     out["quorum of members 0, 1, 2: 03 | 00 01 02 | 03 | 3 x signature"] = quorum
 
     manifest = page_tree(batch_digest)[1]
@@ -202,10 +207,10 @@ def build():
     nonce = uint(0x1122334455667788, 8)
     attestation = uint(1, 8) + preblock_digest + uint(0, 2) + attestations[0]
     out["HELLO of member 2 on its control link, nonce 1122334455667788"] = frame(
-        bytes([66]) + uint(1, 2) + committee + uint(2, 2) + b"\0" + nonce
+        bytes([66]) + uint(2, 2) + committee + uint(2, 2) + b"\0" + nonce
     )
     out["HELLO_ACK, the answer"] = frame(bytes([67]) + nonce)
-    out["VOTE"] = frame(bytes([2]) + vote)
+    out["VOTES"] = frame(bytes([2]) + vote)
     out["ATTESTATION of member 0 for pre-block 1"] = frame(bytes([4]) + attestation)
     out["WANT, one certificate"] = frame(bytes([5]) + vec([vertex]))
     out["WANT_RANGE after round 8"] = frame(bytes([6]) + uint(8, 8))
@@ -220,9 +225,9 @@ def build():
     out["WANT_BATCH"] = frame(bytes([33]) + batch_digest)
     long_frames = {
         "HEADER": bytes([1]) + header + signatures[0],
-        "CERTIFICATES, one, complete": bytes([3, 1]) + vec([header + quorum]),
+        "CERTIFICATES, one, complete": bytes([3, 1]) + vec([header + quorum + paths]),
         "PREBLOCK_CERTIFICATE": bytes([9]) + preblock + certificate,
-        "REJOIN_ANSWER to nonce 1122334455667788": bytes([12]) + nonce + vec([header + quorum]),
+        "REJOIN_ANSWER to nonce 1122334455667788": bytes([12]) + nonce + vec([header + quorum + paths]),
     }
     for label, body in long_frames.items():
         whole = frame(body)

@@ -55,10 +55,11 @@ static void check_answers(const uint8_t *data, size_t size)
     bool verified;
 
     if (header_row_read(&header, &signature, value) == OK) {
-        struct bytes body = wire_header_body(memory, value);
+        struct bytes body = wire_proof_body(memory, value, false);
         struct reader reader = reader_make(body.data, body.len);
         struct header again;
-        CHECK(reader_u8(&reader) == WIRE_HEADER);
+        CHECK(reader_u8(&reader) == WIRE_PROOF);
+        CHECK(reader_u8(&reader) == 0);
         header_decode(&again, &reader);
         CHECK(reader.left == sizeof signature.bytes);
         CHECK(memcmp(reader.next, signature.bytes, sizeof signature.bytes) == 0);

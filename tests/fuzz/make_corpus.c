@@ -88,15 +88,13 @@ static void save_headers(void)
 
 static void save_fixed(void)
 {
-    struct vote vote;
+    struct vote_list vote = {.round = 9, .voter = 2};
     struct preblock preblock;
-    memset(&vote, 0x21, sizeof vote);
-    vote.author = 1;
-    vote.voter = 2;
+    memset(&vote.headers[1], 0x21, 3 * sizeof vote.headers[0]);
     struct writer writer = writer_make(memory, sizeof memory);
-    vote_encode(&writer, &vote);
+    vote_list_encode(&writer, &vote);
     corpus_save_writer("vote", "usual", &writer);
-    memory[41] = 1; /* author 257 */
+    memory[12] = 1; /* author 257 */
     corpus_save_writer("vote", "author_too_large", &writer);
 
     memset(&preblock, 0x42, sizeof preblock);
@@ -194,7 +192,7 @@ static void save_texts(void)
 /* Rows of the store, ordering records and exported sub-DAGs. */
 static void save_records(void)
 {
-    struct certificate certificate = {make_header(2, 5), make_quorum(5)};
+    struct certificate certificate = {.header = make_header(2, 5), .quorum = make_quorum(5)};
     struct vertex_ref refs[2] = {{.round = 8, .author = 1}, {.round = 9, .author = 2}};
     struct preblock_batch batches[2] = {{.bytes = 100, .transactions = 1}, {.bytes = 7}};
     struct preblock preblock = {.index = 1, .round = 9, .batches = 2};
@@ -296,14 +294,14 @@ static void save_core_scripts(void)
         add_frame(&script, (uint8_t)i, &frame);
     }
     corpus_save_writer("core", "headers", &script);
-    for (authority_t author = 1; author < 4; author++) {
-        for (authority_t voter = 1; voter < 4; voter++) {
-            struct vote vote = {digests[author], 1, author, voter, {{0}}};
-            struct writer frame = writer_make(frame_memory, sizeof frame_memory);
-            crypto_sign(&vote.signature, SCOPE_HEADER, &digests[author], &secrets[voter]);
-            wire_write_vote(&frame, &vote);
-            add_frame(&script, (uint8_t)voter, &frame);
-        }
+    for (authority_t voter = 1; voter < 4; voter++) {
+        struct vote_list list = {1, voter, {{{0}}, digests[1], digests[2], digests[3]}, {{0}}};
+        struct writer frame = writer_make(frame_memory, sizeof frame_memory);
+        struct digest root;
+        vote_list_digest(&root, &list, &committee);
+        crypto_sign(&list.signature, SCOPE_VOTES, &root, &secrets[voter]);
+        wire_write_votes(&frame, &list);
+        add_frame(&script, (uint8_t)voter, &frame);
     }
     corpus_save_writer("core", "round_1", &script);
 

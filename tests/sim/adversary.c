@@ -16,6 +16,9 @@
 /* Of so many headers with a batch one says of it what its bytes do not. */
 #define LIES_PPM 50000u
 
+/* Of so many headers and vote lists one reaches some members with a signature that is none. */
+#define UNSIGNED_PPM 100000u
+
 /* ---- choosing -------------------------------------------------------------------------------- */
 
 void adversary_choose(struct world *world)
@@ -25,7 +28,7 @@ void adversary_choose(struct world *world)
 
     adversary->random = random_make(world->options.seed, 5);
     for (authority_t i = 0; i < world->options.nodes; i++) {
-        if (!(world->options.byzantine >> i & 1)) continue;
+        if (!((uint64_t)world->options.byzantine >> i & 1)) continue;
         world->nodes[i].byzantine = true;
         adversary->members[adversary->count++] = i;
         adversary->passive = true;
@@ -80,15 +83,22 @@ static bool has(const struct world *world, enum sim_fault fault)
     return sim_options_has(&world->options, fault);
 }
 
-/* Sends to the nodes of the set, without those the member withholds from. */
+/* Sends a signed message to the nodes of the set, without those the member withholds from. */
 static void send_to(struct world *world, authority_t member, uint32_t nodes, struct packet *packet)
 {
+    struct random *random = &world->adversary.random;
     uint32_t victims = has(world, FAULT_WITHHOLD) ? world->adversary.victims[member] : 0;
+    uint32_t cheated = has(world, FAULT_JUNK) && random_chance(random, UNSIGNED_PPM)
+                           ? (uint32_t)random_u64(random)
+                           : 0;
 
     if (world->adversary.silent_until_us[member] > world->now_us) return;
+    struct packet *garbage = packet_new(packet->data, packet->len);
+    garbage->data[garbage->len - 1] ^= 1;
     for (authority_t peer = 0; peer < world->options.nodes; peer++)
         if (peer != member && (nodes & ~victims) >> peer & 1)
-            network_send(world, member, peer, packet, false);
+            network_send(world, member, peer, cheated >> peer & 1 ? garbage : packet, false);
+    packet_unref(garbage);
 }
 
 void adversary_vote(struct world *world,
@@ -96,15 +106,20 @@ void adversary_vote(struct world *world,
                     const struct known_header *header,
                     uint32_t nodes)
 {
-    uint8_t body[1 + VOTE_BYTES] = {WIRE_VOTE};
-    struct vote vote = {
-        .header = header->digest, .round = header->round, .author = header->author, .voter = voter};
-    struct writer writer = writer_make(body + 1, VOTE_BYTES);
+    struct vote_list list = {.round = header->round, .voter = voter};
+    const struct known_header *other = registry_round(&world->registry, header->round);
 
-    crypto_sign(&vote.signature, SCOPE_HEADER, &vote.header, &world->keys[voter]);
-    vote_encode(&writer, &vote);
-    CHECK(!writer.failed);
-    struct packet *packet = packet_new(body, sizeof body);
+    for (; other != NULL; other = other->next_in_round) {
+        struct digest *vote = &list.headers[other->author];
+
+        if (!authority_set_has(&other->voters, voter)) continue;
+        if (!vote_is_given(vote) ||
+            (!world->adversary.passive && random_chance(&world->adversary.random, 500000)))
+            *vote = other->digest;
+    }
+    list.headers[header->author] = header->digest;
+    votes_sign(&list, world);
+    struct packet *packet = votes_packet(&list);
     registry_note(world, packet);
     send_to(world, voter, nodes, packet);
     packet_unref(packet);
@@ -115,7 +130,6 @@ static void schedule_votes(struct world *world, const struct known_header *heade
     struct adversary *adversary = &world->adversary;
 
     for (uint32_t i = 0; i < adversary->count; i++) {
-        if (adversary->members[i] == header->author) continue;
         uint64_t delay = random_below(&adversary->random, 2 * world->options.delay_us_mean) + 1;
         queue_push(&world->queue, (struct sim_event){.time_us = world->now_us + delay,
                                                      .kind = SIM_ADVERSARY,
@@ -364,7 +378,7 @@ void adversary_control(struct world *world, const struct sim_event *event)
     else if (is_range || packet->data[0] == WIRE_WANT)
         junk_answer(world, event->node, event->peer);
     if (packet->data[0] == WIRE_WANT_CHECKPOINT) junk_checkpoint(world, event->node, event->peer);
-    if (packet->data[0] == WIRE_WANT_RECORDS) junk_record(world, event->node, event);
+    if (packet->data[0] == WIRE_WANT_RECORDS) junk_record(world, event->node, event->peer, packet);
 }
 
 void adversary_bulk(struct world *world, const struct sim_event *event)

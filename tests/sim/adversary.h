@@ -62,7 +62,7 @@ struct packet *adversary_header(struct world *world,
                                 uint64_t batch,
                                 struct known_header **ret_header);
 
-/* Sends a vote of `voter` for `header` to the nodes of the set. */
+/* Sends a list of `voter`, with `header` and what it has voted for in that round (of twins any one), to the nodes of the set. */
 void adversary_vote(struct world *world,
                     authority_t voter,
                     const struct known_header *header,

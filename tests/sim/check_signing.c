@@ -39,17 +39,21 @@ static void check_header(struct sim_node *node, const struct packet *packet)
     record(node, SIGNED_VOTE, round, author, &digest);
 }
 
-static void check_vote(struct sim_node *node, const struct packet *packet)
+/* A vote is judged when it leaves for the first time: later lists repeat it. */
+static void check_list(struct sim_node *node, const struct packet *packet)
 {
-    struct reader reader = reader_make(packet->data + 1, packet->len - 1u);
-    struct vote vote;
+    struct vote_list list;
 
-    vote_decode(&vote, &reader);
-    if (!reader_done(&reader))
-        world_fail(node->world, FAILURE_SAFETY, "node %u sends a broken vote", node->index);
-    if (vote.voter != node->index) return;
-    record(node, SIGNED_VOTE, vote.round, vote.author, &vote.header);
-    check_votes_message(node, &vote.header);
+    if (!votes_read(&list, packet) || list.voter != node->index)
+        world_fail(node->world, FAILURE_SAFETY, "node %u sends a broken vote list", node->index);
+    for (authority_t a = 0; a < node->world->committee.count; a++) {
+        const struct known_header *known = registry_find(&node->world->registry, &list.headers[a]);
+
+        if (!vote_is_given(&list.headers[a])) continue;
+        record(node, SIGNED_VOTE, list.round, a, &list.headers[a]);
+        if (a != node->index && (known == NULL || !authority_set_has(&known->voters, node->index)))
+            check_votes_message(node, &list.headers[a]);
+    }
 }
 
 static void check_attestation(struct sim_node *node, const struct packet *packet)
@@ -69,6 +73,6 @@ void check_signing_message(struct sim_node *node, const struct packet *packet)
 {
     if (packet->len == 0) return;
     if (packet->data[0] == WIRE_HEADER) check_header(node, packet);
-    if (packet->data[0] == WIRE_VOTE) check_vote(node, packet);
+    if (packet->data[0] == WIRE_VOTES) check_list(node, packet);
     if (packet->data[0] == WIRE_ATTESTATION) check_attestation(node, packet);
 }

@@ -7,7 +7,9 @@
 
 #define WINDOW_US 1000000u
 
-static uint64_t verified; /* signatures, by all cores */
+static uint64_t verified; /* signatures, by cores and checkers */
+static uint64_t verified_in_steps;
+static uint64_t made;
 
 /* The linker puts it before every call of crypto_verify (--wrap). */
 bool __real_crypto_verify(enum crypto_scope scope,
@@ -26,6 +28,30 @@ bool __wrap_crypto_verify(enum crypto_scope scope,
 {
     verified++;
     return __real_crypto_verify(scope, digest, key, signature);
+}
+
+void __real_crypto_sign(struct signature *ret_signature,
+                        enum crypto_scope scope,
+                        const struct digest *digest,
+                        const struct secret_key *key);
+void __wrap_crypto_sign(struct signature *ret_signature,
+                        enum crypto_scope scope,
+                        const struct digest *digest,
+                        const struct secret_key *key);
+
+void __wrap_crypto_sign(struct signature *ret_signature,
+                        enum crypto_scope scope,
+                        const struct digest *digest,
+                        const struct secret_key *key)
+{
+    made++;
+    __real_crypto_sign(ret_signature, scope, digest, key);
+}
+
+void check_work_signatures(uint64_t *ret_verified, uint64_t *ret_made)
+{
+    *ret_verified = verified_in_steps;
+    *ret_made = made;
 }
 
 /* Adds, and fails above a bound. */
@@ -60,6 +86,7 @@ struct work_step check_work_begin(const struct sim_node *node, const struct core
 
 void check_work_end(struct sim_node *node, const struct work_step *step)
 {
+    verified_in_steps += verified - step->verified;
     add(node, step->cause, (struct work_done){.checks = verified - step->verified});
 }
 

@@ -2,6 +2,7 @@
  *
  *   check_agreement   pre-blocks and ordering records are equal at all nodes, by number, for ever
  *   check_signing     one header, one vote, one attestation per slot in a member's whole life
+ *   check_shown       what is passed on holds before a third party
  *   check_memory      who is shown a signature of its own that its store does not know stops
  *   check_votes       votes only for headers that keep the rules of voting
  *   check_order       parents are ordered before children or lie below the floor; the leader is
@@ -114,7 +115,7 @@ void check_clients_end(struct world *world);
 void check_rot_batch(const struct sim_node *node, uint64_t batch);
 
 /* A control message leaves the machine of an honest member. */
-void check_rot_message(const struct sim_node *node, const struct packet *packet);
+void check_shown_message(const struct sim_node *node, const struct packet *packet);
 
 /* No batch that was seen to have rotted is missing while an honest member that lives has it. */
 bool check_rot_is_repaired(const struct sim_node *node);
@@ -124,6 +125,9 @@ void check_print_batch(const struct world *world, const struct sim_batch *batch)
 
 struct work_step check_work_begin(const struct sim_node *node, const struct core_event *event);
 void check_work_end(struct sim_node *node, const struct work_step *step);
+
+/* Signatures that cores checked, and that anybody made, since the program began. */
+void check_work_signatures(uint64_t *ret_verified, uint64_t *ret_made);
 
 /* An answer from the store, to `peer`. */
 void check_work_served(struct sim_node *node, authority_t peer, size_t rows, size_t bytes);

@@ -167,16 +167,17 @@ static size_t relabelled_vote(struct world *world, authority_t member)
     struct writer writer = writer_make(body, sizeof body);
 
     if (header == NULL) return noise(random);
-    struct vote vote = {.header = header->digest, .round = header->round, .author = header->author};
-    vote.voter = member;
-    crypto_sign(&vote.signature, SCOPE_HEADER, &vote.header, &world->keys[member]);
+    struct vote_list list = {.round = header->round, .voter = member};
     uint64_t what = random_below(random, 4);
-    if (what == 0) vote.round += random_between(random, 1, 1000);
-    if (what == 1) vote.author = (authority_t)random_below(random, world->committee.count + 2);
-    if (what == 2) vote.voter = (authority_t)random_below(random, world->committee.count + 2);
-    if (what == 3) vote.signature.bytes[random_below(random, 64)] ^= 1;
-    writer_u8(&writer, WIRE_VOTE);
-    vote_encode(&writer, &vote);
+    list.headers[what == 1 ? (header->author + 1 + random_below(random, 3)) : header->author] =
+        header->digest;
+    votes_sign(&list, world);
+    if (what == 0) list.round += random_between(random, 1, 1000);
+    if (what == 2)
+        list.voter = (authority_t)((member + 1 + random_below(random, world->committee.count + 1)) %
+                                   (world->committee.count + 2));
+    if (what == 3) list.signature.bytes[random_below(random, 64)] ^= 1;
+    wire_write_votes(&writer, &list);
     return writer.len;
 }
 
@@ -234,6 +235,7 @@ static size_t forged_certificate(struct world *world, authority_t member)
     if (known == NULL) return noise(random);
     struct reader reader = reader_make(known->packet->data + 1, known->packet->len - 1u - 64u);
     header_decode(&certificate.header, &reader);
+    certificate_begin(&certificate, &world->committee);
     certificate.quorum.count = (uint32_t)random_between(random, 1, world->committee.count);
     bool repeated = random_chance(random, 500000); /* one signer, as often as a quorum needs */
     for (uint32_t i = 0; i < certificate.quorum.count; i++) {

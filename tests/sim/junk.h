@@ -7,7 +7,7 @@
 #include "common/format/types.h"
 
 struct world;
-struct sim_event;
+struct packet;
 
 /* Sends one such message to a random member. */
 void junk_send(struct world *world, authority_t member);
@@ -24,7 +24,10 @@ void junk_range(struct world *world, authority_t member, authority_t asker);
 
 /* Somebody asked the member for a checkpoint, or for ordering records (junk_checkpoint.c). */
 void junk_checkpoint(struct world *world, authority_t member, authority_t asker);
-void junk_record(struct world *world, authority_t member, const struct sim_event *event);
+void junk_record(struct world *world,
+                 authority_t member,
+                 authority_t asker,
+                 const struct packet *question);
 
 /* A signature that belongs to no checkpoint. */
 void junk_checkpoint_signature(struct world *world, authority_t member, authority_t target);

@@ -129,11 +129,14 @@ static struct bytes real_record(struct world *world, round_t round)
     return (struct bytes){NULL, 0};
 }
 
-void junk_record(struct world *world, authority_t member, const struct sim_event *event)
+void junk_record(struct world *world,
+                 authority_t member,
+                 authority_t asker,
+                 const struct packet *question)
 {
     static uint8_t body[WIRE_RECORD_BYTES_MAX];
     struct random *random = &world->adversary.random;
-    struct reader reader = reader_make(event->packet->data + 1, event->packet->len - 1u);
+    struct reader reader = reader_make(question->data + 1, question->len - 1u);
     round_t round = reader_u64(&reader);
     uint32_t offset = reader_u32(&reader);
     /* In one way for a while: a history of its own is worth nothing but whole. */
@@ -147,7 +150,7 @@ void junk_record(struct world *world, authority_t member, const struct sim_event
     (void)wire_record_body(&made, body, round, offset, value,
                            what > 1 && random_chance(random, 500000));
     if (what == 4 && made.len > 18) body[18 + random_below(random, made.len - 18)] ^= 1;
-    send_body(world, member, event->peer, made);
+    send_body(world, member, asker, made);
 }
 
 /* A signature on a checkpoint that nobody made, or a bad one on a real one. */

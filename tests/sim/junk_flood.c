@@ -28,6 +28,7 @@ static void write_forged_quorum(struct writer *writer,
 static void write_certificates(struct writer *writer, struct world *world, authority_t member)
 {
     static struct header header;
+    const struct vote_paths none = {.depth = vote_tree_depth(&world->committee)};
 
     header = (struct header){
         .author = member, .round = world->registry.top_round + 1, .epoch = world->committee.epoch};
@@ -41,6 +42,7 @@ static void write_certificates(struct writer *writer, struct world *world, autho
         header_digest(&digest, &header);
         header_encode(writer, &header);
         write_forged_quorum(writer, world, member, SCOPE_HEADER, &digest);
+        vote_paths_encode(writer, &none, world->committee.count);
     }
 }
 

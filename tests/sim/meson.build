@@ -9,6 +9,7 @@ sim_sources = files(
   'check_order.c',
   'check_progress.c',
   'check_rot.c',
+  'check_shown.c',
   'check_signing.c',
   'check_votes.c',
   'check_work.c',
@@ -30,6 +31,7 @@ sim_sources = files(
   'rot.c',
   'slot_map.c',
   'table.c',
+  'votes.c',
   'world.c',
 )
 sim_parts = static_library('sim_parts', sim_sources, include_directories: root)
@@ -41,11 +43,13 @@ test('sim_parts',
     'queue.c', 'random.c', 'table.c', include_directories: root, dependencies: [cmocka, threads]),
   suite: 'unit')
 
-count_checks = '-Wl,--wrap=crypto_verify' # check_work.c
+count_checks = '-Wl,--wrap=crypto_verify,--wrap=crypto_sign' # check_work.c
 sim_link = declare_dependency(link_with: [sim_parts, sim_crypto_fast], include_directories: root, link_args: count_checks,
   dependencies: consensus_core_dep)
 sim = executable('sim', 'main.c', include_directories: root, dependencies: sim_link)
 scenario_latency = executable('scenario_latency', 'scenario_latency.c',
+  include_directories: root, dependencies: sim_link)
+scenario_cost = executable('scenario_cost', 'scenario_cost.c',
   include_directories: root, dependencies: sim_link)
 scenario_heal = executable('scenario_heal', 'scenario_heal.c',
   include_directories: root, dependencies: sim_link)
@@ -86,7 +90,7 @@ mutated_files = [
   'common/format/codec.c', 'common/format/committee.c', 'consensus/order/commit_rule.c', 'consensus/core/batches.c',
   'consensus/core/certificates.c', 'consensus/core/checkpoints.c', 'consensus/core/core.c',
   'consensus/core/ordering.c', 'consensus/core/propose.c', 'consensus/core/proposer.c', 'consensus/core/restore.c',
-  'consensus/core/sync.c', 'consensus/core/votes.c',
+  'consensus/core/sync.c', 'consensus/core/lists.c', 'consensus/core/certifier.c', 'common/format/votes.c',
   'consensus/order/dag.c', 'consensus/order/dag_walk.c', 'consensus/order/executed.c',
   'consensus/order/orderer.c', 'consensus/core/recovery.c', 'consensus/core/rejoin.c',
   'consensus/order/schedule.c', 'consensus/core/voter.c',
@@ -99,14 +103,15 @@ foreach file : mutated_files
 endforeach
 mutated_sources = custom_target('mutated_sources', output: mutated_outputs, depend_files: mutated_inputs,
   command: [find_program('mutate.py'), files('mutations.ini'), meson.project_source_root(), '@OUTDIR@', mutated_files])
-foreach program : ['sim', 'scenario_fast_commit', 'scenario_hole', 'scenario_orphan', 'scenario_shunned', 'scenario_withheld']
-  executable(program + '_mutated', program == 'sim' ? 'main.c' : program + '.c', 'mutation.c', mutated_sources,
-    include_directories: root, dependencies: sim_link, override_options: ['werror=false', 'warning_level=0'])
+sim_mutated_parts = static_library('sim_mutated_parts', 'mutation.c', mutated_sources, include_directories: root,
+  override_options: ['werror=false', 'warning_level=0'])
+foreach program : ['sim', 'scenario_fast_commit', 'scenario_heal', 'scenario_hole', 'scenario_orphan', 'scenario_return',
+    'scenario_shunned', 'scenario_withheld']
+  executable(program + '_mutated', program == 'sim' ? 'main.c' : program + '.c',
+    objects: sim_mutated_parts.extract_all_objects(recursive: false), dependencies: sim_link)
 endforeach
 executable('sim_narrow_mutated', 'main.c', 'mutation.c', mutated_sources, c_args: narrow,
   include_directories: root, dependencies: sim_narrow_link, override_options: ['werror=false', 'warning_level=0'])
-executable('sim_shallow_mutated', 'main.c', 'mutation.c', mutated_sources, c_args: shallow,
-  include_directories: root, dependencies: sim_shallow_link, override_options: ['werror=false', 'warning_level=0'])
 
 # The same with real hashes and signatures.
 sim_sodium = executable('sim_sodium', 'main.c', include_directories: root, link_with: sim_parts, link_args: count_checks,
@@ -177,6 +182,7 @@ foreach nodes : ['4', '7']
 endforeach
 # About the checkers and about time, not about memory: not in the sanitizer builds.
 if get_option('b_sanitize') == 'none'
+  test('sim_cost', scenario_cost, suite: 'sim', timeout: 240)
   test('sim_heal', scenario_heal, suite: 'sim', timeout: 120)
   test('sim_mutations', find_program('mutations.py'),
     args: ['--programs', meson.current_build_dir(), '--jobs', '1'], suite: 'sim', timeout: 600, priority: 1)

@@ -140,6 +140,32 @@ static void launch(struct world *world,
                                                  .packet = packet_ref(packet)});
 }
 
+/* One list for each time at which votes of this one come. */
+static void launch_votes(struct world *world,
+                         authority_t to,
+                         const struct vote_list *list,
+                         uint64_t delay)
+{
+    struct vote_list part = {.round = list->round, .voter = list->voter};
+    uint64_t next;
+
+    for (uint64_t late = 0; late != ROUTE_DROP; late = next) {
+        next = ROUTE_DROP;
+        for (authority_t a = 0; a < world->options.nodes; a++) {
+            const uint64_t at = vote_is_given(&list->headers[a])
+                                    ? world->route_vote(to, list->round, a)
+                                    : ROUTE_DROP;
+
+            if (at == late) part.headers[a] = list->headers[a];
+            if (at > late) next = u64_min(next, at);
+        }
+        votes_sign(&part, world);
+        struct packet *packet = votes_packet(&part);
+        launch(world, list->voter, to, packet, false, delay + late);
+        packet_unref(packet);
+    }
+}
+
 static bool is_lost(struct world *world, const struct link *link, bool bulk)
 {
     if (link->blocked) return true;
@@ -156,6 +182,7 @@ void network_send(struct world *world,
 {
     struct link *link = &world->network.links[to][from];
     uint64_t delay = ROUTE_USUAL;
+    struct vote_list list;
 
     CHECK(from != to);
     CHECK(to < world->options.nodes);
@@ -169,7 +196,10 @@ void network_send(struct world *world,
     if (delay == ROUTE_USUAL) delay = draw_delay(world, link);
     if (bulk && packet->batch != UINT64_MAX && !world->options.steady)
         delay += registry_batch(&world->registry, packet->batch)->bytes / BULK_BYTES_PER_MS * 1000;
-    launch(world, from, to, packet, bulk, delay);
+    if (world->route_vote != NULL && votes_read(&list, packet))
+        launch_votes(world, to, &list, delay);
+    else
+        launch(world, from, to, packet, bulk, delay);
     if (!bulk && !world->healed && sim_options_has(&world->options, FAULT_DUPLICATE) &&
         random_chance(&world->random, 20000))
         launch(world, from, to, packet, bulk, draw_delay(world, link));

@@ -48,7 +48,7 @@ static void on_trace(void *context, const struct core_trace *trace)
     char text[256];
 
     world_note(node->world, (uint64_t)trace->kind << 56 ^ trace->round << 16 ^ trace->value);
-    if (!(node->world->options.trace_nodes >> node->index & 1)) return;
+    if (!((uint64_t)node->world->options.trace_nodes >> node->index & 1)) return;
     struct core_trace shown = *trace;
     shown.now_us = node->world->now_us;
     core_trace_text(text, sizeof text, &shown);
@@ -59,7 +59,7 @@ void node_note_life(const struct sim_node *node, const char *what)
 {
     uint64_t now_us = node->world->now_us;
 
-    if (!(node->world->options.trace_nodes >> node->index & 1)) return;
+    if (!((uint64_t)node->world->options.trace_nodes >> node->index & 1)) return;
     printf("node %u: %llu.%03llu ---- %s, life %u\n", node->index,
            (unsigned long long)(now_us / 1000), (unsigned long long)(now_us % 1000), what,
            node->life);
@@ -230,6 +230,9 @@ static void node_step(struct sim_node *node, struct core_event *event)
     count_step(node);
     event->now_us = node_now_us(node);
     event->wall_ms = node_wall_ms(node);
+    /* With slow nodes, each changes its tempo every second. */
+    if (sim_options_has(&node->world->options, FAULT_SLOW_NODE))
+        event->slower = (uint32_t)((node->world->now_us / 1000000 + node->index) % 3);
     struct work_step work = check_work_begin(node, event);
     struct core_actions actions = core_step(node->core, event);
     check_work_end(node, &work);

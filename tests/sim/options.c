@@ -159,7 +159,7 @@ static bool parse_nodes(uint32_t *ret_set, const char *text)
     while (*text != '\0') {
         char *end = NULL;
         unsigned long node = strtoul(text, &end, 10);
-        if (end == text || node >= SIM_NODES_MAX || (*end != ',' && *end != '\0')) {
+        if (end == text || node >= SIM_FAULTY_NODES_MAX || (*end != ',' && *end != '\0')) {
             fprintf(stderr, "sim: --trace: '%s' is not a list of nodes\n", text);
             return false;
         }
@@ -183,7 +183,7 @@ struct number_option {
     }
 static const struct number_option numbers[] = {
     NUMBER("--seed", seed, 0, UINT64_MAX),
-    NUMBER("--nodes", nodes, 2, SIM_NODES_MAX),
+    NUMBER("--nodes", nodes, 2, SIM_FAULTY_NODES_MAX),
     NUMBER("--seconds", seconds, 0, 1000000),
     NUMBER("--heal", heal_seconds, 1, 1000000),
     NUMBER("--stride", stride, 1, 2),

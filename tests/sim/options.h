@@ -7,7 +7,10 @@
 #include "common/format/base.h"
 #include "consensus/order/commit_rule.h"
 
-#define SIM_NODES_MAX 32u
+#define SIM_NODES_MAX 50u
+
+/* Faults and adversaries name members by the bits of one word. */
+#define SIM_FAULTY_NODES_MAX 32u
 
 /* Faults of the safety phase. Those in the second group belong to Byzantine members. */
 #define SIM_FAULT_TABLE(X)                                                                   \

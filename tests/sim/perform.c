@@ -8,7 +8,6 @@
 #include "tests/sim/world.h"
 
 static uint8_t answer_memory[WIRE_ANSWER_BYTES_MAX];
-static uint8_t header_memory[HEADER_BYTES_MAX + 65];
 static uint8_t proof_memory[CERTIFICATE_BYTES_MAX + 2];
 static uint8_t record_memory[WIRE_RECORD_BYTES_MAX];
 
@@ -26,7 +25,7 @@ static void note_sent(struct sim_node *node, struct packet *packet)
 
     world_note(world, packet->fingerprint);
     check_signing_message(node, packet);
-    check_rot_message(node, packet);
+    check_shown_message(node, packet);
     adversary_see(world, packet, registry_note(world, packet));
 }
 
@@ -128,19 +127,6 @@ static void serve_range(struct sim_node *node, const struct core_action *action)
         fits = wire_answer_append(&answer, value);
     }
     serve(node, action->peer, 1, wire_answer_finish(&answer, fits));
-}
-
-static void serve_header(struct sim_node *node, const struct core_action *action)
-{
-    uint8_t key[CORE_KEY_BYTES_MAX];
-    const struct vertex_ref *ref = &action->refs[0];
-    bool own = ref->author == node->index;
-    size_t len = own ? key_of_number(key, ref->round) : key_of_vertex(key, ref);
-    struct bytes value = table_get(&node->disk.tables[own ? TABLE_OWN_HEADERS : TABLE_HEADERS],
-                                   (struct bytes){key, len});
-
-    CHECK(action->refs_count == 1);
-    if (value.len > 0) serve(node, action->peer, 1, wire_header_body(header_memory, value));
 }
 
 static void serve_proof(struct sim_node *node, const struct core_action *action)
@@ -380,9 +366,6 @@ void node_perform(struct sim_node *node, const struct core_action *action, struc
         return;
     case CORE_ACTION_SERVE_RANGE:
         serve_range(node, action);
-        return;
-    case CORE_ACTION_SERVE_HEADER:
-        serve_header(node, action);
         return;
     case CORE_ACTION_SERVE_PROOF:
         serve_proof(node, action);

@@ -148,16 +148,14 @@ static struct known_header *note_header(struct world *world, struct packet *pack
 
 struct known_header *registry_note(struct world *world, struct packet *packet)
 {
-    if (packet->len == 0) return NULL;
-    if (packet->data[0] == WIRE_HEADER) return note_header(world, packet);
-    if (packet->data[0] == WIRE_VOTE && packet->len == 1 + VOTE_BYTES) {
-        struct digest digest;
-        memcpy(digest.bytes, packet->data + 1, sizeof digest.bytes);
-        struct known_header *header = registry_find(&world->registry, &digest);
-        if (header != NULL) {
-            uint16_t voter = (uint16_t)(packet->data[43] | packet->data[44] << 8);
-            count_vote(world, header, voter);
-        }
+    struct vote_list list;
+
+    if (packet->len > 0 && packet->data[0] == WIRE_HEADER) return note_header(world, packet);
+    if (!votes_read(&list, packet)) return NULL;
+    for (authority_t a = 0; a < world->committee.count; a++) {
+        struct known_header *header = registry_find(&world->registry, &list.headers[a]);
+
+        if (header != NULL) count_vote(world, header, list.voter);
     }
     return NULL;
 }

@@ -50,10 +50,11 @@ static bool is_byzantine(authority_t node)
 
 /* ---- what the network does ------------------------------------------------------------------- */
 
-static bool is_vote_for_anchor(const struct packet *packet)
+static uint64_t route_vote(authority_t to, round_t round, authority_t author)
 {
-    return packet->len == 1 + VOTE_BYTES && packet->data[0] == WIRE_VOTE && attack.anchor_known &&
-           memcmp(packet->data + 1, attack.anchor_digest.bytes, 32) == 0;
+    const bool anchor = attack.anchor_known && round == attack.round && author == attack.anchor;
+
+    return anchor && !attack.released && to != attack.x ? ROUTE_DROP : 0;
 }
 
 /* Remembers the digest of a header when it is the one of (author, round). */
@@ -82,7 +83,9 @@ static uint64_t route(struct world *unused,
     if (attack.released) return usual;
     if (is_header_of(packet, attack.anchor, attack.round, &attack.anchor_digest))
         attack.anchor_known = true;
-    if (is_vote_for_anchor(packet)) return to == attack.x ? 2000 : ROUTE_DROP;
+    if (to == attack.x && packet->data[0] == WIRE_VOTES && attack.anchor_known &&
+        !attack.x_proposed)
+        return 2000;
     if (is_header_of(packet, attack.x, attack.round + 1, &attack.x_header)) {
         attack.x_proposed = true;
         return ROUTE_DROP;
@@ -135,6 +138,7 @@ static void send_header(authority_t member, round_t round, bool with_anchor, uin
     for (authority_t peer = 0; peer < NODES; peer++)
         if (peer != member && nodes >> peer & 1) network_send(&world, member, peer, packet, false);
     packet_unref(packet);
+    if (!with_anchor) adversary_vote(&world, member, header, nodes);
 }
 
 static void propose(authority_t member)
@@ -224,6 +228,7 @@ static void run(uint64_t seed, const struct commit_parameters *rule)
                              .slot = rule->every ? (uint32_t)(seed % NODES) : 0};
     choose(&random);
     world.route = route;
+    world.route_vote = route_vote;
     while (world.now_us < 5000000) {
         world_run(&world, world.now_us + STEP_US);
         for (authority_t member = 0; member < NODES; member++) {

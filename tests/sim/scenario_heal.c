@@ -23,6 +23,7 @@ static void adjust(struct core_parameters *parameters)
 {
     parameters->anchor_wait_us_min = 1000;
     parameters->header_delay_us_min = 1000;
+    parameters->beat_us = 1000;
 }
 
 static void open_world(uint32_t nodes, const struct commit_parameters *rule)
@@ -121,7 +122,7 @@ static bool measure(uint32_t nodes, const struct commit_parameters *rule, bool b
     return good;
 }
 
-int main(void)
+int main(int count, char **words)
 {
     static const struct commit_parameters rules[] = {{.stride = 2},
                                                      {.stride = 1},
@@ -130,6 +131,9 @@ int main(void)
                                                      {.stride = 1, .fast = true, .every = true}};
     bool good = true;
 
+    (void)words;
+    if (count > 1)
+        return measure(4, &rules[4], false) ? 0 : FAILURE_LIVENESS; /* for mutations.py: one case */
     for (uint32_t nodes = 4; nodes <= 7; nodes += 3)
         for (size_t i = 0; i < sizeof rules / sizeof rules[0]; i++)
             for (int breaks = 0; breaks < 2; breaks++)

@@ -68,21 +68,23 @@ static uint64_t route(struct world *unused,
                       authority_t to,
                       const struct packet *packet)
 {
-    struct reader reader = reader_make(packet->data + 1, packet->len - 1u);
-    struct vote vote;
+    struct vote_list list;
 
     (void)unused;
     if (low == 0 && from == AUTHOR && world.now_us > WARM_US && packet->data[0] == WIRE_HEADER)
         choose_round(packet);
     if (away && (from == VICTIM || to == VICTIM)) return ROUTE_DROP;
     if (from == AUTHOR && to == VICTIM && low > 0 && !released) return ROUTE_DROP;
-    if (low == 0 || packet->data[0] != WIRE_VOTE) return ROUTE_USUAL;
-    vote_decode(&vote, &reader);
-    if (vote.author == FRIEND && vote.round == low + 1 && to == VICTIM) return ROUTE_DROP;
-    if (vote.author != AUTHOR || vote.round != low || to == FRIEND) return ROUTE_USUAL;
-    if (to != VICTIM && released) return ROUTE_USUAL;
-    if (to != VICTIM) hold(from, to, packet);
-    return ROUTE_DROP;
+    if (!released && to != VICTIM && votes_read(&list, packet) && list.round == low)
+        hold(from, to, packet);
+    return ROUTE_USUAL;
+}
+
+static uint64_t route_vote(authority_t to, round_t round, authority_t author)
+{
+    if (low > 0 && author == FRIEND && round == low + 1 && to == VICTIM) return ROUTE_DROP;
+    if (author != AUTHOR || round != low || to == FRIEND) return 0;
+    return to != VICTIM && released ? 0 : ROUTE_DROP;
 }
 
 static bool all_have_gone_on(void)
@@ -99,6 +101,7 @@ int main(void)
 
     world_open(&world, &options, NULL);
     world.route = route;
+    world.route_vote = route_vote;
     while (low == 0 || !all_have_gone_on())
         world_run(&world, world.now_us + 100);
     release();

@@ -32,6 +32,7 @@ static void adjust(struct core_parameters *parameters)
 {
     parameters->anchor_wait_us_min = 1000;
     parameters->header_delay_us_min = 1000;
+    parameters->beat_us = 1000;
 }
 
 static uint64_t route_jitter(struct world *unused,
@@ -105,7 +106,7 @@ static bool check_bounds(void)
     static const struct {
         struct network_kind network;
         double bound;
-    } cases[] = {{{"10 % jitter", true, false}, 4.0}, {{"jitter, one dead", true, true}, 5.0}};
+    } cases[] = {{{"10 % jitter", true, false}, 3.6}, {{"jitter, one dead", true, true}, 4.0}};
     const struct commit_parameters one = {.stride = 1, .fast = true};
     const struct commit_parameters all = {.stride = 1, .fast = true, .every = true};
     bool good = true;

@@ -1,13 +1,16 @@
-/* One Byzantine member against one that was away and comes back. Everything it sends is genuine; what it chooses is
- * when, and how much. Fixed delays, so that the same instants are met in each run.
+/* One Byzantine member against one that was away and comes back. Fixed delays, so that the same instants
+ * are met in each run.
  *
  *   late-record    the one that comes back needs a checkpoint. It is given the older of the two final ones, and the last
  *                  ordering record that it asks for only after certificates that let it order that record itself
  *   small-answers  its questions for ranges are answered with one round each, quickly, by a member that claims the
  *                  highest round
+ *   forged         it hears of no checkpoint until it has asked that member, who forges the checkpoint or the records
+ *                  below it, as the seed says (junk_checkpoint.c)
  *
- * In both it must be in step with the others again within BACK_US. */
+ * In each it must be in step with the others again within BACK_US. */
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "common/format/bcs.h"
@@ -15,13 +18,14 @@
 #include "common/format/crypto.h"
 #include "consensus/core/checkpoint.h"
 #include "consensus/core/wire.h"
+#include "tests/sim/junk.h"
 #include "tests/sim/registry.h"
 #include "tests/sim/table.h"
 #include "tests/sim/world.h"
 
 #define NODES     7u
 #define VICTIM    6u
-#define FEEDER    5u /* small-answers: the Byzantine member */
+#define FEEDER    5u /* small-answers, forged: the Byzantine member */
 #define BACK_US   5000000u
 #define NEAR      10u /* rounds */
 #define HOLD_US   400000u
@@ -65,16 +69,18 @@ static void send(authority_t from, const struct writer *writer)
 
 static void append_certificate(struct writer *writer, const struct known_header *known)
 {
-    struct quorum quorum = {0};
+    static struct certificate certificate;
+    struct reader reader = reader_make(known->packet->data + 1, known->packet->len - 1u);
+    struct signature signature;
 
-    writer_copy(writer, known->packet->data + 1, known->packet->len - 1u - 64u);
-    for (authority_t a = 0; a < NODES && quorum.count < world.quorum; a++) {
-        if (a != known->author && !authority_set_has(&known->voters, a)) continue;
-        quorum.signers[quorum.count] = (uint8_t)a;
-        crypto_sign(&quorum.signatures[quorum.count++], SCOPE_HEADER, &known->digest,
-                    &world.keys[a]);
+    header_decode(&certificate.header, &reader);
+    certificate_begin(&certificate, &world.committee);
+    for (authority_t a = 0; a < NODES; a++) {
+        if (!authority_set_has(&known->voters, a)) continue;
+        crypto_sign(&signature, SCOPE_HEADER, &known->digest, &world.keys[a]);
+        certificate_add(&certificate, a, &signature, NULL);
     }
-    quorum_encode(writer, &quorum);
+    certificate_encode(writer, &certificate);
 }
 
 /* The certificates of rounds first .. last, at most `each` of the last one. */
@@ -176,7 +182,29 @@ static void feed(void)
     send_certificates(FEEDER, asked.after + 1, asked.after + 2, NODES);
 }
 
-/* ---- both ------------------------------------------------------------------------------------ */
+/* ---- forged ---------------------------------------------------------------------------------- */
+
+static bool forged_one;
+
+static uint64_t route_forged(struct world *unused,
+                             authority_t from,
+                             authority_t to,
+                             const struct packet *packet)
+{
+    const uint8_t kind = packet->data[0];
+
+    (void)unused;
+    if (kind == WIRE_CHECKPOINT && to == VICTIM && !forged_one) return ROUTE_DROP;
+    if (from != VICTIM || to != FEEDER) return ROUTE_USUAL;
+    if (kind == WIRE_WANT_RANGE) junk_range(&world, FEEDER, VICTIM);
+    if (kind == WIRE_WANT_RECORDS) junk_record(&world, FEEDER, VICTIM, packet);
+    if (kind != WIRE_WANT_CHECKPOINT) return ROUTE_USUAL;
+    forged_one = true;
+    junk_checkpoint(&world, FEEDER, VICTIM);
+    return ROUTE_USUAL;
+}
+
+/* ---- all ------------------------------------------------------------------------------------- */
 
 static void open_world(bool fast, int prune, uint32_t byzantine)
 {
@@ -244,10 +272,30 @@ static int small_answers(void)
     return in_step_within(feed);
 }
 
+static int forged(uint64_t seed)
+{
+    open_world(true, 1, 1u << FEEDER);
+    world.adversary.random = random_make(seed, 5);
+    world.route = route_forged;
+    world_run(&world, 1000000);
+    node_crash(&world.nodes[VICTIM]);
+    world_run(&world, 20000000 + seed % 16 * 1000000);
+    come_back();
+    while (!forged_one) {
+        if (world.now_us > 100000000)
+            world_fail(&world, FAILURE_CRASH, "the attack did not happen");
+        feed();
+        world_run(&world, world.now_us + 1000);
+    }
+    world_run(&world, world.now_us + BACK_US); /* who lies is given up after so long */
+    return in_step_within(feed);
+}
+
 int main(int count, char **words)
 {
     if (count == 2 && strcmp(words[1], "late-record") == 0) return late_record();
     if (count == 2 && strcmp(words[1], "small-answers") == 0) return small_answers();
-    fprintf(stderr, "usage: scenario_return late-record | small-answers\n");
+    if (count == 4 && strcmp(words[1], "forged") == 0) return forged(strtoull(words[3], NULL, 10));
+    fprintf(stderr, "usage: scenario_return late-record | small-answers | forged --seed S\n");
     return 2;
 }

@@ -30,6 +30,7 @@ static bool slow; /* always the same member */
 static void adjust(struct core_parameters *parameters)
 {
     parameters->header_delay_us_min = 1000;
+    parameters->beat_us = 1000;
     parameters->header_delay_us_max = 1000;
     parameters->anchor_wait_us_min = 1000;
 }
@@ -53,7 +54,7 @@ static bool is_shunned(round_t round, authority_t author)
 }
 
 /* How much later than usual `to` hears votes for the vertex. */
-static uint64_t lateness(round_t round, authority_t author, authority_t to)
+static uint64_t lateness(authority_t to, round_t round, authority_t author)
 {
     const uint64_t draw = chance(round, author, 16 + to) % 100;
 
@@ -61,22 +62,6 @@ static uint64_t lateness(round_t round, authority_t author, authority_t to)
     if (slow) return to == SLOW + 1 ? 0 : LATE_US;
     if (draw < 65) return LATE_US;
     return draw < 85 ? LATE_US + chance(round, author, 64 + to) % (8 * DELAY_US) : 0;
-}
-
-static uint64_t route(struct world *unused,
-                      authority_t from,
-                      authority_t to,
-                      const struct packet *packet)
-{
-    struct reader reader = reader_make(packet->data, packet->len);
-
-    (void)unused;
-    (void)from;
-    if (packet->len != 1 + VOTE_BYTES || reader_u8(&reader) != WIRE_VOTE) return ROUTE_USUAL;
-    (void)reader_view(&reader, 32);
-    const round_t round = reader_u64(&reader);
-    const authority_t author = reader_u16(&reader);
-    return DELAY_US + lateness(round, author, to);
 }
 
 static void open_world(uint64_t seed, uint32_t nodes, const struct commit_parameters *rule)
@@ -89,7 +74,7 @@ static void open_world(uint64_t seed, uint32_t nodes, const struct commit_parame
     options.batches_per_minute = 3000;    /* one for each header */
     sim_options_set_rule(&options, rule);
     world_open(&world, &options, adjust);
-    world.route = route;
+    world.route_vote = lateness;
 }
 
 static void restart(struct sim_node *node)

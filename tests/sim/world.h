@@ -22,6 +22,7 @@
 #include "tests/sim/queue.h"
 #include "tests/sim/random.h"
 #include "tests/sim/registry.h"
+#include "tests/sim/votes.h"
 
 /* Wall clock at simulated time 0, ms since the Unix epoch. */
 #define WORLD_WALL_MS 1700000000000ull
@@ -35,6 +36,10 @@ typedef uint64_t world_route(struct world *world,
                              authority_t from,
                              authority_t to,
                              const struct packet *packet);
+
+/* And about each vote of a list that gets through: how much later it comes, in us, or ROUTE_DROP. The receiver gets the
+ * lists that the voter would have signed with these votes so much later; no real network has as much power. */
+typedef uint64_t world_route_vote(authority_t to, round_t round, authority_t author);
 
 struct world {
     struct sim_options options;
@@ -54,8 +59,9 @@ struct world {
     struct faults faults;
     struct adversary adversary;
     struct checkers checkers;
-    bool healed;        /* the liveness phase has begun */
-    world_route *route; /* may be NULL */
+    bool healed;                  /* the liveness phase has begun */
+    world_route *route;           /* may be NULL */
+    world_route_vote *route_vote; /* may be NULL */
     void *route_context;
 };
 

@@ -54,11 +54,19 @@ static void random_certificate(struct certificate *certificate)
     random_fill(certificate->quorum.signers, certificate->quorum.count);
     random_fill(certificate->quorum.signatures,
                 certificate->quorum.count * sizeof(struct signature));
+    certificate->paths.depth = (uint8_t)(random_u64() % (VOTE_DEPTH_MAX + 1));
+    certificate->paths.count = (uint8_t)certificate->quorum.count;
+    for (uint32_t i = 0; i < certificate->quorum.count; i++)
+        certificate->paths.numbers[i] = (uint8_t)(i + 1);
+    if (certificate->quorum.count == 0) certificate->paths.depth = 0;
+    random_fill(certificate->paths.siblings,
+                sizeof(struct digest) * certificate->paths.count * certificate->paths.depth);
 }
 
 struct pb_certificate {
     Exporter__Certificate certificate;
     Exporter__Header header;
+    uint8_t paths[VOTE_PATHS_BYTES_MAX];
     Exporter__BatchInfo infos[HEADER_BATCHES_MAX];
     Exporter__BatchInfo *info_pointers[HEADER_BATCHES_MAX];
     ProtobufCBinaryData parents[AUTHORITIES_MAX];
@@ -74,6 +82,9 @@ static void make_pb_certificate(struct pb_certificate *to, struct certificate *f
     to->certificate.signature.len = from->quorum.count * sizeof(struct signature);
     to->certificate.signers.data = from->quorum.signers;
     to->certificate.signers.len = from->quorum.count;
+    struct writer paths = writer_make(to->paths, sizeof to->paths);
+    if (from->quorum.count > 0) vote_paths_encode(&paths, &from->paths, from->quorum.count);
+    to->certificate.paths = (ProtobufCBinaryData){paths.len, paths.data};
     to->header.author = from->header.author;
     to->header.round = from->header.round;
     to->header.epoch = from->header.epoch;

@@ -8,6 +8,7 @@
 #include "common/format/crypto.h"
 #include "common/format/page.h"
 #include "proto/subdag.h"
+#include "tests/lib/certify.h"
 
 #define BATCHES          11u
 #define BATCH_LEN_MAX    4100u
@@ -112,9 +113,7 @@ static void sign(struct quorum *quorum,
 
 void verify_world_sign_header(struct certificate *certificate, authority_t without)
 {
-    struct digest digest;
-    header_digest(&digest, &certificate->header);
-    sign(&certificate->quorum, SCOPE_HEADER, &digest, without);
+    certify_header(certificate, &world.committee, world.keys, without);
 }
 
 void verify_world_sign_preblock(struct world_item *item, authority_t without)

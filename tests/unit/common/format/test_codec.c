@@ -45,7 +45,7 @@ static void random_quorum(uint64_t *seed, struct quorum *quorum)
 /* What the five formats have in common. */
 union value {
     struct certificate certificate;
-    struct vote vote;
+    struct vote_list vote;
     struct preblock preblock;
 };
 struct format {
@@ -81,8 +81,17 @@ static void get_quorum(union value *value, struct reader *reader)
 }
 static void fill_certificate(uint64_t *seed, union value *value)
 {
+    struct vote_paths *paths = &value->certificate.paths;
+
     fill_header(seed, value);
     fill_quorum(seed, value);
+    paths->depth = (uint8_t)unit_random_below(seed, VOTE_DEPTH_MAX + 1);
+    paths->count = 0;
+    for (uint32_t i = 0; i < value->certificate.quorum.count; i++) {
+        paths->numbers[i] = (uint8_t)unit_random_below(seed, paths->count + 2u);
+        if (paths->numbers[i] > paths->count) paths->count++;
+    }
+    unit_random_bytes(seed, paths->siblings, 32u * paths->count * paths->depth);
 }
 static void put_certificate(struct writer *writer, const union value *value)
 {
@@ -95,16 +104,17 @@ static void get_certificate(union value *value, struct reader *reader)
 static void fill_vote(uint64_t *seed, union value *value)
 {
     unit_random_bytes(seed, &value->vote, sizeof value->vote);
-    value->vote.author = (authority_t)unit_random_below(seed, AUTHORITIES_MAX);
+    for (size_t i = 0; i < AUTHORITIES_MAX; i++)
+        if (unit_random_below(seed, 8) > 0) value->vote.headers[i] = (struct digest){{0}};
     value->vote.voter = (authority_t)unit_random_below(seed, AUTHORITIES_MAX);
 }
 static void put_vote(struct writer *writer, const union value *value)
 {
-    vote_encode(writer, &value->vote);
+    vote_list_encode(writer, &value->vote);
 }
 static void get_vote(union value *value, struct reader *reader)
 {
-    vote_decode(&value->vote, reader);
+    vote_list_decode(&value->vote, reader);
 }
 static void fill_preblock(uint64_t *seed, union value *value)
 {
@@ -123,7 +133,7 @@ static const struct format formats[] = {
     {fill_header, put_header, get_header, HEADER_BYTES_MAX},
     {fill_quorum, put_quorum, get_quorum, QUORUM_BYTES_MAX},
     {fill_certificate, put_certificate, get_certificate, CERTIFICATE_BYTES_MAX},
-    {fill_vote, put_vote, get_vote, VOTE_BYTES},
+    {fill_vote, put_vote, get_vote, VOTE_LIST_BYTES_MAX},
     {fill_preblock, put_preblock, get_preblock, PREBLOCK_HEADER_BYTES},
 };
 #define FORMATS (sizeof formats / sizeof formats[0])
@@ -270,12 +280,20 @@ static void votes_and_preblocks_have_their_own_rules(void **state)
 {
     (void)state;
     memset(data, 0, sizeof data);
-    assert_true(decodes_to_itself(&formats[3], VOTE_BYTES));
-    data[40] = AUTHORITIES_MAX;
-    assert_false(decodes_to_itself(&formats[3], VOTE_BYTES));
-    data[40] = 0;
-    data[43] = 1; /* voter 256 */
-    assert_false(decodes_to_itself(&formats[3], VOTE_BYTES));
+    const size_t len = 11 + 2 * 34 + 64;
+    data[10] = 2;
+    data[45] = 1;
+    data[13] = 1;
+    assert_false(decodes_to_itself(&formats[3], len)); /* the second digest is zeros */
+    data[47] = 1;
+    assert_true(decodes_to_itself(&formats[3], len));
+    data[45] = 0; /* one author twice */
+    assert_false(decodes_to_itself(&formats[3], len));
+    data[45] = AUTHORITIES_MAX;
+    assert_false(decodes_to_itself(&formats[3], len));
+    data[45] = 1;
+    data[9] = 1; /* voter 256 */
+    assert_false(decodes_to_itself(&formats[3], len));
 
     memset(data, 0, sizeof data);
     assert_false(decodes_to_itself(&formats[4], PREBLOCK_HEADER_BYTES)); /* version 0 */

@@ -8,6 +8,7 @@
 #include <stdlib.h>
 
 #include "common/format/batch.h"
+#include "consensus/api/allowance.h"
 
 /* ---- submission ------------------------------------------------------------------------------ */
 
@@ -290,6 +291,40 @@ static bool refuses(const struct api_counters *counters)
     return counters->refused_exhausted > 0;
 }
 
+static bool is_full(const struct api_counters *counters)
+{
+    return counters->bytes_in_flight >= ALLOWANCE_BYTES_MIN;
+}
+
+static void many_streams_share_one_allowance(void **unused)
+{
+    (void)unused;
+    struct world world = open_world(NULL);
+    struct writer batch = make_batch(3, 100000);
+    struct client_stream *streams[20];
+    world.loop->level_max = API_LEVEL_ACCEPTED;
+    for (size_t i = 0; i < 20; i++)
+        assert_int_equal(client_stream_open(&streams[i], world.transactions, CLIENT_STREAM_BATCHED,
+                                            1u << 20, 0, NULL),
+                         OK);
+    for (size_t i = 0; i < 20; i++) {
+        assert_int_equal(client_stream_send(streams[i], batch.data, batch.len), OK);
+        client_stream_finish(streams[i]);
+    }
+    run_until(&world, is_full);
+    for (int turn = 0; turn < 20; turn++)
+        memory_loop_turn(world.loop, 10);
+    assert_int_equal(api_counters_of(&world).bytes_in_flight, batch.len);
+    world.loop->level_max = API_LEVEL_COMMITTED;
+    for (size_t i = 0; i < 20; i++) {
+        struct client_event *event = next_event(&world);
+        assert_int_equal(event->accepted, 3);
+        client_event_free(world.client, event);
+    }
+    free(batch.data);
+    close_world(&world);
+}
+
 static void api_stops_reading_while_too_much_is_in_flight(void **unused)
 {
     (void)unused;
@@ -302,7 +337,7 @@ static void api_stops_reading_while_too_much_is_in_flight(void **unused)
     struct writer batch = make_batch(3, 100000);
     uint64_t sent = 0;
     uint64_t deadline_us = queue_now_us() + PATIENCE_US;
-    while (api_counters_of(&world).bytes_in_flight < API_BYTES_IN_FLIGHT_MAX) {
+    while (api_counters_of(&world).bytes_in_flight < ALLOWANCE_BYTES_MIN) {
         if (client_stream_send(stream, batch.data, batch.len) == OK) {
             sent++;
         } else {
@@ -321,14 +356,19 @@ static void api_stops_reading_while_too_much_is_in_flight(void **unused)
         client_event_free(world.client, client_take(world.client));
     }
     uint64_t in_flight = api_counters_of(&world).bytes_in_flight;
-    assert_in_range(in_flight, API_BYTES_IN_FLIGHT_MAX, API_BYTES_IN_FLIGHT_MAX + 5000000);
+    assert_in_range(in_flight, ALLOWANCE_BYTES_MIN, ALLOWANCE_BYTES_MIN + 2 * batch.len);
     assert_true(sent * batch.len > in_flight);
     /* Unary calls wait; beyond the bound they are refused. */
     for (uint32_t i = 0; i < API_WAITING_CALLS_MAX + 10; i++)
         submit(&world, CLIENT_LEVEL_PLAIN, "waits");
     run_until(&world, refuses);
-    for (uint32_t i = 0; i < 10; i++)
-        expect_text(&world, CLIENT_EVENT_SUBMITTED, CLIENT_RESOURCE_EXHAUSTED, "in flight");
+    for (uint32_t i = 0; i < 10; i++) {
+        struct client_event *event = next_event(&world);
+        assert_int_equal(event->code, CLIENT_RESOURCE_EXHAUSTED);
+        assert_non_null(strstr(event->text, "in flight"));
+        assert_true(event->retry_ms > 0);
+        client_event_free(world.client, event);
+    }
     /* Certificates come: everything goes on. */
     world.loop->level_max = API_LEVEL_COMMITTED;
     client_stream_finish(stream);
@@ -451,6 +491,7 @@ static void api_open_says_what_is_wrong(void **unused)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(many_streams_share_one_allowance),
         cmocka_unit_test(api_acknowledges_at_the_level_asked_for),
         cmocka_unit_test(api_signs_what_it_promises),
         cmocka_unit_test(api_receipts_name_the_place_of_each_transaction),

@@ -71,10 +71,24 @@ static void batch_maker_waits_longer_under_load(void **unused)
     size_t high = play(&maker, 1000000, 20000, 5);
     maker = make();
     size_t full = play(&maker, 1000000, 400000, 1);
-    assert_in_range(low, 515, 3 * 515);
-    assert_in_range(middle, 15 * KB, 45 * KB);
-    assert_in_range(high, 180 * KB, 200 * KB);
+    assert_in_range(low, 4 * 515, 6 * 515);
+    assert_in_range(middle, 37 * KB, 40 * KB);
+    assert_in_range(high, 125 * KB, 135 * KB); /* in each beat a full one and the rest */
     assert_in_range(full, 198 * KB, 200 * KB);
+}
+
+static void batch_maker_seals_when_a_beat_of_the_wall_clock_begins(void **unused)
+{
+    (void)unused;
+    for (uint32_t doublings = 0; doublings <= 2; doublings++) {
+        struct batch_maker maker = make();
+        maker.doublings = doublings;
+        batch_maker_set_clock(&maker, 123, 1700000000000000u);
+        batch_maker_add(&maker, 1000, 515);
+        batch_maker_seal(&maker);
+        batch_maker_add(&maker, 7777, 515);
+        assert_int_equal(batch_maker_deadline_us(&maker), 123 + (25000u << doublings));
+    }
 }
 
 static void batch_maker_forgets_load_after_a_pause(void **unused)
@@ -135,6 +149,7 @@ static void batch_maker_refuses_bad_options(void **unused)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(batch_maker_seals_when_a_beat_of_the_wall_clock_begins),
         cmocka_unit_test(batch_maker_seals_soon_when_idle),
         cmocka_unit_test(batch_maker_waits_longer_under_load),
         cmocka_unit_test(batch_maker_forgets_load_after_a_pause),

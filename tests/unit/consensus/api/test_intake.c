@@ -10,6 +10,7 @@
 #include <cmocka.h>
 
 #include "common/format/batch.h"
+#include "consensus/api/allowance.h"
 
 #define POSTED_MAX 8192u
 
@@ -27,6 +28,7 @@ static void post(void *context, struct api_request *request)
 }
 
 struct fixture {
+    uint64_t now_us; /* of events */
     struct intake *intake;
     struct posted posted;
 };
@@ -60,13 +62,13 @@ static struct intake_place add(struct fixture *fixture, uint64_t now_us, size_t 
 static void level(struct fixture *fixture, uint64_t ticket, enum api_level reached)
 {
     struct intake_result result = {.level = reached, .index = 7, .position = 3};
-    intake_event(fixture->intake, ticket, &result);
+    intake_event(fixture->intake, ticket, &result, fixture->now_us);
 }
 
 static void give_up(struct fixture *fixture, uint64_t ticket)
 {
     struct intake_result result = {.failed = "lost"};
-    intake_event(fixture->intake, ticket, &result);
+    intake_event(fixture->intake, ticket, &result, fixture->now_us);
 }
 
 struct test_waiter {
@@ -106,9 +108,9 @@ static void intake_seals_by_time_and_by_size(void **unused)
     assert_int_equal(place.ticket, 1);
     assert_int_equal(place.offset, 1);
     assert_int_equal(intake_deadline_us(fixture->intake), 1010);
-    intake_tick(fixture->intake, 1009);
+    intake_tick(fixture->intake, 1009, 0);
     assert_int_equal(fixture->posted.count, 0);
-    intake_tick(fixture->intake, 1010);
+    intake_tick(fixture->intake, 1010, 0);
     assert_int_equal(fixture->posted.count, 1);
     assert_true(intake_deadline_us(fixture->intake) == UINT64_MAX);
     /* The third would not fit: it opens the next batch. */
@@ -224,22 +226,35 @@ static void intake_survives_waiters_that_take_others_back(void **unused)
     close_fixture(fixture);
 }
 
+/* Returns the last ticket. */
+static uint64_t fill(struct fixture *fixture)
+{
+    uint64_t ticket = 0;
+    while (intake_has_room(fixture->intake)) {
+        ticket = add(fixture, fixture->now_us, TRANSACTION_BYTES_MAX).ticket;
+        intake_flush(fixture->intake);
+    }
+    return ticket;
+}
+
 static void intake_has_room_up_to_its_bounds(void **unused)
 {
     (void)unused;
     struct fixture *fixture = open_fixture(BATCH_BYTES_MAX);
-    uint64_t sealed = 0;
-    while (intake_has_room(fixture->intake)) {
-        (void)add(fixture, 1, TRANSACTION_BYTES_MAX);
-        intake_flush(fixture->intake);
-        sealed++;
+    uint64_t sealed = fill(fixture);
+    assert_int_equal(sealed, 1);
+    for (uint64_t turn = 0, ticket = 1; turn < 10; turn++) {
+        fixture->now_us += ALLOWANCE_PERIOD_US;
+        while (ticket <= sealed)
+            level(fixture, ticket++, API_LEVEL_COMMITTED);
+        sealed = fill(fixture);
     }
     uint64_t bytes = intake_get_counters(fixture->intake).bytes_in_flight;
     assert_in_range(bytes, API_BYTES_IN_FLIGHT_MAX, API_BYTES_IN_FLIGHT_MAX + BATCH_BYTES_MAX);
-    level(fixture, sealed, API_LEVEL_ACCEPTED);
-    assert_false(intake_has_room(fixture->intake));
     level(fixture, sealed, API_LEVEL_CERTIFIED);
-    level(fixture, sealed - 1, API_LEVEL_CERTIFIED);
+    assert_false(intake_has_room(fixture->intake));
+    level(fixture, sealed, API_LEVEL_COMMITTED);
+    level(fixture, sealed - 1, API_LEVEL_COMMITTED);
     assert_true(intake_has_room(fixture->intake));
     intake_set_pressed(fixture->intake, true);
     assert_false(intake_has_room(fixture->intake));
@@ -254,20 +269,20 @@ static void intake_bounds_the_number_of_batches(void **unused)
 {
     (void)unused;
     struct fixture *fixture = open_fixture(1000);
-    /* While they are not certified .. */
+    /* While they are not committed .. */
     uint64_t small = 0;
     for (; intake_has_room(fixture->intake); small++) {
         (void)add(fixture, 2, 1);
         intake_flush(fixture->intake);
     }
     assert_int_equal(small, API_BATCHES_IN_FLIGHT_MAX);
-    /* .. and while certified but not committed, by the span from the oldest. */
-    for (uint64_t ticket = 1; ticket <= small; ticket++)
-        level(fixture, ticket, API_LEVEL_CERTIFIED);
+    /* .. and by the span from the oldest that is not. */
+    for (uint64_t ticket = 2; ticket <= small; ticket++)
+        level(fixture, ticket, API_LEVEL_COMMITTED);
     for (; intake_has_room(fixture->intake); small++) {
         uint64_t ticket = add(fixture, 3, 1).ticket;
         intake_flush(fixture->intake);
-        level(fixture, ticket, ticket % 2 == 0 ? API_LEVEL_COMMITTED : API_LEVEL_CERTIFIED);
+        level(fixture, ticket, API_LEVEL_COMMITTED);
     }
     assert_in_range(small, API_TICKETS_MAX - API_MESSAGE_BATCHES_MAX, API_TICKETS_MAX);
     level(fixture, 1, API_LEVEL_COMMITTED);

@@ -230,11 +230,10 @@ static void answer_certificates(struct world *world, uint32_t n, const struct co
     free(memory);
 }
 
-/* A header that was asked for, or what proves a batch. */
+/* What proves a batch. */
 static void answer_row(struct world *world, uint32_t n, const struct core_action *action)
 {
-    const bool proof = action->kind == CORE_ACTION_SERVE_PROOF;
-    const enum core_table table = proof ? action->table : TABLE_HEADERS;
+    const enum core_table table = action->table;
     const struct vertex_ref *ref = &action->refs[0];
     uint8_t key[CORE_KEY_BYTES_MAX];
     uint8_t memory[CERTIFICATE_BYTES_MAX + 2];
@@ -244,8 +243,7 @@ static void answer_row(struct world *world, uint32_t n, const struct core_action
 
     if (value.data == NULL) return;
     post_message(world, n, action->peer,
-                 proof ? wire_proof_body(memory, value, table == TABLE_CERTIFICATES)
-                       : wire_header_body(memory, value));
+                 wire_proof_body(memory, value, table == TABLE_CERTIFICATES));
 }
 
 static void send_all(struct world *world, uint32_t n, struct bytes body)
@@ -316,7 +314,6 @@ static void perform(struct world *world, uint32_t n, const struct core_action *a
     case CORE_ACTION_SERVE_RANGE:
         answer_range(world, n, action);
         break;
-    case CORE_ACTION_SERVE_HEADER:
     case CORE_ACTION_SERVE_PROOF:
         answer_row(world, n, action);
         break;

@@ -116,16 +116,19 @@ static struct signature sign(const struct fixture *fixture,
     return signature;
 }
 
-static struct vote vote_make(const struct fixture *fixture,
-                             authority_t voter,
-                             authority_t author,
-                             const struct digest *digest)
+/* A list of round 1 for the digests of all authors, signed with the key of `signer`. */
+static enum status add_list(struct fixture *fixture,
+                            authority_t voter,
+                            authority_t signer,
+                            const struct digest *digests)
 {
-    return (struct vote){.header = *digest,
-                         .round = 1,
-                         .author = author,
-                         .voter = voter,
-                         .signature = sign(fixture, voter, digest)};
+    struct vote_list list = {.round = 1, .voter = voter};
+    struct digest root;
+
+    memcpy(list.headers, digests, NODES * sizeof *digests);
+    vote_list_digest(&root, &list, &fixture->committee);
+    crypto_sign(&list.signature, SCOPE_VOTES, &root, &fixture->keys[signer]);
+    return certifier_add_list(&fixture->certifier, &list);
 }
 
 static enum status add_header(struct fixture *fixture,
@@ -134,106 +137,152 @@ static enum status add_header(struct fixture *fixture,
 {
     struct signature signature = sign(fixture, header->author, digest);
 
-    return certifier_add_header(&fixture->certifier, header, digest, &signature);
+    return certifier_add_header(&fixture->certifier, header, digest, &signature, false);
 }
 
-static bool certify(struct fixture *fixture,
-                    struct certificate *ret_certificate,
-                    struct authority_set *ret_bad,
-                    authority_t author,
-                    const struct digest *digest)
+static struct certificate certificate; /* made last */
+static struct authority_set bad;       /* found on the way */
+
+/* Whatever is made must hold before anybody. */
+static bool certify(struct fixture *fixture, authority_t author, const struct digest *digests)
 {
     struct certifier_slot *slot = certifier_slot(&fixture->certifier, 1, author);
 
     assert_non_null(slot);
-    return certifier_certify(&fixture->certifier, ret_certificate, ret_bad, slot, digest);
+    if (!certifier_certify(&fixture->certifier, &certificate, &bad, slot, &digests[author]))
+        return false;
+    assert_int_equal(certificate_verify(&certificate, NULL, &digests[author], &fixture->committee),
+                     OK);
+    return true;
 }
 
-static void quorum_of_votes_is_a_certificate(void **state)
+static void add_round(struct fixture *fixture, struct digest *ret_digests)
+{
+    struct header header;
+
+    for (authority_t a = 0; a < NODES; a++) {
+        header_make(fixture, &header, &ret_digests[a], a, 0);
+        assert_int_equal(add_header(fixture, &header, &ret_digests[a]), OK);
+        assert_int_equal(add_header(fixture, &header, &ret_digests[a]), ERR_DUPLICATE);
+    }
+}
+
+static void a_round_costs_one_check_for_each_member(void **state)
 {
     struct fixture *fixture = *state;
-    struct certificate certificate;
-    struct authority_set bad;
-    struct header header;
-    struct digest digest;
-    struct vote vote;
+    struct digest digests[NODES];
 
-    header_make(fixture, &header, &digest, 2, 0);
-    vote = vote_make(fixture, 1, 2, &digest);
-    assert_int_equal(certifier_add_vote(&fixture->certifier, &vote, false), OK); /* votes first */
-    assert_int_equal(certifier_add_vote(&fixture->certifier, &vote, false), ERR_DUPLICATE);
-    assert_int_equal(add_header(fixture, &header, &digest), OK);
-    assert_int_equal(add_header(fixture, &header, &digest), ERR_DUPLICATE);
-    assert_false(certify(fixture, &certificate, &bad, 2, &digest));
+    add_round(fixture, digests);
+    assert_int_equal(add_list(fixture, 1, 1, digests), OK);
+    assert_int_equal(add_list(fixture, 1, 1, digests), ERR_DUPLICATE);
+    assert_int_equal(add_list(fixture, 3, 3, digests), OK);
+    assert_false(certify(fixture, 2, digests));
     assert_int_equal(fixture->certifier.verified, 0); /* not before it could be enough */
-    vote = vote_make(fixture, 3, 2, &digest);
-    assert_int_equal(certifier_add_vote(&fixture->certifier, &vote, false), OK);
-    assert_true(certify(fixture, &certificate, &bad, 2, &digest));
-    assert_true(authority_set_is_empty(&bad));
-    assert_int_equal(fixture->certifier.verified, 2); /* the author's was checked before */
-    assert_int_equal(
-        committee_verify_quorum(&fixture->committee, SCOPE_HEADER, &digest, &certificate.quorum),
-        OK);
-    vote = vote_make(fixture, 0, 2, &digest);
-    assert_int_equal(certifier_add_vote(&fixture->certifier, &vote, false), OK);
-    assert_false(certify(fixture, &certificate, &bad, 2, &digest));
-    assert_int_equal(fixture->certifier.verified, 2); /* never after the quorum */
+    assert_int_equal(add_list(fixture, 0, 0, digests), OK);
+    for (authority_t a = 0; a < NODES; a++) {
+        assert_true(certify(fixture, a, digests));
+        assert_true(authority_set_is_empty(&bad));
+        assert_int_equal(certificate.paths.count, 1);
+    }
+    assert_int_equal(add_list(fixture, 2, 2, digests), OK);
+    assert_false(certify(fixture, 2, digests));
+    assert_int_equal(fixture->certifier.verified, NODES);
 }
 
 static void bad_vote_is_reported_and_makes_room_for_the_real_one(void **state)
 {
     struct fixture *fixture = *state;
-    struct certificate certificate;
-    struct authority_set bad;
-    struct header header;
-    struct digest digest;
-    struct vote vote;
+    struct digest digests[NODES];
 
-    header_make(fixture, &header, &digest, 2, 0);
-    assert_int_equal(add_header(fixture, &header, &digest), OK);
-    vote = vote_make(fixture, 1, 2, &digest);
-    vote.signature.bytes[5] ^= 1;
-    assert_int_equal(certifier_add_vote(&fixture->certifier, &vote, false), OK);
-    vote = vote_make(fixture, 3, 2, &digest);
-    assert_int_equal(certifier_add_vote(&fixture->certifier, &vote, false), OK);
-    assert_false(certify(fixture, &certificate, &bad, 2, &digest));
+    add_round(fixture, digests);
+    assert_int_equal(add_list(fixture, 1, 0, digests), OK);
+    assert_int_equal(add_list(fixture, 2, 2, digests), OK);
+    assert_int_equal(add_list(fixture, 3, 3, digests), OK);
+    assert_false(certify(fixture, 2, digests));
     assert_true(authority_set_has(&bad, 1));
     assert_false(authority_set_has(&bad, 3));
-    vote = vote_make(fixture, 1, 2, &digest);
-    assert_int_equal(certifier_add_vote(&fixture->certifier, &vote, false), OK);
-    assert_true(certify(fixture, &certificate, &bad, 2, &digest));
+    digests[0] = (struct digest){{0}};
+    assert_int_equal(add_list(fixture, 1, 1, digests), OK);
+    assert_true(certify(fixture, 2, digests));
+    assert_int_equal(certificate.paths.count, 2);
+}
+
+/* The thief speaks on member 2's link, and all the others vote for what he says. */
+static void a_stolen_network_key_gets_nothing_certified(void **state)
+{
+    struct fixture *fixture = *state;
+    struct digest digests[NODES] = {0};
+    struct header header;
+
+    header_make(fixture, &header, &digests[2], 2, 0);
+    const struct signature forged = sign(fixture, 0, &digests[2]);
+    assert_int_equal(
+        certifier_add_header(&fixture->certifier, &header, &digests[2], &forged, false), OK);
+    for (authority_t a = 0; a < NODES; a++)
+        assert_int_equal(add_list(fixture, a, a == 2 ? 0 : a, digests), OK);
+    assert_false(certify(fixture, 2, digests));
+    assert_true(authority_set_has(&bad, 2));
+    /* Nor can he make a certificate of their lists himself. */
+    certificate.header = header;
+    certificate_begin(&certificate, &fixture->committee);
+    for (authority_t a = 0; a < NODES; a++) {
+        struct certifier_list *list = &certifier_slot(&fixture->certifier, 1, a)->unchecked;
+
+        vote_tree_hash(list->tree, fixture->certifier.depth, 1);
+        if (a != 2) certificate_add(&certificate, a, &list->signature, list->tree);
+    }
+    assert_int_equal(committee_verify_signers(&fixture->committee, &certificate.quorum), OK);
+    assert_int_equal(certificate_verify(&certificate, NULL, &digests[2], &fixture->committee),
+                     ERR_QUORUM);
+}
+
+/* Also for who remembers the lists as good. */
+static void no_byte_of_a_certificate_can_be_changed(void **state)
+{
+    static uint8_t memory[CERTIFICATE_BYTES_MAX];
+    static struct vote_memo memo;
+    struct writer writer = writer_make(memory, sizeof memory);
+    struct fixture *fixture = *state;
+    struct digest digests[NODES];
+
+    add_round(fixture, digests);
+    for (authority_t a = 0; a < 3; a++)
+        assert_int_equal(add_list(fixture, a, a, digests), OK);
+    assert_true(certify(fixture, 3, digests));
+    assert_int_equal(certificate_verify(&certificate, &memo, &digests[3], &fixture->committee), OK);
+    certificate_encode(&writer, &certificate);
+    for (size_t i = 0; i < writer.len; i++) {
+        struct reader reader = reader_make(memory, writer.len);
+
+        memory[i] ^= 1;
+        certificate_decode(&certificate, &reader);
+        memory[i] ^= 1;
+        if (!reader_done(&reader)) continue;
+        header_digest(&digests[3], &certificate.header);
+        assert_int_not_equal(
+            certificate_verify(&certificate, &memo, &digests[3], &fixture->committee), OK);
+    }
 }
 
 static void second_header_enters_only_when_honest_votes_name_it(void **state)
 {
     struct fixture *fixture = *state;
-    struct certificate certificate;
-    struct authority_set bad;
-    struct header first;
-    struct header second;
-    struct digest one;
-    struct digest two;
+    struct digest digests[NODES];
     struct digest unknown;
-    struct vote vote;
+    struct header second;
 
-    header_make(fixture, &first, &one, 2, 0);
-    header_make(fixture, &second, &two, 2, 1);
-    assert_int_equal(add_header(fixture, &first, &one), OK);
-    assert_int_equal(add_header(fixture, &second, &two), ERR_CONFLICT);
-    vote = vote_make(fixture, 1, 2, &two);
-    assert_int_equal(certifier_add_vote(&fixture->certifier, &vote, false), OK);
-    assert_false(certifier_unknown(&fixture->certifier, &unknown,
-                                   certifier_slot(&fixture->certifier, 1, 2)));
-    vote = vote_make(fixture, 3, 2, &two);
-    assert_int_equal(certifier_add_vote(&fixture->certifier, &vote, false), OK);
-    assert_true(certifier_unknown(&fixture->certifier, &unknown,
-                                  certifier_slot(&fixture->certifier, 1, 2)));
-    assert_memory_equal(unknown.bytes, two.bytes, 32);
-    assert_int_equal(add_header(fixture, &second, &two), OK);
-    /* The author signed both, so its signature counts for this one, too. */
-    assert_true(certify(fixture, &certificate, &bad, 2, &two));
-    vote = vote_make(fixture, 1, 2, &one);
-    assert_int_equal(certifier_add_vote(&fixture->certifier, &vote, false), ERR_CONFLICT);
+    add_round(fixture, digests);
+    struct certifier_slot *slot = certifier_slot(&fixture->certifier, 1, 2);
+    header_make(fixture, &second, &digests[2], 2, 1);
+    assert_int_equal(add_header(fixture, &second, &digests[2]), ERR_CONFLICT);
+    assert_int_equal(add_list(fixture, 1, 1, digests), OK);
+    assert_false(certifier_unknown(&fixture->certifier, &unknown, slot));
+    assert_int_equal(add_list(fixture, 3, 3, digests), OK);
+    assert_true(certifier_unknown(&fixture->certifier, &unknown, slot));
+    assert_memory_equal(unknown.bytes, digests[2].bytes, 32);
+    assert_int_equal(add_header(fixture, &second, &digests[2]), OK);
+    assert_int_equal(add_list(fixture, 2, 2, digests), OK);
+    assert_true(certify(fixture, 2, digests));
 }
 
 static void voter_never_votes_for_two_headers(void **state)
@@ -253,12 +302,12 @@ static void voter_never_votes_for_two_headers(void **state)
     header_make(fixture, &first, &ref.digest, 2, 0);
     header_make(fixture, &second, &two, 2, 1);
     assert_int_equal(voter_judge(&fixture->voter, &context, &first, &ref.digest), VOTE_GIVE);
-    voter_record(&fixture->voter, &ref, NULL); /* as recovery does */
+    voter_record(&fixture->voter, &ref); /* as recovery does */
     assert_int_equal(voter_judge(&fixture->voter, &context, &first, &ref.digest), VOTE_REPEAT);
     assert_int_equal(voter_judge(&fixture->voter, &context, &second, &two), VOTE_NEVER_OTHER);
     /* Rounds whose records left the memory are not voted for, whatever was forgotten. */
     ref.round = 1 + VOTER_ROUNDS;
-    voter_record(&fixture->voter, &ref, NULL);
+    voter_record(&fixture->voter, &ref);
     assert_int_equal(voter_judge(&fixture->voter, &context, &second, &two), VOTE_NEVER_STALE);
 }
 
@@ -350,7 +399,11 @@ static void voter_wants_a_quorum_of_checked_parents(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup_teardown(quorum_of_votes_is_a_certificate, fixture_open,
+        cmocka_unit_test_setup_teardown(a_stolen_network_key_gets_nothing_certified, fixture_open,
+                                        fixture_close),
+        cmocka_unit_test_setup_teardown(no_byte_of_a_certificate_can_be_changed, fixture_open,
+                                        fixture_close),
+        cmocka_unit_test_setup_teardown(a_round_costs_one_check_for_each_member, fixture_open,
                                         fixture_close),
         cmocka_unit_test_setup_teardown(bad_vote_is_reported_and_makes_room_for_the_real_one,
                                         fixture_open, fixture_close),

@@ -10,109 +10,7 @@
 #include "consensus/core/wire.h"
 #include "tests/unit/consensus/core/core_world.h"
 #include "tests/unit/consensus/core/core_world_store.h"
-#include "tests/unit/unit.h"
-
-#define NODES   4u
-#define HOSTILE 3u
-
-static struct world *open_world(void)
-{
-    struct world_options options = world_options_default(NODES);
-    struct world *world = world_open(&options);
-
-    world_start_all(world);
-    world_run(world, 100000);
-    world_stop(world, HOSTILE);
-    world_run(world, 100000);
-    return world;
-}
-
-/* A well-formed header of the hostile member with no parents, which nobody can vote for. */
-static struct header header_make(const struct world *world, round_t round)
-{
-    return (struct header){.author = HOSTILE,
-                           .round = round,
-                           .epoch = world_committee(world)->epoch,
-                           .created_at = world_wall_ms(world)};
-}
-
-static void header_name(struct header *header, const struct batch_info *batch)
-{
-    header->payload[header->payload_count++] = *batch;
-}
-
-/* Sends a header of `signer` to a node as the hostile member. */
-static struct digest send_header(struct world *world,
-                                 uint32_t node,
-                                 const struct header *header,
-                                 uint32_t signer)
-{
-    uint8_t memory[HEADER_BYTES_MAX + 65];
-    struct writer writer = writer_make(memory, sizeof memory);
-    struct signature signature;
-    struct digest digest;
-
-    header_digest(&digest, header);
-    crypto_sign(&signature, SCOPE_HEADER, &digest, world_key(world, signer));
-    wire_write_header(&writer, header, &signature);
-    world_inject(world, node, HOSTILE, writer_view(&writer));
-    return digest;
-}
-
-static round_t quorum_round(struct world *world, uint32_t node)
-{
-    struct core_status status;
-
-    core_get_status(world_core(world, node), &status);
-    return status.quorum_round;
-}
-
-static void assert_everywhere(const struct world *world, const struct digest *batch)
-{
-    for (uint32_t i = 0; i < HOSTILE; i++) {
-        assert_null(world_alarm(world, i));
-        assert_int_equal(world_executed(world, i, batch), 1);
-    }
-}
-
-/* What a test wants to see of the nodes' actions. */
-struct seen {
-    struct digest promised; /* in: the batch looked for */
-    uint32_t promises[NODES];
-    uint32_t cuts;
-    uint32_t restores;    /* questions for a checkpoint */
-    size_t names;         /* certificates read because somebody named them */
-    struct digest header; /* in: the header looked for */
-    bool voted[NODES];
-    struct header newest; /* own header of the highest round, round 0: none */
-};
-
-static void see(void *context, uint32_t node, const struct core_action *action)
-{
-    struct seen *seen = context;
-    struct reader reader = reader_make(action->message.data, action->message.len);
-    struct header header;
-
-    if (action->kind == CORE_ACTION_CUT_PEER) seen->cuts++;
-    if (action->kind == CORE_ACTION_SERVE_CERTIFICATES) seen->names += action->refs_count;
-    if (action->kind == CORE_ACTION_BATCH_CERTIFIED)
-        seen->promises[node] += digest_equal(&action->digest, &seen->promised);
-    if (action->kind == CORE_ACTION_SEND && action->message.data[0] == WIRE_WANT_CHECKPOINT)
-        seen->restores++;
-    if (action->kind != CORE_ACTION_BROADCAST) return;
-    switch (reader_u8(&reader)) {
-    case WIRE_VOTE:
-        if (memcmp(reader.next, seen->header.bytes, sizeof seen->header.bytes) == 0)
-            seen->voted[node] = true;
-        break;
-    case WIRE_HEADER:
-        header_decode(&header, &reader);
-        if (header.round > seen->newest.round) seen->newest = header;
-        break;
-    default:
-        break;
-    }
-}
+#include "tests/unit/consensus/core/hostile.h"
 
 /* A member makes up a batch of an honest one, with a number that would close all that this one is owed. Nobody votes for
  * its header, since the honest one never named the batch. */
@@ -125,15 +23,7 @@ static void a_batch_that_its_author_never_named_gets_no_vote(void **state)
 
     (void)state;
     forged.id.number += 2 * EXECUTED_WINDOW;
-    world_watch(world, see, &seen);
-    while (seen.newest.round < 3) {
-        (void)world_submit(world, 1, 500);
-        world_run(world, 1000);
-    }
-    struct header header = seen.newest; /* its parents are good for anybody */
-    header.author = HOSTILE;
-    header.payload_count = 0;
-    header_name(&header, &forged);
+    struct header header = header_in_time(world, &seen, &forged);
     for (uint32_t i = 1; i < HOSTILE; i++) {
         world_store(world, i, &forged);
         seen.header = send_header(world, i, &header, HOSTILE);
@@ -238,6 +128,7 @@ static void send_junk_certificates(struct world *world)
     writer_u8(&writer, 1);
     bcs_write_length(&writer, count);
     certificate.header = header_make(world, quorum_round(world, 0) + 1);
+    certificate_begin(&certificate, world_committee(world));
     certificate.quorum.count = 3;
     for (uint32_t i = 0; i < count; i++) {
         struct digest digest;

@@ -25,7 +25,6 @@ static void fixture_open(struct fixture *fixture)
     memset(fixture, 0, sizeof *fixture);
     fixture->committee.count = COUNT;
     fixture->parameters = core_parameters_default();
-    fixture->parameters.header_delay_us_min = 0;
     proposer_place(&fixture->proposer, &region, &fixture->committee, &fixture->parameters, 0);
     fixture->memory = calloc(1, region.used + 64);
     assert_non_null(fixture->memory);
@@ -38,9 +37,10 @@ static void fixture_close(struct fixture *fixture)
     free(fixture->memory);
 }
 
-/* Every author's certificates came so long after the quorum, all the time. */
+/* Every author's certificates came so long after the quorum, all the time, and messages take a second. */
 static void set_lags(struct fixture *fixture, uint32_t lag_us)
 {
+    fixture->proposer.delay_us = 1000000;
     for (size_t a = 0; a < COUNT; a++) {
         fixture->proposer.lags[a].count = PROPOSER_SAMPLES;
         for (size_t i = 0; i < PROPOSER_SAMPLES; i++)
@@ -116,6 +116,42 @@ static void the_wait_is_bounded_whatever_the_lags(void **state)
     fixture_close(&fixture);
 }
 
+static void a_slow_member_costs_one_message_delay(void **state)
+{
+    struct fixture fixture;
+
+    (void)state;
+    fixture_open(&fixture);
+    set_lags(&fixture, 140000);
+    for (round_t round = 1; round <= PROPOSER_SAMPLES; round++) {
+        proposer_note_proposed(&fixture.proposer, round, true, round * 1000000);
+        proposer_note_round(&fixture.proposer, round,
+                            round * 1000000 + (round % 3 == 0 ? 900000 : 40000));
+    }
+    assert_int_equal(proposer_wait_us(&fixture.proposer, &nobody), 20000);
+    fixture_close(&fixture);
+}
+
+static void one_member_cannot_drive_rounds_on(void **state)
+{
+    struct fixture fixture;
+    struct proposer_facts facts = {.all_in = true, .begun = true};
+
+    (void)state;
+    fixture_open(&fixture);
+    fixture.proposer.pace_us = 10000;
+    for (round_t round = 1; round <= 20; round++) {
+        const uint64_t at_us = due_us(&fixture, facts);
+
+        assert_int_equal(at_us, 10000 * u64_minus(round, 1 + PROPOSER_BURST));
+        proposer_note_proposed(&fixture.proposer, round, true, at_us);
+        proposer_note_round(&fixture.proposer, round, at_us);
+    }
+    facts.joined = true;
+    assert_int_equal(due_us(&fixture, facts), 0);
+    fixture_close(&fixture);
+}
+
 /* One in twenty may be as late as it likes; the own samples and those of who is excluded do not count. */
 static void the_wait_is_the_95th_percentile(void **state)
 {
@@ -179,7 +215,7 @@ static void an_idle_node_proposes_at_the_tick(void **state)
     facts.work = false;
     assert_int_equal(due_us(&fixture, facts), fixture.parameters.idle_delay_us);
     for (round_t round = 1; round <= 3 * PROPOSER_QUIET_ROUNDS; round++) {
-        proposer_note_proposed(&fixture.proposer, round, 0, false, 0);
+        proposer_note_proposed(&fixture.proposer, round, false, 0);
         proposer_note_round(&fixture.proposer, round, 0);
     }
     assert_int_equal(due_us(&fixture, facts), fixture.parameters.idle_delay_us * 8);
@@ -234,7 +270,7 @@ static void nothing_is_due_beside_an_own_header_as_high(void **state)
     (void)state;
     fixture_open(&fixture);
     facts.all_in = true;
-    proposer_note_proposed(&fixture.proposer, 1, 0, true, 0);
+    proposer_note_proposed(&fixture.proposer, 1, true, 0);
     assert_false(proposer_is_due(&fixture.proposer, &deadline_us, &facts, &nobody));
     assert_int_equal(deadline_us, UINT64_MAX);
     proposer_note_round(&fixture.proposer, 1, 500000);
@@ -287,7 +323,7 @@ static void others_batches_leave_room_for_own_ones(void **state)
         add_batch(&batches, i, 0);
     for (uint64_t i = 101; i <= 100 + 2 * PROPOSER_SCAN_MAX; i++)
         add_batch(&batches, i, 3);
-    (void)proposer_fill(&fixture.proposer, &header, &batches, orderer, 1000000);
+    proposer_fill(&fixture.proposer, &header, &batches, orderer, 1000000);
     assert_int_equal(header.payload_count, HEADER_BATCHES_MAX);
     for (uint32_t i = 0; i < header.payload_count; i++)
         own += batch_member(&header.payload[i].id) == 0;
@@ -300,6 +336,8 @@ static void others_batches_leave_room_for_own_ones(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_slow_member_costs_one_message_delay),
+        cmocka_unit_test(one_member_cannot_drive_rounds_on),
         cmocka_unit_test(who_is_overtaken_proposes_all_the_same),
         cmocka_unit_test(the_wait_ends_when_all_are_in),
         cmocka_unit_test(the_wait_is_bounded_whatever_the_lags),

@@ -456,7 +456,7 @@ static void a_rogue_that_does_not_greet_properly_is_closed(void **state)
         expect_closed(&world, &rogue, "0 bytes");
 
         rogue_open(&rogue, &world, (enum mesh_link)link);
-        rogue_say_frame(&rogue, world_frame(WIRE_VOTE, 0, 20));
+        rogue_say_frame(&rogue, world_frame(WIRE_VOTES, 0, 20));
         expect_closed(&world, &rogue, "not a hello");
 
         rogue_open(&rogue, &world, (enum mesh_link)link);

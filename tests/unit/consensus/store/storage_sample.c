@@ -5,6 +5,7 @@
 #include "common/format/codec.h"
 #include "common/format/crypto.h"
 #include "consensus/core/records.h"
+#include "tests/lib/certify.h"
 
 const uint32_t sample_batches[HISTORY_VERTICES] = {2, 0, 1, 0, 0};
 
@@ -48,7 +49,7 @@ static void make_certificate(const struct world *world,
     header_digest(&sample->refs[at].digest, header);
     sample->refs[at].round = header->round;
     sample->refs[at].author = header->author;
-    sign_quorum(world, &certificate->quorum, SCOPE_HEADER, &sample->refs[at].digest);
+    certify_header(certificate, &world->committee, world->secrets, 0);
 }
 
 struct sample *sample_make(const struct world *world, uint64_t index)

@@ -1,0 +1,31 @@
+/* How many times longer than configured beats and rounds are, because processors are short.
+ *
+ * Rounds and batches cost the same whatever is in them. A node with a processor to itself makes many, and is quick. One
+ * whose loop stands in line for a processor is quicker with fewer, and leaves more for payload. Stretches are powers of
+ * two, so members that differ still meet at the longer beat (consensus/core/beat.h). */
+#ifndef CONSENSUS_NODE_TEMPO_H
+#define CONSENSUS_NODE_TEMPO_H
+
+#include "common/format/format.h"
+
+#define TEMPO_DOUBLINGS_MAX 2u
+
+/* Percent of the time that the loop waited for a processor: above the first a doubling more, below the second one less.
+ * Half the beat is about twice the wait, so they are further apart than that. */
+#define TEMPO_SHORT_PERCENT 24u
+#define TEMPO_AMPLE_PERCENT 8u
+
+/* Begins zero-filled. */
+struct tempo {
+    uint32_t doublings;
+    uint64_t at_us; /* of the last look; 0: none */
+    uint64_t waited_us;
+};
+
+/* How long the calling thread has been ready to run without a processor, in all; 0 where the system does not tell. */
+uint64_t tempo_waited_us(void);
+
+/* Takes a reading, about once a second. True when `doublings` has changed. */
+bool tempo_note(struct tempo *tempo, uint64_t now_us, uint64_t waited_us);
+
+#endif

@@ -1,0 +1,78 @@
+#!/usr/bin/env python3
+"""Writes docs/performance.md and its plots: from the sweep that bench.py has just made, and from the simulator."""
+
+import csv
+import datetime
+import json
+import shutil
+import subprocess
+import textwrap
+
+from bench import ROOT, machine_line
+from plot import plot
+
+PAGE = """# Performance
+
+`make bench-sweep` wrote this page from what it measured on {date}.
+
+{machine}
+
+All nodes, the load and the listeners share these processors and one disk, so the figures say what a committee costs
+more than how quick one can be: where processors are short, nodes stretch their beat ([protocol](protocol.md), 10).
+
+## Latency against throughput
+
+{nodes} nodes, transactions of {tx_bytes} bytes, `sync={sync}`, {duration_s} s for each row. Latency is from when a transaction was
+due at its client until a listener has it, at every node. In the last row the nodes are offered all that they take, and
+one listener follows.
+
+{sweep}
+
+![Latency and processors against throughput](performance-sweep.svg)
+
+## Growth with the committee
+
+What one node does, counted in the simulator (`tests/sim/scenario_cost.c`) at 10 MB/s: signatures, and control messages
+sent. Each batch comes on top, once to each member.
+
+{cost}
+
+![Work of a node for a committed megabyte against the number of members](performance-growth.svg)
+
+Checks and messages grow as the committee does. Their bytes grow with its square: a header names a parent, and a list a
+vote, for each member.
+"""
+SWEEP = {"offered_tps": "offered, tx/s", "tps": "ordered, tx/s", "p50_ms": "p50, ms", "p99_ms": "p99, ms",
+         "cores": "processors, all nodes", "cpu_us_per_tx": "us of them a transaction"}
+COST = {"nodes": "members", "down": "down", "checks": "checks a round", "signatures": "signed a round",
+        "messages": "messages a round"}
+PER_MB = {"checks_mb": "checks a MB", "messages_mb": "messages a MB", "bytes_mb": "bytes a MB"}
+
+
+def table(columns, rows):
+    def cell(value):
+        return f"{value:,.0f}" if value >= 100 else f"{value:.3g}"
+    lines = [columns.values(), ["---:"] * len(columns), *([cell(row[name]) for name in columns] for row in rows)]
+    return "\n".join("| " + " | ".join(line) + " |" for line in lines)
+
+
+def simulated_cost():
+    text = subprocess.run([ROOT / "build/release/tests/sim/scenario_cost"], stdout=subprocess.PIPE, text=True, check=True).stdout
+    rows = [{name: float(value) for name, value in row.items()} for row in csv.DictReader(text.splitlines())]
+    return [row | {name: row[name.removesuffix("_mb")] * row["rounds_per_mb"] for name in PER_MB} for row in rows]
+
+
+def main():
+    sweep = json.loads((ROOT / "build/bench/summary.json").read_text(encoding="ascii"))
+    cost = simulated_cost()
+    series = [(label, [(row["nodes"], row[name]) for row in cost if not row["down"]]) for name, label in PER_MB.items()]
+    plot(ROOT / "docs/performance-growth.svg", "Work of one node for a committed megabyte", series, cost[-1]["nodes"], "nodes")
+    shutil.copy(ROOT / "build/bench/sweep.svg", ROOT / "docs/performance-sweep.svg")
+    page = PAGE.format(date=datetime.date.today(), machine=textwrap.fill(f"On {machine_line(sweep['machine'])}.", 120),
+                       sweep=table(SWEEP, sweep["runs"]), cost=table(COST | PER_MB, cost), **sweep["runs"][0])
+    (ROOT / "docs/performance.md").write_text(page, encoding="ascii")
+    print("written: docs/performance.md")
+
+
+if __name__ == "__main__":
+    main()

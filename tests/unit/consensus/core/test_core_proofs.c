@@ -1,0 +1,111 @@
+/* Goal: what a node keeps to show to others (proofs of batches, evidence, certificates of pre-blocks) is there, holds, and
+ * does it no harm. Method: hostile.h. */
+#include "tests/unit/consensus/core/hostile.h"
+
+/* Votes are given on the word of the link. What is owed for them is named again with the header as its proof: one whose
+ * signature is none would cost who shows it its links. Returns how often the batch was executed. */
+static uint32_t vote_and_collect(uint32_t signer)
+{
+    struct world *world = open_world();
+    struct batch_info batch = world_batch(world, HOSTILE);
+    struct seen seen = {.cuts = 0};
+
+    struct header header = header_in_time(world, &seen, &batch);
+    world_store(world, 0, &batch);
+    seen.header = send_header(world, 0, &header, signer);
+    for (uint32_t i = 0; i < 120; i++) {
+        (void)world_submit(world, 0, 500);
+        world_run(world, 50000);
+    }
+    assert_true(seen.voted[0]);
+    assert_int_equal(seen.cuts, signer != HOSTILE);
+    const uint32_t executed = world_executed(world, 1, &batch.digest);
+    world_close(world);
+    return executed;
+}
+
+static void a_header_proves_its_batches_only_with_its_signature(void **state)
+{
+    (void)state;
+    assert_int_equal(vote_and_collect(HOSTILE), 1);
+    assert_int_equal(vote_and_collect(2), 0);
+}
+
+static void a_proof_from_the_far_future_stops_nobody_at_his_next_start(void **state)
+{
+    uint8_t memory[2 + HEADER_ROW_BYTES_MAX] = {WIRE_PROOF, 0};
+    struct writer writer = writer_make(memory + 2, HEADER_ROW_BYTES_MAX);
+    struct world *world = open_world();
+    struct batch_info unproven = world_batch(world, 2);
+    struct seen seen = {.cuts = 0};
+    struct header header = header_in_time(world, &seen, &unproven);
+    struct signature signature;
+    struct digest digest;
+
+    (void)state;
+    world_store(world, 0, &unproven);
+    (void)send_header(world, 0, &header, HOSTILE);
+    world_run(world, 200000); /* it asks for the proof */
+    header = header_make(world, ((round_t)1 << 40) + quorum_round(world, 0) + 5);
+    header_digest(&digest, &header);
+    crypto_sign(&signature, SCOPE_HEADER, &digest, world_key(world, HOSTILE));
+    header_row_write(&writer, &header, &signature);
+    world_inject(world, 0, HOSTILE, (struct bytes){memory, 2 + writer.len});
+    world_stop(world, 0);
+    world_start(world, 0, false);
+    for (uint32_t i = 0; i < 10; i++) {
+        digest = world_submit(world, 1, 500);
+        world_run(world, 500000);
+    }
+    assert_everywhere(world, &digest);
+    world_close(world);
+}
+
+static void lost_attestations_leave_no_preblock_without_its_certificate(void **state)
+{
+    struct world *world = open_world();
+
+    (void)state;
+    world_lose(world, WIRE_ATTESTATION);
+    while (world_delivered(world, 0) < 30) {
+        (void)world_submit(world, 1, 500);
+        world_run(world, 200000);
+    }
+    world_lose(world, 0);
+    world_run(world, 6000000);
+    assert_int_equal(world_rows(world, 0, TABLE_PREBLOCK_CERTIFICATES), world_delivered(world, 0));
+    world_close(world);
+}
+
+static void two_votes_for_one_slot_are_evidence(void **state)
+{
+    struct world *world = open_world();
+    struct vote_list list = {.round = quorum_round(world, 0) + 1, .voter = HOSTILE};
+
+    (void)state;
+    for (uint8_t i = 1; i <= 40; i++) {
+        uint8_t memory[1 + VOTE_LIST_BYTES_MAX];
+        struct writer writer = writer_make(memory, sizeof memory);
+        struct digest root;
+
+        list.headers[1].bytes[0] = i;
+        vote_list_digest(&root, &list, world_committee(world));
+        crypto_sign(&list.signature, SCOPE_VOTES, &root, world_key(world, HOSTILE));
+        wire_write_votes(&writer, &list);
+        world_inject(world, 0, HOSTILE, writer_view(&writer));
+        assert_int_equal(world_rows(world, 0, TABLE_EVIDENCE), u64_min(i - 1u, 16));
+    }
+    world_close(world);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_header_proves_its_batches_only_with_its_signature),
+        cmocka_unit_test(a_proof_from_the_far_future_stops_nobody_at_his_next_start),
+        cmocka_unit_test(lost_attestations_leave_no_preblock_without_its_certificate),
+        cmocka_unit_test(two_votes_for_one_slot_are_evidence),
+    };
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

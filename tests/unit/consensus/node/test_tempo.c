@@ -1,0 +1,37 @@
+/* Goal: the tempo follows the load of the machine, and stays where it has settled. Method: a loop whose wait for a
+ * processor halves with each doubling. */
+#include "consensus/node/tempo.h"
+
+#include "tests/unit/unit.h"
+
+static uint32_t settle(struct tempo *tempo, uint64_t percent)
+{
+    for (uint32_t second = 0; second < 20; second++) {
+        const bool changed = tempo_note(tempo, tempo->at_us + 1000000,
+                                        tempo->waited_us + (percent * 10000 >> tempo->doublings));
+
+        assert_false(changed && second > TEMPO_DOUBLINGS_MAX);
+    }
+    return tempo->doublings;
+}
+
+static void tempo_follows_the_wait_for_a_processor(void **state)
+{
+    struct tempo tempo = {0};
+
+    (void)state;
+    assert_int_equal(settle(&tempo, 5), 0);
+    assert_int_equal(settle(&tempo, 30), 1);
+    assert_int_equal(settle(&tempo, 100), TEMPO_DOUBLINGS_MAX);
+    assert_false(tempo_note(&tempo, tempo.at_us + 1000000, 0)); /* the system did not tell */
+    assert_int_equal(settle(&tempo, 5), 0);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(tempo_follows_the_wait_for_a_processor),
+    };
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
