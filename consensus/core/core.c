@@ -374,6 +374,14 @@ bool core_is_open(const struct core *core, const struct batch_id *id)
     return orderer_is_open(core->orderer, id);
 }
 
+bool core_is_useless(const struct core *core, const struct batch_info *batch)
+{
+    const uint32_t number = batch_table_find(&core->batches, &batch->digest);
+
+    if (number == BATCH_NONE) return !core_is_open(core, &batch->id);
+    return batch_entry_is_held(batch_table_entry(&core->batches, number));
+}
+
 /* What the store does not know of, because it was lost, a header of ours named, of a round at or below the floor: no
  * header names more for the first time than its round allows (PROPOSER_NUMBERS_PER_ROUND). */
 uint64_t core_last_number(const struct core *core)

@@ -236,6 +236,9 @@ bool core_is_pressed(const struct core *core);
 /* True when the batch would be executed if it were ordered now; false for ever after. */
 bool core_is_open(const struct core *core, const struct batch_id *id);
 
+/* True when the batch is held already, or will never be executed any more and no pre-block waits for it. */
+bool core_is_useless(const struct core *core, const struct batch_info *batch);
+
 /* Own batches sealed from now on have higher numbers than this, and than any that the batch log holds. */
 uint64_t core_last_number(const struct core *core);
 

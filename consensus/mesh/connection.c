@@ -112,6 +112,37 @@ static void advance(struct mesh_connection *connection)
     mesh_transfer_receive(connection);
 }
 
+static void on_rested(evutil_socket_t fd, short what, void *context)
+{
+    struct mesh_connection *connection = context;
+
+    (void)fd, (void)what;
+    if (!connection->slot->paused) (void)event_add(connection->read_event, NULL);
+}
+
+/* True when the link is beyond its budget: it is read again when a little is back. */
+static bool rests(struct mesh_connection *connection)
+{
+    const uint64_t over_us = u64_minus(connection->slot->spent_us, mesh_now_us() + MESH_BUDGET_US);
+    const uint64_t rest_us = over_us + 4 * MESH_WAKE_US;
+    const struct timeval rest = {(time_t)(rest_us / 1000000), (suseconds_t)(rest_us % 1000000)};
+
+    if (over_us == 0) return false;
+    connection->slot->status.rests++;
+    (void)event_del(connection->read_event);
+    (void)event_add(connection->rest_event, &rest);
+    return true;
+}
+
+static void charge_read(struct mesh_connection *connection, size_t len)
+{
+    const uint64_t bytes_us =
+        connection->kind == MESH_CONTROL ? len / MESH_CONTROL_BYTES_PER_US : 0;
+
+    mesh_charge(connection->mesh, connection->slot->peer, connection->kind,
+                len < MESH_PIECE_BYTES ? MESH_WAKE_US : bytes_us);
+}
+
 static void on_readable(evutil_socket_t fd, short what, void *context)
 {
     struct mesh_connection *connection = context;
@@ -120,6 +151,7 @@ static void on_readable(evutil_socket_t fd, short what, void *context)
 
     (void)fd, (void)what;
     if (connection->state != MESH_UP) max = MESH_READ_PENDING_BYTES_MAX;
+    if (connection->state == MESH_UP && rests(connection)) return;
     switch (mesh_stream_fill(&len, &connection->stream, max)) {
     case MESH_STREAM_WAIT:
         return;
@@ -128,6 +160,7 @@ static void on_readable(evutil_socket_t fd, short what, void *context)
         return;
     case MESH_STREAM_DONE:
         connection->silent_ticks = 0;
+        if (connection->state == MESH_UP) charge_read(connection, len);
         advance(connection);
         return;
     }
@@ -188,6 +221,8 @@ struct mesh_connection *mesh_connection_new(struct mesh *mesh,
     }
     connection->read_event = event_new(base, fd, EV_READ | EV_PERSIST, on_readable, connection);
     connection->write_event = event_new(base, fd, EV_WRITE | EV_PERSIST, on_writable, connection);
+    connection->rest_event = evtimer_new(base, on_rested, connection);
+    CHECK(connection->rest_event != NULL);
     CHECK(connection->read_event != NULL);
     CHECK(connection->write_event != NULL);
     connection->write_armed = slot != NULL;
@@ -210,6 +245,7 @@ void mesh_connection_kill(struct mesh_connection *connection, const char *reason
         connection->is_dirty = false;
     }
     event_free(connection->read_event);
+    event_free(connection->rest_event);
     event_free(connection->write_event);
     if (connection->delay_event != NULL) event_free(connection->delay_event);
     mesh_stream_close(&connection->stream);

@@ -35,7 +35,7 @@ struct evconnlistener;
 
 /* Bytes one connection may read before the others have their turn: data is large, the rest small.
  */
-#define MESH_READ_CONTROL_BYTES_MAX (64u * 1024u)
+#define MESH_READ_CONTROL_BYTES_MAX (16u * 1024u)
 #define MESH_READ_PENDING_BYTES_MAX (16u * 1024u)
 
 /* Bytes one connection may write in its turn. */
@@ -83,6 +83,7 @@ struct mesh_connection {
     struct event *read_event;
     struct event *write_event;
     struct event *delay_event; /* wakes the writer when the head of the queue is due; mostly NULL */
+    struct event *rest_event;  /* reads again when there is a budget */
     bool write_armed;
     uint64_t deadline_us;  /* to be up */
     uint32_t silent_ticks; /* since its last byte */
@@ -117,6 +118,7 @@ struct mesh_slot {
     struct event *lookup_event;
     uint32_t delay_us;
     bool paused;
+    uint64_t spent_us;                /* until when its budget is used up */
     struct mesh_connection *current;  /* up */
     struct mesh_connection *dialling; /* on its way */
     struct mesh_connection *rival; /* accepted, has greeted, and waits until `current` is silent */

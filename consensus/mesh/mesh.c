@@ -276,6 +276,13 @@ void mesh_cut(struct mesh *mesh, authority_t peer, enum mesh_link link, const ch
     if (slot->current != NULL) mesh_connection_kill(slot->current, reason);
 }
 
+void mesh_charge(struct mesh *mesh, authority_t peer, enum mesh_link link, uint64_t cost_us)
+{
+    struct mesh_slot *slot = mesh_slot_at(mesh, peer, link);
+
+    slot->spent_us = u64_max(slot->spent_us, mesh_now_us()) + cost_us;
+}
+
 void mesh_pause(struct mesh *mesh, authority_t peer, enum mesh_link link, bool pause)
 {
     struct mesh_slot *slot = mesh_slot_at(mesh, peer, link);

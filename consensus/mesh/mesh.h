@@ -23,6 +23,10 @@
  * framing, or sends a frame over FRAME_BYTES_MAX, is cut. What is inside frames is the owner's
  * business.
  *
+ * Each link has a budget, in time: whatever costs work and is no payload uses up some (small pieces, wake-ups for them,
+ * the bytes of control frames, what the owner charges). A link that is more than MESH_BUDGET_US ahead of the clock is not
+ * read until the clock has caught up. So a flood of any kind holds up nobody but its sender, and loses nothing.
+ *
  * Everything runs on the thread of the event base; there are no locks. Callbacks are made by the
  * event loop only, never from inside a function below, so a caller may loop over peers and send
  * without seeing the world change under it. Links take turns of bounded bytes, and none has priority
@@ -59,6 +63,14 @@ enum mesh_link { MESH_CONTROL = 0, MESH_BULK = 1 };
 #define MESH_BULK_QUEUE_BYTES_MAX    (32u * 1024u * 1024u)
 #define MESH_IDLE_US_MAX             10000000u
 #define MESH_HANDSHAKE_US_MAX        5000000u
+
+/* The budget of a link. A small frame is two pieces, length and body: 2,500 frames a second, five times what the
+ * shortest beat takes. */
+#define MESH_BUDGET_US            1000000u
+#define MESH_PIECE_US             200u /* of less than MESH_PIECE_BYTES */
+#define MESH_PIECE_BYTES          4096u
+#define MESH_WAKE_US              1000u /* that brings no more than such a piece */
+#define MESH_CONTROL_BYTES_PER_US 4u
 
 /* Longest name of a congestion control in Linux, with its final 0. */
 #define MESH_CONGESTION_BYTES 16u
@@ -137,6 +149,9 @@ size_t mesh_unacked_bytes(const struct mesh *mesh, authority_t peer, enum mesh_l
  */
 void mesh_cut(struct mesh *mesh, authority_t peer, enum mesh_link link, const char *reason);
 
+/* What came on the link was more work than the mesh can see: it uses up so much of its budget. */
+void mesh_charge(struct mesh *mesh, authority_t peer, enum mesh_link link, uint64_t cost_us);
+
 /* Stops (or resumes) reading a link: back-pressure on its peer. What was already read, at most
  * MESH_READ_BYTES_MAX, is still delivered. A paused link is not cut for being idle. The state holds
  * for the peer and kind, across reconnections. */
@@ -147,6 +162,7 @@ struct mesh_link_status {
     bool up;
     uint64_t bytes_in; /* since mesh_open, over all connections; frames with their prefixes */
     uint64_t bytes_out;
+    uint64_t rests; /* times that it was not read for its budget */
     uint64_t frames_in;
     uint64_t frames_out;
     uint64_t connections; /* times the link came up */

@@ -125,6 +125,8 @@ void mesh_transfer_receive(struct mesh_connection *connection)
             mesh_connection_kill(connection, connection->stream.error);
             return;
         }
+        if (connection->state == MESH_UP && len < MESH_PIECE_BYTES)
+            connection->slot->spent_us += MESH_PIECE_US;
         take(connection, len);
     }
 }

@@ -219,6 +219,15 @@ static void write_peers(FILE *out,
     for (uint32_t i = 0; i < count; i++)
         if (i != options->self)
             fprintf(out, "dsn_peer_up{peer=\"%u\"} %d\n", i + 1, snapshot->peers[i].up);
+    metrics_head(out, "dsn_peer_rests_total", "counter",
+                 "Times that a link of the peer was not read: it had used up its budget.");
+    for (uint32_t i = 0; i < count; i++) {
+        const struct mesh_link_status *links = snapshot->peers[i].links;
+
+        if (i != options->self)
+            fprintf(out, "dsn_peer_rests_total{peer=\"%u\"} %llu\n", i + 1,
+                    (unsigned long long)(links[MESH_CONTROL].rests + links[MESH_BULK].rests));
+    }
     metrics_head(out, "dsn_peer_rtt_seconds", "gauge", "Round trip to the peer.");
     for (uint32_t i = 0; i < count; i++)
         if (i != options->self)

@@ -301,6 +301,13 @@ static void on_stored(void *context, const struct batch_record *record, enum wor
     node_feed(context, &event);
 }
 
+static bool is_useless(void *context, const struct batch_record *record)
+{
+    const struct node *node = context;
+
+    return core_is_useless(node->core, &(struct batch_info){record->digest, record->id});
+}
+
 static bool on_lacking(void *context, const struct digest *digest)
 {
     struct node *node = context;
@@ -513,6 +520,7 @@ static void open_parts(struct node *node)
         .api = node->api,
         .storage = node->client,
         .on_stored = on_stored,
+        .is_useless = is_useless,
         .on_repaired = on_repaired,
         .context = node,
     };

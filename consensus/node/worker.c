@@ -11,6 +11,14 @@
 
 #define WORKER_APPENDING_MAX 2048u
 
+/* Of a bulk link's budget (mesh.h): bytes in a microsecond of batches that are of no use here, and of those that it is
+ * served. An honest peer has some of the first when we fetched what was on its way. A batch that is stored costs a write
+ * whatever its size: 500 a second, if they are not even an eighth of the usual one. */
+#define USELESS_BYTES_PER_US 16u
+#define SERVED_BYTES_PER_US  32u
+#define SMALL_BATCH_BYTES    30000u
+#define SMALL_BATCH_US       2000u
+
 enum request_context { CONTEXT_OWN = 1, CONTEXT_STREAMED, CONTEXT_FETCHED, CONTEXT_LOOK_UP };
 
 struct worker {
@@ -189,7 +197,8 @@ static bool is_of_member(const struct committee *committee, const struct batch_i
            id->author == batch_author(member, committee->epoch);
 }
 
-static void worker_receive(struct worker *worker,
+/* False when the batch was of no use. */
+static bool worker_receive(struct worker *worker,
                            authority_t peer,
                            struct buffer *frame,
                            const uint8_t *body,
@@ -202,28 +211,37 @@ static void worker_receive(struct worker *worker,
 
     if (why != NULL) {
         worker_refuse(worker, peer, why);
-        return;
+        return false;
     }
     CHECK(batch.data == frame->data + BUFFER_BATCH);
     if (!is_of_member(worker->options.committee, &record.id) ||
         (!fetched && batch_member(&record.id) != peer)) {
         worker_refuse(worker, peer, "not of its author");
-        return;
+        return false;
     }
     hash_pages_root(&record.digest, batch.data, batch.len);
-    if (wanted_remove(worker->wanted, &record.digest)) {
+    const bool asked = wanted_remove(worker->wanted, &record.digest);
+    if (asked) {
         worker->counters.fetched += fetched;
     } else if (fetched) {
         worker_refuse(worker, peer, "not asked for");
-        return;
+        return false;
+    }
+    if (!asked && worker->options.is_useless(worker->options.context, &record)) {
+        /* Its author is told all the same, and the core sees that the stream moves. */
+        worker->options.on_stored(worker->options.context, &record, WORKER_STREAMED);
+        return false;
     }
     if (!worker_append(worker, frame, &record, fetched ? CONTEXT_FETCHED : CONTEXT_STREAMED,
                        peer)) {
         worker_refuse(worker, peer, "the disk is behind");
-        return;
+        return false;
     }
     worker->counters.peer_batches++;
     worker->counters.peer_bytes += record.bytes;
+    if (!fetched && record.bytes < SMALL_BATCH_BYTES)
+        mesh_charge(worker->options.mesh, peer, MESH_BULK, SMALL_BATCH_US);
+    return true;
 }
 
 static void worker_serve(struct worker *worker, authority_t peer, const uint8_t *body, size_t len)
@@ -247,7 +265,7 @@ void worker_frame(struct worker *worker,
 {
     switch (body[0]) {
     case WIRE_BATCH:
-        worker_receive(worker, peer, frame, body, len);
+        if (worker_receive(worker, peer, frame, body, len)) return;
         break;
     case WIRE_WANT_BATCH:
         worker_serve(worker, peer, body, len);
@@ -256,6 +274,7 @@ void worker_frame(struct worker *worker,
         worker_refuse(worker, peer, "unknown kind");
         break;
     }
+    mesh_charge(worker->options.mesh, peer, MESH_BULK, len / USELESS_BYTES_PER_US);
 }
 
 /* ---- core actions ---------------------------------------------------------------------------- */
@@ -296,6 +315,7 @@ void worker_no_batch(struct worker *worker, authority_t peer, const uint8_t *bod
 
     (void)reader_u8(&reader); /* the kind */
     reader_copy(&reader, digest.bytes, sizeof digest.bytes);
+    mesh_charge(worker->options.mesh, peer, MESH_BULK, len / USELESS_BYTES_PER_US);
     if (reader_done(&reader)) repairs_note_absent(worker->repairs, peer, &digest);
 }
 
@@ -374,6 +394,7 @@ static void completed_read(struct worker *worker, struct storage_request *reques
         (void)mesh_send(worker->options.mesh, peer, MESH_BULK, frame);
         buffer_unref(frame);
         worker->counters.served++;
+        mesh_charge(worker->options.mesh, peer, MESH_BULK, record->bytes / SERVED_BYTES_PER_US);
     } else {
         if (request->status == ERR_CORRUPT) {
             log_warn("worker: a stored batch does not match its digest and is not served");

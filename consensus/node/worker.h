@@ -50,6 +50,8 @@ struct worker_options {
     void (*on_stored)(void *context, const struct batch_record *record, enum worker_stored how);
     /* The repair of a batch ended: it is in the log again (`back`), or nobody has it. */
     void (*on_repaired)(void *context, const struct digest *digest, bool back);
+    /* True when a batch that nobody asked for need not be stored. */
+    bool (*is_useless)(void *context, const struct batch_record *record);
     void *context;
 };
 

@@ -98,9 +98,26 @@ static void two_votes_for_one_slot_are_evidence(void **state)
     world_close(world);
 }
 
+static void a_batch_under_an_executed_number_is_not_stored(void **state)
+{
+    struct world *world = open_world();
+    struct batch_info batch = world_batch(world, 1);
+
+    (void)state;
+    assert_false(core_is_useless(world_core(world, 0), &batch));
+    for (uint32_t i = 0; i < HOSTILE; i++)
+        world_store(world, i, &batch);
+    world_run(world, 1000000);
+    assert_everywhere(world, &batch.digest);
+    batch.digest.bytes[0]++;
+    assert_true(core_is_useless(world_core(world, 0), &batch));
+    world_close(world);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_batch_under_an_executed_number_is_not_stored),
         cmocka_unit_test(a_header_proves_its_batches_only_with_its_signature),
         cmocka_unit_test(a_proof_from_the_far_future_stops_nobody_at_his_next_start),
         cmocka_unit_test(lost_attestations_leave_no_preblock_without_its_certificate),

@@ -588,9 +588,31 @@ static void a_silent_name_server_of_one_member_stops_nobody(void **state)
         assert_int_equal(sem_post(&silence), 0);
 }
 
+/* Three seconds' worth, of which one is there in advance, and a read's worth may be beyond it. */
+static void a_flood_of_small_frames_is_read_at_its_budget(void **state)
+{
+    const uint32_t count = 3 * MESH_BUDGET_US / (2 * MESH_PIECE_US);
+    struct world world;
+
+    (void)state;
+    world_init(&world, 2);
+    world_start_all(&world);
+    world_run(&world, world_is_up, NULL, DEADLINE_S);
+    for (uint32_t link = 0; link < MESH_LINKS; link++) {
+        const uint64_t begun_us = world_now_us();
+
+        for (uint32_t i = 0; i < count; i++)
+            assert_true(send_one(&world, 0, 1, (enum mesh_link)link, i, 100));
+        wait_frames(&world, 1, 0, (enum mesh_link)link, count);
+        assert_true(world_now_us() - begun_us > MESH_BUDGET_US);
+    }
+    world_close(&world);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_flood_of_small_frames_is_read_at_its_budget),
         cmocka_unit_test(frames_of_every_size_arrive_in_order_both_ways),
         cmocka_unit_test(many_small_frames_share_records_and_keep_order),
         cmocka_unit_test(seven_broadcast_full_batches_in_bounded_memory),

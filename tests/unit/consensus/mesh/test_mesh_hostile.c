@@ -657,6 +657,7 @@ static bool rogue_has_asked(struct world *world, void *context)
     assert_int_not_equal(mesh_stream_send(&rogue->stream), MESH_STREAM_CLOSED);
     assert_true(mesh_is_up(world->meshes[1], 0, rogue->link));
     assert_true(mesh_slot_at(world->meshes[1], 0, rogue->link)->current->queue.count <= 2);
+    mesh_slot_at(world->meshes[1], 0, rogue->link)->spent_us = 0; /* as if minutes passed */
     return asked > 1000000;
 }
 
