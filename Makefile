@@ -11,7 +11,7 @@ SLEEP ?= 1000
 ARGS ?=
 
 .PHONY: help setup build test test-quick demo run-dsn kill-dsn run-listener run-spammer run-sequencer \
-	run-rollup run-feeder run-observer run-operator bench bench-sweep bench-rollup kernel-cost kernel-flood rollup-faults fuzz fuzz-seeded tsan power-loss under-fire mutations soak deb lint format clean
+	run-rollup run-feeder run-observer run-operator bench bench-sweep bench-observer bench-rollup kernel-cost kernel-flood rollup-faults fuzz fuzz-seeded tsan power-loss under-fire mutations soak deb lint format clean
 
 help: ## this list
 	@grep -hE '^[a-z-]+:.*##' $(MAKEFILE_LIST) | sed -E 's/^([a-z-]+):.*## /\1\t/' | \
@@ -87,6 +87,9 @@ fuzz-seeded: build ## seeded changes of every decoder's corpus, in bulk (SECONDS
 
 tsan: setup ## the tests whose threads meet, and a cluster under load, under the thread sanitizer
 	@./scripts/tsan.sh
+
+bench-observer: build ## how fast an observer follows, serves history, and serves a thousand readers (ARGS)
+	@python3 scripts/bench_observer.py $(ARGS)
 
 power-loss: build ## seven nodes on disks that forget what was not synced, killed under load (ROUNDS=20, ARGS)
 	@./tests/cluster/power.py --build $(BUILD) --rounds $(or $(ROUNDS),20) $(ARGS)

@@ -8,6 +8,9 @@
 
 #include "common/buffer.h"
 
+/* Events for one listener in a turn of the loop: who reads history fast holds nobody up. */
+#define TURN_EVENTS 16u
+
 struct listener {
     struct events *events;
     int stream;
@@ -17,8 +20,7 @@ struct listener {
     uint32_t silence_s;     /* in which nothing was taken of it */
     uint64_t next;          /* pre-block; 0: it listens to a transaction */
     uint64_t news;          /* the next ones; 0: it wants none */
-    struct digest hash;     /* of that */
-    struct buffer *said;    /* and what it was told last */
+    struct story story;     /* of that transaction */
 };
 
 struct events {
@@ -56,7 +58,7 @@ static void cut(struct listener *listener)
     event_free(listener->writable);
     (void)close(listener->stream);
     buffer_unref(listener->text);
-    buffer_unref(listener->said);
+    json_decref(listener->story.json);
     free(listener);
 }
 
@@ -147,14 +149,14 @@ static void serve(struct listener *listener)
 {
     struct events *events = listener->events;
 
-    for (;;) {
+    for (uint32_t sent = 0;; sent++) {
         if (listener->text == NULL && listener->next > 0 && listener->next <= events->last) {
             listener->text = preblock_text(events, listener->next++);
             if (listener->text == NULL) break;
         }
         if (listener->text == NULL) listener->text = news_text(events, listener);
         if (listener->text == NULL) return;
-        if (!send_text(listener)) break;
+        if (sent < TURN_EVENTS && !send_text(listener)) break;
         if (listener->text != NULL) {
             event_add(listener->writable, NULL);
             return;
@@ -208,23 +210,22 @@ void events_listen(struct events *events,
     serve(listener);
 }
 
-/* Tells of the transaction when there is something new to tell. */
-static void tell_transaction(struct listener *listener)
+/* Tells of the transaction when there is something new to tell; false when there is not. */
+static bool tell_transaction(struct listener *listener, bool with_stages)
 {
     const struct events_options *options = &listener->events->options;
 
-    if (listener->text != NULL) return;
-    struct buffer *text =
-        make_text("transaction", 0, options->transaction(options->context, &listener->hash));
-    const struct buffer *said = listener->said;
-    if (said != NULL && said->len == text->len && memcmp(said->data, text->data, text->len) == 0) {
-        buffer_unref(text);
-        return;
-    }
-    buffer_unref(listener->said);
-    listener->said = text;
-    listener->text = buffer_ref(text);
+    if (listener->text != NULL || !options->learn(options->context, &listener->story, with_stages))
+        return false;
+    listener->text = make_text("transaction", 0, json_incref(listener->story.json));
     serve(listener);
+    return true;
+}
+
+/* A comment, which clients pass over: only a write tells that one has left. */
+static void probe(struct listener *listener)
+{
+    if (write(listener->stream, ":\n\n", 3) < 0 && errno != EINTR) cut(listener);
 }
 
 void events_listen_to(struct events *events,
@@ -234,8 +235,8 @@ void events_listen_to(struct events *events,
     struct listener *listener = listen_to(events, request);
 
     if (listener == NULL) return;
-    listener->hash = *hash;
-    tell_transaction(listener);
+    listener->story.hash = *hash;
+    (void)tell_transaction(listener, false);
 }
 
 void events_tip(struct events *events, uint64_t last)
@@ -244,7 +245,7 @@ void events_tip(struct events *events, uint64_t last)
     for (uint32_t i = events->count; i-- > 0;) {
         struct listener *listener = events->listeners[i];
         if (listener->next == 0)
-            tell_transaction(listener);
+            (void)tell_transaction(listener, false);
         else if (listener->text == NULL)
             serve(listener);
     }
@@ -254,7 +255,7 @@ void events_news(struct events *events, json_t *data, uint64_t round)
 {
     if (events->news_end - events->news_first == EVENTS_NEWS_MAX) forget_news(events);
     *news_at(events, events->news_end++) = (struct news){make_text("dag", 0, data), round};
-    while (news_at(events, events->news_first)->round + EVENTS_NEWS_ROUNDS < round)
+    while (news_at(events, events->news_first)->round < u64_minus(round, EVENTS_NEWS_ROUNDS))
         forget_news(events);
     for (uint32_t i = events->count; i-- > 0;)
         if (events->listeners[i]->text == NULL) serve(events->listeners[i]);
@@ -276,7 +277,7 @@ void events_second(struct events *events, json_t *data)
         if (listener->text != NULL) {
             if (++listener->silence_s > EVENTS_SILENCE_S) cut(listener);
         } else if (listener->next == 0) {
-            tell_transaction(listener);
+            if (!tell_transaction(listener, true)) probe(listener);
         } else {
             listener->text = buffer_ref(second);
             serve(listener);

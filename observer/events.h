@@ -11,8 +11,9 @@
 
 #include "common/format/format.h"
 #include "common/http/http.h"
+#include "observer/archive/archive.h"
 
-#define EVENTS_LISTENERS_MAX 1024u
+#define EVENTS_LISTENERS_MAX WAITING_STREAMS_MAX
 #define EVENTS_SILENCE_S     60u
 
 /* News that are kept for who comes, at the most, and of how many rounds. */
@@ -22,12 +23,20 @@
 struct events;
 struct event_base;
 
+/* What is known of a transaction. */
+struct story {
+    struct digest hash;
+    json_t *json;              /* NULL: nothing was looked up yet */
+    struct archive_place next; /* where to look for more of its places */
+};
+
 /* What they tell, made when somebody is there to hear it; the events' then. */
 struct events_options {
     struct event_base *base;
     json_t *(*preblock)(void *context,
                         uint64_t index); /* NULL: it is gone, and so is who waits for it */
-    json_t *(*transaction)(void *context, const struct digest *hash);
+    /* Adds new places and, if asked, how far the rollup is with the known ones. True: there is news. */
+    bool (*learn)(void *context, struct story *story, bool with_stages);
     void *context;
 };
 

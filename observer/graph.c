@@ -9,10 +9,16 @@
 
 /* Who begins to watch is told of so many rounds, and who falls behind goes on with them: of older ones members may have
  * forgotten the order. */
-#define PAST_ROUNDS      SCHEDULE_WINDOW
+#define PAST_ROUNDS   SCHEDULE_WINDOW
 
-#define ANSWER_MS_MAX    3000u
-#define ANSWER_BYTES_MAX (32u * 1024u * 1024u) /* of the largest committee */
+#define ANSWER_MS_MAX 3000u
+
+/* Of a vertex in an answer, and of each of its parents. */
+#define VERTEX_BYTES_MAX 2048u
+#define PARENT_BYTES_MAX 80u
+
+/* Beyond what members said a moment ago, at the most: who shows later rounds is left. */
+#define AHEAD_ROUNDS 1000u
 
 /* Below the last anchor: who comes later than that is not shown. */
 #define LATE_ROUNDS 8u
@@ -91,7 +97,7 @@ static uint64_t parents_of(const json_t *vertex, const json_t *authors)
     {
         const char *text = json_string_value(digest);
         const json_t *author = text == NULL ? NULL : json_object_get(authors, text);
-        if (author != NULL && json_integer_value(author) < 63)
+        if (author != NULL && (uint64_t)json_integer_value(author) < 63)
             bits |= (uint64_t)1 << json_integer_value(author);
     }
     return bits;
@@ -123,8 +129,8 @@ static json_t *from_zero(const json_t *members)
     json_t *authors = json_array(), *member;
     size_t i;
 
-    json_array_foreach(members, i, member)
-        json_array_append_new(authors, json_integer(json_integer_value(member) - 1));
+    json_array_foreach(members, i, member) json_array_append_new(
+        authors, json_integer((json_int_t)((uint64_t)json_integer_value(member) - 1)));
     return authors;
 }
 
@@ -171,6 +177,24 @@ static bool tell(struct graph *graph, const json_t *answer)
 
 /* ---- questions ------------------------------------------------------------------------------- */
 
+/* Where few members show their status, the one that is asked is believed. */
+static uint64_t present_round(const struct graph *graph)
+{
+    const uint64_t backed = watch_round(graph->options.watch);
+
+    return backed > 0 ? backed
+                      : watch_member(graph->options.watch, (authority_t)graph->member)->round;
+}
+
+static bool is_from_the_future(const struct graph *graph, const json_t *list)
+{
+    const uint64_t last = present_round(graph) + AHEAD_ROUNDS;
+
+    for (size_t i = 0; i < json_array_size(list); i++)
+        if (number(json_array_get(list, i), "round") > last) return true;
+    return false;
+}
+
 static void on_answer(void *context, const struct http_response *response)
 {
     struct graph *graph = context;
@@ -179,15 +203,16 @@ static void on_answer(void *context, const struct http_response *response)
     graph->call = NULL;
     if (response->code == 200)
         json = json_loadb((const char *)response->body.data, response->body.len, 0, NULL);
-    if (json == NULL)
+    if (json == NULL || is_from_the_future(graph, json_object_get(json, "vertices")) ||
+        is_from_the_future(graph, json_object_get(json, "anchors")))
         graph->member++; /* the next second another one is asked */
     else
         event_add(graph->next, tell(graph, json) ? &at_once : &soon);
     json_decref(json);
 }
 
-/* The one asked before, or the next that can answer; NULL: nobody can. */
-static const struct watch_member *choose_member(struct graph *graph)
+/* The one asked before, or the next that can answer; false: nobody can. */
+static bool choose_member(struct graph *graph)
 {
     const uint32_t count = graph->options.committee->committee.count;
 
@@ -195,29 +220,28 @@ static const struct watch_member *choose_member(struct graph *graph)
         graph->member %= count;
         const struct watch_member *member =
             watch_member(graph->options.watch, (authority_t)graph->member);
-        if (member->is_up && member->is_ready) return member;
+        if (member->is_up && member->is_ready) return true;
     }
-    return NULL;
+    return false;
 }
 
 static void ask(struct graph *graph)
 {
-    const struct watch_member *member = choose_member(graph);
+    const size_t count = graph->options.committee->committee.count;
     char path[40];
 
-    if (!graph->is_watched || graph->call != NULL || member == NULL) return;
-    graph->from = u64_max(u64_max(graph->from, 1), u64_minus(member->round, PAST_ROUNDS));
+    if (!graph->is_watched || graph->call != NULL || !choose_member(graph)) return;
+    graph->from = u64_max(u64_max(graph->from, 1), u64_minus(present_round(graph), PAST_ROUNDS));
     snprintf(path, sizeof path, "/dag?from=%llu", (unsigned long long)graph->from);
-    const struct http_call_options options = {
-        .address = graph->options.committee->entries[graph->member].http,
-        .token = graph->options.token,
+    struct http_call_options options = {
         .method = "GET",
         .path = path,
         .timeout_ms = ANSWER_MS_MAX,
-        .response_bytes_max = ANSWER_BYTES_MAX,
+        .response_bytes_max = ANSWER_ROUNDS * count * (VERTEX_BYTES_MAX + count * PARENT_BYTES_MAX),
         .on_done = on_answer,
         .context = graph,
     };
+    watch_address(graph->options.watch, &options, (authority_t)graph->member);
     graph->call = http_call_start(graph->base, &options);
 }
 

@@ -17,7 +17,6 @@ struct graph;
 struct graph_options {
     const struct committee_file *committee; /* both outlive the graph */
     const struct watch *watch;              /* who can be asked */
-    const char *token;                      /* bearer token that members ask for; NULL: none */
 
     /* {"learnt": ms, "vertices": [[round, author, created, parents, batches]], "anchors": [[round, [author
      * whose vertex was ordered for itself, in order], [author skipped]]]}, authors from 0, parents as a bit for each author;

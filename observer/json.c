@@ -43,10 +43,11 @@ static json_t *members(const struct observer *observer)
     for (authority_t i = 0; i < file->committee.count; i++) {
         const struct watch_member *member = watch_member(observer_watch(observer), i);
         json_array_append_new(
-            list, json_pack("{s:s, s:i, s:b, s:b, s:o, s:o, s:o}", "name", file->entries[i].name,
-                            "stake", (int)file->committee.members[i].stake, "up", member->is_up,
-                            "ready", member->is_ready, "since", number(member->since_ms), "round",
-                            number(member->round), "rtt_us", number(member->rtt_us)));
+            list, json_pack("{s:s, s:i, s:b, s:b, s:o, s:o, s:o, s:O?}", "name",
+                            file->entries[i].name, "stake", (int)file->committee.members[i].stake,
+                            "up", member->is_up, "ready", member->is_ready, "since",
+                            number(member->since_ms), "round", number(member->round), "rtt_us",
+                            number(member->rtt_us), "submissions", member->submissions));
     }
     return list;
 }

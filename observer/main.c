@@ -8,12 +8,16 @@
 #include "common/supervisor.h"
 #include "observer/web.h"
 
+/* Members that are followed, of the committee's file. */
+#define URLS_MAX 16u
+
 struct settings {
     char *committee;
     struct config_list primary_node_url;
     struct config_list worker_node_url;
     char *sequencer_url;
     char *data_dir;
+    char *from_id;
     uint64_t keep_bytes;
     uint64_t keep;
     char *export_listen;
@@ -25,7 +29,9 @@ struct settings {
     char *token_file;
     uint64_t limit_address_tps;
     char *tls_ca;
+    bool members_tls;
     char *node_token_file;
+    char *sequencer_token_file;
 };
 
 #define FIELD(member) .offset = offsetof(struct settings, member)
@@ -43,6 +49,8 @@ static const struct config_field fields[] = {
      "a sequencer's HTTP API, for how far its rollup is; empty: none", 0},
     {"data_dir", CONFIG_STRING, FIELD(data_dir), NULL, 0, 0, NULL,
      "directory of the archive, made when missing", 0},
+    {"from_id", CONFIG_STRING, FIELD(from_id), "0", 0, 0, NULL,
+     "an empty archive begins after this pre-block; tip: with the newest", 0},
     {"keep_bytes", CONFIG_SIZE, FIELD(keep_bytes), "64GiB", 0, 0, NULL,
      "pre-blocks that are kept, in bytes; then the oldest go; 0: all", 0},
     {"keep", CONFIG_DURATION, FIELD(keep), "0s", 0, 0, NULL, "how long they are kept; 0: no end",
@@ -55,7 +63,7 @@ static const struct config_field fields[] = {
     {"http_port", CONFIG_U32, FIELD(http_port), "64000", 0, 65535, NULL,
      "its port; 0 takes a free one and prints it", 0},
     {"tls_certificate", CONFIG_STRING, FIELD(tls_certificate), "", 0, 0, NULL,
-     "PEM chain: TLS on both ports", 0},
+     "PEM chain: TLS on both ports; read again at SIGHUP, as key and tokens are", 0},
     {"tls_key", CONFIG_STRING, FIELD(tls_key), "", 0, 0, NULL, "PEM key of it, mode 0600", 0},
     {"token_file", CONFIG_STRING, FIELD(token_file), "", 0, 0, NULL,
      "bearer tokens of both ports, mode 0600, one per line: NAME TOKEN read|submit|admin...", 0},
@@ -63,8 +71,12 @@ static const struct config_field fields[] = {
      "transactions per second of one client address; 0: no limit", 0},
     {"tls_ca", CONFIG_STRING, FIELD(tls_ca), "", 0, 0, NULL,
      "PEM file of what to trust for https endpoints; empty: the system's", 0},
+    {"members_tls", CONFIG_BOOL, FIELD(members_tls), "false", 0, 0, NULL,
+     "the addresses in the committee's file speak TLS; implied by a node URL with https", 0},
     {"node_token_file", CONFIG_STRING, FIELD(node_token_file), "", 0, 0, NULL,
      "file, mode 0600, with the bearer token to show to members; empty: none", 0},
+    {"sequencer_token_file", CONFIG_STRING, FIELD(sequencer_token_file), "", 0, 0, NULL,
+     "the same for the sequencer", 0},
 };
 
 static const struct config_program program_info = {
@@ -84,7 +96,9 @@ struct program {
     struct config_list workers;
     struct address sequencer;
     struct server_access access;
+    bool members_tls;
     struct client_access client_access;
+    struct client_access sequencer_access;
     struct members *members;
     struct archive *archive;
     struct relay *relay;
@@ -94,13 +108,13 @@ struct program {
 
 /* ---- opening --------------------------------------------------------------------------------- */
 
-static void add_url(struct config_list *list, const struct address *address, size_t max)
+static void add_url(struct config_list *list, const struct address *address, bool tls)
 {
     char text[ADDRESS_TEXT_BYTES_MAX], url[ADDRESS_TEXT_BYTES_MAX + 8];
 
-    if (list->count == max) return;
+    if (list->count == URLS_MAX) return;
     address_format(text, address);
-    snprintf(url, sizeof url, "http://%s", text);
+    snprintf(url, sizeof url, "%s://%s", tls ? "https" : "http", text);
     list->items[list->count] = strdup(url);
     CHECK(list->items[list->count] != NULL);
     list->count++;
@@ -118,8 +132,8 @@ static enum status open_members(struct program *program, struct error_line *erro
     const struct committee_file *file = &program->committee;
 
     for (uint32_t i = 0; i < file->committee.count; i++) {
-        add_url(&program->primaries, &file->entries[i].exporter, 16);
-        add_url(&program->workers, &file->entries[i].transactions, 16);
+        add_url(&program->primaries, &file->entries[i].exporter, program->members_tls);
+        add_url(&program->workers, &file->entries[i].transactions, program->members_tls);
     }
     const struct members_options options = {
         .primaries = settings->primary_node_url.count > 0 ? &settings->primary_node_url
@@ -132,22 +146,27 @@ static enum status open_members(struct program *program, struct error_line *erro
     return members_open(&program->members, program->base, &options, error);
 }
 
-static enum status open_access(struct program *program, struct error_line *error)
+static enum status open_access(struct program *program,
+                               bool sequencer_tls,
+                               struct error_line *error)
 {
     const struct settings *settings = &program->settings;
     const struct access_files files = {settings->tls_certificate, settings->tls_key,
                                        settings->token_file, NULL};
     const struct rates rates = {settings->limit_address_tps, 0};
-    const bool tls = client_access_any_tls(&settings->primary_node_url) ||
-                     client_access_any_tls(&settings->worker_node_url) ||
-                     strncmp(settings->sequencer_url, "https://", 8) == 0;
     enum status status = waiting_check_descriptors(error);
 
     if (status == OK) status = server_access_open(&program->access, &files, &rates, error);
     if (status != OK) return status;
     server_access_warn(&program->access, settings->export_listen);
-    return client_access_load(&program->client_access, tls, settings->tls_ca, "--node-token-file",
-                              settings->node_token_file, error);
+    status = client_access_load(&program->sequencer_access, sequencer_tls, settings->tls_ca,
+                                "--sequencer-token-file", settings->sequencer_token_file, error);
+    if (status != OK) return status;
+    program->members_tls = settings->members_tls ||
+                           client_access_any_tls(&settings->primary_node_url) ||
+                           client_access_any_tls(&settings->worker_node_url);
+    return client_access_load(&program->client_access, program->members_tls, settings->tls_ca,
+                              "--node-token-file", settings->node_token_file, error);
 }
 
 static enum status open_archive(struct program *program, struct error_line *error)
@@ -164,6 +183,17 @@ static enum status open_archive(struct program *program, struct error_line *erro
                       settings->readers, &access, error);
 }
 
+static enum status read_from(uint64_t *ret, const char *text, struct error_line *error)
+{
+    char *end;
+
+    *ret = OBSERVER_TIP;
+    if (strcmp(text, "tip") == 0) return OK;
+    *ret = strtoull(text, &end, 10);
+    if (end != text && *end == '\0' && *ret <= INT64_MAX) return OK;
+    return error_line_set(error, ERR_CONFIG, "--from-id: %.40s: expected a number or tip", text);
+}
+
 static enum status open_program(struct program *program, struct error_line *error)
 {
     const struct settings *settings = &program->settings;
@@ -176,11 +206,12 @@ static enum status open_program(struct program *program, struct error_line *erro
     const bool has_sequencer = settings->sequencer_url[0] != '\0';
     if (committee_file_load(&program->committee, settings->committee, error) != OK)
         return ERR_CONFIG;
-    enum status status = OK;
-    if (has_sequencer)
+    uint64_t from;
+    enum status status = read_from(&from, settings->from_id, error);
+    if (status == OK && has_sequencer)
         status = address_read_flag(&program->sequencer, &tls, "--sequencer-url",
                                    settings->sequencer_url, error);
-    if (status == OK) status = open_access(program, error);
+    if (status == OK) status = open_access(program, tls, error);
     if (status == OK) status = open_members(program, error);
     if (status == OK) status = open_archive(program, error);
     if (status != OK) return status;
@@ -190,8 +221,11 @@ static enum status open_program(struct program *program, struct error_line *erro
         .archive = program->archive,
         .relay = program->relay,
         .sequencer = has_sequencer ? &program->sequencer : NULL,
-        .sequencer_tls = tls ? program->client_access.roots : NULL,
-        .token = program->client_access.token,
+        .to_members = {program->members_tls ? program->client_access.roots : NULL,
+                       program->client_access.token},
+        .to_sequencer = {tls ? program->sequencer_access.roots : NULL,
+                         program->sequencer_access.token},
+        .from = from,
     };
     program->observer = observer_open(program->base, &options);
     return web_open(&program->web, program->base, &address, program->observer, &program->access,
@@ -207,16 +241,34 @@ static void close_program(struct program *program)
     archive_close(program->archive);
     server_access_close(&program->access);
     client_access_clear(&program->client_access);
+    client_access_clear(&program->sequencer_access);
     free_urls(&program->primaries);
     free_urls(&program->workers);
     event_base_free(program->base);
 }
 
+static void on_hangup(evutil_socket_t fd, short what, void *context)
+{
+    struct program *program = context;
+    const struct access_set *set = &program->access.set;
+
+    (void)fd;
+    (void)what;
+    if (server_access_reload(&program->access))
+        relay_set_access(program->relay,
+                         &(struct api_access){.tokens = set->tokens, .tls = set->tls});
+}
+
 static void run(struct program *program)
 {
+    struct event *hangup = evsignal_new(program->base, SIGHUP, on_hangup, program);
+
+    CHECK(hangup != NULL);
+    if (!server_access_is_open(&program->access) || supervisor_is_there()) event_add(hangup, NULL);
     log_info("observer: page and API on port %u, pre-blocks on port %u", web_port(program->web),
              relay_port(program->relay));
     supervisor_serve(program->base);
+    event_free(hangup);
     log_info("observer: stopped");
 }
 

@@ -86,14 +86,25 @@ static void on_ended(void *context, const char *reason, uint64_t oldest);
 static void follow(struct observer *observer)
 {
     const uint64_t last = archive_last(observer->options.archive);
+    struct archive_block block;
     const struct members_follow options = {
         .from = last > 0 ? last : observer->from,
+        .previous = archive_block(observer->options.archive, &block, last) ? &block.digest : NULL,
         .on_item = on_item,
         .on_ended = on_ended,
         .context = observer,
     };
 
     observer->stream = members_follow(observer->options.members, &options);
+}
+
+static void begin_at_tip(struct observer *observer)
+{
+    const uint64_t tip = watch_certified(observer->watch);
+
+    if (tip == 0) return;
+    observer->from = tip - 1;
+    follow(observer);
 }
 
 static void on_again(evutil_socket_t fd, short what, void *context)
@@ -141,6 +152,7 @@ static void on_second(void *context)
     observer->seconds[OBSERVER_SECONDS - 1] = observer->now;
     observer->now = (struct observer_second){0};
     observer->delays = (struct stats){0};
+    if (observer->from == OBSERVER_TIP) begin_at_tip(observer);
     if (rollup->is_up) archive_note_head(options->archive, &head, now_ms());
     archive_tend(options->archive, now_ms());
     relay_tip(options->relay, observer->certified);
@@ -162,14 +174,18 @@ struct observer *observer_open(struct event_base *base, const struct observer_op
     const struct watch_options watch = {
         .committee = options->committee,
         .sequencer = options->sequencer,
-        .sequencer_tls = options->sequencer_tls,
-        .token = options->token,
+        .to_members = options->to_members,
+        .to_sequencer = options->to_sequencer,
         .on_second = on_second,
         .context = observer,
     };
     observer->watch = watch_open(base, &watch);
     if (observer->certified > 0) relay_tip(options->relay, observer->certified);
-    follow(observer);
+    observer->from = observer->certified > 0 ? 0 : options->from;
+    if (observer->from == OBSERVER_TIP)
+        log_info("observer: begins when members' HTTP ports name a certified pre-block");
+    else
+        follow(observer);
     return observer;
 }
 

@@ -14,14 +14,17 @@
 #include "observer/watch.h"
 #include "proto/members/members.h"
 
+#define OBSERVER_TIP UINT64_MAX
+
 struct observer_options {
     const struct committee_file *committee; /* outlives the observer, as all below */
     struct members *members;
     struct archive *archive;
     struct relay *relay;
     const struct address *sequencer; /* of a rollup, for its state; NULL: none */
-    const struct tls_roots *sequencer_tls;
-    const char *token; /* for the members' HTTP ports; NULL: none */
+    struct watch_access to_members;
+    struct watch_access to_sequencer;
+    uint64_t from; /* an empty archive begins after this pre-block, or at OBSERVER_TIP */
 };
 
 struct observer;

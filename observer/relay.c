@@ -92,3 +92,8 @@ struct api_counters relay_counters(const struct relay *relay)
     api_get_counters(relay->api, &counters);
     return counters;
 }
+
+void relay_set_access(struct relay *relay, const struct api_access *access)
+{
+    api_set_access(relay->api, access);
+}

@@ -25,4 +25,7 @@ void relay_tip(struct relay *relay, uint64_t certified);
 
 struct api_counters relay_counters(const struct relay *relay);
 
+/* Other tokens and another certificate from now on, copied. */
+void relay_set_access(struct relay *relay, const struct api_access *access);
+
 #endif

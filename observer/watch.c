@@ -5,10 +5,11 @@
 #include <stdlib.h>
 #include <time.h>
 
-#include "common/http/http.h"
-
 #define ANSWER_MS_MAX    3000u
 #define ANSWER_BYTES_MAX (256u * 1024u)
+
+#define REASONS_MAX      32u
+#define REASON_BYTES_MAX 32u
 
 static const struct timeval second = {.tv_sec = 1};
 
@@ -42,6 +43,22 @@ static uint64_t number(const json_t *json, const char *name)
     return (uint64_t)json_integer_value(json_object_get(json, name));
 }
 
+/* Of what a member says only numbers are passed on, and only so many. */
+static json_t *read_submissions(const json_t *json)
+{
+    json_t *refused = json_object(), *count;
+    const char *reason;
+
+    json_object_foreach(json_object_get(json, "refused"), reason, count)
+    {
+        if (json_is_integer(count) && strlen(reason) <= REASON_BYTES_MAX &&
+            json_object_size(refused) < REASONS_MAX)
+            json_object_set(refused, reason, count);
+    }
+    return json_pack("{s:I, s:o}", "accepted", (json_int_t)number(json, "accepted"), "refused",
+                     refused);
+}
+
 static void read_member(struct watch_member *member, const json_t *json, uint64_t taken_us)
 {
     const bool is_up = json != NULL;
@@ -52,7 +69,10 @@ static void read_member(struct watch_member *member, const json_t *json, uint64_
     member->is_ready = json_is_true(json_object_get(json, "ready"));
     if (!is_up) return;
     member->round = number(json, "round");
+    member->certified = number(json, "certified_index");
     member->rtt_us = taken_us;
+    json_decref(member->submissions);
+    member->submissions = read_submissions(json_object_get(json, "submissions"));
 }
 
 static void read_rollup(struct watch_rollup *rollup, const json_t *json)
@@ -88,13 +108,12 @@ static void on_answer(void *context, const struct http_response *response)
 
 static void ask(struct question *question,
                 const struct address *address,
-                const struct tls_roots *tls,
-                const char *token)
+                const struct watch_access *access)
 {
     const struct http_call_options options = {
         .address = *address,
-        .tls = tls,
-        .token = token,
+        .tls = access->tls,
+        .token = access->token,
         .method = "GET",
         .path = "/status",
         .timeout_ms = ANSWER_MS_MAX,
@@ -116,9 +135,9 @@ static void on_tick(evutil_socket_t fd, short what, void *context)
     (void)fd;
     (void)what;
     for (uint32_t i = 0; i < watch->members; i++)
-        ask(&watch->questions[i], &options->committee->entries[i].http, NULL, options->token);
+        ask(&watch->questions[i], &options->committee->entries[i].http, &options->to_members);
     if (options->sequencer != NULL)
-        ask(&watch->questions[watch->members], options->sequencer, options->sequencer_tls, NULL);
+        ask(&watch->questions[watch->members], options->sequencer, &options->to_sequencer);
     options->on_second(options->context);
 }
 
@@ -144,6 +163,8 @@ void watch_close(struct watch *watch)
     if (watch == NULL) return;
     for (uint32_t i = 0; i <= watch->members; i++)
         http_call_cancel(watch->questions[i].call);
+    for (uint32_t i = 0; i < watch->members; i++)
+        json_decref(watch->member[i].submissions);
     event_free(watch->tick);
     free(watch);
 }
@@ -156,4 +177,47 @@ const struct watch_member *watch_member(const struct watch *watch, authority_t m
 const struct watch_rollup *watch_rollup(const struct watch *watch)
 {
     return &watch->rollup;
+}
+
+static uint64_t highest_backed(const struct watch *watch,
+                               uint64_t (*claim)(const struct watch_member *member))
+{
+    const struct committee *committee = &watch->options.committee->committee;
+    uint64_t highest = 0;
+
+    for (uint32_t i = 0; i < watch->members; i++) {
+        const uint64_t value = claim(&watch->member[i]);
+        uint64_t stake = 0;
+        for (uint32_t other = 0; other < watch->members; other++)
+            if (claim(&watch->member[other]) >= value) stake += committee->members[other].stake;
+        if (stake >= committee->validity) highest = u64_max(highest, value);
+    }
+    return highest;
+}
+
+static uint64_t round_of(const struct watch_member *member)
+{
+    return member->round;
+}
+
+static uint64_t certified_of(const struct watch_member *member)
+{
+    return member->certified;
+}
+
+uint64_t watch_round(const struct watch *watch)
+{
+    return highest_backed(watch, round_of);
+}
+
+uint64_t watch_certified(const struct watch *watch)
+{
+    return highest_backed(watch, certified_of);
+}
+
+void watch_address(const struct watch *watch, struct http_call_options *call, authority_t member)
+{
+    call->address = watch->options.committee->entries[member].http;
+    call->tls = watch->options.to_members.tls;
+    call->token = watch->options.to_members.token;
 }

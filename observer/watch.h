@@ -7,6 +7,7 @@
 
 #include "common/access/access.h"
 #include "common/config/config.h"
+#include "common/http/http.h"
 
 struct event_base;
 struct watch;
@@ -16,7 +17,10 @@ struct watch_member {
     bool is_ready;
     uint64_t since_ms; /* when that changed last; 0: never */
     uint64_t round;
-    uint64_t rtt_us; /* of the question */
+    uint64_t certified; /* its last pre-block with a certificate */
+    uint64_t rtt_us;    /* of the question */
+    json_t
+        *submissions; /* {"accepted": transactions, "refused": {reason: calls}}; NULL: never told */
 };
 
 /* Of a rollup, as its sequencer tells. */
@@ -30,11 +34,17 @@ struct watch_rollup {
     char waits_for[32];
 };
 
+/* What it takes to ask somebody. */
+struct watch_access {
+    const struct tls_roots *tls; /* NULL: plain HTTP */
+    const char *token;           /* NULL: none */
+};
+
 struct watch_options {
     const struct committee_file *committee; /* outlives the watch */
     const struct address *sequencer;        /* NULL: none */
-    const struct tls_roots *sequencer_tls;
-    const char *token; /* bearer token that members ask for; NULL: none */
+    struct watch_access to_members;
+    struct watch_access to_sequencer;
 
     /* After each round of questions. */
     void (*on_second)(void *context);
@@ -47,5 +57,12 @@ void watch_close(struct watch *watch);                         /* NULL is fine *
 
 const struct watch_member *watch_member(const struct watch *watch, authority_t member);
 const struct watch_rollup *watch_rollup(const struct watch *watch);
+
+/* The highest round, and certified pre-block, that members of stake V claim, so that an honest one has it; 0: too few answer. */
+uint64_t watch_round(const struct watch *watch);
+uint64_t watch_certified(const struct watch *watch);
+
+/* Sets address, TLS and token of a call to a member. */
+void watch_address(const struct watch *watch, struct http_call_options *call, authority_t member);
 
 #endif

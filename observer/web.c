@@ -213,7 +213,7 @@ static const struct openapi_route routes[] = {
      "Entries"},
     {{"GET", "/v1/transactions/*", web_get_transaction, 0},
      "All places of a transaction",
-     "hash",
+     "hash after position",
      "Transaction"},
     {{"GET", "/v1/transactions/*/proof", web_get_proof, 0},
      "What leads from the transaction to a quorum's signatures",
@@ -295,15 +295,13 @@ enum status web_open(struct web **ret,
     CHECK(web != NULL && count <= OPENAPI_ROUTES_MAX);
     web->observer = observer;
     web->archive = observer_parts(observer)->archive;
-    web->events = events_open(&(struct events_options){.base = base,
-                                                       .preblock = web_preblock_event,
-                                                       .transaction = web_transaction,
-                                                       .context = web});
+    web->events = events_open(&(struct events_options){
+        .base = base, .preblock = web_preblock_event, .learn = web_learn, .context = web});
     events_tip(web->events, archive_last(web->archive));
     web->graph =
         graph_open(base, &(struct graph_options){.committee = observer_parts(observer)->committee,
                                                  .watch = observer_watch(observer),
-                                                 .token = observer_parts(observer)->token,
+
                                                  .on_news = on_news,
                                                  .context = web});
     observer_tell(observer, &(struct observer_listener){on_preblock, on_second, web});

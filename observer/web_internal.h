@@ -55,8 +55,8 @@ void web_get_transaction(void *context, struct http_request *request);
 void web_get_transaction_events(void *context, struct http_request *request);
 void web_post_transaction(void *context, struct http_request *request);
 
-/* The hash, size and bytes of a transaction, and its places; none when it is not known. */
-json_t *web_transaction(void *context, const struct digest *hash);
+/* events_options.learn: hash, size and bytes of a transaction, and its places. */
+bool web_learn(void *context, struct story *story, bool with_stages);
 
 /* ---- web_proof.c ----------------------------------------------------------------------------- */
 

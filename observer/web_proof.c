@@ -85,9 +85,10 @@ void web_get_proof(void *context, struct http_request *request)
         return;
     }
     if (!web_query_number(&after, request, "after", 0, INT64_MAX)) return;
-    const uint32_t count = archive_find(web->archive, places, LIST_MAX, &hash);
+    const uint32_t count =
+        archive_find(web->archive, places, LIST_MAX, &hash, (struct archive_place){after + 1, 0});
     for (uint32_t i = 0; i < count && proof == NULL; i++)
-        if (places[i].index > after) proof = make_proof(web->archive, &places[i], &hash);
+        proof = make_proof(web->archive, &places[i], &hash);
     if (proof == NULL)
         http_fail(request, 404, "not_found", "it is in no certified pre-block that is here");
     else

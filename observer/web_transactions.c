@@ -1,9 +1,10 @@
-#include <stdlib.h>
 
 #include "observer/json.h"
 #include "observer/web_internal.h"
 
-#define PLACES_MAX 100u
+/* One answer ends at so many places, or when so many bytes of pre-blocks were looked through for them. */
+#define PLACES_MAX     100u
+#define READ_BYTES_MAX (16u * 1024u * 1024u)
 
 /* Of a transaction whose bytes are shown; larger ones are named by hash and size. */
 #define SHOWN_BYTES_MAX 4096u
@@ -50,23 +51,59 @@ static bool look(void *context, uint32_t position, struct bytes transaction)
     return false;
 }
 
-json_t *web_transaction(void *context, const struct digest *hash)
+/* Adds places from `search->place` on, and leaves that where to go on. True: there are more. */
+static bool add_places(struct search *search)
 {
-    struct search search = {.web = context, .hash = *hash, .places = json_array()};
-    struct archive *archive = search.web->archive;
-    struct archive_place places[PLACES_MAX];
-    const uint32_t count = archive_find(archive, places, PLACES_MAX, hash);
+    struct archive *archive = search->web->archive;
+    struct archive_place places[PLACES_MAX + 1];
+    const uint32_t room = PLACES_MAX - (uint32_t)json_array_size(search->places);
+    const uint32_t count = archive_find(archive, places, room + 1, &search->hash, search->place);
+    uint64_t bytes = 0;
 
-    search.json = json_pack("{s:o, s:o}", "hash", json_digest(hash), "places", search.places);
     for (uint32_t i = 0; i < count; i++) {
+        search->place = places[i];
+        if (i == room || bytes > READ_BYTES_MAX) return true;
         struct buffer *subdag = archive_get(archive, places[i].index);
-        if (subdag == NULL) continue;
-        search.place = places[i];
-        content_read((struct bytes){subdag->data, subdag->len},
-                     &(struct content_reader){.on_transaction = look, .context = &search});
+        if (subdag != NULL) {
+            content_read((struct bytes){subdag->data, subdag->len},
+                         &(struct content_reader){.on_transaction = look, .context = search});
+            bytes += subdag->len;
+        }
         buffer_unref(subdag);
+        search->place.position++;
     }
-    return search.json;
+    return false;
+}
+
+/* True when that is news. */
+static bool update_stages(const struct web *web, json_t *place)
+{
+    if (!json_is_null(json_object_get(place, "finalized"))) return false;
+    json_t *before = json_copy(place);
+    web_add_stages(web, place, (uint64_t)json_integer_value(json_object_get(place, "preblock")));
+    const bool is_news = !json_equal(before, place);
+    json_decref(before);
+    return is_news;
+}
+
+bool web_learn(void *context, struct story *story, bool with_stages)
+{
+    bool is_news = story->json == NULL;
+
+    if (is_news)
+        story->json = json_pack("{s:o, s:[]}", "hash", json_digest(&story->hash), "places");
+    struct search search = {context, story->hash, story->json,
+                            json_object_get(story->json, "places"), story->next};
+    const size_t known = json_array_size(search.places);
+    for (size_t i = 0; with_stages && i < known; i++)
+        if (update_stages(context, json_array_get(search.places, i))) is_news = true;
+    json_object_set_new(story->json, "next",
+                        !add_places(&search)
+                            ? json_null()
+                            : json_pack("{s:I, s:I}", "after", (json_int_t)search.place.index - 1,
+                                        "position", (json_int_t)search.place.position));
+    story->next = search.place;
+    return is_news || json_array_size(search.places) > known;
 }
 
 /* False with the reply made. */
@@ -80,17 +117,23 @@ static bool path_hash(struct digest *ret, struct http_request *request)
 void web_get_transaction(void *context, struct http_request *request)
 {
     const struct web *web = context;
-    struct digest hash;
+    struct story story = {.json = NULL};
+    uint64_t after, position;
 
-    if (!path_hash(&hash, request)) return;
-    json_t *json = web_transaction(context, &hash);
+    if (!path_hash(&story.hash, request) ||
+        !web_query_number(&after, request, "after", 0, INT64_MAX) ||
+        !web_query_number(&position, request, "position", 0, INT32_MAX))
+        return;
+    story.next = (struct archive_place){after + 1, (uint32_t)position};
+    (void)web_learn(context, &story, false);
+    json_t *json = story.json;
     if (json_array_size(json_object_get(json, "places")) > 0) {
         http_reply_json(request, 200, json);
         return;
     }
     json_decref(json);
     http_fail(request, 404, "not_found", "not executed in pre-blocks %llu to %llu",
-              (unsigned long long)archive_first(web->archive),
+              (unsigned long long)u64_max(archive_first(web->archive), after + 1),
               (unsigned long long)archive_last(web->archive));
 }
 
@@ -104,46 +147,12 @@ void web_get_transaction_events(void *context, struct http_request *request)
 
 /* ---- submitting ------------------------------------------------------------------------------ */
 
-struct sent {
-    struct http_request *request;
-    struct digest hash;
-};
-
-static void on_submitted(void *context, enum submitted result, uint64_t index, const char *text)
-{
-    static const struct {
-        int code;
-        const char *name;
-    } refusals[] = {
-        [SUBMITTED_REFUSED] = {400, "bad_transaction"},
-        [SUBMITTED_BUSY] = {429, "busy"},
-        [SUBMITTED_DOWN] = {503, "consensus_down"},
-    };
-    struct sent *sent = context;
-
-    if (result == SUBMITTED_OK)
-        http_reply_json(sent->request, 200,
-                        json_pack("{s:o, s:I}", "hash", json_digest(&sent->hash), "preblock",
-                                  (json_int_t)index));
-    else
-        http_fail(sent->request, refusals[result].code, refusals[result].name, "%s", text);
-    free(sent);
-}
-
-/* The body is the transaction. */
 void web_post_transaction(void *context, struct http_request *request)
 {
     const struct web *web = context;
+    struct submission submission;
 
-    if (request->body.len == 0 || request->body.len > TRANSACTION_BYTES_MAX) {
-        http_fail(request, 400, "bad_transaction", "expected a body of 1 to %u bytes",
-                  TRANSACTION_BYTES_MAX);
-        return;
-    }
-    struct sent *sent = malloc(sizeof *sent);
-    CHECK(sent != NULL);
-    sent->request = request;
-    crypto_hash_one(&sent->hash, request->body.data, request->body.len);
-    members_submit(observer_parts(web->observer)->members, request->body.data, request->body.len,
-                   &(struct submission){.done = on_submitted, .context = sent, .committed = true});
+    if (submission_of_post(&submission, request))
+        members_submit(observer_parts(web->observer)->members, request->body.data,
+                       request->body.len, &submission);
 }

@@ -24,6 +24,8 @@ struct certified *certified_open(const struct certified_options *options)
     CHECK(certified != NULL);
     certified->options = *options;
     certified->last = options->from;
+    certified->has_digest = options->previous != NULL;
+    if (certified->has_digest) certified->last_digest = *options->previous;
     certified_restart(certified);
     return certified;
 }

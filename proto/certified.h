@@ -14,6 +14,7 @@ struct certified;
 struct certified_options {
     const struct committee *committee; /* outlives it */
     uint64_t from;                     /* the last index that the reader has; 0: none */
+    const struct digest *previous;     /* of that one, copied; NULL: not known */
     bool contents_only;                /* verify_contents_only */
 
     /* The next one, an encoded exporter.SubDag. False: the reader cannot use it, and the node is to be left. */

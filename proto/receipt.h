@@ -15,8 +15,9 @@
 
 #include "common/format/format.h"
 
-/* The text with UNAVAILABLE when a submission was refused because of that; with another one it may have been taken. */
+/* The texts with UNAVAILABLE when a submission was refused; with another one it may have been taken. */
 #define ANSWER_NOT_READY "the node is not ready"
+#define ANSWER_CLOSED    "the node is stopping, and takes no more"
 
 /* As written here, at the most. */
 #define RECEIPT_BYTES_MAX 192u

@@ -42,7 +42,7 @@ struct consensus {
     const struct consensus_ops *ops;
 };
 
-/* Close streams first. Submissions on their way end as SUBMITTED_DOWN. NULL is fine. */
+/* Close streams first. Submissions on their way end without success. NULL is fine. */
 static inline void consensus_close(struct consensus *consensus)
 {
     if (consensus != NULL) consensus->ops->close(consensus);

@@ -228,7 +228,8 @@ static uint32_t list_indexes(const struct dal_poster *poster,
 
     for (uint32_t i = 0; i < SLOT_INDEXES_MAX; i++)
         all += options->slots[i / 8] >> i % 8 & 1;
-    const uint32_t usual = all - all / 4;
+    const uint32_t usual =
+        (uint32_t)u64_max(all - all / 4, options->publishers); /* one for each comes first */
     for (uint32_t i = 0; i < SLOT_INDEXES_MAX; i++) {
         if ((options->slots[i / 8] >> i % 8 & 1) == 0) continue;
         const uint32_t turn = at < usual ? at : at + (uint32_t)poster->state.level;

@@ -1,5 +1,6 @@
 #include "sequencer/feeder.h"
 
+#include <errno.h>
 #include <event2/event.h>
 #include <inttypes.h>
 #include <pthread.h>
@@ -87,6 +88,7 @@ struct feeder {
     uint64_t read_again;
     uint32_t idle_ticks; /* since a stream ended, or none was begun */
     uint32_t safe_ticks; /* since files were made safe */
+    int write_error;     /* errno of the last pages that were written; 0: none */
     struct log_change write_logged;
 };
 
@@ -112,12 +114,14 @@ static bool write_pages(struct feeder *feeder, const struct da_preblock *prebloc
         digests[i] = preblock->pages[i].digest;
         written = preimages_put(feeder->pages, page.data, page.len);
     }
+    const int error = written ? EIO : errno;
     written = written && page_index_add(feeder->index, &before, preblock->header.index, digests,
                                         preblock->pages_count, log_now_ms());
     free(digests);
+    feeder->write_error = written ? 0 : error;
     if (log_changed(&feeder->write_logged, !written) && !written)
-        log_error("feeder: pages of pre-block %" PRIu64 " cannot be written; trying again",
-                  preblock->header.index);
+        log_error("feeder: pages of pre-block %" PRIu64 " cannot be written: %s; trying again",
+                  preblock->header.index, strerror(error));
     if (written) feeder->pages_count += preblock->pages_count - before;
     return written;
 }
@@ -411,10 +415,10 @@ static void look_at_waits(struct feeder *feeder)
             wait_end(at);
             continue;
         }
-        if (preblock != 0 && !wait->is_gone)
-            read_again(feeder, preblock);
-        else
+        if (preblock == 0 || wait->is_gone)
             ask_peer(feeder, wait);
+        else if (!wait->is_remote || !is_crowded(feeder)) /* the last room is for the own rollup */
+            read_again(feeder, preblock);
         at = &wait->next;
     }
 }
@@ -544,5 +548,6 @@ struct feeder_status feeder_get_status(const struct feeder *feeder)
         .consensus_up = consensus_is_up(feeder->options.consensus),
         .rollup_up = feeder->rollup == NULL || rollup_client_is_up(feeder->rollup),
         .full = feeder->paused,
+        .write_error = feeder->write_error,
     };
 }

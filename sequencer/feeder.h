@@ -62,6 +62,7 @@ struct feeder_status {
     uint64_t served;
     uint64_t read_again; /* pre-blocks of before */
     uint32_t waiting;    /* requests */
+    int write_error;     /* errno, while pages cannot be written; else 0 */
     bool consensus_up;
     bool rollup_up;
     bool full; /* nothing is written until the rollup has applied more */

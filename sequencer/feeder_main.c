@@ -97,6 +97,7 @@ static void get_page(void *context, struct http_request *request)
 
 static const char *unready(const struct feeder_status *status)
 {
+    if (status->write_error != 0) return "pages cannot be written to --pages-dir; the log says why";
     if (!status->consensus_up)
         return "no consensus node gives pre-blocks of this committee; the log says why";
     if (!status->rollup_up) return "the rollup node does not answer";

@@ -23,47 +23,36 @@ struct http_api {
 
 /* ---- transactions ---------------------------------------------------------------------------- */
 
-static void reply_submitted(struct http_request *request, enum submitted result, const char *text)
+static void on_broadcast(void *context,
+                         enum submitted result,
+                         const struct receipt *receipt,
+                         const char *text)
 {
-    switch (result) {
-    case SUBMITTED_OK:
-        break;
-    case SUBMITTED_REFUSED:
-        http_fail(request, 400, "bad_transaction", "%s", text);
-        break;
-    case SUBMITTED_BUSY:
-        http_fail(request, 429, "busy", "%s", text);
-        break;
-    case SUBMITTED_DOWN:
-        http_fail(request, 503, "consensus_down", "%s", text);
-        break;
-    }
-}
-
-static void on_broadcast(void *context, enum submitted result, uint64_t index, const char *text)
-{
-    (void)index;
+    (void)receipt;
     if (result == SUBMITTED_OK) {
         http_reply_json(context, 200, json_string("OK"));
     } else {
-        reply_submitted(context, result, text);
+        submission_fail(context, result, text);
     }
 }
 
-static void on_operation(void *context, enum submitted result, uint64_t index, const char *text)
+static void on_operation(void *context,
+                         enum submitted result,
+                         const struct receipt *receipt,
+                         const char *text)
 {
-    (void)index;
+    (void)receipt;
     if (result == SUBMITTED_OK) {
         http_reply(context, 200, "text/plain", "Operation submitted");
     } else {
-        reply_submitted(context, result, text);
+        submission_fail(context, result, text);
     }
 }
 
 /* The transaction of a body {"data": hex} goes to consensus. */
 static void submit(struct http_api *api,
                    struct http_request *request,
-                   void (*done)(void *, enum submitted, uint64_t, const char *))
+                   void (*done)(void *, enum submitted, const struct receipt *, const char *))
 {
     json_t *body =
         json_loadb((const char *)request->body.data, request->body.len, JSON_DECODE_ANY, NULL);
@@ -96,6 +85,15 @@ static void post_broadcast(void *context, struct http_request *request)
 static void post_operations(void *context, struct http_request *request)
 {
     submit(context, request, on_operation);
+}
+
+static void post_transaction(void *context, struct http_request *request)
+{
+    struct http_api *api = context;
+    struct submission submission;
+
+    if (submission_of_post(&submission, request))
+        sequencer_submit(api->sequencer, request->body.data, request->body.len, &submission);
 }
 
 static void post_rpc(void *context, struct http_request *request)
@@ -220,7 +218,7 @@ static void read_rollup(struct http_api *api,
     const struct rollup_state *state = need_state(api, request);
     if (state == NULL) return;
     snprintf(path, sizeof path, "%s/%" PRIu64, folder, number);
-    rollup_get_value(sequencer_rollup(api->sequencer), done, request, state->hash, path);
+    rollup_get_value_for_guest(sequencer_rollup(api->sequencer), done, request, state->hash, path);
 }
 
 static void get_block(void *context, struct http_request *request)
@@ -381,6 +379,35 @@ static size_t collect_figures(struct metric *ret,
     return sizeof figures / sizeof figures[0];
 }
 
+static void write_ways(FILE *stream, const struct sequencer_way *ways)
+{
+    metrics_head(stream, "dsn_sequencer_way_bytes", "gauge",
+                 "Payload on each way to the rollup, by how far it is.");
+    for (uint32_t way = 0; way < SEQUENCER_WAYS; way++)
+        for (enum sequencer_stage stage = 0; stage < SEQUENCER_STAGES; stage++)
+            fprintf(stream, "dsn_sequencer_way_bytes{way=\"%s\",stage=\"%s\"} %" PRIu64 "\n",
+                    sequencer_way_name(way), sequencer_stage_name(stage), ways[way].bytes[stage]);
+    metrics_head(stream, "dsn_sequencer_way_tez_total", "counter",
+                 "What L1 takes for each way, about.");
+    for (uint32_t way = 0; way < SEQUENCER_WAYS; way++)
+        fprintf(stream, "dsn_sequencer_way_tez_total{way=\"%s\"} %f\n", sequencer_way_name(way),
+                ways[way].fees_tez);
+}
+
+static json_t *ways_json(const struct sequencer_way *ways)
+{
+    json_t *all = json_object();
+
+    for (uint32_t way = 0; way < SEQUENCER_WAYS; way++) {
+        json_t *one = json_pack("{s:f}", "tez", ways[way].fees_tez);
+        for (enum sequencer_stage stage = 0; stage < SEQUENCER_STAGES; stage++)
+            json_object_set_new(one, sequencer_stage_name(stage),
+                                json_integer((json_int_t)ways[way].bytes[stage]));
+        json_object_set_new(all, sequencer_way_name(way), one);
+    }
+    return all;
+}
+
 static void get_metrics(void *context, struct http_request *request)
 {
     struct http_api *api = context;
@@ -400,6 +427,7 @@ static void get_metrics(void *context, struct http_request *request)
     for (uint32_t i = 0; i < SEQUENCER_WAITS; i++)
         fprintf(stream, "dsn_sequencer_waits_for{what=\"%s\"} %d\n",
                 sequencer_wait_name((enum sequencer_wait)i), status.waits_for == i);
+    write_ways(stream, status.ways);
     metrics_write_process(stream, NULL);
     CHECK(fclose(stream) == 0);
     http_reply(request, 200, METRICS_TYPE, text);
@@ -422,6 +450,7 @@ static void get_status(void *context, struct http_request *request)
                             value == (double)(json_int_t)value ? json_integer((json_int_t)value)
                                                                : json_real(value));
     }
+    json_object_set_new(object, "ways", ways_json(status.ways));
     json_object_set_new(object, "waits_for", json_string(sequencer_wait_name(status.waits_for)));
     json_object_set_new(object, "unready",
                         status.unready == NULL ? json_null() : json_string(status.unready));
@@ -433,6 +462,7 @@ static void get_status(void *context, struct http_request *request)
 static const struct http_route routes[] = {
     {"POST", "/broadcast", post_broadcast, BODY_BYTES_MAX},
     {"POST", "/operations", post_operations, BODY_BYTES_MAX},
+    {"POST", "/v1/transactions", post_transaction, TRANSACTION_BYTES_MAX},
     {"POST", "/", post_rpc, BODY_BYTES_MAX},
     {"GET", "/head", get_head, 0},
     {"GET", "/blocks/*", get_block, 0},

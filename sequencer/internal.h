@@ -1,4 +1,4 @@
-/* The inside of struct sequencer: sequencer.c (heads), post.c, publish.c, ahead.c and status.c. */
+/* The inside of struct sequencer: sequencer.c (heads), post.c, publish.c, ahead.c, ways.c and status.c. */
 #ifndef SEQUENCER_INTERNAL_H
 #define SEQUENCER_INTERNAL_H
 
@@ -26,6 +26,7 @@
 struct own_digest {
     uint64_t index; /* 0: none */
     struct digest digest;
+    uint64_t bytes; /* of its payload */
 };
 
 struct sequencer {
@@ -75,6 +76,12 @@ struct sequencer {
     struct log_change publish_logged;
     uint64_t fed; /* in mode `reveal`: the pre-block up to which pages can be revealed */
 
+    /* the ways of payload */
+    struct dal_poster_figures slots_before; /* posted under earlier settings */
+    uint64_t counted;                       /* last pre-block in `applied_bytes` */
+    uint64_t applied_bytes[SEQUENCER_WAYS];
+    uint64_t ways_logged_us;
+
     /* the state ahead of L1 */
     struct engine *engine;
     struct optimistic *optimistic;
@@ -122,6 +129,20 @@ void sequencer_remember(struct sequencer *sequencer, const struct da_preblock *p
 void sequencer_read_slots(struct sequencer *sequencer);
 void sequencer_ask_late(struct sequencer *sequencer);
 void sequencer_on_publish_timer(evutil_socket_t fd, short what, void *context);
+
+/* The last pre-block whose payload goes through the inbox. */
+uint64_t sequencer_inbox_last(const struct sequencer *sequencer);
+
+/* Of all slots since the start. */
+struct dal_poster_figures sequencer_slots(const struct sequencer *sequencer);
+
+/* ---- ways.c ---------------------------------------------------------------------------------- */
+
+/* At each head: counts what was applied, and now and then says in the log where payload is. */
+void sequencer_count_ways(struct sequencer *sequencer);
+
+/* Fills `ways` and `fees_tez` of a status that has the figures of both posters. */
+void sequencer_measure_ways(const struct sequencer *sequencer, struct sequencer_status *status);
 
 /* ---- status.c -------------------------------------------------------------------------------- */
 

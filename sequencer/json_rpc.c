@@ -22,6 +22,7 @@ enum rpc_error {
     RPC_REFUSED = -32001,
     RPC_BUSY = -32002,
     RPC_DOWN = -32003,
+    RPC_UNCERTAIN = -32004,
 };
 
 struct read;
@@ -111,13 +112,16 @@ static const json_t *parameter(const json_t *parameters, size_t at, const char *
 
 /* ---- sequencer_append ------------------------------------------------------------------------ */
 
-static void on_appended(void *context, enum submitted result, uint64_t index, const char *text)
+static void on_appended(void *context,
+                        enum submitted result,
+                        const struct receipt *receipt,
+                        const char *text)
 {
     struct call *call = context;
 
     switch (result) {
     case SUBMITTED_OK:
-        call_result(call, json_integer((json_int_t)index));
+        call_result(call, json_integer((json_int_t)receipt->index));
         break;
     case SUBMITTED_REFUSED:
         call_fail(call, RPC_REFUSED, text);
@@ -127,6 +131,9 @@ static void on_appended(void *context, enum submitted result, uint64_t index, co
         break;
     case SUBMITTED_DOWN:
         call_fail(call, RPC_DOWN, text);
+        break;
+    case SUBMITTED_UNCERTAIN:
+        call_fail(call, RPC_UNCERTAIN, text);
         break;
     }
 }

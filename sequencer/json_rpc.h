@@ -9,7 +9,8 @@
  *                                                            "network", "epoch", "committee", "rollup": "sr1..." or ""}
  *
  * Errors: -32700 not JSON, -32600 not a request, -32601 no such method, -32602 wrong parameters; -32001 the transaction was
- * refused, -32002 busy, -32003 consensus is down or does not have what was asked for. */
+ * refused, -32002 busy, -32003 consensus is down or does not have what was asked for, -32004 a node got the transaction
+ * and did not answer: it may be executed. */
 #ifndef SEQUENCER_JSON_RPC_H
 #define SEQUENCER_JSON_RPC_H
 

@@ -208,7 +208,7 @@ static bool append_file(const struct mock *mock, const struct record *record)
 
 static void answer_waiting(struct mock *mock,
                            enum submitted result,
-                           uint64_t index,
+                           const struct receipt *receipt,
                            const char *text)
 {
     struct waiting *waiting = mock->waiting;
@@ -216,7 +216,7 @@ static void answer_waiting(struct mock *mock,
     mock->waiting = NULL;
     while (waiting != NULL) {
         struct waiting *next = waiting->next;
-        waiting->submission.done(waiting->submission.context, result, index, text);
+        waiting->submission.done(waiting->submission.context, result, receipt, text);
         free(waiting);
         waiting = next;
     }
@@ -261,7 +261,7 @@ static void make_preblock(struct mock *mock)
     take_record(mock, &header, record);
     for (struct consensus_stream *stream = mock->streams; stream != NULL; stream = stream->next)
         event_active(stream->event, 0, 0);
-    answer_waiting(mock, SUBMITTED_OK, mock->count, "");
+    answer_waiting(mock, SUBMITTED_OK, &(struct receipt){.index = mock->count}, "");
 }
 
 static void on_timer(evutil_socket_t fd, short what, void *context)
@@ -298,12 +298,12 @@ static void mock_submit(struct consensus *consensus,
     struct mock *mock = (struct mock *)consensus;
 
     if (len == 0 || len > TRANSACTION_BYTES_MAX) {
-        submission->done(submission->context, SUBMITTED_REFUSED, 0,
+        submission->done(submission->context, SUBMITTED_REFUSED, NULL,
                          "a transaction has 1 to 262144 bytes");
         return;
     }
     if (mock->bytes > MOCK_HISTORY_BYTES_MAX) {
-        submission->done(submission->context, SUBMITTED_BUSY, 0, "the mock's history is full");
+        submission->done(submission->context, SUBMITTED_BUSY, NULL, "the mock's history is full");
         return;
     }
     struct waiting *waiting = malloc(sizeof *waiting);
@@ -330,7 +330,7 @@ static void mock_close(struct consensus *consensus)
 {
     struct mock *mock = (struct mock *)consensus;
 
-    answer_waiting(mock, SUBMITTED_DOWN, 0, "stopping");
+    answer_waiting(mock, SUBMITTED_DOWN, NULL, "stopping");
     while (mock->streams != NULL)
         stream_free(mock->streams);
     if (mock->timer != NULL) event_free(mock->timer);

@@ -123,7 +123,7 @@ void sequencer_remember(struct sequencer *sequencer, const struct da_preblock *p
 
     if (own->index == index && !digest_equal(&own->digest, &preblock->digest))
         sequencer_alarm(sequencer, "two certified pre-blocks of one index");
-    *own = (struct own_digest){index, preblock->digest};
+    *own = (struct own_digest){index, preblock->digest, preblock->header.bytes};
     if (index <= sequencer->tip) return;
     sequencer->tip = index;
     sequencer->seen_count++;

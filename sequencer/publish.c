@@ -28,6 +28,16 @@ static bool is_shown(const void *context, uint64_t index, uint32_t place)
            da_poster_is_shown(sequencer->poster, index, preblock->places[place].page);
 }
 
+struct dal_poster_figures sequencer_slots(const struct sequencer *sequencer)
+{
+    struct dal_poster_figures figures = {0};
+
+    if (sequencer->publisher != NULL) dal_poster_get_figures(sequencer->publisher, &figures);
+    figures.posted += sequencer->slots_before.posted;
+    figures.again += sequencer->slots_before.again;
+    return figures;
+}
+
 /* The rollup's settings say who publishes; each sequencer is the publisher with its number. */
 static void keep_publisher(struct sequencer *sequencer)
 {
@@ -43,6 +53,7 @@ static void keep_publisher(struct sequencer *sequencer)
     };
 
     if (sequencer->publisher != NULL && sequencer->publisher_settings != settings->number) {
+        sequencer->slots_before = sequencer_slots(sequencer);
         dal_poster_free(sequencer->publisher);
         sequencer->publisher = NULL;
     }
@@ -83,8 +94,7 @@ static void on_list(void *context, const json_t *json, const char *failure)
     sequencer_ask_late(sequencer);
 }
 
-/* The last pre-block whose payload goes through the inbox. */
-static uint64_t inbox_last(const struct sequencer *sequencer)
+uint64_t sequencer_inbox_last(const struct sequencer *sequencer)
 {
     const struct config_settings *settings = &sequencer->state.settings;
 
@@ -98,7 +108,7 @@ void sequencer_read_slots(struct sequencer *sequencer)
     char path[ROLLUP_PATH_BYTES];
 
     keep_publisher(sequencer);
-    da_poster_set_inbox_last(sequencer->poster, inbox_last(sequencer));
+    da_poster_set_inbox_last(sequencer->poster, sequencer_inbox_last(sequencer));
     if (sequencer->publisher == NULL || sequencer->stopped) {
         sequencer_ask_late(sequencer);
         return;

@@ -23,6 +23,11 @@
 /* Each has a connection of its own, and a node that is busy with a level answers nobody: more would only pile up there. */
 #define CALLS_MAX 8u
 
+/* Of them for clients of the API: the others are left for heads and posts. */
+#define GUEST_CALLS_MAX 2u
+
+#define VALUE_PATH      "/global/block/%s/durable/wasm_2_0_0/value?key=%s"
+
 enum server { NODE, BATCHER, PUBLISHER };
 
 struct call {
@@ -36,6 +41,7 @@ struct call {
     uint8_t *body; /* until it is sent; NULL: GET */
     size_t body_bytes;
     bool is_binary;
+    bool is_guest;
     char path[400];
 };
 
@@ -44,6 +50,7 @@ struct rollup_client {
     struct rollup_client_options options;
     struct call calls; /* head of a ring, in the order in which they began */
     uint32_t calls_under_way;
+    uint32_t guests_under_way;
     struct http_call *stream;
     struct event *retry;
     uint64_t retry_us;
@@ -90,6 +97,7 @@ static void on_call_done(void *context, const struct http_response *response)
 
     call_unlink(call);
     call->client->calls_under_way--;
+    call->client->guests_under_way -= call->is_guest;
     start_waiting(call->client);
     if (response->code == 200) {
         json = json_loadb((const char *)response->body.data, response->body.len, JSON_DECODE_ANY,
@@ -149,6 +157,8 @@ static void start_waiting(struct rollup_client *client)
 
     for (; call != &client->calls && client->calls_under_way < CALLS_MAX; call = call->next) {
         if (call->http != NULL) continue;
+        if (call->is_guest && client->guests_under_way == GUEST_CALLS_MAX) continue;
+        client->guests_under_way += call->is_guest;
         client->calls_under_way++;
         call_send(call);
     }
@@ -193,8 +203,20 @@ void rollup_get_value(struct rollup_client *client,
                       const char *block,
                       const char *path)
 {
-    rollup_get(client, done, context, "/global/block/%s/durable/wasm_2_0_0/value?key=%s", block,
-               path);
+    rollup_get(client, done, context, VALUE_PATH, block, path);
+}
+
+void rollup_get_value_for_guest(struct rollup_client *client,
+                                rollup_done *done,
+                                void *context,
+                                const char *block,
+                                const char *path)
+{
+    struct call *call = call_new(client, done, context);
+
+    (void)snprintf(call->path, sizeof call->path, VALUE_PATH, block, path);
+    call->is_guest = true;
+    call_get(call, NODE);
 }
 
 void rollup_get_subkeys(struct rollup_client *client,

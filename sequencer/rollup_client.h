@@ -60,6 +60,13 @@ void rollup_get_subkeys(struct rollup_client *client,
                         const char *block,
                         const char *path);
 
+/* rollup_get_value on behalf of a client of the API. However many of these wait, no other call waits for them. */
+void rollup_get_value_for_guest(struct rollup_client *client,
+                                rollup_done *done,
+                                void *context,
+                                const char *block,
+                                const char *path);
+
 /* The indexes that slots are published on from now on; then their contents, whole slots of `each` bytes one after the
  * other, which take the indexes in ascending order. */
 void rollup_set_slots(struct rollup_client *client,

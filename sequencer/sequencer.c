@@ -165,6 +165,7 @@ static void use_state(struct sequencer *sequencer)
 
     sequencer->has_state = true;
     da_poster_head(sequencer->poster, &head);
+    sequencer_count_ways(sequencer);
     sequencer_keep_posting(sequencer);
     sequencer_keep_ahead(sequencer);
     read_pages(sequencer);

@@ -89,6 +89,24 @@ enum sequencer_wait {
 };
 const char *sequencer_wait_name(enum sequencer_wait wait);
 
+/* The ways of payload to the rollup, by enum config_mode, and how far on one of them it is. */
+#define SEQUENCER_WAYS 3u
+enum sequencer_stage {
+    SEQUENCER_WAITING,   /* for this sequencer, or its feeder */
+    SEQUENCER_OTHERS,    /* in the hands of another publisher */
+    SEQUENCER_PUBLISHED, /* posted, given to the feeder, or in a slot */
+    SEQUENCER_ATTESTED,  /* the kernel may read it */
+    SEQUENCER_APPLIED,   /* since the start */
+    SEQUENCER_STAGES,
+};
+const char *sequencer_way_name(uint32_t way);
+const char *sequencer_stage_name(enum sequencer_stage stage);
+
+struct sequencer_way {
+    uint64_t bytes[SEQUENCER_STAGES];
+    double fees_tez; /* since the start, about */
+};
+
 struct sequencer_status {
     const char *unready;    /* why it is not ready; NULL: it is */
     const uint8_t *address; /* of the rollup, DA_ADDRESS_BYTES; NULL: not known yet */
@@ -115,6 +133,7 @@ struct sequencer_status {
     uint8_t mode; /* enum config_mode of the rollup */
     uint64_t fed; /* pre-block up to which pages can be revealed */
     struct dal_poster_figures slots;
+    struct sequencer_way ways[SEQUENCER_WAYS];
     enum sequencer_wait waits_for;
 };
 void sequencer_get_status(struct sequencer *sequencer, struct sequencer_status *ret_status);

@@ -5,10 +5,6 @@
 /* Not ready when the backlog takes longer to drain. ROLLUP 4. */
 #define DRAIN_SECONDS_MAX 600.0
 
-/* What L1 takes at the least, in millionths of a tez: for bytes of inbox messages, and for the publication of a slot. */
-#define INBOX_MUTEZ_PER_BYTE 1.0
-#define SLOT_MUTEZ           504.0
-
 struct consensus *sequencer_consensus(struct sequencer *sequencer)
 {
     return sequencer->options.consensus;
@@ -20,7 +16,7 @@ void sequencer_submit(struct sequencer *sequencer,
                       const struct submission *submission)
 {
     if (sequencer->post_reason[0] != '\0') {
-        submission->done(submission->context, SUBMITTED_DOWN, 0, sequencer->post_reason);
+        submission->done(submission->context, SUBMITTED_DOWN, NULL, sequencer->post_reason);
     } else {
         consensus_submit(sequencer->options.consensus, transaction, len, submission);
     }
@@ -67,6 +63,9 @@ const char *sequencer_unready(const struct sequencer *sequencer,
     if (status->mode == CONFIG_MODE_REVEAL && sequencer->publish_logged.any &&
         sequencer->publish_logged.last != 0)
         return "no feeder answers at --publisher-url";
+    if (status->waits_for == SEQUENCER_WAIT_PUBLICATION && sequencer->publish_logged.any &&
+        sequencer->publish_logged.last != 0)
+        return "the rollup node takes no slots; the log says why";
     if (sequencer->post_logged.any && sequencer->post_logged.last != 0)
         return "the batcher takes no messages";
     return NULL;
@@ -83,7 +82,9 @@ static void measure_backlog(const struct sequencer *sequencer, struct sequencer_
 
     status->inbox_bytes_per_second = (double)per_level / status->level_seconds;
     status->backlog_bytes = status->poster.left_bytes;
-    if (status->tip >= next) status->backlog_bytes += (status->tip - next + 1) * per_preblock;
+    status->backlog_bytes +=
+        u64_minus(status->tip + 1, next) *
+        (settings->mode == CONFIG_MODE_REVEAL ? PREBLOCK_HEADER_BYTES : per_preblock);
     if (settings->mode == CONFIG_MODE_DAL && settings->publishers_count > 0) {
         per_level = (uint64_t)settings->publishers_count * DAL_PLAN_MAX * DAL_SLOT_CAPACITY;
         status->backlog_bytes = status->lag * per_preblock;
@@ -146,12 +147,10 @@ void sequencer_get_status(struct sequencer *sequencer, struct sequencer_status *
     if (sequencer->optimistic != NULL) status.optimistic = optimistic_index(sequencer->optimistic);
     status.mode = sequencer->state.settings.mode;
     status.fed = sequencer->fed;
-    if (sequencer->publisher != NULL) dal_poster_get_figures(sequencer->publisher, &status.slots);
+    status.slots = sequencer_slots(sequencer);
     if (sequencer->poster != NULL) da_poster_figures(sequencer->poster, &status.poster);
     status.lag = status.tip - status.applied;
-    status.fees_tez = ((double)status.poster.bytes_posted * INBOX_MUTEZ_PER_BYTE +
-                       (double)status.slots.posted * SLOT_MUTEZ) /
-                      1e6;
+    sequencer_measure_ways(sequencer, &status);
     status.waits_for = find_wait(sequencer, &status);
     measure_backlog(sequencer, &status);
     double gap = (double)(sequencer_now_us() - sequencer->rate_us) / 1e6;

@@ -24,8 +24,7 @@ static enum dsn_result judge(const struct client_event *answer)
     case CLIENT_RESOURCE_EXHAUSTED:
         return DSN_BUSY;
     default:
-        if (!answer->sent || strcmp(answer->text, ANSWER_NOT_READY) == 0) return DSN_UNREACHABLE;
-        return DSN_UNCERTAIN;
+        return client_is_uncertain(answer) ? DSN_UNCERTAIN : DSN_UNREACHABLE;
     }
 }
 

@@ -18,6 +18,7 @@ struct waiting {
     int fd;
     size_t bytes;   /* for it to take */
     bool is_served; /* or cut already */
+    bool is_stream;
 };
 
 /* Invariant: `bytes` is the sum over the ring. */
@@ -160,12 +161,36 @@ void waiting_again(struct waiting *waiting, size_t bytes)
     pthread_mutex_lock(&room->lock);
     leave(room, waiting);
     append(room, waiting, bytes);
-    waiting->is_served = false;
+    waiting->is_served = waiting->is_stream = false;
     for (struct waiting *one = room->ring.next; room->bytes > BYTES_MAX && one != waiting;
          one = one->next) {
         if (one->bytes > 0) cut(room, one);
     }
     pthread_mutex_unlock(&room->lock);
+}
+
+static bool has_place_for_stream(const struct waiting_room *room,
+                                 const struct rate_address *address)
+{
+    const uint32_t most = room->most * WAITING_STREAMS_MAX / CONNECTIONS_MAX;
+    uint32_t all = 0, own = 0;
+
+    for (const struct waiting *one = room->ring.next; one != &room->ring; one = one->next) {
+        all += one->is_stream;
+        own += one->is_stream && memcmp(&one->address, address, sizeof *address) == 0;
+    }
+    return all < most && own < most / 2;
+}
+
+bool waiting_stream(struct waiting *waiting)
+{
+    struct waiting_room *room = waiting->room;
+
+    pthread_mutex_lock(&room->lock);
+    const bool has_place = has_place_for_stream(room, &waiting->address);
+    waiting->is_stream = has_place;
+    pthread_mutex_unlock(&room->lock);
+    return has_place;
 }
 
 void *waiting_owner(const struct waiting *waiting)

@@ -34,6 +34,11 @@ void waiting_leave(struct waiting *waiting);
 void waiting_serve(struct waiting *waiting);
 void waiting_again(struct waiting *waiting, size_t bytes);
 
+/* It is served for as long as it likes, until waiting_again. False: too many are, of its address (half of this) or of all;
+ * so streams leave place for requests. */
+#define WAITING_STREAMS_MAX 192u
+bool waiting_stream(struct waiting *waiting);
+
 /* The owner of its room. */
 void *waiting_owner(const struct waiting *waiting);
 

@@ -97,8 +97,7 @@ void http_fail(struct http_request *request, int code, const char *name, const c
     va_start(arguments, format);
     json_t *text = json_vsprintf(format, arguments);
     va_end(arguments);
-    /* Text that is not UTF-8 came from the client; it is not repeated. */
-    if (text == NULL) text = json_string("refused");
+    if (text == NULL) text = json_string("refused"); /* not UTF-8: the client's, not repeated */
     http_reply_json(request, code, json_pack("{s:s, s:o}", "code", name, "message", text));
 }
 
@@ -204,6 +203,7 @@ static enum MHD_Result send_reply(struct exchange *exchange)
     if (exchange->server->options.cors) add_header(exchange, "Access-Control-Allow-Origin", "*");
     if (exchange->request.tag[0] != 0) add_header(exchange, "ETag", exchange->request.tag);
     if (exchange->len >= 0) waiting_again(client_of(exchange->connection), (size_t)exchange->len);
+    if (exchange->len < 0 && !waiting_stream(client_of(exchange->connection))) return MHD_NO;
     return MHD_queue_response(exchange->connection, (unsigned)exchange->code, exchange->response);
 }
 

@@ -43,7 +43,7 @@ static bool is_open(struct submit *submit)
 {
     struct api *api = submit->call->api;
     if (api->stopping) {
-        submit_fail(submit, GRPC_STATUS_UNAVAILABLE, "the node is stopping");
+        submit_fail(submit, GRPC_STATUS_UNAVAILABLE, ANSWER_CLOSED);
     } else if (!api->ready) {
         submit_fail(submit, GRPC_STATUS_UNAVAILABLE, ANSWER_NOT_READY);
     } else {

@@ -49,7 +49,8 @@ static void on_done(void *context, const struct http_response *response)
                                                       response->body.len, JSON_DECODE_ANY, NULL);
 
     rollup->call = NULL;
-    rollup->next(rollup, json);
+    (json != NULL ? rollup->next
+                  : on_index)(rollup, json); /* nothing is concluded from a part of the answers */
     json_decref(json);
 }
 
@@ -113,7 +114,7 @@ static void on_then(struct rollup *rollup, const json_t *json)
 static void on_now(struct rollup *rollup, const json_t *json)
 {
     rollup->reveals = is_reveal(json) || rollup->reveals;
-    if (json != NULL && (!rollup->reveals || rollup->cemented > 0))
+    if (!rollup->reveals || rollup->cemented > 0)
         ask_value(rollup, on_index, rollup->reveals, "/index");
     else
         on_index(rollup, NULL);

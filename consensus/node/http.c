@@ -92,6 +92,26 @@ static void put(json_t *object, const char *name, uint64_t value)
     json_object_set_new(object, name, json_number(value));
 }
 
+/* Transactions taken in since the start, and refusals for those reasons that there were. */
+static json_t *submissions_json(const struct api_counters *api)
+{
+    const struct {
+        const char *reason;
+        uint64_t count;
+    } refusals[] = {{"invalid", api->refused_invalid},
+                    {"exhausted", api->refused_exhausted},
+                    {"unavailable", api->refused_unavailable},
+#define REFUSAL(name, text) {text, api->refused_access[API_REFUSED_##name]},
+                    API_REFUSAL_TABLE(REFUSAL)
+#undef REFUSAL
+    };
+    json_t *refused = json_object();
+
+    for (size_t i = 0; i < sizeof refusals / sizeof refusals[0]; i++)
+        if (refusals[i].count > 0) put(refused, refusals[i].reason, refusals[i].count);
+    return json_pack("{s:o, s:o}", "accepted", json_number(api->transactions), "refused", refused);
+}
+
 static void get_status(void *context, struct http_request *request)
 {
     struct node *node = context;
@@ -134,6 +154,7 @@ static void get_status(void *context, struct http_request *request)
     put(json, "time_ms", node_wall_ms());
     json_object_set_new(json, "sync",
                         json_string(node->options.sync == SYNC_ALWAYS ? "always" : "process"));
+    json_object_set_new(json, "submissions", submissions_json(&snapshot.api));
     json_object_set_new(json, "peers", peers_json(&snapshot, &node->options));
     http_reply_json(request, 200, json);
 }

@@ -190,6 +190,13 @@ enum status dsn_read_payload(struct config_settings *ret,
                 error, ERR_CONFIG,
                 "--slots: %.20s: expected an index or a range, as in 0-34, below %u",
                 slots->items[i], SLOT_INDEXES_MAX);
+    uint32_t indexes = 0;
+    for (size_t i = 0; i < sizeof ret->slots; i++)
+        indexes += (uint32_t)__builtin_popcount(ret->slots[i]);
+    if (indexes < ret->publishers_count)
+        return error_line_set(error, ERR_CONFIG,
+                              "--slots: %u, expected one for each of %u publishers at least",
+                              indexes, ret->publishers_count);
     return OK;
 }
 

@@ -1,11 +1,14 @@
 /* dsn snapshot: certified pre-blocks in a file that anybody can check (saved.h), from any node that has them into an observer's
  * archive. */
+#include <errno.h>
 #include <event2/event.h>
 #include <inttypes.h>
+#include <limits.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -16,6 +19,10 @@
 
 /* Nothing came for so long: what was there before the start has come. */
 #define IDLE_S 5
+
+/* So many times that long the first pre-block may take, and nobody may answer. */
+#define IDLES_FIRST 10u
+#define IDLES_DOWN  3u
 
 struct settings {
     struct config_list endpoint;
@@ -138,7 +145,9 @@ struct export
     struct saved *saved;
     struct tally tally;
     uint64_t started_ms;
-    bool uncovered; /* the last one written has its certificate in a later one */
+    uint32_t idles;      /* in a row */
+    char part[PATH_MAX]; /* name of the output until it is whole; "": it is no file */
+    bool uncovered;      /* the last one written has its certificate in a later one */
     struct error_line error;
 };
 
@@ -156,6 +165,7 @@ static bool on_export_item(void *context, const struct verify_item *item, struct
     }
     export->uncovered = !item->certified;
     add_up(&export->tally, &item->preblock, subdag.len);
+    export->idles = 0;
     event_add(export->idle, &idle);
     if (saved_write(export->saved, subdag) != OK) {
         (void)error_line_set(&export->error, ERR_IO, "%s: cannot be written",
@@ -181,21 +191,50 @@ static void on_export_ended(void *context, const char *reason, uint64_t oldest)
 
 static void on_idle(evutil_socket_t fd, short what, void *context)
 {
+    struct export *export = context;
+    const bool is_up = members_is_up(export->members);
+
     (void)fd;
     (void)what;
-    event_base_loopbreak(context);
+    if (++export->idles < (!is_up ? IDLES_DOWN : export->tally.first == 0 ? IDLES_FIRST : 1))
+        return;
+    if (!is_up) (void)error_line_set(&export->error, ERR_IO, "--endpoint: nobody gives pre-blocks");
+    event_base_loopbreak(export->base);
+}
+
+static enum status create_output(struct export *export)
+{
+    const char *path = export->settings->output;
+    struct stat there;
+
+    if (strcmp(path, "-") != 0 && (lstat(path, &there) != 0 || S_ISREG(there.st_mode))) {
+        (void)snprintf(export->part, sizeof export->part, "%s.part", path);
+        path = export->part;
+    }
+    return saved_create(&export->saved, path, &export->error);
+}
+
+/* Only what is whole takes the place of what was there. */
+static void place_output(struct export *export)
+{
+    const char *path = export->settings->output;
+
+    if (export->part[0] == '\0') return;
+    if (export->error.text[0] == '\0' && rename(export->part, path) != 0)
+        (void)error_line_set(&export->error, ERR_IO, "%s: %s", path, strerror(errno));
+    (void)unlink(export->part);
 }
 
 static void run_export(struct export *export)
 {
     const struct settings *settings = export->settings;
-    const struct timeval idle = {.tv_sec = 10 * IDLE_S};
+    const struct timeval idle = {.tv_sec = IDLE_S};
     const struct members_follow follow = {.from = settings->from_id,
                                           .on_item = on_export_item,
                                           .on_ended = on_export_ended,
                                           .context = export};
 
-    export->idle = event_new(export->base, -1, 0, on_idle, export->base);
+    export->idle = event_new(export->base, -1, EV_PERSIST, on_idle, export);
     CHECK(export->idle != NULL);
     event_add(export->idle, &idle);
     export->started_ms = now_ms();
@@ -225,7 +264,7 @@ static enum status open_export(struct export *export,
                                "--token-file", settings->token_file, &export->error);
     if (status == OK)
         status = members_open(&export->members, export->base, &options, &export->error);
-    if (status == OK) status = saved_create(&export->saved, settings->output, &export->error);
+    if (status == OK) status = create_output(export);
     return status;
 }
 
@@ -244,7 +283,8 @@ int dsn_snapshot_export(int argc, char **argv)
     const enum status status = open_export(&export, &committee, &access);
     if (status == OK) {
         run_export(&export);
-        print_tally(stderr, &export.tally, "written");
+        place_output(&export);
+        print_tally(stderr, &export.tally, export.error.text[0] == '\0' ? "written" : "read");
     }
     code = EXIT_SUCCESS;
     if (export.error.text[0] != '\0')
@@ -265,6 +305,7 @@ struct import {
     struct tally tally;
     uint64_t before; /* last pre-block that was there */
     uint64_t last;   /* of the file, when it is beyond that */
+    bool has_older;  /* the file begins before the archive */
 };
 
 static bool on_import_item(void *context, const struct verify_item *item, struct bytes subdag)
@@ -287,7 +328,8 @@ static enum status import_item(struct import *import,
 
     if (subdag_open(&opened, subdag) != OK)
         return error_line_set(error, ERR_CORRUPT, "an item is no pre-block");
-    if (opened.id <= import->before) return OK; /* it is there */
+    if (opened.id < archive_first(import->archive)) import->has_older = true;
+    if (opened.id <= import->before) return OK;
     import->last = opened.id;
     if (import->certified == NULL) {
         if (import->before > 0 && opened.id > import->before + 1)
@@ -295,10 +337,13 @@ static enum status import_item(struct import *import,
                                   "the archive ends with pre-block %" PRIu64
                                   ", and the snapshot begins with %" PRIu64,
                                   import->before, opened.id);
-        const struct certified_options options = {.committee = committee,
-                                                  .from = opened.id - 1,
-                                                  .on_item = on_import_item,
-                                                  .context = import};
+        struct archive_block last;
+        const struct certified_options options = {
+            .committee = committee,
+            .previous = archive_block(import->archive, &last, import->before) ? &last.digest : NULL,
+            .from = opened.id - 1,
+            .on_item = on_import_item,
+            .context = import};
         import->certified = certified_open(&options);
     }
     const enum status status = certified_take(import->certified, text, opened.id, subdag);
@@ -320,6 +365,10 @@ static enum status run_import(struct import *import,
         if ((status = import_item(import, committee, subdag, error)) != OK) return status;
     if (status == ERR_CORRUPT)
         return error_line_set(error, status, "the snapshot is damaged or cut");
+    if (import->has_older && import->last == 0)
+        return error_line_set(
+            error, ERR_CONFLICT,
+            "an archive grows at its end: import what is older into an empty directory");
     if (import->last > archive_last(import->archive))
         return error_line_set(error, ERR_QUORUM, "no certificate in it covers pre-block %" PRIu64,
                               import->last);

@@ -81,7 +81,7 @@ enum status saved_read(struct saved *saved, struct bytes *ret_subdag)
     struct reader reader = reader_make(prefix, sizeof prefix);
     uint32_t len = reader_u32(&reader);
 
-    if (got == 0) return ERR_NOT_FOUND;
+    if (got == 0 && !ferror(saved->file)) return ERR_NOT_FOUND;
     if (got < sizeof prefix || len > SAVED_ITEM_BYTES_MAX) return ERR_CORRUPT;
     if (len == 0) return read_seal(saved);
     if (len > saved->capacity) {

@@ -320,15 +320,21 @@ static bool is_too_much(struct archive *archive, uint64_t index, uint64_t now_ms
 /* Digests of pre-blocks stay: they are few bytes, and say that there was one. */
 static void drop_before(struct archive *archive, uint64_t index)
 {
-    const struct key from = rows_number_key(0, 0), to = rows_number_key(0, index);
-
     rows_drop(archive, SUBDAGS, 0, 0, index);
     rows_drop(archive, BLOCKS, 'E', 0, index);
     rows_drop(archive, BLOCKS, 'B', 0, index - 1);
-    if (!rows_commit(archive)) return;
-    /* Files whose sub-DAGs are all gone are deleted when the few rows that name them are merged. */
+    if (rows_commit(archive)) archive->has_dropped = true;
+}
+
+/* Files whose sub-DAGs are all gone are deleted when the few rows that name them are merged. That takes a flush. */
+static void free_files(struct archive *archive)
+{
+    const struct key from = rows_number_key(0, 0), to = rows_number_key(0, archive->first);
+
+    log_info("archive: pre-blocks before %llu are gone", (unsigned long long)archive->first);
     rocksdb_compact_range_cf(archive->db, archive->families[SUBDAGS], (const char *)from.bytes,
                              from.len, (const char *)to.bytes, to.len);
+    archive->has_dropped = false;
 }
 
 void archive_tend(struct archive *archive, uint64_t now_ms)
@@ -337,6 +343,7 @@ void archive_tend(struct archive *archive, uint64_t now_ms)
 
     if (archive->is_dirty && now_ms >= archive->flushed_ms + FLUSH_MS) {
         flush(archive);
+        if (archive->has_dropped) free_files(archive);
         archive->flushed_ms = now_ms;
     }
     while (first < archive->last && is_too_much(archive, first, now_ms)) {
@@ -344,8 +351,6 @@ void archive_tend(struct archive *archive, uint64_t now_ms)
         first++;
     }
     if (first == archive->first) return;
-    log_info("archive: pre-blocks %llu to %llu go", (unsigned long long)archive->first,
-             (unsigned long long)first - 1);
     atomic_store(&archive->first, first);
     drop_before(archive, first);
 }

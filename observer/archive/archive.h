@@ -72,7 +72,7 @@ uint64_t archive_by_digest(struct archive *archive, const struct digest *digest)
 /* The first pre-block of this time (ms) or later; 0: none. */
 uint64_t archive_by_time(struct archive *archive, uint64_t timestamp);
 
-/* Where a transaction is, by its BLAKE2b-256: the first `max` places, of which there are as many as it was executed times.
+/* Where a transaction is, by its BLAKE2b-256: the first `max` places from `from` on; there are as many as it was executed times.
  * Hashes that agree in their first 12 bytes are taken for one: the caller compares. */
 struct archive_place {
     uint64_t index;
@@ -81,7 +81,8 @@ struct archive_place {
 uint32_t archive_find(struct archive *archive,
                       struct archive_place *ret,
                       uint32_t max,
-                      const struct digest *hash);
+                      const struct digest *hash,
+                      struct archive_place from);
 
 /* ---- the rollup ------------------------------------------------------------------------------ */
 
@@ -100,7 +101,7 @@ struct archive_head {
 };
 void archive_note_head(struct archive *archive, const struct archive_head *head, uint64_t now_ms);
 
-/* The level whose state had the pre-block first at this stage, and when that was seen; 0: not yet, or nobody looked. */
+/* The first level that was seen with the pre-block at this stage, and when; 0: none. Later than the true one if nobody looked then. */
 struct archive_level {
     uint32_t level;
     uint64_t seen_ms;

@@ -81,11 +81,14 @@ uint64_t archive_by_time(struct archive *archive, uint64_t timestamp)
 uint32_t archive_find(struct archive *archive,
                       struct archive_place *ret,
                       uint32_t max,
-                      const struct digest *hash)
+                      const struct digest *hash,
+                      struct archive_place from)
 {
     rocksdb_iterator_t *iterator =
         rocksdb_create_iterator_cf(archive->db, archive->reads, archive->families[TRANSACTIONS]);
-    const struct key begin = rows_place_key(hash, archive->first, 0);
+    const struct key begin = from.index < archive->first
+                                 ? rows_place_key(hash, archive->first, 0)
+                                 : rows_place_key(hash, from.index, from.position);
     uint32_t count = 0;
 
     for (rocksdb_iter_seek(iterator, (const char *)begin.bytes, begin.len);

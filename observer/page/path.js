@@ -37,8 +37,8 @@ export function follow(item) {
   if (item.hash) learn(item).catch(error => say('content', error.message));
 }
 async function learn(item) {
-  const {places, data, size} = await ask('transactions/' + item.hash);
-  const spot = places.find(({preblock}) => preblock === item.preblock) ?? places[0];
+  const {places, data, size} = await ask(`transactions/${item.hash}?after=${(item.preblock ?? 1) - 1}`);
+  const [spot] = places;
   const {vertices} = await ask('preblocks/' + spot.preblock);
   let before = 0;
   const vertex = vertices.find(({transactions}) => (before += transactions) > spot.position);
@@ -99,7 +99,7 @@ export async function send(text) {
     if (item === followed) follow(item); else await learn(item);
   } catch (error) {
     item.trouble = true;
-    if (item === own) say('own', `“${brief(text)}” was not ordered: ${error.message}`);
+    if (item === own) say('own', `“${brief(text)}” has no receipt: ${error.message}`);
   }
 }
 

@@ -21,7 +21,8 @@
  * that was put into an event, going round its channels; so ids come without gap or repeat whatever
  * happens. Ids that do not follow each other count as a failure of that node. Only refusals from all its
  * channels in a row (INVALID_ARGUMENT, UNIMPLEMENTED, OUT_OF_RANGE, UNAUTHENTICATED, PERMISSION_DENIED)
- * end it, with EXPORT_DONE: so no single node can. When that is for pre-blocks that are not kept any more, `oldest_id`
+ * end it, with EXPORT_DONE, or repeated ones from most of them while the others cannot be reached: so no single node can
+ * end it, or keep it from ending by being down. When that is for pre-blocks that are not kept any more, `oldest_id`
  * says where another export can go on.
  *
  * Channels of an export must stay open until its EXPORT_DONE was taken. All functions but
@@ -163,6 +164,10 @@ enum status client_submit(struct client_channel *channel,
                           size_t len,
                           uint32_t timeout_ms,
                           void *user);
+
+/* Of a SUBMITTED that failed: the server may have taken the transaction all the same, so that sending it again, to whomever,
+ * may execute it twice. */
+bool client_is_uncertain(const struct client_event *answer);
 
 /* `window_bytes` bounds what was sent but not yet taken by the connection (a message may go over it
  * by half its size and its own length). `timeout_ms` is for the whole stream, 0: none. ERR_FULL:

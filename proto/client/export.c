@@ -38,11 +38,27 @@ static bool is_refusal(int code)
            code == CLIENT_UNIMPLEMENTED;
 }
 
+/* All refuse; or most do, for the third time, and the others cannot be reached. */
+static bool is_refused(const struct client_export *export)
+{
+    const uint32_t refusers = (uint32_t)__builtin_popcount(export->refusers);
+
+    return refusers == export->channels_count ||
+           (2 * refusers > export->channels_count && export->refused > 2 * refusers);
+}
+
+static void forget_refusals(struct client_export *export)
+{
+    export->refusers = 0;
+    export->refused = 0;
+    export->oldest_id = 0;
+}
+
 static bool is_final(const struct client_export *export, int code)
 {
     if (export->ending || export->client->closing) return true;
     if (export->cut_text[0] != '\0') return false;
-    return is_refusal(code) && export->refused >= export->channels_count;
+    return is_refusal(code) && is_refused(export);
 }
 
 /* Counts refusals in a row, and keeps the lowest id that a node has to offer instead. An id that is no
@@ -50,10 +66,10 @@ static bool is_final(const struct client_export *export, int code)
 static void note_refusal(struct client_export *export, const struct client_event *result)
 {
     if (!is_refusal(result->code)) {
-        export->refused = 0;
-        export->oldest_id = 0;
+        if (result->code != CLIENT_UNAVAILABLE) forget_refusals(export);
         return;
     }
+    export->refusers |= 1u << export->current;
     export->refused++;
     if (result->oldest_id <= export->last_id + 1) return;
     if (export->oldest_id == 0 || result->oldest_id < export->oldest_id)
@@ -125,8 +141,7 @@ static void take_subdag(struct client_export *export, grpc_slice slice)
     } else {
         export->last_id = subdag.id;
         export->pause_us = RETRY_US_MIN;
-        export->refused = 0;
-        export->oldest_id = 0;
+        forget_refusals(export);
         export->out++;
         struct event *event = export_make_event(export, CLIENT_EVENT_SUBDAG);
         event->event.id = subdag.id;

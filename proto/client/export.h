@@ -36,7 +36,8 @@ struct client_export {
     enum export_state state;
     uint32_t generation_sent; /* of the position events are stamped with */
     uint32_t current;         /* channel */
-    uint32_t refused;         /* channels in a row that gave nothing to this reader */
+    uint32_t refusers;        /* channels that give nothing to this reader, a bit for each */
+    uint32_t refused;         /* times that they said so */
     uint64_t oldest_id;       /* lowest that one of them keeps, above `last_id` + 1; 0: not said */
     uint64_t last_id;
     uint64_t retry_us;         /* WAITING: when */

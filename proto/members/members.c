@@ -31,7 +31,7 @@ struct members {
     uint32_t primaries_count;
     struct client_channel *workers[CONFIG_LIST_MAX];
     uint32_t workers_count;
-    uint32_t worker; /* that took the last transaction */
+    uint32_t worker; /* that is asked first */
     const struct committee *committee;
     bool contents_only;
     struct members_stream *streams;
@@ -230,6 +230,7 @@ struct members_stream *members_follow(struct members *members, const struct memb
     const struct certified_options options = {
         .committee = members->committee,
         .from = follow->from,
+        .previous = follow->previous,
         .contents_only = members->contents_only,
         .on_item = on_item,
         .context = stream,
@@ -273,10 +274,10 @@ static void pending_free(struct pending *pending)
 
 static void pending_end(struct pending *pending,
                         enum submitted result,
-                        uint64_t index,
+                        const struct receipt *receipt,
                         const char *text)
 {
-    pending->submission.done(pending->submission.context, result, index, text);
+    pending->submission.done(pending->submission.context, result, receipt, text);
     pending_free(pending);
 }
 
@@ -290,9 +291,9 @@ static void pending_try(struct pending *pending)
         pending->data, pending->len, SUBMIT_TIMEOUT_MS, pending);
 
     if (status == ERR_FULL) {
-        pending_end(pending, SUBMITTED_BUSY, 0, "too many transactions are on their way");
+        pending_end(pending, SUBMITTED_BUSY, NULL, "too many transactions are on their way");
     } else if (status != OK) {
-        pending_end(pending, SUBMITTED_REFUSED, 0, status_text(status));
+        pending_end(pending, SUBMITTED_REFUSED, NULL, status_text(status));
     }
 }
 
@@ -309,24 +310,29 @@ static void on_submitted(struct pending *pending, const struct client_event *eve
 
     if (event->code == CLIENT_OK) {
         members->worker = (pending->first + pending->tried) % members->workers_count;
-        pending_end(pending, SUBMITTED_OK, event->receipt.index, "");
+        pending_end(pending, SUBMITTED_OK, &event->receipt, "");
         return;
     }
     if (is_final(event->code)) {
-        pending_end(pending, SUBMITTED_REFUSED, 0, event->text);
+        pending_end(pending, SUBMITTED_REFUSED, NULL, event->text);
+        return;
+    }
+    const char *text = event->text[0] != '\0' ? event->text : client_code_text(event->code);
+    if (client_is_uncertain(event)) {
+        members->worker = (pending->first + pending->tried + 1) % members->workers_count;
+        pending_end(pending, SUBMITTED_UNCERTAIN, NULL, text);
         return;
     }
     if (++pending->tried < members->workers_count) {
         pending_try(pending);
         return;
     }
-    const char *text = event->text[0] != '\0' ? event->text : client_code_text(event->code);
     if (event->code == CLIENT_PERMISSION_DENIED || event->code == CLIENT_UNAUTHENTICATED)
-        pending_end(pending, SUBMITTED_REFUSED, 0, text);
+        pending_end(pending, SUBMITTED_REFUSED, NULL, text);
     else
         pending_end(pending,
-                    event->code == CLIENT_RESOURCE_EXHAUSTED ? SUBMITTED_BUSY : SUBMITTED_DOWN, 0,
-                    text);
+                    event->code == CLIENT_RESOURCE_EXHAUSTED ? SUBMITTED_BUSY : SUBMITTED_DOWN,
+                    NULL, text);
 }
 
 void members_submit(struct members *members,
@@ -398,7 +404,7 @@ void members_close(struct members *members)
     while (members->streams != NULL)
         stream_free(members->streams);
     while (members->pendings != NULL)
-        pending_end(members->pendings, SUBMITTED_DOWN, 0, "stopping");
+        pending_end(members->pendings, SUBMITTED_UNCERTAIN, NULL, "stopping");
     free(members);
 }
 

@@ -13,6 +13,7 @@
 #include "proto/proto.h"
 
 struct event_base;
+struct http_request;
 struct members;
 struct members_stream;
 
@@ -30,13 +31,14 @@ enum status members_open(struct members **ret,
                          const struct members_options *options,
                          struct error_line *error);
 
-/* Leave streams first. Submissions on their way end as SUBMITTED_DOWN. NULL is fine. */
+/* Leave streams first. Submissions on their way end as SUBMITTED_UNCERTAIN. NULL is fine. */
 void members_close(struct members *members);
 
 /* ---- pre-blocks ------------------------------------------------------------------------------ */
 
 struct members_follow {
-    uint64_t from; /* exclusive */
+    uint64_t from;                 /* exclusive */
+    const struct digest *previous; /* of that pre-block, copied; NULL: not known */
 
     /* The next pre-block, an encoded exporter.SubDag. One without a certificate of its own is followed in the same turn by
      * one that covers it. False: it cannot be used, and the node is left for the next. */
@@ -66,21 +68,35 @@ bool members_is_up(const struct members *members);
 /* How a submission ended. */
 enum submitted {
     SUBMITTED_OK,
-    SUBMITTED_REFUSED, /* the transaction is at fault: empty or too large */
-    SUBMITTED_BUSY,    /* back-pressure: later */
-    SUBMITTED_DOWN,    /* no node answers */
+    SUBMITTED_REFUSED,   /* the transaction is at fault: empty or too large */
+    SUBMITTED_BUSY,      /* back-pressure: later */
+    SUBMITTED_DOWN,      /* no node took it */
+    SUBMITTED_UNCERTAIN, /* a node got it and did not say what came of it: it may be executed */
 };
 
 struct submission {
-    /* Once. `index` is the pre-block's when it was asked for. */
-    void (*done)(void *context, enum submitted result, uint64_t index, const char *text);
+    /* Once. `receipt` with SUBMITTED_OK, else NULL; it names the pre-block when that was asked for. */
+    void (*done)(void *context,
+                 enum submitted result,
+                 const struct receipt *receipt,
+                 const char *text);
     void *context;
     bool committed; /* wait for the pre-block, not only for the certificate */
 };
 
+/* To one node after the other, as long as it is certain that none has taken it: it is never executed twice. */
 void members_submit(struct members *members,
                     const uint8_t *transaction,
                     size_t len,
                     const struct submission *submission);
+
+/* ---- transactions over HTTP ------------------------------------------------------------------ */
+
+/* The submission that answers a POST /v1/transactions, whose body is the transaction, with {"hash", "preblock", "receipt"}.
+ * False with the reply made: the body is none. */
+bool submission_of_post(struct submission *ret, struct http_request *request);
+
+/* Replies to a request whose submission did not end with SUBMITTED_OK. */
+void submission_fail(struct http_request *request, enum submitted result, const char *text);
 
 #endif

@@ -337,6 +337,10 @@ static int32_t draw_lag(struct dal *dal)
         faults->counts[FAULTS_SLOTS_LOST]++;
         return 0;
     }
+    if (faults_decide(faults, FAULT_SLOT_EARLY) != 0) {
+        faults->counts[FAULTS_SLOTS_EARLY]++;
+        return 1;
+    }
     if (faults_decide(faults, FAULT_SLOT_LATE) == 0) return DAL_LAG;
     faults->counts[FAULTS_SLOTS_LATE]++;
     return DAL_LAG + (int32_t)faults->spec.amount[FAULT_SLOT_LATE];

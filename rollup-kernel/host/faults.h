@@ -11,10 +11,13 @@
  *                   the undone ones held is lost or waits again, one half each
  *   slot_stolen=5%  somebody else has the index of a slot in that block
  *   slot_late=10%:3 a slot is attested so many levels later than usual
+ *   slot_early=10%  a slot is attested in the next block already
  *   slot_lost=5%    a slot is never attested
  *   slot_garbage=5% a slot arrives damaged, from some place on
  *   dal_down=5%:4   before a level the DAL node goes away, until it was asked so many times: nothing is published,
  *                   and a level whose kernel reads a slot waits
+ *   page_late=9%:20 a page that the kernel reveals takes so many milliseconds more
+ *   page_lost=1%:3  such a page is refused, until it was asked for so many times
  *   seed=7          what the decisions follow from; 1 if it is not given
  *
  * A list of these, separated by commas; an empty one is no faults. Every percentage is of its own
@@ -37,23 +40,26 @@
 #define FAULTS_DELAY_LEVELS_MAX 100u
 #define FAULTS_HANG_MS_MAX      60000u
 #define FAULTS_SLOT_LEVELS_MAX  3u
-#define FAULTS_DAL_REQUESTS_MAX 1000u
-#define FAULTS_TEXT_BYTES_MAX   256u
+#define FAULTS_REQUESTS_MAX     1000u
+#define FAULTS_TEXT_BYTES_MAX   384u
 
 /* Name, what its amount is called in a refusal (NULL: it has none), and the largest amount. */
-#define FAULT_TABLE(X)                                          \
-    X(DROP, "drop", NULL, 0)                                    \
-    X(DELAY, "delay", "LEVELS", FAULTS_DELAY_LEVELS_MAX)        \
-    X(DUPLICATE, "duplicate", NULL, 0)                          \
-    X(REORDER, "reorder", NULL, 0)                              \
-    X(ERROR, "error", NULL, 0)                                  \
-    X(HANG, "hang", "MILLISECONDS", FAULTS_HANG_MS_MAX)         \
-    X(REORG, "reorg", "BLOCKS", FAULTS_REORG_MAX)               \
-    X(SLOT_STOLEN, "slot_stolen", NULL, 0)                      \
-    X(SLOT_LATE, "slot_late", "LEVELS", FAULTS_SLOT_LEVELS_MAX) \
-    X(SLOT_LOST, "slot_lost", NULL, 0)                          \
-    X(SLOT_GARBAGE, "slot_garbage", NULL, 0)                    \
-    X(DAL_DOWN, "dal_down", "REQUESTS", FAULTS_DAL_REQUESTS_MAX)
+#define FAULT_TABLE(X)                                            \
+    X(DROP, "drop", NULL, 0)                                      \
+    X(DELAY, "delay", "LEVELS", FAULTS_DELAY_LEVELS_MAX)          \
+    X(DUPLICATE, "duplicate", NULL, 0)                            \
+    X(REORDER, "reorder", NULL, 0)                                \
+    X(ERROR, "error", NULL, 0)                                    \
+    X(HANG, "hang", "MILLISECONDS", FAULTS_HANG_MS_MAX)           \
+    X(REORG, "reorg", "BLOCKS", FAULTS_REORG_MAX)                 \
+    X(SLOT_STOLEN, "slot_stolen", NULL, 0)                        \
+    X(SLOT_LATE, "slot_late", "LEVELS", FAULTS_SLOT_LEVELS_MAX)   \
+    X(SLOT_LOST, "slot_lost", NULL, 0)                            \
+    X(SLOT_GARBAGE, "slot_garbage", NULL, 0)                      \
+    X(DAL_DOWN, "dal_down", "REQUESTS", FAULTS_REQUESTS_MAX)      \
+    X(SLOT_EARLY, "slot_early", NULL, 0)                          \
+    X(PAGE_LATE, "page_late", "MILLISECONDS", FAULTS_HANG_MS_MAX) \
+    X(PAGE_LOST, "page_lost", "REQUESTS", FAULTS_REQUESTS_MAX)
 
 enum fault {
 #define FAULT_ENUM(name, text, amount, max) FAULT_##name,
@@ -100,7 +106,10 @@ void faults_format(char *ret_text, const struct faults_spec *spec);
     X(SLOTS_LATE, "slots_late")                           \
     X(SLOTS_LOST, "slots_lost")                           \
     X(SLOTS_GARBAGE, "slots_garbage")                     \
-    X(DAL_DOWN, "dal_node_down")
+    X(DAL_DOWN, "dal_node_down")                          \
+    X(SLOTS_EARLY, "slots_early")                         \
+    X(PAGES_LATE, "pages_late")                           \
+    X(PAGES_LOST, "pages_lost")
 
 enum faults_count {
 #define FAULTS_COUNT_ENUM(name, text) FAULTS_##name,

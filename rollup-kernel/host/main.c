@@ -23,6 +23,7 @@ struct settings {
     char *log_kernel_debug;
     uint32_t batching_keys;
     uint64_t reveal_time;
+    uint64_t slot_time;
     bool slow_vm_fallback;
     bool exit_on_missing_page;
     char *faults;
@@ -95,6 +96,11 @@ static const struct config_field fields[] = {
      .help = "time that each page takes which the kernel reveals, or reads out of a slot, as octez "
              "needs "
              "it; levels come late when they take longer than the block time"},
+    {.name = "slot_time",
+     .kind = CONFIG_DURATION,
+     AT(slot_time),
+     .initial = "0us",
+     .help = "time that a slot takes beyond its pages, whenever the kernel begins to read it"},
     {.name = "slow_vm_fallback",
      .kind = CONFIG_BOOL,
      AT(slow_vm_fallback),
@@ -114,7 +120,8 @@ static const struct config_field fields[] = {
      .initial = "",
      .help = "misbehave on purpose: a list of drop=P%, delay=P%:LEVELS, duplicate=P%, reorder=P%, "
              "error=P%, hang=P%:MILLISECONDS, reorg=P%:BLOCKS (1 or 2), slot_stolen=P%, "
-             "slot_late=P%:LEVELS, slot_lost=P%, slot_garbage=P%, dal_down=P%:REQUESTS, seed=N; "
+             "slot_late=P%:LEVELS, slot_lost=P%, slot_garbage=P%, dal_down=P%:REQUESTS, "
+             "slot_early=P%, page_late=P%:MILLISECONDS, page_lost=P%:REQUESTS, seed=N; "
              "empty: none"},
 };
 
@@ -167,6 +174,7 @@ static int rollup_open(struct rollup *rollup, const struct settings *settings)
                  .kernel_debug_log = or_null(settings->log_kernel_debug),
                  .batching_keys = settings->batching_keys,
                  .reveal_us = settings->reveal_time,
+                 .slot_us = settings->slot_time,
                  .slow_vm_fallback = settings->slow_vm_fallback,
                  .exit_on_missing_page = settings->exit_on_missing_page},
         .address.port = (uint16_t)settings->rpc_port,

@@ -32,8 +32,10 @@ struct rollup_node {
     bool in_level;
     bool is_done;       /* the level, but for the time that it took */
     uint64_t reveal_us; /* rollup_node_options */
-    uint64_t delay_us;  /* that pages took */
-    int64_t timestamp;  /* of the level at hand */
+    uint64_t slot_us;
+    uint32_t lost_for; /* requests: the page that the kernel asks for */
+    uint64_t delay_us; /* that pages took */
+    int64_t timestamp; /* of the level at hand */
     int32_t finalized;
     int32_t floor; /* no reorg goes below: finalized, and what was there at the start */
     struct faults faults;
@@ -44,12 +46,26 @@ struct rollup_node {
     struct error_line failure;
 };
 
+static bool is_page_lost(struct rollup_node *node)
+{
+    if (node->lost_for > 0) return --node->lost_for > 0;
+    if (faults_decide(&node->faults, FAULT_PAGE_LOST) == 0) return false;
+    node->faults.counts[FAULTS_PAGES_LOST]++;
+    node->lost_for = node->faults.spec.amount[FAULT_PAGE_LOST];
+    return true;
+}
+
 static size_t reveal(void *context, uint8_t *ret_page, const struct digest *digest)
 {
     struct rollup_node *node = context;
     const size_t len = preimages_get(node->preimages, ret_page, digest);
 
-    if (len > 0) node->delay_us += node->reveal_us;
+    if (len == 0 || is_page_lost(node)) return 0;
+    node->delay_us += node->reveal_us;
+    if (faults_decide(&node->faults, FAULT_PAGE_LATE) != 0) {
+        node->faults.counts[FAULTS_PAGES_LATE]++;
+        node->delay_us += 1000u * node->faults.spec.amount[FAULT_PAGE_LATE];
+    }
     return len;
 }
 
@@ -61,7 +77,7 @@ static int32_t slot_page(void *context,
 {
     struct rollup_node *node = context;
 
-    node->delay_us += node->reveal_us;
+    node->delay_us += node->reveal_us + (page == 0 ? node->slot_us : 0);
     return dal_page(node->dal, ret_page, rollup_node_head(node)->level + 1, published, slot, page);
 }
 
@@ -240,6 +256,7 @@ static enum status open_parts(struct rollup_node *node,
     node->slow_vm_fallback = options->slow_vm_fallback;
     node->exit_on_missing_page = options->exit_on_missing_page;
     node->reveal_us = options->reveal_us;
+    node->slot_us = options->slot_us;
     make_machine(node);
     /* What was final before is not stored: nothing that is there now is undone. */
     const int32_t head = rollup_node_head(node)->level;
@@ -416,7 +433,7 @@ static enum rollup_step wait_for_page(const struct rollup_node *node, struct err
     char hex[2 * sizeof missing->bytes + 1];
 
     if (!node->exit_on_missing_page || digest_is_zero(missing) ||
-        !preimages_refused(node->preimages))
+        (node->lost_for == 0 && !preimages_refused(node->preimages)))
         return ROLLUP_WAITING;
     hex_encode(hex, missing->bytes, sizeof missing->bytes);
     error_line_set(error, ERR_MISSING,

@@ -36,6 +36,7 @@ struct rollup_node_options {
     const char *kernel_debug_log;   /* file that is appended to; NULL: none */
     uint32_t batching_keys;
     uint64_t reveal_us;               /* that a page takes which the kernel asks for */
+    uint64_t slot_us;                 /* that the first page of a slot takes more */
     bool slow_vm_fallback;            /* pvm.h */
     bool exit_on_missing_page;        /* as octez 25 does; else the level waits */
     const struct faults_spec *faults; /* from the beginning; NULL: none */

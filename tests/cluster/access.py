@@ -279,6 +279,36 @@ def guarded_sequencer(cluster, files):
     step("a sequencer in front of guarded nodes: envelopes come through, once")
 
 
+def guarded_observer(cluster, files):
+    """Guarded itself, in front of guarded members."""
+    port, tokens = free_port_base(1), files.write("observer-tokens", files.tokens.read_text())
+    process = cluster.spawn(
+        [cluster.build / "observer/dsn-observer", "--committee", cluster.committee, "--data-dir", files.path("archive"),
+         "--http-port", port, "--export-listen", f"127.0.0.1:{port + 1}", *files.server_flags()[:-1], tokens, "--members-tls",
+         "--tls-ca", files.path("1.pem"), "--node-token-file", files.path("operator.token"), "--limit-address-tps", 1], "observer")
+
+    def ask(path, token=None, data=None):
+        return answer(f"https://127.0.0.1:{port}{path}", cluster.tls, token, data)
+
+    def members():
+        return json.loads(ask("/v1/status", READER)[2])["members"]
+
+    until(lambda: ask("/v1/preblocks/1", READER)[0] == 200, 60, lambda: f"it follows them: {process.tail()}")
+    until(lambda: all(member["up"] for member in members()), 30, lambda: f"and hears how they are: {members()}")
+    told = members()[0]["submissions"]
+    check(told["accepted"] >= 1 and {"token", "right", "key"} <= set(told["refused"]), f"what member 1 refused, and why: {told}")
+    check((ask("/v1/status")[0], ask("/v1/transactions", READER, b"x")[0]) == (401, 403), "without the right token")
+    until(lambda: ask("/v1/transactions", SUBMITTER, b"")[0] == 429, 30, "over the limit")
+    files.write("observer-tokens", f"operator {OPERATOR} admin\n")
+    process.signal(signal.SIGHUP)
+    until(lambda: ask("/v1/status", READER)[0] == 401, 30, lambda: f"a token is withdrawn: {process.tail()}")
+    cluster.run(cluster.tool("dsn-listener"), "--endpoint", f"https://127.0.0.1:{port + 1}", "--count", 1,
+                *files.client_flags("reader"), code=1)
+    process.signal(signal.SIGTERM)
+    check(process.wait(20) == 0, f"the observer ends: {process.tail()}")
+    step("an observer: TLS and tokens on both sides, limits, SIGHUP")
+
+
 def test(args, directory, clusters):
     cluster = Cluster(directory, args.build, NODES)
     clusters.append(cluster)
@@ -294,6 +324,7 @@ def test(args, directory, clusters):
     submitters(cluster, files)
     listeners(cluster, files)
     guarded_sequencer(cluster, files)
+    guarded_observer(cluster, files)
     reload(cluster, files)
     limits(cluster, files)
     sequencer(cluster, files)

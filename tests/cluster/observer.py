@@ -174,6 +174,18 @@ def check_receipts(observer, acknowledged):
         check(bytes.fromhex(found["data"]) == receipt.transaction, f"another transaction: {found}")
 
 
+def check_recount(observer, items):
+    """The index has every transaction of these pre-blocks at its places, and at no others."""
+    counted = {}
+    for item in items:
+        for position, transaction in enumerate(item.transactions):
+            counted.setdefault(hashlib.blake2b(transaction, digest_size=32).hexdigest(), []).append((item.id, position))
+    for digest, places in counted.items():
+        found = [(place["preblock"], place["position"]) for place in observer.get(f"/v1/transactions/{digest}")["places"]]
+        check(found == places, f"{digest}: at {found}, not {places}")
+    step(f"the index is equal to a recount of {len(counted)} transactions")
+
+
 def check_lists(observer, items):
     """All pre-blocks, page by page, are those that the listener has."""
     seen, path = [], "/v1/preblocks?limit=100"
@@ -256,6 +268,7 @@ def test(args, directory, clusters):
         check_receipts(observer, acknowledged[:: max(1, len(acknowledged) // 200)])
         check_lists(observer, items)
     step(f"{len(acknowledged)} receipts, {len(items)} pre-blocks: found where they are, at both observers")
+    check_recount(first, items)
     check_answers_under_load(first, cluster)
 
 

@@ -24,8 +24,8 @@ NOTICE = 6  # levels
 BLOCKS = "--block-time 300ms"
 PUBLISHER = "tz1Ke2h7sDdakHJQh8WX4Z372du1KChsksyU"
 FLAGS = {"reveal": ["--mode", "reveal"], "dal": ["--mode", "dal", "--publishers", PUBLISHER, "--slots", "0-6"]}
-FAULTS = "slot_stolen=20%,slot_late=25%:2,slot_lost=20%,slot_garbage=10%,dal_down=8%:6,reorg=4%:2,seed=5"
-FAULTS_SEEN = ("slots_stolen", "slots_late", "slots_lost", "slots_garbage", "dal_node_down")
+FAULTS = "slot_stolen=20%,slot_late=25%:2,slot_lost=20%,slot_garbage=10%,dal_down=8%:6,slot_early=15%,reorg=4%:2,seed=5"
+FAULTS_SEEN = ("slots_stolen", "slots_late", "slots_lost", "slots_garbage", "dal_node_down", "slots_early", "reorgs")
 
 
 def feeder(cluster, path="/status"):
@@ -125,6 +125,11 @@ def reveal(cluster, rollup):
     cluster.script_kill9("rollup")
     cluster.script("start-rollup")
     rollup.goes_on("a rollup node that waits for pages")
+    set_faults(cluster, "page_late=100%:3,page_lost=1%:2")
+    rollup.goes_on("every page comes late", count=20)
+    until(lambda: json.loads(rollup.get(cluster.rollup_port, "/admin/faults"))["counts"]["pages_lost"], 60, "one is refused")
+    check(set_faults(cluster, "")["counts"]["pages_late"] >= 20, "they were late")
+    rollup.goes_on("and some only when they are asked for again", count=20)
     pages_are_lost(cluster, rollup)
 
 
@@ -210,6 +215,18 @@ def back_and_out_again(cluster, rollup, flags):
     rollup.goes_on("and out again")
 
 
+def check_ways(cluster, rollup):
+    """The sequencer says where payload is: on the way of this mode, and on no other."""
+    def way(name=cluster.mode):
+        return rollup.status()["ways"][name]
+
+    until(lambda: way()["published"] > 0, 60, lambda: f"some is published: {way()}")
+    until(lambda: way()["applied"] > 30 * 60000, 60, lambda: f"the large ones are applied: {way()}")
+    check((way()["tez"] > 0) == (cluster.mode == "dal") and way("inbox")["tez"] > 0, f"fees: {rollup.status()}")
+    check(not any(way("dal" if cluster.mode == "reveal" else "reveal").values()), f"another way: {rollup.status()}")
+    check(f"payload: {cluster.mode}: bytes waiting" in (cluster.directory / "sequencer.log").read_text(errors="replace"), "the log")
+
+
 def test(args, directory, clusters):
     cluster = ScriptCluster(directory / "local", args.build)
     clusters.append(cluster)
@@ -227,6 +244,7 @@ def test(args, directory, clusters):
     rollup.goes_on("large pre-blocks", count=10)
     check(rollup.optimistic("/index"), "there is a state ahead of L1")
     check(rollup.status()["divergences_total"] == 0, f"divergences: {rollup.status()}")
+    check_ways(cluster, rollup)
     {"reveal": reveal, "dal": dal}[args.mode](cluster, rollup)
     for name in ("sequencer", "rollup"):
         cluster.script_kill9(name)

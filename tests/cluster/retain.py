@@ -35,8 +35,13 @@ class Rollup(http.server.BaseHTTPRequestHandler):
     """A rollup that has applied so many pre-blocks for good; in mode reveal, so many are cemented."""
 
     applied, cemented, modes = 0, 0, (0, 0)  # modes: then and now
+    failures = None  # of the question for what is cemented; None: it is answered
 
     def do_GET(self):  # pylint: disable=invalid-name
+        if "cemented" in self.path and Rollup.failures is not None:
+            Rollup.failures += 1
+            self.send_error(500)
+            return
         then = "/block/7/" in self.path
         answer = ({"inbox_level": 7} if "cemented" in self.path
                   else f"{self.modes[not then]:02x}00" if "settings" in self.path
@@ -63,7 +68,9 @@ def rollup_needs_it(cluster, load):
     until(lambda: oldest() == 61, 30, lambda: f"61 is the oldest: {oldest()}")
     Rollup.modes, Rollup.cemented = (1, 0), 70  # back to the inbox, but what was revealed is not on L1
     until(lambda: oldest() == 71, 30, lambda: f"71 is the oldest: {oldest()}")
-    time.sleep(1.5)
+    Rollup.failures = 0
+    until(lambda: Rollup.failures >= 2, 30, "it was asked, and had time to act on an error")
+    Rollup.failures = None
     check(oldest() == 71, f"what is not cemented is forgotten: {oldest()}")
     Rollup.applied = Rollup.cemented = 1 << 60
     step("what a rollup has not applied for good, or cemented, is kept")
@@ -108,6 +115,10 @@ def test(args, directory, clusters):
     load.stop()
     check(code == 0 and min(tail.digests) > next_index, f"from the tip on: exit code {code}: {tail.process.tail()}")
     step(f"from the tip on: pre-block {min(tail.digests)}")
+    cluster.kill9(2)
+    late = cluster.listen(1, 2, 3, flags=("--count", 1))
+    check(late.process.wait(60) == 0, f"one node that is down hides where the others go on: {late.process.tail()}")
+    step("who asks for what is forgotten goes on with the oldest, also while a node is down")
 
 
 if __name__ == "__main__":

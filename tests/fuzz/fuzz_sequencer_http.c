@@ -27,7 +27,8 @@ static void submit(struct consensus *consensus,
     CHECK(len >= 1);
     CHECK(len <= TRANSACTION_BYTES_MAX);
     submitted++;
-    submission->done(submission->context, (enum submitted)(len % 4), len, "as its length says");
+    submission->done(submission->context, (enum submitted)(len % 4),
+                     &(struct receipt){.index = len}, "as its length says");
 }
 
 static struct consensus_stream *open_stream(struct consensus *consensus,

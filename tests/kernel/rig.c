@@ -38,6 +38,8 @@ static size_t reveal(void *context, uint8_t *ret_page, const struct digest *dige
     struct rig *rig = context;
 
     rig->reveals++;
+    must(rig->model.mode == 1 || rig->model.settings != NULL,
+         "the kernel reveals a page, in a mode without reveals");
     if (rig->reveals_refused) return 0;
     for (uint32_t i = 0; i < rig->chain->count; i++) {
         const struct chain_preblock *preblock = &rig->chain->preblocks[i];
@@ -47,6 +49,7 @@ static size_t reveal(void *context, uint8_t *ret_page, const struct digest *dige
             return preblock->pages[p].bytes.len;
         }
     }
+    must(false, "the kernel reveals a page that no certified header leads to");
     return 0;
 }
 

@@ -45,7 +45,10 @@ def transactions(world):
         expect_error(world, path, 413, {"data": "00" * (TOO_LARGE + 10000)})
         expect_error(world, path, 405, method="GET")
     world.broadcast(bytes(TOO_LARGE - 1))
-    step("/broadcast, /operations")
+    sent = world.json("/v1/transactions", b"as it is")
+    check(sent["hash"] == digest(b"as it is").hex() and world.preblocks()[sent["preblock"] - 1][2] == [b"as it is"], f"{sent}")
+    expect_error(world, "/v1/transactions", 400, b"", name="bad_transaction")
+    step("/broadcast, /operations, /v1/transactions")
 
 
 def json_rpc(world):
@@ -131,7 +134,7 @@ def health(world):
     text = world.ask("/metrics")[1]
     values = {}
     for line in text.splitlines():
-        check(re.fullmatch(r"# HELP \w+ .+\.|# TYPE \w+ (gauge|counter)|\w+(\{\w+=\"[\w.]+\"\})? [-+.e\d]+", line), f"/metrics: {line!r}")
+        check(re.fullmatch(r"# HELP \w+ .+\.|# TYPE \w+ (gauge|counter)|\w+(\{(,?\w+=\"[\w.]+\")+\})? [-+.e\d]+", line), f"/metrics: {line!r}")
         if not line.startswith("#"):
             values[line.split()[0]] = float(line.split()[1])
     status = world.status_now()
@@ -149,8 +152,12 @@ class Behind(http.server.BaseHTTPRequestHandler):
     node, as far as balances go."""
     port, levels, posts = 0, 0, 0
     balances = {"tz1rich": "7500000", "tz1poor": "2500000"}
+    guests, released = 0, threading.Event()  # questions for block 999, which wait for this
 
     def do_GET(self, body=None):
+        if self.path.endswith("/blocks/999"):
+            Behind.guests += 1
+            Behind.released.wait()
         if self.path.startswith("/global/monitor"):
             code, text = 404, "[]"
         elif self.path.startswith("/chains/main/blocks/head/context/contracts/"):
@@ -200,6 +207,12 @@ def behind_l1(world, directory, clusters, build):
     other.ready()
     other.applied(1)
     check(Behind.posts > 0, "posts go through the proxy")
+    for _ in range(100):
+        threading.Thread(target=other.ask, args=("/blocks/999",), daemon=True).start()
+    until(lambda: Behind.guests >= 2, 20, "strangers' questions hang at the rollup node")
+    other.broadcast(b"past the strangers")
+    other.applied(2, 30)
+    Behind.released.set()
     proxy.shutdown()
     step("a rollup node behind L1")
 

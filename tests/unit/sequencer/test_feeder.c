@@ -2,6 +2,7 @@
  * the index outlives the process. Method: a feeder over a consensus of this test, which gives pre-blocks when asked. */
 #include "tests/unit/unit.h"
 
+#include <errno.h>
 #include <event2/event.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -188,6 +189,20 @@ static void a_pre_block_that_is_read_again_changes_nothing_for_others(void **sta
     page_index_close(index);
 }
 
+static void a_directory_that_takes_no_pages_is_named_as_the_reason(void **state)
+{
+    struct event_base *base = event_base_new();
+    struct feeder *feeder = open_feeder(base, 0, 1u << 30);
+
+    (void)state;
+    unit_remove_tree(pages);
+    give(PREBLOCKS + 1);
+    assert_int_equal(feeder_get_status(feeder).write_error, ENOENT);
+    assert_int_equal(feeder_get_status(feeder).last, PREBLOCKS);
+    feeder_close(feeder);
+    event_base_free(base);
+}
+
 static int set_up(void **state)
 {
     (void)state;
@@ -210,6 +225,7 @@ int main(void)
         cmocka_unit_test(pages_wait_for_room_and_go_when_they_are_old),
         cmocka_unit_test(a_page_leads_to_its_pre_block_after_it_is_gone),
         cmocka_unit_test(a_pre_block_that_is_read_again_changes_nothing_for_others),
+        cmocka_unit_test(a_directory_that_takes_no_pages_is_named_as_the_reason),
     };
 
     return cmocka_run_group_tests(tests, set_up, tear_down);

@@ -22,10 +22,13 @@ static void close_stream(struct consensus_stream *stream)
 
 static enum submitted submitted;
 
-static void on_submitted(void *context, enum submitted result, uint64_t index, const char *text)
+static void on_submitted(void *context,
+                         enum submitted result,
+                         const struct receipt *receipt,
+                         const char *text)
 {
     (void)context;
-    (void)index;
+    (void)receipt;
     (void)text;
     submitted = result;
 }
@@ -38,7 +41,7 @@ static void submit(struct consensus *consensus,
     (void)consensus;
     (void)transaction;
     (void)len;
-    submission->done(submission->context, SUBMITTED_OK, 0, "");
+    submission->done(submission->context, SUBMITTED_OK, NULL, "");
 }
 
 static void pre_blocks_that_are_pruned_are_not_called_a_consensus_that_is_down(void **state)

@@ -107,7 +107,8 @@ static void check_item(uint32_t number)
     assert_int_equal(archive_by_time(archive, preblock->timestamp), number);
     read_hashes(number);
     for (uint32_t i = 0; i < hashes_count; i++) {
-        const uint32_t count = archive_find(archive, places, 8, &hashes[i]);
+        const uint32_t count =
+            archive_find(archive, places, 8, &hashes[i], (struct archive_place){0});
         bool found = false;
         for (uint32_t p = 0; p < count; p++)
             found = found || (places[p].index == number && places[p].position == i);
@@ -144,13 +145,15 @@ static void a_transaction_has_as_many_places_as_it_was_executed_times(void **sta
     for (item.preblock.index = 1; item.preblock.index <= 3; item.preblock.index++)
         assert_true(archive_add(archive, &item, subdag_of(1), 1));
     read_hashes(1);
-    assert_int_equal(archive_find(archive, places, 8, &hashes[1]), 3);
+    assert_int_equal(archive_find(archive, places, 8, &hashes[1], (struct archive_place){0}), 3);
     for (uint32_t i = 0; i < 3; i++) {
         assert_int_equal(places[i].index, i + 1);
         assert_int_equal(places[i].position, 1);
     }
-    assert_int_equal(archive_find(archive, places, 2, &hashes[1]), 2);
-    assert_int_equal(archive_find(archive, places, 8, &(struct digest){{9}}), 0);
+    assert_int_equal(archive_find(archive, places, 8, &hashes[1], (struct archive_place){2, 2}), 1);
+    assert_int_equal(archive_find(archive, places, 2, &hashes[1], (struct archive_place){0}), 2);
+    assert_int_equal(
+        archive_find(archive, places, 8, &(struct digest){{9}}, (struct archive_place){0}), 0);
 }
 
 static void the_oldest_go_by_bytes_and_by_age(void **state)
@@ -170,7 +173,8 @@ static void the_oldest_go_by_bytes_and_by_age(void **state)
         assert_int_equal(archive_bytes(archive), options.bytes_max);
         assert_null(archive_get(archive, 4));
         read_hashes(1);
-        assert_int_equal(archive_find(archive, places, 8, &hashes[0]), 0);
+        assert_int_equal(archive_find(archive, places, 8, &hashes[0], (struct archive_place){0}),
+                         0);
         check_item(5);
         check_item(6);
         archive_close(archive);

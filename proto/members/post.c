@@ -1,0 +1,69 @@
+/* Submissions that came over HTTP, and their answers. */
+#include "common/http/http.h"
+#include "proto/members/members.h"
+
+void submission_fail(struct http_request *request, enum submitted result, const char *text)
+{
+    static const struct {
+        int code;
+        const char *name;
+        const char *more;
+    } failures[] = {
+        [SUBMITTED_REFUSED] = {400, "bad_transaction", ""},
+        [SUBMITTED_BUSY] = {429, "busy", ""},
+        [SUBMITTED_DOWN] = {503, "consensus_down", ""},
+        [SUBMITTED_UNCERTAIN] = {504, "uncertain", "; it may be executed all the same"},
+    };
+
+    CHECK(result != SUBMITTED_OK);
+    http_fail(request, failures[result].code, failures[result].name, "%s%s", text,
+              failures[result].more);
+}
+
+static json_t *hex(const uint8_t *data, size_t len)
+{
+    char text[2 * sizeof(struct signature) + 1];
+
+    CHECK(2 * len < sizeof text);
+    hex_encode(text, data, len);
+    return json_string(text);
+}
+
+/* As `dsn verify-receipt` reads it; null when nobody has signed one. */
+static json_t *receipt_json(const struct receipt *receipt)
+{
+    if (receipt->level == 0) return json_null();
+    return json_pack("{s:o, s:s, s:o, s:I, s:I, s:I, s:I, s:o}", "hash",
+                     hex(receipt->hash.bytes, sizeof receipt->hash), "level", "committed", "batch",
+                     hex(receipt->digest.bytes, sizeof receipt->digest), "offset",
+                     (json_int_t)receipt->offset, "index", (json_int_t)receipt->index, "position",
+                     (json_int_t)receipt->position, "signer", (json_int_t)receipt->signer,
+                     "signature", hex(receipt->signature.bytes, sizeof receipt->signature));
+}
+
+static void on_submitted(void *context,
+                         enum submitted result,
+                         const struct receipt *receipt,
+                         const char *text)
+{
+    struct http_request *request = context;
+    struct digest hash;
+
+    if (result != SUBMITTED_OK) {
+        submission_fail(request, result, text);
+        return;
+    }
+    crypto_hash_one(&hash, request->body.data, request->body.len);
+    http_reply_json(request, 200,
+                    json_pack("{s:o, s:I, s:o}", "hash", hex(hash.bytes, sizeof hash), "preblock",
+                              (json_int_t)receipt->index, "receipt", receipt_json(receipt)));
+}
+
+bool submission_of_post(struct submission *ret, struct http_request *request)
+{
+    *ret = (struct submission){.done = on_submitted, .context = request, .committed = true};
+    if (request->body.len > 0 && request->body.len <= TRANSACTION_BYTES_MAX) return true;
+    http_fail(request, 400, "bad_transaction", "expected a body of 1 to %u bytes",
+              TRANSACTION_BYTES_MAX);
+    return false;
+}
