@@ -15,8 +15,10 @@ static bool is_open(const struct world *world, uint64_t number)
 {
     const struct sim_batch *batch = &world->registry.batches[number];
     const struct sim_node *author = &world->nodes[batch->author];
-    bool owed = batch->certified ||
-                (batch->accepted && is_expected(author) && disk_has_batch(&author->disk, number));
+    /* "Accepted" is the promise of one store, and ends with it, even if the next one comes by a copy of the batch. */
+    const bool is_kept =
+        batch->sealed_us >= author->wiped_us[0] && disk_has_batch(&author->disk, number);
+    const bool owed = batch->certified || (batch->accepted && is_expected(author) && is_kept);
 
     if (!owed || batch->executed > 0) return false;
     return node_owes(author, batch);

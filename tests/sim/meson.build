@@ -167,6 +167,8 @@ test('sim_rotten_batch_nobody_has', sim, args: ['--seed', '283', '--seconds', '3
 test('sim_own_vote_has_not_left', sim, args: ['--seed', '1001083', '--nodes', '4', '--seconds', '4', '--faults',
   'reorder,clock,slow-disk,bulk,junk', '--delay-min', '15000', '--delay-mean', '26000', '--rate', '12', '--bytes', '1'],
   suite: 'sim', timeout: 120)
+# A member that lost its store fetches a batch of its own, never certified, because a Byzantine header names it.
+test('sim_accepted_ends_with_the_store', sim, args: ['--seed', '1000584', '--seconds', '30'], suite: 'sim', timeout: 120)
 # A missing batch was asked of two members in turn, for ever, and both were dead.
 test('sim_batch_of_dead_members', sim, args: ['--seed', '2276', '--seconds', '30'], suite: 'sim', timeout: 120)
 foreach blow : ['power', 'crash', 'turns', 'absence']
