@@ -249,7 +249,7 @@ async function testFaultsAreSet() {
   const list = 'drop=10%,delay=20%:3,hang=1%:5,seed=7';
   assert.equal((await admin('faults')).faults, '');
   assert.equal((await admin('faults', `${list}\n`)).faults, list);
-  for (const [bad, named] of [['drop=10', 'drop: '], ['reorg=1%:3', 'older blocks are final'], ['x'.repeat(256), 'a line']]) {
+  for (const [bad, named] of [['drop=10', 'drop: '], ['reorg=1%:3', 'older blocks are final'], ['x'.repeat(384), 'a line']]) {
     assert.ok((await admin('faults', bad, 400)).message.includes(named), bad);
     assert.equal((await admin('faults')).faults, list);
   }

@@ -207,6 +207,7 @@ def behind_l1(world, directory, clusters, build):
     other.ready()
     other.applied(1)
     check(Behind.posts > 0, "posts go through the proxy")
+    step("a rollup node behind L1")
     for _ in range(100):
         threading.Thread(target=other.ask, args=("/blocks/999",), daemon=True).start()
     until(lambda: Behind.guests >= 2, 20, "strangers' questions hang at the rollup node")
@@ -214,7 +215,7 @@ def behind_l1(world, directory, clusters, build):
     other.applied(2, 30)
     Behind.released.set()
     proxy.shutdown()
-    step("a rollup node behind L1")
+    step("strangers who ask the rollup through the sequencer hold up no post")
 
 
 def refusals(world):
