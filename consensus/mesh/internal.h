@@ -154,6 +154,7 @@ struct mesh {
     struct mesh_connections pending;           /* accepted, not up; oldest first */
     struct mesh_connections dead;
     size_t pending_count;
+    uint64_t opened_us;
     bool is_closing;
     uint64_t strangers_logged_us;
     uint64_t strangers;                /* not logged yet */

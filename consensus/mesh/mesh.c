@@ -189,6 +189,7 @@ enum status mesh_open(struct mesh **ret_mesh,
 
     CHECK(mesh != NULL);
     mesh->options = *options;
+    mesh->opened_us = mesh_now_us();
     mesh->listeners[MESH_CONTROL].fd = -1;
     mesh->listeners[MESH_BULK].fd = -1;
     TAILQ_INIT(&mesh->dirty[MESH_CONTROL]);

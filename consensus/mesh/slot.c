@@ -10,9 +10,15 @@
 
 #include "common/log.h"
 
+/* Members that start together do not all listen at once: for so long that is no news. */
+#define START_US 3000000u
+
 /* Logs what is wrong with a link when it is not what was logged last. */
 static void note(struct mesh_slot *slot, const char *reason)
 {
+    if (mesh_now_us() < slot->mesh->opened_us + START_US &&
+        strstr(reason, strerrordesc_np(ECONNREFUSED)) != NULL)
+        return;
     if (strncmp(slot->reason, reason, sizeof slot->reason - 1) == 0) return;
     snprintf(slot->reason, sizeof slot->reason, "%s", reason);
     log_warn("mesh: %s %s: %s", slot->name, mesh_link_name(slot->kind), slot->reason);

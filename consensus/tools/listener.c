@@ -92,6 +92,7 @@ struct listener {
     struct client_export *stream;
     struct committee_file *committee;
     struct verify *verify;
+    struct certified *certified; /* in its place with --certified; NULL before the first item */
     struct saved *saved;
     FILE *csv;
     struct item item; /* being counted */
@@ -154,47 +155,72 @@ static void write_csv(struct listener *listener, struct bytes subdag)
         (void)item_read(&item, subdag, listener->now_ms, csv_transaction, listener);
 }
 
-/* True when the item is right, or nobody asked. */
-static bool is_verified(struct listener *listener, struct bytes subdag)
+static void give_up(struct listener *listener)
 {
-    struct verify_item item;
-    char text[VERIFY_TEXT_BYTES];
-
-    if (listener->verify == NULL) return true;
-    if (verify_next(listener->verify, &item, text, subdag, listener->settings.certified) == OK) {
-        listener->report.verified++;
-        return true;
-    }
-    printf("wrong: %s\n", text);
-    return false;
+    listener->code = EXIT_FAILURE;
+    interrupted = 1;
 }
 
-static void take_subdag(struct listener *listener, const struct client_event *event)
+static void show(struct listener *self, uint64_t id, struct bytes subdag)
 {
-    struct listener *self = listener;
-
-    self->now_ms = stamp_now_ms();
-    if (!is_verified(self, event->subdag)) {
-        self->code = EXIT_FAILURE;
-        interrupted = 1;
-        return;
-    }
-    if (item_read(&self->item, event->subdag, self->now_ms, on_transaction, self) != OK) {
-        log_error("listener: sub-DAG #%" PRIu64 " is malformed", event->id);
-        self->code = EXIT_FAILURE;
-        interrupted = 1;
+    if (item_read(&self->item, subdag, self->now_ms, on_transaction, self) != OK) {
+        log_error("listener: sub-DAG #%" PRIu64 " is malformed", id);
+        give_up(self);
         return;
     }
     if (self->item.timestamp < self->started_ms)
         self->item.proposed_ms = self->item.proposed_count = 0; /* history, too */
-    write_csv(self, event->subdag);
-    if (self->saved != NULL && saved_write(self->saved, event->subdag) != OK) {
+    write_csv(self, subdag);
+    if (self->saved != NULL && saved_write(self->saved, subdag) != OK) {
         log_error("listener: %s cannot be written", self->settings.save);
-        self->code = EXIT_FAILURE;
-        interrupted = 1;
+        give_up(self);
     }
     report_item(&self->report, &self->item);
     if (self->settings.count > 0 && self->report.items >= self->settings.count) interrupted = 1;
+}
+
+static bool on_verified(void *context, const struct verify_item *item, struct bytes subdag)
+{
+    struct listener *listener = context;
+
+    if (interrupted) return true;
+    listener->report.verified++;
+    show(listener, item->preblock.index, subdag);
+    return true;
+}
+
+/* A node that caught up has certificates for some pre-blocks only: those before wait for them. */
+static enum status take_certified(struct listener *listener,
+                                  char *ret_text,
+                                  const struct client_event *event)
+{
+    const struct certified_options options = {.committee = &listener->committee->committee,
+                                              .from = event->id - 1,
+                                              .on_item = on_verified,
+                                              .context = listener};
+
+    if (listener->certified == NULL) listener->certified = certified_open(&options);
+    return certified_take(listener->certified, ret_text, event->id, event->subdag);
+}
+
+static void take_subdag(struct listener *listener, const struct client_event *event)
+{
+    struct verify_item item;
+    char text[VERIFY_TEXT_BYTES];
+    enum status status = OK;
+
+    listener->now_ms = stamp_now_ms();
+    if (listener->verify == NULL) {
+        show(listener, event->id, event->subdag);
+    } else if (listener->settings.certified) {
+        status = take_certified(listener, text, event);
+    } else {
+        status = verify_next(listener->verify, &item, text, event->subdag, false);
+        if (status == OK) (void)on_verified(listener, &item, event->subdag);
+    }
+    if (status == OK) return;
+    printf("wrong: %s\n", text);
+    give_up(listener);
 }
 
 /* With --from-id tip, history is skipped: the stream is live once an item is at most a second old.
@@ -243,6 +269,8 @@ static bool goes_on(struct listener *listener, const struct client_event *event)
                  listener->next_id, event->oldest_id - 1, event->oldest_id,
                  listener->verify != NULL ? ", whose link to them cannot be verified" : "");
     if (listener->verify != NULL) verify_skip(listener->verify);
+    certified_close(listener->certified);
+    listener->certified = NULL;
     return follow_after(listener, event->oldest_id - 1) == OK;
 }
 
@@ -350,6 +378,7 @@ static void listener_close(struct listener *listener)
         client_channel_close(listener->channels[i]);
     client_close(listener->client);
     verify_close(listener->verify);
+    certified_close(listener->certified);
     saved_close(listener->saved);
     if (listener->csv != NULL) fclose(listener->csv);
     free(listener->committee);

@@ -97,6 +97,15 @@ def the_foreground_ends_with_its_nodes(cluster):
     check(first.wait(60) == 0, f"cluster.sh run ended badly: {first.tail()}")
 
 
+def a_later_certificate_is_as_good(cluster):
+    address = f"127.0.0.1:{cluster.base + 6}"
+    bare = cluster.spawn([cluster.build / "tests/cluster/liar", cluster.url(1, EXPORT), address, "bare", 2], "bare")
+    done = cluster.run(cluster.tool("dsn-listener"), "--endpoint", f"http://{address}", "--certified", "--verify", "--committee",
+                       cluster.committee, "--count", 3)
+    check("3 verified" in done.stdout, f"pre-block 2 under the certificate of 3: {done.stdout}")
+    bare.kill()
+
+
 def test(args, directory, clusters):
     cluster = ScriptCluster(directory / "local", args.build)
     clusters.append(cluster)
@@ -139,6 +148,7 @@ def test(args, directory, clusters):
     cluster.run(cluster.tool("dsn"), "verify", "--committee", cluster.committee, one.saved)
     changed_streams_are_refused(cluster, one.saved)
     step("changed streams are refused")
+    a_later_certificate_is_as_good(cluster)
     client_of_another_ecosystem(cluster)
     metrics_are_as_monitoring_wants_them(cluster, batches=40)
 

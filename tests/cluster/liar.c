@@ -1,5 +1,6 @@
 /* A member that lies to who follows it: liar MEMBER_URL LISTEN LIE INDEX. It hands on what a member sends, but for pre-block
- * INDEX: `byte` changes one of it, `drop` leaves it out, `stop` sends nothing from there on, as if it were the newest. */
+ * INDEX: `byte` changes one of it, `drop` leaves it out, `stop` sends nothing from there on, as if it were the newest.
+ * `bare` is no lie: it comes without its certificate, as from a member that caught up. */
 #include <poll.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -19,6 +20,18 @@ static struct {
     uint64_t count; /* highest index + 1 */
 } liar;
 
+/* Bytes before SubDag.preblock_certificate, the last field. */
+static size_t bare_bytes(struct bytes subdag)
+{
+    struct reader reader = reader_make(subdag.data, subdag.len);
+    struct pb_field field;
+    size_t len = 0;
+
+    while (pb_next(&field, &reader) && field.number != 6)
+        len = subdag.len - reader.left;
+    return len;
+}
+
 static void learn(const struct client_event *event)
 {
     uint64_t at = event->id;
@@ -33,6 +46,8 @@ static void learn(const struct client_event *event)
     buffer->len = event->subdag.len;
     if (strcmp(liar.lie, "byte") == 0 && event->id == liar.index)
         buffer->data[buffer->len / 2] ^= 1;
+    if (strcmp(liar.lie, "bare") == 0 && event->id == liar.index)
+        buffer->len = bare_bytes(event->subdag);
     liar.items[at] = buffer;
     liar.count = at + 1;
     api_post_tip(liar.api, 1, at, at);
