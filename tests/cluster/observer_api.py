@@ -78,11 +78,13 @@ def streams_lock_nobody_out(observer):
 
 
 def a_silent_member_gets_nothing_executed_twice(cluster, observer):
-    cluster.nodes[1].signal(signal.SIGSTOP)
+    silent = cluster.nodes[observer.ask("/v1/transactions", b"whose turn")[1]["receipt"]["signer"] + 1]
+    silent.signal(signal.SIGSTOP)
     code, said = observer.ask("/v1/transactions", b"once")
     check((code, said.get("code")) == (504, "uncertain"), f"what one member has was given to another: {code} {said}")
     check(observer.ask("/v1/transactions", b"next")[0] == 200, "the next transaction goes to another member")
-    cluster.kill9(1)
+    silent.signal(signal.SIGCONT)
+    cluster.wait_ready()
     step("what a silent member got is sent to no other, and the client is told so")
 
 
@@ -103,6 +105,7 @@ class Liar(http.server.BaseHTTPRequestHandler):
 
 
 def a_liar_moves_neither_tip_nor_dag(cluster, known):
+    cluster.kill9(1)
     liar = http.server.ThreadingHTTPServer(("127.0.0.1", cluster.port(1, HTTP)), Liar)
     threading.Thread(target=liar.serve_forever, daemon=True).start()
     late = Observer(cluster, "late", cluster.base + 2, "--from-id", "tip")
