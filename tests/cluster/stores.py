@@ -78,10 +78,12 @@ def repair(cluster, listener):
     cluster.wait_ready([4])
     served_to_peer(cluster, listener)
     same_history(cluster, 4, listener)
-    rotten = cluster.metric(4, "dsn_batches_rotten_total")
-    repaired = cluster.metric(4, "dsn_batches_repaired_total")
-    check(0 < rotten == repaired, f"of {rotten:.0f} rotten batches {repaired:.0f} are repaired")
-    step(f"{changed} transactions damaged at node 4: {repaired:.0f} batches fetched again, same history")
+
+    def count(what):
+        return cluster.metric(4, f"dsn_batches_{what}_total")
+
+    until(lambda: 0 < count("rotten") == count("repaired"), 30, lambda: f"{count('repaired')} of {count('rotten')} are repaired")
+    step(f"{changed} transactions damaged at node 4: {count('repaired'):.0f} batches fetched again, same history")
 
 
 def refuse(cluster, listener):

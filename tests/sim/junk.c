@@ -44,6 +44,14 @@ static size_t replay(struct world *world, bool damaged)
     return len;
 }
 
+/* Even a damaged one may get a vote: the link vouches for its author. */
+static bool is_header_of(const struct packet *packet, authority_t member)
+{
+    struct reader reader = reader_make(packet->data, packet->len);
+
+    return reader_u8(&reader) == WIRE_HEADER && reader_u16(&reader) == member;
+}
+
 static size_t finish_header(struct world *world, authority_t member, const struct header *header)
 {
     struct writer writer = writer_make(body, sizeof body);
@@ -305,6 +313,7 @@ void junk_send(struct world *world, authority_t member)
     struct packet *packet = packet_new(body, len);
     struct known_header *header = known ? registry_note(world, packet) : NULL;
     if (header != NULL) adversary_see(world, packet, header);
+    if (!known && is_header_of(packet, member)) (void)registry_note(world, packet);
     for (authority_t peer = 0; header != NULL && peer < world->options.nodes; peer++)
         if (peer != member && peer != target && random_chance(random, 700000))
             network_send(world, member, peer, packet, false);
