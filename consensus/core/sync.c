@@ -267,6 +267,38 @@ void core_recv_position(struct core *core, authority_t peer, struct reader *read
 
 /* ---- chunks ---------------------------------------------------------------------------------- */
 
+static bool is_news(const struct core *core, const struct header *header)
+{
+    const struct synchronizer *sync = &core->synchronizer;
+
+    if (header->round <= dag_gc_round(core->dag)) return false;
+    if (dag_get(core->dag, header->round, header->author) != NULL)
+        return synchronizer_is_implied(sync, header->round, header->author);
+    return synchronizer_suspended(sync, header->round, header->author) == NULL;
+}
+
+/* Of an answer with the parents of one header, which came while another is worked on: its first new certificate. Were it
+ * dropped whole, a member that always answers a moment sooner could keep a parent from us for ever. */
+static void take_one_beside(struct core *core, authority_t peer, struct bytes body)
+{
+    struct reader reader = reader_make(body.data, body.len);
+    struct certificate certificate;
+    struct digest digest;
+
+    (void)reader_u8(&reader);
+    for (uint32_t left = bcs_read_length(&reader, core->committee->count); left > 0; left--) {
+        certificate_decode(&certificate, &reader);
+        if (reader.failed || header_validate(&certificate.header, core->committee) != OK) return;
+        if (!is_news(core, &certificate.header)) continue;
+        header_digest(&digest, &certificate.header);
+        if (certificate_verify(&certificate, NULL, &digest, core->committee) == OK)
+            (void)core_accept_certificate(core, &certificate, &digest, true);
+        else
+            core_refuse_signature(core, peer);
+        return;
+    }
+}
+
 void core_recv_certificates(struct core *core, authority_t peer, struct reader *reader)
 {
     struct bytes body = reader_view(reader, reader->left);
@@ -279,6 +311,7 @@ void core_recv_certificates(struct core *core, authority_t peer, struct reader *
     }
     status = synchronizer_take_chunk(&core->synchronizer, peer, body, ranged);
     if (status == OK) return;
+    if (status == ERR_FULL) take_one_beside(core, peer, body);
     core_refuse(core, status == ERR_FULL ? REFUSED_FULL : REFUSED_MALFORMED, peer);
     /* One that could not be taken now is asked for again; a malformed one marks its sender. */
     if (ranged) synchronizer_answered(&core->synchronizer, peer, status == ERR_FULL, core->now_us);

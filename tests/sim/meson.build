@@ -169,6 +169,9 @@ test('sim_own_vote_has_not_left', sim, args: ['--seed', '1001083', '--nodes', '4
   suite: 'sim', timeout: 120)
 # A member that lost its store fetches a batch of its own, never certified, because a Byzantine header names it.
 test('sim_accepted_ends_with_the_store', sim, args: ['--seed', '1000584', '--seconds', '30'], suite: 'sim', timeout: 120)
+# Only one member had a parent's certificate, and its answers came just behind Byzantine ones: no round for 42 s.
+test('sim_an_answer_behind_another', sim, args: ['--seed', '1002987', '--seconds', '30', '--heal', '20'], suite: 'sim',
+  timeout: 120)
 # A missing batch was asked of two members in turn, for ever, and both were dead.
 test('sim_batch_of_dead_members', sim, args: ['--seed', '2276', '--seconds', '30'], suite: 'sim', timeout: 120)
 foreach blow : ['power', 'crash', 'turns', 'absence']
