@@ -56,6 +56,25 @@ static void check_list(struct sim_node *node, const struct packet *packet)
     }
 }
 
+/* A list that a crash kept from leaving may be in a stored certificate, and leave with that. */
+static void check_certificates(struct sim_node *node, const struct packet *packet)
+{
+    static struct certificate certificate;
+    struct reader reader = reader_make(packet->data + 1, packet->len - 1u);
+    struct digest digest;
+
+    (void)reader_u8(&reader);
+    for (uint32_t left = bcs_read_length(&reader, WIRE_ANSWER_CERTIFICATES_MAX); left > 0; left--) {
+        certificate_decode(&certificate, &reader);
+        if (reader.failed) return;
+        if (memchr(certificate.quorum.signers, node->index, certificate.quorum.count) == NULL)
+            continue;
+        header_digest(&digest, &certificate.header);
+        record(node, SIGNED_VOTE, certificate.header.round, certificate.header.author, &digest);
+        registry_note_vote(node->world, &digest, node->index);
+    }
+}
+
 static void check_attestation(struct sim_node *node, const struct packet *packet)
 {
     struct reader reader = reader_make(packet->data + 1, packet->len - 1u);
@@ -74,5 +93,6 @@ void check_signing_message(struct sim_node *node, const struct packet *packet)
     if (packet->len == 0) return;
     if (packet->data[0] == WIRE_HEADER) check_header(node, packet);
     if (packet->data[0] == WIRE_VOTES) check_list(node, packet);
+    if (packet->data[0] == WIRE_CERTIFICATES) check_certificates(node, packet);
     if (packet->data[0] == WIRE_ATTESTATION) check_attestation(node, packet);
 }

@@ -172,6 +172,8 @@ test('sim_accepted_ends_with_the_store', sim, args: ['--seed', '1000584', '--sec
 # Only one member had a parent's certificate, and its answers came just behind Byzantine ones: no round for 42 s.
 test('sim_an_answer_behind_another', sim, args: ['--seed', '1002987', '--seconds', '30', '--heal', '20'], suite: 'sim',
   timeout: 120)
+# The last vote of a quorum leaves its voter in a certificate alone.
+test('sim_a_vote_in_a_certificate', sim, args: ['--seed', '1003845', '--seconds', '30'], suite: 'sim', timeout: 120)
 # A missing batch was asked of two members in turn, for ever, and both were dead.
 test('sim_batch_of_dead_members', sim, args: ['--seed', '2276', '--seconds', '30'], suite: 'sim', timeout: 120)
 foreach blow : ['power', 'crash', 'turns', 'absence']

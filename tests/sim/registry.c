@@ -146,17 +146,21 @@ static struct known_header *note_header(struct world *world, struct packet *pack
     return add_header(world, packet, &content, &digest);
 }
 
+void registry_note_vote(struct world *world, const struct digest *digest, authority_t voter)
+{
+    struct known_header *header = registry_find(&world->registry, digest);
+
+    if (header != NULL) count_vote(world, header, voter);
+}
+
 struct known_header *registry_note(struct world *world, struct packet *packet)
 {
     struct vote_list list;
 
     if (packet->len > 0 && packet->data[0] == WIRE_HEADER) return note_header(world, packet);
     if (!votes_read(&list, packet)) return NULL;
-    for (authority_t a = 0; a < world->committee.count; a++) {
-        struct known_header *header = registry_find(&world->registry, &list.headers[a]);
-
-        if (header != NULL) count_vote(world, header, list.voter);
-    }
+    for (authority_t a = 0; a < world->committee.count; a++)
+        registry_note_vote(world, &list.headers[a], list.voter);
     return NULL;
 }
 

@@ -66,6 +66,7 @@ struct known_header *registry_round(const struct registry *registry, round_t rou
 /* Takes note of a control message that leaves a member. Returns the header a HEADER message carries
  * when it was new, else NULL. */
 struct known_header *registry_note(struct world *world, struct packet *packet);
+void registry_note_vote(struct world *world, const struct digest *digest, authority_t voter);
 
 /* Stake of distinct authors with a certified header of `round`. */
 stake_t registry_certified_stake(const struct world *world, round_t round);
