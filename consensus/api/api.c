@@ -93,7 +93,7 @@ static void publish_counters(struct api *api)
 
 static uint64_t next_deadline_us(const struct api *api)
 {
-    uint64_t deadline_us = u64_min(intake_deadline_us(api->intake), exports_deadline_us(api));
+    uint64_t deadline_us = u64_min(intake_deadline_us(api->intake), api->exports_due_us);
     return u64_min(deadline_us, submit_deadline_us(api));
 }
 

@@ -38,7 +38,7 @@ struct exported {
     uint32_t unanswered;
     size_t held_bytes;     /* in places */
     size_t expected_bytes; /* of the next answers, each; 0: nothing was answered yet */
-    uint64_t sent_us;      /* when gRPC was given the message it has in hand */
+    uint64_t cut_us;       /* when gRPC has had the message in its hand for too long */
     struct buffer *places[API_EXPORT_AHEAD_MAX];
 };
 
@@ -195,7 +195,8 @@ static void send_subdag(struct exported *export, struct buffer **place)
     *place = NULL;
     export->next_send++;
     let_go(export, subdag);
-    export->sent_us = api->now_us;
+    export->cut_us = api->now_us + api->options.export_stall_us;
+    api->exports_due_us = u64_min(api->exports_due_us, export->cut_us);
     api->counters.exported++;
     api->counters.exported_bytes += subdag->len;
     HANDOVER_GIVE(subdag);
@@ -363,7 +364,10 @@ static void cut_stalled(struct exported *export, const void *unused)
     (void)unused;
     struct api *api = export->call->api;
     if (!export->call->sending) return;
-    if (api->now_us < export->sent_us + api->options.export_stall_us) return;
+    if (api->now_us < export->cut_us) {
+        api->exports_due_us = u64_min(api->exports_due_us, export->cut_us);
+        return;
+    }
     char text[TEXT_BYTES];
     (void)snprintf(text, sizeof text,
                    "the reader took nothing for %" PRIu64
@@ -375,18 +379,9 @@ static void cut_stalled(struct exported *export, const void *unused)
 
 void exports_tick(struct api *api)
 {
+    if (api->now_us < api->exports_due_us) return;
+    api->exports_due_us = UINT64_MAX;
     for_each(api, cut_stalled, NULL);
-}
-
-uint64_t exports_deadline_us(const struct api *api)
-{
-    uint64_t deadline_us = UINT64_MAX;
-    for (struct link *link = api->exports.next; link != &api->exports; link = link->next) {
-        const struct exported *export = LINK_ITEM(link, struct exported, link);
-        if (!export->call->sending) continue;
-        deadline_us = u64_min(deadline_us, export->sent_us + api->options.export_stall_us);
-    }
-    return deadline_us;
 }
 
 const struct method exporter_methods[] = {

@@ -87,7 +87,6 @@ void exports_on_gone(struct api *api, uint64_t index, bool certified);
 
 /* Cuts the subscribers that have stalled. */
 void exports_tick(struct api *api);
-uint64_t exports_deadline_us(const struct api *api);
 
 /* Tells the watchers. */
 void health_on_change(struct api *api);
@@ -129,6 +128,7 @@ struct api {
     /* export.c */
     struct link exports;
     unsigned exports_count;
+    uint64_t exports_due_us; /* no stream has stalled before: a turn does not look at them all */
     struct want wants[API_WANTS_MAX];
     bool wants_missed; /* some want found no entry */
     uint64_t oldest;
