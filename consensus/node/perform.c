@@ -36,6 +36,7 @@ static void perform_deliver(struct node *node, const struct core_action *action)
 
     CHECK(preblock_record_open(&record, action->record) == OK);
     CHECK(record.header.index == action->index);
+    node->tempo.transactions += record.header.transactions;
     worker_delivered(node->worker, &record);
     preblock_latency_made(&node->preblocks, action->index, node_now_us());
     exports_made(node->exports, action->index);

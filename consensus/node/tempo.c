@@ -23,8 +23,11 @@ bool tempo_note(struct tempo *tempo, uint64_t now_us, uint64_t waited_us)
     if (waited_us < before.waited_us || now_us <= before.at_us) return false;
     tempo->at_us = now_us;
     tempo->waited_us = waited_us;
+    tempo->transactions = 0;
     if (before.at_us == 0) return false;
-    const uint64_t percent = 100 * (waited_us - before.waited_us) / (now_us - before.at_us);
+    const uint64_t span_us = now_us - before.at_us;
+    const bool is_loaded = before.transactions * 1000000 / span_us >= TEMPO_LOAD_MIN;
+    const uint64_t percent = is_loaded ? 100 * (waited_us - before.waited_us) / span_us : 0;
     if (percent >= TEMPO_SHORT_PERCENT && tempo->doublings < TEMPO_DOUBLINGS_MAX)
         tempo->doublings++;
     if (percent < TEMPO_AMPLE_PERCENT && tempo->doublings > 0) tempo->doublings--;

@@ -15,11 +15,16 @@
 #define TEMPO_SHORT_PERCENT 24u
 #define TEMPO_AMPLE_PERCENT 8u
 
+/* Transactions a second, of the whole network, below which there is no payload to leave processors to: a longer beat would
+ * only keep the few clients waiting, and whoever keeps the machine busy could bring it about. */
+#define TEMPO_LOAD_MIN 200u
+
 /* Begins zero-filled. */
 struct tempo {
     uint32_t doublings;
     uint64_t at_us; /* of the last look; 0: none */
     uint64_t waited_us;
+    uint64_t transactions; /* ordered since then: the caller adds them */
 };
 
 /* How long the calling thread has been ready to run without a processor, in all; 0 where the system does not tell. */

@@ -4,9 +4,10 @@
 
 #include "tests/unit/unit.h"
 
-static uint32_t settle(struct tempo *tempo, uint64_t percent)
+static uint32_t settle(struct tempo *tempo, uint64_t percent, uint64_t load)
 {
     for (uint32_t second = 0; second < 20; second++) {
+        tempo->transactions += load;
         const bool changed = tempo_note(tempo, tempo->at_us + 1000000,
                                         tempo->waited_us + (percent * 10000 >> tempo->doublings));
 
@@ -20,11 +21,12 @@ static void tempo_follows_the_wait_for_a_processor(void **state)
     struct tempo tempo = {0};
 
     (void)state;
-    assert_int_equal(settle(&tempo, 5), 0);
-    assert_int_equal(settle(&tempo, 30), 1);
-    assert_int_equal(settle(&tempo, 100), TEMPO_DOUBLINGS_MAX);
+    assert_int_equal(settle(&tempo, 5, 2000), 0);
+    assert_int_equal(settle(&tempo, 100, 40), 0); /* one client, who waits for each answer */
+    assert_int_equal(settle(&tempo, 30, 2000), 1);
+    assert_int_equal(settle(&tempo, 100, 2000), TEMPO_DOUBLINGS_MAX);
     assert_false(tempo_note(&tempo, tempo.at_us + 1000000, 0)); /* the system did not tell */
-    assert_int_equal(settle(&tempo, 5), 0);
+    assert_int_equal(settle(&tempo, 5, 2000), 0);
 }
 
 int main(void)
