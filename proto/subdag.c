@@ -22,6 +22,7 @@ enum {
     HEADER_PAYLOAD_INFO = 5,
     HEADER_SYSTEM_MESSAGES = 6,
     HEADER_PARENTS = 7,
+    SYSTEM_REPORT = 4,
     INFO_DIGEST = 1,
     INFO_AUTHOR = 2,
     INFO_NUMBER = 3,
@@ -43,6 +44,7 @@ static size_t header_bytes(const struct header *header)
                    header->parents_count * pb_bytes_bytes(sizeof(struct digest));
     for (uint32_t i = 0; i < header->payload_count; i++)
         bytes += pb_bytes_bytes(info_bytes(&header->payload[i]));
+    if (header->report > 0) bytes += pb_bytes_bytes(pb_uint_bytes(header->report));
     return bytes;
 }
 
@@ -80,6 +82,10 @@ static void write_header(struct writer *writer, const struct header *header)
         pb_write_bytes(writer, INFO_DIGEST, (struct bytes){info->digest.bytes, 32});
         pb_write_uint(writer, INFO_AUTHOR, info->id.author);
         pb_write_uint(writer, INFO_NUMBER, info->id.number);
+    }
+    if (header->report > 0) {
+        pb_write_head(writer, HEADER_SYSTEM_MESSAGES, pb_uint_bytes(header->report));
+        pb_write_uint(writer, SYSTEM_REPORT, header->report);
     }
     for (uint32_t i = 0; i < header->parents_count; i++)
         pb_write_bytes(writer, HEADER_PARENTS, (struct bytes){header->parents[i].bytes, 32});
@@ -235,9 +241,19 @@ static bool read_header_number(struct header *header, const struct pb_field *fie
     return true;
 }
 
+static bool read_report(struct header *header, struct bytes message)
+{
+    struct reader reader = reader_make(message.data, message.len);
+    struct pb_field field;
+
+    if (header->report > 0 || !pb_next(&field, &reader)) return false;
+    if (field.number == SYSTEM_REPORT && field.kind == PB_VARINT) header->report = field.value;
+    return header->report > 0 && reader_done(&reader);
+}
+
 static bool read_header_bytes(struct header *header, const struct pb_field *field)
 {
-    if (field->number == HEADER_SYSTEM_MESSAGES) return false;
+    if (field->number == HEADER_SYSTEM_MESSAGES) return read_report(header, field->bytes);
     if (field->number == HEADER_PAYLOAD_INFO) {
         if (header->payload_count == HEADER_BATCHES_MAX) return false;
         return read_info(&header->payload[header->payload_count++], field->bytes);

@@ -274,6 +274,8 @@ static enum status check_chain(struct verify *verify, const struct preblock *pre
         return wrong(verify, ERR_CHAIN, "pre-block: timestamp does not ascend");
     if (preblock->round < last->round)
         return wrong(verify, ERR_CHAIN, "pre-block: round goes back");
+    if (preblock->delayed < last->delayed)
+        return wrong(verify, ERR_CHAIN, "pre-block: delayed goes back");
     return OK;
 }
 
@@ -281,7 +283,8 @@ static enum status check_contents(struct verify *verify, const struct preblock *
 {
     struct digest manifest;
 
-    if (preblock->batches != verify->batches_count || verify->batches_count == 0)
+    if (preblock->batches != verify->batches_count ||
+        (verify->batches_count == 0 && preblock->delayed == 0))
         return wrong(verify, ERR_CONFLICT, "pre-block: %u batches, but %u came", preblock->batches,
                      verify->batches_count);
     if (preblock->transactions != verify->transactions)

@@ -146,15 +146,14 @@ enum status da_preblock_make(struct da_preblock **ret_preblock,
 {
     struct da_preblock *preblock = calloc(1, sizeof *preblock);
     struct builder builder = {.preblock = preblock};
-    enum status status;
+    enum status status = digest_is_zero(&header->payload) ? OK : ERR_CONFLICT; /* without batches */
 
     CHECK(preblock != NULL);
-    CHECK(batches_count >= 1);
     preblock->header = *header;
     preblock->quorum = *quorum;
     preblock_digest(&preblock->digest, header);
     builder.seen = digest_index_new();
-    status = build(&builder, batches, batches_count);
+    if (batches_count > 0) status = build(&builder, batches, batches_count);
     digest_index_free(builder.seen);
     if (status != OK) {
         da_preblock_free(preblock);

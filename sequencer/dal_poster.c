@@ -296,7 +296,12 @@ static bool next_slot(struct dal_poster *poster,
 
     for (;;) {
         pass_all(poster, plan, &cursor);
-        if (options->get(options->context, cursor.index) == NULL) return false;
+        const struct da_preblock *preblock = options->get(options->context, cursor.index);
+        if (preblock == NULL) return false;
+        if (preblock->places_count == 0) {
+            cursor.index++;
+            continue;
+        }
         if (is_mine(poster, cursor.index))
             return dal_slot_write(bytes, ret_slot, &options->network, &cursor,
                                   stripe_end(poster, cursor.index), options->get, options->context);

@@ -110,7 +110,9 @@ bool dal_slot_write(uint8_t *ret,
     for (uint64_t index = begin->index; index <= last; index++) {
         preblock = get(context, index);
         if (preblock == NULL) break;
-        if (!put_group(&filler, preblock, index == begin->index ? begin->place : 0)) break;
+        if (preblock->places_count > 0 &&
+            !put_group(&filler, preblock, index == begin->index ? begin->place : 0))
+            break;
         filler.slot.end = (struct dal_cursor){index + 1, 0};
     }
     CHECK(!filler.writer.failed);

@@ -215,7 +215,9 @@ static json_t *preblock_json(struct read *read, const struct da_preblock *preblo
     size_t len;
 
     /* Both were built from these pages, so both are there. */
-    CHECK(da_tree_read(manifest, &manifest_len, sizeof manifest, preblock, &header->payload) == OK);
+    if (header->batches > 0)
+        CHECK(da_tree_read(manifest, &manifest_len, sizeof manifest, preblock, &header->payload) ==
+              OK);
     for (size_t at = 0; at < manifest_len; at += sizeof(struct digest)) {
         struct digest digest;
         memcpy(digest.bytes, manifest + at, sizeof digest.bytes);

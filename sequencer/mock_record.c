@@ -28,7 +28,7 @@ enum status mock_record_open(struct da_preblock **ret_preblock,
     preblock_decode(ret_header, &reader);
     quorum_decode(&quorum, &reader);
     uint32_t count = reader_u32(&reader);
-    if (reader.failed || count == 0 || count > MOCK_BATCHES_MAX) return ERR_CORRUPT;
+    if (reader.failed || count > MOCK_BATCHES_MAX) return ERR_CORRUPT;
     for (uint32_t i = 0; i < count; i++) {
         uint32_t transactions;
         uint32_t len = reader_u32(&reader);

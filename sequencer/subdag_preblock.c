@@ -32,7 +32,7 @@ enum status subdag_preblock_make(struct da_preblock **ret_preblock,
 
     if (status != OK) return status;
     uint32_t count = collect_batches(batches, &opened);
-    if (count == 0) return ERR_MALFORMED;
+    if (count != item->preblock.batches) return ERR_MALFORMED;
     if (item->certified) {
         struct reader reader =
             reader_make(opened.preblock_certificate.data, opened.preblock_certificate.len);

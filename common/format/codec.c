@@ -8,6 +8,9 @@
 _Static_assert(HEADER_BATCHES_MAX < 128 && AUTHORITIES_MAX < 128,
                "the byte bounds count one byte for each length");
 
+/* The only system message. */
+#define SYSTEM_REPORT 1u
+
 void header_encode(struct writer *writer, const struct header *header)
 {
     CHECK(header->payload_count <= HEADER_BATCHES_MAX);
@@ -24,9 +27,23 @@ void header_encode(struct writer *writer, const struct header *header)
         writer_u32(writer, batch->id.author);
         writer_u64(writer, batch->id.number);
     }
-    bcs_write_length(writer, 0); /* system_messages */
+    bcs_write_length(writer, header->report > 0);
+    if (header->report > 0) {
+        writer_u8(writer, SYSTEM_REPORT);
+        writer_u64(writer, header->report);
+    }
     bcs_write_length(writer, header->parents_count);
     writer_copy(writer, header->parents, header->parents_count * sizeof header->parents[0]);
+}
+
+static uint64_t read_report(struct reader *reader)
+{
+    if (bcs_read_length(reader, 1) == 0) return 0;
+    const uint8_t kind = reader_u8(reader);
+    const uint64_t report = reader_u64(reader);
+
+    if (kind != SYSTEM_REPORT || report == 0) reader_fail(reader);
+    return report;
 }
 
 void header_decode(struct header *ret_header, struct reader *reader)
@@ -45,7 +62,7 @@ void header_decode(struct header *ret_header, struct reader *reader)
         batch->id.number = reader_u64(reader);
     }
 
-    bcs_read_length(reader, 0); /* system_messages */
+    ret_header->report = read_report(reader);
     ret_header->parents_count = bcs_read_length(reader, AUTHORITIES_MAX);
     reader_copy(reader, ret_header->parents,
                 ret_header->parents_count * sizeof ret_header->parents[0]);

@@ -16,7 +16,7 @@ void preblock_encode(struct writer *writer, const struct preblock *preblock)
     writer_u32(writer, preblock->batches);
     writer_u32(writer, preblock->transactions);
     writer_u64(writer, preblock->bytes);
-    writer_u64(writer, 0); /* delayed */
+    writer_u64(writer, preblock->delayed);
 }
 
 void preblock_decode(struct preblock *ret_preblock, struct reader *reader)
@@ -32,7 +32,7 @@ void preblock_decode(struct preblock *ret_preblock, struct reader *reader)
     ret_preblock->batches = reader_u32(reader);
     ret_preblock->transactions = reader_u32(reader);
     ret_preblock->bytes = reader_u64(reader);
-    if (reader_u64(reader) != 0) reader_fail(reader);
+    ret_preblock->delayed = reader_u64(reader);
 }
 
 void preblock_digest(struct digest *ret_digest, const struct preblock *preblock)
@@ -48,6 +48,6 @@ void preblock_digest(struct digest *ret_digest, const struct preblock *preblock)
 
 void preblock_manifest(struct digest *ret_root, const struct digest *batches, uint32_t count)
 {
-    CHECK(count >= 1);
-    page_tree(ret_root, batches->bytes, (size_t)count * sizeof *batches, NULL, NULL);
+    *ret_root = (struct digest){{0}};
+    if (count > 0) page_tree(ret_root, batches->bytes, (size_t)count * sizeof *batches, NULL, NULL);
 }

@@ -4,7 +4,7 @@
  *   header, 153 bytes:
  *     version u8 (1) | epoch u64 | index u64 | previous digest 32 | leader digest 32 | round u64
  *     | timestamp u64 ms | payload digest 32 (manifest root) | batches u32 | transactions u32
- *     | bytes u64 | delayed u64 (0)
+ *     | bytes u64 | delayed u64
  *
  * Indexes start at 1 and are dense. `previous` of 1 is the committee digest. The manifest is the
  * batch digests in execution order, 32 bytes each, as a page tree; `bytes` is the sum of the
@@ -31,16 +31,17 @@ struct preblock {
     uint32_t batches;
     uint32_t transactions;
     uint64_t bytes;
+    uint64_t delayed; /* the bridge's log up to this item comes before the first batch */
 };
 
 void preblock_encode(struct writer *writer, const struct preblock *preblock);
 
-/* Fails the reader on another version or a non-zero `delayed`. */
+/* Fails the reader on another version. */
 void preblock_decode(struct preblock *ret_preblock, struct reader *reader);
 
 void preblock_digest(struct digest *ret_digest, const struct preblock *preblock);
 
-/* Root of the manifest over `count` >= 1 batch digests. */
+/* Root of the manifest over `count` batch digests. Zeros for none: such a pre-block only raises `delayed`. */
 void preblock_manifest(struct digest *ret_root, const struct digest *batches, uint32_t count);
 
 #endif

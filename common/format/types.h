@@ -52,6 +52,8 @@ struct header {
     round_t round;
     uint64_t epoch;
     uint64_t created_at; /* ms since the Unix epoch */
+    uint64_t
+        report; /* items of the bridge's log that the author has seen final on L1; 0: it says nothing */
     uint32_t payload_count;
     uint32_t parents_count;
     struct batch_info payload[HEADER_BATCHES_MAX];

@@ -134,6 +134,8 @@ struct api_options {
     uint32_t exports_max;         /* 0: API_EXPORTS_MAX */
     uint32_t signer;              /* the member whose `key` signs receipts, */
     const struct secret_key *key; /* which outlives the API; NULL: they are not signed */
+    bool censors;                 /* tests: calls (common/format/signed_call.h) */
+    struct public_key censored;   /* of this key are refused */
 };
 
 /* Defaults for everything but the addresses. */

@@ -134,9 +134,25 @@ static bool begins_with_envelope(const struct api *api, struct bytes canonical)
     return batch_next_entry(&first, &reader) && is_stray_envelope(api, first);
 }
 
+static bool has_call_of(struct bytes canonical, const struct public_key *key)
+{
+    struct reader reader = reader_make(canonical.data, canonical.len);
+    struct bytes transaction;
+    struct signed_call call;
+
+    while (batch_next_entry(&transaction, &reader))
+        if (signed_call_decode(&call, transaction) && memcmp(&call.sender, key, sizeof *key) == 0)
+            return true;
+    return false;
+}
+
 /* Takes in canonical entries, or, from envelopes, what is in them. */
 static bool take_checked(struct submit *submit, struct refusal *refusal, struct bytes canonical)
 {
+    const struct api_options *options = &submit->call->api->options;
+
+    if (options->censors && has_call_of(canonical, &options->censored))
+        return refuse(refusal, "censored");
     if (!wants_envelopes(submit->call->api)) {
         if (begins_with_envelope(submit->call->api, canonical))
             return refuse(refusal,
@@ -178,7 +194,7 @@ static bool take_message(struct submit *submit, struct refusal *refusal, grpc_by
 {
     struct api *api = submit->call->api;
     size_t len = grpc_byte_buffer_length(message);
-    bool slowly = submit->kind == SUBMIT_WAIT || wants_envelopes(api);
+    bool slowly = submit->kind == SUBMIT_WAIT || wants_envelopes(api) || api->options.censors;
     uint8_t *room = slowly ? NULL : intake_reserve(api->intake, len);
     if (room == NULL) return take_slowly(submit, refusal, message);
 

@@ -293,6 +293,7 @@ static void begin(struct core *core, const struct core_event *event)
     CHECK(core->started || event->kind == CORE_EVENT_START);
     core->now_us = event->now_us;
     core->wall_ms = event->wall_ms;
+    core->report = event->report;
     beat_set_length(&core->beat, core->options.parameters.beat_us << event->slower);
     core->proposer.pace_us = core->options.parameters.header_delay_us_min << event->slower;
     core->persists_count = 0;
@@ -339,6 +340,8 @@ void core_get_status(const struct core *core, struct core_status *ret_status)
     status->anchor_round = orderer_round(core->orderer);
     status->gc_round = dag_gc_round(core->dag);
     status->floor = core->floor;
+    status->report = core->report;
+    status->delayed = orderer_reports(core->orderer)->delayed;
     status->peer_round = synchronizer_target(&core->synchronizer);
     status->preblock_index = core->attestor.made;
     status->certified_index = core->attestor.certified;

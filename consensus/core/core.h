@@ -78,6 +78,7 @@ struct core_event {
     uint64_t now_us;  /* monotonic clock; never goes back */
     uint64_t wall_ms; /* wall clock, ms since the Unix epoch; may jump */
     uint32_t slower;  /* doublings of beat_us and header_delay_us_min, while processors are short */
+    uint64_t report;  /* items of the bridge's log that are known to be final on L1 */
     authority_t peer; /* MESSAGE, PEER_UP, PEER_DOWN: who */
     struct bytes message;       /* MESSAGE; alive until the step returns */
     struct {                    /* BATCH_STORED; BATCH_LOST: the digest */
@@ -208,6 +209,8 @@ struct core_status {
     uint64_t certified_index; /* last pre-block with a certificate */
     uint64_t network_index;   /* last one that peers of stake V claim to have made, or a certificate
                                    names; at least preblock_index */
+    uint64_t report;          /* items of the bridge's log seen final, */
+    uint64_t delayed;         /* and ordered */
     uint64_t checkpoint;      /* round of the newest final one; 0: none */
     uint64_t slots[COMMIT_HOWS]; /* decided since start, by enum commit_how */
     uint64_t certificates;       /* accepted into the DAG since start */

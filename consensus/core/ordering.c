@@ -376,7 +376,7 @@ static void unpin_all(struct core *core, const struct ordering_record *record)
 static bool has_room_for_record(const struct core *core, const struct ordering_record *record)
 {
     size_t batches = record->batches_count;
-    size_t cuts = batches < record->vertices_count ? batches : record->vertices_count;
+    size_t cuts = u64_min(u64_max(batches, 1), record->vertices_count);
     size_t bytes = batches * PREBLOCK_RECORD_BATCH_BYTES +
                    record->vertices_count * PREBLOCK_RECORD_VERTEX_BYTES +
                    cuts * (1024 + QUORUM_BYTES_MAX);
@@ -408,13 +408,10 @@ void core_make_preblocks(struct core *core)
             core->more_work = true;
             return;
         }
-        if (record.batches_count > 0) {
-            preblock_cutter_begin(&core->cutter, &record, core->sizes);
-            while (preblock_cutter_next(&core->cutter, &cut, &core->chain)) {
-                make_one(core, &record, &cut);
-            }
-            unpin_all(core, &record);
-        }
+        preblock_cutter_begin(&core->cutter, &record, core->sizes);
+        while (preblock_cutter_next(&core->cutter, &cut, &core->chain))
+            make_one(core, &record, &cut);
+        unpin_all(core, &record);
         core_make_checkpoint(core, &record);
         pending_pop(core);
         core->pending_spent++;

@@ -160,10 +160,15 @@ static void fill_payload(struct core *core, struct header *header)
         beat_note_named(&core->beat, core->wall_ms);
 }
 
+static bool has_report(const struct core *core)
+{
+    return reports_is_news(orderer_reports(core->orderer), core->self, core->report);
+}
+
 /* Something here that only further rounds can finish. */
 static bool has_work(const struct core *core)
 {
-    if (dag_unordered_payload(core->dag) > 0) return true;
+    if (dag_unordered_payload(core->dag) > 0 || has_report(core)) return true;
     if (batch_table_passed_by(&core->batches, core_quorum_round(core), 0) != BATCH_NONE)
         return true;
     return beat_payload_wait_us(&core->beat, core->wall_ms) == 0 && has_payload(core);
@@ -254,6 +259,7 @@ uint64_t core_propose(struct core *core)
     header.round = round + 1;
     header.epoch = core->committee->epoch;
     header.created_at = u64_minus(core->wall_ms, core->clock_fast_ms);
+    header.report = has_report(core) ? core->report : 0;
     fill_parents(core, &header);
     fill_payload(core, &header);
     publish(core, &header, facts.work);

@@ -167,6 +167,7 @@ struct core {
     struct certifier certifier;
     struct voter voter;
     struct proposer proposer;
+    uint64_t report; /* of the last event */
     struct beat beat;
     struct synchronizer synchronizer;
     struct attestor attestor;

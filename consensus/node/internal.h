@@ -6,6 +6,7 @@
 #include <pthread.h>
 
 #include "common/http/http.h"
+#include "consensus/node/bridge_watch.h"
 #include "consensus/node/exports.h"
 #include "consensus/node/node.h"
 #include "consensus/node/outbox.h"
@@ -36,6 +37,7 @@ struct node {
     struct serve *serve;
     struct exports *exports;
     struct hold *hold;
+    struct bridge_watch bridge;
     struct outbox *outbox;
     struct http_server *http;
     pthread_mutex_t dag_lock;    /* of the next line */

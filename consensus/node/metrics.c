@@ -85,6 +85,10 @@ static void write_core(FILE *out, const struct snapshot *snapshot)
     gauge(out, "dsn_preblock_index", (double)status->preblock_index, "Newest pre-block made here.");
     gauge(out, "dsn_preblock_certified_index", (double)status->certified_index,
           "Newest pre-block with a certificate.");
+    gauge(out, "dsn_bridge_items_seen", (double)status->report,
+          "Items of the bridge's log that are final at --bridge-node-url.");
+    gauge(out, "dsn_bridge_items_ordered", (double)status->delayed,
+          "Those that the committee has ordered.");
     gauge(out, "dsn_checkpoint_round", (double)status->checkpoint,
           "Round of the newest final checkpoint.");
     gauge(out, "dsn_lag_rounds", (double)readiness_lag_rounds(status), "Rounds behind the peers.");

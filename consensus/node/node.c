@@ -109,6 +109,7 @@ void node_feed(struct node *node, struct core_event *event)
     if (node->stopping) return;
     event->now_us = node_now_us();
     event->wall_ms = node_wall_ms();
+    event->report = node->bridge.count;
     event->slower = node->tempo.doublings;
     actions = core_step(node->core, event);
     node->steps++;
@@ -326,13 +327,18 @@ static void on_repaired(void *context, const struct digest *digest, bool back)
 
 /* ---- housekeeping ---------------------------------------------------------------------------- */
 
+static void on_bridge(void *node)
+{
+    node_feed(node, &(struct core_event){.kind = CORE_EVENT_TIMER});
+}
+
 static void keep_tempo(struct node *node)
 {
     if (tempo_note(&node->tempo, node_now_us(), tempo_waited_us()))
         api_set_slower(node->api, node->tempo.doublings);
 }
 
-/* Once a second: the tempo; repairs; retention by count of pre-blocks and by bytes of the batch log; a snapshot. */
+/* Once a second: the tempo; the bridge; repairs; retention by count of pre-blocks and by bytes of the batch log; a snapshot. */
 static void on_housekeeping(evutil_socket_t fd, short what, void *context)
 {
     struct node *node = context;
@@ -343,6 +349,7 @@ static void on_housekeeping(evutil_socket_t fd, short what, void *context)
     (void)fd;
     (void)what;
     keep_tempo(node);
+    bridge_watch_ask(&node->bridge, node->base);
     worker_turn(node->worker);
     core_get_status(node->core, &status);
     storage_get_stats(node->storage, &stats);
@@ -531,6 +538,10 @@ static void open_parts(struct node *node)
     node->serve = serve_open(node->mesh, node->client, &node->options.committee->committee);
     node->exports = exports_open(&exports);
     node->outbox = outbox_open();
+    node->bridge = (struct bridge_watch){.node = node->options.bridge_node,
+                                         .path = node->options.bridge_log,
+                                         .on_more = on_bridge,
+                                         .context = node};
     node->hold = hold_open(node->base, node->options.retain_for, node->options.retain_for_count);
     node->batch = store_batch_new();
     node->token = 1;
@@ -646,6 +657,7 @@ void node_close(struct node *node)
     worker_close(node->worker);
     serve_close(node->serve);
     exports_close(node->exports);
+    bridge_watch_close(&node->bridge);
     hold_close(node->hold);
     outbox_close(node->outbox);
     if (node->core_memory != NULL) (void)munmap(node->core_memory, node->core_bytes);

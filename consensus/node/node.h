@@ -40,6 +40,8 @@ struct node_options {
     uint64_t retain_bytes;            /* bound on the batch log's bytes; 0: none */
     struct address retain_for[HOLD_ROLLUPS_MAX]; /* rollup nodes that need pre-blocks (hold.h) */
     size_t retain_for_count;
+    struct address bridge_node; /* bridge_watch.h */
+    const char *bridge_log;
 };
 
 struct node;

@@ -76,6 +76,12 @@ static const struct config_field fields[] = {
      "the "
      "two above say",
      0},
+    {"bridge_node_url", CONFIG_STRING, FIELD(bridge_node_url), "", 0, 0, NULL,
+     "this member's own node of the rollup with a bridge: what came through that is ordered", 0},
+    {"bridge_log", CONFIG_STRING, FIELD(bridge_log), "/log", 0, 0, NULL,
+     "where its kernel keeps the log: PREFIX/log with libdsn_kernel.a", 0},
+    {"test_censor", CONFIG_STRING, FIELD(test_censor), "", 0, 0, NULL,
+     "for tests: refuse calls of this key (hex), and report nothing of the bridge", 0},
     {"congestion", CONFIG_STRING, FIELD(congestion), "", 0, 0, NULL,
      "TCP congestion control of the mesh, as reno or bbr; empty: the system's", 0},
     {"tls_certificate", CONFIG_STRING, FIELD(tls_certificate), "", 0, 0, NULL,
@@ -311,6 +317,29 @@ static enum status apply_retain_for(struct node_options *ret_options,
     return OK;
 }
 
+static enum status apply_bridge(struct node_options *options,
+                                const struct settings *settings,
+                                char *ret_error)
+{
+    const char *censored = settings->test_censor;
+    const char *problem = NULL;
+    bool tls;
+
+    options->api.censors = censored[0] != '\0';
+    if (options->api.censors) {
+        if (!hex_decode(&options->api.censored, sizeof options->api.censored, censored,
+                        strlen(censored)))
+            problem = "--test-censor: expected a key, 64 hex digits";
+    } else if (settings->bridge_node_url[0] != '\0') {
+        options->bridge_log = settings->bridge_log;
+        if (address_parse_url(&options->bridge_node, &tls, settings->bridge_node_url) != OK ||
+            tls || options->bridge_node.port == 0)
+            problem = "--bridge-node-url: expected http://host:port";
+    }
+    if (problem != NULL) snprintf(ret_error, NODE_ERROR_BYTES, "%s", problem);
+    return problem == NULL ? OK : ERR_CONFIG;
+}
+
 enum status settings_apply(struct node_options *ret_options,
                            struct mesh_peer_options *peers,
                            struct committee_file *ret_committee,
@@ -351,5 +380,6 @@ enum status settings_apply(struct node_options *ret_options,
     ret_options->http_address = http_text(settings, self);
     ret_options->retain_preblocks = settings->retain;
     ret_options->retain_bytes = settings->retain_bytes;
+    if (apply_bridge(ret_options, settings, ret_error) != OK) return ERR_CONFIG;
     return apply_retain_for(ret_options, &settings->retain_for, ret_error);
 }

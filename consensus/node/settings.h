@@ -34,6 +34,9 @@ struct settings {
     uint64_t retain;
     uint64_t retain_bytes;
     struct config_list retain_for;
+    char *bridge_node_url;
+    char *bridge_log;
+    char *test_censor;
     char *congestion;
     char *tls_certificate;
     char *tls_key;

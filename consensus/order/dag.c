@@ -145,7 +145,8 @@ static void dag_fill_vertex(struct dag *dag, struct dag_vertex *vertex, const st
     vertex->created_at = header->created_at;
     vertex->payload = payload;
     vertex->payload_count = header->payload_count;
-    if (header->payload_count > 0 && !vertex->ordered) dag->unordered_payload++;
+    vertex->report = header->report;
+    if (dag_has_payload(vertex) && !vertex->ordered) dag->unordered_payload++;
 }
 
 enum status dag_insert(struct dag *dag, const struct header *header, const struct digest *digest)
@@ -215,7 +216,7 @@ enum status dag_mark_ordered(struct dag *dag, const struct vertex_ref *ref)
         slot->vertex.round = ref->round;
         slot->vertex.author = ref->author;
         slot->vertex.digest = ref->digest;
-    } else if (!slot->vertex.ordered && slot->vertex.payload_count > 0) {
+    } else if (!slot->vertex.ordered && dag_has_payload(&slot->vertex)) {
         CHECK(dag->unordered_payload > 0);
         dag->unordered_payload--;
     }
@@ -232,7 +233,7 @@ void dag_collect(struct dag *dag, round_t gc_round)
         for (uint32_t author = 0; author < dag->n; author++) {
             struct dag_slot *slot = dag_slot_at(dag, round, (authority_t)author);
             CHECK(slot->state == DAG_SLOT_EMPTY || slot->vertex.round == round);
-            if (slot->vertex.payload_count > 0 && !slot->vertex.ordered) dag->unordered_payload--;
+            if (dag_has_payload(&slot->vertex) && !slot->vertex.ordered) dag->unordered_payload--;
             memset(slot, 0, sizeof *slot);
         }
     }

@@ -56,6 +56,7 @@ struct dag;
 struct dag_vertex {
     round_t round;
     uint64_t created_at; /* ms, of the header */
+    uint64_t report;     /* likewise */
     struct digest digest;
     struct authority_set parents; /* authors of round - 1; empty if those were collected */
     struct authority_set
@@ -68,6 +69,12 @@ struct dag_vertex {
     authority_t author;
     bool ordered;
 };
+
+/* Somebody waits for it to be ordered. */
+static inline bool dag_has_payload(const struct dag_vertex *vertex)
+{
+    return vertex->payload_count > 0 || vertex->report > 0;
+}
 
 /* ---- life ------------------------------------------------------------------------------------ */
 

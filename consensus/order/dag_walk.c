@@ -161,7 +161,7 @@ void dag_check(const struct dag *dag)
             CHECK(slot->vertex.author == a);
             if (slot->state == DAG_SLOT_ORDERED) continue;
             highest = round;
-            unordered_payload += slot->vertex.payload_count > 0 && !slot->vertex.ordered;
+            unordered_payload += dag_has_payload(&slot->vertex) && !slot->vertex.ordered;
             dag_check_vertex(dag, &slot->vertex);
         }
         if (round > dag->quorum_round) CHECK(dag_round_stake(dag, round) < dag->committee->quorum);

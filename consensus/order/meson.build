@@ -8,6 +8,7 @@ consensus_order_sources = files(
   'orderer.c',
   'ordering_record.c',
   'preblock_cutter.c',
+  'reports.c',
   'schedule.c')
 consensus_order = static_library('consensus_order', consensus_order_sources, include_directories: root)
 consensus_order_dep = declare_dependency(link_with: consensus_order, include_directories: root,

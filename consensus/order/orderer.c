@@ -16,6 +16,7 @@ struct orderer {
     uint8_t *record;     /* bytes of the last record made */
     size_t record_capacity;
     struct schedule schedule;
+    struct reports reports;
 };
 
 struct orderer_options orderer_options_default(const struct committee *committee,
@@ -163,6 +164,7 @@ static void orderer_take_group(struct orderer *orderer,
         uint32_t count = orderer_take_batches(orderer, batches, vertex);
         ordering_encoder_vertex(encoder, &ref, batches, count);
         delta->ordered[ref.author]++;
+        reports_add(&orderer->reports, orderer->options.committee, ref.author, vertex->report);
         enum status status = dag_mark_ordered(dag, &ref);
         CHECK(status == OK);
     }
@@ -196,6 +198,7 @@ void orderer_order(struct orderer *orderer,
     /* What is ordered names a quorum of the round before. */
     if (encoder.vertices > 0) head.weak = orderer_find_weak(orderer, dag, head.round);
     orderer_update_schedule(orderer, &delta, &head);
+    head.reports = orderer->reports;
     head.excluded = orderer->schedule.excluded;
 
     const uint32_t members =
@@ -285,6 +288,7 @@ enum status orderer_replay(struct orderer *orderer, struct dag *dag, struct byte
     if (status != OK) return status;
 
     orderer_update_schedule(orderer, &delta, &record);
+    orderer->reports = record.reports;
     orderer->recorded_exclusions = record.excluded;
     orderer_advance(orderer, &record);
     dag_collect(dag, orderer_gc_round(orderer));
@@ -322,6 +326,11 @@ struct digest orderer_digest(const struct orderer *orderer)
 const struct schedule *orderer_schedule(const struct orderer *orderer)
 {
     return &orderer->schedule;
+}
+
+const struct reports *orderer_reports(const struct orderer *orderer)
+{
+    return &orderer->reports;
 }
 
 bool orderer_is_open(const struct orderer *orderer, const struct batch_id *id)

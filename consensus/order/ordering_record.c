@@ -77,6 +77,7 @@ struct bytes ordering_encoder_finish(struct ordering_encoder *encoder,
     bcs_write_length(&encoder->writer, members);
     for (uint32_t i = 0; i < members; i++)
         executed_encode(&encoder->writer, &executed[i]);
+    reports_encode(&encoder->writer, &head->reports);
     CHECK(!encoder->writer.failed);
     return writer_view(&encoder->writer);
 }
@@ -156,7 +157,7 @@ static bool ordering_read_groups(struct ordering_record *record, struct reader *
 }
 
 /* The last part of a record. */
-static bool ordering_read_executed(struct ordering_record *record, struct reader *reader)
+static bool ordering_read_tail(struct ordering_record *record, struct reader *reader)
 {
     record->executed_count = bcs_read_length(reader, AUTHORITIES_MAX);
     record->executed = (struct bytes){reader->next, reader->left};
@@ -164,6 +165,8 @@ static bool ordering_read_executed(struct ordering_record *record, struct reader
         struct executed executed;
         executed_decode(&executed, reader);
     }
+    record->executed.len -= reader->left;
+    reports_decode(&record->reports, reader);
     return reader_done(reader);
 }
 
@@ -177,7 +180,7 @@ enum status ordering_record_open(struct ordering_record *ret_record, struct byte
     record.vertices = reader_view(&reader, reader.left);
     if (!ordering_read_groups(&record, &reader)) return ERR_CORRUPT;
     record.vertices.len -= reader.left;
-    if (!ordering_read_executed(&record, &reader)) return ERR_CORRUPT;
+    if (!ordering_read_tail(&record, &reader)) return ERR_CORRUPT;
     *ret_record = record;
     return OK;
 }

@@ -5,7 +5,7 @@
  *   version u8 (3) | round u64 | previous 32 | created_at u64 ms | skipped 16 | weak 16 | excluded 16
  *   | batches u32 | vertices u32
  *   | for each vertex: round u64, author u16, digest 32, new vec<digest 32, author u32, number u64>
- *   | executed vec<one consensus/order/executed.h for each member>
+ *   | executed vec<one consensus/order/executed.h for each member> | reports (consensus/order/reports.h), as after this record
  *
  *   previous        BLAKE2b of the previous record; of record 1: the committee digest
  *   created_at      of the last vertex's header; 0 when there is none
@@ -28,6 +28,7 @@
 
 #include "common/format/format.h"
 #include "consensus/order/executed.h"
+#include "consensus/order/reports.h"
 
 #define ORDERING_RECORD_VERSION 3u
 #define ORDERING_HEAD_BYTES     (1u + 8u + 32u + 8u + 3u * 16u + 4u + 4u)
@@ -35,8 +36,8 @@
 #define ORDERING_BATCH_BYTES    (32u + 4u + 8u)
 
 /* Bytes of the largest record of a committee of n when it orders vertices of `rounds` rounds. */
-#define ORDERING_RECORD_BYTES_MAX(n, rounds)             \
-    (ORDERING_HEAD_BYTES + 1u + (n)*EXECUTED_BYTES_MAX + \
+#define ORDERING_RECORD_BYTES_MAX(n, rounds)                                    \
+    (ORDERING_HEAD_BYTES + 1u + (n)*EXECUTED_BYTES_MAX + REPORTS_BYTES_MAX(n) + \
      (size_t)(rounds) * (n) * (ORDERING_VERTEX_BYTES + HEADER_BATCHES_MAX * ORDERING_BATCH_BYTES))
 
 /* Rounds that one record orders vertices of, at the most: what is below is collected. */
@@ -57,7 +58,8 @@ struct ordering_record {
     struct bytes vertices;      /* encoded, with their new batches */
     uint32_t executed_count;    /* 0, or one for each member */
     struct bytes executed;      /* encoded */
-    struct bytes bytes;         /* the whole record */
+    struct reports reports;
+    struct bytes bytes; /* the whole record */
 };
 
 /* Checks the whole record strictly: groups and their order, counts, nothing left over. ERR_CORRUPT.
@@ -89,7 +91,7 @@ bool ordering_record_next(struct ordering_cursor *cursor, struct ordering_vertex
 bool ordering_record_next_batch(struct ordering_cursor *cursor, struct batch_info *ret_batch);
 
 /* Encoding, used by the orderer: begin, then each vertex with its new batches, then finish, which
- * writes the head in front of them: of `head` what comes before the counts. `executed`: as many as
+ * writes the head in front of them: of `head` what comes before the counts, and its reports. `executed`: as many as
  * `members`, 0 for a record without. */
 struct ordering_encoder {
     struct writer writer;

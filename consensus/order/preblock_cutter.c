@@ -12,6 +12,7 @@ struct preblock_chain preblock_chain_after(const struct preblock *preblock)
         .epoch = preblock->epoch,
         .index = preblock->index,
         .timestamp = preblock->timestamp,
+        .delayed = preblock->delayed,
     };
     preblock_digest(&chain.digest, preblock);
     return chain;
@@ -26,7 +27,7 @@ void preblock_cutter_begin(struct preblock_cutter *cutter,
     cutter->sizes = sizes;
     cutter->cursor = ordering_record_begin(record);
     cutter->next_batch = 0;
-    cutter->vertices_left = record->batches_count == 0 ? 0 : record->vertices_count;
+    cutter->vertices_left = record->vertices_count;
 }
 
 /* True when the new batches of `vertex` do not fit behind what the pre-block has. A vertex on its
@@ -86,6 +87,7 @@ bool preblock_cutter_next(struct preblock_cutter *cutter,
     const struct ordering_record *record = cutter->record;
 
     if (cutter->vertices_left == 0) return false;
+    if (record->batches_count == 0 && record->reports.delayed == chain->delayed) return false;
 
     struct preblock_cut cut = {.cursor = cutter->cursor, .first_batch = cutter->next_batch};
     struct preblock *header = &cut.header;
@@ -95,10 +97,11 @@ bool preblock_cutter_next(struct preblock_cutter *cutter,
     header->leader = record->leader.digest;
     header->round = record->round;
     header->timestamp = u64_max(chain->timestamp + 1, record->created_at);
+    header->delayed = record->reports.delayed;
     cut.vertices = preblock_cutter_fill(cutter, header);
     cut.last = cutter->vertices_left == 0;
     CHECK(cut.vertices > 0);
-    CHECK(header->batches > 0);
+    CHECK(header->batches > 0 || record->batches_count == 0);
     CHECK(!cut.last || cutter->next_batch == record->batches_count);
 
     preblock_manifest(&header->payload, cutter->manifest, header->batches);

@@ -1,6 +1,6 @@
 /* Pre-blocks from ordering records: the second stage, once all new batches of a record are here.
  *
- * A record without new batches makes no pre-block. Otherwise its vertices are taken in order into
+ * A record without new batches makes no pre-block, unless it raises `delayed`. Its vertices are taken in order into
  * one pre-block until the next vertex's new batches would bring it over PREBLOCK_BYTES_MAX or
  * PREBLOCK_BATCHES_MAX: that vertex begins the next pre-block, of the same leader and round.
  * Vertices without new batches never cut; those at the end stay in the last pre-block.
@@ -23,6 +23,7 @@ struct preblock_chain {
     uint64_t index;       /* 0: none yet */
     struct digest digest; /* of the last pre-block; none yet: the committee digest */
     uint64_t timestamp;   /* ms; 0: none yet */
+    uint64_t delayed;
 };
 
 /* At the start of a network. */

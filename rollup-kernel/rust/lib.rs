@@ -38,6 +38,7 @@ pub struct Preblock {
     pub batches: u32,
     pub transactions: u32,
     pub bytes: u64,
+    pub delayed: u64,
 }
 
 /// Where a transaction is.

@@ -183,7 +183,7 @@ static void certified_headers_of_another_epoch_or_version(void **state)
         if (kind == 0) header[1] ^= 1;   /* epoch */
         if (kind == 1) header[8] ^= 128; /* epoch, highest byte */
         if (kind == 2) header[0] = 2;    /* version */
-        if (kind == 3) header[152] = 1;  /* delayed */
+        if (kind == 3) header[0] = 0;
         signed_header(header, nothing);
     }
     assert_true(rig_level(&rig));
@@ -250,7 +250,7 @@ static void a_chain_that_is_broken_inside_a_segment(void **state)
     for (int byte = 17; byte < 153; byte += 8) {
         struct blob blob;
         message_segment(&blob, &chain, 4, 6, all, 5);
-        blob.data[23 + 153 + byte % 145] ^= 1; /* header 5, not its version or delayed */
+        blob.data[23 + 153 + byte] ^= 1; /* header 5 */
         rig_junk(&rig, &blob);
     }
     assert_true(rig_level(&rig));

@@ -204,6 +204,7 @@ struct packet *adversary_header(struct world *world,
 
     header = (struct header){.author = author, .round = round, .epoch = world->committee.epoch};
     header.created_at = WORLD_WALL_MS + world->now_us / 1000;
+    header.report = world_log_items(world, 0) * (round % 3); /* nothing, the truth, or a lie */
     fill_parents(world, &header, parents, parents_count);
     if (batch != UINT64_MAX) {
         const struct sim_batch *content = registry_batch(&world->registry, batch);

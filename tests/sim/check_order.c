@@ -86,7 +86,12 @@ void check_order_preblock(struct sim_node *node, uint64_t index, struct bytes by
     struct preblock_record record;
 
     if (preblock_record_open(&record, bytes) != OK) fail(node, index, "a broken pre-block record");
-    if (record.batches_count == 0) fail(node, index, "a pre-block without batches");
+    if (record.batches_count == 0 && record.header.delayed == world->checkers.delayed)
+        fail(node, index, "a pre-block with nothing new");
+    if (record.header.delayed < world->checkers.delayed) fail(node, index, "delayed goes back");
+    if (record.header.delayed > world_log_items(world, 0))
+        fail(node, index, "an item that L1 does not have");
+    world->checkers.delayed = record.header.delayed;
     for (uint32_t i = 0; i < record.batches_count; i++) {
         struct preblock_batch executed = preblock_record_batch(&record, i);
         uint64_t number = registry_find_batch(&world->registry, &executed.digest);

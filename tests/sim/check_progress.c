@@ -69,7 +69,8 @@ static bool nodes_agree(const struct world *world)
 
 bool check_progress_reached(struct world *world)
 {
-    return nodes_agree(world) && batches_open(world) == 0;
+    return nodes_agree(world) && batches_open(world) == 0 &&
+           world->checkers.delayed == world_log_items(world, 0);
 }
 
 void check_progress_fail(struct world *world)

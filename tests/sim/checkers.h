@@ -68,6 +68,7 @@ struct checkers {
         known_slots[SIM_NODES_MAX]; /* what the store of one that was restored knows of it */
     /* order */
     struct authority_set excluded; /* from the schedule, after the last record */
+    uint64_t delayed;              /* of the last pre-block */
     uint64_t vertices_ordered;
     uint64_t executed;
     struct work_done work[SIM_NODES_MAX][SIM_NODES_MAX]; /* by whom, for whom */

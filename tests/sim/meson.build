@@ -93,7 +93,7 @@ mutated_files = [
   'consensus/core/sync.c', 'consensus/core/lists.c', 'consensus/core/certifier.c', 'common/format/votes.c',
   'consensus/order/dag.c', 'consensus/order/dag_walk.c', 'consensus/order/executed.c',
   'consensus/order/orderer.c', 'consensus/core/recovery.c', 'consensus/core/rejoin.c',
-  'consensus/order/schedule.c', 'consensus/core/voter.c',
+  'consensus/order/reports.c', 'consensus/order/schedule.c', 'consensus/core/voter.c',
 ]
 mutated_outputs = ['mutation_names.h']
 mutated_inputs = [files('mutations.ini', 'mutate.py')]
@@ -172,6 +172,7 @@ test('sim_accepted_ends_with_the_store', sim, args: ['--seed', '1000584', '--sec
 # Only one member had a parent's certificate, and its answers came just behind Byzantine ones: no round for 42 s.
 test('sim_an_answer_behind_another', sim, args: ['--seed', '1002987', '--seconds', '30', '--heal', '20'], suite: 'sim',
   timeout: 120)
+test('sim_bridge', sim, args: ['--seeds', '1..20', '--bridge', '1'], suite: 'sim', timeout: 300)
 # The last vote of a quorum leaves its voter in a certificate alone.
 test('sim_a_vote_in_a_certificate', sim, args: ['--seed', '1003845', '--seconds', '30'], suite: 'sim', timeout: 120)
 # A missing batch was asked of two members in turn, for ever, and both were dead.

@@ -230,6 +230,7 @@ static void node_step(struct sim_node *node, struct core_event *event)
     count_step(node);
     event->now_us = node_now_us(node);
     event->wall_ms = node_wall_ms(node);
+    event->report = world_log_items(node->world, node->index * 90000u);
     /* With slow nodes, each changes its tempo every second. */
     if (sim_options_has(&node->world->options, FAULT_SLOW_NODE))
         event->slower = (uint32_t)((node->world->now_us / 1000000 + node->index) % 3);

@@ -107,4 +107,13 @@ static inline bool world_is_honest(const struct world *world, authority_t node)
     return !world->nodes[node].byzantine;
 }
 
+/* Items of the bridge's log that were final so long ago: three a second while there are faults. */
+static inline uint64_t world_log_items(const struct world *world, uint64_t ago_us)
+{
+    const uint64_t at_us =
+        u64_min(u64_minus(world->now_us, ago_us), world->options.seconds * 1000000ull);
+
+    return world->options.bridge ? at_us / 333333 : 0;
+}
+
 #endif

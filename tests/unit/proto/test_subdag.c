@@ -42,6 +42,7 @@ static void random_certificate(struct certificate *certificate)
     header->round = random_number();
     header->epoch = random_u64() % 2;
     header->created_at = random_number();
+    header->report = header->round % 2 * header->created_at;
     header->payload_count = (uint32_t)(random_u64() % (HEADER_BATCHES_MAX + 1));
     header->parents_count = (uint32_t)(random_u64() % (AUTHORITIES_MAX + 1));
     for (uint32_t i = 0; i < header->payload_count; i++) {

@@ -22,6 +22,7 @@ static void random_header(uint64_t *seed, struct header *header)
     header->round = unit_random(seed);
     header->epoch = unit_random(seed);
     header->created_at = unit_random(seed);
+    header->report = header->round % 2 * header->created_at;
     header->payload_count = (uint32_t)unit_random_below(seed, HEADER_BATCHES_MAX + 1);
     header->parents_count = (uint32_t)unit_random_below(seed, AUTHORITIES_MAX + 1);
     for (uint32_t i = 0; i < header->payload_count; i++) {
@@ -303,7 +304,7 @@ static void votes_and_preblocks_have_their_own_rules(void **state)
     assert_false(decodes_to_itself(&formats[4], PREBLOCK_HEADER_BYTES));
     data[0] = 1;
     data[PREBLOCK_HEADER_BYTES - 8] = 1; /* delayed */
-    assert_false(decodes_to_itself(&formats[4], PREBLOCK_HEADER_BYTES));
+    assert_true(decodes_to_itself(&formats[4], PREBLOCK_HEADER_BYTES));
 }
 
 static void the_header_bytes_are_as_documented(void **state)
