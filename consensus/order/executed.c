@@ -37,14 +37,12 @@ bool executed_is_open(const struct executed *executed, uint64_t number)
     return run->top - number < EXECUTED_WINDOW && !is_done(run, number);
 }
 
-/* True when the number is beyond the window of the last run. */
-static bool is_jump(const struct executed *executed, uint64_t number)
+static bool is_jump(uint64_t top, uint64_t number)
 {
-    const uint64_t top = executed_top(executed);
-
     return number > top && number - top > EXECUTED_WINDOW;
 }
 
+/* In its place among the others: the lives of an author need not come to be ordered one after the other. */
 static void begin_run(struct executed *executed, uint64_t from, uint64_t top)
 {
     if (executed->runs_count == EXECUTED_RUNS) {
@@ -52,14 +50,18 @@ static void begin_run(struct executed *executed, uint64_t from, uint64_t top)
                 sizeof executed->runs - sizeof executed->runs[0]);
         executed->runs_count--;
     }
-    executed->runs[executed->runs_count++] = (struct executed_run){.from = from, .top = top};
+    uint32_t at = executed->runs_count++;
+    for (; at > 0 && executed->runs[at - 1].from > from; at--)
+        executed->runs[at] = executed->runs[at - 1];
+    executed->runs[at] = (struct executed_run){.from = from, .top = top};
 }
 
 void executed_add(struct executed *executed, uint64_t number)
 {
     CHECK(executed_is_open(executed, number));
     if (executed->runs_count == 0) begin_run(executed, 1, 0);
-    if (is_jump(executed, number)) begin_run(executed, number - EXECUTED_WINDOW + 1, number);
+    if (is_jump(run_of(executed, number)->top, number))
+        begin_run(executed, number - EXECUTED_WINDOW + 1, number);
     struct executed_run *run = &executed->runs[run_of(executed, number) - executed->runs];
     run->top = u64_max(run->top, u64_minus(number, EXECUTED_WINDOW));
     for (; run->top < number; run->top++)

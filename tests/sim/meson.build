@@ -173,6 +173,8 @@ test('sim_accepted_ends_with_the_store', sim, args: ['--seed', '1000584', '--sec
 test('sim_an_answer_behind_another', sim, args: ['--seed', '1002987', '--seconds', '30', '--heal', '20'], suite: 'sim',
   timeout: 120)
 test('sim_bridge', sim, args: ['--seeds', '1..20', '--bridge', '1'], suite: 'sim', timeout: 300)
+# A member lost its store twice, and a batch of the life between closed the certified ones of the first.
+test('sim_lives_out_of_order', sim, args: ['--seed', '1000719', '--seconds', '30', '--bridge', '1'], suite: 'sim', timeout: 120)
 # The last vote of a quorum leaves its voter in a certificate alone.
 test('sim_a_vote_in_a_certificate', sim, args: ['--seed', '1003845', '--seconds', '30'], suite: 'sim', timeout: 120)
 # A missing batch was asked of two members in turn, for ever, and both were dead.

@@ -66,6 +66,21 @@ static void a_jump_closes_nothing_of_who_never_executed(void **state)
     executed_check(&executed);
 }
 
+/* It lost its store twice, and the third life is ordered before the second. */
+static void a_late_jump_closes_nothing(void **state)
+{
+    (void)state;
+    struct executed executed = {0};
+
+    executed_add(&executed, 7);
+    executed_add(&executed, 100 * EXECUTED_WINDOW);
+    executed_add(&executed, 50 * EXECUTED_WINDOW);
+    assert_true(executed_is_open(&executed, 8));
+    assert_false(executed_is_open(&executed, 7));
+    assert_int_equal(executed_top(&executed), 100 * EXECUTED_WINDOW);
+    executed_check(&executed);
+}
+
 /* Whatever the author does: executed once, never open again. */
 static void nothing_opens_again(void **state)
 {
@@ -134,6 +149,7 @@ int main(void)
         cmocka_unit_test(it_agrees_with_a_list),
         cmocka_unit_test(a_jump_closes_nothing),
         cmocka_unit_test(a_jump_closes_nothing_of_who_never_executed),
+        cmocka_unit_test(a_late_jump_closes_nothing),
         cmocka_unit_test(nothing_opens_again),
         cmocka_unit_test(only_the_last_runs_are_kept),
         cmocka_unit_test(what_was_written_is_read),
