@@ -6,6 +6,9 @@
 #include "rollup-kernel/host/host.h"
 #include "sequencer/internal.h"
 
+/* A place of forced items that the members' pre-blocks do not lead to: they are gone, or withhold. */
+#define STUCK_HEADS_MAX 3u
+
 static void drop_optimistic(struct sequencer *sequencer, const char *reason)
 {
     snprintf(sequencer->copy_reason, sizeof sequencer->copy_reason, "%s", reason);
@@ -59,6 +62,20 @@ static void on_follow_ended(void *context, const char *reason, uint64_t oldest)
     sequencer->copy_retry_us = sequencer_now_us() + RETRY_US;
 }
 
+static void follow(struct sequencer *sequencer)
+{
+    const struct consensus_follow follow = {
+        .from = optimistic_given(sequencer->optimistic),
+        .on_preblock = on_follow_preblock,
+        .on_ended = on_follow_ended,
+        .context = sequencer,
+    };
+
+    consensus_close_stream(sequencer->options.consensus, sequencer->follow_stream);
+    sequencer->follow_stream = consensus_open_stream(sequencer->options.consensus, &follow);
+    sequencer->stuck_heads = 0;
+}
+
 static void on_copied(void *context, struct durable *durable, const char *failure)
 {
     struct sequencer *sequencer = context;
@@ -74,36 +91,111 @@ static void on_copied(void *context, struct durable *durable, const char *failur
     sequencer->copying = false;
     if (sequencer->stopped) durable_close(durable);
     if (sequencer->stopped) return;
+    if (failure == NULL && !optimistic_is_installed(durable, options.prefix)) {
+        durable_close(durable);
+        failure = "the rollup's first block is not final yet";
+    }
     if (failure != NULL) {
         snprintf(sequencer->copy_reason, sizeof sequencer->copy_reason, "%s", failure);
         return;
     }
-    const uint64_t applied = optimistic_read_index(durable, options.prefix);
     memcpy(options.address, sequencer->address, sizeof options.address);
-    sequencer->optimistic = optimistic_open(&options, durable, applied);
-    const struct consensus_follow follow = {
-        .from = applied,
-        .on_preblock = on_follow_preblock,
-        .on_ended = on_follow_ended,
-        .context = sequencer,
-    };
-    sequencer->follow_stream = consensus_open_stream(sequencer->options.consensus, &follow);
-    log_info("optimistic: running the kernel from pre-block %" PRIu64 " on", applied);
+    sequencer->optimistic = optimistic_open(&options, durable);
+    follow(sequencer);
+    log_info("optimistic: running the kernel from pre-block %" PRIu64 " on",
+             optimistic_given(sequencer->optimistic));
 }
 
-void sequencer_keep_ahead(struct sequencer *sequencer)
+static void on_finalized(void *context, const json_t *json, const char *failure)
 {
-    if (sequencer->optimistic != NULL &&
-        optimistic_compare(sequencer->optimistic, &sequencer->state) == OPTIMISTIC_DIFFERENT) {
+    struct sequencer *sequencer = context;
+    char hash[ROLLUP_HASH_BYTES];
+
+    if (failure == NULL && rollup_read_hash(hash, json))
+        rollup_copy(sequencer->rollup, on_copied, sequencer, hash,
+                    &sequencer->options.kernel_state);
+    else
+        on_copied(sequencer, NULL, "the rollup node does not name its finalized block");
+}
+
+/* What came through the bridge may still be undone at the head. */
+static void begin_copy(struct sequencer *sequencer)
+{
+    if (sequencer->copying || sequencer->reading_log ||
+        sequencer_now_us() < sequencer->copy_retry_us)
+        return;
+    sequencer->copying = true;
+    if (sequencer->state.items > 0)
+        rollup_get(sequencer->rollup, on_finalized, sequencer, "/global/block/finalized/hash");
+    else
+        rollup_copy(sequencer->rollup, on_copied, sequencer, sequencer->state.hash,
+                    &sequencer->options.kernel_state);
+}
+
+static void on_log(void *context, const struct durable *news, enum status status)
+{
+    struct sequencer *sequencer = context;
+
+    sequencer->reading_log = false;
+    if (sequencer->stopped || sequencer->optimistic == NULL || status == ERR_IO) return;
+    if (status == ERR_MISSING) {
+        drop_optimistic(sequencer, "too far behind the log of the bridge");
+        return;
+    }
+    if (optimistic_add_log(sequencer->optimistic, news)) {
+        log_warn("optimistic: L1 has forced what the committee did not bring in time; going back "
+                 "to pre-block %" PRIu64,
+                 optimistic_given(sequencer->optimistic));
+        sequencer->rewinds++;
+        follow(sequencer);
+    }
+    if (status == OK) optimistic_finalize(sequencer->optimistic, sequencer->log_finalized);
+    consensus_report(sequencer->options.consensus, optimistic_log(sequencer->optimistic).items);
+}
+
+static void read_log(struct sequencer *sequencer)
+{
+    const struct rollup_log known = optimistic_log(sequencer->optimistic);
+
+    if (sequencer->reading_log) return;
+    if (sequencer->state.items == 0) {
+        optimistic_finalize(sequencer->optimistic, sequencer->state.finalized);
+        return;
+    }
+    sequencer->reading_log = true;
+    sequencer->log_finalized = sequencer->state.finalized;
+    rollup_log_read(sequencer->rollup, on_log, sequencer, sequencer->prefix, &known);
+}
+
+/* Forced items change what traps after them: cursors are compared when both sides know the same of them. */
+static void check(struct sequencer *sequencer)
+{
+    const struct optimistic *optimistic = sequencer->optimistic;
+    const uint64_t forcings = optimistic_log(optimistic).forcings;
+    const bool waits = optimistic_log_done(optimistic).forcings < forcings;
+    const uint64_t at = optimistic_progress(optimistic);
+
+    sequencer->stuck_heads = waits && at == sequencer->stuck_at ? sequencer->stuck_heads + 1 : 0;
+    sequencer->stuck_at = at;
+    if (sequencer->stuck_heads == STUCK_HEADS_MAX) {
+        log_warn(
+            "optimistic: no pre-blocks lead to the forced items; reading the rollup's state again");
+        drop_optimistic(sequencer, "L1 has forced items");
+    } else if (forcings == sequencer->state.forcings &&
+               optimistic_compare(optimistic, &sequencer->state) == OPTIMISTIC_DIFFERENT) {
         log_error("optimistic: diverged from the rollup at level %" PRId32 ", pre-block %" PRIu64
                   "; reading the rollup's state again",
                   sequencer->state.level, sequencer->state.applied);
         sequencer->divergences++;
         drop_optimistic(sequencer, "diverged from the rollup");
     }
-    if (sequencer->optimistic != NULL || sequencer->copying) return;
-    if (sequencer_now_us() < sequencer->copy_retry_us) return;
-    sequencer->copying = true;
-    rollup_copy(sequencer->rollup, on_copied, sequencer, sequencer->state.hash,
-                &sequencer->options.kernel_state);
+}
+
+void sequencer_keep_ahead(struct sequencer *sequencer)
+{
+    if (sequencer->optimistic != NULL) check(sequencer);
+    if (sequencer->optimistic != NULL)
+        read_log(sequencer);
+    else
+        begin_copy(sequencer);
 }

@@ -35,6 +35,8 @@ struct consensus_ops {
                    size_t len,
                    const struct submission *submission);
     bool (*is_up)(const struct consensus *consensus);
+    void (*report)(struct consensus *consensus,
+                   uint64_t items); /* NULL: members look for themselves */
 };
 
 /* Each implementation begins with this. */
@@ -76,6 +78,12 @@ static inline void consensus_submit(struct consensus *consensus,
                                     const struct submission *submission)
 {
     consensus->ops->submit(consensus, transaction, len, submission);
+}
+
+/* So many items of the bridge's log are final. */
+static inline void consensus_report(struct consensus *consensus, uint64_t items)
+{
+    if (consensus->ops->report != NULL) consensus->ops->report(consensus, items);
 }
 
 /* True while pre-blocks would arrive. */

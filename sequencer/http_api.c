@@ -276,6 +276,29 @@ static void get_value(void *context, struct http_request *request)
     free(hex);
 }
 
+static void on_final(void *request, const json_t *json, const char *failure)
+{
+    size_t len;
+    uint8_t *data = value_bytes(&len, request, json, failure, "value");
+
+    if (data != NULL) http_reply(request, 200, "text/plain", json_string_value(json));
+    free(data);
+}
+
+/* As L1 has it for good: nothing can be forced in before that. */
+static void get_final(void *context, struct http_request *request)
+{
+    struct http_api *api = context;
+    const char *path = http_query(request, "path");
+
+    if (path == NULL || durable_check_path(durable_path(path)) != 0)
+        http_fail(request, 400, "bad_path",
+                  "path: expected one of durable storage, as in ?path=/a/b");
+    else
+        rollup_get_value_for_guest(sequencer_rollup(api->sequencer), on_final, request, "finalized",
+                                   path);
+}
+
 static void get_subkeys(void *context, struct http_request *request)
 {
     const struct durable *view;
@@ -366,6 +389,12 @@ static size_t collect_figures(struct metric *ret,
          "Levels until the rollup was told of a slot, the last time."},
         {"divergences_total", "counter", (double)status->divergences,
          "Times that optimistic state was not what the rollup computed."},
+        {"bridge_items", "gauge", (double)status->bridge_items,
+         "Deposits and forced transactions that L1 has given the rollup."},
+        {"bridge_waiting", "gauge", (double)status->bridge_waiting,
+         "Of them neither ordered nor forced yet."},
+        {"rewinds_total", "counter", (double)status->rewinds,
+         "Times that L1 forced some, and the state ahead of it was redone."},
         {"http_tokens_refused_total", "counter", (double)refusals->tokens,
          "Requests without the right token."},
         {"http_limited_total", "counter", (double)refusals->limits, "Requests over a limit."},
@@ -450,6 +479,9 @@ static void get_status(void *context, struct http_request *request)
                             value == (double)(json_int_t)value ? json_integer((json_int_t)value)
                                                                : json_real(value));
     }
+    json_object_set_new(
+        object, "finality",
+        json_string("places are final when certified; values when L1 has them: /state/final"));
     json_object_set_new(object, "ways", ways_json(status.ways));
     json_object_set_new(object, "waits_for", json_string(sequencer_wait_name(status.waits_for)));
     json_object_set_new(object, "unready",
@@ -468,6 +500,7 @@ static const struct http_route routes[] = {
     {"GET", "/blocks/*", get_block, 0},
     {"GET", "/authorities/*", get_authorities, 0},
     {"GET", "/state/value", get_value, 0},
+    {"GET", "/state/final", get_final, 0},
     {"GET", "/state/subkeys", get_subkeys, 0},
     {"GET", "/status", get_status, 0},
     {"GET", "/healthz", get_healthz, 0},

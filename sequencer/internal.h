@@ -90,6 +90,11 @@ struct sequencer {
     uint64_t copy_retry_us; /* no copy before */
     char copy_reason[256];
     uint64_t divergences;
+    bool reading_log;       /* of the bridge, */
+    uint64_t log_finalized; /* since this pre-block was known to be final */
+    uint64_t rewinds;
+    uint64_t stuck_at;    /* optimistic_progress, while forced items wait, */
+    uint32_t stuck_heads; /* for so many heads */
 
     struct own_digest digests[DIGESTS_KEPT];
     uint64_t tip;

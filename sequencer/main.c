@@ -215,13 +215,15 @@ static enum status open_mock_rollup(struct program *program,
 {
     const struct settings *settings = &program->settings;
     char directory[sizeof program->directory + 16];
+    char journal[sizeof directory];
     char address[BASE58_TEXT_MAX];
     struct local_rollup_options mock = {
         .node = {.data_directory = directory,
                  .kernel = program->kernel,
                  .kernel_cache = program->kernel_cache,
+                 .ledger.cement_levels = ROLLUP_FINALITY,
                  .batching_keys = settings->batching_keys},
-        .address.host = "127.0.0.1",
+        .address = {"127.0.0.1", (uint16_t)settings->mock_rollup_port},
         .block_time_us = settings->block_time,
         .on_failed = on_rollup_failed,
         .context = program,
@@ -232,6 +234,8 @@ static enum status open_mock_rollup(struct program *program,
         nftw(directory, remove_one, 16, FTW_DEPTH | FTW_PHYS);
         base58_encode(address, BASE58_ROLLUP, program->committee.committee.digest.bytes);
         mock.node.rollup_address = address;
+        snprintf(journal, sizeof journal, "%s/transfers.log", program->directory);
+        mock.node.ledger.journal = journal;
     }
     enum status status = local_rollup_open(&program->rollup, program->base, &mock, error);
     if (status != OK) return status;

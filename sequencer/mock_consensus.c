@@ -42,6 +42,7 @@ struct mock {
     uint64_t bytes;
     struct digest last_digest;
     uint64_t last_timestamp;
+    uint64_t delayed;
     struct event *timer;
     struct writer batches[MOCK_BATCHES_MAX]; /* open for the next pre-block; the last one grows */
     uint32_t batches_count;
@@ -139,6 +140,7 @@ static void take_record(struct mock *mock, const struct preblock *header, struct
     mock->records[mock->count++] = record;
     mock->bytes += record.len;
     mock->last_timestamp = header->timestamp;
+    mock->delayed = header->delayed;
     preblock_digest(&mock->last_digest, header);
 }
 
@@ -158,6 +160,7 @@ static void make_header(struct preblock *ret_header, const struct mock *mock)
         .batches = mock->batches_count,
         .transactions = mock->transactions,
         .bytes = mock->open_bytes,
+        .delayed = mock->delayed,
     };
     crypto_hash_one(&ret_header->leader, &ret_header->round, sizeof ret_header->round);
     for (uint32_t i = 0; i < mock->batches_count; i++)
@@ -248,7 +251,6 @@ static void make_preblock(struct mock *mock)
     struct preblock header;
 
     event_del(mock->timer);
-    if (mock->batches_count == 0) return;
     finish_batches(mock);
     struct record record = make_record(&header, mock);
     close_batches(mock);
@@ -318,6 +320,15 @@ static void mock_submit(struct consensus *consensus,
     }
 }
 
+static void mock_report(struct consensus *consensus, uint64_t items)
+{
+    struct mock *mock = (struct mock *)consensus;
+
+    if (items <= mock->delayed) return;
+    mock->delayed = items;
+    make_preblock(mock);
+}
+
 /* ---- life ------------------------------------------------------------------------------------ */
 
 static bool mock_is_up(const struct consensus *consensus)
@@ -349,6 +360,7 @@ static const struct consensus_ops mock_ops = {
     .close_stream = mock_close_stream,
     .submit = mock_submit,
     .is_up = mock_is_up,
+    .report = mock_report,
 };
 
 /* New keys and committee.json, unless there is one. */

@@ -84,6 +84,8 @@ enum status mock_kernel_pack(const char *packed,
     if (!pack_own_application(&config, parameters))
         return error_line_set(error, ERR_CONFIG, "--parameters: expected hex of at most %zu bytes",
                               sizeof config.application - 1);
+    config.has_bridge = true; /* any address will do: the mock is its own L1 */
+    config.bridge.timeout = BRIDGE_TIMEOUT;
     const struct bytes wasm = read_kernel(kernel);
     const enum status status = write_packed(packed, wasm, &config, error);
     free_kernel(wasm);

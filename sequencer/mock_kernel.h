@@ -1,7 +1,7 @@
 /* The kernel of --mock-rollup when nobody packed one: it is packed here, for the committee of the mocks. It is that of this
  * build, or, under construction, one that was built with an application of its own (rollup-kernel/application/application.mk).
- * That one is originated anew at each start, and whenever its file has changed: certified transactions are all there is, and
- * it applies them from the first on. */
+ * That one is originated anew at each start, and whenever its file has changed: it applies the certified transactions, and
+ * what came through its bridge, from the first on. */
 #ifndef SEQUENCER_MOCK_KERNEL_H
 #define SEQUENCER_MOCK_KERNEL_H
 

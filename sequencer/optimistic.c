@@ -22,6 +22,10 @@ struct optimistic {
     struct optimistic_options options;
     struct pvm *pvm;
     struct durable *view;
+    struct durable *base; /* with a bridge: nothing that is still to be forced lies before it */
+    struct durable *next_base; /* when L1 is beyond it for good; or NULL */
+    struct digest before;      /* machine_place, when the level began */
+    bool has_news;             /* the kernel may have something to do without a pre-block */
     struct event *step;
     uint64_t given;   /* last pre-block taken */
     uint64_t applied; /* in the view */
@@ -39,24 +43,39 @@ struct optimistic {
 
 static const struct timeval at_once = {0, 0};
 
+struct prefixed {
+    char text[ROLLUP_PATH_BYTES];
+};
+
+static struct prefixed path_of(const char *prefix, const char *name)
+{
+    struct prefixed path;
+
+    (void)snprintf(path.text, sizeof path.text, "%s%s", prefix, name);
+    return path;
+}
+
 static bool read_value(struct bytes *ret_value,
                        const struct durable *durable,
                        const char *prefix,
                        const char *name)
 {
-    char path[ROLLUP_PATH_BYTES];
-
-    (void)snprintf(path, sizeof path, "%s%s", prefix, name);
-    return durable_value(ret_value, durable, durable_path(path));
+    return durable_value(ret_value, durable, durable_path(path_of(prefix, name).text));
 }
 
-uint64_t optimistic_read_index(const struct durable *durable, const char *prefix)
+static uint64_t read_number(const struct durable *durable, const char *prefix, const char *name)
 {
-    struct bytes value;
+    return durable_number(durable, durable_path(path_of(prefix, name).text));
+}
 
-    if (!read_value(&value, durable, prefix, "/index") || value.len != 8) return 0;
-    struct reader reader = reader_make(value.data, value.len);
-    return reader_u64_be(&reader);
+bool optimistic_is_installed(const struct durable *durable, const char *prefix)
+{
+    return durable_has(durable, durable_path(path_of(prefix, "/accepted").text)) > 0;
+}
+
+static uint64_t read_index(const struct durable *durable, const char *prefix)
+{
+    return read_number(durable, prefix, "/index");
 }
 
 static void remember(struct optimistic *optimistic)
@@ -71,11 +90,31 @@ static void remember(struct optimistic *optimistic)
     memcpy(cursor->bytes, value.data, value.len);
 }
 
+static uint64_t machine_index(const struct optimistic *optimistic)
+{
+    return read_index(pvm_durable(optimistic->pvm), optimistic->options.prefix);
+}
+
+/* Changes with each step of the kernel. */
+static struct digest machine_place(const struct optimistic *optimistic)
+{
+    struct bytes parts[2];
+    struct digest place;
+
+    (void)read_value(&parts[0], pvm_durable(optimistic->pvm), optimistic->options.prefix,
+                     "/state/cursor");
+    (void)read_value(&parts[1], pvm_durable(optimistic->pvm), optimistic->options.prefix,
+                     "/state/bridge");
+    crypto_hash(&place, parts, 2);
+    return place;
+}
+
 static void take_view(struct optimistic *optimistic)
 {
+    if (machine_index(optimistic) < optimistic->applied) return;
     durable_close(optimistic->view);
     optimistic->view = durable_snapshot(pvm_durable(optimistic->pvm));
-    optimistic->applied = optimistic_read_index(optimistic->view, optimistic->options.prefix);
+    optimistic->applied = machine_index(optimistic);
     remember(optimistic);
 }
 
@@ -91,14 +130,26 @@ static uint32_t segment_count(const struct optimistic *optimistic)
     return count < optimistic->covered ? count + 1 : 0;
 }
 
-/* The next level for the first pre-block of the queue: its segment, then its pages. */
+/* The kernel would accept the first of the queue. */
+static bool has_preblock(const struct optimistic *optimistic)
+{
+    const uint32_t headers = segment_count(optimistic);
+
+    return headers > 0 &&
+           (optimistic->base == NULL ||
+            optimistic->queue[headers - 1]->header.delayed <= optimistic_log(optimistic).items);
+}
+
+/* The next level for the first pre-block of the queue: its segment, then its pages. Or an empty one. */
 static void begin_level(struct optimistic *optimistic)
 {
     struct da_preblock *preblock = optimistic->queue[0];
     struct bytes messages[LEVEL_MESSAGES_MAX + 1];
     uint32_t count = 0;
 
-    if (!optimistic->begun) {
+    optimistic->before = machine_place(optimistic);
+    optimistic->has_news = false;
+    if (!optimistic->begun && has_preblock(optimistic)) {
         uint32_t headers = segment_count(optimistic);
         CHECK(headers >= 1);
         size_t len =
@@ -107,7 +158,8 @@ static void begin_level(struct optimistic *optimistic)
         messages[count++] = (struct bytes){optimistic->messages[0], len};
         optimistic->begun = true;
     }
-    while (optimistic->page < preblock->pages_count && count < LEVEL_MESSAGES_MAX) {
+    while (optimistic->begun && optimistic->page < preblock->pages_count &&
+           count < LEVEL_MESSAGES_MAX) {
         size_t len = da_page_message(optimistic->messages[count], optimistic->options.address,
                                      preblock, &preblock->pages[optimistic->page++], 0);
         messages[count] = (struct bytes){optimistic->messages[count], len};
@@ -115,7 +167,8 @@ static void begin_level(struct optimistic *optimistic)
     }
     const struct pvm_level level = {
         .level = ++optimistic->level,
-        .predecessor_timestamp = (int64_t)(preblock->header.timestamp / 1000),
+        .predecessor_timestamp =
+            optimistic->begun ? (int64_t)(preblock->header.timestamp / 1000) : 0,
     };
     pvm_begin(optimistic->pvm, &level, messages, count);
     optimistic->in_level = true;
@@ -131,13 +184,19 @@ static void fail(struct optimistic *optimistic, const char *reason)
 static void end_level(struct optimistic *optimistic)
 {
     struct da_preblock *preblock = optimistic->queue[0];
+    const struct digest place = machine_place(optimistic);
+    const bool moved = !digest_equal(&place, &optimistic->before);
     char reason[160];
 
     optimistic->in_level = false;
-    if (optimistic->page < preblock->pages_count) return;
+    if (optimistic_log_done(optimistic).forcings < optimistic_log(optimistic).forcings)
+        optimistic->has_news |= moved;
+    if (!optimistic->begun) take_view(optimistic);
+    if (!optimistic->begun || optimistic->page < preblock->pages_count) return;
     uint64_t index = preblock->header.index;
     /* The copied state may have had all pages of the next ones already, and they are applied with it. */
-    if (optimistic_read_index(pvm_durable(optimistic->pvm), optimistic->options.prefix) < index) {
+    if (machine_index(optimistic) < index) {
+        if (moved) return; /* more than the work of one level */
         snprintf(reason, sizeof reason, "the kernel did not apply pre-block %llu",
                  (unsigned long long)index);
         fail(optimistic, reason);
@@ -161,7 +220,9 @@ static void on_step(evutil_socket_t fd, short what, void *context)
 
     (void)fd;
     (void)what;
-    if (optimistic->failed || (!optimistic->in_level && optimistic->covered == 0)) return;
+    if (optimistic->failed ||
+        (!optimistic->in_level && !optimistic->has_news && !has_preblock(optimistic)))
+        return;
     event_add(optimistic->step, &at_once); /* first: a callback may close this */
     if (!optimistic->in_level) begin_level(optimistic);
     switch (pvm_step(optimistic->pvm)) {
@@ -181,23 +242,43 @@ static void on_step(evutil_socket_t fd, short what, void *context)
 
 /* ---- life ------------------------------------------------------------------------------------ */
 
-struct optimistic *optimistic_open(const struct optimistic_options *options,
-                                   struct durable *durable,
-                                   uint64_t applied)
+/* Over `durable`, which it takes, with nothing in the queue. */
+static void start_machine(struct optimistic *optimistic, struct durable *durable)
 {
-    struct optimistic *optimistic = calloc(1, sizeof *optimistic);
     /* What the rollup's nodes will have once they go on, if they should ever end. */
     struct pvm_options machine = {.origination_level = 0, .slow_vm_fallback = true};
 
+    while (optimistic->count > 0)
+        da_preblock_free(optimistic->queue[--optimistic->count]);
+    optimistic->covered = optimistic->page = 0;
+    optimistic->begun = optimistic->in_level = false;
+    memset(optimistic->cursors, 0, sizeof optimistic->cursors);
+    memcpy(machine.address, optimistic->options.address, sizeof machine.address);
+    pvm_close(optimistic->pvm);
+    optimistic->pvm = pvm_new(&machine, optimistic->options.engine, durable);
+    optimistic->given = machine_index(optimistic);
+    optimistic->has_news = optimistic->base != NULL;
+    event_add(optimistic->step, &at_once);
+}
+
+struct optimistic *optimistic_open(const struct optimistic_options *options,
+                                   struct durable *durable)
+{
+    static const uint8_t never[sizeof(uint32_t)];
+    struct optimistic *optimistic = calloc(1, sizeof *optimistic);
+    const struct prefixed bridge = path_of(options->prefix, "/bridge");
+
     CHECK(optimistic != NULL);
     optimistic->options = *options;
-    memcpy(machine.address, options->address, sizeof machine.address);
-    optimistic->pvm = pvm_new(&machine, options->engine, durable);
-    optimistic->given = applied;
     optimistic->step = event_new(options->base, -1, 0, on_step, optimistic);
     CHECK(optimistic->step != NULL);
+    if (durable_has(durable, durable_path(bridge.text)) > 0) { /* levels here are not L1's */
+        durable_write(durable, durable_path(bridge.text), offsetof(struct config_bridge, timeout),
+                      (struct bytes){never, sizeof never});
+        optimistic->base = durable_snapshot(durable);
+    }
+    start_machine(optimistic, durable);
     take_view(optimistic);
-    optimistic->applied = applied;
     return optimistic;
 }
 
@@ -208,6 +289,8 @@ void optimistic_close(struct optimistic *optimistic)
     for (uint32_t i = 0; i < optimistic->count; i++)
         da_preblock_free(optimistic->queue[i]);
     durable_close(optimistic->view);
+    durable_close(optimistic->base);
+    durable_close(optimistic->next_base);
     pvm_close(optimistic->pvm);
     free(optimistic);
 }
@@ -252,4 +335,82 @@ enum optimistic_verdict optimistic_compare(const struct optimistic *optimistic,
     if (index != state->applied || batch != 0 || transaction != 0) return OPTIMISTIC_UNKNOWN;
     bool equal = memcmp(cursor->bytes, state->cursor, sizeof cursor->bytes) == 0;
     return equal ? OPTIMISTIC_EQUAL : OPTIMISTIC_DIFFERENT;
+}
+
+/* ---- the bridge ------------------------------------------------------------------------------ */
+
+struct rollup_log optimistic_log(const struct optimistic *optimistic)
+{
+    const struct durable *durable = pvm_durable(optimistic->pvm);
+    const char *prefix = optimistic->options.prefix;
+
+    return (struct rollup_log){read_number(durable, prefix, "/log"),
+                               read_number(durable, prefix, "/forced")};
+}
+
+struct rollup_log optimistic_log_done(const struct optimistic *optimistic)
+{
+    struct rollup_log done;
+    struct bytes value;
+
+    (void)read_value(&value, pvm_durable(optimistic->pvm), optimistic->options.prefix,
+                     "/state/bridge");
+    struct reader reader = reader_make(value.data, value.len);
+    done.items = reader_u64(&reader);
+    done.forcings = reader_u64(&reader);
+    return done;
+}
+
+static void set_everywhere(void *context, struct bytes path, struct bytes value)
+{
+    struct optimistic *optimistic = context;
+
+    durable_set(pvm_durable(optimistic->pvm), path, value);
+    durable_set(optimistic->base, path, value);
+    if (optimistic->next_base != NULL) durable_set(optimistic->next_base, path, value);
+}
+
+bool optimistic_add_log(struct optimistic *optimistic, const struct durable *news)
+{
+    const uint64_t forcings = optimistic_log(optimistic).forcings;
+
+    if (optimistic->base == NULL) return false;
+    durable_compare(NULL, news,
+                    &(struct durable_diff){.set = set_everywhere, .context = optimistic});
+    event_add(optimistic->step, &at_once);
+    if (optimistic_log(optimistic).forcings == forcings) return false;
+    durable_close(optimistic->next_base);
+    optimistic->next_base = NULL;
+    start_machine(optimistic, durable_snapshot(optimistic->base));
+    return true;
+}
+
+uint64_t optimistic_given(const struct optimistic *optimistic)
+{
+    return optimistic->given;
+}
+
+uint64_t optimistic_progress(const struct optimistic *optimistic)
+{
+    const struct rollup_log done = optimistic_log_done(optimistic);
+    struct bytes forcing;
+    char name[32];
+
+    (void)snprintf(name, sizeof name, "/forced/%llu", (unsigned long long)done.forcings + 1);
+    (void)read_value(&forcing, pvm_durable(optimistic->pvm), optimistic->options.prefix, name);
+    struct reader place = reader_make(forcing.data, forcing.len);
+    return machine_index(optimistic) > reader_u64(&place) ? 0
+                                                          : machine_index(optimistic) + done.items;
+}
+
+/* A copy may have begun the pre-block after its last one. Between two runs it is as good as between two levels. */
+void optimistic_finalize(struct optimistic *optimistic, uint64_t index)
+{
+    if (optimistic->base == NULL) return;
+    if (optimistic->next_base != NULL) {
+        if (read_index(optimistic->next_base, optimistic->options.prefix) >= index) return;
+        durable_close(optimistic->base);
+        optimistic->base = optimistic->next_base;
+    }
+    optimistic->next_base = durable_snapshot(pvm_durable(optimistic->pvm));
 }

@@ -4,12 +4,16 @@
  *
  *     rollup's storage at a head -> machine -> pre-block -> view -> pre-block -> view ..
  *
- * Readers see the view: the state after the last pre-block that was applied whole. */
+ * Readers see the view: the state after the last pre-block that was applied whole.
+ *
+ * With a bridge, a pre-block waits until the items that it orders are given, too. Items that L1 has forced lie before
+ * pre-blocks that are applied here already: the machine goes back to a copy from before the finalized block, and gets them
+ * again. Readers keep the old view until it is as far as it was. */
 #ifndef SEQUENCER_OPTIMISTIC_H
 #define SEQUENCER_OPTIMISTIC_H
 
 #include "sequencer/da_batch.h"
-#include "sequencer/rollup_state.h"
+#include "sequencer/rollup_log.h"
 
 struct durable;
 struct engine;
@@ -33,13 +37,12 @@ struct optimistic_options {
     void *context;
 };
 
-/* Last pre-block applied in the storage of a rollup. */
-uint64_t optimistic_read_index(const struct durable *durable, const char *prefix);
+/* True for the storage of a rollup whose kernel has run. */
+bool optimistic_is_installed(const struct durable *durable, const char *prefix);
 
-/* A machine over `durable`, which it takes: the storage of a rollup with `applied` pre-blocks. Never NULL. */
+/* A machine over `durable`, which it takes: the storage of a rollup. Never NULL. */
 struct optimistic *optimistic_open(const struct optimistic_options *options,
-                                   struct durable *durable,
-                                   uint64_t applied);
+                                   struct durable *durable);
 void optimistic_close(struct optimistic *optimistic); /* NULL is fine */
 
 /* The pre-block after the last one given (checked); takes it. */
@@ -49,6 +52,20 @@ bool optimistic_is_full(const struct optimistic *optimistic);
 /* Last pre-block applied whole, and the state after it; the tree is alive until the loop goes on. */
 uint64_t optimistic_index(const struct optimistic *optimistic);
 const struct durable *optimistic_view(const struct optimistic *optimistic);
+
+/* The lists of the bridge: how long they are here, and how much of them is applied. */
+struct rollup_log optimistic_log(const struct optimistic *optimistic);
+struct rollup_log optimistic_log_done(const struct optimistic *optimistic);
+
+/* More of them. True when the machine went back: it wants the pre-blocks after optimistic_given again. */
+bool optimistic_add_log(struct optimistic *optimistic, const struct durable *news);
+uint64_t optimistic_given(const struct optimistic *optimistic);
+
+/* Rises as long as the machine comes nearer to the end of the next forced items. */
+uint64_t optimistic_progress(const struct optimistic *optimistic);
+
+/* A finalized block has applied this pre-block, and all that was forced until then is given. */
+void optimistic_finalize(struct optimistic *optimistic, uint64_t index);
 
 /* How a state of the rollup compares with what was computed here for the same index. */
 enum optimistic_verdict {

@@ -16,13 +16,13 @@
 
 /* What is under the root of our kernel's storage (docs/rollup.md, durable storage); of others the first alone. */
 static const char *const roots[] = {
-    "/kernel", "/accepted",    "/index",   "/digest",   "/head",  "/pending",
-    "/pages",  "/authorities", "/epoch",   "/settings", "/state", "/application",
-    "/run",    "/blocks",      "/counter", "/fault",
+    "/kernel",      "/accepted", "/index",    "/digest", "/head",        "/pending", "/pages",
+    "/authorities", "/epoch",    "/settings", "/state",  "/application", "/run",     "/blocks",
+    "/counter",     "/fault",    "/bridge",   "/log",    "/forced",
 };
 
 /* Below these every name is a value without children. */
-static const char *const lists[] = {"/blocks", "/pending", "/authorities"};
+static const char *const lists[] = {"/blocks", "/pending", "/authorities", "/log", "/forced"};
 
 struct copy;
 

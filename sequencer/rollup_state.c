@@ -41,6 +41,16 @@ static void take_finalized(struct rollup_state *state, struct reader *reader)
     state->finalized = reader_u64_be(reader);
 }
 
+static void take_items(struct rollup_state *state, struct reader *reader)
+{
+    state->items = reader_u64_be(reader);
+}
+
+static void take_forcings(struct rollup_state *state, struct reader *reader)
+{
+    state->forcings = reader_u64_be(reader);
+}
+
 static void take_head(struct rollup_state *state, struct reader *reader)
 {
     state->head = reader_u32_be(reader);
@@ -71,6 +81,8 @@ static const struct field fields[] = {
     {"/head", 4, take_head, false},
     {"/settings", 0, take_settings, false},
     {"/state/cursor", ROLLUP_CURSOR_BYTES, take_cursor, false},
+    {"/log", 8, take_items, false},
+    {"/forced", 8, take_forcings, false},
 };
 #define FIELDS (sizeof fields / sizeof fields[0])
 

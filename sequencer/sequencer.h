@@ -126,6 +126,9 @@ struct sequencer_status {
     double inbox_bytes_per_second;     /* what the batching keys carry */
     double consensus_bytes_per_second; /* what arrived lately */
     uint64_t divergences;
+    uint64_t rewinds;
+    uint64_t bridge_items;   /* in the log at the head, */
+    uint64_t bridge_waiting; /* and not applied ahead of L1 */
     uint64_t posts_failed;
     double fees_tez;    /* that L1 takes for what was posted, about */
     double balance_tez; /* balance_least */

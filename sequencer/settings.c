@@ -38,6 +38,8 @@ static const struct config_field fields[] = {
      "no consensus nodes: a committee of four in this process certifies what is submitted", 0},
     {"mock_rollup", CONFIG_BOOL, FIELD(mock_rollup), "false", 0, 0, NULL,
      "no rollup node: a local one in this process runs the kernel", 0},
+    {"mock_rollup_port", CONFIG_U32, FIELD(mock_rollup_port), "0", 0, 65535, NULL,
+     "port of its RPC; 0 takes a free one", 0},
     {"committee", CONFIG_STRING, FIELD(committee), "", 0, 0, NULL,
      "committee.json of the network; required without --mock-consensus", 0},
     {"kernel", CONFIG_STRING, FIELD(kernel), "", 0, 0, NULL,

@@ -19,6 +19,7 @@ struct settings {
     struct config_list fee_accounts;
     bool mock_consensus;
     bool mock_rollup;
+    uint32_t mock_rollup_port;
     char *committee;
     char *kernel;
     struct config_list kernel_state;

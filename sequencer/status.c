@@ -140,11 +140,17 @@ void sequencer_get_status(struct sequencer *sequencer, struct sequencer_status *
         .finalized = sequencer->state.finalized,
         .tip = u64_max(sequencer->tip, sequencer->state.accepted),
         .divergences = sequencer->divergences,
+        .rewinds = sequencer->rewinds,
+        .bridge_items = sequencer->state.items,
         .posts_failed = sequencer->posts_failed,
         .balance_tez = balance_least(sequencer->options.balance),
     };
 
-    if (sequencer->optimistic != NULL) status.optimistic = optimistic_index(sequencer->optimistic);
+    if (sequencer->optimistic != NULL) {
+        status.optimistic = optimistic_index(sequencer->optimistic);
+        status.bridge_waiting =
+            u64_minus(status.bridge_items, optimistic_log_done(sequencer->optimistic).items);
+    }
     status.mode = sequencer->state.settings.mode;
     status.fed = sequencer->fed;
     status.slots = sequencer_slots(sequencer);

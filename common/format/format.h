@@ -7,6 +7,7 @@
  *   batch.h      transactions as they travel and are stored     page.h       and as pages named by their hash
  *   preblock.h   one numbered, chained, signed item of the sequence
  *   envelope.h   a transaction with its sender's signature      signed_call.h  and one that applications open
+ *   micheline.h  what a rollup and its bridge on L1 send each other
  *   crypto.h     hashes and signatures, whoever computes them   bytes.h, bcs.h   cursors over memory
  *
  * Freestanding: the kernel compiles the same files to wasm32. Nothing here allocates, or knows of files or clocks.
@@ -23,6 +24,7 @@
 #include "common/format/crypto.h"
 #include "common/format/envelope.h"
 #include "common/format/limits.h"
+#include "common/format/micheline.h"
 #include "common/format/page.h"
 #include "common/format/preblock.h"
 #include "common/format/signed_call.h"

@@ -6,6 +6,7 @@ common_format_sources = files(
   'codec.c',
   'committee.c',
   'envelope.c',
+  'micheline.c',
   'page.c',
   'preblock.c',
   'signed_call.c',

@@ -50,6 +50,7 @@ static const struct command commands[] = {
      "compile a kernel.wasm for dsn-rollup and dsn-sequencer"},
     {{"new-app", NULL}, dsn_new_app, "make a folder to write a rollup's application in"},
     {{"call", NULL}, dsn_call, "say something to a rollup's application, signed"},
+    {{"bridge", NULL}, dsn_bridge, "deposit, force a transaction, list and execute withdrawals"},
 };
 
 #define COMMANDS (sizeof commands / sizeof commands[0])

@@ -1,5 +1,4 @@
 /* dsn call: says something to the application of a rollup (common/format/signed_call.h), through a sequencer. */
-#include <event2/event.h>
 #include <inttypes.h>
 #include <jansson.h>
 #include <stdio.h>
@@ -7,7 +6,7 @@
 #include <time.h>
 
 #include "common/access/access.h"
-#include "common/http/http.h"
+#include "consensus/tools/ask.h"
 #include "consensus/tools/dsn.h"
 
 #define DATA_BYTES_MAX (TRANSACTION_BYTES_MAX - SIGNED_CALL_OVERHEAD_BYTES)
@@ -40,66 +39,27 @@ static const struct config_program program = {
     .fields_count = sizeof fields / sizeof fields[0],
 };
 
-struct question {
-    struct event_base *base;
-    struct error_line *error;
-    json_t *result; /* NULL: there is an error */
-};
-
-static void on_done(void *context, const struct http_response *response)
-{
-    struct question *question = context;
-    json_t *json = json_loadb((const char *)response->body.data, response->body.len, 0, NULL);
-    const char *refusal =
-        json_string_value(json_object_get(json_object_get(json, "error"), "message"));
-
-    question->result = json_incref(json_object_get(json, "result"));
-    if (question->result == NULL)
-        (void)error_line_set(question->error, ERR_IO, "--sequencer-url: %s",
-                             response->failure != NULL ? response->failure
-                             : refusal != NULL         ? refusal
-                                                       : "no answer of a sequencer");
-    json_decref(json);
-    event_base_loopbreak(question->base);
-}
-
 /* One JSON-RPC request; takes `params`. NULL: `error` says why. */
-static json_t *ask(const struct call_settings *settings,
-                   const char *method,
-                   json_t *params,
-                   struct error_line *error)
+static json_t *request(const struct call_settings *settings,
+                       const char *method,
+                       json_t *params,
+                       struct error_line *error)
 {
-    struct question question = {.base = event_base_new(), .error = error};
-    json_t *request = json_pack("{s:s, s:i, s:s, s:o}", "jsonrpc", "2.0", "id", 1, "method", method,
-                                "params", params);
-    char *body = json_dumps(request, JSON_COMPACT);
-    struct client_access access = {NULL, ""};
-    struct http_call_options options = {
-        .method = "POST",
-        .path = "/",
-        .timeout_ms = (uint32_t)(settings->timeout / 1000),
-        .response_bytes_max = 1u << 20,
-        .on_done = on_done,
-        .context = &question,
-    };
-    bool tls;
+    const struct server server = {"--sequencer-url", settings->sequencer_url, settings->tls_ca,
+                                  settings->token_file, settings->timeout};
+    json_t *answer = ask(&server, "/",
+                         json_pack("{s:s, s:i, s:s, s:o}", "jsonrpc", "2.0", "id", 1, "method",
+                                   method, "params", params),
+                         error);
+    json_t *result = json_incref(json_object_get(answer, "result"));
+    const char *refusal =
+        json_string_value(json_object_get(json_object_get(answer, "error"), "message"));
 
-    CHECK(question.base != NULL && body != NULL);
-    options.body = (struct bytes){(const uint8_t *)body, strlen(body)};
-    enum status status = address_read_flag(&options.address, &tls, "--sequencer-url",
-                                           settings->sequencer_url, error);
-    if (status == OK)
-        status = client_access_load(&access, tls, settings->tls_ca, "--token-file",
-                                    settings->token_file, error);
-    options.tls = access.roots;
-    options.token = access.token;
-    if (status == OK && http_call_start(question.base, &options) != NULL)
-        event_base_dispatch(question.base);
-    client_access_clear(&access);
-    event_base_free(question.base);
-    json_decref(request);
-    free(body);
-    return question.result;
+    if (answer != NULL && result == NULL)
+        (void)error_line_set(error, ERR_IO, "--sequencer-url: %s",
+                             refusal != NULL ? refusal : "no answer of a sequencer");
+    json_decref(answer);
+    return result;
 }
 
 static uint64_t wall_us(void)
@@ -110,50 +70,54 @@ static uint64_t wall_us(void)
     return (uint64_t)now.tv_sec * 1000000u + (uint64_t)now.tv_nsec / 1000u;
 }
 
-/* The whole transaction as hex; its nonce is the time, which rises. */
-static void sign(char *ret_hex,
-                 const uint8_t seed[KEY_SEED_BYTES],
-                 const uint8_t rollup[SIGNED_CALL_ROLLUP_BYTES],
-                 struct bytes data)
+/* Its nonce is the time, which rises. */
+enum status dsn_sign_call(const char **ret_hex,
+                          const char *key_file,
+                          const uint8_t rollup[SIGNED_CALL_ROLLUP_BYTES],
+                          const char *text,
+                          struct error_line *error)
 {
-    static uint8_t transaction[TRANSACTION_BYTES_MAX];
-    struct signed_call call = {.nonce = wall_us(), .data = data};
+    static uint8_t data[DATA_BYTES_MAX], transaction[TRANSACTION_BYTES_MAX];
+    static char hex[2 * TRANSACTION_BYTES_MAX + 1];
+    struct signed_call call = {.nonce = wall_us(), .data = {data, strlen(text) / 2}};
     struct writer writer = writer_make(transaction, sizeof transaction);
+    uint8_t seed[KEY_SEED_BYTES];
     struct secret_key secret;
     struct digest digest;
 
+    if (call.data.len > sizeof data || !hex_decode(data, call.data.len, text, strlen(text)))
+        return error_line_set(error, ERR_CONFIG, "DATA: expected hex of at most %u bytes",
+                              DATA_BYTES_MAX);
+    const enum status status = key_file_read(seed, key_file, error);
+    if (status != OK) return status;
     crypto_key_pair(&call.sender, &secret, seed);
     signed_call_digest(&digest, &call, rollup);
     crypto_sign(&call.signature, SCOPE_CALL, &digest, &secret);
     signed_call_encode(&writer, &call);
     CHECK(!writer.failed);
-    hex_encode(ret_hex, transaction, writer.len);
+    hex_encode(hex, transaction, writer.len);
+    *ret_hex = hex;
+    return OK;
 }
 
 static enum status send_call(const struct call_settings *settings,
                              const char *text,
                              struct error_line *error)
 {
-    static uint8_t data[DATA_BYTES_MAX];
-    static char hex[2 * TRANSACTION_BYTES_MAX + 1];
-    uint8_t seed[KEY_SEED_BYTES];
     uint8_t rollup[SIGNED_CALL_ROLLUP_BYTES];
-    const size_t len = strlen(text) / 2;
+    const char *hex = NULL;
 
-    if (len > sizeof data || !hex_decode(data, len, text, strlen(text)))
-        return error_line_set(error, ERR_CONFIG, "DATA: expected hex of at most %u bytes",
-                              DATA_BYTES_MAX);
-    enum status status = key_file_read(seed, settings->sign_key, error);
-    if (status != OK) return status;
-    json_t *info = ask(settings, "sequencer_info", json_array(), error);
+    json_t *info = request(settings, "sequencer_info", json_array(), error);
     if (info == NULL) return ERR_IO;
     const char *address = json_string_value(json_object_get(info, "rollup"));
-    status = address == NULL ? ERR_MALFORMED : base58_decode(rollup, BASE58_ROLLUP, address);
+    enum status status =
+        address == NULL ? ERR_MALFORMED : base58_decode(rollup, BASE58_ROLLUP, address);
     json_decref(info);
     if (status != OK)
         return error_line_set(error, ERR_IO, "the sequencer does not know its rollup yet");
-    sign(hex, seed, rollup, (struct bytes){data, len});
-    json_t *index = ask(settings, "sequencer_append", json_pack("[s]", hex), error);
+    status = dsn_sign_call(&hex, settings->sign_key, rollup, text, error);
+    if (status != OK) return status;
+    json_t *index = request(settings, "sequencer_append", json_pack("[s]", hex), error);
     if (index == NULL) return ERR_IO;
     printf("pre-block %" PRIu64 "\n", (uint64_t)json_integer_value(index));
     json_decref(index);

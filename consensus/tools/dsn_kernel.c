@@ -66,6 +66,8 @@ struct pack_settings {
     uint32_t application;
     uint32_t keep;
     char *parameters;
+    char *bridge;
+    uint32_t bridge_timeout;
 };
 
 const char *const dsn_modes[] = {"inbox", "reveal", "dal", NULL};
@@ -102,6 +104,11 @@ static const struct config_field pack_fields[] = {
      "blocks that application log keeps; 0: all", 0},
     {"parameters", CONFIG_STRING, offsetof(struct pack_settings, parameters), "", 0, 0, NULL,
      "what application own is started with, as hex, at most 63 bytes", 0},
+    {"bridge", CONFIG_STRING, offsetof(struct pack_settings, bridge), "", 0, 0, NULL,
+     "KT1 address of bridge.tz, for deposits, withdrawals and forced transactions; empty: none", 0},
+    {"bridge_timeout", CONFIG_U32, offsetof(struct pack_settings, bridge_timeout), "7200", 1, 25200,
+     NULL, "levels that the committee has to order what comes through it; below 600 for tests only",
+     0},
 };
 
 static const struct config_program pack_program = {
@@ -138,6 +145,29 @@ static enum status set_application(struct config *config,
     writer_u8(&writer, (uint8_t)(settings->application + 1));
     if (settings->application + 1 == CONFIG_APPLICATION_LOG) writer_u32(&writer, settings->keep);
     config->application_len = (uint32_t)writer.len;
+    return OK;
+}
+
+static enum status set_bridge(struct config *config,
+                              const struct pack_settings *settings,
+                              struct error_line *error)
+{
+    config->has_bridge = settings->bridge[0] != '\0';
+    config->bridge.timeout = settings->bridge_timeout;
+    if (!config->has_bridge) return OK;
+    if (base58_decode(config->bridge.contract, BASE58_CONTRACT, settings->bridge) != OK)
+        return error_line_set(error, ERR_CONFIG, "--bridge: %.60s: not a KT1 address",
+                              settings->bridge);
+    if (config->application[0] != CONFIG_APPLICATION_OWN)
+        return error_line_set(error, ERR_CONFIG, "--bridge: only with --application own");
+    if (config->settings.mode == CONFIG_MODE_REVEAL)
+        return error_line_set(
+            error, ERR_CONFIG,
+            "--bridge: not with --mode reveal, where one page withheld locks every deposit in");
+    if (settings->bridge_timeout < BRIDGE_TIMEOUT_MIN)
+        fprintf(stderr,
+                "dsn pack-kernel: --bridge-timeout below %u: a jam on L1 will upset the order\n",
+                BRIDGE_TIMEOUT_MIN);
     return OK;
 }
 
@@ -265,6 +295,7 @@ static enum status pack(const struct pack_settings *settings,
     (void)snprintf(path, sizeof path, "%s", settings->kernel);
     if (path[0] == '\0') find_kernel(path, sizeof path);
     if (status == OK) status = set_application(&config, settings, error);
+    if (status == OK) status = set_bridge(&config, settings, error);
     if (status == OK) status = read_file(&wasm, &len, path, error);
     if (status != OK) return status;
     config.committee = file.committee;

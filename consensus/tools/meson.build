@@ -7,7 +7,9 @@ tools_dep = declare_dependency(link_with: tools_common,
 dsn_listener = executable('dsn-listener', 'listener.c', include_directories: root, dependencies: tools_dep, install: true)
 dsn_spammer = executable('dsn-spammer', 'spammer.c', include_directories: root, dependencies: tools_dep, install: true)
 dsn_tool = executable('dsn', 
+  'ask.c',
   'dsn.c',
+  'dsn_bridge.c',
   'dsn_call.c',
   'dsn_committee.c',
   'dsn_doctor.c',

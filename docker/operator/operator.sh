@@ -3,6 +3,7 @@
 #
 #   generate_key             make the keys that are missing; print the operator's address
 #   account_info             address and balance of each key
+#   deploy_bridge            originate bridge.tz, which lies beside the kernel; print its address
 #   deploy_rollup [--force]  originate the rollup with the packed kernel; --force: although there is one
 #   run_node                 run the rollup node as operator, RPC on port 8932
 #   send_message HEX         put one external message into the inbox
@@ -15,12 +16,14 @@
 #                   One: the operator's own. Several: generate_key makes them, and they need tez for fees
 #   ROLLUP_ADDRESS  sr1... of the rollup; default: the one that deploy_rollup made here
 #   LOG_CONFIG      logging of the octez programs (their TEZOS_LOG), such as "* -> info"
-#   KERNEL          packed kernel (default /kernel/kernel.wasm, see dsn pack-kernel)
+#   KERNEL          packed kernel (default /kernel/kernel.wasm, see dsn pack-kernel), or an installer with its pages beside it
 set -eu
 
 alias=operator
 keys=${BATCHING_KEYS:-1}
 bond_tez=10000
+# What a bridge sends. A type can never change, so every rollup gets it.
+rollup_type='or bytes (pair bytes (ticket (pair nat (option bytes))))'
 
 fail() {
     echo "operator: $1" >&2
@@ -105,6 +108,17 @@ account_info() {
     done
 }
 
+deploy_bridge() {
+    contract=$(dirname "$kernel")/bridge.tz
+    need_key
+    [ -r "$contract" ] || fail "$contract: not there (rollup-kernel/contracts/bridge.tz)" 2
+    client --wait 1 originate contract "bridge-$(date +%s)" transferring 0 from "$alias" running "file:$contract" \
+        --init 'Pair {} {}' --burn-cap 2 | tee "$home/bridge.log"
+    found=$(grep -o 'KT1[1-9A-HJ-NP-Za-km-z]\{33\}' "$home/bridge.log" | head -n 1)
+    [ -n "$found" ] || fail "the client named no contract: $home/bridge.log"
+    echo "bridge: $found"
+}
+
 deploy_rollup() {
     force=no
     case ${1:-} in
@@ -121,7 +135,7 @@ deploy_rollup() {
     [ "${balance:-0}" -ge "$bond_tez" ] ||
         fail "the balance of $(address) is ${balance:-0} tez; an operator needs more than $bond_tez (the bond)"
     od -An -v -tx1 "$kernel" | tr -d ' \n' >"$home/kernel.hex"
-    client --wait 1 originate smart rollup "dsn-$(date +%s)" from "$alias" of kind wasm_2_0_0 of type bytes \
+    client --wait 1 originate smart rollup "dsn-$(date +%s)" from "$alias" of kind wasm_2_0_0 of type "$rollup_type" \
         with kernel "file:$home/kernel.hex" --burn-cap 999 | tee "$home/origination.log"
     found=$(grep -o 'sr1[1-9A-HJ-NP-Za-km-z]\{33\}' "$home/origination.log" | head -n 1)
     [ -n "$found" ] || fail "the client named no rollup address: $home/origination.log"
@@ -139,6 +153,10 @@ run_node() {
         has_key "$batcher" || fail "no key $batcher: run generate_key" 2
         [ "$1" != "$alias" ] || set -- "operating:$alias" "cementing:$alias"
         set -- "$@" "batching:$batcher"
+    done
+    mkdir -p "$node_dir/wasm_2_0_0"
+    for page in "$(dirname "$kernel")"/00*; do
+        [ ! -f "$page" ] || cp "$page" "$node_dir/wasm_2_0_0"
     done
     exec octez-smart-rollup-node --base-dir "$client_dir" --endpoint "$NODE_URI" \
         run operator for "$rollup" with operators "$@" \
@@ -159,7 +177,7 @@ send_message() {
 command=${1:-}
 [ $# -eq 0 ] || shift
 case $command in
-generate_key | account_info | deploy_rollup | run_node | send_message)
+generate_key | account_info | deploy_bridge | deploy_rollup | run_node | send_message)
     import_key
     "$command" "$@"
     ;;

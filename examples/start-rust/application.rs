@@ -10,6 +10,13 @@ impl Application for Counter {
         state::put_u64("count", &[], state::get_u64("count", &[]) + 1);
         state::put_u64("bytes", &[], state::get_u64("bytes", &[]) + transaction.len() as u64);
     }
+
+    /// It has no use for tez: they go back.
+    fn deposit(_receiver: &[u8], mutez: u64, context: &Context) {
+        let mut depositor = [0; 22];
+        depositor[1..].copy_from_slice(context.source.unwrap());
+        assert!(dsn::withdraw(&depositor, mutez));
+    }
 }
 
 dsn::application!(Counter);
@@ -26,5 +33,7 @@ mod tests {
         test::end_block();
         assert_eq!(state::get_u64("count", &[]), 2);
         assert_eq!(state::get_u64("bytes", &[]), 11);
+        assert!(test::deposit(b"", 5));
+        assert_eq!(test::withdrawn(&[0; 22]), 5);
     }
 }

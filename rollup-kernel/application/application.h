@@ -30,6 +30,11 @@ struct application_context {
     const struct preblock *preblock;
     uint32_t batch;       /* 0-based, in the pre-block */
     uint32_t transaction; /* 0-based, in the batch */
+
+    /* Of what came through the bridge: the account that signed on L1, L1_ACCOUNT_BYTES; else NULL. The pre-block is then the
+     * last one that has begun, all zero before the first. It proves no consent: any contract that this account calls can send
+     * in its name. */
+    const uint8_t *source;
 };
 
 /* What is NULL is not called. */
@@ -46,6 +51,12 @@ struct application {
     /* Before the state is committed, which is after one transaction or many: who gathers changes in variables writes them
      * now. */
     void (*save)(void);
+
+    /* Tez have come through the bridge, for whom the depositor names in 0 to 256 bytes. What traps here, or finds NULL, is
+     * kept under /fault/log, and its tez stay locked: rather send back what you cannot use. */
+    void (*deposit)(struct bytes receiver,
+                    uint64_t mutez,
+                    const struct application_context *context);
 };
 
 /* The one that a kernel is built for (application.mk). */
@@ -101,6 +112,11 @@ void state_put_u64(const char *name, struct bytes key, uint64_t value);
 
 /* 1 to OUTBOX_MESSAGE_BYTES_MAX bytes, or it traps. */
 void outbox_add(const void *message, uint32_t len);
+
+/* Deposited tez go back through the bridge, exactly once, and are credited to `address` there (`dsn bridge address` shows the
+ * bytes of one). False, and nothing done, for what is no address, for 0, and for more than the rollup has. 1,600 leave in a
+ * level: ask for a minimum. A user must get out by one transaction, as he may have to force it. */
+bool withdraw(const uint8_t address[L1_ADDRESS_BYTES], uint64_t mutez);
 
 /* ---- who sent it ----------------------------------------------------------------------------------------------------
  *

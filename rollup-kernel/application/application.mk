@@ -6,9 +6,11 @@
 #   make run    a rollup of its own, http://127.0.0.1:$(PORT), with the state ahead of L1. Each `make` beside it puts the new
 #               application in: it gets all transactions again, from the first on. `make clean` forgets them
 #
+# Its node, which plays L1 and the bridge for `dsn bridge`, is on $(ROLLUP_PORT).
 # PARAMETERS are what the application is started with, as hex.
 BUILD ?= $(DSN)/build/release
 PORT ?= 8080
+ROLLUP_PORT ?= 8932
 PARAMETERS ?=
 headers := $(wildcard *.h $(DSN)/common/format/*.h $(DSN)/rollup-kernel/application/*)
 kernel := $(wildcard $(DSN)/rollup-kernel/kernel/* $(DSN)/rollup-kernel/kernel/apps/*)
@@ -45,7 +47,7 @@ endif
 
 run: build/kernel.wasm
 	@$(BUILD)/sequencer/dsn-sequencer --mock-consensus --mock-rollup --kernel $< --parameters "$(PARAMETERS)" \
-		--data-dir build/run --rpc-port $(PORT)
+		--data-dir build/run --rpc-port $(PORT) --mock-rollup-port $(ROLLUP_PORT)
 
 clean:
 	@rm -rf build

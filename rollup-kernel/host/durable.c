@@ -266,3 +266,21 @@ struct bytes durable_path(const char *text)
 {
     return (struct bytes){(const uint8_t *)text, strlen(text)};
 }
+
+uint64_t durable_number(const struct durable *durable, struct bytes path)
+{
+    struct bytes value;
+
+    if (!durable_value(&value, durable, path) || value.len != sizeof(uint64_t)) return 0;
+    struct reader reader = reader_make(value.data, value.len);
+    return reader_u64_be(&reader);
+}
+
+void durable_set_number(struct durable *durable, struct bytes path, uint64_t number)
+{
+    uint8_t bytes[sizeof number];
+    struct writer writer = writer_make(bytes, sizeof bytes);
+
+    writer_u64_be(&writer, number);
+    durable_set(durable, path, writer_view(&writer));
+}

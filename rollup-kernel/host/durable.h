@@ -78,6 +78,10 @@ int32_t durable_write(struct durable *durable, struct bytes path, size_t offset,
 /* Replaces the value. */
 void durable_set(struct durable *durable, struct bytes path, struct bytes data);
 
+/* A value that is a u64, big-endian; 0 when there is no such. */
+uint64_t durable_number(const struct durable *durable, struct bytes path);
+void durable_set_number(struct durable *durable, struct bytes path, uint64_t number);
+
 /* Value and subtree, or only the value. Nothing there is fine. */
 void durable_delete(struct durable *durable, struct bytes path);
 void durable_delete_value(struct durable *durable, struct bytes path);

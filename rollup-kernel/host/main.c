@@ -22,6 +22,8 @@ struct settings {
     char *preimages_endpoint;
     char *log_kernel_debug;
     uint32_t batching_keys;
+    uint32_t cement_levels;
+    uint32_t outbox_levels;
     uint64_t reveal_time;
     uint64_t slot_time;
     bool slow_vm_fallback;
@@ -89,6 +91,18 @@ static const struct config_field fields[] = {
      .min = 1,
      .max = 16,
      .help = "keys of the batcher: each puts one 32 KiB operation into a block"},
+    {.name = "cement_levels",
+     .kind = CONFIG_U32,
+     AT(cement_levels),
+     .initial = "4",
+     .min = 1,
+     .help = "levels until an outbox message can be executed; two weeks on Tezos"},
+    {.name = "outbox_levels",
+     .kind = CONFIG_U32,
+     AT(outbox_levels),
+     .initial = "151200",
+     .min = 1,
+     .help = "levels from then on until it cannot any more"},
     {.name = "reveal_time",
      .kind = CONFIG_DURATION,
      AT(reveal_time),
@@ -172,6 +186,7 @@ static int rollup_open(struct rollup *rollup, const struct settings *settings)
                  .preimages = or_null(settings->preimages),
                  .preimages_endpoint = or_null(settings->preimages_endpoint),
                  .kernel_debug_log = or_null(settings->log_kernel_debug),
+                 .ledger = {settings->cement_levels, settings->outbox_levels, NULL},
                  .batching_keys = settings->batching_keys,
                  .reveal_us = settings->reveal_time,
                  .slot_us = settings->slot_time,

@@ -16,6 +16,7 @@ rollup_node_sources = files(
   'batcher.c',
   'dal.c',
   'faults.c',
+  'ledger.c',
   'local_rollup.c',
   'preimages.c',
   'rollup_node.c',
@@ -25,5 +26,6 @@ rollup_node_sources = files(
   'rpc_blocks.c',
   'rpc_dal.c',
   'rpc_faults.c',
+  'rpc_ledger.c',
 )
 rollup_main = files('main.c')

@@ -132,6 +132,25 @@ void pack_write_publisher(char ret_text[BASE58_TEXT_MAX], const uint8_t publishe
     base58_encode(ret_text, BASE58_ACCOUNT_1 + publisher[0], publisher + 1);
 }
 
+enum status pack_read_address(uint8_t ret_address[L1_ADDRESS_BYTES], const char *text)
+{
+    uint8_t contract[L1_HASH_BYTES];
+
+    ret_address[0] = 0;
+    if (base58_decode(contract, BASE58_CONTRACT, text) != OK)
+        return pack_read_publisher(ret_address + 1, text);
+    micheline_contract(ret_address, contract);
+    return OK;
+}
+
+void pack_write_address(char ret_text[BASE58_TEXT_MAX], const uint8_t address[L1_ADDRESS_BYTES])
+{
+    if (address[0] == 0)
+        pack_write_publisher(ret_text, address + 1);
+    else
+        base58_encode(ret_text, BASE58_CONTRACT, address + 1);
+}
+
 enum status pack_read_config(struct config *ret_config, struct bytes packed)
 {
     struct bytes section;

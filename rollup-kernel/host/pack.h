@@ -33,6 +33,10 @@ bool pack_own_application(struct config *config, const char *parameters);
 enum status pack_read_publisher(uint8_t ret_publisher[PUBLISHER_BYTES], const char *text);
 void pack_write_publisher(char ret_text[BASE58_TEXT_MAX], const uint8_t publisher[PUBLISHER_BYTES]);
 
+/* The same for any address, KT1 too, as Micheline has it. */
+enum status pack_read_address(uint8_t ret_address[L1_ADDRESS_BYTES], const char *text);
+void pack_write_address(char ret_text[BASE58_TEXT_MAX], const uint8_t address[L1_ADDRESS_BYTES]);
+
 /* The configuration of a packed kernel. ERR_NOT_FOUND when there is none; otherwise as
  * config_decode. */
 enum status pack_read_config(struct config *ret_config, struct bytes packed);

@@ -129,6 +129,8 @@ void pvm_begin(struct pvm *pvm,
         CHECK(externals[i].len <= PVM_EXTERNAL_BYTES_MAX);
         message_list_add(&pvm->inbox, (struct bytes){message_external, 1}, externals[i]);
     }
+    for (size_t i = 0; i < level->transfers_count; i++)
+        message_list_add(&pvm->inbox, level->transfers[i], nothing);
     for (size_t i = 0; i < level->slots_count; i++)
         message_list_add(&pvm->inbox, level->slots[i], nothing);
     message_list_add(&pvm->inbox, (struct bytes){message_end, sizeof message_end}, nothing);

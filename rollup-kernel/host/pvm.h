@@ -69,6 +69,10 @@ struct pvm_level {
     /* Messages of the protocol about slots that became available, whole; copied. */
     const struct bytes *slots;
     size_t slots_count;
+
+    /* Those of contracts, likewise. */
+    const struct bytes *transfers;
+    size_t transfers_count;
 };
 
 enum pvm_result {

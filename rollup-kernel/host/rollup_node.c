@@ -23,6 +23,7 @@ struct rollup_node {
     struct batcher *batcher;
     struct preimages *preimages;
     struct dal *dal;
+    struct ledger *ledger;
     struct rollup_store *store;
     FILE *debug_log;
     struct rollup_block *blocks[ROLLUP_BLOCKS_KEPT];
@@ -245,6 +246,9 @@ static enum status open_parts(struct rollup_node *node,
                        options->preimages_endpoint, error);
     snprintf(path, sizeof path, "%s/dal", options->data_directory);
     if (status == OK) status = dal_open(&node->dal, path, &node->faults, error);
+    if (status == OK)
+        status = ledger_open(&node->ledger, &options->ledger, &node->identity,
+                             rollup_node_head(node), error);
     if (status != OK) return status;
     if (options->kernel_debug_log != NULL) {
         node->debug_log = fopen(options->kernel_debug_log, "ae");
@@ -290,6 +294,7 @@ void rollup_node_close(struct rollup_node *node)
     engine_close(node->engine);
     batcher_close(node->batcher);
     preimages_close(node->preimages);
+    ledger_close(node->ledger);
     dal_close(node->dal);
     for (size_t i = 0; i < node->count; i++) {
         rollup_block_close(node->blocks[i]);
@@ -363,6 +368,8 @@ void rollup_node_tick(struct rollup_node *node, int64_t now)
     if (head->level == ROLLUP_ORIGINATION_LEVEL) level.migration = PROTOCOL;
     dal_next_block(node->dal, level.level);
     level.slots_count = slots_of(&level.slots, node, level.level);
+    level.transfers_count = ledger_next_block(&level.transfers, node->ledger,
+                                              pvm_durable(node->pvm), head, node->finalized);
     pvm_begin(node->pvm, &level, messages, count);
     node->timestamp = now;
     node->in_level = true;
@@ -478,6 +485,11 @@ uint64_t rollup_node_take_delay(struct rollup_node *node)
 struct batcher *rollup_node_batcher(struct rollup_node *node)
 {
     return node->batcher;
+}
+
+struct ledger *rollup_node_ledger(struct rollup_node *node)
+{
+    return node->ledger;
 }
 
 struct dal *rollup_node_dal(struct rollup_node *node)

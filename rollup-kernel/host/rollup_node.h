@@ -14,6 +14,7 @@
 
 #include "rollup-kernel/host/batcher.h"
 #include "rollup-kernel/host/dal.h"
+#include "rollup-kernel/host/ledger.h"
 #include "rollup-kernel/host/preimages.h"
 #include "rollup-kernel/host/rollup_store.h"
 
@@ -34,6 +35,7 @@ struct rollup_node_options {
     const char *preimages;          /* NULL: DATA/preimages */
     const char *preimages_endpoint; /* NULL: none */
     const char *kernel_debug_log;   /* file that is appended to; NULL: none */
+    struct ledger_options ledger;
     uint32_t batching_keys;
     uint64_t reveal_us;               /* that a page takes which the kernel asks for */
     uint64_t slot_us;                 /* that the first page of a slot takes more */
@@ -75,6 +77,7 @@ enum status rollup_node_reorg(struct rollup_node *node, uint32_t levels, struct 
 struct faults *rollup_node_faults(struct rollup_node *node);
 
 struct batcher *rollup_node_batcher(struct rollup_node *node);
+struct ledger *rollup_node_ledger(struct rollup_node *node);
 struct dal *rollup_node_dal(struct rollup_node *node);
 const struct rollup_identity *rollup_node_identity(const struct rollup_node *node);
 

@@ -101,8 +101,7 @@ bool rpc_lost_answer(struct rpc *rpc, struct http_request *request)
 
 /* ---- requests about faults ------------------------------------------------------------------- */
 
-/* True for a client of this machine; otherwise the reply is made. */
-static bool is_local(struct http_request *request)
+bool rpc_is_local(struct http_request *request)
 {
     if (request->is_local) return true;
     http_fail(request, 403, "permission_denied", "only for clients on this machine");
@@ -124,7 +123,7 @@ static void reply_faults(struct rpc *rpc, struct http_request *request)
 
 void rpc_get_faults(void *context, struct http_request *request)
 {
-    if (is_local(request)) reply_faults(context, request);
+    if (rpc_is_local(request)) reply_faults(context, request);
 }
 
 void rpc_post_faults(void *context, struct http_request *request)
@@ -135,7 +134,7 @@ void rpc_post_faults(void *context, struct http_request *request)
     struct faults_spec spec;
     struct error_line error;
 
-    if (!is_local(request)) return;
+    if (!rpc_is_local(request)) return;
     while (body.len > 0 && strchr("\r\n", body.data[body.len - 1]) != NULL)
         body.len--;
     bool is_line = body.len == 0 || memchr(body.data, '\0', body.len) == NULL;
@@ -161,7 +160,7 @@ void rpc_post_reorg(void *context, struct http_request *request)
     const char *text = http_query(request, "levels");
     struct error_line error;
 
-    if (!is_local(request)) return;
+    if (!rpc_is_local(request)) return;
     bool one_digit = text != NULL && text[0] >= '0' && text[0] <= '9' && text[1] == '\0';
     uint32_t levels = one_digit ? (uint32_t)(text[0] - '0') : 0;
     if (rollup_node_reorg(rpc->node, levels, &error) != OK) {

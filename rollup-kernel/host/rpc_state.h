@@ -72,6 +72,13 @@ bool rpc_intercept(void *context, struct http_request *request);
 bool rpc_lost_answer(struct rpc *rpc, struct http_request *request);
 void rpc_drop_held(struct rpc *rpc);
 
+/* Handlers of rpc_ledger.c. */
+void rpc_get_pending(void *context, struct http_request *request);
+void rpc_post_operation(void *context, struct http_request *request);
+
+/* True for a client of this machine; otherwise the reply is made. */
+bool rpc_is_local(struct http_request *request);
+
 /* Handlers of rpc_faults.c. */
 void rpc_get_faults(void *context, struct http_request *request);
 void rpc_post_faults(void *context, struct http_request *request);

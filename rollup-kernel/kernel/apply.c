@@ -1,11 +1,15 @@
 #include "rollup-kernel/kernel/apply.h"
 
 #include "common/format/format.h"
+#include "rollup-kernel/kernel/bridge.h"
 #include "rollup-kernel/kernel/config.h"
 #include "rollup-kernel/kernel/pages.h"
 #include "rollup-kernel/kernel/storage.h"
 
 #define CURSOR_BYTES 60u
+
+/* An item of the bridge's log in bytes of payload: 8,192 in a level, twenty times what L1 lets in. */
+#define ITEM_PRICE 8192u
 
 struct cursor {
     uint64_t index;
@@ -31,7 +35,7 @@ struct applier {
     bool careful;
     bool skip; /* the transaction at the cursor trapped alone */
 
-    /* The pre-block after cursor.index, once it is `loaded`. */
+    /* The pre-block after cursor.index, and its manifest once that is `loaded`. */
     uint64_t loaded;
     struct preblock preblock;
     struct digest digest;
@@ -112,7 +116,34 @@ bool apply_wanted(void)
     struct path path;
 
     path_set(&path, "/run");
-    return apply_index() < storage_read_u64("/accepted") || storage_has(&path);
+    return apply_index() < storage_read_u64("/accepted") || storage_has(&path) ||
+           (HAS_BRIDGE && bridge_has_forcing());
+}
+
+/* False when it is not accepted, or applied. */
+static bool read_pending(struct preblock *ret_preblock, struct digest *ret_digest, uint64_t index)
+{
+    uint8_t header[PREBLOCK_HEADER_BYTES];
+    struct path path;
+
+    path_set_item(&path, "/pending", index);
+    struct reader reader = reader_make(header, storage_read_at(&path, 0, header, sizeof header));
+    preblock_decode(ret_preblock, &reader);
+    if (!reader_done(&reader)) return false;
+    crypto_hash_one(ret_digest, header, sizeof header);
+    return true;
+}
+
+void apply_force(int32_t level)
+{
+    struct preblock last;
+    struct cursor cursor;
+
+    cursor_read(&cursor);
+    struct forcing here = {
+        .index = cursor.index, .batch = cursor.batch, .transaction = cursor.transaction};
+    const bool any = read_pending(&last, &cursor.digest, storage_read_u64("/accepted"));
+    bridge_force(&here, any ? last.delayed : 0, level);
 }
 
 static void run_mark(enum run_marker marker)
@@ -132,6 +163,7 @@ static void step_commit(void)
     struct path path;
 
     cursor_write("/stage/cursor", &applier.cursor);
+    if (HAS_BRIDGE) bridge_save();
     if (applier.careful) run_mark(RUN_NORMAL);
     path_set(&path, "/state");
     storage_move("/stage", &path);
@@ -139,27 +171,27 @@ static void step_commit(void)
 
 /* ---- the pre-block at hand ------------------------------------------------------------------- */
 
-/* Header and manifest of the next pre-block. False when pages of the manifest are missing. */
-static bool load_preblock(void)
+static void load_header(void)
 {
     const uint64_t index = applier.cursor.index + 1;
-    uint8_t header[PREBLOCK_HEADER_BYTES];
-    struct path path;
-    uint32_t len;
+
+    if (applier.preblock.index != index)
+        CHECK(read_pending(&applier.preblock, &applier.digest, index));
+}
+
+/* False when pages of it are missing. */
+static bool load_manifest(void)
+{
+    const uint64_t index = applier.preblock.index;
+    enum tree_result result = TREE_READ;
+    uint32_t len = 0;
 
     if (applier.loaded == index) return true;
     applier.reveal =
         applier.slots.settings.mode == CONFIG_MODE_REVEAL && index >= applier.slots.settings.from;
-    path_set(&path, "/pending");
-    path_add_number(&path, index);
-    struct reader reader = reader_make(header, storage_read_at(&path, 0, header, sizeof header));
-    preblock_decode(&applier.preblock, &reader);
-    CHECK(reader_done(&reader));
-    crypto_hash_one(&applier.digest, header, sizeof header);
-
-    enum tree_result result =
-        tree_read(applier.manifest[0].bytes, &len, sizeof applier.manifest, index,
-                  &applier.preblock.payload, MANIFEST_DEPTH, applier.reveal);
+    if (!digest_is_zero(&applier.preblock.payload))
+        result = tree_read(applier.manifest[0].bytes, &len, sizeof applier.manifest, index,
+                           &applier.preblock.payload, MANIFEST_DEPTH, applier.reveal);
     if (result == TREE_MISSING) return false;
     applier.batches = len / sizeof(struct digest);
     applier.manifest_broken = result == TREE_BROKEN;
@@ -224,11 +256,9 @@ static void settle(const struct cursor *cursor)
     struct path path;
 
     publish(cursor);
-    path_set(&path, "/pages");
-    path_add_number(&path, cursor->index);
+    path_set_item(&path, "/pages", cursor->index);
     storage_delete(&path);
-    path_set(&path, "/pending");
-    path_add_number(&path, cursor->index);
+    path_set_item(&path, "/pending", cursor->index);
     storage_delete(&path);
 }
 
@@ -292,6 +322,28 @@ static enum dsn_event end_run(void)
     return DSN_IDLE;
 }
 
+static bool is_item(enum dsn_event event)
+{
+    return HAS_BRIDGE && event >= DSN_DEPOSIT;
+}
+
+/* True when an item is forced so many transactions behind the cursor. */
+static bool is_forced(uint32_t ahead)
+{
+    const struct cursor *cursor = &applier.cursor;
+
+    return HAS_BRIDGE &&
+           bridge_is_forced(cursor->index, cursor->batch, cursor->transaction + ahead);
+}
+
+/* Commits what is done of it; it will be read again. */
+static void leave_batch(void)
+{
+    if (applier.in_batch && !applier.careful) step_commit();
+    applier.in_batch = false;
+    applier.transaction.len = applier.next.len = 0;
+}
+
 /* What was given last is in the state of the kernel. */
 static void finish_event(void)
 {
@@ -302,23 +354,35 @@ static void finish_event(void)
         read_transaction();
     } else if (applier.event == DSN_END_PREBLOCK) {
         end_preblock();
+    } else if (is_item(applier.event)) {
+        bridge_advance();
+        step_commit();
+        pay(ITEM_PRICE);
     }
     applier.event = DSN_IDLE;
 }
 
-/* The event at the cursor, for which all pages are there; DSN_IDLE when the run is at its end. */
+/* The event at the cursor, for which all pages are there; DSN_IDLE when the run is at its end. DSN_FORCED stands for
+ * any item of the log, until it is read. */
 static enum dsn_event find_event(void)
 {
     const struct cursor *cursor = &applier.cursor;
     struct slots *slots = &applier.slots;
 
     for (;;) {
+        if (is_forced(0)) {
+            leave_batch();
+            return applier.budget == 0 ? DSN_IDLE : DSN_FORCED;
+        }
         if (applier.in_batch) {
             if (applier.transaction.len > 0) return DSN_TRANSACTION;
             end_batch();
+            continue;
         }
         if (applier.budget == 0 || cursor->index >= applier.accepted) return DSN_IDLE;
-        if (load_preblock()) {
+        load_header();
+        if (HAS_BRIDGE && bridge_done() < applier.preblock.delayed) return DSN_FORCED;
+        if (load_manifest()) {
             if (cursor->batch >= applier.batches) return DSN_END_PREBLOCK;
             if (open_batch()) continue;
         }
@@ -327,14 +391,36 @@ static enum dsn_event find_event(void)
     }
 }
 
-/* The event trapped when it was alone. */
-static bool skip_event(void)
+/* Begins the event's step, unless it has one. False when it is passed over: it trapped when it was alone, or is an item that
+ * makes no sense. */
+static bool begin_event(struct dsn_item *ret_item)
 {
-    if (!applier.skip) return false;
+    const bool skip = applier.skip;
+
     applier.skip = false;
+    if (applier.careful || applier.event != DSN_TRANSACTION) step_begin();
+    if (HAS_BRIDGE && !is_forced(0)) bridge_set_header(&applier.preblock);
+    *ret_item = (struct dsn_item){
+        .data = applier.transaction.data,
+        .len = (uint32_t)applier.transaction.len, /* 0 at the end of a pre-block */
+        .batch = applier.cursor.batch,
+        .transaction = applier.cursor.transaction,
+        .is_last = applier.careful || applier.next.len == 0 || is_forced(1),
+        .preblock = &applier.preblock,
+    };
+    if (is_item(applier.event)) {
+        const enum dsn_event kind = skip ? DSN_IDLE : bridge_read(ret_item, applier.batch);
+
+        if (kind == DSN_IDLE)
+            bridge_keep_fault();
+        else
+            applier.event = kind;
+        return kind != DSN_IDLE;
+    }
+    if (!skip) return true;
     applier.cursor.skipped++;
     debug_number("skipped", applier.preblock.index);
-    return true;
+    return false;
 }
 
 enum dsn_event apply_next(struct dsn_item *ret_item)
@@ -343,26 +429,17 @@ enum dsn_event apply_next(struct dsn_item *ret_item)
         finish_event();
         applier.event = find_event();
         if (applier.event == DSN_IDLE) return end_run();
-        if (applier.careful || applier.event == DSN_END_PREBLOCK) step_begin();
-    } while (skip_event());
+    } while (!begin_event(ret_item));
 
     if (applier.careful) run_mark(RUN_ALONE); /* a trap is its fault from here to its commit */
-    *ret_item = (struct dsn_item){
-        .data = applier.transaction.data,
-        .len = (uint32_t)applier.transaction.len, /* 0 at the end of a pre-block */
-        .batch = applier.cursor.batch,
-        .transaction = applier.cursor.transaction,
-        .is_last = applier.careful || applier.next.len == 0,
-        .index = applier.preblock.index,
-        .timestamp = applier.preblock.timestamp,
-        .preblock = &applier.preblock,
-    };
+    ret_item->index = ret_item->preblock->index;
+    ret_item->timestamp = ret_item->preblock->timestamp;
     return applier.event;
 }
 
 void apply_stop(void)
 {
     finish_event();
-    if (applier.in_batch && !applier.careful) step_commit();
+    leave_batch();
     storage_delete_at("/run");
 }

@@ -16,6 +16,8 @@
  *   1        it trapped in the transaction (or end of pre-block) at the cursor, which was alone in its step: skip it,
  *            count it, go on one by one
  *
+ * An item of the bridge's log is a step of its own, and else like a transaction (bridge.h).
+ *
  * 1 is there only while a lone transaction runs, so a trap elsewhere costs nobody anything.
  *
  * After each pre-block /index, /digest, /head and /fault/... are written from the cursor, and its pages go; a run
@@ -46,6 +48,9 @@ uint64_t apply_index(void);
 
 /* Whether a run may have something to do: what is accepted is not applied, or a run has trapped. */
 bool apply_wanted(void);
+
+/* Last in the first run of a level: bridge_force at the cursor. */
+void apply_force(int32_t level);
 
 /* At the beginning of a run that applies. */
 #define APPLY_ARENA_BYTES (BATCH_BYTES_MAX + SLOTS_ARENA_BYTES)

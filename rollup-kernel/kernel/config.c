@@ -9,12 +9,12 @@
 _Static_assert(offsetof(struct member, stake) == MEMBER_BYTES - sizeof(uint32_t),
                "keys, then stake");
 
-static struct bytes read_contract(struct reader *reader)
+static struct bytes read_option(struct reader *reader, size_t len)
 {
     uint8_t present = reader_u8(reader);
 
     if (present > 1) reader_fail(reader);
-    return reader_view(reader, present == 1 ? CONFIG_CONTRACT_BYTES : 0);
+    return reader_view(reader, present == 1 ? len : 0);
 }
 
 void config_settings_decode(struct config_settings *ret_settings, struct reader *reader)
@@ -39,8 +39,8 @@ enum status config_parse(struct config_view *ret_view, struct bytes body)
     ret_view->epoch = reader_u64(&reader);
     reader_view(&reader, bcs_read_length(&reader, AUTHORITIES_MAX) * MEMBER_BYTES);
     ret_view->record = (struct bytes){record, (size_t)(reader.next - record)};
-    ret_view->governance = read_contract(&reader);
-    ret_view->delayed_inbox = read_contract(&reader);
+    ret_view->governance = read_option(&reader, CONFIG_CONTRACT_BYTES);
+    ret_view->bridge = read_option(&reader, sizeof(struct config_bridge));
     const uint8_t *begin = reader.next;
     config_settings_decode(&settings, &reader);
     ret_view->settings = (struct bytes){begin, (size_t)(reader.next - begin)};
@@ -85,21 +85,24 @@ enum status config_decode(struct config *ret_config, struct bytes body)
     reader = reader_make(view.settings.data, view.settings.len);
     config_settings_decode(&ret_config->settings, &reader);
     ret_config->has_governance = view.governance.len > 0;
-    ret_config->has_delayed_inbox = view.delayed_inbox.len > 0;
+    ret_config->has_bridge = view.bridge.len > 0;
     if (view.governance.len > 0)
         memcpy(ret_config->governance, view.governance.data, view.governance.len);
-    if (view.delayed_inbox.len > 0) {
-        memcpy(ret_config->delayed_inbox, view.delayed_inbox.data, view.delayed_inbox.len);
+    if (view.bridge.len > 0) {
+        memcpy(&ret_config->bridge, view.bridge.data, view.bridge.len);
+        if (ret_config->bridge.timeout == 0 || ret_config->settings.mode == CONFIG_MODE_REVEAL ||
+            view.application.data[0] != CONFIG_APPLICATION_OWN)
+            return ERR_CONFIG;
     }
     ret_config->application_len = (uint32_t)view.application.len;
     memcpy(ret_config->application, view.application.data, view.application.len);
     return OK;
 }
 
-static void write_contract(struct writer *writer, bool present, const uint8_t *contract)
+static void write_option(struct writer *writer, bool present, const void *value, size_t len)
 {
     writer_u8(writer, present);
-    if (present) writer_copy(writer, contract, CONFIG_CONTRACT_BYTES);
+    if (present) writer_copy(writer, value, len);
 }
 
 void config_settings_encode(struct writer *writer, const struct config_settings *settings)
@@ -117,8 +120,8 @@ void config_encode(struct writer *writer, const struct config *config)
 {
     writer_u8(writer, CONFIG_VERSION);
     committee_encode(writer, &config->committee);
-    write_contract(writer, config->has_governance, config->governance);
-    write_contract(writer, config->has_delayed_inbox, config->delayed_inbox);
+    write_option(writer, config->has_governance, config->governance, sizeof config->governance);
+    write_option(writer, config->has_bridge, &config->bridge, sizeof config->bridge);
     config_settings_encode(writer, &config->settings);
     bcs_write_length(writer, config->application_len);
     writer_copy(writer, config->application, config->application_len);

@@ -3,7 +3,7 @@
  * it.
  *
  *   section   00 | ULEB128 length of the rest | 06 "config" | body | length of body u32 LE
- *   body      version u8 (1) | committee record | governance option<20> | delayed inbox option<20> | settings
+ *   body      version u8 (1) | committee record | governance option<20> | bridge option<20, timeout u32> | settings
  *             | application vec<u8>
  *   settings  mode u8 | publishers vec<21> | slots 32 | from u64 | notice u32 | number u64
  *
@@ -62,18 +62,34 @@ enum config_application {
 
 #define CONFIG_CONTRACT_BYTES        20u
 #define CONFIG_APPLICATION_BYTES_MAX 64u
-#define CONFIG_BYTES_MAX                                                                        \
-    (1u + COMMITTEE_RECORD_BYTES_MAX + 2u * (1u + CONFIG_CONTRACT_BYTES) + SETTINGS_BYTES_MAX + \
-     1u + CONFIG_APPLICATION_BYTES_MAX)
+#define CONFIG_BYTES_MAX                                                        \
+    (1u + COMMITTEE_RECORD_BYTES_MAX + 2u * (1u + CONFIG_CONTRACT_BYTES) + 4u + \
+     SETTINGS_BYTES_MAX + 1u + CONFIG_APPLICATION_BYTES_MAX)
+
+/* As it is packed, and at /bridge: little-endian. */
+struct config_bridge {
+    uint8_t contract[CONFIG_CONTRACT_BYTES]; /* KT1 hash */
+    uint32_t
+        timeout; /* T of bridge.h, levels. 0 in a state ahead of L1, which has no levels to go by */
+};
+
+/* Twelve hours; below one, a jam on L1 could upset the order though the committee did its work. */
+#define BRIDGE_TIMEOUT     7200u
+#define BRIDGE_TIMEOUT_MIN 600u
+
+/* Anybody may have a message of withdrawals sent again that left so many times T ago: by the external message 06 | first
+ * number u64. */
+#define BRIDGE_AGAIN_TIMEOUTS 20u
+#define BRIDGE_TAG_AGAIN      6u
 
 struct config {
     struct committee committee;
     struct config_settings settings;
     bool has_governance;
-    bool has_delayed_inbox;
-    uint8_t governance[CONFIG_CONTRACT_BYTES];    /* KT1 hash; reserved in version 1 */
-    uint8_t delayed_inbox[CONFIG_CONTRACT_BYTES]; /* KT1 hash; reserved in version 1 */
-    uint32_t application_len;                     /* at least 1 */
+    bool has_bridge;
+    uint8_t governance[CONFIG_CONTRACT_BYTES]; /* KT1 hash; reserved in version 1 */
+    struct config_bridge bridge;
+    uint32_t application_len; /* at least 1 */
     uint8_t application[CONFIG_APPLICATION_BYTES_MAX];
 };
 
@@ -82,7 +98,7 @@ struct config_view {
     uint64_t epoch;
     struct bytes record;     /* the committee record */
     struct bytes governance; /* 20 bytes, or none */
-    struct bytes delayed_inbox;
+    struct bytes bridge;
     struct bytes settings;
     struct bytes application;
 };

@@ -2,6 +2,7 @@
 
 #include "common/format/format.h"
 #include "rollup-kernel/kernel/apply.h"
+#include "rollup-kernel/kernel/bridge.h"
 #include "rollup-kernel/kernel/config.h"
 #include "rollup-kernel/kernel/inbox.h"
 #include "rollup-kernel/kernel/storage.h"
@@ -57,11 +58,12 @@ static bool install(void)
 
     if (config_parse(&config, (struct bytes){kernel_arena, config_read()}) != OK) return false;
     if (!has_application(config.application.data[0])) return false;
-    path_set(&path, "/authorities");
-    path_add_number(&path, config.epoch);
+    path_set_item(&path, "/authorities", config.epoch);
     storage_write_at(&path, 0, config.record.data, (uint32_t)config.record.len);
     storage_write_u64("/epoch", config.epoch);
     storage_write("/settings", config.settings.data, (uint32_t)config.settings.len);
+    if (config.bridge.len > 0)
+        storage_write("/bridge", config.bridge.data, (uint32_t)config.bridge.len);
     storage_write("/application", config.application.data, (uint32_t)config.application.len);
     crypto_hash_one(&accepted.digest, config.record.data, config.record.len);
     apply_install(&accepted.digest);
@@ -79,6 +81,7 @@ bool dsn_open(const char *prefix)
         debug_number("no config", 0);
         return false;
     }
+    if (has_application(CONFIG_APPLICATION_OWN)) bridge_open();
     inbox_open(kernel_arena);
     is_applying = false;
     return true;

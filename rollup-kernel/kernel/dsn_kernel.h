@@ -37,6 +37,8 @@ enum dsn_event {
     DSN_AGAIN,        /* there is more: the kernel has to run again in this level */
     DSN_TRANSACTION,  /* the item is one */
     DSN_END_PREBLOCK, /* the item is the end of a pre-block, behind its last transaction */
+    DSN_DEPOSIT,      /* through the bridge: `mutez` for whom the data names, in 0 to 256 bytes */
+    DSN_FORCED,       /* a transaction that came through the bridge */
 };
 
 struct dsn_item {
@@ -49,6 +51,11 @@ struct dsn_item {
     uint64_t index;     /* of the pre-block, from 1 on */
     uint64_t timestamp; /* of the pre-block, in ms: the time that a transaction may see */
     const struct preblock *preblock; /* all of its header: common/format/preblock.h */
+
+    /* Of what came through the bridge; else 0. Its pre-block is the last one that has begun: all zero before the first. */
+    const uint8_t *source; /* the account that signed on L1, 21 bytes */
+    uint64_t number;       /* in the bridge's log, from 1 on: what tells a repeat */
+    uint64_t mutez;
 };
 
 /* First in each run. `prefix`: "", or a path. False when no committee was packed with the kernel. */
@@ -63,5 +70,10 @@ enum dsn_event dsn_next(struct dsn_item *ret_item);
 /* Ends a run before its time, between two items, for a kernel whose transactions take long: it goes on from there in the next
  * run, for which the reboot flag stays. Commits like an item with `is_last`. */
 void dsn_stop(void);
+
+/* While the kernel has an item: sends deposited tez back to L1, once, if that item is committed. `address` is 22 bytes as in
+ * Micheline. False for what is no address, for 0, and for more than was deposited in all. They leave in the first run of a
+ * level, and share its 100 outbox messages with the kernel's. */
+bool dsn_withdraw(const uint8_t *address, const uint64_t *mutez);
 
 #endif

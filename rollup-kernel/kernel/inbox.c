@@ -1,6 +1,7 @@
 #include "rollup-kernel/kernel/inbox.h"
 
 #include "rollup-kernel/kernel/apply.h"
+#include "rollup-kernel/kernel/bridge.h"
 #include "rollup-kernel/kernel/config.h"
 #include "rollup-kernel/kernel/host.h"
 #include "rollup-kernel/kernel/pages.h"
@@ -8,15 +9,17 @@
 #include "rollup-kernel/kernel/slots.h"
 #include "rollup-kernel/kernel/storage.h"
 #include "rollup-kernel/kernel/verify.h"
+#include "rollup-kernel/kernel/withdrawals.h"
 
-#define MESSAGE_INTERNAL 0u
-#define MESSAGE_EXTERNAL 1u
-#define INTERNAL_SLOTS   5u
-#define FRAME_TARGETTED  0u
-#define TAG_SEGMENT      1u
-#define TAG_PAGE         2u
-#define TAG_SETTINGS     5u
-#define TAG_LAST         8u /* of those that are reserved */
+#define MESSAGE_INTERNAL  0u
+#define MESSAGE_EXTERNAL  1u
+#define INTERNAL_TRANSFER 0u
+#define INTERNAL_SLOTS    5u
+#define FRAME_TARGETTED   0u
+#define TAG_SEGMENT       1u
+#define TAG_PAGE          2u
+#define TAG_SETTINGS      5u
+#define TAG_LAST          8u /* of those that are reserved */
 
 /* Kind, frame and address: what comes before the tag. */
 #define FRAME_BYTES (2u + HOST_ADDRESS_BYTES)
@@ -84,8 +87,7 @@ static void committee_load(struct committee *ret_committee)
     static uint8_t record[COMMITTEE_RECORD_BYTES_MAX];
     struct path path;
 
-    path_set(&path, "/authorities");
-    path_add_number(&path, storage_read_u64("/epoch"));
+    path_set_item(&path, "/authorities", storage_read_u64("/epoch"));
     uint32_t len = storage_read_at(&path, 0, record, sizeof record);
     config_read_committee(ret_committee, (struct bytes){record, len});
 }
@@ -141,14 +143,15 @@ static void keep_page(const uint8_t *message, uint32_t len)
 static void keep(const uint8_t *message, uint32_t len)
 {
     const uint8_t tag = message[FRAME_BYTES];
+    const struct bytes body = {message + FRAME_BYTES + 1, len - FRAME_BYTES - 1};
 
     if (tag == TAG_PAGE) keep_page(message, len);
+    if (HAS_BRIDGE && tag == BRIDGE_TAG_AGAIN) withdrawals_send_again(body);
     if (tag != TAG_SEGMENT && tag != TAG_SETTINGS) return;
     if (inbox.committee.count == 0) committee_load(&inbox.committee);
     if (tag == TAG_SEGMENT) keep_segment(message, len);
     if (tag == TAG_SETTINGS) {
-        settings_take((struct bytes){message + FRAME_BYTES + 1, len - FRAME_BYTES - 1},
-                      inbox.address, &inbox.committee, inbox.level);
+        settings_take(body, inbox.address, &inbox.committee, inbox.level);
         slots_begin_level(inbox.level);
     }
 }
@@ -188,6 +191,7 @@ static void begin_level(int32_t level)
     storage_delete_at("/runs");
     settings_begin_level(level);
     slots_begin_level(level);
+    if (HAS_BRIDGE) withdrawals_begin_level(level);
 }
 
 bool inbox_take(int32_t level, const uint8_t *message, uint32_t len)
@@ -195,6 +199,8 @@ bool inbox_take(int32_t level, const uint8_t *message, uint32_t len)
     if (!inbox.any) begin_level(level);
     if (len > 2 && message[0] == MESSAGE_INTERNAL && message[1] == INTERNAL_SLOTS)
         slots_take((struct bytes){message + 2, len - 2});
+    if (HAS_BRIDGE && len > 2 && message[0] == MESSAGE_INTERNAL && message[1] == INTERNAL_TRANSFER)
+        return bridge_take((struct bytes){message + 2, len - 2}, inbox.address, level);
     if (len <= FRAME_BYTES || message[0] != MESSAGE_EXTERNAL || message[1] != FRAME_TARGETTED)
         return false;
     if (memcmp(message + 2, inbox.address, sizeof inbox.address) != 0) return false;
@@ -210,5 +216,9 @@ bool inbox_end(void)
 {
     if (!inbox.any) return false;
     flush();
+    if (HAS_BRIDGE) {
+        apply_force(inbox.level);
+        withdrawals_send();
+    }
     return true;
 }

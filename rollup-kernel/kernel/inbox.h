@@ -5,8 +5,9 @@
  *   01 | 00 | rollup address 20 | tag u8 | body
  *   tag 01 segment: verify.h        tag 02 page: index u64 | attempt u8 | raw page
  *   tag 05 settings: settings.h, in force as it is read
+ *   tag 06 a message of withdrawals again: withdrawals.h
  *
- * Everything else is skipped. Order inside the level does not matter: messages stay in memory until
+ * Of the others, slots.h and bridge.h take theirs. Order inside the level does not matter: messages stay in memory until
  * the inbox is empty, then segments are taken until none connects, then pages are stored. Should a
  * level ever hold more than the arena, it is worked off in parts. ROLLUP 1. */
 #ifndef KERNEL_INBOX_H

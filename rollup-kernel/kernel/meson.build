@@ -9,6 +9,7 @@ kernel_sources = files(
   'apps/run.c',
   'apps/state.c',
   'blake2b.c',
+  'bridge.c',
   'config.c',
   'crypto.c',
   'dsn_kernel.c',
@@ -21,12 +22,14 @@ kernel_sources = files(
   'slots.c',
   'storage.c',
   'verify.c',
+  'withdrawals.c',
 )
 kernel_headers = application_headers + files(
   'apply.h',
   'apps/builtin.h',
   'apps/outbox.h',
   'blake2b.h',
+  'bridge.h',
   'config.h',
   'dsn_kernel.h',
   'host.h',
@@ -35,4 +38,5 @@ kernel_headers = application_headers + files(
   'slots.h',
   'storage.h',
   'verify.h',
+  'withdrawals.h',
 )

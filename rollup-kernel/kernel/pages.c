@@ -53,8 +53,7 @@ bool pages_add(struct page_entry *entry)
 
 static void page_path(struct path *ret_path, uint64_t index, const struct digest *digest)
 {
-    path_set(ret_path, "/pages");
-    path_add_number(ret_path, index);
+    path_set_item(ret_path, "/pages", index);
     path_add_digest(ret_path, digest);
 }
 
@@ -113,8 +112,7 @@ static void store_preblock(uint64_t index)
 
     if ((pages_wanting[ahead / 8] & bit) == 0) return;
     pages_wanting[ahead / 8] &= (uint8_t)~bit;
-    path_set(&path, "/pending");
-    path_add_number(&path, index);
+    path_set_item(&path, "/pending", index);
     struct reader reader = reader_make(header, storage_read_at(&path, 0, header, sizeof header));
     preblock_decode(&preblock, &reader);
     CHECK(reader_done(&reader));
@@ -195,8 +193,7 @@ enum tree_result tree_read(uint8_t *ret_data,
     struct tree tree = {.data = ret_data, .capacity = capacity, .index = index, .reveal = reveal};
     struct path path;
 
-    path_set(&path, "/pages");
-    path_add_number(&path, index);
+    path_set_item(&path, "/pages", index);
     tree.stored = storage_has(&path);
     enum tree_result result = read_tree(&tree, root, depth);
 

@@ -1,6 +1,7 @@
 #include "rollup-kernel/kernel/settings.h"
 
 #include "common/format/format.h"
+#include "rollup-kernel/kernel/bridge.h"
 #include "rollup-kernel/kernel/host.h"
 #include "rollup-kernel/kernel/storage.h"
 
@@ -111,6 +112,8 @@ void settings_take(struct bytes body,
     config_settings_decode(&next, &reader);
     const struct bytes settings = {begin, (size_t)(reader.next - begin)};
     if (reader.failed || next.mode > CONFIG_MODE_DAL || until < (uint32_t)level) return;
+    if (HAS_BRIDGE && next.mode == CONFIG_MODE_REVEAL)
+        return; /* one page withheld would lock every deposit in */
     if (next.number != last_number(&now) + 1) return;
     if (!quorum_signs(committee, address, (struct bytes){body.data, 4 + settings.len}, &reader))
         return;

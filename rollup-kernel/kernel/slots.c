@@ -18,8 +18,7 @@ static const struct slot free_slot;
 
 static void list_path(struct path *ret_path, uint32_t publisher)
 {
-    path_set(ret_path, "/slots");
-    path_add_number(ret_path, publisher);
+    path_set_item(ret_path, "/slots", publisher);
 }
 
 static void list_read(uint32_t publisher)
@@ -133,8 +132,7 @@ void slots_open(struct slots *ret_slots, uint8_t *arena)
     ret_slots->level = (int32_t)storage_read_u64("/slots");
     ret_slots->left = SLOTS_PER_RUN;
     ret_slots->at = SLOTS_KEPT;
-    path_set(&path, "/authorities");
-    path_add_number(&path, storage_read_u64("/epoch"));
+    path_set_item(&path, "/authorities", storage_read_u64("/epoch"));
     storage_read_at(&path, 0, ret_slots->network.bytes, sizeof ret_slots->network.bytes);
 }
 

@@ -36,6 +36,12 @@ void path_add_number(struct path *path, uint64_t number)
     path_add(path, first);
 }
 
+void path_set_item(struct path *ret_path, const char *list, uint64_t number)
+{
+    path_set(ret_path, list);
+    path_add_number(ret_path, number);
+}
+
 void path_add_digest(struct path *path, const struct digest *digest)
 {
     char text[2 * sizeof digest->bytes + 2] = "/";

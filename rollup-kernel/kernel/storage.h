@@ -30,6 +30,9 @@ void path_add(struct path *path, const char *text);
 void path_add_number(struct path *path, uint64_t number);
 void path_add_digest(struct path *path, const struct digest *digest);
 
+/* "/list/7". */
+void path_set_item(struct path *ret_path, const char *list, uint64_t number);
+
 bool storage_has(const struct path *path);
 
 /* Bytes of the value, 0 when there is none. */

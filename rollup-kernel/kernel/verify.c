@@ -1,6 +1,7 @@
 #include "rollup-kernel/kernel/verify.h"
 
 #include "common/format/format.h"
+#include "rollup-kernel/kernel/bridge.h"
 #include "rollup-kernel/kernel/storage.h"
 
 static const uint8_t *header_at(const struct segment *segment, uint64_t index)
@@ -23,12 +24,14 @@ bool segment_parse(struct segment *ret_segment, struct bytes body, uint64_t epoc
 
     ret_segment->count = bcs_read_length(&reader, SEGMENT_HEADERS_MAX);
     ret_segment->headers = reader.next;
+    ret_segment->delayed = 0;
     for (uint32_t i = 0; i < ret_segment->count; i++) {
         struct preblock header;
         preblock_decode(&header, &reader);
         if (i == 0) ret_segment->first = header.index;
         if (header.epoch != epoch || header.index - i != ret_segment->first) return false;
         ret_segment->last = header.index;
+        if (HAS_BRIDGE) ret_segment->delayed = u64_max(ret_segment->delayed, header.delayed);
     }
     ret_segment->quorum = (struct bytes){reader.next, reader.left};
     /* The last index is below the first only where the numbers wrap around. */
@@ -71,8 +74,7 @@ static bool known_digest(struct digest *ret_digest, uint64_t index, const struct
         *ret_digest = accepted->digest;
         return true;
     }
-    path_set(&path, "/pending");
-    path_add_number(&path, index);
+    path_set_item(&path, "/pending", index);
     if (storage_read_at(&path, 0, header, sizeof header) != sizeof header) return false;
     crypto_hash_one(ret_digest, header, sizeof header);
     return true;
@@ -106,8 +108,7 @@ static void accept(const struct segment *segment,
 
     while (accepted->index < segment->last) {
         accepted->index++;
-        path_set(&path, "/pending");
-        path_add_number(&path, accepted->index);
+        path_set_item(&path, "/pending", accepted->index);
         storage_write_at(&path, 0, header_at(segment, accepted->index), PREBLOCK_HEADER_BYTES);
     }
     accepted->digest = *digest;
@@ -123,6 +124,7 @@ enum segment_verdict segment_take(const struct segment *segment,
     bool fork;
 
     if (segment->first > accepted->index + 1) return SEGMENT_UNCONNECTED;
+    if (HAS_BRIDGE && segment->delayed > storage_read_u64("/log")) return SEGMENT_UNCONNECTED;
     if (!chain_holds(&last, segment)) return SEGMENT_USELESS;
 
     if (segment->last <= accepted->index) {

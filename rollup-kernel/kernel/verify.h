@@ -20,6 +20,7 @@ struct segment {
     uint32_t count;
     uint64_t first; /* index of the first header, at least 1 */
     uint64_t last;
+    uint64_t delayed;    /* the highest of the headers */
     struct bytes quorum; /* not decoded */
 };
 

@@ -47,6 +47,8 @@ pub struct Context<'a> {
     pub preblock: &'a Preblock,
     pub batch: u32,
     pub transaction: u32,
+    /// Of what came through the bridge: the account that signed on L1. It proves no consent.
+    pub source: Option<&'a [u8; 21]>,
 }
 
 pub trait Application {
@@ -58,6 +60,11 @@ pub trait Application {
 
     /// After the last transaction of a pre-block.
     fn end_block(_preblock: &Preblock) {}
+
+    /// Tez have come through the bridge. After a panic they stay locked.
+    fn deposit(_receiver: &[u8], _mutez: u64, _context: &Context) {
+        panic!()
+    }
 }
 
 /// Makes a type the application of the kernel.
@@ -76,6 +83,14 @@ pub fn outbox_add(message: &[u8]) {
         fn outbox_add(message: *const u8, len: u32);
     }
     unsafe { outbox_add(message.as_ptr(), message.len() as u32) }
+}
+
+/// Deposited tez go back through the bridge. False for what is no address, for 0, and for more than the rollup has.
+pub fn withdraw(address: &[u8; 22], mutez: u64) -> bool {
+    extern "C" {
+        fn dsn_withdraw(address: *const u8, mutez: *const u64) -> bool;
+    }
+    unsafe { dsn_withdraw(address.as_ptr(), &mutez) }
 }
 
 /// What somebody has signed for this rollup.
@@ -156,11 +171,12 @@ pub struct Functions {
     apply: unsafe extern "C" fn(Passed, &Context),
     end_block: unsafe extern "C" fn(&Preblock),
     save: Option<unsafe extern "C" fn()>,
+    deposit: unsafe extern "C" fn(Passed, u64, &Context),
 }
 
 impl Functions {
     pub const fn of<T: Application>() -> Functions {
-        Functions { init: init::<T>, apply: apply::<T>, end_block: end_block::<T>, save: None }
+        Functions { init: init::<T>, apply: apply::<T>, end_block: end_block::<T>, save: None, deposit: deposit::<T> }
     }
 }
 
@@ -170,6 +186,10 @@ unsafe extern "C" fn init<T: Application>(parameters: Passed) {
 
 unsafe extern "C" fn apply<T: Application>(transaction: Passed, context: &Context) {
     trapping(|| T::apply(passed(&transaction).view(), context))
+}
+
+unsafe extern "C" fn deposit<T: Application>(receiver: Passed, mutez: u64, context: &Context) {
+    trapping(|| T::deposit(passed(&receiver).view(), mutez, context))
 }
 
 unsafe extern "C" fn end_block<T: Application>(preblock: &Preblock) {
@@ -182,7 +202,7 @@ fn trapping(work: impl FnOnce()) {
     work()
 }
 
-#[cfg(target_arch = "wasm32")]
+#[cfg(all(target_arch = "wasm32", feature = "panic-handler"))]
 #[panic_handler]
 fn panic(_: &core::panic::PanicInfo) -> ! {
     core::arch::wasm32::unreachable()

@@ -8,6 +8,7 @@
 //!     match network.next() {
 //!         Event::Transaction(transaction, place) => ...,
 //!         Event::EndPreblock(place) => ...,
+//!         Event::Deposit(..) | Event::Forced(..) => ...,
 //!         Event::Again => return,             // the reboot flag stays
 //!         Event::Idle => break,
 //!     }
@@ -25,6 +26,9 @@ struct Item {
     index: u64,
     timestamp: u64,
     preblock: *const crate::Preblock,
+    source: *const [u8; 21],
+    number: u64,
+    mutez: u64,
 }
 
 extern "C" {
@@ -40,6 +44,9 @@ pub struct Place<'a> {
     pub transaction: u32,
     /// What comes up to here is committed next: what is still in variables has to be written.
     pub is_last: bool,
+    /// Of what came through the bridge: its number in the log, else 0; and the account that signed on L1.
+    pub number: u64,
+    pub source: Option<&'a [u8; 21]>,
 }
 
 pub enum Event<'a> {
@@ -47,6 +54,9 @@ pub enum Event<'a> {
     Again,
     Transaction(&'a [u8], Place<'a>),
     EndPreblock(Place<'a>),
+    /// For whom, and mutez.
+    Deposit(&'a [u8], u64, Place<'a>),
+    Forced(&'a [u8], Place<'a>),
 }
 
 pub struct Network(());
@@ -77,11 +87,18 @@ impl Network {
             batch: item.batch,
             transaction: item.transaction,
             is_last: item.is_last != 0,
+            number: item.number,
+            source: unsafe { item.source.as_ref() },
         };
         if event == 3 {
             return Event::EndPreblock(place);
         }
-        Event::Transaction(unsafe { core::slice::from_raw_parts(item.data, item.len as usize) }, place)
+        let data = unsafe { core::slice::from_raw_parts(item.data, item.len as usize) };
+        match event {
+            4 => Event::Deposit(data, item.mutez, place),
+            5 => Event::Forced(data, place),
+            _ => Event::Transaction(data, place),
+        }
     }
 
     /// Ends a run before its time; the reboot flag has to stay.

@@ -8,6 +8,8 @@ extern "C" {
     fn test_begin(parameters: Passed);
     fn test_apply(transaction: *const u8, len: usize) -> bool;
     fn test_end_block() -> bool;
+    fn test_deposit(receiver: Passed, mutez: u64) -> bool;
+    fn test_withdrawn(address: *const u8) -> u64;
     fn test_key(user: u8) -> PublicKey;
     fn test_call(user: u8, data: *const u8, len: usize) -> bool;
 }
@@ -25,6 +27,16 @@ pub fn apply(transaction: &[u8]) -> bool {
 /// The same for the end of the pre-block. The next one is a second later.
 pub fn end_block() -> bool {
     unsafe { test_end_block() }
+}
+
+/// The same for a deposit.
+pub fn deposit(receiver: &[u8], mutez: u64) -> bool {
+    unsafe { test_deposit(pass(&Bytes::of(receiver)), mutez) }
+}
+
+/// Mutez that were withdrawn to an address so far.
+pub fn withdrawn(address: &[u8; 22]) -> u64 {
+    unsafe { test_withdrawn(address.as_ptr()) }
 }
 
 /// Users 0 to 255 have keys,

@@ -46,11 +46,17 @@ def test(args, directory, worlds):
             (directory / "token" / name).write_text(code)
             step(f"{name} written")
 
+    locked = f"curl -s 'http://127.0.0.1:{terminal.port}/state/final?path=/state/locked'"
+    terminal.type("touch application.c; make")
+    terminal.reloaded(2)
+    terminal.expect(locked, f"{3_000_000:016x}")
+    step("a new kernel gets the deposits again")
+
     def status():
         return json.loads(terminal.type(f"curl -s http://127.0.0.1:{terminal.port}/status"))
     until(lambda: status()["applied_index"] == status()["optimistic_index"], 60, lambda: f"L1 follows: {status()}")
     check(status()["divergences_total"] == 0, f"the rollup came to another state: {status()}")
-    check((directory / "token/packed.wasm").stat().st_size < 32000, "the kernel is too large for an origination")
+    check((directory / "token/pages/installer.wasm").stat().st_size < 32000, "the kernel is too large for an origination")
 
 
 main(__doc__, test)

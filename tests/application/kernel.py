@@ -5,6 +5,8 @@ ahead of it, in runs of a hundred lines; so does what is posted to it as ever.""
 import json
 import re
 import shutil
+import subprocess
+import sys
 import urllib.request
 
 from terminal import Terminal
@@ -20,13 +22,27 @@ def post(url, value):
         return answer.read()
 
 
+def fetch_sdk(folder):
+    """By the first cargo of the path, as Debian's would read all of the registry's index. Skipped (77) when that fails."""
+    done = subprocess.run(["timeout", "120", "cargo", "vendor"], cwd=folder, stdout=subprocess.PIPE, text=True, check=False)
+    if done.returncode != 0:
+        print("Tezos' SDK cannot be had: skipped")
+        sys.exit(77)
+    (folder / "Cargo.lock").unlink()
+    (folder / ".cargo").mkdir()
+    (folder / ".cargo/config.toml").write_text(done.stdout)
+
+
 def test(args, directory, worlds):
     folder = directory / "kernel"
     shutil.copytree(ROOT / "examples/kernel", folder, ignore=shutil.ignore_patterns("build"))
-    (folder / "Makefile").write_text((folder / "Makefile").read_text().replace("../..", str(ROOT)))
+    for file in folder / "Makefile", folder / "Cargo.toml":
+        file.write_text(file.read_text().replace("../..", str(ROOT)))
+    if args.language == "rust":
+        fetch_sdk(folder)
     terminal = Terminal(args.build, folder)
     worlds.append(terminal)
-    terminal.run("make run")
+    terminal.run(f"PATH=/usr/bin:$PATH make run LANGUAGE={args.language}")  # Debian's cargo, which has wasm32
     rollup = re.search(r"rollup: node (\S+) answers", terminal.log.read_text()).group(1)
     step("the rollup runs")
 
@@ -52,4 +68,4 @@ def test(args, directory, worlds):
     check(status["divergences_total"] == 0, f"the rollup came to another state: {status}")
 
 
-main(__doc__, test)
+main(__doc__, test, lambda parser: parser.add_argument("--language", default="c"))

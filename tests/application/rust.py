@@ -21,6 +21,9 @@ def test(args, directory, worlds):
     read = f"curl -s 'http://127.0.0.1:{terminal.port}/state/value?path=/state/app"
     terminal.expect(f"{read}/count'", f"{1:016x}")
     terminal.expect(f"{read}/bytes'", f"{5:016x}")
+    user = "tz1KqTpEZ7Yob7QbPE4Hy4Wo8fHG8LhKxZSx"
+    terminal.type(f"export PATH=$PATH:{args.build}/consensus/tools; dsn bridge deposit 1.5 00 --source {user}")
+    terminal.expect("dsn bridge withdrawals", f"1: 1.5 tez to {user}, executable")
 
     def status():
         return json.loads(terminal.type(f"curl -s http://127.0.0.1:{terminal.port}/status"))

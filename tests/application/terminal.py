@@ -18,13 +18,14 @@ class Terminal:
     """A shell, and in `folder` a rollup of its own port. `build` is where DSN was built."""
 
     def __init__(self, build, folder):
-        self.port = free_port_base(1)
+        self.port = free_port_base(2)
         self.folder = folder
         self.log = folder / "run.log"
         self.rollup = None
         # `make test` around this test is none of this terminal's business: a make below another one says more.
         outer = {name: value for name, value in os.environ.items() if not name.startswith("MAKE") and name != "MFLAGS"}
-        self.environment = dict(outer, BUILD=str(build), PORT=str(self.port), DSN_SEQUENCER_URL=f"http://127.0.0.1:{self.port}")
+        self.environment = dict(outer, BUILD=str(build), PORT=str(self.port), DSN_SEQUENCER_URL=f"http://127.0.0.1:{self.port}",
+                                ROLLUP_PORT=str(self.port + 1), DSN_ROLLUP_NODE_URL=f"http://127.0.0.1:{self.port + 1}")
         self.shell = subprocess.Popen(["bash"], cwd=folder, env=self.environment, stdin=subprocess.PIPE,  # pylint: disable=consider-using-with
                                       stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
 
@@ -42,7 +43,7 @@ class Terminal:
 
     def expect(self, command, wanted):
         """A question to the rollup is asked again until it has come so far."""
-        seconds = 20 if command.startswith("curl") else 0
+        seconds = 40 if command.startswith(("curl", "dsn bridge withdrawals")) else 0
         said = []
         until(lambda: said.append(self.type(command)) or said[-1] == wanted or not seconds, seconds,
               lambda: f"{command} prints {said[-1]!r}, not {wanted!r}")

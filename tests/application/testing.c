@@ -8,6 +8,7 @@
 #include "rollup-kernel/kernel/apps/outbox.h"
 #include "rollup-kernel/kernel/host.h"
 #include "rollup-kernel/kernel/storage.h"
+#include "rollup-kernel/kernel/withdrawals.h"
 
 #define PARAMETERS_MAX 63u
 
@@ -221,6 +222,40 @@ bool test_apply(const void *transaction, size_t len)
     free(copy);
     context.transaction++;
     return done;
+}
+
+static uint64_t deposited;
+
+static void deposit(struct bytes receiver)
+{
+    static const uint8_t source[L1_ACCOUNT_BYTES];
+    struct application_context bridged = context;
+
+    bridged.source = source;
+    withdrawals_fund(deposited);
+    CHECK(application.deposit != NULL);
+    application.deposit(receiver, deposited, &bridged);
+}
+
+bool test_deposit(struct bytes receiver, uint64_t mutez)
+{
+    deposited = mutez;
+    return step(deposit, receiver);
+}
+
+uint64_t test_withdrawn(const uint8_t address[L1_ADDRESS_BYTES])
+{
+    uint8_t bytes[L1_ADDRESS_BYTES + sizeof(uint64_t)];
+    uint64_t sum = 0;
+    struct path path;
+
+    for (uint64_t number = storage_read_u64("/state/withdrawals"); number > 0; number--) {
+        path_set_item(&path, "/withdrawals", number);
+        struct reader reader = reader_make(bytes, storage_read_at(&path, 0, bytes, sizeof bytes));
+        (void)reader_view(&reader, L1_ADDRESS_BYTES);
+        if (memcmp(bytes, address, L1_ADDRESS_BYTES) == 0) sum += reader_u64(&reader);
+    }
+    return sum;
 }
 
 bool test_end_block(void)

@@ -29,6 +29,10 @@ bool test_apply(const void *transaction, size_t len);
 /* The same for the end of the pre-block. The next one is a second later. */
 bool test_end_block(void);
 
+/* The same for a deposit, of the account whose bytes are all 0; and what was withdrawn to an address so far, in mutez. */
+bool test_deposit(struct bytes receiver, uint64_t mutez);
+uint64_t test_withdrawn(const uint8_t address[L1_ADDRESS_BYTES]);
+
 /* Message `number` to L1, from 1 on, of the pre-blocks that have ended; its length, 0 when there is none. */
 size_t test_message(uint64_t number, void *ret_message, size_t capacity);
 

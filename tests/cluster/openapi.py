@@ -4,28 +4,16 @@ answers that it says. Skipped (77) when the package cannot be had."""
 
 import os
 import subprocess
-import sys
 
 from harness import Cluster, check, main, step, until
 from observer import Observer
+from pypi import install
 
 PACKAGE = "schemathesis==4.32.5"
 
 
-def install(args):
-    """The program, in an environment of its own below the build."""
-    folder = args.build / "tests" / "schemathesis"
-    program = folder / "bin" / "schemathesis"
-    if not program.exists():
-        for command in ([sys.executable, "-m", "venv", folder], [folder / "bin/pip", "install", "--quiet", PACKAGE]):
-            if subprocess.run(command, stdin=subprocess.DEVNULL, check=False, timeout=300).returncode != 0:
-                print("openapi: schemathesis cannot be had: skipped")
-                sys.exit(77)
-    return program
-
-
 def test(args, directory, clusters):
-    program = install(args)
+    program = install(args.build, PACKAGE) / "schemathesis"
     cluster = Cluster(directory, args.build, count=4)
     clusters.append(cluster)
     cluster.make_committee()

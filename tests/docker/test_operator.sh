@@ -23,6 +23,7 @@ case "$*" in
 "gen keys operator" | "import secret key operator"*) touch "$STATE/key" ;;
 "show address operator") printf 'Hash: tz1abc\nPublic Key: edpkabc\n' ;;
 "get balance for operator") echo "$BALANCE ꜩ" ;;
+*"originate contract"*) echo "New contract KT18amZmM5W7qDWVt2pH6uj7sCEd3kbzLrHT originated." ;;
 *originate*) echo "Address: sr1RYurGZtN8KNSpkMcCt9CgWeUaNkzsAfXf" ;;
 esac
 STUB
@@ -63,10 +64,15 @@ expect 2 "no rollup" run_node
 expect 2 "unknown argument" deploy_rollup --forced
 BALANCE=9999.99 expect 1 "9999 tez" deploy_rollup
 KERNEL=/missing expect 2 "no packed kernel" deploy_rollup
-expect 0 "of kind wasm_2_0_0 of type bytes with kernel file:" deploy_rollup
+expect 2 "bridge.tz: not there" deploy_bridge
+cp rollup-kernel/contracts/bridge.tz "$work"
+touch "$work/00ab"
+expect 0 "bridge: KT18am" deploy_bridge
+expect 0 "of type or bytes (pair bytes (ticket (pair nat (option bytes)))) with kernel file:" deploy_rollup
 [ "$(cat "$work/home/testnet/kernel.hex")" = 0061736dff ] || { echo "kernel.hex is wrong" >&2 && failed=1; }
 expect 2 "there is a rollup already: sr1RYur" deploy_rollup
 expect 0 "run operator for sr1RYurGZtN8KNSpkMcCt9CgWeUaNkzsAfXf with operators operator" run_node
+[ -f "$work/home/testnet/rollup-node/wasm_2_0_0/00ab" ] || { echo "the node lacks the installer's page" >&2 && failed=1; }
 BATCHING_KEYS=17 expect 2 "BATCHING_KEYS: expected a number from 1 to 16" run_node
 BATCHING_KEYS=3 expect 2 "no key batcher-1: run generate_key" run_node
 BATCHING_KEYS=3 expect 0 "gen keys batcher-3" generate_key

@@ -163,7 +163,10 @@ void chain_config(struct blob *ret_body,
     blob_u8(ret_body, 1);
     blob_add(ret_body, chain->record.data, chain->record.len);
     blob_u8(ret_body, 0);
-    blob_u8(ret_body, 0);
+    blob_u8(ret_body, chain->timeout > 0);
+    for (int i = 0; i < 20 && chain->timeout > 0; i++)
+        blob_u8(ret_body, CHAIN_BRIDGE);
+    if (chain->timeout > 0) blob_little(ret_body, chain->timeout, 4);
     chain_settings(ret_body, mode);
     blob_length(ret_body, (uint32_t)len);
     blob_add(ret_body, application, len);
@@ -254,7 +257,7 @@ struct chain_preblock *chain_append(struct chain *chain,
                                     uint32_t count,
                                     uint32_t claimed)
 {
-    must(chain->count < CHAIN_PREBLOCKS_MAX && count > 0 && count <= CHAIN_BATCHES_MAX);
+    must(chain->count < CHAIN_PREBLOCKS_MAX && count <= CHAIN_BATCHES_MAX);
     struct chain_preblock *preblock = &chain->preblocks[chain->count++];
     struct blob manifest = {0};
     uint32_t transactions = claimed;
@@ -273,7 +276,7 @@ struct chain_preblock *chain_append(struct chain *chain,
         bytes += batch->bytes.len;
     }
     int first = preblock->pages_count;
-    int root = page_tree_build(preblock, manifest.data, manifest.len);
+    int root = count == 0 ? 0 : page_tree_build(preblock, manifest.data, manifest.len);
     for (uint32_t b = 0; b < count; b++) {
         preblock->pages[preblock->batches[b].root_page].parent = first + (int)b / 125;
     }
@@ -288,11 +291,11 @@ struct chain_preblock *chain_append(struct chain *chain,
     blob_add(&header, leader, 32);
     blob_little(&header, 3 * preblock->index, 8);
     blob_little(&header, 1700000000000 + preblock->index * chain->interval_ms, 8);
-    blob_add(&header, preblock->pages[root].digest, 32);
+    blob_add(&header, count == 0 ? (uint8_t[32]){0} : preblock->pages[root].digest, 32);
     blob_little(&header, count, 4);
     blob_little(&header, transactions, 4);
     blob_little(&header, bytes, 8);
-    blob_little(&header, 0, 8);
+    blob_little(&header, chain->delayed, 8);
     must(header.len == sizeof preblock->header);
     memcpy(preblock->header, header.data, header.len);
     hash(preblock->digest, header.data, header.len);

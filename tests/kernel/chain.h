@@ -13,6 +13,7 @@
 #define CHAIN_PREBLOCKS_MAX 64
 #define CHAIN_BATCHES_MAX   150
 #define CHAIN_ADDRESS_BYTES 20
+#define CHAIN_BRIDGE        0xb7
 
 /* Growing bytes. */
 struct blob {
@@ -69,6 +70,8 @@ struct chain {
     struct blob record; /* the committee record */
     uint8_t genesis[32];
     uint64_t interval_ms; /* between pre-blocks */
+    uint64_t delayed;     /* of those that are appended from now on */
+    uint32_t timeout;     /* of the bridge, whose bytes are all CHAIN_BRIDGE; 0: there is none */
     uint32_t count;
     struct chain_preblock *preblocks; /* [0] is index 1 */
 };

@@ -6,13 +6,12 @@ kernel_rig_dep = declare_dependency(link_with: [kernel_rig_base, kernel_rig],
   dependencies: [rollup_host_dep, sodium, cmocka])
 
 # The same rig around the kernel's C code compiled natively, for the sanitizers and the fuzzer.
-kernel_native = static_library('kernel_native', 'native.c',
-  '../../rollup-kernel/kernel/apply.c', '../../rollup-kernel/kernel/apps/counter.c',
-  '../../rollup-kernel/kernel/apps/log.c', '../../rollup-kernel/kernel/blake2b.c',
-  '../../rollup-kernel/kernel/dsn_kernel.c', '../../rollup-kernel/kernel/inbox.c', '../../rollup-kernel/kernel/apps/run.c',
-  '../../rollup-kernel/kernel/pages.c', '../../rollup-kernel/kernel/settings.c', '../../rollup-kernel/kernel/slots.c',
-  '../../rollup-kernel/kernel/apps/state.c', '../../rollup-kernel/kernel/storage.c',
-  '../../rollup-kernel/kernel/verify.c', c_args: '-Dcheck_failed=kernel_check_failed',
+kernel_native_sources = ['native.c']
+foreach name : ['apply', 'apps/calls', 'apps/counter', 'apps/log', 'apps/outbox', 'apps/run', 'apps/state', 'blake2b', 'bridge',
+    'dsn_kernel', 'inbox', 'pages', 'settings', 'slots', 'storage', 'verify', 'withdrawals']
+  kernel_native_sources += '../../rollup-kernel/kernel/' + name + '.c'
+endforeach
+kernel_native = static_library('kernel_native', kernel_native_sources, c_args: '-Dcheck_failed=kernel_check_failed',
   include_directories: root, dependencies: [common_format_dep])
 kernel_native_rig_dep = declare_dependency(link_with: [kernel_rig_base, kernel_native],
   dependencies: [rollup_host_dep, sodium, cmocka])
@@ -126,6 +125,30 @@ test('kernel_binary', find_program('check_binary.sh'),
 node = find_program('node', required: false)
 test('kernel_node', node.found() ? node : find_program('false'),
   args: [files('run_kernel.mjs'), meson.current_build_dir()], depends: kernel_scenario, suite: 'kernel')
+
+# A kernel with a bridge: compiled, natively, and in the other engine.
+kernel_bank = custom_target('kernel_bank.wasm',
+  output: 'kernel_bank.wasm',
+  depends: libsodium_source,
+  depend_files: [kernel_sources, kernel_headers, common_format_sources, files('bank.c')],
+  env: {'APPLICATION': meson.current_source_dir() / 'bank.c'},
+  command: [build_kernel, '@OUTPUT@', libsodium_directory])
+kernel_bank_library = custom_target('kernel_bank.so', output: 'kernel_bank.so', input: kernel_bank, build_by_default: true,
+  command: [dsn_tool, 'kernel-compile', '--output', '@OUTPUT@', '@INPUT@'])
+bridge_tests = static_library('bridge_tests', 'test_bridge.c', 'bridge_model.c', 'trap.c', include_directories: root,
+  c_args: ['-DKERNEL_BANK="' + kernel_bank.full_path() + '"', '-DKERNEL_BANK_LIBRARY="' + kernel_bank_library.full_path() + '"'])
+bridge_native = static_library('bridge_native', kernel_native_sources, include_directories: root,
+  c_args: ['-Dcheck_failed=kernel_check_failed', '-DAPPLICATION_OWN'])
+test_bridge = executable('test_kernel_bridge', link_whole: bridge_tests, dependencies: kernel_rig_dep)
+test('kernel_bridge', test_bridge, depends: kernel_bank_library, suite: 'kernel', timeout: 600)
+test('kernel_native_bridge',
+  executable('test_kernel_native_bridge', 'bank.c', include_directories: root, c_args: '-Dcheck_failed=native_trap',
+    link_whole: bridge_tests, link_with: [kernel_rig_base, bridge_native], dependencies: [rollup_host_dep, sodium, cmocka]),
+  depends: kernel_bank_library, suite: 'kernel', timeout: 600)
+bridge_scenario = custom_target('bridge_scenario', output: 'bridge.json', depends: kernel_bank_library, build_by_default: true,
+  command: [test_bridge, '@OUTPUT@'])
+test('kernel_node_bridge', node.found() ? node : find_program('false'),
+  args: [files('run_kernel.mjs'), meson.current_build_dir(), 'bridge.json'], depends: bridge_scenario, suite: 'kernel', timeout: 300)
 
 # Small kernels for the machine around kernels.
 wat2wasm = find_program('wat2wasm')

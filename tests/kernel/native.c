@@ -41,6 +41,11 @@ void write_debug(const char *text, uint32_t len)
     active->host->write_debug(active, put(AT_DATA, text, len), len);
 }
 
+int32_t write_output(const void *message, uint32_t len)
+{
+    return (int32_t)active->host->write_output(active, put(AT_DATA, message, len), len);
+}
+
 int32_t store_has(const char *path, uint32_t len)
 {
     return (int32_t)active->host->store_has(active, put(AT_FIRST, path, len), len);
@@ -106,6 +111,14 @@ int32_t reveal_request(const void *request, uint32_t len, void *ret_page, uint32
 int32_t reveal_metadata(void *ret_metadata, uint32_t capacity)
 {
     return take(ret_metadata, AT_DATA, active->host->reveal_metadata(active, AT_DATA, capacity));
+}
+
+_Noreturn void native_trap(const char *file, int line, const char *condition)
+{
+    (void)file;
+    (void)line;
+    (void)condition;
+    longjmp(active->end, ENGINE_TRAPPED);
 }
 
 static int native_entry(struct engine_call *call)

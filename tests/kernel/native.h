@@ -9,6 +9,9 @@
 /* What rigs run instead of the compiled kernel; NULL: the compiled kernel (rig_wasm.c). */
 extern engine_entry *const rig_entry;
 
+/* check_failed of an application that is compiled natively. */
+_Noreturn void native_trap(const char *file, int line, const char *condition);
+
 /* Makes a machine run `entry` as long as its kernel does not change. */
 void native_attach(struct pvm *pvm, engine_entry *entry);
 

@@ -1,4 +1,4 @@
-// run_kernel.mjs FIXTURE_DIRECTORY: runs the packed kernel on the scenario in node's WebAssembly, with a host
+// run_kernel.mjs FIXTURE_DIRECTORY [SCENARIO]: runs the packed kernel on the scenario in node's WebAssembly, with a host
 // of its own (a flat map of paths), and compares the final durable state with what the C host library and the
 // model came to. Prints instruction counts when the kernel counts them (kernel-cost).
 import { readFileSync } from 'node:fs';
@@ -98,6 +98,7 @@ export class Machine {
         this.next++;
         return length;
       },
+      write_output: () => 0, // no scenario fills the outbox
       write_debug: (at, length) => {
         this.debug += Buffer.from(this.memory(at, length)).toString('latin1');
       },
@@ -150,7 +151,8 @@ export class Machine {
     const internal = (tag, length) => Uint8Array.from({ length }, (_, i) => (i === 1 ? tag : 0));
     this.level = level;
     this.next = 0;
-    this.inbox = [internal(1, 2), internal(3, 42), ...payloads.map((p) => Uint8Array.from([1, ...p])), internal(2, 2)];
+    const messages = payloads.map((p) => p.internal ?? Uint8Array.from([1, ...p]));
+    this.inbox = [internal(1, 2), internal(3, 42), ...messages, internal(2, 2)];
     for (let reboots = 0; ; reboots++) {
       this.storage.values.delete(REBOOT);
       try {
@@ -163,16 +165,17 @@ export class Machine {
   }
 }
 
-export function loadFixture(directory) {
-  const scenario = JSON.parse(readFileSync(join(directory, 'scenario.json'), 'utf8'));
-  const levels = scenario.levels.map((level) => level.map((hex) => Buffer.from(hex, 'hex')));
+export function loadFixture(directory, name = 'scenario.json') {
+  const scenario = JSON.parse(readFileSync(join(directory, name), 'utf8'));
+  const read = (hex) => (hex.startsWith('internal ') ? { internal: read(hex.slice(9)) } : Buffer.from(hex, 'hex'));
+  const levels = scenario.levels.map((level) => level.map(read));
   return { ...scenario, levels, address: Buffer.from(scenario.address, 'hex') };
 }
 
 function main() {
   const directory = process.argv[2];
-  const { address, levels, state, applied } = loadFixture(directory);
-  const machine = new Machine(readFileSync(join(directory, 'kernel.wasm')), address);
+  const { address, levels, state, applied, kernel } = loadFixture(directory, process.argv[3]);
+  const machine = new Machine(kernel ? Buffer.from(kernel, 'hex') : readFileSync(join(directory, 'kernel.wasm')), address);
   levels.forEach((payloads, i) => machine.runLevel(100 + i, payloads));
 
   const expected = new Storage();

@@ -62,7 +62,11 @@ static void trapping_save(void)
     inner->save();
 }
 
-const struct application application_log = {trapping_init_log, trapping_apply, trapping_end_block,
-                                            trapping_save};
-const struct application application_counter = {trapping_init_counter, trapping_apply,
-                                                trapping_end_block, trapping_save};
+const struct application application_log = {.init = trapping_init_log,
+                                            .apply = trapping_apply,
+                                            .end_block = trapping_end_block,
+                                            .save = trapping_save};
+const struct application application_counter = {.init = trapping_init_counter,
+                                                .apply = trapping_apply,
+                                                .end_block = trapping_end_block,
+                                                .save = trapping_save};

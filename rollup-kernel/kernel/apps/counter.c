@@ -38,5 +38,7 @@ static void counter_end_block(const struct preblock *preblock)
     storage_write_u64("/counter", state_get_u64("counter", NO_KEY));
 }
 
-const struct application application_counter = {counter_init, counter_apply, counter_end_block,
-                                                counter_save};
+const struct application application_counter = {.init = counter_init,
+                                                .apply = counter_apply,
+                                                .end_block = counter_end_block,
+                                                .save = counter_save};

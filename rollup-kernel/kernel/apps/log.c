@@ -74,17 +74,18 @@ static void log_end_block(const struct preblock *preblock)
     state_get("root", NO_KEY, root.bytes, sizeof root.bytes);
     blake2b_init(&hash);
     blake2b_update(&hash, root.bytes, sizeof root.bytes);
-    path_set(&path, "/blocks");
-    path_add_number(&path, preblock->index);
+    path_set_item(&path, "/blocks", preblock->index);
     storage_delete(&path); /* of a step that trapped */
     log_write_block(&path, &hash);
     blake2b_final(&root, &hash);
     state_put("root", NO_KEY, root.bytes, sizeof root.bytes);
 
     if (log_keep == 0 || preblock->index <= log_keep) return;
-    path_set(&path, "/blocks");
-    path_add_number(&path, preblock->index - log_keep);
+    path_set_item(&path, "/blocks", preblock->index - log_keep);
     storage_delete(&path);
 }
 
-const struct application application_log = {log_init, log_apply, log_end_block, log_save};
+const struct application application_log = {.init = log_init,
+                                            .apply = log_apply,
+                                            .end_block = log_end_block,
+                                            .save = log_save};

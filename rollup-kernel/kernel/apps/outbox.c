@@ -1,13 +1,13 @@
 #include "rollup-kernel/kernel/apps/outbox.h"
 
 #include "rollup-kernel/application/application.h"
+#include "rollup-kernel/kernel/dsn_kernel.h"
 #include "rollup-kernel/kernel/host.h"
 #include "rollup-kernel/kernel/storage.h"
 
 static void message_path(struct path *ret_path, uint64_t number)
 {
-    path_set(ret_path, "/out");
-    path_add_number(ret_path, number);
+    path_set_item(ret_path, "/out", number);
 }
 
 void outbox_add(const void *message, uint32_t len)
@@ -21,6 +21,11 @@ void outbox_add(const void *message, uint32_t len)
     storage_delete(&path); /* of a step that was undone */
     storage_write_at(&path, 0, message, len);
     storage_write_u64("/stage/out", number);
+}
+
+bool withdraw(const uint8_t address[L1_ADDRESS_BYTES], uint64_t mutez)
+{
+    return dsn_withdraw(address, &mutez);
 }
 
 void outbox_send(void)

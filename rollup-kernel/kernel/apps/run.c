@@ -39,11 +39,17 @@ static const struct application *start_application(void)
     return chosen;
 }
 
-static void apply(const struct application *chosen, const struct dsn_item *item)
+static void apply(const struct application *chosen,
+                  enum dsn_event event,
+                  const struct dsn_item *item)
 {
-    const struct application_context context = {item->preblock, item->batch, item->transaction};
+    const struct application_context context = {item->preblock, item->batch, item->transaction,
+                                                item->source};
 
-    if (item->len > 0) {
+    if (event == DSN_DEPOSIT) {
+        CHECK(chosen->deposit != NULL);
+        chosen->deposit((struct bytes){item->data, item->len}, item->mutez, &context);
+    } else if (event != DSN_END_PREBLOCK) {
         chosen->apply((struct bytes){item->data, item->len}, &context);
     } else if (chosen->end_block != NULL) {
         chosen->end_block(item->preblock);
@@ -61,7 +67,7 @@ static bool run(void)
 
     if (!is_first) chosen = start_application();
     while ((event = dsn_next(&item)) >= DSN_TRANSACTION)
-        apply(chosen, &item);
+        apply(chosen, event, &item);
 #ifdef APPLICATION_OWN
     if (is_first) outbox_send();
 #endif

@@ -1,0 +1,157 @@
+#include "rollup-kernel/kernel/bridge.h"
+
+#include "rollup-kernel/kernel/host.h"
+#include "rollup-kernel/kernel/storage.h"
+#include "rollup-kernel/kernel/withdrawals.h"
+
+/* Behind the Micheline of a transfer. */
+struct route {
+    uint8_t sender[L1_HASH_BYTES];
+    uint8_t source[L1_ACCOUNT_BYTES];
+    uint8_t destination[L1_HASH_BYTES];
+};
+
+/* /state/bridge, as it is stored. */
+static struct {
+    uint64_t items;
+    uint64_t forcings;
+    struct preblock header;
+} done;
+
+static struct forcing forcing; /* the next one; `until` 0: none */
+
+struct config_bridge bridge;
+bool bridge_is_set;
+
+static void read_forcing(void)
+{
+    struct path path;
+
+    forcing.until = 0;
+    path_set_item(&path, "/forced", done.forcings + 1);
+    if (done.forcings < storage_read_u64("/forced"))
+        storage_read_at(&path, 0, &forcing, sizeof forcing);
+}
+
+void bridge_open(void)
+{
+    bridge_is_set = storage_read("/bridge", &bridge, sizeof bridge) > 0;
+    if (!bridge_is_set) return;
+    memset(&done, 0, sizeof done);
+    storage_read("/state/bridge", &done, sizeof done);
+    read_forcing();
+}
+
+bool bridge_take(struct bytes transfer, const uint8_t *rollup, int32_t level)
+{
+    struct path path;
+
+    if (transfer.len < sizeof(struct route)) return false;
+    const uint32_t len = (uint32_t)(transfer.len - sizeof(struct route));
+    const struct route *route = (const struct route *)(transfer.data + len);
+    if (memcmp(route->destination, rollup, L1_HASH_BYTES) != 0) return false;
+    if (memcmp(route->sender, bridge.contract, L1_HASH_BYTES) != 0) return false;
+
+    const uint64_t number = storage_read_u64("/log") + 1;
+    path_set_item(&path, "/log", number);
+    storage_delete(&path); /* of a run that trapped */
+    storage_write_at(&path, 0, &level, sizeof level);
+    storage_write_at(&path, sizeof level, route->source, sizeof route->source);
+    storage_write_at(&path, sizeof level + sizeof route->source, transfer.data, len);
+    storage_write_u64("/log", number);
+    return true;
+}
+
+void bridge_force(struct forcing *here, uint64_t delayed, int32_t level)
+{
+    struct path path;
+    int32_t came = level;
+
+    here->from = done.items;
+    here->until = storage_read_u64("/log");
+    if (bridge.timeout == 0 || forcing.until > 0 || here->until == here->from) return;
+    path_set_item(&path, "/log", done.items + 1);
+    storage_read_at(&path, 0, &came, sizeof came);
+    if ((uint64_t)(level - came) <= (uint64_t)bridge.timeout << (delayed > done.items)) return;
+
+    /* What trapped at the cursor did so before these items: it is tried anew. */
+    path_set(&path, "/run");
+    if (storage_has(&path)) storage_write_at(&path, 0, "", 1);
+    path_set_item(&path, "/forced", done.forcings + 1);
+    storage_write_at(&path, 0, here, sizeof *here);
+    storage_write_u64("/forced", done.forcings + 1);
+    forcing = *here;
+    debug_number("forced", here->until);
+}
+
+uint64_t bridge_done(void)
+{
+    return done.items;
+}
+
+bool bridge_has_forcing(void)
+{
+    return forcing.until > 0;
+}
+
+bool bridge_is_forced(uint64_t index, uint32_t batch, uint32_t transaction)
+{
+    return done.items < forcing.until && done.items >= forcing.from && index == forcing.index &&
+           batch == forcing.batch && transaction == forcing.transaction;
+}
+
+void bridge_set_header(const struct preblock *preblock)
+{
+    done.header = *preblock;
+}
+
+enum dsn_event bridge_read(struct dsn_item *ret_item, uint8_t *memory)
+{
+    struct path path;
+
+    path_set_item(&path, "/log", done.items + 1);
+    struct reader reader =
+        reader_make(memory, storage_read_at(&path, 0, memory, HOST_MESSAGE_BYTES_MAX));
+    reader_u32(&reader); /* the level, which no application may see */
+    ret_item->source = reader_view(&reader, L1_ACCOUNT_BYTES).data;
+    const uint16_t side = reader_u16(&reader);
+    if (side == MICHELINE_RIGHT) micheline_expect(&reader, MICHELINE_PAIR);
+    const struct bytes data = micheline_read_list(&reader, MICHELINE_BYTES);
+    if (side == MICHELINE_RIGHT) ret_item->mutez = micheline_read_ticket(&reader, bridge.contract);
+    ret_item->data = data.data;
+    ret_item->len = (uint32_t)data.len;
+    ret_item->number = done.items + 1;
+    ret_item->preblock = &done.header;
+
+    if (!reader_done(&reader)) return DSN_IDLE;
+    if (side != MICHELINE_RIGHT)
+        return side == MICHELINE_LEFT && data.len > 0 ? DSN_FORCED : DSN_IDLE;
+    withdrawals_fund(ret_item->mutez);
+    return DSN_DEPOSIT;
+}
+
+void bridge_keep_fault(void)
+{
+    struct path item, fault;
+
+    path_set_item(&item, "/log", done.items + 1);
+    path_set_item(&fault, "/fault/log", done.items + 1);
+    store_copy(item.text, item.len, fault.text, fault.len);
+}
+
+void bridge_advance(void)
+{
+    struct path path;
+
+    done.items++;
+    path_set_item(&path, "/log", u64_minus(done.items, BRIDGE_ITEMS_KEPT));
+    storage_delete(&path);
+    if (done.items != forcing.until) return;
+    done.forcings++;
+    read_forcing();
+}
+
+void bridge_save(void)
+{
+    storage_write("/stage/bridge", &done, sizeof done);
+}

@@ -1,0 +1,81 @@
+/* The way in from L1: deposits and forced transactions, which one contract sends.
+ *
+ *   /log        u64: how many items came                 /log/N      level u32 LE | source 21 | Micheline, as it came
+ *   /forced     u64: how often the timeout struck        /forced/N   struct forcing
+ *
+ * The first run of a level only writes them down: nobody can send a deposit again. They are applied in the order of the log,
+ * each at one of two places:
+ *
+ *   ordered   before the batches of the first pre-block whose `delayed` reaches it. A header that names more items than
+ *             there are is not accepted, so a quorum cannot make one up.
+ *   forced    where the cursor is when the oldest item has waited T levels without such a header, or 2T with one whose turn
+ *             does not come. The place is written down, and that is what applying goes by: a state ahead of L1 that is given
+ *             both lists comes to the same.
+ *
+ * docs/rollup.md, "The bridge". */
+#ifndef KERNEL_BRIDGE_H
+#define KERNEL_BRIDGE_H
+
+#include "rollup-kernel/kernel/config.h"
+#include "rollup-kernel/kernel/dsn_kernel.h"
+
+/* An item goes when so many later ones are applied: others read it from finalized blocks. */
+#define BRIDGE_ITEMS_KEPT 4096u
+
+/* As stored, little-endian: with `from` items done and the cursor at this place, the log is applied up to `until`. */
+struct forcing {
+    uint64_t index; /* of the last applied pre-block */
+    uint32_t batch;
+    uint32_t transaction;
+    uint64_t from;
+    uint64_t until;
+};
+
+/* What /bridge holds. */
+extern struct config_bridge bridge;
+extern bool bridge_is_set;
+
+/* The applications of the plain kernel have no money, and it is smaller without. */
+#ifdef APPLICATION_OWN
+#define HAS_BRIDGE bridge_is_set
+#else
+#define HAS_BRIDGE false
+#endif
+
+/* First in each run. All else is for a kernel that HAS_BRIDGE. */
+void bridge_open(void);
+
+/* ---- the first run ---------------------------------------------------------------------------- */
+
+/* A transfer of a contract, behind its two bytes of kind. True when it was the bridge's, to this rollup. */
+bool bridge_take(struct bytes transfer, const uint8_t *rollup, int32_t level);
+
+/* Forces the log at the place in `here`, if its oldest item is overdue. `delayed` is of the last accepted header. */
+void bridge_force(struct forcing *here, uint64_t delayed, int32_t level);
+
+/* ---- applying --------------------------------------------------------------------------------- */
+
+uint64_t bridge_done(void);    /* items */
+bool bridge_has_forcing(void); /* that is not done */
+
+/* True when the next item is forced at this place of the cursor. */
+bool bridge_is_forced(uint64_t index, uint32_t batch, uint32_t transaction);
+
+/* The header that items are applied under: the last one that the application saw, all zero before the first. Time never goes
+ * back that way, and does not depend on which headers happen to be accepted. */
+void bridge_set_header(const struct preblock *preblock);
+
+/* In a step: the next item, read into `memory` of an inbox message's size. DSN_DEPOSIT, DSN_FORCED, or DSN_IDLE when it is
+ * neither. */
+enum dsn_event bridge_read(struct dsn_item *ret_item, uint8_t *memory);
+
+/* The next item cannot be applied: it is kept as /fault/log/N. */
+void bridge_keep_fault(void);
+
+/* It is done with, one way or the other. */
+void bridge_advance(void);
+
+/* Before each step is committed. */
+void bridge_save(void);
+
+#endif

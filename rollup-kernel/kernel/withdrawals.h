@@ -1,0 +1,37 @@
+/* The way out to L1: tickets go back to the bridge, which credits the receivers. dsn_withdraw is here.
+ *
+ *   /state/locked              u64: mutez that were deposited and not withdrawn. More is never sent: L1 would refuse the
+ *                              message, with the others in it
+ *   /state/withdrawals         u64: how many there are; part of the state, so a step that is redone writes the same again
+ *   /withdrawals/N             address 22 | mutez u64 LE
+ *   /withdrawals/N/message     struct withdrawals_message, of the one that begins with N
+ *   /withdrawals               u64: how many have left
+ *
+ * What a message holds is fixed before it leaves and never changes, and the bridge pays the message of a first number once.
+ * So it may leave again, after a trap or when L1 has let it expire: none is lost, and none is paid twice. */
+#ifndef KERNEL_WITHDRAWALS_H
+#define KERNEL_WITHDRAWALS_H
+
+#include "common/format/format.h"
+
+#define WITHDRAWALS_PER_MESSAGE 16u
+
+/* Messages that are sent again (config.h) in one level: the outbox stays free for new ones. */
+#define WITHDRAWALS_AGAIN_PER_LEVEL 10u
+
+/* As stored, little-endian. */
+struct withdrawals_message {
+    uint32_t count;
+    int32_t level;  /* of the outbox that it was put into last, */
+    uint32_t index; /* and its place there, unless the kernel had put others before ours */
+};
+
+/* In the step of a deposit. */
+void withdrawals_fund(uint64_t mutez);
+
+/* In the first run of a level: at its beginning; for the body of a message 06; at its end, as far as the outbox has room. */
+void withdrawals_begin_level(int32_t level);
+void withdrawals_send_again(struct bytes body);
+void withdrawals_send(void);
+
+#endif

@@ -1,0 +1,196 @@
+#!/usr/bin/env python3
+"""A rollup with a bridge (the application tests/kernel/bank.c), a committee of four, and an L1 that undoes blocks.
+
+An honest committee orders a deposit, though it is idle. Then it censors one user, who forces a withdrawal, among fake transfers and
+restarts: it is applied at the level that the manual says, and the state ahead of L1 comes to the same. So does one when the
+committee is gone."""
+
+import json
+import os
+import urllib.error
+import urllib.request
+
+from harness import EXPORT, TRANSACTIONS, Cluster, check, free_port_base, main, step, until
+from observer import Observer
+
+BRIDGE = "KT18amZmM5W7qDWVt2pH6uj7sCEd3kbzLrHT"  # all its bytes are 0
+USER = "tz1KqTpEZ7Yob7QbPE4Hy4Wo8fHG8LhKxZSx"
+TIMEOUT = 50
+
+
+def ask(url, body=None):
+    """(status, text); (0, "") when nobody answers."""
+    try:
+        with urllib.request.urlopen(url, None if body is None else json.dumps(body).encode(), timeout=60) as reply:
+            return reply.status, reply.read().decode().strip()
+    except urllib.error.HTTPError as error:
+        return error.code, error.read().decode()
+    except OSError:
+        return 0, ""
+
+
+class Rollup:
+    """dsn-rollup, originated by an installer."""
+
+    def __init__(self, cluster, timeout, *packing):
+        self.cluster, self.process = cluster, None
+        self.port = free_port_base(2)
+        self.url = f"http://127.0.0.1:{self.port}"
+        self.kernel = cluster.directory / "packed.wasm"
+        cluster.run(cluster.tool("dsn"), "pack-kernel", "--kernel", cluster.build / "tests/kernel/kernel_bank.wasm", "--committee",
+                    cluster.committee, "--application", "own", "--bridge", BRIDGE, "--bridge-timeout", timeout, "--output", self.kernel,
+                    "--installer", cluster.directory / "pages", *packing)
+
+    def start(self, *flags):
+        home = self.cluster.directory
+        self.process = self.cluster.spawn(
+            [self.cluster.build / "rollup-kernel/dsn-rollup", "--kernel", home / "pages/installer.wasm", "--preimages", home / "pages",
+             "--data-dir", home / "rollup", "--rpc-port", self.port, *flags], "rollup")
+        until(lambda: self.value("/bridge"), 120, lambda: f"the rollup runs: {self.process.tail()}")
+
+    def get(self, path):
+        code, text = ask(self.url + path)
+        return json.loads(text) if code == 200 else None
+
+    def value(self, key, block="finalized"):
+        return bytes.fromhex(self.get(f"/global/block/{block}/durable/wasm_2_0_0/value?key={key}") or "")
+
+    def number(self, key, block="finalized"):
+        return int.from_bytes(self.value(key, block), "big")
+
+    def dsn(self, *words, code=0):
+        done = self.cluster.run(self.cluster.tool("dsn"), "bridge", "--rollup-node-url", self.url, "--source", USER, *words, code=code)
+        return (done.stdout + done.stderr).strip()
+
+    def withdrawal(self, mutez, receiver=USER):
+        return b"w".hex() + self.dsn("address", receiver) + mutez.to_bytes(8, "little").hex()
+
+
+class World:
+    def __init__(self, cluster, args):
+        self.cluster, self.sequencer = cluster, None
+        slots = ["--mode", "dal", "--publishers", USER, "--slots", "0-6"] if args.slow == 1 else []
+        self.rollup = Rollup(cluster, TIMEOUT, *slots)
+        self.l1 = ["--block-time", "300ms", "--faults", "reorg=10%:2"]
+        self.url = f"http://127.0.0.1:{self.rollup.port + 1}"
+        self.key = cluster.directory / "user.key"
+        self.user = cluster.run(cluster.tool("dsn"), "keygen", "--output", self.key).stdout.strip()
+
+    def start_sequencer(self):
+        cluster = self.cluster
+        self.sequencer = cluster.spawn(
+            [cluster.build / "sequencer/dsn-sequencer", "--committee", cluster.committee, "--kernel", self.rollup.kernel, "--data-dir",
+             cluster.directory / "rollup", "--rollup-node-url", self.rollup.url, "--rpc-port", self.rollup.port + 1,
+             "--primary-node-url", cluster.url(1, EXPORT), "--worker-node-url", cluster.url(1, TRANSACTIONS)], "sequencer")
+        until(lambda: self.ahead("/index"), 120, lambda: f"there is a state ahead of L1: {self.sequencer.tail()}")
+
+    def ahead(self, path, where="value"):
+        code, text = ask(f"{self.url}/state/{where}?path={path}")
+        return text if code == 200 else None
+
+    def status(self):
+        return json.loads(ask(self.url + "/status")[1])
+
+    def call(self, data, code=0):
+        return self.cluster.run(self.cluster.tool("dsn"), "call", "--sequencer-url", self.url, "--sign-key", self.key, data, code=code)
+
+    def agree(self, what, withdrawals):
+        paths = ["/state/app/trace", "/state/cursor", "/state/bridge", "/state/locked"]
+        until(lambda: self.rollup.number("/state/withdrawals") == withdrawals and
+              all(self.ahead(path) is not None and self.ahead(path) == self.ahead(path, "final") for path in paths), 90,
+              lambda: f"{what}: both states are equal: {self.status()} {self.sequencer.tail()}")
+        check(self.status()["divergences_total"] == 0, f"{what}: {self.sequencer.tail()}")
+        step(f"{what}: equal after {self.rollup.number('/state/app/count')} events")
+
+
+def an_honest_committee_orders(world):
+    rollup = world.rollup
+    rollup.dsn("deposit", "10", world.user)
+    until(lambda: world.cluster.metric(1, "dsn_bridge_items_ordered") == 1, 60, "the idle committee orders the deposit")
+    world.call(rollup.withdrawal(1_000_000))
+    rollup.dsn("force", "--sign-key", world.key, rollup.withdrawal(2_000_000))
+    until(lambda: world.cluster.metric(1, "dsn_bridge_items_ordered") == 2, 60, "and a forced transaction")
+    world.agree("ordered", 2)
+    read = ask(world.url + "/", {"jsonrpc": "2.0", "id": 1, "method": "sequencer_read", "params": [1, 1]})[1]
+    check(json.loads(read)["result"][0]["transactions"] == [], f"the first pre-block has no transactions: {read}")
+
+
+def traffic(world, address):
+    """Others are served; what traps depends on the order. Other contracts play the bridge."""
+    ask(world.url + "/broadcast", {"data": (b"o" if os.urandom(1)[0] < 80 else b"x").hex()})
+    for _ in range(20):
+        fake = bytes.fromhex("000005050a0000000178") + os.urandom(20) + bytes(21) + address
+        check(ask(world.rollup.url + "/l1/transfer", {"data": fake.hex()})[0] == 200, "L1 takes a transfer")
+
+
+def a_censor_delays(world):
+    cluster, rollup = world.cluster, world.rollup
+    cluster.kill9(1, 2, 3, 4)
+    cluster.start_all("--test-censor", world.user)
+    until(lambda: "censored" in world.call(rollup.withdrawal(1), code=1).stderr, 30, "the user is refused")
+    rollup.dsn("force", "--sign-key", world.key, rollup.withdrawal(3_000_000))
+    for junk in range(100):
+        ask(rollup.url + "/l1/force", {"source": USER, "data": (b"tox"[junk % 3:] * 300).hex()})
+    until(lambda: rollup.number("/log") == 103, 60, "L1 has them for good")
+    came = int.from_bytes(rollup.value("/log/3")[:4], "little")
+    address = unbase58(rollup.get("/global/smart_rollup_address"))
+    traffic(world, address)
+    rollup.process.kill()
+    world.sequencer.kill()
+    rollup.start(*world.l1)
+    world.start_sequencer()
+    early = int(world.ahead("/state/withdrawals"), 16) == 2
+    until(lambda: traffic(world, address) or rollup.number("/state/withdrawals") == 3, 120, "the withdrawal is forced")
+    counts = [rollup.number("/state/withdrawals", came + TIMEOUT + more) for more in (0, 1)]
+    check(counts == [2, 3], f"applied T + 1 levels after it came: {counts}")
+    until(lambda: traffic(world, address) or world.ahead("/state/withdrawals") == f"{3:016x}", 60, "and ahead of L1")
+    step(f"came at level {came}, forced at {came + TIMEOUT + 1}, ahead of L1 by {world.status()['level']}")
+    world.agree("censored", 3)
+    check(world.status()["rewinds_total"] == early and rollup.number("/log") == 103, f"it went back once: {world.status()}")
+
+
+def unbase58(text):
+    """The 20 bytes of an address."""
+    number = 0
+    for letter in text:
+        number = 58 * number + "123456789ABCDEFGHJKLMNPQRSTUVWXYZabcdefghijkmnopqrstuvwxyz".index(letter)
+    return number.to_bytes(27, "big")[3:23]
+
+
+def readers_follow(world):
+    cluster = world.cluster
+    cluster.kill9(1, 2, 3, 4)
+    cluster.start_all("--bridge-node-url", world.rollup.url)
+    observer = Observer(cluster, "observer", cluster.base)
+    until(lambda: observer.last() > 0 and observer.get(f"/v1/preblocks/{observer.last()}")["delayed"] == 103, 60, "all is ordered at last")
+    cluster.verify(2).reach(observer.last())
+    until(lambda: world.rollup.number("/index") == observer.last(), 60, "later headers find the items done")
+    world.agree("honest again", 3)
+
+
+def nobody_is_needed(world):
+    rollup = world.rollup
+    world.cluster.kill9(1, 2, 3, 4)
+    rollup.dsn("force", "--sign-key", world.key, rollup.withdrawal(4_000_000))
+    world.agree("no committee", 4)
+    check(rollup.get("/admin/faults")["counts"]["reorgs"] > 0, "no block was undone")
+    urllib.request.urlopen(rollup.url + "/admin/faults", b"", timeout=60).close()
+    until(lambda: rollup.dsn("withdrawals").count("executable") == 4, 60, lambda: rollup.dsn("withdrawals"))
+    rollup.dsn("execute")
+    check(rollup.dsn("claim") == "10 tez claimed", "all that went in has come out")
+
+
+def test(args, directory, clusters):
+    cluster = Cluster(directory, args.build, count=4)
+    clusters.append(cluster)
+    cluster.make_committee()
+    world = World(cluster, args)
+    world.rollup.start(*world.l1)
+    cluster.start_all("--init", "--bridge-node-url", world.rollup.url)
+    world.start_sequencer()
+    for part in an_honest_committee_orders, a_censor_delays, readers_follow, nobody_is_needed:
+        part(world)
+
+
+if __name__ == "__main__":
+    main(__doc__, test)
