@@ -20,7 +20,7 @@
 /* Bytes of one certificate with key and length; at most SUBDAG_CERTIFICATE_BYTES_MAX. */
 size_t subdag_certificate_bytes(const struct certificate *certificate);
 #define SUBDAG_CERTIFICATE_BYTES_MAX \
-    (68u + HEADER_BATCHES_MAX * 54u + AUTHORITIES_MAX * (34u + 65u) + VOTE_PATHS_BYTES_MAX)
+    (81u + HEADER_BATCHES_MAX * 54u + AUTHORITIES_MAX * (34u + 65u) + VOTE_PATHS_BYTES_MAX)
 
 /* Upper bound for everything but the certificates: `vertices` payloads that hold `batches` batches
  * of `bytes` bytes together. */

@@ -172,14 +172,14 @@ static void check(struct sequencer *sequencer)
 {
     const struct optimistic *optimistic = sequencer->optimistic;
     const uint64_t forcings = optimistic_log(optimistic).forcings;
-    const bool waits = optimistic_log_done(optimistic).forcings < forcings;
+    const bool waits = optimistic_is_redoing(optimistic);
     const uint64_t at = optimistic_progress(optimistic);
 
     sequencer->stuck_heads = waits && at == sequencer->stuck_at ? sequencer->stuck_heads + 1 : 0;
     sequencer->stuck_at = at;
     if (sequencer->stuck_heads == STUCK_HEADS_MAX) {
-        log_warn(
-            "optimistic: no pre-blocks lead to the forced items; reading the rollup's state again");
+        log_warn("optimistic: the members do not give pre-blocks again; reading the rollup's state "
+                 "again");
         drop_optimistic(sequencer, "L1 has forced items");
     } else if (forcings == sequencer->state.forcings &&
                optimistic_compare(optimistic, &sequencer->state) == OPTIMISTIC_DIFFERENT) {

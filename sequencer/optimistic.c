@@ -247,6 +247,7 @@ static void start_machine(struct optimistic *optimistic, struct durable *durable
 {
     /* What the rollup's nodes will have once they go on, if they should ever end. */
     struct pvm_options machine = {.origination_level = 0, .slow_vm_fallback = true};
+    const struct prefixed run = path_of(optimistic->options.prefix, "/run");
 
     while (optimistic->count > 0)
         da_preblock_free(optimistic->queue[--optimistic->count]);
@@ -254,6 +255,9 @@ static void start_machine(struct optimistic *optimistic, struct durable *durable
     optimistic->begun = optimistic->in_level = false;
     memset(optimistic->cursors, 0, sizeof optimistic->cursors);
     memcpy(machine.address, optimistic->options.address, sizeof machine.address);
+    /* What trapped at the cursor is tried anew, as on L1 when items are forced in before it. */
+    if (durable_has(durable, durable_path(run.text)) > 0)
+        durable_set(durable, durable_path(run.text), (struct bytes){(const uint8_t *)"", 1});
     pvm_close(optimistic->pvm);
     optimistic->pvm = pvm_new(&machine, optimistic->options.engine, durable);
     optimistic->given = machine_index(optimistic);
@@ -390,6 +394,12 @@ uint64_t optimistic_given(const struct optimistic *optimistic)
     return optimistic->given;
 }
 
+bool optimistic_is_redoing(const struct optimistic *optimistic)
+{
+    return optimistic_log_done(optimistic).forcings < optimistic_log(optimistic).forcings ||
+           machine_index(optimistic) < optimistic->applied;
+}
+
 uint64_t optimistic_progress(const struct optimistic *optimistic)
 {
     const struct rollup_log done = optimistic_log_done(optimistic);
@@ -399,8 +409,9 @@ uint64_t optimistic_progress(const struct optimistic *optimistic)
     (void)snprintf(name, sizeof name, "/forced/%llu", (unsigned long long)done.forcings + 1);
     (void)read_value(&forcing, pvm_durable(optimistic->pvm), optimistic->options.prefix, name);
     struct reader place = reader_make(forcing.data, forcing.len);
-    return machine_index(optimistic) > reader_u64(&place) ? 0
-                                                          : machine_index(optimistic) + done.items;
+    return forcing.len > 0 && machine_index(optimistic) > reader_u64(&place)
+               ? 0
+               : machine_index(optimistic) + done.items;
 }
 
 /* A copy may have begun the pre-block after its last one. Between two runs it is as good as between two levels. */

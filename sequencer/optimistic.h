@@ -61,7 +61,8 @@ struct rollup_log optimistic_log_done(const struct optimistic *optimistic);
 bool optimistic_add_log(struct optimistic *optimistic, const struct durable *news);
 uint64_t optimistic_given(const struct optimistic *optimistic);
 
-/* Rises as long as the machine comes nearer to the end of the next forced items. */
+/* True until the view has what was forced; and a number that rises as long as the machine comes nearer to that. */
+bool optimistic_is_redoing(const struct optimistic *optimistic);
 uint64_t optimistic_progress(const struct optimistic *optimistic);
 
 /* A finalized block has applied this pre-block, and all that was forced until then is given. */

@@ -39,6 +39,7 @@ struct copy {
     rollup_copy_done *done;
     void *context;
     struct durable *durable;
+    const char *prefix; /* of what the kernel keeps of the network */
     struct task *tasks; /* waiting */
     uint32_t calls;
     uint64_t paths;
@@ -66,8 +67,10 @@ static void add_task(struct copy *copy, const char *parent, const char *name, bo
     copy->tasks = task;
 }
 
-static bool is_list(const char *path)
+static bool is_list(const struct copy *copy, const char *path)
 {
+    if (strncmp(path, copy->prefix, strlen(copy->prefix)) != 0) return false;
+    path += strlen(copy->prefix);
     for (size_t i = 0; i < sizeof lists / sizeof lists[0]; i++) {
         if (strcmp(path, lists[i]) == 0) return true;
     }
@@ -120,7 +123,9 @@ static void take_subkeys(struct copy *copy, const char *path, const json_t *json
     {
         const char *text = json_string_value(name);
         if (text == NULL) continue;
-        add_task(copy, path, text, text[0] == '\0' || is_list(path));
+        if (strcmp(path, copy->prefix) == 0 && strcmp(text, "withdrawals") == 0)
+            continue; /* all there ever were, and of no use here */
+        add_task(copy, path, text, text[0] == '\0' || is_list(copy, path));
     }
 }
 
@@ -176,6 +181,7 @@ void rollup_copy(struct rollup_client *client,
     *copy = (struct copy){.client = client, .done = done, .context = context};
     memcpy(copy->hash, hash, strlen(hash) + 1);
     copy->durable = durable_new();
+    copy->prefix = paths->count > 0 ? paths->items[0] : "";
     for (size_t i = 0; i < (paths->count > 0 ? 1 : sizeof roots / sizeof roots[0]); i++)
         add_task(copy, roots[i], "", false);
     for (size_t i = 0; i < paths->count; i++)

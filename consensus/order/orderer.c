@@ -198,6 +198,7 @@ void orderer_order(struct orderer *orderer,
     /* What is ordered names a quorum of the round before. */
     if (encoder.vertices > 0) head.weak = orderer_find_weak(orderer, dag, head.round);
     orderer_update_schedule(orderer, &delta, &head);
+    if (head.round % orderer->options.window == 0) reports_forget(&orderer->reports);
     head.reports = orderer->reports;
     head.excluded = orderer->schedule.excluded;
 

@@ -32,6 +32,11 @@ void reports_add(struct reports *reports,
     }
 }
 
+void reports_forget(struct reports *reports)
+{
+    memset(reports->highest, 0, sizeof reports->highest);
+}
+
 void reports_encode(struct writer *writer, const struct reports *reports)
 {
     if (reports->members == 0) return;

@@ -8,7 +8,7 @@
 
 #include "common/format/format.h"
 
-/* Begins zero-filled; nothing in it ever falls. */
+/* Begins zero-filled; `delayed` never falls. */
 struct reports {
     uint64_t delayed;
     uint32_t members; /* of the committee; 0 until the first report */
@@ -20,6 +20,9 @@ void reports_add(struct reports *reports,
                  const struct committee *committee,
                  authority_t author,
                  uint64_t report);
+
+/* Now and then: a member that erred once is not faulty for ever. Who still has news says it again. */
+void reports_forget(struct reports *reports);
 
 /* True when this report would tell the order something. */
 bool reports_is_news(const struct reports *reports, authority_t author, uint64_t report);

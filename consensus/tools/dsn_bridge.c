@@ -32,8 +32,7 @@ struct bridge_settings {
 static const struct config_field fields[] = {
     {"rollup_node_url", CONFIG_STRING, FIELD(rollup_node_url), "http://127.0.0.1:8932", 0, 0, NULL,
      "a node of the rollup", 0},
-    {"source", CONFIG_STRING, FIELD(source), "", 0, 0, NULL, "account on L1 that pays, or claims",
-     0},
+    {"source", CONFIG_STRING, FIELD(source), "", 0, 0, NULL, "account on L1 that pays", 0},
     {"octez_client", CONFIG_STRING, FIELD(octez_client), "", 0, 0, NULL,
      "program that sends operations to Tezos; empty: the node is a dsn-rollup, and takes them", 0},
     {"sign_key", CONFIG_STRING, FIELD(sign_key), "", 0, 0, NULL,
@@ -50,9 +49,9 @@ static const struct config_program program = {
     .arguments_max = 3,
     .about = "Into a rollup and out of it, without the committee. COMMAND is one of: deposit TEZ "
              "RECEIVER (hex); force DATA (hex), for 1 tez; withdrawals [FIRST], which lists them; "
-             "execute, all outbox messages that can be; claim, the credit that this gave --source; "
-             "resend NUMBER, a withdrawal whose message has expired; address ADDRESS, which prints "
-             "its bytes.",
+             "execute, all outbox messages that can be; claim [ADDRESS], which is paid the credit "
+             "that this gave it (default: --source); resend NUMBER, a withdrawal whose message has "
+             "expired; address ADDRESS, which prints its bytes.",
     .fields = fields,
     .fields_count = sizeof fields / sizeof fields[0],
 };
@@ -201,37 +200,51 @@ static uint64_t mutez_of(const char *text)
     return mutez;
 }
 
-/* With the rollup and the bytes in `hex`; NULL: with Unit. */
+/* `argument` is what Tezos is told, `body` what dsn-rollup is; it takes both. */
 static void call_contract(struct session *session,
                           const char *entrypoint,
                           uint64_t mutez,
-                          const char *hex)
+                          json_t *argument,
+                          json_t *body)
 {
     const struct bridge_settings *settings = &session->settings;
-    char text[2 * LEDGER_TRANSACTION_BYTES_MAX + 100] = "Unit";
-    uint8_t data[LEDGER_TRANSACTION_BYTES_MAX];
+    char path[32];
 
-    if (hex != NULL)
-        require(session,
-                strlen(hex) <= 2 * sizeof data &&
-                    hex_decode(data, strlen(hex) / 2, hex, strlen(hex)),
-                ERR_CONFIG, "expected hex of at most 4000 bytes");
-    if (!has_source(session)) return;
-    if (!is_local(session)) {
-        if (hex != NULL) snprintf(text, sizeof text, "Pair \"%s\" 0x%s", session->rollup, hex);
-        run_client(session,
-                   (const char *[]){settings->octez_client, "transfer", tez_of(mutez).text, "from",
-                                    settings->source, "to", session->contract, "--entrypoint",
-                                    entrypoint, "--arg", text, "--burn-cap", "1", NULL});
-        return;
-    }
-    snprintf(text, sizeof text, "/l1/%s", entrypoint);
-    json_t *answer = ask_node(session, text,
-                              json_pack("{s:s, s:s*, s:I}", "source", settings->source, "data", hex,
-                                        "mutez", (json_int_t)mutez));
+    snprintf(path, sizeof path, "/l1/%s", entrypoint);
+    json_t *answer = is_local(session) ? ask_node(session, path, json_incref(body)) : NULL;
+    if (!is_local(session))
+        run_client(session, (const char *[]){settings->octez_client, "transfer", tez_of(mutez).text,
+                                             "from", settings->source, "to", session->contract,
+                                             "--entrypoint", entrypoint, "--arg",
+                                             json_string_value(argument), "--burn-cap", "1", NULL});
     if (number_of(answer, "received") > 0)
         printf("%s tez claimed\n", tez_of((uint64_t)number_of(answer, "received")).text);
     json_decref(answer);
+    json_decref(argument);
+    json_decref(body);
+}
+
+static void send_in(struct session *session,
+                    const char *entrypoint,
+                    uint64_t mutez,
+                    const char *hex)
+{
+    uint8_t data[LEDGER_TRANSACTION_BYTES_MAX];
+
+    require(session,
+            strlen(hex) <= 2 * sizeof data && hex_decode(data, strlen(hex) / 2, hex, strlen(hex)),
+            ERR_CONFIG, "expected hex of at most 4000 bytes");
+    if (has_source(session))
+        call_contract(session, entrypoint, mutez,
+                      json_sprintf("Pair \"%s\" 0x%s", session->rollup, hex),
+                      json_pack("{s:s, s:s, s:I}", "source", session->settings.source, "data", hex,
+                                "mutez", (json_int_t)mutez));
+}
+
+static bool read_address(struct session *session, uint8_t ret[L1_ADDRESS_BYTES], const char *text)
+{
+    return require(session, pack_read_address(ret, text) == OK, ERR_CONFIG,
+                   "ADDRESS: expected tz1 to tz4, or KT1");
 }
 
 static void deposit(struct session *session, const char *const *arguments)
@@ -240,7 +253,7 @@ static void deposit(struct session *session, const char *const *arguments)
 
     require(session, mutez >= LEDGER_MUTEZ_MIN, ERR_CONFIG,
             "TEZ: expected 1 or more, with at most six places, as in 2.5");
-    call_contract(session, "deposit", mutez, arguments[1]);
+    send_in(session, "deposit", mutez, arguments[1]);
     if (session->status == OK) printf("%s tez deposited\n", tez_of(mutez).text);
 }
 
@@ -251,15 +264,19 @@ static void force(struct session *session, const char *const *arguments)
     if (session->settings.sign_key[0] != '\0')
         session->status =
             dsn_sign_call(&hex, session->settings.sign_key, session->address, hex, &session->error);
-    call_contract(session, "force", LEDGER_MUTEZ_MIN, hex);
+    send_in(session, "force", LEDGER_MUTEZ_MIN, hex);
     if (session->status == OK)
         printf("applied within %" PRIu64 " levels\n", 2 * (uint64_t)session->bridge.timeout + 1);
 }
 
 static void claim(struct session *session, const char *const *arguments)
 {
-    (void)arguments;
-    call_contract(session, "claim", 0, NULL);
+    const char *owner = arguments[0] != NULL ? arguments[0] : session->settings.source;
+    uint8_t bytes[L1_ADDRESS_BYTES];
+
+    if (read_address(session, bytes, owner))
+        call_contract(session, "claim", 0, json_sprintf("\"%s\"", owner),
+                      json_pack("{s:s}", "source", owner));
 }
 
 static void execute_one(struct session *session, json_int_t level, json_int_t index)
@@ -447,8 +464,7 @@ static void resend(struct session *session, const char *const *arguments)
 
     require(session, find_message(session, &message, number_argument(session, arguments[0])),
             ERR_IO, "no such withdrawal has left");
-    const json_int_t from =
-        message.level + (json_int_t)BRIDGE_AGAIN_TIMEOUTS * session->bridge.timeout;
+    const json_int_t from = message.level + (json_int_t)config_again_levels(&session->bridge);
     snprintf(text, sizeof text, "its message can be sent again from level %lld on", from);
     require(session, json_integer_value(head) >= from, ERR_IO, text);
     json_decref(head);
@@ -474,9 +490,7 @@ static void address(struct session *session, const char *const *arguments)
     uint8_t bytes[L1_ADDRESS_BYTES];
     char hex[2 * sizeof bytes + 1];
 
-    if (!require(session, pack_read_address(bytes, arguments[0]) == OK, ERR_CONFIG,
-                 "ADDRESS: expected tz1 to tz4, or KT1"))
-        return;
+    if (!read_address(session, bytes, arguments[0])) return;
     hex_encode(hex, bytes, sizeof bytes);
     puts(hex);
 }
@@ -487,7 +501,7 @@ static const struct {
     void (*run)(struct session *session, const char *const *arguments);
 } commands[] = {
     {"deposit", 2, 2, deposit}, {"force", 1, 1, force}, {"withdrawals", 0, 1, withdrawals},
-    {"execute", 0, 0, execute}, {"claim", 0, 0, claim}, {"resend", 1, 1, resend},
+    {"execute", 0, 0, execute}, {"claim", 0, 1, claim}, {"resend", 1, 1, resend},
     {"address", 1, 1, address},
 };
 
@@ -504,8 +518,8 @@ static void run(struct session *session, struct config_arguments *words)
         return;
     }
     require(session, false, ERR_CONFIG,
-            "expected deposit TEZ RECEIVER, force DATA, withdrawals [FIRST], execute, claim, "
-            "resend NUMBER or address ADDRESS");
+            "expected deposit TEZ RECEIVER, force DATA, withdrawals [FIRST], execute, claim "
+            "[ADDRESS], resend NUMBER or address ADDRESS");
 }
 
 int dsn_bridge(int argc, char **argv)

@@ -10,13 +10,6 @@ impl Application for Counter {
         state::put_u64("count", &[], state::get_u64("count", &[]) + 1);
         state::put_u64("bytes", &[], state::get_u64("bytes", &[]) + transaction.len() as u64);
     }
-
-    /// It has no use for tez: they go back.
-    fn deposit(_receiver: &[u8], mutez: u64, context: &Context) {
-        let mut depositor = [0; 22];
-        depositor[1..].copy_from_slice(context.source.unwrap());
-        assert!(dsn::withdraw(&depositor, mutez));
-    }
 }
 
 dsn::application!(Counter);

@@ -52,8 +52,8 @@ struct application {
      * now. */
     void (*save)(void);
 
-    /* Tez have come through the bridge, for whom the depositor names in 0 to 256 bytes. What traps here, or finds NULL, is
-     * kept under /fault/log, and its tez stay locked: rather send back what you cannot use. */
+    /* Tez have come through the bridge, for whom the depositor names in 0 to 256 bytes. NULL is `refund`. What traps
+     * here is kept under /fault/log, and its tez stay locked. */
     void (*deposit)(struct bytes receiver,
                     uint64_t mutez,
                     const struct application_context *context);
@@ -117,6 +117,9 @@ void outbox_add(const void *message, uint32_t len);
  * bytes of one). False, and nothing done, for what is no address, for 0, and for more than the rollup has. 1,600 leave in a
  * level: ask for a minimum. A user must get out by one transaction, as he may have to force it. */
 bool withdraw(const uint8_t address[L1_ADDRESS_BYTES], uint64_t mutez);
+
+/* A deposit goes back to the account that signed it. */
+void refund(struct bytes receiver, uint64_t mutez, const struct application_context *context);
 
 /* ---- who sent it ----------------------------------------------------------------------------------------------------
  *

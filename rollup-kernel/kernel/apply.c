@@ -214,6 +214,7 @@ static void read_transaction(void)
 static void pay(uint32_t bytes)
 {
     applier.budget -= bytes < applier.budget ? bytes : applier.budget;
+    if (pages_visits >= PAGES_PER_RUN_MAX) applier.budget = 0;
 }
 
 /* Reads the batch at the cursor, up to the cursor. False when pages of it are missing. */

@@ -76,6 +76,7 @@ bool dsn_open(const char *prefix)
     struct path path;
 
     storage_prefix = prefix;
+    pages_visits = 0;
     path_set(&path, "/accepted");
     if (!storage_has(&path) && !install()) {
         debug_number("no config", 0);

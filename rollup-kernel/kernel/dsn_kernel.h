@@ -73,7 +73,10 @@ void dsn_stop(void);
 
 /* While the kernel has an item: sends deposited tez back to L1, once, if that item is committed. `address` is 22 bytes as in
  * Micheline. False for what is no address, for 0, and for more than was deposited in all. They leave in the first run of a
- * level, and share its 100 outbox messages with the kernel's. */
+ * level, and share its 100 outbox messages with the kernel's.
+ *
+ * Only for a kernel whose balances are under PREFIX/stage/app: a trap later in the batch undoes the withdrawal, and must undo the
+ * debit with it. */
 bool dsn_withdraw(const uint8_t *address, const uint64_t *mutez);
 
 #endif

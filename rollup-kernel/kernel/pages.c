@@ -7,6 +7,9 @@
 /* A level of 512 KiB holds 130 full pages; 1,024 buckets keep 14,000 tiny ones findable too. */
 #define BUCKETS 1024u
 
+uint32_t pages_visits;
+static uint32_t pages_visits_max; /* for the tree that is being stored */
+
 static uint64_t pages_applied;
 static struct page_entry *pages_buckets[BUCKETS];
 
@@ -71,6 +74,8 @@ static void store_tree(uint64_t index, const struct digest *digest, uint32_t dep
     uint32_t len = 0;
     struct path path;
 
+    if (pages_visits == pages_visits_max) return;
+    pages_visits++;
     page_path(&path, index, digest);
     if (storage_has(&path)) {
         if (depth + below > 1) len = storage_read_at(&path, 0, buffer, PAGE_BYTES_MAX);
@@ -101,7 +106,7 @@ static void store_tree(uint64_t index, const struct digest *digest, uint32_t dep
     }
 }
 
-/* Walks the tree of pre-block `index`, unless that is done already. */
+/* Walks the tree of pre-block `index`, if the table has something for it. */
 static void store_preblock(uint64_t index)
 {
     uint64_t ahead = index - pages_applied - 1;
@@ -116,15 +121,17 @@ static void store_preblock(uint64_t index)
     struct reader reader = reader_make(header, storage_read_at(&path, 0, header, sizeof header));
     preblock_decode(&preblock, &reader);
     CHECK(reader_done(&reader));
+    pages_visits_max = pages_visits + PAGES_PER_PREBLOCK_MAX;
     store_tree(index, &preblock.payload, MANIFEST_DEPTH, BATCH_DEPTH);
 }
 
 void pages_store(uint64_t applied, uint64_t accepted)
 {
-    for (uint32_t i = 0; i < BUCKETS; i++) {
-        for (const struct page_entry *entry = pages_buckets[i]; entry != NULL; entry = entry->next)
-            if (entry->index > applied && entry->index <= accepted) store_preblock(entry->index);
-    }
+    const uint64_t last = u64_min(accepted, pages_applied + PAGES_AHEAD_MAX);
+
+    for (uint64_t index = applied + 1; index <= last && pages_visits < 2 * PAGES_PER_RUN_MAX;
+         index++)
+        store_preblock(index);
 }
 
 /* A tree being read. */
@@ -145,6 +152,7 @@ static struct bytes fetch(const struct tree *tree, const struct digest *digest, 
     struct path path;
     uint32_t len = 0;
 
+    pages_visits++;
     if (entry != NULL) return (struct bytes){entry->page, entry->len};
     if (tree->stored) {
         page_path(&path, tree->index, digest);

@@ -29,6 +29,13 @@ struct page_entry {
 /* How far ahead of the last applied pre-block pages are looked at. */
 #define PAGES_AHEAD_MAX 65536u
 
+/* Pages that are looked at. Four that name each other over and over make a tree of 200 million, and a quorum that wants to stop
+ * the rollup can sign it. An honest pre-block has 1,300 at the most. A run that has looked at so many applies no more, and at
+ * twice as many it stores no more: the lowest indexes come first. */
+#define PAGES_PER_PREBLOCK_MAX 2048u
+#define PAGES_PER_RUN_MAX      32768u
+extern uint32_t pages_visits; /* of this run */
+
 /* Empties the table. Pages up to `applied` are not wanted. */
 void pages_reset(uint64_t applied);
 

@@ -110,7 +110,7 @@ void withdrawals_send_again(struct bytes body)
 
     if (!reader_done(&reader) || next.index == WITHDRAWALS_AGAIN_PER_LEVEL) return;
     if (first > storage_read_u64("/withdrawals") || !find_message(&message, &path, first)) return;
-    if ((uint32_t)(next.level - message.level) / BRIDGE_AGAIN_TIMEOUTS >= bridge.timeout)
+    if ((uint32_t)(next.level - message.level) >= config_again_levels(&bridge))
         send(&path, first, message.count);
 }
 

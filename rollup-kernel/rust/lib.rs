@@ -61,9 +61,11 @@ pub trait Application {
     /// After the last transaction of a pre-block.
     fn end_block(_preblock: &Preblock) {}
 
-    /// Tez have come through the bridge. After a panic they stay locked.
-    fn deposit(_receiver: &[u8], _mutez: u64, _context: &Context) {
-        panic!()
+    /// Tez have come through the bridge. Here they go back; after a panic they stay locked.
+    fn deposit(_receiver: &[u8], mutez: u64, context: &Context) {
+        let mut depositor = [0; 22];
+        depositor[1..].copy_from_slice(context.source.unwrap());
+        assert!(withdraw(&depositor, mutez));
     }
 }
 

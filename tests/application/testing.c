@@ -233,8 +233,7 @@ static void deposit(struct bytes receiver)
 
     bridged.source = source;
     withdrawals_fund(deposited);
-    CHECK(application.deposit != NULL);
-    application.deposit(receiver, deposited, &bridged);
+    (application.deposit != NULL ? application.deposit : refund)(receiver, deposited, &bridged);
 }
 
 bool test_deposit(struct bytes receiver, uint64_t mutez)

@@ -105,9 +105,9 @@ def a_message_expires(rollup, contract, firsts):
     check("expire in about" in rollup.dsn("withdrawals", "--outbox-levels", 43000), "a warning three days before")
     check(rollup.dsn("execute", code=1).count("paid already") == len(firsts), "each is paid once")
     for receiver, mutez in (USER, 10 * TEZ + 90), (OTHER, 10 * TEZ + 100):
-        check(contract.call("claim", parse("Unit"), receiver)[0][:2] == (receiver, mutez), "the contract pays the credit")
+        check(contract.call("claim", {"string": receiver})[0][:2] == (receiver, mutez), "the contract pays the credit")
         check(str(mutez) in ask(rollup.url + "/l1/claim", {"source": receiver})[1], "and so does dsn-rollup")
-        check("no credit" in contract.call("claim", parse("Unit"), receiver), "once")
+        check("no credit" in contract.call("claim", {"string": receiver}), "once")
         check("no credit" in ask(rollup.url + "/l1/claim", {"source": receiver})[1], "once")
 
 

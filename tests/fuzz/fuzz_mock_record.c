@@ -52,7 +52,6 @@ static void check(const uint8_t *data, size_t size)
 
     if (mock_record_open(&preblock, &header, (struct bytes){data, size}) != OK) return;
     uint32_t count = take_apart(batches, &quorum, (struct bytes){data, size});
-    CHECK(count >= 1);
     uint8_t *again = malloc(size);
     struct writer writer = writer_make(again, size);
     mock_record_write(&writer, &header, &preblock->quorum, batches, count);

@@ -43,6 +43,7 @@ fuzz_drivers = {
   'rollup_state': sequencer_dep,
   'saved': tools_dep,
   'sequencer_http': sequencer_dep,
+  'micheline': common_dep,
   'signed_call': common_dep,
   'store_row': consensus_store_dep,
   'store_tail': consensus_store_dep,

@@ -526,6 +526,46 @@ static void a_trap_in_the_log_costs_the_item_at_hand_alone(void **state)
     end();
 }
 
+/* `digest` is that of the page below, and then its own. */
+static void post_repeating_page(struct digest *digest, unsigned kind)
+{
+    const unsigned count = kind == PAGE_HASHES ? 121 : 125;
+    struct blob page = {0}, message;
+
+    blob_u8(&page, kind);
+    blob_big(&page, count * (32 + kind), 4);
+    for (unsigned i = 0; i < count; i++) {
+        if (kind == PAGE_HASHES) blob_u8(&page, 0);
+        blob_add(&page, digest->bytes, 32);
+    }
+    crypto_hash_one(digest, page.data, page.len);
+    message_page(&message, &chain, 1, 0, &page);
+    rig_junk(&rig, &message);
+    blob_free(&page);
+}
+
+static void four_pages_do_not_stop_the_rollup(void **state)
+{
+    const uint64_t calls_max = 20000;
+    struct digest root = {{1}};
+    struct blob message;
+
+    (void)state;
+    begin(1);
+    add_preblock(0, 0, 0, 'x');
+    for (int i = 0; i < 4; i++)
+        post_repeating_page(&root, i == 1 ? PAGE_CONTENT : PAGE_HASHES);
+    memcpy(chain.preblocks[0].header + 97, root.bytes, 32);
+    message_header(&message, &chain, chain.preblocks[0].header);
+    rig_junk(&rig, &message);
+    trap_attach(rig.pvm, rig.entry);
+    trap_arm(0, &calls_max, 1);
+    run();
+    assert_int_equal(number_at("/accepted"), 1);
+    assert_int_equal(trap_done()->count, 0);
+    end();
+}
+
 /* ---- for another engine ---------------------------------------------------------------------- */
 
 static void print_value(void *separator, struct bytes path, struct bytes value)
@@ -574,6 +614,7 @@ int main(int argc, char **argv)
         cmocka_unit_test(a_forced_place_divides_a_step),
         cmocka_unit_test(a_trap_anywhere_loses_and_doubles_nothing),
         cmocka_unit_test(a_trap_in_the_log_costs_the_item_at_hand_alone),
+        cmocka_unit_test(four_pages_do_not_stop_the_rollup),
     };
 
     rig_kernel_load(&compiled, KERNEL_BANK, KERNEL_BANK_LIBRARY);

@@ -28,6 +28,15 @@ bool withdraw(const uint8_t address[L1_ADDRESS_BYTES], uint64_t mutez)
     return dsn_withdraw(address, &mutez);
 }
 
+void refund(struct bytes receiver, uint64_t mutez, const struct application_context *context)
+{
+    uint8_t address[L1_ADDRESS_BYTES] = {0};
+
+    (void)receiver;
+    memcpy(address + 1, context->source, L1_ACCOUNT_BYTES);
+    CHECK(withdraw(address, mutez));
+}
+
 void outbox_send(void)
 {
     static uint8_t message[OUTBOX_MESSAGE_BYTES_MAX];

@@ -2,7 +2,7 @@
  * run is set first and removed last, so that a run that traps is followed by another one. */
 #include "rollup-kernel/kernel/apps/builtin.h"
 #include "rollup-kernel/kernel/apps/outbox.h"
-#include "rollup-kernel/kernel/config.h"
+#include "rollup-kernel/kernel/bridge.h"
 #include "rollup-kernel/kernel/dsn_kernel.h"
 #include "rollup-kernel/kernel/host.h"
 #include "rollup-kernel/kernel/storage.h"
@@ -46,9 +46,9 @@ static void apply(const struct application *chosen,
     const struct application_context context = {item->preblock, item->batch, item->transaction,
                                                 item->source};
 
-    if (event == DSN_DEPOSIT) {
-        CHECK(chosen->deposit != NULL);
-        chosen->deposit((struct bytes){item->data, item->len}, item->mutez, &context);
+    if (HAS_BRIDGE && event == DSN_DEPOSIT) {
+        (chosen->deposit != NULL ? chosen->deposit : refund)((struct bytes){item->data, item->len},
+                                                             item->mutez, &context);
     } else if (event != DSN_END_PREBLOCK) {
         chosen->apply((struct bytes){item->data, item->len}, &context);
     } else if (chosen->end_block != NULL) {

@@ -67,6 +67,8 @@ static void random_certificate(struct certificate *certificate)
 struct pb_certificate {
     Exporter__Certificate certificate;
     Exporter__Header header;
+    Exporter__SystemMessage report;
+    Exporter__SystemMessage *report_pointer;
     uint8_t paths[VOTE_PATHS_BYTES_MAX];
     Exporter__BatchInfo infos[HEADER_BATCHES_MAX];
     Exporter__BatchInfo *info_pointers[HEADER_BATCHES_MAX];
@@ -90,6 +92,12 @@ static void make_pb_certificate(struct pb_certificate *to, struct certificate *f
     to->header.round = from->header.round;
     to->header.epoch = from->header.epoch;
     to->header.created_at = from->header.created_at;
+    exporter__system_message__init(&to->report);
+    to->report.message_case = EXPORTER__SYSTEM_MESSAGE__MESSAGE_REPORT;
+    to->report.report = from->header.report;
+    to->report_pointer = &to->report;
+    to->header.n_system_messages = from->header.report > 0;
+    to->header.system_messages = &to->report_pointer;
     to->header.n_payload_info = from->header.payload_count;
     to->header.payload_info = to->info_pointers;
     for (uint32_t i = 0; i < from->header.payload_count; i++) {
