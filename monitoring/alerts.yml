@@ -190,6 +190,22 @@ groups:
           summary: "The state ahead of L1 at {{ $labels.instance }} was not what the rollup computed."
           runbook: docs/runbook.md#rollupdiverges
 
+      - alert: BridgeNotOrdered
+        expr: max(dsn_bridge_items_seen offset 5m) > max(dsn_bridge_items_ordered)
+        for: 2m
+        labels: {severity: page}
+        annotations:
+          summary: "A member sees deposits or forced transactions that the committee does not order."
+          runbook: docs/runbook.md#bridgenotordered
+
+      - alert: BridgeNotSeen
+        expr: dsn_bridge_items_ordered offset 5m > dsn_bridge_items_seen
+        for: 5m
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $labels.instance }} does not see the bridge's log as far as the committee has ordered it."
+          runbook: docs/runbook.md#bridgenotseen
+
       - alert: FeederNotReady
         expr: dsn_feeder_ready == 0 or min_over_time(dsn_feeder_requests_waiting[5m]) > 0
         for: 5m

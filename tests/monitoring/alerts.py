@@ -24,7 +24,7 @@ GOOD = {
         ("dsn_refused_total", ',reason="SIGNATURE"', 0), ("dsn_refused_total", ',reason="STALE"', "+3"),
         ("dsn_disk_free_bytes", "", 400e9), ("dsn_commit_seconds_max", "", 0.05), ("dsn_append_seconds_max", "", 0.05),
         ("dsn_batches_rotten_total", "", 0), ("dsn_clock_behind_seconds", "", 0), ("dsn_clock_ahead_seconds", "", 0),
-        ("dsn_connections_refused_total", "", 0)]},
+        ("dsn_connections_refused_total", "", 0), ("dsn_bridge_items_seen", "", "+2"), ("dsn_bridge_items_ordered", "", "+2")]},
     "dsn_sequencer_ready": 1, "dsn_sequencer_balance_tez": 1000, "dsn_sequencer_fees_tez_total": "+0.01",
     "dsn_sequencer_messages_posted_again_total": 3, "dsn_sequencer_accepted_index": "+60",
     "dsn_sequencer_applied_index": "+60", "dsn_sequencer_lag_preblocks": 70, "dsn_sequencer_divergences_total": 0,
@@ -65,6 +65,8 @@ FAULTS = {
     "PostsLost": {"dsn_sequencer_messages_posted_again_total": "+3", "dsn_sequencer_accepted_index": "+0"},
     "RollupStands": {"dsn_sequencer_applied_index": "+0"},
     "RollupDiverges": {"dsn_sequencer_divergences_total": "+1"},
+    "BridgeNotOrdered": both("dsn_bridge_items_ordered", "+0"),
+    "BridgeNotSeen": {node("dsn_bridge_items_seen"): "+0"},
     "FeederNotReady": {"dsn_feeder_requests_waiting": 2},
     "ObserverBehind": {"dsn_observer_last_index": "+0"},
 }
