@@ -10,6 +10,7 @@ struct waiting {
 struct certified {
     struct certified_options options;
     struct verify *verify;
+    struct lineage *own; /* when the options have none */
     uint64_t last;
     struct digest last_digest;
     bool has_digest;
@@ -23,6 +24,8 @@ struct certified *certified_open(const struct certified_options *options)
 
     CHECK(certified != NULL);
     certified->options = *options;
+    if (options->lineage == NULL)
+        certified->options.lineage = certified->own = lineage_new(options->committee);
     certified->last = options->from;
     certified->has_digest = options->previous != NULL;
     if (certified->has_digest) certified->last_digest = *options->previous;
@@ -41,6 +44,7 @@ void certified_close(struct certified *certified)
     if (certified == NULL) return;
     drop_waiting(certified);
     verify_close(certified->verify);
+    lineage_free(certified->own);
     free(certified);
 }
 
@@ -49,6 +53,7 @@ void certified_restart(struct certified *certified)
     drop_waiting(certified);
     verify_close(certified->verify);
     certified->verify = verify_open(certified->options.committee);
+    verify_use_lineage(certified->verify, certified->options.lineage);
     if (certified->options.contents_only) verify_contents_only(certified->verify);
 }
 
@@ -93,13 +98,17 @@ enum status certified_take(struct certified *certified,
     struct verify_item item;
     bool good = true;
 
-    if (id != certified->last + certified->waiting_count + 1) return OK;
+    if (id != certified->last + certified->waiting_count + 1) {
+        (void)verify_learn(certified->options.lineage, subdag);
+        return OK;
+    }
     const enum status status = verify_next(certified->verify, &item, ret_text, subdag, false);
     if (status != OK) return status;
     if (certified->waiting_count == 0 && certified->has_digest &&
         !digest_equal(&item.preblock.previous, &certified->last_digest))
         return refuse(ret_text, "does not chain to the pre-block before");
     if (!item.certified) {
+        if (item.handover != NULL) return refuse(ret_text, "a handover without its certificate");
         if (certified->waiting_count + 1 == CERTIFIED_WAITING_MAX)
             return refuse(ret_text, "too many pre-blocks without a certificate");
         wait_for_certificate(certified, &item, subdag);

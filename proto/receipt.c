@@ -11,6 +11,7 @@ enum {
     RECEIPT_HASH = 6,
     RECEIPT_SIGNER = 7,
     RECEIPT_SIGNATURE = 8,
+    RECEIPT_EPOCH = 9,
     SUMMARY_ACCEPTED = 1,
     SUMMARY_BYTES = 2,
 };
@@ -55,6 +56,7 @@ void receipt_write(struct writer *writer, const struct receipt *receipt)
     pb_write_uint(writer, RECEIPT_SIGNER, receipt->signer);
     write_bytes(writer, RECEIPT_SIGNATURE, receipt->signature.bytes,
                 sizeof receipt->signature.bytes);
+    pb_write_uint(writer, RECEIPT_EPOCH, receipt->epoch);
 }
 
 /* A number of 32 bits; larger ones fail the reader. */
@@ -74,6 +76,7 @@ enum status receipt_read(struct receipt *ret_receipt, struct bytes bytes)
         if (field.kind == PB_BYTES && !read_field(&receipt, &field)) return ERR_MALFORMED;
         if (field.kind != PB_VARINT) continue;
         if (field.number == RECEIPT_INDEX) receipt.index = field.value;
+        if (field.number == RECEIPT_EPOCH) receipt.epoch = field.value;
         if (field.number == RECEIPT_POSITION) receipt.position = narrow(&reader, field.value);
         if (field.number == RECEIPT_LEVEL) receipt.level = narrow(&reader, field.value);
         if (field.number == RECEIPT_OFFSET) receipt.offset = narrow(&reader, field.value);

@@ -1,6 +1,6 @@
 /* The answers to submissions (dsn.proto), as bytes: what the node writes and what a client reads.
  *
- *   Receipt         digest 1 | index 2 | position 3 | level 4 | offset 5 | hash 6 | signer 7 | signature 8
+ *   Receipt         digest 1 | index 2 | position 3 | level 4 | offset 5 | hash 6 | signer 7 | signature 8 | epoch 9
  *   SubmitSummary   accepted 1 | bytes 2
  *
  * Fields that are 0 are not written, fields that are not known are skipped.
@@ -32,6 +32,8 @@ struct receipt {
     struct digest hash;   /* of the transaction, BLAKE2b-256 */
     uint32_t signer;      /* the member, from 0; there is one when the signature is not all 0 */
     struct signature signature;
+    uint64_t
+        epoch; /* whose committee has the signer at that place; not signed: it says where to find the key */
 };
 
 void receipt_write(struct writer *writer, const struct receipt *receipt);

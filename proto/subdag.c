@@ -11,6 +11,7 @@ enum {
     SUBDAG_PAYLOADS = 4,
     SUBDAG_PREBLOCK_HEADER = 5,
     SUBDAG_PREBLOCK_CERTIFICATE = 6,
+    SUBDAG_HANDOVERS = 7,
     CERTIFICATE_HEADER = 1,
     CERTIFICATE_SIGNATURE = 2,
     CERTIFICATE_SIGNERS = 3,
@@ -23,6 +24,8 @@ enum {
     HEADER_SYSTEM_MESSAGES = 6,
     HEADER_PARENTS = 7,
     SYSTEM_REPORT = 4,
+    SYSTEM_WISH = 5,
+    SYSTEM_DRAINED = 6,
     INFO_DIGEST = 1,
     INFO_AUTHOR = 2,
     INFO_NUMBER = 3,
@@ -45,6 +48,9 @@ static size_t header_bytes(const struct header *header)
     for (uint32_t i = 0; i < header->payload_count; i++)
         bytes += pb_bytes_bytes(info_bytes(&header->payload[i]));
     if (header->report > 0) bytes += pb_bytes_bytes(pb_uint_bytes(header->report));
+    if (!digest_is_zero(&header->wish))
+        bytes += pb_bytes_bytes(pb_bytes_bytes(sizeof header->wish));
+    if (header->drained) bytes += pb_bytes_bytes(pb_uint_bytes(true));
     return bytes;
 }
 
@@ -86,6 +92,15 @@ static void write_header(struct writer *writer, const struct header *header)
     if (header->report > 0) {
         pb_write_head(writer, HEADER_SYSTEM_MESSAGES, pb_uint_bytes(header->report));
         pb_write_uint(writer, SYSTEM_REPORT, header->report);
+    }
+    if (!digest_is_zero(&header->wish)) {
+        pb_write_head(writer, HEADER_SYSTEM_MESSAGES, pb_bytes_bytes(sizeof header->wish));
+        pb_write_bytes(writer, SYSTEM_WISH,
+                       (struct bytes){header->wish.bytes, sizeof header->wish});
+    }
+    if (header->drained) {
+        pb_write_head(writer, HEADER_SYSTEM_MESSAGES, pb_uint_bytes(true));
+        pb_write_uint(writer, SYSTEM_DRAINED, true);
     }
     for (uint32_t i = 0; i < header->parents_count; i++)
         pb_write_bytes(writer, HEADER_PARENTS, (struct bytes){header->parents[i].bytes, 32});
@@ -155,6 +170,11 @@ void subdag_write_end(struct writer *writer,
     pb_write_bytes(writer, SUBDAG_PREBLOCK_CERTIFICATE, writer_view(&encoded));
 }
 
+void subdag_write_handover(struct writer *writer, struct bytes handover)
+{
+    pb_write_bytes(writer, SUBDAG_HANDOVERS, handover);
+}
+
 /* ---- reading --------------------------------------------------------------------------------- */
 
 enum status subdag_open(struct subdag *ret_subdag, struct bytes bytes)
@@ -196,6 +216,11 @@ bool subdag_next_certificate(struct bytes *ret_certificate, struct reader *curso
 bool subdag_next_payload(struct bytes *ret_payload, struct reader *cursor)
 {
     return next_bytes(ret_payload, cursor, SUBDAG_PAYLOADS);
+}
+
+bool subdag_next_handover(struct bytes *ret_handover, struct reader *cursor)
+{
+    return next_bytes(ret_handover, cursor, SUBDAG_HANDOVERS);
 }
 
 bool subdag_next_batch(struct bytes *ret_batch, struct reader *cursor)
@@ -241,19 +266,28 @@ static bool read_header_number(struct header *header, const struct pb_field *fie
     return true;
 }
 
-static bool read_report(struct header *header, struct bytes message)
+/* Each kind once, and saying something. */
+static bool read_system_message(struct header *header, struct bytes message)
 {
     struct reader reader = reader_make(message.data, message.len);
     struct pb_field field;
 
-    if (header->report > 0 || !pb_next(&field, &reader)) return false;
-    if (field.number == SYSTEM_REPORT && field.kind == PB_VARINT) header->report = field.value;
-    return header->report > 0 && reader_done(&reader);
+    if (!pb_next(&field, &reader) || !reader_done(&reader)) return false;
+    if (field.number == SYSTEM_WISH && field.kind == PB_BYTES && digest_is_zero(&header->wish))
+        return read_digest(&header->wish, field.bytes) && !digest_is_zero(&header->wish);
+    if (field.kind != PB_VARINT || field.value == 0) return false;
+    if (field.number == SYSTEM_REPORT && header->report == 0)
+        header->report = field.value;
+    else if (field.number == SYSTEM_DRAINED && !header->drained)
+        header->drained = true;
+    else
+        return false;
+    return true;
 }
 
 static bool read_header_bytes(struct header *header, const struct pb_field *field)
 {
-    if (field->number == HEADER_SYSTEM_MESSAGES) return read_report(header, field->bytes);
+    if (field->number == HEADER_SYSTEM_MESSAGES) return read_system_message(header, field->bytes);
     if (field->number == HEADER_PAYLOAD_INFO) {
         if (header->payload_count == HEADER_BATCHES_MAX) return false;
         return read_info(&header->payload[header->payload_count++], field->bytes);

@@ -20,7 +20,7 @@
 /* Bytes of one certificate with key and length; at most SUBDAG_CERTIFICATE_BYTES_MAX. */
 size_t subdag_certificate_bytes(const struct certificate *certificate);
 #define SUBDAG_CERTIFICATE_BYTES_MAX \
-    (81u + HEADER_BATCHES_MAX * 54u + AUTHORITIES_MAX * (34u + 65u) + VOTE_PATHS_BYTES_MAX)
+    (121u + HEADER_BATCHES_MAX * 54u + AUTHORITIES_MAX * (34u + 65u) + VOTE_PATHS_BYTES_MAX)
 
 /* Upper bound for everything but the certificates: `vertices` payloads that hold `batches` batches
  * of `bytes` bytes together. */
@@ -38,6 +38,9 @@ uint8_t *subdag_reserve_batch(struct writer *writer, uint32_t len);
 void subdag_write_end(struct writer *writer,
                       const struct preblock *preblock,
                       const struct quorum *quorum);
+
+/* Behind a whole SubDag: a handover (common/lineage.h) that this reader was not sent yet. */
+void subdag_write_handover(struct writer *writer, struct bytes handover);
 
 /* ---- reading --------------------------------------------------------------------------------- */
 
@@ -60,6 +63,7 @@ enum status subdag_open(struct subdag *ret_subdag, struct bytes bytes);
  * reader_make(subdag.bytes.data, subdag.bytes.len). False at the end. */
 bool subdag_next_certificate(struct bytes *ret_certificate, struct reader *cursor);
 bool subdag_next_payload(struct bytes *ret_payload, struct reader *cursor);
+bool subdag_next_handover(struct bytes *ret_handover, struct reader *cursor);
 
 /* The batches of one payload, in canonical form if the server is honest; `cursor` starts as a
  * reader over the payload. False at the end or at malformed bytes; reader_done tells which. */

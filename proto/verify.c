@@ -23,7 +23,9 @@ struct open_vertex {
 };
 
 struct verify {
-    const struct committee *committee;
+    struct lineage *lineage;
+    struct lineage *own;               /* the same, unless it is borrowed */
+    const struct committee *committee; /* of the item being checked */
     bool contents_only;
     bool begun;
     bool skipped; /* the next item need not follow the last one */
@@ -55,7 +57,7 @@ struct verify *verify_open(const struct committee *committee)
 {
     struct verify *verify = calloc(1, sizeof *verify);
     CHECK(verify != NULL);
-    verify->committee = committee;
+    verify->lineage = verify->own = lineage_new(committee);
     verify->open = calloc(OPEN_MAX, sizeof *verify->open);
     verify->seen = digest_index_new();
     verify->seen_ring = calloc(VERIFY_VERTICES_MAX, sizeof *verify->seen_ring);
@@ -64,6 +66,11 @@ struct verify *verify_open(const struct committee *committee)
     CHECK(verify->seen_ring != NULL);
     CHECK(verify->batches != NULL);
     return verify;
+}
+
+void verify_use_lineage(struct verify *verify, struct lineage *lineage)
+{
+    verify->lineage = lineage;
 }
 
 void verify_contents_only(struct verify *verify)
@@ -83,6 +90,7 @@ void verify_close(struct verify *verify)
 {
     if (verify == NULL) return;
     forget_open(verify, 0);
+    lineage_free(verify->own);
     free(verify->open);
     digest_index_free(verify->seen);
     free(verify->seen_ring);
@@ -261,9 +269,6 @@ static enum status check_chain(struct verify *verify, const struct preblock *pre
     const struct preblock *last = &verify->last;
     enum status status;
 
-    if (preblock->epoch != verify->committee->epoch)
-        return wrong(verify, ERR_EPOCH, "pre-block: epoch %llu",
-                     (unsigned long long)preblock->epoch);
     if (preblock->index == 0) return wrong(verify, ERR_CHAIN, "pre-block: index 0");
     if (preblock->index == 1 && !digest_equal(&preblock->previous, &verify->committee->digest))
         return wrong(verify, ERR_CHAIN, "pre-block 1: previous is not the committee digest");
@@ -272,7 +277,7 @@ static enum status check_chain(struct verify *verify, const struct preblock *pre
     if (status != OK) return status;
     if (preblock->timestamp <= last->timestamp)
         return wrong(verify, ERR_CHAIN, "pre-block: timestamp does not ascend");
-    if (preblock->round < last->round)
+    if (preblock->epoch == last->epoch && preblock->round < last->round)
         return wrong(verify, ERR_CHAIN, "pre-block: round goes back");
     if (preblock->delayed < last->delayed)
         return wrong(verify, ERR_CHAIN, "pre-block: delayed goes back");
@@ -284,7 +289,7 @@ static enum status check_contents(struct verify *verify, const struct preblock *
     struct digest manifest;
 
     if (preblock->batches != verify->batches_count ||
-        (verify->batches_count == 0 && preblock->delayed == 0))
+        (digest_is_zero(&preblock->payload) && preblock->delayed == 0))
         return wrong(verify, ERR_CONFLICT, "pre-block: %u batches, but %u came", preblock->batches,
                      verify->batches_count);
     if (preblock->transactions != verify->transactions)
@@ -294,7 +299,7 @@ static enum status check_contents(struct verify *verify, const struct preblock *
         return wrong(verify, ERR_CONFLICT, "pre-block: %llu bytes, but %llu came",
                      (unsigned long long)preblock->bytes, (unsigned long long)verify->bytes);
     preblock_manifest(&manifest, verify->batches, verify->batches_count);
-    if (!digest_equal(&manifest, &preblock->payload))
+    if (!preblock_is_handover(preblock) && !digest_equal(&manifest, &preblock->payload))
         return wrong(verify, ERR_CONFLICT, "pre-block: payload is not the root of its batches");
     return OK;
 }
@@ -350,6 +355,24 @@ static enum status check_leader(struct verify *verify,
     return *ret_is_last ? check_reach(verify, preblock->round) : OK;
 }
 
+/* Whose pre-block it is. */
+static enum status check_epoch(struct verify *verify, struct verify_item *item)
+{
+    const struct committee *committee = lineage_signers(verify->lineage, &item->preblock);
+    const bool hands_over = preblock_is_handover(&item->preblock);
+
+    item->handover = hands_over ? lineage_end(verify->lineage, item->preblock.epoch) : NULL;
+    if (committee == NULL)
+        return wrong(verify, ERR_EPOCH, "pre-block: epoch %llu",
+                     (unsigned long long)item->preblock.epoch);
+    if (hands_over && item->handover == NULL)
+        return wrong(verify, ERR_CONFLICT,
+                     "pre-block: 0 batches, and its payload is no handover that came");
+    if (committee != verify->committee) memset(&verify->memo, 0, sizeof verify->memo);
+    verify->committee = committee;
+    return OK;
+}
+
 static enum status check_preblock(struct verify *verify,
                                   struct verify_item *item,
                                   const struct subdag *subdag,
@@ -367,6 +390,7 @@ static enum status check_preblock(struct verify *verify,
     if (subdag->id != item->preblock.index)
         return wrong(verify, ERR_CONFLICT, "id: %llu, but the pre-block's index is %llu",
                      (unsigned long long)subdag->id, (unsigned long long)item->preblock.index);
+    if ((status = check_epoch(verify, item)) != OK) return status;
     item->certified = subdag->preblock_certificate.len > 0;
     if (!item->certified)
         return require_certificate ? wrong(verify, ERR_QUORUM, "pre-block certificate: missing")
@@ -415,6 +439,8 @@ static enum status check_item(struct verify *verify,
     enum status status = subdag_open(&subdag, bytes);
 
     if (status != OK) return wrong(verify, status, "item: malformed");
+    status = verify_learn(verify->lineage, bytes);
+    if (status != OK) return wrong(verify, status, "handover: %s", status_text(status));
     status = check_preblock(verify, item, &subdag, require_certificate);
     if (status == OK) status = check_chain(verify, &item->preblock);
     if (status == OK) status = check_continues(verify, &item->preblock);
@@ -452,6 +478,17 @@ enum status verify_next(struct verify *verify,
     verify->last_digest = item.digest;
     *ret_item = item;
     return OK;
+}
+
+enum status verify_learn(struct lineage *lineage, struct bytes subdag)
+{
+    struct reader cursor = reader_make(subdag.data, subdag.len);
+    struct bytes handover;
+    enum status status = OK;
+
+    while (status == OK && subdag_next_handover(&handover, &cursor))
+        status = lineage_add(lineage, handover);
+    return status;
 }
 
 void verify_skip(struct verify *verify)

@@ -16,6 +16,7 @@
 #define PROTO_VERIFY_H
 
 #include "common/format/format.h"
+#include "common/lineage.h"
 
 #define VERIFY_TEXT_BYTES 256u
 
@@ -25,9 +26,15 @@
 
 struct verify;
 
-/* `committee` outlives it. Never NULL. */
+/* `committee` is the first one: streams bring the handovers to later ones. Never NULL. */
 struct verify *verify_open(const struct committee *committee);
 void verify_close(struct verify *verify); /* NULL is fine */
+
+/* Before the first item: handovers are looked for in this lineage, which outlives it, and added to it. */
+void verify_use_lineage(struct verify *verify, struct lineage *lineage);
+
+/* Takes the handovers of an item that is not checked itself: they come once. Errors of lineage_add. */
+enum status verify_learn(struct lineage *lineage, struct bytes subdag);
 
 /* From now on for who uses batches alone: signatures on vertices, most of all, are not checked. A
  * quorum signed the pre-block, and so which batches it has: with that nothing else is needed to believe them. Who hands the
@@ -38,7 +45,8 @@ void verify_contents_only(struct verify *verify);
 struct verify_item {
     struct preblock preblock;
     struct digest digest;
-    bool certified; /* it carried its certificate, and that is valid */
+    const struct handover *handover; /* when it is one, else NULL; the lineage's */
+    bool certified;                  /* it carried its certificate, and that is valid */
 };
 
 /* Checks the next item (an encoded exporter.SubDag). `require_certificate`: an item without a

@@ -7,10 +7,20 @@
 #include <stdlib.h>
 #include <unistd.h>
 
+#include "common/config/text_file.h"
 #include "common/format/format.h"
 
 /* A hundred authorities take about 60 KB. */
 #define FILE_BYTES_MAX (1024u * 1024u)
+
+const char *const commit_rule_names[] = {"bullshark", "shoal", "shoal-fast", "all-anchors", NULL};
+
+const char *commit_rule_named(const char *name)
+{
+    for (size_t i = 0; name != NULL && commit_rule_names[i] != NULL; i++)
+        if (strcmp(commit_rule_names[i], name) == 0) return commit_rule_names[i];
+    return NULL;
+}
 
 /* What is being read and where, for error lines. */
 struct place {
@@ -25,7 +35,7 @@ static enum status fail(const struct place *place, const char *field, const char
                           field, why);
 }
 
-/* Refuses keys that are not in `fields`, a list that ends with NULL. */
+/* Refuses keys that are not in `fields`, a list that ends with NULL. The first may be missing. */
 static enum status check_fields(const struct place *place,
                                 json_t *object,
                                 const char *const *fields)
@@ -41,7 +51,7 @@ static enum status check_fields(const struct place *place,
         }
         if (fields[i] == NULL) return fail(place, key, "unknown field");
     }
-    for (size_t i = 0; fields[i] != NULL; i++) {
+    for (size_t i = 1; fields[i] != NULL; i++) {
         if (json_object_get(object, fields[i]) == NULL) return fail(place, fields[i], "missing");
     }
     return OK;
@@ -108,7 +118,8 @@ static enum status read_authority(const struct place *place,
                                   struct committee_file *file,
                                   uint32_t index)
 {
-    static const char *const fields[] = {"name",
+    static const char *const fields[] = {"offline_key",
+                                         "name",
                                          "key",
                                          "network_key",
                                          "stake",
@@ -129,6 +140,11 @@ static enum status read_authority(const struct place *place,
     if ((status = read_key(place, object, "network_key", &member->network_key)) != OK) {
         return status;
     }
+
+    entry->has_offline_key = json_object_get(object, "offline_key") != NULL;
+    if (entry->has_offline_key)
+        status = read_key(place, object, "offline_key", &entry->offline_key);
+    if (status != OK) return status;
 
     const json_t *stake = json_object_get(object, "stake");
     json_int_t value = json_integer_value(stake);
@@ -190,7 +206,7 @@ static enum status check_distinct(const struct place *place, const struct commit
 
 static enum status read_root(struct place *place, json_t *root, struct committee_file *file)
 {
-    static const char *const fields[] = {"network", "epoch", "authorities", NULL};
+    static const char *const fields[] = {"commit_rule", "network", "epoch", "authorities", NULL};
     enum status status;
 
     if (!json_is_object(root)) return fail(place, "top level", "expected an object");
@@ -202,6 +218,11 @@ static enum status read_root(struct place *place, json_t *root, struct committee
         return fail(place, "epoch", "expected 0..9223372036854775807");
     }
     file->committee.epoch = (uint64_t)json_integer_value(epoch);
+
+    const json_t *rule = json_object_get(root, "commit_rule");
+    file->commit_rule = commit_rule_named(json_string_value(rule));
+    if (rule != NULL && file->commit_rule == NULL)
+        return fail(place, "commit_rule", "expected bullshark, shoal, shoal-fast or all-anchors");
 
     const json_t *authorities = json_object_get(root, "authorities");
     size_t count = json_array_size(authorities);
@@ -245,6 +266,20 @@ enum status committee_file_parse(struct committee_file *ret,
     free(file);
     json_decref(root);
     return status;
+}
+
+enum status committee_file_of_change(struct committee_file *ret,
+                                     const struct change *change,
+                                     struct error_line *error)
+{
+    char name[48];
+
+    snprintf(name, sizeof name, "the committee of epoch %llu",
+             (unsigned long long)change->next.epoch);
+    const enum status status =
+        committee_file_parse(ret, name, (const char *)change->file.data, change->file.len, error);
+    if (status != OK || digest_equal(&ret->committee.digest, &change->next.digest)) return status;
+    return error_line_set(error, ERR_CONFIG, "%s: its file and its record differ", name);
 }
 
 enum status committee_file_load(struct committee_file *ret,
@@ -294,6 +329,8 @@ static json_t *authority_json(const struct committee_file *file, uint32_t index)
     json_object_set_new(object, "name", json_string(entry->name));
     set_hex(object, "key", member->key.bytes, sizeof member->key.bytes);
     set_hex(object, "network_key", member->network_key.bytes, sizeof member->network_key.bytes);
+    if (entry->has_offline_key)
+        set_hex(object, "offline_key", &entry->offline_key, sizeof entry->offline_key);
     json_object_set_new(object, "stake", json_integer(member->stake));
     set_address(object, "primary_address", &entry->primary);
     set_address(object, "export_address", &entry->exporter);
@@ -310,6 +347,8 @@ char *committee_file_text(const struct committee_file *file)
 
     set_hex(root, "network", file->committee.network, sizeof file->committee.network);
     json_object_set_new(root, "epoch", json_integer((json_int_t)file->committee.epoch));
+    if (file->commit_rule != NULL)
+        json_object_set_new(root, "commit_rule", json_string(file->commit_rule));
     for (uint32_t i = 0; i < file->committee.count; i++) {
         json_array_append_new(authorities, authority_json(file, i));
     }
@@ -329,24 +368,12 @@ enum status committee_file_save(const struct committee_file *file,
                                 const char *path,
                                 struct error_line *error)
 {
-    char temporary[4096];
-    if (snprintf(temporary, sizeof temporary, "%s.new", path) >= (int)sizeof temporary) {
-        return error_line_set(error, ERR_IO, "%s: the path is too long", path);
-    }
-
-    int fd = open(temporary, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0644);
-    if (fd < 0) return error_line_set(error, ERR_IO, "%s: %s", temporary, strerror(errno));
     char *text = committee_file_text(file);
-    size_t len = strlen(text);
-    bool written = write(fd, text, len) == (ssize_t)len && fsync(fd) == 0;
+    const enum status status =
+        file_replace(path, (struct bytes){(uint8_t *)text, strlen(text)}, error);
+
     free(text);
-    close(fd);
-    if (!written || rename(temporary, path) != 0) {
-        enum status status = error_line_set(error, ERR_IO, "%s: %s", path, strerror(errno));
-        unlink(temporary);
-        return status;
-    }
-    return OK;
+    return status;
 }
 
 bool committee_file_warning(struct error_line *ret, const struct committee_file *file)
@@ -375,4 +402,30 @@ enum status committee_file_find(authority_t *ret,
         }
     }
     return ERR_NOT_FOUND;
+}
+
+enum status committee_file_named(authority_t *ret,
+                                 const struct committee_file *file,
+                                 const char *name)
+{
+    for (authority_t i = 0; i < file->committee.count; i++) {
+        if (strcmp(file->entries[i].name, name) != 0) continue;
+        *ret = i;
+        return OK;
+    }
+    return ERR_NOT_FOUND;
+}
+
+bool committee_file_same(const struct committee_file *a,
+                         authority_t of_a,
+                         const struct committee_file *b,
+                         authority_t of_b)
+{
+    json_t *one = authority_json(a, of_a);
+    json_t *other = authority_json(b, of_b);
+    const bool same = json_equal(one, other);
+
+    json_decref(one);
+    json_decref(other);
+    return same;
 }

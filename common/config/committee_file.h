@@ -9,7 +9,8 @@
  *         "worker_address": "127.0.0.1:64013",        mesh, batches
  *         "http_address": "127.0.0.1:64014" }, ... ] }
  *
- * Every field is required and no other is allowed. The order of the list is the order of the
+ * Each of these is required. A member may have an "offline_key" (motion.h), the file a "commit_rule" for all its nodes.
+ * The order of the list is the order of the
  * indexes. */
 #ifndef COMMON_CONFIG_COMMITTEE_FILE_H
 #define COMMON_CONFIG_COMMITTEE_FILE_H
@@ -24,6 +25,8 @@ bool authority_name_is_valid(const char *name);
 
 struct authority_entry {
     char name[AUTHORITY_NAME_BYTES_MAX]; /* letters, digits, '-', '_', '.'; distinct */
+    bool has_offline_key;
+    struct public_key offline_key;
     struct address primary;
     struct address exporter;
     struct address transactions;
@@ -31,9 +34,15 @@ struct authority_entry {
     struct address http;
 };
 
+extern const char *const commit_rule_names[]; /* ends with NULL */
+
+/* The one of them that reads as `name`, or NULL. */
+const char *commit_rule_named(const char *name);
+
 /* About 140 KB: keep it on the heap or static. */
 struct committee_file {
     struct committee committee;
+    const char *commit_rule; /* one of commit_rule_names; NULL: each node is told */
     struct authority_entry entries[AUTHORITIES_MAX];
 };
 
@@ -50,6 +59,11 @@ enum status committee_file_parse(struct committee_file *ret,
                                  size_t len,
                                  struct error_line *error);
 
+/* The same for the file of a change; ERR_CONFIG also when it has other members than the change's record. */
+enum status committee_file_of_change(struct committee_file *ret,
+                                     const struct change *change,
+                                     struct error_line *error);
+
 /* The file's text, two spaces of indentation, with a final newline. To be freed with free(). */
 char *committee_file_text(const struct committee_file *file);
 
@@ -65,5 +79,16 @@ bool committee_file_warning(struct error_line *ret, const struct committee_file 
 enum status committee_file_find(authority_t *ret,
                                 const struct committee_file *file,
                                 const struct public_key *key);
+
+/* Index of the member of this name. ERR_NOT_FOUND. */
+enum status committee_file_named(authority_t *ret,
+                                 const struct committee_file *file,
+                                 const char *name);
+
+/* True when two members are equal in every field. */
+bool committee_file_same(const struct committee_file *a,
+                         authority_t of_a,
+                         const struct committee_file *b,
+                         authority_t of_b);
 
 #endif

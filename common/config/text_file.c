@@ -2,7 +2,10 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <libgen.h>
+#include <limits.h>
 #include <sodium/utils.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -163,4 +166,34 @@ bool text_is_name(struct bytes word, size_t bytes_max)
     for (size_t i = 0; i < word.len; i++)
         if (memchr(allowed, word.data[i], sizeof allowed - 1) == NULL) return false;
     return true;
+}
+
+/* Of the directory that `path` is in; cuts `path` short. */
+static bool sync_parent(char *path)
+{
+    const int fd = open(dirname(path), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    const bool synced = fd >= 0 && fsync(fd) == 0;
+
+    if (fd >= 0) (void)close(fd);
+    return synced;
+}
+
+enum status file_replace(const char *path, struct bytes content, struct error_line *error)
+{
+    char temporary[PATH_MAX];
+
+    if (snprintf(temporary, sizeof temporary, "%s.new", path) >= (int)sizeof temporary)
+        return error_line_set(error, ERR_IO, "%s: the path is too long", path);
+    const int fd = open(temporary, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0644);
+    if (fd < 0) return error_line_set(error, ERR_IO, "%s: %s", temporary, strerror(errno));
+
+    errno = ENOSPC; /* what a short write means */
+    const bool written =
+        write(fd, content.data, content.len) == (ssize_t)content.len && fsync(fd) == 0;
+    (void)close(fd);
+    const bool moved = written && rename(temporary, path) == 0;
+    if (moved && sync_parent(temporary)) return OK;
+    (void)error_line_set(error, ERR_IO, "%s: %s", path, strerror(errno));
+    if (!moved) (void)unlink(temporary);
+    return ERR_IO;
 }

@@ -36,6 +36,9 @@ enum status text_file_read(struct text_file *ret_file,
 /* Wipes and frees. */
 void text_file_free(struct text_file *file);
 
+/* Replaces a file as a whole and durably, or leaves it as it was. Everybody may read it. ERR_IO. */
+enum status file_replace(const char *path, struct bytes content, struct error_line *error);
+
 /* ---- lines ----------------------------------------------------------------------------------- */
 
 struct text_lines {

@@ -9,7 +9,23 @@ _Static_assert(HEADER_BATCHES_MAX < 128 && AUTHORITIES_MAX < 128,
                "the byte bounds count one byte for each length");
 
 /* The only system message. */
-#define SYSTEM_REPORT 1u
+enum system_message { SYSTEM_REPORT = 1, SYSTEM_WISH, SYSTEM_DRAINED };
+
+static void write_system_messages(struct writer *writer, const struct header *header)
+{
+    const bool wishes = !digest_is_zero(&header->wish);
+
+    bcs_write_length(writer, (uint32_t)(header->report > 0) + wishes + header->drained);
+    if (header->report > 0) {
+        writer_u8(writer, SYSTEM_REPORT);
+        writer_u64(writer, header->report);
+    }
+    if (wishes) {
+        writer_u8(writer, SYSTEM_WISH);
+        writer_copy(writer, &header->wish, sizeof header->wish);
+    }
+    if (header->drained) writer_u8(writer, SYSTEM_DRAINED);
+}
 
 void header_encode(struct writer *writer, const struct header *header)
 {
@@ -27,23 +43,39 @@ void header_encode(struct writer *writer, const struct header *header)
         writer_u32(writer, batch->id.author);
         writer_u64(writer, batch->id.number);
     }
-    bcs_write_length(writer, header->report > 0);
-    if (header->report > 0) {
-        writer_u8(writer, SYSTEM_REPORT);
-        writer_u64(writer, header->report);
-    }
+    write_system_messages(writer, header);
     bcs_write_length(writer, header->parents_count);
     writer_copy(writer, header->parents, header->parents_count * sizeof header->parents[0]);
 }
 
-static uint64_t read_report(struct reader *reader)
+/* False when it says nothing, or is of no kind. */
+static bool read_system_message(struct header *header, struct reader *reader, uint8_t kind)
 {
-    if (bcs_read_length(reader, 1) == 0) return 0;
-    const uint8_t kind = reader_u8(reader);
-    const uint64_t report = reader_u64(reader);
+    if (kind == SYSTEM_REPORT) {
+        header->report = reader_u64(reader);
+        return header->report > 0;
+    }
+    if (kind == SYSTEM_WISH) {
+        reader_copy(reader, &header->wish, sizeof header->wish);
+        return !digest_is_zero(&header->wish);
+    }
+    header->drained = true;
+    return kind == SYSTEM_DRAINED;
+}
 
-    if (kind != SYSTEM_REPORT || report == 0) reader_fail(reader);
-    return report;
+static void read_system_messages(struct header *header, struct reader *reader)
+{
+    uint8_t last = 0;
+
+    header->report = 0;
+    header->wish = (struct digest){{0}};
+    header->drained = false;
+    for (uint32_t left = bcs_read_length(reader, SYSTEM_DRAINED); left > 0; left--) {
+        const uint8_t kind = reader_u8(reader);
+
+        if (kind <= last || !read_system_message(header, reader, kind)) reader_fail(reader);
+        last = kind;
+    }
 }
 
 void header_decode(struct header *ret_header, struct reader *reader)
@@ -62,7 +94,7 @@ void header_decode(struct header *ret_header, struct reader *reader)
         batch->id.number = reader_u64(reader);
     }
 
-    ret_header->report = read_report(reader);
+    read_system_messages(ret_header, reader);
     ret_header->parents_count = bcs_read_length(reader, AUTHORITIES_MAX);
     reader_copy(reader, ret_header->parents,
                 ret_header->parents_count * sizeof ret_header->parents[0]);

@@ -2,14 +2,14 @@
  *
  *   header       author u16 | round u64 | epoch u64 | created_at u64 ms
  *                | payload vec<digest 32, worker u32, created_at u64>
- *                | system_messages vec<01, report u64 above 0>, one at most
+ *                | system_messages vec<01 report u64 above 0, 02 wish 32 not zeros, 03 drained>, kinds ascending
  *                | parents vec<digest 32>, ascending and distinct
  *   vote list    round u64 | voter u16 | vec<author u16, header digest 32>, ascending | signature 64
  *   quorum       signers vec<u8> ascending | signatures vec<64 bytes>, same count
  *   paths        depth u8 | vec<depth x digest 32> | a number u8 for each signer; new ones come in order
  *   certificate  header | quorum | paths
  *
- * Without a report the header is byte-identical to Narwhal's V2 header. Its digest is BLAKE2b-256 of these bytes,
+ * Without system messages the header is byte-identical to Narwhal's V2 header. Its digest is BLAKE2b-256 of these bytes,
  * and is the identity of its certificate, whoever signed. Sources: docs/protocol.md; Narwhal, types
  * crate. */
 #ifndef COMMON_FORMAT_CODEC_H
@@ -20,7 +20,7 @@
 #include "common/format/types.h"
 
 #define HEADER_BYTES_MAX \
-    (2u + 8u + 8u + 8u + 1u + HEADER_BATCHES_MAX * 44u + 10u + 1u + AUTHORITIES_MAX * 32u)
+    (2u + 8u + 8u + 8u + 1u + HEADER_BATCHES_MAX * 44u + 44u + 1u + AUTHORITIES_MAX * 32u)
 #define QUORUM_BYTES_MAX      (1u + AUTHORITIES_MAX + 1u + AUTHORITIES_MAX * 64u)
 #define VOTE_PATHS_BYTES_MAX  (2u + AUTHORITIES_MAX * (VOTE_DEPTH_MAX * 32u + 1u))
 #define CERTIFICATE_BYTES_MAX (HEADER_BYTES_MAX + QUORUM_BYTES_MAX + VOTE_PATHS_BYTES_MAX)

@@ -6,6 +6,7 @@
  *   committee.h  who signs, with what stake; the thresholds     votes.h      what makes a certificate valid
  *   batch.h      transactions as they travel and are stored     page.h       and as pages named by their hash
  *   preblock.h   one numbered, chained, signed item of the sequence
+ *   change.h     what the last one of an epoch hands over to
  *   envelope.h   a transaction with its sender's signature      signed_call.h  and one that applications open
  *   micheline.h  what a rollup and its bridge on L1 send each other
  *   crypto.h     hashes and signatures, whoever computes them   bytes.h, bcs.h   cursors over memory
@@ -19,6 +20,7 @@
 #include "common/format/batch.h"
 #include "common/format/bcs.h"
 #include "common/format/bytes.h"
+#include "common/format/change.h"
 #include "common/format/codec.h"
 #include "common/format/committee.h"
 #include "common/format/crypto.h"

@@ -3,6 +3,7 @@ common_format_sources = files(
   'batch.c',
   'bcs.c',
   'bytes.c',
+  'change.c',
   'codec.c',
   'committee.c',
   'envelope.c',

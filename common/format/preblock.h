@@ -34,6 +34,12 @@ struct preblock {
     uint64_t delayed; /* the bridge's log up to this item comes before the first batch */
 };
 
+/* True for the last one of an epoch: its payload is the root of a change (change.h). */
+static inline bool preblock_is_handover(const struct preblock *preblock)
+{
+    return preblock->batches == 0 && !digest_is_zero(&preblock->payload);
+}
+
 void preblock_encode(struct writer *writer, const struct preblock *preblock);
 
 /* Fails the reader on another version. */

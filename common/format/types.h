@@ -54,6 +54,9 @@ struct header {
     uint64_t created_at; /* ms since the Unix epoch */
     uint64_t
         report; /* items of the bridge's log that the author has seen final on L1; 0: it says nothing */
+    struct digest
+        wish;     /* root of the change that its author wants to end the epoch with; zeros: none */
+    bool drained; /* the epoch is closing, and its author owes nothing that was promised */
     uint32_t payload_count;
     uint32_t parents_count;
     struct batch_info payload[HEADER_BATCHES_MAX];

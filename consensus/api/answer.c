@@ -49,6 +49,7 @@ static void write_receipt(struct writer *writer,
         .level = (uint32_t)result->level + 1,
         .offset = submit->offset,
         .hash = submit->hash,
+        .epoch = options->epoch,
     };
 
     if (options->key != NULL)

@@ -45,6 +45,7 @@
 #include "common/access/access.h"
 #include "common/buffer.h"
 #include "common/format/format.h"
+#include "common/lineage.h"
 #include "consensus/api/accept.h"
 
 /* Sealed batches that are not ordered, and their bytes: 256 buffers of 256 KiB. */
@@ -132,6 +133,7 @@ struct api_options {
     struct api_access access;         /* borrowed until api_open returns */
     uint64_t export_stall_us;     /* a subscriber that takes nothing for so long is cut; 0: 30 s */
     uint32_t exports_max;         /* 0: API_EXPORTS_MAX */
+    uint64_t epoch;               /* of whose committee */
     uint32_t signer;              /* the member whose `key` signs receipts, */
     const struct secret_key *key; /* which outlives the API; NULL: they are not signed */
     bool censors;                 /* tests: calls (common/format/signed_call.h) */
@@ -197,6 +199,16 @@ void api_post_failed(struct api *api, uint64_t ticket, const char *reason);
 /* Oldest pre-block kept (1 when nothing was pruned), newest durable one (0: none), and the highest
  * that a certificate covers (0: none). */
 void api_post_tip(struct api *api, uint64_t oldest, uint64_t made, uint64_t certified);
+
+/* The next handover of the network, from the first on, before a tip reaches it. It outlives the API. Each stream gets it
+ * with that pre-block, or with its first one if that is later. */
+void api_post_handover(struct api *api, const struct handover *handover);
+
+/* No pre-block after this one is to be expected here: who waits for one is sent away. At first UINT64_MAX. */
+void api_post_last(struct api *api, uint64_t index);
+
+/* Who signs receipts from now on: a member of this epoch. The key outlives the API. */
+void api_set_signer(struct api *api, uint64_t epoch, uint32_t signer, const struct secret_key *key);
 
 /* The encoded exporter.SubDag of a wanted pre-block. The API takes a count of its own, and shares
  * the bytes between all subscribers without a copy: they must not change any more. */

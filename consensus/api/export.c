@@ -36,6 +36,7 @@ struct exported {
     uint64_t next_send;
     uint64_t next_want;
     uint32_t unanswered;
+    uint32_t handovers;    /* sent */
     size_t held_bytes;     /* in places */
     size_t expected_bytes; /* of the next answers, each; 0: nothing was answered yet */
     uint64_t cut_us;       /* when gRPC has had the message in its hand for too long */
@@ -188,6 +189,29 @@ static void unref_subdag(void *subdag)
     buffer_unref(subdag);
 }
 
+/* The sub-DAG that is being sent, or in its place a copy with the handovers that this subscriber needs for it. */
+static struct buffer *with_handovers(struct exported *export, struct buffer *subdag)
+{
+    const struct api *api = export->call->api;
+    uint32_t end = export->handovers;
+    size_t bytes = subdag->len;
+
+    for (; end < api->handovers_count && api->handovers[end]->last.index < export->next_send; end++)
+        bytes += pb_bytes_bytes(api->handovers[end]->bytes.len);
+    if (end == export->handovers) return subdag;
+
+    struct buffer *copy = buffer_new(bytes);
+    struct writer writer = writer_make(copy->data, bytes);
+    writer_copy(&writer, subdag->data + subdag->begin, subdag->len);
+    while (export->handovers < end)
+        subdag_write_handover(&writer, api->handovers[export->handovers++]->bytes);
+    CHECK(writer.len == bytes);
+    copy->begin = 0;
+    copy->len = bytes;
+    buffer_unref(subdag);
+    return copy;
+}
+
 static void send_subdag(struct exported *export, struct buffer **place)
 {
     struct api *api = export->call->api;
@@ -195,6 +219,7 @@ static void send_subdag(struct exported *export, struct buffer **place)
     *place = NULL;
     export->next_send++;
     let_go(export, subdag);
+    subdag = with_handovers(export, subdag);
     export->cut_us = api->now_us + api->options.export_stall_us;
     api->exports_due_us = u64_min(api->exports_due_us, export->cut_us);
     api->counters.exported++;
@@ -216,6 +241,10 @@ static void send_next(struct exported *export)
             send_subdag(export, place);
         } else if (export->next_send < export->call->api->oldest) {
             refuse_below(export);
+            return;
+        } else if (export->next_send > export->call->api->last) {
+            call_finish(export->call, GRPC_STATUS_UNAVAILABLE,
+                        "this node is no member of the present committee", NULL);
             return;
         }
     }
@@ -250,7 +279,8 @@ static void on_request(struct call *call, grpc_byte_buffer *message)
     export->opened = true;
     export->next_send = from_id + 1;
     export->next_want = from_id + 1;
-    if (export->next_send >= call->api->oldest) call_greet(call);
+    if (export->next_send >= call->api->oldest && export->next_send <= call->api->last)
+        call_greet(call);
     send_next(export);
 }
 
@@ -293,6 +323,7 @@ void exports_init(struct api *api)
 {
     link_init(&api->exports);
     api->oldest = 1;
+    api->last = UINT64_MAX;
 }
 
 /* Runs for each subscriber; it may end its own call, and no other. */

@@ -134,6 +134,9 @@ struct api {
     uint64_t oldest;
     uint64_t made;
     uint64_t certified;
+    uint64_t last; /* api_post_last */
+    const struct handover *handovers[LINEAGE_HANDOVERS_MAX];
+    uint32_t handovers_count;
     /* health.c */
     struct link watchers;
     struct api_counters counters;

@@ -8,6 +8,9 @@
 enum command_kind {
     COMMAND_EVENT,
     COMMAND_TIP,
+    COMMAND_HANDOVER,
+    COMMAND_LAST,
+    COMMAND_SIGNER,
     COMMAND_ITEM,
     COMMAND_GONE,
     COMMAND_READY,
@@ -34,6 +37,10 @@ struct command {
     bool on;
     uint32_t doublings;
     struct api_door *door;
+    const struct handover *handover;
+    uint64_t epoch;
+    uint32_t signer;
+    const struct secret_key *key;
 };
 
 /* ---- on the gRPC thread ---------------------------------------------------------------------- */
@@ -53,6 +60,19 @@ static void run_command(struct queue_tag *tag, bool ok)
         api->made = u64_max(api->made, command->made);
         api->certified = u64_max(api->certified, command->certified_tip);
         exports_on_tip(api);
+        break;
+    case COMMAND_HANDOVER:
+        CHECK(api->handovers_count < LINEAGE_HANDOVERS_MAX);
+        api->handovers[api->handovers_count++] = command->handover;
+        break;
+    case COMMAND_LAST:
+        api->last = command->index;
+        exports_on_tip(api);
+        break;
+    case COMMAND_SIGNER:
+        api->options.epoch = command->epoch;
+        api->options.signer = command->signer;
+        api->options.key = command->key;
         break;
     case COMMAND_ITEM:
         exports_on_item(api, command->index, command->certified, command->subdag);
@@ -155,6 +175,29 @@ void api_post_tip(struct api *api, uint64_t oldest, uint64_t made, uint64_t cert
     command->oldest = oldest;
     command->made = made;
     command->certified_tip = certified;
+    post(command);
+}
+
+void api_post_handover(struct api *api, const struct handover *handover)
+{
+    struct command *command = make_command(api, COMMAND_HANDOVER);
+    command->handover = handover;
+    post(command);
+}
+
+void api_post_last(struct api *api, uint64_t index)
+{
+    struct command *command = make_command(api, COMMAND_LAST);
+    command->index = index;
+    post(command);
+}
+
+void api_set_signer(struct api *api, uint64_t epoch, uint32_t signer, const struct secret_key *key)
+{
+    struct command *command = make_command(api, COMMAND_SIGNER);
+    command->epoch = epoch;
+    command->signer = signer;
+    command->key = key;
     post(command);
 }
 

@@ -260,6 +260,8 @@ uint64_t core_propose(struct core *core)
     header.epoch = core->committee->epoch;
     header.created_at = u64_minus(core->wall_ms, core->clock_fast_ms);
     header.report = has_report(core) ? core->report : 0;
+    header.wish = (struct digest){{0}};
+    header.drained = false;
     fill_parents(core, &header);
     fill_payload(core, &header);
     publish(core, &header, facts.work);

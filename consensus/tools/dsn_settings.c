@@ -16,7 +16,7 @@
 #define BODY_BYTES_MAX (4u + SETTINGS_BYTES_MAX)
 
 /* A change, as far as it is signed. */
-struct change {
+struct proposal {
     char rollup[BASE58_TEXT_MAX];
     uint8_t address[ADDRESS_BYTES];
     uint8_t body[BODY_BYTES_MAX];
@@ -100,7 +100,7 @@ static const struct config_program message_program =
 
 /* ---- the file -------------------------------------------------------------------------------- */
 
-static enum status read_body(struct change *change)
+static enum status read_body(struct proposal *change)
 {
     struct reader reader = reader_make(change->body, change->body_len);
 
@@ -112,13 +112,13 @@ static enum status read_body(struct change *change)
     return reader_done(&reader) && change->settings.mode <= CONFIG_MODE_DAL ? OK : ERR_MALFORMED;
 }
 
-static enum status change_load(struct change *ret, const char *path, struct error_line *error)
+static enum status proposal_load(struct proposal *ret, const char *path, struct error_line *error)
 {
     json_error_t where;
     json_t *json = json_load_file(path, 0, &where);
     const char *rollup, *body;
 
-    *ret = (struct change){.signatures = NULL};
+    *ret = (struct proposal){.signatures = NULL};
     if (json == NULL) return error_line_set(error, ERR_CONFIG, "%s: %.100s", path, where.text);
     bool good = json_unpack(json, "{s:s, s:s, s:O}", "rollup", &rollup, "body", &body, "signatures",
                             &ret->signatures) == 0 &&
@@ -137,9 +137,9 @@ static enum status change_load(struct change *ret, const char *path, struct erro
     return error_line_set(error, ERR_CONFIG, "%s: expected a file of dsn settings propose", path);
 }
 
-static enum status change_save(const struct change *change,
-                               const char *path,
-                               struct error_line *error)
+static enum status proposal_save(const struct proposal *change,
+                                 const char *path,
+                                 struct error_line *error)
 {
     char hex[2 * BODY_BYTES_MAX + 1];
 
@@ -151,7 +151,7 @@ static enum status change_save(const struct change *change,
     return failed == 0 ? OK : error_line_set(error, ERR_IO, "%s: cannot be written", path);
 }
 
-static void change_print(const struct change *change)
+static void proposal_print(const struct proposal *change)
 {
     const struct config_settings *settings = &change->settings;
 
@@ -174,7 +174,7 @@ static void change_print(const struct change *change)
 }
 
 /* What members sign. */
-static void change_digest(struct digest *ret, const struct change *change)
+static void proposal_digest(struct digest *ret, const struct proposal *change)
 {
     static const uint8_t tag = TAG_SETTINGS;
     const struct bytes parts[3] = {
@@ -187,7 +187,7 @@ static void change_digest(struct digest *ret, const struct change *change)
 
 static enum status propose(const struct flags *flags, struct error_line *error)
 {
-    struct change change = {.until = flags->until, .signatures = json_object()};
+    struct proposal change = {.until = flags->until, .signatures = json_object()};
     struct writer writer = writer_make(change.body, sizeof change.body);
     struct config_settings *settings = &change.settings;
 
@@ -206,8 +206,8 @@ static enum status propose(const struct flags *flags, struct error_line *error)
     writer_u32(&writer, change.until);
     config_settings_encode(&writer, settings);
     change.body_len = writer.len;
-    status = change_save(&change, flags->output, error);
-    if (status == OK) change_print(&change);
+    status = proposal_save(&change, flags->output, error);
+    if (status == OK) proposal_print(&change);
     json_decref(change.signatures);
     return status;
 }
@@ -216,7 +216,7 @@ static enum status sign(const struct flags *flags, const char *path, struct erro
 {
     static struct committee_file file;
     uint8_t seed[KEY_SEED_BYTES];
-    struct change change;
+    struct proposal change;
     struct public_key key;
     struct secret_key secret;
     struct signature signature;
@@ -226,7 +226,7 @@ static enum status sign(const struct flags *flags, const char *path, struct erro
 
     enum status status = committee_file_load(&file, flags->committee, error);
     if (status == OK) status = key_file_read(seed, flags->key, error);
-    if (status == OK) status = change_load(&change, path, error);
+    if (status == OK) status = proposal_load(&change, path, error);
     if (status != OK) return status;
     crypto_key_pair(&key, &secret, seed);
     while (member < file.committee.count &&
@@ -236,13 +236,13 @@ static enum status sign(const struct flags *flags, const char *path, struct erro
         json_decref(change.signatures);
         return error_line_set(error, ERR_CONFIG, "--key: %s: no member has this key", flags->key);
     }
-    change_digest(&digest, &change);
+    proposal_digest(&digest, &change);
     crypto_sign(&signature, SCOPE_SETTINGS, &digest, &secret);
     hex_encode(hex, signature.bytes, sizeof signature.bytes);
     snprintf(number, sizeof number, "%u", member + 1);
     json_object_set_new(change.signatures, number, json_string(hex));
-    change_print(&change);
-    status = change_save(&change, path, error);
+    proposal_print(&change);
+    status = proposal_save(&change, path, error);
     if (status == OK)
         printf("signed by member %s, %zu in all\n", number, json_object_size(change.signatures));
     json_decref(change.signatures);
@@ -251,13 +251,13 @@ static enum status sign(const struct flags *flags, const char *path, struct erro
 
 /* The good signatures in the file, by ascending member; what they weigh. */
 static stake_t collect(struct quorum *ret_quorum,
-                       const struct change *change,
+                       const struct proposal *change,
                        const struct committee *committee)
 {
     struct digest digest;
     stake_t stake = 0;
 
-    change_digest(&digest, change);
+    proposal_digest(&digest, change);
     ret_quorum->count = 0;
     for (uint32_t i = 0; i < committee->count && stake < committee->quorum; i++) {
         struct signature *signature = &ret_quorum->signatures[ret_quorum->count];
@@ -281,10 +281,10 @@ static enum status message(const struct flags *flags, const char *path, struct e
     uint8_t bytes[INBOX_MESSAGE_BYTES_MAX];
     char hex[2 * sizeof bytes + 1];
     struct writer writer = writer_make(bytes, sizeof bytes);
-    struct change change;
+    struct proposal change;
 
     enum status status = committee_file_load(&file, flags->committee, error);
-    if (status == OK) status = change_load(&change, path, error);
+    if (status == OK) status = proposal_load(&change, path, error);
     if (status != OK) return status;
     const stake_t stake = collect(&quorum, &change, &file.committee);
     json_decref(change.signatures);

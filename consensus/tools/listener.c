@@ -90,7 +90,7 @@ struct listener {
     struct client *client;
     struct client_channel *channels[CLIENT_EXPORT_CHANNELS_MAX];
     struct client_export *stream;
-    struct committee_file *committee;
+    struct network *network;
     struct verify *verify;
     struct certified *certified; /* in its place with --certified; NULL before the first item */
     struct saved *saved;
@@ -194,7 +194,8 @@ static enum status take_certified(struct listener *listener,
                                   char *ret_text,
                                   const struct client_event *event)
 {
-    const struct certified_options options = {.committee = &listener->committee->committee,
+    const struct certified_options options = {.committee = &listener->network->first.committee,
+                                              .lineage = listener->network->lineage,
                                               .from = event->id - 1,
                                               .on_item = on_verified,
                                               .context = listener};
@@ -289,7 +290,10 @@ static void take_event(struct listener *listener, const struct client_event *eve
         break;
     case CLIENT_EVENT_SUBDAG:
         listener->next_id = event->id + 1;
-        if (!is_history(listener, event) && !is_warming_up(listener)) take_subdag(listener, event);
+        if (!is_history(listener, event) && !is_warming_up(listener))
+            take_subdag(listener, event);
+        else if (listener->verify != NULL)
+            (void)verify_learn(listener->network->lineage, event->subdag);
         break;
     case CLIENT_EVENT_EXPORT_DONE:
         if (!interrupted && goes_on(listener, event)) break;
@@ -314,11 +318,12 @@ static int open_verify(struct listener *listener)
 
     if (!listener->settings.verify) return CONFIG_RUN;
     if (listener->settings.committee[0] == 0) return fail("--verify needs --committee%s", "");
-    listener->committee = calloc(1, sizeof *listener->committee);
-    CHECK(listener->committee != NULL);
-    if (committee_file_load(listener->committee, listener->settings.committee, &error) != OK)
+    listener->network = calloc(1, sizeof *listener->network);
+    CHECK(listener->network != NULL);
+    if (network_load(listener->network, listener->settings.committee, &error) != OK)
         return fail("%s", error.text);
-    listener->verify = verify_open(&listener->committee->committee);
+    listener->verify = verify_open(&listener->network->first.committee);
+    verify_use_lineage(listener->verify, listener->network->lineage);
     return CONFIG_RUN;
 }
 
@@ -381,7 +386,8 @@ static void listener_close(struct listener *listener)
     certified_close(listener->certified);
     saved_close(listener->saved);
     if (listener->csv != NULL) fclose(listener->csv);
-    free(listener->committee);
+    if (listener->network != NULL) network_close(listener->network);
+    free(listener->network);
     config_free(&listener->settings, &program);
 }
 

@@ -10,7 +10,7 @@ static struct chain chain;
 static struct rig rig;
 
 /* What a change is made of, and what can be wrong with it. */
-struct change {
+struct proposal {
     unsigned mode;
     uint32_t publishers;
     unsigned slots; /* of each eight */
@@ -24,7 +24,7 @@ struct change {
 
 static struct blob in_force, waiting;
 
-static void settings_blob(struct blob *ret, const struct change *change)
+static void settings_blob(struct blob *ret, const struct proposal *change)
 {
     memset(ret, 0, sizeof *ret);
     blob_u8(ret, change->mode);
@@ -41,7 +41,7 @@ static void settings_blob(struct blob *ret, const struct change *change)
     blob_little(ret, change->number, 8);
 }
 
-static void change_message(struct blob *ret, const struct change *change)
+static void change_message(struct blob *ret, const struct proposal *change)
 {
     uint8_t signers[CHAIN_MEMBERS_MAX], address[20];
     struct digest digest;
@@ -68,7 +68,7 @@ static void change_message(struct blob *ret, const struct change *change)
     blob_free(&signed_part);
 }
 
-static void send(const struct change *change)
+static void send(const struct proposal *change)
 {
     struct blob message;
 
@@ -83,7 +83,7 @@ static void run(int levels)
 }
 
 /* The model follows: at once, or what waits from the level under construction on. */
-static void expect(const struct change *change, bool waits)
+static void expect(const struct proposal *change, bool waits)
 {
     struct blob settings;
 
@@ -124,10 +124,10 @@ static void close_rig(void)
 
 static void what_needs_less_holds_at_once_and_the_rest_after_notice(void **state)
 {
-    const struct change fewer = {.mode = 2, .publishers = 2, .slots = 2, .number = 1};
-    const struct change inbox = {.mode = 0, .number = 2};
-    const struct change back = {.mode = 2, .publishers = 3, .slots = 0x6e, .number = 3};
-    const struct change reveal = {.mode = 1, .number = 4};
+    const struct proposal fewer = {.mode = 2, .publishers = 2, .slots = 2, .number = 1};
+    const struct proposal inbox = {.mode = 0, .number = 2};
+    const struct proposal back = {.mode = 2, .publishers = 3, .slots = 0x6e, .number = 3};
+    const struct proposal reveal = {.mode = 1, .number = 4};
 
     (void)state;
     open_rig(2);
@@ -152,9 +152,9 @@ static void what_needs_less_holds_at_once_and_the_rest_after_notice(void **state
 
 static void a_newer_change_takes_the_place_of_one_that_waits(void **state)
 {
-    const struct change first = {.mode = 1, .number = 1};
-    const struct change second = {.mode = 2, .publishers = 1, .slots = 1, .number = 2};
-    const struct change third = {.mode = 0, .number = 3};
+    const struct proposal first = {.mode = 1, .number = 1};
+    const struct proposal second = {.mode = 2, .publishers = 1, .slots = 1, .number = 2};
+    const struct proposal third = {.mode = 0, .number = 3};
 
     (void)state;
     open_rig(0);
@@ -172,8 +172,8 @@ static void a_newer_change_takes_the_place_of_one_that_waits(void **state)
 
 static void what_no_quorum_signed_for_now_and_here_changes_nothing(void **state)
 {
-    const struct change good = {.mode = 0, .number = 1};
-    struct change wrong[] = {
+    const struct proposal good = {.mode = 0, .number = 1};
+    struct proposal wrong[] = {
         {.mode = 0, .number = 0},
         {.mode = 0, .number = 2},
         {.mode = 3, .number = 1},
