@@ -222,7 +222,7 @@ static enum status read_root(struct place *place, json_t *root, struct committee
     const json_t *rule = json_object_get(root, "commit_rule");
     file->commit_rule = commit_rule_named(json_string_value(rule));
     if (rule != NULL && file->commit_rule == NULL)
-        return fail(place, "commit_rule", "expected bullshark, shoal, shoal-fast or all-anchors");
+        return fail(place, "commit_rule", "expected " COMMIT_RULE_EXPECTED);
 
     const json_t *authorities = json_object_get(root, "authorities");
     size_t count = json_array_size(authorities);
@@ -428,4 +428,14 @@ bool committee_file_same(const struct committee_file *a,
     json_decref(one);
     json_decref(other);
     return same;
+}
+
+char *committee_file_member_text(const struct committee_file *file, authority_t member)
+{
+    json_t *object = authority_json(file, member);
+    char *text = json_dumps(object, JSON_INDENT(2));
+
+    CHECK(text != NULL);
+    json_decref(object);
+    return text;
 }

@@ -34,6 +34,7 @@ struct authority_entry {
     struct address http;
 };
 
+#define COMMIT_RULE_EXPECTED "bullshark, shoal, shoal-fast or all-anchors"
 extern const char *const commit_rule_names[]; /* ends with NULL */
 
 /* The one of them that reads as `name`, or NULL. */
@@ -90,5 +91,8 @@ bool committee_file_same(const struct committee_file *a,
                          authority_t of_a,
                          const struct committee_file *b,
                          authority_t of_b);
+
+/* One member as the file has it. To be freed with free(). */
+char *committee_file_member_text(const struct committee_file *file, authority_t member);
 
 #endif

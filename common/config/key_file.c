@@ -4,6 +4,7 @@
 #include <fcntl.h>
 #include <sodium/randombytes.h>
 #include <sodium/utils.h>
+#include <stdio.h>
 #include <sys/resource.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -107,4 +108,12 @@ enum status key_file_read(uint8_t ret_seed[KEY_SEED_BYTES],
     enum status status = read_open_file(ret_seed, fd, path, error);
     close(fd);
     return status;
+}
+
+void key_file_beside(char *ret, size_t len, const char *path, const struct public_key *key)
+{
+    char hex[17];
+
+    hex_encode(hex, key->bytes, 8);
+    snprintf(ret, len, "%s.%s", path, hex);
 }

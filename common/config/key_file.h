@@ -22,4 +22,7 @@ enum status key_file_read(uint8_t ret_seed[KEY_SEED_BYTES],
                           const char *path,
                           struct error_line *error);
 
+/* Where a key lies that replaces the one at `path`: PATH.HEX, with the first 8 bytes of the public key. */
+void key_file_beside(char *ret, size_t len, const char *path, const struct public_key *key);
+
 #endif

@@ -379,6 +379,7 @@ enum status batch_table_name(struct batch_table *table,
         break;
     case BATCH_LIST_NAMED:
         if (!ours && (entry->sealed || entry->certified > 0)) break;
+        if (!ours && entry->debt) break;
         if (!ours && entry->proof.round > 0 && author != entry->author) break;
         entry->round = u64_max(entry->round, round);
         batch_entry_move(table, number, BATCH_LIST_NAMED, false);
@@ -563,7 +564,8 @@ uint32_t batch_table_stale_named(const struct batch_table *table,
     CHECK(list == BATCH_LIST_NAMED || list == BATCH_LIST_MISSING || list == BATCH_LIST_FETCHING);
     for (uint32_t scanned = 0; number != BATCH_NONE && scanned < BATCH_SCAN_MAX; scanned++) {
         const struct batch_entry *entry = &table->entries[number];
-        bool awaited = list == BATCH_LIST_MISSING && entry->certified > 0 && entry->due_us > now_us;
+        bool awaited = list == BATCH_LIST_MISSING &&
+                       (entry->certified > 0 || entry->proof.round > 0) && entry->due_us > now_us;
 
         if (entry->pins == 0 && entry->round <= round && !awaited) return number;
         if (entry->pins == 0 && list == BATCH_LIST_NAMED) return BATCH_NONE;
@@ -601,6 +603,26 @@ round_t batch_table_owed(const struct batch_table *table, round_t round)
         if (entry->sealed) round = u64_min(round, entry->round);
     }
     return round;
+}
+
+void batch_table_mark_debts(struct batch_table *table)
+{
+    for (uint32_t i = 0; i < table->used_max; i++) {
+        struct batch_entry *entry = &table->entries[i];
+
+        entry->debt = entry->sealed || entry->certified > 0 || entry->proof.round > 0;
+    }
+}
+
+bool batch_table_has_debts(const struct batch_table *table, const struct orderer *orderer)
+{
+    for (uint32_t i = 0; i < table->used_max; i++) {
+        const struct batch_entry *entry = &table->entries[i];
+
+        if (entry->list != BATCH_LIST_FREE && entry->debt && orderer_is_open(orderer, &entry->id))
+            return true;
+    }
+    return false;
 }
 
 bool batch_table_is_full(const struct batch_table *table, authority_t author)

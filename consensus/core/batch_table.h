@@ -120,6 +120,7 @@ struct batch_entry {
     bool gave_way;         /* MISSING: its author's bulk stream tells nothing any more */
     bool sealed;           /* here */
     bool acknowledged;     /* sealed here: stake Q has it */
+    bool debt;             /* the epoch does not end with our word before it is executed */
     bool was_named;        /* some own header named it before */
 };
 
@@ -269,7 +270,7 @@ bool batch_table_note_absent(struct batch_table *table,
 uint32_t batch_table_stale_unnamed(const struct batch_table *table, round_t round);
 
 /* First entry of `list` (NAMED, MISSING or FETCHING) that is not pinned and named by rounds at or
- * below `round` only, or BATCH_NONE. A certified one in MISSING has until its due_us to be found in
+ * below `round` only, or BATCH_NONE. A certified or proven one in MISSING has until its due_us to be found in
  * the log. */
 uint32_t batch_table_stale_named(const struct batch_table *table,
                                  enum batch_list list,
@@ -285,6 +286,11 @@ uint32_t batch_table_passed_by(const struct batch_table *table,
 /* What is owed here and not ordered came, or is proven by rows, of the returned round and above; at most `round`,
  * where others may follow. Looks at the whole table. */
 round_t batch_table_owed(const struct batch_table *table, round_t round);
+
+/* All that is owed now becomes a debt: no header of another member keeps it from being named again. And whether a debt
+ * is still open. Both look at the whole table. */
+void batch_table_mark_debts(struct batch_table *table);
+bool batch_table_has_debts(const struct batch_table *table, const struct orderer *orderer);
 
 /* True when `author`'s bulk link should not be read: its unnamed share is used up. */
 bool batch_table_is_full(const struct batch_table *table, authority_t author);

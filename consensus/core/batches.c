@@ -28,7 +28,7 @@ static void note_certified(struct core *core,
         }
     }
     entry->certified = u64_max(entry->certified, round);
-    if (!was_certified && entry->sealed)
+    if (!was_certified && entry->sealed && core_may_promise(core, round))
         core_act(core, CORE_ACTION_BATCH_CERTIFIED)->digest = entry->digest;
 }
 

@@ -98,8 +98,10 @@ void core_make_checkpoint(struct core *core, const struct ordering_record *recor
     CHECK(core->cut + 1 == record->round);
     if (record->round % CHECKPOINT_INTERVAL != 0) return;
     if (core->rejoin.active || core->halted) return;
+    if (record->closing.ended > 0)
+        return; /* it would stand in for the certificate of the handover */
     ordering_record_digest(&checkpoint.record, record);
-    if (core->attestor.made > 0) {
+    if (core->attestor.made > core->options.after.index) {
         checkpoint.preblock = core->attestor.headers[core->attestor.made % ATTESTOR_RING];
         CHECK(checkpoint.preblock.index == core->attestor.made);
     }

@@ -124,7 +124,7 @@ enum status core_init(struct core **ret_core, void *memory, const struct core_op
     place_modules(core, &region, &core->options);
     place_buffers(core, &region, core->committee->count);
     CHECK(region.used == region.capacity);
-    core->chain = preblock_chain_start(core->committee);
+    core_begin_epoch(core);
     core->retry_at_us = UINT64_MAX;
     core->header_ask_at_us = UINT64_MAX;
     core->release_round = UINT64_MAX;
@@ -294,6 +294,7 @@ static void begin(struct core *core, const struct core_event *event)
     core->now_us = event->now_us;
     core->wall_ms = event->wall_ms;
     core->report = event->report;
+    core->wish = event->wish;
     beat_set_length(&core->beat, core->options.parameters.beat_us << event->slower);
     core->proposer.pace_us = core->options.parameters.header_delay_us_min << event->slower;
     core->persists_count = 0;
@@ -341,10 +342,12 @@ void core_get_status(const struct core *core, struct core_status *ret_status)
     status->gc_round = dag_gc_round(core->dag);
     status->floor = core->floor;
     status->report = core->report;
-    status->delayed = orderer_reports(core->orderer)->delayed;
+    status->delayed = u64_max(orderer_reports(core->orderer)->delayed, core->chain.delayed);
     status->peer_round = synchronizer_target(&core->synchronizer);
     status->preblock_index = core->attestor.made;
     status->certified_index = core->attestor.certified;
+    if (core_closing(core)->ended > 0 && core->cut >= core_closing(core)->ended)
+        status->handover_index = core->attestor.made;
     status->network_index = attestor_network(&core->attestor);
     status->checkpoint = core->checkpointer.newest.checkpoint.round;
     memcpy(status->slots, core->counts.slots, sizeof status->slots);
@@ -381,7 +384,7 @@ bool core_is_useless(const struct core *core, const struct batch_info *batch)
 {
     const uint32_t number = batch_table_find(&core->batches, &batch->digest);
 
-    if (number == BATCH_NONE) return !core_is_open(core, &batch->id);
+    if (number == BATCH_NONE) return !core_is_open(core, &batch->id) || core_is_over(core);
     return batch_entry_is_held(batch_table_entry(&core->batches, number));
 }
 

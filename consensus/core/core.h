@@ -55,6 +55,7 @@ struct core_options {
     authority_t self;
     struct secret_key key;
     struct core_parameters parameters;
+    struct preblock after; /* the handover that began this epoch; index 0: it is the first */
     bool rejoin; /* the store was lost: sign nothing until the floor is known (CONSENSUS 3) */
     core_tracer *tracer; /* may be NULL */
     void *tracer_context;
@@ -79,7 +80,9 @@ struct core_event {
     uint64_t wall_ms; /* wall clock, ms since the Unix epoch; may jump */
     uint32_t slower;  /* doublings of beat_us and header_delay_us_min, while processors are short */
     uint64_t report;  /* items of the bridge's log that are known to be final on L1 */
-    authority_t peer; /* MESSAGE, PEER_UP, PEER_DOWN: who */
+    struct digest
+        wish; /* root of the change that this member would end the epoch with; zeros: none */
+    authority_t peer;           /* MESSAGE, PEER_UP, PEER_DOWN: who */
     struct bytes message;       /* MESSAGE; alive until the step returns */
     struct {                    /* BATCH_STORED; BATCH_LOST: the digest */
         struct batch_info info; /* the identity is that in its bytes, of a member in this epoch */
@@ -207,6 +210,7 @@ struct core_status {
     round_t peer_round;       /* highest certified round a peer has claimed or shown */
     uint64_t preblock_index;  /* last pre-block made */
     uint64_t certified_index; /* last pre-block with a certificate */
+    uint64_t handover_index;  /* the last one of the epoch, once it is made; else 0 */
     uint64_t network_index;   /* last one that peers of stake V claim to have made, or a certificate
                                    names; at least preblock_index */
     uint64_t report;          /* items of the bridge's log seen final, */
@@ -231,6 +235,14 @@ struct core_status {
 };
 
 void core_get_status(const struct core *core, struct core_status *ret_status);
+
+/* How far the end of the epoch is, by the records ordered here. */
+const struct closing *core_closing(const struct core *core);
+
+/* True once the epoch's last pre-block is certified: then it, and its certificate. */
+bool core_get_handover(const struct core *core,
+                       struct preblock *ret_last,
+                       struct quorum *ret_quorum);
 
 /* True while own unordered payload is over its bound: the worker should seal larger batches and
  * slow its intake. */

@@ -14,6 +14,7 @@ consensus_core_sources = files(
   'checkpoints.c',
   'core.c',
   'digest_map.c',
+  'epoch.c',
   'headers.c',
   'lists.c',
   'ordering.c',

@@ -125,6 +125,7 @@ static bool execution_lags(const struct core *core)
 static bool may_name_payload(const struct core *core)
 {
     if (proposer_is_stuck(&core->proposer, orderer_round(core->orderer))) return false;
+    if (core_closing(core)->ended > 0) return false;
     if (execution_lags(core)) return false;
     return proposer_unordered_bytes(&core->proposer, core->dag, &core->batches) <=
            OWN_UNORDERED_BYTES_MAX;
@@ -169,6 +170,7 @@ static bool has_report(const struct core *core)
 static bool has_work(const struct core *core)
 {
     if (dag_unordered_payload(core->dag) > 0 || has_report(core)) return true;
+    if (core_is_ending(core)) return true;
     if (batch_table_passed_by(&core->batches, core_quorum_round(core), 0) != BATCH_NONE)
         return true;
     return beat_payload_wait_us(&core->beat, core->wall_ms) == 0 && has_payload(core);
@@ -235,7 +237,7 @@ uint64_t core_propose(struct core *core)
     uint64_t deadline;
 
     if (core->halted || !core_may_sign(core, round + 1)) return UINT64_MAX;
-    if (core->proposer.highest > round) return UINT64_MAX;
+    if (core->proposer.highest > round || core_is_over(core)) return UINT64_MAX;
     if (round > 0 && committee_stake(core->committee, &parents) < core->committee->quorum) {
         return UINT64_MAX;
     }
@@ -260,8 +262,7 @@ uint64_t core_propose(struct core *core)
     header.epoch = core->committee->epoch;
     header.created_at = u64_minus(core->wall_ms, core->clock_fast_ms);
     header.report = has_report(core) ? core->report : 0;
-    header.wish = (struct digest){{0}};
-    header.drained = false;
+    core_speak_of_end(core, &header);
     fill_parents(core, &header);
     fill_payload(core, &header);
     publish(core, &header, facts.work);

@@ -65,7 +65,7 @@ static enum status recover_meta(struct core *core, struct bytes key, struct byte
     else if (key_is(key, META_CUT))
         core->cut = number;
     else if (key_is(key, META_PREBLOCK))
-        core->stored.preblock_last = number;
+        core->stored.preblock_last = u64_max(number, core->options.after.index);
     else if (key_is(key, META_CERTIFIED))
         core->stored.certified_last = number;
     else if (key_is(key, META_OWED))

@@ -11,6 +11,7 @@
  *   restore.c       starting again from one
  *   ordering.c      ordering records, pre-blocks, attestations and their certificates
  *   propose.c       own headers
+ *   epoch.c        where an epoch begins, and this member's part in its end
  *   batches.c       batches stored, acknowledged, missing, dropped
  *   proofs.c        that a batch which somebody else names was named by its author
  *   sync.c          WANT, WANT_RANGE, POSITION, chunks, retransmission, peers up and down
@@ -167,7 +168,9 @@ struct core {
     struct certifier certifier;
     struct voter voter;
     struct proposer proposer;
-    uint64_t report; /* of the last event */
+    uint64_t report;    /* of the last event */
+    struct digest wish; /* likewise */
+    bool knows_debts;   /* batch_table_mark_debts was called */
     struct beat beat;
     struct synchronizer synchronizer;
     struct attestor attestor;
@@ -454,6 +457,21 @@ struct authority_set core_awaited(const struct core *core);
 
 /* Proposes when it is time; returns when to come back. */
 uint64_t core_propose(struct core *core);
+
+/* ---- epoch.c --------------------------------------------------------------------------------- */
+
+/* Before recovery: the chain of pre-blocks goes on behind the epoch before. */
+void core_begin_epoch(struct core *core);
+
+/* True when a client may be told that a header of this round, with its batch, is certified. */
+bool core_may_promise(const struct core *core, round_t round);
+
+/* Fills in wish and drained of an own header. */
+void core_speak_of_end(struct core *core, struct header *header);
+
+/* True while the epoch needs rounds to end; and from when on it needs none any more. */
+bool core_is_ending(const struct core *core);
+bool core_is_over(const struct core *core);
 
 /* ---- batches.c ------------------------------------------------------------------------------- */
 

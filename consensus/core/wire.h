@@ -26,6 +26,8 @@
  *                      again for what is missing
  *   19 WANT_PROOF      digest 32                      of a batch: what shows that its author named it
  *   20 PROOF           1 u8 | certificate, or 0 u8 | header | signature 64
+ *   21 MOTION          common/config/motion.h: the sender holds it. For the driver, as is
+ *   22 ABOUT           lines of name and value: version and parameters, first on each link
  *   bulk
  *   32 BATCH           fetched u8 | batch bytes
  *   33 WANT_BATCH      digest 32
@@ -60,6 +62,8 @@ enum wire_kind {
     WIRE_RECORD = 18,
     WIRE_WANT_PROOF = 19,
     WIRE_PROOF = 20,
+    WIRE_MOTION = 21,
+    WIRE_ABOUT = 22,
     WIRE_BATCH = 32,
     WIRE_WANT_BATCH = 33,
     WIRE_NO_BATCH = 34,

@@ -12,12 +12,6 @@
 #include "common/access/access.h"
 #include "common/log.h"
 
-/* Connections taken per call, so that a flood of them does not hold up the loop. */
-#define ACCEPTS_PER_TURN 16u
-
-/* Connections the kernel completes while we are busy: every peer at once, and strangers. */
-#define BACKLOG 256
-
 const char *mesh_address_text(char *ret, const struct sockaddr_storage *address)
 {
     char host[INET6_ADDRSTRLEN] = "?";
@@ -70,118 +64,60 @@ void mesh_tune_socket(struct mesh *mesh, int fd)
     name[0] = '\0';
 }
 
-/* Who makes place for a newcomer: the oldest stranger of the address that has most, so that a flood pushes out itself
- * and not a member in the middle of its handshake. */
-static struct mesh_connection *most_crowding(const struct mesh *mesh)
+size_t mesh_most_crowding(const struct sockaddr_storage *const *addresses, size_t count)
 {
-    struct mesh_connection *found = TAILQ_FIRST(&mesh->pending);
-    struct mesh_connection *one, *other;
-    uint32_t most = 0;
+    struct rate_address all[MESH_PENDING_MAX];
+    size_t found = 0, most = 0;
 
-    TAILQ_FOREACH(one, &mesh->pending, entry)
-    {
-        const struct rate_address address = rate_address_of((struct sockaddr *)&one->address);
-        uint32_t count = 0;
-        TAILQ_FOREACH(other, &mesh->pending, entry)
-        {
-            const struct rate_address its = rate_address_of((struct sockaddr *)&other->address);
-            count += memcmp(&its, &address, sizeof its) == 0;
-        }
-        if (count > most) found = one;
-        most = (uint32_t)u64_max(most, count);
+    CHECK(count <= MESH_PENDING_MAX);
+    for (size_t i = 0; i < count; i++)
+        all[i] = rate_address_of((const struct sockaddr *)addresses[i]);
+    for (size_t i = 0; i < count; i++) {
+        size_t same = 0;
+
+        for (size_t j = 0; j < count; j++)
+            same += memcmp(&all[i], &all[j], sizeof all[i]) == 0;
+        if (same > most) found = i;
+        most = u64_max(most, same);
     }
     return found;
 }
 
-/* False: nothing more to accept now. */
-static bool accept_one(struct mesh *mesh, enum mesh_link kind)
+static void make_place(struct mesh *mesh)
 {
-    struct mesh_listener *listener = &mesh->listeners[kind];
-    struct sockaddr_storage address = {0};
-    struct mesh_connection *connection = NULL;
-    socklen_t len = sizeof address;
-    int fd = accept4(listener->fd, (struct sockaddr *)&address, &len, SOCK_NONBLOCK | SOCK_CLOEXEC);
+    const struct sockaddr_storage *addresses[MESH_PENDING_MAX];
+    struct mesh_connection *all[MESH_PENDING_MAX], *one;
+    size_t count = 0;
 
-    if (fd < 0) {
-        if (errno != EMFILE && errno != ENFILE && errno != ENOBUFS && errno != ENOMEM) return false;
-        /* The oldest stranger gives its descriptor back; the listener rests until the next tick. */
-        log_warn("mesh: cannot accept a connection: %s", strerrordesc_np(errno));
-        if (!TAILQ_EMPTY(&mesh->pending)) {
-            mesh_connection_kill(TAILQ_FIRST(&mesh->pending), "its descriptor is needed");
-        }
-        listener->resting = true;
-        (void)event_del(listener->event);
-        return false;
+    TAILQ_FOREACH(one, &mesh->pending, entry)
+    {
+        addresses[count] = &one->address;
+        all[count++] = one;
     }
-    mesh_tune_socket(mesh, fd);
-    if (mesh->pending_count >= MESH_PENDING_MAX) {
-        mesh_connection_kill(most_crowding(mesh), "too many strangers, most of them from there");
-    }
-    connection = mesh_connection_new(mesh, NULL, kind, fd, &address);
-    if (connection == NULL) return false;
-    TAILQ_INSERT_TAIL(&mesh->pending, connection, entry);
-    mesh->pending_count++;
-    CHECK(mesh->pending_count <= MESH_PENDING_MAX);
-    return true;
+    CHECK(count == MESH_PENDING_MAX);
+    mesh_connection_kill(all[mesh_most_crowding(addresses, count)],
+                         "too many strangers, most of them from there");
 }
 
-static void on_connection(evutil_socket_t fd, short what, void *context)
+void mesh_accept(struct mesh *mesh,
+                 enum mesh_link kind,
+                 int fd,
+                 const struct sockaddr_storage *address)
 {
-    struct mesh *mesh = context;
-    enum mesh_link kind = fd == mesh->listeners[MESH_BULK].fd ? MESH_BULK : MESH_CONTROL;
+    mesh_tune_socket(mesh, fd);
+    if (mesh->pending_count == MESH_PENDING_MAX) make_place(mesh);
 
-    (void)what;
-    for (uint32_t i = 0; i < ACCEPTS_PER_TURN; i++) {
-        if (!accept_one(mesh, kind)) return;
-    }
+    struct mesh_connection *connection = mesh_connection_new(mesh, NULL, kind, fd, address);
+    if (connection == NULL) return;
+    TAILQ_INSERT_TAIL(&mesh->pending, connection, entry);
+    mesh->pending_count++;
 }
 
 void mesh_accept_tick(struct mesh *mesh, uint64_t now_us)
 {
     struct mesh_connection *connection = NULL;
 
-    for (uint32_t kind = 0; kind < MESH_LINKS; kind++) {
-        if (!mesh->listeners[kind].resting) continue;
-        mesh->listeners[kind].resting = false;
-        (void)event_add(mesh->listeners[kind].event, NULL);
-    }
     while ((connection = TAILQ_FIRST(&mesh->pending)) != NULL && now_us > connection->deadline_us) {
         mesh_connection_kill(connection, "it did not finish the handshake in time");
     }
-}
-
-enum status mesh_listen(struct mesh *mesh, enum mesh_link kind, char *error, size_t error_len)
-{
-    struct mesh_listener *listener = &mesh->listeners[kind];
-    struct sockaddr_storage *address = &mesh->options.listen[kind];
-    socklen_t len =
-        address->ss_family == AF_INET6 ? sizeof(struct sockaddr_in6) : sizeof(struct sockaddr_in);
-    char text[MESH_ADDRESS_BYTES];
-    int one = 1;
-
-    listener->fd = socket(address->ss_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
-    if (listener->fd < 0 ||
-        setsockopt(listener->fd, SOL_SOCKET, SO_REUSEADDR, &one, sizeof one) != 0 ||
-        bind(listener->fd, (struct sockaddr *)address, len) != 0 ||
-        listen(listener->fd, BACKLOG) != 0 ||
-        getsockname(listener->fd, (struct sockaddr *)address, &len) != 0) {
-        snprintf(error, error_len, "%s: cannot listen on %s: %s",
-                 kind == MESH_CONTROL ? "primary_listen" : "worker_listen",
-                 mesh_address_text(text, address), strerrordesc_np(errno));
-        return ERR_IO;
-    }
-    listener->event =
-        event_new(mesh->options.base, listener->fd, EV_READ | EV_PERSIST, on_connection, mesh);
-    CHECK(listener->event != NULL);
-    (void)event_add(listener->event, NULL);
-    return OK;
-}
-
-void mesh_listen_close(struct mesh *mesh, enum mesh_link kind)
-{
-    struct mesh_listener *listener = &mesh->listeners[kind];
-
-    if (listener->event != NULL) event_free(listener->event);
-    if (listener->fd >= 0) (void)close(listener->fd);
-    *listener = (struct mesh_listener){.fd = -1};
 }

@@ -27,7 +27,7 @@ static void say_goodbye(struct mesh *mesh)
 {
     uint64_t until_us = mesh_now_us() + MESH_CLOSE_US_MAX;
 
-    while (!is_flushed(mesh) && mesh_now_us() < until_us) {
+    while (!is_flushed(mesh) && !mesh->is_past && mesh_now_us() < until_us) {
         (void)poll(NULL, 0, LOOK_MS);
     }
     for (uint32_t i = 0; i < mesh->options.committee->count * MESH_LINKS; i++) {
@@ -60,8 +60,7 @@ void mesh_close(struct mesh *mesh)
 {
     if (mesh == NULL) return;
     mesh->is_closing = true;
-    mesh_listen_close(mesh, MESH_CONTROL);
-    mesh_listen_close(mesh, MESH_BULK);
+    gate_close(mesh->gate);
     while (!TAILQ_EMPTY(&mesh->pending)) {
         mesh_connection_kill(TAILQ_FIRST(&mesh->pending), "closing");
     }

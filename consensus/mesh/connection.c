@@ -166,6 +166,15 @@ static void on_readable(evutil_socket_t fd, short what, void *context)
     }
 }
 
+/* A new socket has room for it. */
+static bool send_knock(int fd, const struct committee *committee)
+{
+    uint8_t head[KNOCK_HEAD_BYTES];
+
+    knock_write_head(head, &(struct knock){.kind = KNOCK_LINK, .committee = committee->digest});
+    return send(fd, head, sizeof head, MSG_NOSIGNAL) == (ssize_t)sizeof head;
+}
+
 static void on_writable(evutil_socket_t fd, short what, void *context)
 {
     struct mesh_connection *connection = context;
@@ -178,6 +187,9 @@ static void on_writable(evutil_socket_t fd, short what, void *context)
         return;
     }
     if (getsockopt(fd, SOL_SOCKET, SO_ERROR, &error, &len) != 0) error = errno;
+    if (error == 0 && connection->mesh->options.knocks &&
+        !send_knock(fd, connection->pin.committee))
+        error = ECONNRESET;
     if (error != 0) {
         char reason[MESH_REASON_BYTES];
         snprintf(reason, sizeof reason, "cannot connect: %s", strerrordesc_np(error));

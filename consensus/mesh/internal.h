@@ -3,7 +3,8 @@
  *   mesh.c        open, close, the functions of mesh.h, the deferred work (flush, sweep, tick)
  *   slot.c        one place per peer and kind: dials, retries, takes in the connection that is up
  *   lookup.c      where a peer is, by name
- *   accept.c      listens; keeps the connections that nobody has vouched for yet
+ *   gate.c        listens; finds the mesh that a connection is for
+ *   accept.c      keeps the connections that nobody has vouched for yet
  *   connection.c  life of one connection: connect, handshake, hello, up, dead
  *   transfer.c    frames in and out of a connection
  *   stream.c tls.c frame.c hello.c queue.c   know nothing of the above
@@ -134,18 +135,12 @@ struct mesh_slot {
     char reason[MESH_REASON_BYTES]; /* last one logged; empty while all is well */
 };
 
-struct mesh_listener {
-    int fd;
-    struct event *event;
-    bool resting; /* out of descriptors: not accepting until the next tick */
-};
-
 struct mesh {
     struct mesh_options options;
     struct mesh_tls *tls;
     struct mesh_stream_pool pool;
     struct mesh_slot *slots; /* count x MESH_LINKS */
-    struct mesh_listener listeners[MESH_LINKS];
+    struct gate *gate;       /* its own; NULL: it is behind its owner's */
     struct event *tick_event;
     uint32_t silent_ticks_max; /* `idle_us_max` in ticks */
     struct event *sweep_event;
@@ -156,6 +151,7 @@ struct mesh {
     size_t pending_count;
     uint64_t opened_us;
     bool is_closing;
+    bool is_past; /* mesh_set_past */
     uint64_t strangers_logged_us;
     uint64_t strangers;                /* not logged yet */
     uint64_t refused;                  /* all of them, since mesh_open */
@@ -193,8 +189,14 @@ void mesh_slot_leave_lookup(struct mesh_slot *slot);
 void mesh_slot_tick(struct mesh_slot *slot, uint64_t now_us);
 
 /* accept.c */
-enum status mesh_listen(struct mesh *mesh, enum mesh_link kind, char *error, size_t error_len);
-void mesh_listen_close(struct mesh *mesh, enum mesh_link kind);
+/* Takes over a connection whose next bytes are TLS. */
+void mesh_accept(struct mesh *mesh,
+                 enum mesh_link kind,
+                 int fd,
+                 const struct sockaddr_storage *address);
+/* Who makes place for a newcomer: the first of the address that has most, so that a flood pushes out itself and not a
+ * member in the middle of its handshake. */
+size_t mesh_most_crowding(const struct sockaddr_storage *const *addresses, size_t count);
 void mesh_accept_tick(struct mesh *mesh, uint64_t now_us);
 /* Options of a socket that was just made. */
 void mesh_tune_socket(struct mesh *mesh, int fd);

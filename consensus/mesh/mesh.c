@@ -179,6 +179,20 @@ static void make_slots(struct mesh *mesh)
     (void)event_add(mesh->tick_event, &tick);
 }
 
+static struct mesh *find_self(void *mesh, const struct digest *committee)
+{
+    (void)committee;
+    return mesh;
+}
+
+static enum status open_gate(struct mesh *mesh, char *error, size_t error_len)
+{
+    struct gate_options options = {.base = mesh->options.base, .find = find_self, .context = mesh};
+
+    memcpy(options.listen, mesh->options.listen, sizeof options.listen);
+    return gate_open(&mesh->gate, &options, error, error_len);
+}
+
 enum status mesh_open(struct mesh **ret_mesh,
                       const struct mesh_options *options,
                       char *error,
@@ -190,8 +204,6 @@ enum status mesh_open(struct mesh **ret_mesh,
     CHECK(mesh != NULL);
     mesh->options = *options;
     mesh->opened_us = mesh_now_us();
-    mesh->listeners[MESH_CONTROL].fd = -1;
-    mesh->listeners[MESH_BULK].fd = -1;
     TAILQ_INIT(&mesh->dirty[MESH_CONTROL]);
     TAILQ_INIT(&mesh->dirty[MESH_BULK]);
     TAILQ_INIT(&mesh->pending);
@@ -212,10 +224,8 @@ enum status mesh_open(struct mesh **ret_mesh,
         goto fail;
     }
     explicit_bzero(mesh->options.network_seed, sizeof mesh->options.network_seed);
-    for (uint32_t kind = 0; kind < MESH_LINKS; kind++) {
-        status = mesh_listen(mesh, (enum mesh_link)kind, error, error_len);
-        if (status != OK) goto fail;
-    }
+    if (!options->is_behind_gate) status = open_gate(mesh, error, error_len);
+    if (status != OK) goto fail;
     make_slots(mesh);
     mesh->options.peers = NULL; /* copied */
     for (uint32_t i = 0; i < options->committee->count * MESH_LINKS; i++) {
@@ -333,7 +343,7 @@ void mesh_get_address(struct sockaddr_storage *ret_address,
                       const struct mesh *mesh,
                       enum mesh_link link)
 {
-    *ret_address = mesh->options.listen[link];
+    *ret_address = *gate_address(mesh->gate, link);
 }
 
 void mesh_set_peer_address(struct mesh *mesh,
@@ -347,6 +357,11 @@ void mesh_set_peer_address(struct mesh *mesh,
     slot->place.host[0] = '\0';
     mesh_slot_leave_lookup(slot);
     if (slot->retry_event != NULL) mesh_slot_dial(slot);
+}
+
+void mesh_set_past(struct mesh *mesh)
+{
+    mesh->is_past = true;
 }
 
 void mesh_check(const struct mesh *mesh)

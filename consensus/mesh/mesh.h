@@ -89,7 +89,9 @@ struct mesh_options {
     struct event_base *base;
     const struct committee *committee; /* stays alive and unchanged while the mesh does */
     authority_t self;
-    uint8_t network_seed[32];                   /* Ed25519 seed of this member's network key */
+    uint8_t network_seed[32]; /* Ed25519 seed of this member's network key */
+    bool knocks;         /* says which committee it dials for: all but a network's first one do */
+    bool is_behind_gate; /* of its owner; else it listens by itself, on the next line */
     struct sockaddr_storage listen[MESH_LINKS]; /* port 0: any, see mesh_get_address */
     const struct mesh_peer_options *peers; /* committee->count of them, copied; own entry unused */
 
@@ -193,9 +195,49 @@ void mesh_set_peer_address(struct mesh *mesh,
                            enum mesh_link link,
                            const struct sockaddr_storage *address);
 
+/* Its epoch has ended: peers that come and go are no news, and closing waits for nobody. */
+void mesh_set_past(struct mesh *mesh);
+
 /* Flushes what is queued for at most MESH_CLOSE_US_MAX, then closes everything. Makes no callback.
  * NULL is fine. */
 void mesh_close(struct mesh *mesh);
 #define MESH_CLOSE_US_MAX 500000u
+
+/* ---- the gate -------------------------------------------------------------------------------- */
+
+/* A member's two ports, which the meshes of its epochs share, and which answer knocks (common/config/knock.h). As many
+ * strangers wait here as in a mesh, and as long; answers get a tenth of the loop's time. */
+struct gate;
+
+struct gate_options {
+    struct event_base *base;
+    struct sockaddr_storage listen[MESH_LINKS];
+    /* The mesh of a committee, or with NULL that for who does not knock. NULL: none; who knocked waits for gate_admit. */
+    struct mesh *(*find)(void *context, const struct digest *committee);
+    /* False: there is none. NULL: nobody knocks here. */
+    bool (*answer)(void *context, struct writer *answer, const struct knock *knock);
+    void *context;
+};
+
+/* ERR_IO with a line that names the address. */
+enum status gate_open(struct gate **ret_gate,
+                      const struct gate_options *options,
+                      char *error,
+                      size_t error_len);
+void gate_close(struct gate *gate); /* NULL is fine */
+
+/* Listens there from now on, or with ERR_IO where it did. Links stay. */
+enum status gate_listen(struct gate *gate,
+                        enum mesh_link link,
+                        const struct sockaddr_storage *address,
+                        char *error,
+                        size_t error_len);
+
+/* There is a new mesh. */
+void gate_admit(struct gate *gate);
+
+const struct sockaddr_storage *gate_address(const struct gate *gate,
+                                            enum mesh_link link); /* with its real port */
+uint64_t gate_refused(const struct gate *gate); /* who got neither mesh nor answer */
 
 #endif

@@ -19,6 +19,7 @@ static void note(struct mesh_slot *slot, const char *reason)
     if (mesh_now_us() < slot->mesh->opened_us + START_US &&
         strstr(reason, strerrordesc_np(ECONNREFUSED)) != NULL)
         return;
+    if (slot->mesh->is_past) return;
     if (strncmp(slot->reason, reason, sizeof slot->reason - 1) == 0) return;
     snprintf(slot->reason, sizeof slot->reason, "%s", reason);
     log_warn("mesh: %s %s: %s", slot->name, mesh_link_name(slot->kind), slot->reason);
@@ -191,7 +192,7 @@ void mesh_slot_adopt(struct mesh_slot *slot, struct mesh_connection *connection)
     slot->ping_us = 0;
     slot->reason[0] = '\0';
     if (slot->paused) (void)event_del(connection->read_event);
-    log_info("mesh: %s %s: up", slot->name, mesh_link_name(slot->kind));
+    if (!mesh->is_past) log_info("mesh: %s %s: up", slot->name, mesh_link_name(slot->kind));
     if (connection->state == MESH_UP) {
         mesh->options.on_up(mesh->options.context, slot->peer, slot->kind);
     }

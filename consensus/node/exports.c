@@ -43,39 +43,15 @@ void exports_close(struct exports *exports)
     free(exports);
 }
 
-static void post_tip(struct exports *exports)
-{
-    api_post_tip(exports->options.api, exports->oldest, exports->made, exports->certified);
-}
-
 void exports_set_tip(struct exports *exports, uint64_t oldest, uint64_t made, uint64_t certified)
 {
     CHECK(oldest >= 1);
+    if (oldest == exports->oldest && made == exports->made && certified == exports->certified)
+        return;
     exports->oldest = oldest;
     exports->made = made;
     exports->certified = certified;
-    post_tip(exports);
-}
-
-void exports_made(struct exports *exports, uint64_t index)
-{
-    CHECK(index == exports->made + 1);
-    exports->made = index;
-    post_tip(exports);
-}
-
-void exports_certified(struct exports *exports, uint64_t index)
-{
-    if (index <= exports->certified) return;
-    exports->certified = index;
-    post_tip(exports);
-}
-
-void exports_pruned(struct exports *exports, uint64_t oldest)
-{
-    if (oldest <= exports->oldest) return;
-    exports->oldest = oldest;
-    post_tip(exports);
+    api_post_tip(exports->options.api, oldest, made, certified);
 }
 
 uint64_t exports_oldest(const struct exports *exports)
@@ -93,7 +69,7 @@ struct latency exports_handed_out(const struct exports *exports)
 static bool submit_read(struct exports *exports, const struct want *want)
 {
     void *asked = (void *)(uintptr_t)(want->certified ? 1 : 0);
-    return storage_submit_export(exports->options.storage, want->index, want->certified, asked);
+    return exports->options.read(exports->options.context, want->index, want->certified, asked);
 }
 
 /* Begins the reads that are not begun yet, as far as the storage thread takes them. */
@@ -160,7 +136,7 @@ static bool begin_repair(struct exports *exports,
     want->lacks_batch = true;
     want->lacking = request->record.digest;
     want->repairs++;
-    if (options->repair(options->context, &want->lacking)) return true;
+    if (options->repair(options->context, want->index, &want->lacking)) return true;
     want->lacks_batch = false;
     return false;
 }

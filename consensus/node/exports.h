@@ -16,9 +16,10 @@ struct exports;
 
 struct exports_options {
     struct api *api;
-    struct storage_client *storage;
+    /* storage_submit_export at the store that has this index, or that had it. */
+    bool (*read)(void *context, uint64_t index, bool certified, void *request_context);
     /* Fetch this batch again and say how that ended (exports_repaired). False: no room, or no peers. */
-    bool (*repair)(void *context, const struct digest *digest);
+    bool (*repair)(void *context, uint64_t index, const struct digest *digest);
     void *context;
 };
 
@@ -28,9 +29,6 @@ void exports_close(struct exports *exports); /* NULL is fine */
 
 /* What is there after recovery, and afterwards each step. `oldest` is 1 when nothing was pruned. */
 void exports_set_tip(struct exports *exports, uint64_t oldest, uint64_t made, uint64_t certified);
-void exports_made(struct exports *exports, uint64_t index);
-void exports_certified(struct exports *exports, uint64_t index);
-void exports_pruned(struct exports *exports, uint64_t oldest);
 
 uint64_t exports_oldest(const struct exports *exports);
 

@@ -68,21 +68,21 @@ static json_t *json_number(uint64_t value)
     return json_integer((json_int_t)value);
 }
 
-static json_t *peers_json(const struct snapshot *snapshot, const struct node_options *options)
+static json_t *peers_json(const struct snapshot *snapshot)
 {
-    const struct committee_file *file = options->committee;
+    const struct epoch *epoch = snapshot->epoch;
     json_t *peers = json_array();
 
-    for (uint32_t i = 0; i < file->committee.count; i++) {
+    for (uint32_t i = 0; epoch != NULL && i < epoch->file.committee.count; i++) {
         const struct mesh_peer_status *peer = &snapshot->peers[i];
-        if (i == options->self) continue;
-        json_array_append_new(peers,
-                              json_pack("{s:i, s:s, s:b, s:o, s:o, s:o}", "id", (int)i + 1, "name",
-                                        file->entries[i].name, "up", (int)peer->up, "rtt_us",
-                                        json_number(peer->rtt_us), "control_queued_bytes",
-                                        json_number(peer->links[MESH_CONTROL].queued_bytes),
-                                        "bulk_queued_bytes",
-                                        json_number(peer->links[MESH_BULK].queued_bytes)));
+        if (i == epoch->seat.self) continue;
+        json_array_append_new(
+            peers,
+            json_pack("{s:i, s:s, s:s, s:b, s:o, s:o, s:o}", "id", (int)i + 1, "name",
+                      epoch->file.entries[i].name, "version", snapshot->versions[i], "up",
+                      (int)peer->up, "rtt_us", json_number(peer->rtt_us), "control_queued_bytes",
+                      json_number(peer->links[MESH_CONTROL].queued_bytes), "bulk_queued_bytes",
+                      json_number(peer->links[MESH_BULK].queued_bytes)));
     }
     return peers;
 }
@@ -115,16 +115,17 @@ static json_t *submissions_json(const struct api_counters *api)
 static void get_status(void *context, struct http_request *request)
 {
     struct node *node = context;
-    const struct committee_file *file = node->options.committee;
     struct snapshot snapshot;
     const struct core_status *status = &snapshot.core;
     char hex[2 * sizeof(struct digest) + 1];
     json_t *json = json_object();
 
     snapshot_read(&snapshot, node->board);
-    hex_encode(hex, file->committee.digest.bytes, sizeof file->committee.digest.bytes);
-    put(json, "id", node->options.self + 1u);
-    json_object_set_new(json, "name", json_string(file->entries[node->options.self].name));
+    hex_encode(hex, &node->network->first.committee.digest, sizeof(struct digest));
+    put(json, "id", snapshot.epoch != NULL ? snapshot.epoch->seat.self + 1u : 0);
+    json_object_set_new(json, "name", json_string(node->options.entry.name));
+    put(json, "epoch", snapshot.newest_epoch);
+    json_object_set_new(json, "closing", json_boolean(snapshot.is_closing));
     json_object_set_new(json, "committee", json_string(hex));
     json_object_set_new(json, "version", json_string(DSN_VERSION));
     json_object_set_new(json, "ready", json_boolean(snapshot.readiness.kind == READINESS_READY));
@@ -155,7 +156,7 @@ static void get_status(void *context, struct http_request *request)
     json_object_set_new(json, "sync",
                         json_string(node->options.sync == SYNC_ALWAYS ? "always" : "process"));
     json_object_set_new(json, "submissions", submissions_json(&snapshot.api));
-    json_object_set_new(json, "peers", peers_json(&snapshot, &node->options));
+    json_object_set_new(json, "peers", peers_json(&snapshot));
     http_reply_json(request, 200, json);
 }
 
@@ -182,13 +183,13 @@ static json_t *vertex_json(const struct certificate *certificate)
 }
 
 /* Certificates of DAG_ROUNDS_SHOWN rounds from `from` on, as the store has them. */
-static json_t *dag_json(struct node *node, round_t from)
+static json_t *dag_json(struct store *store, round_t from)
 {
     struct certificate *certificate = malloc(sizeof *certificate); /* large */
     uint8_t key[CORE_KEY_BYTES_MAX];
     size_t key_len = key_of_slot(key, from, 0);
-    struct store_cursor *cursor = store_cursor_open(
-        storage_store(node->storage), TABLE_CERTIFICATES, (struct bytes){key, key_len});
+    struct store_cursor *cursor =
+        store_cursor_open(store, TABLE_CERTIFICATES, (struct bytes){key, key_len});
     struct bytes row_key;
     struct bytes value;
     json_t *vertices = json_array();
@@ -230,11 +231,11 @@ static json_t *anchors_of_round_json(const struct ordering_record *record)
 }
 
 /* What became of the same rounds, as far as they are ordered. */
-static json_t *anchors_json(struct node *node, round_t from)
+static json_t *anchors_json(struct store *store, round_t from)
 {
     uint8_t key[CORE_KEY_BYTES_MAX];
-    struct store_cursor *cursor = store_cursor_open(storage_store(node->storage), TABLE_ORDERING,
-                                                    (struct bytes){key, key_of_number(key, from)});
+    struct store_cursor *cursor =
+        store_cursor_open(store, TABLE_ORDERING, (struct bytes){key, key_of_number(key, from)});
     struct ordering_record record;
     struct bytes row_key, value;
     json_t *anchors = json_array();
@@ -281,11 +282,22 @@ static void get_dag(void *context, struct http_request *request)
         http_fail(request, 429, "busy", "too many ask for the DAG");
         return;
     }
-    http_reply_json(request, 200,
-                    json_pack("{s:o, s:o, s:o, s:o, s:o}", "from", json_number(from),
-                              "anchor_round", json_number(snapshot.core.anchor_round), "gc_round",
-                              json_number(snapshot.core.gc_round), "vertices", dag_json(node, from),
-                              "anchors", anchors_json(node, from)));
+    pthread_mutex_lock(&node->stores_lock);
+    const struct epoch *epoch = snapshot.epoch;
+    struct store *store =
+        epoch != NULL && epoch->storage != NULL ? storage_store(epoch->storage) : NULL;
+    json_t *json = store == NULL
+                       ? NULL
+                       : json_pack("{s:o, s:o, s:o, s:o, s:o, s:o}", "epoch",
+                                   json_number(epoch->number), "from", json_number(from),
+                                   "anchor_round", json_number(snapshot.core.anchor_round),
+                                   "gc_round", json_number(snapshot.core.gc_round), "vertices",
+                                   dag_json(store, from), "anchors", anchors_json(store, from));
+    pthread_mutex_unlock(&node->stores_lock);
+    if (json != NULL)
+        http_reply_json(request, 200, json);
+    else
+        http_fail(request, 503, "not_ready", "no member of the present committee");
 }
 
 static const struct http_route routes[] = {

@@ -3,14 +3,17 @@
 #define CONSENSUS_NODE_INTERNAL_H
 
 #include <event2/event.h>
+#include <limits.h>
 #include <pthread.h>
 
 #include "common/http/http.h"
 #include "consensus/node/bridge_watch.h"
 #include "consensus/node/exports.h"
+#include "consensus/node/marks.h"
 #include "consensus/node/node.h"
 #include "consensus/node/outbox.h"
 #include "consensus/node/readiness.h"
+#include "consensus/node/scout.h"
 #include "consensus/node/serve.h"
 #include "consensus/node/snapshot.h"
 #include "consensus/node/tempo.h"
@@ -23,45 +26,113 @@ struct clock_watch {
     uint64_t logged_us; /* 0: never */
 };
 
-struct node {
-    struct node_options options;
-    struct event_base *base;
+/* Storage answers and API requests taken per wake-up, so that the mesh is not kept waiting. */
+#define TAKE_MAX 256
+
+/* Of an epoch whose own batches go on into the next (carry.c). */
+struct carry {
+    size_t place;    /* of the next one to look at */
+    uint64_t number; /* open ones before it */
+    bool is_reading;
+    bool is_done;
+};
+
+/* What a member has of one epoch. It runs while it has a core, then serves history while it has a storage; the rest stays
+ * as long as the node, for other threads. */
+struct epoch {
+    struct node *node;
+    struct epoch *next; /* that is here */
+    uint64_t number;
+    struct committee_file file;
+    struct seat seat;
+    const struct handover *begin; /* NULL: it is the first */
+    const struct handover *end;   /* NULL: not known yet */
+    char directory[PATH_MAX];
+
     void *core_memory;
     size_t core_bytes;
     struct core *core;
     struct storage *storage;
     struct storage_client *client;
-    struct api *api;
     struct mesh *mesh;
     struct worker *worker;
     struct serve *serve;
-    struct exports *exports;
-    struct hold *hold;
-    struct bridge_watch bridge;
     struct outbox *outbox;
-    struct http_server *http;
-    pthread_mutex_t dag_lock;    /* of the next line */
-    uint64_t dag_turn_us;        /* when the next answer to /dag may be made */
-    struct server_access access; /* api has copies, or borrows */
-    struct snapshot_board *board;
 
     struct event *timer;      /* core_deadline_us */
     struct event *turn_end;   /* submits the turn's store batch */
     struct event *storage_in; /* answers of the storage thread */
-    struct event *api_in;     /* requests of the gRPC thread */
-    struct event *housekeeping;
-    struct event *publishing;
-    struct supervisor *supervisor;
-    struct event *signals[3]; /* SIGTERM, SIGINT, SIGHUP */
 
     struct store_batch *batch; /* PERSISTs of this turn */
     uint64_t batch_since_us;   /* when its first record came */
     bool batch_awaited;        /* the outbox holds something for it */
     uint64_t token;            /* of that batch; commits are numbered from 1 */
     uint64_t durable;          /* highest commit known durable */
+
+    /* Its durable pre-blocks. */
+    uint64_t oldest;
+    uint64_t made;
+    uint64_t certified;
+    uint64_t last;  /* the handover; 0: not made */
+    uint32_t reads; /* of them, under way */
+
+    bool ready;      /* the core said so, once */
+    bool is_closing; /* and that was noted */
+    bool is_leaving; /* the next committee is without us */
+    const char *alarm;
+    uint64_t progress;    /* a sum that rises while it catches up, */
+    uint64_t progress_us; /* and when it did */
+    char versions[AUTHORITIES_MAX][SNAPSHOT_VERSION_BYTES];
+
+    struct batch_record *own; /* the newest own batches of the log: a ring */
+    size_t own_count;
+    size_t own_next;
+    uint64_t own_number; /* the greatest of them */
+    struct carry carry;
+};
+
+struct node {
+    struct node_options options;
+    struct event_base *base;
+    struct api *api;
+    struct gate *gate;
+    struct tickets *tickets;
+    struct exports *exports;
+    struct hold *hold;
+    struct bridge_watch bridge;
+    struct http_server *http;
+    pthread_mutex_t dag_lock;    /* of the next line */
+    uint64_t dag_turn_us;        /* when the next answer to /dag may be made */
+    pthread_mutex_t stores_lock; /* to close a store, and to read one from another thread */
+    struct server_access access; /* api has copies, or borrows */
+    struct snapshot_board *board;
+
+    struct network *network;
+    struct authority_entry entry;
+    struct marks marks;
+    struct epoch *all;    /* oldest first */
+    struct epoch *oldest; /* that has its storage */
+    struct epoch *newest;
+    uint64_t told;    /* the API has the handovers before this epoch */
+    uint64_t left_us; /* since when we are no member any more; 0: we are, or never were */
+    uint64_t last;    /* api_post_last */
+    struct held_motion *motions;
+    struct scout scout;
+
+    struct epoch *taker;                          /* of clients' batches, lately */
+    bool takes;                                   /* api_set_ready */
+    struct api_request *waiting[API_TICKETS_MAX]; /* batches between two epochs */
+    size_t waiting_count;
+
+    struct event *api_in; /* requests of the gRPC thread */
+    struct event *housekeeping;
+    struct event *publishing;
+    struct event *succession; /* epochs_wake */
+    struct supervisor *supervisor;
+    struct event *signals[3]; /* SIGTERM, SIGINT, SIGHUP */
+
     struct tempo tempo;
     bool pressed;
-    bool ready;   /* the core said so, once */
     bool serving; /* what the gRPC health service was told last */
     struct clock_watch clock;
     struct preblock_latency preblocks;
@@ -70,23 +141,11 @@ struct node {
     enum status result;
     uint64_t started_us;
     uint64_t steps;
-    struct batch_record *own; /* own batches found in the log at start, newest last */
-    size_t own_count;
-    size_t own_next;
-    uint64_t own_number; /* the greatest of them */
 };
 
 uint64_t node_now_us(void);
 uint64_t node_wall_ms(void);
-
-/* One event through the core, its actions performed or held. Times are filled in here. */
-void node_feed(struct node *node, struct core_event *event);
-
-/* Performs one action now. */
-void node_perform(struct node *node, const struct core_action *action);
-
-/* A SEND or BROADCAST whose message is in `frame` already. */
-void node_send(struct node *node, const struct core_action *action, struct buffer *frame);
+void node_free_event(struct event *event); /* NULL is fine */
 
 /* One line of the log: who this is, of which committee, on which ports, and who may use them. */
 void node_announce(const struct node *node);
@@ -96,18 +155,6 @@ void node_publish(struct node *node);
 
 /* Stops the loop with a result; logs `why` once. */
 void node_stop(struct node *node, enum status result, const char *why);
-
-/* Feeds every wanted record of the store to the core. */
-enum status node_recover(struct node *node, char *ret_error);
-
-/* After START: own batches of the log that no pre-block executed. */
-void node_restore_batches(struct node *node);
-
-/* A number above all that this member may have given to batches it has named. Once the core is ready. */
-uint64_t node_last_number(const struct node *node);
-
-/* The batch_log `found` callback: remembers own batches. */
-void node_found_batch(void *context, const struct batch_record *record);
 
 /* Reads the access files. ERR_CONFIG. */
 enum status node_access_open(struct node *node, char *ret_error);
@@ -120,5 +167,122 @@ char *node_metrics(struct node *node);
 
 /* Serves /metrics, /healthz, /readyz, /status and /dag from what node_publish publishes. */
 enum status node_http_open(struct node *node, char *ret_error);
+
+/* ---- one epoch: epoch.c, perform.c, recover.c ------------------------------------------------ */
+
+/* Opens the store, and for one that `runs` recovers the core from it. To be closed in any case. */
+enum status epoch_open(struct epoch *epoch, enum store_mode mode, bool runs, char *ret_error);
+
+/* Of one that runs: dials, and starts the core; then once a second; and its end, from outside its callbacks. */
+enum status epoch_start(struct epoch *epoch, char *ret_error);
+void epoch_turn(struct epoch *epoch);
+void epoch_stop(struct epoch *epoch);
+
+void epoch_close(struct epoch *epoch);
+
+/* One event through the core, its actions performed or held. Times are filled in here. */
+void epoch_feed(struct epoch *epoch, struct core_event *event);
+
+/* Performs one action now. */
+void epoch_perform(struct epoch *epoch, const struct core_action *action);
+
+/* A SEND or BROADCAST whose message is in `frame` already. */
+void epoch_send(struct epoch *epoch, const struct core_action *action, struct buffer *frame);
+
+/* Feeds every wanted record of the store to the core. */
+enum status epoch_recover(struct epoch *epoch, char *ret_error);
+
+/* After START: own batches of the log that no pre-block executed. */
+void epoch_restore_batches(struct epoch *epoch);
+
+/* No batch that this member may have named has a higher number. Of a store that was lost: once the core is ready. */
+uint64_t epoch_last_number(const struct epoch *epoch);
+
+/* A batch is in the log: own ones are remembered, in its order. */
+void epoch_found_batch(void *context, const struct batch_record *record);
+const struct batch_record *epoch_own_batch(const struct epoch *epoch, size_t place);
+
+/* True when all its pre-blocks are made and certified here. */
+static inline bool epoch_is_whole(const struct epoch *epoch)
+{
+    return epoch->end != NULL && epoch->certified == epoch->end->last.index;
+}
+
+/* ---- epochs.c -------------------------------------------------------------------------------- */
+
+/* Opens what the data directory has, or what the mode makes; starts that, once the API is there. */
+enum status epochs_open(struct node *node, char *ret_error);
+enum status epochs_start(struct node *node, char *ret_error);
+void epochs_close(struct node *node);
+
+/* An epoch may have to end, or to begin: that is looked at soon. */
+void epochs_wake(struct node *node);
+
+/* That of the newest committee; NULL: we are no member of it. */
+struct epoch *epochs_present(const struct node *node);
+
+/* ---- history.c ------------------------------------------------------------------------------- */
+
+/* Tells subscribers what all epochs together have for them. */
+void history_post_tip(struct node *node);
+
+/* exports_options, for a node. */
+bool history_read(void *node, uint64_t index, bool certified, void *request_context);
+bool history_repair(void *node, uint64_t index, const struct digest *digest);
+
+/* Once a second: retention by count of pre-blocks and by bytes of the batch logs. */
+void history_retain(struct node *node);
+
+/* ---- submissions.c, carry.c ------------------------------------------------------------------ */
+
+/* A batch that the API sealed; takes the request over. */
+void submissions_add(struct node *node, struct api_request *request);
+
+/* Carries over what can be, and gives what waits to the epoch that takes it, if there is one. */
+void submissions_turn(struct node *node);
+
+/* What waits was taken by nobody, and is told so. */
+void submissions_refuse(struct node *node);
+
+/* Goes on with carrying the batches of an epoch whose end is known. True when there is nothing left to wait for. */
+bool carry_on(struct epoch *epoch);
+enum status carry_completed(struct epoch *epoch, struct storage_request *request);
+
+/* What is not carried yet never will be. */
+void carry_give_up(struct epoch *epoch);
+
+/* ---- motions.c ------------------------------------------------------------------------------- */
+
+/* Reads those of the newest epoch from the data directory; forgets all. */
+void motions_load(struct node *node);
+void motions_clear(struct node *node);
+
+/* One from anybody. Errors of motion_judge, ERR_FULL and ERR_IO, with a line. */
+enum status motions_take(struct node *node, struct bytes bytes, struct error_line *error);
+
+/* A peer holds this one; a peer's link is new. */
+void motions_receive(struct epoch *epoch, authority_t peer, struct bytes bytes);
+void motions_tell(struct epoch *epoch, authority_t peer);
+
+/* core_event.wish, for the present epoch. */
+struct digest motions_wish(const struct epoch *epoch);
+
+/* NULL: it is not held here. */
+const struct change *motions_change(const struct node *node, const struct digest *root);
+
+/* ---- rules.c, knocks.c ----------------------------------------------------------------------- */
+
+struct commit_parameters rules_commit_parameters(const struct epoch *epoch);
+
+/* The store remembers the rule of its epoch. ERR_CONFIG: it ran under another. */
+enum status rules_keep(struct epoch *epoch, char *ret_error);
+
+/* ABOUT, out and in: a peer with other parameters is cut. */
+void rules_tell(struct epoch *epoch, authority_t peer);
+void rules_compare(struct epoch *epoch, authority_t peer, struct bytes about);
+
+/* Opens the gate; moves it when this is our entry from now on. */
+enum status knocks_open(struct node *node, char *ret_error);
+void knocks_move(struct node *node, const struct authority_entry *entry);
 
 #endif

@@ -57,10 +57,9 @@ static int run(struct node_options *options)
 
 int main(int argc, char **argv)
 {
-    static struct committee_file committee; /* large */
+    static struct network network; /* large */
     static struct settings settings;
     static struct node_options options;
-    static struct mesh_peer_options peers[AUTHORITIES_MAX];
     char error[NODE_ERROR_BYTES];
     enum status status;
     int code = config_start(&settings, NULL, &settings_program, argc, argv);
@@ -71,8 +70,9 @@ int main(int argc, char **argv)
     if (waiting_check_descriptors(&few) != OK) return fail(few.text, EXIT_FAILURE);
     (void)mallopt(M_MMAP_THRESHOLD, MMAP_BYTES_MIN);
     (void)api_accept_bound();
-    status = settings_apply(&options, peers, &committee, error, &settings);
+    status = settings_apply(&options, &network, error, &settings);
     code = status == OK ? run(&options) : fail(error, exit_code(status));
+    network_close(&network);
     config_free(&settings, &settings_program);
     return code;
 }

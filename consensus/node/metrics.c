@@ -211,30 +211,28 @@ static void write_machine(FILE *out, const struct snapshot *snapshot)
     counter(out, "dsn_core_steps_total", snapshot->steps, "Steps of the consensus core.");
 }
 
-static void write_peers(FILE *out,
-                        const struct snapshot *snapshot,
-                        const struct node_options *options)
+static void write_peers(FILE *out, const struct snapshot *snapshot, const struct epoch *epoch)
 {
-    const uint32_t count = options->committee->committee.count;
+    const uint32_t count = epoch->file.committee.count;
 
     gauge(out, "dsn_spare_members", snapshot->spare_members,
           "Members in reach that can still be lost; -1: there is no quorum.");
     metrics_head(out, "dsn_peer_up", "gauge", "1 when both links to the peer are up.");
     for (uint32_t i = 0; i < count; i++)
-        if (i != options->self)
+        if (i != epoch->seat.self)
             fprintf(out, "dsn_peer_up{peer=\"%u\"} %d\n", i + 1, snapshot->peers[i].up);
     metrics_head(out, "dsn_peer_rests_total", "counter",
                  "Times that a link of the peer was not read: it had used up its budget.");
     for (uint32_t i = 0; i < count; i++) {
         const struct mesh_link_status *links = snapshot->peers[i].links;
 
-        if (i != options->self)
+        if (i != epoch->seat.self)
             fprintf(out, "dsn_peer_rests_total{peer=\"%u\"} %llu\n", i + 1,
                     (unsigned long long)(links[MESH_CONTROL].rests + links[MESH_BULK].rests));
     }
     metrics_head(out, "dsn_peer_rtt_seconds", "gauge", "Round trip to the peer.");
     for (uint32_t i = 0; i < count; i++)
-        if (i != options->self)
+        if (i != epoch->seat.self)
             fprintf(out, "dsn_peer_rtt_seconds{peer=\"%u\"} %g\n", i + 1,
                     (double)snapshot->peers[i].rtt_us / 1e6);
 }
@@ -255,7 +253,10 @@ char *node_metrics(struct node *node)
     write_times(out, &snapshot);
     write_api(out, &snapshot.api);
     write_machine(out, &snapshot);
-    write_peers(out, &snapshot, &node->options);
+    gauge(out, "dsn_epoch", (double)snapshot.newest_epoch, "The newest epoch that is known here.");
+    gauge(out, "dsn_epoch_closing", snapshot.is_closing,
+          "1 from the decision to end it until the handover.");
+    if (snapshot.epoch != NULL) write_peers(out, &snapshot, snapshot.epoch);
     counter(out, "dsn_http_refused_total", access_guard_refusals(node->access.guard).tokens,
             "HTTP requests without the right token.");
     CHECK(fclose(out) == 0);

@@ -9,7 +9,9 @@
  * A turn: every PERSIST of the loop turn goes into one store batch, which the storage thread makes
  * durable while the loop goes on; every action after a PERSIST waits in the outbox until its batch
  * is durable. So nothing leaves the machine before what it rests on is on disk, and the loop never
- * waits for the disk. Any failed write stops the process. */
+ * waits for the disk. Any failed write stops the process.
+ *
+ * Each epoch has a core, a store and a mesh of its own; ports, clients and subscribers stay (epochs.c). */
 #ifndef CONSENSUS_NODE_NODE_H
 #define CONSENSUS_NODE_NODE_H
 
@@ -19,25 +21,32 @@
 #include "consensus/core/core.h"
 #include "consensus/mesh/mesh.h"
 #include "consensus/node/hold.h"
+#include "consensus/node/keyring.h"
 #include "consensus/store/storage.h"
 
 #define NODE_ERROR_BYTES 512u
 
+/* In the data directory. */
+#define NODE_HANDOVERS_FILE "handovers"
+
 struct node_options {
-    const struct committee_file *committee;
-    authority_t self;
-    struct secret_key key;
-    uint8_t network_seed[32];
+    struct network *network; /* outlives the node, which adds handovers to it */
+    struct keyring keyring;
+    struct authority_entry
+        entry; /* this member's name and addresses, as they were last or are to be */
     const char *data_directory;
     enum store_mode mode;
     enum sync_mode sync;
-    struct core_parameters parameters;
-    struct api_options api;           /* of `access` only the limits: the node fills the rest */
-    struct access_files access_files; /* read at the start and at SIGHUP */
-    struct mesh_options mesh;         /* listen addresses and peers; the node fills the rest */
-    const char *http_address;         /* "127.0.0.1:64014"; NULL: none */
-    uint64_t retain_preblocks;        /* newest pre-blocks kept; 0: all */
-    uint64_t retain_bytes;            /* bound on the batch log's bytes; 0: none */
+    struct core_parameters parameters; /* but the rule, */
+    const char *commit_rule;           /* which is this where a committee names none */
+    struct api_options api;            /* of `access` only the limits: the node fills the rest */
+    struct access_files access_files;  /* read at the start and at SIGHUP */
+    struct mesh_options mesh;       /* listen addresses and congestion; the node fills the rest */
+    bool follows_entry[MESH_LINKS]; /* no flag says where to listen */
+    uint32_t delays_us[AUTHORITIES_MAX];         /* mesh_peer_options */
+    const char *http_address;                    /* "127.0.0.1:64014"; NULL: none */
+    uint64_t retain_preblocks;                   /* newest pre-blocks kept; 0: all */
+    uint64_t retain_bytes;                       /* bound on the batch log's bytes; 0: none */
     struct address retain_for[HOLD_ROLLUPS_MAX]; /* rollup nodes that need pre-blocks (hold.h) */
     size_t retain_for_count;
     struct address bridge_node; /* bridge_watch.h */

@@ -1,21 +1,8 @@
 #include <netinet/in.h>
+#include <stdio.h>
 
 #include "common/log.h"
 #include "consensus/node/internal.h"
-
-static struct authority_set reached_members(const struct node *node)
-{
-    struct authority_set reached = {0};
-
-    authority_set_add(&reached, node->options.self);
-    for (uint32_t i = 0; i < node->options.committee->committee.count; i++) {
-        struct mesh_peer_status peer;
-        if (i == node->options.self) continue;
-        mesh_get_peer(&peer, node->mesh, (authority_t)i);
-        if (peer.up) authority_set_add(&reached, (authority_t)i);
-    }
-    return reached;
-}
 
 static const char *on_off(bool on)
 {
@@ -24,9 +11,7 @@ static const char *on_off(bool on)
 
 static unsigned mesh_port(const struct node *node, enum mesh_link link)
 {
-    struct sockaddr_storage address;
-
-    mesh_get_address(&address, node->mesh, link);
+    struct sockaddr_storage address = *gate_address(node->gate, link);
     return ntohs(address.ss_family == AF_INET6 ? ((struct sockaddr_in6 *)&address)->sin6_port
                                                : ((struct sockaddr_in *)&address)->sin_port);
 }
@@ -34,16 +19,20 @@ static unsigned mesh_port(const struct node *node, enum mesh_link link)
 void node_announce(const struct node *node)
 {
     const struct node_options *options = &node->options;
-    const struct committee_file *file = options->committee;
-    char hex[17];
+    const struct committee_file *file = &node->network->newest;
+    char hex[17], place[32] = "no member";
+
+    if (epochs_present(node) != NULL)
+        snprintf(place, sizeof place, "member %u of %u", node->newest->seat.self + 1u,
+                 file->committee.count);
 
     hex_encode(hex, file->committee.digest.bytes, 8);
-    log_info("node: dsn-node %s is %s, member %u of %u of committee %s...; mesh ports %u and %u, "
+    log_info("node: dsn-node %s is %s, %s of committee %s...; mesh ports %u and %u, "
              "pre-blocks "
              "%s, transactions %s, HTTP %s; TLS %s, tokens %s, list of submitters %s, sync=%s",
-             DSN_VERSION, file->entries[options->self].name, options->self + 1u,
-             file->committee.count, hex, mesh_port(node, MESH_CONTROL), mesh_port(node, MESH_BULK),
-             options->api.export_address, options->api.transactions_address,
+             DSN_VERSION, options->entry.name, place, hex, mesh_port(node, MESH_CONTROL),
+             mesh_port(node, MESH_BULK), options->api.export_address,
+             options->api.transactions_address,
              options->http_address == NULL ? "off" : options->http_address,
              on_off(node->access.set.tls != NULL), on_off(node->access.set.tokens != NULL),
              on_off(node->access.set.allow != NULL),
@@ -55,7 +44,10 @@ static struct readiness judge(struct node *node,
                               const struct core_status *status,
                               int spare_members)
 {
-    const struct readiness readiness = readiness_judge(status, node->ready, spare_members >= 0);
+    const struct readiness readiness =
+        epochs_present(node) == NULL || node->newest->is_leaving
+            ? (struct readiness){READINESS_NO_MEMBER, 0}
+            : readiness_judge(status, node->taker == node->newest, spare_members >= 0);
     const bool serving = readiness.kind == READINESS_READY;
 
     if (serving != node->serving) api_set_serving(node->api, serving);
@@ -92,32 +84,53 @@ static uint64_t watch_clock(struct node *node, const struct core_status *status)
             "node: headers wait for this machine's clock: it is %.1f s behind that of %s; is NTP "
             "running on both?",
             (double)status->clock_ahead_ms / 1000,
-            node->options.committee->entries[status->clock_author].name);
+            node->newest->file.entries[status->clock_author].name);
     return status->clock_ahead_ms;
+}
+
+static void look_at_epoch(struct snapshot *snapshot, struct epoch *epoch)
+{
+    struct authority_set reached = {0};
+
+    snapshot->epoch = epoch;
+    snapshot->is_closing = epoch->is_closing && epoch->end == NULL;
+    core_get_status(epoch->core, &snapshot->core);
+    storage_get_stats(epoch->storage, &snapshot->storage);
+    if (epoch->mesh == NULL) return; /* not started yet */
+
+    memcpy(snapshot->versions, epoch->versions, sizeof snapshot->versions);
+    for (authority_t i = 0; i < epoch->file.committee.count; i++) {
+        if (i != epoch->seat.self) mesh_get_peer(&snapshot->peers[i], epoch->mesh, i);
+        if (i == epoch->seat.self || snapshot->peers[i].up) authority_set_add(&reached, i);
+    }
+    snapshot->spare_members = readiness_spare_members(&epoch->file.committee, &reached);
+    snapshot->outbox_actions = outbox_count(epoch->outbox);
+    snapshot->mesh_refused += mesh_refused(epoch->mesh);
+    snapshot->clock_behind_ms = watch_clock(epoch->node, &snapshot->core);
+    worker_get_counters(epoch->worker, &snapshot->worker);
 }
 
 void node_publish(struct node *node)
 {
-    const struct authority_set reached = reached_members(node);
     struct snapshot snapshot = {
         .taken_us = node_now_us(),
-        .spare_members = readiness_spare_members(&node->options.committee->committee, &reached),
+        .newest_epoch = node->network->newest.committee.epoch,
+        .spare_members = -1,
         .preblocks_certified = node->preblocks.latency,
         .handed_out = exports_handed_out(node->exports),
         .oldest_index = exports_oldest(node->exports),
-        .outbox_actions = outbox_count(node->outbox),
-        .mesh_refused = mesh_refused(node->mesh),
+        .mesh_refused = gate_refused(node->gate),
         .steps = node->steps,
     };
+    struct storage_stats stats;
 
-    core_get_status(node->core, &snapshot.core);
-    snapshot.readiness = judge(node, &snapshot.core, snapshot.spare_members);
-    snapshot.clock_behind_ms = watch_clock(node, &snapshot.core);
-    worker_get_counters(node->worker, &snapshot.worker);
-    api_get_counters(node->api, &snapshot.api);
-    storage_get_stats(node->storage, &snapshot.storage);
-    for (uint32_t i = 0; i < node->options.committee->committee.count; i++) {
-        if (i != node->options.self) mesh_get_peer(&snapshot.peers[i], node->mesh, (authority_t)i);
+    if (node->newest != NULL && node->newest->core != NULL) look_at_epoch(&snapshot, node->newest);
+    for (const struct epoch *epoch = node->oldest; epoch != snapshot.epoch; epoch = epoch->next) {
+        storage_get_stats(epoch->storage, &stats);
+        snapshot.storage.store_bytes += stats.store_bytes;
+        snapshot.storage.log.bytes += stats.log.bytes;
     }
+    snapshot.readiness = judge(node, &snapshot.core, snapshot.spare_members);
+    api_get_counters(node->api, &snapshot.api);
     snapshot_publish(node->board, &snapshot);
 }

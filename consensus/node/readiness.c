@@ -61,6 +61,7 @@ const char *readiness_code(const struct readiness *readiness)
     case READINESS_READY:
         CHECK(false);
     case READINESS_CATCHING_UP:
+    case READINESS_NO_MEMBER:
     case READINESS_NO_QUORUM:
         return "not_ready";
     case READINESS_ROUNDS_BEHIND:
@@ -82,6 +83,9 @@ void readiness_text(char *ret, const struct readiness *readiness)
     case READINESS_NO_QUORUM:
         (void)snprintf(ret, READINESS_TEXT_BYTES,
                        "waiting for a quorum of peers (mesh: in the log)");
+        break;
+    case READINESS_NO_MEMBER:
+        (void)snprintf(ret, READINESS_TEXT_BYTES, "no member of the present committee");
         break;
     case READINESS_ROUNDS_BEHIND:
         (void)snprintf(ret, READINESS_TEXT_BYTES, "%" PRIu64 " rounds behind", readiness->behind);

@@ -29,6 +29,7 @@ enum readiness_kind {
     READINESS_NO_QUORUM,
     READINESS_ROUNDS_BEHIND,
     READINESS_PREBLOCKS_BEHIND,
+    READINESS_NO_MEMBER, /* not yet, or no more */
 };
 
 struct readiness {

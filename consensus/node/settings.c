@@ -1,5 +1,6 @@
 #include "consensus/node/settings.h"
 
+#include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -10,12 +11,13 @@
 #define FIELD(member) .offset = offsetof(struct settings, member)
 
 static const char *const sync_choices[] = {"always", "process", NULL};
-static const char *const rule_choices[] = {"bullshark", "shoal", "shoal-fast", "all-anchors", NULL};
 static const char *const level_choices[] = {"accepted", "certified", "committed", NULL};
 
 static const struct config_field fields[] = {
     {"committee", CONFIG_STRING, FIELD(committee), NULL, 0, 0, NULL,
-     "committee.json of the network", 0},
+     "committee.json of the network's first epoch, for ever", 0},
+    {"member", CONFIG_STRING, FIELD(member), "", 0, 0, NULL,
+     "member.json of a node that waits for a committee with its keys", 0},
     {"id", CONFIG_U32, FIELD(id), "0", 0, AUTHORITIES_MAX, NULL,
      "which member this node is, from 1 in the order of the committee file; 0: the one whose key "
      "it has",
@@ -40,8 +42,8 @@ static const struct config_field fields[] = {
      "gRPC, transactions; default: transactions_address", 0},
     {"http_listen", CONFIG_ADDRESS, FIELD(http_listen), "", 0, 0, NULL,
      "metrics, health, status; default: the port of http_address, on loopback", 0},
-    {"commit_rule", CONFIG_CHOICE, FIELD(commit_rule), "all-anchors", 0, 0, rule_choices,
-     "must be the same on all nodes", 0},
+    {"commit_rule", CONFIG_CHOICE, FIELD(commit_rule), "all-anchors", 0, 0, commit_rule_names,
+     "where the committee names none: the same on all nodes, and all through an epoch", 0},
     {"header_delay_min", CONFIG_DURATION, FIELD(header_delay_min), "0us", 0, 0, NULL,
      "least mean time between two own headers; 0us: the core's default", 0},
     {"header_delay_max", CONFIG_DURATION, FIELD(header_delay_max), "0us", 0, 10000000, NULL,
@@ -120,50 +122,83 @@ const struct config_program settings_program = {
 };
 
 /* Reads a key file; a failure names the flag as well. */
-static enum status read_key(uint8_t ret_seed[KEY_SEED_BYTES],
+static enum status read_key(struct keyring_key *ret_key,
                             struct error_line *error,
                             const char *flag,
                             const char *path)
 {
     struct error_line line = {""};
-    enum status status = key_file_read(ret_seed, path, &line);
+    enum status status = keyring_read(ret_key, path, &line);
 
     if (status != OK) return error_line_set(error, status, "%s: %s", flag, line.text);
     return OK;
 }
 
-static enum status apply_files(struct node_options *options,
-                               struct committee_file *committee,
+/* The keys that the flags name are those of one member of the file at `path`. */
+static enum status find_entry(struct node_options *options,
+                              const struct committee_file *file,
+                              const char *path,
+                              uint32_t id,
+                              struct error_line *error)
+{
+    const struct keyring *keys = &options->keyring;
+    authority_t self;
+
+    if (committee_file_find(&self, file, &keys->signing.key) != OK)
+        return error_line_set(error, ERR_CONFIG, "--key: %s: is no authority's key in %s",
+                              keys->signing.path, path);
+    if (id != 0 && id != self + 1u)
+        return error_line_set(error, ERR_CONFIG,
+                              "--key: %s: is the key of authority %u in %s, not of --id %u",
+                              keys->signing.path, self + 1u, path, id);
+    if (!keyring_has(keys, NULL, &file->committee.members[self]))
+        return error_line_set(error, ERR_CONFIG,
+                              "--network-key: %s: is not the network_key of authorities[%u] in %s",
+                              keys->network.path, self, path);
+    options->entry = file->entries[self];
+    return OK;
+}
+
+/* Who we are: as the newest committee with our keys says, else --member, else the first committee. */
+static enum status apply_entry(struct node_options *options,
                                struct error_line *error,
                                const struct settings *settings)
 {
-    uint8_t seed[KEY_SEED_BYTES];
-    struct public_key key;
-    struct error_line warning;
-    const struct member *member;
-    enum status status = committee_file_load(committee, settings->committee, error);
+    static struct committee_file file; /* large */
+    const struct network *network = options->network;
+    struct seat seat;
+    enum status status;
 
+    for (uint64_t epoch = network->newest.committee.epoch; epoch > network->first.committee.epoch;
+         epoch--) {
+        if (!keyring_find(&options->keyring, &seat, lineage_committee(network->lineage, epoch)))
+            continue;
+        status = network_file(&file, network, epoch, error);
+        options->entry = file.entries[seat.self];
+        return status;
+    }
+    if (settings->member[0] == '\0')
+        return find_entry(options, &network->first, settings->committee, settings->id, error);
+    status = committee_file_load(&file, settings->member, error);
+    return status == OK ? find_entry(options, &file, settings->member, 0, error) : status;
+}
+
+static enum status apply_files(struct node_options *options,
+                               struct error_line *error,
+                               const struct settings *settings)
+{
+    enum status status = network_load(options->network, settings->committee, error);
+    struct error_line warning;
+    char path[PATH_MAX];
+
+    snprintf(path, sizeof path, "%s/" NODE_HANDOVERS_FILE, settings->data_dir);
+    if (status == OK) status = network_read(options->network, path, error);
     if (status != OK) return status;
-    if (committee_file_warning(&warning, committee)) log_warn("%s", warning.text);
-    status = read_key(seed, error, "--key", settings->key);
-    if (status != OK) return status;
-    crypto_key_pair(&key, &options->key, seed);
-    if (committee_file_find(&options->self, committee, &key) != OK)
-        return error_line_set(error, ERR_CONFIG, "--key: %s: is no authority's key in %s",
-                              settings->key, settings->committee);
-    if (settings->id != 0 && settings->id != options->self + 1u)
-        return error_line_set(error, ERR_CONFIG,
-                              "--key: %s: is the key of authority %u in %s, not of --id %u",
-                              settings->key, options->self + 1u, settings->committee, settings->id);
-    member = &committee->committee.members[options->self];
-    status = read_key(options->network_seed, error, "--network-key", settings->network_key);
-    if (status != OK) return status;
-    crypto_key_pair(&key, &(struct secret_key){{0}}, options->network_seed);
-    if (memcmp(&key, &member->network_key, sizeof key) != 0)
-        return error_line_set(error, ERR_CONFIG,
-                              "--network-key: %s: is not the network_key of authorities[%u] in %s",
-                              settings->network_key, options->self, settings->committee);
-    return OK;
+    if (committee_file_warning(&warning, &options->network->newest)) log_warn("%s", warning.text);
+    status = read_key(&options->keyring.signing, error, "--key", settings->key);
+    if (status == OK)
+        status = read_key(&options->keyring.network, error, "--network-key", settings->network_key);
+    return status == OK ? apply_entry(options, error, settings) : status;
 }
 
 /* Where this node listens itself. */
@@ -183,33 +218,19 @@ static enum status resolve(struct sockaddr_storage *ret,
                           text, address->port);
 }
 
-/* A number is an address now, a name whenever the peer is dialled. */
-static void place_peer(struct mesh_peer_options *peer,
-                       enum mesh_link link,
-                       const struct address *address)
-{
-    if (address_of_number(&peer->address[link], address) != OK) peer->place[link] = *address;
-}
-
 static enum status apply_mesh(struct node_options *options,
-                              struct mesh_peer_options *peers,
                               struct error_line *error,
-                              const struct committee_file *committee,
                               const struct settings *settings)
 {
-    const struct authority_entry *self = &committee->entries[options->self];
+    const struct authority_entry *self = &options->entry;
     enum status status = resolve(&options->mesh.listen[MESH_CONTROL], error, "primary_listen",
                                  &settings->primary_listen, &self->primary);
 
     if (status == OK)
         status = resolve(&options->mesh.listen[MESH_BULK], error, "worker_listen",
                          &settings->worker_listen, &self->worker);
-    for (uint32_t i = 0; i < committee->committee.count; i++) {
-        peers[i].name = committee->entries[i].name;
-        place_peer(&peers[i], MESH_CONTROL, &committee->entries[i].primary);
-        place_peer(&peers[i], MESH_BULK, &committee->entries[i].worker);
-    }
-    options->mesh.peers = peers;
+    options->follows_entry[MESH_CONTROL] = settings->primary_listen.host[0] == '\0';
+    options->follows_entry[MESH_BULK] = settings->worker_listen.host[0] == '\0';
     if (strlen(settings->congestion) >= sizeof options->mesh.congestion)
         return error_line_set(error, ERR_CONFIG, "--congestion: %s: no such name",
                               settings->congestion);
@@ -217,7 +238,7 @@ static enum status apply_mesh(struct node_options *options,
     return status;
 }
 
-static enum status apply_link_delays(struct mesh_peer_options *peers,
+static enum status apply_link_delays(uint32_t *delays_us,
                                      struct error_line *error,
                                      uint32_t count,
                                      const struct config_list *list)
@@ -230,7 +251,7 @@ static enum status apply_link_delays(struct mesh_peer_options *peers,
             return error_line_set(error, ERR_CONFIG,
                                   "--link-delay: %s: expected PEER:MILLISECONDS, 1..%u:0..60000",
                                   list->items[i], count);
-        peers[peer - 1].delay_us = ms * 1000;
+        delays_us[peer - 1] = ms * 1000;
     }
     return OK;
 }
@@ -242,16 +263,8 @@ static uint64_t or_default(uint64_t value, uint64_t initial)
 
 static void apply_core(struct core_parameters *ret, const struct settings *settings)
 {
-    /* In the order of rule_choices. */
-    static const struct commit_parameters rules[] = {
-        {.stride = 2},
-        {.stride = 1},
-        {.stride = 1, .fast = true},
-        {.stride = 1, .fast = true, .every = true},
-    };
     struct core_parameters base = core_parameters_default();
     *ret = base;
-    ret->rule = rules[settings->commit_rule];
     ret->header_delay_us_min = or_default(settings->header_delay_min, base.header_delay_us_min);
     ret->header_delay_us_max = or_default(settings->header_delay_max, base.header_delay_us_max);
     ret->beat_us = or_default(settings->batch_delay_max, base.beat_us);
@@ -341,8 +354,7 @@ static enum status apply_bridge(struct node_options *options,
 }
 
 enum status settings_apply(struct node_options *ret_options,
-                           struct mesh_peer_options *peers,
-                           struct committee_file *ret_committee,
+                           struct network *ret_network,
                            char *ret_error,
                            const struct settings *settings)
 {
@@ -355,18 +367,19 @@ enum status settings_apply(struct node_options *ret_options,
         (settings->limit_key_tps > 0 || settings->limit_key_bytes > 0))
         status = error_line_set(&error, ERR_CONFIG,
                                 "--limit-key-tps and --limit-key-bytes need --allow-file");
-    if (status == OK) status = apply_files(ret_options, ret_committee, &error, settings);
+    ret_options->network = ret_network;
+    if (status == OK) status = apply_files(ret_options, &error, settings);
     if (status == ERR_IO) status = ERR_CONFIG; /* a file that is named wrongly */
-    if (status == OK) status = apply_mesh(ret_options, peers, &error, ret_committee, settings);
+    if (status == OK) status = apply_mesh(ret_options, &error, settings);
     if (status == OK)
-        status =
-            apply_link_delays(peers, &error, ret_committee->committee.count, &settings->link_delay);
+        status = apply_link_delays(ret_options->delays_us, &error,
+                                   ret_network->newest.committee.count, &settings->link_delay);
     if (status != OK) {
         snprintf(ret_error, NODE_ERROR_BYTES, "%.500s", error.text);
         return status;
     }
-    const struct authority_entry *self = &ret_committee->entries[ret_options->self];
-    ret_options->committee = ret_committee;
+    const struct authority_entry *self = &ret_options->entry;
+    ret_options->commit_rule = commit_rule_names[settings->commit_rule];
     ret_options->data_directory = settings->data_dir;
     ret_options->mode = settings->init     ? STORE_INIT
                         : settings->rejoin ? STORE_REJOIN
@@ -374,7 +387,7 @@ enum status settings_apply(struct node_options *ret_options,
     ret_options->sync = settings->sync == 0 ? SYNC_ALWAYS : SYNC_PROCESS;
     apply_core(&ret_options->parameters, settings);
     apply_api(&ret_options->api, settings, self);
-    ret_options->api.access.network = ret_committee->committee.digest;
+    ret_options->api.access.network = ret_network->first.committee.digest;
     ret_options->access_files = (struct access_files){settings->tls_certificate, settings->tls_key,
                                                       settings->token_file, settings->allow_file};
     ret_options->http_address = http_text(settings, self);

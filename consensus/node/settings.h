@@ -7,6 +7,7 @@
 
 struct settings {
     char *committee;
+    char *member;
     uint32_t id;
     char *key;
     char *network_key;
@@ -52,12 +53,11 @@ struct settings {
 
 extern const struct config_program settings_program;
 
-/* Reads the files that the settings name and fills the options; `peers` takes AUTHORITIES_MAX
- * entries. All of the arguments must outlive the node. ERR_CONFIG, ERR_MALFORMED or ERR_IO with one
+/* Reads the files that the settings name and fills the options.
+ * All of the arguments must outlive the node. ERR_CONFIG, ERR_MALFORMED or ERR_IO with one
  * line in `ret_error` (NODE_ERROR_BYTES) that names file and field. */
 enum status settings_apply(struct node_options *ret_options,
-                           struct mesh_peer_options *peers,
-                           struct committee_file *ret_committee,
+                           struct network *ret_network,
                            char *ret_error,
                            const struct settings *settings);
 

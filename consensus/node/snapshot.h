@@ -14,9 +14,15 @@
 #define SNAPSHOT_DELAY_US 200000u
 
 /* A loop that has not published for so long hangs: the node is neither healthy nor ready. */
-#define SNAPSHOT_AGE_US_MAX 10000000u
+#define SNAPSHOT_AGE_US_MAX    10000000u
+
+#define SNAPSHOT_VERSION_BYTES 32u
 
 struct snapshot {
+    const struct epoch *epoch; /* that the figures are of, for its file and seat; NULL: none runs */
+    uint64_t newest_epoch;     /* of the network */
+    bool is_closing;
+    char versions[AUTHORITIES_MAX][SNAPSHOT_VERSION_BYTES]; /* of peers; "": not told */
     uint64_t taken_us;
     struct core_status core;
     struct readiness readiness;

@@ -49,6 +49,13 @@ void tickets_add(struct tickets *tickets, uint64_t ticket, const struct digest *
     digest_index_add(tickets->all, digest, entry);
 }
 
+void tickets_move(struct tickets *tickets, const struct digest *from, const struct digest *to)
+{
+    struct ticket *ticket = digest_index_remove(tickets->all, from);
+
+    if (ticket != NULL) digest_index_add(tickets->all, to, ticket);
+}
+
 /* The step that began at `since_us` ends now, unless it has ended before. Steps can be passed over: then `since_us` is
  * 0, and there is nothing to measure. */
 static void note_step(struct latency *latency, uint64_t *at_us, uint64_t since_us)
@@ -61,7 +68,7 @@ static void note_step(struct latency *latency, uint64_t *at_us, uint64_t since_u
 void tickets_accepted(struct tickets *tickets, const struct digest *digest)
 {
     struct ticket *ticket = digest_index_get(tickets->all, digest);
-    if (ticket == NULL) return;
+    if (ticket == NULL || ticket->accepted_us != 0) return;
     note_step(&tickets->times.accepted, &ticket->accepted_us, ticket->sealed_us);
     if (tickets->api != NULL) api_post_accepted(tickets->api, ticket->number, digest);
 }

@@ -26,6 +26,9 @@ void tickets_close(struct tickets *tickets); /* NULL is fine */
 /* A ticket for a batch that has none yet, checked. */
 void tickets_add(struct tickets *tickets, uint64_t ticket, const struct digest *digest);
 
+/* The batch has another digest from now on; nothing when it has no ticket. */
+void tickets_move(struct tickets *tickets, const struct digest *from, const struct digest *to);
+
 /* Steps of a batch's life; digests without a ticket are ignored. COMMITTED is the last one. */
 void tickets_accepted(struct tickets *tickets, const struct digest *digest);
 void tickets_certified(struct tickets *tickets, const struct digest *digest);

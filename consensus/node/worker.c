@@ -30,6 +30,7 @@ struct worker {
     uint32_t serving[AUTHORITIES_MAX]; /* WANT_BATCH reads in flight, per peer */
     size_t appending_count;
     uint64_t number; /* of the newest own batch */
+    bool is_closing;
     struct worker_counters counters;
 };
 
@@ -57,14 +58,13 @@ struct worker *worker_open(const struct worker_options *options)
                                                              .ask = repair_ask,
                                                              .give_up = repair_give_up,
                                                              .context = worker});
-    worker->tickets = tickets_open(options->api);
+    worker->tickets = options->tickets;
     return worker;
 }
 
 void worker_close(struct worker *worker)
 {
     if (worker == NULL) return;
-    tickets_close(worker->tickets);
     wanted_close(worker->wanted);
     repairs_close(worker->repairs);
     free(worker);
@@ -126,6 +126,7 @@ static bool worker_append(struct worker *worker,
         return false;
     worker->counters.appending += record->bytes;
     worker->appending_count++;
+    worker->counters.own_appending += record->own;
     worker_measure(worker);
     return true;
 }
@@ -134,8 +135,7 @@ static bool worker_append(struct worker *worker,
 
 void worker_number_after(struct worker *worker, uint64_t number)
 {
-    CHECK(worker->number == 0);
-    worker->number = number;
+    worker->number = u64_max(worker->number, number);
 }
 
 /* Ends the batch with an identity that no other has. */
@@ -153,17 +153,24 @@ static struct batch_id finish_batch(struct worker *worker, struct buffer *buffer
     return id;
 }
 
-void worker_submit(struct worker *worker, struct api_request *request)
+/* With a new ticket, or with that of the batch that it `was`. */
+static void seal(struct worker *worker,
+                 struct buffer *buffer,
+                 uint32_t transactions,
+                 uint64_t ticket,
+                 const struct digest *was)
 {
-    struct buffer *buffer = request->buffer;
     struct batch_record record = {
         .id = finish_batch(worker, buffer),
         .bytes = (uint32_t)buffer->len,
-        .transactions = request->transactions,
+        .transactions = transactions,
         .own = true,
     };
     hash_pages_root(&record.digest, buffer->data + BUFFER_BATCH, buffer->len);
-    tickets_add(worker->tickets, request->ticket, &record.digest);
+    if (was != NULL)
+        tickets_move(worker->tickets, was, &record.digest);
+    else
+        tickets_add(worker->tickets, ticket, &record.digest);
 
     worker_frame_batch(buffer, &record, false);
     if (!worker_append(worker, buffer, &record, CONTEXT_OWN, worker->options.self)) {
@@ -174,6 +181,27 @@ void worker_submit(struct worker *worker, struct api_request *request)
     mesh_broadcast(worker->options.mesh, MESH_BULK, buffer);
     worker->counters.own_batches++;
     worker->counters.own_bytes += record.bytes;
+}
+
+void worker_submit(struct worker *worker, struct api_request *request)
+{
+    seal(worker, request->buffer, request->transactions, request->ticket, NULL);
+}
+
+void worker_carry(struct worker *worker,
+                  struct buffer *buffer,
+                  const struct batch_record *was,
+                  uint64_t number)
+{
+    CHECK(number > worker->number);
+    worker->number = number - 1;
+    buffer->len -= BATCH_ID_BYTES;
+    seal(worker, buffer, was->transactions, 0, &was->digest);
+}
+
+void worker_set_closing(struct worker *worker, bool closing)
+{
+    worker->is_closing = closing;
 }
 
 void worker_restore(struct worker *worker, const struct batch_record *record)
@@ -360,6 +388,7 @@ static enum status completed_append(struct worker *worker, struct storage_reques
 
     worker->counters.appending -= record->bytes;
     worker->appending_count--;
+    worker->counters.own_appending -= record->own;
     worker_measure(worker);
     if (request->status == ERR_FULL) {
         if (record->own)
@@ -369,7 +398,7 @@ static enum status completed_append(struct worker *worker, struct storage_reques
         return OK;
     }
     if (request->status != OK) return request->status;
-    if (record->own) tickets_accepted(worker->tickets, &record->digest);
+    if (record->own && !worker->is_closing) tickets_accepted(worker->tickets, &record->digest);
     const bool streamed = context_what(request) == CONTEXT_STREAMED;
     worker->options.on_stored(worker->options.context, record,
                               streamed ? WORKER_STREAMED : WORKER_FETCHED);
@@ -424,11 +453,6 @@ enum status worker_completed(struct worker *worker, struct storage_request *requ
     }
     storage_request_free(request);
     return status;
-}
-
-void worker_stop(struct worker *worker)
-{
-    tickets_stop(worker->tickets);
 }
 
 void worker_get_counters(const struct worker *worker, struct worker_counters *ret_counters)

@@ -44,7 +44,7 @@ struct worker_options {
     const struct committee *committee; /* outlives the worker */
     authority_t self;
     struct mesh *mesh;
-    struct api *api; /* may be NULL in tests */
+    struct tickets *tickets; /* of all epochs */
     struct storage_client *storage;
     /* A batch is durable: feed the core. */
     void (*on_stored)(void *context, const struct batch_record *record, enum worker_stored how);
@@ -59,11 +59,20 @@ struct worker_options {
 struct worker *worker_open(const struct worker_options *options);
 void worker_close(struct worker *worker); /* NULL is fine */
 
-/* The next own batches get the numbers after `number`. Once, before the first of them. */
+/* The next own batches get the numbers after `number`. They never go back. */
 void worker_number_after(struct worker *worker, uint64_t number);
 
 /* A batch sealed by the API; takes the request's buffer over. */
 void worker_submit(struct worker *worker, struct api_request *request);
+
+/* An own batch of the epoch before, as STORAGE_READ_BATCH gives it, is sealed again under this number. */
+void worker_carry(struct worker *worker,
+                  struct buffer *buffer,
+                  const struct batch_record *was,
+                  uint64_t number);
+
+/* While the epoch closes nobody is told that a batch is accepted: it may yet get another digest. */
+void worker_set_closing(struct worker *worker, bool closing);
 
 /* An own batch found at start. Feeds on_stored. */
 void worker_restore(struct worker *worker, const struct batch_record *record);
@@ -99,21 +108,19 @@ void worker_delivered(struct worker *worker, const struct preblock_record *recor
  * READ_BATCH). Takes the request over. ERR_IO: the storage failed, stop the process. */
 enum status worker_completed(struct worker *worker, struct storage_request *request);
 
-/* Gives up every ticket, at the end. */
-void worker_stop(struct worker *worker);
-
 struct worker_counters {
     uint64_t own_batches;
     uint64_t own_bytes;
     uint64_t peer_batches;
     uint64_t peer_bytes;
-    uint64_t fetched;   /* batches that came because we asked */
-    uint64_t served;    /* batches sent because a peer asked */
-    uint64_t refused;   /* malformed, unsolicited or over a limit */
-    uint64_t rotten;    /* own copies that failed their digest, or were gone */
-    uint64_t repaired;  /* of those, fetched again and stored */
-    uint64_t appending; /* bytes on their way to the disk, now */
-    uint64_t paused;    /* 1 while bulk links are paused */
+    uint64_t fetched;       /* batches that came because we asked */
+    uint64_t served;        /* batches sent because a peer asked */
+    uint64_t refused;       /* malformed, unsolicited or over a limit */
+    uint64_t rotten;        /* own copies that failed their digest, or were gone */
+    uint64_t repaired;      /* of those, fetched again and stored */
+    uint64_t appending;     /* bytes on their way to the disk, now */
+    uint64_t own_appending; /* own batches among them */
+    uint64_t paused;        /* 1 while bulk links are paused */
     struct ticket_times times;
 };
 void worker_get_counters(const struct worker *worker, struct worker_counters *ret_counters);

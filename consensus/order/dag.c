@@ -146,6 +146,8 @@ static void dag_fill_vertex(struct dag *dag, struct dag_vertex *vertex, const st
     vertex->payload = payload;
     vertex->payload_count = header->payload_count;
     vertex->report = header->report;
+    vertex->wish = header->wish;
+    vertex->drained = header->drained;
     if (dag_has_payload(vertex) && !vertex->ordered) dag->unordered_payload++;
 }
 

@@ -57,6 +57,8 @@ struct dag_vertex {
     round_t round;
     uint64_t created_at; /* ms, of the header */
     uint64_t report;     /* likewise */
+    struct digest wish;
+    bool drained;
     struct digest digest;
     struct authority_set parents; /* authors of round - 1; empty if those were collected */
     struct authority_set

@@ -1,5 +1,6 @@
 # From the DAG to pre-blocks: pure functions of certificates.
 consensus_order_sources = files(
+  'closing.c',
   'commit_rule.c',
   'dag.c',
   'dag_evidence.c',

@@ -17,6 +17,8 @@ struct orderer {
     size_t record_capacity;
     struct schedule schedule;
     struct reports reports;
+    struct closing closing;
+    bool is_drained; /* before the record that is being made */
 };
 
 struct orderer_options orderer_options_default(const struct committee *committee,
@@ -161,14 +163,27 @@ static void orderer_take_group(struct orderer *orderer,
     dag_walk_begin(&walk, dag, last, orderer_gc_round(orderer));
     while ((vertex = dag_walk_next(&walk, dag)) != NULL) {
         struct vertex_ref ref = {vertex->round, vertex->author, vertex->digest};
-        uint32_t count = orderer_take_batches(orderer, batches, vertex);
+        uint32_t count = orderer->is_drained ? 0 : orderer_take_batches(orderer, batches, vertex);
         ordering_encoder_vertex(encoder, &ref, batches, count);
         delta->ordered[ref.author]++;
         reports_add(&orderer->reports, orderer->options.committee, ref.author, vertex->report);
+        closing_count_drained(&orderer->closing, vertex);
         enum status status = dag_mark_ordered(dag, &ref);
         CHECK(status == OK);
     }
     CHECK(last->ordered);
+}
+
+/* The record of `round` has ordered vertices. */
+static void orderer_update_closing(struct orderer *orderer, const struct dag *dag, round_t round)
+{
+    struct closing *closing = &orderer->closing;
+
+    closing_count_wishes(closing, orderer->options.committee, dag, round);
+    if (orderer->is_drained && closing->ended == 0) closing->ended = round;
+    if (closing->decided > 0)
+        orderer->reports.members =
+            orderer->options.committee->count; /* in a record it stands behind them */
 }
 
 void orderer_order(struct orderer *orderer,
@@ -183,6 +198,7 @@ void orderer_order(struct orderer *orderer,
     CHECK(decision->round == head.round);
     CHECK(dag_gc_round(dag) == orderer_gc_round(orderer));
 
+    orderer->is_drained = closing_is_drained(&orderer->closing, orderer->options.committee);
     ordering_encoder_begin(&encoder, orderer->record, orderer->record_capacity);
     for (uint32_t i = 0; i < decision->count; i++) {
         const struct commit_slot *slot = &decision->slots[i];
@@ -199,6 +215,8 @@ void orderer_order(struct orderer *orderer,
     if (encoder.vertices > 0) head.weak = orderer_find_weak(orderer, dag, head.round);
     orderer_update_schedule(orderer, &delta, &head);
     if (head.round % orderer->options.window == 0) reports_forget(&orderer->reports);
+    if (encoder.vertices != 0) orderer_update_closing(orderer, dag, head.round);
+    head.closing = orderer->closing;
     head.reports = orderer->reports;
     head.excluded = orderer->schedule.excluded;
 
@@ -290,6 +308,7 @@ enum status orderer_replay(struct orderer *orderer, struct dag *dag, struct byte
 
     orderer_update_schedule(orderer, &delta, &record);
     orderer->reports = record.reports;
+    orderer->closing = record.closing;
     orderer->recorded_exclusions = record.excluded;
     orderer_advance(orderer, &record);
     dag_collect(dag, orderer_gc_round(orderer));
@@ -332,6 +351,11 @@ const struct schedule *orderer_schedule(const struct orderer *orderer)
 const struct reports *orderer_reports(const struct orderer *orderer)
 {
     return &orderer->reports;
+}
+
+const struct closing *orderer_closing(const struct orderer *orderer)
+{
+    return &orderer->closing;
 }
 
 bool orderer_is_open(const struct orderer *orderer, const struct batch_id *id)

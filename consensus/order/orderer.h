@@ -87,10 +87,12 @@ void orderer_order(struct orderer *orderer,
 round_t orderer_round(const struct orderer *orderer);        /* of the last record, 0 at start */
 round_t orderer_gc_round(const struct orderer *orderer);     /* max(0, that - gc_depth) */
 struct digest orderer_digest(const struct orderer *orderer); /* of the last record */
+const struct closing *orderer_closing(const struct orderer *orderer);
 const struct reports *orderer_reports(const struct orderer *orderer);
 const struct schedule *orderer_schedule(const struct orderer *orderer);
 
-/* True when the batch would be executed if a header that names it were ordered now; false for ever after. */
+/* True when the batch would be executed if a header that names it were ordered now; false for ever after.
+ * Once the epoch is drained: when it never was executed. */
 bool orderer_is_open(const struct orderer *orderer, const struct batch_id *id);
 
 /* The highest number of the member that was executed, 0: none. */

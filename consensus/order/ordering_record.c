@@ -78,6 +78,8 @@ struct bytes ordering_encoder_finish(struct ordering_encoder *encoder,
     for (uint32_t i = 0; i < members; i++)
         executed_encode(&encoder->writer, &executed[i]);
     reports_encode(&encoder->writer, &head->reports);
+    CHECK(head->closing.decided == 0 || head->reports.members > 0);
+    closing_encode(&encoder->writer, &head->closing);
     CHECK(!encoder->writer.failed);
     return writer_view(&encoder->writer);
 }
@@ -167,6 +169,7 @@ static bool ordering_read_tail(struct ordering_record *record, struct reader *re
     }
     record->executed.len -= reader->left;
     reports_decode(&record->reports, reader);
+    closing_decode(&record->closing, reader);
     return reader_done(reader);
 }
 

@@ -5,7 +5,7 @@
  *   version u8 (3) | round u64 | previous 32 | created_at u64 ms | skipped 16 | weak 16 | excluded 16
  *   | batches u32 | vertices u32
  *   | for each vertex: round u64, author u16, digest 32, new vec<digest 32, author u32, number u64>
- *   | executed vec<one consensus/order/executed.h for each member> | reports (consensus/order/reports.h), as after this record
+ *   | executed vec<one consensus/order/executed.h for each member> | reports (consensus/order/reports.h) | closing (consensus/order/closing.h), as after this record
  *
  *   previous        BLAKE2b of the previous record; of record 1: the committee digest
  *   created_at      of the last vertex's header; 0 when there is none
@@ -27,6 +27,7 @@
 #define CONSENSUS_ORDER_ORDERING_RECORD_H
 
 #include "common/format/format.h"
+#include "consensus/order/closing.h"
 #include "consensus/order/executed.h"
 #include "consensus/order/reports.h"
 
@@ -38,6 +39,7 @@
 /* Bytes of the largest record of a committee of n when it orders vertices of `rounds` rounds. */
 #define ORDERING_RECORD_BYTES_MAX(n, rounds)                                    \
     (ORDERING_HEAD_BYTES + 1u + (n)*EXECUTED_BYTES_MAX + REPORTS_BYTES_MAX(n) + \
+     CLOSING_BYTES_MAX +                                                        \
      (size_t)(rounds) * (n) * (ORDERING_VERTEX_BYTES + HEADER_BATCHES_MAX * ORDERING_BATCH_BYTES))
 
 /* Rounds that one record orders vertices of, at the most: what is below is collected. */
@@ -59,6 +61,7 @@ struct ordering_record {
     uint32_t executed_count;    /* 0, or one for each member */
     struct bytes executed;      /* encoded */
     struct reports reports;
+    struct closing closing;
     struct bytes bytes; /* the whole record */
 };
 

@@ -85,9 +85,13 @@ bool preblock_cutter_next(struct preblock_cutter *cutter,
                           struct preblock_chain *chain)
 {
     const struct ordering_record *record = cutter->record;
+    const bool hands_over = record->closing.ended == record->round;
 
     if (cutter->vertices_left == 0) return false;
-    if (record->batches_count == 0 && record->reports.delayed == chain->delayed) return false;
+    if (record->closing.ended > 0 && !hands_over) return false;
+    if (record->batches_count == 0 && record->reports.delayed <= chain->delayed && !hands_over)
+        return false;
+    CHECK(!hands_over || record->batches_count == 0);
 
     struct preblock_cut cut = {.cursor = cutter->cursor, .first_batch = cutter->next_batch};
     struct preblock *header = &cut.header;
@@ -97,7 +101,7 @@ bool preblock_cutter_next(struct preblock_cutter *cutter,
     header->leader = record->leader.digest;
     header->round = record->round;
     header->timestamp = u64_max(chain->timestamp + 1, record->created_at);
-    header->delayed = record->reports.delayed;
+    header->delayed = u64_max(chain->delayed, record->reports.delayed); /* each epoch counts anew */
     cut.vertices = preblock_cutter_fill(cutter, header);
     cut.last = cutter->vertices_left == 0;
     CHECK(cut.vertices > 0);
@@ -105,6 +109,7 @@ bool preblock_cutter_next(struct preblock_cutter *cutter,
     CHECK(!cut.last || cutter->next_batch == record->batches_count);
 
     preblock_manifest(&header->payload, cutter->manifest, header->batches);
+    if (hands_over) header->payload = record->closing.change;
     *chain = preblock_chain_after(header);
     CHECK(chain->index == header->index);
     *ret_cut = cut;

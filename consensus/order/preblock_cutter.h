@@ -1,6 +1,7 @@
 /* Pre-blocks from ordering records: the second stage, once all new batches of a record are here.
  *
- * A record without new batches makes no pre-block, unless it raises `delayed`. Its vertices are taken in order into
+ * A record without new batches makes no pre-block, unless it raises `delayed` or ends the epoch (closing.h).
+ * Its vertices are taken in order into
  * one pre-block until the next vertex's new batches would bring it over PREBLOCK_BYTES_MAX or
  * PREBLOCK_BATCHES_MAX: that vertex begins the next pre-block, of the same leader and round.
  * Vertices without new batches never cut; those at the end stay in the last pre-block.

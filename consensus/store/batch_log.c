@@ -197,3 +197,10 @@ void batch_log_get_stats(struct batch_log *log, struct batch_log_stats *ret_stat
         ret_stats->bytes += log->segments[i].bytes;
     pthread_mutex_unlock(&log->lock);
 }
+
+void batch_log_drop_ring(struct batch_log *log)
+{
+    pthread_mutex_lock(&log->lock);
+    batch_ring_drop_segment(&log->ring, UINT32_MAX);
+    pthread_mutex_unlock(&log->lock);
+}

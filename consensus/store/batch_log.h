@@ -106,6 +106,9 @@ enum status batch_log_read_ahead(struct batch_log *log,
                                  struct batch_record *ret_record,
                                  const struct digest *digest);
 
+/* Empties the ring. Any thread. */
+void batch_log_drop_ring(struct batch_log *log);
+
 /* ---- retention ------------------------------------------------------------------------------- */
 
 /* Pre-block `index` of leader round `round` executes this batch: its segment is kept while

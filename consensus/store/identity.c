@@ -88,6 +88,7 @@ enum status store_identity_check(const struct store *store,
             "name another data directory",
             store->path, theirs, ours);
     }
+    if (options->of_anybody) return OK;
     if (identity->self != options->self ||
         memcmp(&identity->key, &options->committee->members[options->self].key,
                sizeof identity->key) != 0) {

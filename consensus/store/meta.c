@@ -196,3 +196,15 @@ bool store_is_empty(struct store *store)
     }
     return empty;
 }
+
+uint64_t store_number(struct store *store, struct bytes name)
+{
+    uint8_t *value;
+    size_t len;
+
+    if (store_get(store, &value, &len, TABLE_META, name) != OK) return 0;
+    struct reader reader = reader_make(value, len);
+    const uint64_t number = reader_u64(&reader);
+    free(value);
+    return number;
+}

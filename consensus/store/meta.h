@@ -45,6 +45,8 @@ struct store_options {
     enum sync_mode sync;
     const struct committee *committee;
     authority_t self;
+    bool
+        of_anybody; /* it is only read: whose it is, and whether it has all its votes, does not matter */
     const char *boot_id; /* NULL: this machine's; tests pretend a reboot */
 };
 
@@ -125,6 +127,9 @@ enum status store_get(struct store *store,
                       size_t *ret_len,
                       enum core_table table,
                       struct bytes key);
+
+/* The number in a row of TABLE_META; 0: there is none. */
+uint64_t store_number(struct store *store, struct bytes name);
 
 /* Rows of one table in key order, from the first key >= `from` (empty: all), as they were at
  * opening. */

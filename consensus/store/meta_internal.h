@@ -14,7 +14,8 @@
 #define STORE_FAMILIES_MAX (CORE_TABLES + 16)
 
 struct store {
-    int lock_fd; /* flock on directory/lock: one process per data directory */
+    bool keeps_identity; /* store_options.of_anybody: what was stale stays so */
+    int lock_fd;         /* flock on directory/lock: one process per data directory */
     enum sync_mode sync;
     struct store_identity identity;
     char *path; /* directory/meta */

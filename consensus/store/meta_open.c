@@ -374,7 +374,9 @@ enum status store_open(struct store **ret_store,
                                   store->path, family_names[i]);
         }
     }
-    if (status == OK) status = store_identity_renew(store, ret_error, boot_id);
+    store->keeps_identity = options->of_anybody;
+    if (status == OK && !store->keeps_identity)
+        status = store_identity_renew(store, ret_error, boot_id);
     if (status != OK) {
         store->failed = true; /* closing must not write */
         store_close(store);
@@ -387,7 +389,7 @@ enum status store_open(struct store **ret_store,
 void store_close(struct store *store)
 {
     if (store == NULL) return;
-    if (store->db != NULL && !store->failed && store->identity.unsynced) {
+    if (store->db != NULL && !store->failed && !store->keeps_identity && store->identity.unsynced) {
         char *error = NULL;
         rocksdb_flush_wal(store->db, 1, &error);
         if (store_status_of(error) == OK) {

@@ -174,24 +174,11 @@ static round_t checkpoint_round(struct storage *storage)
     return store_cursor_close(cursor) == OK ? round : 0;
 }
 
-/* Headers and certificates from this round on prove batches that are owed to others' clients. */
-static round_t owed_round(struct storage *storage)
-{
-    uint8_t *value;
-    size_t len;
-
-    if (store_get(storage->store, &value, &len, TABLE_META, META_OWED) != OK) return 0;
-    struct reader reader = reader_make(value, len);
-    const round_t round = reader_u64(&reader);
-    free(value);
-    return round;
-}
-
 /* Pre-blocks from here on stay, and with them certificates and batches of their time: for who starts from a
  * checkpoint, and for what is owed. */
 static round_t needed_round(struct storage *storage)
 {
-    return u64_min(checkpoint_round(storage), owed_round(storage));
+    return u64_min(checkpoint_round(storage), store_number(storage->store, META_OWED));
 }
 
 /* May the pre-block with this index become the oldest? `needed`: see needed_round. */

@@ -256,6 +256,11 @@ struct store *storage_store(struct storage *storage)
     return storage->store;
 }
 
+void storage_drop_ring(struct storage *storage)
+{
+    batch_log_drop_ring(storage->log);
+}
+
 void storage_get_stats(struct storage *storage, struct storage_stats *ret_stats)
 {
     pthread_mutex_lock(&storage->stats_lock);

@@ -69,6 +69,9 @@ enum status storage_open(struct storage **ret_storage,
  * in their clients' mailboxes. NULL is fine. */
 void storage_close(struct storage *storage);
 
+/* Its newest batches are no news any more: they leave the memory. */
+void storage_drop_ring(struct storage *storage);
+
 /* The store, for reading (recovery). Never commit through it. */
 struct store *storage_store(struct storage *storage);
 

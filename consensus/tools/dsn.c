@@ -27,6 +27,14 @@ static const struct command commands[] = {
     {{"committee", "show"},
      dsn_committee_show,
      "show committee.json, what is odd in it, and its digest"},
+    {{"committee", "update"}, dsn_committee_update, "learn who the members are by now"},
+    {{"committee", "next"}, dsn_committee_next, "write down the next committee"},
+    {{"committee", "sign"}, dsn_committee_sign, "agree to it, as a member"},
+    {{"committee", "submit"}, dsn_committee_submit, "have the members hand over to it"},
+    {{"committee", "rekey"}, dsn_committee_rekey, "replace a member's keys, by its offline key"},
+    {{"committee", "move"},
+     dsn_committee_move,
+     "give a member other addresses, or another machine"},
     {{"status", NULL}, dsn_status, "show every node of a committee"},
     {{"doctor", NULL}, dsn_doctor, "check a node's machine, keys, ports and members"},
     {{"submit", NULL}, dsn_submit, "send one transaction and print its receipt"},
@@ -84,7 +92,8 @@ static const struct command *find_command(int argc, char **argv, int *ret_words)
 /* What may follow the word; NULL: nothing. */
 static const char *second_words(const char *word)
 {
-    if (strcmp(word, "committee") == 0) return "join|propose|check|show|new";
+    if (strcmp(word, "committee") == 0)
+        return "join|propose|check|show|new|update|next|sign|submit|rekey|move";
     if (strcmp(word, "snapshot") == 0) return "export|import|info";
     return strcmp(word, "settings") == 0 ? "propose|sign|message" : NULL;
 }

@@ -13,6 +13,12 @@ int dsn_committee_join(int argc, char **argv);
 int dsn_committee_propose(int argc, char **argv);
 int dsn_committee_check(int argc, char **argv);
 int dsn_committee_show(int argc, char **argv);
+int dsn_committee_update(int argc, char **argv);
+int dsn_committee_next(int argc, char **argv);
+int dsn_committee_sign(int argc, char **argv);
+int dsn_committee_submit(int argc, char **argv);
+int dsn_committee_rekey(int argc, char **argv);
+int dsn_committee_move(int argc, char **argv);
 int dsn_status(int argc, char **argv);
 int dsn_doctor(int argc, char **argv);
 int dsn_submit(int argc, char **argv);
@@ -47,6 +53,15 @@ enum status dsn_read_payload(struct config_settings *ret,
 enum status dsn_committee_add(struct committee_file *file,
                               const struct committee_file *added,
                               struct error_line *error);
+
+/* Its five addresses; "" and 0 leave host and ports as they are. ERR_CONFIG. */
+enum status dsn_committee_place(struct authority_entry *entry,
+                                const char *host,
+                                uint32_t port_base,
+                                struct error_line *error);
+
+/* Members, quorum, what is odd, digests. */
+void dsn_committee_print(const struct committee_file *file);
 
 /* Makes a new network of the members: its file, which must not exist, and on stdout what it is. */
 enum status dsn_committee_assemble(struct committee_file *file,

@@ -27,7 +27,7 @@ static const struct config_field join_fields[] = {
     {"host", CONFIG_STRING, offsetof(struct join, host), NULL, 0, 0, NULL,
      "where the others reach it", 0},
     {"dir", CONFIG_STRING, offsetof(struct join, dir), NULL, 0, 0, NULL,
-     "directory for key, network-key and member.json; nothing is overwritten", 0},
+     "directory for key, network-key, offline-key and member.json; nothing is overwritten", 0},
     {"port_base", CONFIG_U32, offsetof(struct join, port_base), "64010", 1, 65531, NULL,
      "it uses this port and the four after it", 0},
     {"stake", CONFIG_U32, offsetof(struct join, stake), "1", 1, 0, NULL,
@@ -70,15 +70,40 @@ static enum status set_address(struct address *ret,
     return OK;
 }
 
-static enum status make_keys(struct member *member, const char *directory, struct error_line *error)
+enum status dsn_committee_place(struct authority_entry *entry,
+                                const char *host,
+                                uint32_t port_base,
+                                struct error_line *error)
 {
+    struct address *addresses[] = {&entry->primary, &entry->exporter, &entry->transactions,
+                                   &entry->worker, &entry->http};
+    enum status status = OK;
+
+    for (uint32_t i = 0; status == OK && i < 5; i++) {
+        const struct address before = *addresses[i];
+
+        status = set_address(addresses[i], error, host[0] != '\0' ? host : before.host,
+                             port_base > 0 ? port_base + i : before.port);
+    }
+    return status;
+}
+
+static enum status make_keys(struct committee_file *file,
+                             const char *directory,
+                             struct error_line *error)
+{
+    static const char *const names[] = {"key", "network-key", "offline-key"};
+    struct member *member = &file->committee.members[0];
+    struct public_key *keys[] = {&member->key, &member->network_key, &file->entries[0].offline_key};
+    enum status status = OK;
     char path[4096];
 
-    snprintf(path, sizeof path, "%s/key", directory);
-    const enum status status = dsn_make_key(&member->key, path, error);
-    if (status != OK) return status;
-    snprintf(path, sizeof path, "%s/network-key", directory);
-    return dsn_make_key(&member->network_key, path, error);
+    file->entries[0].has_offline_key = true;
+    for (size_t i = 0; status == OK && i < 3; i++) {
+        snprintf(path, sizeof path, "%s/%s", directory, names[i]);
+        status = dsn_make_key(keys[i], path, error);
+    }
+    return status;
 }
 
 /* `file` gets the only member. */
@@ -87,23 +112,19 @@ static enum status make_member(struct committee_file *file,
                                const struct join *settings)
 {
     struct authority_entry *entry = &file->entries[0];
-    struct address *addresses[] = {&entry->primary, &entry->exporter, &entry->transactions,
-                                   &entry->worker, &entry->http};
     char path[4096];
-    enum status status = OK;
 
     if (!authority_name_is_valid(settings->name))
         return error_line_set(error, ERR_CONFIG, "--name: expected " AUTHORITY_NAME_EXPECTED);
     snprintf(entry->name, sizeof entry->name, "%s", settings->name);
-    for (uint32_t i = 0; status == OK && i < 5; i++)
-        status = set_address(addresses[i], error, settings->host, settings->port_base + i);
+    enum status status = dsn_committee_place(entry, settings->host, settings->port_base, error);
     snprintf(path, sizeof path, "%s/member.json", settings->dir);
     if (status == OK && access(path, F_OK) == 0)
         return error_line_set(error, ERR_CONFLICT, "%s: exists already", path);
     file->committee.count = 1;
     file->committee.members[0].stake = settings->stake;
     if (status == OK) status = make_directory(settings->dir, error);
-    if (status == OK) status = make_keys(&file->committee.members[0], settings->dir, error);
+    if (status == OK) status = make_keys(file, settings->dir, error);
     return status == OK ? committee_file_save(file, path, error) : status;
 }
 
@@ -117,7 +138,9 @@ int dsn_committee_join(int argc, char **argv)
     if (code != CONFIG_RUN) return code;
     const enum status status = make_member(&file, &error, &settings);
     if (status == OK)
-        printf("%s/member.json: send it to whoever makes the committee file\n", settings.dir);
+        printf("%s/member.json: send it to whoever makes the committee file\n"
+               "%s/offline-key: take it off this machine; it alone can replace the other two\n",
+               settings.dir, settings.dir);
     config_free(&settings, &join_program);
     return status == OK ? EXIT_SUCCESS : dsn_fail("dsn committee join", &error, status);
 }

@@ -25,12 +25,32 @@ static void print_shared_host(const struct committee_file *file, uint32_t first)
     if (count > 1) printf("note: %u members share the host %s and fail together\n", count, host);
 }
 
-static void print_committee(const struct committee_file *file)
+/* They can replace all other keys, and the committee's digest does not cover them. */
+static void print_offline_keys(const struct committee_file *file)
+{
+    struct public_key keys[AUTHORITIES_MAX] = {0};
+    struct digest digest;
+    char hex[2 * sizeof digest + 1];
+
+    for (authority_t i = 0; i < file->committee.count; i++) {
+        if (file->entries[i].has_offline_key)
+            keys[i] = file->entries[i].offline_key;
+        else
+            printf("note: %s has no offline key: only a quorum can replace its keys\n",
+                   file->entries[i].name);
+    }
+    crypto_hash_one(&digest, keys, file->committee.count * sizeof *keys);
+    hex_encode(hex, &digest, sizeof digest);
+    printf("offline keys %s\n", hex);
+}
+
+void dsn_committee_print(const struct committee_file *file)
 {
     const struct committee *committee = &file->committee;
     char hex[2 * sizeof committee->digest.bytes + 1];
     struct error_line warning;
 
+    if (committee->epoch > 0) printf("epoch %llu\n", (unsigned long long)committee->epoch);
     printf("%-4s %-20s %10s  %-16s %s\n", "", "name", "stake", "key", "address");
     for (uint32_t i = 0; i < committee->count; i++) {
         char address[ADDRESS_TEXT_BYTES_MAX];
@@ -49,6 +69,7 @@ static void print_committee(const struct committee_file *file)
     if (committee_file_warning(&warning, file)) printf("note: %s\n", warning.text);
     for (uint32_t i = 0; i < committee->count; i++)
         print_shared_host(file, i);
+    print_offline_keys(file);
     hex_encode(hex, committee->digest.bytes, sizeof committee->digest.bytes);
     printf("digest %s\n", hex);
 }
@@ -81,7 +102,7 @@ enum status dsn_committee_assemble(struct committee_file *file,
 
     free(text);
     if (status == OK) status = committee_file_save(file, path, error);
-    if (status == OK) print_committee(file);
+    if (status == OK) dsn_committee_print(file);
     return status;
 }
 
@@ -158,7 +179,7 @@ int dsn_committee_show(int argc, char **argv)
     if (code != CONFIG_RUN) return code;
     const enum status status = load_argument(&file, &arguments, &error);
     if (status != OK) return dsn_fail("dsn committee show", &error, status);
-    print_committee(&file);
+    dsn_committee_print(&file);
     return EXIT_SUCCESS;
 }
 
@@ -258,7 +279,7 @@ int dsn_committee_check(int argc, char **argv)
 
     if (code != CONFIG_RUN) return code;
     enum status status = load_argument(&file, &arguments, &error);
-    if (status == OK) print_committee(&file);
+    if (status == OK) dsn_committee_print(&file);
     if (status == OK) status = check_own(&file, settings.dir, &error);
     config_free(&settings, &check_program);
     return status == OK ? EXIT_SUCCESS : dsn_fail("dsn committee check", &error, status);

@@ -205,6 +205,9 @@ struct packet *adversary_header(struct world *world,
     header = (struct header){.author = author, .round = round, .epoch = world->committee.epoch};
     header.created_at = WORLD_WALL_MS + world->now_us / 1000;
     header.report = world_log_items(world, 0) * (round % 3); /* nothing, the truth, or a lie */
+    header.wish.bytes[0] = world->options.handover ? WORLD_BAD_WISH : 0;
+    header.drained =
+        world->options.handover && world->options.seed % 2 == 0; /* at once, or never */
     fill_parents(world, &header, parents, parents_count);
     if (batch != UINT64_MAX) {
         const struct sim_batch *content = registry_batch(&world->registry, batch);

@@ -40,7 +40,8 @@ void check_agreement_preblock(struct sim_node *node, uint64_t index, struct byte
     crypto_hash_one(&digest, record.data, record.len);
     check_sequence(node, index);
     if (index == checkers->preblocks_count + 1) {
-        if (checkers->preblocks_count == checkers->preblocks_capacity) grow(checkers);
+        while (checkers->preblocks_count >= checkers->preblocks_capacity)
+            grow(checkers);
         checkers->preblocks[checkers->preblocks_count++] = digest;
         check_order_preblock(node, index, record);
     }

@@ -78,6 +78,23 @@ void check_order_ordering(struct sim_node *node, struct bytes key, struct bytes 
     while (ordering_record_next(&cursor, &vertex))
         order_vertex(node, round, &vertex, floor);
     checkers->excluded = record.excluded;
+    checkers->closing = record.closing;
+    if (record.closing.change.bytes[0] == WORLD_BAD_WISH)
+        fail(node, round, "a change that no honest member wished for");
+}
+
+/* One chain through all epochs, and nothing of this one behind its handover. */
+static void check_chain(struct sim_node *node, const struct preblock *next)
+{
+    struct preblock *last = &node->world->checkers.last;
+    struct digest digest = node->world->committee.digest;
+
+    if (last->index > 0) preblock_digest(&digest, last);
+    if (!digest_equal(&next->previous, &digest) || next->timestamp <= last->timestamp)
+        fail(node, next->index, "a pre-block that does not follow the last one");
+    if (last->index > 0 && next->epoch != last->epoch + preblock_is_handover(last))
+        fail(node, next->index, "a pre-block outside of its epoch");
+    *last = *next;
 }
 
 void check_order_preblock(struct sim_node *node, uint64_t index, struct bytes bytes)
@@ -86,10 +103,11 @@ void check_order_preblock(struct sim_node *node, uint64_t index, struct bytes by
     struct preblock_record record;
 
     if (preblock_record_open(&record, bytes) != OK) fail(node, index, "a broken pre-block record");
-    if (record.batches_count == 0 && record.header.delayed == world->checkers.delayed)
+    check_chain(node, &record.header);
+    if (digest_is_zero(&record.header.payload) && record.header.delayed == world->checkers.delayed)
         fail(node, index, "a pre-block with nothing new");
     if (record.header.delayed < world->checkers.delayed) fail(node, index, "delayed goes back");
-    if (record.header.delayed > world_log_items(world, 0))
+    if (record.header.delayed > u64_max(world_log_items(world, 0), world->after.delayed))
         fail(node, index, "an item that L1 does not have");
     world->checkers.delayed = record.header.delayed;
     for (uint32_t i = 0; i < record.batches_count; i++) {

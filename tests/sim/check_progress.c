@@ -18,7 +18,11 @@ static bool is_open(const struct world *world, uint64_t number)
     /* "Accepted" is the promise of one store, and ends with it, even if the next one comes by a copy of the batch. */
     const bool is_kept =
         batch->sealed_us >= author->wiped_us[0] && disk_has_batch(&author->disk, number);
-    const bool owed = batch->certified || (batch->accepted && is_expected(author) && is_kept);
+    /* What its author finds open at the end of an epoch, it seals again in the next. */
+    const bool is_carried =
+        world->options.handover && author->up && core_is_open(author->core, &batch->id);
+    const bool owed =
+        batch->certified || (batch->accepted && is_expected(author) && is_kept && !is_carried);
 
     if (!owed || batch->executed > 0) return false;
     return node_owes(author, batch);
@@ -67,15 +71,39 @@ static bool nodes_agree(const struct world *world)
     return true;
 }
 
+/* Stake V must be able to tell the handover, and all who kept their memory: who rejoins an epoch that is over never
+ * becomes ready in it, and is told of the next. */
+static bool has_handed_over(const struct world *world)
+{
+    static struct quorum quorum;
+    struct preblock last;
+    stake_t stake = 0;
+
+    for (authority_t i = 0; i < world->options.nodes; i++) {
+        const struct sim_node *node = &world->nodes[i];
+
+        if (!is_expected(node) || (node->up && node->wiped)) continue;
+        if (!node->up || node->delivered != world->checkers.preblocks_count) return false;
+        if (!core_get_handover(node->core, &last, &quorum)) return false;
+        stake += world->committee.members[i].stake;
+    }
+    return stake >= world->committee.validity;
+}
+
+static bool is_at_rest(const struct world *world)
+{
+    return world->options.handover ? has_handed_over(world) : nodes_agree(world);
+}
+
 bool check_progress_reached(struct world *world)
 {
-    return nodes_agree(world) && batches_open(world) == 0 &&
-           world->checkers.delayed == world_log_items(world, 0);
+    return is_at_rest(world) && batches_open(world) == 0 &&
+           (world->options.handover || world->checkers.delayed == world_log_items(world, 0));
 }
 
 void check_progress_fail(struct world *world)
 {
-    if (nodes_agree(world))
+    if (is_at_rest(world))
         check_clients_end(world); /* at rest, and something acknowledged is lost */
     print_open(world);
     world_fail(world, FAILURE_LIVENESS,

@@ -69,6 +69,8 @@ struct checkers {
     /* order */
     struct authority_set excluded; /* from the schedule, after the last record */
     uint64_t delayed;              /* of the last pre-block */
+    struct preblock last;
+    struct closing closing; /* after the last record */
     uint64_t vertices_ordered;
     uint64_t executed;
     struct work_done work[SIM_NODES_MAX][SIM_NODES_MAX]; /* by whom, for whom */

@@ -21,6 +21,7 @@ static const char help[] =
     "commas\n"
     "  --prune 0|1     forget what checkpoints allow\n"
     "  --bridge 0|1    a log on L1 that members report\n"
+    "  --handover 0|1  the epoch follows another one, and ends\n"
     "  --bug NAME      put a bug in on purpose    --check N       core_check every N steps, 0 "
     "never (1)\n"
     "  --rate N        batches a minute and node  --bytes N       of a batch\n"

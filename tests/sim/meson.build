@@ -59,6 +59,8 @@ scenario_blows = executable('scenario_blows', 'scenario_blows.c',
   include_directories: root, dependencies: sim_link)
 scenario_return = executable('scenario_return', 'scenario_return.c',
   include_directories: root, dependencies: sim_link)
+scenario_handover = executable('scenario_handover', 'scenario_handover.c',
+  include_directories: root, dependencies: sim_link)
 scenario_orphan = executable('scenario_orphan', 'scenario_orphan.c',
   include_directories: root, dependencies: sim_link)
 scenario_withheld = executable('scenario_withheld', 'scenario_withheld.c',
@@ -94,6 +96,7 @@ mutated_files = [
   'consensus/order/dag.c', 'consensus/order/dag_walk.c', 'consensus/order/executed.c',
   'consensus/order/orderer.c', 'consensus/core/recovery.c', 'consensus/core/rejoin.c',
   'consensus/order/reports.c', 'consensus/order/schedule.c', 'consensus/core/voter.c',
+  'consensus/order/closing.c', 'consensus/order/preblock_cutter.c', 'consensus/core/epoch.c', 'consensus/core/batch_table.c',
 ]
 mutated_outputs = ['mutation_names.h']
 mutated_inputs = [files('mutations.ini', 'mutate.py')]
@@ -172,6 +175,10 @@ test('sim_accepted_ends_with_the_store', sim, args: ['--seed', '1000584', '--sec
 # Only one member had a parent's certificate, and its answers came just behind Byzantine ones: no round for 42 s.
 test('sim_an_answer_behind_another', sim, args: ['--seed', '1002987', '--seconds', '30', '--heal', '20'], suite: 'sim',
   timeout: 120)
+test('sim_handover', sim, args: ['--seeds', '1..60', '--handover', '1'], suite: 'sim', timeout: 300)
+test('sim_handover_shallow', sim_shallow, args: ['--seeds', '1..60', '--handover', '1', '--bridge', '1'], suite: 'sim',
+  timeout: 300)
+test('sim_handover_without_power', scenario_handover, suite: 'sim', timeout: 300)
 test('sim_bridge', sim, args: ['--seeds', '1..20', '--bridge', '1'], suite: 'sim', timeout: 300)
 # A member lost its store twice, and a batch of the life between closed the certified ones of the first.
 test('sim_lives_out_of_order', sim, args: ['--seed', '1000719', '--seconds', '30', '--bridge', '1'], suite: 'sim', timeout: 120)

@@ -231,6 +231,7 @@ static void node_step(struct sim_node *node, struct core_event *event)
     event->now_us = node_now_us(node);
     event->wall_ms = node_wall_ms(node);
     event->report = world_log_items(node->world, node->index * 90000u);
+    event->wish = world_wish(node->world, node->index);
     /* With slow nodes, each changes its tempo every second. */
     if (sim_options_has(&node->world->options, FAULT_SLOW_NODE))
         event->slower = (uint32_t)((node->world->now_us / 1000000 + node->index) % 3);
@@ -329,6 +330,7 @@ void node_start(struct sim_node *node)
                                    .self = node->index,
                                    .key = world->keys[node->index],
                                    .parameters = node->parameters,
+                                   .after = world->after,
                                    .rejoin = node->wiped,
                                    .tracer = on_trace,
                                    .tracer_context = node};

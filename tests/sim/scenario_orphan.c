@@ -1,6 +1,8 @@
 /* A member tells a client that its batch is certified, and is never seen again. The vertex that names the batch came too
  * late to be a parent, so that it is collected unordered. All others owe the batch now, and lose power: each run at
- * another time after the collection, once or again and again. The batch must be executed all the same. */
+ * another time after the collection, once or again and again. The batch must be executed all the same.
+ *
+ * Also when nobody but its author saw the certificate, and when the epoch begins to close right then. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -19,6 +21,7 @@
 #define LOAD_US 300000u
 
 static struct world world;
+static bool hands_over;
 static round_t orphan; /* round of the vertex; 0: not chosen yet */
 
 /* The author's first header with payload after the warm-up arrives late, and none after it. */
@@ -40,15 +43,23 @@ static uint64_t route(struct world *of,
     return header.round == orphan ? LATE_US : ROUTE_DROP;
 }
 
-static void open_world(uint64_t seed)
+static uint64_t route_vote(authority_t to, round_t round, authority_t author)
+{
+    return author == AUTHOR && round == orphan && to != AUTHOR ? ROUTE_DROP : 0;
+}
+
+static void open_world(uint64_t seed, bool is_hidden)
 {
     struct sim_options options = sim_options_steady(1000);
 
     options.seed = seed;
     options.prune = 1;
+    options.handover = hands_over;
     orphan = 0;
     world_open(&world, &options, NULL);
     world.route = route;
+    world.route_vote = is_hidden ? route_vote : NULL;
+    world.wish_us = UINT64_MAX / 2;
 }
 
 /* The batch that its client was told of and nothing executed. */
@@ -72,33 +83,9 @@ static round_t gc_round(void)
     return status.gc_round;
 }
 
-static bool are_up(void)
+static void play(uint64_t seed, uint64_t wait_ms, unsigned blows, bool is_hidden)
 {
-    for (authority_t i = 0; i < NODES; i++)
-        if (i != AUTHOR && !world.nodes[i].up) return false;
-    return true;
-}
-
-static void lose_power(void)
-{
-    while (!are_up())
-        world_run(&world, world.now_us + 1000);
-    for (authority_t i = 0; i < NODES; i++) {
-        struct sim_node *node = &world.nodes[i];
-
-        if (i == AUTHOR) continue;
-        node->disk.keeps = DISK_KEEPS_SOME;
-        node_crash(node);
-        queue_push(&world.queue, (struct sim_event){.time_us = world.now_us + 1000 + 500 * i,
-                                                    .kind = SIM_RESTART,
-                                                    .node = (uint8_t)i,
-                                                    .life = node->life});
-    }
-}
-
-static void play(uint64_t seed, uint64_t wait_ms, unsigned blows)
-{
-    open_world(seed);
+    open_world(seed, is_hidden);
     while (promised() == NULL) {
         if (world.now_us > 3 * WARM_US)
             world_fail(&world, FAILURE_LIVENESS, "no vertex became an orphan");
@@ -106,11 +93,12 @@ static void play(uint64_t seed, uint64_t wait_ms, unsigned blows)
     }
     node_crash(&world.nodes[AUTHOR]);
     world.nodes[AUTHOR].dead = true;
+    world.wish_us = 0;
     while (gc_round() < orphan)
         world_run(&world, world.now_us + 1000);
     for (unsigned i = 0; i < blows; i++) {
         world_run(&world, world.now_us + 1000 * wait_ms);
-        lose_power();
+        world_lose_power(&world, DISK_KEEPS_SOME);
     }
     world_recover(&world, LOAD_US); /* fails when a promise is not kept */
     world_close(&world);
@@ -122,8 +110,11 @@ int main(int count, char **words)
 
     if (count == 3 && strcmp(words[1], "--seed") == 0) seed = strtoull(words[2], NULL, 10);
     for (uint64_t wait_ms = 0; wait_ms <= LAST_MS; wait_ms += STEP_MS) {
-        play(seed, wait_ms, 1);
-        play(seed, wait_ms, 4);
+        for (unsigned way = 0; way < 4; way++) {
+            hands_over = way >= 2;
+            play(seed, wait_ms, 1, way % 2 == 1);
+            play(seed, wait_ms, 4, way % 2 == 1);
+        }
     }
     printf("what the dead member promised was executed each time\n");
     return 0;

@@ -128,7 +128,8 @@ def soak(args, totals):
         while True:
             while len(jobs) < args.jobs and (chunk := next(pending, None)) is not None:
                 job = pool.submit(run, args.program, "--seeds", f"{chunk[0]}..{chunk[1]}", "--nodes", chunk[2],
-                                  "--seconds", args.seconds, "--bridge", int(chunk[0] // CHUNK % 3 == 0))
+                                  "--seconds", args.seconds, "--bridge", int(chunk[0] // CHUNK % 3 == 0),
+                                  "--handover", int(chunk[0] // CHUNK % 7 < 2))
                 jobs[job] = chunk
             if not jobs:
                 return True

@@ -10,6 +10,9 @@
 /* Client traffic goes on for so long after healing. */
 #define HEALED_LOAD_US 3000000u
 
+/* An epoch closes in 100 to 300 rounds, and the slowest networks make two a second. */
+#define CLOSING_US_MAX 200000000u
+
 /* A hundred times what bad quartz does: 2 s in the longest runs. */
 #define DRIFT_PPM_MAX 20000u
 
@@ -111,6 +114,21 @@ static void make_committee(struct world *world)
     world->quorum = committee->total - (committee->total - 1) / 3;
 }
 
+static void follow_an_epoch(struct world *world)
+{
+    struct random random = random_make(world->options.seed, 9);
+
+    world->after = (struct preblock){.index = random_between(&random, 1, 3000),
+                                     .round = 777,
+                                     .timestamp = WORLD_WALL_MS + 2000,
+                                     .payload = {{1}},
+                                     .delayed = world->options.bridge ? 2 : 0};
+    world->wish_us = random_below(&random, world->options.seconds * 500000ull + 1);
+    world->checkers.preblocks_count = world->after.index;
+    world->checkers.delayed = world->after.delayed;
+    world->checkers.last = world->after;
+}
+
 static uint32_t dropped_tables(enum sim_bug bug)
 {
     switch (bug) {
@@ -147,6 +165,7 @@ static void prepare_nodes(struct world *world, void (*adjust)(struct core_parame
         node->index = i;
         node->parameters = parameters;
         node->slow_disk = 1;
+        node->delivered = world->after.index;
         if (sim_options_has(&world->options, FAULT_CLOCK))
             node->wall_skew_ms = (int64_t)random_below(&world->random, 1000) - 500;
         if (sim_options_has(&world->options, FAULT_DRIFT))
@@ -167,6 +186,7 @@ void world_open(struct world *world,
     sim_options_draw(&world->options);
     world->random = random_make(world->options.seed, 0);
     make_committee(world);
+    if (world->options.handover) follow_an_epoch(world);
     registry_open(&world->registry);
     network_open(world);
     prepare_nodes(world, adjust);
@@ -268,6 +288,24 @@ void world_run(struct world *world, uint64_t until_us)
     world->now_us = until_us;
 }
 
+void world_lose_power(struct world *world, enum disk_keeps keeps)
+{
+    for (authority_t i = 0; i < world->options.nodes; i++)
+        while (!world->nodes[i].dead && !world->nodes[i].up)
+            world_run(world, world->now_us + 1000);
+    for (authority_t i = 0; i < world->options.nodes; i++) {
+        struct sim_node *node = &world->nodes[i];
+
+        if (node->dead) continue;
+        node->disk.keeps = keeps;
+        node_crash(node);
+        queue_push(&world->queue, (struct sim_event){.time_us = world->now_us + 1000 + 500 * i,
+                                                     .kind = SIM_RESTART,
+                                                     .node = (uint8_t)i,
+                                                     .life = node->life});
+    }
+}
+
 void world_heal(struct world *world)
 {
     world->healed = true;
@@ -281,6 +319,7 @@ void world_recover(struct world *world, uint64_t load_us)
     world_run(world, healed_us + load_us);
     world->clients.stopped = true;
     uint64_t deadline = healed_us + (uint64_t)world->options.heal_seconds * 1000000;
+    if (world->options.handover) deadline += CLOSING_US_MAX;
     while (!check_progress_reached(world)) {
         if (world->now_us >= deadline) {
             check_progress_fail(world);

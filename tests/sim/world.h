@@ -50,7 +50,9 @@ struct world {
     uint64_t events;     /* handled */
     uint64_t steps;      /* of cores */
     struct committee committee;
-    stake_t quorum; /* N - F, by the simulator's own arithmetic */
+    stake_t quorum;        /* N - F, by the simulator's own arithmetic */
+    struct preblock after; /* the handover before this epoch; index 0: none */
+    uint64_t wish_us;      /* from when on members wish for the end */
     struct secret_key keys[SIM_NODES_MAX];
     struct sim_node nodes[SIM_NODES_MAX];
     struct network network;
@@ -74,6 +76,9 @@ void world_close(struct world *world);
 
 /* Handles events until the clock reaches `until_us`. */
 void world_run(struct world *world, uint64_t until_us);
+
+/* As soon as all that live are up, they crash, and start again within milliseconds. */
+void world_lose_power(struct world *world, enum disk_keeps keeps);
 
 /* Stops every fault that can stop, and brings every member back that is to come back. */
 void world_heal(struct world *world);
@@ -106,6 +111,18 @@ static inline bool world_is_honest(const struct world *world, authority_t node)
 {
     return !world->nodes[node].byzantine;
 }
+
+/* What a member wishes for. They hear of two motions one after the other, and agree on one in time. */
+static inline struct digest world_wish(const struct world *world, authority_t node)
+{
+    const uint64_t since_us = u64_minus(world->now_us, world->wish_us + node * 40000u);
+
+    if (!world->options.handover || since_us == 0) return (struct digest){{0}};
+    return (struct digest){{since_us < 500000 ? (uint8_t)(1 + node % 2) : 1}};
+}
+
+/* And what no honest one does. */
+#define WORLD_BAD_WISH 3u
 
 /* Items of the bridge's log that were final so long ago: three a second while there are faults. */
 static inline uint64_t world_log_items(const struct world *world, uint64_t ago_us)

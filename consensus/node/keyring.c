@@ -1,0 +1,56 @@
+#include "consensus/node/keyring.h"
+
+#include <limits.h>
+#include <unistd.h>
+
+#include "common/log.h"
+
+enum status keyring_read(struct keyring_key *ret, const char *path, struct error_line *error)
+{
+    const enum status status = key_file_read(ret->seed, path, error);
+
+    ret->path = path;
+    if (status == OK) crypto_key_pair(&ret->key, &(struct secret_key){{0}}, ret->seed);
+    return status;
+}
+
+static bool find_key(struct keyring_key *ret,
+                     const struct keyring_key *first,
+                     const struct public_key *key)
+{
+    struct error_line error;
+    char path[PATH_MAX];
+
+    *ret = *first;
+    key_file_beside(path, sizeof path, first->path, key);
+    if (access(path, F_OK) == 0 && keyring_read(ret, path, &error) != OK)
+        log_warn("keys: %s", error.text);
+    ret->path = NULL;
+    return memcmp(&ret->key, key, sizeof *key) == 0;
+}
+
+bool keyring_has(const struct keyring *keyring, struct seat *ret_seat, const struct member *member)
+{
+    struct keyring found;
+    const bool has = find_key(&found.network, &keyring->network, &member->network_key) &&
+                     find_key(&found.signing, &keyring->signing, &member->key);
+
+    if (has && ret_seat != NULL) {
+        crypto_key_pair(&found.signing.key, &ret_seat->key, found.signing.seed);
+        memcpy(ret_seat->network_seed, found.network.seed, KEY_SEED_BYTES);
+    }
+    explicit_bzero(&found, sizeof found);
+    return has;
+}
+
+bool keyring_find(const struct keyring *keyring,
+                  struct seat *ret_seat,
+                  const struct committee *committee)
+{
+    for (authority_t i = 0; i < committee->count; i++) {
+        if (!keyring_has(keyring, ret_seat, &committee->members[i])) continue;
+        if (ret_seat != NULL) ret_seat->self = i;
+        return true;
+    }
+    return false;
+}

@@ -1,0 +1,35 @@
+/* A node's keys: the two that it was started with, and those that replace them, which lie beside them (key_file_beside)
+ * and are looked for when a committee names them. */
+#ifndef CONSENSUS_NODE_KEYRING_H
+#define CONSENSUS_NODE_KEYRING_H
+
+#include "common/config/config.h"
+
+struct keyring_key {
+    const char *path;
+    struct public_key key;
+    uint8_t seed[KEY_SEED_BYTES];
+};
+
+struct keyring {
+    struct keyring_key signing;
+    struct keyring_key network;
+};
+
+/* A place in one committee, and its secrets. */
+struct seat {
+    authority_t self;
+    struct secret_key key;
+    uint8_t network_seed[KEY_SEED_BYTES];
+};
+
+/* Errors of key_file_read. */
+enum status keyring_read(struct keyring_key *ret, const char *path, struct error_line *error);
+
+/* True when both keys of the member are here; of some member of the committee. `ret_seat` may be NULL. */
+bool keyring_has(const struct keyring *keyring, struct seat *ret_seat, const struct member *member);
+bool keyring_find(const struct keyring *keyring,
+                  struct seat *ret_seat,
+                  const struct committee *committee);
+
+#endif

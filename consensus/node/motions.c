@@ -1,0 +1,219 @@
+/* Motions to end the present epoch (common/config/motion.h). A valid one is made durable and then shown to all members. It
+ * becomes our wish when stake Q has shown it: so its bytes cannot be lost, a quorum runs a version that knows of epochs,
+ * and a member that gives everybody another motion gets none through. */
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "common/log.h"
+#include "consensus/node/internal.h"
+
+/* Of one member, or of quorums, in one epoch. */
+#define MOVER_MOTIONS_MAX 4u
+
+#define FILE_BYTES_MAX    ((AUTHORITIES_MAX + 1u) * MOVER_MOTIONS_MAX * MOTION_BYTES_MAX)
+
+/* Of several, everybody prefers the same one for so many rounds, and then another. */
+#define WISH_ROUNDS 16u
+
+/* Of a link's budget, for one that is refused. */
+#define REFUSED_US 200000u
+
+struct held_motion {
+    struct held_motion *next;
+    struct motion motion;
+    uint32_t mover;
+    struct authority_set holders; /* but ourselves */
+    size_t len;
+    uint8_t frame[]; /* a MOTION body */
+};
+
+static struct held_motion *find(const struct node *node, const struct digest *root)
+{
+    struct held_motion *held = node->motions;
+
+    while (held != NULL && !digest_equal(&held->motion.change.root, root))
+        held = held->next;
+    return held;
+}
+
+const struct change *motions_change(const struct node *node, const struct digest *root)
+{
+    const struct held_motion *held = find(node, root);
+
+    return held != NULL ? &held->motion.change : NULL;
+}
+
+static enum status hold(struct node *node, const struct motion *motion, struct error_line *error)
+{
+    const size_t capacity = 1 + motion->change.bytes.len + QUORUM_BYTES_MAX;
+    struct held_motion *held;
+    uint32_t mover, count = 0;
+    const enum status status = motion_judge(&mover, motion, node->network, node_wall_ms(), error);
+
+    if (status != OK) return status;
+    for (held = node->motions; held != NULL; held = held->next)
+        count += held->mover == mover;
+    if (count == MOVER_MOTIONS_MAX)
+        return error_line_set(error, ERR_FULL, "%u motions of the same kind wait already", count);
+
+    held = calloc(1, sizeof *held + capacity);
+    CHECK(held != NULL);
+    struct writer writer = writer_make(held->frame, capacity);
+    writer_u8(&writer, WIRE_MOTION);
+    motion_encode(&writer, motion);
+    struct reader reader = reader_make(held->frame + 1, writer.len - 1);
+    motion_decode(&held->motion, &reader);
+    held->len = writer.len;
+    held->mover = mover;
+    held->next = node->motions;
+    node->motions = held;
+    return OK;
+}
+
+void motions_clear(struct node *node)
+{
+    for (struct held_motion *held; (held = node->motions) != NULL; free(held))
+        node->motions = held->next;
+}
+
+/* ---- the file -------------------------------------------------------------------------------- */
+
+static const char *path_of(char ret[PATH_MAX], const struct node *node)
+{
+    snprintf(ret, PATH_MAX, "%s/motions", node->options.data_directory);
+    return ret;
+}
+
+static enum status save(const struct node *node, struct error_line *error)
+{
+    const struct held_motion *held;
+    char path[PATH_MAX];
+    size_t len = 1;
+
+    for (held = node->motions; held != NULL; held = held->next)
+        len += held->len;
+    struct writer writer = writer_make(malloc(len), len);
+    CHECK(writer.data != NULL);
+    for (held = node->motions; held != NULL; held = held->next)
+        motion_encode(&writer, &held->motion);
+    const enum status status = file_replace(path_of(path, node), writer_view(&writer), error);
+    free(writer.data);
+    return status;
+}
+
+/* Those of an earlier epoch are refused. */
+void motions_load(struct node *node)
+{
+    struct error_line error;
+    struct text_file file;
+    struct motion motion;
+    char path[PATH_MAX];
+
+    if (text_file_read(&file, path_of(path, node), FILE_BYTES_MAX, false, &error) != OK) return;
+    for (struct reader reader = reader_make(file.text, file.len);
+         reader.left > 0 && !reader.failed;) {
+        motion_decode(&motion, &reader);
+        if (!reader.failed) (void)hold(node, &motion, &error);
+    }
+    text_file_free(&file);
+}
+
+/* ---- members --------------------------------------------------------------------------------- */
+
+static void show(const struct epoch *epoch, authority_t peer, const struct held_motion *held)
+{
+    struct buffer *frame = buffer_frame((struct bytes){held->frame, held->len});
+
+    (void)mesh_send(epoch->mesh, peer, MESH_CONTROL, frame);
+    buffer_unref(frame);
+}
+
+void motions_tell(struct epoch *epoch, authority_t peer)
+{
+    for (const struct held_motion *held = epoch->node->motions; held != NULL && epoch->end == NULL;
+         held = held->next)
+        show(epoch, peer, held);
+}
+
+static enum status take_new(struct epoch *epoch,
+                            const struct motion *motion,
+                            struct error_line *error)
+{
+    struct node *node = epoch->node;
+    const enum status status = hold(node, motion, error);
+    char hex[17];
+
+    if (status != OK) return status;
+    if (save(node, error) != OK) {
+        node_stop(node, ERR_IO, error->text);
+        return ERR_IO;
+    }
+    hex_encode(hex, &motion->change.root, 8);
+    log_info("node: %s asks to end epoch %" PRIu64 " with change %s...",
+             node->motions->mover == MOTION_OF_QUORUM
+                 ? "a quorum"
+                 : epoch->file.entries[node->motions->mover].name,
+             epoch->number, hex);
+    for (authority_t peer = 0; peer < epoch->file.committee.count; peer++)
+        show(epoch, peer, node->motions);
+    return OK;
+}
+
+static enum status take(struct epoch *epoch,
+                        authority_t holder,
+                        struct bytes bytes,
+                        struct error_line *error)
+{
+    struct reader reader = reader_make(bytes.data, bytes.len);
+    struct motion motion;
+    enum status status = OK;
+
+    motion_decode(&motion, &reader);
+    if (!reader_done(&reader)) return error_line_set(error, ERR_MALFORMED, "it is no motion");
+    if (find(epoch->node, &motion.change.root) == NULL) status = take_new(epoch, &motion, error);
+    if (status != OK) return status;
+    authority_set_add(&find(epoch->node, &motion.change.root)->holders, holder);
+    epoch_feed(epoch, &(struct core_event){.kind = CORE_EVENT_TIMER});
+    return OK;
+}
+
+enum status motions_take(struct node *node, struct bytes bytes, struct error_line *error)
+{
+    struct epoch *epoch = epochs_present(node);
+
+    if (epoch == NULL) return error_line_set(error, ERR_EPOCH, "this node is no member");
+    return take(epoch, epoch->seat.self, bytes, error);
+}
+
+void motions_receive(struct epoch *epoch, authority_t peer, struct bytes bytes)
+{
+    struct error_line error;
+
+    if (epoch->end != NULL || take(epoch, peer, bytes, &error) == OK) return;
+    log_debug("node: a motion from %s is refused: %s", epoch->file.entries[peer].name, error.text);
+    mesh_charge(epoch->mesh, peer, MESH_CONTROL, REFUSED_US);
+}
+
+struct digest motions_wish(const struct epoch *epoch)
+{
+    const struct committee *committee = &epoch->file.committee;
+    struct digest wish = {{0}}, best = {{0}}, rank;
+    struct core_status status;
+
+    if (epoch->node->motions == NULL || core_closing(epoch->core)->decided > 0) return wish;
+    core_get_status(epoch->core, &status);
+    const uint8_t turn = (uint8_t)(status.quorum_round / WISH_ROUNDS);
+    for (const struct held_motion *held = epoch->node->motions; held != NULL; held = held->next) {
+        const struct digest *root = &held->motion.change.root;
+        struct authority_set holders = held->holders;
+
+        authority_set_add(&holders, epoch->seat.self);
+        if (committee_stake(committee, &holders) < committee->quorum) continue;
+        crypto_hash(&rank, (struct bytes[]){{&turn, 1}, {root->bytes, sizeof *root}}, 2);
+        if (memcmp(&rank, &best, sizeof rank) < 0) continue;
+        best = rank;
+        wish = *root;
+    }
+    return wish;
+}

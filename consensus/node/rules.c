@@ -1,0 +1,113 @@
+/* What must be the same at all members of an epoch, and from its first round to its last, or they order differently. Each
+ * link begins with them by name; names that only one side knows are a later version's business. */
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "common/log.h"
+#include "consensus/node/internal.h"
+
+#define META_RULE       META_KEY("rule") /* its place in commit_rule_names, from 1 */
+
+#define ABOUT_BYTES_MAX 1024u
+
+/* In the order of commit_rule_names. */
+static const struct commit_parameters commit_rules[] = {
+    {.stride = 2},
+    {.stride = 1},
+    {.stride = 1, .fast = true},
+    {.stride = 1, .fast = true, .every = true},
+};
+
+static size_t rule_of(const struct epoch *epoch)
+{
+    const char *name = epoch->file.commit_rule != NULL ? epoch->file.commit_rule
+                                                       : epoch->node->options.commit_rule;
+    size_t rule = 0;
+
+    while (commit_rule_names[rule] != name)
+        rule++;
+    return rule;
+}
+
+struct commit_parameters rules_commit_parameters(const struct epoch *epoch)
+{
+    return commit_rules[rule_of(epoch)];
+}
+
+enum status rules_keep(struct epoch *epoch, char *ret_error)
+{
+    const uint64_t kept = store_number(storage_store(epoch->storage), META_RULE);
+    const uint8_t row[8] = {(uint8_t)(rule_of(epoch) + 1)};
+
+    if (kept == row[0]) return OK;
+    /* Who has ordered nothing yet may mend a wrong flag. */
+    if (kept == 0 || store_number(storage_store(epoch->storage), META_ORDERING) == 0) {
+        store_batch_put(epoch->batch, TABLE_META, META_RULE, (struct bytes){row, sizeof row});
+        return OK;
+    }
+    snprintf(
+        ret_error, NODE_ERROR_BYTES,
+        "commit_rule: this epoch has run under %s, not %s; rules change with dsn committee next",
+        kept <= sizeof commit_rules / sizeof commit_rules[0] ? commit_rule_names[kept - 1]
+                                                             : "another",
+        commit_rule_names[rule_of(epoch)]);
+    return ERR_CONFIG;
+}
+
+static size_t write_about(char ret[ABOUT_BYTES_MAX], const struct epoch *epoch)
+{
+    return (size_t)snprintf(ret, ABOUT_BYTES_MAX,
+                            "version %s\ncommit_rule %s\ngc_depth %u\nschedule_window "
+                            "%u\nexecuted_window %u\npreblock_batches %u\npreblock_bytes %u\n",
+                            DSN_VERSION, commit_rule_names[rule_of(epoch)], GC_DEPTH,
+                            SCHEDULE_WINDOW, EXECUTED_WINDOW, PREBLOCK_BATCHES_MAX,
+                            PREBLOCK_BYTES_MAX);
+}
+
+void rules_tell(struct epoch *epoch, authority_t peer)
+{
+    char body[1 + ABOUT_BYTES_MAX] = {WIRE_ABOUT};
+    const size_t len = 1 + write_about(body + 1, epoch);
+    struct buffer *frame = buffer_frame((struct bytes){(uint8_t *)body, len});
+
+    epoch->versions[peer][0] = '\0';
+    (void)mesh_send(epoch->mesh, peer, MESH_CONTROL, frame);
+    buffer_unref(frame);
+}
+
+static bool is_same(struct bytes a, struct bytes b)
+{
+    return a.len == b.len && memcmp(a.data, b.data, a.len) == 0;
+}
+
+/* Printable; empty when there is none. */
+static struct bytes value_of(struct bytes about, struct bytes name)
+{
+    struct text_lines lines = {.rest = {about.data, u64_min(about.len, ABOUT_BYTES_MAX)}};
+    struct text_line line;
+
+    while (text_lines_next(&line, &lines) == OK)
+        if (line.count == 2 && is_same(line.words[0], name)) return line.words[1];
+    return (struct bytes){about.data, 0};
+}
+
+#define WORD(word) (int)(word).len, (const char *)(word).data
+
+void rules_compare(struct epoch *epoch, authority_t peer, struct bytes about)
+{
+    char own[ABOUT_BYTES_MAX], reason[160];
+    struct text_lines lines = {.rest = {(uint8_t *)own, write_about(own, epoch)}};
+    struct text_line line;
+
+    while (text_lines_next(&line, &lines) == OK) {
+        const struct bytes its = value_of(about, line.words[0]);
+
+        if (lines.number == 1)
+            snprintf(epoch->versions[peer], sizeof epoch->versions[peer], "%.*s", WORD(its));
+        if (lines.number == 1 || its.len == 0 || is_same(its, line.words[1])) continue;
+        snprintf(reason, sizeof reason, "refused: %.*s is %.*s here, and there %.*s",
+                 WORD(line.words[0]), WORD(line.words[1]), WORD(its));
+        mesh_cut(epoch->mesh, peer, MESH_CONTROL, reason);
+        return;
+    }
+}

@@ -1,0 +1,232 @@
+#include "consensus/tools/petition.h"
+
+#include <ctype.h>
+#include <inttypes.h>
+#include <limits.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+#include "common/log.h"
+#include "consensus/tools/dsn.h"
+#include "rollup-kernel/host/host.h"
+
+/* Between two questions whether the epoch has ended. */
+#define POLL_US 200000u
+
+enum status petition_update(struct petition *petition, struct error_line *error)
+{
+    const uint64_t before = petition->network.newest.committee.epoch;
+    const enum status status = network_ask(&petition->network, error);
+    struct error_line line;
+    char path[PATH_MAX];
+
+    snprintf(path, sizeof path, "%s" HANDOVERS_SUFFIX, petition->path);
+    if (petition->network.newest.committee.epoch > before &&
+        network_write(&petition->network, path, &line) != OK)
+        log_warn("the handovers are not kept: %s", line.text);
+    return status;
+}
+
+/* ---- the motion ------------------------------------------------------------------------------ */
+
+enum status petition_make(struct petition *petition,
+                          const struct upgrade *upgrade,
+                          struct error_line *error)
+{
+    struct writer writer = writer_make(petition->memory, sizeof petition->memory);
+
+    petition->next.committee.epoch = petition->network.newest.committee.epoch + 1;
+    char *text = committee_file_text(&petition->next);
+    const enum status status =
+        committee_file_parse(&petition->next, "the next committee", text, strlen(text), error);
+    if (status == OK) {
+        change_encode(&writer, &petition->next.committee, upgrade,
+                      (struct bytes){(uint8_t *)text, strlen(text)});
+        struct reader reader = reader_make(writer.data, writer.len);
+        change_decode(&petition->motion.change, &reader);
+        CHECK(reader_done(&reader));
+        petition->motion.signatures.count = 0;
+    }
+    free(text);
+    return status;
+}
+
+enum status petition_read(struct petition *petition, const char *path, struct error_line *error)
+{
+    const struct committee *now = &petition->network.newest.committee;
+    const struct quorum *signatures = &petition->motion.signatures;
+    struct text_file file;
+    const enum status status = text_file_read(&file, path, sizeof petition->memory, false, error);
+
+    if (status != OK) return status;
+    struct reader reader = reader_make(memcpy(petition->memory, file.text, file.len), file.len);
+    text_file_free(&file);
+    motion_decode(&petition->motion, &reader);
+    if (!reader_done(&reader))
+        return error_line_set(error, ERR_MALFORMED, "%s: expected a file of dsn committee next",
+                              path);
+    if (!change_follows(&petition->motion.change, now) ||
+        committee_verify_signers(now, signatures) == ERR_UNKNOWN_AUTHORITY)
+        return error_line_set(error, ERR_EPOCH,
+                              "%s: leads to epoch %" PRIu64 ", and does not follow epoch %" PRIu64
+                              " of %s",
+                              path, petition->motion.change.next.epoch, now->epoch, petition->path);
+    return committee_file_of_change(&petition->next, &petition->motion.change, error);
+}
+
+/* Alive until the next call. */
+static struct bytes bytes_of(const struct motion *motion)
+{
+    static uint8_t memory[MOTION_BYTES_MAX];
+    struct writer writer = writer_make(memory, sizeof memory);
+
+    motion_encode(&writer, motion);
+    return writer_view(&writer);
+}
+
+enum status petition_write(const struct petition *petition,
+                           const char *path,
+                           struct error_line *error)
+{
+    return file_replace(path, bytes_of(&petition->motion), error);
+}
+
+/* Every field, for nothing must be signed unseen. */
+static void print_member(const char *what, const struct committee_file *file, authority_t member)
+{
+    char *text = committee_file_member_text(file, member);
+
+    printf("%s %s\n", what, text);
+    free(text);
+}
+
+void petition_print(const struct petition *petition)
+{
+    const struct committee_file *now = &petition->network.newest, *next = &petition->next;
+    const struct motion *motion = &petition->motion;
+    char hex[2 * sizeof(struct digest) + 1], rollup[BASE58_TEXT_MAX];
+    authority_t other;
+
+    for (authority_t i = 0; i < now->committee.count; i++)
+        if (committee_file_named(&other, next, now->entries[i].name) != OK)
+            printf("leaves: %s\n", now->entries[i].name);
+    for (authority_t i = 0; i < next->committee.count; i++) {
+        if (committee_file_named(&other, now, next->entries[i].name) != OK)
+            print_member("joins:", next, i);
+        else if (!committee_file_same(now, other, next, i))
+            print_member("changes to:", next, i);
+    }
+    if (next->commit_rule != now->commit_rule)
+        printf("commit rule: %s\n",
+               next->commit_rule != NULL ? next->commit_rule : "as each node is told");
+    hex_encode(hex, &motion->change.upgrade.kernel, sizeof(struct digest));
+    base58_encode(rollup, BASE58_ROLLUP, motion->change.upgrade.rollup);
+    if (!digest_is_zero(&motion->change.upgrade.kernel))
+        printf("NEW KERNEL %s for %s\n", hex, rollup);
+    dsn_committee_print(next);
+    hex_encode(hex, &motion->change.root, sizeof(struct digest));
+    printf("change %s\nsigned by:", hex);
+    for (uint32_t i = 0; i < motion->signatures.count; i++)
+        printf(" %s", now->entries[motion->signatures.signers[i]].name);
+    printf("%s\n", motion->signatures.count == 0 ? " nobody yet"
+                   : committee_verify_signers(&now->committee, &motion->signatures) == OK
+                       ? ": a quorum"
+                       : "");
+    (void)fflush(stdout);
+}
+
+/* ---- the members ----------------------------------------------------------------------------- */
+
+/* OK when it answers, and has nothing against it; ERR_CONFLICT when it has. */
+static enum status ask_member(const struct authority_entry *entry,
+                              const struct knock *knock,
+                              struct error_line *error)
+{
+    struct text_file answer;
+
+    if (knock_ask(&answer, &entry->primary, knock) != OK)
+        return error_line_set(error, ERR_IO,
+                              "%s: no node that knows the present epoch answers at %s:%u",
+                              entry->name, entry->primary.host, entry->primary.port);
+    for (size_t i = 0; i < answer.len; i++)
+        if (!isprint((unsigned char)answer.text[i])) answer.text[i] = '?';
+    const enum status status = answer.len == 0 ? OK
+                                               : error_line_set(error, ERR_CONFLICT, "%s: %.300s",
+                                                                entry->name, answer.text);
+    text_file_free(&answer);
+    return status;
+}
+
+enum status petition_check_nodes(const struct petition *petition, struct error_line *error)
+{
+    const struct committee_file *now = &petition->network.newest, *next = &petition->next;
+    stake_t stake = 0;
+    authority_t before;
+
+    for (authority_t i = 0; i < next->committee.count; i++) {
+        const struct member *member = &next->committee.members[i];
+        const struct knock knock = {KNOCK_KEYS,
+                                    now->committee.digest,
+                                    {(const uint8_t *)member, offsetof(struct member, stake)}};
+        const bool is_new = committee_file_named(&before, now, next->entries[i].name) != OK;
+        enum status status = ask_member(&next->entries[i], &knock, error);
+
+        /* A node that only changes its address is still at the old one. */
+        if (status == ERR_IO && !is_new && !committee_file_same(now, before, next, i))
+            status = ask_member(&now->entries[before], &knock, error);
+        if (status != OK && is_new) return ERR_IO;
+        if (status == OK)
+            stake += member->stake;
+        else
+            printf("note: %s\n", error->text);
+    }
+    if (stake >= next->committee.quorum) return OK;
+    return error_line_set(error, ERR_IO,
+                          "nodes of stake %" PRIu64 " could begin the next epoch, and %" PRIu64
+                          " must",
+                          stake, next->committee.quorum);
+}
+
+/* To stake V: one of them is honest, and shows it to all. */
+static enum status hand_in(const struct petition *petition, struct error_line *error)
+{
+    const struct committee_file *now = &petition->network.newest;
+    const struct knock knock = {KNOCK_MOTION, now->committee.digest, bytes_of(&petition->motion)};
+    stake_t stake = 0;
+
+    for (authority_t i = 0; i < now->committee.count && stake < now->committee.validity; i++)
+        if (ask_member(&now->entries[i], &knock, error) == OK)
+            stake += now->committee.members[i].stake;
+    return stake > 0 ? OK : ERR_IO;
+}
+
+enum status petition_submit(struct petition *petition, uint64_t wait_us, struct error_line *error)
+{
+    const uint64_t epoch = petition->network.newest.committee.epoch;
+    const uint64_t until_ms = log_now_ms() + wait_us / 1000;
+    const bool is_in = hand_in(petition, error) == OK;
+    const struct handover *end;
+    struct error_line unused;
+
+    if (is_in)
+        printf("handed in: epoch %" PRIu64 " goes on until all that it has promised is executed\n",
+               epoch);
+    (void)fflush(stdout);
+    if (is_in && wait_us == 0) return OK;
+    do {
+        (void)usleep(POLL_US);
+        (void)petition_update(petition, &unused);
+        end = lineage_end(petition->network.lineage, epoch);
+    } while (end == NULL && is_in && log_now_ms() < until_ms);
+    if (end == NULL)
+        return is_in ? error_line_set(error, ERR_IO,
+                                      "the epoch has not ended yet; the members keep the motion")
+                     : ERR_IO;
+    if (!digest_equal(&end->change.root, &petition->motion.change.root))
+        return error_line_set(error, ERR_STALE,
+                              "another change came first; this one must be made anew");
+    printf("epoch %" PRIu64 " has begun, with pre-block %" PRIu64 "\n", epoch + 1,
+           end->last.index + 1);
+    return OK;
+}

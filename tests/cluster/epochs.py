@@ -1,0 +1,117 @@
+#!/usr/bin/env python3
+"""Members, keys and machines change under load, and the sequence does not: 7 -> 8 -> 6 members, then their keys one after
+the other, then their machines. Listeners and the kernel know the first committee alone.
+
+With --down 2 so many members are dead until they are removed; of six only one may be, and is. --whole replaces all keys
+and machines, at 5,000 transactions a second.
+"""
+
+import os
+import time
+
+from audit import LEVELS
+from harness import (EXPORT, TRANSACTIONS, check, check_bound, check_delivered, check_dense, check_same, main, step,
+                     until)
+from living import LivingCluster
+
+
+class Clients:
+    """Of each machine: a listener, who verifies at one of them; somebody who keeps receipts; and a share of the load."""
+
+    def __init__(self, cluster, rate):
+        self.cluster, self.rate = cluster, rate
+        self.listeners, self.submitters, self.spammers = {}, {}, {}
+        self.everywhere = cluster.verify(*range(1, 15), flags=("--certified", "--complete"))
+
+    def come(self, n):
+        cluster = self.cluster
+        self.listeners[n] = cluster.listen(n, flags=("--complete",), from_id=cluster.value(n, "oldest_index") - 1)
+        self.submitters[n] = cluster.submit([n], f"load-{n}", "--interval", "20ms", level=LEVELS[n % 3])
+        self.spammers[n] = cluster.spawn([cluster.tool("dsn-spammer"), "--endpoint", cluster.url(n, TRANSACTIONS),
+                                          "--rate", self.rate, "--size", 100, "--group", 20], f"spammer-{n}")
+
+    def check(self):
+        cluster = self.cluster
+        for n in cluster.running():
+            self.submitters[n].reach(len(self.submitters[n].acknowledged) + 5)
+            refusals = [line for line in self.submitters[n].failed if "EXHAUSTED" not in line]
+            check(not refusals, f"a client of node {n} noticed a handover: {refusals[:3]}")
+        end = time.monotonic()
+        for spammer in self.spammers.values():
+            spammer.kill()
+        promises = [promise for submitter in self.submitters.values() for promise in submitter.stop()]
+        for n in cluster.running():
+            until(lambda n=n: cluster.metric(n, "dsn_bytes_in_flight") == 0, 30, f"node {n} has ordered all")
+        last = cluster.submit(cluster.running()[:1], "last", "--count", 1).finish()[0].index
+        self.everywhere.reach(last, 60)
+        items = self.everywhere.stop()
+        check_dense(items)
+        check_delivered(items, promises)
+        ours = [t for item in items for t in item.transactions if t.startswith(b"load-")]
+        check(len(ours) == len(set(ours)), "something that was not acknowledged ran twice")
+        pause = 0
+        for n, listener in self.listeners.items():
+            if n in cluster.running():
+                listener.reach(last)
+            times = [at for at, _ in listener.arrivals if at < end]
+            ids = [index for _, index in listener.arrivals]
+            check(ids == list(range(ids[0], ids[-1] + 1)), f"a gap in the stream of node {n}")
+            check_same(listener.digests, self.everywhere.digests, f"node {n}")
+            pause = max([pause] + [b - a for a, b in zip(times, times[1:])])
+        rate = self.everywhere.transactions / (end - self.everywhere.arrivals[0][0])
+        step(f"{cluster.epoch} handovers, {last} pre-blocks, {rate:.0f} transactions a second, {len(promises)} receipts "
+             f"found once; longest pause {pause:.2f} s")
+        return items, pause
+
+
+def refusals(cluster):
+    joins = ("--add", cluster.member_file(8))
+    for signers, code, line in (([1, 2, 3, 4], 2, "stake 5 must sign"), ([1], 2, "stake 5 must sign"),
+                                (None, 1, "node-8: no node that knows the present epoch answers")):
+        said = cluster.operate("submit", cluster.motion(*joins, signers=signers), code=code)
+        check(line in said, f"signed by {signers}: {said}")
+
+
+def test(args, directory, clusters):
+    cluster = LivingCluster(directory, args.build)
+    clusters.append(cluster)
+    cluster.make_committee()
+    cluster.start_all("--init")
+    cluster.kill9(*[2, 5][:args.down])
+    clients = Clients(cluster, (1000 if args.down else 840) if args.whole else 20)
+    for n in cluster.running():
+        clients.come(n)
+
+    cluster.join(8)
+    refusals(cluster)
+    cluster.start_waiting(8)
+    cluster.change(add=[8])
+    clients.come(8)
+    cluster.change(remove=[2, 7])
+    step("7 -> 8 -> 6 members")
+    members = [m for m in cluster.members if m in cluster.running()][:None if args.whole else 2]
+    for member in members:
+        cluster.rekey(member)
+    step(f"keys of {members}")
+    for n, member in enumerate(members, 9):
+        cluster.join(n, member)
+        cluster.start_waiting(n)
+        cluster.move(member, n)
+        clients.come(n)
+    step(f"machines of {members}")
+
+    items, pause = clients.check()
+    if args.whole:
+        check_bound(pause, 2, "the longest pause")
+    late = cluster.verify(cluster.members[members[-1]], from_id=items[-1].id - 1)
+    late.reach(items[-1].id)
+    cluster.run(cluster.tool("dsn"), "verify", "--committee", cluster.committee, late.saved)
+
+
+def options(parser):
+    parser.add_argument("--whole", action="store_true")
+    parser.add_argument("--down", type=int, default=0, choices=range(3))
+
+
+if __name__ == "__main__":
+    main(__doc__, test, options)

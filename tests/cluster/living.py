@@ -1,0 +1,91 @@
+"""A cluster whose committee changes: machines 1 .. MACHINES, each the node of some member or of none."""
+
+import json
+
+from harness import Cluster, check, free_port_base, until
+
+MACHINES = 18
+
+
+class LivingCluster(Cluster):
+    """A member is named after its first machine, where its offline key lies."""
+
+    def __init__(self, directory, build, count=7, flags=()):
+        super().__init__(directory, build, count, flags)
+        self.base = free_port_base(10 * MACHINES + 10)
+        self.members = {n: n for n in range(1, count + 1)}  # their machines
+        self.epoch = 0
+        self.rollup_port, self.sequencer_port = self.base + 5, self.base + 6
+
+    def make_committee(self):
+        """Operators have a copy of their own: nobody else is helped by the handovers that they keep."""
+        super().make_committee()
+        (self.directory / "operator.json").write_bytes(self.committee.read_bytes())
+
+    def node_arguments(self, n, *flags):
+        return super().node_arguments(n, *flags, *(["--member", self.member_file(n)] if n > self.count else []))
+
+    def member_file(self, n):
+        return self.home(n) / "member.json"
+
+    def command(self, word, *flags):
+        return [self.tool("dsn"), "committee", word, "--committee", self.directory / "operator.json", *flags]
+
+    def operate(self, word, *flags, code=0):
+        done = self.run(*self.command(word, *flags), code=code, seconds=120)
+        return done.stdout + done.stderr
+
+    def join(self, n, member=None):
+        self.run(self.tool("dsn"), "committee", "join", "--name", f"node-{member or n}", "--host", "127.0.0.1",
+                 "--port-base", self.port(n, 0), "--dir", self.home(n))
+
+    def wait_epoch(self, nodes):
+        for n in nodes:
+            until(lambda n=n: self.status(n).get("epoch") == self.epoch or check(
+                self.nodes[n].is_alive(), f"node {n} ended: {self.nodes[n].tail()}"), 60,
+                lambda n=n: f"node {n} knows epoch {self.epoch}: {self.nodes[n].tail()}")
+
+    def start_waiting(self, n, *flags):
+        """A machine that no committee names yet. The first members may all be gone."""
+        self.start(n, "--init", "--committee", self.directory / "operator.json", *flags)
+        self.wait_epoch([n])
+
+    def running(self):
+        return [n for n in self.members.values() if self.nodes[n].is_alive()]
+
+    def handed_over(self, times=1):
+        self.epoch += times
+        self.wait_epoch(self.running())
+        self.wait_ready(self.running())
+
+    def motion(self, *flags, signers=None):
+        """Its file, signed by these members, or by the smallest quorum."""
+        path = self.new_file("motion", "")
+        self.operate("next", "--output", path, *flags)
+        for n in signers or list(self.members)[(len(self.members) - 1) // 3:]:
+            self.operate("sign", path, "--offline-key", self.home(n) / "offline-key")
+        return path
+
+    def change(self, *flags, add=(), remove=()):
+        flags += ("--add", ",".join(str(self.member_file(n)) for n in add)) if add else ()
+        flags += ("--remove", ",".join(f"node-{n}" for n in remove)) if remove else ()
+        self.operate("submit", self.motion(*flags))
+        self.members = {m: n for m, n in self.members.items() if m not in remove} | {n: n for n in add}
+        self.handed_over()
+
+    def alone(self, member):
+        return "--offline-key", self.home(member) / "offline-key"
+
+    def rekey(self, member):
+        self.operate("rekey", *self.alone(member), "--dir", self.home(self.members[member]))
+        self.handed_over()
+
+    def move(self, member, n):
+        """To machine n, which waits already."""
+        self.operate("move", *self.alone(member), "--member", self.member_file(n))
+        self.members[member] = n
+        self.handed_over()
+
+    def links(self, n):
+        """Names of the members that node n reaches."""
+        return {peer["name"] for peer in json.loads(self.fetch(n, "/status"))["peers"] if peer["up"]}
