@@ -38,7 +38,7 @@ void motion_sign(struct motion *motion, authority_t member, const struct secret_
     crypto_sign(&all->signatures[at], SCOPE_MOTION, &motion->change.root, key);
 }
 
-/* True when nothing differs but keys and addresses of this member. */
+/* True when keys or addresses of this member differ, and nothing else. */
 static bool is_own(const struct committee_file *now,
                    const struct committee_file *next,
                    uint32_t member)
@@ -46,7 +46,7 @@ static bool is_own(const struct committee_file *now,
     if (now->committee.count != next->committee.count || now->commit_rule != next->commit_rule)
         return false;
     for (authority_t i = 0; i < now->committee.count; i++)
-        if (i != member && !committee_file_same(now, i, next, i)) return false;
+        if (committee_file_same(now, i, next, i) == (i == member)) return false;
     return strcmp(now->entries[member].name, next->entries[member].name) == 0 &&
            now->committee.members[member].stake == next->committee.members[member].stake;
 }

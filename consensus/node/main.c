@@ -31,6 +31,18 @@ static int exit_code(enum status status)
 #define MMAP_BYTES_MIN (512 * 1024)
 _Static_assert(MMAP_BYTES_MIN > BATCH_BYTES_MAX + 16384, "a batch's buffer is reused, not mapped");
 
+/* An alarm may be the work of a thief whose keys are replaced by now, and would come at each start before that news. */
+static bool has_epoch_ended(struct network *network)
+{
+    const uint64_t epoch = network->newest.committee.epoch;
+    struct error_line unused;
+
+    if (network_ask(network, &unused) != OK || network->newest.committee.epoch == epoch)
+        return false;
+    log_info("node: that epoch has ended meanwhile; starting again");
+    return true;
+}
+
 /* One life of the node, or several when it starts from a checkpoint. The exit code. */
 static int run(struct node_options *options)
 {
@@ -50,6 +62,7 @@ static int run(struct node_options *options)
         status = node_run(node);
         again = node_restarts(node);
         node_close(node);
+        if (status == ERR_CONFLICT) again = has_epoch_ended(options->network);
         options->mode = STORE_EXISTING; /* when it begins anew */
     }
     return status == OK ? EXIT_SUCCESS : EXIT_FAILURE;

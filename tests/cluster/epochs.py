@@ -6,7 +6,6 @@ With --down 2 so many members are dead until they are removed; of six only one m
 and machines, at 5,000 transactions a second.
 """
 
-import os
 import time
 
 from audit import LEVELS
@@ -40,9 +39,7 @@ class Clients:
         for spammer in self.spammers.values():
             spammer.kill()
         promises = [promise for submitter in self.submitters.values() for promise in submitter.stop()]
-        for n in cluster.running():
-            until(lambda n=n: cluster.metric(n, "dsn_bytes_in_flight") == 0, 30, f"node {n} has ordered all")
-        last = cluster.submit(cluster.running()[:1], "last", "--count", 1).finish()[0].index
+        last = cluster.last_index()
         self.everywhere.reach(last, 60)
         items = self.everywhere.stop()
         check_dense(items)

@@ -89,3 +89,9 @@ class LivingCluster(Cluster):
     def links(self, n):
         """Names of the members that node n reaches."""
         return {peer["name"] for peer in json.loads(self.fetch(n, "/status"))["peers"] if peer["up"]}
+
+    def last_index(self):
+        """Of a pre-block behind all that the members have taken in."""
+        for n in self.running():
+            until(lambda n=n: self.metric(n, "dsn_bytes_in_flight") == 0, 30, f"node {n} has ordered all")
+        return self.submit(self.running()[:1], "last", "--count", 1).finish()[0].index

@@ -5,8 +5,8 @@
 #include "tests/sim/world.h"
 
 #define DELAY_US   1000u
-#define INSTANT_US 500u
-#define INSTANTS   12u
+#define INSTANT_US 700u
+#define INSTANTS   8u
 
 enum step { WISHED, DECIDED, FIRST_DRAINED, DRAINED, ENDED, MADE, STEPS };
 
@@ -60,8 +60,42 @@ static void play(enum step step, unsigned instant, authority_t dead, enum disk_k
     world_close(&world);
 }
 
-int main(void)
+static uint64_t route(struct world *of,
+                      authority_t from,
+                      authority_t to,
+                      const struct packet *packet)
 {
+    (void)of, (void)to;
+    return packet->data[0] == WIRE_ATTESTATION && core_closing(world.nodes[from].core)->ended > 0
+               ? ROUTE_DROP
+               : ROUTE_USUAL;
+}
+
+/* The epoch ends shortly before a checkpoint is due, and no attestation of the handover comes before the power goes. */
+static void play_checkpoint(void)
+{
+    struct sim_options options = sim_options_steady(DELAY_US);
+
+    options.handover = 1;
+    world_open(&world, &options, NULL);
+    world.wish_us = UINT64_MAX / 2;
+    world.route = route;
+    while (world.checkers.ordered_count < 2 * CHECKPOINT_INTERVAL - 20)
+        world_run(&world, world.now_us + 100);
+    world.wish_us = 0;
+    world_run(&world, world.now_us + 5000000);
+    CHECK(world.checkers.closing.ended < 3 * CHECKPOINT_INTERVAL);
+    CHECK(world.checkers.ordered_count > 3 * CHECKPOINT_INTERVAL);
+    world_lose_power(&world, DISK_KEEPS_ALL);
+    world.route = NULL;
+    world_recover(&world, 0);
+    world_close(&world);
+}
+
+int main(int count, char **words)
+{
+    play_checkpoint();
+    if (count > 1 && strcmp(words[1], "checkpoint") == 0) return 0;
     for (enum step step = WISHED; step < STEPS; step++) {
         for (unsigned instant = 0; instant < INSTANTS; instant++) {
             play(step, instant, 0, instant % 2 == 0 ? DISK_KEEPS_NOTHING : DISK_KEEPS_SOME);

@@ -1,0 +1,176 @@
+#!/usr/bin/env python3
+"""Handovers when things go wrong: everybody is killed at each step, a member sleeps through some, a
+store is lost, two ask at once, an address changes, and a thief has a member's keys. No receipt is broken."""
+
+import os
+import random
+import shutil
+import signal
+import socket
+import time
+
+from audit import LEVELS
+from harness import PRIMARY, check, check_delivered, check_dense, main, step, until
+from living import LivingCluster
+
+ALL = (1, 2, 3, 4)
+
+
+def log_of(cluster, n):
+    return cluster.nodes[n].log.read_text(errors="replace")
+
+
+def everybody_is_killed(cluster, times):
+    """At each line that tells of a step, and at random between the last ones."""
+    for _ in range(times):
+        epoch = cluster.epoch
+        cluster.operate("submit", cluster.motion(), "--wait", "0us")
+        for line in (f"to end epoch {epoch}", f"epoch {epoch} is closing", f"epoch {epoch + 1} has", ""):
+            until(lambda line=line: any(line in log_of(cluster, n) for n in ALL), 60, f"somebody says {line!r}")
+            time.sleep(0 if line else random.random() / 2)
+            cluster.kill9(*ALL)
+            for n in ALL:
+                cluster.start(n)
+        cluster.handed_over()
+    step(f"everybody killed {4 * times} times")
+
+
+def two_ask_while_one_sleeps(cluster):
+    """Node 4 accepts what nobody else sees, and comes back two epochs later; once more when it has carried that over."""
+    for n in ALL[:3]:
+        cluster.nodes[n].signal(signal.SIGSTOP)
+    promises = cluster.submit([4], "alone", "--count", 20, "--window", 1, level="accepted").finish()
+    check(len(promises) == 20, f"{len(promises)} of 20 are accepted")
+    cluster.kill9(*ALL)
+    for n in ALL[:3]:
+        cluster.start(n)
+    cluster.wait_ready(ALL[:3])
+    for tool in [cluster.spawn(cluster.command("rekey", *cluster.alone(n), "--dir", cluster.home(n), "--force"),
+                               f"rekey-{n}") for n in (1, 2)]:
+        check(tool.wait(120) == 0, tool.tail())
+    cluster.handed_over(2)
+    for _ in range(2):
+        cluster.kill9(4)
+        cluster.start(4)
+        cluster.handed_over(0)
+    check(f"own batches of epoch {cluster.epoch - 1} go on" in log_of(cluster, 4), "nothing was carried twice")
+    check(cluster.value(4, "oldest_index") == 1, "node 4 has a hole in its history")
+    step("two new keys at once; who slept has all history")
+    return promises
+
+
+def a_thief(cluster):
+    """With all that is on the machine of member 1, which dials everybody."""
+    shutil.copytree(cluster.home(1), cluster.home(9), ignore=shutil.ignore_patterns("data", "offline-key"))
+    for key in cluster.home(9).glob("*key*"):
+        said = cluster.operate("rekey", "--offline-key", key, "--dir", cluster.home(9), code=2)
+        check("is that of no present member" in said, said)
+    ports = [word for at, name in enumerate(("primary", "export", "transactions", "worker", "http"))
+             for word in (f"--{name}-listen", f"127.0.0.1:{cluster.port(9, at)}")]
+    cluster.kill9(1)
+    cluster.start(9, "--rejoin", "--committee", cluster.directory / "operator.json", *ports)
+    cluster.wait_ready([9])
+    check(cluster.submit([9], "stolen", "--count", 3).finish(), "the thief has not taken the member's place")
+    cluster.operate("rekey", *cluster.alone(1), "--dir", cluster.home(1))
+    cluster.handed_over()
+    until(lambda: "no member" in cluster.status(9).get("reason", ""), 30, "the thief is out")
+    check(not cluster.submit([9], "late", "--count", 1).finish(), "the thief still orders")
+    check("node-1" not in cluster.links(2), "the thief has a link")
+    cluster.kill9(9)
+    cluster.start(1)  # and meets signatures of its own that it never gave
+    cluster.handed_over(0)
+    step("a thief had the member's place, and has lost it")
+
+
+def a_store_is_lost(cluster):
+    cluster.kill9(3)
+    shutil.rmtree(cluster.data(3) / f"epoch-{cluster.epoch}")
+    for flags, line in (((), "no store here"), (("--init",), "there is a store already")):
+        check(line in cluster.run(*cluster.node_arguments(3, *flags), code=2).stderr, f"{flags}: not {line!r}")
+    shutil.rmtree(cluster.data(3))
+    cluster.start(3, "--rejoin")
+    cluster.handed_over(0)
+    check("forgot 1" in (cluster.data(3) / "epochs").read_text(), "it trusts an empty store")
+    step("a member that knows the first committee alone rejoins")
+
+
+def an_address_changes(cluster):
+    """Everybody dials member 4."""
+    cluster.operate("move", *cluster.alone(4), "--port-base", cluster.port(10, 0))
+    cluster.handed_over()
+    until(lambda: len(cluster.links(4)) == 3, 30, "node 4 is dialled at its new ports")
+    with socket.socket() as probe:
+        check(probe.connect_ex(("127.0.0.1", cluster.port(4, PRIMARY))) != 0, "its old port is open")
+    check("forgot 0" in (cluster.data(3) / "epochs").read_text(), "node 3 would rejoin each epoch")
+    step("an address changes, and no process starts")
+
+
+def one_sleeps_too_long(cluster):
+    """Nobody runs its epoch any more."""
+    cluster.kill9(3)
+    for _ in range(3):
+        cluster.change()
+    behind = cluster.last_index()
+    cluster.start(3)
+    cluster.handed_over(0)
+    check("is given up" in log_of(cluster, 3), "the hole in its history is not told")
+    cluster.verify(3, from_id=behind).reach(cluster.submit([3], "woken", "--count", 1).finish()[0].index)
+    step("who slept through three epochs goes on behind a hole")
+
+
+def strangers_knock(cluster):
+    network = bytes.fromhex(cluster.value(2, "committee"))
+
+    def knock(kind, digest, body, length=None):
+        with socket.create_connection(("127.0.0.1", cluster.port(2, PRIMARY)), timeout=120) as line:
+            line.sendall(b"DSN" + bytes([kind]) + digest + (length or len(body)).to_bytes(4, "little") + body)
+            return line.makefile("rb").read()[4:]
+
+    silent = [socket.create_connection(("127.0.0.1", cluster.port(2, PRIMARY))) for _ in range(100)]
+    check(knock(1, network, b"") == (cluster.data(2) / "handovers").read_bytes(), "the handovers are not told")
+    check(not knock(1, bytes(32), b"") and not knock(9, network, b"") and not knock(2, network, b"", 1 << 30), "answered")
+    check(knock(2, network, os.urandom(500)) == b"it is no motion", "noise is a motion")
+    old = min(cluster.directory.glob("motion-*")).read_bytes()
+    check(b"does not follow" in knock(2, network, old), "an old motion is taken again")
+    alone = cluster.motion("--remove", "node-2", signers=[1]).read_bytes()
+    check(b"must sign" in knock(2, network, alone), "one member removes another")
+    for line in silent:
+        line.close()
+
+
+def old_stores_go(cluster):
+    cluster.terminate(2)
+    cluster.start(2, "--retain", 1)
+    kept = {f"epoch-{cluster.epoch - back}" for back in range(3)}
+    until(lambda: {path.name for path in cluster.data(2).iterdir() if path.is_dir()} == kept, 60, "old stores are deleted")
+    cluster.terminate(2)
+    cluster.start(2)
+    cluster.wait_ready([2])
+
+
+def test(args, directory, clusters):
+    cluster = LivingCluster(directory, args.build, count=4, flags=("--header-delay-min", "2ms"))
+    clusters.append(cluster)
+    cluster.make_committee()
+    cluster.start_all("--init")
+    clients = [cluster.submit([n], f"load-{n}", "--interval", "20ms", level=LEVELS[n % 3]) for n in ALL[:3]]
+    everybody_is_killed(cluster, args.times)
+    promises = two_ask_while_one_sleeps(cluster)
+    a_thief(cluster)
+    a_store_is_lost(cluster)
+    an_address_changes(cluster)
+    one_sleeps_too_long(cluster)
+    strangers_knock(cluster)
+
+    promises += [promise for client in clients for promise in client.stop()]
+    listener = cluster.verify(2, flags=("--certified", "--complete"))
+    listener.reach(cluster.last_index(), 60)
+    items = listener.stop()
+    check_dense(items)
+    check_delivered(items, promises)
+    step(f"{len(promises)} receipts in {cluster.epoch + 1} epochs, each found once")
+    old_stores_go(cluster)
+
+
+if __name__ == "__main__":
+    main(__doc__, test, lambda parser: parser.add_argument("--times", type=int, default=1))
