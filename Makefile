@@ -97,6 +97,9 @@ power-loss: build ## seven nodes on disks that forget what was not synced, kille
 under-fire: build ## seven nodes in network namespaces: 200 kills, partitions, bad disks, hostile clients (ARGS; root)
 	@./tests/cluster/netns.py --build $(BUILD) $(ARGS)
 
+epochs: build ## at 5,000 tx/s 7 -> 8 -> 6 members, then all keys, then all machines (ARGS="--down 2")
+	@./tests/cluster/epochs.py --build $(BUILD) --whole $(ARGS)
+
 mutations: build ## every bug of tests/sim/mutations.ini must be detected; prints the seeds needed
 	@python3 tests/sim/mutations.py --programs $(BUILD)/tests/sim $(ARGS)
 

@@ -12,6 +12,7 @@ from audit import LEVELS
 from harness import (EXPORT, TRANSACTIONS, check, check_bound, check_delivered, check_dense, check_same, main, step,
                      until)
 from living import LivingCluster
+from rollup import Rollup, check_history
 
 
 class Clients:
@@ -59,6 +60,13 @@ class Clients:
         step(f"{cluster.epoch} handovers, {last} pre-blocks, {rate:.0f} transactions a second, {len(promises)} receipts "
              f"found once; longest pause {pause:.2f} s")
         return items, pause
+
+
+def start_rollup(cluster):
+    """In mode dal. Its sequencer is told of machines that will be gone."""
+    for what in ("rollup", "sequencer"):
+        cluster.spawn(["scripts/cluster.sh", what], what, environment=cluster.environment())
+        until(Rollup(cluster).level, 120, "the rollup runs")
 
 
 def refusals(cluster):
