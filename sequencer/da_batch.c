@@ -138,29 +138,63 @@ static enum status build(struct builder *builder, const struct bytes *batches, u
     return good ? OK : ERR_CONFLICT;
 }
 
+static enum status build_handover(struct builder *builder, struct bytes body)
+{
+    struct da_preblock *preblock = builder->preblock;
+    struct digest root;
+
+    if (body.len < CHANGE_RECORD_AT || body.len > CHANGE_BODY_BYTES_MAX) return ERR_CONFLICT;
+    memcpy(&preblock->upgrade, body.data, sizeof preblock->upgrade);
+    builder->manifest = true;
+    add_tree(builder, &root, body.data, body.len);
+    add_places(builder, &root, 1);
+    return digest_equal(&root, &preblock->header.payload) ? OK : ERR_CONFLICT;
+}
+
+static struct builder builder_begin(const struct preblock *header, const struct quorum *quorum)
+{
+    struct da_preblock *preblock = calloc(1, sizeof *preblock);
+
+    CHECK(preblock != NULL);
+    preblock->header = *header;
+    preblock->quorum = *quorum;
+    preblock_digest(&preblock->digest, header);
+    return (struct builder){.preblock = preblock, .seen = digest_index_new()};
+}
+
+static enum status builder_end(struct builder *builder,
+                               struct da_preblock **ret_preblock,
+                               enum status status)
+{
+    digest_index_free(builder->seen);
+    if (status == OK)
+        *ret_preblock = builder->preblock;
+    else
+        da_preblock_free(builder->preblock);
+    return status;
+}
+
 enum status da_preblock_make(struct da_preblock **ret_preblock,
                              const struct preblock *header,
                              const struct quorum *quorum,
                              const struct bytes *batches,
                              uint32_t batches_count)
 {
-    struct da_preblock *preblock = calloc(1, sizeof *preblock);
-    struct builder builder = {.preblock = preblock};
+    struct builder builder = builder_begin(header, quorum);
     enum status status = digest_is_zero(&header->payload) ? OK : ERR_CONFLICT; /* without batches */
 
-    CHECK(preblock != NULL);
-    preblock->header = *header;
-    preblock->quorum = *quorum;
-    preblock_digest(&preblock->digest, header);
-    builder.seen = digest_index_new();
     if (batches_count > 0) status = build(&builder, batches, batches_count);
-    digest_index_free(builder.seen);
-    if (status != OK) {
-        da_preblock_free(preblock);
-        return status;
-    }
-    *ret_preblock = preblock;
-    return OK;
+    return builder_end(&builder, ret_preblock, status);
+}
+
+enum status da_handover_make(struct da_preblock **ret_preblock,
+                             const struct preblock *header,
+                             const struct quorum *quorum,
+                             struct bytes body)
+{
+    struct builder builder = builder_begin(header, quorum);
+
+    return builder_end(&builder, ret_preblock, build_handover(&builder, body));
 }
 
 void da_preblock_free(struct da_preblock *preblock)

@@ -34,7 +34,8 @@ struct da_place {
 struct da_preblock {
     struct preblock header;
     struct digest digest;
-    struct quorum quorum; /* of this pre-block, not of a later one */
+    struct quorum quorum;   /* of this pre-block, not of a later one */
+    struct upgrade upgrade; /* of a handover; else zeros */
     struct da_page *pages;
     uint32_t pages_count;
     struct da_place *places; /* of the batches' contents, in execution order */
@@ -52,6 +53,13 @@ enum status da_preblock_make(struct da_preblock **ret_preblock,
                              const struct quorum *quorum,
                              const struct bytes *batches,
                              uint32_t batches_count);
+
+/* The same for a handover, from the body of its change. Its pages are posted like those of a manifest, and have places like
+ * those of a batch. */
+enum status da_handover_make(struct da_preblock **ret_preblock,
+                             const struct preblock *header,
+                             const struct quorum *quorum,
+                             struct bytes body);
 void da_preblock_free(struct da_preblock *preblock); /* NULL is fine */
 
 struct bytes da_page_bytes(const struct da_preblock *preblock, const struct da_page *page);

@@ -49,9 +49,10 @@ struct da_poster {
     uint64_t segments_last;
     struct segment segments[DA_SEGMENTS_MAX];
     uint32_t segments_count;
-    bool segments_again; /* the next plan posts segments from `accepted` on, alone */
-    int32_t posted;      /* level of the last POST */
-    int32_t moved;       /* level at which the state last moved */
+    uint64_t segments_reach; /* the highest index that one was ever posted for */
+    bool segments_again;     /* the next plan posts segments from `accepted` on, alone */
+    int32_t posted;          /* level of the last POST */
+    int32_t moved;           /* level at which the state last moved */
     uint64_t messages_posted;
     uint64_t bytes_posted;
     uint64_t messages_again;
@@ -138,12 +139,25 @@ const struct da_preblock *da_poster_get(const struct da_poster *poster, uint64_t
 
 /* ---- heads ----------------------------------------------------------------------------------- */
 
-static void drop_accepted_segments(struct da_poster *poster)
+/* The first handover that the state at head has not applied; UINT64_MAX: none. */
+static uint64_t find_border(const struct da_poster *poster)
 {
+    const struct da_preblock *preblock;
+
+    for (uint64_t index = poster->head.applied + 1;
+         (preblock = da_poster_get(poster, index)) != NULL; index++)
+        if (preblock_is_handover(&preblock->header)) return index;
+    return UINT64_MAX;
+}
+
+/* Those that are accepted, and those behind a handover that a reorganisation has undone. */
+static void drop_segments(struct da_poster *poster)
+{
+    const uint64_t border = find_border(poster);
     uint32_t kept = 0;
 
     for (uint32_t i = 0; i < poster->segments_count; i++) {
-        if (poster->segments[i].last > poster->head.accepted)
+        if (poster->segments[i].last > poster->head.accepted && poster->segments[i].last <= border)
             poster->segments[kept++] = poster->segments[i];
     }
     poster->segments_count = kept;
@@ -152,8 +166,11 @@ static void drop_accepted_segments(struct da_poster *poster)
 void da_poster_head(struct da_poster *poster, const struct da_head *head)
 {
     bool moved = head->accepted != poster->head.accepted || head->applied != poster->head.applied;
+    const uint64_t border = find_border(poster);
 
     CHECK(head->applied <= head->accepted);
+    /* Applied for the second time: the batcher knows the segments that followed the first. */
+    if (border <= head->applied && border < poster->segments_reach) poster->segments_again = true;
     poster->head = *head;
     if (moved) poster->moved = head->level;
     /* After a reorganisation levels may repeat: a POST of a level that is gone does not count. */
@@ -161,7 +178,7 @@ void da_poster_head(struct da_poster *poster, const struct da_head *head)
     if (poster->moved > head->level) poster->moved = head->level;
     while (poster->count > 0 && poster->first <= head->finalized && poster->first <= head->applied)
         drop_first(poster);
-    drop_accepted_segments(poster);
+    drop_segments(poster);
     if (head->accepted > head->applied || poster->segments_count > 0) return;
     if (da_poster_next(poster) <= head->accepted + 1)
         poster->moved = head->level; /* nothing is pending */
@@ -248,11 +265,12 @@ static size_t segment_bytes(const struct da_poster *poster, uint64_t first, uint
  * when there is none. */
 static uint64_t segment_end(const struct da_poster *poster, uint64_t first)
 {
+    const uint64_t last = u64_min(poster->segments_last, find_border(poster));
     uint64_t end = 0;
     const struct da_preblock *preblock;
 
     for (uint64_t index = first; (preblock = da_poster_get(poster, index)) != NULL; index++) {
-        if (index - first + 1 > da_segment_headers_max(1) || index > poster->segments_last) break;
+        if (index - first + 1 > da_segment_headers_max(1) || index > last) break;
         if (preblock->quorum.count == 0) continue;
         if (index - first + 1 <= da_segment_headers_max(preblock->quorum.count)) end = index;
     }
@@ -424,6 +442,7 @@ void da_poster_posted(struct da_poster *poster,
     for (uint32_t i = 0; i < post->count; i++) {
         const struct da_message *message = &post->messages[i];
         if (message->page == DA_SEGMENT) {
+            poster->segments_reach = u64_max(poster->segments_reach, message->index);
             if (da_poster_get(poster, message->index) != NULL)
                 poster->bytes_posted += segment_bytes(poster, message->first, message->index);
             if (message->index <= poster->head.accepted ||

@@ -14,6 +14,7 @@
  *     queue: counts as posted now. Injected, but not included 5 levels after posting: posted again. Included: posted
  *     again when 3 levels later it is still not shown. A page that is posted again has attempt + 1; a segment goes alone
  *     with drop_duplicate off.
+ *   - Segments end with a handover, and none follows until the state at head has applied it: the kernel would drop it.
  *   - Heads may go back (a reorganisation): all above is decided from the state at the last head.
  *   - Several sequencers take turns: slots.h.
  *

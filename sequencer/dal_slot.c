@@ -114,6 +114,8 @@ bool dal_slot_write(uint8_t *ret,
             !put_group(&filler, preblock, index == begin->index ? begin->place : 0))
             break;
         filler.slot.end = (struct dal_cursor){index + 1, 0};
+        /* A slot is read when all its headers are accepted, and later ones wait for this one's pages. */
+        if (preblock_is_handover(&preblock->header)) break;
     }
     CHECK(!filler.writer.failed);
     if (filler.slot.first == 0) return false;

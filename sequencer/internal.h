@@ -98,6 +98,7 @@ struct sequencer {
 
     struct own_digest digests[DIGESTS_KEPT];
     uint64_t tip;
+    uint64_t epoch;      /* of the pre-block after it */
     uint64_t seen_count; /* of pre-blocks, and their bytes on L1 */
     uint64_t seen_bytes;
     double rate;

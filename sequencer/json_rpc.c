@@ -333,8 +333,8 @@ static void info(struct json_rpc *rpc, struct call *call)
                                 (json_int_t)status.tip, "accepted", (json_int_t)status.accepted,
                                 "applied", (json_int_t)status.applied, "optimistic",
                                 (json_int_t)status.optimistic, "level", (int)status.level,
-                                "network", network, "epoch", (json_int_t)committee->epoch,
-                                "committee", digest, "rollup", rollup));
+                                "network", network, "epoch", (json_int_t)status.epoch, "committee",
+                                digest, "rollup", rollup));
 }
 
 /* ---- requests -------------------------------------------------------------------------------- */

@@ -7,6 +7,7 @@
  *                     beyond the last one, and after JSON_RPC_READ_MAX pre-blocks or JSON_RPC_READ_BYTES_MAX bytes
  *   sequencer_info    []                                 -> {"count", "accepted", "applied", "optimistic", "level",
  *                                                            "network", "epoch", "committee", "rollup": "sr1..." or ""}
+ *                                                           the present epoch, and the digest of the first committee
  *
  * Errors: -32700 not JSON, -32600 not a request, -32601 no such method, -32602 wrong parameters; -32001 the transaction was
  * refused, -32002 busy, -32003 consensus is down or does not have what was asked for, -32004 a node got the transaction

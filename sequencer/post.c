@@ -126,6 +126,7 @@ void sequencer_remember(struct sequencer *sequencer, const struct da_preblock *p
     *own = (struct own_digest){index, preblock->digest, preblock->header.bytes};
     if (index <= sequencer->tip) return;
     sequencer->tip = index;
+    sequencer->epoch = preblock->header.epoch + preblock_is_handover(&preblock->header);
     sequencer->seen_count++;
     uint64_t bytes = PREBLOCK_HEADER_BYTES + preblock->memory_len + 35u * preblock->pages_count;
     sequencer->seen_bytes += bytes;

@@ -41,6 +41,11 @@ static void take_finalized(struct rollup_state *state, struct reader *reader)
     state->finalized = reader_u64_be(reader);
 }
 
+static void take_epoch(struct rollup_state *state, struct reader *reader)
+{
+    state->epoch = reader_u64_be(reader);
+}
+
 static void take_items(struct rollup_state *state, struct reader *reader)
 {
     state->items = reader_u64_be(reader);
@@ -81,6 +86,7 @@ static const struct field fields[] = {
     {"/head", 4, take_head, false},
     {"/settings", 0, take_settings, false},
     {"/state/cursor", ROLLUP_CURSOR_BYTES, take_cursor, false},
+    {"/epoch", 8, take_epoch, false},
     {"/log", 8, take_items, false},
     {"/forced", 8, take_forcings, false},
 };

@@ -18,8 +18,9 @@ struct rollup_state {
     uint64_t applied;
     struct digest applied_digest;
     uint64_t finalized; /* applied, two blocks or so behind */
-    uint64_t items;     /* in the log of its bridge */
-    uint64_t forcings;  /* of that log */
+    uint64_t epoch;
+    uint64_t items;    /* in the log of its bridge */
+    uint64_t forcings; /* of that log */
     bool has_head;
     uint32_t head;
     struct config_settings settings;

@@ -312,6 +312,7 @@ struct sequencer *sequencer_open(struct event_base *base, const struct sequencer
     sequencer->base = base;
     sequencer->options = *options;
     sequencer->prefix = options->kernel_state.count > 0 ? options->kernel_state.items[0] : "";
+    sequencer->epoch = options->committee->epoch;
     sequencer->level_us = LEVEL_US_INITIAL;
     sequencer->rate_us = sequencer_now_us();
     snprintf(sequencer->copy_reason, sizeof sequencer->copy_reason,

@@ -24,7 +24,7 @@ struct durable;
 struct sequencer;
 
 struct sequencer_options {
-    const struct committee *committee; /* outlives the sequencer */
+    const struct committee *committee; /* the first one; outlives the sequencer */
     struct consensus *consensus;       /* likewise */
     struct address rollup_node;
     struct address batcher;
@@ -125,6 +125,7 @@ struct sequencer_status {
     double drain_seconds;
     double inbox_bytes_per_second;     /* what the batching keys carry */
     double consensus_bytes_per_second; /* what arrived lately */
+    uint64_t epoch;                    /* of the pre-block after the tip */
     uint64_t divergences;
     uint64_t rewinds;
     uint64_t bridge_items;   /* in the log at the head, */

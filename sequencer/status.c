@@ -139,6 +139,7 @@ void sequencer_get_status(struct sequencer *sequencer, struct sequencer_status *
         .applied = sequencer->state.applied,
         .finalized = sequencer->state.finalized,
         .tip = u64_max(sequencer->tip, sequencer->state.accepted),
+        .epoch = u64_max(sequencer->epoch, sequencer->state.epoch),
         .divergences = sequencer->divergences,
         .rewinds = sequencer->rewinds,
         .bridge_items = sequencer->state.items,

@@ -39,5 +39,10 @@ enum status subdag_preblock_make(struct da_preblock **ret_preblock,
         quorum_decode(&quorum, &reader);
         if (!reader_done(&reader)) return ERR_MALFORMED;
     }
+    if (item->handover != NULL && !item->certified)
+        return ERR_MALFORMED; /* no later certificate covers it */
+    if (item->handover != NULL)
+        return da_handover_make(ret_preblock, &item->preblock, &quorum,
+                                item->handover->change.body);
     return da_preblock_make(ret_preblock, &item->preblock, &quorum, batches, count);
 }

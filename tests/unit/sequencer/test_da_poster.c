@@ -353,6 +353,52 @@ static void a_head_that_goes_back_can_be_posted_at(void **state)
     da_poster_free(poster);
 }
 
+static struct da_preblock *make_handover(uint64_t index)
+{
+    static const uint8_t body[CHANGE_BODY_BYTES_MAX];
+    const struct quorum *quorum = &model_preblocks[index]->quorum;
+    struct preblock header = {.index = index};
+    struct da_preblock *preblock;
+
+    page_tree(&header.payload, body, sizeof body, NULL, NULL);
+    assert_int_equal(
+        da_handover_make(&preblock, &header, quorum, (struct bytes){body, sizeof body - 1}),
+        ERR_CONFLICT);
+    assert_int_equal(
+        da_handover_make(&preblock, &header, quorum, (struct bytes){body, sizeof body}), OK);
+    return preblock;
+}
+
+static void segments_wait_behind_a_handover(void **state)
+{
+    static const struct {
+        struct da_head head;
+        uint64_t last; /* of the one segment; 0: none */
+        bool is_again;
+    } steps[] = {
+        {{100, 0, 0, 0}, 2, false}, {{101, 2, 1, 0}, 0, false}, {{102, 2, 2, 0}, 4, false},
+        {{103, 2, 1, 0}, 0, false}, {{104, 2, 2, 0}, 4, true},  {{105, 2, 2, 0}, 0, false},
+    };
+    static const struct digest ids[DA_POST_MESSAGES_MAX];
+    static struct da_post post;
+    struct da_poster *poster = da_poster_new(&alone);
+
+    (void)state;
+    da_poster_set_inbox_last(poster, 0);
+    for (uint64_t index = 1; index <= 4; index++)
+        da_poster_add(poster, index == 2 ? make_handover(index) : model_preblock_make(index));
+    for (size_t i = 0; i < sizeof steps / sizeof steps[0]; i++) {
+        da_poster_head(poster, &steps[i].head);
+        da_poster_plan(poster, &post);
+        assert_int_equal(post.count, steps[i].last > 0);
+        if (post.count == 0) continue;
+        assert_int_equal(post.messages[0].index, steps[i].last);
+        assert_int_equal(post.drop_duplicate, !steps[i].is_again);
+        da_poster_posted(poster, &post, ids);
+    }
+    da_poster_free(poster);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -367,6 +413,7 @@ int main(void)
         cmocka_unit_test(a_standby_takes_over_from_a_dead_owner),
         cmocka_unit_test(several_together_end_well),
         cmocka_unit_test(segments_end_with_a_certificate),
+        cmocka_unit_test(segments_wait_behind_a_handover),
         cmocka_unit_test(what_waits_in_the_queue_is_not_posted_again),
         cmocka_unit_test(a_segment_that_did_nothing_goes_again_alone),
         cmocka_unit_test(a_head_that_goes_back_can_be_posted_at),

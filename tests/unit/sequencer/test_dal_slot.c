@@ -160,11 +160,30 @@ static void slots_are_filled(void **state)
     }
 }
 
+static void a_slot_ends_with_a_handover(void **state)
+{
+    static const uint8_t body[CHANGE_BODY_BYTES_MAX];
+    struct da_preblock *ordinary = preblocks[2];
+    struct preblock header = {.index = 2};
+
+    (void)state;
+    page_tree(&header.payload, body, sizeof body, NULL, NULL);
+    assert_int_equal(da_handover_make(&preblocks[2], &header, &ordinary->quorum,
+                                      (struct bytes){body, sizeof body}),
+                     OK);
+    make_slots();
+    assert_int_equal(made[0].last, 2);
+    assert_int_equal(made[1].first, 3);
+    da_preblock_free(preblocks[2]);
+    preblocks[2] = ordinary;
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_kernel_takes_the_slots_in_any_order),
         cmocka_unit_test(slots_are_filled),
+        cmocka_unit_test(a_slot_ends_with_a_handover),
     };
 
     return cmocka_run_group_tests(tests, set_up, tear_down);
