@@ -52,7 +52,8 @@ static void committee_hash(struct digest *ret_digest, const struct committee *co
     crypto_hash_one(ret_digest, bytes, writer.len);
 }
 
-enum status committee_finish(struct committee *committee)
+/* All of committee_finish but the digest. */
+static enum status committee_weigh(struct committee *committee)
 {
     if (committee->count < 1 || committee->count > AUTHORITIES_MAX) return ERR_CONFIG;
 
@@ -70,8 +71,15 @@ enum status committee_finish(struct committee *committee)
     committee->total = total;
     committee->quorum = total - faulty;
     committee->validity = faulty + 1;
-    committee_hash(&committee->digest, committee);
     return OK;
+}
+
+enum status committee_finish(struct committee *committee)
+{
+    const enum status status = committee_weigh(committee);
+
+    if (status == OK) committee_hash(&committee->digest, committee);
+    return status;
 }
 
 void committee_encode(struct writer *writer, const struct committee *committee)
@@ -91,6 +99,8 @@ void committee_encode(struct writer *writer, const struct committee *committee)
 
 enum status committee_decode(struct committee *ret_committee, struct reader *reader)
 {
+    const uint8_t *record = reader->next;
+
     reader_copy(reader, ret_committee->network, sizeof ret_committee->network);
     ret_committee->epoch = reader_u64(reader);
     ret_committee->count = bcs_read_length(reader, AUTHORITIES_MAX);
@@ -100,7 +110,9 @@ enum status committee_decode(struct committee *ret_committee, struct reader *rea
         reader_copy(reader, member->network_key.bytes, sizeof member->network_key.bytes);
         member->stake = reader_u32(reader);
     }
-    return reader->failed ? ERR_MALFORMED : committee_finish(ret_committee);
+    if (reader->failed) return ERR_MALFORMED;
+    crypto_hash_one(&ret_committee->digest, record, (size_t)(reader->next - record));
+    return committee_weigh(ret_committee);
 }
 
 stake_t committee_stake(const struct committee *committee, const struct authority_set *set)

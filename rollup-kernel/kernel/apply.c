@@ -3,8 +3,10 @@
 #include "common/format/format.h"
 #include "rollup-kernel/kernel/bridge.h"
 #include "rollup-kernel/kernel/config.h"
+#include "rollup-kernel/kernel/handover.h"
 #include "rollup-kernel/kernel/pages.h"
 #include "rollup-kernel/kernel/storage.h"
+#include "rollup-kernel/kernel/verify.h"
 
 #define CURSOR_BYTES 60u
 
@@ -54,6 +56,7 @@ struct applier {
 };
 
 static struct applier applier;
+_Static_assert(sizeof applier.manifest >= CHANGE_BODY_BYTES_MAX, "a handover has its body there");
 
 static void cursor_write(const char *text, const struct cursor *cursor)
 {
@@ -120,20 +123,6 @@ bool apply_wanted(void)
            (HAS_BRIDGE && bridge_has_forcing());
 }
 
-/* False when it is not accepted, or applied. */
-static bool read_pending(struct preblock *ret_preblock, struct digest *ret_digest, uint64_t index)
-{
-    uint8_t header[PREBLOCK_HEADER_BYTES];
-    struct path path;
-
-    path_set_item(&path, "/pending", index);
-    struct reader reader = reader_make(header, storage_read_at(&path, 0, header, sizeof header));
-    preblock_decode(ret_preblock, &reader);
-    if (!reader_done(&reader)) return false;
-    crypto_hash_one(ret_digest, header, sizeof header);
-    return true;
-}
-
 void apply_force(int32_t level)
 {
     struct preblock last;
@@ -142,7 +131,7 @@ void apply_force(int32_t level)
     cursor_read(&cursor);
     struct forcing here = {
         .index = cursor.index, .batch = cursor.batch, .transaction = cursor.transaction};
-    const bool any = read_pending(&last, &cursor.digest, storage_read_u64("/accepted"));
+    const bool any = pending_read(&last, &cursor.digest, storage_read_u64("/accepted"));
     bridge_force(&here, any ? last.delayed : 0, level);
 }
 
@@ -176,13 +165,14 @@ static void load_header(void)
     const uint64_t index = applier.cursor.index + 1;
 
     if (applier.preblock.index != index)
-        CHECK(read_pending(&applier.preblock, &applier.digest, index));
+        CHECK(pending_read(&applier.preblock, &applier.digest, index));
 }
 
-/* False when pages of it are missing. */
+/* False when pages of it are missing. A handover is made here, or has to wait; what is left of it is an empty pre-block. */
 static bool load_manifest(void)
 {
     const uint64_t index = applier.preblock.index;
+    const bool is_handover = preblock_is_handover(&applier.preblock);
     enum tree_result result = TREE_READ;
     uint32_t len = 0;
 
@@ -191,8 +181,15 @@ static bool load_manifest(void)
         applier.slots.settings.mode == CONFIG_MODE_REVEAL && index >= applier.slots.settings.from;
     if (!digest_is_zero(&applier.preblock.payload))
         result = tree_read(applier.manifest[0].bytes, &len, sizeof applier.manifest, index,
-                           &applier.preblock.payload, MANIFEST_DEPTH, applier.reveal);
+                           &applier.preblock.payload, is_handover ? BATCH_DEPTH : MANIFEST_DEPTH,
+                           applier.reveal);
     if (result == TREE_MISSING) return false;
+    if (is_handover) {
+        const struct bytes body = {applier.manifest[0].bytes, result == TREE_READ ? len : 0};
+
+        if (!handover_apply(&applier.preblock, body, &applier.slots.network)) return false;
+        len = 0;
+    }
     applier.batches = len / sizeof(struct digest);
     applier.manifest_broken = result == TREE_BROKEN;
     applier.loaded = index;

@@ -4,10 +4,8 @@
 
 #define NETWORK_BYTES 32u
 
-/* A member in the record; in memory the two keys come first, too. */
+/* A member in the record. */
 #define MEMBER_BYTES 68u
-_Static_assert(offsetof(struct member, stake) == MEMBER_BYTES - sizeof(uint32_t),
-               "keys, then stake");
 
 static struct bytes read_option(struct reader *reader, size_t len)
 {
@@ -51,25 +49,6 @@ enum status config_parse(struct config_view *ret_view, struct bytes body)
     if (settings.mode > CONFIG_MODE_DAL || ret_view->application.len == 0) return ERR_CONFIG;
     const uint8_t application = ret_view->application.data[0];
     return application > 0 && application <= CONFIG_APPLICATION_OWN ? OK : ERR_CONFIG;
-}
-
-void config_read_committee(struct committee *ret_committee, struct bytes record)
-{
-    struct reader reader = reader_make(record.data, record.len);
-
-    reader_view(&reader, NETWORK_BYTES);
-    ret_committee->epoch = reader_u64(&reader);
-    ret_committee->count = bcs_read_length(&reader, AUTHORITIES_MAX);
-    ret_committee->total = 0;
-    for (uint32_t i = 0; i < ret_committee->count; i++) {
-        struct member *member = &ret_committee->members[i];
-        reader_copy(&reader, member, sizeof *member - sizeof member->stake);
-        member->stake = reader_u32(&reader);
-        ret_committee->total += member->stake;
-    }
-    CHECK(reader_done(&reader));
-    CHECK(ret_committee->total > 0);
-    ret_committee->quorum = ret_committee->total - (ret_committee->total - 1) / 3;
 }
 
 enum status config_decode(struct config *ret_config, struct bytes body)

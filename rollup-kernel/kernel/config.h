@@ -112,10 +112,6 @@ struct config_view {
  * application not known). */
 enum status config_parse(struct config_view *ret_view, struct bytes body);
 
-/* Keys, stakes and quorum out of a committee record that is known to be well-formed; the other fields of
- * the committee are not set. */
-void config_read_committee(struct committee *ret_committee, struct bytes record);
-
 /* The same as config_parse with every member checked (common/format/committee.h). Not in the kernel. */
 enum status config_decode(struct config *ret_config, struct bytes body);
 

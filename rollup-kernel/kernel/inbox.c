@@ -3,6 +3,7 @@
 #include "rollup-kernel/kernel/apply.h"
 #include "rollup-kernel/kernel/bridge.h"
 #include "rollup-kernel/kernel/config.h"
+#include "rollup-kernel/kernel/handover.h"
 #include "rollup-kernel/kernel/host.h"
 #include "rollup-kernel/kernel/pages.h"
 #include "rollup-kernel/kernel/settings.h"
@@ -82,16 +83,6 @@ static void inbox_reset(void)
     pages_reset(inbox.applied);
 }
 
-static void committee_load(struct committee *ret_committee)
-{
-    static uint8_t record[COMMITTEE_RECORD_BYTES_MAX];
-    struct path path;
-
-    path_set_item(&path, "/authorities", storage_read_u64("/epoch"));
-    uint32_t len = storage_read_at(&path, 0, record, sizeof record);
-    config_read_committee(ret_committee, (struct bytes){record, len});
-}
-
 void inbox_open(uint8_t *arena)
 {
     struct {
@@ -148,7 +139,7 @@ static void keep(const uint8_t *message, uint32_t len)
     if (tag == TAG_PAGE) keep_page(message, len);
     if (HAS_BRIDGE && tag == BRIDGE_TAG_AGAIN) withdrawals_send_again(body);
     if (tag != TAG_SEGMENT && tag != TAG_SETTINGS) return;
-    if (inbox.committee.count == 0) committee_load(&inbox.committee);
+    if (inbox.committee.count == 0) handover_read_committee(&inbox.committee);
     if (tag == TAG_SEGMENT) keep_segment(message, len);
     if (tag == TAG_SETTINGS) {
         settings_take(body, inbox.address, &inbox.committee, inbox.level);

@@ -3,6 +3,7 @@
 #include "common/format/format.h"
 #include "rollup-kernel/kernel/host.h"
 #include "rollup-kernel/kernel/storage.h"
+#include "rollup-kernel/kernel/verify.h"
 
 /* A level of 512 KiB holds 130 full pages; 1,024 buckets keep 14,000 tiny ones findable too. */
 #define BUCKETS 1024u
@@ -82,8 +83,7 @@ static void store_tree(uint64_t index, const struct digest *digest, uint32_t dep
     } else {
         const struct page_entry *entry = find(index, digest);
         if (entry == NULL) return;
-        storage_write("/incoming", entry->page, entry->len);
-        storage_move("/incoming", &path);
+        storage_replace(&path, entry->page, entry->len);
         page = entry->page;
         len = entry->len;
     }
@@ -111,18 +111,17 @@ static void store_preblock(uint64_t index)
 {
     uint64_t ahead = index - pages_applied - 1;
     uint8_t bit = (uint8_t)(1u << ahead % 8);
-    uint8_t header[PREBLOCK_HEADER_BYTES];
     struct preblock preblock;
-    struct path path;
+    struct digest digest;
 
     if ((pages_wanting[ahead / 8] & bit) == 0) return;
     pages_wanting[ahead / 8] &= (uint8_t)~bit;
-    path_set_item(&path, "/pending", index);
-    struct reader reader = reader_make(header, storage_read_at(&path, 0, header, sizeof header));
-    preblock_decode(&preblock, &reader);
-    CHECK(reader_done(&reader));
+    CHECK(pending_read(&preblock, &digest, index));
     pages_visits_max = pages_visits + PAGES_PER_PREBLOCK_MAX;
-    store_tree(index, &preblock.payload, MANIFEST_DEPTH, BATCH_DEPTH);
+    if (preblock_is_handover(&preblock))
+        store_tree(index, &preblock.payload, BATCH_DEPTH, 0);
+    else
+        store_tree(index, &preblock.payload, MANIFEST_DEPTH, BATCH_DEPTH);
 }
 
 void pages_store(uint64_t applied, uint64_t accepted)

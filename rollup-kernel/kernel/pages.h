@@ -5,6 +5,7 @@
  * else's bytes reach storage: every page in it is reached by hashes from a certified header.
  *
  *   header.payload -> manifest tree (<= 3 levels) -> batch digests -> batch trees (<= 2 levels)
+ *   of a handover  -> the tree of its body, which is like that of a batch
  *
  * When pre-blocks are applied, trees are read back in content order, from the table or from storage. A page that does not
  * parse although it was certified ends its content there, the same in every kernel. ROLLUP 1 and 2. */

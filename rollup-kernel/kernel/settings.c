@@ -23,9 +23,8 @@ static void replace(const char *text, struct bytes value)
 {
     struct path path;
 
-    storage_write("/incoming", value.data, (uint32_t)value.len);
     path_set(&path, text);
-    storage_move("/incoming", &path);
+    storage_replace(&path, value.data, (uint32_t)value.len);
 }
 
 /* With them goes what waited, and the lists of slots, which are by the publishers' numbers: posters see that. */

@@ -110,6 +110,12 @@ void storage_write(const char *text, const void *data, uint32_t len)
     storage_write_at(&path, 0, data, len);
 }
 
+void storage_replace(const struct path *path, const void *data, uint32_t len)
+{
+    storage_write("/incoming", data, len);
+    storage_move("/incoming", path);
+}
+
 void storage_delete(const struct path *path)
 {
     store_delete(path->text, path->len);

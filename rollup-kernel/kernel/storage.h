@@ -50,6 +50,9 @@ uint32_t storage_read(const char *text, void *ret_data, uint32_t capacity);
 void storage_write_at(const struct path *path, uint32_t offset, const void *data, uint32_t len);
 void storage_write(const char *text, const void *data, uint32_t len);
 
+/* A value in one piece, by way of /incoming, instead of all that was there. */
+void storage_replace(const struct path *path, const void *data, uint32_t len);
+
 /* Value and subtree. */
 void storage_delete(const struct path *path);
 void storage_delete_at(const char *text);

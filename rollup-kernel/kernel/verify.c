@@ -25,12 +25,15 @@ bool segment_parse(struct segment *ret_segment, struct bytes body, uint64_t epoc
     ret_segment->count = bcs_read_length(&reader, SEGMENT_HEADERS_MAX);
     ret_segment->headers = reader.next;
     ret_segment->delayed = 0;
+    ret_segment->overruns = false;
     for (uint32_t i = 0; i < ret_segment->count; i++) {
         struct preblock header;
         preblock_decode(&header, &reader);
         if (i == 0) ret_segment->first = header.index;
         if (header.epoch != epoch || header.index - i != ret_segment->first) return false;
         ret_segment->last = header.index;
+        if (i + 1 < ret_segment->count && preblock_is_handover(&header))
+            ret_segment->overruns = true;
         if (HAS_BRIDGE) ret_segment->delayed = u64_max(ret_segment->delayed, header.delayed);
     }
     ret_segment->quorum = (struct bytes){reader.next, reader.left};
@@ -63,21 +66,37 @@ static bool quorum_signs(const struct segment *segment,
            committee_verify_quorum(committee, SCOPE_PREBLOCK, digest, &quorum) == OK;
 }
 
-/* The digest known for `index`, which is at most the accepted one. False for those no longer known.
- */
-static bool known_digest(struct digest *ret_digest, uint64_t index, const struct accepted *accepted)
+bool pending_read(struct preblock *ret_preblock, struct digest *ret_digest, uint64_t index)
 {
     uint8_t header[PREBLOCK_HEADER_BYTES];
     struct path path;
 
-    if (index == accepted->index) {
-        *ret_digest = accepted->digest;
-        return true;
-    }
     path_set_item(&path, "/pending", index);
-    if (storage_read_at(&path, 0, header, sizeof header) != sizeof header) return false;
+    struct reader reader = reader_make(header, storage_read_at(&path, 0, header, sizeof header));
+    preblock_decode(ret_preblock, &reader);
+    if (!reader_done(&reader)) return false;
     crypto_hash_one(ret_digest, header, sizeof header);
     return true;
+}
+
+/* The digest known for `index`, which is at most the accepted one. False for those no longer known.
+ */
+static bool known_digest(struct digest *ret_digest, uint64_t index, const struct accepted *accepted)
+{
+    struct preblock header;
+
+    *ret_digest = accepted->digest;
+    return index == accepted->index || pending_read(&header, ret_digest, index);
+}
+
+/* True when the last accepted pre-block has ended this epoch. It is pending for as long as that is the present one. */
+static bool is_closed(uint64_t epoch, const struct accepted *accepted)
+{
+    struct preblock last;
+    struct digest digest;
+
+    return pending_read(&last, &digest, accepted->index) && preblock_is_handover(&last) &&
+           last.epoch == epoch;
 }
 
 static void record_fork(const struct segment *segment)
@@ -134,7 +153,8 @@ enum segment_verdict segment_take(const struct segment *segment,
     } else {
         struct preblock next;
         header_at_decode(&next, segment, accepted->index + 1);
-        fork = !digest_equal(&next.previous, &accepted->digest);
+        fork = !digest_equal(&next.previous, &accepted->digest) || segment->overruns ||
+               is_closed(next.epoch, accepted);
     }
     if (!quorum_signs(segment, committee, &last)) return SEGMENT_USELESS;
     if (fork) {

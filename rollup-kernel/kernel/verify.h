@@ -6,7 +6,7 @@
  * them and all accepted before. A segment may begin with headers accepted already: if its chain
  * passes through the accepted digest, the rest is new; if not, two digests are certified for one
  * index, which more than F members must have signed: the first stays, the other header goes to
- * /fault/fork. ROLLUP 1. */
+ * /fault/fork. So does one that follows a handover in the epoch which that has ended. ROLLUP 1. */
 #ifndef KERNEL_VERIFY_H
 #define KERNEL_VERIFY_H
 
@@ -21,6 +21,7 @@ struct segment {
     uint64_t first; /* index of the first header, at least 1 */
     uint64_t last;
     uint64_t delayed;    /* the highest of the headers */
+    bool overruns;       /* a header follows a handover */
     struct bytes quorum; /* not decoded */
 };
 
@@ -38,6 +39,9 @@ enum segment_verdict {
 
 /* Writes /accepted and /accepted/digest, both at once. */
 void accepted_write(const struct accepted *accepted);
+
+/* The header of a pre-block that is accepted and not applied; false for any other. */
+bool pending_read(struct preblock *ret_preblock, struct digest *ret_digest, uint64_t index);
 
 /* Takes a message body apart: sizes, versions, consecutive indexes and the epoch, nothing that
  * costs. */

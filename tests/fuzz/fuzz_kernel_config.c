@@ -35,9 +35,10 @@ static void check_body(const uint8_t *data, size_t size)
     CHECK(!writer.failed);
     CHECK(writer.len == size);
     CHECK(memcmp(body, data, size) == 0);
-    /* The kernel reads the record without checking it: it comes to the same committee. */
+    /* The kernel stores the record without checking it: it comes to the same committee. */
     CHECK(config_parse(&view, (struct bytes){data, size}) == OK);
-    config_read_committee(&committee, view.record);
+    struct reader record = reader_make(view.record.data, view.record.len);
+    CHECK(committee_decode(&committee, &record) == OK);
     CHECK(committee.count == config.committee.count);
     CHECK(committee.quorum == config.committee.quorum);
     CHECK(committee.epoch == config.committee.epoch);

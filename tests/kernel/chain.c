@@ -211,7 +211,7 @@ static int page_add(struct chain_preblock *preblock, unsigned tag, const void *d
 }
 
 /* The page tree over `data`: groups of 121 until one page is left. Returns the root's page. */
-static int page_tree_build(struct chain_preblock *preblock, const uint8_t *data, size_t len)
+int chain_add_tree(struct chain_preblock *preblock, const uint8_t *data, size_t len)
 {
     int level[4096];
     int count = 0;
@@ -269,14 +269,14 @@ struct chain_preblock *chain_append(struct chain *chain,
     for (uint32_t b = 0; b < count; b++) {
         struct chain_batch *batch = &preblock->batches[b];
         finish_batch(&batch->bytes, chain, b);
-        batch->root_page = page_tree_build(preblock, batch->bytes.data, batch->bytes.len);
+        batch->root_page = chain_add_tree(preblock, batch->bytes.data, batch->bytes.len);
         memcpy(batch->root, preblock->pages[batch->root_page].digest, 32);
         blob_add(&manifest, batch->root, 32);
         transactions += batch->transactions;
         bytes += batch->bytes.len;
     }
     int first = preblock->pages_count;
-    int root = count == 0 ? 0 : page_tree_build(preblock, manifest.data, manifest.len);
+    int root = count == 0 ? 0 : chain_add_tree(preblock, manifest.data, manifest.len);
     for (uint32_t b = 0; b < count; b++) {
         preblock->pages[preblock->batches[b].root_page].parent = first + (int)b / 125;
     }
@@ -301,6 +301,17 @@ struct chain_preblock *chain_append(struct chain *chain,
     hash(preblock->digest, header.data, header.len);
     blob_free(&header);
     blob_free(&manifest);
+    return preblock;
+}
+
+struct chain_preblock *chain_append_handover(struct chain *chain, const struct blob *body)
+{
+    struct chain_batch none = {0};
+    struct chain_preblock *preblock = chain_append(chain, &none, 0, 0);
+    const int root = chain_add_tree(preblock, body->data, body->len);
+
+    memcpy(preblock->header + 97, preblock->pages[root].digest, 32);
+    hash(preblock->digest, preblock->header, sizeof preblock->header);
     return preblock;
 }
 

@@ -103,6 +103,12 @@ struct chain_preblock *chain_append(struct chain *chain,
                                     uint32_t count,
                                     uint32_t claimed);
 
+/* The next pre-block is a handover with this body. */
+struct chain_preblock *chain_append_handover(struct chain *chain, const struct blob *body);
+
+/* Adds the pages of a tree over any bytes; returns its root. */
+int chain_add_tree(struct chain_preblock *preblock, const uint8_t *data, size_t len);
+
 /* A batch of `transactions` random transactions of 1 .. `bytes_max` bytes. */
 void batch_random(struct chain_batch *ret_batch,
                   uint64_t *random,

@@ -8,7 +8,7 @@ kernel_rig_dep = declare_dependency(link_with: [kernel_rig_base, kernel_rig],
 # The same rig around the kernel's C code compiled natively, for the sanitizers and the fuzzer.
 kernel_native_sources = ['native.c']
 foreach name : ['apply', 'apps/calls', 'apps/counter', 'apps/log', 'apps/outbox', 'apps/run', 'apps/state', 'blake2b', 'bridge',
-    'dsn_kernel', 'inbox', 'pages', 'settings', 'slots', 'storage', 'verify', 'withdrawals']
+    'dsn_kernel', 'handover', 'inbox', 'pages', 'settings', 'slots', 'storage', 'verify', 'withdrawals']
   kernel_native_sources += '../../rollup-kernel/kernel/' + name + '.c'
 endforeach
 kernel_native = static_library('kernel_native', kernel_native_sources, c_args: '-Dcheck_failed=kernel_check_failed',
@@ -135,8 +135,9 @@ kernel_bank = custom_target('kernel_bank.wasm',
   command: [build_kernel, '@OUTPUT@', libsodium_directory])
 kernel_bank_library = custom_target('kernel_bank.so', output: 'kernel_bank.so', input: kernel_bank, build_by_default: true,
   command: [dsn_tool, 'kernel-compile', '--output', '@OUTPUT@', '@INPUT@'])
+kernel_bank_args = ['-DKERNEL_BANK="' + kernel_bank.full_path() + '"', '-DKERNEL_BANK_LIBRARY="' + kernel_bank_library.full_path() + '"']
 bridge_tests = static_library('bridge_tests', 'test_bridge.c', 'bridge_model.c', 'trap.c', include_directories: root,
-  c_args: ['-DKERNEL_BANK="' + kernel_bank.full_path() + '"', '-DKERNEL_BANK_LIBRARY="' + kernel_bank_library.full_path() + '"'])
+  c_args: kernel_bank_args)
 bridge_native = static_library('bridge_native', kernel_native_sources, include_directories: root,
   c_args: ['-Dcheck_failed=kernel_check_failed', '-DAPPLICATION_OWN'])
 test_bridge = executable('test_kernel_bridge', link_whole: bridge_tests, dependencies: kernel_rig_dep)
@@ -149,6 +150,16 @@ bridge_scenario = custom_target('bridge_scenario', output: 'bridge.json', depend
   command: [test_bridge, '@OUTPUT@'])
 test('kernel_node_bridge', node.found() ? node : find_program('false'),
   args: [files('run_kernel.mjs'), meson.current_build_dir(), 'bridge.json'], depends: bridge_scenario, suite: 'kernel', timeout: 300)
+
+# The end of an epoch.
+border = static_library('border', 'border.c', 'bridge_model.c', 'trap.c', include_directories: root, c_args: kernel_bank_args)
+foreach name : ['handover']
+  foreach prefix, rig : {'kernel_': kernel_rig_dep, 'kernel_native_': kernel_native_rig_dep}
+    test(prefix + name,
+      executable('test_' + prefix + name, 'test_' + name + '.c', include_directories: root, link_whole: border, dependencies: rig),
+      depends: kernel_bank_library, suite: 'kernel', timeout: 300)
+  endforeach
+endforeach
 
 # Small kernels for the machine around kernels.
 wat2wasm = find_program('wat2wasm')
