@@ -54,7 +54,7 @@ kernel_builtin = static_library('kernel_builtin', kernel_c, rollup_glue,
   c_args: ['-w', '-DKERNEL_ENTRY=engine_builtin_entry', '-DWASM_RT_MEMCHECK_SIGNAL_HANDLER=0',
            '-DWASM_RT_USE_STACK_DEPTH_COUNT=1', '-DWASM_RT_MAX_CALL_STACK_DEPTH=2000'])
 dl = cc.find_library('dl')
-rollup_host = static_library('rollup_host', rollup_host_sources, 'kernel/config.c',
+rollup_host = static_library('rollup_host', rollup_host_sources, 'kernel/config.c', 'kernel/module.c',
   embedded_c,
   include_directories: root, dependencies: sodium)
 rollup_host_dep = declare_dependency(link_with: [rollup_host, kernel_builtin], include_directories: root,

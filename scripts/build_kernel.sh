@@ -51,7 +51,8 @@ compile "$sodium/crypto_core/ed25519/ref10/ed25519_ref10.c" sodium_ed25519.o -w 
     -Dsc25519_reduce=unused_sc25519_reduce # ours is in scalar.c
 compile "$sodium/crypto_sign/ed25519/ref10/open.c" sodium_open.o -w
 [ "${output%.a}$application" = "$output" ] || set -- -DAPPLICATION_OWN "$@"
-for name in apply blake2b bridge config crypto dsn_kernel handover inbox pages scalar settings sha512 slots storage verify withdrawals; do
+for name in apply blake2b bridge config crypto dsn_kernel handover inbox module pages scalar settings sha512 slots storage \
+    upgrade verify withdrawals; do
     compile "$kernel/$name.c" "kernel_$name.o" $warnings "$@"
 done
 
@@ -59,7 +60,7 @@ done
 # likes. Many bring memcpy and its kin: ours give way to them.
 if [ "${output%.a}" != "$output" ]; then
     llvm-link $objects -o "$work/linked.bc"
-    opt -passes=internalize -internalize-public-api-list=dsn_open,dsn_message,dsn_next,dsn_stop,dsn_withdraw \
+    opt -passes=internalize -internalize-public-api-list=dsn_open,dsn_allow_upgrades,dsn_message,dsn_next,dsn_stop,dsn_withdraw \
         "$work/linked.bc" -o "$work/library.bc"
     clang $target -c -x ir "$work/library.bc" -o "$work/dsn_kernel.o"
     clang $common -fno-lto $warnings -c "$kernel/memory.c" -o "$work/memory.o"

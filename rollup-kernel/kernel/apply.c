@@ -6,6 +6,7 @@
 #include "rollup-kernel/kernel/handover.h"
 #include "rollup-kernel/kernel/pages.h"
 #include "rollup-kernel/kernel/storage.h"
+#include "rollup-kernel/kernel/upgrade.h"
 #include "rollup-kernel/kernel/verify.h"
 
 #define CURSOR_BYTES 60u
@@ -116,11 +117,12 @@ uint64_t apply_index(void)
 
 bool apply_wanted(void)
 {
+    const uint64_t applied = apply_index();
     struct path path;
 
     path_set(&path, "/run");
-    return apply_index() < storage_read_u64("/accepted") || storage_has(&path) ||
-           (HAS_BRIDGE && bridge_has_forcing());
+    return applied < storage_read_u64("/accepted") || upgrade_is_due(applied) ||
+           storage_has(&path) || (HAS_BRIDGE && bridge_has_forcing());
 }
 
 void apply_force(int32_t level)
@@ -187,7 +189,8 @@ static bool load_manifest(void)
     if (is_handover) {
         const struct bytes body = {applier.manifest[0].bytes, result == TREE_READ ? len : 0};
 
-        if (!handover_apply(&applier.preblock, body, &applier.slots.network)) return false;
+        if (!handover_apply(applier.batch, &applier.preblock, body, &applier.slots.network))
+            return false;
         len = 0;
     }
     applier.batches = len / sizeof(struct digest);
@@ -260,6 +263,12 @@ static void settle(const struct cursor *cursor)
     storage_delete(&path);
 }
 
+/* What follows the handover that names a kernel is that kernel's. */
+static void stop_at_border(void)
+{
+    if (upgrade_is_due(applier.cursor.index)) applier.budget = 0;
+}
+
 static void end_preblock(void)
 {
     struct cursor *cursor = &applier.cursor;
@@ -277,6 +286,7 @@ static void end_preblock(void)
     applier.careful = false;
 
     settle(cursor);
+    stop_at_border();
     debug_number("applied", cursor->index);
 }
 
@@ -295,6 +305,7 @@ void apply_open(uint8_t *arena)
     slots_open(&applier.slots, arena + BATCH_BYTES_MAX);
     cursor_read(&applier.cursor);
     pages_reset(applier.cursor.index);
+    stop_at_border();
     if (!applier.careful) {
         run_mark(RUN_NORMAL);
     } else if (applier.cursor.batch == 0 && applier.cursor.transaction == 0) {
@@ -314,6 +325,10 @@ static enum dsn_event go_on(void)
 static enum dsn_event end_run(void)
 {
     storage_delete_at("/run");
+    if (upgrade_is_due(applier.cursor.index)) {
+        upgrade_activate(applier.cursor.index);
+        return DSN_AGAIN;
+    }
     if (applier.budget == 0 || applier.slots.left == 0) return go_on();
     slots_done(&applier.slots, applier.cursor.index, applier.accepted);
     storage_delete_at("/runs");

@@ -46,7 +46,7 @@ uint64_t apply_index(void);
 #define APPLY_RUNS_MAX 8u
 #endif
 
-/* Whether a run may have something to do: what is accepted is not applied, or a run has trapped. */
+/* Whether a run may have something to do: what is accepted is not applied, a run has trapped, or another kernel is due. */
 bool apply_wanted(void);
 
 /* Last in the first run of a level: bridge_force at the cursor. */

@@ -13,6 +13,7 @@
 #define KERNEL_CONFIG_H
 
 #include "common/format/format.h"
+#include "rollup-kernel/kernel/module.h"
 
 #define CONFIG_VERSION 1u
 
@@ -84,6 +85,27 @@ struct config_bridge {
 static inline uint32_t config_again_levels(const struct config_bridge *packed)
 {
     return packed->timeout < BRIDGE_TIMEOUT_MIN ? 20 * packed->timeout : 201600 + 151200;
+}
+
+/* Of the message that announces another kernel (upgrade.h). */
+#define UPGRADE_TAG 4u
+
+/* What page messages have in the place of a pre-block's index. The tree is like that of a batch. */
+#define UPGRADE_INDEX     (UINT64_MAX - 4u)
+#define UPGRADE_BYTES_MAX BATCH_BYTES_MAX
+
+/* /upgrade, as it is stored: little-endian. */
+struct announcement {
+    uint64_t number;
+    uint64_t from; /* level at which it is ripe; 0: it is */
+    struct digest root;
+};
+
+/* The least notice of another kernel: time to leave by the bridge against the committee's will, which takes 2T. A week, or more
+ * with a longer T than the usual one; tests wait less. */
+static inline uint64_t config_upgrade_levels(const struct config_bridge *packed)
+{
+    return 14 * u64_max(packed->timeout, packed->timeout < BRIDGE_TIMEOUT_MIN ? 0 : BRIDGE_TIMEOUT);
 }
 
 struct config {

@@ -4,8 +4,10 @@
 #include "rollup-kernel/kernel/apply.h"
 #include "rollup-kernel/kernel/bridge.h"
 #include "rollup-kernel/kernel/config.h"
+#include "rollup-kernel/kernel/host.h"
 #include "rollup-kernel/kernel/inbox.h"
 #include "rollup-kernel/kernel/storage.h"
+#include "rollup-kernel/kernel/upgrade.h"
 #include "rollup-kernel/kernel/verify.h"
 
 /* Messages of a level in the first run, a batch and a slot in the others. */
@@ -31,7 +33,7 @@ static uint32_t config_read(void)
     uint32_t len;
 
     path.len = 0; /* not below the prefix */
-    path_add(&path, "/kernel/boot.wasm");
+    path_add(&path, HOST_KERNEL_PATH);
     uint32_t size = storage_size(&path);
     if (size < sizeof len) return 0;
     storage_read_at(&path, size - (uint32_t)sizeof len, &len, sizeof len);
@@ -83,9 +85,15 @@ bool dsn_open(const char *prefix)
         return false;
     }
     if (has_application(CONFIG_APPLICATION_OWN)) bridge_open();
+    upgrade_open(false);
     inbox_open(kernel_arena);
     is_applying = false;
     return true;
+}
+
+void dsn_allow_upgrades(void)
+{
+    upgrade_open(true);
 }
 
 bool dsn_message(int32_t level, const void *message, uint32_t len)

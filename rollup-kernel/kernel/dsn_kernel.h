@@ -17,7 +17,7 @@
  * alone. A kernel whose state is elsewhere may get transactions again after a trap: it keeps the place of the last one
  * (index, batch, transaction) with its state, and skips what is not behind it.
  *
- * The committee is what `dsn pack-kernel --application own` puts behind the kernel; the parameters given there are the value
+ * The first committee is what `dsn pack-kernel --application own` puts behind the kernel; the parameters given there are the value
  * of PREFIX/application from its second byte on.
  *
  * What a kernel must not do, or nodes come to different states, or stand still: keep a message from dsn_message; remove the
@@ -60,6 +60,11 @@ struct dsn_item {
 
 /* First in each run. `prefix`: "", or a path. False when no committee was packed with the kernel. */
 bool dsn_open(const char *prefix);
+
+/* Right after it, in each run, by a kernel that wants it: the committee may replace the WHOLE kernel, after notice
+ * (docs/rollup.md, "Handovers and upgrades"). dsn_next then writes /kernel/boot.wasm and says DSN_AGAIN. The next kernel must
+ * use the same prefix. Without this call the committee only orders transactions, and hands that over to the next one. */
+void dsn_allow_upgrades(void);
 
 /* A message as read_input gave it. True when it was for the library. */
 bool dsn_message(int32_t level, const void *message, uint32_t len);

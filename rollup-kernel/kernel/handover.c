@@ -1,6 +1,9 @@
 #include "rollup-kernel/kernel/handover.h"
 
 #include "rollup-kernel/kernel/storage.h"
+#include "rollup-kernel/kernel/upgrade.h"
+
+_Static_assert(_Alignof(struct upgrade) == 1, "it is the beginning of a body, as it lies");
 
 void handover_read_committee(struct committee *ret_committee)
 {
@@ -22,7 +25,8 @@ static bool names_committee(struct bytes body, const struct digest *network, uin
            memcmp(next.network, network->bytes, sizeof next.network) == 0;
 }
 
-bool handover_apply(const struct preblock *preblock,
+bool handover_apply(uint8_t *memory,
+                    const struct preblock *preblock,
                     struct bytes body,
                     const struct digest *network)
 {
@@ -34,6 +38,7 @@ bool handover_apply(const struct preblock *preblock,
         storage_write_u64("/fault/handover", preblock->index);
         return false;
     }
+    if (!upgrade_stage(memory, preblock->index, (const struct upgrade *)body.data)) return false;
     path_set_item(&path, "/authorities", epoch);
     storage_replace(&path, body.data + CHANGE_RECORD_AT, (uint32_t)body.len - CHANGE_RECORD_AT);
     storage_write_u64("/epoch", epoch);

@@ -13,8 +13,10 @@
 /* The committee of /epoch. */
 void handover_read_committee(struct committee *ret_committee);
 
-/* Makes the next committee the present one. False when the pre-block must stay unapplied. */
-bool handover_apply(const struct preblock *preblock,
+/* Makes the next committee the present one. False when the pre-block must stay unapplied, also while the kernel that it
+ * names is not ready; `memory` is for that one (upgrade.h). */
+bool handover_apply(uint8_t *memory,
+                    const struct preblock *preblock,
                     struct bytes body,
                     const struct digest *network);
 

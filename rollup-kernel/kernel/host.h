@@ -23,6 +23,9 @@
 
 #define HOST_ADDRESS_BYTES     20u
 
+/* What the machine runs. */
+#define HOST_KERNEL_PATH "/kernel/boot.wasm"
+
 /* Level and position of a message. The kernel must not let a transaction see either. */
 struct host_message_info {
     int32_t level;

@@ -9,6 +9,7 @@
 #include "rollup-kernel/kernel/settings.h"
 #include "rollup-kernel/kernel/slots.h"
 #include "rollup-kernel/kernel/storage.h"
+#include "rollup-kernel/kernel/upgrade.h"
 #include "rollup-kernel/kernel/verify.h"
 #include "rollup-kernel/kernel/withdrawals.h"
 
@@ -100,6 +101,11 @@ void inbox_open(uint8_t *arena)
     inbox_reset();
 }
 
+const uint8_t *inbox_address(void)
+{
+    return inbox.address;
+}
+
 static void keep_segment(const uint8_t *message, uint32_t len)
 {
     const struct bytes body = {message + FRAME_BYTES + 1, len - FRAME_BYTES - 1};
@@ -138,11 +144,12 @@ static void keep(const uint8_t *message, uint32_t len)
 
     if (tag == TAG_PAGE) keep_page(message, len);
     if (HAS_BRIDGE && tag == BRIDGE_TAG_AGAIN) withdrawals_send_again(body);
-    if (tag != TAG_SEGMENT && tag != TAG_SETTINGS) return;
+    if (tag != TAG_SEGMENT && tag != UPGRADE_TAG && tag != TAG_SETTINGS) return;
     if (inbox.committee.count == 0) handover_read_committee(&inbox.committee);
     if (tag == TAG_SEGMENT) keep_segment(message, len);
+    if (tag == UPGRADE_TAG) upgrade_take(body, &inbox.committee, inbox.level);
     if (tag == TAG_SETTINGS) {
-        settings_take(body, inbox.address, &inbox.committee, inbox.level);
+        settings_take(body, &inbox.committee, inbox.level);
         slots_begin_level(inbox.level);
     }
 }
@@ -172,6 +179,7 @@ static void flush(void)
     storage_read("/accepted/digest", accepted.digest.bytes, sizeof accepted.digest.bytes);
     take_segments(&accepted);
     pages_store(inbox.applied, accepted.index);
+    upgrade_store_pages();
     inbox_reset();
 }
 
@@ -181,6 +189,7 @@ static void begin_level(int32_t level)
     inbox.level = level;
     storage_delete_at("/runs");
     settings_begin_level(level);
+    upgrade_begin_level(level);
     slots_begin_level(level);
     if (HAS_BRIDGE) withdrawals_begin_level(level);
 }

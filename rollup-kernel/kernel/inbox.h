@@ -4,6 +4,7 @@
  *
  *   01 | 00 | rollup address 20 | tag u8 | body
  *   tag 01 segment: verify.h        tag 02 page: index u64 | attempt u8 | raw page
+ *   tag 04 another kernel: upgrade.h
  *   tag 05 settings: settings.h, in force as it is read
  *   tag 06 a message of withdrawals again: withdrawals.h
  *
@@ -21,6 +22,9 @@
 
 /* At the beginning of each run. */
 void inbox_open(uint8_t *arena);
+
+/* Of this rollup, 20 bytes. */
+const uint8_t *inbox_address(void);
 
 /* The next message of the level. True when it is an own one. */
 bool inbox_take(int32_t level, const uint8_t *message, uint32_t len);

@@ -3,6 +3,7 @@
 #include "common/format/format.h"
 #include "rollup-kernel/kernel/host.h"
 #include "rollup-kernel/kernel/storage.h"
+#include "rollup-kernel/kernel/upgrade.h"
 #include "rollup-kernel/kernel/verify.h"
 
 /* A level of 512 KiB holds 130 full pages; 1,024 buckets keep 14,000 tiny ones findable too. */
@@ -16,6 +17,8 @@ static struct page_entry *pages_buckets[BUCKETS];
 
 /* One bit for each pre-block after `pages_applied`: set when the table has pages for it. */
 static uint8_t pages_wanting[PAGES_AHEAD_MAX / 8];
+
+static bool pages_has_kernel; /* the same for UPGRADE_INDEX */
 
 /* One page per level of the deepest path, manifest over batch. The host writes whole messages into
  * a page when it reveals, hence their size. */
@@ -38,6 +41,7 @@ static const struct page_entry *find(uint64_t index, const struct digest *digest
 void pages_reset(uint64_t applied)
 {
     pages_applied = applied;
+    pages_has_kernel = false;
     memset(pages_buckets, 0, sizeof pages_buckets);
 }
 
@@ -45,13 +49,17 @@ bool pages_add(struct page_entry *entry)
 {
     uint64_t ahead = entry->index - pages_applied - 1; /* wraps around for those applied */
 
-    if (ahead >= PAGES_AHEAD_MAX) return false;
+    if (entry->index == UPGRADE_INDEX)
+        pages_has_kernel = true;
+    else if (ahead < PAGES_AHEAD_MAX)
+        pages_wanting[ahead / 8] |= (uint8_t)(1u << ahead % 8);
+    else
+        return false;
     crypto_hash_one(&entry->digest, entry->page, entry->len);
     if (find(entry->index, &entry->digest) != NULL) return false;
     struct page_entry **bucket = bucket_of(&entry->digest);
     entry->next = *bucket;
     *bucket = entry;
-    pages_wanting[ahead / 8] |= (uint8_t)(1u << ahead % 8);
     return true;
 }
 
@@ -131,6 +139,12 @@ void pages_store(uint64_t applied, uint64_t accepted)
     for (uint64_t index = applied + 1; index <= last && pages_visits < 2 * PAGES_PER_RUN_MAX;
          index++)
         store_preblock(index);
+}
+
+void pages_store_kernel(const struct digest *root)
+{
+    pages_visits_max = pages_visits + PAGES_PER_PREBLOCK_MAX;
+    if (pages_has_kernel) store_tree(UPGRADE_INDEX, root, BATCH_DEPTH, 0);
 }
 
 /* A tree being read. */

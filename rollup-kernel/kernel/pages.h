@@ -2,7 +2,8 @@
  *
  * Pages that have arrived are kept in memory, in a table by (pre-block index, digest). The tree of a pre-block is walked
  * from the root in its certified header, and the pages found in the table are stored as /pages/<index>/<digest>. Nobody
- * else's bytes reach storage: every page in it is reached by hashes from a certified header.
+ * else's bytes reach storage: every page in it is reached by hashes from a certified header, or from
+ * the root of an announced kernel.
  *
  *   header.payload -> manifest tree (<= 3 levels) -> batch digests -> batch trees (<= 2 levels)
  *   of a handover  -> the tree of its body, which is like that of a batch
@@ -46,6 +47,9 @@ bool pages_add(struct page_entry *entry);
 
 /* Stores what the trees of the pre-blocks behind `applied`, up to `accepted`, need and the table has. */
 void pages_store(uint64_t applied, uint64_t accepted);
+
+/* The same for the tree of an announced kernel (upgrade.h). */
+void pages_store_kernel(const struct digest *root);
 
 enum tree_result {
     TREE_MISSING, /* a page is not there yet */

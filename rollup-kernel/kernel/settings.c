@@ -2,8 +2,8 @@
 
 #include "common/format/format.h"
 #include "rollup-kernel/kernel/bridge.h"
-#include "rollup-kernel/kernel/host.h"
 #include "rollup-kernel/kernel/storage.h"
+#include "rollup-kernel/kernel/verify.h"
 
 #define TAG_SETTINGS 5u
 
@@ -79,24 +79,8 @@ static uint64_t last_number(const struct config_settings *now)
     return next.number;
 }
 
-static bool quorum_signs(const struct committee *committee,
-                         const uint8_t *address,
-                         struct bytes signed_part,
-                         struct reader *reader)
-{
-    static const uint8_t tag = TAG_SETTINGS;
-    static struct quorum quorum;
-    const struct bytes parts[3] = {{&tag, 1}, {address, HOST_ADDRESS_BYTES}, signed_part};
-    struct digest digest;
-
-    quorum_decode(&quorum, reader);
-    crypto_hash(&digest, parts, 3);
-    return reader_done(reader) &&
-           committee_verify_quorum(committee, SCOPE_SETTINGS, &digest, &quorum) == OK;
-}
-
 void settings_take(struct bytes body,
-                   const uint8_t *address,
+
                    const struct committee *committee,
                    int32_t level)
 {
@@ -114,8 +98,7 @@ void settings_take(struct bytes body,
     if (HAS_BRIDGE && next.mode == CONFIG_MODE_REVEAL)
         return; /* one page withheld would lock every deposit in */
     if (next.number != last_number(&now) + 1) return;
-    if (!quorum_signs(committee, address, (struct bytes){body.data, 4 + settings.len}, &reader))
-        return;
+    if (!decision_is_signed(&reader, body.data, committee, TAG_SETTINGS, SCOPE_SETTINGS)) return;
     if (!needs_more(&next, &now)) {
         install(settings);
         return;

@@ -18,9 +18,9 @@ void settings_read(struct config_settings *ret_settings);
 /* First in a level: what has waited long enough comes into force. */
 void settings_begin_level(int32_t level);
 
-/* A message's body, behind its tag. `address` is this rollup's, which the quorum has signed, too. */
+/* A message's body, behind its tag. */
 void settings_take(struct bytes body,
-                   const uint8_t *address,
+
                    const struct committee *committee,
                    int32_t level);
 

@@ -2,6 +2,7 @@
 
 #include "common/format/format.h"
 #include "rollup-kernel/kernel/bridge.h"
+#include "rollup-kernel/kernel/inbox.h"
 #include "rollup-kernel/kernel/storage.h"
 
 static const uint8_t *header_at(const struct segment *segment, uint64_t index)
@@ -36,7 +37,7 @@ bool segment_parse(struct segment *ret_segment, struct bytes body, uint64_t epoc
             ret_segment->overruns = true;
         if (HAS_BRIDGE) ret_segment->delayed = u64_max(ret_segment->delayed, header.delayed);
     }
-    ret_segment->quorum = (struct bytes){reader.next, reader.left};
+    ret_segment->quorum = reader;
     /* The last index is below the first only where the numbers wrap around. */
     return !reader.failed && ret_segment->count > 0 && ret_segment->first > 0 &&
            ret_segment->last >= ret_segment->first;
@@ -54,16 +55,31 @@ static bool chain_holds(struct digest *ret_last, const struct segment *segment)
     }
 }
 
-static bool quorum_signs(const struct segment *segment,
+static bool quorum_signs(struct reader *reader,
                          const struct committee *committee,
+                         enum crypto_scope scope,
                          const struct digest *digest)
 {
     static struct quorum quorum;
-    struct reader reader = reader_make(segment->quorum.data, segment->quorum.len);
 
-    quorum_decode(&quorum, &reader);
-    return reader_done(&reader) &&
-           committee_verify_quorum(committee, SCOPE_PREBLOCK, digest, &quorum) == OK;
+    quorum_decode(&quorum, reader);
+    return reader_done(reader) &&
+           committee_verify_quorum(committee, (int)scope, digest, &quorum) == OK;
+}
+
+bool decision_is_signed(struct reader *reader,
+                        const uint8_t *body,
+                        const struct committee *committee,
+                        uint8_t tag,
+                        enum crypto_scope scope)
+{
+    struct digest digest;
+
+    if (reader->failed) return false;
+    const struct bytes parts[3] = {
+        {&tag, 1}, {inbox_address(), L1_HASH_BYTES}, {body, (size_t)(reader->next - body)}};
+    crypto_hash(&digest, parts, 3);
+    return quorum_signs(reader, committee, scope, &digest);
 }
 
 bool pending_read(struct preblock *ret_preblock, struct digest *ret_digest, uint64_t index)
@@ -139,6 +155,7 @@ enum segment_verdict segment_take(const struct segment *segment,
                                   const struct committee *committee,
                                   struct accepted *accepted)
 {
+    struct reader quorum = segment->quorum;
     struct digest last, known;
     bool fork;
 
@@ -156,7 +173,7 @@ enum segment_verdict segment_take(const struct segment *segment,
         fork = !digest_equal(&next.previous, &accepted->digest) || segment->overruns ||
                is_closed(next.epoch, accepted);
     }
-    if (!quorum_signs(segment, committee, &last)) return SEGMENT_USELESS;
+    if (!quorum_signs(&quorum, committee, SCOPE_PREBLOCK, &last)) return SEGMENT_USELESS;
     if (fork) {
         record_fork(segment);
         return SEGMENT_USELESS;

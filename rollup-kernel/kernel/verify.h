@@ -20,9 +20,9 @@ struct segment {
     uint32_t count;
     uint64_t first; /* index of the first header, at least 1 */
     uint64_t last;
-    uint64_t delayed;    /* the highest of the headers */
-    bool overruns;       /* a header follows a handover */
-    struct bytes quorum; /* not decoded */
+    uint64_t delayed;     /* the highest of the headers */
+    bool overruns;        /* a header follows a handover */
+    struct reader quorum; /* not decoded */
 };
 
 /* The last accepted pre-block; index 0 and the committee digest at the start. */
@@ -42,6 +42,14 @@ void accepted_write(const struct accepted *accepted);
 
 /* The header of a pre-block that is accepted and not applied; false for any other. */
 bool pending_read(struct preblock *ret_preblock, struct digest *ret_digest, uint64_t index);
+
+/* Of a message that a quorum has to sign, whose body begins at `body` and is read up to the quorum: true when that is the rest
+ * of it, and signs BLAKE2b-256 of tag | address of this rollup | what was read. */
+bool decision_is_signed(struct reader *reader,
+                        const uint8_t *body,
+                        const struct committee *committee,
+                        uint8_t tag,
+                        enum crypto_scope scope);
 
 /* Takes a message body apart: sizes, versions, consecutive indexes and the epoch, nothing that
  * costs. */

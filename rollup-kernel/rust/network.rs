@@ -33,6 +33,7 @@ struct Item {
 
 extern "C" {
     fn dsn_open(prefix: *const u8) -> bool;
+    fn dsn_allow_upgrades();
     fn dsn_message(level: i32, message: *const c_void, len: u32) -> bool;
     fn dsn_next(ret_item: *mut Item) -> u32;
     fn dsn_stop();
@@ -66,6 +67,11 @@ impl Network {
     pub fn open(prefix: &'static [u8]) -> Option<Network> {
         assert!(prefix.last() == Some(&0));
         unsafe { dsn_open(prefix.as_ptr()) }.then(|| Network(()))
+    }
+
+    /// Right after `open`, in each run, if the committee may replace the whole kernel.
+    pub fn allow_upgrades(&mut self) {
+        unsafe { dsn_allow_upgrades() }
     }
 
     /// A message as read_input gave it. True when it was for the library.

@@ -89,5 +89,6 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     check_body(data, size);
     check_module(data, size);
+    (void)module_is_kernel((struct bytes){data, size});
     return 0;
 }

@@ -8,7 +8,7 @@ kernel_rig_dep = declare_dependency(link_with: [kernel_rig_base, kernel_rig],
 # The same rig around the kernel's C code compiled natively, for the sanitizers and the fuzzer.
 kernel_native_sources = ['native.c']
 foreach name : ['apply', 'apps/calls', 'apps/counter', 'apps/log', 'apps/outbox', 'apps/run', 'apps/state', 'blake2b', 'bridge',
-    'dsn_kernel', 'handover', 'inbox', 'pages', 'settings', 'slots', 'storage', 'verify', 'withdrawals']
+    'dsn_kernel', 'handover', 'inbox', 'pages', 'settings', 'slots', 'storage', 'upgrade', 'verify', 'withdrawals']
   kernel_native_sources += '../../rollup-kernel/kernel/' + name + '.c'
 endforeach
 kernel_native = static_library('kernel_native', kernel_native_sources, c_args: '-Dcheck_failed=kernel_check_failed',
@@ -152,12 +152,21 @@ test('kernel_node_bridge', node.found() ? node : find_program('false'),
   args: [files('run_kernel.mjs'), meson.current_build_dir(), 'bridge.json'], depends: bridge_scenario, suite: 'kernel', timeout: 300)
 
 # The end of an epoch.
+kernel_other = custom_target('kernel_other.wasm',
+  output: 'kernel_other.wasm',
+  depends: libsodium_source,
+  depend_files: [kernel_sources, kernel_headers, common_format_sources, files('library.c')],
+  env: {'KERNEL': meson.current_source_dir() / 'library.c'},
+  command: [build_kernel, '@OUTPUT@', libsodium_directory])
+kernel_other_library = custom_target('kernel_other.so', output: 'kernel_other.so', input: kernel_other, build_by_default: true,
+  command: [dsn_tool, 'kernel-compile', '--output', '@OUTPUT@', '@INPUT@'])
 border = static_library('border', 'border.c', 'bridge_model.c', 'trap.c', include_directories: root, c_args: kernel_bank_args)
-foreach name : ['handover']
+foreach name : ['handover', 'upgrade']
   foreach prefix, rig : {'kernel_': kernel_rig_dep, 'kernel_native_': kernel_native_rig_dep}
     test(prefix + name,
-      executable('test_' + prefix + name, 'test_' + name + '.c', include_directories: root, link_whole: border, dependencies: rig),
-      depends: kernel_bank_library, suite: 'kernel', timeout: 300)
+      executable('test_' + prefix + name, 'test_' + name + '.c', include_directories: root, link_whole: border, dependencies: rig,
+        c_args: ['-DKERNEL_OTHER="' + kernel_other.full_path() + '"', '-DKERNEL_OTHER_LIBRARY="' + kernel_other_library.full_path() + '"']),
+      depends: [kernel_bank_library, kernel_other_library], suite: 'kernel', timeout: 300)
   endforeach
 endforeach
 

@@ -77,5 +77,9 @@ static bool run(void)
 void kernel_run(void)
 {
     storage_write(REBOOT_PATH, NULL, 0);
-    if (!dsn_open("") || !run()) storage_delete_at(REBOOT_PATH);
+    if (dsn_open("")) {
+        dsn_allow_upgrades();
+        if (run()) return;
+    }
+    storage_delete_at(REBOOT_PATH);
 }

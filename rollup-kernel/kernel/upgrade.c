@@ -1,0 +1,108 @@
+#include "rollup-kernel/kernel/upgrade.h"
+
+#include "rollup-kernel/kernel/bridge.h"
+#include "rollup-kernel/kernel/host.h"
+#include "rollup-kernel/kernel/inbox.h"
+#include "rollup-kernel/kernel/module.h"
+#include "rollup-kernel/kernel/pages.h"
+#include "rollup-kernel/kernel/settings.h"
+#include "rollup-kernel/kernel/storage.h"
+#include "rollup-kernel/kernel/verify.h"
+
+/* The machine could not load the new kernel, and has put this one back. */
+#define ERROR_PATH "/readonly/kernel/env/upgrade_error"
+
+static struct announcement announced;
+static bool allowed;
+
+void upgrade_open(bool is_allowed)
+{
+    allowed = is_allowed;
+    memset(&announced, 0, sizeof announced);
+    if (allowed) storage_read("/upgrade", &announced, sizeof announced);
+}
+
+static void save(void)
+{
+    storage_write("/upgrade", &announced, sizeof announced);
+}
+
+static void note_fault(void)
+{
+    storage_write_u64("/fault/upgrade", announced.number);
+}
+
+void upgrade_begin_level(int32_t level)
+{
+    if (allowed && store_has(ERROR_PATH, sizeof ERROR_PATH - 1) > 0) note_fault();
+    if (announced.from == 0 || announced.from > (uint32_t)level) return;
+    announced.from = 0;
+    save();
+}
+
+static uint64_t notice_levels(void)
+{
+    struct config_settings settings;
+
+    settings_read(&settings);
+    return u64_max(settings.notice, HAS_BRIDGE ? config_upgrade_levels(&bridge) : 0);
+}
+
+void upgrade_take(struct bytes body, const struct committee *committee, int32_t level)
+{
+    struct reader reader = reader_make(body.data, body.len);
+    struct path path;
+
+    if (!allowed || reader_u64(&reader) != announced.number + 1) return;
+    if (reader_u32(&reader) < (uint32_t)level) return;
+    const struct bytes root = reader_view(&reader, sizeof announced.root);
+    if (!decision_is_signed(&reader, body.data, committee, UPGRADE_TAG, SCOPE_UPGRADE)) return;
+
+    path_set_item(&path, "/pages", UPGRADE_INDEX);
+    storage_delete(&path);
+    announced.number++;
+    announced.from = (uint32_t)level + notice_levels();
+    memcpy(announced.root.bytes, root.data, root.len);
+    save();
+}
+
+void upgrade_store_pages(void)
+{
+    pages_store_kernel(&announced.root);
+}
+
+bool upgrade_stage(uint8_t *memory, uint64_t index, const struct upgrade *named)
+{
+    struct path path;
+    uint32_t len;
+
+    if (!allowed || digest_is_zero(&named->kernel)) return true;
+    if (memcmp(named->rollup, inbox_address(), sizeof named->rollup) != 0) return true;
+    if (!digest_equal(&named->kernel, &announced.root) || announced.from > 0) return false;
+
+    const enum tree_result result = tree_read(memory, &len, UPGRADE_BYTES_MAX, UPGRADE_INDEX,
+                                              &announced.root, BATCH_DEPTH, false);
+    if (result == TREE_MISSING) return false;
+    path_set_item(&path, "/boot", index);
+    if (result == TREE_READ && module_is_kernel((struct bytes){memory, len}))
+        storage_replace(&path, memory, len);
+    else
+        note_fault();
+    return true;
+}
+
+bool upgrade_is_due(uint64_t applied)
+{
+    struct path path;
+
+    path_set_item(&path, "/boot", applied);
+    return storage_has(&path);
+}
+
+void upgrade_activate(uint64_t applied)
+{
+    struct path path;
+
+    path_set_item(&path, "/boot", applied);
+    store_move(path.text, path.len, HOST_KERNEL_PATH, sizeof HOST_KERNEL_PATH - 1);
+}
