@@ -76,6 +76,17 @@ static void follow(struct sequencer *sequencer)
     sequencer->stuck_heads = 0;
 }
 
+/* A kernel is compiled at the start, and only from a file of the operator's. */
+static bool has_kernel(struct sequencer *sequencer, const struct durable *durable)
+{
+    engine_entry *entry;
+    const char *reason;
+    struct bytes wasm;
+
+    return durable_value(&wasm, durable, durable_path("/kernel/boot.wasm")) &&
+           engine_find(&entry, &reason, sequencer->engine, wasm) == OK;
+}
+
 static void on_copied(void *context, struct durable *durable, const char *failure)
 {
     struct sequencer *sequencer = context;
@@ -94,6 +105,13 @@ static void on_copied(void *context, struct durable *durable, const char *failur
     if (failure == NULL && !optimistic_is_installed(durable, options.prefix)) {
         durable_close(durable);
         failure = "the rollup's first block is not final yet";
+    }
+    if (failure == NULL && !has_kernel(sequencer, durable)) {
+        durable_close(durable);
+        failure =
+            "the rollup runs another kernel than this program was given: --kernel, --next-kernel";
+        log_warn("optimistic: %s", failure);
+        sequencer->copy_retry_us = sequencer_now_us() + RETRY_US;
     }
     if (failure != NULL) {
         snprintf(sequencer->copy_reason, sizeof sequencer->copy_reason, "%s", failure);
@@ -174,10 +192,16 @@ static void check(struct sequencer *sequencer)
     const uint64_t forcings = optimistic_log(optimistic).forcings;
     const bool waits = optimistic_is_redoing(optimistic);
     const uint64_t at = optimistic_progress(optimistic);
+    const uint64_t border = optimistic_border(optimistic);
 
     sequencer->stuck_heads = waits && at == sequencer->stuck_at ? sequencer->stuck_heads + 1 : 0;
     sequencer->stuck_at = at;
-    if (sequencer->stuck_heads == STUCK_HEADS_MAX) {
+    if (border > 0 && sequencer->state.finalized >= border) {
+        log_info("optimistic: pre-block %" PRIu64
+                 " names another kernel; reading the rollup's state again",
+                 border);
+        drop_optimistic(sequencer, "the rollup has another kernel");
+    } else if (sequencer->stuck_heads == STUCK_HEADS_MAX) {
         log_warn("optimistic: the members do not give pre-blocks again; reading the rollup's state "
                  "again");
         drop_optimistic(sequencer, "L1 has forced items");

@@ -127,7 +127,9 @@ static enum status open_directory(struct program *program, struct error_line *er
         return error_line_set(error, ERR_CONFIG, "--data-dir: %s: %s", program->directory,
                               strerror(errno));
     }
-    if (!settings->mock_consensus && !settings->mock_rollup && !is_set(settings->kernel)) return OK;
+    if (!settings->mock_consensus && !settings->mock_rollup && !is_set(settings->kernel) &&
+        !is_set(settings->next_kernel))
+        return OK;
     const char *parent = getenv("TMPDIR");
     snprintf(program->directory, sizeof program->directory, "%.1000s/dsn-sequencer-XXXXXX",
              parent != NULL ? parent : "/tmp");
@@ -168,6 +170,7 @@ static enum status open_consensus(struct program *program, struct error_line *er
 
 /* Another kernel than that of this build is compiled now, and not while the sequencer works. */
 static enum status compile_kernel(struct program *program,
+                                  const char *flag,
                                   const char *kernel,
                                   struct error_line *error)
 {
@@ -183,7 +186,7 @@ static enum status compile_kernel(struct program *program,
     snprintf(program->kernel_cache, sizeof program->kernel_cache, "%s/kernels", program->directory);
     engine = engine_new(program->kernel_cache);
     enum status status = engine_find(&entry, &reason, engine, (struct bytes){data, len});
-    if (status != OK) (void)error_line_set(error, status, "--kernel: %s: %s", kernel, reason);
+    if (status != OK) (void)error_line_set(error, status, "%s: %s: %s", flag, kernel, reason);
     engine_close(engine);
     free(data);
     return status;
@@ -196,6 +199,9 @@ static enum status open_kernel(struct program *program, struct error_line *error
     const struct committee *committee = &program->committee.committee;
     enum status status = OK;
 
+    if (is_set(settings->next_kernel))
+        status = compile_kernel(program, "--next-kernel", settings->next_kernel, error);
+    if (status != OK) return status;
     program->is_built = settings->mock_rollup && mock_kernel_is_built(settings->kernel);
     if (is_set(settings->kernel) && !program->is_built) {
         snprintf(program->kernel, sizeof program->kernel, "%s", settings->kernel);
@@ -206,7 +212,7 @@ static enum status open_kernel(struct program *program, struct error_line *error
                                   settings->parameters, committee, error);
     }
     if (status == OK) status = check_kernel(program->kernel, committee, error);
-    return status == OK ? compile_kernel(program, program->kernel, error) : status;
+    return status == OK ? compile_kernel(program, "--kernel", program->kernel, error) : status;
 }
 
 static enum status open_mock_rollup(struct program *program,
@@ -356,7 +362,7 @@ static void on_new_kernel(void *context)
     struct program *program = context;
     struct error_line error;
 
-    if (compile_kernel(program, program->settings.kernel, &error) != OK) {
+    if (compile_kernel(program, "--kernel", program->settings.kernel, &error) != OK) {
         log_error("%s; going on with the one before it", error.text);
         return;
     }

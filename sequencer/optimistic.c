@@ -35,6 +35,7 @@ struct optimistic {
     uint32_t covered; /* of the queue, by a certificate: the first ones */
     uint32_t page;    /* of the first in the queue: next to feed */
     bool begun;       /* the first's segment was fed */
+    uint64_t border;  /* the first, when it was fed and waits for another kernel; else 0 */
     bool in_level;
     bool failed;
     struct cursor cursors[CURSORS_KEPT];
@@ -135,7 +136,7 @@ static bool has_preblock(const struct optimistic *optimistic)
 {
     const uint32_t headers = segment_count(optimistic);
 
-    return headers > 0 &&
+    return headers > 0 && optimistic->border == 0 &&
            (optimistic->base == NULL ||
             optimistic->queue[headers - 1]->header.delayed <= optimistic_log(optimistic).items);
 }
@@ -180,6 +181,12 @@ static void fail(struct optimistic *optimistic, const char *reason)
     optimistic->options.on_failed(optimistic->options.context, reason);
 }
 
+static bool names_kernel(const struct optimistic *optimistic, const struct upgrade *upgrade)
+{
+    return !digest_is_zero(&upgrade->kernel) &&
+           memcmp(upgrade->rollup, optimistic->options.address, sizeof upgrade->rollup) == 0;
+}
+
 /* A level is done; with the pre-block's last one, it must be applied. */
 static void end_level(struct optimistic *optimistic)
 {
@@ -197,6 +204,11 @@ static void end_level(struct optimistic *optimistic)
     /* The copied state may have had all pages of the next ones already, and they are applied with it. */
     if (machine_index(optimistic) < index) {
         if (moved) return; /* more than the work of one level */
+        if (names_kernel(optimistic, &preblock->upgrade)) {
+            optimistic->border = index;
+            take_view(optimistic);
+            return;
+        }
         snprintf(reason, sizeof reason, "the kernel did not apply pre-block %llu",
                  (unsigned long long)index);
         fail(optimistic, reason);
@@ -252,6 +264,7 @@ static void start_machine(struct optimistic *optimistic, struct durable *durable
     while (optimistic->count > 0)
         da_preblock_free(optimistic->queue[--optimistic->count]);
     optimistic->covered = optimistic->page = 0;
+    optimistic->border = 0;
     optimistic->begun = optimistic->in_level = false;
     memset(optimistic->cursors, 0, sizeof optimistic->cursors);
     memcpy(machine.address, optimistic->options.address, sizeof machine.address);
@@ -276,6 +289,7 @@ struct optimistic *optimistic_open(const struct optimistic_options *options,
     optimistic->options = *options;
     optimistic->step = event_new(options->base, -1, 0, on_step, optimistic);
     CHECK(optimistic->step != NULL);
+    durable_delete(durable, durable_path(path_of(options->prefix, "/upgrade").text));
     if (durable_has(durable, durable_path(bridge.text)) > 0) { /* levels here are not L1's */
         durable_write(durable, durable_path(bridge.text), offsetof(struct config_bridge, timeout),
                       (struct bytes){never, sizeof never});
@@ -323,6 +337,11 @@ uint64_t optimistic_index(const struct optimistic *optimistic)
 const struct durable *optimistic_view(const struct optimistic *optimistic)
 {
     return optimistic->view;
+}
+
+uint64_t optimistic_border(const struct optimistic *optimistic)
+{
+    return optimistic->border;
 }
 
 enum optimistic_verdict optimistic_compare(const struct optimistic *optimistic,

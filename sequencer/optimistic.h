@@ -8,7 +8,10 @@
  *
  * With a bridge, a pre-block waits until the items that it orders are given, too. Items that L1 has forced lie before
  * pre-blocks that are applied here already: the machine goes back to a copy from before the finalized block, and gets them
- * again. Readers keep the old view until it is as far as it was. */
+ * again. Readers keep the old view until it is as far as it was.
+ *
+ * Whether another kernel is ripe depends on L1. So none is announced here, and a handover that names one waits for good: its
+ * owner begins a new machine when the rollup is beyond it. */
 #ifndef SEQUENCER_OPTIMISTIC_H
 #define SEQUENCER_OPTIMISTIC_H
 
@@ -52,6 +55,9 @@ bool optimistic_is_full(const struct optimistic *optimistic);
 /* Last pre-block applied whole, and the state after it; the tree is alive until the loop goes on. */
 uint64_t optimistic_index(const struct optimistic *optimistic);
 const struct durable *optimistic_view(const struct optimistic *optimistic);
+
+/* The handover that waits for another kernel; 0: none. */
+uint64_t optimistic_border(const struct optimistic *optimistic);
 
 /* The lists of the bridge: how long they are here, and how much of them is applied. */
 struct rollup_log optimistic_log(const struct optimistic *optimistic);

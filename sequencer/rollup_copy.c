@@ -18,7 +18,7 @@
 static const char *const roots[] = {
     "/kernel",      "/accepted", "/index",    "/digest", "/head",        "/pending", "/pages",
     "/authorities", "/epoch",    "/settings", "/state",  "/application", "/run",     "/blocks",
-    "/counter",     "/fault",    "/bridge",   "/log",    "/forced",
+    "/counter",     "/fault",    "/bridge",   "/log",    "/forced",      "/boot",
 };
 
 /* Below these every name is a value without children. */

@@ -48,6 +48,8 @@ static const struct config_field fields[] = {
      "takes one as it was built with an application of yours, and begins anew whenever the file "
      "has changed",
      0},
+    {"next_kernel", CONFIG_STRING, FIELD(next_kernel), "", 0, 0, NULL,
+     "kernel.wasm of an upgrade: the state ahead of L1 goes on with it when the rollup does", 0},
     {"kernel_state", CONFIG_LIST, FIELD(kernel_state), "", 0, 0, NULL,
      "a kernel of yours with libdsn_kernel.a: paths that it keeps its state under, the library's "
      "prefix "

@@ -22,6 +22,7 @@ struct settings {
     uint32_t mock_rollup_port;
     char *committee;
     char *kernel;
+    char *next_kernel;
     struct config_list kernel_state;
     char *parameters;
     char *data_dir;
