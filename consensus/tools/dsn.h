@@ -37,6 +37,10 @@ int dsn_snapshot_info(int argc, char **argv);
 int dsn_settings_propose(int argc, char **argv);
 int dsn_settings_sign(int argc, char **argv);
 int dsn_settings_message(int argc, char **argv);
+int dsn_upgrade_propose(int argc, char **argv);
+int dsn_upgrade_sign(int argc, char **argv);
+int dsn_upgrade_post(int argc, char **argv);
+int dsn_upgrade_status(int argc, char **argv);
 
 /* Prints the line; returns the exit code that `status` stands for. */
 int dsn_fail(const char *command, const struct error_line *error, enum status status);
