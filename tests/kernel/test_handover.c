@@ -157,6 +157,35 @@ static void a_bad_record_ends_the_chain_and_not_the_bridge(void **state)
     }
 }
 
+static void a_tree_that_breaks_behind_a_good_body_is_bad(void **state)
+{
+    struct blob message, root = {0};
+    struct digest digest;
+
+    (void)state;
+    begin(0);
+    append_epoch(100);
+    struct chain_preblock *last = &chain.preblocks[1];
+    blob_u8(&root, 1);
+    blob_big(&root, 3 * 33, 4);
+    for (int i = 0; i < 3; i++) { /* both pages of content, and one of hashes where none may be */
+        blob_u8(&root, 0);
+        blob_add(&root, last->pages[i].digest, 32);
+    }
+    crypto_hash_one(&digest, root.data, root.len);
+    memcpy(last->header + 97, digest.bytes, 32);
+    post(1);
+    message_header(&message, &chain, last->header);
+    rig_junk(&rig, &message);
+    message_page(&message, &chain, 2, 0, &root);
+    rig_junk(&rig, &message);
+    rig_pages(&rig, 2);
+    levels(1);
+    assert_int_equal(number_at("/fault/handover"), 2);
+    blob_free(&root);
+    end();
+}
+
 static void a_trap_anywhere_changes_nothing(void **state)
 {
     (void)state;
@@ -176,6 +205,7 @@ int main(void)
         cmocka_unit_test(only_the_next_committee_goes_on_and_not_before_its_time),
         cmocka_unit_test(what_the_old_epoch_signs_behind_its_end_is_a_fork),
         cmocka_unit_test(a_bad_record_ends_the_chain_and_not_the_bridge),
+        cmocka_unit_test(a_tree_that_breaks_behind_a_good_body_is_bad),
         cmocka_unit_test(a_trap_anywhere_changes_nothing),
     };
 

@@ -22,14 +22,14 @@ static void use_file(const void *data, size_t len)
     memcpy(root, tree.pages[page].digest, sizeof root);
 }
 
-/* Of at least 60,000 bytes. */
+/* Of at least 60,000 bytes. Of one that is too long, the part that fits is a kernel. */
 static void use_kernel(uint32_t len)
 {
     struct blob file = {0};
 
     blob_add(&file, engine_builtin_wasm().data, engine_builtin_wasm().len);
     blob_u8(&file, 0);
-    blob_length(&file, len - (uint32_t)file.len - 3);
+    blob_length(&file, (uint32_t)u64_min(len, 480000) - (uint32_t)file.len - 3);
     while (file.len < len)
         blob_u8(&file, 0);
     use_file(file.data, file.len);
@@ -190,6 +190,12 @@ static void only_the_last_root_counts_and_only_for_the_named_rollup(void **state
     make_ready(3);
     levels(1);
     expect(2, true);
+
+    change_committee();
+    memset(root, 0, sizeof root); /* no kernel */
+    hand_over(chain.address);
+    levels(1);
+    expect(3, true);
     end();
 }
 
@@ -345,6 +351,7 @@ static void the_old_kernel_applies_nothing_behind_the_border(void **state)
         change_committee();
         append();
         post(2);
+        announce(2, NONE); /* too late to hold it up */
         rig_begin(&rig);
         while (!is_upgraded())
             assert_int_equal(pvm_step(rig.pvm), PVM_AGAIN);
