@@ -16,6 +16,7 @@ struct flags {
     uint32_t until;
     char *kernel;
     char *committee;
+    char *epoch;
     char *key;
     char *rollup_node_url;
     char *tls_ca;
@@ -38,6 +39,8 @@ static const struct config_field propose_fields[] = {
 static const struct config_field sign_fields[] = {
     {"committee", CONFIG_STRING, FIELD(committee), NULL, 0, 0, NULL,
      "committee.json of the network", 0},
+    {"epoch", CONFIG_STRING, FIELD(epoch), "", 0, 0, NULL,
+     "the rollup's, when a handover waits there; empty: the newest", 0},
     {"key", CONFIG_STRING, FIELD(key), NULL, 0, 0, NULL, "key file of the member", 0},
     {"kernel", CONFIG_STRING, FIELD(kernel), NULL, 0, 0, NULL,
      "the kernel.wasm that this member has built and tried, or none", 0},
@@ -47,6 +50,8 @@ static const struct config_field post_fields[] = {
     {"committee", CONFIG_STRING, FIELD(committee), NULL, 0, 0, NULL,
      "committee.json of the network", 0},
     {"kernel", CONFIG_STRING, FIELD(kernel), NULL, 0, 0, NULL, "the next kernel.wasm, or none", 0},
+    {"epoch", CONFIG_STRING, FIELD(epoch), "", 0, 0, NULL,
+     "the rollup's, when a handover waits there; empty: the newest", 0},
     {"rollup_node_url", CONFIG_STRING, FIELD(rollup_node_url), "http://127.0.0.1:8932", 0, 0, NULL,
      "a node of the rollup, with a batcher", 0},
     CLIENT_ACCESS_FIELDS(struct flags),
@@ -196,6 +201,7 @@ static enum status sign(struct proposal *proposal, const void *context, struct e
     const struct flags *flags = context;
     const enum status status = read_proposed(proposal, NULL, flags->kernel, error);
 
+    proposal->epoch = flags->epoch;
     return status == OK ? proposal_sign(proposal, flags->committee, flags->key, error) : status;
 }
 
@@ -219,6 +225,7 @@ static enum status post(struct proposal *proposal, const void *context, struct e
     uint8_t bytes[INBOX_MESSAGE_BYTES_MAX];
     struct writer writer = writer_make(bytes, sizeof bytes);
 
+    proposal->epoch = flags->epoch;
     enum status status = read_proposed(proposal, &messages, flags->kernel, error);
     if (status == OK) status = proposal_write(proposal, &writer, flags->committee, error);
     if (status == OK) {

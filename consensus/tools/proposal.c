@@ -77,12 +77,28 @@ static stake_t collect(struct quorum *ret_quorum,
     return stake;
 }
 
-static enum status load_newest(struct committee *ret, const char *path, struct error_line *error)
+static const struct committee *find_committee(const struct lineage *lineage, const char *epoch)
+{
+    char *end;
+    const uint64_t number = strtoull(epoch, &end, 10);
+
+    if (*end != '\0') return NULL;
+    return end == epoch ? lineage_newest(lineage) : lineage_committee(lineage, number);
+}
+
+static enum status load_signers(struct committee *ret,
+                                const char *path,
+                                const char *epoch,
+                                struct error_line *error)
 {
     static struct network network;
-    const enum status status = network_load(&network, path, error);
+    enum status status = network_load(&network, path, error);
+    const struct committee *found = status == OK ? find_committee(network.lineage, epoch) : NULL;
 
-    if (status == OK) *ret = network.newest.committee;
+    if (found != NULL)
+        *ret = *found;
+    else if (status == OK)
+        status = error_line_set(error, ERR_CONFIG, "--epoch: %s: no such one is known", epoch);
     network_close(&network);
     return status;
 }
@@ -94,7 +110,7 @@ int proposal_command(void *flags,
                      int argc,
                      char **argv)
 {
-    struct proposal proposal = {.kind = kind};
+    struct proposal proposal = {.kind = kind, .epoch = ""};
     struct config_arguments files;
     struct error_line error = {""};
     enum status status = OK;
@@ -130,7 +146,7 @@ enum status proposal_sign(struct proposal *proposal,
                           const char *key_file,
                           struct error_line *error)
 {
-    static struct committee newest;
+    static struct committee signers;
     uint8_t seed[KEY_SEED_BYTES];
     struct public_key key;
     struct secret_key secret;
@@ -139,16 +155,16 @@ enum status proposal_sign(struct proposal *proposal,
     char hex[2 * sizeof signature.bytes + 1], number[16];
     uint32_t member = 0;
 
-    enum status status = load_newest(&newest, committee, error);
+    enum status status = load_signers(&signers, committee, proposal->epoch, error);
     if (status == OK) status = key_file_read(seed, key_file, error);
     if (status != OK) return status;
     crypto_key_pair(&key, &secret, seed);
-    while (member < newest.count && memcmp(&newest.members[member].key, &key, sizeof key) != 0)
+    while (member < signers.count && memcmp(&signers.members[member].key, &key, sizeof key) != 0)
         member++;
-    if (member == newest.count)
+    if (member == signers.count)
         return error_line_set(error, ERR_CONFIG,
                               "--key: %s: no member has this key in epoch %" PRIu64, key_file,
-                              newest.epoch);
+                              signers.epoch);
     proposal_digest(&digest, proposal);
     crypto_sign(&signature, proposal->kind->scope, &digest, &secret);
     hex_encode(hex, signature.bytes, sizeof signature.bytes);
@@ -166,16 +182,16 @@ enum status proposal_write(const struct proposal *proposal,
                            const char *committee,
                            struct error_line *error)
 {
-    static struct committee newest;
+    static struct committee signers;
     static struct quorum quorum;
-    const enum status status = load_newest(&newest, committee, error);
+    const enum status status = load_signers(&signers, committee, proposal->epoch, error);
 
     if (status != OK) return status;
-    const stake_t stake = collect(&quorum, proposal, &newest);
-    if (stake < newest.quorum)
+    const stake_t stake = collect(&quorum, proposal, &signers);
+    if (stake < signers.quorum)
         return error_line_set(error, ERR_MISSING,
                               "%s: signed by a stake of %" PRIu64 ", and %" PRIu64 " are needed",
-                              proposal->path, (uint64_t)stake, (uint64_t)newest.quorum);
+                              proposal->path, (uint64_t)stake, (uint64_t)signers.quorum);
     writer_u8(writer, 0);
     writer_copy(writer, proposal->address, sizeof proposal->address);
     writer_u8(writer, proposal->kind->tag);

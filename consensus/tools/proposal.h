@@ -23,6 +23,7 @@ struct proposal_kind {
 struct proposal {
     const struct proposal_kind *kind;
     const char *path;
+    const char *epoch; /* whose committee signs, as the flag has it; "": the newest */
     char rollup[BASE58_TEXT_MAX];
     uint8_t address[L1_HASH_BYTES];
     uint8_t body[PROPOSAL_BODY_BYTES_MAX]; /* of the message, up to the quorum */
@@ -48,7 +49,7 @@ enum status proposal_create(struct proposal *proposal,
                             const char *path,
                             struct error_line *error);
 
-/* Shows it, and adds a signature to its file. `committee` is the path of the first one; the newest one signs. */
+/* Shows it, and adds a signature to its file. `committee` is the path of the first one. */
 enum status proposal_sign(struct proposal *proposal,
                           const char *committee,
                           const char *key_file,
