@@ -67,10 +67,10 @@ class Rollup:
 
 
 class World:
-    def __init__(self, cluster, args):
+    def __init__(self, cluster, args, timeout=TIMEOUT, packing=()):
         self.cluster, self.sequencer = cluster, None
         slots = ["--mode", "dal", "--publishers", USER, "--slots", "0-6"] if args.slow == 1 else []
-        self.rollup = Rollup(cluster, TIMEOUT, *slots)
+        self.rollup = Rollup(cluster, timeout, *slots, *packing)
         self.l1 = ["--block-time", "300ms", "--faults", "reorg=10%:2"]
         self.url = f"http://127.0.0.1:{self.rollup.port + 1}"
         self.key = cluster.directory / "user.key"

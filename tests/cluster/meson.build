@@ -25,7 +25,7 @@ foreach mode : cluster_modes
     depends: [dsn_node, dsn_listener, dsn_spammer, dsn_tool, cluster_submit, dsn_rollup, dsn_sequencer, dsn_feeder, withhold],
     suite: 'cluster', timeout: 400)
 endforeach
-cluster_long = get_option('b_sanitize') == 'none' ? ['netns', 'power', 'openapi', 'doctor', 'contract', 'epochs', 'versions'] : []
+cluster_long = get_option('b_sanitize') == 'none' ? ['netns', 'power', 'openapi', 'doctor', 'contract', 'upgrade', 'epochs', 'versions'] : []
 foreach name : ['happy', 'faults', 'config', 'strangers', 'rollup', 'retain', 'stores', 'checkpoint', 'access', 'repeats', 'proxy', 'observer', 'observer_api', 'monitoring', 'bridge', 'handovers'] + cluster_long
   test('cluster_' + name, find_program(name + '.py'),
     args: ['--build', meson.project_build_root(), '--slow', cluster_slow] + (name == 'netns' ? ['--short'] : []),

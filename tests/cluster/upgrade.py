@@ -1,0 +1,161 @@
+#!/usr/bin/env python3
+"""Rollups follow their committee, under load: a handover in mode `dal`, one in mode `reveal`, and one that brings another kernel.
+
+Then a second rollup, with a bridge, catches up over all of them. Its upgrade is named before it is announced: the handover waits,
+and a user leaves meanwhile."""
+
+import json
+
+import bridge
+from harness import EXPORT, TRANSACTIONS, check, check_dense, main, step, until
+from living import LivingCluster
+from payload import FLAGS
+from rollup import Rollup, all_applied, check_history
+
+BLOCKS = "--block-time", "200ms"
+
+# The next kernel keeps a counter under another name.
+OLD_PATH, NEW_PATH = "/fault/skipped", "/fault/dropped"
+
+
+class Quorum:
+    """What the present members decide for the rollup of a node."""
+
+    def __init__(self, cluster, url):
+        self.cluster, self.url = cluster, url
+        self.address = json.loads(bridge.ask(url + "/global/smart_rollup_address")[1])
+        self.file = "--committee", cluster.directory / "operator.json", cluster.directory / "proposal.json"
+
+    def dsn(self, *words, code=0):
+        done = self.cluster.run(self.cluster.tool("dsn"), *words, code=code)
+        return (done.stdout + done.stderr).strip()
+
+    def decide(self, what, proposing, signing=()):
+        said = self.dsn(what, "propose", "--rollup", self.address, "--until", 1000000, "--output", self.file[-1], *proposing)
+        for n in self.cluster.running():
+            self.dsn(what, "sign", "--key", self.cluster.home(n) / "key", *signing, *self.file)
+        return said
+
+    def choose_kernel(self, kernel):
+        """Flags of the handover that names it."""
+        flags = "--kernel", kernel
+        return "--rollup", self.address, "--kernel", self.decide("upgrade", flags, flags).split()[-1]
+
+    def upgrade(self, word, *flags, code=0):
+        return self.dsn("upgrade", word, "--rollup-node-url", self.url, *flags, code=code)
+
+
+class World(Rollup):
+    def __init__(self, cluster):
+        super().__init__(cluster)
+        home, self.sequencer = cluster.directory / "first", None
+        home.mkdir()
+        self.home, self.kernel = home, home / "next.wasm"
+        built = cluster.build / "rollup-kernel/kernel.wasm"
+        self.kernel.write_bytes(built.read_bytes().replace(OLD_PATH.encode(), NEW_PATH.encode()))
+        self.url, self.feeder = (f"http://127.0.0.1:{cluster.rollup_port + more}" for more in (0, 2))
+        self.follows = "--committee", cluster.committee, "--rollup-node-url", self.url, "--primary-node-url", cluster.url(1, EXPORT)
+        cluster.run(cluster.tool("dsn"), "pack-kernel", "--committee", cluster.committee, "--notice", 3, *FLAGS["dal"], "--output",
+                    home / "kernel.wasm", "--kernel", built)
+        cluster.spawn([cluster.build / "rollup-kernel/dsn-rollup", "--kernel", home / "kernel.wasm", "--data-dir", home / "rollup", *BLOCKS,
+                       "--preimages", home / "pages", "--preimages-endpoint", self.feeder, "--rpc-port", cluster.rollup_port], "rollup")
+        until(lambda: self.value("/index"), 60, "the rollup runs")
+        self.quorum = Quorum(cluster, self.url)
+
+    def start_sequencer(self, *flags):
+        cluster = self.cluster
+        if self.sequencer:
+            self.sequencer.kill()
+        self.sequencer = cluster.spawn(
+            [cluster.build / "sequencer/dsn-sequencer", *self.follows, "--worker-node-url", cluster.url(1, TRANSACTIONS), "--rpc-port",
+             cluster.sequencer_port, *flags], "sequencer")
+
+    def is_in_epoch(self, what):
+        epoch = f"{self.cluster.epoch:016x}"
+        until(lambda: self.value("/epoch") == self.optimistic("/epoch") == epoch, 90,
+              lambda: f"{what}: both states follow: {self.status()} {self.sequencer.tail()}")
+        self.goes_on(what)
+        info = self.post(self.cluster.sequencer_port, "/", {"jsonrpc": "2.0", "id": 1, "method": "sequencer_info"})["result"]
+        check(info["epoch"] == self.cluster.epoch, f"{what}: {info}")
+        check(self.status()["divergences_total"] == 0, f"{what}: {self.sequencer.tail()}")
+
+
+def by_slots(world):
+    world.start_sequencer()
+    world.is_in_epoch("the first committee")
+    world.cluster.change(remove=[2])
+    world.is_in_epoch("a handover by slots")
+
+
+def by_reveals(world):
+    cluster, quorum = world.cluster, world.quorum
+    cluster.spawn([cluster.build / "sequencer/dsn-feeder", *world.follows, "--pages-dir", world.home / "pages", "--data-dir",
+                   world.home / "feeder", "--rpc-port", cluster.rollup_port + 2], "feeder")
+    quorum.decide("settings", (*FLAGS["reveal"], "--notice", 3))
+    world.post(cluster.rollup_port, "/local/batcher/injection", [quorum.dsn("settings", "message", *quorum.file)])
+    until(lambda: (world.value("/settings") or "")[:2] == "01", 60, "the second committee changes the settings")
+    world.start_sequencer("--publisher-url", world.feeder, "--next-kernel", world.kernel, "--data-dir", world.home / "rollup")
+    world.is_in_epoch("a sequencer that begins in the second epoch")
+    cluster.change()
+    world.is_in_epoch("a handover by reveals")
+
+
+def another_kernel(world):
+    quorum = world.quorum
+    named = quorum.choose_kernel(world.kernel)
+    check("no kernel is announced" in quorum.upgrade("status", code=2), "nothing was posted yet")
+    for file, line in (world.home / "kernel.wasm", "names another one"), (world.cluster.committee, "expected WebAssembly"):
+        check(line in quorum.upgrade("post", "--kernel", file, *quorum.file, code=2), f"{file} is refused")
+    quorum.upgrade("post", "--kernel", world.kernel, *quorum.file)
+    status = [world.cluster.tool("dsn"), "upgrade", "status", "--rollup-node-url", world.url, "--output", world.home / "seen.wasm"]
+    until(lambda: world.cluster.spawn(status, "status").wait(60) == 0, 60, "it is ripe and complete")
+    check((world.home / "seen.wasm").read_bytes() == world.kernel.read_bytes(), "anybody can read it")
+    check(not world.value(NEW_PATH), "it runs before a handover names it")
+    world.cluster.change(*named)
+    world.is_in_epoch("another kernel")
+    until(lambda: world.value(NEW_PATH) and world.optimistic(NEW_PATH), 60, "it runs on both sides")
+
+    world.start_sequencer("--publisher-url", world.feeder)
+    until(lambda: "--next-kernel" in world.sequencer.log.read_text(), 60, "a sequencer without the file says so")
+    world.goes_on("and posts all the same")
+    check(world.status()["divergences_total"] == 0, world.sequencer.tail())
+
+
+def named_too_early(cluster, args):
+    world = bridge.World(cluster, args, timeout=1, packing=("--notice", 1))
+    rollup = world.rollup
+    rollup.start(*BLOCKS)
+    world.start_sequencer()
+    quorum = Quorum(cluster, rollup.url)
+    cluster.change(*quorum.choose_kernel(rollup.kernel), remove=[3])
+    last = cluster.submit([1], "behind", "--count", 1).finish()[0].index
+    until(lambda: rollup.number("/accepted") == last - 1 and rollup.number("/index") == last - 2, 90,
+          lambda: f"it catches up to the handover: {world.status()}")
+    rollup.dsn("deposit", "1", rollup.withdrawal(1_000_000))
+    world.agree("a user leaves while the handover waits", 1)
+    check(rollup.number("/epoch") == cluster.epoch - 1, "it did not wait")
+    quorum.upgrade("post", "--kernel", rollup.kernel, "--epoch", cluster.epoch - 1, *quorum.file)
+    until(lambda: rollup.number("/index") == last, 90, lambda: f"it goes on after the notice: {world.status()}")
+    world.agree("announced at last", 1)
+
+
+def test(args, directory, clusters):
+    cluster = LivingCluster(directory, args.build, count=5)
+    clusters.append(cluster)
+    cluster.make_committee()
+    cluster.start_all("--init")
+    world = World(cluster)
+    listener = cluster.verify(1, flags=["--certified"])
+    load = cluster.submit([1], "load", "--interval", "100ms", "--window", "1")
+    for part in by_slots, by_reveals, another_kernel:
+        part(world)
+    items = all_applied(world, listener, load.stop()[-1].index)
+    check_dense(items)
+    check_history(world, items)
+    check(world.value("/fault/faulty") == "00000000", "a handover counts as faulty")
+    step("the second rollup")
+    named_too_early(cluster, args)
+
+
+if __name__ == "__main__":
+    main(__doc__, test)
