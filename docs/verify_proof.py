@@ -4,11 +4,14 @@
 
 Anybody may hand you the proof. The committee's file must come from somebody you trust. Each step rests on those before:
 
-    committee     the members' keys, and how much stake each has
+    committee     the first members' keys, and how much stake each has
+    handovers     the last header of each epoch, with its certificate, names the next committee
     certificate   members with a quorum of the stake signed the digest of the last header
     headers       each one names the digest of the one before, so they signed the first one, too
     manifest      the first header names the root of a tree of pages: the digests of the pre-block's batches
     batch         each digest is the root of a tree of pages: the batch's transactions, one after the other
+
+Handovers in committee.json.handovers, if that is there, count too: a committee proves nothing behind its known end.
 
 Formats: protocol.md, sections 2 to 6. Exit code 0: one line says what is proven; 1: what does not hold; 2: wrong usage.
 """
@@ -20,7 +23,7 @@ import pathlib
 import sys
 import time
 from binascii import unhexlify
-from typing import Any, Dict, Iterator, NamedTuple, Tuple
+from typing import Any, Dict, Iterator, List, NamedTuple, Tuple
 
 
 class ProofError(ValueError):
@@ -122,20 +125,81 @@ def content(pages: Dict[bytes, bytes], root: bytes) -> Iterator[int]:
             yield from content(pages, page[at : at + 32])
 
 
-def take(stream: Iterator[int], count: int) -> bytes:
+def take(stream: Iterator[int], count: int, lack: str = "the pre-block has nothing at this batch and offset") -> bytes:
     taken = bytes(itertools.islice(stream, count))
-    need(len(taken) == count, "the pre-block has nothing at this batch and offset")
+    need(len(taken) == count, lack)
     return taken
 
 
-def take_transaction(stream: Iterator[int]) -> bytes:
-    """0a | length, seven bits in a byte, the lowest first, the highest bit set in all but the last | bytes."""
-    need(take(stream, 1) == b"\x0a", "the batch has no transaction at this offset")
+def take_vector(stream: Iterator[int], *lack: str) -> bytes:
+    """length, seven bits in a byte, the lowest first, the highest bit set in all but the last | bytes."""
     length, shift, byte = 0, 0, 128
     while byte >= 128:
-        byte = take(stream, 1)[0]
+        need(shift < 28, "a length is too long")
+        byte = take(stream, 1, *lack)[0]
         length, shift = length | (byte & 127) << shift, shift + 7
-    return take(stream, length)
+    return take(stream, length, *lack)
+
+
+def take_transaction(stream: Iterator[int]) -> bytes:
+    need(take(stream, 1) == b"\x0a", "the batch has no transaction at this offset")
+    return take_vector(stream)
+
+
+# ---- whose turn was it? ----------------------------------------------------------------------------------------------
+# A header: version | epoch 1..9 | index 9..17 | previous 17..49 | .. | time 89..97 | payload 97..129 | batches 129..133 | ..
+
+
+def root_of(body: bytes) -> bytes:
+    """Of the tree of pages over at most 121 times 4000 bytes."""
+
+    def page(kind: int, data: bytes) -> bytes:
+        return digest_of(bytes([kind]) + len(data).to_bytes(4, "big") + data)
+
+    leaves = [page(0, body[at : at + 4000]) for at in range(0, len(body), 4000)]
+    return leaves[0] if len(leaves) == 1 else page(1, b"".join(b"\0" + leaf for leaf in leaves))
+
+
+def committee_of(body: bytes) -> Dict[str, Any]:
+    """.. | digest of the file 52..84 | network 84..116 | epoch 116..124 | count | (key 32 | network key 32 | stake 4)..."""
+    members = [{"name": f"member {i + 1}", "key": body[at : at + 32].hex(), "stake": number(body[at + 64 : at + 68])}
+               for i, at in enumerate(range(125, len(body), 68))]  # fmt: skip
+    return {"network": body[84:116].hex(), "epoch": number(body[116:124]), "authorities": members}
+
+
+class Lineage:
+    """The committees from the trusted one on, and the header that ended each but the last."""
+
+    def __init__(self, first: Dict[str, Any]):
+        self.committees = [first]
+        self.ends: List[bytes] = []
+
+    def signers(self, header: bytes) -> Dict[str, Any]:
+        at, index = number(header[1:9]) - self.committees[0]["epoch"], number(header[9:17])
+        need(0 <= at < len(self.committees), "headers: of another epoch than the committee and its handovers")
+        if at > 0:
+            behind = index - number(self.ends[at - 1][9:17])
+            need(behind > 1 or behind == 1 and header[17:49] == digest_of(self.ends[at - 1]), "headers: before their epoch began")
+        if at < len(self.ends):
+            need(index < number(self.ends[at][9:17]) or header == self.ends[at], "headers: behind the end of their epoch")
+        return self.committees[at]
+
+    def add(self, handovers: bytes) -> None:
+        """(header | certificate | length | body | length | file)..."""
+        stream, cut = iter(handovers), "handovers: one is cut"
+        for version in stream:
+            header, count = bytes([version]) + take(stream, 152, cut), take(stream, 1, cut)
+            certificate = count + take(stream, 1 + 65 * count[0], cut)
+            body, file = take_vector(stream, cut), take_vector(stream, cut)
+            need(header[97:133] == root_of(body) + bytes(4) and body[52:84] == digest_of(file), "handovers: one is none")
+            if header in self.ends or number(header[1:9]) < self.committees[0]["epoch"]:
+                continue
+            old, new = self.signers(header), committee_of(body)
+            need(old is self.committees[-1], "handovers: two ends of one epoch")
+            need((new["network"], new["epoch"]) == (old["network"].lower(), old["epoch"] + 1), "handovers: one does not follow")
+            check_certificate(certificate, digest_of(header), old)
+            self.committees.append(new)
+            self.ends.append(header)
 
 
 class Proven(NamedTuple):
@@ -147,24 +211,28 @@ class Proven(NamedTuple):
     timestamp: int  # of the pre-block, ms since 1970
 
 
-def verify_proof(proof: Dict[str, Any], committee: Dict[str, Any]) -> Proven:
-    """`proof` as an observer gives it, `committee` as in committee.json. A ProofError says what does not hold."""
+def verify_proof(proof: Dict[str, Any], committee: Dict[str, Any], known: bytes = b"") -> Proven:
+    """`proof` as an observer gives it, `committee` as in the first committee.json, `known` as in
+    committee.json.handovers. A ProofError says what does not hold."""
     try:
         batch, offset, transaction = proof["batch"], proof["offset"], unhexlify(proof["transaction"])
         headers, certificate = [unhexlify(header) for header in proof["headers"]], unhexlify(proof["certificate"])
         pages = {digest_of(page): page for page in map(unhexlify, proof["pages"])}
+        handovers = unhexlify(proof.get("handovers", ""))
     except (KeyError, TypeError, ValueError) as error:
         raise ProofError(f"not a proof: {error!r}") from error
     need(type(batch) is type(offset) is int and min(batch, offset) >= 0, "batch, offset: expected numbers from 0")
     need(len(headers) > 0 and all(len(header) == 153 for header in headers), "headers: expected 153 bytes each")
 
-    # A header: version | epoch 1..9 | index 9..17 | previous 17..49 | .. | time 89..97 | manifest 97..129 | ..
     for before, header in zip(headers, headers[1:]):
         follows = header[17:49] == digest_of(before) and number(header[9:17]) == number(before[9:17]) + 1
         need(follows, f"headers: pre-block {number(header[9:17])} does not follow {number(before[9:17])}")
-    need(number(headers[-1][1:9]) == committee["epoch"], "headers: of another epoch than the committee")
-    check_certificate(certificate, digest_of(headers[-1]), committee)
+    lineage = Lineage(committee)
+    lineage.add(known)
+    lineage.add(handovers)
+    check_certificate(certificate, digest_of(headers[-1]), lineage.signers(headers[-1]))
 
+    need(number(headers[0][129:133]) > 0, "headers: the first has no batches")  # a handover's payload is no manifest
     manifest = content(pages, headers[0][97:129])
     transactions = content(pages, [take(manifest, 32) for _ in range(batch + 1)][batch])
     found = [take_transaction(transactions) for _ in range(offset + 1)][offset]
@@ -180,11 +248,13 @@ def main() -> int:
     arguments = parser.parse_args()
     try:
         committee = json.loads(pathlib.Path(arguments.committee).read_bytes())
+        beside = pathlib.Path(arguments.committee + ".handovers")
+        known = beside.read_bytes() if beside.exists() else b""
         proof = sys.stdin.buffer.read() if arguments.proof == "-" else pathlib.Path(arguments.proof).read_bytes()
     except (OSError, ValueError) as error:
         parser.error(str(error))
     try:
-        _, name, index, batch, offset, timestamp = verify_proof(json.loads(proof), committee)
+        _, name, index, batch, offset, timestamp = verify_proof(json.loads(proof), committee, known)
     except (ValueError, RecursionError) as error:  # of JSON, too
         print(f"not proven: {error}", file=sys.stderr)
         return 1

@@ -15,7 +15,7 @@ export class Network {
   proof(hash: string, options?: { waitMs?: number }): Promise<Proof>;
 
   /** That a transaction was ordered, without trust in any observer. */
-  verify(hash: string, committee: Committee, options?: { waitMs?: number }): Promise<Proven>;
+  verify(hash: string, committee: Committee, options?: { waitMs?: number; known?: Uint8Array }): Promise<Proven>;
 
   /** Every pre-block behind the one with index `after` (0: all), each once, and then the new ones as they come; it does not end
    * by itself. While observers fail it goes on with others: an error when all did for `patienceMs`. */
@@ -62,8 +62,9 @@ export interface PreBlock {
   transactions: Uint8Array[];
 }
 
-/** As in committee.json. */
+/** As in the first committee.json. */
 export interface Committee {
+  network: string;
   epoch: number;
   authorities: { name: string; key: string; stake: number }[];
 }
@@ -76,6 +77,7 @@ export interface Proof {
   headers: string[];
   certificate: string;
   pages: string[];
+  handovers?: string;
 }
 
 export interface Proven {
@@ -88,8 +90,9 @@ export interface Proven {
   timestamp: number;
 }
 
-/** Throws a `ProofError` that says what does not hold. */
-export function verifyProof(proof: Proof, committee: Committee): Proven;
+/** Throws a `ProofError` that says what does not hold. `known`: committee.json.handovers; a committee proves nothing behind
+ * its known end. */
+export function verifyProof(proof: Proof, committee: Committee, known?: Uint8Array): Proven;
 
 export class ProofError extends Error {}
 

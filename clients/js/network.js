@@ -41,7 +41,7 @@ export class Network {
   }
 
   async verify(hash, committee, options) {
-    const proven = verifyProof(await this.proof(hash, options), committee);
+    const proven = verifyProof(await this.proof(hash, options), committee, options?.known);
     if (proven.hash !== hash.toLowerCase()) throw new ProofError(`a proof of ${proven.hash}, expected one of ${hash}`);
     return proven;
   }

@@ -71,17 +71,17 @@ function checkCertificate(data, digest, { authorities }) {
 // ---- what did they sign? ------------------------------------------------------------------------
 
 /** The bytes below a tree's root, from their beginning. */
-class Content {
-  constructor(pages, root) {
-    this.pieces = this.walk(pages, root);
-    this.piece = new Uint8Array();
-  }
+function* walk(pages, root) {
+  const page = pages.get(bytesToHex(root));
+  need(page, `pages: ${bytesToHex(root)} is missing`);
+  if (page[0] === 0) yield page.slice(5);
+  else for (let at = 6; at < page.length; at += 33) yield* walk(pages, page.slice(at, at + 32));
+}
 
-  *walk(pages, root) {
-    const page = pages.get(bytesToHex(root));
-    need(page, `pages: ${bytesToHex(root)} is missing`);
-    if (page[0] === 0) yield page.slice(5);
-    else for (let at = 6; at < page.length; at += 33) yield* this.walk(pages, page.slice(at, at + 32));
+/** Reads what comes in pieces. */
+class Content {
+  constructor(pieces, lack = "the pre-block has nothing at this batch and offset") {
+    Object.assign(this, { pieces, lack, piece: new Uint8Array() });
   }
 
   take(count) {
@@ -89,7 +89,7 @@ class Content {
     for (let missing = count; missing > 0; missing -= taken.at(-1).length) {
       if (this.piece.length === 0) {
         const { value, done } = this.pieces.next();
-        need(!done, "the pre-block has nothing at this batch and offset");
+        need(!done, this.lack);
         this.piece = value;
       }
       taken.push(this.piece.subarray(0, missing));
@@ -100,14 +100,82 @@ class Content {
 
   takeTransaction() {
     need(this.take(1)[0] === 0x0a, "the batch has no transaction at this offset");
+    return this.takeVector();
+  }
+
+  takeVector() {
     let length = 0;
     for (let shift = 0, byte = 128; byte >= 128; shift += 7) {
+      need(shift < 28, "a length is too long");
       [byte] = this.take(1);
       length += (byte & 127) * 2 ** shift;
     }
     return this.take(length);
   }
 }
+
+// ---- whose turn was it? -------------------------------------------------------------------------
+
+const indexOf = (header) => number(header.slice(9, 17));
+const epochOf = (header) => Number(number(header.slice(1, 9)));
+const hasBatches = (header) => number(header.slice(129, 133)) > 0n;
+const split = (data, size) => Array.from({ length: Math.ceil(data.length / size) }, (_, i) => data.slice(i * size, (i + 1) * size));
+
+function rootOf(body) {
+  const page = (kind, data) => digestOf(concatBytes(Uint8Array.of(kind, 0, 0, data.length >> 8, data.length), data));
+  const leaves = split(body, 4000).map((data) => page(0, data));
+  return leaves.length === 1 ? leaves[0] : page(1, Uint8Array.from(leaves.flatMap((leaf) => [0, ...leaf])));
+}
+
+const committeeOf = (body) => ({
+  network: bytesToHex(body.slice(84, 116)),
+  epoch: Number(number(body.slice(116, 124))),
+  authorities: split(body.slice(125), 68).map((member, i) =>
+    ({ name: `member ${i + 1}`, key: bytesToHex(member.slice(0, 32)), stake: Number(number(member.slice(64))) })),
+});
+
+/** The committees from the trusted one on, and the header that ended each but the last. */
+class Lineage {
+  constructor(first) {
+    this.committees = [first];
+    this.ends = [];
+  }
+
+  signers(header) {
+    const at = epochOf(header) - this.committees[0].epoch;
+    const [begin, end] = [this.ends[at - 1], this.ends[at]];
+    need(this.committees[at], "headers: of another epoch than the committee and its handovers");
+    if (begin) {
+      const behind = indexOf(header) - indexOf(begin);
+      need(behind > 1n || (behind === 1n && isEqual(header.slice(17, 49), digestOf(begin))), "headers: before their epoch began");
+    }
+    if (end) need(indexOf(header) < indexOf(end) || isEqual(header, end), "headers: behind the end of their epoch");
+    return this.committees[at];
+  }
+
+  add(handovers) {
+    const stream = new Content([handovers].values(), "handovers: one is cut");
+    for (let left = handovers.length; left > 0; left = stream.piece.length) {
+      const [header, count] = [stream.take(HEADER_BYTES), stream.take(1)];
+      this.addOne(header, concatBytes(count, stream.take(1 + 65 * count[0])), stream.takeVector(), stream.takeVector());
+    }
+  }
+
+  addOne(header, certificate, body, file) {
+    need(!hasBatches(header) && isEqual(header.slice(97, 129), rootOf(body)) && isEqual(body.slice(52, 84), digestOf(file)),
+      "handovers: one is none");
+    if (this.ends.some((end) => isEqual(end, header)) || epochOf(header) < this.committees[0].epoch) return;
+    const old = this.signers(header);
+    need(old === this.committees.at(-1), "handovers: two ends of one epoch");
+    checkCertificate(certificate, digestOf(header), old);
+    const next = committeeOf(body);
+    need(next.network === old.network.toLowerCase() && next.epoch === old.epoch + 1, "handovers: one does not follow");
+    this.committees.push(next);
+    this.ends.push(header);
+  }
+}
+
+// ---- the proof ----------------------------------------------------------------------------------
 
 const isIndex = (value) => Number.isSafeInteger(value) && value >= 0;
 
@@ -119,6 +187,7 @@ function read(proof) {
       transaction: hexToBytes(proof.transaction),
       headers: proof.headers.map(hexToBytes),
       certificate: hexToBytes(proof.certificate),
+      handovers: hexToBytes(proof.handovers ?? ""),
       pages: new Map(pages.map((page) => [bytesToHex(digestOf(page)), page])),
     };
   } catch (error) {
@@ -126,27 +195,29 @@ function read(proof) {
   }
 }
 
-function checkHeaders(headers, epoch) {
+function checkHeaders(headers) {
   need(headers.length > 0 && headers.every((header) => header.length === HEADER_BYTES), "headers: expected 153 bytes each");
-  const indexOf = (header) => number(header.slice(9, 17));
   headers.slice(1).forEach((header, i) => {
     const before = headers[i];
     need(isEqual(header.slice(17, 49), digestOf(before)) && indexOf(header) === indexOf(before) + 1n,
       `headers: pre-block ${indexOf(header)} does not follow ${indexOf(before)}`);
   });
-  need(number(headers.at(-1).slice(1, 9)) === BigInt(epoch), "headers: of another epoch than the committee");
+  need(hasBatches(headers[0]), "headers: the first has no batches");
 }
 
-export function verifyProof(proof, committee) {
-  const { transaction, headers, certificate, pages } = read(proof);
+export function verifyProof(proof, committee, known = new Uint8Array()) {
+  const { transaction, headers, certificate, handovers, pages } = read(proof);
   const { batch, offset } = proof;
   need(isIndex(batch) && isIndex(offset), "batch, offset: expected numbers from 0");
-  checkHeaders(headers, committee.epoch);
-  checkCertificate(certificate, digestOf(headers.at(-1)), committee);
+  checkHeaders(headers);
+  const lineage = new Lineage(committee);
+  lineage.add(known);
+  lineage.add(handovers);
+  checkCertificate(certificate, digestOf(headers.at(-1)), lineage.signers(headers.at(-1)));
 
-  const manifest = new Content(pages, headers[0].slice(97, 129));
+  const manifest = new Content(walk(pages, headers[0].slice(97, 129)));
   for (let i = 0; i < batch; i++) manifest.take(32);
-  const transactions = new Content(pages, manifest.take(32));
+  const transactions = new Content(walk(pages, manifest.take(32)));
   for (let i = 0; i < offset; i++) transactions.takeTransaction();
   need(isEqual(transactions.takeTransaction(), transaction), "another transaction is at this batch and offset");
   return {

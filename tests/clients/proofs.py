@@ -24,9 +24,9 @@ def entry(transaction):
 class Network:
     """Members with these stakes, and the pre-blocks that they would certify."""
 
-    def __init__(self, *stakes):
-        self.seeds = [bytes([1 + i]) * 32 for i in range(len(stakes))]
-        self.committee = {"network": bytes(range(32)).hex(), "epoch": 0, "authorities": [
+    def __init__(self, *stakes, epoch=0):
+        self.seeds = [bytes([1 + i, epoch]) * 16 for i in range(len(stakes))]
+        self.committee = {"network": bytes(range(32)).hex(), "epoch": epoch, "authorities": [
             {"name": f"node-{i + 1}", "key": formats.public_key(seed).hex(), "stake": stake}
             for i, (seed, stake) in enumerate(zip(self.seeds, stakes))]}
 
@@ -34,7 +34,19 @@ class Network:
         signatures = [sign(self.seeds[i], scope, formats.digest(header)) for i in signers]
         return formats.vec([bytes([i]) for i in signers]) + formats.vec(signatures)
 
-    def prove(self, batches, batch, offset, signers, later=0, **options):
+    def header(self, index, previous, payload, batches):
+        return (b"\1" + formats.uint(self.committee["epoch"], 8) + formats.uint(index, 8) + previous + bytes(32)
+                + formats.uint(index + 2, 8) + formats.uint(1700000000000 + index, 8) + payload + formats.uint(batches, 24))
+
+    def hand_over(self, heirs, index, signers=(0, 1, 2), batches=0):
+        """As hex."""
+        file, to = b"{}", heirs.committee
+        members = [2 * bytes.fromhex(member["key"]) + formats.uint(member["stake"], 4) for member in to["authorities"]]
+        body = bytes(52) + formats.digest(file) + bytes.fromhex(to["network"]) + formats.uint(to["epoch"], 8) + formats.vec(members)
+        header = self.header(index, bytes(32), formats.page_tree(body)[1], batches)
+        return (header + self.certify(header, signers) + b"".join(formats.uleb(len(part)) + part for part in (body, file))).hex()
+
+    def prove(self, batches, batch, offset, signers, later=0, is_handover=False, **options):
         """That the transaction is there, in a pre-block whose certificate is that of the one `later` behind it."""
         contents = [b"".join(map(entry, transactions)) + b"\x75" + formats.uint(0, 4) + b"\x79" + formats.uint(i + 1, 8)
                     for i, transactions in enumerate(batches)]
@@ -42,8 +54,7 @@ class Network:
         manifest = formats.page_tree(b"".join(root for _, root in trees))
         headers, previous = [], bytes(32)
         for i in range(later + 1):
-            headers.append(b"\1" + formats.uint(0, 8) + formats.uint(7 + i, 8) + previous + bytes(32) + formats.uint(9 + i, 8)
-                           + formats.uint(1700000000000 + i, 8) + (manifest[1] if i == 0 else bytes(32)) + bytes(24))
+            headers.append(self.header(7 + i, previous, manifest[1] if i == 0 else bytes(32), 0 if is_handover else len(batches)))
             previous = formats.digest(headers[-1])
         end = sum(len(entry(transaction)) for transaction in batches[batch][: offset + 1])
         pages = needed(manifest[0], 32 * (batch + 1)) + needed(trees[batch][0], end)

@@ -46,6 +46,32 @@ def cases():
         yield sign.__name__, network.prove(few, 0, 0, [0, 1, 2], sign=sign), network.committee, False
 
 
+def epochs():
+    """Proofs are of pre-block 7. The third committee takes two pages. "known" of a committee: the verifier's own handovers."""
+    first, second, third = proofs.Network(1, 1, 1, 1), proofs.Network(1, 1, 1, epoch=1), proofs.Network(200, *[1] * 60, epoch=2)
+    foreign = proofs.Network(1, 1, 1, epoch=1)
+    foreign.committee["network"] = "00" * 32
+    one, two = first.hand_over(second, 2), second.hand_over(third, 4)
+    old, middle, new = (network.prove([[b"hello"]], 0, 0, [0, 1, 2]) for network in (first, second, third))
+    for name, proof, handovers, known, holds in (
+            ("two handovers", new, one + two, "", True), ("one of them known", new, one + two, one, True),
+            ("before the known end", old, "", first.hand_over(second, 8), True),
+            ("no handover", new, "", "", False), ("the first left out", new, two, "", False),
+            ("behind the end", old, one, "", False), ("behind the known end", middle, one, one + two, False),
+            ("beside the known end", old, "", first.hand_over(second, 7), False),
+            ("before the beginning", middle, first.hand_over(second, 7), "", False),
+            ("not chained to the beginning", middle, first.hand_over(second, 6), "", False),
+            ("another end than the known", old, first.hand_over(second, 8), first.hand_over(second, 9), False),
+            ("an epoch skipped", old, first.hand_over(third, 8), "", False),
+            ("to another network", middle, first.hand_over(foreign, 2), "", False),
+            ("handed over by too few", middle, first.hand_over(second, 2, signers=[0, 1]), "", False),
+            ("a manifest for a change", middle, first.hand_over(second, 2, batches=1), "", False),
+            ("a change for a manifest", first.prove([[b"hello"]], 0, 0, [0, 1, 2], is_handover=True), "", "", False),
+            ("a handover is cut", middle, one[:-2], "", False),
+            *((f"handover: byte {at}", middle, proofs.flipped(one, at), "", False) for at in range(-1, len(one) // 2, 11))):
+        yield name, dict(proof, handovers=handovers), dict(first.committee, known=known), holds
+
+
 def example():
     """The pre-block of the protocol's page: made by the programs' own code."""
     page = formats.examples(ROOT / "docs/protocol.md")
@@ -60,7 +86,7 @@ def example():
 
 def by_python(proof, committee):
     try:
-        proven = verifier.verify_proof(proof, committee)
+        proven = verifier.verify_proof(proof, committee, bytes.fromhex(committee.get("known", "")))
         return f"ok {proven.hash} {proven.preblock}"
     except verifier.ProofError as error:
         return f"no {error}"
@@ -108,7 +134,7 @@ def check_signatures():
 
 def main():
     check_signatures()
-    asked = [example(), *cases()]
+    asked = [example(), *cases(), *epochs()]
     answers = {"python": [by_python(proof, committee) for _, proof, committee, _ in asked]}
     package = javascript(sys.argv[1])
     if package:

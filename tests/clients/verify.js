@@ -10,7 +10,7 @@ const { verifyProof, ProofError } = await import(pathToFileURL(`${process.argv[2
 for await (const line of createInterface({ input: process.stdin })) {
   const { proof, committee } = JSON.parse(line);
   try {
-    const { hash, preblock } = verifyProof(proof, committee);
+    const { hash, preblock } = verifyProof(proof, committee, Buffer.from(committee.known ?? "", "hex"));
     console.log(`ok ${hash} ${preblock}`);
   } catch (error) {
     if (!(error instanceof ProofError)) throw error;

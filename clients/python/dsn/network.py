@@ -80,9 +80,9 @@ class Network:
         """To hand on, or to keep: what verify_proof() checks."""
         return self.ask(f"/v1/transactions/{name}/proof", dict, wait)
 
-    def verify(self, name: str, committee: Dict[str, Any], wait: float = 0.0) -> Proven:
-        """That it was ordered, without trust in any observer. `committee` is the object in committee.json."""
-        proven = verify_proof(self.proof(name, wait), committee)
+    def verify(self, name: str, committee: Dict[str, Any], wait: float = 0.0, known: bytes = b"") -> Proven:
+        """That it was ordered, without trust in any observer. `committee` and `known` as for verify_proof()."""
+        proven = verify_proof(self.proof(name, wait), committee, known)
         if proven.hash != name.lower():
             raise ProofError(f"a proof of {proven.hash}, expected one of {name}")
         return proven
