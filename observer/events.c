@@ -31,6 +31,7 @@ struct events {
     struct buffer *newest; /* the text of `newest_index`, for all who live in the present */
     uint64_t newest_index;
     uint64_t news_first, news_end; /* numbers of the news kept */
+    uint64_t news_epoch;
     struct news {
         struct buffer *text;
         uint64_t round;
@@ -251,8 +252,11 @@ void events_tip(struct events *events, uint64_t last)
     }
 }
 
-void events_news(struct events *events, json_t *data, uint64_t round)
+void events_news(struct events *events, json_t *data, uint64_t epoch, uint64_t round)
 {
+    while (epoch != events->news_epoch && events->news_first < events->news_end)
+        forget_news(events);
+    events->news_epoch = epoch;
     if (events->news_end - events->news_first == EVENTS_NEWS_MAX) forget_news(events);
     *news_at(events, events->news_end++) = (struct news){make_text("dag", 0, data), round};
     while (news_at(events, events->news_first)->round < u64_minus(round, EVENTS_NEWS_ROUNDS))

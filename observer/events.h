@@ -59,8 +59,8 @@ void events_listen_to(struct events *events,
 /* There are pre-blocks up to `last`. */
 void events_tip(struct events *events, uint64_t last);
 
-/* News of the DAG (an object, taken over) up to `round`, under the name "dag". */
-void events_news(struct events *events, json_t *data, uint64_t round);
+/* News of the DAG (an object, taken over) up to `round`, under the name "dag". Those of another epoch are forgotten. */
+void events_news(struct events *events, json_t *data, uint64_t epoch, uint64_t round);
 bool events_are_news_wanted(const struct events *events);
 
 /* Each second: `data` (an object, taken over) under the name "second". */

@@ -42,6 +42,7 @@ struct graph {
     struct http_call *call; /* NULL: none under way */
     bool is_watched;
     uint32_t member; /* who is asked */
+    uint64_t epoch;  /* of all below */
     uint64_t from;   /* from which round on; 0: not begun */
     uint64_t anchor; /* the last one told of */
     struct told told[TOLD_ROUNDS];
@@ -162,14 +163,14 @@ static bool tell(struct graph *graph, const json_t *answer)
     const bool is_full = top + 1 >= graph->from + ANSWER_ROUNDS;
 
     clock_gettime(CLOCK_REALTIME, &now);
-    json_t *news = json_pack("{s:I, s:o, s:o}", "learnt",
+    json_t *news = json_pack("{s:I, s:I, s:o, s:o}", "epoch", (json_int_t)graph->epoch, "learnt",
                              (json_int_t)now.tv_sec * 1000 + (json_int_t)now.tv_nsec / 1000000,
                              "vertices", vertices, "anchors", anchors);
     /* Up to the last anchor all is decided; a member whose anchors stand still does not hold us. */
     graph->from = u64_max(graph->from, u64_max(u64_minus(graph->anchor, LATE_ROUNDS),
                                                u64_minus(top, ANSWER_ROUNDS - LATE_ROUNDS)));
     if (is_news)
-        graph->options.on_news(graph->options.context, news, top);
+        graph->options.on_news(graph->options.context, news, graph->epoch, top);
     else
         json_decref(news);
     return is_full;
@@ -203,7 +204,8 @@ static void on_answer(void *context, const struct http_response *response)
     graph->call = NULL;
     if (response->code == 200)
         json = json_loadb((const char *)response->body.data, response->body.len, 0, NULL);
-    if (json == NULL || is_from_the_future(graph, json_object_get(json, "vertices")) ||
+    if (json == NULL || number(json, "epoch") != graph->epoch ||
+        is_from_the_future(graph, json_object_get(json, "vertices")) ||
         is_from_the_future(graph, json_object_get(json, "anchors")))
         graph->member++; /* the next second another one is asked */
     else
@@ -225,12 +227,22 @@ static bool choose_member(struct graph *graph)
     return false;
 }
 
+/* Rounds begin anew with each. */
+static void follow_epoch(struct graph *graph)
+{
+    if (graph->epoch == graph->options.committee->committee.epoch) return;
+    graph->epoch = graph->options.committee->committee.epoch;
+    graph->from = graph->anchor = 0;
+    memset(graph->told, 0, sizeof graph->told);
+}
+
 static void ask(struct graph *graph)
 {
     const size_t count = graph->options.committee->committee.count;
     char path[40];
 
     if (!graph->is_watched || graph->call != NULL || !choose_member(graph)) return;
+    follow_epoch(graph);
     graph->from = u64_max(u64_max(graph->from, 1), u64_minus(present_round(graph), PAST_ROUNDS));
     snprintf(path, sizeof path, "/dag?from=%llu", (unsigned long long)graph->from);
     struct http_call_options options = {

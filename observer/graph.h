@@ -18,10 +18,10 @@ struct graph_options {
     const struct committee_file *committee; /* both outlive the graph */
     const struct watch *watch;              /* who can be asked */
 
-    /* {"learnt": ms, "vertices": [[round, author, created, parents, batches]], "anchors": [[round, [author
+    /* {"epoch", "learnt": ms, "vertices": [[round, author, created, parents, batches]], "anchors": [[round, [author
      * whose vertex was ordered for itself, in order], [author skipped]]]}, authors from 0, parents as a bit for each author;
      * with the highest round in it. The callee's. */
-    void (*on_news)(void *context, json_t *news, uint64_t round);
+    void (*on_news)(void *context, json_t *news, uint64_t epoch, uint64_t round);
     void *context;
 };
 

@@ -27,17 +27,18 @@ json_t *json_preblock(const struct preblock *preblock,
                       const struct digest *digest,
                       uint64_t learnt_ms)
 {
-    return json_pack("{s:o, s:o, s:o, s:o, s:o, s:o, s:i, s:i, s:o, s:o}", "index",
+    return json_pack("{s:o, s:o, s:o, s:o, s:o, s:o, s:i, s:i, s:o, s:o, s:o, s:b}", "index",
                      number(preblock->index), "digest", json_digest(digest), "timestamp",
                      number(preblock->timestamp), "learnt", number(learnt_ms), "round",
                      number(preblock->round), "leader", json_digest(&preblock->leader), "batches",
                      (int)preblock->batches, "transactions", (int)preblock->transactions, "bytes",
-                     number(preblock->bytes), "delayed", number(preblock->delayed));
+                     number(preblock->bytes), "delayed", number(preblock->delayed), "epoch",
+                     number(preblock->epoch), "handover", preblock_is_handover(preblock));
 }
 
 static json_t *members(const struct observer *observer)
 {
-    const struct committee_file *file = observer_parts(observer)->committee;
+    const struct committee_file *file = &observer_parts(observer)->network->newest;
     json_t *list = json_array();
 
     for (authority_t i = 0; i < file->committee.count; i++) {
@@ -65,7 +66,9 @@ static json_t *rollup(const struct observer *observer)
 
 json_t *json_status(const struct observer *observer, uint32_t seconds)
 {
-    const struct committee *committee = &observer_parts(observer)->committee->committee;
+    const struct network *network = observer_parts(observer)->network;
+    const struct committee *committee = &network->newest.committee;
+    const struct handover *begin = lineage_end(network->lineage, committee->epoch - 1);
     struct observer_status status;
     json_t *list = json_array();
 
@@ -77,10 +80,11 @@ json_t *json_status(const struct observer *observer, uint32_t seconds)
                             "preblocks", (int)second->preblocks, "bytes", number(second->bytes),
                             "p50_ms", (int)second->p50_ms, "p99_ms", (int)second->p99_ms));
     }
-    return json_pack("{s:{s:o, s:i, s:i}, s:{s:b, s:o, s:o, s:o}, s:o, s:o, s:o}", "network",
-                     "committee", json_digest(&committee->digest), "epoch", (int)committee->epoch,
-                     "quorum", (int)committee->quorum, "archive", "up", status.is_up, "first",
-                     number(status.first), "last", number(status.last), "bytes",
-                     number(status.bytes), "members", members(observer), "rollup", rollup(observer),
-                     "seconds", list);
+    return json_pack(
+        "{s:{s:o, s:i, s:o, s:i}, s:{s:b, s:o, s:o, s:o}, s:o, s:o, s:o}", "network", "committee",
+        json_digest(&network->first.committee.digest), "epoch", (int)committee->epoch, "handover",
+        begin != NULL ? number(begin->last.index) : json_null(), "quorum", (int)committee->quorum,
+        "archive", "up", status.is_up, "first", number(status.first), "last", number(status.last),
+        "bytes", number(status.bytes), "members", members(observer), "rollup", rollup(observer),
+        "seconds", list);
 }

@@ -8,7 +8,8 @@
 json_t *json_hex(const void *data, size_t len);
 json_t *json_digest(const struct digest *digest);
 
-/* {"index", "digest", "timestamp", "learnt", "leader": digest, "round", "batches", "transactions", "bytes"} */
+/* {"index", "digest", "timestamp", "learnt", "leader": digest, "round", "batches", "transactions", "bytes", "delayed", "epoch",
+ * "handover"} */
 json_t *json_preblock(const struct preblock *preblock,
                       const struct digest *digest,
                       uint64_t learnt_ms);

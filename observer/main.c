@@ -8,9 +8,6 @@
 #include "common/supervisor.h"
 #include "observer/web.h"
 
-/* Members that are followed, of the committee's file. */
-#define URLS_MAX 16u
-
 struct settings {
     char *committee;
     struct config_list primary_node_url;
@@ -91,9 +88,7 @@ static const struct config_program program_info = {
 struct program {
     struct settings settings;
     struct event_base *base;
-    struct committee_file committee;
-    struct config_list primaries; /* of the committee's file */
-    struct config_list workers;
+    struct network network;
     struct address sequencer;
     struct server_access access;
     bool members_tls;
@@ -108,39 +103,14 @@ struct program {
 
 /* ---- opening --------------------------------------------------------------------------------- */
 
-static void add_url(struct config_list *list, const struct address *address, bool tls)
-{
-    char text[ADDRESS_TEXT_BYTES_MAX], url[ADDRESS_TEXT_BYTES_MAX + 8];
-
-    if (list->count == URLS_MAX) return;
-    address_format(text, address);
-    snprintf(url, sizeof url, "%s://%s", tls ? "https" : "http", text);
-    list->items[list->count] = strdup(url);
-    CHECK(list->items[list->count] != NULL);
-    list->count++;
-}
-
-static void free_urls(struct config_list *list)
-{
-    while (list->count > 0)
-        free(list->items[--list->count]);
-}
-
 static enum status open_members(struct program *program, struct error_line *error)
 {
     const struct settings *settings = &program->settings;
-    const struct committee_file *file = &program->committee;
-
-    for (uint32_t i = 0; i < file->committee.count; i++) {
-        add_url(&program->primaries, &file->entries[i].exporter, program->members_tls);
-        add_url(&program->workers, &file->entries[i].transactions, program->members_tls);
-    }
     const struct members_options options = {
-        .primaries = settings->primary_node_url.count > 0 ? &settings->primary_node_url
-                                                          : &program->primaries,
-        .workers =
-            settings->worker_node_url.count > 0 ? &settings->worker_node_url : &program->workers,
-        .committee = &file->committee,
+        .primaries = &settings->primary_node_url,
+        .workers = &settings->worker_node_url,
+        .network = &program->network,
+        .tls = program->members_tls,
         .access = &program->client_access,
     };
     return members_open(&program->members, program->base, &options, error);
@@ -173,7 +143,7 @@ static enum status open_archive(struct program *program, struct error_line *erro
 {
     const struct settings *settings = &program->settings;
     const struct archive_options archive = {settings->data_dir, settings->keep_bytes,
-                                            settings->keep / 1000};
+                                            settings->keep / 1000, &program->network};
     const struct api_access access = {.tokens = program->access.set.tokens,
                                       .tls = program->access.set.tls};
 
@@ -204,8 +174,7 @@ static enum status open_program(struct program *program, struct error_line *erro
         return error_line_set(error, ERR_CONFIG, "--http-addr: too long");
     memcpy(address.host, settings->http_addr, strlen(settings->http_addr) + 1);
     const bool has_sequencer = settings->sequencer_url[0] != '\0';
-    if (committee_file_load(&program->committee, settings->committee, error) != OK)
-        return ERR_CONFIG;
+    if (network_load(&program->network, settings->committee, error) != OK) return ERR_CONFIG;
     uint64_t from;
     enum status status = read_from(&from, settings->from_id, error);
     if (status == OK && has_sequencer)
@@ -216,7 +185,7 @@ static enum status open_program(struct program *program, struct error_line *erro
     if (status == OK) status = open_archive(program, error);
     if (status != OK) return status;
     const struct observer_options options = {
-        .committee = &program->committee,
+        .network = &program->network,
         .members = program->members,
         .archive = program->archive,
         .relay = program->relay,
@@ -242,8 +211,7 @@ static void close_program(struct program *program)
     server_access_close(&program->access);
     client_access_clear(&program->client_access);
     client_access_clear(&program->sequencer_access);
-    free_urls(&program->primaries);
-    free_urls(&program->workers);
+    network_close(&program->network);
     event_base_free(program->base);
 }
 

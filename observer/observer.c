@@ -18,7 +18,8 @@ struct observer {
     struct watch *watch;
     struct members_stream *stream;
     struct event *again;
-    uint64_t from; /* of an empty archive */
+    uint64_t from;  /* of an empty archive */
+    uint64_t epoch; /* that relay and watch know of */
     uint64_t transactions;
     uint64_t certified;
     struct observer_second now;
@@ -32,6 +33,24 @@ static uint64_t now_ms(void)
 
     clock_gettime(CLOCK_REALTIME, &now);
     return (uint64_t)now.tv_sec * 1000u + (uint64_t)now.tv_nsec / 1000000u;
+}
+
+/* After the lineage may have grown. */
+static void take_handovers(struct observer *observer)
+{
+    struct network *network = observer->options.network;
+    const uint64_t newest = lineage_newest(network->lineage)->epoch;
+    struct error_line error;
+
+    if (observer->epoch == newest) return;
+    if (network_refresh(network, &error) != OK) {
+        log_error("observer: stopping: %s", error.text);
+        exit(EXIT_FAILURE);
+    }
+    while (observer->epoch < newest)
+        relay_handover(observer->options.relay, lineage_end(network->lineage, observer->epoch++));
+    watch_renew(observer->watch);
+    log_info("observer: epoch %" PRIu64 ", %u members", newest, network->newest.committee.count);
 }
 
 /* ---- an item --------------------------------------------------------------------------------- */
@@ -64,6 +83,7 @@ static bool on_item(void *context, const struct verify_item *item, struct bytes 
 {
     struct observer *observer = context;
 
+    take_handovers(observer);
     if (!archive_add(observer->options.archive, item, subdag, now_ms())) {
         log_error("observer: stopping: the archive cannot be written");
         exit(EXIT_FAILURE);
@@ -102,6 +122,7 @@ static void begin_at_tip(struct observer *observer)
 {
     const uint64_t tip = watch_certified(observer->watch);
 
+    members_scout(observer->options.members);
     if (tip == 0) return;
     observer->from = tip - 1;
     follow(observer);
@@ -153,6 +174,7 @@ static void on_second(void *context)
     observer->now = (struct observer_second){0};
     observer->delays = (struct stats){0};
     if (observer->from == OBSERVER_TIP) begin_at_tip(observer);
+    take_handovers(observer);
     if (rollup->is_up) archive_note_head(options->archive, &head, now_ms());
     archive_tend(options->archive, now_ms());
     relay_tip(options->relay, observer->certified);
@@ -172,7 +194,7 @@ struct observer *observer_open(struct event_base *base, const struct observer_op
     observer->again = event_new(base, -1, 0, on_again, observer);
     CHECK(observer->again != NULL);
     const struct watch_options watch = {
-        .committee = options->committee,
+        .committee = &options->network->newest,
         .sequencer = options->sequencer,
         .to_members = options->to_members,
         .to_sequencer = options->to_sequencer,
@@ -180,6 +202,8 @@ struct observer *observer_open(struct event_base *base, const struct observer_op
         .context = observer,
     };
     observer->watch = watch_open(base, &watch);
+    observer->epoch = options->network->first.committee.epoch;
+    take_handovers(observer);
     if (observer->certified > 0) relay_tip(options->relay, observer->certified);
     observer->from = observer->certified > 0 ? 0 : options->from;
     if (observer->from == OBSERVER_TIP)

@@ -17,7 +17,7 @@
 #define OBSERVER_TIP UINT64_MAX
 
 struct observer_options {
-    const struct committee_file *committee; /* outlives the observer, as all below */
+    struct network *network; /* outlives the observer, as all below */
     struct members *members;
     struct archive *archive;
     struct relay *relay;

@@ -77,6 +77,11 @@ uint16_t relay_port(const struct relay *relay)
     return api_export_port(relay->api);
 }
 
+void relay_handover(struct relay *relay, const struct handover *handover)
+{
+    api_post_handover(relay->api, handover);
+}
+
 void relay_tip(struct relay *relay, uint64_t certified)
 {
     const uint64_t first = archive_first(relay->archive);

@@ -20,6 +20,9 @@ void relay_close(struct relay *relay); /* NULL is fine */
 
 uint16_t relay_port(const struct relay *relay);
 
+/* api_post_handover. */
+void relay_handover(struct relay *relay, const struct handover *handover);
+
 /* The archive has more, up to `certified` under a certificate, or less. */
 void relay_tip(struct relay *relay, uint64_t certified);
 

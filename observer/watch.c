@@ -13,7 +13,9 @@
 
 static const struct timeval second = {.tv_sec = 1};
 
-/* A question to a member, or to the sequencer behind the last one. */
+/* The place of its question, behind those to members. */
+#define SEQUENCER AUTHORITIES_MAX
+
 struct question {
     struct watch *watch;
     struct http_call *call; /* NULL: none under way */
@@ -59,7 +61,10 @@ static json_t *read_submissions(const json_t *json)
                      refused);
 }
 
-static void read_member(struct watch_member *member, const json_t *json, uint64_t taken_us)
+static void read_member(struct watch_member *member,
+                        const json_t *json,
+                        uint64_t epoch,
+                        uint64_t taken_us)
 {
     const bool is_up = json != NULL;
 
@@ -68,7 +73,7 @@ static void read_member(struct watch_member *member, const json_t *json, uint64_
     member->is_up = is_up;
     member->is_ready = json_is_true(json_object_get(json, "ready"));
     if (!is_up) return;
-    member->round = number(json, "round");
+    member->round = number(json, "epoch") == epoch ? number(json, "round") : 0;
     member->certified = number(json, "certified_index");
     member->rtt_us = taken_us;
     json_decref(member->submissions);
@@ -99,10 +104,11 @@ static void on_answer(void *context, const struct http_response *response)
     question->call = NULL;
     if (response->code == 200)
         json = json_loadb((const char *)response->body.data, response->body.len, 0, NULL);
-    if (at == watch->members)
+    if (at == SEQUENCER)
         read_rollup(&watch->rollup, json);
     else
-        read_member(&watch->member[at], json, now_us(CLOCK_MONOTONIC) - question->asked_us);
+        read_member(&watch->member[at], json, watch->options.committee->committee.epoch,
+                    now_us(CLOCK_MONOTONIC) - question->asked_us);
     json_decref(json);
 }
 
@@ -137,8 +143,29 @@ static void on_tick(evutil_socket_t fd, short what, void *context)
     for (uint32_t i = 0; i < watch->members; i++)
         ask(&watch->questions[i], &options->committee->entries[i].http, &options->to_members);
     if (options->sequencer != NULL)
-        ask(&watch->questions[watch->members], options->sequencer, &options->to_sequencer);
+        ask(&watch->questions[SEQUENCER], options->sequencer, &options->to_sequencer);
     options->on_second(options->context);
+}
+
+void watch_renew(struct watch *watch)
+{
+    const struct committee_file *file = watch->options.committee;
+    struct watch_member next[AUTHORITIES_MAX] = {0};
+    authority_t place;
+
+    for (uint32_t i = 0; i < watch->members; i++) {
+        http_call_cancel(watch->questions[i].call);
+        watch->questions[i].call = NULL;
+        watch->member[i].round = 0;
+        if (committee_file_named(&place, file, watch->member[i].name) == OK)
+            next[place] = watch->member[i];
+        else
+            json_decref(watch->member[i].submissions);
+    }
+    watch->members = file->committee.count;
+    for (uint32_t i = 0; i < watch->members; i++)
+        memcpy(next[i].name, file->entries[i].name, sizeof next[i].name);
+    memcpy(watch->member, next, sizeof next);
 }
 
 struct watch *watch_open(struct event_base *base, const struct watch_options *options)
@@ -148,8 +175,8 @@ struct watch *watch_open(struct event_base *base, const struct watch_options *op
     CHECK(watch != NULL);
     watch->options = *options;
     watch->base = base;
-    watch->members = options->committee->committee.count;
-    for (uint32_t i = 0; i <= watch->members; i++)
+    watch_renew(watch);
+    for (uint32_t i = 0; i <= SEQUENCER; i++)
         watch->questions[i].watch = watch;
     watch->tick = event_new(base, -1, EV_PERSIST, on_tick, watch);
     CHECK(watch->tick != NULL);
@@ -161,7 +188,7 @@ struct watch *watch_open(struct event_base *base, const struct watch_options *op
 void watch_close(struct watch *watch)
 {
     if (watch == NULL) return;
-    for (uint32_t i = 0; i <= watch->members; i++)
+    for (uint32_t i = 0; i <= SEQUENCER; i++)
         http_call_cancel(watch->questions[i].call);
     for (uint32_t i = 0; i < watch->members; i++)
         json_decref(watch->member[i].submissions);

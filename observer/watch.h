@@ -13,10 +13,11 @@ struct event_base;
 struct watch;
 
 struct watch_member {
+    char name[AUTHORITY_NAME_BYTES_MAX];
     bool is_up; /* it answered the last question */
     bool is_ready;
-    uint64_t since_ms; /* when that changed last; 0: never */
-    uint64_t round;
+    uint64_t since_ms;  /* when that changed last; 0: never */
+    uint64_t round;     /* 0 while it is in another epoch */
     uint64_t certified; /* its last pre-block with a certificate */
     uint64_t rtt_us;    /* of the question */
     json_t
@@ -54,6 +55,9 @@ struct watch_options {
 struct watch *watch_open(struct event_base *base,
                          const struct watch_options *options); /* never NULL */
 void watch_close(struct watch *watch);                         /* NULL is fine */
+
+/* The committee's file is that of another epoch now. Members that stay are remembered, but for their rounds. */
+void watch_renew(struct watch *watch);
 
 const struct watch_member *watch_member(const struct watch *watch, authority_t member);
 const struct watch_rollup *watch_rollup(const struct watch *watch);

@@ -265,11 +265,11 @@ static void on_second(void *context)
     graph_tend(web->graph, events_are_news_wanted(web->events));
 }
 
-static void on_news(void *context, json_t *news, uint64_t round)
+static void on_news(void *context, json_t *news, uint64_t epoch, uint64_t round)
 {
     const struct web *web = context;
 
-    events_news(web->events, news, round);
+    events_news(web->events, news, epoch, round);
 }
 
 enum status web_open(struct web **ret,
@@ -298,12 +298,12 @@ enum status web_open(struct web **ret,
     web->events = events_open(&(struct events_options){
         .base = base, .preblock = web_preblock_event, .learn = web_learn, .context = web});
     events_tip(web->events, archive_last(web->archive));
-    web->graph =
-        graph_open(base, &(struct graph_options){.committee = observer_parts(observer)->committee,
-                                                 .watch = observer_watch(observer),
+    web->graph = graph_open(
+        base, &(struct graph_options){.committee = &observer_parts(observer)->network->newest,
+                                      .watch = observer_watch(observer),
 
-                                                 .on_news = on_news,
-                                                 .context = web});
+                                      .on_news = on_news,
+                                      .context = web});
     observer_tell(observer, &(struct observer_listener){on_preblock, on_second, web});
     for (size_t i = 0; i < count; i++)
         web->routes[i] = routes[i].http;

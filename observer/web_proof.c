@@ -1,4 +1,6 @@
 /* Proofs as JSON: proto/proof.h says what they are. */
+#include <stdlib.h>
+
 #include "observer/json.h"
 #include "observer/web_internal.h"
 
@@ -44,8 +46,24 @@ static json_t *make_headers(struct archive *archive, json_t *headers, uint64_t i
     return NULL;
 }
 
+/* Those before pre-block `index`, one behind the other. */
+static json_t *make_handovers(const struct lineage *lineage, uint64_t index)
+{
+    struct writer writer = writer_make(malloc(lineage_bytes(lineage) + 1), lineage_bytes(lineage));
+    uint64_t epoch = lineage_first(lineage)->epoch;
+    const struct handover *next;
+
+    CHECK(writer.data != NULL);
+    while ((next = lineage_end(lineage, epoch++)) != NULL && next->last.index < index)
+        writer_copy(&writer, next->bytes.data, next->bytes.len);
+    json_t *json = json_hex(writer.data, writer.len);
+    free(writer.data);
+    return json;
+}
+
 /* NULL: another transaction is there, or nothing certified is behind it yet. */
 static json_t *make_proof(struct archive *archive,
+                          const struct lineage *lineage,
                           const struct archive_place *at,
                           const struct digest *hash)
 {
@@ -60,10 +78,11 @@ static json_t *make_proof(struct archive *archive,
         json_t *certificate =
             digest_equal(&found, hash) ? make_headers(archive, headers, at->index) : NULL;
         if (certificate != NULL)
-            proof = json_pack("{s:o, s:i, s:i, s:O, s:o, s:O}", "transaction",
+            proof = json_pack("{s:o, s:i, s:i, s:O, s:o, s:O, s:o}", "transaction",
                               json_hex(place.transaction.data, place.transaction.len), "batch",
                               (int)place.batch, "offset", (int)place.offset, "headers", headers,
-                              "certificate", certificate, "pages", pages);
+                              "certificate", certificate, "pages", pages, "handovers",
+                              make_handovers(lineage, at->index));
     }
     buffer_unref(subdag);
     json_decref(headers);
@@ -88,7 +107,8 @@ void web_get_proof(void *context, struct http_request *request)
     const uint32_t count =
         archive_find(web->archive, places, LIST_MAX, &hash, (struct archive_place){after + 1, 0});
     for (uint32_t i = 0; i < count && proof == NULL; i++)
-        proof = make_proof(web->archive, &places[i], &hash);
+        proof = make_proof(web->archive, observer_parts(web->observer)->network->lineage,
+                           &places[i], &hash);
     if (proof == NULL)
         http_fail(request, 404, "not_found", "it is in no certified pre-block that is here");
     else

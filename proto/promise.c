@@ -33,23 +33,35 @@ void receipt_sign(struct receipt *receipt,
     crypto_sign(&receipt->signature, SCOPE_RECEIPT, &digest, key);
 }
 
-bool receipt_is_signed(const struct receipt *receipt, const struct committee *committee)
+/* NULL: it names nobody who is known. */
+static const struct public_key *key_of(const struct receipt *receipt, const struct lineage *lineage)
 {
-    struct digest digest;
+    const struct committee *committee = lineage_committee(lineage, receipt->epoch);
 
-    if (receipt->signer >= committee->count || receipt->level > COMMITTED) return false;
-    signed_digest(&digest, receipt, &committee->digest);
-    return crypto_verify(SCOPE_RECEIPT, &digest, &committee->members[receipt->signer].key,
-                         &receipt->signature);
+    if (committee == NULL || receipt->signer >= committee->count) return NULL;
+    return &committee->members[receipt->signer].key;
 }
 
-const char *receipt_contradiction(const struct receipt *a, const struct receipt *b)
+bool receipt_is_signed(const struct receipt *receipt, const struct lineage *lineage)
 {
+    const struct public_key *key = key_of(receipt, lineage);
+    struct digest digest;
+
+    if (key == NULL || receipt->level > COMMITTED) return false;
+    signed_digest(&digest, receipt, &lineage_first(lineage)->digest);
+    return crypto_verify(SCOPE_RECEIPT, &digest, key, &receipt->signature);
+}
+
+const char *receipt_contradiction(const struct receipt *a,
+                                  const struct receipt *b,
+                                  const struct lineage *lineage)
+{
+    const struct public_key *of_a = key_of(a, lineage), *of_b = key_of(b, lineage);
     const bool same_entry = digest_equal(&a->digest, &b->digest) && a->offset == b->offset;
     const bool both_placed = a->level == COMMITTED && b->level == COMMITTED;
     const bool same_place = a->index == b->index && a->position == b->position;
 
-    if (a->signer != b->signer) return NULL;
+    if (of_a == NULL || of_b == NULL || memcmp(of_a, of_b, sizeof *of_a) != 0) return NULL;
     if (same_entry && !digest_equal(&a->hash, &b->hash))
         return "two transactions in one entry of one batch";
     if (both_placed && same_entry && !same_place) return "one transaction at two places";

@@ -17,11 +17,12 @@ static enum status wrong(char *ret_text, enum status status, const char *text)
 /* ---- signatures ------------------------------------------------------------------------------ */
 
 static enum status check_headers(struct preblock *ret_preblock,
-                                 struct digest *ret_last,
+                                 struct preblock *ret_last,
                                  char *ret_text,
                                  const struct proof *proof)
 {
     struct preblock preblock;
+    struct digest before;
 
     if (proof->headers_count == 0 || proof->headers_count > PROOF_HEADERS_MAX)
         return wrong(ret_text, ERR_MALFORMED, "headers: expected 1 to 1000");
@@ -31,25 +32,37 @@ static enum status check_headers(struct preblock *ret_preblock,
         if (!reader_done(&reader)) return wrong(ret_text, ERR_MALFORMED, "headers: one is none");
         if (i == 0)
             *ret_preblock = preblock;
-        else if (!digest_equal(&preblock.previous, ret_last) ||
+        else if (!digest_equal(&preblock.previous, &before) ||
                  preblock.index != ret_preblock->index + i)
             return wrong(ret_text, ERR_CHAIN, "headers: one does not name the one before");
-        preblock_digest(ret_last, &preblock);
+        preblock_digest(&before, &preblock);
+        *ret_last = preblock;
     }
+    /* The payload of a handover is a page tree, too, but no manifest. */
+    if (ret_preblock->batches == 0)
+        return wrong(ret_text, ERR_MISSING, "headers: the first has no batches");
     return OK;
 }
 
 static enum status check_certificate(char *ret_text,
                                      const struct proof *proof,
-                                     const struct digest *digest,
-                                     const struct committee *committee)
+                                     const struct preblock *last,
+                                     struct lineage *lineage)
 {
     static _Thread_local struct quorum quorum; /* large */
     struct reader reader = reader_make(proof->certificate.data, proof->certificate.len);
+    struct digest digest;
+    enum status status = lineage_add(lineage, proof->handovers);
 
+    if (status != OK) return wrong(ret_text, status, "handovers: not those of this network");
+    const struct committee *committee = lineage_signers(lineage, last);
+    if (committee == NULL)
+        return wrong(ret_text, ERR_EPOCH,
+                     "headers: the last is outside of the epochs that are known");
+    preblock_digest(&digest, last);
     quorum_decode(&quorum, &reader);
     if (!reader_done(&reader)) return wrong(ret_text, ERR_MALFORMED, "certificate: it is none");
-    const enum status status = committee_verify_quorum(committee, SCOPE_PREBLOCK, digest, &quorum);
+    status = committee_verify_quorum(committee, SCOPE_PREBLOCK, &digest, &quorum);
     if (status != OK)
         snprintf(ret_text, PROOF_TEXT_BYTES, "certificate: not of a quorum of this committee: %s",
                  status_text(status));
@@ -126,12 +139,12 @@ static enum status check_content(char *ret_text, struct tree *tree, const struct
 enum status proof_check(struct preblock *ret_preblock,
                         char *ret_text,
                         const struct proof *proof,
-                        const struct committee *committee)
+                        struct lineage *lineage)
 {
-    struct digest last;
+    struct preblock last;
     enum status status = check_headers(ret_preblock, &last, ret_text, proof);
 
-    if (status == OK) status = check_certificate(ret_text, proof, &last, committee);
+    if (status == OK) status = check_certificate(ret_text, proof, &last, lineage);
     if (status != OK) return status;
     if (proof->pages_count > PROOF_PAGES_MAX)
         return wrong(ret_text, ERR_MALFORMED, "pages: more than 1000");

@@ -1,5 +1,5 @@
 /* A proof that a transaction was ordered: what leads from its bytes to a quorum's signatures, for who has nothing but the
- * committee record.
+ * first committee's record. Handovers lead from that to the committee that signed.
  *
  *     transaction --is the o-th of--> batch --is the b-th of--> manifest --is named by--> headers[0]
  *       <-- previous -- headers[1] <-- ... <-- headers[n] <-- signatures of a quorum
@@ -11,6 +11,7 @@
 #define PROTO_PROOF_H
 
 #include "common/format/format.h"
+#include "common/lineage.h"
 
 #define PROOF_HEADERS_MAX 1000u
 #define PROOF_PAGES_MAX   1000u
@@ -25,14 +26,16 @@ struct proof {
     struct bytes certificate; /* a quorum's, of the last header */
     const struct bytes *pages;
     uint32_t pages_count;
+    struct bytes handovers; /* of the epochs before the last header's */
 };
 
 /* Whether it holds; then the pre-block is the transaction's. Else `ret_text` (PROOF_TEXT_BYTES) says what is wrong.
- * ERR_MALFORMED, ERR_CHAIN, ERR_MISSING, ERR_CONFLICT, or what committee_verify_quorum says. */
+ * Its handovers are added to the lineage; a committee whose end is known there proves nothing behind it.
+ * ERR_MALFORMED, ERR_EPOCH, ERR_CHAIN, ERR_MISSING, ERR_CONFLICT, or what committee_verify_quorum says. */
 enum status proof_check(struct preblock *ret_preblock,
                         char *ret_text,
                         const struct proof *proof,
-                        const struct committee *committee);
+                        struct lineage *lineage);
 
 /* Where in its pre-block a transaction is. */
 struct proof_place {

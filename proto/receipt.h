@@ -7,13 +7,14 @@
  *
  * A receipt is a promise, signed by the member that gave it: over BLAKE2b-256 of
  *
- *   committee digest 32 | hash 32 | digest 32 | level u8 | index u64 | position u32 | offset u32
+ *   first committee's digest 32 | hash 32 | digest 32 | level u8 | index u64 | position u32 | offset u32
  *
- * Two of one member that cannot both be true are evidence against it, for everybody who has the committee record. */
+ * Two of one key that cannot both be true are evidence against it, for everybody who has the committee record. */
 #ifndef PROTO_RECEIPT_H
 #define PROTO_RECEIPT_H
 
 #include "common/format/format.h"
+#include "common/lineage.h"
 
 /* The texts with UNAVAILABLE when a submission was refused; with another one it may have been taken. */
 #define ANSWER_NOT_READY "the node is not ready"
@@ -49,11 +50,13 @@ void receipt_sign(struct receipt *receipt,
                   uint32_t signer,
                   const struct secret_key *key);
 
-/* Whether a member of this committee has signed it. */
-bool receipt_is_signed(const struct receipt *receipt, const struct committee *committee);
+/* Whether the member that it names has signed it; false, too, while its epoch is not known. */
+bool receipt_is_signed(const struct receipt *receipt, const struct lineage *lineage);
 
-/* Why two receipts of one signer cannot both be true; NULL: they can. */
-const char *receipt_contradiction(const struct receipt *a, const struct receipt *b);
+/* Why two signed receipts cannot both be true. NULL: they can, or two keys signed them. */
+const char *receipt_contradiction(const struct receipt *a,
+                                  const struct receipt *b,
+                                  const struct lineage *lineage);
 
 /* ---- summaries ------------------------------------------------------------------------------- */
 

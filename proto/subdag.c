@@ -175,6 +175,16 @@ void subdag_write_handover(struct writer *writer, struct bytes handover)
     pb_write_bytes(writer, SUBDAG_HANDOVERS, handover);
 }
 
+void subdag_write_bare(struct writer *writer, struct bytes subdag)
+{
+    struct reader reader = reader_make(subdag.data, subdag.len);
+    struct pb_field field;
+
+    for (struct reader before = reader; pb_next(&field, &reader); before = reader)
+        if (field.number != SUBDAG_HANDOVERS)
+            writer_copy(writer, before.next, before.left - reader.left);
+}
+
 /* ---- reading --------------------------------------------------------------------------------- */
 
 enum status subdag_open(struct subdag *ret_subdag, struct bytes bytes)

@@ -42,6 +42,9 @@ void subdag_write_end(struct writer *writer,
 /* Behind a whole SubDag: a handover (common/lineage.h) that this reader was not sent yet. */
 void subdag_write_handover(struct writer *writer, struct bytes handover);
 
+/* A whole SubDag without its handovers: which of them it has is a matter of the stream that it came in. */
+void subdag_write_bare(struct writer *writer, struct bytes subdag);
+
 /* ---- reading --------------------------------------------------------------------------------- */
 
 /* A SubDag, opened in place: all views are into the bytes it was opened over. */

@@ -56,12 +56,14 @@ struct dsn;
 
 /* Set all to zero first. Strings are copied. NULL is the same as "". */
 struct dsn_options {
-    /* committee.json of the network: the one thing that is trusted. Required. */
+    /* The first committee.json of the network: the one thing that is trusted. Required. Later committees are learnt from
+     * the network, and from committee.json.handovers if that lies beside it. */
     const char *committee_file;
 
     /* Servers, "http://host:port" or "https://host:port", separated by commas, 16 at most, tried in this order.
      * Pre-blocks come from members (port 640N1) or observers, transactions go to members (port 640N2). Empty:
-     * the members' addresses in the committee's file, 16 of them, in random order. */
+     * the members' addresses in the committee's file, 16 of them, in random order. Members of later committees are tried
+     * behind those named here, unless there is a token: it is not shown to others than the named. */
     const char *preblock_urls;
     const char *transaction_urls;
 

@@ -17,7 +17,7 @@ struct ready {
 };
 
 struct dsn_stream {
-    const struct dsn *dsn;
+    struct dsn *dsn;
     struct link link;
     struct client_export *export;
     struct certified *certified;
@@ -67,7 +67,7 @@ __attribute__((format(printf, 3, 4))) static void note_fault(struct dsn_stream *
 {
     va_list arguments;
     int len = snprintf(stream->fault, sizeof stream->fault,
-                       "; %s: ", stream->dsn->preblocks.urls[event->channel]);
+                       "; %s: ", roster_url(stream->link.roster, event->channel));
 
     va_start(arguments, format);
     (void)vsnprintf(stream->fault + len, sizeof stream->fault - (size_t)len, format, arguments);
@@ -115,6 +115,8 @@ static void take(struct dsn_stream *stream, const struct client_event *event)
         if (!stream->turning)
             note_fault(stream, event, "%s: %s", client_code_text(event->code), event->text);
         stream->turning = false;
+        (void)roster_hear(stream->link.roster);
+        roster_ask(stream->link.roster, SCOUT_US);
         break;
     case CLIENT_EVENT_EXPORT_DONE:
         take_end(stream, event);
@@ -125,6 +127,8 @@ static void take(struct dsn_stream *stream, const struct client_event *event)
     case CLIENT_EVENT_STREAM_DONE:
         break;
     }
+    link_share(&stream->link, stream->dsn);
+    roster_steer(stream->link.roster, stream->export, certified_last(stream->certified));
 }
 
 /* ---- what goes out --------------------------------------------------------------------------- */
@@ -207,20 +211,22 @@ enum dsn_result dsn_follow(struct dsn_stream **ret_stream,
                            struct dsn_error *error)
 {
     struct dsn_stream *stream = calloc(1, sizeof *stream);
-    const struct certified_options options = {
-        .committee = &client->committee, .from = after, .on_item = on_item, .context = stream};
 
     CHECK(stream != NULL);
     stream->dsn = client;
     stream->silent_since_us = queue_now_us();
-    const enum dsn_result result = link_open(&stream->link, client, &client->preblocks, error);
+    const enum dsn_result result = link_open(&stream->link, client, ROSTER_PREBLOCKS, error);
     if (result != DSN_OK) {
         free(stream);
         return result;
     }
+    const struct certified_options options = {.committee = &client->network.first.committee,
+                                              .lineage = stream->link.lineage,
+                                              .from = after,
+                                              .on_item = on_item,
+                                              .context = stream};
     stream->certified = certified_open(&options);
-    CHECK(client_export_open(&stream->export, stream->link.client, stream->link.channels,
-                             stream->link.count, after, true, stream) == OK);
+    stream->export = roster_follow(stream->link.roster, after, stream);
     *ret_stream = stream;
     return DSN_OK;
 }
@@ -228,8 +234,8 @@ enum dsn_result dsn_follow(struct dsn_stream **ret_stream,
 void dsn_stream_close(struct dsn_stream *stream)
 {
     if (stream == NULL) return;
-    link_close(&stream->link);
     certified_close(stream->certified);
+    link_close(&stream->link);
     while (stream->ready_next < stream->ready_count)
         free(stream->ready[stream->ready_next++].subdag);
     free(stream->subdag);

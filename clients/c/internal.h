@@ -2,6 +2,8 @@
 #ifndef CLIENTS_C_INTERNAL_H
 #define CLIENTS_C_INTERNAL_H
 
+#include <pthread.h>
+
 #include "clients/c/dsn.h"
 #include "common/access/access.h"
 #include "common/config/config.h"
@@ -9,25 +11,24 @@
 
 #define URL_BYTES_MAX (sizeof "https://" + ADDRESS_TEXT_BYTES_MAX)
 
-/* Servers of one kind, in the order in which they are tried. */
-struct servers {
-    uint32_t count;
-    char urls[CLIENT_EXPORT_CHANNELS_MAX][URL_BYTES_MAX];
-};
+/* Between two questions to members for handovers. */
+#define SCOUT_US 100000u
 
-/* A connection to each of them, and the thread behind it. */
+/* Connections to servers of one kind, the thread behind them, and the committees that their user knows. */
 struct link {
     struct client *client;
-    struct client_channel *channels[CLIENT_EXPORT_CHANNELS_MAX];
-    uint32_t count;
+    struct roster *roster;
+    struct lineage *lineage;
 };
 
-/* Streams read committee, addresses and access, which do not change, and have a link of their own: so they can be
- * used while transactions are sent. */
+/* Streams read first committee, addresses and access, which do not change, and have a link of their own: so they can be
+ * used while transactions are sent. Links meet only in link_share. */
 struct dsn {
-    struct committee committee;
-    struct servers preblocks;
-    struct servers transactions;
+    struct network network;
+    pthread_mutex_t lock; /* of its lineage */
+    struct config_list preblocks;
+    struct config_list transactions;
+    bool tls;
     struct tls_roots *roots;
     char token[TOKEN_BYTES_MAX + 1];
     struct link link;
@@ -40,10 +41,13 @@ enum dsn_result fail(struct dsn_error *error, enum dsn_result result, const char
 
 /* DSN_INVALID: an address is none. */
 enum dsn_result link_open(struct link *ret_link,
-                          const struct dsn *dsn,
-                          const struct servers *servers,
+                          struct dsn *dsn,
+                          enum roster_port port,
                           struct dsn_error *error);
 void link_close(struct link *link); /* zeroed is fine */
+
+/* The link gets the handovers that other links of the client have learnt, and they get its. */
+void link_share(struct link *link, struct dsn *dsn);
 
 /* `timeout_ms` from now on link_left_ms' clock, and what is left until then, at most INT_MAX. */
 uint64_t link_deadline_us(uint32_t timeout_ms);

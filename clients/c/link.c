@@ -27,22 +27,46 @@ enum dsn_result fail(struct dsn_error *error, enum dsn_result result, const char
     return result;
 }
 
+static void copy_handovers(struct lineage *to, const struct lineage *from)
+{
+    const struct handover *next;
+
+    while ((next = lineage_end(from, lineage_newest(to)->epoch)) != NULL)
+        if (lineage_add(to, next->bytes) != OK) return;
+}
+
+void link_share(struct link *link, struct dsn *dsn)
+{
+    CHECK(pthread_mutex_lock(&dsn->lock) == 0);
+    copy_handovers(link->lineage, dsn->network.lineage);
+    copy_handovers(dsn->network.lineage, link->lineage);
+    CHECK(pthread_mutex_unlock(&dsn->lock) == 0);
+}
+
 enum dsn_result link_open(struct link *ret_link,
-                          const struct dsn *dsn,
-                          const struct servers *servers,
+                          struct dsn *dsn,
+                          enum roster_port port,
                           struct dsn_error *error)
 {
     struct link link = {0};
+    struct error_line line;
 
     if (client_open(&link.client, 0) != OK)
         return fail(error, DSN_INVALID, "no thread or descriptor is to be had");
     client_secure(link.client, dsn->roots, dsn->token);
-    for (uint32_t i = 0; i < servers->count; i++) {
-        if (client_channel_open(&link.channels[i], link.client, servers->urls[i]) != OK) {
-            link_close(&link);
-            return fail(error, DSN_INVALID, "%s: cannot be used", servers->urls[i]);
-        }
-        link.count++;
+    link.lineage = lineage_new(&dsn->network.first.committee);
+    link_share(&link, dsn);
+    const struct roster_options options = {
+        .client = link.client,
+        .port = port,
+        .urls = port == ROSTER_PREBLOCKS ? &dsn->preblocks : &dsn->transactions,
+        .lineage = link.lineage,
+        .first = &dsn->network.first,
+        .tls = dsn->tls,
+    };
+    if (roster_open(&link.roster, &options, &line) != OK) {
+        link_close(&link);
+        return fail(error, DSN_INVALID, "%s", line.text);
     }
     *ret_link = link;
     return DSN_OK;
@@ -50,9 +74,9 @@ enum dsn_result link_open(struct link *ret_link,
 
 void link_close(struct link *link)
 {
-    for (uint32_t i = 0; i < link->count; i++)
-        client_channel_close(link->channels[i]);
+    roster_close(link->roster);
     client_close(link->client);
+    lineage_free(link->lineage);
 }
 
 uint64_t link_deadline_us(uint32_t timeout_ms)

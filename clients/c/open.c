@@ -1,6 +1,4 @@
-#include <sodium/randombytes.h>
 #include <sodium/utils.h>
-#include <stdio.h>
 #include <stdlib.h>
 
 #include "clients/c/internal.h"
@@ -11,7 +9,7 @@ static const char *or_empty(const char *text)
 }
 
 /* A list as the caller gave it: commas between, blanks ignored. */
-static enum dsn_result read_urls(struct servers *ret, const char *list, struct dsn_error *error)
+static enum dsn_result read_urls(struct config_list *ret, const char *list, struct dsn_error *error)
 {
     static const char between[] = ", ";
     struct address address;
@@ -22,8 +20,8 @@ static enum dsn_result read_urls(struct servers *ret, const char *list, struct d
         if (len >= URL_BYTES_MAX) return fail(error, DSN_INVALID, "%.40s..: too long", list);
         if (ret->count == CLIENT_EXPORT_CHANNELS_MAX)
             return fail(error, DSN_INVALID, "more than %u addresses", CLIENT_EXPORT_CHANNELS_MAX);
-        char *url = ret->urls[ret->count++];
-        (void)snprintf(url, URL_BYTES_MAX, "%.*s", (int)len, list);
+        char *url = ret->items[ret->count++] = strndup(list, len);
+        CHECK(url != NULL);
         if (address_parse_url(&address, &tls, url) != OK)
             return fail(error, DSN_INVALID, "%s: expected http://host:port or https://host:port",
                         url);
@@ -32,57 +30,19 @@ static enum dsn_result read_urls(struct servers *ret, const char *list, struct d
     return DSN_OK;
 }
 
-/* Members in random order: their readers spread, and no group of them can foresee that it will be asked alone. */
-static void shuffle(uint32_t order[AUTHORITIES_MAX], uint32_t count)
+static void free_urls(struct config_list *urls)
 {
-    for (uint32_t i = 0; i < count; i++)
-        order[i] = i;
-    for (uint32_t i = count; i > 1; i--) {
-        const uint32_t other = randombytes_uniform(i);
-        const uint32_t member = order[i - 1];
-        order[i - 1] = order[other];
-        order[other] = member;
-    }
-}
-
-static void add_member(struct servers *servers, const struct address *address, bool tls)
-{
-    char text[ADDRESS_TEXT_BYTES_MAX];
-
-    address_format(text, address);
-    (void)snprintf(servers->urls[servers->count++], URL_BYTES_MAX, "%s://%s",
-                   tls ? "https" : "http", text);
-}
-
-/* Where the caller named no addresses: the members'. */
-static void fill_servers(struct dsn *dsn, const struct committee_file *file, bool tls)
-{
-    const bool preblocks = dsn->preblocks.count == 0;
-    const bool transactions = dsn->transactions.count == 0;
-    uint32_t order[AUTHORITIES_MAX];
-
-    shuffle(order, dsn->committee.count);
-    for (uint32_t i = 0; i < dsn->committee.count && i < CLIENT_EXPORT_CHANNELS_MAX; i++) {
-        const struct authority_entry *entry = &file->entries[order[i]];
-        if (preblocks) add_member(&dsn->preblocks, &entry->exporter, tls);
-        if (transactions) add_member(&dsn->transactions, &entry->transactions, tls);
-    }
+    while (urls->count > 0)
+        free(urls->items[--urls->count]);
 }
 
 static enum dsn_result read_committee(struct dsn *dsn,
                                       const struct dsn_options *options,
                                       struct dsn_error *error)
 {
-    struct committee_file *file = malloc(sizeof *file);
     struct error_line line;
+    const enum status status = network_load(&dsn->network, options->committee_file, &line);
 
-    CHECK(file != NULL);
-    const enum status status = committee_file_load(file, options->committee_file, &line);
-    if (status == OK) {
-        dsn->committee = file->committee;
-        fill_servers(dsn, file, options->tls);
-    }
-    free(file);
     return status == OK ? DSN_OK : fail(error, DSN_INVALID, "%s", line.text);
 }
 
@@ -108,12 +68,14 @@ enum dsn_result dsn_open(struct dsn **ret_client,
         return fail(error, DSN_INVALID, "options.committee_file: missing");
     struct dsn *dsn = calloc(1, sizeof *dsn);
     CHECK(dsn != NULL);
+    CHECK(pthread_mutex_init(&dsn->lock, NULL) == 0);
+    dsn->tls = options->tls;
     enum dsn_result result = read_urls(&dsn->preblocks, or_empty(options->preblock_urls), error);
     if (result == DSN_OK)
         result = read_urls(&dsn->transactions, or_empty(options->transaction_urls), error);
     if (result == DSN_OK) result = read_committee(dsn, options, error);
     if (result == DSN_OK) result = read_access(dsn, options, error);
-    if (result == DSN_OK) result = link_open(&dsn->link, dsn, &dsn->transactions, error);
+    if (result == DSN_OK) result = link_open(&dsn->link, dsn, ROSTER_TRANSACTIONS, error);
     if (result != DSN_OK) {
         dsn_close(dsn);
         return result;
@@ -126,6 +88,10 @@ void dsn_close(struct dsn *client)
 {
     if (client == NULL) return;
     link_close(&client->link);
+    network_close(&client->network);
+    (void)pthread_mutex_destroy(&client->lock);
+    free_urls(&client->preblocks);
+    free_urls(&client->transactions);
     tls_roots_free(client->roots);
     sodium_memzero(client->token, sizeof client->token);
     free(client);

@@ -1,5 +1,10 @@
+#include <poll.h>
+
 #include "clients/c/internal.h"
 #include "proto/proto.h"
+
+/* Between two looks for answers about handovers. */
+#define LOOK_MS 5
 
 void dsn_hash(uint8_t ret_hash[DSN_HASH_BYTES], const void *transaction, size_t len)
 {
@@ -46,6 +51,48 @@ static struct client_event *wait_for_answer(struct client *client)
     return answer;
 }
 
+/* A token that is meant for named servers is not shown to members unasked. */
+static bool may_read(const struct dsn *client)
+{
+    return client->token[0] == '\0' || client->preblocks.count > 0 ||
+           client->transactions.count == 0;
+}
+
+/* Finds the handovers up to the receipt's epoch. Members tell them at their mesh ports; for who does not reach those, they
+ * come with the receipt's pre-block. */
+static void learn_epoch(struct dsn *client, const struct receipt *receipt, uint64_t deadline_us)
+{
+    struct link *link = &client->link;
+    struct dsn_stream *stream = NULL;
+    struct dsn_preblock preblock;
+
+    while (lineage_newest(link->lineage)->epoch < receipt->epoch && link_left_ms(deadline_us) > 0) {
+        roster_ask(link->roster, SCOUT_US);
+        if (stream == NULL && receipt->index > 0 && may_read(client))
+            (void)dsn_follow(&stream, client, receipt->index - 1, NULL);
+        (void)poll(NULL, 0, LOOK_MS);
+        if (stream != NULL) (void)dsn_next(stream, &preblock, 0, NULL);
+        (void)roster_hear(link->roster);
+        link_share(link, client);
+    }
+    dsn_stream_close(stream);
+}
+
+/* When nobody takes transactions: true if that is because there are other members by now. */
+static bool find_successors(struct dsn *client, uint64_t deadline_us)
+{
+    struct link *link = &client->link;
+    const struct committee *known = lineage_newest(link->lineage);
+
+    for (uint32_t i = 0; i < known->count; i++)
+        roster_ask(link->roster, 0);
+    while (roster_hear(link->roster) && lineage_newest(link->lineage) == known &&
+           link_left_ms(deadline_us) > 0)
+        (void)poll(NULL, 0, LOOK_MS);
+    link_share(link, client);
+    return lineage_newest(link->lineage) != known;
+}
+
 /* False: it is no promise of a member for this transaction. */
 static bool fill_receipt(struct dsn_receipt *ret,
                          const struct dsn *client,
@@ -57,7 +104,7 @@ static bool fill_receipt(struct dsn_receipt *ret,
 
     dsn_hash(filled.hash, transaction.data, transaction.len);
     memcpy(filled.batch, receipt->digest.bytes, sizeof filled.batch);
-    if (!receipt_is_signed(receipt, &client->committee)) return false;
+    if (!receipt_is_signed(receipt, client->link.lineage)) return false;
     if (memcmp(filled.hash, receipt->hash.bytes, sizeof filled.hash) != 0) return false;
     *ret = filled;
     return true;
@@ -72,22 +119,29 @@ static enum dsn_result try_server(struct dsn *client,
                                   int left_ms,
                                   struct dsn_error *error)
 {
+    const uint64_t deadline_us = link_deadline_us((uint32_t)left_ms);
+    struct client_channel *channel = roster_channel(client->link.roster, &client->current);
+    const char *url = roster_url(client->link.roster, client->current);
     enum dsn_result result = DSN_OK;
 
-    CHECK(client_submit(client->link.channels[client->current], (enum client_level)level,
-                        transaction.data, transaction.len, (uint32_t)left_ms, NULL) == OK);
+    CHECK(client_submit(channel, (enum client_level)level, transaction.data, transaction.len,
+                        (uint32_t)left_ms, NULL) == OK);
     struct client_event *answer = wait_for_answer(client->link.client);
     if (answer->code == CLIENT_OK) {
         *ret_final = true;
+        learn_epoch(client, &answer->receipt, deadline_us);
         if (!fill_receipt(ret_receipt, client, &answer->receipt, transaction))
-            result =
-                fail(error, DSN_UNCERTAIN, "%s: the receipt is not signed for this transaction",
-                     client->transactions.urls[client->current]);
+            result = fail(error, DSN_UNCERTAIN, "%s: the receipt is %s", url,
+                          lineage_committee(client->link.lineage, answer->receipt.epoch) == NULL
+                              ? "of an epoch that nobody tells of"
+                              : "not signed for this transaction");
     } else {
         result = judge(answer);
         *ret_final = is_final(answer, result);
-        (void)fail(error, result, "%s: %s: %s", client->transactions.urls[client->current],
-                   client_code_text(answer->code), answer->text);
+        if (result == DSN_REFUSED && !*ret_final &&
+            roster_is_extra(client->link.roster, client->current))
+            result = DSN_UNREACHABLE;
+        (void)fail(error, result, "%s: %s: %s", url, client_code_text(answer->code), answer->text);
     }
     client_event_free(client->link.client, answer);
     return result;
@@ -113,11 +167,14 @@ enum dsn_result dsn_submit(struct dsn *client,
         return fail(error, DSN_INVALID, "level %d: expected DSN_ACCEPTED to DSN_COMMITTED",
                     (int)level);
     if (timeout_ms == 0) return fail(error, DSN_INVALID, "a timeout of 0 ms");
-    for (uint32_t tried = 0; tried < client->link.count && !final; tried++) {
-        const int left_ms = link_left_ms(deadline_us);
-        if (left_ms == 0) break;
-        result = try_server(client, ret_receipt, &final, bytes, level, left_ms, error);
-        if (result != DSN_OK) client->current = (client->current + 1) % client->link.count;
-    }
+    link_share(&client->link, client);
+    do {
+        for (uint32_t left = roster_count(client->link.roster); left > 0 && !final; left--) {
+            const int left_ms = link_left_ms(deadline_us);
+            if (left_ms == 0) return result;
+            result = try_server(client, ret_receipt, &final, bytes, level, left_ms, error);
+            if (result != DSN_OK) client->current++;
+        }
+    } while (result == DSN_UNREACHABLE && find_successors(client, deadline_us));
     return result;
 }

@@ -32,6 +32,7 @@
 #include "common/config/knock.h"
 #include "common/config/motion.h"
 #include "common/config/network.h"
+#include "common/config/scout.h"
 #include "common/config/text_file.h"
 
 /* Exit codes of every program: 0 done, 1 failed while running, 2 wrong flags, files or values. */

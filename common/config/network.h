@@ -8,6 +8,9 @@
 
 #define HANDOVERS_SUFFIX ".handovers"
 
+/* The same in the directory of a node, or of an observer. */
+#define HANDOVERS_FILE "handovers"
+
 /* Large: on the heap or static. */
 struct network {
     struct committee_file first;

@@ -109,7 +109,7 @@ static enum status write_handovers(const struct node *node, struct error_line *e
 {
     char path[PATH_MAX];
 
-    snprintf(path, sizeof path, "%s/" NODE_HANDOVERS_FILE, node->options.data_directory);
+    snprintf(path, sizeof path, "%s/" HANDOVERS_FILE, node->options.data_directory);
     return network_write(node->network, path, error);
 }
 
@@ -117,7 +117,7 @@ static enum status open_marked(struct node *node, struct error_line *error)
 {
     if (node->marks.next > newest_number(node) + 1)
         return error_line_set(error, ERR_CORRUPT,
-                              "%s/" NODE_HANDOVERS_FILE ": ends before epoch %" PRIu64
+                              "%s/" HANDOVERS_FILE ": ends before epoch %" PRIu64
                               ", which ran here; dsn committee update gets them again",
                               node->options.data_directory, node->marks.next - 1);
     for (uint64_t number = u64_max(node->marks.from, first_number(node)); number < node->marks.next;

@@ -13,7 +13,6 @@
 #include "consensus/node/node.h"
 #include "consensus/node/outbox.h"
 #include "consensus/node/readiness.h"
-#include "consensus/node/scout.h"
 #include "consensus/node/serve.h"
 #include "consensus/node/snapshot.h"
 #include "consensus/node/tempo.h"

@@ -26,9 +26,6 @@
 
 #define NODE_ERROR_BYTES 512u
 
-/* In the data directory. */
-#define NODE_HANDOVERS_FILE "handovers"
-
 struct node_options {
     struct network *network; /* outlives the node, which adds handovers to it */
     struct keyring keyring;

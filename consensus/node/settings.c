@@ -191,7 +191,7 @@ static enum status apply_files(struct node_options *options,
     struct error_line warning;
     char path[PATH_MAX];
 
-    snprintf(path, sizeof path, "%s/" NODE_HANDOVERS_FILE, settings->data_dir);
+    snprintf(path, sizeof path, "%s/" HANDOVERS_FILE, settings->data_dir);
     if (status == OK) status = network_read(options->network, path, error);
     if (status != OK) return status;
     if (committee_file_warning(&warning, &options->network->newest)) log_warn("%s", warning.text);

@@ -1,5 +1,6 @@
 /* dsn doctor: what else an operator would check by hand, before a node's first start and when something is wrong. */
 #include <errno.h>
+#include <limits.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -72,7 +73,7 @@ static const struct config_program program = {
 
 struct doctor {
     struct doctor_settings settings;
-    struct committee_file committee;
+    struct network network;
     struct client_access access;
     struct answer answers[AUTHORITIES_MAX];
     authority_t self; /* AUTHORITIES_MAX: not known */
@@ -146,30 +147,61 @@ static bool check_key(struct doctor *doctor,
     return true;
 }
 
-/* Whose keys they are; without a good committee file nobody's. */
+/* The present one, by what the node has kept and what members tell. Without a good file it has no members. */
+static void check_committee(struct doctor *doctor)
+{
+    struct network *network = &doctor->network;
+    struct committee *newest = &network->newest.committee;
+    struct error_line error;
+    char path[PATH_MAX];
+
+    snprintf(path, sizeof path, "%s/" HANDOVERS_FILE, doctor->settings.data_dir);
+    if (network_load(network, doctor->settings.committee, &error) != OK ||
+        network_read(network, path, &error) != OK) {
+        newest->count = 0;
+        wrong(doctor, "committee", "copy the file from another member", "%s", error.text);
+        return;
+    }
+    const bool is_told = network_ask(network, &error) == OK;
+    good("committee", "epoch %llu, %u members%s", (unsigned long long)newest->epoch, newest->count,
+         is_told ? "" : ", as far as is known here");
+}
+
+/* Whether `wanted` is the key that was read at `path`, or lies beside it. */
+static bool holds(struct doctor *doctor,
+                  const char *path,
+                  struct public_key key,
+                  const struct public_key *wanted)
+{
+    char beside[PATH_MAX];
+
+    key_file_beside(beside, sizeof beside, path, wanted);
+    if (access(beside, F_OK) == 0) (void)check_key(doctor, &key, "key", beside);
+    return memcmp(&key, wanted, sizeof key) == 0;
+}
+
+/* Whose keys they are. */
 static void check_keys(struct doctor *doctor)
 {
     const struct doctor_settings *settings = &doctor->settings;
-    const struct committee_file *file = &doctor->committee;
+    const struct committee_file *file = &doctor->network.newest;
     struct public_key key, network_key;
-    struct error_line error;
 
     doctor->self = AUTHORITIES_MAX;
-    if (committee_file_load(&doctor->committee, settings->committee, &error) != OK) {
-        doctor->committee.committee.count = 0;
-        wrong(doctor, "committee", "copy the file from another member", "%s", error.text);
-    }
     const bool has_key = check_key(doctor, &key, "key", settings->key);
     const bool has_network_key = check_key(doctor, &network_key, "key", settings->network_key);
     if (file->committee.count == 0 || !has_key) return;
-    if (committee_file_find(&doctor->self, file, &key) != OK) {
-        doctor->self = AUTHORITIES_MAX;
-        wrong(doctor, "key", "compare committee.json with another member's (dsn committee show)",
+    for (authority_t i = 0; i < file->committee.count; i++)
+        if (holds(doctor, settings->key, key, &file->committee.members[i].key)) doctor->self = i;
+    if (doctor->self == AUTHORITIES_MAX) {
+        wrong(doctor, "key",
+              "compare committee.json with another member's (dsn committee show); a new member "
+              "waits for its motion",
               "%s is no member's key in %s", settings->key, settings->committee);
         return;
     }
     const struct member *member = &file->committee.members[doctor->self];
-    if (has_network_key && memcmp(&network_key, &member->network_key, sizeof network_key) != 0)
+    if (has_network_key && !holds(doctor, settings->network_key, network_key, &member->network_key))
         wrong(doctor, "key", "use the file that was made together with the signing key",
               "%s is not this member's network key", settings->network_key);
     else
@@ -232,7 +264,7 @@ static bool compare_clocks(int64_t *ret_ms, const struct doctor *doctor)
     int64_t ahead_ms[AUTHORITIES_MAX];
     size_t count = 0;
 
-    for (uint32_t i = 0; i < doctor->committee.committee.count; i++) {
+    for (uint32_t i = 0; i < doctor->network.newest.committee.count; i++) {
         const struct answer *answer = &doctor->answers[i];
         const int64_t time_ms = json_integer_value(json_object_get(answer->json, "time_ms"));
         size_t at = count;
@@ -270,7 +302,7 @@ static void check_clock(struct doctor *doctor)
 /* Where this node listens, as dsn-node decides it. */
 static struct address own_address(const struct doctor *doctor, size_t port)
 {
-    const struct authority_entry *self = &doctor->committee.entries[doctor->self];
+    const struct authority_entry *self = &doctor->network.newest.entries[doctor->self];
     const struct address *const others[] = {&self->primary, &self->worker, &self->exporter,
                                             &self->transactions, &self->http};
     struct address address = *others[port];
@@ -308,12 +340,30 @@ static void check_ports(struct doctor *doctor)
 
 /* ---- members --------------------------------------------------------------------------------- */
 
+/* As it says itself, or has told our node. NULL: neither. */
+static const char *version_of(const struct doctor *doctor, authority_t member)
+{
+    const json_t *own = doctor->self < AUTHORITIES_MAX ? doctor->answers[doctor->self].json : NULL;
+    const json_t *said = doctor->answers[member].json, *peer;
+    size_t index;
+
+    json_array_foreach(json_object_get(own, "peers"), index, peer)
+    {
+        const char *name = json_string_value(json_object_get(peer, "name"));
+        if (said == NULL && name != NULL &&
+            strcmp(name, doctor->network.newest.entries[member].name) == 0)
+            said = peer;
+    }
+    const json_t *version = json_object_get(said, "version");
+    return json_string_length(version) > 0 ? json_string_value(version) : NULL;
+}
+
 static void check_member(struct doctor *doctor, authority_t i, const int *knocks)
 {
-    const struct authority_entry *entry = &doctor->committee.entries[i];
+    const struct authority_entry *entry = &doctor->network.newest.entries[i];
     const struct answer *answer = &doctor->answers[i];
     const struct address *const ports[] = {&entry->primary, &entry->worker};
-    const char *version = json_string_value(json_object_get(answer->json, "version"));
+    const char *version = version_of(doctor, i);
 
     for (size_t port = 0; port < 2; port++) {
         char text[ADDRESS_TEXT_BYTES_MAX];
@@ -335,14 +385,14 @@ static void check_member(struct doctor *doctor, authority_t i, const int *knocks
 
 static void check_members(struct doctor *doctor)
 {
-    const uint32_t count = doctor->committee.committee.count;
+    const uint32_t count = doctor->network.newest.committee.count;
     struct address *addresses = calloc(2 * count, sizeof *addresses);
     int *knocks = calloc(2 * count, sizeof *knocks);
 
     CHECK(addresses != NULL && knocks != NULL);
     for (uint32_t i = 0; i < count; i++) {
-        addresses[2 * i] = doctor->committee.entries[i].primary;
-        addresses[2 * i + 1] = doctor->committee.entries[i].worker;
+        addresses[2 * i] = doctor->network.newest.entries[i].primary;
+        addresses[2 * i + 1] = doctor->network.newest.entries[i].worker;
     }
     machine_knock(knocks, addresses, 2 * count, doctor->settings.timeout);
     for (uint32_t i = 0; i < count; i++)
@@ -363,17 +413,19 @@ int dsn_doctor(int argc, char **argv)
         client_access_load(&doctor.access, settings->tls, settings->tls_ca, "--node-token-file",
                            settings->node_token_file, &error);
     if (status != OK) return dsn_fail("dsn doctor", &error, status);
+    check_committee(&doctor);
     check_keys(&doctor);
     check_disk(&doctor);
     check_files_limit(&doctor);
     if (doctor.self < AUTHORITIES_MAX)
-        doctor.committee.entries[doctor.self].http = own_address(&doctor, HTTP_PORT);
-    if (doctor.committee.committee.count > 0)
-        roll_call(doctor.answers, &doctor.committee, &doctor.access, settings->timeout);
+        doctor.network.newest.entries[doctor.self].http = own_address(&doctor, HTTP_PORT);
+    if (doctor.network.newest.committee.count > 0)
+        roll_call(doctor.answers, &doctor.network, &doctor.access, settings->timeout);
     check_clock(&doctor);
     if (doctor.self < AUTHORITIES_MAX) check_ports(&doctor);
-    if (doctor.committee.committee.count > 0) check_members(&doctor);
+    if (doctor.network.newest.committee.count > 0) check_members(&doctor);
     roll_call_free(doctor.answers);
+    network_close(&doctor.network);
     client_access_clear(&doctor.access);
     config_free(settings, &program);
     return doctor.has_findings ? EXIT_FAILURE : EXIT_SUCCESS;

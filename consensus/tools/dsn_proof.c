@@ -93,6 +93,7 @@ static enum status read_document(struct document *ret, FILE *file, struct error_
         .headers_count =
             read_list(ret, ret->lists, json_object_get(json, "headers"), PROOF_HEADERS_MAX),
         .certificate = read_hex(ret, json_object_get(json, "certificate")),
+        .handovers = read_hex(ret, json_object_get(json, "handovers")),
         .pages = pages,
         .pages_count = read_list(ret, pages, json_object_get(json, "pages"), PROOF_PAGES_MAX),
     };
@@ -116,14 +117,14 @@ static void print_proven(const struct proof *proof, const struct preblock *prebl
 }
 
 /* Exit codes: 0 it holds, 1 it does not, 2 it is no proof. */
-static int check(FILE *file, const struct committee *committee, struct error_line *error)
+static int check(FILE *file, struct lineage *lineage, struct error_line *error)
 {
     static struct document document; /* large */
     char text[PROOF_TEXT_BYTES];
     struct preblock preblock;
 
     if (read_document(&document, file, error) != OK) return EXIT_USAGE;
-    const enum status status = proof_check(&preblock, text, &document.proof, committee);
+    const enum status status = proof_check(&preblock, text, &document.proof, lineage);
     if (status == OK)
         print_proven(&document.proof, &preblock);
     else
@@ -134,7 +135,7 @@ static int check(FILE *file, const struct committee *committee, struct error_lin
 
 int dsn_verify_proof(int argc, char **argv)
 {
-    static struct committee_file committee; /* large */
+    static struct network network; /* large */
     struct proof_settings settings;
     struct config_arguments arguments;
     struct error_line error = {""};
@@ -145,10 +146,11 @@ int dsn_verify_proof(int argc, char **argv)
     FILE *file = strcmp(path, "-") == 0 ? stdin : fopen(path, "r");
     if (file == NULL) (void)error_line_set(&error, ERR_IO, "%s: %s", path, strerror(errno));
     code = EXIT_USAGE;
-    if (file != NULL && committee_file_load(&committee, settings.committee, &error) == OK)
-        code = check(file, &committee.committee, &error);
+    if (file != NULL && network_load(&network, settings.committee, &error) == OK)
+        code = check(file, network.lineage, &error);
     if (code != EXIT_SUCCESS) fprintf(stderr, "dsn verify-proof: %s\n", error.text);
     if (file != NULL && file != stdin) fclose(file);
+    network_close(&network);
     config_free(&settings, &program);
     return code;
 }

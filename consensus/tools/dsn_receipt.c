@@ -66,6 +66,7 @@ static enum status load(struct receipt *ret, const char *path, struct error_line
         .index = read_number(json, "index"),
         .position = (uint32_t)read_number(json, "position"),
         .offset = (uint32_t)read_number(json, "offset"),
+        .epoch = read_number(json, "epoch"),
         .signer = (uint32_t)read_number(json, "signer"),
     };
     const bool good =
@@ -78,13 +79,17 @@ static enum status load(struct receipt *ret, const char *path, struct error_line
                 : error_line_set(error, ERR_CONFIG, "%s: expected what dsn submit prints", path);
 }
 
-static void print_promise(const struct receipt *receipt, const struct committee_file *committee)
+static void print_promise(const struct receipt *receipt, const struct network *network)
 {
+    static struct committee_file file; /* large */
     static const char *const levels[] = {"accepted", "certified"};
     char hex[2 * sizeof receipt->hash + 1];
+    struct error_line error;
+    const bool is_named = network_file(&file, network, receipt->epoch, &error) == OK;
 
     hex_encode(hex, receipt->hash.bytes, sizeof receipt->hash.bytes);
-    printf("%s promised: transaction %s is ", committee->entries[receipt->signer].name, hex);
+    printf("%s promised: transaction %s is ",
+           is_named ? file.entries[receipt->signer].name : "a member", hex);
     if (receipt->index > 0)
         printf("in pre-block %" PRIu64 " at position %" PRIu32 "\n", receipt->index,
                receipt->position);
@@ -92,9 +97,19 @@ static void print_promise(const struct receipt *receipt, const struct committee_
         printf("%s\n", levels[receipt->level == 2]);
 }
 
+/* Members are asked only for an epoch that is not known here. */
+static enum status learn_epoch(struct network *network, uint64_t epoch, struct error_line *error)
+{
+    if (epoch > lineage_newest(network->lineage)->epoch) (void)network_ask(network, error);
+    if (lineage_committee(network->lineage, epoch) != NULL) return OK;
+    return error_line_set(
+        error, ERR_EPOCH,
+        "epoch %" PRIu64 ": no member tells of it, and no committee.json" HANDOVERS_SUFFIX, epoch);
+}
+
 /* Exit codes: 0 as promised by `about`, 1 not, 2 no receipts. */
 static int check(const struct config_arguments *files,
-                 const struct committee_file *committee,
+                 struct network *network,
                  struct error_line *error)
 {
     struct receipt receipts[2];
@@ -106,15 +121,16 @@ static int check(const struct config_arguments *files,
     for (size_t i = 0; i < files->count; i++)
         if (load(&receipts[i], files->items[i], error) != OK) return EXIT_USAGE;
     for (size_t i = 0; i < files->count; i++) {
-        if (!receipt_is_signed(&receipts[i], &committee->committee)) {
+        if (learn_epoch(network, receipts[i].epoch, error) != OK) return EXIT_FAILURE;
+        if (!receipt_is_signed(&receipts[i], network->lineage)) {
             (void)error_line_set(error, ERR_SIGNATURE, "%s: no member of this committee signed it",
                                  files->items[i]);
             return EXIT_FAILURE;
         }
-        print_promise(&receipts[i], committee);
+        print_promise(&receipts[i], network);
     }
     if (files->count == 1) return EXIT_SUCCESS;
-    const char *why = receipt_contradiction(&receipts[0], &receipts[1]);
+    const char *why = receipt_contradiction(&receipts[0], &receipts[1], network->lineage);
     if (why != NULL) {
         printf("both cannot be true: %s\n", why);
         return EXIT_SUCCESS;
@@ -125,7 +141,7 @@ static int check(const struct config_arguments *files,
 
 int dsn_verify_receipt(int argc, char **argv)
 {
-    static struct committee_file committee; /* large */
+    static struct network network; /* large */
     struct receipt_settings settings;
     struct config_arguments arguments;
     struct error_line error = {""};
@@ -133,9 +149,10 @@ int dsn_verify_receipt(int argc, char **argv)
 
     if (code != CONFIG_RUN) return code;
     code = EXIT_USAGE;
-    if (committee_file_load(&committee, settings.committee, &error) == OK)
-        code = check(&arguments, &committee, &error);
+    if (network_load(&network, settings.committee, &error) == OK)
+        code = check(&arguments, &network, &error);
     if (code != EXIT_SUCCESS) fprintf(stderr, "dsn verify-receipt: %s\n", error.text);
+    network_close(&network);
     config_free(&settings, &program);
     return code;
 }

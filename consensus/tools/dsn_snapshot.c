@@ -250,13 +250,13 @@ static void run_export(struct export *export)
 }
 
 static enum status open_export(struct export *export,
-                               struct committee_file *committee,
+                               struct network *network,
                                struct client_access *access)
 {
     const struct settings *settings = export->settings;
     const struct members_options options = {
-        .primaries = &settings->endpoint, .committee = &committee->committee, .access = access};
-    enum status status = committee_file_load(committee, settings->committee, &export->error);
+        .primaries = &settings->endpoint, .network = network, .access = access};
+    enum status status = network_load(network, settings->committee, &export->error);
 
     if (status == OK)
         status =
@@ -270,7 +270,7 @@ static enum status open_export(struct export *export,
 
 int dsn_snapshot_export(int argc, char **argv)
 {
-    static struct committee_file committee; /* large */
+    static struct network network; /* large */
     struct client_access access = {NULL};
     struct settings settings;
     struct export export = {.settings = &settings};
@@ -280,7 +280,7 @@ int dsn_snapshot_export(int argc, char **argv)
     signal(SIGPIPE, SIG_IGN);
     export.base = event_base_new();
     CHECK(export.base != NULL);
-    const enum status status = open_export(&export, &committee, &access);
+    const enum status status = open_export(&export, &network, &access);
     if (status == OK) {
         run_export(&export);
         place_output(&export);
@@ -293,6 +293,7 @@ int dsn_snapshot_export(int argc, char **argv)
     saved_close(export.saved);
     client_access_clear(&access);
     event_base_free(export.base);
+    network_close(&network);
     config_free(&settings, &export_program);
     return code;
 }
@@ -319,7 +320,7 @@ static bool on_import_item(void *context, const struct verify_item *item, struct
 }
 
 static enum status import_item(struct import *import,
-                               const struct committee *committee,
+                               struct lineage *lineage,
                                struct bytes subdag,
                                struct error_line *error)
 {
@@ -339,7 +340,8 @@ static enum status import_item(struct import *import,
                                   import->before, opened.id);
         struct archive_block last;
         const struct certified_options options = {
-            .committee = committee,
+            .committee = lineage_first(lineage),
+            .lineage = lineage,
             .previous = archive_block(import->archive, &last, import->before) ? &last.digest : NULL,
             .from = opened.id - 1,
             .on_item = on_import_item,
@@ -354,7 +356,7 @@ static enum status import_item(struct import *import,
 
 static enum status run_import(struct import *import,
                               struct saved *saved,
-                              const struct committee *committee,
+                              struct lineage *lineage,
                               struct error_line *error)
 {
     struct bytes subdag;
@@ -362,7 +364,7 @@ static enum status run_import(struct import *import,
 
     import->before = archive_last(import->archive);
     while ((status = saved_read(saved, &subdag)) == OK)
-        if ((status = import_item(import, committee, subdag, error)) != OK) return status;
+        if ((status = import_item(import, lineage, subdag, error)) != OK) return status;
     if (status == ERR_CORRUPT)
         return error_line_set(error, status, "the snapshot is damaged or cut");
     if (import->has_older && import->last == 0)
@@ -382,7 +384,7 @@ static const char *file_of(const struct config_arguments *arguments)
 
 int dsn_snapshot_import(int argc, char **argv)
 {
-    static struct committee_file committee; /* large */
+    static struct network network; /* large */
     struct settings settings;
     struct config_arguments arguments;
     struct error_line error = {""};
@@ -391,18 +393,19 @@ int dsn_snapshot_import(int argc, char **argv)
     int code = config_start(&settings, &arguments, &import_program, argc, argv);
 
     if (code != CONFIG_RUN) return code;
-    const struct archive_options options = {.directory = settings.data_dir};
-    enum status status = committee_file_load(&committee, settings.committee, &error);
+    const struct archive_options options = {.directory = settings.data_dir, .network = &network};
+    enum status status = network_load(&network, settings.committee, &error);
     if (status == OK) status = saved_open(&saved, file_of(&arguments), &error);
     if (status == OK) status = archive_open(&import.archive, &options, &error);
     if (status == OK) {
-        status = run_import(&import, saved, &committee.committee, &error);
+        status = run_import(&import, saved, network.lineage, &error);
         print_tally(stdout, &import.tally, "imported");
         if (status != OK) status = ERR_IO; /* exit code 1: it began, and what was good is there */
     }
     certified_close(import.certified);
     archive_close(import.archive);
     saved_close(saved);
+    network_close(&network);
     config_free(&settings, &import_program);
     return status == OK ? EXIT_SUCCESS : dsn_fail("dsn snapshot import", &error, status);
 }

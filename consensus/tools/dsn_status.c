@@ -42,6 +42,16 @@ static uint64_t number(const json_t *json, const char *name)
     return (uint64_t)json_integer_value(json_object_get(json, name));
 }
 
+/* Without what could drive a terminal. */
+static struct error_line version_of(const json_t *json)
+{
+    const char *version = json_string_value(json_object_get(json, "version"));
+    struct error_line line;
+
+    (void)error_line_set(&line, OK, "%.20s", version != NULL ? version : "-");
+    return line;
+}
+
 static uint32_t peers_up(const json_t *json)
 {
     const json_t *peer;
@@ -74,8 +84,8 @@ static void print_cut_links(const struct answer *answers,
 
 static void print_table(const struct answer *answers, const struct committee_file *file)
 {
-    printf("%-10s %-5s %8s %8s %9s %9s %4s %5s %8s\n", "node", "ready", "round", "anchor",
-           "pre-block", "certified", "lag", "peers", "disk MB");
+    printf("%-10s %-5s %8s %8s %9s %9s %4s %5s %8s %5s %s\n", "node", "ready", "round", "anchor",
+           "pre-block", "certified", "lag", "peers", "disk MB", "epoch", "version");
     for (uint32_t i = 0; i < file->committee.count; i++) {
         const json_t *json = answers[i].json;
         if (json == NULL) {
@@ -84,11 +94,14 @@ static void print_table(const struct answer *answers, const struct committee_fil
         }
         const char *reason = json_string_value(json_object_get(json, "reason"));
         printf("%-10s %-5s %8" PRIu64 " %8" PRIu64 " %9" PRIu64 " %9" PRIu64 " %4" PRIu64
-               " %5u %8.1f\n",
+               " %5u %8.1f %5" PRIu64 " %s\n",
                file->entries[i].name, json_is_true(json_object_get(json, "ready")) ? "yes" : "no",
                number(json, "round"), number(json, "anchor_round"), number(json, "preblock_index"),
                number(json, "certified_index"), number(json, "lag"), peers_up(json),
-               (double)(number(json, "store_bytes") + number(json, "batch_log_bytes")) / 1e6);
+               (double)(number(json, "store_bytes") + number(json, "batch_log_bytes")) / 1e6,
+               number(json, "epoch"), version_of(json).text);
+        if (json_is_true(json_object_get(json, "closing")))
+            printf("%-10s hands over to the next committee\n", "");
         if (reason != NULL) printf("%-10s not ready: %.100s\n", "", reason);
         print_cut_links(answers, file, json);
     }
@@ -120,9 +133,29 @@ static bool is_quorum_ready(const struct answer *answers, const struct committee
     return stake >= committee->quorum;
 }
 
+/* Again as long as somebody speaks of a later epoch, and a handover bears him out. */
+static void call_present(struct answer *answers,
+                         struct network *network,
+                         const struct client_access *access,
+                         uint64_t timeout_us)
+{
+    struct error_line error;
+    uint64_t known, claimed = 0;
+
+    do {
+        known = network->newest.committee.epoch;
+        roll_call_free(answers);
+        roll_call(answers, network, access, timeout_us);
+        for (uint32_t i = 0; i < network->newest.committee.count; i++)
+            claimed = u64_max(claimed, number(answers[i].json, "epoch"));
+        if (claimed > known && network_ask(network, &error) != OK)
+            fprintf(stderr, "dsn status: the members may have changed: %s\n", error.text);
+    } while (network->newest.committee.epoch != known);
+}
+
 int dsn_status(int argc, char **argv)
 {
-    static struct committee_file file; /* large */
+    static struct network network; /* large */
     static struct answer answers[AUTHORITIES_MAX];
     struct status_settings settings;
     struct error_line error;
@@ -132,19 +165,21 @@ int dsn_status(int argc, char **argv)
     if (code != CONFIG_RUN) return code;
     if (client_access_load(&access, settings.tls, settings.tls_ca, "--token-file",
                            settings.token_file, &error) != OK ||
-        committee_file_load(&file, settings.committee, &error) != OK) {
+        network_load(&network, settings.committee, &error) != OK) {
         client_access_clear(&access);
+        network_close(&network);
         fprintf(stderr, "dsn status: %s\n", error.text);
         config_free(&settings, &program);
         return EXIT_USAGE;
     }
-    roll_call(answers, &file, &access, settings.timeout);
+    call_present(answers, &network, &access, settings.timeout);
     if (settings.json)
-        print_json(answers, &file);
+        print_json(answers, &network.newest);
     else
-        print_table(answers, &file);
-    code = is_quorum_ready(answers, &file.committee) ? EXIT_SUCCESS : EXIT_FAILURE;
+        print_table(answers, &network.newest);
+    code = is_quorum_ready(answers, &network.newest.committee) ? EXIT_SUCCESS : EXIT_FAILURE;
     roll_call_free(answers);
+    network_close(&network);
     client_access_clear(&access);
     config_free(&settings, &program);
     return code;

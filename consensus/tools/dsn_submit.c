@@ -139,6 +139,7 @@ static int print_receipt(const struct submit *submit)
     if (own->level == CLIENT_LEVEL_COMMITTED)
         printf(", \"index\": %" PRIu64 ", \"position\": %" PRIu32, receipt->index,
                receipt->position);
+    printf(", \"epoch\": %" PRIu64, receipt->epoch);
     printf(", \"signer\": %" PRIu32 ", \"signature\": \"%s\"", receipt->signer,
            to_hex(hex, receipt->signature.bytes, sizeof receipt->signature.bytes));
     printf(", \"sent_ms\": %" PRIu64, submit->sent_ms);

@@ -42,9 +42,9 @@ static bool skips(struct verify *verify, uint64_t last, struct bytes bytes, uint
     return true;
 }
 
-static int check_stream(struct saved *saved, const struct committee *committee, bool require)
+static int check_stream(struct saved *saved, struct lineage *lineage, bool require)
 {
-    struct verify *verify = verify_open(committee);
+    struct verify *verify = verify_open(lineage_first(lineage));
     struct verify_item item;
     struct bytes subdag;
     char text[VERIFY_TEXT_BYTES];
@@ -53,6 +53,7 @@ static int check_stream(struct saved *saved, const struct committee *committee, 
     uint64_t gaps = 0;
     enum status status;
 
+    verify_use_lineage(verify, lineage);
     while ((status = saved_read(saved, &subdag)) == OK) {
         if (skips(verify, last, subdag, count + 1)) gaps++;
         status = verify_next(verify, &item, text, subdag, require);
@@ -78,7 +79,7 @@ static int check_stream(struct saved *saved, const struct committee *committee, 
 
 int dsn_verify(int argc, char **argv)
 {
-    static struct committee_file committee; /* large */
+    static struct network network; /* large */
     struct verify_settings settings;
     struct config_arguments arguments;
     struct error_line error = {""};
@@ -87,17 +88,18 @@ int dsn_verify(int argc, char **argv)
     enum status status;
 
     if (code != CONFIG_RUN) return code;
-    status = committee_file_load(&committee, settings.committee, &error);
+    status = network_load(&network, settings.committee, &error);
     if (status == OK && arguments.count != 1)
         status = error_line_set(&error, ERR_CONFIG, "expected one FILE; see --help");
     if (status == OK) status = saved_open(&saved, arguments.items[0], &error);
     if (status == OK) {
-        code = check_stream(saved, &committee.committee, settings.require_certificate);
+        code = check_stream(saved, network.lineage, settings.require_certificate);
     } else {
         fprintf(stderr, "dsn verify: %s\n", error.text);
         code = EXIT_USAGE;
     }
     saved_close(saved);
+    network_close(&network);
     config_free(&settings, &program);
     return code;
 }

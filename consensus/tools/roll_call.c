@@ -50,11 +50,12 @@ static void drop_stranger(struct answer *answer, const struct committee *committ
 }
 
 void roll_call(struct answer *ret_answers,
-               const struct committee_file *file,
+               const struct network *network,
                const struct client_access *access,
                uint64_t timeout_us)
 {
     static struct question questions[AUTHORITIES_MAX];
+    const struct committee_file *file = &network->newest;
     uint32_t waiting = file->committee.count;
     struct event_base *base = event_base_new();
 
@@ -78,7 +79,7 @@ void roll_call(struct answer *ret_answers,
     event_base_dispatch(base);
     event_base_free(base);
     for (uint32_t i = 0; i < file->committee.count; i++)
-        drop_stranger(&ret_answers[i], &file->committee);
+        drop_stranger(&ret_answers[i], &network->first.committee);
 }
 
 void roll_call_free(struct answer *answers)

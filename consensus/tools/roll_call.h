@@ -1,4 +1,4 @@
-/* Every member of a committee is asked for its /status, all at once. */
+/* Every member of the newest committee is asked for its /status, all at once. */
 #ifndef CONSENSUS_TOOLS_ROLL_CALL_H
 #define CONSENSUS_TOOLS_ROLL_CALL_H
 
@@ -16,9 +16,9 @@ struct answer {
     uint64_t heard_ms;
 };
 
-/* Nodes of other committees count as no answer. `answers` takes AUTHORITIES_MAX. */
+/* Nodes of other networks count as no answer. `answers` takes AUTHORITIES_MAX. */
 void roll_call(struct answer *ret_answers,
-               const struct committee_file *file,
+               const struct network *network,
                const struct client_access *access,
                uint64_t timeout_us);
 void roll_call_free(struct answer *answers);

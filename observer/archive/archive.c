@@ -86,10 +86,24 @@ static void put_block(struct archive *archive,
     rows_put(archive, BLOCKS, &digest, writer_view(&value));
 }
 
-bool archive_add(struct archive *archive,
-                 const struct verify_item *item,
-                 struct bytes subdag,
-                 uint64_t now_ms)
+static bool keep_handovers(struct archive *archive)
+{
+    const struct network *network = archive->options.network;
+    struct error_line error;
+
+    if (network == NULL || lineage_bytes(network->lineage) == archive->handovers_bytes) return true;
+    if (network_write(network, archive->handovers_path, &error) != OK) {
+        log_error("archive: %s", error.text);
+        return false;
+    }
+    archive->handovers_bytes = lineage_bytes(network->lineage);
+    return true;
+}
+
+static bool add_bare(struct archive *archive,
+                     const struct verify_item *item,
+                     struct bytes subdag,
+                     uint64_t now_ms)
 {
     const uint64_t index = item->preblock.index;
     const uint64_t bytes = archive->bytes_all + subdag.len;
@@ -102,6 +116,24 @@ bool archive_add(struct archive *archive,
     archive->bytes_all = bytes;
     if (archive->first == 0) atomic_store(&archive->first, index);
     return true;
+}
+
+bool archive_add(struct archive *archive,
+                 const struct verify_item *item,
+                 struct bytes subdag,
+                 uint64_t now_ms)
+{
+    struct reader cursor = reader_make(subdag.data, subdag.len);
+    struct bytes handover;
+
+    if (!keep_handovers(archive)) return false;
+    if (!subdag_next_handover(&handover, &cursor)) return add_bare(archive, item, subdag, now_ms);
+    struct writer bare = writer_make(malloc(subdag.len), subdag.len);
+    CHECK(bare.data != NULL);
+    subdag_write_bare(&bare, subdag);
+    const bool is_added = add_bare(archive, item, writer_view(&bare), now_ms);
+    free(bare.data);
+    return is_added;
 }
 
 /* Vertices of what is there already, for the parents of those that come. */
@@ -239,7 +271,11 @@ enum status archive_open(struct archive **ret,
         archive_close(archive);
         return ERR_IO;
     }
-    const enum status status = find_range(archive, error);
+    snprintf(archive->handovers_path, sizeof archive->handovers_path, "%s/" HANDOVERS_FILE,
+             options->directory);
+    enum status status = find_range(archive, error);
+    if (status == OK && options->network != NULL)
+        status = network_read(options->network, archive->handovers_path, error);
     if (status != OK) {
         archive_close(archive);
         return status;

@@ -12,6 +12,8 @@
  *
  * The oldest go when there are more bytes than wanted, or when they are too old; what names them goes as files are merged.
  *
+ * Handovers are taken out of sub-DAGs and kept for ever in a file of their own, HANDOVERS_FILE.
+ *
  * One thread. */
 #ifndef OBSERVER_ARCHIVE_ARCHIVE_H
 #define OBSERVER_ARCHIVE_ARCHIVE_H
@@ -26,9 +28,12 @@ struct archive_options {
     const char *directory; /* made when missing; outlives the archive */
     uint64_t bytes_max;    /* of sub-DAGs; 0: no bound */
     uint64_t age_ms_max;   /* 0: no bound */
+
+    /* Gets the handovers that were kept; those that it has learnt are kept with the next pre-block. NULL: none are. */
+    struct network *network;
 };
 
-/* ERR_IO or ERR_CORRUPT with a line. */
+/* ERR_IO, ERR_CORRUPT or ERR_CONFIG (of another network) with a line. */
 enum status archive_open(struct archive **ret,
                          const struct archive_options *options,
                          struct error_line *error);

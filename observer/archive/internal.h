@@ -2,6 +2,7 @@
 #ifndef OBSERVER_ARCHIVE_INTERNAL_H
 #define OBSERVER_ARCHIVE_INTERNAL_H
 
+#include <limits.h>
 #include <rocksdb/c.h>
 #include <stdatomic.h>
 
@@ -32,6 +33,8 @@ struct archive {
     bool has_dropped; /* pre-blocks whose files are still there */
     bool is_dirty;
     struct archive_head head;
+    char handovers_path[PATH_MAX];
+    size_t handovers_bytes; /* written there since the start */
 
     struct edges *edges; /* of the last pre-blocks */
     uint8_t *parents;    /* of the vertices that are being added, as their row */

@@ -46,8 +46,8 @@ function drawLine(item, mine, from, t, most) {
   item.block = near;
   g.clearRect(0, 0, width, HEIGHT);
   for (const block of mine) {
-    const height = block === near ? HEIGHT : Math.min(HEIGHT, 2 + 24 * block.transactions / most);
-    g.fillStyle = block === near ? ink.blue : colourOf(block, t);
+    const height = block === near || block.handover ? HEIGHT : Math.min(HEIGHT, 2 + 24 * block.transactions / most);
+    g.fillStyle = block === near ? ink.blue : block.handover ? ink.orange : colourOf(block, t);
     g.fillRect(x(block), HEIGHT - height, block === near ? 2 : 1.2, HEIGHT);
   }
   g.fillStyle = ink.blue;
@@ -89,7 +89,8 @@ export async function openBlock(index, place = 0) {
   opened = {index: block.index, from, count: block.transactions};
   say('block', 'Pre-block ' + whole(block.index));
   say('digest', block.digest.slice(0, 24));
-  say('facts', `${plural(block.transactions, 'transaction')}, ${volume(block.bytes)}, round ${whole(block.round)}`);
+  say('facts', block.handover ? `Handover: epoch ${block.epoch} ends, and names the next committee` :
+    `${plural(block.transactions, 'transaction')}, ${volume(block.bytes)}, round ${whole(block.round)}`);
   [...$('contents').children].slice(1).forEach((row, i) => {
     const [place, hash, text, bytes] = row.children;
     place.textContent = items[i] ? whole(items[i].position + 1) : '';

@@ -6,7 +6,7 @@ import {SPAN, compareClocks, lastAt, now, ours} from './time.js';
 const KEEP = 8192;                 // rounds remembered
 
 export const net = {
-  members: [], network: {committee: '', quorum: 0}, stake: 0, rollup: null,
+  members: [], network: {committee: '', epoch: -1, quorum: 0}, stake: 0, rollup: null,
   archive: {first: 1, last: 0},    // pre-blocks that were there when we came
   heard: ours(), changed: 0,
   withoutDag: ours(),              // since when we wait for the first news of the DAG; Infinity: there were some
@@ -31,6 +31,7 @@ const openRound = r => roundOf(r) ?? (rounds[r % KEEP] =
 export const vertexOf = (r, a) => roundOf(r)?.vertices[a];
 export const headAt = t => heads[lastAt(heads, t)]?.r ?? 0;
 export const orderAt = t => orders[lastAt(orders, t)];
+export const isPresent = ({epoch}) => epoch === net.network.epoch;      // rounds and members are those of one epoch
 export const nameOf = a => net.members[a]?.name ?? '';
 
 /* The lowest round of which something was learnt since the last call. */
@@ -64,7 +65,7 @@ function momentOf(what, made, learnt) {
 
 export function onDag(news) {
   net.withoutDag = Infinity;
-  grow(news);
+  if (isPresent(news)) grow(news);
 }
 function grow({learnt, vertices, anchors}) {
   net.changed = learnt;
@@ -105,16 +106,17 @@ function order({r, a}, at) {
 
 /* ---- pre-blocks ------------------------------------------------------------------------------ */
 
-export function onPreblock({index, round, learnt, transactions, vertices}) {
+export function onPreblock({index, epoch, handover, round, learnt, transactions, vertices}) {
   const last = blocks.at(-1)?.index ?? 0;
   if (index <= last) return;
   if (index > net.archive.last) compareClocks(learnt);
   /* Of those before our time we know that the rollup has them, not since when. */
   const settled = known => index <= known ? {level: 0, seen: learnt} : null, {accepted, applied, finalized} = net.rollup ?? {};
-  const block = {index, round, at: learnt, transactions, posted: settled(accepted), applied: settled(applied),
-    finalized: settled(finalized)};
+  const block = {index, epoch, handover, round, at: learnt, transactions, posted: settled(accepted),
+    applied: settled(applied), finalized: settled(finalized)};
   blocks.push(block);
   trim(blocks, 8000);
+  if (!isPresent(block)) return;
   for (const [r, a, , , batches, count, bytes] of vertices) openRound(r).contents[a] = {block, batches, count, bytes};
   /* Where members do not tell of the DAG, pre-blocks show some of it. */
   const authors = vertices.filter(([r]) => r === round).map(([, a]) => a);
@@ -136,12 +138,14 @@ export const reached = (step, t) => step && step.seen <= t;
 
 /* ---- figures of each second ------------------------------------------------------------------ */
 
+export const isAway = ({up, since}) => !up && since > 0;                // a new member was not asked yet
+
 export function onState({network, archive, members, rollup, seconds: past}) {
   const t = now(), missed = seconds.length ? Math.round((t - seconds.at(-1).at) / 1000) : SPAN / 1000;
   const first = past.findIndex(({preblocks}) => preblocks);          // nobody counted before
   if (missed > 0) seconds.push(...past.slice(seconds.length || first < 0 ? -missed : first));
-  if (members.map(({name}) => name).join() !== net.members.map(({name}) => name).join()) {
-    rounds.length = heads.length = orders.length = 0;
+  if (!isPresent(network)) {
+    rounds.length = heads.length = orders.length = states.length = absences.length = 0;
     masks.clear();
   }
   Object.assign(net, {network, archive, members, stake: members.reduce((sum, {stake}) => sum + stake, 0)});
@@ -156,7 +160,7 @@ function note({archive, members, rollup}, t) {
   seconds.forEach((second, i) => { second.at = t - 1000 * (seconds.length - 1 - i); });
   members.forEach((member, a) => {
     const open = absences.findLast(absence => absence.a === a && absence.to === Infinity);
-    if (!member.up && !open) absences.push({a, from: member.since || t, to: Infinity});
+    if (isAway(member) && !open) absences.push({a, from: member.since, to: Infinity});
     if (member.up && open) open.to = member.since || t;
   });
   trim(absences, 500);

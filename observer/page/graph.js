@@ -78,7 +78,7 @@ export function draw(t) {
   }
   if (from < 0) drawRounds(0, cells() - 1, head, t);
   else drawRounds(from, head + FADE + 2, head, t);
-  if (!head && heads.length) drawNote('Before this page was opened');
+  if (!head && heads.length) drawNote('Before this page was opened' + (net.network.handover ? ', or this epoch began' : ''));
   drawn = head;
   drawnAt = t;
 }

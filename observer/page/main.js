@@ -2,7 +2,7 @@
 
 import {drawStrokes, isOpen, layoutStrokes, markRow, openBeside, openBlock, openContents, openNext, openStrokes}
   from './blocks.js';
-import {blocks, headAt, net, orderAt, orders, vertexOf} from './facts.js';
+import {blocks, headAt, isPresent, net, orderAt, orders, vertexOf} from './facts.js';
 import {draw, enlarge, layout} from './graph.js';
 import {WET, readColours} from './ink.js';
 import {ask, connect} from './observer.js';
@@ -37,9 +37,9 @@ function visitVertex(vertex) {
   show('cloth');
 }
 /* A pre-block, and its moment if that is not long ago. */
-function visitBlock({index, round, at}) {
+function visitBlock({index, epoch, round, at}) {
   openBlock(index);
-  const order = orders.find(({r}) => r === round);
+  const order = isPresent({epoch}) && orders.find(({r}) => r === round);
   if (order) visitVertex(vertexOf(order.r, order.a));
   else if (at > now() - SPAN) travel(at + WET);
 }
@@ -59,8 +59,8 @@ async function find(text) {
     follow({hash: text});
     return show('steps');
   }
-  const {index, round: r, learnt} = await ask('preblocks/' + text);
-  visitBlock({index, round: r, at: learnt});
+  const {index, epoch, round: r, learnt} = await ask('preblocks/' + text);
+  visitBlock({index, epoch, round: r, at: learnt});
 }
 $('find').onsubmit = event => {
   event.preventDefault();
@@ -95,7 +95,7 @@ for (const [id, click] of Object.entries(CLICKS)) $(id).onclick = click;
 $('graph').onpointerdown = $('graph').onpointermove = event => choose(...pointedAt(event));
 $('graph').onpointerleave = event => event.pointerType === 'mouse' && choose(0, 0);
 $('graph').onclick = () => {
-  const {order} = chosenVertex() ?? {}, block = order && blocks.find(({round}) => round === order.r);
+  const {order} = chosenVertex() ?? {}, block = order && blocks.filter(isPresent).find(({round}) => round === order.r);
   if (block) openBlock(block.index);
 };
 $('plot').onpointerdown = $('plot').onpointermove = event => {
@@ -129,11 +129,11 @@ addEventListener('keydown', event => {
 
 let written = 0;                   // when words and plot were
 let moved = 0;                     // when strokes and path were
-let strands = 0;                   // members that the graph has room for
+let laidOut;                       // the epoch whose members the graph has room for
 
 function frame() {
   const t = shown(), time = ours();
-  if (strands !== net.members.length) layoutAll();
+  if (laidOut !== net.network.epoch) layoutAll();
   draw(t);
   drawMarks(t, own);
   if (time - moved > 200) {
@@ -156,7 +156,7 @@ async function openFirst() {
   if (hash && !isFollowing()) follow({hash});
 }
 function layoutAll() {
-  strands = net.members.length;
+  laidOut = net.network.epoch;
   readColours();
   layout();
   layoutMarks();

@@ -27,7 +27,9 @@ export async function connect() {
     for (const [name, take] of Object.entries(TAKERS)) {
       source.addEventListener(name, event => {
         net.heard = ours();
-        take(JSON.parse(event.data));
+        const data = JSON.parse(event.data);
+        if (name !== 'state' && (data.network ?? data).epoch > net.network.epoch) connect();      // for the new members
+        else take(data);
       });
     }
     source.onerror = () => source.close();

@@ -1,6 +1,6 @@
 /* The way of one transaction from its client to the rollup, on a logarithmic axis; sending one; its proof. */
 
-import {blocks, nameOf, net, vertexOf} from './facts.js';
+import {blocks, isPresent, nameOf, net, vertexOf} from './facts.js';
 import {WET} from './ink.js';
 import {ask} from './observer.js';
 import {$, brief, clamp, make, plural, readable, say, wait, whole} from './text.js';
@@ -39,10 +39,10 @@ export function follow(item) {
 async function learn(item) {
   const {places, data, size} = await ask(`transactions/${item.hash}?after=${(item.preblock ?? 1) - 1}`);
   const [spot] = places;
-  const {vertices} = await ask('preblocks/' + spot.preblock);
+  const {epoch, vertices} = await ask('preblocks/' + spot.preblock);
   let before = 0;
   const vertex = vertices.find(({transactions}) => (before += transactions) > spot.position);
-  Object.assign(item, {spot, vertex, sent: item.sent ?? vertex.created});
+  Object.assign(item, {spot, vertex: {...vertex, epoch}, sent: item.sent ?? vertex.created});
   if (item === own) onOwnOrdered(spot);
   if (item === followed && !item.text) say('content', readable(data) ?? plural(size, 'byte'));
 }
@@ -54,8 +54,10 @@ function stepsOf({vertex, spot}) {
   const block = blocks.find(({index}) => index === spot?.preblock);
   const [posted, applied, finalized] = ['posted', 'applied', 'finalized'].map(name =>
     [block?.[name], spot?.[name]].find(step => step?.level));
+  const namer = !vertex ? 'a member' : isPresent(vertex) ? `${nameOf(vertex.author)}, round ${whole(vertex.round)}` :
+    `a member of epoch ${vertex.epoch}`;
   const steps = [
-    [vertex ? `Named by ${nameOf(vertex.author)}, round ${whole(vertex.round)}` : 'Named by a member', vertex?.created, ''],
+    ['Named by ' + namer, vertex?.created, ''],
     [spot ? `Ordered: pre-block ${whole(spot.preblock)}, place ${whole(spot.position + 1)}` : 'Ordered', spot?.learnt,
       spot && `in pre-block ${whole(spot.preblock)}`],
     [posted ? `Posted at level ${whole(posted.level)}` : 'Posted to the rollup', posted?.seen, 'posted'],
@@ -74,7 +76,8 @@ export function drawPath() {
     item.className = !isDone ? 'yet' : t - when < WET ? 'new' : '';
     item.hidden = Boolean(followed) && !steps[i];
     say(item.firstChild, name);
-    item.firstChild.disabled = !isDone || i > 1 || !i && !vertexOf(followed.vertex.round, followed.vertex.author);
+    item.firstChild.disabled = !isDone || i > 1 ||
+      !i && !(isPresent(followed.vertex) && vertexOf(followed.vertex.round, followed.vertex.author));
     bar.style.left = x(before) + '%';
     bar.style.width = x(took) - x(before) + '%';
     time.style.left = x(took) + '%';

@@ -1,6 +1,6 @@
 /* What is pointed at in the graph: a header, what was ordered with it, and words about it. One's own transaction, too. */
 
-import {nameOf, orderAt, roundOf, vertexOf} from './facts.js';
+import {isPresent, nameOf, orderAt, roundOf, vertexOf} from './facts.js';
 import {beginsLine, isShown, metrics, place, roundAt} from './graph.js';
 import {fit, ink} from './ink.js';
 import {$, clamp, make, plural, volume, wait, whole} from './text.js';
@@ -33,7 +33,7 @@ export function layoutMarks() {
 export function drawMarks(t, own) {
   const {width, height} = metrics();
   marks.clearRect(0, 0, width, height);
-  if (own?.vertex && isShown(own.vertex.round, t)) drawFlag(own);
+  if (own?.vertex && isPresent(own.vertex) && isShown(own.vertex.round, t)) drawFlag(own);
   const isVisible = chosen?.at <= t && isShown(chosen.r, t);
   $('tip').hidden = !isVisible;
   if (!isVisible) return;

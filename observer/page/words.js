@@ -1,9 +1,9 @@
 /* The sentences at the top, and the members' table: written once a second, rounded to what matters. */
 
-import {blocks, net, presence, seconds, states} from './facts.js';
+import {blocks, isAway, net, presence, seconds, states} from './facts.js';
 import {light} from './graph.js';
 import {$, clock, listed, make, period, rough, say, spelled, wait, whole} from './text.js';
-import {LATE, lastAt, ours, shown} from './time.js';
+import {LATE, SPAN, lastAt, ours, shown} from './time.js';
 
 const OFTEN = 85;                  // % of rounds; who is in fewer of them wants a look
 const SILENT = 3000;               // ms after which the observer is missed
@@ -23,7 +23,7 @@ export function writeWords() {
   if (!state) return say('health', isSilent ? 'No word from the observer yet; trying again.' : '');
   if (met.map(({name}) => name).join() !== net.members.map(({name}) => name).join()) meet();
   const present = presence(t), isBlind = state.up && state.members.every(({up}) => !up);
-  const away = isBlind ? [] : state.members.filter(({up}) => !up);
+  const away = isBlind ? [] : state.members.filter(isAway);
   const isStuck = away.reduce((stake, member) => stake - member.stake, net.stake) < net.network.quorum;
   writeRate(t, isStuck && away);
   const [text, look] = isSilent ? [`No word from the observer since ${clock(net.heard)}; trying again.`, true] :
@@ -31,13 +31,16 @@ export function writeWords() {
   say('health', text);
   $('health').classList.toggle('look', look);
   say('behind', rollupText(state.rollup, t));
-  say('colours', state.rollup ? 'Grey waits for the rollup, blue is posted, ink is applied.' : '');
-  say('network', net.network.committee.slice(0, 8));
+  say('colours', (state.rollup ? 'Grey waits for the rollup, blue is posted, ink is applied.' : '') +
+    (blocks.some(({handover, at}) => handover && at > t - SPAN) ? ' Orange is a handover.' : ''));
+  const {committee, epoch, handover} = net.network;
+  say('network', committee.slice(0, 8));
+  say('epoch', handover ? `, epoch ${epoch} since pre-block ${whole(handover + 1)}` : '');
   document.title = (look ? '(!) ' : '') + 'DSN observer';
   state.members.forEach((member, a) => writeMember($('members').rows[a], member, present[a], t));
 }
 function writeMember(row, {up, ready, since, rtt_us: trip}, present, t) {
-  say(row.cells[1], !up ? 'away ' + period(Math.max(0, t - since)) : ready ? whole(trip / 1000) + ' ms' : 'catching up');
+  say(row.cells[1], !since ? '–' : !up ? 'away ' + period(Math.max(0, t - since)) : ready ? whole(trip / 1000) + ' ms' : 'catching up');
   say(row.cells[2], present === null ? '–' : present + ' %');
   row.className = !up || present !== null && present < OFTEN ? 'look' : '';
 }

@@ -17,11 +17,11 @@
  * failed) export       client_export_open           -> EXPORT_UP, SUBDAG .., EXPORT_DOWN,
  * EXPORT_UP, .. client_export_close          -> one EXPORT_DONE, the last event of this export
  *
- * An export reconnects by itself, after 100 ms growing to 5 s, at the id after the last sub-DAG
+ * An export reconnects by itself, a round in 100 ms growing to 5 s, at the id after the last sub-DAG
  * that was put into an event, going round its channels; so ids come without gap or repeat whatever
  * happens. Ids that do not follow each other count as a failure of that node. Only refusals from all its
  * channels in a row (INVALID_ARGUMENT, UNIMPLEMENTED, OUT_OF_RANGE, UNAUTHENTICATED, PERMISSION_DENIED)
- * end it, with EXPORT_DONE, or repeated ones from most of them while the others cannot be reached: so no single node can
+ * end it, with EXPORT_DONE, or those of most of them for ten seconds while the others cannot be reached: so no single node can
  * end it, or keep it from ending by being down. When that is for pre-blocks that are not kept any more, `oldest_id`
  * says where another export can go on.
  *
@@ -33,6 +33,7 @@
 #define PROTO_CLIENT_CLIENT_H
 
 #include "common/format/format.h"
+#include "proto/client/roster.h"
 #include "proto/proto.h"
 
 /* Sub-DAGs of one export that were not freed yet. */

@@ -38,18 +38,39 @@ static bool is_refusal(int code)
            code == CLIENT_UNIMPLEMENTED;
 }
 
-/* All refuse; or most do, for the third time, and the others cannot be reached. */
+static uint32_t count_of(uint64_t places)
+{
+    return (uint32_t)__builtin_popcountll(places);
+}
+
+static uint64_t places_of(const struct route *route)
+{
+    uint64_t places = 0;
+
+    for (uint32_t i = 0; i < EXPORT_PLACES; i++)
+        places |= (uint64_t)(route->channels[i] != NULL) << i;
+    return places;
+}
+
+static bool are_most(uint64_t some, uint64_t all)
+{
+    return 2 * count_of(some & all) > count_of(all);
+}
+
+/* All refuse; or most do, round after round, and the others cannot be reached. */
 static bool is_refused(const struct client_export *export)
 {
-    const uint32_t refusers = (uint32_t)__builtin_popcount(export->refusers);
+    const struct route *route = &export->route;
 
-    return refusers == export->channels_count ||
-           (2 * refusers > export->channels_count && export->refused > 2 * refusers);
+    if ((places_of(route) & ~export->refusers) == 0) return true;
+    return export->refused > PATIENT_ROUNDS * count_of(export->refusers) &&
+           (are_most(export->refusers, route->given) || are_most(export->lacking, route->present));
 }
 
 static void forget_refusals(struct client_export *export)
 {
     export->refusers = 0;
+    export->lacking = 0;
     export->refused = 0;
     export->oldest_id = 0;
 }
@@ -69,16 +90,36 @@ static void note_refusal(struct client_export *export, const struct client_event
         if (result->code != CLIENT_UNAVAILABLE) forget_refusals(export);
         return;
     }
-    export->refusers |= 1u << export->current;
+    export->refusers |= (uint64_t)1 << export->current;
+    export->lacking |= (uint64_t)(result->code == CLIENT_OUT_OF_RANGE) << export->current;
     export->refused++;
     if (result->oldest_id <= export->last_id + 1) return;
     if (export->oldest_id == 0 || result->oldest_id < export->oldest_id)
         export->oldest_id = result->oldest_id;
 }
 
+void export_set_route(struct client_export *export, const struct route *route)
+{
+    if (memcmp(&export->route, route, sizeof *route) == 0) return;
+    export->route = *route;
+    export->pause_us = RETRY_US_MIN;
+    forget_refusals(export);
+}
+
+void export_wait(struct client_export *export)
+{
+    const uint64_t count = u64_max(count_of(places_of(&export->route)), 1);
+
+    export->state = EXPORT_WAITING;
+    export->retry_us = queue_now_us() + export->pause_us / count;
+    if (++export->failures < count) return;
+    export->failures = 0;
+    export->pause_us = u64_min(2 * export->pause_us, RETRY_US_MAX);
+}
+
 static void next_channel(struct client_export *export)
 {
-    export->current = (export->current + 1) % export->channels_count;
+    export->current = (export->current + 1) % EXPORT_PLACES;
 }
 
 /* The connection is over and nothing of it is in gRPC's hands. */
@@ -216,10 +257,14 @@ static grpc_byte_buffer *make_request(const struct client_export *export)
 
 void export_connect(struct client_export *export)
 {
+    export->state = EXPORT_WAITING;
+    if (places_of(&export->route) == 0) return;
+    while (export->route.channels[export->current] == NULL)
+        next_channel(export);
     export->state = EXPORT_RUNNING;
     export->status_came = false;
     export->call =
-        client_make_call(export->channels[export->current], "/exporter.Exporter/Export", 0);
+        client_make_call(export->route.channels[export->current], "/exporter.Exporter/Export", 0);
     export->request = make_request(export);
     grpc_metadata_array_init(&export->initial);
     ending_init(&export->ending_data);
@@ -240,14 +285,14 @@ void export_connect(struct client_export *export)
 /* Waits to connect, and has a channel for it. */
 static bool is_waiting(const struct client_export *export)
 {
-    return export->state == EXPORT_WAITING && export->channels[export->current] != NULL;
+    return export->state == EXPORT_WAITING && places_of(&export->route) != 0;
 }
 
 void client_exports_leave(struct client *client, const struct client_channel *channel)
 {
     for (struct client_export *export = client->exports; export != NULL; export = export->next)
-        for (uint32_t i = 0; i < CLIENT_EXPORT_CHANNELS_MAX; i++)
-            if (export->channels[i] == channel) export->channels[i] = NULL;
+        for (uint32_t i = 0; i < EXPORT_PLACES; i++)
+            if (export->route.channels[i] == channel) export->route.channels[i] = NULL;
 }
 
 void client_exports_tick(struct client *client, uint64_t now_us)

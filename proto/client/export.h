@@ -5,10 +5,22 @@
 
 #include "proto/client/internal.h"
 
-/* Pause before a connection is opened again: doubles from the first to the second, and starts over
+/* Pauses of one round through the channels together: double from the first to the second, and start over
  * with each sub-DAG received. */
 #define RETRY_US_MIN 100000u
 #define RETRY_US_MAX 5000000u
+
+/* So many rounds, eleven seconds, those who cannot be reached are waited for while the others refuse. */
+#define PATIENT_ROUNDS 7u
+
+#define EXPORT_PLACES  64u
+
+/* The channels that an export goes round. Sets have a bit for each place. */
+struct route {
+    struct client_channel *channels[EXPORT_PLACES]; /* NULL: passed over */
+    uint64_t given;   /* by the user: most of them can end it by any refusal */
+    uint64_t present; /* members: most of them can end it by not having what comes next */
+};
 
 /* Longest text of our own, bytes. */
 #define TEXT_BYTES 128u
@@ -23,25 +35,28 @@ enum export_state { EXPORT_WAITING, EXPORT_RUNNING, EXPORT_HELD, EXPORT_ENDED };
 
 struct client_export {
     struct client *client;
-    struct client_channel *channels[CLIENT_EXPORT_CHANNELS_MAX];
-    uint32_t channels_count;
     bool certified;
     void *user;
     /* program */
     uint32_t generation;
     bool closing;
+    const struct committee *ordering; /* the two that a roster made its route of */
+    const struct committee *newest;
     /* client */
+    struct route route;
+    uint32_t failures; /* in this round */
     struct client_export *next;
     struct client_export *previous;
     enum export_state state;
     uint32_t generation_sent; /* of the position events are stamped with */
     uint32_t current;         /* channel */
-    uint32_t refusers;        /* channels that give nothing to this reader, a bit for each */
+    uint64_t refusers;        /* channels that give nothing to this reader, a bit for each */
     uint32_t refused;         /* times that they said so */
+    uint64_t lacking;         /* those of them that do not have it */
     uint64_t oldest_id;       /* lowest that one of them keeps, above `last_id` + 1; 0: not said */
     uint64_t last_id;
     uint64_t retry_us;         /* WAITING: when */
-    uint64_t pause_us;         /* before the next connection */
+    uint64_t pause_us;         /* of this round */
     uint32_t out;              /* sub-DAGs the program holds */
     bool ending;               /* client_export_close was called */
     char cut_text[TEXT_BYTES]; /* why we broke the connection; else empty */
@@ -61,6 +76,21 @@ struct client_export {
     struct queue_tag close_tag;
     struct queue_tag free_tag;
 };
+
+/* On the program's thread: client_export_open, and other channels from the next connection on. */
+enum status export_open(struct client_export **ret_export,
+                        struct client *client,
+                        const struct route *route,
+                        uint64_t from_id,
+                        bool certified,
+                        void *user);
+void export_reroute(struct client_export *export, const struct route *route);
+
+/* The next connection is opened after a pause. */
+void export_wait(struct client_export *export);
+
+/* Takes another route: nobody has refused, or failed, on it. */
+void export_set_route(struct client_export *export, const struct route *route);
 
 /* Opens a connection to the current channel. */
 void export_connect(struct client_export *export);

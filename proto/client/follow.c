@@ -10,6 +10,12 @@ struct export_command {
     uint32_t generation;
 };
 
+struct route_command {
+    struct queue_tag tag;
+    struct client_export *export;
+    struct route route;
+};
+
 /* ---- client thread: commands ----------------------------------------------------------------- */
 
 /* An export without a connection ends at once. */
@@ -72,10 +78,15 @@ static void run_go_on(struct queue_tag *tag, bool ok)
     struct export_command *command = QUEUE_ITEM(tag, struct export_command, tag);
     struct client_export *export = command->export;
     free(command);
-    if (export->state != EXPORT_HELD) return;
-    export->state = EXPORT_WAITING;
-    export->retry_us = queue_now_us() + export->pause_us;
-    export->pause_us = u64_min(2 * export->pause_us, RETRY_US_MAX);
+    if (export->state == EXPORT_HELD) export_wait(export);
+}
+
+static void run_reroute(struct queue_tag *tag, bool ok)
+{
+    (void)ok;
+    struct route_command *command = QUEUE_ITEM(tag, struct route_command, tag);
+    export_set_route(command->export, &command->route);
+    free(command);
 }
 
 static void run_next_channel(struct queue_tag *tag, bool ok)
@@ -130,12 +141,23 @@ enum status client_export_open(struct client_export **ret_export,
                                void *user)
 {
     if (channels_count == 0 || channels_count > CLIENT_EXPORT_CHANNELS_MAX) return ERR_CONFIG;
+    struct route route = {.given = ((uint64_t)1 << channels_count) - 1};
+    memcpy(route.channels, channels, channels_count * sizeof(struct client_channel *));
+    return export_open(ret_export, client, &route, from_id, certified, user);
+}
+
+enum status export_open(struct client_export **ret_export,
+                        struct client *client,
+                        const struct route *route,
+                        uint64_t from_id,
+                        bool certified,
+                        void *user)
+{
     if (client->exports_count >= CLIENT_EXPORTS_MAX) return ERR_FULL;
     struct client_export *export = calloc(1, sizeof *export);
     CHECK(export != NULL);
     export->client = client;
-    memcpy(export->channels, channels, channels_count * sizeof(struct client_channel *));
-    export->channels_count = channels_count;
+    export->route = *route;
     export->certified = certified;
     export->user = user;
     export->last_id = from_id;
@@ -148,6 +170,14 @@ enum status client_export_open(struct client_export **ret_export,
     queue_post(client->queue, &export->open_tag);
     *ret_export = export;
     return OK;
+}
+
+void export_reroute(struct client_export *export, const struct route *route)
+{
+    struct route_command *command = malloc(sizeof *command);
+    CHECK(command != NULL);
+    *command = (struct route_command){.tag.run = run_reroute, .export = export, .route = *route};
+    queue_post(export->client->queue, &command->tag);
 }
 
 void client_export_next_channel(struct client_export *export, uint64_t resume_after)

@@ -3,6 +3,7 @@ proto_client_lib = static_library('proto_client',
   'client.c',
   'export.c',
   'follow.c',
+  'roster.c',
   'stream.c',
   'submit.c',
   include_directories: root, dependencies: grpc)

@@ -22,17 +22,18 @@ static const struct timeval silence = {.tv_sec = 10};
 /* For one node to answer a submission. Committing takes a second at the most when the network is well. */
 #define SUBMIT_TIMEOUT_MS 10000u
 
+/* Between two questions for handovers, while nobody gives pre-blocks. */
+#define SCOUT_US 100000u
+
 struct members {
     struct client *client;
     struct event *readable;
-    struct event *more;             /* events may be left */
-    const struct config_list *urls; /* of the primaries */
-    struct client_channel *primaries[CLIENT_EXPORT_CHANNELS_MAX];
-    uint32_t primaries_count;
-    struct client_channel *workers[CONFIG_LIST_MAX];
-    uint32_t workers_count;
+    struct event *more; /* events may be left */
+    struct roster *primaries;
+    struct roster *workers;
     uint32_t worker; /* that is asked first */
-    const struct committee *committee;
+    struct lineage *lineage;
+    struct lineage *own; /* the same, unless it is a network's */
     bool contents_only;
     struct members_stream *streams;
     struct pending *pendings;
@@ -65,7 +66,7 @@ struct pending {
     struct pending *next;
     struct pending **link; /* what points to this one */
     struct submission submission;
-    uint32_t first; /* worker that was tried first */
+    uint32_t worker; /* that is asked */
     uint32_t tried;
     uint8_t *data;
     size_t len;
@@ -86,8 +87,9 @@ static void judge_silence(struct members_stream *stream, const struct preblock *
 {
     if (stream->asked_ms > preblock->timestamp + LATE_MS)
         log_warn("consensus: %s kept pre-blocks from %llu on back; going on with %s",
-                 stream->members->urls->items[stream->channel], (unsigned long long)preblock->index,
-                 stream->members->urls->items[stream->following]);
+                 roster_url(stream->members->primaries, stream->channel),
+                 (unsigned long long)preblock->index,
+                 roster_url(stream->members->primaries, stream->following));
     stream->asked_ms = 0;
 }
 
@@ -99,13 +101,22 @@ static bool on_item(void *context, const struct verify_item *item, struct bytes 
     return stream->closed || stream->follow.on_item(stream->follow.context, item, subdag);
 }
 
+static void steer(struct members_stream *stream)
+{
+    if (stream->export != NULL)
+        roster_steer(stream->members->primaries, stream->export, certified_last(stream->certified));
+}
+
 static void take_subdag(struct members_stream *stream, const struct client_event *event)
 {
     char text[VERIFY_TEXT_BYTES];
+    const enum status status = certified_take(stream->certified, text, event->id, event->subdag);
 
-    if (certified_take(stream->certified, text, event->id, event->subdag) == OK) return;
+    steer(stream);
+    if (status == OK) return;
     log_warn("consensus: %s: pre-block %llu: %s; going to the next node",
-             stream->members->urls->items[event->channel], (unsigned long long)event->id, text);
+             roster_url(stream->members->primaries, event->channel), (unsigned long long)event->id,
+             text);
     certified_restart(stream->certified);
     client_export_next_channel(stream->export, certified_last(stream->certified));
 }
@@ -117,8 +128,9 @@ static void on_silent(evutil_socket_t fd, short what, void *context)
     (void)fd;
     (void)what;
     event_add(stream->silent, &silence);
+    steer(stream);
     if (!stream->up || stream->closed || stream->paused || stream->held_count > 0 ||
-        stream->members->primaries_count < 2)
+        roster_count(stream->members->primaries) < 2)
         return;
     if (stream->asked_ms == 0) {
         stream->asked_ms = now_ms();
@@ -162,7 +174,7 @@ static bool stream_event(struct members_stream *stream, struct client_event *eve
         if (log_changed(&stream->up_logged, 1))
             log_info("consensus: following pre-blocks after %llu from %s",
                      (unsigned long long)certified_last(stream->certified),
-                     stream->members->urls->items[event->channel]);
+                     roster_url(stream->members->primaries, event->channel));
         break;
     case CLIENT_EVENT_EXPORT_DOWN:
         if (stream->is_asking) { /* that was us */
@@ -170,10 +182,12 @@ static bool stream_event(struct members_stream *stream, struct client_event *eve
             break;
         }
         stream->up = false; /* the next node goes on behind what waits for a certificate */
+        members_scout(stream->members);
+        steer(stream);
         if (!stream->closed && log_changed(&stream->up_logged, 0))
             log_warn("consensus: %s: %s: %s; trying the next",
-                     stream->members->urls->items[event->channel], client_code_text(event->code),
-                     event->text);
+                     roster_url(stream->members->primaries, event->channel),
+                     client_code_text(event->code), event->text);
         break;
     case CLIENT_EVENT_SUBDAG:
         if (stream->closed) break;
@@ -228,7 +242,8 @@ struct members_stream *members_follow(struct members *members, const struct memb
 {
     struct members_stream *stream = calloc(1, sizeof *stream);
     const struct certified_options options = {
-        .committee = members->committee,
+        .committee = lineage_first(members->lineage),
+        .lineage = members->lineage,
         .from = follow->from,
         .previous = follow->previous,
         .contents_only = members->contents_only,
@@ -244,8 +259,7 @@ struct members_stream *members_follow(struct members *members, const struct memb
     stream->silent = event_new(event_get_base(members->readable), -1, 0, on_silent, stream);
     CHECK(stream->resume != NULL && stream->silent != NULL);
     event_add(stream->silent, &silence);
-    CHECK(client_export_open(&stream->export, members->client, members->primaries,
-                             members->primaries_count, follow->from, true, stream) == OK);
+    stream->export = roster_follow(members->primaries, follow->from, stream);
     stream->next = members->streams;
     members->streams = stream;
     return stream;
@@ -260,6 +274,12 @@ void members_leave(struct members_stream *stream)
     } else {
         client_export_close(stream->export);
     }
+}
+
+void members_scout(struct members *members)
+{
+    (void)roster_hear(members->primaries);
+    roster_ask(members->primaries, SCOUT_US);
 }
 
 /* ---- submissions ----------------------------------------------------------------------------- */
@@ -284,8 +304,7 @@ static void pending_end(struct pending *pending,
 static void pending_try(struct pending *pending)
 {
     struct members *members = pending->members;
-    struct client_channel *worker =
-        members->workers[(pending->first + pending->tried) % members->workers_count];
+    struct client_channel *worker = roster_channel(members->workers, &pending->worker);
     enum status status = client_submit(
         worker, pending->submission.committed ? CLIENT_LEVEL_COMMITTED : CLIENT_LEVEL_DEFAULT,
         pending->data, pending->len, SUBMIT_TIMEOUT_MS, pending);
@@ -309,7 +328,7 @@ static void on_submitted(struct pending *pending, const struct client_event *eve
     struct members *members = pending->members;
 
     if (event->code == CLIENT_OK) {
-        members->worker = (pending->first + pending->tried) % members->workers_count;
+        members->worker = pending->worker;
         pending_end(pending, SUBMITTED_OK, &event->receipt, "");
         return;
     }
@@ -319,15 +338,17 @@ static void on_submitted(struct pending *pending, const struct client_event *eve
     }
     const char *text = event->text[0] != '\0' ? event->text : client_code_text(event->code);
     if (client_is_uncertain(event)) {
-        members->worker = (pending->first + pending->tried + 1) % members->workers_count;
+        members->worker = pending->worker + 1;
         pending_end(pending, SUBMITTED_UNCERTAIN, NULL, text);
         return;
     }
-    if (++pending->tried < members->workers_count) {
+    if (++pending->tried < roster_count(members->workers)) {
+        pending->worker++;
         pending_try(pending);
         return;
     }
-    if (event->code == CLIENT_PERMISSION_DENIED || event->code == CLIENT_UNAUTHENTICATED)
+    if ((event->code == CLIENT_PERMISSION_DENIED || event->code == CLIENT_UNAUTHENTICATED) &&
+        !roster_is_extra(members->workers, pending->worker))
         pending_end(pending, SUBMITTED_REFUSED, NULL, text);
     else
         pending_end(pending,
@@ -348,7 +369,7 @@ void members_submit(struct members *members,
         .next = members->pendings,
         .link = &members->pendings,
         .submission = *submission,
-        .first = members->worker,
+        .worker = members->worker,
         .data = malloc(len + 1),
         .len = len,
     };
@@ -394,10 +415,8 @@ void members_close(struct members *members)
     if (members == NULL) return;
     for (struct members_stream *stream = members->streams; stream != NULL; stream = stream->next)
         free_held(stream);
-    for (uint32_t i = 0; i < members->primaries_count; i++)
-        client_channel_close(members->primaries[i]);
-    for (uint32_t i = 0; i < members->workers_count; i++)
-        client_channel_close(members->workers[i]);
+    roster_close(members->primaries);
+    roster_close(members->workers);
     if (members->readable != NULL) event_free(members->readable);
     if (members->more != NULL) event_free(members->more);
     client_close(members->client);
@@ -405,27 +424,30 @@ void members_close(struct members *members)
         stream_free(members->streams);
     while (members->pendings != NULL)
         pending_end(members->pendings, SUBMITTED_UNCERTAIN, NULL, "stopping");
+    lineage_free(members->own);
     free(members);
 }
 
-static enum status open_channels(struct client_channel **ret_channels,
-                                 uint32_t *ret_count,
-                                 struct client *client,
-                                 const struct config_list *urls,
-                                 uint32_t max,
-                                 const char *flag,
-                                 struct error_line *error)
+static enum status open_rosters(struct members *members,
+                                const struct members_options *options,
+                                struct error_line *error)
 {
-    if (urls->count == 0 || urls->count > max)
-        return error_line_set(error, ERR_CONFIG, "%s: expected 1 to %u URLs", flag, max);
-    for (size_t i = 0; i < urls->count; i++) {
-        enum status status = client_channel_open(&ret_channels[i], client, urls->items[i]);
-        if (status != OK)
-            return error_line_set(error, ERR_CONFIG,
-                                  "%s: %s: expected http://host:port or https://host:port", flag,
-                                  urls->items[i]);
-        *ret_count = (uint32_t)i + 1;
-    }
+    struct roster_options roster = {
+        .client = members->client,
+        .port = ROSTER_PREBLOCKS,
+        .urls = options->primaries,
+        .lineage = members->lineage,
+        .first = options->network != NULL ? &options->network->first : NULL,
+        .tls = options->tls,
+    };
+    struct error_line line;
+
+    if (roster_open(&members->primaries, &roster, &line) != OK)
+        return error_line_set(error, ERR_CONFIG, "--primary-node-url: %s", line.text);
+    roster.port = ROSTER_TRANSACTIONS;
+    roster.urls = options->workers;
+    if (roster.urls != NULL && roster_open(&members->workers, &roster, &line) != OK)
+        return error_line_set(error, ERR_CONFIG, "--worker-node-url: %s", line.text);
     return OK;
 }
 
@@ -437,21 +459,16 @@ enum status members_open(struct members **ret,
     struct members *members = calloc(1, sizeof *members);
 
     CHECK(members != NULL);
-    members->committee = options->committee;
     members->contents_only = options->contents_only;
-    members->urls = options->primaries;
     enum status status = client_open(&members->client, SUBMISSIONS_MAX);
     if (status != OK) {
         free(members);
         return error_line_set(error, status, "gRPC client: %s", status_text(status));
     }
     client_secure(members->client, options->access->roots, options->access->token);
-    status =
-        open_channels(members->primaries, &members->primaries_count, members->client,
-                      options->primaries, CLIENT_EXPORT_CHANNELS_MAX, "--primary-node-url", error);
-    if (status == OK && options->workers != NULL)
-        status = open_channels(members->workers, &members->workers_count, members->client,
-                               options->workers, CONFIG_LIST_MAX, "--worker-node-url", error);
+    if (options->network == NULL) members->own = lineage_new(options->committee);
+    members->lineage = options->network != NULL ? options->network->lineage : members->own;
+    status = open_rosters(members, options, error);
     if (status != OK) {
         members_close(members);
         return status;

@@ -3,7 +3,7 @@
  *
  * Streams go round a list of nodes: the same index continues, without gap or repeat, and whatever a node sends is checked
  * (proto/certified.h) before it is handed on. A node that sends something wrong is left for the next, with a line in the
- * log. */
+ * log. The list follows the committee through its handovers: proto/client/roster.h. */
 #ifndef PROTO_MEMBERS_MEMBERS_H
 #define PROTO_MEMBERS_MEMBERS_H
 
@@ -23,6 +23,11 @@ struct members_options {
     const struct committee *committee;   /* outlives the members */
     bool contents_only;                  /* verify_contents_only */
     const struct client_access *access;  /* used while opening */
+
+    /* In place of `committee`, and it outlives the members: its handovers are known from the start, those that come are added
+     * to its lineage, and empty lists of URLs stand for its members. */
+    const struct network *network;
+    bool tls; /* with members that no URL names; implied by one with https */
 };
 
 /* ERR_CONFIG or ERR_IO with a line. */
@@ -59,6 +64,9 @@ void members_pause(struct members_stream *stream, bool pause);
 
 /* Allowed from inside on_item; nothing is called afterwards. */
 void members_leave(struct members_stream *stream);
+
+/* Asks a member for handovers, and takes earlier answers. Streams do that by themselves. */
+void members_scout(struct members *members);
 
 /* Some stream is connected. */
 bool members_is_up(const struct members *members);

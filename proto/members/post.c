@@ -33,12 +33,13 @@ static json_t *hex(const uint8_t *data, size_t len)
 static json_t *receipt_json(const struct receipt *receipt)
 {
     if (receipt->level == 0) return json_null();
-    return json_pack("{s:o, s:s, s:o, s:I, s:I, s:I, s:I, s:o}", "hash",
+    return json_pack("{s:o, s:s, s:o, s:I, s:I, s:I, s:I, s:I, s:o}", "hash",
                      hex(receipt->hash.bytes, sizeof receipt->hash), "level", "committed", "batch",
                      hex(receipt->digest.bytes, sizeof receipt->digest), "offset",
                      (json_int_t)receipt->offset, "index", (json_int_t)receipt->index, "position",
-                     (json_int_t)receipt->position, "signer", (json_int_t)receipt->signer,
-                     "signature", hex(receipt->signature.bytes, sizeof receipt->signature));
+                     (json_int_t)receipt->position, "epoch", (json_int_t)receipt->epoch, "signer",
+                     (json_int_t)receipt->signer, "signature",
+                     hex(receipt->signature.bytes, sizeof receipt->signature));
 }
 
 static void on_submitted(void *context,

@@ -31,9 +31,9 @@ storage_world_dep = declare_dependency(
     include_directories: root, dependencies: [consensus_store_dep, cmocka]),
   dependencies: consensus_store_dep)
 
-# An exported stream with real certificates.
+# An exported stream with real certificates, and one with handovers.
 verify_world_dep = declare_dependency(
-  link_with: static_library('verify_world', '../unit/proto/verify_world.c',
+  link_with: static_library('verify_world', '../unit/proto/verify_world.c', '../unit/proto/epoch_world.c',
     include_directories: root, dependencies: [proto_verify]),
   dependencies: proto_verify)
 

@@ -2,13 +2,14 @@
 #
 #   folder: [tests, what they link, seconds that one may take]
 unit_tests = {
-  'common': [['buffer', 'errand', 'log', 'mailbox', 'stats', 'supervisor'], common_dep, 30],
+  'common': [['buffer', 'errand', 'lineage', 'log', 'mailbox', 'stats', 'supervisor'], [common_dep, verify_world_dep], 30],
   'common/format': [['batch', 'bytes', 'codec', 'committee', 'envelope', 'page'], common_dep, 30],
   'common/crypto': [['crypto', 'hash_pages'], common_dep, 30],
   'common/config': [['address', 'committee_file', 'config', 'key_file', 'motion'], common_dep, 30],
   'common/access': [['access_files', 'rate_limit', 'replay_window'], [common_dep, pki_dep], 30],
   'common/http': [['http_access', 'http_client', 'http_server'], [common_dep, pki_dep], 60],
-  'proto': [['certified', 'proof', 'receipt', 'subdag', 'verify'], [proto_verify, proto_messages, verify_world_dep], 180],
+  'proto': [['certified', 'epochs', 'proof', 'receipt', 'subdag', 'verify'], [proto_verify, proto_messages, verify_world_dep], 180],
+  'proto/client': [['roster'], [proto_client, verify_world_dep], 60],
   'consensus/order': [['commit_rule', 'dag', 'executed', 'orderer', 'ordering_record', 'preblock_cutter', 'reports',
     'schedule'], dag_testing_dep, 120],
   'consensus/core': [['batch_table', 'certifier', 'checkpoint', 'core_hostile', 'core_proofs', 'proposer'], core_world_dep, 120],

@@ -1,5 +1,6 @@
 /* Goal: what is proven of a transaction is so, and nothing else is. Method: proofs of all transactions of the stream of
  * verify_world.h, made as an observer makes them, then spoiled in one thing each. */
+#include "tests/unit/proto/epoch_world.h"
 #include "tests/unit/proto/verify_world.h"
 #include "tests/unit/unit.h"
 
@@ -65,9 +66,50 @@ static bool make(uint32_t number, uint32_t position, bool later)
     return true;
 }
 
+/* Frees the lineage. */
+static enum status check_with(struct lineage *lineage)
+{
+    const enum status status = proof_check(&proven, text, &proof, lineage);
+
+    lineage_free(lineage);
+    return status;
+}
+
 static enum status check(void)
 {
-    return proof_check(&proven, text, &proof, verify_world_committee());
+    return check_with(lineage_new(verify_world_committee()));
+}
+
+/* A proof whose pre-block is said to be the fourth, by a committee of epoch_world.h. */
+static void make_in_epoch(uint64_t epoch, uint32_t batches)
+{
+    const struct preblock preblock = {.epoch = epoch,
+                                      .index = 4,
+                                      .batches = batches,
+                                      .payload = verify_world_item(1)->preblock.payload};
+    struct writer header = writer_make(headers_memory[0], PREBLOCK_HEADER_BYTES);
+    struct writer certificate = writer_make(certificate_memory, sizeof certificate_memory);
+    struct quorum quorum;
+
+    assert_true(make(1, 0, false));
+    epoch_sign(&quorum, &preblock, epoch);
+    preblock_encode(&header, &preblock);
+    quorum_encode(&certificate, &quorum);
+    proof.certificate = writer_view(&certificate);
+}
+
+static void a_committee_proves_what_is_in_its_epoch(void **state)
+{
+    (void)state;
+    make_in_epoch(1, 1);
+    assert_int_equal(check_with(epoch_lineage(0)), ERR_EPOCH);
+    proof.handovers = epoch_handover(0);
+    assert_int_equal(check_with(epoch_lineage(0)), OK);
+    make_in_epoch(0, 1);
+    assert_int_equal(check_with(epoch_lineage(0)), OK);
+    assert_int_equal(check_with(epoch_lineage(1)), ERR_EPOCH);
+    make_in_epoch(0, 0); /* a handover */
+    assert_int_equal(check_with(epoch_lineage(0)), ERR_MISSING);
 }
 
 static void every_transaction_can_be_proven(void **state)
@@ -184,6 +226,7 @@ static void bytes_inside_of_a_transaction_are_none(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_committee_proves_what_is_in_its_epoch),
         cmocka_unit_test(every_transaction_can_be_proven),
         cmocka_unit_test(a_later_certificate_does_through_the_chain),
         cmocka_unit_test(what_is_spoiled_proves_nothing),

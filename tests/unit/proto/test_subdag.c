@@ -43,6 +43,8 @@ static void random_certificate(struct certificate *certificate)
     header->epoch = random_u64() % 2;
     header->created_at = random_number();
     header->report = header->round % 2 * header->created_at;
+    header->wish.bytes[31] = (uint8_t)(header->author % 2);
+    header->drained = header->author % 4 >= 2;
     header->payload_count = (uint32_t)(random_u64() % (HEADER_BATCHES_MAX + 1));
     header->parents_count = (uint32_t)(random_u64() % (AUTHORITIES_MAX + 1));
     for (uint32_t i = 0; i < header->payload_count; i++) {
@@ -67,8 +69,9 @@ static void random_certificate(struct certificate *certificate)
 struct pb_certificate {
     Exporter__Certificate certificate;
     Exporter__Header header;
-    Exporter__SystemMessage report;
-    Exporter__SystemMessage *report_pointer;
+    Exporter__SystemMessage report, wish, drained;
+    Exporter__SystemMessage *messages[3];
+    struct digest wished;
     uint8_t paths[VOTE_PATHS_BYTES_MAX];
     Exporter__BatchInfo infos[HEADER_BATCHES_MAX];
     Exporter__BatchInfo *info_pointers[HEADER_BATCHES_MAX];
@@ -95,9 +98,17 @@ static void make_pb_certificate(struct pb_certificate *to, struct certificate *f
     exporter__system_message__init(&to->report);
     to->report.message_case = EXPORTER__SYSTEM_MESSAGE__MESSAGE_REPORT;
     to->report.report = from->header.report;
-    to->report_pointer = &to->report;
-    to->header.n_system_messages = from->header.report > 0;
-    to->header.system_messages = &to->report_pointer;
+    exporter__system_message__init(&to->wish);
+    to->wish.message_case = EXPORTER__SYSTEM_MESSAGE__MESSAGE_WISH;
+    to->wished = from->header.wish;
+    to->wish.wish = (ProtobufCBinaryData){sizeof to->wished, to->wished.bytes};
+    exporter__system_message__init(&to->drained);
+    to->drained.message_case = EXPORTER__SYSTEM_MESSAGE__MESSAGE_DRAINED;
+    to->drained.drained = true;
+    to->header.system_messages = to->messages;
+    if (from->header.report > 0) to->messages[to->header.n_system_messages++] = &to->report;
+    if (!digest_is_zero(&to->wished)) to->messages[to->header.n_system_messages++] = &to->wish;
+    if (from->header.drained) to->messages[to->header.n_system_messages++] = &to->drained;
     to->header.n_payload_info = from->header.payload_count;
     to->header.payload_info = to->info_pointers;
     for (uint32_t i = 0; i < from->header.payload_count; i++) {

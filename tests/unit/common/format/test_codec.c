@@ -23,6 +23,8 @@ static void random_header(uint64_t *seed, struct header *header)
     header->epoch = unit_random(seed);
     header->created_at = unit_random(seed);
     header->report = header->round % 2 * header->created_at;
+    header->wish.bytes[31] = (uint8_t)(header->author % 2);
+    header->drained = header->author % 4 >= 2;
     header->payload_count = (uint32_t)unit_random_below(seed, HEADER_BATCHES_MAX + 1);
     header->parents_count = (uint32_t)unit_random_below(seed, AUTHORITIES_MAX + 1);
     for (uint32_t i = 0; i < header->payload_count; i++) {
@@ -412,9 +414,33 @@ static void the_manifest_is_the_page_tree_of_the_digests(void **state)
     assert_memory_equal(&root, &expected, sizeof root);
 }
 
+/* A header without batches and parents, with these system messages. */
+static bool takes_messages(const uint8_t *messages, size_t len)
+{
+    uint8_t bytes[128] = {0};
+    const size_t at = 2 + 8 + 8 + 8 + 1;
+    struct reader reader = reader_make(bytes, at + len + 1);
+    struct header header;
+
+    memcpy(bytes + at, messages, len);
+    header_decode(&header, &reader);
+    return reader_done(&reader);
+}
+
+static void system_messages_ascend_and_say_something(void **state)
+{
+    (void)state;
+    assert_true(takes_messages((uint8_t[35]){2, 2, 9, [34] = 3}, 35));
+    assert_false(takes_messages((uint8_t[35]){2, 3, 2, 9}, 35));
+    assert_false(takes_messages((uint8_t[34]){1, 2}, 34));
+    assert_false(takes_messages((uint8_t[]){2, 3, 3}, 3));
+    assert_false(takes_messages((uint8_t[]){1, 4}, 2));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(system_messages_ascend_and_say_something),
         cmocka_unit_test(every_value_comes_back),
         cmocka_unit_test(every_truncation_and_extension_fails),
         cmocka_unit_test(changed_bytes_fail_or_stay_changed),

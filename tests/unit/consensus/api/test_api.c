@@ -63,7 +63,9 @@ static void api_signs_what_it_promises(void **unused)
     struct client_event *event = expect(&world, CLIENT_EVENT_SUBMITTED, CLIENT_OK);
     crypto_hash_one(&hash, "hello", 5);
     assert_true(digest_equal(&event->receipt.hash, &hash));
-    assert_true(receipt_is_signed(&event->receipt, &committee));
+    struct lineage *lineage = lineage_new(&committee);
+    assert_true(receipt_is_signed(&event->receipt, lineage));
+    lineage_free(lineage);
     client_event_free(world.client, event);
     close_world(&world);
 }

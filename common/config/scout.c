@@ -1,4 +1,4 @@
-#include "consensus/node/scout.h"
+#include "common/config/scout.h"
 
 #include <pthread.h>
 #include <stdatomic.h>

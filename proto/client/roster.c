@@ -1,0 +1,268 @@
+#include "proto/client/roster.h"
+
+#include <sodium/randombytes.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "common/access/access.h"
+#include "proto/client/export.h"
+
+/* Members that are used of one committee, and that have a channel at a time. */
+#define CHOSEN_MAX 16u
+#define LEARNT_MAX (EXPORT_PLACES - CLIENT_EXPORT_CHANNELS_MAX)
+_Static_assert(LEARNT_MAX >= 2 * CHOSEN_MAX, "the two committees of an export keep their places");
+
+#define URL_BYTES (sizeof "https://" + ADDRESS_TEXT_BYTES_MAX)
+
+struct server {
+    char url[URL_BYTES];
+    struct client_channel *channel;
+    uint64_t used; /* the last turn that chose it */
+};
+
+struct roster {
+    struct roster_options options;
+    struct server servers[CONFIG_LIST_MAX + LEARNT_MAX]; /* the named ones first */
+    uint32_t named;
+    uint32_t count;
+    uint64_t turn;                   /* one for each committee that was taken */
+    const struct committee *taken;   /* in the last one */
+    uint32_t order[AUTHORITIES_MAX]; /* in which members are chosen */
+    const struct committee *parsed;  /* whose `file` it is */
+    struct committee_file file;
+    struct scout scout;
+};
+
+/* ---- members --------------------------------------------------------------------------------- */
+
+/* NULL: not known, or of a later version. */
+static const struct committee_file *file_of(struct roster *roster,
+                                            const struct committee *committee)
+{
+    const struct handover *begin = lineage_end(roster->options.lineage, committee->epoch - 1);
+    struct error_line error;
+
+    if (begin == NULL) return roster->options.first;
+    if (roster->parsed != committee)
+        roster->parsed = committee_file_of_change(&roster->file, &begin->change, &error) == OK
+                             ? committee
+                             : NULL;
+    return roster->parsed != NULL ? &roster->file : NULL;
+}
+
+/* A new place, or that of the member that was not chosen for longest. */
+static struct server *make_room(struct roster *roster)
+{
+    struct server *oldest = &roster->servers[roster->named];
+
+    if (roster->count < roster->named + LEARNT_MAX) return &roster->servers[roster->count++];
+    for (uint32_t i = roster->named; i < roster->count; i++)
+        if (roster->servers[i].used < oldest->used) oldest = &roster->servers[i];
+    client_channel_close(oldest->channel);
+    return oldest;
+}
+
+static void take_member(struct roster *roster, const struct authority_entry *entry)
+{
+    const struct roster_options *options = &roster->options;
+    struct server server = {.used = roster->turn};
+    char text[ADDRESS_TEXT_BYTES_MAX];
+
+    address_format(text,
+                   options->port == ROSTER_PREBLOCKS ? &entry->exporter : &entry->transactions);
+    (void)snprintf(server.url, sizeof server.url, "%s://%s", options->tls ? "https" : "http", text);
+    for (uint32_t i = 0; i < roster->count; i++) {
+        if (strcmp(roster->servers[i].url, server.url) != 0) continue;
+        roster->servers[i].used = roster->turn;
+        return;
+    }
+    if (client_channel_open(&server.channel, options->client, server.url) == OK)
+        *make_room(roster) = server;
+}
+
+static bool may_ask(const struct roster *roster, const struct committee *committee)
+{
+    return roster->named == 0 || (committee != lineage_first(roster->options.lineage) &&
+                                  roster->options.client->authorization == NULL);
+}
+
+static void take_committee(struct roster *roster, const struct committee *committee)
+{
+    if (committee == roster->taken) return;
+    const struct committee_file *file =
+        may_ask(roster, committee) ? file_of(roster, committee) : NULL;
+
+    roster->taken = committee;
+    if (file == NULL) return;
+    roster->turn++;
+    for (uint32_t i = 0, chosen = 0; i < AUTHORITIES_MAX && chosen < CHOSEN_MAX; i++) {
+        if (roster->order[i] >= committee->count) continue;
+        take_member(roster, &file->entries[roster->order[i]]);
+        chosen++;
+    }
+}
+
+static bool is_used(const struct roster *roster, uint32_t place, uint64_t since_turn)
+{
+    return place < roster->named || roster->servers[place].used >= since_turn;
+}
+
+/* ---- transactions ---------------------------------------------------------------------------- */
+
+struct client_channel *roster_channel(struct roster *roster, uint32_t *place)
+{
+    take_committee(roster, lineage_newest(roster->options.lineage));
+    *place %= roster->count;
+    for (uint32_t i = 0; i < roster->count && !is_used(roster, *place, roster->turn); i++)
+        *place = (*place + 1) % roster->count;
+    return roster->servers[*place].channel;
+}
+
+uint32_t roster_count(struct roster *roster)
+{
+    uint32_t count = 0;
+
+    take_committee(roster, lineage_newest(roster->options.lineage));
+    for (uint32_t i = 0; i < roster->count; i++)
+        count += is_used(roster, i, roster->turn);
+    return count;
+}
+
+bool roster_is_extra(const struct roster *roster, uint32_t place)
+{
+    return roster->named > 0 && place >= roster->named;
+}
+
+/* ---- pre-blocks ------------------------------------------------------------------------------ */
+
+/* Who ordered the pre-block after `last`, as far as is known. */
+static const struct committee *committee_after(const struct lineage *lineage, uint64_t last)
+{
+    uint64_t epoch = lineage_newest(lineage)->epoch;
+    const struct handover *begin;
+
+    while ((begin = lineage_end(lineage, epoch - 1)) != NULL && begin->last.index > last)
+        epoch--;
+    return lineage_committee(lineage, epoch);
+}
+
+static struct route make_route(struct roster *roster, const struct committee *ordering)
+{
+    struct route route = {0};
+
+    take_committee(roster, ordering);
+    const uint64_t since_turn = roster->turn;
+    take_committee(roster, lineage_newest(roster->options.lineage));
+    CHECK(roster->count <= EXPORT_PLACES);
+    for (uint32_t i = 0; i < roster->count; i++) {
+        if (!is_used(roster, i, since_turn)) continue;
+        route.channels[i] = roster->servers[i].channel;
+        route.given |= (uint64_t)!roster_is_extra(roster, i) << i;
+        route.present |= (uint64_t)(roster->servers[i].used == roster->turn) << i;
+    }
+    return route;
+}
+
+struct client_export *roster_follow(struct roster *roster, uint64_t from_id, void *user)
+{
+    const struct route route =
+        make_route(roster, committee_after(roster->options.lineage, from_id));
+    struct client_export *export;
+
+    CHECK(export_open(&export, roster->options.client, &route, from_id, true, user) == OK);
+    return export;
+}
+
+void roster_steer(struct roster *roster, struct client_export *export, uint64_t last)
+{
+    const struct committee *ordering = committee_after(roster->options.lineage, last);
+    const struct committee *newest = lineage_newest(roster->options.lineage);
+
+    if (ordering == export->ordering && newest == export->newest) return;
+    const struct route route = make_route(roster, ordering);
+    export->ordering = ordering;
+    export->newest = newest;
+    export_reroute(export, &route);
+}
+
+/* ---- when nobody serves ---------------------------------------------------------------------- */
+
+void roster_ask(struct roster *roster, uint64_t period_us)
+{
+    const struct committee_file *file = file_of(roster, lineage_newest(roster->options.lineage));
+
+    if (file != NULL) scout_ask(&roster->scout, file, queue_now_us(), period_us);
+}
+
+bool roster_hear(struct roster *roster)
+{
+    scout_collect(&roster->scout, roster->options.lineage);
+    for (uint32_t i = 0; i < SCOUT_QUESTIONS_MAX; i++)
+        if (roster->scout.questions[i] != NULL) return true;
+    return false;
+}
+
+/* ---- life ------------------------------------------------------------------------------------ */
+
+/* Members in random order: their readers spread, and no group of them can foresee that it will be asked alone. */
+static void shuffle(uint32_t order[AUTHORITIES_MAX])
+{
+    for (uint32_t i = 0; i < AUTHORITIES_MAX; i++) {
+        const uint32_t other = randombytes_uniform(i + 1);
+        order[i] = order[other];
+        order[other] = i;
+    }
+}
+
+static enum status take_named(struct roster *roster, struct error_line *error)
+{
+    const struct config_list *urls = roster->options.urls;
+    const uint32_t max =
+        roster->options.port == ROSTER_PREBLOCKS ? CLIENT_EXPORT_CHANNELS_MAX : CONFIG_LIST_MAX;
+
+    for (size_t i = 0; i < urls->count; i++) {
+        struct server *server = &roster->servers[i];
+        if (client_channel_open(&server->channel, roster->options.client, urls->items[i]) != OK)
+            return error_line_set(error, ERR_CONFIG,
+                                  "%s: expected http://host:port or https://host:port",
+                                  urls->items[i]);
+        (void)snprintf(server->url, sizeof server->url, "%s", urls->items[i]);
+        roster->count = ++roster->named;
+    }
+    if (urls->count > max || roster_count(roster) == 0)
+        return error_line_set(error, ERR_CONFIG, "expected 1 to %u URLs", max);
+    return OK;
+}
+
+enum status roster_open(struct roster **ret,
+                        const struct roster_options *options,
+                        struct error_line *error)
+{
+    struct roster *roster = calloc(1, sizeof *roster);
+
+    CHECK(roster != NULL);
+    roster->options = *options;
+    roster->options.tls = options->tls || client_access_any_tls(options->urls);
+    shuffle(roster->order);
+    const enum status status = take_named(roster, error);
+    if (status == OK)
+        *ret = roster;
+    else
+        roster_close(roster);
+    return status;
+}
+
+void roster_close(struct roster *roster)
+{
+    if (roster == NULL) return;
+    for (uint32_t i = 0; i < roster->count; i++)
+        client_channel_close(roster->servers[i].channel);
+    scout_close(&roster->scout);
+    free(roster);
+}
+
+const char *roster_url(const struct roster *roster, uint32_t place)
+{
+    CHECK(place < roster->count);
+    return roster->servers[place].url;
+}

@@ -1,0 +1,68 @@
+/* Whom a follower asks while members come and go: the servers that its user named, and behind them the members at the
+ * addresses that certified handovers name. Without named servers it begins with the first committee's file.
+ *
+ *   transactions   named, then the newest members
+ *   an export      named, then the members that ordered what comes next (later ones do not have it), then the newest
+ *
+ * A bearer token goes only where the user said: with a token and named servers nobody else is asked. Who names none has left
+ * the choice to the committee, and so to its successors. A server keeps its place, the `channel` of events, while it is used.
+ * For the program's thread. */
+#ifndef PROTO_CLIENT_ROSTER_H
+#define PROTO_CLIENT_ROSTER_H
+
+#include "common/config/config.h"
+
+struct client;
+struct client_channel;
+struct client_export;
+struct roster;
+
+enum roster_port { ROSTER_PREBLOCKS, ROSTER_TRANSACTIONS };
+
+/* All of it outlives the roster. */
+struct roster_options {
+    struct client *client;
+    enum roster_port port;
+    const struct config_list *urls;
+    struct lineage *lineage;
+    const struct committee_file *first; /* NULL: its addresses are not known */
+    bool tls;                           /* with members; implied by a URL with https */
+};
+
+/* ERR_CONFIG with a line: a URL is none, there are too many, or nobody is known. */
+enum status roster_open(struct roster **ret,
+                        const struct roster_options *options,
+                        struct error_line *error);
+void roster_close(struct roster *roster); /* before the client; NULL is fine */
+
+const char *roster_url(const struct roster *roster, uint32_t place);
+
+/* ---- transactions ---------------------------------------------------------------------------- */
+
+/* The first server to ask at `*place` or behind it, going round; `*place` becomes its place. */
+struct client_channel *roster_channel(struct roster *roster, uint32_t *place);
+
+/* So many make a round. */
+uint32_t roster_count(struct roster *roster);
+
+/* A member beside named servers: that it does not let this client in says nothing about those. */
+bool roster_is_extra(const struct roster *roster, uint32_t place);
+
+/* ---- pre-blocks ------------------------------------------------------------------------------ */
+
+/* client_export_open, certified. Never NULL. */
+struct client_export *roster_follow(struct roster *roster, uint64_t from_id, void *user);
+
+/* Whenever the lineage may have grown, or the reader has come further: `last` is the last index that it has. */
+void roster_steer(struct roster *roster, struct client_export *export, uint64_t last);
+
+/* ---- when nobody serves ---------------------------------------------------------------------- */
+
+/* Members that were removed still tell who came after them (common/config/scout.h). Asks one, unless one was asked within
+ * `period_us`; never waits. */
+void roster_ask(struct roster *roster, uint64_t period_us);
+
+/* Adds to the lineage what was answered. True: a question is still open. */
+bool roster_hear(struct roster *roster);
+
+#endif
