@@ -7,3 +7,6 @@ libdsn_probe = executable('libdsn_probe', 'probe.c', include_directories: root, 
 test('libdsn_network', find_program('network.py'),
   args: ['--build', meson.project_build_root(), '--slow', cluster_slow],
   depends: [libdsn_probe, dsn_node, dsn_listener, dsn_tool, cluster_submit, api_server], suite: 'cluster', timeout: 400)
+test('cluster_followers', find_program('../cluster/followers.py'),
+  args: ['--build', meson.project_build_root(), '--slow', cluster_slow],
+  depends: [libdsn_probe, dsn_node, dsn_listener, dsn_tool, dsn_observer, cluster_submit], suite: 'cluster', timeout: 400)

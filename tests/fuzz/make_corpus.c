@@ -20,6 +20,7 @@
 #include "consensus/order/ordering_record.h"
 #include "proto/subdag.h"
 #include "tests/fuzz/corpus_file.h"
+#include "tests/unit/proto/epoch_world.h"
 
 static uint8_t memory[CERTIFICATE_BYTES_MAX + 10000];
 
@@ -395,6 +396,28 @@ static void save_access_files(void)
                      "a 0100000000000000000000000000000000000000000000000000000000000000\n");
 }
 
+static void save_handovers(void)
+{
+    static uint8_t bytes[HANDOVER_BYTES_MAX];
+    struct writer writer = writer_make(bytes, sizeof bytes);
+
+    for (uint64_t epoch = 0; epoch < 2; epoch++) {
+        const struct bytes handover = epoch_handover(epoch);
+        writer_copy(&writer, handover.data, handover.len);
+        corpus_save_writer("handover", epoch == 0 ? "one" : "two", &writer);
+    }
+    struct motion motion = {.change = *epoch_change(epoch_committee(1))};
+    for (authority_t i = 0; i < 3; i++) {
+        writer = writer_make(bytes, sizeof bytes);
+        motion_sign(&motion, i, epoch_key(0, i));
+        motion_encode(&writer, &motion);
+        corpus_save_writer("handover", i == 0 ? "motion_of_one" : "motion", &writer);
+    }
+    knock_write_head(
+        bytes, &(struct knock){KNOCK_MOTION, epoch_committee(0)->digest, writer_view(&writer)});
+    corpus_save("handover", "knock", bytes, KNOCK_HEAD_BYTES);
+}
+
 int main(int argc, char **argv)
 {
     if (argc != 2) {
@@ -414,6 +437,7 @@ int main(int argc, char **argv)
     save_calls();
     save_access_files();
     save_messages();
+    save_handovers();
     make_corpus_node();
     make_corpus_hosts();
     return 0;

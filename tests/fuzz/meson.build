@@ -20,6 +20,7 @@ fuzz_drivers = {
   'envelope': common_dep,
   'export': sequencer_dep,
   'grpc_message': consensus_api_dep,
+  'handover': verify_world_dep,
   'header': common_dep,
   'inbox': [kernel_native_rig_dep, common_dep],
   'kernel_config': rollup_host_dep,
@@ -80,6 +81,7 @@ fuzz_changes = {
   'core': 200,
   'export': 100,
   'grpc_message': 1000,
+  'handover': 500,
   'inbox': 200,
   'recovery': 100,
   'rollup_rpc': 200,
@@ -103,6 +105,6 @@ foreach name, dependencies : fuzz_drivers
 endforeach
 
 executable('make_corpus', 'make_corpus.c', 'make_corpus_hosts.c', 'make_corpus_node.c', 'corpus_file.c',
-  '../unit/proto/verify_world.c', include_directories: root,
+  '../unit/proto/epoch_world.c', '../unit/proto/verify_world.c', include_directories: root,
   dependencies: [consensus_core_dep, proto_wire, consensus_mesh_dep, sequencer_dep, common_dep],
   build_by_default: false)
