@@ -56,6 +56,7 @@ struct members_stream {
     uint32_t channel;   /* that was silent */
     uint32_t following; /* the one now */
     bool up;
+    bool has_failed; /* once: a node that sends us away is up first, so only a pre-block is news */
     bool paused;
     bool closed; /* waits for its EXPORT_DONE */
     struct log_change up_logged;
@@ -164,6 +165,14 @@ static void stream_free(struct members_stream *stream)
     free(stream);
 }
 
+static void log_following(struct members_stream *stream, const struct client_event *event)
+{
+    if (log_changed(&stream->up_logged, 1))
+        log_info("consensus: following pre-blocks after %llu from %s",
+                 (unsigned long long)certified_last(stream->certified),
+                 roster_url(stream->members->primaries, event->channel));
+}
+
 /* True when the event is kept for later. */
 static bool stream_event(struct members_stream *stream, struct client_event *event)
 {
@@ -171,10 +180,7 @@ static bool stream_event(struct members_stream *stream, struct client_event *eve
     case CLIENT_EVENT_EXPORT_UP:
         stream->up = true;
         stream->following = event->channel;
-        if (log_changed(&stream->up_logged, 1))
-            log_info("consensus: following pre-blocks after %llu from %s",
-                     (unsigned long long)certified_last(stream->certified),
-                     roster_url(stream->members->primaries, event->channel));
+        if (!stream->has_failed) log_following(stream, event);
         break;
     case CLIENT_EVENT_EXPORT_DOWN:
         if (stream->is_asking) { /* that was us */
@@ -182,6 +188,7 @@ static bool stream_event(struct members_stream *stream, struct client_event *eve
             break;
         }
         stream->up = false; /* the next node goes on behind what waits for a certificate */
+        stream->has_failed = true;
         members_scout(stream->members);
         steer(stream);
         if (!stream->closed && log_changed(&stream->up_logged, 0))
@@ -191,6 +198,7 @@ static bool stream_event(struct members_stream *stream, struct client_event *eve
         break;
     case CLIENT_EVENT_SUBDAG:
         if (stream->closed) break;
+        log_following(stream, event);
         event_add(stream->silent, &silence);
         if (stream->paused || stream->held_count > 0) {
             CHECK(stream->held_count < CLIENT_EXPORT_AHEAD);

@@ -220,7 +220,7 @@ def test(args, directory, clusters):
     cluster.make_committee()
     cluster.start_all("--init")
     witness = cluster.listen(2)
-    first = Observer(cluster, "first", cluster.base)
+    first = Observer(cluster, "first", cluster.base, "--primary-node-url", f"{cluster.url(1, EXPORT)},{cluster.url(2, EXPORT)}")
     load = cluster.submit([1, 2, 3], "seen", "--interval", "20ms", "--window", "1")
     load.reach(20)
     events = Events(first)
