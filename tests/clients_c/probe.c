@@ -3,7 +3,7 @@
  *   libdsn_probe COMMITTEE follow AFTER URLS       every pre-block: "INDEX DIGEST", then " HEX" of each transaction;
  *                                                  in a second without one: "- RESULT TEXT"
  *   libdsn_probe COMMITTEE submit PREFIX URLS MS   PREFIX-0, PREFIX-1, .. one after the other: "TEXT RESULT PREBLOCK
- *                                                  POSITION HASH LINE"
+ *                                                  POSITION HASH LINE"; URLs of pre-blocks may follow
  *
  * Until it is killed, or a stream has ended. */
 #include <inttypes.h>
@@ -73,6 +73,7 @@ int main(int argc, char **argv)
 
     (void)setvbuf(stdout, NULL, _IOLBF, 0);
     *(follows ? &options.preblock_urls : &options.transaction_urls) = argv[4];
+    if (argc > 6) options.preblock_urls = argv[6];
     if (dsn_open(&dsn, &options, &error) != DSN_OK) {
         fprintf(stderr, "%s\n", error.text);
         return 1;

@@ -150,6 +150,7 @@ def test(args, directory, clusters):
 
     cluster.kill9(1, 3, 4)
     lost = cluster.spawn([cluster.build / "tests/clients_c/libdsn_probe", directory / "operator.json", "follow", 0, ""], "lost")
+    probes.append(Probe(cluster, "submit", "last", cluster.url(5, TRANSACTIONS), 120000, cluster.url(5, EXPORT)))
     sent = order(observer)
     for probe in probes:
         probe.reach(sent["preblock"])
