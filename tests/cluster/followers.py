@@ -154,13 +154,13 @@ def test(args, directory, clusters):
     sent = order(observer)
     for probe in probes:
         probe.reach(sent["preblock"])
-    for probe in probes[2:]:
+    for probe in (probes[0], *probes[2:]):  # one goes on submitting
         probe.process.kill()
     handover = check_shown(observer, events)
     for proven in (early, sent):
         check_proof(observer, proven)
     for after in (0, handover - 1):
-        check_relay(observer, after, sent["preblock"])
+        check_relay(observer, after, handover + 1)
     check_snapshot(observer, handover, sent)
     check_pruned(observer, handover)
     step("without the old members: proofs, relay, a snapshot from the middle, an archive that forgot")
