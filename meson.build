@@ -30,6 +30,6 @@ threads = dependency('threads')
 libm = cc.find_library('m')
 
 foreach folder : ['common', 'proto', 'consensus/order', 'consensus/core', 'consensus/mesh', 'consensus/store', 'consensus/api',
-    'consensus/node', 'rollup-kernel', 'sequencer', 'observer', 'consensus/tools', 'clients/c', 'packaging', 'tests']
+    'consensus/signer', 'consensus/node', 'rollup-kernel', 'sequencer', 'observer', 'consensus/tools', 'clients/c', 'packaging', 'tests']
   subdir(folder)
 endforeach

@@ -21,6 +21,13 @@ static void signed_digest(struct digest *ret,
     crypto_hash_one(ret, memory, writer.len);
 }
 
+void receipt_digest(struct digest *ret,
+                    const struct receipt *receipt,
+                    const struct digest *committee)
+{
+    signed_digest(ret, receipt, committee);
+}
+
 void receipt_sign(struct receipt *receipt,
                   const struct digest *committee,
                   uint32_t signer,

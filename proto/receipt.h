@@ -58,6 +58,11 @@ const char *receipt_contradiction(const struct receipt *a,
                                   const struct receipt *b,
                                   const struct lineage *lineage);
 
+/* What receipt_sign signs. */
+void receipt_digest(struct digest *ret,
+                    const struct receipt *receipt,
+                    const struct digest *committee);
+
 /* ---- summaries ------------------------------------------------------------------------------- */
 
 struct summary {

@@ -36,7 +36,7 @@ static void answer(struct submit *submit, const struct writer *writer)
     grpc_slice_unref(slice);
 }
 
-static void write_receipt(struct writer *writer,
+static bool write_receipt(struct writer *writer,
                           const struct submit *submit,
                           const struct intake_result *result)
 {
@@ -52,9 +52,15 @@ static void write_receipt(struct writer *writer,
         .epoch = options->epoch,
     };
 
-    if (options->key != NULL)
+    if (options->key != NULL && options->sign != NULL) {
+        receipt.signer = options->signer;
+        if (!options->sign(options->sign_context, &receipt, &options->access.network, options->key))
+            return false;
+    } else if (options->key != NULL) {
         receipt_sign(&receipt, &options->access.network, options->signer, options->key);
+    }
     receipt_write(writer, &receipt);
+    return true;
 }
 
 static void answer_unary(struct intake_waiter *waiter, const struct intake_result *result)
@@ -66,8 +72,10 @@ static void answer_unary(struct intake_waiter *waiter, const struct intake_resul
     }
     uint8_t memory[RECEIPT_BYTES_MAX];
     struct writer writer = writer_make(memory, sizeof memory);
-    if (submit->kind == SUBMIT_WAIT) write_receipt(&writer, submit, result);
-    answer(submit, &writer);
+    if (submit->kind == SUBMIT_WAIT && !write_receipt(&writer, submit, result))
+        submit_fail(submit, GRPC_STATUS_UNAVAILABLE, "taken, but the signer gives no receipt");
+    else
+        answer(submit, &writer);
 }
 
 void submit_answer_stream(struct submit *submit)

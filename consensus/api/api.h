@@ -123,6 +123,13 @@ struct api_access {
     struct tls_identity *tls;   /* NULL: plain. Cannot be switched on or off later */
 };
 
+/* Signs in place of a key of which only the public half is here; on the gRPC thread. False: the client gets no receipt. */
+struct receipt;
+typedef bool api_sign(void *context,
+                      struct receipt *receipt,
+                      const struct digest *network,
+                      const struct secret_key *key);
+
 struct api_options {
     const char *export_address;       /* "127.0.0.1:64011"; port 0 lets the system choose */
     const char *transactions_address; /* "127.0.0.1:64012"; NULL: nothing is taken in */
@@ -136,8 +143,10 @@ struct api_options {
     uint64_t epoch;               /* of whose committee */
     uint32_t signer;              /* the member whose `key` signs receipts, */
     const struct secret_key *key; /* which outlives the API; NULL: they are not signed */
-    bool censors;                 /* tests: calls (common/format/signed_call.h) */
-    struct public_key censored;   /* of this key are refused */
+    api_sign *sign;               /* may be NULL */
+    void *sign_context;
+    bool censors;               /* tests: calls (common/format/signed_call.h) */
+    struct public_key censored; /* of this key are refused */
 };
 
 /* Defaults for everything but the addresses. */

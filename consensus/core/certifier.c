@@ -163,8 +163,9 @@ enum status certifier_sign_list(struct certifier *certifier,
 
     if (status != OK) return status;
     vote_tree_hash(voter->unchecked.tree, certifier->depth, voter->round);
-    crypto_sign(&voter->unchecked.signature, SCOPE_VOTES, &voter->unchecked.tree[VOTE_TREE_DIGEST],
-                key);
+    if (key != NULL)
+        crypto_sign(&voter->unchecked.signature, SCOPE_VOTES,
+                    &voter->unchecked.tree[VOTE_TREE_DIGEST], key);
     note_checked(voter);
     return OK;
 }

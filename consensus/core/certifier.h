@@ -93,7 +93,7 @@ bool certifier_is_signed(struct certifier *certifier, struct certifier_header *k
 /* Adds a list of a member, unchecked. OK; ERR_DUPLICATE: not longer than the one before; ERR_STALE below the window. */
 enum status certifier_add_list(struct certifier *certifier, const struct vote_list *list);
 
-/* The same for an own list, which is signed here when it is taken. */
+/* The same for an own list, which is signed here when it is taken; without a key it is signed already. */
 enum status certifier_sign_list(struct certifier *certifier,
                                 const struct vote_list *list,
                                 const struct secret_key *key);

@@ -108,8 +108,17 @@ void core_make_checkpoint(struct core *core, const struct ordering_record *recor
     checkpointer_make(&core->checkpointer, &checkpoint);
     core_persist_owed(core);
     core_persist_checkpoint(core, &core->checkpointer.made);
+    if (core->options.has_signer) {
+        core_ask_for_checkpoint(core);
+        return;
+    }
     signature = sign(core, &core->checkpointer.made);
-    (void)checkpointer_add(&core->checkpointer, &signature, true);
+    core_checkpoint_signed(core, &signature);
+}
+
+void core_checkpoint_signed(struct core *core, const struct wire_attestation *signature)
+{
+    (void)checkpointer_add(&core->checkpointer, signature, true);
     core_send_checkpoint_signature(core, core->self);
     try_finish(core);
 }
@@ -120,6 +129,10 @@ void core_recover_own_checkpoint(struct core *core)
     struct wire_attestation signature;
 
     if (made->checkpoint.round <= core->checkpointer.newest.checkpoint.round) return;
+    if (core->options.has_signer) {
+        core_ask_for_checkpoint(core);
+        return;
+    }
     signature = sign(core, made);
     (void)checkpointer_add(&core->checkpointer, &signature, true);
 }

@@ -200,6 +200,9 @@ static void handle(struct core *core, const struct core_event *event)
     case CORE_EVENT_BATCH_STORED:
         core_batch_stored(core, event);
         break;
+    case CORE_EVENT_SIGNED:
+        core_signed(core, event->message, event->signature);
+        break;
     case CORE_EVENT_BATCH_LOST:
         core_batch_lost(core, &event->batch.info.digest);
         break;
@@ -315,8 +318,9 @@ struct core_actions core_step(struct core *core, const struct core_event *event)
     begin(core, event);
     if (core->replaced) return (struct core_actions){core->items, 0};
     handle(core, event);
-    core->deadline_us =
-        core->replaced ? UINT64_MAX : advance(core, event->kind == CORE_EVENT_MESSAGE);
+    core->deadline_us = core->replaced ? UINT64_MAX
+                                       : advance(core, event->kind == CORE_EVENT_MESSAGE ||
+                                                           event->kind == CORE_EVENT_SIGNED);
     if (core->more_work && !core->replaced) core->deadline_us = 0;
     memcpy(core->items + core->persists_count, core->others,
            sizeof *core->others * core->others_count);

@@ -10,6 +10,10 @@
  * PERSIST ahead of it in the list is durable. A driver may group the persists of several steps into
  * one synced write, as long as it holds back everything after them until that write is done.
  *
+ * A core may be without its key. It then asks for each signature with an action, which like any other waits for the records
+ * ahead of it. So whatever a signer has seen the store knows, and after any crash the core asks for the same again, never
+ * for something else in its place.
+ *
  * Bad input from a peer never fails a step: it is counted by reason and dropped. What only our own
  * bug can break is a CHECK.
  *
@@ -54,6 +58,7 @@ struct core_options {
     const struct committee *committee; /* outlives the core */
     authority_t self;
     struct secret_key key;
+    bool has_signer; /* the secret half of `key` is any secret, and signs nothing */
     struct core_parameters parameters;
     struct preblock after; /* the handover that began this epoch; index 0: it is the first */
     bool rejoin; /* the store was lost: sign nothing until the floor is known (CONSENSUS 3) */
@@ -72,6 +77,7 @@ enum core_event_kind {
     CORE_EVENT_BATCH_STORED, /* a batch is durable here: own, received, fetched, or found in the log
                               */
     CORE_EVENT_BATCH_LOST,   /* a stored batch has rotted, and no peer has it */
+    CORE_EVENT_SIGNED,       /* the answer to a SIGN, with its `message` */
 };
 
 struct core_event {
@@ -82,9 +88,10 @@ struct core_event {
     uint64_t report;  /* items of the bridge's log that are known to be final on L1 */
     struct digest
         wish; /* root of the change that this member would end the epoch with; zeros: none */
-    authority_t peer;           /* MESSAGE, PEER_UP, PEER_DOWN: who */
-    struct bytes message;       /* MESSAGE; alive until the step returns */
-    struct {                    /* BATCH_STORED; BATCH_LOST: the digest */
+    authority_t peer;                  /* MESSAGE, PEER_UP, PEER_DOWN: who */
+    struct bytes message;              /* MESSAGE; alive until the step returns */
+    const struct signature *signature; /* SIGNED; NULL: refused, which costs that one alone */
+    struct {                           /* BATCH_STORED; BATCH_LOST: the digest */
         struct batch_info info; /* the identity is that in its bytes, of a member in this epoch */
         uint32_t bytes;         /* canonical size */
         uint32_t transactions;  /* counted by the driver with batch_validate */
@@ -114,8 +121,9 @@ enum core_action_kind {
     CORE_ACTION_DELIVER,       /* pre-block `index`, made and durable: `record` */
     CORE_ACTION_CERTIFY,       /* pre-block `index` has its certificate: `message` is the quorum */
     CORE_ACTION_READY,         /* rejoin or first sync is over */
-    CORE_ACTION_RESTART,  /* the store holds another history now, from a checkpoint: when that is
+    CORE_ACTION_RESTART, /* the store holds another history now, from a checkpoint: when that is
                             durable, build the core anew from it, as after a start */
+    CORE_ACTION_SIGN, /* `message`: scope u8 | header, vote list, pre-block or checkpoint of `digest` */
     CORE_ACTION_CUT_PEER, /* `reason`: close the peer's link */
     CORE_ACTION_ALARM,    /* `reason`: stop the process; something impossible was seen */
 };
@@ -235,6 +243,9 @@ struct core_status {
 };
 
 void core_get_status(const struct core *core, struct core_status *ret_status);
+
+/* A header that a vote list names; NULL when its round is too long ago. Valid until the next step. */
+const struct header *core_get_header(const struct core *core, const struct vertex_ref *ref);
 
 /* How far the end of the epoch is, by the records ordered here. */
 const struct closing *core_closing(const struct core *core);

@@ -104,6 +104,22 @@ void core_send_list(struct core *core, authority_t peer, round_t round)
     core_send_or_broadcast(core, peer, core_written(core, &writer));
 }
 
+static void publish_list(struct core *core,
+                         const struct vote_list *list,
+                         const struct secret_key *key)
+{
+    if (certifier_sign_list(&core->certifier, list, key) != OK) return;
+    core->counts.lists++;
+    core_send_list(core, core->self, list->round);
+    count_votes(core, list);
+}
+
+void core_list_signed(struct core *core, const struct vote_list *list)
+{
+    CHECK(list->voter == core->self);
+    if (core_may_sign(core, list->round)) publish_list(core, list, NULL);
+}
+
 /* All our votes of the round go to everyone, and count here. */
 static void cast_list(struct core *core, round_t round)
 {
@@ -115,10 +131,10 @@ static void cast_list(struct core *core, round_t round)
 
         if (vote != NULL) list.headers[a] = *vote;
     }
-    if (certifier_sign_list(&core->certifier, &list, &core->options.key) != OK) return;
-    core->counts.lists++;
-    core_send_list(core, core->self, round);
-    count_votes(core, &list);
+    if (core->options.has_signer)
+        core_ask_for_list(core, &list);
+    else
+        publish_list(core, &list, &core->options.key);
 }
 
 void core_cast_lists(struct core *core)

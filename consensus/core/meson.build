@@ -25,6 +25,7 @@ consensus_core_sources = files(
   'recovery.c',
   'rejoin.c',
   'restore.c',
+  'signing.c',
   'sync.c',
   'synchronizer.c',
   'trace.c',

@@ -307,9 +307,25 @@ static void attest(struct core *core, uint64_t index, const struct digest *diges
     memcpy(value, digest->bytes, sizeof digest->bytes);
     core_persist_number(core, TABLE_ATTESTATIONS, index,
                         (struct bytes){value, sizeof digest->bytes});
+    if (core->options.has_signer) {
+        core_ask_for_preblock(core, index);
+        return;
+    }
     crypto_sign(&attestation.signature, SCOPE_PREBLOCK, digest, &core->options.key);
     (void)attestor_add(&core->attestor, &attestation, true);
     send_attestation(core, core->self, index);
+}
+
+/* It is sent also when the others' were enough here meanwhile: not everybody may have got those. */
+void core_preblock_signed(struct core *core, const struct wire_attestation *attestation)
+{
+    struct writer writer = core_writer(core, 128);
+
+    CHECK(attestation->index <= core->attestor.made);
+    wire_write_attestation(&writer, attestation);
+    core_broadcast(core, core_written(core, &writer));
+    if (attestor_add(&core->attestor, attestation, true) == OK)
+        try_certify_preblock(core, attestation->index);
 }
 
 /* A new own pre-block: settle what peers already proved, else sign it. */

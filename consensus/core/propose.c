@@ -47,20 +47,23 @@ static void fill_parents(const struct core *core, struct header *header)
     }
 }
 
-/* The header becomes durable, then it goes to everyone; at home it is the first of its slot. */
+/* The header becomes durable, then it goes to everyone; at home it is the first of its slot. Without a
+ * `signature` it is signed here. */
 static void publish(struct core *core,
                     const struct header *header,
-
-                    bool work)
+                    const struct signature *signature)
 {
     uint8_t *key = core_take(core, CORE_KEY_BYTES_MAX);
     struct writer writer;
 
-    CHECK(header->round > core->proposer.highest);
+    CHECK(header->round == core->proposer.highest);
     CHECK(core_may_sign(core, header->round));
     core->own_header = *header;
     header_digest(&core->own_digest, header);
-    crypto_sign(&core->own_signature, SCOPE_HEADER, &core->own_digest, &core->options.key);
+    if (signature != NULL)
+        core->own_signature = *signature;
+    else
+        crypto_sign(&core->own_signature, SCOPE_HEADER, &core->own_digest, &core->options.key);
     writer = core_writer(core, HEADER_ROW_BYTES_MAX);
     header_row_write(&writer, header, &core->own_signature);
     core_persist(core, TABLE_OWN_HEADERS, (struct bytes){key, key_of_number(key, header->round)},
@@ -68,11 +71,34 @@ static void publish(struct core *core,
     writer = core_writer(core, HEADER_ROW_BYTES_MAX + 1);
     wire_write_header(&writer, header, &core->own_signature);
     core_broadcast(core, core_written(core, &writer));
-    proposer_note_proposed(&core->proposer, header->round, work, core->now_us);
     core_restart_retry(core);
     core_note(core, TRACE_PROPOSED, core->self, header->round, header->payload_count,
               &core->own_digest);
     CHECK(core_take_header(core, header, &core->own_digest, &core->own_signature, true) == OK);
+}
+
+/* One that is refused, or too late for the certifier, is as if it were lost on its way. */
+void core_header_signed(struct core *core, const struct signature *signature)
+{
+    const round_t round = core->proposal.round;
+
+    CHECK(round > 0);
+    if (signature != NULL && core_may_sign(core, round) &&
+        round + CERTIFIER_ROUNDS > core_quorum_round(core) + 2)
+        publish(core, &core->proposal, signature);
+    core->proposal.round = 0;
+}
+
+static void propose(struct core *core, const struct header *header, bool work)
+{
+    CHECK(header->round > core->proposer.highest);
+    proposer_note_proposed(&core->proposer, header->round, work, core->now_us);
+    if (core->options.has_signer) {
+        core->proposal = *header;
+        core_ask_for_proposal(core);
+    } else {
+        publish(core, header, NULL);
+    }
 }
 
 /* Whether somebody went on to `round`, so that nobody votes for it before others have. */
@@ -237,6 +263,7 @@ uint64_t core_propose(struct core *core)
     uint64_t deadline;
 
     if (core->halted || !core_may_sign(core, round + 1)) return UINT64_MAX;
+    if (core->proposal.round > 0) return UINT64_MAX;
     if (core->proposer.highest > round || core_is_over(core)) return UINT64_MAX;
     if (round > 0 && committee_stake(core->committee, &parents) < core->committee->quorum) {
         return UINT64_MAX;
@@ -265,7 +292,7 @@ uint64_t core_propose(struct core *core)
     core_speak_of_end(core, &header);
     fill_parents(core, &header);
     fill_payload(core, &header);
-    publish(core, &header, facts.work);
+    propose(core, &header, facts.work);
     core->more_work = core->more_work || core->committee->count == 1;
     return UINT64_MAX;
 }

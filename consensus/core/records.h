@@ -131,5 +131,6 @@ enum status slot_of_key(round_t *ret_round, authority_t *ret_author, struct byte
 #define META_OWED      META_KEY("owed")
 #define META_FLOOR     META_KEY("floor")
 #define META_REJOINING META_KEY("rejoining")
+#define META_PROPOSAL  META_KEY("proposal") /* no number: the header that a signer got last */
 
 #endif

@@ -53,6 +53,17 @@ static bool key_is(struct bytes key, struct bytes name)
     return key.len == name.len && memcmp(key.data, name.data, name.len) == 0;
 }
 
+static enum status recover_proposal(struct core *core, struct bytes value)
+{
+    struct reader reader = reader_make(value.data, value.len);
+
+    header_decode(&core->proposal, &reader);
+    if (!reader_done(&reader) || core->proposal.author != core->self) return ERR_CORRUPT;
+    if (header_validate(&core->proposal, core->committee) != OK) return ERR_CORRUPT;
+    core->proposer.highest = core->proposal.round;
+    return OK;
+}
+
 /* Names that are not ours belong to the driver. */
 static enum status recover_meta(struct core *core, struct bytes key, struct bytes value)
 {
@@ -60,6 +71,8 @@ static enum status recover_meta(struct core *core, struct bytes key, struct byte
     uint64_t number = reader_u64(&reader);
     bool is_number = reader_done(&reader);
 
+    if (key_is(key, META_PROPOSAL) && core->options.has_signer)
+        return recover_proposal(core, value);
     if (key_is(key, META_ORDERING))
         core->stored.ordering_last = number;
     else if (key_is(key, META_CUT))
@@ -184,6 +197,7 @@ static enum status recover_attestation(struct core *core, struct bytes key, stru
                       &core->attestor.digests[attestation.index % ATTESTOR_RING])) {
         return ERR_CORRUPT;
     }
+    if (core->options.has_signer) return OK; /* core_ask_again */
     crypto_sign(&attestation.signature, SCOPE_PREBLOCK, &attestation.digest, &core->options.key);
     status = attestor_add(&core->attestor, &attestation, true);
     return status == OK || status == ERR_STALE ? OK : ERR_CORRUPT;
@@ -411,6 +425,7 @@ void core_start(struct core *core)
     core->restore.turn = (uint32_t)(core->wall_ms % core->committee->count);
     /* A store made by --rejoin says so for ever; once it has its floor, that is over. */
     if ((core->options.rejoin && core->floor == 0) || core->rejoin.active) core_rejoin_start(core);
+    core_ask_again(core);
     name_recovered(core);
     core_prove_passed_by(core);
     look_up_missing(core);

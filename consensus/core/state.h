@@ -183,6 +183,7 @@ struct core {
     struct header own_header; /* newest, round 0: none */
     struct signature own_signature;
     struct digest own_digest;
+    struct header proposal;   /* waits for the signer; round 0: none */
     struct certificate proof; /* of the highest round verified here; round 0: none */
 
     uint8_t evidence_rows[AUTHORITIES_MAX]; /* written since the start, by author */
@@ -542,6 +543,24 @@ uint64_t core_synchronize(struct core *core);
 
 /* Starts the retransmission clock anew: the node made a step. */
 void core_restart_retry(struct core *core);
+
+/* ---- signing.c ------------------------------------------------------------------------------- */
+
+/* With a signer: each asks for a signature. */
+void core_ask_for_proposal(struct core *core);
+void core_ask_for_list(struct core *core, struct vote_list *list);
+void core_ask_for_preblock(struct core *core, uint64_t index);
+void core_ask_for_checkpoint(struct core *core);
+
+/* At START: for the header and the pre-blocks whose answers a crash may have cost. */
+void core_ask_again(struct core *core);
+
+/* An answer, and where it goes on. */
+void core_signed(struct core *core, struct bytes message, const struct signature *signature);
+void core_header_signed(struct core *core, const struct signature *signature);
+void core_list_signed(struct core *core, const struct vote_list *list);
+void core_preblock_signed(struct core *core, const struct wire_attestation *attestation);
+void core_checkpoint_signed(struct core *core, const struct wire_attestation *signature);
 
 /* ---- recovery.c, rejoin.c -------------------------------------------------------------------- */
 

@@ -291,6 +291,7 @@ static enum status open_core(struct epoch *epoch, char *ret_error)
         .committee = &epoch->file.committee,
         .self = epoch->seat.self,
         .key = epoch->seat.key,
+        .has_signer = epoch->node->options.keyring.signer != NULL,
         .parameters = epoch->node->options.parameters,
         .tracer = log_decision,
         .rejoin = store_is_rejoined(storage_store(epoch->storage)),
@@ -452,6 +453,8 @@ void epoch_stop(struct epoch *epoch)
     worker_close(epoch->worker);
     serve_close(epoch->serve);
     outbox_close(epoch->outbox);
+    signer_line_close(epoch->signer);
+    epoch->signer = NULL;
     (void)munmap(epoch->core_memory, epoch->core_bytes);
     storage_drop_ring(epoch->storage);
     epoch->core = NULL;

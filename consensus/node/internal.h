@@ -17,6 +17,7 @@
 #include "consensus/node/snapshot.h"
 #include "consensus/node/tempo.h"
 #include "consensus/node/worker.h"
+#include "consensus/signer/signer.h"
 
 /* Headers that wait for our clock (core_status.clock_waits). */
 struct clock_watch {
@@ -57,6 +58,7 @@ struct epoch {
     struct worker *worker;
     struct serve *serve;
     struct outbox *outbox;
+    struct signer_line *signer; /* NULL: nothing was asked */
 
     struct event *timer;      /* core_deadline_us */
     struct event *turn_end;   /* submits the turn's store batch */
@@ -94,6 +96,7 @@ struct node {
     struct node_options options;
     struct event_base *base;
     struct api *api;
+    struct signer_caller receipts; /* the gRPC thread's */
     struct gate *gate;
     struct tickets *tickets;
     struct exports *exports;
@@ -219,6 +222,14 @@ void epochs_wake(struct node *node);
 
 /* That of the newest committee; NULL: we are no member of it. */
 struct epoch *epochs_present(const struct node *node);
+
+/* ---- signing.c ------------------------------------------------------------------------------- */
+
+/* Before the API opens. */
+void signing_open(struct node *node);
+
+/* Performs a SIGN. */
+void signing_ask(struct epoch *epoch, struct bytes message);
 
 /* ---- history.c ------------------------------------------------------------------------------- */
 

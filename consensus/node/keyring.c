@@ -29,15 +29,29 @@ static bool find_key(struct keyring_key *ret,
     return memcmp(&ret->key, key, sizeof *key) == 0;
 }
 
+/* core_options.has_signer */
+static void make_stand_in(struct seat *seat, const struct public_key *key)
+{
+    struct digest secret;
+
+    crypto_hash_one(&secret, seat->network_seed, KEY_SEED_BYTES);
+    memcpy(seat->key.bytes, secret.bytes, KEY_SEED_BYTES);
+    memcpy(seat->key.bytes + KEY_SEED_BYTES, key->bytes, sizeof key->bytes);
+}
+
 bool keyring_has(const struct keyring *keyring, struct seat *ret_seat, const struct member *member)
 {
     struct keyring found;
-    const bool has = find_key(&found.network, &keyring->network, &member->network_key) &&
-                     find_key(&found.signing, &keyring->signing, &member->key);
+    const bool has =
+        find_key(&found.network, &keyring->network, &member->network_key) &&
+        (keyring->signer != NULL || find_key(&found.signing, &keyring->signing, &member->key));
 
     if (has && ret_seat != NULL) {
-        crypto_key_pair(&found.signing.key, &ret_seat->key, found.signing.seed);
         memcpy(ret_seat->network_seed, found.network.seed, KEY_SEED_BYTES);
+        if (keyring->signer != NULL)
+            make_stand_in(ret_seat, &member->key);
+        else
+            crypto_key_pair(&found.signing.key, &ret_seat->key, found.signing.seed);
     }
     explicit_bzero(&found, sizeof found);
     return has;

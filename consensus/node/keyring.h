@@ -14,6 +14,10 @@ struct keyring_key {
 struct keyring {
     struct keyring_key signing;
     struct keyring_key network;
+    /* Its socket, or NULL. With one `signing` has no seed, and the network key alone says which seat is ours: that must not
+     * depend on whether the signer answers just now. */
+    const char *signer;
+    uint64_t signer_timeout_us;
 };
 
 /* A place in one committee, and its secrets. */

@@ -217,6 +217,7 @@ enum status node_open(struct node **ret_node, char *ret_error, const struct node
     node->board = snapshot_board_new();
     CHECK(pthread_mutex_init(&node->dag_lock, NULL) == 0);
     CHECK(pthread_mutex_init(&node->stores_lock, NULL) == 0);
+    signing_open(node);
     status = node_access_open(node, ret_error);
     if (status == OK) status = epochs_open(node, ret_error);
     if (status == OK) status = knocks_open(node, ret_error);
@@ -268,6 +269,7 @@ void node_close(struct node *node)
     for (struct epoch *epoch = node->oldest; epoch != NULL; epoch = epoch->next)
         epoch_stop(epoch);
     api_close(node->api);
+    signer_caller_close(&node->receipts);
     node_free_event(node->api_in);
     node_free_event(node->housekeeping);
     node_free_event(node->publishing);

@@ -105,6 +105,9 @@ void epoch_perform(struct epoch *epoch, const struct core_action *action)
         node_stop(epoch->node, OK,
                   "the store begins with a checkpoint now, starting again from it");
         break;
+    case CORE_ACTION_SIGN:
+        signing_ask(epoch, action->message);
+        break;
     case CORE_ACTION_CUT_PEER:
         mesh_cut(epoch->mesh, action->peer, MESH_CONTROL, action->reason);
         break;

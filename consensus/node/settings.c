@@ -7,6 +7,7 @@
 #include "common/config/config.h"
 #include "common/format/format.h"
 #include "common/log.h"
+#include "consensus/signer/signer.h"
 
 #define FIELD(member) .offset = offsetof(struct settings, member)
 
@@ -22,7 +23,11 @@ static const struct config_field fields[] = {
      "which member this node is, from 1 in the order of the committee file; 0: the one whose key "
      "it has",
      0},
-    {"key", CONFIG_STRING, FIELD(key), NULL, 0, 0, NULL, "file with the signing key's seed", 0},
+    {"key", CONFIG_STRING, FIELD(key), "", 0, 0, NULL, "file with the signing key's seed", 0},
+    {"signer", CONFIG_STRING, FIELD(signer), "", 0, 0, NULL,
+     "socket of a dsn-signer, in place of --key", 0},
+    {"signer_timeout", CONFIG_DURATION, FIELD(signer_timeout), "30s", 100000, 600000000, NULL,
+     "the node ends when the signer has not answered for so long", 0},
     {"network_key", CONFIG_STRING, FIELD(network_key), NULL, 0, 0, NULL,
      "file with the network key's seed", 0},
     {"data_dir", CONFIG_STRING, FIELD(data_dir), NULL, 0, 0, NULL, "directory of the store", 0},
@@ -134,6 +139,18 @@ static enum status read_key(struct keyring_key *ret_key,
     return OK;
 }
 
+static enum status apply_signer(struct keyring *keys,
+                                struct error_line *error,
+                                const struct settings *settings)
+{
+    if ((settings->key[0] == '\0') == (settings->signer[0] == '\0'))
+        return error_line_set(error, ERR_CONFIG, "expected either --key or --signer");
+    if (settings->signer[0] == '\0') return OK;
+    keys->signing.path = keys->signer = settings->signer;
+    keys->signer_timeout_us = settings->signer_timeout;
+    return signer_first_key(&keys->signing.key, keys->signer, keys->signer_timeout_us, error);
+}
+
 /* The keys that the flags name are those of one member of the file at `path`. */
 static enum status find_entry(struct node_options *options,
                               const struct committee_file *file,
@@ -195,7 +212,8 @@ static enum status apply_files(struct node_options *options,
     if (status == OK) status = network_read(options->network, path, error);
     if (status != OK) return status;
     if (committee_file_warning(&warning, &options->network->newest)) log_warn("%s", warning.text);
-    status = read_key(&options->keyring.signing, error, "--key", settings->key);
+    if (options->keyring.signer == NULL)
+        status = read_key(&options->keyring.signing, error, "--key", settings->key);
     if (status == OK)
         status = read_key(&options->keyring.network, error, "--network-key", settings->network_key);
     return status == OK ? apply_entry(options, error, settings) : status;
@@ -368,8 +386,9 @@ enum status settings_apply(struct node_options *ret_options,
         status = error_line_set(&error, ERR_CONFIG,
                                 "--limit-key-tps and --limit-key-bytes need --allow-file");
     ret_options->network = ret_network;
-    if (status == OK) status = apply_files(ret_options, &error, settings);
-    if (status == ERR_IO) status = ERR_CONFIG; /* a file that is named wrongly */
+    if (status == OK) status = apply_signer(&ret_options->keyring, &error, settings);
+    if (status == OK && apply_files(ret_options, &error, settings) != OK)
+        status = ERR_CONFIG; /* also a file that is named wrongly */
     if (status == OK) status = apply_mesh(ret_options, &error, settings);
     if (status == OK)
         status = apply_link_delays(ret_options->delays_us, &error,

@@ -10,6 +10,8 @@ struct settings {
     char *member;
     uint32_t id;
     char *key;
+    char *signer;
+    uint64_t signer_timeout;
     char *network_key;
     char *data_dir;
     bool init;

@@ -22,6 +22,7 @@ struct flags {
     char *rollup;
     char *kernel;
     char *dir;
+    char *signer_dir;
     char *member;
     char *host;
     uint32_t port_base;
@@ -90,6 +91,7 @@ PROGRAM(rekey,
         "Replaces a member's key and network key, while its node runs or not. The others need do "
         "nothing.",
         ALONE,
+        FLAG(signer_dir, CONFIG_STRING, "", "where `key` is, when a dsn-signer holds it"),
         FLAG(dir,
              CONFIG_STRING,
              NULL,
@@ -304,12 +306,25 @@ static enum status make_key_beside(struct public_key *ret_key,
                           strerror(errno));
 }
 
+static bool has_file(const char *directory, const char *name)
+{
+    char path[PATH_MAX];
+
+    snprintf(path, sizeof path, "%s/%s", directory, name);
+    return access(path, F_OK) == 0;
+}
+
 static enum status change_keys(struct member *member,
                                struct authority_entry *entry,
                                const struct flags *flags,
                                struct error_line *error)
 {
-    const enum status status = make_key_beside(&member->key, flags->dir, "key", error);
+    const char *home = flags->signer_dir[0] != '\0' ? flags->signer_dir : flags->dir;
+
+    if (has_file(flags->dir, "network-key") && !has_file(home, "key"))
+        return error_line_set(error, ERR_CONFIG,
+                              "%s/key: not there; --signer-dir says where a signer has it", home);
+    const enum status status = make_key_beside(&member->key, home, "key", error);
 
     (void)entry;
     return status == OK ? make_key_beside(&member->network_key, flags->dir, "network-key", error)

@@ -10,6 +10,7 @@
 
 #include "common/crypto/hash_pages.h"
 #include "common/metrics.h"
+#include "consensus/signer/signer.h"
 #include "consensus/tools/dsn.h"
 #include "consensus/tools/machine.h"
 #include "consensus/tools/roll_call.h"
@@ -23,6 +24,7 @@
 struct doctor_settings {
     char *committee;
     char *key;
+    char *signer;
     char *network_key;
     char *data_dir;
     struct address listen[5];
@@ -42,7 +44,9 @@ static const char *const port_flags[] = {"primary_listen", "worker_listen", "exp
 static const struct config_field fields[] = {
     {"committee", CONFIG_STRING, FIELD(committee), NULL, 0, 0, NULL,
      "committee.json of the network", 0},
-    {"key", CONFIG_STRING, FIELD(key), NULL, 0, 0, NULL, "file with the signing key's seed", 0},
+    {"key", CONFIG_STRING, FIELD(key), "", 0, 0, NULL, "file with the signing key's seed", 0},
+    {"signer", CONFIG_STRING, FIELD(signer), "", 0, 0, NULL,
+     "socket of a dsn-signer, in place of --key", 0},
     {"network_key", CONFIG_STRING, FIELD(network_key), NULL, 0, 0, NULL,
      "file with the network key's seed", 0},
     {"data_dir", CONFIG_STRING, FIELD(data_dir), NULL, 0, 0, NULL, "directory of the store", 0},
@@ -126,6 +130,16 @@ static void wrong(struct doctor *doctor,
 
 /* ---- files ----------------------------------------------------------------------------------- */
 
+static bool check_signer(struct doctor *doctor, struct public_key *ret)
+{
+    struct error_line error;
+
+    if (signer_first_key(ret, doctor->settings.signer, doctor->settings.timeout, &error) == OK)
+        return true;
+    wrong(doctor, "key", "start dsn-signer, in a group of the node's user", "%s", error.text);
+    return false;
+}
+
 static bool check_key(struct doctor *doctor,
                       struct public_key *ret,
                       const char *what,
@@ -188,16 +202,26 @@ static void check_keys(struct doctor *doctor)
     struct public_key key, network_key;
 
     doctor->self = AUTHORITIES_MAX;
-    const bool has_key = check_key(doctor, &key, "key", settings->key);
+    const bool has_signer = settings->signer[0] != '\0';
+    const bool has_key =
+        has_signer ? check_signer(doctor, &key) : check_key(doctor, &key, "key", settings->key);
     const bool has_network_key = check_key(doctor, &network_key, "key", settings->network_key);
     if (file->committee.count == 0 || !has_key) return;
-    for (authority_t i = 0; i < file->committee.count; i++)
-        if (holds(doctor, settings->key, key, &file->committee.members[i].key)) doctor->self = i;
+    for (authority_t i = 0; i < file->committee.count; i++) {
+        const struct member *member = &file->committee.members[i];
+
+        /* A signer tells its first key alone. */
+        if (holds(doctor, settings->key, key, &member->key) ||
+            (has_signer && has_network_key && file->committee.epoch > 0 &&
+             holds(doctor, settings->network_key, network_key, &member->network_key)))
+            doctor->self = i;
+    }
     if (doctor->self == AUTHORITIES_MAX) {
         wrong(doctor, "key",
               "compare committee.json with another member's (dsn committee show); a new member "
               "waits for its motion",
-              "%s is no member's key in %s", settings->key, settings->committee);
+              "%s is no member's key in %s", has_signer ? settings->signer : settings->key,
+              settings->committee);
         return;
     }
     const struct member *member = &file->committee.members[doctor->self];

@@ -33,4 +33,4 @@ dsn_tool = executable('dsn',
   'petition.c',
   'roll_call.c',
   c_args: '-DDSN_VERSION="' + meson.project_version() + '"',
-  include_directories: root, dependencies: [tools_dep, proto_members, observer_archive_dep, rollup_host_dep, libevent, jansson], install: true)
+  include_directories: root, dependencies: [tools_dep, consensus_signer_dep, proto_members, observer_archive_dep, rollup_host_dep, libevent, jansson], install: true)

@@ -88,6 +88,29 @@ static void check_attestation(struct sim_node *node, const struct packet *packet
     if (authority == node->index) record(node, SIGNED_ATTESTATION, index, 0, &digest);
 }
 
+/* What a signer has seen counts, whether it leaves or not. */
+void check_signing_request(struct sim_node *node, const struct core_action *action)
+{
+    struct reader reader = reader_make(action->message.data, action->message.len);
+    const uint8_t scope = reader_u8(&reader);
+    struct preblock preblock;
+    struct vote_list list;
+    struct header header;
+
+    if (scope == SCOPE_HEADER) {
+        header_decode(&header, &reader);
+        record(node, SIGNED_VOTE, header.round, header.author, &action->digest);
+    } else if (scope == SCOPE_PREBLOCK) {
+        preblock_decode(&preblock, &reader);
+        record(node, SIGNED_ATTESTATION, preblock.index, 0, &action->digest);
+    } else if (scope == SCOPE_VOTES) {
+        vote_list_decode(&list, &reader);
+        for (authority_t a = 0; a < node->world->committee.count; a++)
+            if (vote_is_given(&list.headers[a]))
+                record(node, SIGNED_VOTE, list.round, a, &list.headers[a]);
+    }
+}
+
 void check_signing_message(struct sim_node *node, const struct packet *packet)
 {
     if (packet->len == 0) return;

@@ -95,6 +95,7 @@ void check_agreement_durable(struct sim_node *node);
 
 /* A control message leaves the machine of an honest member. */
 void check_signing_message(struct sim_node *node, const struct packet *packet);
+void check_signing_request(struct sim_node *node, const struct core_action *action);
 
 /* A member that was restored starts, and writes a record. */
 void check_memory_start(struct sim_node *node);

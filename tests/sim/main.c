@@ -21,6 +21,7 @@ static const char help[] =
     "commas\n"
     "  --prune 0|1     forget what checkpoints allow\n"
     "  --bridge 0|1    a log on L1 that members report\n"
+    "  --signer 0|1    members ask a signer, which must never have to refuse\n"
     "  --handover 0|1  the epoch follows another one, and ends\n"
     "  --bug NAME      put a bug in on purpose    --check N       core_check every N steps, 0 "
     "never (1)\n"

@@ -179,6 +179,9 @@ test('sim_handover', sim, args: ['--seeds', '1..60', '--handover', '1'], suite: 
 test('sim_handover_shallow', sim_shallow, args: ['--seeds', '1..60', '--handover', '1', '--bridge', '1'], suite: 'sim',
   timeout: 300)
 test('sim_handover_without_power', scenario_handover, suite: 'sim', timeout: 300)
+test('sim_signer', sim, args: ['--seeds', '1..40', '--signer', '1'], suite: 'sim', timeout: 300)
+test('sim_signer_without_power', sim, args: ['--seeds', '1..60', '--signer', '1', '--nodes', '4', '--handover', '1',
+  '--faults', 'power,crash,dead,slow-disk'], suite: 'sim', timeout: 300)
 test('sim_bridge', sim, args: ['--seeds', '1..20', '--bridge', '1'], suite: 'sim', timeout: 300)
 # A member lost its store twice, and a batch of the life between closed the certified ones of the first.
 test('sim_lives_out_of_order', sim, args: ['--seed', '1000719', '--seconds', '30', '--bridge', '1'], suite: 'sim', timeout: 120)

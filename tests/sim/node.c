@@ -329,6 +329,7 @@ void node_start(struct sim_node *node)
     struct core_options options = {.committee = &world->committee,
                                    .self = node->index,
                                    .key = world->keys[node->index],
+                                   .has_signer = world->options.signer,
                                    .parameters = node->parameters,
                                    .after = world->after,
                                    .rejoin = node->wiped,
@@ -453,6 +454,35 @@ static void on_no_batch(struct sim_node *node, const struct sim_event *event)
     node_step(node, &step);
 }
 
+void node_sign(struct sim_node *node, const struct core_action *action)
+{
+    struct world *world = node->world;
+    uint8_t memory[64 + 1 + HEADER_BYTES_MAX];
+    struct writer writer = writer_make(memory, sizeof memory);
+    struct signature signature;
+
+    check_signing_request(node, action);
+    crypto_sign(&signature, action->message.data[0], &action->digest, &world->keys[node->index]);
+    writer_copy(&writer, &signature, sizeof signature);
+    writer_copy(&writer, action->message.data, action->message.len);
+    queue_push(
+        &world->queue,
+        (struct sim_event){.time_us = world->now_us + world->options.sync_us_mean * node->slow_disk,
+                           .kind = SIM_SIGNED,
+                           .node = (uint8_t)node->index,
+                           .life = node->life,
+                           .packet = packet_new(memory, writer.len)});
+}
+
+static void on_signed(struct sim_node *node, const struct packet *packet)
+{
+    struct core_event step = {.kind = CORE_EVENT_SIGNED,
+                              .signature = (const struct signature *)packet->data,
+                              .message = {packet->data + 64, packet->len - 64u}};
+
+    node_step(node, &step);
+}
+
 static void on_stop(struct sim_node *node, const struct sim_event *event)
 {
     if (!event->flag) {
@@ -483,6 +513,9 @@ void node_handle(struct sim_node *node, const struct sim_event *event)
             on_no_batch(node, event);
         else
             node_take_bulk(node, event);
+        return;
+    case SIM_SIGNED:
+        on_signed(node, event->packet);
         return;
     case SIM_TIMER:
         if (event->time_us == node->timer_us) on_timer(node);

@@ -403,6 +403,9 @@ void node_perform(struct sim_node *node, const struct core_action *action, struc
     case CORE_ACTION_READY:
         node_ready(node);
         return;
+    case CORE_ACTION_SIGN:
+        node_sign(node, action);
+        return;
     case CORE_ACTION_CUT_PEER:
         cut_peer(node, action->peer);
         return;

@@ -22,6 +22,7 @@ enum sim_event_kind {
     SIM_ADVERSARY,   /* the adversary's turn; value: what for */
     SIM_STORE_FAULT, /* the turn of what strikes stores */
     SIM_STOP,        /* node stops: for good after an alarm (flag), or with a corrupt store */
+    SIM_SIGNED,      /* packet from node's signer: signature | what was asked */
     SIM_REPAIR,      /* node asks peer for the rotten batch `value` again */
 };
 

@@ -262,6 +262,7 @@ static void handle(struct world *world, const struct sim_event *event)
     case SIM_LINK:
     case SIM_RESTORE:
     case SIM_STOP:
+    case SIM_SIGNED:
     case SIM_REPAIR:
         if (node->byzantine)
             on_byzantine(world, event);

@@ -330,6 +330,7 @@ static void perform(struct world *world, uint32_t n, const struct core_action *a
     case CORE_ACTION_RESTART:
     case CORE_ACTION_BATCH_CERTIFIED:
     case CORE_ACTION_BATCH_DROPPED:
+    case CORE_ACTION_SIGN:
     case CORE_ACTION_CUT_PEER:
         break;
     case CORE_ACTION_DELIVER:

@@ -1,0 +1,129 @@
+/* Signatures from a signer: the questions, and the answers. */
+#include "common/format/format.h"
+#include "consensus/core/state.h"
+
+static struct writer begin(struct core *core, enum crypto_scope scope, size_t bytes_max)
+{
+    struct writer writer = core_writer(core, 1 + bytes_max);
+
+    CHECK(core->options.has_signer);
+    CHECK(!core->rejoin.active);
+    writer_u8(&writer, (uint8_t)scope);
+    return writer;
+}
+
+static struct core_action *ask(struct core *core, const struct writer *writer)
+{
+    struct core_action *action = core_act(core, CORE_ACTION_SIGN);
+
+    action->message = core_written(core, writer);
+    return action;
+}
+
+void core_ask_for_proposal(struct core *core)
+{
+    struct writer writer = begin(core, SCOPE_HEADER, HEADER_BYTES_MAX);
+
+    CHECK(core->proposal.round > core->own_header.round);
+    header_encode(&writer, &core->proposal);
+    header_digest(&ask(core, &writer)->digest, &core->proposal);
+    core_persist(core, TABLE_META, META_PROPOSAL, (struct bytes){writer.data + 1, writer.len - 1});
+}
+
+const struct header *core_get_header(const struct core *core, const struct vertex_ref *ref)
+{
+    struct certifier_slot *slot = certifier_slot(&core->certifier, ref->round, ref->author);
+    const struct certifier_header *known = slot == NULL ? NULL : certifier_find(slot, &ref->digest);
+
+    return known == NULL ? NULL : known->header;
+}
+
+/* A signer wants to see the headers. One may be unknown after a start, when its author made two. */
+void core_ask_for_list(struct core *core, struct vote_list *list)
+{
+    struct writer writer = begin(core, SCOPE_VOTES, VOTE_LIST_BYTES_MAX);
+
+    for (authority_t a = 0; a < core->committee->count; a++) {
+        if (core_get_header(core, &(struct vertex_ref){list->round, a, list->headers[a]}) == NULL)
+            list->headers[a] = (struct digest){{0}};
+    }
+    if (vote_list_count(list, core->committee->count) == 0) return;
+    vote_list_encode(&writer, list);
+    vote_list_digest(&ask(core, &writer)->digest, list, core->committee);
+}
+
+void core_ask_for_preblock(struct core *core, uint64_t index)
+{
+    const struct preblock *preblock = &core->attestor.headers[index % ATTESTOR_RING];
+    struct writer writer = begin(core, SCOPE_PREBLOCK, PREBLOCK_HEADER_BYTES);
+
+    CHECK(preblock->index == index);
+    preblock_encode(&writer, preblock);
+    ask(core, &writer)->digest = core->attestor.digests[index % ATTESTOR_RING];
+}
+
+void core_ask_for_checkpoint(struct core *core)
+{
+    if (core->rejoin.active) return;
+    struct writer writer = begin(core, SCOPE_CHECKPOINT, CHECKPOINT_BYTES);
+
+    checkpoint_encode(&writer, &core->checkpointer.made.checkpoint);
+    ask(core, &writer)->digest = core->checkpointer.made.digest;
+}
+
+void core_ask_again(struct core *core)
+{
+    const struct attestor *attestor = &core->attestor;
+    uint64_t index =
+        u64_max(attestor->certified, u64_minus(attestor->made, UNCERTIFIED_PREBLOCKS_MAX));
+
+    if (core->proposal.round <= core->own_header.round ||
+        !core_may_sign(core, core->proposal.round))
+        core->proposal.round = 0;
+    if (!core->options.has_signer || core->rejoin.active || core->halted) return;
+    if (core->proposal.round > 0) core_ask_for_proposal(core);
+    while (++index <= attestor->made) {
+        if (attestor->headers[index % ATTESTOR_RING].index == index)
+            core_ask_for_preblock(core, index);
+    }
+}
+
+static void take_signature(struct core *core,
+                           struct bytes message,
+                           const struct signature *signature)
+{
+    struct wire_attestation own = {.authority = core->self, .signature = *signature};
+    struct reader reader = reader_make(message.data, message.len);
+    const uint8_t scope = reader_u8(&reader);
+    struct checkpoint checkpoint;
+    struct preblock preblock;
+    struct vote_list list;
+
+    if (scope == SCOPE_VOTES) {
+        vote_list_decode(&list, &reader);
+        list.signature = *signature;
+        core_list_signed(core, &list);
+    } else if (scope == SCOPE_PREBLOCK) {
+        preblock_decode(&preblock, &reader);
+        preblock_digest(&own.digest, &preblock);
+        own.index = preblock.index;
+        core_preblock_signed(core, &own);
+    } else {
+        CHECK(scope == SCOPE_CHECKPOINT);
+        checkpoint_decode(&checkpoint, &reader);
+        checkpoint_digest(&own.digest, &checkpoint);
+        own.index = checkpoint.round;
+        core_checkpoint_signed(core, &own);
+    }
+    CHECK(reader_done(&reader));
+}
+
+void core_signed(struct core *core, struct bytes message, const struct signature *signature)
+{
+    CHECK(core->options.has_signer);
+    CHECK(message.len > 0);
+    if (message.data[0] == SCOPE_HEADER)
+        core_header_signed(core, signature);
+    else if (signature != NULL && !core->halted)
+        take_signature(core, message, signature);
+}

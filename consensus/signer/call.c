@@ -1,0 +1,118 @@
+#include "consensus/signer/call.h"
+
+#include <errno.h>
+#include <poll.h>
+#include <sys/socket.h>
+#include <sys/un.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "consensus/signer/request.h"
+#include "proto/proto.h"
+
+#define WAIT_MS 1000
+#define REST_US 3000000u
+
+uint64_t call_now_us(void)
+{
+    struct timespec now;
+
+    clock_gettime(CLOCK_MONOTONIC, &now);
+    return (uint64_t)now.tv_sec * 1000000u + (uint64_t)now.tv_nsec / 1000u;
+}
+
+static int open_socket(const char *path, bool listens)
+{
+    struct sockaddr_un address = {.sun_family = AF_UNIX};
+    const struct sockaddr *any = (const struct sockaddr *)&address;
+
+    errno = ENAMETOOLONG;
+    if (strlen(path) >= sizeof address.sun_path) return -1;
+    memcpy(address.sun_path, path, strlen(path));
+    const int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+    if (fd < 0) return -1;
+    if (listens ? bind(fd, any, sizeof address) == 0 && listen(fd, SOMAXCONN) == 0
+                : connect(fd, any, sizeof address) == 0)
+        return fd;
+    (void)close(fd);
+    return -1;
+}
+
+int call_connect(const char *path)
+{
+    return open_socket(path, false);
+}
+
+int call_listen(const char *path)
+{
+    return open_socket(path, true);
+}
+
+void signer_caller_close(struct signer_caller *caller)
+{
+    if (caller->fd >= 0) (void)close(caller->fd);
+    caller->fd = -1;
+}
+
+/* A request so small that it goes in one piece. False and errno; a late answer finds the connection closed. */
+static bool call(struct signer_caller *caller,
+                 struct request_answer *ret_answer,
+                 struct bytes request)
+{
+    if (caller->fd < 0) caller->fd = call_connect(caller->path);
+    if (caller->fd < 0) return false;
+    if (send(caller->fd, request.data, request.len, MSG_NOSIGNAL) == (ssize_t)request.len) {
+        const int ready = poll(&(struct pollfd){.fd = caller->fd, .events = POLLIN}, 1, WAIT_MS);
+
+        if (recv(caller->fd, ret_answer, sizeof *ret_answer, 0) == sizeof *ret_answer) return true;
+        errno = ready == 0 ? ETIMEDOUT : ECONNRESET;
+    }
+    signer_caller_close(caller);
+    return false;
+}
+
+enum status signer_first_key(struct public_key *ret_key,
+                             const char *path,
+                             uint64_t timeout_us,
+                             struct error_line *error)
+{
+    const uint64_t end_us = call_now_us() + timeout_us;
+    struct signer_caller caller = {.path = path, .fd = -1};
+    uint8_t memory[REQUEST_HEAD_BYTES];
+    struct writer writer = writer_make(memory, sizeof memory);
+    struct request_answer answer;
+
+    request_begin(&writer, REQUEST_FIRST_KEY, &(struct public_key){{0}});
+    while (!call(&caller, &answer, request_end(&writer))) {
+        if (call_now_us() >= end_us)
+            return error_line_set(error, ERR_IO, "--signer: %s: no dsn-signer answers: %s", path,
+                                  strerror(errno));
+        (void)usleep(CALL_AGAIN_US);
+    }
+    signer_caller_close(&caller);
+    memcpy(ret_key, &answer.signature, sizeof *ret_key);
+    return OK;
+}
+
+bool signer_sign_receipt(struct signer_caller *caller,
+                         struct receipt *receipt,
+                         const struct digest *network,
+                         const struct public_key *key)
+{
+    uint8_t memory[REQUEST_HEAD_BYTES + sizeof *network + RECEIPT_BYTES_MAX];
+    struct writer writer = writer_make(memory, sizeof memory);
+    struct request_answer answer;
+
+    request_begin(&writer, SCOPE_RECEIPT, key);
+    writer_copy(&writer, network->bytes, sizeof network->bytes);
+    receipt_write(&writer, receipt);
+    /* Twice: the connection may be that to a signer which was restarted since. */
+    for (int i = 0; i < 2 && call_now_us() >= caller->rests_until_us; i++) {
+        if (call(caller, &answer, request_end(&writer))) {
+            receipt->signature = answer.signature;
+            return answer.refusal == 0;
+        }
+        if (errno == ETIMEDOUT) caller->rests_until_us = call_now_us() + REST_US;
+    }
+    return false;
+}

@@ -1,0 +1,213 @@
+#include "consensus/signer/session.h"
+
+#include <errno.h>
+#include <inttypes.h>
+#include <limits.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <sys/socket.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "common/log.h"
+#include "consensus/signer/request.h"
+
+/* Behind one sync. */
+#define ANSWERS_MAX 64u
+
+struct held_key {
+    struct public_key key;
+    struct secret_key secret;
+    int guard; /* -1: none is held */
+    char guard_path[PATH_MAX];
+};
+
+struct session {
+    struct vault *vault;
+    int fd;
+    struct held_key held; /* that of the last request */
+    bool is_dirty;        /* its guard */
+    enum status failure;
+    struct error_line *error;
+    time_t logged;
+    size_t answers_count;
+    struct request_answer answers[ANSWERS_MAX];
+    uint8_t input[REQUEST_BYTES_MAX];
+};
+
+/* ---- keys ------------------------------------------------------------------------------------ */
+
+static enum status read_key(struct held_key *held, const char *path, struct error_line *error)
+{
+    uint8_t seed[KEY_SEED_BYTES];
+    const enum status status = key_file_read(seed, path, error);
+
+    if (status == OK) crypto_key_pair(&held->key, &held->secret, seed);
+    explicit_bzero(seed, sizeof seed);
+    return status;
+}
+
+static enum status open_guard(struct held_key *held, struct vault *vault, struct error_line *error)
+{
+    char stem[PATH_MAX];
+
+    snprintf(stem, sizeof stem, "%s/guard", vault->directory);
+    key_file_beside(held->guard_path, sizeof held->guard_path, stem, &held->key);
+    pthread_mutex_lock(&vault->lock);
+    const enum status status = guard_open(&held->guard, held->guard_path, error);
+    pthread_mutex_unlock(&vault->lock);
+    return status;
+}
+
+static void drop_key(struct held_key *held)
+{
+    if (held->guard >= 0) (void)close(held->guard);
+    held->guard = -1;
+    explicit_bzero(&held->secret, sizeof held->secret);
+}
+
+enum status vault_init(struct vault *ret_vault,
+                       const char *key_path,
+                       const char *directory,
+                       struct error_line *error)
+{
+    struct held_key held = {.guard = -1};
+    enum status status = read_key(&held, key_path, error);
+
+    *ret_vault = (struct vault){key_path, directory, held.key, PTHREAD_MUTEX_INITIALIZER};
+    if (status == OK) status = open_guard(&held, ret_vault, error);
+    drop_key(&held);
+    return status;
+}
+
+static void sync_guard(struct session *session)
+{
+    if (session->is_dirty && fdatasync(session->held.guard) != 0)
+        session->failure = error_line_set(session->error, ERR_IO, "%s: %s",
+                                          session->held.guard_path, strerror(errno));
+    session->is_dirty = false;
+}
+
+static enum status hold_key(struct session *session, const struct public_key *key)
+{
+    struct held_key *held = &session->held;
+    struct vault *vault = session->vault;
+    const bool is_first = memcmp(key, &vault->first, sizeof *key) == 0;
+    char path[PATH_MAX];
+
+    if (held->guard >= 0 && memcmp(key, &held->key, sizeof *key) == 0) return OK;
+    sync_guard(session);
+    if (session->failure != OK) return session->failure;
+    drop_key(held);
+    key_file_beside(path, sizeof path, vault->key_path, key);
+    if (read_key(held, is_first ? vault->key_path : path, session->error) != OK)
+        return ERR_NOT_FOUND;
+    if (memcmp(key, &held->key, sizeof *key) != 0)
+        return error_line_set(session->error, ERR_NOT_FOUND, "%s: is another key", path);
+    session->failure = open_guard(held, vault, session->error);
+    return session->failure;
+}
+
+/* ---- requests -------------------------------------------------------------------------------- */
+
+static enum status pass_guard(struct session *session, const struct request *request)
+{
+    static const char *const names[] = {[SCOPE_HEADER] = "header of round",
+                                        [SCOPE_VOTES] = "votes of round",
+                                        [SCOPE_PREBLOCK] = "pre-block",
+                                        [SCOPE_CHECKPOINT] = "checkpoint"};
+
+    if (request->claims_count == 0) return OK;
+    pthread_mutex_lock(&session->vault->lock);
+    const enum status status =
+        guard_take(session->held.guard, request->claims, request->claims_count);
+    pthread_mutex_unlock(&session->vault->lock);
+    if (status == OK) {
+        session->is_dirty = true;
+        return OK;
+    }
+    if (status == ERR_IO || status == ERR_CORRUPT) session->failure = status;
+    return error_line_set(session->error, status, "%s: %s %" PRIu64 ": %s",
+                          session->held.guard_path, names[request->scope],
+                          request->claims[request->claims_count - 1].number, status_text(status));
+}
+
+static enum status sign(struct session *session,
+                        struct signature *ret_signature,
+                        struct bytes bytes)
+{
+    struct request request;
+
+    if (request_read(&request, bytes) != OK)
+        return error_line_set(session->error, ERR_MALFORMED, "nothing that a node signs");
+    if (request.scope == REQUEST_FIRST_KEY) {
+        memcpy(ret_signature, &session->vault->first, sizeof session->vault->first);
+        return OK;
+    }
+    enum status status = hold_key(session, &request.key);
+    if (status == OK) status = pass_guard(session, &request);
+    if (status == OK)
+        crypto_sign(ret_signature, request.scope, &request.digest, &session->held.secret);
+    return status;
+}
+
+static bool receive(struct session *session, size_t len)
+{
+    for (size_t at = 0; at < len;) {
+        const ssize_t got = recv(session->fd, session->input + at, len - at, 0);
+
+        if (got == 0 || (got < 0 && errno != EINTR)) return false;
+        if (got > 0) at += (size_t)got;
+    }
+    return true;
+}
+
+static bool take_request(struct session *session)
+{
+    struct request_answer answer = {0};
+    struct reader reader = reader_make(session->input, 4);
+
+    if (!receive(session, 4)) return false;
+    const uint32_t len = reader_u32(&reader);
+    if (len > sizeof session->input || !receive(session, len)) return false;
+    answer.refusal =
+        (uint8_t)-sign(session, &answer.signature, (struct bytes){session->input, len});
+    if (answer.refusal != 0 && session->logged != time(NULL)) {
+        session->logged = time(NULL);
+        log_warn("signer: refused: %s", session->error->text);
+    }
+    session->answers[session->answers_count++] = answer;
+    return session->failure == OK;
+}
+
+/* The one place where signatures leave. */
+static bool give_answers(struct session *session)
+{
+    const size_t len = session->answers_count * sizeof *session->answers;
+
+    session->answers_count = 0;
+    sync_guard(session);
+    return session->failure == OK &&
+           send(session->fd, session->answers, len, MSG_NOSIGNAL) == (ssize_t)len;
+}
+
+enum status session_serve(struct vault *vault, int fd, struct error_line *error)
+{
+    struct session *session = calloc(1, sizeof *session);
+
+    CHECK(session != NULL);
+    session->vault = vault;
+    session->fd = fd;
+    session->error = error;
+    session->held.guard = -1;
+    while (take_request(session)) {
+        const bool has_more = recv(fd, session->input, 1, MSG_PEEK | MSG_DONTWAIT) > 0;
+
+        if (has_more && session->answers_count < ANSWERS_MAX) continue;
+        if (!give_answers(session)) break;
+    }
+    const enum status status = session->failure;
+    drop_key(&session->held);
+    free(session);
+    return status;
+}
