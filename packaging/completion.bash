@@ -19,4 +19,4 @@ _dsn() {
     fi
     mapfile -t COMPREPLY < <(compgen -W "$help" -- "$word")
 }
-complete -o default -F _dsn dsn dsn-feeder dsn-listener dsn-node dsn-observer dsn-rollup dsn-sequencer dsn-spammer
+complete -o default -F _dsn dsn dsn-feeder dsn-listener dsn-node dsn-observer dsn-rollup dsn-sequencer dsn-signer dsn-spammer

@@ -14,6 +14,7 @@ man = find_program('../scripts/man.py')
 foreach program : [
   [dsn_tool, 'keys, committees, status and checks of a DSN network'],
   [dsn_node, 'a member of a DSN committee'],
+  [dsn_signer, 'the signing key of a DSN member, outside its node'],
   [dsn_sequencer, 'from a DSN committee to a rollup'],
   [dsn_feeder, 'pages for a rollup node'],
   [dsn_observer, 'what a DSN committee ordered, for everybody'],
@@ -31,13 +32,17 @@ endforeach
 
 # Each has a user of its own. Who reads files again at a hangup can be told to.
 reload = 'ExecReload=kill -HUP $MAINPID'
+tcp = 'RestrictAddressFamilies=AF_INET AF_INET6 AF_UNIX AF_NETLINK'
+socket = '\n'.join(['RestrictAddressFamilies=AF_UNIX', 'PrivateNetwork=yes', 'IPAddressDeny=any', 'Group=dsn',
+  'RuntimeDirectory=dsn-signer/%i', 'RuntimeDirectoryMode=0750', 'Environment=DSN_SOCKET=/run/dsn-signer/%i/socket'])
 foreach program, rest : {
   'dsn-node': ['node', 'dsn', reload],
+  'dsn-signer': ['signer', 'dsn-signer', '# It reads a key when it is asked for it.', socket],
   'dsn-sequencer': ['sequencer', 'dsn-sequencer', reload],
   'dsn-feeder': ['feeder', 'dsn-feeder', '# It reads its files when it starts.'],
   'dsn-observer': ['observer', 'dsn-observer', '# It reads its files when it starts.'],
 }
   configure_file(input: 'service.in', output: program + '@.service',
-    configuration: {'PROGRAM': program, 'NAME': rest[0], 'USER': rest[1], 'RELOAD': rest[2]},
+    configuration: {'PROGRAM': program, 'NAME': rest[0], 'USER': rest[1], 'RELOAD': rest[2], 'REACH': rest.get(3, tcp)},
     install_dir: 'lib/systemd/system')
 endforeach

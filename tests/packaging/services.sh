@@ -49,6 +49,15 @@ setpriv --reuid dsn --regid dsn --clear-groups dsn doctor --config /etc/dsn/one.
     grep -q '^ok *ports *the node runs'
 step "installed: ${services[*]} do their work"
 
+install -D --owner dsn-signer --mode 600 /etc/dsn/key /etc/dsn/signer/key
+echo '{"key": "/etc/dsn/signer/key"}' >/etc/dsn/pen.json
+sed -i 's|"key": "[^"]*"|"signer": "/run/dsn-signer/pen/socket"|' /etc/dsn/one.json
+services+=(dsn-signer@pen)
+systemctl restart dsn-signer@pen dsn-node@one || { journalctl --no-pager --lines 30; exit 1; }
+until_true dsn submit --text signed
+if setpriv --reuid dsn --regid dsn --clear-groups test -r /etc/dsn/signer/key; then exit 1; fi
+step "the node goes on with a signer, whose key it cannot read"
+
 systemd-analyze verify --man=no "${services[@]/%/.service}"
 for service in "${services[@]}"; do
     systemd-analyze security --threshold=20 "$service" | tail -n 1
