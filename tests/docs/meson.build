@@ -6,6 +6,7 @@ docs_protocol = [meson.project_source_root() / 'docs/protocol.md', 'example=' + 
   'proto=' + meson.current_source_dir() / 'proto_block.sh']
 docs_operations = [meson.project_source_root() / 'docs/operations.md',
   'node=' + dsn_node.full_path() + ',--help-markdown',
+  'signer=' + dsn_signer.full_path() + ',--help-markdown',
   'sequencer=' + dsn_sequencer.full_path() + ',--help-markdown',
   'feeder=' + dsn_feeder.full_path() + ',--help-markdown',
   'observer=' + dsn_observer.full_path() + ',--help-markdown',
@@ -15,7 +16,7 @@ docs_operations = [meson.project_source_root() / 'docs/operations.md',
   'dsn=' + dsn_tool.full_path() + ',{},--help-markdown']
 docs_hacking = [meson.project_source_root() / 'docs/hacking.md',
   'mutations=' + meson.project_source_root() / 'tests/sim/mutations.py' + ',--list']
-docs_programs = [protocol_examples, dsn_node, dsn_sequencer, dsn_feeder, dsn_observer, dsn_rollup, dsn_listener, dsn_spammer, dsn_tool]
+docs_programs = [protocol_examples, dsn_node, dsn_signer, dsn_sequencer, dsn_feeder, dsn_observer, dsn_rollup, dsn_listener, dsn_spammer, dsn_tool]
 docs_clients = [meson.project_source_root() / 'docs/clients.md',
   'example=' + find_program('cat').full_path() + ',' + meson.project_source_root() / 'clients/c/example.c']
 docs_build = [meson.project_source_root() / 'docs/build-a-rollup.md',

@@ -46,6 +46,7 @@ fuzz_drivers = {
   'sequencer_http': sequencer_dep,
   'micheline': common_dep,
   'signed_call': common_dep,
+  'signer_request': consensus_signer_dep,
   'store_row': consensus_store_dep,
   'store_tail': consensus_store_dep,
   'subdag': [proto_wire, common_dep],

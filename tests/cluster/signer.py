@@ -1,0 +1,139 @@
+#!/usr/bin/env python3
+"""Four members whose keys are with signers. A second node on one of them gets no second header. All nodes die at once, again
+and again, while each is needed, and none is refused anything. A signer dies, hangs, and gets a new key."""
+
+import pathlib
+import signal
+import subprocess
+import tempfile
+
+from harness import TRANSACTIONS, check, check_delivered, check_dense, check_one_vertex_per_slot, main, step, until
+from living import LivingCluster
+
+
+class SignerCluster(LivingCluster):
+    def __init__(self, directory, build):
+        super().__init__(directory, build, count=4)
+        self.sockets = tempfile.TemporaryDirectory()  # their paths must be short
+        self.signers = {}
+
+    def vault(self, n):
+        return self.directory / f"signer-{n}"
+
+    def socket(self, n):
+        return pathlib.Path(self.sockets.name) / str(n)
+
+    def make_committee(self):
+        super().make_committee()
+        for n in self.members:
+            self.vault(n).mkdir()
+            (self.home(n) / "key").rename(self.vault(n) / "key")
+            self.start_signer(n)
+
+    def signer_arguments(self, n):
+        return [self.build / "consensus/signer/dsn-signer", "--key", self.vault(n) / "key", "--data-dir", self.vault(n) / "data",
+                "--socket", self.socket(n)]
+
+    def start_signer(self, n):
+        self.signers[n] = self.spawn(self.signer_arguments(n), f"signer-{n}")
+
+    def node_arguments(self, n, *flags):
+        return super().node_arguments(n, "--key", "", "--signer", self.socket(n), *flags)
+
+
+def wait_line(process, text):
+    until(lambda: text in process.log.read_text(), 10, lambda: f"{process.name} says {text!r}: {process.tail()}")
+
+
+def second_node(cluster):
+    """Two members stay in round 1, so that node 2 would see two headers of it."""
+    cluster.start(1, "--init")
+    cluster.start(2, "--init", "--log-level", "trace")
+    wait_line(cluster.nodes[2], "voted for")
+    cluster.kill9(1)
+    cluster.start(1, "--init", "--data-dir", cluster.directory / "empty", "--log-level", "trace")
+    wait_line(cluster.signers[1], "header of round 1: conflicts")
+    wait_line(cluster.nodes[1], "voted for")
+    cluster.start(3, "--init")
+    cluster.start(4, "--init")
+    cluster.wait_ready([2, 3, 4])
+    check_one_vertex_per_slot(cluster, [2, 3, 4])
+    cluster.kill9(1)
+    cluster.start(1, "--rejoin")
+    cluster.wait_ready()
+    check("another signer" in cluster.run(*cluster.signer_arguments(1), code=1).stderr, "two signers on one guard")
+    step("a second node got no second header")
+
+
+def go_on(load):
+    load.reach(len(load.acknowledged) + 40)
+
+
+def crashes(cluster, load):
+    go_on(load)
+    cluster.kill9(1)
+    for turn in range(6):
+        cluster.kill9(2, 3, 4)
+        for n in (2, 3, 4):
+            if turn % 3 == 2:
+                cluster.signers[n].kill()
+                cluster.start_signer(n)
+            cluster.start(n)
+        cluster.wait_ready([2, 3, 4])
+        go_on(load)
+    step("all died at once, six times")
+
+
+def signer_away(cluster, load):
+    cluster.signers[2].kill()
+    wait_line(cluster.nodes[2], "nothing is signed until")
+    cluster.start_signer(2)
+    wait_line(cluster.nodes[2], "is back")
+    go_on(load)
+    cluster.start(1, "--signer-timeout", "2s")
+    until(lambda: cluster.status(1) or not cluster.nodes[1].is_alive(), 10, "node 1 starts")
+    cluster.signers[1].signal(signal.SIGSTOP)
+    check(cluster.nodes[1].wait(10) == 1 and "--signer" in cluster.nodes[1].log.read_text(), cluster.nodes[1].tail())
+    cluster.signers[1].signal(signal.SIGCONT)
+    step("a dead signer is waited for, a hanging one not for ever")
+
+
+def operator(cluster):
+    done = subprocess.run([cluster.tool("dsn"), "doctor", "--committee", cluster.committee, "--signer", cluster.socket(2),
+                           "--network-key", cluster.home(2) / "network-key", "--data-dir", cluster.data(2)],
+                          capture_output=True, text=True, check=False)
+    check("key        member 2" in done.stdout, done.stdout + done.stderr)
+    receipt = cluster.new_file("receipt", "")
+    receipt.write_text(cluster.run(cluster.tool("dsn"), "submit", "--endpoint", cluster.url(3, TRANSACTIONS), "--text", "x").stdout)
+    cluster.run(cluster.tool("dsn"), "verify-receipt", "--committee", cluster.committee, receipt)
+    rekey = ("rekey", *cluster.alone(2), "--dir", cluster.home(2))
+    check("--signer-dir" in cluster.operate(*rekey, code=2), "the new key went to the node")
+    cluster.operate(*rekey, "--signer-dir", cluster.vault(2))
+    cluster.handed_over()
+    step("doctor, a receipt, a new key")
+
+
+def test(args, directory, clusters):
+    cluster = SignerCluster(directory, args.build)
+    clusters.append(cluster)
+    cluster.make_committee()
+    second_node(cluster)
+    load = cluster.submit([2, 3, 4], "load", "--interval", "5ms")
+    crashes(cluster, load)
+    signer_away(cluster, load)
+    until(lambda: cluster.metric(2, "dsn_checkpoint_round") > 0, 30, "a final checkpoint")
+    check_one_vertex_per_slot(cluster, [2, 3, 4])
+    operator(cluster)
+    go_on(load)
+    promises = load.stop() + cluster.submit([2], "last", "--count", 1).finish()
+    listener = cluster.verify(2, flags=("--certified",))
+    listener.reach(promises[-1].index)
+    items = listener.stop()
+    check_dense(items)
+    check_delivered(items, promises)
+    for n in (2, 3, 4):
+        check("refused" not in cluster.signers[n].log.read_text(), f"signer {n}: {cluster.signers[n].tail()}")
+
+
+if __name__ == "__main__":
+    main(__doc__, test)
