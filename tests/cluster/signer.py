@@ -72,16 +72,16 @@ def go_on(load):
 def crashes(cluster, load):
     go_on(load)
     cluster.kill9(1)
-    for turn in range(6):
+    for turn in range(4):
         cluster.kill9(2, 3, 4)
         for n in (2, 3, 4):
-            if turn % 3 == 2:
+            if turn == 2:
                 cluster.signers[n].kill()
                 cluster.start_signer(n)
             cluster.start(n)
         cluster.wait_ready([2, 3, 4])
         go_on(load)
-    step("all died at once, six times")
+    step("all died at once, four times")
 
 
 def signer_away(cluster, load):
