@@ -71,7 +71,7 @@ static const struct config_program program_info = {
 struct program {
     struct settings settings;
     struct event_base *base;
-    struct committee_file committee;
+    struct network network;
     struct client_access access;
     struct consensus *consensus;
     struct feeder *feeder;
@@ -176,7 +176,7 @@ static enum status open_consensus(struct program *program, struct error_line *er
     const struct settings *settings = &program->settings;
     const struct members_options options = {
         .primaries = &settings->primary_node_url,
-        .committee = &program->committee.committee,
+        .network = &program->network,
         .contents_only = true,
         .access = &program->access,
     };
@@ -184,7 +184,7 @@ static enum status open_consensus(struct program *program, struct error_line *er
                      client_access_any_tls(&settings->peer_url) ||
                      strncmp(settings->rollup_node_url, "https://", 8) == 0;
 
-    enum status status = committee_file_load(&program->committee, settings->committee, error);
+    enum status status = network_load(&program->network, settings->committee, error);
     if (status != OK) return ERR_CONFIG;
     status = client_access_load(&program->access, tls, settings->tls_ca, "--token-file",
                                 settings->token_file, error);

@@ -26,7 +26,7 @@
 struct program {
     struct settings settings;
     struct event_base *base;
-    struct committee_file committee;
+    struct network network;
     struct consensus *consensus;
     struct balance *balance;
     struct sequencer *sequencer;
@@ -153,17 +153,17 @@ static enum status open_consensus(struct program *program, struct error_line *er
     const struct members_options options = {
         .primaries = &settings->primary_node_url,
         .workers = &settings->worker_node_url,
-        .committee = &program->committee.committee,
+        .network = &program->network,
         .contents_only = true,
         .access = &program->client_access,
     };
 
     if (settings->mock_consensus)
-        return mock_consensus_open(&program->consensus, &program->committee, program->base,
+        return mock_consensus_open(&program->consensus, &program->network.first, program->base,
                                    program->directory, error);
     if (!is_set(settings->committee))
         return error_line_set(error, ERR_CONFIG, "--committee: required without --mock-consensus");
-    enum status status = committee_file_load(&program->committee, settings->committee, error);
+    enum status status = network_load(&program->network, settings->committee, error);
     if (status != OK) return ERR_CONFIG;
     return consensus_client_open(&program->consensus, program->base, &options, error);
 }
@@ -196,7 +196,7 @@ static enum status compile_kernel(struct program *program,
 static enum status open_kernel(struct program *program, struct error_line *error)
 {
     const struct settings *settings = &program->settings;
-    const struct committee *committee = &program->committee.committee;
+    const struct committee *committee = &program->network.first.committee;
     enum status status = OK;
 
     if (is_set(settings->next_kernel))
@@ -238,7 +238,7 @@ static enum status open_mock_rollup(struct program *program,
     snprintf(directory, sizeof directory, "%s/rollup", program->directory);
     if (program->is_built) { /* another kernel, but the same rollup to who signs for it */
         nftw(directory, remove_one, 16, FTW_DEPTH | FTW_PHYS);
-        base58_encode(address, BASE58_ROLLUP, program->committee.committee.digest.bytes);
+        base58_encode(address, BASE58_ROLLUP, program->network.first.committee.digest.bytes);
         mock.node.rollup_address = address;
         snprintf(journal, sizeof journal, "%s/transfers.log", program->directory);
         mock.node.ledger.journal = journal;
@@ -325,7 +325,7 @@ static enum status open_program(struct program *program, struct error_line *erro
 {
     const struct settings *settings = &program->settings;
     struct sequencer_options options = {
-        .committee = &program->committee.committee,
+        .committee = &program->network.first.committee,
         .batching_keys = settings->batching_keys,
         .kernel_state = settings->kernel_state,
         .sequencers = settings->sequencers,

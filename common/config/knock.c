@@ -56,7 +56,7 @@ static bool exchange(struct text_file *ret_answer,
                      const struct line *line,
                      const struct knock *knock)
 {
-    uint8_t head[KNOCK_HEAD_BYTES];
+    uint8_t head[KNOCK_HEAD_BYTES] = {0};
     struct reader length = reader_make(head, sizeof(uint32_t));
 
     knock_write_head(head, knock);

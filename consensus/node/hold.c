@@ -23,6 +23,7 @@ struct rollup {
     long long cemented; /* level of the last cemented commitment; 0: not known */
     bool reveals;       /* payload comes, or came since then, by pages that are not on L1 */
     uint64_t applied;   /* for good */
+    char finalized[20]; /* /index there, in hex */
     bool is_known;
     struct log_change logged;
 };
@@ -40,6 +41,8 @@ static void on_cemented(struct rollup *rollup, const json_t *json);
 static void on_then(struct rollup *rollup, const json_t *json);
 static void on_now(struct rollup *rollup, const json_t *json);
 static void on_index(struct rollup *rollup, const json_t *json);
+static void on_finalized(struct rollup *rollup, const json_t *json);
+static void take_index(struct rollup *rollup, const char *hex);
 
 static void on_done(void *context, const struct http_response *response)
 {
@@ -90,10 +93,15 @@ static void on_cemented(struct rollup *rollup, const json_t *json)
     if (level == NULL) level = json_object_get(json, "level");
     rollup->cemented =
         json_integer_value(level); /* 0: nothing was cemented yet, or it does not say */
-    if (rollup->cemented > 0)
-        ask_value(rollup, on_then, true, "/settings");
-    else
-        on_then(rollup, NULL);
+    ask_value(rollup, on_finalized, false, "/index");
+}
+
+/* Before the mode is asked for: the finalized block moves on between two questions. */
+static void on_finalized(struct rollup *rollup, const json_t *json)
+{
+    snprintf(rollup->finalized, sizeof rollup->finalized, "%s",
+             json_is_string(json) ? json_string_value(json) : "");
+    ask_value(rollup, on_now, false, "/settings");
 }
 
 static bool is_reveal(const json_t *json)
@@ -104,25 +112,34 @@ static bool is_reveal(const json_t *json)
     return hex != NULL && strlen(hex) >= 2 && hex_decode(&mode, 1, hex, 2) && mode == MODE_REVEAL;
 }
 
-static void on_then(struct rollup *rollup, const json_t *json)
+static void on_now(struct rollup *rollup, const json_t *json)
 {
     rollup->reveals = is_reveal(json);
-    ask_value(rollup, on_now, false, "/settings");
+    if (rollup->cemented > 0)
+        ask_value(rollup, on_then, true, "/settings");
+    else
+        on_then(rollup, NULL);
 }
 
 /* Payload that was revealed since the last cemented commitment is nowhere on L1. */
-static void on_now(struct rollup *rollup, const json_t *json)
+static void on_then(struct rollup *rollup, const json_t *json)
 {
     rollup->reveals = is_reveal(json) || rollup->reveals;
-    if (!rollup->reveals || rollup->cemented > 0)
-        ask_value(rollup, on_index, rollup->reveals, "/index");
+    if (!rollup->reveals)
+        take_index(rollup, rollup->finalized);
+    else if (rollup->cemented > 0)
+        ask_value(rollup, on_index, true, "/index");
     else
         on_index(rollup, NULL);
 }
 
 static void on_index(struct rollup *rollup, const json_t *json)
 {
-    const char *hex = json_string_value(json);
+    take_index(rollup, json_string_value(json));
+}
+
+static void take_index(struct rollup *rollup, const char *hex)
+{
     uint8_t bytes[8];
     struct reader reader = reader_make(bytes, sizeof bytes);
     const bool good = hex != NULL && hex_decode(bytes, sizeof bytes, hex, strlen(hex));

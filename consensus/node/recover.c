@@ -46,7 +46,8 @@ enum status epoch_recover(struct epoch *epoch, char *ret_error)
                  epoch->directory, table, status_text(status));
         return status;
     }
-    if (records > 0)
+    if (records > 1) /* more than its rule */
+
         log_info("node: recovered %llu records in %llu ms", (unsigned long long)records,
                  (unsigned long long)(node_now_us() - begun) / 1000);
     return OK;

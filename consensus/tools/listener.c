@@ -94,6 +94,7 @@ struct listener {
     struct verify *verify;
     struct certified *certified; /* in its place with --certified; NULL before the first item */
     struct saved *saved;
+    struct writer passed; /* handovers of items that were not saved, as fields for the next one */
     FILE *csv;
     struct item item; /* being counted */
     uint64_t now_ms;
@@ -161,6 +162,40 @@ static void give_up(struct listener *listener)
     interrupted = 1;
 }
 
+static void grow(struct writer *writer, size_t more)
+{
+    writer->capacity = writer->len + more;
+    writer->data = realloc(writer->data, writer->capacity);
+    CHECK(writer->data != NULL);
+}
+
+/* Its handovers do not come again. */
+static void pass_over(struct listener *listener, struct bytes subdag)
+{
+    struct reader cursor = reader_make(subdag.data, subdag.len);
+    struct bytes handover;
+
+    if (listener->verify != NULL) (void)verify_learn(listener->network->lineage, subdag);
+    while (listener->saved != NULL && listener->passed.len < PREBLOCK_BYTES_MAX &&
+           subdag_next_handover(&handover, &cursor)) {
+        grow(&listener->passed, pb_bytes_bytes(handover.len));
+        subdag_write_handover(&listener->passed, handover);
+    }
+}
+
+static enum status save(struct listener *listener, struct bytes subdag)
+{
+    struct writer *passed = &listener->passed;
+
+    if (passed->len > 0) {
+        grow(passed, subdag.len);
+        writer_copy(passed, subdag.data, subdag.len);
+        subdag = writer_view(passed);
+        passed->len = 0;
+    }
+    return saved_write(listener->saved, subdag);
+}
+
 static void show(struct listener *self, uint64_t id, struct bytes subdag)
 {
     if (item_read(&self->item, subdag, self->now_ms, on_transaction, self) != OK) {
@@ -171,7 +206,7 @@ static void show(struct listener *self, uint64_t id, struct bytes subdag)
     if (self->item.timestamp < self->started_ms)
         self->item.proposed_ms = self->item.proposed_count = 0; /* history, too */
     write_csv(self, subdag);
-    if (self->saved != NULL && saved_write(self->saved, subdag) != OK) {
+    if (self->saved != NULL && save(self, subdag) != OK) {
         log_error("listener: %s cannot be written", self->settings.save);
         give_up(self);
     }
@@ -292,8 +327,8 @@ static void take_event(struct listener *listener, const struct client_event *eve
         listener->next_id = event->id + 1;
         if (!is_history(listener, event) && !is_warming_up(listener))
             take_subdag(listener, event);
-        else if (listener->verify != NULL)
-            (void)verify_learn(listener->network->lineage, event->subdag);
+        else
+            pass_over(listener, event->subdag);
         break;
     case CLIENT_EVENT_EXPORT_DONE:
         if (!interrupted && goes_on(listener, event)) break;
@@ -387,6 +422,7 @@ static void listener_close(struct listener *listener)
     saved_close(listener->saved);
     if (listener->csv != NULL) fclose(listener->csv);
     if (listener->network != NULL) network_close(listener->network);
+    free(listener->passed.data);
     free(listener->network);
     config_free(&listener->settings, &program);
 }

@@ -6,6 +6,7 @@ With --down 2 so many members are dead until they are removed; of six only one m
 and machines, at 5,000 transactions a second.
 """
 
+import os
 import time
 
 from audit import LEVELS
@@ -63,10 +64,25 @@ class Clients:
 
 
 def start_rollup(cluster):
-    """In mode dal. Its sequencer is told of machines that will be gone."""
-    for what in ("rollup", "sequencer"):
-        cluster.spawn(["scripts/cluster.sh", what], what, environment=cluster.environment())
-        until(Rollup(cluster).level, 120, "the rollup runs")
+    """Payload goes by slots. Its sequencer is told of two machines, and both will be gone."""
+    environment = dict(os.environ, MODE="dal", SLOTS="0-31", BUILD=str(cluster.build), LOCAL=str(cluster.directory),
+                       PORT_BASE=str(cluster.base), ROLLUP_PORT=str(cluster.rollup_port),
+                       SEQUENCER_PORT=str(cluster.sequencer_port))
+    rollup = Rollup(cluster)
+    cluster.spawn(["scripts/cluster.sh", "rollup"], "rollup", environment=environment)
+    until(rollup.level, 120, "the rollup runs")
+    cluster.spawn(["scripts/cluster.sh", "sequencer"], "sequencer", environment=environment)
+    return rollup
+
+
+def rollup_follows(cluster, rollup, items):
+    """And then who has left stops by itself."""
+    until(lambda: rollup.applied() == items[-1].id, 120, lambda: f"{items[-1].id} is applied: {rollup.status()}")
+    check(int(rollup.value("/epoch"), 16) == cluster.epoch, f"the kernel is in epoch {rollup.value('/epoch')}")
+    check_history(rollup, items)
+    check(rollup.status()["divergences_total"] == 0, "the state ahead of L1 has diverged")
+    for n in (7, 1):
+        check(cluster.nodes[n].wait(60) == 0, f"node {n}: {cluster.nodes[n].tail()}")
 
 
 def refusals(cluster):
@@ -81,6 +97,9 @@ def test(args, directory, clusters):
     cluster = LivingCluster(directory, args.build)
     clusters.append(cluster)
     cluster.make_committee()
+    cluster.flags += ["--retain-for", f"http://127.0.0.1:{cluster.rollup_port}"]
+    cluster.flags += [] if args.whole else ["--header-delay-min", "2ms"]
+    rollup = start_rollup(cluster)
     cluster.start_all("--init")
     cluster.kill9(*[2, 5][:args.down])
     clients = Clients(cluster, (1000 if args.down else 840) if args.whole else 20)
@@ -94,7 +113,7 @@ def test(args, directory, clusters):
     clients.come(8)
     cluster.change(remove=[2, 7])
     step("7 -> 8 -> 6 members")
-    members = [m for m in cluster.members if m in cluster.running()][:None if args.whole else 2]
+    members = [m for m in cluster.members if m in cluster.running()][:None if args.whole else 1]
     for member in members:
         cluster.rekey(member)
     step(f"keys of {members}")
@@ -108,8 +127,12 @@ def test(args, directory, clusters):
     items, pause = clients.check()
     if args.whole:
         check_bound(pause, 2, "the longest pause")
-    late = cluster.verify(cluster.members[members[-1]], from_id=items[-1].id - 1)
-    late.reach(items[-1].id)
+    rollup_follows(cluster, rollup, items)
+    newest = cluster.members[members[-1]]
+    late = cluster.verify(newest, flags=("--from-id", "tip"))
+    cluster.submit([newest], "late", "--interval", "100ms")
+    late.reach(items[-1].id + 1)
+    late.stop()
     cluster.run(cluster.tool("dsn"), "verify", "--committee", cluster.committee, late.saved)
 
 

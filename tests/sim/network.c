@@ -116,6 +116,8 @@ static uint64_t draw_delay(struct world *world, const struct link *link)
 }
 
 /* Puts one copy on its way. */
+#define STALL_US 10000000u
+
 static void launch(struct world *world,
                    authority_t from,
                    authority_t to,
@@ -129,6 +131,7 @@ static void launch(struct world *world,
 
     if (ordered) {
         at_us = u64_max(at_us, link->last_us[bulk]);
+        if (!bulk && delay > STALL_US) link->burst_us = at_us;
         link->last_us[bulk] = at_us;
     }
     queue_push(&world->queue, (struct sim_event){.time_us = at_us,

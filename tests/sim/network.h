@@ -19,8 +19,10 @@ struct link {
     uint64_t seen;       /* number it sees */
     uint64_t news_us;    /* when its last news about this link arrives: news never overtakes news */
     uint64_t last_us[2]; /* arrival of the newest message to it: control, bulk */
-    bool blocked;        /* messages from second to first index vanish */
-    uint32_t slow;       /* delays are multiplied by this */
+    uint64_t
+        burst_us; /* when all comes at once that a stall has held up for longer than a real mesh bears */
+    bool blocked;  /* messages from second to first index vanish */
+    uint32_t slow; /* delays are multiplied by this */
 };
 
 struct network {

@@ -322,12 +322,16 @@ static void batch_dropped(struct sim_node *node, const struct core_action *actio
 
 /* ---- all actions ----------------------------------------------------------------------------- */
 
-/* A peer is cut for a bad signature of its own; an honest one never is. It connects again later. */
-static void cut_peer(struct sim_node *node, authority_t peer)
+/* A peer is cut for a bad signature of its own; an honest one never is, but for the questions of
+ * a long stall. It connects again later. */
+static void cut_peer(struct sim_node *node, authority_t peer, const char *reason)
 {
     struct world *world = node->world;
+    const uint64_t burst_us = world->network.links[node->index][peer].burst_us;
+    const bool is_burst =
+        burst_us > 0 && world->now_us < burst_us + 1000000 && strstr(reason, "asks for") != NULL;
 
-    if (world_is_honest(world, peer))
+    if (world_is_honest(world, peer) && !is_burst)
         world_fail(world, FAILURE_SAFETY, "node %u cuts honest node %u", node->index, peer);
     network_set_down(world, node->index, peer, 0);
     queue_push(&world->queue, (struct sim_event){.time_us = world->now_us + 1000000,
@@ -407,7 +411,7 @@ void node_perform(struct sim_node *node, const struct core_action *action, struc
         node_sign(node, action);
         return;
     case CORE_ACTION_CUT_PEER:
-        cut_peer(node, action->peer);
+        cut_peer(node, action->peer, action->reason);
         return;
     case CORE_ACTION_ALARM:
         take_alarm(node, action->reason);

@@ -129,7 +129,7 @@ def soak(args, totals):
             while len(jobs) < args.jobs and (chunk := next(pending, None)) is not None:
                 job = pool.submit(run, args.program, "--seeds", f"{chunk[0]}..{chunk[1]}", "--nodes", chunk[2],
                                   "--seconds", args.seconds, "--bridge", int(chunk[0] // CHUNK % 3 == 0),
-                                  "--handover", int(chunk[0] // CHUNK % 7 < 2))
+                                  "--handover", int(chunk[0] // CHUNK % 7 < 2), "--signer", int(chunk[0] // CHUNK % 11 == 0))
                 jobs[job] = chunk
             if not jobs:
                 return True
