@@ -140,7 +140,7 @@ static void on_index(struct rollup *rollup, const json_t *json)
 
 static void take_index(struct rollup *rollup, const char *hex)
 {
-    uint8_t bytes[8];
+    uint8_t bytes[8] = {0};
     struct reader reader = reader_make(bytes, sizeof bytes);
     const bool good = hex != NULL && hex_decode(bytes, sizeof bytes, hex, strlen(hex));
 
