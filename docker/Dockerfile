@@ -11,7 +11,7 @@ WORKDIR /src
 COPY scripts/setup.sh scripts/
 RUN apt-get update && ./scripts/setup.sh
 COPY . .
-ARG TARGETS="consensus/node/dsn-node consensus/tools/dsn consensus/tools/dsn-listener consensus/tools/dsn-spammer sequencer/dsn-sequencer sequencer/dsn-feeder rollup-kernel/dsn-rollup rollup-kernel/kernel.wasm"
+ARG TARGETS="consensus/node/dsn-node consensus/signer/dsn-signer consensus/tools/dsn consensus/tools/dsn-listener consensus/tools/dsn-spammer sequencer/dsn-sequencer sequencer/dsn-feeder rollup-kernel/dsn-rollup rollup-kernel/kernel.wasm"
 RUN TARGETS="$TARGETS" ./scripts/build.sh build/release --buildtype=release --strip \
     && mkdir /out \
     && for target in $TARGETS; do cp "build/release/$target" /out/; done

@@ -80,7 +80,6 @@ static uint64_t last_number(const struct config_settings *now)
 }
 
 void settings_take(struct bytes body,
-
                    const struct committee *committee,
                    int32_t level)
 {

@@ -20,7 +20,6 @@ void settings_begin_level(int32_t level);
 
 /* A message's body, behind its tag. */
 void settings_take(struct bytes body,
-
                    const struct committee *committee,
                    int32_t level);
 
