@@ -79,9 +79,7 @@ static uint64_t last_number(const struct config_settings *now)
     return next.number;
 }
 
-void settings_take(struct bytes body,
-                   const struct committee *committee,
-                   int32_t level)
+void settings_take(struct bytes body, const struct committee *committee, int32_t level)
 {
     struct reader reader = reader_make(body.data, body.len);
     struct config_settings next, now;

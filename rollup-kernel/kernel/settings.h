@@ -19,8 +19,6 @@ void settings_read(struct config_settings *ret_settings);
 void settings_begin_level(int32_t level);
 
 /* A message's body, behind its tag. */
-void settings_take(struct bytes body,
-                   const struct committee *committee,
-                   int32_t level);
+void settings_take(struct bytes body, const struct committee *committee, int32_t level);
 
 #endif
