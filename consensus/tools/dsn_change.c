@@ -7,11 +7,13 @@
 #include <unistd.h>
 
 #include "common/log.h"
+#include "consensus/tools/announced.h"
 #include "consensus/tools/dsn.h"
 #include "consensus/tools/petition.h"
 #include "rollup-kernel/host/host.h"
 
 struct flags {
+    struct announced_source source;
     char *committee;
     char *offline_key;
     char *output;
@@ -36,10 +38,11 @@ struct flags {
     }
 #define COMMITTEE \
     FLAG(committee, CONFIG_STRING, NULL, "committee.json of the network's first epoch")
-#define SUBMITTING                                                           \
-    FLAG(wait, CONFIG_DURATION, "10m", "for the handover; 0us: not at all"), \
-        FLAG(force, CONFIG_BOOL, "false",                                    \
-             "do not ask whether the next committee's nodes run: without them the network ends")
+#define SUBMITTING                                                                                 \
+    FLAG(wait, CONFIG_DURATION, "10m", "for the handover; 0us: not at all"),                       \
+        FLAG(force, CONFIG_BOOL, "false",                                                          \
+             "do not ask whether the next committee's nodes run (without them the network ends), " \
+             "and a named kernel is ripe")
 #define ALONE                                                                                 \
     COMMITTEE, FLAG(offline_key, CONFIG_STRING, NULL, "file with this member's offline key"), \
         FLAG(output, CONFIG_STRING, "",                                                       \
@@ -85,7 +88,8 @@ PROGRAM(submit,
         1,
         "Gives a signed motion to the members, and waits for the handover.",
         COMMITTEE,
-        SUBMITTING);
+        SUBMITTING,
+        ANNOUNCED_FIELDS);
 PROGRAM(rekey,
         0,
         "Replaces a member's key and network key, while its node runs or not. The others need do "
@@ -234,6 +238,8 @@ static enum status check_and_submit(const struct flags *flags, struct error_line
     enum status status =
         motion_judge(&mover, &petition.motion, &petition.network, log_now_ms(), error);
 
+    if (status == OK && !flags->force)
+        status = announced_check(&flags->source, &petition.motion.change.upgrade, error);
     if (status == OK && !flags->force) status = petition_check_nodes(&petition, error);
     return status == OK ? petition_submit(&petition, flags->wait, error) : status;
 }

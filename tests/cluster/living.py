@@ -66,10 +66,10 @@ class LivingCluster(Cluster):
             self.operate("sign", path, "--offline-key", self.home(n) / "offline-key")
         return path
 
-    def change(self, *flags, add=(), remove=()):
+    def change(self, *flags, add=(), remove=(), submitting=()):
         flags += ("--add", ",".join(str(self.member_file(n)) for n in add)) if add else ()
         flags += ("--remove", ",".join(f"node-{n}" for n in remove)) if remove else ()
-        self.operate("submit", self.motion(*flags))
+        self.operate("submit", self.motion(*flags), *submitting)
         self.members = {m: n for m, n in self.members.items() if m not in remove} | {n: n for n in add}
         self.handed_over()
 

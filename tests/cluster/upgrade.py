@@ -44,6 +44,10 @@ class Quorum:
     def upgrade(self, word, *flags, code=0):
         return self.dsn("upgrade", word, "--rollup-node-url", self.url, *flags, code=code)
 
+    def is_refused(self, named, line):
+        said = self.cluster.operate("submit", self.cluster.motion(*named), "--rollup-node-url", self.url, code=2)
+        check(line in said, said)
+
 
 class World(Rollup):
     def __init__(self, cluster):
@@ -104,6 +108,7 @@ def another_kernel(world):
     quorum = world.quorum
     named = quorum.choose_kernel(world.kernel)
     check("no kernel is announced" in quorum.upgrade("status", code=2), "nothing was posted yet")
+    quorum.is_refused(named, "no kernel is announced")
     for file, line in (world.home / "kernel.wasm", "names another one"), (world.cluster.committee, "expected WebAssembly"):
         check(line in quorum.upgrade("post", "--kernel", file, *quorum.file, code=2), f"{file} is refused")
     quorum.upgrade("post", "--kernel", world.kernel, *quorum.file)
@@ -111,7 +116,8 @@ def another_kernel(world):
     until(lambda: world.cluster.spawn(status, "status").wait(60) == 0, 60, "it is ripe and complete")
     check((world.home / "seen.wasm").read_bytes() == world.kernel.read_bytes(), "anybody can read it")
     check(not world.value(NEW_PATH), "it runs before a handover names it")
-    world.cluster.change(*named)
+    quorum.is_refused((*named[:-1], "11" * 32), "another kernel than is announced")
+    world.cluster.change(*named, submitting=("--rollup-node-url", world.url))
     world.is_in_epoch("another kernel")
     until(lambda: world.value(NEW_PATH) and world.optimistic(NEW_PATH), 60, "it runs on both sides")
 
@@ -127,7 +133,7 @@ def named_too_early(cluster, args):
     rollup.start(*BLOCKS)
     world.start_sequencer()
     quorum = Quorum(cluster, rollup.url)
-    cluster.change(*quorum.choose_kernel(rollup.kernel), remove=[3])
+    cluster.change(*quorum.choose_kernel(rollup.kernel), remove=[3], submitting=["--force"])
     last = cluster.submit([1], "behind", "--count", 1).finish()[0].index
     until(lambda: rollup.number("/accepted") == last - 1 and rollup.number("/index") == last - 2, 90,
           lambda: f"it catches up to the handover: {world.status()}")
