@@ -170,17 +170,20 @@ static enum status read_authority(const struct place *place,
     return OK;
 }
 
-/* All keys in a row, two of each member. */
-static const struct public_key *key_at(const struct committee *committee, uint32_t index)
+/* All keys in a row, three of each member; NULL for one that it has not. */
+static const struct public_key *key_at(const struct committee_file *file, uint32_t index)
 {
-    const struct member *member = &committee->members[index / 2];
-    return index % 2 == 0 ? &member->key : &member->network_key;
+    const struct member *member = &file->committee.members[index / 3];
+    const struct authority_entry *entry = &file->entries[index / 3];
+
+    if (index % 3 == 2) return entry->has_offline_key ? &entry->offline_key : NULL;
+    return index % 3 == 0 ? &member->key : &member->network_key;
 }
 
 /* Each has a name of its own, and keys of its own for each use: what signs headers signs no connections. */
 static enum status check_distinct(const struct place *place, const struct committee_file *file)
 {
-    static const char *const fields[] = {"key", "network_key"};
+    static const char *const fields[] = {"key", "network_key", "offline_key"};
     const uint32_t count = file->committee.count;
 
     for (uint32_t i = 1; i < count; i++) {
@@ -191,14 +194,14 @@ static enum status check_distinct(const struct place *place, const struct commit
                                   place->file, i, j);
         }
     }
-    for (uint32_t i = 1; i < 2 * count; i++) {
+    for (uint32_t i = 1; i < 3 * count; i++) {
         for (uint32_t j = 0; j < i; j++) {
-            if (memcmp(key_at(&file->committee, i), key_at(&file->committee, j),
-                       sizeof(struct public_key)) != 0)
-                continue;
+            const struct public_key *a = key_at(file, i), *b = key_at(file, j);
+
+            if (a == NULL || b == NULL || memcmp(a, b, sizeof *a) != 0) continue;
             return error_line_set(place->error, ERR_CONFIG,
                                   "%s: authorities[%u].%s: same as authorities[%u].%s", place->file,
-                                  i / 2, fields[i % 2], j / 2, fields[j % 2]);
+                                  i / 3, fields[i % 3], j / 3, fields[j % 3]);
         }
     }
     return OK;

@@ -8,6 +8,7 @@
 
 #include <event2/event.h>
 
+#include "common/access/access.h"
 #include "common/log.h"
 
 /* Connections taken per call, so that a flood of them does not hold up the loop. */
@@ -18,6 +19,9 @@
 
 /* An answer uses up so many times its own time of the budget. */
 #define ANSWER_PRICE 10u
+
+/* As much again is shared out among the addresses, in so many parts: a flood leaves those of the others. */
+#define RESERVES 61u
 
 static const struct timeval tick = {.tv_usec = 500000};
 
@@ -43,6 +47,7 @@ struct gate {
     struct visit *visits[MESH_PENDING_MAX]; /* oldest first */
     size_t visits_count;
     uint64_t spent_us; /* until when answers have used up their budget */
+    uint64_t reserves_us[RESERVES];
     uint64_t refused;
 };
 
@@ -80,12 +85,25 @@ static void expect(struct visit *visit, enum visit_state state, size_t len)
 
 static void on_visit(evutil_socket_t fd, short what, void *context);
 
+static uint64_t *reserve_of(const struct visit *visit)
+{
+    const struct rate_address address = rate_address_of((const struct sockaddr *)&visit->address);
+    uint32_t part = 0;
+
+    for (size_t i = 0; i < sizeof address.bytes; i++)
+        part = (part * 256 + address.bytes[i]) % RESERVES;
+    return &visit->gate->reserves_us[part];
+}
+
 static bool begin_answer(struct visit *visit)
 {
     struct gate *gate = visit->gate;
     const uint64_t begun_us = mesh_now_us();
+    const bool is_flood = gate->spent_us > begun_us + MESH_BUDGET_US;
+    const uint64_t price = is_flood ? ANSWER_PRICE * RESERVES : ANSWER_PRICE;
+    uint64_t *spent_us = is_flood ? reserve_of(visit) : &gate->spent_us;
 
-    if (gate->spent_us > begun_us + MESH_BUDGET_US) return false;
+    if (*spent_us > begun_us + MESH_BUDGET_US) return false;
     struct writer answer = writer_make(malloc(KNOCK_BYTES_MAX), KNOCK_BYTES_MAX);
     CHECK(answer.data != NULL);
     visit->knock.body.data = visit->data;
@@ -101,8 +119,8 @@ static bool begin_answer(struct visit *visit)
         (void)event_add(visit->event, NULL);
     }
     free(answer.data);
-    gate->spent_us = u64_max(gate->spent_us, begun_us) +
-                     u64_min(ANSWER_PRICE * (mesh_now_us() - begun_us), MESH_BUDGET_US / 2);
+    *spent_us = u64_max(*spent_us, begun_us) +
+                u64_min(price * (mesh_now_us() - begun_us), MESH_BUDGET_US / 2);
     return answers;
 }
 

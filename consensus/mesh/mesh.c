@@ -359,6 +359,17 @@ void mesh_set_peer_address(struct mesh *mesh,
     if (slot->retry_event != NULL) mesh_slot_dial(slot);
 }
 
+void mesh_set_peer_place(struct mesh *mesh,
+                         authority_t peer,
+                         enum mesh_link link,
+                         const struct address *place)
+{
+    struct mesh_slot *slot = mesh_slot_at(mesh, peer, link);
+
+    slot->place = *place;
+    if (address_of_number(&slot->address, place) == OK) slot->place.host[0] = '\0';
+}
+
 void mesh_set_past(struct mesh *mesh)
 {
     mesh->is_past = true;

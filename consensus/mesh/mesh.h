@@ -195,6 +195,12 @@ void mesh_set_peer_address(struct mesh *mesh,
                            enum mesh_link link,
                            const struct sockaddr_storage *address);
 
+/* Where a peer is, by name or number, from the next time that it is dialled. */
+void mesh_set_peer_place(struct mesh *mesh,
+                         authority_t peer,
+                         enum mesh_link link,
+                         const struct address *place);
+
 /* Its epoch has ended: peers that come and go are no news, and closing waits for nobody. */
 void mesh_set_past(struct mesh *mesh);
 

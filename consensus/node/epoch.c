@@ -437,6 +437,7 @@ enum status epoch_start(struct epoch *epoch, char *ret_error)
 void epoch_turn(struct epoch *epoch)
 {
     worker_turn(epoch->worker);
+    motions_turn(epoch);
     on_turn_end(-1, 0, epoch);
 }
 

@@ -71,9 +71,12 @@ static bool has_store(const struct node *node, uint64_t number)
 
 static bool may_run(const struct node *node, struct seat *ret_seat, uint64_t number)
 {
+    static struct committee_file file; /* large */
+    struct error_line unused;
+
     return number + EPOCHS_RUNNING >= newest_number(node) &&
-           keyring_find(&node->options.keyring, ret_seat,
-                        lineage_committee(node->network->lineage, number));
+           network_file(&file, node->network, number, &unused) == OK &&
+           keyring_find(&node->options.keyring, ret_seat, &file, node->options.entry.name);
 }
 
 /* As the newest of the list. */
@@ -173,6 +176,15 @@ static enum status open_stores(struct node *node, struct error_line *error)
 
 /* ---- ends and beginnings --------------------------------------------------------------------- */
 
+static bool stays(const struct node *node, const struct change *change)
+{
+    static struct committee_file next; /* large */
+    struct error_line unused;
+
+    return committee_file_of_change(&next, change, &unused) == OK &&
+           keyring_find(&node->options.keyring, NULL, &next, node->options.entry.name);
+}
+
 static void note_closing(struct epoch *epoch)
 {
     const struct closing *closing = core_closing(epoch->core);
@@ -180,8 +192,7 @@ static void note_closing(struct epoch *epoch)
 
     if (epoch->is_closing || closing->decided == 0) return;
     epoch->is_closing = true;
-    epoch->is_leaving =
-        change != NULL && !keyring_find(&epoch->node->options.keyring, NULL, &change->next);
+    epoch->is_leaving = change != NULL && !stays(epoch->node, change);
     if (epoch->end == NULL)
         log_info("node: epoch %" PRIu64 " is closing since round %" PRIu64, epoch->number,
                  closing->decided);
@@ -211,7 +222,24 @@ static void note_end(struct epoch *epoch)
 
     const round_t floor = store_number(storage_store(epoch->storage), META_FLOOR);
     if (floor > 0 && floor < epoch->end->last.round) epoch->node->marks.forgot = false;
-    if (epoch->mesh != NULL) mesh_set_past(epoch->mesh);
+}
+
+/* A member that has only moved listens at its new address for all epochs, and may be late for this one. */
+static void keep_past_mesh(const struct epoch *epoch)
+{
+    const struct committee_file *then = &epoch->file, *now = &epoch->node->network->newest;
+    authority_t at;
+
+    if (epoch->mesh == NULL || epoch->end == NULL) return;
+    mesh_set_past(epoch->mesh);
+    for (authority_t peer = 0; peer < then->committee.count; peer++) {
+        if (committee_file_named(&at, now, then->entries[peer].name) != OK ||
+            memcmp(&then->committee.members[peer].network_key,
+                   &now->committee.members[at].network_key, sizeof(struct public_key)) != 0)
+            continue;
+        mesh_set_peer_place(epoch->mesh, peer, MESH_CONTROL, &now->entries[at].primary);
+        mesh_set_peer_place(epoch->mesh, peer, MESH_BULK, &now->entries[at].worker);
+    }
 }
 
 static enum status take_handovers(struct node *node, struct error_line *error)
@@ -227,8 +255,10 @@ static enum status take_handovers(struct node *node, struct error_line *error)
     motions_clear(node);
     log_info("node: epoch %" PRIu64 " has %u members, from pre-block %" PRIu64 " on", node->told,
              lineage_newest(lineage)->count, lineage_end(lineage, node->told - 1)->last.index + 1);
-    for (struct epoch *epoch = node->oldest; epoch != NULL; epoch = epoch->next)
+    for (struct epoch *epoch = node->oldest; epoch != NULL; epoch = epoch->next) {
         if (epoch->end == NULL) note_end(epoch);
+        keep_past_mesh(epoch);
+    }
     return OK;
 }
 
@@ -237,7 +267,7 @@ static enum status start_epoch(struct epoch *epoch, struct error_line *error)
     note_end(epoch);
     const enum status status = epoch_start(epoch, error->text);
 
-    if (status == OK && epoch->end != NULL) mesh_set_past(epoch->mesh);
+    if (status == OK) keep_past_mesh(epoch);
     return status;
 }
 

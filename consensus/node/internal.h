@@ -270,9 +270,10 @@ void motions_clear(struct node *node);
 /* One from anybody. Errors of motion_judge, ERR_FULL and ERR_IO, with a line. */
 enum status motions_take(struct node *node, struct bytes bytes, struct error_line *error);
 
-/* A peer holds this one; a peer's link is new. */
+/* A peer holds this one; a peer's link is new; once a second. */
 void motions_receive(struct epoch *epoch, authority_t peer, struct bytes bytes);
 void motions_tell(struct epoch *epoch, authority_t peer);
+void motions_turn(struct epoch *epoch);
 
 /* core_event.wish, for the present epoch. */
 struct digest motions_wish(const struct epoch *epoch);

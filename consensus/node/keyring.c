@@ -59,10 +59,12 @@ bool keyring_has(const struct keyring *keyring, struct seat *ret_seat, const str
 
 bool keyring_find(const struct keyring *keyring,
                   struct seat *ret_seat,
-                  const struct committee *committee)
+                  const struct committee_file *file,
+                  const char *name)
 {
-    for (authority_t i = 0; i < committee->count; i++) {
-        if (!keyring_has(keyring, ret_seat, &committee->members[i])) continue;
+    for (authority_t i = 0; i < file->committee.count; i++) {
+        if (name != NULL && strcmp(name, file->entries[i].name) != 0) continue;
+        if (!keyring_has(keyring, ret_seat, &file->committee.members[i])) continue;
         if (ret_seat != NULL) ret_seat->self = i;
         return true;
     }

@@ -30,10 +30,14 @@ struct seat {
 /* Errors of key_file_read. */
 enum status keyring_read(struct keyring_key *ret, const char *path, struct error_line *error);
 
-/* True when both keys of the member are here; of some member of the committee. `ret_seat` may be NULL. */
+/* True when both keys of the member are here. `ret_seat` may be NULL. */
 bool keyring_has(const struct keyring *keyring, struct seat *ret_seat, const struct member *member);
+
+/* The same of the member of that name; NULL: of any. Keys alone do not say which seat is ours: a member may call any public
+ * key its own, also one that we had, or are about to have. */
 bool keyring_find(const struct keyring *keyring,
                   struct seat *ret_seat,
-                  const struct committee *committee);
+                  const struct committee_file *file,
+                  const char *name);
 
 #endif

@@ -16,14 +16,19 @@
 /* Of several, everybody prefers the same one for so many rounds, and then another. */
 #define WISH_ROUNDS 16u
 
-/* Of a link's budget, for one that is refused. */
+/* Of a link's budget: for one that is refused, and for one too many, which an honest member may have been given. */
 #define REFUSED_US 200000u
+#define SURPLUS_US 5000u
+
+/* All together may be more than a link's queue holds. */
+#define SHOWN_BYTES_MAX (MESH_CONTROL_QUEUE_BYTES_MAX / 8)
 
 struct held_motion {
     struct held_motion *next;
     struct motion motion;
     uint32_t mover;
     struct authority_set holders; /* but ourselves */
+    struct authority_set shown;   /* on their present links */
     size_t len;
     uint8_t frame[]; /* a MOTION body */
 };
@@ -121,19 +126,31 @@ void motions_load(struct node *node)
 
 /* ---- members --------------------------------------------------------------------------------- */
 
-static void show(const struct epoch *epoch, authority_t peer, const struct held_motion *held)
+/* The newest first. */
+static void show(const struct epoch *epoch, authority_t peer)
 {
-    struct buffer *frame = buffer_frame((struct bytes){held->frame, held->len});
+    for (struct held_motion *held = epoch->node->motions; held != NULL; held = held->next) {
+        if (authority_set_has(&held->shown, peer)) continue;
+        if (mesh_queued_bytes(epoch->mesh, peer, MESH_CONTROL) > SHOWN_BYTES_MAX) return;
+        struct buffer *frame = buffer_frame((struct bytes){held->frame, held->len});
+        (void)mesh_send(epoch->mesh, peer, MESH_CONTROL, frame);
+        buffer_unref(frame);
+        authority_set_add(&held->shown, peer);
+    }
+}
 
-    (void)mesh_send(epoch->mesh, peer, MESH_CONTROL, frame);
-    buffer_unref(frame);
+void motions_turn(struct epoch *epoch)
+{
+    for (authority_t peer = 0; epoch->end == NULL && peer < epoch->file.committee.count; peer++)
+        show(epoch, peer);
 }
 
 void motions_tell(struct epoch *epoch, authority_t peer)
 {
-    for (const struct held_motion *held = epoch->node->motions; held != NULL && epoch->end == NULL;
-         held = held->next)
-        show(epoch, peer, held);
+    if (epoch->end != NULL) return;
+    for (struct held_motion *held = epoch->node->motions; held != NULL; held = held->next)
+        authority_set_remove(&held->shown, peer);
+    show(epoch, peer);
 }
 
 static enum status take_new(struct epoch *epoch,
@@ -155,8 +172,7 @@ static enum status take_new(struct epoch *epoch,
                  ? "a quorum"
                  : epoch->file.entries[node->motions->mover].name,
              epoch->number, hex);
-    for (authority_t peer = 0; peer < epoch->file.committee.count; peer++)
-        show(epoch, peer, node->motions);
+    motions_turn(epoch);
     return OK;
 }
 
@@ -189,10 +205,11 @@ enum status motions_take(struct node *node, struct bytes bytes, struct error_lin
 void motions_receive(struct epoch *epoch, authority_t peer, struct bytes bytes)
 {
     struct error_line error;
+    const enum status status = epoch->end == NULL ? take(epoch, peer, bytes, &error) : OK;
 
-    if (epoch->end != NULL || take(epoch, peer, bytes, &error) == OK) return;
+    if (status == OK) return;
     log_debug("node: a motion from %s is refused: %s", epoch->file.entries[peer].name, error.text);
-    mesh_charge(epoch->mesh, peer, MESH_CONTROL, REFUSED_US);
+    mesh_charge(epoch->mesh, peer, MESH_CONTROL, status == ERR_FULL ? SURPLUS_US : REFUSED_US);
 }
 
 struct digest motions_wish(const struct epoch *epoch)
@@ -211,6 +228,7 @@ struct digest motions_wish(const struct epoch *epoch)
         authority_set_add(&holders, epoch->seat.self);
         if (committee_stake(committee, &holders) < committee->quorum) continue;
         crypto_hash(&rank, (struct bytes[]){{&turn, 1}, {root->bytes, sizeof *root}}, 2);
+        rank.bytes[0] = held->mover == MOTION_OF_QUORUM; /* it is the most work to make again */
         if (memcmp(&rank, &best, sizeof rank) < 0) continue;
         best = rank;
         wish = *root;

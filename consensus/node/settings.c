@@ -176,28 +176,33 @@ static enum status find_entry(struct node_options *options,
     return OK;
 }
 
-/* Who we are: as the newest committee with our keys says, else --member, else the first committee. */
+/* Who we are: the name is that of --member, or else the first that had our keys; the rest is the newest with both. */
 static enum status apply_entry(struct node_options *options,
                                struct error_line *error,
                                const struct settings *settings)
 {
     static struct committee_file file; /* large */
     const struct network *network = options->network;
+    const bool is_named = settings->member[0] != '\0';
     struct seat seat;
-    enum status status;
 
-    for (uint64_t epoch = network->newest.committee.epoch; epoch > network->first.committee.epoch;
-         epoch--) {
-        if (!keyring_find(&options->keyring, &seat, lineage_committee(network->lineage, epoch)))
+    enum status status = is_named ? committee_file_load(&file, settings->member, error) : OK;
+    if (status != OK) return status;
+    if (is_named) options->entry = file.entries[0];
+    enum status found =
+        is_named ? find_entry(options, &file, settings->member, 0, error)
+                 : find_entry(options, &network->first, settings->committee, settings->id, error);
+    for (uint64_t epoch = network->first.committee.epoch + 1;
+         epoch <= network->newest.committee.epoch; epoch++) {
+        if ((status = network_file(&file, network, epoch, error)) != OK) return status;
+        if (!keyring_find(&options->keyring, &seat, &file,
+                          is_named || found == OK ? options->entry.name : NULL))
             continue;
-        status = network_file(&file, network, epoch, error);
         options->entry = file.entries[seat.self];
-        return status;
+        found = OK;
     }
-    if (settings->member[0] == '\0')
-        return find_entry(options, &network->first, settings->committee, settings->id, error);
-    status = committee_file_load(&file, settings->member, error);
-    return status == OK ? find_entry(options, &file, settings->member, 0, error) : status;
+    explicit_bzero(&seat, sizeof seat);
+    return found;
 }
 
 static enum status apply_files(struct node_options *options,

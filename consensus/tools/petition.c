@@ -188,8 +188,8 @@ enum status petition_check_nodes(const struct petition *petition, struct error_l
                           stake, next->committee.quorum);
 }
 
-/* To stake V: one of them is honest, and shows it to all. */
-static enum status hand_in(const struct petition *petition, struct error_line *error)
+/* To stake V: one of them is honest, and shows it to all. Returns the stake that took it. */
+static stake_t hand_in(const struct petition *petition, struct error_line *error)
 {
     const struct committee_file *now = &petition->network.newest;
     const struct knock knock = {KNOCK_MOTION, now->committee.digest, bytes_of(&petition->motion)};
@@ -198,24 +198,27 @@ static enum status hand_in(const struct petition *petition, struct error_line *e
     for (authority_t i = 0; i < now->committee.count && stake < now->committee.validity; i++)
         if (ask_member(&now->entries[i], &knock, error) == OK)
             stake += now->committee.members[i].stake;
-    return stake > 0 ? OK : ERR_IO;
+    return stake;
 }
 
 enum status petition_submit(struct petition *petition, uint64_t wait_us, struct error_line *error)
 {
     const uint64_t epoch = petition->network.newest.committee.epoch;
     const uint64_t until_ms = log_now_ms() + wait_us / 1000;
-    const bool is_in = hand_in(petition, error) == OK;
+    const stake_t enough = petition->network.newest.committee.validity;
+    stake_t stake = hand_in(petition, error);
+    const bool is_in = stake > 0;
     const struct handover *end;
     struct error_line unused;
 
-    if (is_in)
+    if (stake >= enough)
         printf("handed in: epoch %" PRIu64 " goes on until all that it has promised is executed\n",
                epoch);
     (void)fflush(stdout);
-    if (is_in && wait_us == 0) return OK;
+    if (is_in && wait_us == 0) return stake >= enough ? OK : ERR_IO;
     do {
         (void)usleep(POLL_US);
+        if (is_in && stake < enough) stake = hand_in(petition, &unused);
         (void)petition_update(petition, &unused);
         end = lineage_end(petition->network.lineage, epoch);
     } while (end == NULL && is_in && log_now_ms() < until_ms);

@@ -2,11 +2,14 @@
 """Handovers when things go wrong: everybody is killed at each step, a member sleeps through some, a
 store is lost, two ask at once, an address changes, and a thief has a member's keys. No receipt is broken."""
 
+import contextlib
+import json
 import os
 import random
 import shutil
 import signal
 import socket
+import threading
 import time
 
 from audit import LEVELS
@@ -121,8 +124,8 @@ def one_sleeps_too_long(cluster):
 def strangers_knock(cluster):
     network = bytes.fromhex(cluster.value(2, "committee"))
 
-    def knock(kind, digest, body, length=None):
-        with socket.create_connection(("127.0.0.1", cluster.port(2, PRIMARY)), timeout=120) as line:
+    def knock(kind, digest, body, length=None, source="127.0.0.1"):
+        with socket.create_connection(("127.0.0.1", cluster.port(2, PRIMARY)), 120, (source, 0)) as line:
             line.sendall(b"DSN" + bytes([kind]) + digest + (length or len(body)).to_bytes(4, "little") + body)
             return line.makefile("rb").read()[4:]
 
@@ -136,6 +139,46 @@ def strangers_knock(cluster):
     check(b"must sign" in knock(2, network, alone), "one member removes another")
     for line in silent:
         line.close()
+
+    spent, over = threading.Event(), threading.Event()
+
+    def flood():
+        while not over.is_set():
+            with contextlib.suppress(OSError):
+                if not knock(2, network, alone, source="127.0.0.2"):
+                    spent.set()
+
+    threading.Thread(target=flood, daemon=True).start()
+    spent.wait(10)
+    answers = [knock(2, network, alone, source=f"127.0.0.{n}") for n in range(3, 33)]
+    over.set()
+    check(all(answers), "a flood from one address keeps the motions of others out")
+
+
+def one_moves_in_its_sleep(cluster):
+    """And needs the epoch in which it had another address."""
+    cluster.kill9(4)
+    cluster.operate("move", *cluster.alone(4), "--port-base", cluster.port(4, 0))
+    cluster.handed_over()
+    shutil.copy(cluster.data(2) / "handovers", cluster.data(4))
+    cluster.start(4)
+    cluster.handed_over(0)
+    last = cluster.submit([2], "moved", "--count", 1).finish()[0].index
+    cluster.listen(4, from_id=last - 1).reach(last, 60)
+    check("is given up" not in log_of(cluster, 4), "nobody dialled it for the epoch before")
+    step("who moved while it was down has all history")
+
+
+def one_claims_the_keys_of_another(cluster):
+    """Member 1 those that node 2 has replaced, and still can read. It unseats nobody but itself."""
+    file = json.loads(cluster.committee.read_text())
+    file["authorities"] = [file["authorities"][0] | {key: file["authorities"][1][key] for key in ("key", "network_key")}]
+    claim = cluster.new_file("claim", ".json")
+    claim.write_text(json.dumps(file))
+    cluster.operate("move", *cluster.alone(1), "--member", claim)
+    cluster.kill9(1)
+    cluster.handed_over()
+    until(lambda: cluster.links(3) == {"node-2", "node-4"}, 30, "node 2 keeps its seat")
 
 
 def old_stores_go(cluster):
@@ -159,6 +202,7 @@ def test(args, directory, clusters):
     a_thief(cluster)
     a_store_is_lost(cluster)
     an_address_changes(cluster)
+    one_moves_in_its_sleep(cluster)
     one_sleeps_too_long(cluster)
     strangers_knock(cluster)
 
@@ -169,6 +213,7 @@ def test(args, directory, clusters):
     check_dense(items)
     check_delivered(items, promises)
     step(f"{len(promises)} receipts in {cluster.epoch + 1} epochs, each found once")
+    one_claims_the_keys_of_another(cluster)
     old_stores_go(cluster)
 
 

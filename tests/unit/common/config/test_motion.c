@@ -117,6 +117,8 @@ static void motion_is_for_one_epoch_and_by_offline_keys(void **state)
     assert_int_equal(judge(1, keys), ERR_SIGNATURE);
     assert_int_equal(judge(15, keys), ERR_SIGNATURE);
     assert_int_equal(judge(8, keys), ERR_QUORUM); /* who has no offline key */
+    next.entries[0].offline_key = next.entries[1].offline_key;
+    assert_int_equal(judge(1, offline_keys), ERR_CONFIG);
     next.committee.epoch++;
     assert_int_equal(judge(7, offline_keys), ERR_EPOCH);
     next.committee.network[0]++;
