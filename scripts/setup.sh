@@ -10,7 +10,7 @@ packages=(
     rustc cargo libstd-rust-dev-wasm32
     libsodium-dev libssl-dev libgnutls28-dev libmicrohttpd-dev libcurl4-openssl-dev libevent-dev
     librocksdb-dev libjansson-dev libgrpc-dev libprotobuf-c-dev protobuf-c-compiler libcmocka-dev
-    dpkg-dev xz-utils ca-certificates openssl curl iproute2 procps shellcheck python3 haproxy prometheus
+    dpkg-dev xz-utils ca-certificates openssl curl iproute2 procps shellcheck python3 python3-yaml haproxy prometheus
     chromium chromium-driver
 )
 # The interop and kernel tests run JavaScript; any Node.js from 18 on will do.

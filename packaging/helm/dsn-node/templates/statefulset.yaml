@@ -1,0 +1,158 @@
+{{- $ports := include "dsn.ports" . | fromYaml }}
+{{- range .Values.extraArgs }}
+{{- if regexMatch "^--(init|rejoin|config)(=|$)" (toString .) }}
+{{- fail (printf "extraArgs: %s could make a store at any start; see docs/operations.md, Kubernetes" .) }}
+{{- end }}
+{{- end }}
+apiVersion: apps/v1
+kind: StatefulSet
+metadata:
+  name: {{ .Release.Name }}
+  labels: {{- include "dsn.labels" . | nindent 4 }}
+spec:
+  # One key never runs in two places.
+  replicas: 1
+  serviceName: {{ .Release.Name }}-mesh
+  # Else a pod that is not ready is never replaced by an upgrade.
+  podManagementPolicy: Parallel
+  selector:
+    matchLabels: {{- include "dsn.selector" . | nindent 6 }}
+  template:
+    metadata:
+      labels: {{- include "dsn.labels" . | nindent 8 }}
+      annotations: {{ toJson .Values.podAnnotations }}
+    spec:
+      automountServiceAccountToken: false
+      # Variables named DSN_... are settings.
+      enableServiceLinks: false
+      imagePullSecrets: {{ toJson .Values.imagePullSecrets }}
+      nodeSelector: {{ toJson .Values.nodeSelector }}
+      tolerations: {{ toJson .Values.tolerations }}
+      affinity:
+        podAntiAffinity:
+          preferredDuringSchedulingIgnoredDuringExecution:
+            - weight: 100
+              podAffinityTerm:
+                topologyKey: kubernetes.io/hostname
+                labelSelector:
+                  matchLabels: {{- include "dsn.network" . | nindent 20 }}
+      securityContext:
+        runAsNonRoot: true
+        runAsUser: 10001
+        runAsGroup: 10001
+        fsGroup: 10001
+        fsGroupChangePolicy: OnRootMismatch
+        seccompProfile: {type: RuntimeDefault}
+      # Only a person knows whether an empty volume is the first. The answer is a file on that volume, which is
+      # lost with it, and goes before the store is made.
+      initContainers:
+        - name: store
+          {{- include "dsn.container" . | nindent 10 }}
+          command:
+            - sh
+            - -ec
+            - |
+              trap 'exit 1' TERM
+              [ ! -e /data/store ] || exit 0
+              echo "No store. If this key has never run: touch /data/init; else: touch /data/rejoin"
+              until [ -e /data/init ] || [ -e /data/rejoin ]; do sleep 1; done
+          resources: {{ toJson .Values.resources }}
+          volumeMounts:
+            - {name: data, mountPath: /data}
+      containers:
+        - name: node
+          {{- include "dsn.container" . | nindent 10 }}
+          command:
+            - sh
+            - -ec
+            - |
+              for word in init rejoin; do
+                if rm /data/$word 2>/dev/null; then set -- "$@" --$word; fi
+              done
+              exec dsn-node "$@"
+            - dsn-node
+          args:
+            - --committee=/network/committee.json
+            {{- with .Values.member }}
+            - --member=/network/{{ . }}
+            {{- end }}
+            - --key=/keys/key
+            - --network-key=/keys/network-key
+            - --data-dir=/data/store
+            - --primary-listen=0.0.0.0:{{ $ports.primary }}
+            - --worker-listen=0.0.0.0:{{ $ports.worker }}
+            - --http-listen=0.0.0.0:{{ $ports.http }}
+            - --export-listen=127.0.0.1:{{ $ports.exportNode }}
+            - --transactions-listen=127.0.0.1:{{ $ports.transactionsNode }}
+            {{- range .Values.extraArgs }}
+            - {{ kindIs "string" . | ternary . (toJson .) | quote }}
+            {{- end }}
+          ports:
+            - {name: primary, containerPort: {{ $ports.primary }}}
+            - {name: worker, containerPort: {{ $ports.worker }}}
+            - {name: http, containerPort: {{ $ports.http }}}
+          # Ten minutes to open a large store.
+          startupProbe:
+            httpGet: {path: /healthz, port: http}
+            periodSeconds: 5
+            timeoutSeconds: 5
+            failureThreshold: 120
+          livenessProbe:
+            httpGet: {path: /healthz, port: http}
+            timeoutSeconds: 5
+            failureThreshold: 6
+          readinessProbe:
+            httpGet: {path: /readyz, port: http}
+            periodSeconds: 5
+            timeoutSeconds: 5
+          resources: {{ toJson .Values.resources }}
+          # Whole volumes: with subPath, keys that are added to the Secret would not appear.
+          volumeMounts:
+            - {name: data, mountPath: /data}
+            - {name: keys, mountPath: /keys, readOnly: true}
+            - {name: network, mountPath: /network, readOnly: true}
+        - name: proxy
+          {{- include "dsn.container" . | nindent 10 }}
+          command: [haproxy, -W, -db, -m, "512", -f, /usr/local/share/dsn/grpc-proxy.cfg]
+          env:
+            - {name: EXPORT, value: "0.0.0.0:{{ $ports.export }}"}
+            - {name: EXPORT_NODE, value: "127.0.0.1:{{ $ports.exportNode }}"}
+            - {name: TRANSACTIONS, value: "0.0.0.0:{{ $ports.transactions }}"}
+            - {name: TRANSACTIONS_NODE, value: "127.0.0.1:{{ $ports.transactionsNode }}"}
+          {{- if .Values.proxy.tlsSecret }}
+            - {name: TLS_PEM, value: /tls/proxy.pem}
+          volumeMounts:
+            - {name: tls, mountPath: /tls, readOnly: true}
+          {{- end }}
+          ports:
+            - {name: export, containerPort: {{ $ports.export }}}
+            - {name: transactions, containerPort: {{ $ports.transactions }}}
+          resources: {{ toJson .Values.proxy.resources }}
+      volumes:
+        - name: keys
+          secret:
+            secretName: {{ required "keysSecret: name the Secret with key and network-key" .Values.keysSecret | quote }}
+            # Root's, and readable by fsGroup; the node refuses keys that others can read.
+            defaultMode: 0440
+        - name: network
+          configMap:
+            name: {{ required "committeeConfigMap: name the ConfigMap with committee.json" .Values.committeeConfigMap | quote }}
+        {{- with .Values.proxy.tlsSecret }}
+        - name: tls
+          secret:
+            secretName: {{ quote . }}
+            defaultMode: 0440
+            items:
+              - {key: tls.crt, path: proxy.pem}
+              - {key: tls.key, path: proxy.pem.key}
+        {{- end }}
+  volumeClaimTemplates:
+    - metadata:
+        name: data
+      spec:
+        accessModes: [ReadWriteOnce]
+        {{- with .Values.storage.className }}
+        storageClassName: {{ quote . }}
+        {{- end }}
+        resources:
+          requests: {storage: {{ .Values.storage.size }}}
