@@ -15,8 +15,11 @@ groups:
           summary: "{{ $labels.instance }} does not answer."
           runbook: docs/runbook.md#memberdown
 
+      # Each epoch numbers its members anew.
       - alert: MemberAway
-        expr: max by (peer) (dsn_peer_up) == 0 and on () max(dsn_spare_members) >= 0
+        expr: >-
+          max by (peer) (dsn_peer_up and ignoring (peer) dsn_epoch == scalar(max(dsn_epoch))) == 0
+          and on () max(dsn_spare_members) >= 0
         for: 10m
         labels: {severity: ticket}
         annotations:
@@ -24,7 +27,7 @@ groups:
           runbook: docs/runbook.md#memberaway
 
       - alert: MemberNotReady
-        expr: dsn_ready == 0 and on () max(dsn_spare_members) >= 0
+        expr: dsn_ready == 0 and dsn_member == 1 and on () max(dsn_spare_members) >= 0
         for: 10m
         labels: {severity: ticket}
         annotations:
@@ -50,7 +53,7 @@ groups:
 
       - alert: NothingOrdered
         expr: >-
-          max(min_over_time(dsn_bytes_in_flight[2m]) + min_over_time(dsn_unordered_bytes[2m])) > 0
+          max(min_over_time(dsn_bytes_in_flight[2m]) + min_over_time(dsn_unordered_bytes[2m]) and dsn_member == 1) > 0
           and max(changes(dsn_preblock_index[2m])) == 0 and max(dsn_spare_members) >= 0
         for: 1m
         labels: {severity: page}
@@ -74,6 +77,22 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} was sent what no honest member sends: {{ $labels.reason }}."
           runbook: docs/runbook.md#membermisbehaves
+
+      - alert: HandoverHangs
+        expr: max(dsn_epoch_closing and dsn_epoch == scalar(max(dsn_epoch))) == 1
+        for: 10m
+        labels: {severity: page}
+        annotations:
+          summary: "The committee has decided to hand over to the next, and does not get there."
+          runbook: docs/runbook.md#handoverhangs
+
+      - alert: EpochBehind
+        expr: dsn_epoch < scalar(max(dsn_epoch))
+        for: 5m
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $labels.instance }} is left in epoch {{ $value }}, which has ended."
+          runbook: docs/runbook.md#epochbehind
 
   - name: machines
     rules:
@@ -115,8 +134,9 @@ groups:
           summary: "The disk of {{ $labels.instance }} gives back other bytes than were written."
           runbook: docs/runbook.md#batchesrot
 
+      # A node learns that it is ahead from headers that nobody took in time: without a quorum that says nothing.
       - alert: ClockOff
-        expr: dsn_clock_behind_seconds > 0 or dsn_clock_ahead_seconds > 0
+        expr: dsn_clock_behind_seconds > 0 or (dsn_clock_ahead_seconds > 0 and dsn_spare_members >= 0)
         for: 5m
         labels: {severity: ticket}
         annotations:
@@ -175,8 +195,12 @@ groups:
           summary: "What {{ $labels.instance }} posts does not get onto L1."
           runbook: docs/runbook.md#postslost
 
+      # A sequencer that cannot read on knows of no lag; the members do.
       - alert: RollupStands
-        expr: min_over_time(dsn_sequencer_lag_preblocks[10m]) > 0 and changes(dsn_sequencer_applied_index[10m]) == 0
+        expr: >-
+          (min_over_time(dsn_sequencer_lag_preblocks[10m]) > 0
+          or scalar(max(dsn_preblock_certified_index offset 10m)) - dsn_sequencer_applied_index > 0)
+          and changes(dsn_sequencer_applied_index[10m]) == 0
         for: 2m
         labels: {severity: page}
         annotations:

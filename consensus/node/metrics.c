@@ -256,7 +256,11 @@ char *node_metrics(struct node *node)
     gauge(out, "dsn_epoch", (double)snapshot.newest_epoch, "The newest epoch that is known here.");
     gauge(out, "dsn_epoch_closing", snapshot.is_closing,
           "1 from the decision to end it until the handover.");
-    if (snapshot.epoch != NULL) write_peers(out, &snapshot, snapshot.epoch);
+    /* Who has left would tell of another committee, by numbers that now mean other members. */
+    const bool is_member =
+        snapshot.epoch != NULL && snapshot.epoch->number == snapshot.newest_epoch;
+    gauge(out, "dsn_member", is_member, "1 when the committee of that epoch has this node's keys.");
+    if (is_member) write_peers(out, &snapshot, snapshot.epoch);
     counter(out, "dsn_http_refused_total", access_guard_refusals(node->access.guard).tokens,
             "HTTP requests without the right token.");
     CHECK(fclose(out) == 0);

@@ -24,7 +24,8 @@ GOOD = {
         ("dsn_refused_total", ',reason="SIGNATURE"', 0), ("dsn_refused_total", ',reason="STALE"', "+3"),
         ("dsn_disk_free_bytes", "", 400e9), ("dsn_commit_seconds_max", "", 0.05), ("dsn_append_seconds_max", "", 0.05),
         ("dsn_batches_rotten_total", "", 0), ("dsn_clock_behind_seconds", "", 0), ("dsn_clock_ahead_seconds", "", 0),
-        ("dsn_connections_refused_total", "", 0), ("dsn_bridge_items_seen", "", "+2"), ("dsn_bridge_items_ordered", "", "+2")]},
+        ("dsn_connections_refused_total", "", 0), ("dsn_bridge_items_seen", "", "+2"), ("dsn_bridge_items_ordered", "", "+2"),
+        ("dsn_member", "", 1), ("dsn_epoch", "", 3), ("dsn_epoch_closing", "", 0)]},
     "dsn_sequencer_ready": 1, "dsn_sequencer_balance_tez": 1000, "dsn_sequencer_fees_tez_total": "+0.01",
     "dsn_sequencer_messages_posted_again_total": 3, "dsn_sequencer_accepted_index": "+60",
     "dsn_sequencer_applied_index": "+60", "dsn_sequencer_lag_preblocks": 70, "dsn_sequencer_divergences_total": 0,
@@ -40,17 +41,22 @@ def both(name, value, labels=""):
     return {node(name, labels): value, node(name, labels).replace('"one"', '"two"'): value}
 
 
-# The fault of each alert: what then is otherwise.
+# The fault of each alert: what then is otherwise. None: the series ends.
 FAULTS = {
     "MemberDown": {node("up"): 0},
     "MemberAway": both("dsn_peer_up", 0, ',peer="3"'),
     "MemberNotReady": {node("dsn_ready"): 0},
     "NoSpareMember": {**both("dsn_spare_members", 0), **both("dsn_peer_up", 0, ',peer="3"')},
     "NoQuorum": {**both("dsn_spare_members", -1), **both("dsn_ready", 0), **both("dsn_preblock_index", "+0"),
+                 node("dsn_clock_ahead_seconds"): 2,
                  **both("dsn_preblock_certified_index", "+0"), **both("dsn_peer_up", 0, ',peer="3"')},
     "NothingOrdered": {**both("dsn_preblock_index", "+0"), **both("dsn_preblock_certified_index", "+0")},
     "NothingCertified": both("dsn_preblock_certified_index", "+0"),
     "MemberMisbehaves": {node("dsn_refused_total", ',reason="SIGNATURE"'): "+1"},
+    "HandoverHangs": both("dsn_epoch_closing", 1),
+    # It was cut off while the epoch closed; the next committee has no fourth member.
+    "EpochBehind": {**both("dsn_epoch", 4), node("dsn_epoch"): 3, node("dsn_epoch_closing"): 1,
+                    **both("dsn_peer_up", None, ',peer="4"'), node("dsn_peer_up", ',peer="4"'): 0},
     "KeepsRestarting": {node("process_start_time_seconds"): "+60"},
     "DiskNearlyFull": {node("dsn_disk_free_bytes"): 4e9},
     "DiskFills": {node("dsn_disk_free_bytes"): "-500000000"},
@@ -70,6 +76,12 @@ FAULTS = {
     "FeederNotReady": {"dsn_feeder_requests_waiting": 2},
     "ObserverBehind": {"dsn_observer_last_index": "+0"},
 }
+HARMLESS = {
+    "a node has left an idle network, with payload that it never got ordered": {
+        **both("dsn_epoch", 4), **both("dsn_preblock_index", "+0"), **both("dsn_preblock_certified_index", "+0"),
+        **both("dsn_bytes_in_flight", 0), **both("dsn_unordered_bytes", 0), node("dsn_unordered_bytes"): 5000,
+        node("dsn_member"): 0, node("dsn_ready"): 0, node("dsn_spare_members"): None},
+}
 # One alert is enough, but a network that is about to stand says which member it lacks.
 BESIDE = {"NoSpareMember": ["MemberAway"]}
 
@@ -80,14 +92,15 @@ def samples(good, fault):
     for minute in range(WELL + FAULT):
         rule = good if minute < WELL else fault
         now = now + float(rule) if isinstance(rule, str) else rule
-        values.append(f"{now:.10g}")
+        values.append("_" if now is None else f"{now:.10g}")
     return " ".join(values)
 
 
 def case(alert, changed):
     assert not changed.keys() - GOOD.keys(), f"{alert}: {changed.keys() - GOOD.keys()}"
     firing = 'count by (alertname) (ALERTS{alertstate="firing"})'
-    expected = [{"labels": f'{{alertname="{name}"}}', "value": 1} for name in sorted([alert, *BESIDE.get(alert, [])])]
+    expected = [{"labels": f'{{alertname="{name}"}}', "value": 1} for name in sorted([alert, *BESIDE.get(alert, [])])
+                if name in FAULTS]
     return {"name": alert, "interval": "1m",
             "input_series": [{"series": name, "values": samples(good, changed.get(name, good))} for name, good in GOOD.items()],
             "promql_expr_test": [{"expr": firing, "eval_time": f"{WELL - 2}m", "exp_samples": []},
@@ -103,7 +116,8 @@ def main():
         print(f"alerts without a fault here, or faults without an alert: {set(alerts) ^ set(FAULTS)}")
         return 1
     with tempfile.NamedTemporaryFile("w", suffix=".json") as file:
-        json.dump({"rule_files": [str(RULES)], "evaluation_interval": "2m", "tests": [case(*f) for f in FAULTS.items()]}, file)
+        json.dump({"rule_files": [str(RULES)], "evaluation_interval": "2m",
+                   "tests": [case(*f) for f in (FAULTS | HARMLESS).items()]}, file)
         file.flush()
         done = subprocess.run(["promtool", "test", "rules", file.name], capture_output=True, text=True, check=False)
     print(done.stdout + done.stderr + f"{len(FAULTS)} alerts")
