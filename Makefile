@@ -11,7 +11,7 @@ SLEEP ?= 1000
 ARGS ?=
 
 .PHONY: help setup build test test-quick demo run-dsn kill-dsn run-listener run-spammer run-sequencer \
-	run-rollup run-feeder run-observer run-operator bench bench-sweep bench-observer bench-rollup kernel-cost kernel-flood rollup-faults fuzz fuzz-seeded tsan power-loss under-fire epochs mutations soak deb lint format clean
+	run-rollup run-feeder run-observer run-operator bench bench-sweep bench-observer bench-rollup kernel-cost kernel-flood rollup-faults fuzz fuzz-seeded tsan power-loss under-fire epochs fire-drill mutations soak deb lint format clean
 
 help: ## this list
 	@grep -hE '^[a-z-]+:.*##' $(MAKEFILE_LIST) | sed -E 's/^([a-z-]+):.*## /\1\t/' | \
@@ -99,6 +99,9 @@ under-fire: build ## seven nodes in network namespaces: 200 kills, partitions, b
 
 epochs: build ## at 5,000 tx/s 7 -> 8 -> 6 members, then all keys, then all machines (ARGS="--down 2")
 	@./tests/cluster/epochs.py --build $(BUILD) --whole $(ARGS)
+
+fire-drill: build ## every alert is caused with real processes, under a real Prometheus (ARGS="--only DiskSlow")
+	@./tests/cluster/drill.py --build $(BUILD) $(ARGS)
 
 mutations: build ## every bug of tests/sim/mutations.ini must be detected; prints the seeds needed
 	@python3 tests/sim/mutations.py --programs $(BUILD)/tests/sim $(ARGS)

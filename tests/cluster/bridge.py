@@ -46,7 +46,7 @@ class Rollup:
         self.process = self.cluster.spawn(
             [self.cluster.build / "rollup-kernel/dsn-rollup", "--kernel", home / "pages/installer.wasm", "--preimages", home / "pages",
              "--data-dir", home / "rollup", "--rpc-port", self.port, *flags], "rollup")
-        until(lambda: self.value("/bridge"), 120, lambda: f"the rollup runs: {self.process.tail()}")
+        until(lambda: self.value("/settings"), 120, lambda: f"the rollup runs: {self.process.tail()}")
 
     def get(self, path):
         code, text = ask(self.url + path)

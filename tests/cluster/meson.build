@@ -9,6 +9,8 @@ withhold = executable('withhold', 'withhold.c', include_directories: root, depen
 
 slow_disk = shared_library('slow_disk', 'slow_disk.c',
   include_directories: root, dependencies: [common_dep, meson.get_compiler('c').find_library('dl', required: false)])
+shared_library('bad_machine', 'bad_machine.c',
+  include_directories: root, dependencies: [common_dep, meson.get_compiler('c').find_library('dl', required: false)])
 
 volatile_disk = shared_library('volatile_disk', 'volatile_disk.c', override_options: ['b_sanitize=none'],
   include_directories: root,

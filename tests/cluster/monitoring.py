@@ -19,6 +19,7 @@ STAGES = ['dsn_batch_stage_seconds_count{stage="accepted"}', 'dsn_batch_stage_se
           'dsn_batch_stage_seconds_count{stage="committed"}', "dsn_batch_commit_seconds_count",
           "dsn_preblock_certify_seconds_count", "dsn_exporter_read_seconds_count"]
 
+RULES = ROOT / "monitoring/alerts.yml"
 FASTER = 30
 # What no machine causes, however busy it is.
 NEVER = {"MemberMisbehaves", "BatchesRot", "FilesRunOut", "BalanceLow", "RollupDiverges"}
@@ -71,31 +72,48 @@ def every_stage_is_measured(cluster):
     step(f"every stage is measured: {total}")
 
 
+def longest():
+    """Seconds that a quarter of an hour becomes, and all that is longer."""
+    return 900 / FASTER * harness.SLOW
+
+
+def shortened(rules):
+    """Every duration, and no threshold."""
+    seconds = {unit: length / FASTER * harness.SLOW for unit, length in (("m", 60), ("h", 3600), ("d", 86400))}
+
+    def shorter(found):
+        least = seconds["m"] * 5 if found[1] == "for: " else 0  # a restart is no faster than it was
+        return f"{found[1]}{min(max(int(found[2]) * seconds[found[3]], least), longest()):.0f}s"
+
+    return re.sub(r"(for: |offset |\[)(\d+)([mhd])\b", shorter, rules.replace("86400", str(seconds["d"])))
+
+
 class Prometheus:
     def __init__(self, cluster):
         self.port = cluster.base + 8
         rules, config = cluster.directory / "alerts.yml", cluster.directory / "prometheus.yml"
-        seconds = {"m": 60, "h": 3600, "d": 86400}
-        rules.write_text(re.sub(r"(for: |\[)(\d+)([mhd])\b", lambda m: f"{m[1]}{int(m[2]) * seconds[m[3]] // FASTER}s",
-                                (ROOT / "monitoring/alerts.yml").read_text()))
+        rules.write_text(shortened(RULES.read_text()))
         # JSON is YAML.
         config.write_text(json.dumps({
-            "global": {"scrape_interval": "1s", "evaluation_interval": "1s"}, "rule_files": [str(rules)],
+            "global": {"scrape_interval": f"{harness.SLOW:.0f}s", "evaluation_interval": "1s"}, "rule_files": [str(rules)],
             "scrape_configs": [{"job_name": job, "static_configs": [{"targets": [f"127.0.0.1:{port}" for port in ports]}]}
                                for job, ports in cluster.targets.items()]}))
         cluster.spawn(["prometheus", f"--config.file={config}", f"--storage.tsdb.path={cluster.directory / 'tsdb'}",
                        f"--web.listen-address=127.0.0.1:{self.port}", "--log.level=warn"], "prometheus")
 
-    def alerts(self, window=""):
-        """Names of those that fire now, or did in the window; None while nobody answers."""
-        series = f'max_over_time(ALERTS{{alertstate="firing"}}[{window}])' if window else 'ALERTS{alertstate="firing"}'
-        url = f"http://127.0.0.1:{self.port}/api/v1/query?query=" + urllib.parse.quote(f"count by (alertname) ({series})")
+    def labels(self, label, query):
+        """Its values in the answer; None while nobody answers."""
+        url = f"http://127.0.0.1:{self.port}/api/v1/query?query=" + urllib.parse.quote(query)
         try:
             with urllib.request.urlopen(url, timeout=30) as reply:
-                result = json.loads(reply.read())["data"]["result"]
+                return {item["metric"][label] for item in json.loads(reply.read())["data"]["result"]}
         except OSError:
             return None
-        return {item["metric"]["alertname"] for item in result}
+
+    def alerts(self, window=""):
+        """Names of those that fire now, or did in the window."""
+        firing = 'ALERTS{alertstate="firing"}'
+        return self.labels("alertname", f"max_over_time({firing}[{window}])" if window else firing)
 
 
 def alerts_fire_for_faults_alone(cluster):

@@ -13,7 +13,6 @@
  *
  * What ends the process (kill -9) leaves the records as they are: written and not synced is still
  * there for the next life, and still volatile. */
-#include <dlfcn.h>
 #include <fcntl.h>
 #include <pthread.h>
 #include <stdarg.h>
@@ -24,7 +23,7 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "common/format/base.h"
+#include "tests/cluster/preload.h"
 
 #define FILES_MAX       4096u
 #define DESCRIPTORS_MAX 65536u
@@ -55,12 +54,6 @@ static size_t files_count;
 static struct file *descriptors[DESCRIPTORS_MAX];
 static char directories[DESCRIPTORS_MAX][512]; /* below the root, by descriptor */
 static pthread_mutex_t files_lock = PTHREAD_MUTEX_INITIALIZER;
-
-/* The C library's own function, in a variable of its type. */
-#define NEXT(name)                                               \
-    static __typeof__(&(name)) next;                             \
-    if (next == NULL) *(void **)&next = dlsym(RTLD_NEXT, #name); \
-    CHECK(next != NULL)
 
 static ssize_t plain_pwrite(int fd, const void *data, size_t len, off_t offset)
 {
