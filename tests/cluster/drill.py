@@ -193,7 +193,7 @@ def l1_drops_operations(site):
 
 @drill("SequencerNotReady RollupStands", rollup="feeder")
 def the_sequencer_is_cut_off(site):
-    site.start_program("sequencer", "--primary-node-url", f"http://{site.nowhere}")
+    site.start_program("sequencer", *site.wrong_addresses(), member_url=f"http://{site.nowhere}")
 
 
 @drill("RollupDiverges", rollup="bridge")

@@ -97,10 +97,10 @@ class Site(LivingCluster):
     def ask(self, name, path):
         return ask(self.url_of(name) + path)
 
-    def start_program(self, name, *flags):
+    def start_program(self, name, *flags, member_url=None):
         """In the place of the one that runs."""
         home, port = self.directory, self.ports[name]
-        between = ["--rpc-port", port, "--rollup-node-url", self.rollup.url, "--primary-node-url", self.url(1, EXPORT)]
+        between = ["--rpc-port", port, "--rollup-node-url", self.rollup.url, "--primary-node-url", member_url or self.url(1, EXPORT)]
         publisher = ["--publisher-url", self.url_of("feeder")] if "feeder" in self.ports else []
         program, *usual = {
             "sequencer": ["sequencer/dsn-sequencer", *between, "--worker-node-url", self.url(1, TRANSACTIONS), "--kernel",
