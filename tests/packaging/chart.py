@@ -34,8 +34,8 @@ def find_helm(build):
     folder = build / "tests/helm"
     program = pathlib.Path(shutil.which("helm") or folder / "bin/helm")
     if not program.exists() and shutil.which("micromamba"):
-        subprocess.run(["micromamba", "create", "-q", "-y", "-p", folder, "--override-channels", "-c", "conda-forge", "kubernetes-helm"],
-                       stdin=subprocess.DEVNULL, check=False, timeout=200)
+        subprocess.run(["timeout", "200", "micromamba", "create", "-q", "-y", "-p", folder, "--override-channels", "-c", "conda-forge",
+                        "kubernetes-helm"], stdin=subprocess.DEVNULL, check=False)
     if not program.exists():
         print("helm cannot be had: skipped")
         sys.exit(77)
