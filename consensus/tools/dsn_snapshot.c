@@ -271,7 +271,7 @@ static enum status open_export(struct export *export,
 int dsn_snapshot_export(int argc, char **argv)
 {
     static struct network network; /* large */
-    struct client_access access = {NULL};
+    struct client_access access = {0};
     struct settings settings;
     struct export export = {.settings = &settings};
     int code = config_start(&settings, NULL, &export_program, argc, argv);
@@ -388,7 +388,7 @@ int dsn_snapshot_import(int argc, char **argv)
     struct settings settings;
     struct config_arguments arguments;
     struct error_line error = {""};
-    struct import import = {NULL};
+    struct import import = {0};
     struct saved *saved = NULL;
     int code = config_start(&settings, &arguments, &import_program, argc, argv);
 
