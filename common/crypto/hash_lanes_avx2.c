@@ -33,28 +33,36 @@ static inline void transpose(__m256i *ret_columns, const uint8_t *const *rows, s
 #define ROTATE_16(x) _mm256_shuffle_epi8(x, rotate_16)
 #define ROTATE_63(x) _mm256_or_si256(_mm256_srli_epi64(x, 63), _mm256_add_epi64(x, x))
 
-#define MIX(a, b, c, d, x, y)                                        \
-    do {                                                             \
-        v[a] = _mm256_add_epi64(_mm256_add_epi64(v[a], v[b]), m[x]); \
-        v[d] = ROTATE_32(_mm256_xor_si256(v[d], v[a]));              \
-        v[c] = _mm256_add_epi64(v[c], v[d]);                         \
-        v[b] = ROTATE_24(_mm256_xor_si256(v[b], v[c]));              \
-        v[a] = _mm256_add_epi64(_mm256_add_epi64(v[a], v[b]), m[y]); \
-        v[d] = ROTATE_16(_mm256_xor_si256(v[d], v[a]));              \
-        v[c] = _mm256_add_epi64(v[c], v[d]);                         \
-        v[b] = _mm256_xor_si256(v[b], v[c]);                         \
-        v[b] = ROTATE_63(v[b]);                                      \
-    } while (0)
+/* A quarter of RFC 7693's G each. The word of the message comes first: it waits for nothing. */
+#define STEP_AD(a, b, c, d, ROTATE, ...)                                               \
+    v[a] = _mm256_add_epi64(_mm256_add_epi64(v[a], m[(int[]){__VA_ARGS__}[a]]), v[b]); \
+    v[d] = ROTATE(_mm256_xor_si256(v[d], v[a]));
+#define STEP_CB(a, b, c, d, ROTATE)      \
+    v[c] = _mm256_add_epi64(v[c], v[d]); \
+    v[b] = _mm256_xor_si256(v[b], v[c]); \
+    v[b] = ROTATE(v[b]);
 
-#define ROUND(s0, s1, s2, s3, s4, s5, s6, s7, s8, s9, s10, s11, s12, s13, s14, s15) \
-    MIX(0, 4, 8, 12, s0, s1);                                                       \
-    MIX(1, 5, 9, 13, s2, s3);                                                       \
-    MIX(2, 6, 10, 14, s4, s5);                                                      \
-    MIX(3, 7, 11, 15, s6, s7);                                                      \
-    MIX(0, 5, 10, 15, s8, s9);                                                      \
-    MIX(1, 6, 11, 12, s10, s11);                                                    \
-    MIX(2, 7, 8, 13, s12, s13);                                                     \
-    MIX(3, 4, 9, 14, s14, s15);
+#define COLUMNS(STEP, ...)          \
+    STEP(0, 4, 8, 12, __VA_ARGS__)  \
+    STEP(1, 5, 9, 13, __VA_ARGS__)  \
+    STEP(2, 6, 10, 14, __VA_ARGS__) \
+    STEP(3, 7, 11, 15, __VA_ARGS__)
+#define DIAGONALS(STEP, ...)        \
+    STEP(0, 5, 10, 15, __VA_ARGS__) \
+    STEP(1, 6, 11, 12, __VA_ARGS__) \
+    STEP(2, 7, 8, 13, __VA_ARGS__)  \
+    STEP(3, 4, 9, 14, __VA_ARGS__)
+
+/* Four times G, step by step side by side: within one, each instruction waits for the one before. */
+#define MIX(FOUR, s0, s1, s2, s3, s4, s5, s6, s7) \
+    FOUR(STEP_AD, ROTATE_32, s0, s2, s4, s6)      \
+    FOUR(STEP_CB, ROTATE_24)                      \
+    FOUR(STEP_AD, ROTATE_16, s1, s3, s5, s7)      \
+    FOUR(STEP_CB, ROTATE_63)
+
+#define ROUND(s0, s1, s2, s3, s4, s5, s6, s7, ...) \
+    MIX(COLUMNS, s0, s1, s2, s3, s4, s5, s6, s7)   \
+    MIX(DIAGONALS, __VA_ARGS__)
 
 /* One block of every lane; lanes outside `active` (all ones or zero) keep their state. */
 static inline void compress(__m256i *h,

@@ -5,13 +5,14 @@ crypto_fast_source = files('fast.c')
 
 # Vector forms of hash_pages, each for its own instruction set and chosen at run time. Always -O3: with less,
 # the sixteen words of the state do not stay in registers. The other options keep gcc from moving the rounds'
-# instructions about (8 %). For libFuzzer without sanitizers: clang takes minutes for the two files with them.
+# instructions about (a fifth). For libFuzzer without sanitizers: clang takes minutes for the two files with them.
 hash_lanes = []
+in_our_order = cc.get_supported_arguments('-fno-tree-vectorize', '-fno-schedule-insns2', '-fno-tree-reassoc', '-fno-tree-ter')
 hash_lanes_options = ['optimization=3'] + (get_option('fuzz') ? ['b_sanitize=none'] : [])
 if host_machine.cpu_family() == 'x86_64'
   foreach source, option : {'hash_lanes_avx2.c': '-mavx2', 'hash_lanes_avx512.c': '-mavx512f'}
     hash_lanes += static_library('hash_lanes' + option, source,
-      c_args: [option, cc.get_supported_arguments('-fno-tree-vectorize', '-fno-schedule-insns2')],
+      c_args: [option, in_our_order],
       include_directories: root, override_options: hash_lanes_options)
   endforeach
 endif
