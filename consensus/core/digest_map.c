@@ -1,5 +1,7 @@
 #include "consensus/core/digest_map.h"
 
+#define CELLS_MIN 4u
+
 static uint32_t cell_of(const struct digest_map *map, const struct digest *digest)
 {
     uint64_t a;
@@ -19,14 +21,14 @@ void digest_map_place(struct digest_map *map,
                       uint32_t capacity,
                       uint64_t seed)
 {
-    uint32_t cells = 4;
+    uint32_t cells = CELLS_MIN;
 
     CHECK(capacity > 0);
     CHECK(capacity <= UINT32_C(1) << 28);
     while (cells < 2 * capacity)
         cells *= 2;
-    map->cells = region_take(region, sizeof *map->cells * (size_t)cells);
-    map->mask = cells - 1;
+    map->cells = region_take(region, sizeof *map->cells * 2 * cells);
+    map->mask = CELLS_MIN - 1;
     map->capacity = capacity;
     map->seed = seed;
     map->used = 0;
@@ -42,18 +44,35 @@ uint32_t digest_map_get(const struct digest_map *map, const struct digest *diges
     }
 }
 
-void digest_map_put(struct digest_map *map, const struct digest *digest, uint32_t value)
+static void put_cell(struct digest_map *map, const struct digest_map_cell *cell)
 {
-    uint32_t i = cell_of(map, digest);
+    uint32_t i = cell_of(map, &cell->digest);
 
-    CHECK(value != DIGEST_MAP_NONE);
-    CHECK(map->used < map->capacity);
     while (map->cells[i].value_plus_one != 0) {
-        CHECK(!digest_equal(&map->cells[i].digest, digest));
+        CHECK(!digest_equal(&map->cells[i].digest, &cell->digest));
         i = (i + 1) & map->mask;
     }
-    map->cells[i].digest = *digest;
-    map->cells[i].value_plus_one = value + 1;
+    map->cells[i] = *cell;
+}
+
+/* Into twice as many cells, which lie behind the present ones. */
+static void grow(struct digest_map *map)
+{
+    const struct digest_map_cell *cell = map->cells;
+
+    map->cells += map->mask + 1;
+    map->mask = 2 * map->mask + 1;
+    for (; cell < map->cells; cell++) {
+        if (cell->value_plus_one != 0) put_cell(map, cell);
+    }
+}
+
+void digest_map_put(struct digest_map *map, const struct digest *digest, uint32_t value)
+{
+    CHECK(value != DIGEST_MAP_NONE);
+    CHECK(map->used < map->capacity);
+    if (2 * map->used > map->mask) grow(map);
+    put_cell(map, &(struct digest_map_cell){*digest, value + 1});
     map->used++;
 }
 

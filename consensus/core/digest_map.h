@@ -1,9 +1,11 @@
-/* A fixed-size hash map from digest to a small number (an index into somebody's array).
+/* A bounded hash map from digest to a small number (an index into somebody's array).
  *
  * Open addressing with linear probing and deletion by shifting back, so there are no tombstones and
  * no degradation over time. Digests can be chosen by an adversary, so the position is a keyed mix
  * of the digest's bytes. Iteration is not offered: nothing may depend on the order of a hash map.
- * */
+ *
+ * It uses only as much of its memory as its most entries needed: a few hundred digests strewn over the room for the
+ * worst case would in time touch every page of it. */
 #ifndef CONSENSUS_CORE_DIGEST_MAP_H
 #define CONSENSUS_CORE_DIGEST_MAP_H
 
@@ -19,7 +21,7 @@ struct digest_map_cell {
 /* Invariants (digest_map_check): used <= capacity; every entry is found by its own digest. */
 struct digest_map {
     struct digest_map_cell *cells;
-    uint32_t mask;     /* cells - 1, cells a power of two >= 2 * capacity */
+    uint32_t mask;     /* cells - 1, cells a power of two >= 2 * used */
     uint32_t capacity; /* entries at the most */
     uint32_t used;
     uint64_t seed;
