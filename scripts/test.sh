@@ -40,6 +40,7 @@ compile build/sanitize -Db_sanitize=address,undefined -Db_lundef=false --buildty
         run build/sanitize "ASan + UBSan" --timeout-multiplier 8 --no-suite lint
 
 echo "all of it: $SECONDS s"
+python3 scripts/failed_tests.py build/{release,sanitize}/meson-logs/testlog.json
 line="$passed passed, $failed failed"
 [ "$skipped" -gt 0 ] && line="$line, $skipped skipped"
 echo "$line"
