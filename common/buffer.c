@@ -6,9 +6,9 @@
 
 #include "common/format/format.h"
 
-/* Capacities are powers of two times BUFFER_ALIGN, up to 2 MiB (the largest frame, 1 MiB, with its
- * places in front of it, rounds up to that). Larger buffers are not pooled. */
-#define POOL_CLASSES 10u
+/* Capacities are powers of two times BUFFER_ALIGN, up to 4 MiB: a full pre-block on its way to a subscriber would
+ * else be paid for with a fault for each page. Larger buffers are not pooled. */
+#define POOL_CLASSES 11u
 
 /* Unused memory that the pool keeps, bytes: two groups of the largest batches. A bound, so that a
  * burst does not stay resident for ever. */
