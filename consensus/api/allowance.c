@@ -12,20 +12,22 @@ struct allowance allowance_make(uint64_t bytes_max)
 
 static void end_period(struct allowance *allowance, uint64_t now_us)
 {
-    const uint64_t queued_us = u64_minus(allowance->shortest_us, allowance->way_us * 3 / 2);
+    const uint64_t bound_us = allowance->way_us * 4 / 3 + ALLOWANCE_QUEUE_US;
+    const uint64_t share_bytes = allowance->share_rate / 1000 * (allowance->shortest_us / 1000);
 
-    if (queued_us > ALLOWANCE_QUEUE_US) {
+    if (allowance->shortest_us > bound_us && allowance->bytes >= share_bytes * 3 / 4) {
         if (allowance->bytes == ALLOWANCE_BYTES_MIN) allowance->way_us = allowance->shortest_us;
         allowance->bytes = u64_max(allowance->bytes * 4 / 5, ALLOWANCE_BYTES_MIN);
     } else if (allowance->used_up) {
-        const uint64_t share = queued_us < ALLOWANCE_QUEUE_US / 2 ? 2 : 20;
+        const uint64_t part = allowance->longest_us < bound_us ? 2 : 20;
 
         allowance->bytes =
-            u64_min(allowance->bytes + allowance->bytes / share, allowance->bytes_max);
+            u64_min(allowance->bytes + allowance->bytes / part, allowance->bytes_max);
     }
     allowance->turn_us = allowance->shortest_us;
     allowance->period_us = now_us;
     allowance->shortest_us = UINT64_MAX;
+    allowance->longest_us = 0;
     allowance->used_up = false;
 }
 
@@ -37,6 +39,7 @@ void allowance_note_ordered(struct allowance *allowance,
     const uint64_t took_us = u64_minus(now_us, sealed_us);
 
     allowance->shortest_us = u64_min(allowance->shortest_us, took_us);
+    allowance->longest_us = u64_max(allowance->longest_us, took_us);
     allowance->way_us = u64_min(allowance->way_us, took_us);
     allowance->used_up = allowance->used_up || in_flight >= allowance->bytes;
     if (now_us >= allowance->period_us + ALLOWANCE_PERIOD_US && sealed_us >= allowance->period_us)

@@ -4,17 +4,21 @@
  * from sealing a batch to its pre-block is watched, in periods. The shortest of a period tells a standing queue from a
  * hiccup (CoDel, RFC 8289); the shortest ever is what the way itself takes.
  *
- *     shortest > 1.5 x the way + ALLOWANCE_QUEUE_US     the allowance falls by a fifth
- *     else, when it was used up                         it grows by a twentieth; far from that bound by half
+ *     shortest > 4/3 x the way + ALLOWANCE_QUEUE_US     the allowance falls by a fifth
+ *     else, when it was used up                         it grows by a twentieth; by half if the longest was within that bound too
  *
- * What is still late with the least allowance is no queue of ours: the way has become longer. Decisions only, no clock. */
+ * The queues are everybody's, so a member with less than three quarters of an equal share does not yield. Else it would
+ * be pushed down to its least, take the others' queue for the way, and push them down in turn, until all queues are full.
+ * What is still late when it yields and has the least allowance is no queue: the way has become longer.
+ *
+ * Decisions only, no clock. */
 #ifndef CONSENSUS_API_ALLOWANCE_H
 #define CONSENSUS_API_ALLOWANCE_H
 
 #include "common/format/format.h"
 
 /* Time in queues that is put up with: with less, processors and disks wait for each other. */
-#define ALLOWANCE_QUEUE_US 150000u
+#define ALLOWANCE_QUEUE_US 100000u
 
 /* A period lasts so long, and until what was decided at its begin shows. */
 #define ALLOWANCE_PERIOD_US 100000u
@@ -25,10 +29,12 @@
 struct allowance {
     uint64_t bytes; /* ALLOWANCE_BYTES_MIN .. bytes_max */
     uint64_t bytes_max;
-    uint64_t way_us;      /* UINT64_MAX: not known */
-    uint64_t turn_us;     /* in which `bytes` are ordered: the shortest time of the last period */
-    uint64_t period_us;   /* when this one began */
+    uint64_t share_rate; /* bytes a second ordered for each member, in the mean: set by the owner */
+    uint64_t way_us;     /* UINT64_MAX: not known */
+    uint64_t turn_us;    /* in which `bytes` are ordered: the shortest time of the last period */
+    uint64_t period_us;  /* when this one began */
     uint64_t shortest_us; /* in it; UINT64_MAX: nothing was ordered */
+    uint64_t longest_us;  /* in it */
     bool used_up;         /* in it */
 };
 

@@ -240,6 +240,9 @@ void api_set_access(struct api *api, const struct api_access *access);
 /* core_is_pressed changed. */
 void api_set_pressed(struct api *api, bool pressed);
 
+/* Bytes a second that were ordered lately for each member, in the mean (allowance.h). */
+void api_set_share(struct api *api, uint64_t rate);
+
 /* The beat is batch_delay_us_max, doubled so often. */
 void api_set_slower(struct api *api, uint32_t doublings);
 

@@ -250,6 +250,11 @@ void intake_set_pressed(struct intake *intake, bool pressed)
     batch_maker_set_pressed(&intake->maker, pressed);
 }
 
+void intake_set_share(struct intake *intake, uint64_t rate)
+{
+    intake->allowance.share_rate = rate;
+}
+
 void intake_set_slower(struct intake *intake, uint32_t doublings)
 {
     intake->maker.doublings = doublings;

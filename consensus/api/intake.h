@@ -91,6 +91,7 @@ void intake_flush(struct intake *intake);
 
 void intake_set_pressed(struct intake *intake, bool pressed);
 void intake_set_slower(struct intake *intake, uint32_t doublings);
+void intake_set_share(struct intake *intake, uint64_t rate);
 
 /* ---- what became of it ----------------------------------------------------------------------- */
 

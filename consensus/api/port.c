@@ -111,7 +111,7 @@ static grpc_server *make_server(void)
         /* Measured: half the memory at equal speed. */
         argument(GRPC_ARG_HTTP2_BDP_PROBE, 0),
         /* What a stream sends ahead only grows old here while it is not read. */
-        argument(GRPC_ARG_HTTP2_STREAM_LOOKAHEAD_BYTES, 256 << 10),
+        argument(GRPC_ARG_HTTP2_STREAM_LOOKAHEAD_BYTES, 128 << 10),
         argument(GRPC_ARG_HTTP2_MAX_FRAME_SIZE, 1 << 20),
         argument(GRPC_ARG_TCP_READ_CHUNK_SIZE, 256 << 10),
         argument(GRPC_ARG_TCP_MAX_READ_CHUNK_SIZE, 1 << 20),

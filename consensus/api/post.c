@@ -17,6 +17,7 @@ enum command_kind {
     COMMAND_SERVING,
     COMMAND_PRESSED,
     COMMAND_SLOWER,
+    COMMAND_SHARE,
     COMMAND_ACCESS,
     COMMAND_STOP,
     COMMAND_CLOSE,
@@ -35,6 +36,7 @@ struct command {
     bool certified;
     struct buffer *subdag;
     bool on;
+    uint64_t rate;
     uint32_t doublings;
     struct api_door *door;
     const struct handover *handover;
@@ -94,6 +96,9 @@ static void run_command(struct queue_tag *tag, bool ok)
         break;
     case COMMAND_SLOWER:
         intake_set_slower(api->intake, command->doublings);
+        break;
+    case COMMAND_SHARE:
+        intake_set_share(api->intake, command->rate);
         break;
     case COMMAND_ACCESS:
         api_door_inherit(command->door, api->door);
@@ -237,6 +242,13 @@ void api_set_pressed(struct api *api, bool pressed)
 {
     struct command *command = make_command(api, COMMAND_PRESSED);
     command->on = pressed;
+    post(command);
+}
+
+void api_set_share(struct api *api, uint64_t rate)
+{
+    struct command *command = make_command(api, COMMAND_SHARE);
+    command->rate = rate;
     post(command);
 }
 

@@ -133,6 +133,7 @@ struct node {
     struct supervisor *supervisor;
     struct event *signals[3]; /* SIGTERM, SIGINT, SIGHUP */
 
+    uint64_t share_bytes; /* ordered since the last housekeeping, for each member */
     struct tempo tempo;
     bool pressed;
     bool serving; /* what the gRPC health service was told last */

@@ -92,6 +92,8 @@ static void on_housekeeping(evutil_socket_t fd, short what, void *context)
     (void)fd;
     (void)what;
     keep_tempo(node);
+    api_set_share(node->api, node->share_bytes);
+    node->share_bytes = 0;
     bridge_watch_ask(&node->bridge, node->base);
     for (struct epoch *epoch = node->oldest; epoch != NULL; epoch = epoch->next)
         if (epoch->core != NULL) epoch_turn(epoch);

@@ -37,6 +37,7 @@ static void perform_deliver(struct epoch *epoch, const struct core_action *actio
     CHECK(preblock_record_open(&record, action->record) == OK);
     CHECK(record.header.index == action->index);
     epoch->node->tempo.transactions += record.header.transactions;
+    epoch->node->share_bytes += record.header.bytes / epoch->file.committee.count;
     worker_delivered(epoch->worker, &record);
     if (epoch->next == NULL)
         preblock_latency_made(&epoch->node->preblocks, action->index, node_now_us());

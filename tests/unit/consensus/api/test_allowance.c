@@ -41,6 +41,33 @@ static void a_longer_way_does_not_starve_the_node(void **state)
     assert_in_range(settle(&allowance, 800000, 10 * MB), 800001, 1900000);
 }
 
+/* Seven members, whose ways differ a little, fill one queue. */
+static void members_do_not_outbid_each_other(void **state)
+{
+    struct allowance members[7];
+    uint64_t in_flight = 0;
+
+    (void)state;
+    for (uint32_t i = 0; i < 7; i++) {
+        members[i] = allowance_make(64 * MB);
+        members[i].share_rate = 40 * MB / 7;
+        allowance_note_ordered(&members[i], 0, 20000 + 5000 * i, 0);
+    }
+    for (uint32_t turn = 0; turn < 1000; turn++) {
+        in_flight = 0;
+        for (uint32_t i = 0; i < 7; i++)
+            in_flight += members[i].bytes;
+        const uint64_t took_us = u64_max(50000, in_flight / 40);
+
+        assert_in_range(took_us, 0, 300000);
+        for (uint32_t i = 0; i < 7; i++)
+            allowance_note_ordered(&members[i], now_us, now_us + took_us, members[i].bytes);
+        now_us += took_us;
+    }
+    for (uint32_t i = 0; i < 7; i++)
+        assert_true(members[i].bytes > in_flight / 7 / 2);
+}
+
 static void what_is_not_used_does_not_grow(void **state)
 {
     struct allowance allowance = allowance_make(64 * MB);
@@ -56,6 +83,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(queues_stay_short_whatever_the_network_orders),
         cmocka_unit_test(a_longer_way_does_not_starve_the_node),
+        cmocka_unit_test(members_do_not_outbid_each_other),
         cmocka_unit_test(what_is_not_used_does_not_grow),
     };
 
