@@ -33,7 +33,9 @@ def test(args, directory, clusters):
     cluster.change(add=[5])
     see("#epoch", "epoch 1")
     see("#members", "%", 5)
-    browser.write("#query", str(observer.get("/v1/status")["network"]["handover"]))
+    handover = observer.get("/v1/status")["network"]["handover"]
+    until(lambda: observer.last() >= handover, 30, "its pre-block is in the archive")
+    browser.write("#query", str(handover))
     see("#facts", "Handover")
     if browser.text("#pause") == "Live":
         browser.click("#pause")

@@ -159,6 +159,7 @@ class Fire:
     def end(self):
         """No more load: then everything that was ever promised is in all seven streams."""
         self.load.stop()
+        self.cluster.wait_ordered(sorted(ALL))
         last = self.cluster.submit(sorted(ALL), "load-last", "--count", 7).finish()
         check(len(last) == 7, f"{len(last)} of 7 last transactions were acknowledged")
         index = max(promise.index for promise in last)

@@ -113,7 +113,7 @@ def one_sleeps_too_long(cluster):
     cluster.kill9(3)
     for _ in range(3):
         cluster.change()
-    behind = cluster.last_index()
+    behind = cluster.submit([1], "behind", "--count", 1).finish()[0].index
     cluster.start(3)
     cluster.handed_over(0)
     check("is given up" in log_of(cluster, 3), "the hole in its history is not told")

@@ -469,6 +469,16 @@ class Cluster:
                 return float(line.split()[-1])
         raise Failure(f"node {n} has no metric {name}")
 
+    def wait_ordered(self, nodes):
+        """All that they have taken in. Metrics may be older than the question: a pre-block made after it shows that they are not."""
+        def has_ordered(n, index):
+            values = dict(line.rsplit(" ", 1) for line in self.fetch(n, "/metrics").splitlines() if line.startswith("dsn_"))
+            return float(values["dsn_preblock_index"]) >= index and float(values["dsn_bytes_in_flight"]) == 0
+
+        index = self.submit(nodes[:1], self.new_file("mark", "").name, "--count", 1).finish()[0].index
+        for n in nodes:
+            until(lambda n=n: has_ordered(n, index), 30, f"node {n} has ordered all")
+
     def kill9(self, *nodes):
         for n in nodes:
             self.nodes[n].signal(signal.SIGKILL)

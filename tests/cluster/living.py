@@ -92,6 +92,5 @@ class LivingCluster(Cluster):
 
     def last_index(self):
         """Of a pre-block behind all that the members have taken in."""
-        for n in self.running():
-            until(lambda n=n: self.metric(n, "dsn_bytes_in_flight") == 0, 30, f"node {n} has ordered all")
+        self.wait_ordered(self.running())
         return self.submit(self.running()[:1], "last", "--count", 1).finish()[0].index

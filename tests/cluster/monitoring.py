@@ -63,6 +63,7 @@ def metrics_are_good(cluster):
 def every_stage_is_measured(cluster):
     reader = cluster.listen(1)
     cluster.submit([1], "watched", "--count", 5).finish()
+    cluster.wait_ordered([1])
     for name in STAGES:
         until(lambda name=name: cluster.metric(1, name) > 0, 30, f"node 1 counts {name}")
     total = {name: cluster.metric(1, name.replace("_count", "_sum")) for name in STAGES}

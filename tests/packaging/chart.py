@@ -17,6 +17,7 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "cluster
 from bridge import ask
 from harness import ROOT, check, main, step, until
 from living import LivingCluster
+from proxy import is_open
 
 try:
     import yaml
@@ -137,6 +138,7 @@ class Pod:
 
     def serves(self, when):
         self.probe("readiness")
+        until(lambda: is_open(ports_of(self.spec)["transactions"]), 20, lambda: f"the proxy listens: {self.running[1].tail()}")
         self.cluster.run(self.cluster.tool("dsn"), "submit", "--endpoint", f"https://localhost:{ports_of(self.spec)['transactions']}",
                          "--tls-ca", self.sources["tls"][0], "--text", when)
         step(f"it serves: {when}")

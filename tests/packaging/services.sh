@@ -41,6 +41,7 @@ systemctl set-environment DSN_INIT=true
 systemctl start dsn-node@one || { journalctl --no-pager --lines 30; exit 1; }
 systemctl unset-environment DSN_INIT
 curl --silent --fail http://127.0.0.1:64014/healthz >/dev/null # it had begun to serve when the start was over
+until_true curl --silent --fail http://127.0.0.1:64014/readyz
 dsn submit --text hello >/dev/null
 systemctl start "${services[@]}" || { journalctl --no-pager --lines 30; exit 1; }
 until_true sh -c 'curl --silent http://127.0.0.1:64000/v1/status | grep -q "\"last\": *1"'
