@@ -32,6 +32,7 @@ def arguments():
     parser.add_argument("--duration", type=int, default=60, help="seconds measured")
     parser.add_argument("--warm-up", type=int, default=5, help="seconds before")
     parser.add_argument("--sync", choices=["always", "process"], default="always")
+    parser.add_argument("--link-delay", type=int, default=0, metavar="MS", help="emulated, one way, between any two nodes")
     parser.add_argument("--streams", type=int, default=14)
     parser.add_argument("--group", type=int, default=100, help="transactions per message")
     parser.add_argument("--port-base", type=int, default=62000)
@@ -50,13 +51,14 @@ class Cluster:
     def __init__(self, args):
         self.args = args
         self.local = ROOT / "build" / "bench" / "local"
+        delays = ",".join(f"{n}:{args.link_delay}" for n in range(1, args.nodes + 1))
         self.env = dict(
             os.environ,
             NODES=str(args.nodes),
             LOCAL=str(self.local),
             PORT_BASE=str(args.port_base),
             BUILD=args.build,
-            NODE_ARGS=f"--sync {args.sync} {args.node_args}",
+            NODE_ARGS=f"--sync {args.sync} {args.node_args}" + (f" --link-delay {delays}" if args.link_delay else ""),
         )
 
     def run(self, *command):

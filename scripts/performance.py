@@ -41,6 +41,22 @@ sent. Each batch comes on top, once to each member.
 
 Checks and messages grow as the committee does. Their bytes grow with its square: a header names a parent, and a list a
 vote, for each member.
+
+## What each step gave
+
+Seven members. These were measured when the step was made, not by this sweep.
+
+| step | what | before | after |
+|---|---|---:|---:|
+| every vertex an anchor | message delays until a vertex is ordered | 4.71 | 3.00 |
+| vote lists | signatures that a node checks in a round | 32 | 8.1 |
+| the same, and acknowledgements that go with them | control messages that it sends in a round | 50 | 18 |
+| records wait for one that something waits for | synced commits in a round | 5 | 3 |
+| four mixes of BLAKE2b side by side | GB/s of pages, with AVX2 | 1.57 | 1.91 |
+| intake by waiting time, and by equal shares | p50 when everything is offered, ms | 1,500 | 350 |
+
+What is left at saturation is per byte: each node encrypts or decrypts, hashes and writes all payload. Seven nodes on one
+disk write 3.6 KB for a transaction of 512 bytes, so a disk of 500 MB/s ends at 140,000 a second.
 """
 SWEEP = {"offered_tps": "offered, tx/s", "tps": "ordered, tx/s", "p50_ms": "p50, ms", "p99_ms": "p99, ms",
          "cores": "processors, all nodes", "cpu_us_per_tx": "us of them a transaction"}
