@@ -7,9 +7,10 @@
 
 #include "common/http/http.h"
 
-/* Who begins to watch is told of so many rounds, and who falls behind goes on with them: of older ones members may have
- * forgotten the order. */
-#define PAST_ROUNDS   SCHEDULE_WINDOW
+/* Who begins to watch is told of so many rounds. So is who has fallen behind further than members remember the order:
+ * back to their older checkpoint, and the records that it rests on. */
+#define PAST_ROUNDS SCHEDULE_WINDOW
+#define KEPT_ROUNDS (2u * SCHEDULE_WINDOW - 1u)
 
 #define ANSWER_MS_MAX 3000u
 
@@ -243,7 +244,8 @@ static void ask(struct graph *graph)
 
     if (!graph->is_watched || graph->call != NULL || !choose_member(graph)) return;
     follow_epoch(graph);
-    graph->from = u64_max(u64_max(graph->from, 1), u64_minus(present_round(graph), PAST_ROUNDS));
+    if (graph->from == 0 || graph->from + KEPT_ROUNDS < present_round(graph))
+        graph->from = u64_max(1, u64_minus(present_round(graph), PAST_ROUNDS));
     snprintf(path, sizeof path, "/dag?from=%llu", (unsigned long long)graph->from);
     struct http_call_options options = {
         .method = "GET",

@@ -55,8 +55,8 @@ Seven members. These were measured when the step was made, not by this sweep.
 | four mixes of BLAKE2b side by side | GB/s of pages, with AVX2 | 1.57 | 1.91 |
 | intake by waiting time, and by equal shares | p50 when everything is offered, ms | 1,500 | 350 |
 
-What is left at saturation is per byte: each node encrypts or decrypts, hashes and writes all payload. Seven nodes on one
-disk write 3.6 KB for a transaction of 512 bytes, so a disk of 500 MB/s ends at 140,000 a second.
+What is left at saturation is per byte: each node encrypts or decrypts, hashes and writes all payload. Seven nodes on
+one disk write 3.6 KB for a transaction of 512 bytes, so a disk of 500 MB/s ends at 140,000 a second.
 """
 SWEEP = {"offered_tps": "offered, tx/s", "tps": "ordered, tx/s", "p50_ms": "p50, ms", "p99_ms": "p99, ms",
          "cores": "processors, all nodes", "cpu_us_per_tx": "us of them a transaction"}

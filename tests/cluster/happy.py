@@ -7,7 +7,7 @@ say where a transaction is; a saved stream with one byte changed is refused; a c
 also of `cluster.sh run`, and nobody starts a second network over one that runs.
 """
 
-import pathlib
+import itertools
 import random
 import re
 import shutil
@@ -19,19 +19,27 @@ from harness import (EXPORT, ROOT, TRANSACTIONS, Process, ScriptCluster, check, 
 SKIPPED = 77
 
 
-def changed_streams_are_refused(cluster, saved):
+def longest_certified(items):
+    """As a saved stream: the longest run of items that have a certificate of their own. A member that hears of a later
+    certificate first has none for those before it."""
+    runs = [list(run) for certified, run in itertools.groupby(items, lambda item: item.certified) if certified]
+    return b"".join(len(item.data).to_bytes(4, "little") + item.data for item in max(runs, key=len))
+
+
+def changed_streams_are_refused(cluster, original):
     """Changes one byte of a saved stream, at random places: `dsn verify` says what is wrong."""
     seed = random.randrange(1 << 32)
     generator = random.Random(seed)
-    original = pathlib.Path(saved).read_bytes()
     changed = cluster.new_file("changed", ".saved")
+    command = [cluster.tool("dsn"), "verify", "--committee", cluster.committee, "--require-certificate", changed]
+    changed.write_bytes(original)
+    cluster.run(*command)
     for _ in range(12):
         at = generator.randrange(4, len(original))
         data = bytearray(original)
         data[at] ^= 1 << generator.randrange(8)
         changed.write_bytes(data)
-        done = subprocess.run([cluster.tool("dsn"), "verify", "--committee", cluster.committee,
-                               "--require-certificate", changed], capture_output=True, text=True, check=False)
+        done = subprocess.run(command, capture_output=True, text=True, check=False)
         check(done.returncode == 1 and "wrong: " in done.stdout,
               f"seed {seed}: byte {at} changed: {done.returncode} {done.stdout}{done.stderr}")
 
@@ -134,7 +142,7 @@ def test(args, directory, clusters):
     check_same(one.digests, five.digests, "nodes 1 and 5")
     for items in (saved_one, saved_five):
         check_dense(items)
-        check(all(item.certified for item in items), "an item without certificate")
+        check(any(item.certified for item in items[last.index - 1:]), f"no certificate covers pre-block {last.index}")
         check_delivered(items, promises + [last])
     middle = last.index // 2
     later = cluster.verify(7, from_id=middle)
@@ -146,7 +154,7 @@ def test(args, directory, clusters):
     step(f"one history: {one.transactions} transactions, {slots} vertices")
 
     cluster.run(cluster.tool("dsn"), "verify", "--committee", cluster.committee, one.saved)
-    changed_streams_are_refused(cluster, one.saved)
+    changed_streams_are_refused(cluster, longest_certified(saved_one))
     step("changed streams are refused")
     a_later_certificate_is_as_good(cluster)
     client_of_another_ecosystem(cluster)

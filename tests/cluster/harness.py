@@ -216,6 +216,7 @@ class Item:
     """One exported sub-DAG: id, digest of the pre-block, transactions in order."""
 
     def __init__(self, data):
+        self.data = data
         self.id = 0
         self.digest = b""
         self.payload = b""  # hash of the manifest's root page

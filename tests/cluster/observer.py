@@ -92,19 +92,23 @@ def check_dag(observer):
 
     def led():
         """{round: author} of the leaders whose round is among the news, and not the last."""
-        anchors = news("anchors")
+        told = {number for number, *_ in news("anchors")[:-1]}
         return {data["round"]: data["vertices"][-1][1] for name, data in list(events.seen)
-                if name == "preblock" and anchors and anchors[0][0] <= data["round"] < anchors[-1][0]}
+                if name == "preblock" and data["round"] in told}
 
     until(lambda: len(led()) > 5, 60, lambda: f"pre-blocks of anchors that were told of: {led()} {news('anchors')[-3:]}")
+    leaders = led()
+    told = [number for number, *_ in news("anchors")]
     anchors = {number: authors[-1] for number, authors, _ in news("anchors") if authors}
-    for number, author in led().items():
+    for number, author in leaders.items():
         check(anchors.get(number) == author, f"round {number}: led by {author}, its last anchor is of {anchors.get(number)}")
     slots = [(number, author) for number, author, *_ in news("vertices")]
     check(len(set(slots)) == len(slots), "a vertex is told of twice")
     rounds = [number for number, _ in slots]
-    for number in range(min(rounds) + 8, max(anchors)):  # the oldest may have been forgotten in part
-        check(rounds.count(number) >= 5, f"round {number} has {rounds.count(number)} vertices")
+    for before, number in zip(told, told[1:]):
+        # Only an observer that is 200 rounds behind leaps, to the last 100; the first round after that has no vertices.
+        check(number == before + 1 or number > before + 60, f"the news leap from round {before} to {number}")
+        check(number > before + 1 or rounds.count(number) >= 5, f"round {number} has {rounds.count(number)} vertices")
     step(f"{len(anchors)} anchors and {len(slots)} vertices of the DAG, as members have them")
 
 
