@@ -20,7 +20,7 @@ FROM ${BASE}
 RUN apt-get update \
     && DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends \
         ca-certificates curl haproxy libcurl4 libevent-2.1-7 libgnutls30 libgrpc29 libjansson4 libmicrohttpd12 libprotobuf-c1 librocksdb7.8 \
-        libsodium23 libssl3 \
+        libsodium23 libssl3 $([ "$(uname -m)" != x86_64 ] || echo libipsec-mb1) \
     && rm -rf /var/lib/apt/lists/* \
     && useradd --uid 10001 --home-dir /data --no-create-home --shell /usr/sbin/nologin dsn \
     && install -d -o dsn /data /keys /network

@@ -13,6 +13,7 @@ packages=(
     dpkg-dev xz-utils ca-certificates openssl curl iproute2 procps shellcheck python3 python3-yaml haproxy prometheus
     chromium chromium-driver
 )
+[ "$(uname -m)" != x86_64 ] || packages+=(libipsec-mb-dev)
 # The interop and kernel tests run JavaScript; any Node.js from 18 on will do.
 command -v node >/dev/null 2>&1 || packages+=(nodejs)
 command -v npm >/dev/null 2>&1 || packages+=(npm)

@@ -48,6 +48,7 @@ static void become_up(struct mesh_connection *connection)
               SSL_get_cipher(connection->stream.ssl));
     connection->state = MESH_UP;
     connection->was_up = true;
+    mesh_tune_near(connection->mesh, connection->stream.fd);
     if (!connection->pin.dialled) {
         TAILQ_REMOVE(&connection->mesh->pending, connection, entry);
         connection->mesh->pending_count--;

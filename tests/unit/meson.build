@@ -13,7 +13,7 @@ unit_tests = {
   'consensus/order': [['commit_rule', 'dag', 'executed', 'orderer', 'ordering_record', 'preblock_cutter', 'reports',
     'schedule'], dag_testing_dep, 120],
   'consensus/core': [['batch_table', 'certifier', 'checkpoint', 'core_hostile', 'core_proofs', 'proposer'], core_world_dep, 120],
-  'consensus/mesh': [['mesh', 'mesh_hello', 'mesh_hostile', 'mesh_queue', 'mesh_stream'], mesh_world_dep, 30],
+  'consensus/mesh': [['mesh', 'mesh_cipher', 'mesh_hello', 'mesh_hostile', 'mesh_queue', 'mesh_stream'], mesh_world_dep, 30],
   'consensus/store': [['batch_index', 'batch_log', 'batch_recover', 'disk_faults', 'history', 'storage', 'store', 'store_tail',
     'store_unreadable'],
     [storage_world_dep, proto_messages], 240],

@@ -14,6 +14,7 @@
 #include <stdatomic.h>
 #include <stdio.h>
 #include <sys/resource.h>
+#include <unistd.h>
 
 #include "consensus/core/wire.h"
 #include "consensus/mesh/internal.h"
@@ -468,11 +469,39 @@ static void a_key_of_somebody_else_is_refused_at_start(void **state)
     world_close(&world);
 }
 
+/* Of the bulk link of one of two members, or of a socket of the system's for -1. Valid until the next call. */
+static const char *congestion_at(const struct world *world, int member)
+{
+    static char name[MESH_CONGESTION_BYTES];
+    socklen_t len = sizeof name;
+    const int fd =
+        member < 0
+            ? socket(AF_INET, SOCK_STREAM, 0)
+            : dup(mesh_slot_at(world->meshes[member], !member, MESH_BULK)->current->stream.fd);
+
+    assert_int_equal(getsockopt(fd, IPPROTO_TCP, TCP_CONGESTION, name, &len), 0);
+    close(fd);
+    return name;
+}
+
+static void a_near_link_is_not_paced_unless_that_is_asked_for(void **state)
+{
+    struct world world;
+
+    (void)state;
+    if (strcmp(congestion_at(NULL, -1), "bbr") != 0) skip();
+    world_init(&world, 2);
+    snprintf(world.options[0].congestion, MESH_CONGESTION_BYTES, "bbr");
+    world_start_all(&world);
+    world_run(&world, world_is_up, NULL, DEADLINE_S);
+    assert_string_equal(congestion_at(&world, 0), "bbr");
+    assert_string_equal(congestion_at(&world, 1), "reno");
+    world_close(&world);
+}
+
 static void the_congestion_control_asked_for_is_used_and_an_unknown_one_is_not_fatal(void **state)
 {
     struct world world;
-    char name[MESH_CONGESTION_BYTES] = "";
-    socklen_t len = sizeof name;
 
     (void)state;
     world_init(&world, 2);
@@ -480,10 +509,7 @@ static void the_congestion_control_asked_for_is_used_and_an_unknown_one_is_not_f
     snprintf(world.options[1].congestion, MESH_CONGESTION_BYTES, "no such thing");
     world_start_all(&world);
     world_run(&world, world_is_up, NULL, DEADLINE_S);
-    assert_int_equal(getsockopt(mesh_slot_at(world.meshes[0], 1, MESH_BULK)->current->stream.fd,
-                                IPPROTO_TCP, TCP_CONGESTION, name, &len),
-                     0);
-    assert_string_equal(name, "reno");
+    assert_string_equal(congestion_at(&world, 0), "reno");
     world_close(&world);
 }
 
@@ -627,6 +653,7 @@ int main(void)
         cmocka_unit_test(closing_flushes_what_is_queued),
         cmocka_unit_test(a_port_in_use_is_one_line_that_names_the_address),
         cmocka_unit_test(a_key_of_somebody_else_is_refused_at_start),
+        cmocka_unit_test(a_near_link_is_not_paced_unless_that_is_asked_for),
         cmocka_unit_test(the_congestion_control_asked_for_is_used_and_an_unknown_one_is_not_fatal),
         cmocka_unit_test(a_member_is_found_by_name_once_it_is_known_and_again_after_it_moved),
         cmocka_unit_test(a_silent_name_server_of_one_member_stops_nobody),
