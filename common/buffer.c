@@ -3,6 +3,7 @@
 #include <pthread.h>
 #include <stdatomic.h>
 #include <stdlib.h>
+#include <sys/mman.h>
 
 #include "common/format/format.h"
 
@@ -14,6 +15,12 @@
  * burst does not stay resident for ever. */
 #define POOL_BYTES_MAX ((size_t)16 * 1024 * 1024)
 
+/* Capacities that come out of the reserve: of full batches. */
+#define RESERVED_BYTES_MIN ((size_t)256 * 1024)
+#define RESERVED_BYTES_MAX ((size_t)512 * 1024)
+
+#define HUGE_PAGE_BYTES    ((size_t)2 * 1024 * 1024)
+
 /* Where the length prefix of a frame goes. */
 #define FRAME_BEGIN (BUFFER_BODY - 4)
 
@@ -21,6 +28,7 @@ struct block {
     struct buffer buffer; /* first, so that a pointer to it is a pointer to the block */
     atomic_uint count;
     uint32_t class;
+    bool is_reserved;   /* it is never freed, and does not count in the pool */
     struct block *next; /* in the pool */
 };
 
@@ -28,7 +36,42 @@ static struct {
     pthread_mutex_t lock;
     size_t bytes; /* sum of the capacities in `free` */
     struct block *free[POOL_CLASSES];
+    uint8_t *reserve; /* what is left of it */
+    size_t reserve_bytes;
 } pool = {.lock = PTHREAD_MUTEX_INITIALIZER};
+
+void buffer_reserve(size_t bytes)
+{
+    uint8_t *memory = mmap(NULL, bytes + HUGE_PAGE_BYTES, PROT_READ | PROT_WRITE,
+                           MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
+
+    CHECK(pool.reserve == NULL);
+    if (memory == MAP_FAILED) return;
+    pool.reserve = memory + -(uintptr_t)memory % HUGE_PAGE_BYTES;
+    pool.reserve_bytes = bytes;
+    (void)madvise(pool.reserve, bytes, MADV_HUGEPAGE);
+}
+
+/* NULL: not of this size, or it is used up. */
+static uint8_t *reserve_take(size_t capacity)
+{
+    uint8_t *data = NULL;
+
+    if (capacity < RESERVED_BYTES_MIN || capacity > RESERVED_BYTES_MAX) return NULL;
+    pthread_mutex_lock(&pool.lock);
+    if (capacity <= pool.reserve_bytes) {
+        data = pool.reserve;
+        pool.reserve += capacity;
+        pool.reserve_bytes -= capacity;
+    }
+    pthread_mutex_unlock(&pool.lock);
+    return data;
+}
+
+static size_t pooled_bytes(const struct block *block)
+{
+    return block->is_reserved ? 0 : block->buffer.capacity;
+}
 
 static struct block *pool_take(uint32_t class)
 {
@@ -36,7 +79,7 @@ static struct block *pool_take(uint32_t class)
     struct block *block = pool.free[class];
     if (block != NULL) {
         pool.free[class] = block->next;
-        pool.bytes -= block->buffer.capacity;
+        pool.bytes -= pooled_bytes(block);
     }
     pthread_mutex_unlock(&pool.lock);
     return block;
@@ -46,11 +89,11 @@ static struct block *pool_take(uint32_t class)
 static bool pool_give(struct block *block)
 {
     pthread_mutex_lock(&pool.lock);
-    bool room = pool.bytes + block->buffer.capacity <= POOL_BYTES_MAX;
+    bool room = pool.bytes + pooled_bytes(block) <= POOL_BYTES_MAX;
     if (room) {
         block->next = pool.free[block->class];
         pool.free[block->class] = block;
-        pool.bytes += block->buffer.capacity;
+        pool.bytes += pooled_bytes(block);
     }
     pthread_mutex_unlock(&pool.lock);
     return room;
@@ -62,7 +105,9 @@ static struct block *block_allocate(uint32_t class, size_t capacity)
     CHECK(block != NULL);
     block->class = class;
     block->buffer.capacity = capacity;
-    block->buffer.data = aligned_alloc(BUFFER_ALIGN, capacity);
+    block->buffer.data = reserve_take(capacity);
+    block->is_reserved = block->buffer.data != NULL;
+    if (!block->is_reserved) block->buffer.data = aligned_alloc(BUFFER_ALIGN, capacity);
     CHECK(block->buffer.data != NULL);
     return block;
 }

@@ -27,6 +27,11 @@ struct buffer {
     size_t len;      /* bytes in use from `begin` */
 };
 
+/* Sets so much aside for buffers of the size of full batches, in huge pages where the system has them: a direct write pins
+ * each of its pages, and a disk takes them one by one. It is resident as far as it was ever used. At most once, before
+ * there are threads. */
+void buffer_reserve(size_t bytes);
+
 /* A buffer with room for at least `capacity` bytes, count 1. Buffers of common sizes are recycled
  * in a bounded pool. Never NULL: running out of memory is fatal, as every queue of buffers is
  * bounded. */

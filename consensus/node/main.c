@@ -5,6 +5,7 @@
 #include <stdlib.h>
 
 #include "common/access/access.h"
+#include "common/buffer.h"
 #include "common/config/config.h"
 #include "common/format/format.h"
 #include "common/log.h"
@@ -30,6 +31,9 @@ static int exit_code(enum status status)
  * measured at full load with a subscriber 240 to 320 MB of resident memory against 180. */
 #define MMAP_BYTES_MIN (512 * 1024)
 _Static_assert(MMAP_BYTES_MIN > BATCH_BYTES_MAX + 16384, "a batch's buffer is reused, not mapped");
+
+/* The newest batches, which the store keeps, and those on their way to it. */
+#define RESERVE_BYTES (STORAGE_RING_BYTES + 16u * 1024u * 1024u)
 
 /* An alarm may be the work of a thief whose keys are replaced by now, and would come at each start before that news. */
 static bool has_epoch_ended(struct network *network)
@@ -82,6 +86,7 @@ int main(int argc, char **argv)
     struct error_line few;
     if (waiting_check_descriptors(&few) != OK) return fail(few.text, EXIT_FAILURE);
     (void)mallopt(M_MMAP_THRESHOLD, MMAP_BYTES_MIN);
+    buffer_reserve(RESERVE_BYTES);
     (void)api_accept_bound();
     status = settings_apply(&options, &network, error, &settings);
     code = status == OK ? run(&options) : fail(error, exit_code(status));

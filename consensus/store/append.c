@@ -6,8 +6,8 @@
 #include "common/log.h"
 #include "consensus/store/internal.h"
 
-/* Bytes of batches written in one turn: what comes meanwhile waits for it, a few milliseconds. */
-#define GROUP_BYTES_MAX (2u * 1024u * 1024u)
+/* Bytes of batches written in one turn: what comes meanwhile waits for it, some milliseconds. */
+#define GROUP_BYTES_MAX (8u * 1024u * 1024u)
 
 /* Maxima are kept for this long. */
 #define STATS_WINDOW_US 10000000u
@@ -143,10 +143,9 @@ void *storage_batches_main(void *argument)
     for (;;) {
         gather(storage);
         if (!is_idle(storage)) {
-            const uint64_t begin_us = storage_now_us();
+            if (!storage_may_begin(&storage->batches)) continue;
             do_appends(storage);
             retain_segments(storage);
-            storage_pause(begin_us);
         } else if (storage->batches.stopping) {
             return NULL;
         } else {

@@ -158,11 +158,10 @@ void *storage_records_main(void *argument)
     for (;;) {
         gather(storage);
         if (!is_idle(storage)) {
-            const uint64_t begin_us = storage_now_us();
+            if (!storage_may_begin(&storage->records)) continue;
             storage_retain_slice(storage);
             do_commits(storage);
             storage_retain_committed(storage);
-            storage_pause(begin_us);
         } else if (storage->records.stopping) {
             return NULL;
         } else {

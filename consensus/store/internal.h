@@ -43,7 +43,8 @@ struct storage_lane {
     pthread_t thread;
     struct storage_request *stop; /* posting it ends the thread */
     bool running;
-    bool stopping; /* the thread's own */
+    bool stopping;     /* the thread's own, */
+    uint64_t group_us; /* and when its last group began */
 };
 
 /* What the records thread has to say to the batches thread: a commit that made pre-blocks, or (batch
@@ -104,8 +105,8 @@ uint64_t storage_now_us(void);
 /* Answers a request. */
 void storage_complete(struct storage *storage, struct storage_request *request, enum status status);
 
-/* After a group that began at this time: waits until the next one may begin. */
-void storage_pause(uint64_t begin_us);
+/* True: the lane's next group begins now. False: it was too soon, and this has waited; more may have come. */
+bool storage_may_begin(struct storage_lane *lane);
 
 /* Keeps the longest time from submission to now of this request in `max_us`. */
 void storage_note_latency(uint64_t *max_us, const struct storage_request *request, uint64_t now_us);

@@ -47,12 +47,17 @@ void storage_complete(struct storage *storage, struct storage_request *request, 
     CHECK(mailbox_post(request->client->mailbox, request));
 }
 
-void storage_pause(uint64_t begin_us)
+bool storage_may_begin(struct storage_lane *lane)
 {
-    const uint64_t left_us = u64_minus(begin_us + GROUP_US_MIN, storage_now_us());
+    const uint64_t now_us = storage_now_us();
+    const uint64_t left_us = u64_minus(lane->group_us + GROUP_US_MIN, now_us);
     const struct timespec pause = {.tv_nsec = (long)left_us * 1000};
 
-    if (left_us > 0) (void)nanosleep(&pause, NULL);
+    if (left_us > 0)
+        (void)nanosleep(&pause, NULL);
+    else
+        lane->group_us = now_us;
+    return left_us == 0;
 }
 
 void storage_note_latency(uint64_t *max_us, const struct storage_request *request, uint64_t now_us)
@@ -357,9 +362,10 @@ static enum status storage_start(struct storage *storage, char *ret_error, const
     const struct {
         struct storage_lane *lane;
         void *(*run)(void *argument);
-    } lanes[] = {{&storage->records, storage_records_main},
-                 {&storage->batches, storage_batches_main},
-                 {&storage->reads, storage_reads_main}};
+        const char *name;
+    } lanes[] = {{&storage->records, storage_records_main, "store-records"},
+                 {&storage->batches, storage_batches_main, "store-batches"},
+                 {&storage->reads, storage_reads_main, "store-reads"}};
     bool good = mailbox_open(&storage->news, STORAGE_REQUESTS_MAX) == OK;
 
     for (size_t i = 0; i < 3 && good; i++)
@@ -368,6 +374,7 @@ static enum status storage_start(struct storage *storage, char *ret_error, const
     for (size_t i = 0; i < 3 && good; i++) {
         good = pthread_create(&lanes[i].lane->thread, NULL, lanes[i].run, storage) == 0;
         lanes[i].lane->running = good;
+        if (good) (void)pthread_setname_np(lanes[i].lane->thread, lanes[i].name);
     }
     if (good) return OK;
     stop_all(storage);

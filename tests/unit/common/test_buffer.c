@@ -63,6 +63,32 @@ static void more_buffers_than_the_pool_holds_come_and_go(void **state)
     }
 }
 
+/* More than the pool would keep, and more than there is. */
+static void reserved_buffers_stay_and_others_follow_them(void **state)
+{
+    const size_t bytes = 256 * 1024, reserved = 100;
+    struct buffer *buffers[150];
+    uint8_t *first = NULL;
+
+    (void)state;
+    buffer_reserve(reserved * bytes);
+    for (int lap = 0; lap < 2; lap++) {
+        size_t inside = 0;
+        for (size_t i = 0; i < 150; i++) {
+            buffers[i] = buffer_new(bytes);
+            memset(buffers[i]->data, (int)i, bytes);
+            if (first == NULL) first = buffers[i]->data;
+            inside += (uintptr_t)buffers[i]->data - (uintptr_t)first < reserved * bytes;
+        }
+        assert_int_equal(inside, reserved);
+        for (size_t i = 0; i < 150; i++) {
+            assert_int_equal(buffers[i]->data[0], i);
+            assert_int_equal(buffers[i]->data[bytes - 1], i);
+            buffer_unref(buffers[i]);
+        }
+    }
+}
+
 static void a_frame_is_prefix_and_body(void **state)
 {
     (void)state;
@@ -116,6 +142,8 @@ static void the_last_of_several_threads_frees(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(
+            reserved_buffers_stay_and_others_follow_them), /* while the pool is empty */
         cmocka_unit_test(buffers_are_aligned_and_large_enough),
         cmocka_unit_test(a_dropped_buffer_is_used_again_and_starts_clean),
         cmocka_unit_test(more_buffers_than_the_pool_holds_come_and_go),
