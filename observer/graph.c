@@ -9,8 +9,8 @@
 
 /* Who begins to watch is told of so many rounds. So is who has fallen behind further than members remember the order:
  * back to their older checkpoint, and the records that it rests on. */
-#define PAST_ROUNDS SCHEDULE_WINDOW
-#define KEPT_ROUNDS (2u * SCHEDULE_WINDOW - 1u)
+#define PAST_ROUNDS   SCHEDULE_WINDOW
+#define KEPT_ROUNDS   (2u * SCHEDULE_WINDOW - 1u)
 
 #define ANSWER_MS_MAX 3000u
 

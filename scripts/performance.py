@@ -53,6 +53,10 @@ Seven members. These were measured when the step was made, not by this sweep.
 | the same, and acknowledgements that go with them | control messages that it sends in a round | 50 | 18 |
 | records wait for one that something waits for | synced commits in a round | 5 | 3 |
 | four mixes of BLAKE2b side by side | GB/s of pages, with AVX2 | 1.57 | 1.91 |
+| Reno for BBR on near links | transactions a second, where the system has BBR | 157,000 | 217,000 |
+| AES-GCM of intel-ipsec-mb | percent of the processors in the cipher, at saturation | 15 | 5 |
+| huge pages for batches | percent of them in direct writes | 5.1 | 3.8 |
+| sealing in time for the header | p50 on links of 50 ms, ms | 257 | 240 |
 | intake by waiting time, and by equal shares | p50 when everything is offered, ms | 1,500 | 350 |
 
 What is left at saturation is per byte: each node encrypts or decrypts, hashes and writes all payload. Seven nodes on

@@ -13,9 +13,9 @@ struct api_options api_options_default(void)
 {
     return (struct api_options){
         .level = API_LEVEL_CERTIFIED,
-        .batch_bytes = 240000,
+        .batch_bytes = 261000, /* 64 pages, hashed eight at a time, in a buffer of 256 KiB */
         .batch_delay_us_min = 2000,
-        .batch_delay_us_max = 25000,
+        .batch_delay_us_max = 20000,
         .export_stall_us = 30000000,
     };
 }
@@ -61,7 +61,7 @@ void api_run_stop(struct api *api)
 {
     if (api->stopping) return;
     api->stopping = true;
-    intake_flush(api->intake);
+    intake_flush(api->intake, api->now_us);
     submit_stop(api);
     health_on_change(api);
 }

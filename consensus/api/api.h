@@ -237,13 +237,16 @@ void api_set_serving(struct api *api, bool serving);
  * judged by the list of the moment it arrives. */
 void api_set_access(struct api *api, const struct api_access *access);
 
+/* The open batch, if there is one, is sealed now: a header is about to leave. */
+void api_post_seal(struct api *api);
+
 /* core_is_pressed changed. */
 void api_set_pressed(struct api *api, bool pressed);
 
 /* Bytes a second that were ordered lately for each member, in the mean (allowance.h). */
 void api_set_share(struct api *api, uint64_t rate);
 
-/* The beat is batch_delay_us_max, doubled so often. */
+/* The beat is batch_delay_us_max, doubled so often; so is the size of a batch. */
 void api_set_slower(struct api *api, uint32_t doublings);
 
 /* Counters for the metrics, since the start unless named otherwise. May be called from any thread.

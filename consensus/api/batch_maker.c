@@ -18,8 +18,8 @@ enum status batch_maker_init(struct batch_maker *maker,
 
 size_t batch_maker_target(const struct batch_maker *maker)
 {
-    return maker->pressed ? BATCH_ENTRIES_BYTES_MAX
-                          : (size_t)u64_min(maker->batch_bytes, BATCH_ENTRIES_BYTES_MAX);
+    if (maker->pressed) return BATCH_ENTRIES_BYTES_MAX;
+    return (size_t)u64_min(maker->batch_bytes << maker->doublings, BATCH_ENTRIES_BYTES_MAX);
 }
 
 bool batch_maker_would_overflow(const struct batch_maker *maker, size_t bytes)

@@ -19,7 +19,7 @@ struct batch_maker {
     size_t batch_bytes;
     uint64_t delay_us_min;
     uint64_t delay_us_max;
-    uint32_t doublings; /* of delay_us_max: set by the owner */
+    uint32_t doublings; /* of delay_us_max and batch_bytes: set by the owner */
     bool pressed;
     size_t open_bytes;      /* of the open batch; 0: none is open */
     uint64_t opened_us;     /* of the open batch, or of the last one */

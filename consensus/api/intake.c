@@ -239,8 +239,9 @@ void intake_tick(struct intake *intake, uint64_t now_us, uint64_t wall_us)
     if (batch_maker_is_due(&intake->maker, now_us)) batch_seal(intake);
 }
 
-void intake_flush(struct intake *intake)
+void intake_flush(struct intake *intake, uint64_t now_us)
 {
+    intake->now_us = now_us;
     if (intake->open_transactions > 0) batch_seal(intake);
 }
 

@@ -87,7 +87,7 @@ uint64_t intake_deadline_us(const struct intake *intake);
 void intake_tick(struct intake *intake, uint64_t now_us, uint64_t wall_us);
 
 /* Seals the open batch, if any. */
-void intake_flush(struct intake *intake);
+void intake_flush(struct intake *intake, uint64_t now_us);
 
 void intake_set_pressed(struct intake *intake, bool pressed);
 void intake_set_slower(struct intake *intake, uint32_t doublings);

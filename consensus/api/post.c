@@ -15,6 +15,7 @@ enum command_kind {
     COMMAND_GONE,
     COMMAND_READY,
     COMMAND_SERVING,
+    COMMAND_SEAL,
     COMMAND_PRESSED,
     COMMAND_SLOWER,
     COMMAND_SHARE,
@@ -90,6 +91,9 @@ static void run_command(struct queue_tag *tag, bool ok)
     case COMMAND_SERVING:
         api->serving = command->on;
         health_on_change(api);
+        break;
+    case COMMAND_SEAL:
+        intake_flush(api->intake, api->now_us);
         break;
     case COMMAND_PRESSED:
         intake_set_pressed(api->intake, command->on);
@@ -236,6 +240,11 @@ void api_set_serving(struct api *api, bool serving)
     struct command *command = make_command(api, COMMAND_SERVING);
     command->on = serving;
     post(command);
+}
+
+void api_post_seal(struct api *api)
+{
+    post(make_command(api, COMMAND_SEAL));
 }
 
 void api_set_pressed(struct api *api, bool pressed)

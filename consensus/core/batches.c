@@ -62,8 +62,8 @@ static void acknowledge_soon(struct core *core, const struct core_event *event)
     CHECK(core->acks_count < CORE_ACKS_MAX);
     if (core->acks_count == 0) core->acks_due_us = core->now_us + CORE_ACK_US;
     core->acks[core->acks_count++] = event->batch.info;
-    if (event->batch.bytes >= CORE_ACK_BYTES || core->acks_count == CORE_ACKS_MAX)
-        core->acks_due_us = 0;
+    if (core->acks_count == CORE_ACKS_MAX) core->acks_due_us = 0;
+    if (event->batch.bytes >= CORE_ACK_BYTES && event->slower == 0) core->acks_due_us = 0;
 }
 
 uint64_t core_acknowledge(struct core *core)

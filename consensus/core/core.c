@@ -6,8 +6,8 @@
 struct core_parameters core_parameters_default(void)
 {
     return (struct core_parameters){.rule = {.stride = 1, .fast = true, .every = true},
-                                    .header_delay_us_min = 10000,
-                                    .beat_us = 25000,
+                                    .header_delay_us_min = 8000,
+                                    .beat_us = 20000,
                                     .header_delay_us_max = 150000,
                                     .anchor_wait_us_min = 1000,
                                     .idle_delay_us = 1000000,
@@ -299,7 +299,7 @@ static void begin(struct core *core, const struct core_event *event)
     core->report = event->report;
     core->wish = event->wish;
     beat_set_length(&core->beat, core->options.parameters.beat_us << event->slower);
-    core->proposer.pace_us = core->options.parameters.header_delay_us_min << event->slower;
+    proposer_set_slower(&core->proposer, event->slower);
     core->persists_count = 0;
     core->others_count = 0;
     core->arena_used = 0;

@@ -84,7 +84,7 @@ struct core_event {
     enum core_event_kind kind;
     uint64_t now_us;  /* monotonic clock; never goes back */
     uint64_t wall_ms; /* wall clock, ms since the Unix epoch; may jump */
-    uint32_t slower;  /* doublings of beat_us and header_delay_us_min, while processors are short */
+    uint32_t slower;  /* doublings of beat_us (and of the pace), while processors are short */
     uint64_t report;  /* items of the bridge's log that are known to be final on L1 */
     struct digest
         wish; /* root of the change that this member would end the epoch with; zeros: none */
@@ -181,6 +181,10 @@ struct core_actions core_step(struct core *core, const struct core_event *event)
  * in the past: then there is more work to do right now (a long catch-up is cut into several steps).
  */
 uint64_t core_deadline_us(const struct core *core);
+
+/* Where rounds take longer than beats: when the next own header is made at the earliest, as rounds went lately. A batch
+ * that is durable by then is a round sooner. UINT64_MAX: rounds are short, or none is under way. */
+uint64_t core_header_expected_us(const struct core *core);
 
 /* Walks every cross-module invariant; a broken one is a failed CHECK. */
 void core_check(const struct core *core);

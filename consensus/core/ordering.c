@@ -328,11 +328,12 @@ void core_preblock_signed(struct core *core, const struct wire_attestation *atte
         try_certify_preblock(core, attestation->index);
 }
 
-/* A new own pre-block: settle what peers already proved, else sign it. */
+/* A new own pre-block: settle what peers already proved, else sign it, unless the next one follows at once. */
 static void settle_preblock(struct core *core,
-                            const struct preblock *header,
+                            const struct preblock_cut *cut,
                             const struct digest *digest)
 {
+    const struct preblock *header = &cut->header;
     enum status status;
 
     attestor_note_made(&core->attestor, header);
@@ -347,6 +348,7 @@ static void settle_preblock(struct core *core,
     }
     /* What a kept certificate of a later index covers needs no signature of ours. */
     if (core->attestor.ahead.index != 0 || core->rejoin.active || core->halted) return;
+    if (!cut->last && header->index % CORE_ATTEST_EVERY != 0) return;
     attest(core, header->index, digest);
     try_certify_preblock(core, header->index);
 }
@@ -368,7 +370,7 @@ static void make_one(struct core *core,
     action->preblock = header;
     action->record = record;
     action->digest = digest;
-    settle_preblock(core, header, &digest);
+    settle_preblock(core, cut, &digest);
     core->meta_preblock_dirty = true;
 }
 

@@ -254,6 +254,20 @@ static void recover_lost(struct core *core)
     }
 }
 
+/* Then each header has payload, and there is no round for it to meet in. */
+static bool rounds_outlast_beats(const struct core *core)
+{
+    return core->proposer.shortest_us > 1000 * core->beat.length_ms;
+}
+
+uint64_t core_header_expected_us(const struct core *core)
+{
+    const struct proposer *proposer = &core->proposer;
+
+    if (proposer->highest <= proposer->round || !rounds_outlast_beats(core)) return UINT64_MAX;
+    return proposer->proposed_us + proposer->shortest_us;
+}
+
 uint64_t core_propose(struct core *core)
 {
     round_t round = core_quorum_round(core);
@@ -280,7 +294,7 @@ uint64_t core_propose(struct core *core)
         return wait_us > 0 && has_payload(core) ? u64_min(deadline, core->now_us + wait_us)
                                                 : deadline;
     }
-    if (beat_batch_wait_us(&core->beat, core->wall_ms) > 0)
+    if (!rounds_outlast_beats(core) && beat_batch_wait_us(&core->beat, core->wall_ms) > 0)
         return core->now_us + beat_batch_wait_us(&core->beat, core->wall_ms);
     recover_lost(core);
     learn_time(core, round);

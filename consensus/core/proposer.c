@@ -13,6 +13,12 @@ void proposer_place(struct proposer *proposer,
     proposer->lags = region_take(region, sizeof *proposer->lags * committee->count);
 }
 
+void proposer_set_slower(struct proposer *proposer, uint32_t doublings)
+{
+    proposer->delay_us_min = proposer->parameters->header_delay_us_min << doublings;
+    proposer->pace_us = proposer->parameters->header_delay_us_min << u64_minus(doublings, 1);
+}
+
 static void add_sample(struct proposer_lag *lag, uint64_t sample_us)
 {
     lag->samples_us[lag->count++ % PROPOSER_SAMPLES] =
@@ -42,13 +48,16 @@ static void note_trip(struct proposer *proposer, uint64_t trip_us)
     struct proposer_lag trips = proposer->trips;
     const size_t count = u64_min(trips.count, PROPOSER_SAMPLES);
 
+    proposer->shortest_us = trip_us;
+    for (size_t i = 0; i < count; i++)
+        proposer->shortest_us = u64_min(proposer->shortest_us, trips.samples_us[i]);
     proposer->delay_us = take_largest(trips.samples_us, count, count / 2) / 2;
 }
 
 uint64_t proposer_delay_us(const struct proposer *proposer)
 {
     const struct core_parameters *parameters = proposer->parameters;
-    const uint64_t delay_us = u64_max(proposer->delay_us, proposer->pace_us);
+    const uint64_t delay_us = u64_max(proposer->delay_us, proposer->delay_us_min);
 
     return u64_max(u64_min(delay_us, parameters->header_delay_us_max),
                    parameters->anchor_wait_us_min);

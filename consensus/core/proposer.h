@@ -81,11 +81,13 @@ struct proposer {
     bool waiting;
     uint32_t quiet;                      /* own headers since there was work */
     uint32_t doublings;                  /* of the wait for a leader */
-    uint64_t pace_us;                    /* header_delay_us_min, or longer: set by the owner */
+    uint64_t pace_us;                    /* header_delay_us_min, or longer */
+    uint64_t delay_us_min;               /* likewise */
     uint64_t paced_us;                   /* until when own headers have used up their time */
     uint64_t quorum_us[PROPOSER_ROUNDS]; /* by round: when it got its quorum */
     struct proposer_lag trips;           /* from an own header to the quorum of its round */
     uint64_t delay_us;                   /* half their median */
+    uint64_t shortest_us;                /* the shortest of them */
     struct proposer_lag *lags;           /* per author */
     uint64_t transfer_bytes;             /* own bulk bytes acknowledged by Q in the last round */
 };
@@ -108,6 +110,10 @@ void proposer_place(struct proposer *proposer,
                     const struct committee *committee,
                     const struct core_parameters *parameters,
                     authority_t self);
+
+/* The beat is doubled so often. The pace is doubled once less, so that a member whose beat is half as long has its rounds:
+ * else every header would wait for the pace, and all payload with it. Before anything else. */
+void proposer_set_slower(struct proposer *proposer, uint32_t doublings);
 
 /* R is `round` now: remembers when it got there and starts the wait if none is running. */
 void proposer_note_round(struct proposer *proposer, round_t round, uint64_t now_us);
@@ -132,8 +138,8 @@ void proposer_note_proposed(struct proposer *proposer,
                             bool work,
                             uint64_t now_us);
 
-/* One message delay, as rounds went lately, but the pace at least: below that, schedulers and disks differ more than
- * networks. In [anchor_wait_us_min, header_delay_us_max]. */
+/* One message delay, as rounds went lately, but header_delay_us_min at least, doubled as the beat is: below that,
+ * schedulers and disks differ more than networks. In [anchor_wait_us_min, header_delay_us_max]. */
 uint64_t proposer_delay_us(const struct proposer *proposer);
 
 /* p95 of the lags of the authors not in `excluded`, clamped as the wait is. */

@@ -59,6 +59,10 @@
 /* As many of the largest have room. */
 #define CORE_RING_RECORDS 16u
 
+/* Of the pre-blocks of one round the last is attested, and those whose index this divides: followers and the rollup take
+ * only 20 under one certificate. */
+#define CORE_ATTEST_EVERY 8u
+
 /* Longest retransmission delay. */
 #define CORE_RETRY_US_MAX 5000000u
 
@@ -94,7 +98,7 @@
 #define CORE_PASSED_ROUNDS 2u
 
 /* A batch below this size makes no link lag: its acknowledgement leaves with our next header or votes, or after so
- * long, or when so many wait. */
+ * long, or when so many wait. While the beat is stretched that of any batch does. */
 #define CORE_ACK_BYTES (64u * 1024u)
 #define CORE_ACK_US    20000u
 #define CORE_ACKS_MAX  AUTHORITIES_MAX

@@ -15,12 +15,22 @@
 #define LAZY_US    100000u
 #define LAZY_BYTES (256u * 1024u)
 
+/* To the gRPC thread, and back with its batch. */
+#define SEAL_US 500u
+
 /* ---- the core's turn ------------------------------------------------------------------------- */
 
 static bool is_record(const struct core_action *action)
 {
     return action->kind == CORE_ACTION_PERSIST || action->kind == CORE_ACTION_ERASE ||
            action->kind == CORE_ACTION_ERASE_BELOW;
+}
+
+/* They are about the batch log alone, and are not worth a synced write. */
+static bool rests_on_no_record(const struct core_action *action)
+{
+    return action->kind == CORE_ACTION_LOOK_UP_BATCH ||
+           action->kind == CORE_ACTION_ACKNOWLEDGE_BATCH;
 }
 
 /* The durability contract in one place: a record goes into the turn's batch; what follows one waits, also
@@ -30,6 +40,8 @@ static void take_action(struct epoch *epoch, const struct core_action *action)
     if (is_record(action)) {
         if (store_batch_count(epoch->batch) == 0) epoch->batch_since_us = node_now_us();
         store_batch_add(epoch->batch, action);
+    } else if (rests_on_no_record(action) && !epoch->batch_awaited) {
+        epoch_perform(epoch, action);
     } else if (store_batch_count(epoch->batch) > 0) {
         outbox_hold(epoch->outbox, action, epoch->token);
         epoch->batch_awaited = true;
@@ -40,16 +52,33 @@ static void take_action(struct epoch *epoch, const struct core_action *action)
     }
 }
 
-static void arm_timer(struct epoch *epoch)
+/* UINT64_MAX: never. */
+static void arm(struct event *timer, uint64_t deadline)
 {
-    uint64_t deadline = core_deadline_us(epoch->core);
     uint64_t wait = u64_minus(deadline, node_now_us());
     struct timeval timeout = {(time_t)(wait / 1000000u), (suseconds_t)(wait % 1000000u)};
 
     if (deadline == UINT64_MAX)
-        evtimer_del(epoch->timer);
+        evtimer_del(timer);
     else
-        evtimer_add(epoch->timer, &timeout);
+        evtimer_add(timer, &timeout);
+}
+
+static void on_sealing(evutil_socket_t fd, short what, void *node)
+{
+    (void)fd, (void)what;
+    api_post_seal(((struct node *)node)->api);
+}
+
+/* What clients sent since the last beat would just miss the next header, and wait for a whole round. */
+static void seal_in_time(struct epoch *epoch)
+{
+    const uint64_t header_us = core_header_expected_us(epoch->core);
+    const uint64_t lead_us = SEAL_US + tickets_accept_us(epoch->node->tickets);
+
+    if (header_us == epoch->header_us) return;
+    epoch->header_us = header_us;
+    arm(epoch->sealing, header_us == UINT64_MAX ? header_us : u64_minus(header_us, lead_us));
 }
 
 static void pass_pressure(struct epoch *epoch)
@@ -82,7 +111,8 @@ void epoch_feed(struct epoch *epoch, struct core_event *event)
     if (store_batch_count(epoch->batch) > 0) event_active(epoch->turn_end, EV_TIMEOUT, 0);
     if (core_closing(epoch->core)->decided > 0 && !epoch->is_closing) epochs_wake(epoch->node);
     pass_pressure(epoch);
-    arm_timer(epoch);
+    arm(epoch->timer, core_deadline_us(epoch->core));
+    seal_in_time(epoch);
     if (!event_pending(epoch->node->publishing, EV_TIMEOUT, NULL)) {
         const struct timeval delay = {.tv_usec = SNAPSHOT_DELAY_US};
         event_add(epoch->node->publishing, &delay);
@@ -372,6 +402,7 @@ static void open_parts(struct epoch *epoch)
     epoch->serve = serve_open(epoch->mesh, epoch->client, &epoch->file.committee);
     epoch->outbox = outbox_open();
     epoch->timer = evtimer_new(epoch->node->base, on_timer, epoch);
+    epoch->sealing = evtimer_new(epoch->node->base, on_sealing, epoch->node);
     epoch->turn_end = evtimer_new(epoch->node->base, on_turn_end, epoch);
 }
 
@@ -450,6 +481,7 @@ void epoch_stop(struct epoch *epoch)
         epoch->batch = store_batch_new();
     store_batch_clear(epoch->batch);
     node_free_event(epoch->timer);
+    node_free_event(epoch->sealing);
     node_free_event(epoch->turn_end);
     worker_close(epoch->worker);
     serve_close(epoch->serve);

@@ -61,6 +61,8 @@ struct epoch {
     struct signer_line *signer; /* NULL: nothing was asked */
 
     struct event *timer;      /* core_deadline_us */
+    struct event *sealing;    /* has the open batch sealed in time for the next header, */
+    uint64_t header_us;       /* which is expected then */
     struct event *turn_end;   /* submits the turn's store batch */
     struct event *storage_in; /* answers of the storage thread */
 

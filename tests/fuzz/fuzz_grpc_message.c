@@ -141,7 +141,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     } while (stream && messages.left >= 2);
     if (stream) call.received(&call, NULL);
     if (call.end != NULL) call.end(&call);
-    intake_flush(api.intake);
+    intake_flush(api.intake, api.now_us);
     CHECK(taken == intake_get_counters(api.intake).transaction_bytes);
     CHECK(taken <= sent);
     close_api();

@@ -411,6 +411,22 @@ static void slowest_batches(struct api_options *options)
     options->batch_delay_us_max = 10000000;
 }
 
+static void a_batch_is_sealed_for_a_header(void **unused)
+{
+    (void)unused;
+    struct world world = open_world(slowest_batches);
+    api_post_seal(world.api); /* none is open */
+    submit(&world, CLIENT_LEVEL_COMMITTED, "just in time");
+    const uint64_t start_us = queue_now_us();
+    while (api_counters_of(&world).transactions == 0)
+        assert_true(queue_now_us() < start_us + PATIENCE_US);
+    api_post_seal(world.api);
+    expect_and_free(&world, CLIENT_EVENT_SUBMITTED, CLIENT_OK);
+    assert_true(queue_now_us() - start_us < 9000000); /* before its delay was over */
+    assert_int_equal(api_counters_of(&world).batches, 1);
+    close_world(&world);
+}
+
 static void api_stop_seals_and_answers_what_it_took(void **unused)
 {
     (void)unused;
@@ -504,6 +520,7 @@ int main(void)
         cmocka_unit_test(api_reports_batches_that_were_given_up),
         cmocka_unit_test(api_stops_reading_while_too_much_is_in_flight),
         cmocka_unit_test(api_refuses_submissions_until_it_is_ready),
+        cmocka_unit_test(a_batch_is_sealed_for_a_header),
         cmocka_unit_test(api_stop_seals_and_answers_what_it_took),
         cmocka_unit_test(api_closes_with_calls_of_every_kind_open),
         cmocka_unit_test(api_open_says_what_is_wrong),

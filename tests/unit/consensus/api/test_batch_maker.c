@@ -133,6 +133,16 @@ static void batch_maker_grows_batches_while_pressed(void **unused)
     assert_true(batch_maker_would_overflow(&maker, 1));
 }
 
+static void batch_maker_grows_batches_with_the_beat(void **unused)
+{
+    (void)unused;
+    struct batch_maker maker = make();
+    maker.doublings = 1;
+    assert_int_equal(batch_maker_target(&maker), 400 * KB);
+    maker.doublings = 2;
+    assert_int_equal(batch_maker_target(&maker), BATCH_ENTRIES_BYTES_MAX);
+}
+
 static void batch_maker_refuses_bad_options(void **unused)
 {
     (void)unused;
@@ -155,6 +165,7 @@ int main(void)
         cmocka_unit_test(batch_maker_forgets_load_after_a_pause),
         cmocka_unit_test(batch_maker_is_due_at_once_when_full),
         cmocka_unit_test(batch_maker_grows_batches_while_pressed),
+        cmocka_unit_test(batch_maker_grows_batches_with_the_beat),
         cmocka_unit_test(batch_maker_refuses_bad_options),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -163,10 +163,10 @@ static void intake_takes_nothing_of_a_bad_run(void **unused)
     assert_null(intake_reserve(fixture->intake, BATCH_ENTRIES_BYTES_MAX + 1));
     struct bytes none = {NULL, 0};
     assert_int_equal(intake_add(fixture->intake, &place, 2, none), ERR_MALFORMED);
-    intake_flush(fixture->intake);
+    intake_flush(fixture->intake, fixture->now_us);
     assert_int_equal(fixture->posted.count, 1);
     assert_int_equal(fixture->posted.requests[0]->transactions, 3);
-    intake_flush(fixture->intake);
+    intake_flush(fixture->intake, fixture->now_us);
     assert_int_equal(fixture->posted.count, 1);
     close_fixture(fixture);
 }
@@ -176,7 +176,7 @@ static void intake_tells_each_waiter_once_at_its_level(void **unused)
     (void)unused;
     struct fixture *fixture = open_fixture(1000);
     (void)add(fixture, 1, 10);
-    intake_flush(fixture->intake);
+    intake_flush(fixture->intake, fixture->now_us);
     struct test_waiter first = {0};
     struct test_waiter second = {0};
     struct test_waiter third = {0};
@@ -207,7 +207,7 @@ static void intake_survives_waiters_that_take_others_back(void **unused)
     (void)unused;
     struct fixture *fixture = open_fixture(1000);
     (void)add(fixture, 1, 10);
-    intake_flush(fixture->intake);
+    intake_flush(fixture->intake, fixture->now_us);
     struct test_waiter waiters[4] = {{.told = 0}};
     hang(fixture, &waiters[0], 1, API_LEVEL_COMMITTED);
     hang(fixture, &waiters[1], 1, API_LEVEL_ACCEPTED);
@@ -232,7 +232,7 @@ static uint64_t fill(struct fixture *fixture)
     uint64_t ticket = 0;
     while (intake_has_room(fixture->intake)) {
         ticket = add(fixture, fixture->now_us, TRANSACTION_BYTES_MAX).ticket;
-        intake_flush(fixture->intake);
+        intake_flush(fixture->intake, fixture->now_us);
     }
     return ticket;
 }
@@ -273,7 +273,7 @@ static void intake_bounds_the_number_of_batches(void **unused)
     uint64_t small = 0;
     for (; intake_has_room(fixture->intake); small++) {
         (void)add(fixture, 2, 1);
-        intake_flush(fixture->intake);
+        intake_flush(fixture->intake, fixture->now_us);
     }
     assert_int_equal(small, API_BATCHES_IN_FLIGHT_MAX);
     /* .. and by the span from the oldest that is not. */
@@ -281,7 +281,7 @@ static void intake_bounds_the_number_of_batches(void **unused)
         level(fixture, ticket, API_LEVEL_COMMITTED);
     for (; intake_has_room(fixture->intake); small++) {
         uint64_t ticket = add(fixture, 3, 1).ticket;
-        intake_flush(fixture->intake);
+        intake_flush(fixture->intake, fixture->now_us);
         level(fixture, ticket, API_LEVEL_COMMITTED);
     }
     assert_in_range(small, API_TICKETS_MAX - API_MESSAGE_BATCHES_MAX, API_TICKETS_MAX);

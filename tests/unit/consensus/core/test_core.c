@@ -299,6 +299,79 @@ static void nothing_is_named_while_preblocks_are_not_certified(void **state)
     world_close(world);
 }
 
+/* What node 0 did. */
+struct watched {
+    round_t rounds[64]; /* of pre-blocks, by index */
+    bool certified[64];
+    uint64_t header_us; /* when its newest header left */
+    struct world *world;
+};
+
+static void watch(void *context, uint32_t node, const struct core_action *action)
+{
+    struct watched *watched = context;
+
+    if (node != 0 || action->index >= 64) return;
+    if (action->kind == CORE_ACTION_DELIVER)
+        watched->rounds[action->index] = action->preblock->round;
+    if (action->kind == CORE_ACTION_CERTIFY) watched->certified[action->index] = true;
+    if (action->kind == CORE_ACTION_BROADCAST && action->message.data[0] == WIRE_HEADER)
+        watched->header_us = world_now(watched->world);
+}
+
+/* Thirteen full headers in one round make as many pre-blocks. */
+static void preblocks_of_one_round_share_certificates(void **state)
+{
+    struct world_options options = world_options_default(13);
+    struct watched watched = {.world = world_open(&options)};
+    uint32_t shared = 0;
+
+    (void)state;
+    world_start_all(watched.world);
+    world_run(watched.world, 100000);
+    world_watch(watched.world, watch, &watched);
+    for (uint32_t i = 0; i < 13 * 9; i++)
+        (void)world_submit(watched.world, i % 13, 450000);
+    world_run(watched.world, 3000000);
+    for (uint64_t index = 1; index <= world_delivered(watched.world, 0); index++) {
+        const bool is_last = watched.rounds[index + 1] != watched.rounds[index];
+
+        assert_int_equal(watched.certified[index], is_last || index % 8 == 0);
+        shared += !watched.certified[index];
+    }
+    assert_true(shared > 8);
+    world_close(watched.world);
+}
+
+/* Under steady load, what the core expects of its next header. True: it did say so, and was right. */
+static bool foresees_its_header(uint64_t delay_us)
+{
+    struct world_options options = world_options_default(4);
+    uint64_t expected_us = UINT64_MAX;
+    struct watched watched = {0};
+
+    options.delay_us = delay_us;
+    watched.world = world_open(&options);
+    world_watch(watched.world, watch, &watched);
+    world_start_all(watched.world);
+    for (uint32_t turn = 0; turn < 600 && expected_us == UINT64_MAX; turn++) {
+        (void)world_submit(watched.world, turn % 4, 500);
+        world_run(watched.world, 5000);
+        if (turn > 500) expected_us = core_header_expected_us(world_core(watched.world, 0));
+    }
+    if (expected_us != UINT64_MAX)
+        world_run(watched.world, expected_us + 1000 - world_now(watched.world));
+    world_close(watched.world);
+    return watched.header_us == expected_us;
+}
+
+static void the_next_header_is_foreseen_where_rounds_are_long(void **state)
+{
+    (void)state;
+    assert_true(foresees_its_header(51000));
+    assert_false(foresees_its_header(2000));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -313,6 +386,8 @@ int main(void)
         cmocka_unit_test(all_restart_at_once),
         cmocka_unit_test(wiped_node_rejoins),
         cmocka_unit_test(partition_heals),
+        cmocka_unit_test(preblocks_of_one_round_share_certificates),
+        cmocka_unit_test(the_next_header_is_foreseen_where_rounds_are_long),
         cmocka_unit_test(nothing_is_named_while_preblocks_are_not_certified),
     };
 

@@ -153,6 +153,27 @@ static void one_member_cannot_drive_rounds_on(void **state)
 }
 
 /* One in twenty may be as late as it likes; the own samples and those of who is excluded do not count. */
+/* Two rounds in each of its beats, and none waits for our pace. */
+static void a_member_with_half_the_beat_has_its_rounds(void **state)
+{
+    const struct proposer_facts facts = {.all_in = true, .begun = true};
+    struct fixture fixture;
+
+    (void)state;
+    for (uint32_t doublings = 1; doublings <= 2; doublings++) {
+        fixture_open(&fixture);
+        proposer_set_slower(&fixture.proposer, doublings);
+        for (round_t round = 1; round <= 40; round++) {
+            const uint64_t at_us = round / 2 * (fixture.parameters.beat_us << (doublings - 1));
+
+            assert_true(due_us(&fixture, facts) <= at_us);
+            proposer_note_proposed(&fixture.proposer, round, true, at_us);
+            proposer_note_round(&fixture.proposer, round, at_us);
+        }
+        fixture_close(&fixture);
+    }
+}
+
 static void the_wait_is_the_95th_percentile(void **state)
 {
     struct fixture fixture;
@@ -338,6 +359,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_slow_member_costs_one_message_delay),
         cmocka_unit_test(one_member_cannot_drive_rounds_on),
+        cmocka_unit_test(a_member_with_half_the_beat_has_its_rounds),
         cmocka_unit_test(who_is_overtaken_proposes_all_the_same),
         cmocka_unit_test(the_wait_ends_when_all_are_in),
         cmocka_unit_test(the_wait_is_bounded_whatever_the_lags),
