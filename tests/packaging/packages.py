@@ -1,10 +1,11 @@
 #!/usr/bin/env python3
 """The Debian packages, unpacked into a folder: every program starts from there, a committee runs, and a program of
 somebody else's, example.c, is built with pkg-config and finds its transaction in the order. Then installed, on a machine of its
-own (services.sh), as far as one can be had here."""
+own (services.sh), where one can be had: else it ends as skipped (77)."""
 
 import os
 import pathlib
+import re
 import shlex
 import shutil
 import subprocess
@@ -62,6 +63,15 @@ def check_packages(cluster, packages):
         check((cluster.usr / path).is_file(), f"{path} is missing")
 
 
+def check_depends(cluster, package, files):
+    """Each library that the files name belongs to a package that is asked for."""
+    asked = {words.split()[0] for words in re.split("[,|]", cluster.field(package, "Depends"))}
+    libraries = set(re.findall(r"NEEDED +(\S+)", cluster.run("objdump", "-p", *files).stdout))
+    owners = cluster.run("dpkg-query", "--search", *(f"*/{library}" for library in libraries)).stdout.splitlines()
+    covered = {line.rpartition("/")[2] for line in owners if line.partition(":")[0] in asked}
+    check(libraries and libraries <= covered, f"{package.name} does not ask for {libraries - covered}")
+
+
 def check_library(cluster):
     """Nothing but dsn_* is to be seen, and the header is good in both languages."""
     lines = cluster.run("nm", "-D", "--defined-only", cluster.library).stdout.splitlines()
@@ -108,12 +118,13 @@ def check_services(cluster, package):
     machine, here = cluster.directory / "machine", pathlib.Path(__file__).resolve().parent
     machine.mkdir()
     shutil.copy(package, machine / "dsn.deb")
+    shutil.copy("/var/lib/dpkg/status", machine)
     shutil.copy(here / "services.sh", machine / "run")
     done = subprocess.run([here / "machine.sh", machine], capture_output=True, text=True, check=False, timeout=600,
                           preexec_fn=die_with_parent)
     if done.returncode == 77:
-        step("no machine of its own can be had here: the package is not installed")
-        return
+        step("skipped: no machine of its own can be had here, so the package is not installed")
+        sys.exit(77)
     output = (machine / "output").read_text() if (machine / "output").exists() else done.stderr
     check(done.returncode == 0, f"services.sh: {done.returncode}: {output}")
     for line in output.splitlines():
@@ -125,6 +136,8 @@ def test(args, directory, clusters):
     clusters.append(cluster)
     packages = cluster.unpack()
     check_packages(cluster, packages)
+    check_depends(cluster, packages[0], [cluster.tool(name) for name in PROGRAMS])
+    check_depends(cluster, packages[2], [cluster.library])
     check_library(cluster)
     check_manual_pages(cluster)
     check_completion(cluster)

@@ -1,21 +1,32 @@
 #!/bin/bash
-# On a machine that machine.sh makes, with dsn.deb beside this file: the package is installed; its services start, hardened as
-# they are, and do their work; one that hangs is started again; an upgrade leaves them running; and when the package is gone,
-# what is the operator's is still there.
+# On a machine that machine.sh makes, with dsn.deb and dpkg's list of what /usr has beside this file: the package is
+# installed; its services start, hardened as they are, and do their work; one that hangs is started again; an upgrade leaves
+# them running and keeps their data; and when the package is gone, what is the operator's is still there.
 set -eu
+trap 'echo "line $LINENO failed: $BASH_COMMAND" >&2' ERR
+
+PATIENCE=180 # seconds: six times what is more than enough on a good machine
 
 step() { echo "$*"; }
 pid() { systemctl show --property MainPID --value "$1"; }
-until_true() { # COMMAND...: within 30 s
-    local tries
-    for ((tries = 0; tries < 300; tries++)); do
+until_true() { # COMMAND...: it succeeds at last
+    local deadline=$((SECONDS + PATIENCE))
+    while ((SECONDS < deadline)); do
         if "$@" >/dev/null 2>&1; then return; fi
         sleep 0.1
     done
-    echo "not within 30 s: $*" >&2
+    echo "not within $PATIENCE s: $*" >&2
     journalctl --no-pager --lines 30 >&2
     return 1
 }
+quietly() { "$@" >said 2>&1 || { tail -n 20 said >&2 && return 1; }; }
+node_answers() { until_true curl --silent --fail "http://127.0.0.1:64014/$1"; }
+doctor_sees_node() {
+    setpriv --reuid dsn --regid dsn --clear-groups dsn doctor --config /etc/dsn/one.json --data-dir /var/lib/dsn/one |
+        grep -q '^ok *ports *the node runs'
+}
+hang_node() { hung=$(pid dsn-node@one) && [ "$hung" != 0 ] && kill -STOP "$hung"; }
+first_digest() { timeout "$PATIENCE" dsn-listener --json --complete --count 1 2>/dev/null | grep -o '"digest": *"[0-9a-f]*"'; }
 
 # Where not even this starts, services cannot be tried.
 printf '[Service]\nType=oneshot\nExecStart=true\nPrivateUsers=yes\nPrivateDevices=yes\nProtectSystem=strict\n' \
@@ -23,8 +34,8 @@ printf '[Service]\nType=oneshot\nExecStart=true\nPrivateUsers=yes\nPrivateDevice
 systemctl start probe 2>/dev/null || exit 77
 
 mkdir -p /var/lib/dpkg
-touch /var/lib/dpkg/status
-dpkg --force-depends --install dsn.deb >/dev/null 2>&1
+cp status /var/lib/dpkg/
+quietly dpkg --install dsn.deb
 for user in dsn dsn-sequencer dsn-feeder dsn-observer; do id "$user" >/dev/null; done
 
 dsn committee new --nodes 1 --dir net >/dev/null 2>&1
@@ -40,14 +51,14 @@ services=(dsn-node@one dsn-observer@show dsn-feeder@pages dsn-sequencer@post)
 systemctl set-environment DSN_INIT=true
 systemctl start dsn-node@one || { journalctl --no-pager --lines 30; exit 1; }
 systemctl unset-environment DSN_INIT
-curl --silent --fail http://127.0.0.1:64014/healthz >/dev/null # it had begun to serve when the start was over
-until_true curl --silent --fail http://127.0.0.1:64014/readyz
-dsn submit --text hello >/dev/null
+: <>/dev/tcp/127.0.0.1/64014 # it had begun to serve when the start was over
+node_answers healthz
+node_answers readyz
+until_true dsn submit --text hello
 systemctl start "${services[@]}" || { journalctl --no-pager --lines 30; exit 1; }
-until_true sh -c 'curl --silent http://127.0.0.1:64000/v1/status | grep -q "\"last\": *1"'
+until_true sh -c 'curl --silent http://127.0.0.1:64000/v1/status | grep -q "\"last\": *[1-9]"'
 until_true curl --silent --fail http://127.0.0.1:8080/readyz
-setpriv --reuid dsn --regid dsn --clear-groups dsn doctor --config /etc/dsn/one.json --data-dir /var/lib/dsn/one |
-    grep -q '^ok *ports *the node runs'
+until_true doctor_sees_node
 step "installed: ${services[*]} do their work"
 
 install -D --owner dsn-signer --mode 600 /etc/dsn/key /etc/dsn/signer/key
@@ -61,7 +72,8 @@ step "the node goes on with a signer, whose key it cannot read"
 
 systemd-analyze verify --man=no "${services[@]/%/.service}"
 for service in "${services[@]}"; do
-    systemd-analyze security --threshold=20 "$service" | tail -n 1
+    quietly systemd-analyze security --threshold=19 "$service" # tenths, at the most
+    tail -n 1 said
 done
 
 before=$(pid dsn-node@one)
@@ -73,27 +85,35 @@ mkdir /etc/systemd/system/dsn-node@.service.d
 printf '[Service]\nWatchdogSec=2\n' >/etc/systemd/system/dsn-node@.service.d/soon.conf
 systemctl daemon-reload
 systemctl restart dsn-node@one
-hung=$(pid dsn-node@one)
-kill -STOP "$hung"
+until_true hang_node
 until_true sh -c "! kill -0 $hung"
 until_true systemctl is-active dsn-node@one
-until_true curl --silent --fail http://127.0.0.1:64014/readyz
+node_answers readyz
 step "a node that hung was started again"
+
+rm -r /etc/systemd/system/dsn-node@.service.d # a busy machine stands still for as long
+systemctl daemon-reload
+systemctl restart dsn-node@one
+first=$(first_digest)
 
 dpkg-deb --raw-extract dsn.deb newer
 sed -i 's/^Version: .*/Version: 99/' newer/DEBIAN/control
 dpkg-deb -Znone --build newer newer.deb >/dev/null
 before=$(pid dsn-node@one)
-dpkg --force-depends --install newer.deb >/dev/null 2>&1
+quietly dpkg --install newer.deb
 [ "$(dpkg-query --show --showformat '${Version}' dsn)" = 99 ]
 [ "$(pid dsn-node@one)" = "$before" ]
 systemctl restart dsn-node@one
-curl --silent --fail http://127.0.0.1:64014/healthz >/dev/null
-step "an upgrade restarts nothing, and what is restarted then works"
+node_answers readyz
+until_true dsn submit --text upgraded
+[ "$(first_digest)" = "$first" ]
+step "an upgrade restarts nothing, and what is restarted then has its pre-blocks and orders more"
 
-dpkg --purge dsn >/dev/null 2>&1
+quietly dpkg --purge dsn
 for service in "${services[@]}"; do
     if systemctl is-active --quiet "$service"; then exit 1; fi
 done
-[ ! -e /usr/bin/dsn-node ] && [ -s /etc/dsn/key ] && [ -d /var/lib/dsn/one/meta ]
+[ ! -e /usr/bin/dsn-node ]
+[ -s /etc/dsn/key ]
+[ -d /var/lib/dsn/one/meta ]
 step "the package is gone; settings, keys and data are there"
