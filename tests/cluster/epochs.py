@@ -3,17 +3,20 @@
 the other, then their machines. Listeners and the kernel know the first committee alone.
 
 With --down 2 so many members are dead until they are removed; of six only one may be, and is. --whole replaces all keys
-and machines, at 5,000 transactions a second.
+and machines, at 5,000 transactions a second or more.
 """
 
 import os
 import time
+import types
 
 from audit import LEVELS
 from harness import (EXPORT, TRANSACTIONS, check, check_bound, check_delivered, check_dense, check_same, main, step,
                      until)
 from living import LivingCluster
 from rollup import Rollup, check_history
+
+RATE = 5000
 
 
 class Clients:
@@ -30,6 +33,10 @@ class Clients:
         self.submitters[n] = cluster.submit([n], f"load-{n}", "--interval", "20ms", level=LEVELS[n % 3])
         self.spammers[n] = cluster.spawn([cluster.tool("dsn-spammer"), "--endpoint", cluster.url(n, TRANSACTIONS),
                                           "--rate", self.rate, "--size", 100, "--group", 20], f"spammer-{n}")
+
+    def catch_up(self):
+        """Before a machine goes: with the last old one go the pre-blocks that no new one has."""
+        self.everywhere.reach(max(self.cluster.value(n, "oldest_index") for n in self.cluster.running()) - 1, 60)
 
     def check(self):
         cluster = self.cluster
@@ -60,7 +67,7 @@ class Clients:
         rate = self.everywhere.transactions / (end - self.everywhere.arrivals[0][0])
         step(f"{cluster.epoch} handovers, {last} pre-blocks, {rate:.0f} transactions a second, {len(promises)} receipts "
              f"found once; longest pause {pause:.2f} s")
-        return items, pause
+        return items, pause, rate
 
 
 def start_rollup(cluster):
@@ -75,11 +82,24 @@ def start_rollup(cluster):
     return rollup
 
 
+def state_from(rollup, index):
+    """The kernel's at one moment, once it has applied that pre-block."""
+    values = {path: rollup.value(path) for path in ("/index", "/digest", "/state/app/root")}
+    applied = int(values["/index"] or "0", 16)
+    is_whole = all(values.values()) and rollup.applied() == applied
+    return is_whole and applied >= index and types.SimpleNamespace(value=values.get, applied=lambda: applied)
+
+
 def rollup_follows(cluster, rollup, items):
-    """And then who has left stops by itself."""
-    until(lambda: rollup.applied() == items[-1].id, 120, lambda: f"{items[-1].id} is applied: {rollup.status()}")
+    """And then who has left stops by itself. A late batch may have made more pre-blocks than `items`."""
+    last = items[-1].id
+    state = until(lambda: state_from(rollup, last), 120, lambda: f"{last} is applied: {rollup.status()}")
+    if state.applied() > last:
+        rest = cluster.verify(*cluster.running(), flags=("--certified",), from_id=last)
+        rest.reach(state.applied())
+        items = items + rest.stop()[:state.applied() - last]
     check(int(rollup.value("/epoch"), 16) == cluster.epoch, f"the kernel is in epoch {rollup.value('/epoch')}")
-    check_history(rollup, items)
+    check_history(state, items)
     check(rollup.status()["divergences_total"] == 0, "the state ahead of L1 has diverged")
     for n in (7, 1):
         check(cluster.nodes[n].wait(60) == 0, f"node {n}: {cluster.nodes[n].tail()}")
@@ -102,7 +122,8 @@ def test(args, directory, clusters):
     rollup = start_rollup(cluster)
     cluster.start_all("--init")
     cluster.kill9(*[2, 5][:args.down])
-    clients = Clients(cluster, (1000 if args.down else 840) if args.whole else 20)
+    fewest = 4 if args.down else 5  # that take transactions, while one of six moves
+    clients = Clients(cluster, RATE // fewest if args.whole else 20)
     for n in cluster.running():
         clients.come(n)
 
@@ -120,13 +141,15 @@ def test(args, directory, clusters):
     for n, member in enumerate(members, 9):
         cluster.join(n, member)
         cluster.start_waiting(n)
+        clients.catch_up()
         cluster.move(member, n)
         clients.come(n)
     step(f"machines of {members}")
 
-    items, pause = clients.check()
+    items, pause, rate = clients.check()
     if args.whole:
         check_bound(pause, 2, "the longest pause")
+        check_bound(RATE / rate, 1, f"ordering {RATE} transactions")
     rollup_follows(cluster, rollup, items)
     newest = cluster.members[members[-1]]
     late = cluster.verify(newest, flags=("--from-id", "tip"))

@@ -4,7 +4,6 @@ observers, libdsn, proofs, receipts, snapshots, dsn status and dsn doctor. Some 
 machines only tell of their successors, and some when they are dead."""
 
 import json
-import subprocess
 import sys
 
 from harness import EXPORT, ROOT, TRANSACTIONS, check, check_dense, main, step, until
@@ -54,17 +53,19 @@ class Probe:
 
 
 def check_operators(cluster):
-    rows = [line.split() for line in dsn(cluster, "status").splitlines() if line.startswith("node-")]
-    check([(row[0], row[-2]) for row in rows] == [(f"node-{n}", "2") for n in NEW], f"dsn status: {rows}")
-    said = subprocess.run([cluster.tool("dsn"), "doctor", "--committee", cluster.committee, "--key", cluster.home(6) / "key",
-                           "--network-key", cluster.home(6) / "network-key", "--data-dir", cluster.data(6)],
-                          capture_output=True, text=True, check=False).stdout
-    check(all(words in said for words in ("epoch 2, 5 members", "member 2, node-6", "node-9")), f"dsn doctor: {said}")
+    def shows_members(done):
+        rows = [line.split() for line in done.stdout.splitlines() if line.startswith("node-")]
+        return done.returncode == 0 and [(row[0], row[-2]) for row in rows] == [(f"node-{n}", "2") for n in NEW]
+
+    cluster.run_until(shows_members, cluster.tool("dsn"), "status", "--committee", cluster.committee)
+    cluster.run_until(lambda done: all(words in done.stdout for words in ("epoch 2, 5 members", "member 2, node-6", "node-9")),
+                      cluster.tool("dsn"), "doctor", "--committee", cluster.committee, "--key", cluster.home(6) / "key",
+                      "--network-key", cluster.home(6) / "network-key", "--data-dir", cluster.data(6))
 
 
 def check_receipts(cluster, early):
     check("node-" in dsn(cluster, "verify-receipt", save(cluster, early["receipt"])), "a receipt of the first epoch")
-    receipt = json.loads(cluster.run(cluster.tool("dsn"), "submit", "--endpoint", cluster.url(6, TRANSACTIONS), "-t", "late").stdout)
+    receipt = json.loads(cluster.receipt(6, "late"))
     check("node-6 promised" in dsn(cluster, "verify-receipt", save(cluster, receipt)), "a receipt of a new key")
     dsn(cluster, "verify-receipt", save(cluster, dict(receipt, epoch=1)), code=1)
 

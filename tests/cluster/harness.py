@@ -403,15 +403,27 @@ class Cluster:
                  "--port-base", self.base)
 
     def run(self, *arguments, seconds=60, code=0):
-        """Runs a program to its end; its stdout and stderr."""
+        """Runs a program to its end; its stdout and stderr. `code`: None for any."""
         try:
             done = subprocess.run([str(a) for a in arguments], stdin=subprocess.DEVNULL, capture_output=True,
                                   text=True, timeout=seconds * SLOW * PATIENCE, cwd=ROOT, preexec_fn=die_with_parent, check=False)
         except subprocess.TimeoutExpired as expired:
             raise Failure(f"{arguments[0]} does not end: {(expired.stderr or b'').decode()[-500:]}") from expired
-        check(done.returncode == code,
+        check(code in (None, done.returncode),
               f"{pathlib.Path(arguments[0]).name}: exit code {done.returncode}, not {code}: {done.stdout}{done.stderr}")
         return done
+
+    def run_until(self, condition, *arguments):
+        """For a program that asks nodes, and gives them less time than a busy machine may need: again, until
+        `condition(done)` holds."""
+        tries = []
+
+        def holds():
+            tries.append(self.run(*arguments, seconds=120, code=None))
+            return condition(tries[-1])
+
+        until(holds, 30, lambda: f"{tries[-1].args[:3]}: exit code {tries[-1].returncode}: {tries[-1].stdout}{tries[-1].stderr}")
+        return tries[-1]
 
     def node_arguments(self, n, *flags):
         return [self.build / "consensus/node/dsn-node", "--committee", self.committee, "--id", n,

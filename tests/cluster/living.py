@@ -1,10 +1,12 @@
 """A cluster whose committee changes: machines 1 .. MACHINES, each the node of some member or of none."""
 
 import json
+import re
 
-from harness import Cluster, check, free_port_base, until
+from harness import TRANSACTIONS, Cluster, check, free_port_base, until
 
 MACHINES = 18
+UNANSWERED = re.compile("answers at|could begin the next epoch")
 
 
 class LivingCluster(Cluster):
@@ -32,7 +34,20 @@ class LivingCluster(Cluster):
         return [self.tool("dsn"), "committee", word, "--committee", self.directory / "operator.json", *flags]
 
     def operate(self, word, *flags, code=0):
-        done = self.run(*self.command(word, *flags), code=code, seconds=120)
+        """Again where a knock was not answered in its 3 s, unless that is expected. A motion may have been taken for all
+        that, and then its epoch ends before the next try."""
+        unanswered = []
+
+        def is_answered(done):
+            if code != 1 and done.returncode == 1 and UNANSWERED.search(done.stderr):
+                unanswered.append(done)
+                return False
+            was_taken = unanswered and word == "submit" and code == 0 and "does not follow" in done.stderr
+            check(done.returncode == code or was_taken,
+                  f"dsn committee {word}: exit code {done.returncode}, not {code}: {done.stdout}{done.stderr}")
+            return True
+
+        done = self.run_until(is_answered, *self.command(word, *flags))
         return done.stdout + done.stderr
 
     def join(self, n, member=None):
@@ -89,6 +104,11 @@ class LivingCluster(Cluster):
     def links(self, n):
         """Names of the members that node n reaches."""
         return {peer["name"] for peer in json.loads(self.fetch(n, "/status"))["peers"] if peer["up"]}
+
+    def receipt(self, n, text):
+        """What dsn submit prints, once node n takes it."""
+        return self.run_until(lambda done: done.returncode == 0, self.tool("dsn"), "submit", "--endpoint",
+                              self.url(n, TRANSACTIONS), "--text", text).stdout
 
     def last_index(self):
         """Of a pre-block behind all that the members have taken in."""

@@ -4,10 +4,9 @@ and again, while each is needed, and none is refused anything. A signer dies, ha
 
 import pathlib
 import signal
-import subprocess
 import tempfile
 
-from harness import TRANSACTIONS, check, check_delivered, check_dense, check_one_vertex_per_slot, main, step, until
+from harness import check, check_delivered, check_dense, check_one_vertex_per_slot, main, step, until
 from living import LivingCluster
 
 
@@ -99,12 +98,11 @@ def signer_away(cluster, load):
 
 
 def operator(cluster):
-    done = subprocess.run([cluster.tool("dsn"), "doctor", "--committee", cluster.committee, "--signer", cluster.socket(2),
-                           "--network-key", cluster.home(2) / "network-key", "--data-dir", cluster.data(2)],
-                          capture_output=True, text=True, check=False)
-    check("key        member 2" in done.stdout, done.stdout + done.stderr)
+    cluster.run_until(lambda done: "key        member 2" in done.stdout, cluster.tool("dsn"), "doctor", "--committee",
+                      cluster.committee, "--signer", cluster.socket(2), "--network-key", cluster.home(2) / "network-key",
+                      "--data-dir", cluster.data(2))
     receipt = cluster.new_file("receipt", "")
-    receipt.write_text(cluster.run(cluster.tool("dsn"), "submit", "--endpoint", cluster.url(3, TRANSACTIONS), "--text", "x").stdout)
+    receipt.write_text(cluster.receipt(3, "x"))
     cluster.run(cluster.tool("dsn"), "verify-receipt", "--committee", cluster.committee, receipt)
     rekey = ("rekey", *cluster.alone(2), "--dir", cluster.home(2))
     check("--signer-dir" in cluster.operate(*rekey, code=2), "the new key went to the node")
