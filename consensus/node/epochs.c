@@ -322,10 +322,22 @@ static enum status retire(struct epoch *epoch, struct error_line *error)
     return marks_write(&node->marks, node->options.data_directory, error);
 }
 
+/* The newest committee has our name at our address: it is for us to get the keys. */
+static bool is_expected(const struct node *node)
+{
+    const struct committee_file *file = &node->network->newest;
+    const struct address *here = &node->entry.primary;
+    authority_t at;
+
+    return committee_file_named(&at, file, node->entry.name) == OK &&
+           file->entries[at].primary.port == here->port &&
+           strcmp(file->entries[at].primary.host, here->host) == 0;
+}
+
 /* Who is no member any more may hold the only copy of what a rollup has not applied. */
 static void leave(struct node *node)
 {
-    const bool knows_rollups = node->options.retain_for_count > 0;
+    const bool may_end = node->options.retain_for_count > 0 && !is_expected(node);
 
     if (node->newest == NULL || node->newest->end == NULL) {
         node->left_us = 0;
@@ -334,9 +346,10 @@ static void leave(struct node *node)
         log_warn("node: no member of epoch %" PRIu64
                  " has our keys; serving pre-blocks up to %" PRIu64 " until %s",
                  newest_number(node), node->newest->end->last.index,
-                 knows_rollups ? "the rollups have them for good"
-                               : "it is stopped, as no --retain-for names a rollup");
-    } else if (knows_rollups && hold_last_free(node->hold) >= node->newest->end->last.index &&
+                 may_end             ? "the rollups have them for good"
+                 : is_expected(node) ? "the new keys of this member are beside the old ones"
+                                     : "it is stopped, as no --retain-for names a rollup");
+    } else if (may_end && hold_last_free(node->hold) >= node->newest->end->last.index &&
                node_now_us() - node->left_us >= LEAVING_US_MIN) {
         node_stop(node, OK,
                   "it is no member any more, and the rollups have its last pre-block for good");

@@ -158,6 +158,38 @@ static enum status ask_member(const struct authority_entry *entry,
     return status;
 }
 
+/* As ask_member, for a member of the next committee. ERR_CONFLICT: the change takes its seat from a node that runs. */
+static enum status ask_for_keys(const struct petition *petition,
+                                authority_t member,
+                                struct error_line *error)
+{
+    const struct committee_file *now = &petition->network.newest, *next = &petition->next;
+    const struct knock knock = {
+        KNOCK_KEYS,
+        now->committee.digest,
+        {(const uint8_t *)&next->committee.members[member], offsetof(struct member, stake)}};
+    const enum status status = ask_member(&next->entries[member], &knock, error);
+    struct error_line unused;
+    authority_t before;
+
+    if (status == OK) return OK;
+    if (committee_file_named(&before, now, next->entries[member].name) != OK ||
+        committee_file_same(now, before, next, member))
+        return ERR_IO;
+    /* A node that only changes its address is still at the old one. */
+    return status == ERR_IO ? ask_member(&now->entries[before], &knock, &unused) : status;
+}
+
+static enum status refuse_unseating(struct error_line *error)
+{
+    const struct error_line why = *error;
+
+    return error_line_set(error, ERR_IO,
+                          "%.300s; the change would leave its running node without a seat "
+                          "(--force, if that is meant)",
+                          why.text);
+}
+
 enum status petition_check_nodes(const struct petition *petition, struct error_line *error)
 {
     const struct committee_file *now = &petition->network.newest, *next = &petition->next;
@@ -165,19 +197,13 @@ enum status petition_check_nodes(const struct petition *petition, struct error_l
     authority_t before;
 
     for (authority_t i = 0; i < next->committee.count; i++) {
-        const struct member *member = &next->committee.members[i];
-        const struct knock knock = {KNOCK_KEYS,
-                                    now->committee.digest,
-                                    {(const uint8_t *)member, offsetof(struct member, stake)}};
         const bool is_new = committee_file_named(&before, now, next->entries[i].name) != OK;
-        enum status status = ask_member(&next->entries[i], &knock, error);
+        const enum status status = ask_for_keys(petition, i, error);
 
-        /* A node that only changes its address is still at the old one. */
-        if (status == ERR_IO && !is_new && !committee_file_same(now, before, next, i))
-            status = ask_member(&now->entries[before], &knock, error);
+        if (status == ERR_CONFLICT) return refuse_unseating(error);
         if (status != OK && is_new) return ERR_IO;
         if (status == OK)
-            stake += member->stake;
+            stake += next->committee.members[i].stake;
         else
             printf("note: %s\n", error->text);
     }

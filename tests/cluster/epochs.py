@@ -7,6 +7,7 @@ and machines, at 5,000 transactions a second or more.
 """
 
 import os
+import shutil
 import time
 import types
 
@@ -113,6 +114,25 @@ def refusals(cluster):
         check(line in said, f"signed by {signers}: {said}")
 
 
+def keys_go_astray(cluster, member):
+    """Returns where they are. It has left before those who end by themselves."""
+    astray = cluster.directory / "astray"
+    astray.mkdir()
+    cluster.operate("rekey", *cluster.alone(member), "--dir", astray, "--force")
+    del cluster.members[member]
+    cluster.handed_over()
+    return astray
+
+
+def keys_are_found(cluster, member, astray):
+    check(cluster.nodes[member].is_alive(), f"node {member} has not waited for its keys: {cluster.nodes[member].tail()}")
+    for key in astray.iterdir():
+        shutil.move(key, cluster.home(member))
+    cluster.members[member] = member
+    cluster.handed_over(0)
+    step("a member has waited for its keys")
+
+
 def test(args, directory, clusters):
     cluster = LivingCluster(directory, args.build)
     clusters.append(cluster)
@@ -138,6 +158,7 @@ def test(args, directory, clusters):
     for member in members:
         cluster.rekey(member)
     step(f"keys of {members}")
+    astray = None if args.whole or args.down else keys_go_astray(cluster, 6)
     for n, member in enumerate(members, 9):
         cluster.join(n, member)
         cluster.start_waiting(n)
@@ -151,6 +172,8 @@ def test(args, directory, clusters):
         check_bound(pause, 2, "the longest pause")
         check_bound(RATE / rate, 1, f"ordering {RATE} transactions")
     rollup_follows(cluster, rollup, items)
+    if astray:
+        keys_are_found(cluster, 6, astray)
     newest = cluster.members[members[-1]]
     late = cluster.verify(newest, flags=("--from-id", "tip"))
     cluster.submit([newest], "late", "--interval", "100ms")

@@ -108,6 +108,23 @@ def an_address_changes(cluster):
     step("an address changes, and no process starts")
 
 
+def nobody_unseats_itself_by_mistake(cluster):
+    """A move to a machine that does not run, and keys in the wrong place. One member is dead meanwhile: so nothing
+    is handed in when node 2 does not answer in time, and is taken for dead."""
+    def is_refused(done):
+        check(done.returncode == 1 and "cannot read" not in done.stdout, f"it is only noted: {done.stdout}{done.stderr}")
+        return "would leave its running node without a seat" in done.stderr
+
+    cluster.join(11, 2)
+    cluster.kill9(3)
+    for word, flags, line in (("move", ("--member", cluster.member_file(11)), f"answers at 127.0.0.1:{cluster.port(11, 0)}"),
+                              ("rekey", ("--dir", cluster.home(11)), "cannot read these keys")):
+        said = cluster.run_until(is_refused, *cluster.command(word, *cluster.alone(2), *flags)).stderr
+        check(line in said, said)
+    cluster.start(3)
+    cluster.handed_over(0)
+
+
 def one_sleeps_too_long(cluster):
     """Nobody runs its epoch any more."""
     cluster.kill9(3)
@@ -175,7 +192,7 @@ def one_claims_the_keys_of_another(cluster):
     file["authorities"] = [file["authorities"][0] | {key: file["authorities"][1][key] for key in ("key", "network_key")}]
     claim = cluster.new_file("claim", ".json")
     claim.write_text(json.dumps(file))
-    cluster.operate("move", *cluster.alone(1), "--member", claim)
+    cluster.operate("move", *cluster.alone(1), "--member", claim, "--force")
     cluster.kill9(1)
     cluster.handed_over()
     until(lambda: cluster.links(3) == {"node-2", "node-4"}, 30, "node 2 keeps its seat")
@@ -203,6 +220,7 @@ def test(args, directory, clusters):
     a_store_is_lost(cluster)
     an_address_changes(cluster)
     one_moves_in_its_sleep(cluster)
+    nobody_unseats_itself_by_mistake(cluster)
     one_sleeps_too_long(cluster)
     strangers_knock(cluster)
 
