@@ -1,5 +1,6 @@
 #include "common/config/key_file.h"
 
+#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <sodium/randombytes.h>
@@ -13,6 +14,9 @@
 #include "common/format/format.h"
 
 #define KEY_DIGITS (2 * KEY_SEED_BYTES)
+
+/* Of a public key, in the name of its file. */
+#define NAME_BYTES 8u
 
 void key_seed_random(uint8_t ret_seed[KEY_SEED_BYTES])
 {
@@ -110,10 +114,42 @@ enum status key_file_read(uint8_t ret_seed[KEY_SEED_BYTES],
     return status;
 }
 
+/* The length of PATH in PATH.HEX; of any other path, all of it. */
+static size_t stem_len(const char *path)
+{
+    const char *dot = strrchr(path, '.');
+    uint8_t unused[NAME_BYTES];
+
+    return dot != NULL && hex_decode(unused, sizeof unused, dot + 1, strlen(dot + 1))
+               ? (size_t)(dot - path)
+               : strlen(path);
+}
+
 void key_file_beside(char *ret, size_t len, const char *path, const struct public_key *key)
 {
-    char hex[17];
+    char hex[2 * NAME_BYTES + 1];
 
-    hex_encode(hex, key->bytes, 8);
-    snprintf(ret, len, "%s.%s", path, hex);
+    hex_encode(hex, key->bytes, NAME_BYTES);
+    snprintf(ret, len, "%.*s.%s", (int)stem_len(path), path, hex);
+}
+
+const char *key_file_or_heir(char *ret, size_t len, const char *path)
+{
+    CHECK(path != NULL);
+    const char *slash = strrchr(path, '/');
+    const char *name = slash != NULL ? slash + 1 : path;
+    const size_t stem = stem_len(name);
+    const int folder = (int)(name - path);
+
+    snprintf(ret, len, "%.*s.", folder, path);
+    DIR *directory = access(path, F_OK) != 0 ? opendir(ret) : NULL;
+    snprintf(ret, len, "%s", path);
+    if (directory == NULL) return ret;
+    for (const struct dirent *entry; (entry = readdir(directory)) != NULL;) {
+        if (strncmp(entry->d_name, name, stem) == 0 && stem_len(entry->d_name) == stem &&
+            entry->d_name[stem] != '\0')
+            snprintf(ret, len, "%.*s%s", folder, path, entry->d_name);
+    }
+    (void)closedir(directory);
+    return ret;
 }

@@ -22,7 +22,11 @@ enum status key_file_read(uint8_t ret_seed[KEY_SEED_BYTES],
                           const char *path,
                           struct error_line *error);
 
-/* Where a key lies that replaces the one at `path`: PATH.HEX, with the first 8 bytes of the public key. */
+/* Where a key lies that replaces the one at `path`: PATH.HEX, with the first 8 bytes of the public key. A path that ends
+ * with such digits already gets others in their place. */
 void key_file_beside(char *ret, size_t len, const char *path, const struct public_key *key);
+
+/* `path`, or when that was destroyed any file that replaces it. Returns `ret`. */
+const char *key_file_or_heir(char *ret, size_t len, const char *path);
 
 #endif

@@ -7,7 +7,9 @@
 
 enum status keyring_read(struct keyring_key *ret, const char *path, struct error_line *error)
 {
-    const enum status status = key_file_read(ret->seed, path, error);
+    char found[PATH_MAX];
+    const enum status status =
+        key_file_read(ret->seed, key_file_or_heir(found, sizeof found, path), error);
 
     ret->path = path;
     if (status == OK) crypto_key_pair(&ret->key, &(struct secret_key){{0}}, ret->seed);

@@ -27,7 +27,7 @@ struct seat {
     uint8_t network_seed[KEY_SEED_BYTES];
 };
 
-/* Errors of key_file_read. */
+/* From key_file_or_heir. Errors of key_file_read. */
 enum status keyring_read(struct keyring_key *ret, const char *path, struct error_line *error);
 
 /* True when both keys of the member are here. `ret_seat` may be NULL. */

@@ -72,7 +72,8 @@ enum status vault_init(struct vault *ret_vault,
                        struct error_line *error)
 {
     struct held_key held = {.guard = -1};
-    enum status status = read_key(&held, key_path, error);
+    char found[PATH_MAX];
+    enum status status = read_key(&held, key_file_or_heir(found, sizeof found, key_path), error);
 
     *ret_vault = (struct vault){key_path, directory, held.key, PTHREAD_MUTEX_INITIALIZER};
     if (status == OK) status = open_guard(&held, ret_vault, error);
@@ -100,8 +101,8 @@ static enum status hold_key(struct session *session, const struct public_key *ke
     if (session->failure != OK) return session->failure;
     drop_key(held);
     key_file_beside(path, sizeof path, vault->key_path, key);
-    if (read_key(held, is_first ? vault->key_path : path, session->error) != OK)
-        return ERR_NOT_FOUND;
+    if (is_first && access(path, F_OK) != 0) snprintf(path, sizeof path, "%s", vault->key_path);
+    if (read_key(held, path, session->error) != OK) return ERR_NOT_FOUND;
     if (memcmp(key, &held->key, sizeof *key) != 0)
         return error_line_set(session->error, ERR_NOT_FOUND, "%s: is another key", path);
     session->failure = open_guard(held, vault, session->error);

@@ -285,7 +285,16 @@ static enum status ask_alone(own_change *change,
     return status;
 }
 
-/* For whoever may read the first one. */
+/* The file of that name, or one that has replaced it. */
+static const char *find_key(char ret[PATH_MAX], const char *directory, const char *name)
+{
+    char path[PATH_MAX];
+
+    snprintf(path, sizeof path, "%s/%s", directory, name);
+    return key_file_or_heir(ret, PATH_MAX, path);
+}
+
+/* For whoever may read the one before. */
 static enum status make_key_beside(struct public_key *ret_key,
                                    const char *directory,
                                    const char *name,
@@ -298,8 +307,7 @@ static enum status make_key_beside(struct public_key *ret_key,
 
     key_seed_random(seed);
     crypto_key_pair(ret_key, &secret, seed);
-    snprintf(first, sizeof first, "%s/%s", directory, name);
-    key_file_beside(path, sizeof path, first, ret_key);
+    key_file_beside(path, sizeof path, find_key(first, directory, name), ret_key);
     const enum status status = key_file_create(path, seed, error);
     explicit_bzero(seed, sizeof seed);
     explicit_bzero(&secret, sizeof secret);
@@ -312,12 +320,11 @@ static enum status make_key_beside(struct public_key *ret_key,
                           strerror(errno));
 }
 
-static bool has_file(const char *directory, const char *name)
+static bool has_key(const char *directory, const char *name)
 {
     char path[PATH_MAX];
 
-    snprintf(path, sizeof path, "%s/%s", directory, name);
-    return access(path, F_OK) == 0;
+    return access(find_key(path, directory, name), F_OK) == 0;
 }
 
 static enum status change_keys(struct member *member,
@@ -327,7 +334,7 @@ static enum status change_keys(struct member *member,
 {
     const char *home = flags->signer_dir[0] != '\0' ? flags->signer_dir : flags->dir;
 
-    if (has_file(flags->dir, "network-key") && !has_file(home, "key"))
+    if (has_key(flags->dir, "network-key") && !has_key(home, "key"))
         return error_line_set(error, ERR_CONFIG,
                               "%s/key: not there; --signer-dir says where a signer has it", home);
     const enum status status = make_key_beside(&member->key, home, "key", error);

@@ -148,8 +148,9 @@ static bool check_key(struct doctor *doctor,
     uint8_t seed[KEY_SEED_BYTES];
     struct secret_key secret;
     struct error_line error;
+    char found[PATH_MAX];
 
-    if (key_file_read(seed, path, &error) != OK) {
+    if (key_file_read(seed, key_file_or_heir(found, sizeof found, path), &error) != OK) {
         wrong(doctor, what,
               "chmod 600, and chown to the node's user; doctor has to run as that one", "%s",
               error.text);

@@ -108,6 +108,20 @@ def an_address_changes(cluster):
     step("an address changes, and no process starts")
 
 
+def old_keys_are_destroyed(cluster):
+    """Member 3 has new keys since the epoch before. One flag stays as it was, and the other names the new file."""
+    cluster.terminate(3)
+    for name in ("key", "network-key"):
+        (cluster.home(3) / name).unlink()
+    cluster.start(3, "--network-key", *cluster.home(3).glob("network-key.*"))
+    cluster.handed_over(0)
+    cluster.rekey(3)
+    cluster.run_until(lambda done: "member 3, node-3" in done.stdout, cluster.tool("dsn"), "doctor", "--committee",
+                      cluster.committee, "--key", cluster.home(3) / "key", "--network-key", cluster.home(3) / "network-key",
+                      "--data-dir", cluster.data(3))
+    step("old keys are destroyed, and the next ones are found")
+
+
 def nobody_unseats_itself_by_mistake(cluster):
     """A move to a machine that does not run, and keys in the wrong place. One member is dead meanwhile: so nothing
     is handed in when node 2 does not answer in time, and is taken for dead."""
@@ -220,6 +234,8 @@ def test(args, directory, clusters):
     a_store_is_lost(cluster)
     an_address_changes(cluster)
     one_moves_in_its_sleep(cluster)
+    cluster.rekey(3)
+    old_keys_are_destroyed(cluster)
     nobody_unseats_itself_by_mistake(cluster)
     one_sleeps_too_long(cluster)
     strangers_knock(cluster)

@@ -111,6 +111,17 @@ def operator(cluster):
     step("doctor, a receipt, a new key")
 
 
+def old_key_is_destroyed(cluster):
+    """Nothing is ordered without member 2. What its node still asks for the epoch before is refused."""
+    cluster.signers[2].kill()
+    before = cluster.signers[2].log.read_text().count("serving on")
+    (cluster.vault(2) / "key").unlink()
+    cluster.start_signer(2)
+    until(lambda: cluster.signers[2].log.read_text().count("serving on") > before or check(
+        cluster.signers[2].is_alive(), cluster.signers[2].tail()), 30, "signer 2 serves")
+    check(cluster.submit([2], "destroyed", "--count", 1).finish(), "nothing is signed with the new key")
+
+
 def test(args, directory, clusters):
     cluster = SignerCluster(directory, args.build)
     clusters.append(cluster)
@@ -131,6 +142,7 @@ def test(args, directory, clusters):
     check_delivered(items, promises)
     for n in (2, 3, 4):
         check("refused" not in cluster.signers[n].log.read_text(), f"signer {n}: {cluster.signers[n].tail()}")
+    old_key_is_destroyed(cluster)
 
 
 if __name__ == "__main__":
