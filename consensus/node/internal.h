@@ -48,6 +48,7 @@ struct epoch {
     const struct handover *begin; /* NULL: it is the first */
     const struct handover *end;   /* NULL: not known yet */
     char directory[PATH_MAX];
+    size_t rule; /* its place in commit_rule_names */
 
     void *core_memory;
     size_t core_bytes;
@@ -288,7 +289,7 @@ const struct change *motions_change(const struct node *node, const struct digest
 
 struct commit_parameters rules_commit_parameters(const struct epoch *epoch);
 
-/* The store remembers the rule of its epoch. ERR_CONFIG: it ran under another. */
+/* Before the others: sets the rule of the epoch, which its store remembers. ERR_CONFIG: it ran under another. */
 enum status rules_keep(struct epoch *epoch, char *ret_error);
 
 /* ABOUT, out and in: a peer with other parameters is cut. */

@@ -18,12 +18,17 @@ static const struct commit_parameters commit_rules[] = {
     {.stride = 1, .fast = true, .every = true},
 };
 
-static size_t rule_of(const struct epoch *epoch)
+#define RULES_COUNT (sizeof commit_rules / sizeof commit_rules[0])
+
+/* `kept`: META_RULE. The flag is for the present epoch: one that has ended stays with the rule that it had. */
+static size_t choose_rule(const struct epoch *epoch, uint64_t kept)
 {
-    const char *name = epoch->file.commit_rule != NULL ? epoch->file.commit_rule
-                                                       : epoch->node->options.commit_rule;
+    const bool has_ended = lineage_end(epoch->node->network->lineage, epoch->number) != NULL;
+    const char *name = epoch->file.commit_rule;
     size_t rule = 0;
 
+    if (name == NULL && has_ended && kept > 0 && kept <= RULES_COUNT) return (size_t)kept - 1;
+    if (name == NULL) name = epoch->node->options.commit_rule;
     while (commit_rule_names[rule] != name)
         rule++;
     return rule;
@@ -31,14 +36,15 @@ static size_t rule_of(const struct epoch *epoch)
 
 struct commit_parameters rules_commit_parameters(const struct epoch *epoch)
 {
-    return commit_rules[rule_of(epoch)];
+    return commit_rules[epoch->rule];
 }
 
 enum status rules_keep(struct epoch *epoch, char *ret_error)
 {
     const uint64_t kept = store_number(storage_store(epoch->storage), META_RULE);
-    const uint8_t row[8] = {(uint8_t)(rule_of(epoch) + 1)};
 
+    epoch->rule = choose_rule(epoch, kept);
+    const uint8_t row[8] = {(uint8_t)(epoch->rule + 1)};
     if (kept == row[0]) return OK;
     /* Who has ordered nothing yet may mend a wrong flag. */
     if (kept == 0 || store_number(storage_store(epoch->storage), META_ORDERING) == 0) {
@@ -48,9 +54,8 @@ enum status rules_keep(struct epoch *epoch, char *ret_error)
     snprintf(
         ret_error, NODE_ERROR_BYTES,
         "commit_rule: this epoch has run under %s, not %s; rules change with dsn committee next",
-        kept <= sizeof commit_rules / sizeof commit_rules[0] ? commit_rule_names[kept - 1]
-                                                             : "another",
-        commit_rule_names[rule_of(epoch)]);
+        kept <= RULES_COUNT ? commit_rule_names[kept - 1] : "another",
+        commit_rule_names[epoch->rule]);
     return ERR_CONFIG;
 }
 
@@ -59,9 +64,8 @@ static size_t write_about(char ret[ABOUT_BYTES_MAX], const struct epoch *epoch)
     return (size_t)snprintf(ret, ABOUT_BYTES_MAX,
                             "version %s\ncommit_rule %s\ngc_depth %u\nschedule_window "
                             "%u\nexecuted_window %u\npreblock_batches %u\npreblock_bytes %u\n",
-                            DSN_VERSION, commit_rule_names[rule_of(epoch)], GC_DEPTH,
-                            SCHEDULE_WINDOW, EXECUTED_WINDOW, PREBLOCK_BATCHES_MAX,
-                            PREBLOCK_BYTES_MAX);
+                            DSN_VERSION, commit_rule_names[epoch->rule], GC_DEPTH, SCHEDULE_WINDOW,
+                            EXECUTED_WINDOW, PREBLOCK_BATCHES_MAX, PREBLOCK_BYTES_MAX);
 }
 
 void rules_tell(struct epoch *epoch, authority_t peer)

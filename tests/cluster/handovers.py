@@ -142,14 +142,22 @@ def nobody_unseats_itself_by_mistake(cluster):
 def one_sleeps_too_long(cluster):
     """Nobody runs its epoch any more."""
     cluster.kill9(3)
-    for _ in range(3):
-        cluster.change()
+    for flags in ((), (), ("--commit-rule", "shoal")):
+        cluster.change(*flags)
     behind = cluster.submit([1], "behind", "--count", 1).finish()[0].index
     cluster.start(3)
     cluster.handed_over(0)
     check("is given up" in log_of(cluster, 3), "the hole in its history is not told")
     cluster.verify(3, from_id=behind).reach(cluster.submit([3], "woken", "--count", 1).finish()[0].index)
     step("who slept through three epochs goes on behind a hole")
+
+
+def a_flag_follows_the_rule(cluster):
+    """Which is new in this epoch."""
+    cluster.terminate(2)
+    cluster.start(2, "--commit-rule", "shoal")
+    cluster.handed_over(0)
+    check("is left out" not in log_of(cluster, 2), "the epochs before are refused for their rule")
 
 
 def strangers_knock(cluster):
@@ -247,6 +255,7 @@ def test(args, directory, clusters):
     check_dense(items)
     check_delivered(items, promises)
     step(f"{len(promises)} receipts in {cluster.epoch + 1} epochs, each found once")
+    a_flag_follows_the_rule(cluster)
     one_claims_the_keys_of_another(cluster)
     old_stores_go(cluster)
 
