@@ -375,6 +375,33 @@ void mesh_set_past(struct mesh *mesh)
     mesh->is_past = true;
 }
 
+enum status mesh_change_key(struct mesh *mesh, authority_t member, const uint8_t network_seed[32])
+{
+    static const char reason[] = "a network key was replaced";
+    const bool is_own = member == mesh->options.self;
+    struct mesh_tls *tls;
+
+    for (struct mesh_connection *one = TAILQ_FIRST(&mesh->pending), *next; one != NULL;
+         one = next) {
+        next = TAILQ_NEXT(one, entry);
+        if (is_own || one->pin.peer == member) mesh_connection_kill(one, reason);
+    }
+    for (uint32_t i = 0; i < mesh->options.committee->count * MESH_LINKS; i++) {
+        struct mesh_slot *slot = &mesh->slots[i];
+
+        if (!is_own && slot->peer != member) continue;
+        slot->retry_us = MESH_RETRY_US_MIN;
+        if (slot->current != NULL) mesh_connection_kill(slot->current, reason);
+        if (slot->dialling != NULL) mesh_connection_kill(slot->dialling, reason);
+    }
+    if (!is_own) return OK;
+    const enum status status = mesh_tls_open(&tls, mesh->options.committee, member, network_seed);
+    if (status != OK) return status;
+    mesh_tls_close(mesh->tls);
+    mesh->tls = mesh->pool.tls = tls;
+    return OK;
+}
+
 void mesh_check(const struct mesh *mesh)
 {
     const struct mesh_connection *connection = NULL;

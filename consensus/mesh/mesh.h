@@ -87,7 +87,7 @@ struct mesh_peer_options {
 
 struct mesh_options {
     struct event_base *base;
-    const struct committee *committee; /* stays alive and unchanged while the mesh does */
+    const struct committee *committee; /* stays alive, and unchanged but for mesh_change_key */
     authority_t self;
     uint8_t network_seed[32]; /* Ed25519 seed of this member's network key */
     bool knocks;         /* says which committee it dials for: all but a network's first one do */
@@ -203,6 +203,10 @@ void mesh_set_peer_place(struct mesh *mesh,
 
 /* Its epoch has ended: peers that come and go are no news, and closing waits for nobody. */
 void mesh_set_past(struct mesh *mesh);
+
+/* The owner has just given this member another network key in the committee: what was made with the old one is closed.
+ * `network_seed` is read when the member is `self`, and then there are errors as of mesh_open. */
+enum status mesh_change_key(struct mesh *mesh, authority_t member, const uint8_t network_seed[32]);
 
 /* Flushes what is queued for at most MESH_CLOSE_US_MAX, then closes everything. Makes no callback.
  * NULL is fine. */

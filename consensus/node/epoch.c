@@ -370,7 +370,9 @@ static enum status open_mesh(struct epoch *epoch, char *ret_error)
     place_peers(peers, epoch);
     options.peers = peers;
     options.base = epoch->node->base;
-    options.committee = &epoch->file.committee;
+    epoch->linked = epoch->file.committee;
+    epoch->linked_as = epoch->number;
+    options.committee = &epoch->linked;
     options.self = epoch->seat.self;
     memcpy(options.network_seed, epoch->seat.network_seed, sizeof options.network_seed);
     options.knocks = epoch->begin != NULL;

@@ -389,6 +389,8 @@ static void on_succession(evutil_socket_t fd, short what, void *context)
             (epoch->alarm != NULL || epoch->number + EPOCHS_RUNNING < newest_number(node) ||
              is_stuck(epoch)))
             status = retire(epoch, &error);
+        else
+            status = old_keys_turn(epoch, &error);
     }
     if (status != OK) node_stop(node, status, error.text);
     if (node->stopping) return;

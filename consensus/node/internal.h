@@ -50,6 +50,10 @@ struct epoch {
     char directory[PATH_MAX];
     size_t rule; /* its place in commit_rule_names */
 
+    struct committee linked; /* the mesh's: the file's, with the network keys */
+    uint64_t linked_as;      /* of this epoch, */
+    uint64_t linked_before;  /* as they were found when this was marks.next */
+
     void *core_memory;
     size_t core_bytes;
     struct core *core;
@@ -285,7 +289,7 @@ struct digest motions_wish(const struct epoch *epoch);
 /* NULL: it is not held here. */
 const struct change *motions_change(const struct node *node, const struct digest *root);
 
-/* ---- rules.c, knocks.c ----------------------------------------------------------------------- */
+/* ---- rules.c, knocks.c, old_keys.c ----------------------------------------------------------- */
 
 struct commit_parameters rules_commit_parameters(const struct epoch *epoch);
 
@@ -299,5 +303,8 @@ void rules_compare(struct epoch *epoch, authority_t peer, struct bytes about);
 /* Opens the gate; moves it when this is our entry from now on. */
 enum status knocks_open(struct node *node, char *ret_error);
 void knocks_move(struct node *node, const struct authority_entry *entry);
+
+/* Of one that runs, once a second at least: keys that were replaced lose their links. ERR_IO. */
+enum status old_keys_turn(struct epoch *epoch, struct error_line *error);
 
 #endif

@@ -31,6 +31,18 @@ static bool find_key(struct keyring_key *ret,
     return memcmp(&ret->key, key, sizeof *key) == 0;
 }
 
+bool keyring_network_seed(const struct keyring *keyring,
+                          uint8_t ret_seed[KEY_SEED_BYTES],
+                          const struct public_key *key)
+{
+    struct keyring_key found;
+    const bool has = find_key(&found, &keyring->network, key);
+
+    if (has) memcpy(ret_seed, found.seed, KEY_SEED_BYTES);
+    explicit_bzero(&found, sizeof found);
+    return has;
+}
+
 /* core_options.has_signer */
 static void make_stand_in(struct seat *seat, const struct public_key *key)
 {

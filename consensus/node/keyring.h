@@ -30,6 +30,11 @@ struct seat {
 /* From key_file_or_heir. Errors of key_file_read. */
 enum status keyring_read(struct keyring_key *ret, const char *path, struct error_line *error);
 
+/* False when that network key is not here. */
+bool keyring_network_seed(const struct keyring *keyring,
+                          uint8_t ret_seed[KEY_SEED_BYTES],
+                          const struct public_key *key);
+
 /* True when both keys of the member are here. `ret_seat` may be NULL. */
 bool keyring_has(const struct keyring *keyring, struct seat *ret_seat, const struct member *member);
 

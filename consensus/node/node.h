@@ -40,6 +40,7 @@ struct node_options {
     struct access_files access_files;  /* read at the start and at SIGHUP */
     struct mesh_options mesh;       /* listen addresses and congestion; the node fills the rest */
     bool follows_entry[MESH_LINKS]; /* no flag says where to listen */
+    uint64_t old_keys_us;           /* old_keys.c */
     uint32_t delays_us[AUTHORITIES_MAX];         /* mesh_peer_options */
     const char *http_address;                    /* "127.0.0.1:64014"; NULL: none */
     uint64_t retain_preblocks;                   /* newest pre-blocks kept; 0: all */

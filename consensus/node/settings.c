@@ -89,6 +89,10 @@ static const struct config_field fields[] = {
      "where its kernel keeps the log: PREFIX/log with libdsn_kernel.a", 0},
     {"test_censor", CONFIG_STRING, FIELD(test_censor), "", 0, 0, NULL,
      "for tests: refuse calls of this key (hex), and report nothing of the bridge", 0},
+    {"test_old_keys", CONFIG_DURATION, FIELD(test_old_keys), "2m", 0, 600000000, NULL,
+     "for tests: so long after a handover the network keys that it replaced get links of past "
+     "epochs",
+     0},
     {"congestion", CONFIG_STRING, FIELD(congestion), "", 0, 0, NULL,
      "TCP congestion control of the mesh; empty: the system's, but reno for bbr within 1 ms", 0},
     {"tls_certificate", CONFIG_STRING, FIELD(tls_certificate), "", 0, 0, NULL,
@@ -415,6 +419,7 @@ enum status settings_apply(struct node_options *ret_options,
     ret_options->access_files = (struct access_files){settings->tls_certificate, settings->tls_key,
                                                       settings->token_file, settings->allow_file};
     ret_options->http_address = http_text(settings, self);
+    ret_options->old_keys_us = settings->test_old_keys;
     ret_options->retain_preblocks = settings->retain;
     ret_options->retain_bytes = settings->retain_bytes;
     if (apply_bridge(ret_options, settings, ret_error) != OK) return ERR_CONFIG;

@@ -40,6 +40,7 @@ struct settings {
     char *bridge_node_url;
     char *bridge_log;
     char *test_censor;
+    uint64_t test_old_keys;
     char *congestion;
     char *tls_certificate;
     char *tls_key;

@@ -17,6 +17,7 @@ from harness import PRIMARY, check, check_delivered, check_dense, main, step, un
 from living import LivingCluster
 
 ALL = (1, 2, 3, 4)
+NO_KEY = "its key is not a network key of the committee"
 
 
 def log_of(cluster, n):
@@ -70,19 +71,33 @@ def a_thief(cluster):
         check("is that of no present member" in said, said)
     ports = [word for at, name in enumerate(("primary", "export", "transactions", "worker", "http"))
              for word in (f"--{name}-listen", f"127.0.0.1:{cluster.port(9, at)}")]
-    cluster.kill9(1)
-    cluster.start(9, "--rejoin", "--committee", cluster.directory / "operator.json", *ports)
-    cluster.wait_ready([9])
-    check(cluster.submit([9], "stolen", "--count", 3).finish(), "the thief has not taken the member's place")
+
+    def steal(prefix):
+        shutil.rmtree(cluster.data(9), ignore_errors=True)
+        cluster.start(9, "--rejoin", "--committee", cluster.directory / "operator.json", *ports)
+        cluster.wait_ready([9])
+        check(cluster.submit([9], prefix, "--count", 3).finish(), "the thief has not taken the member's place")
+
+    cluster.nodes[1].signal(signal.SIGSTOP)  # links that answer are not given to another
+    steal("slipped")
+    cluster.kill9(9)
+    cluster.nodes[1].signal(signal.SIGCONT)
+    check(cluster.nodes[1].wait(60) == 1 and "signed with our key" in log_of(cluster, 1), cluster.nodes[1].tail())
+    steal("stolen")
+    refusals = [log_of(cluster, n).count(NO_KEY) for n in ALL[1:]]
     cluster.operate("rekey", *cluster.alone(1), "--dir", cluster.home(1))
     cluster.handed_over()
     until(lambda: "no member" in cluster.status(9).get("reason", ""), 30, "the thief is out")
     check(not cluster.submit([9], "late", "--count", 1).finish(), "the thief still orders")
     check("node-1" not in cluster.links(2), "the thief has a link")
+    for n, before in zip(ALL[1:], refusals):
+        until(lambda n=n, before=before: log_of(cluster, n).count(NO_KEY) > before, 30,
+              f"node {n} refuses the thief a link of the epoch before")
     cluster.kill9(9)
-    cluster.start(1)  # and meets signatures of its own that it never gave
+    cluster.start(1)  # and meets those signatures again
     cluster.handed_over(0)
-    step("a thief had the member's place, and has lost it")
+    check(cluster.submit([1], "back", "--count", 1).finish(), "the member orders nothing")
+    step("a thief had the member's place, stopped its node, and has lost all links")
 
 
 def a_store_is_lost(cluster):
@@ -106,6 +121,18 @@ def an_address_changes(cluster):
         check(probe.connect_ex(("127.0.0.1", cluster.port(4, PRIMARY))) != 0, "its old port is open")
     check("forgot 0" in (cluster.data(3) / "epochs").read_text(), "node 3 would rejoin each epoch")
     step("an address changes, and no process starts")
+
+
+def one_gets_keys_in_its_sleep(cluster):
+    """And needs the epoch in which it had others, which get no link any more. Member 3 dials, and is dialled."""
+    cluster.kill9(3)
+    cluster.rekey(3)
+    cluster.start(3)
+    cluster.handed_over(0)
+    last = cluster.submit([2], "rekeyed", "--count", 1).finish()[0].index
+    cluster.listen(3, from_id=last - 1).reach(last, 60)
+    check(f"epoch {cluster.epoch - 1} is given up" not in log_of(cluster, 3), "it got no link for the epoch before")
+    step("who got new keys while it was down has all history")
 
 
 def old_keys_are_destroyed(cluster):
@@ -147,7 +174,7 @@ def one_sleeps_too_long(cluster):
     behind = cluster.submit([1], "behind", "--count", 1).finish()[0].index
     cluster.start(3)
     cluster.handed_over(0)
-    check("is given up" in log_of(cluster, 3), "the hole in its history is not told")
+    until(lambda: f"epoch {cluster.epoch - 3} is given up" in log_of(cluster, 3), 30, "the hole in its history is told")
     cluster.verify(3, from_id=behind).reach(cluster.submit([3], "woken", "--count", 1).finish()[0].index)
     step("who slept through three epochs goes on behind a hole")
 
@@ -231,7 +258,7 @@ def old_stores_go(cluster):
 
 
 def test(args, directory, clusters):
-    cluster = LivingCluster(directory, args.build, count=4, flags=("--header-delay-min", "2ms"))
+    cluster = LivingCluster(directory, args.build, count=4, flags=("--header-delay-min", "2ms", "--test-old-keys", "0us"))
     clusters.append(cluster)
     cluster.make_committee()
     cluster.start_all("--init")
@@ -242,7 +269,7 @@ def test(args, directory, clusters):
     a_store_is_lost(cluster)
     an_address_changes(cluster)
     one_moves_in_its_sleep(cluster)
-    cluster.rekey(3)
+    one_gets_keys_in_its_sleep(cluster)
     old_keys_are_destroyed(cluster)
     nobody_unseats_itself_by_mistake(cluster)
     one_sleeps_too_long(cluster)
