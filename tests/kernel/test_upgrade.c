@@ -240,6 +240,7 @@ static void a_kernel_that_the_machine_puts_back_says_so(void **state)
 {
     static const struct bytes file = FILE_OF(HEADER "\7\22\2" RUN MEMORY);
     struct pvm_options options = {.slow_vm_fallback = true};
+    struct bytes announced;
 
     (void)state;
     begin(0);
@@ -252,6 +253,13 @@ static void a_kernel_that_the_machine_puts_back_says_so(void **state)
     hand_over(chain.address);
     levels(2);
     expect(1, false);
+    assert_int_equal(number_at("/fault/upgrade"), 1);
+
+    change_committee();
+    announce(2, NONE); /* the machine says it for one run, so the next kernel is not blamed */
+    levels(2);
+    assert_true(durable_value(&announced, pvm_durable(rig.pvm), durable_path("/upgrade")));
+    assert_int_equal(announced.data[0], 2);
     assert_int_equal(number_at("/fault/upgrade"), 1);
     end();
 }
