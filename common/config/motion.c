@@ -73,6 +73,16 @@ static uint32_t count_own(struct committee_file *files,
     return count;
 }
 
+/* Every later proof carries the file. */
+static bool is_padded(const struct change *change, const struct committee_file *next)
+{
+    char *text = committee_file_text(next);
+    const size_t needed = strlen(text);
+
+    free(text);
+    return change->file.len > needed;
+}
+
 static enum status judge_change(uint32_t *ret_mover,
                                 struct committee_file *files,
                                 const struct motion *motion,
@@ -85,6 +95,9 @@ static enum status judge_change(uint32_t *ret_mover,
     const enum status status = committee_file_of_change(&files[0], &motion->change, error);
 
     if (status != OK) return status;
+    if (is_padded(&motion->change, &files[0]))
+        return error_line_set(error, ERR_TOO_LARGE,
+                              "its file is longer than dsn committee writes it");
     *ret_mover = MOTION_OF_QUORUM;
     if (committee_verify_signers(&now->committee, &motion->signatures) == OK) return OK;
     if (motion->signatures.count > 1 || !now->entries[first].has_offline_key ||

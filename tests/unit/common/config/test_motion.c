@@ -15,6 +15,7 @@ static struct motion motion;
 static struct secret_key keys[MEMBERS], offline_keys[MEMBERS], unused;
 static struct error_line error;
 static uint64_t now_ms;
+static size_t padding; /* spaces behind the file */
 
 static struct public_key make_key(struct secret_key *ret_secret)
 {
@@ -52,8 +53,11 @@ static enum status judge(unsigned signers, const struct secret_key *with)
 
     next.committee.epoch++;
     char *text = committee_file_text(&next);
+    const size_t len = strlen(text);
+    assert_non_null(text = realloc(text, len + padding));
+    memset(text + len, ' ', padding);
     change_encode(&writer, &next.committee, &upgrade,
-                  (struct bytes){(uint8_t *)text, strlen(text)});
+                  (struct bytes){(uint8_t *)text, len + padding});
     free(text);
     change_decode(&motion.change, &(struct reader){memory, writer.len, false});
     motion.signatures.count = 0;
@@ -146,12 +150,25 @@ static void motion_of_one_member_comes_only_so_often(void **state)
     assert_int_equal(judge(1, offline_keys), OK);
 }
 
+static void motion_has_no_more_bytes_than_it_needs(void **state)
+{
+    (void)state;
+    begin();
+    for (padding = 2; padding-- > 0;) {
+        next.entries[0].primary.port++;
+        assert_int_equal(judge(1, offline_keys), padding > 0 ? ERR_TOO_LARGE : OK);
+        assert_int_equal(judge(7, offline_keys), padding > 0 ? ERR_TOO_LARGE : OK);
+    }
+    padding = 0;
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(motion_beyond_a_members_own_needs_a_quorum),
         cmocka_unit_test(motion_is_for_one_epoch_and_by_offline_keys),
         cmocka_unit_test(motion_of_one_member_comes_only_so_often),
+        cmocka_unit_test(motion_has_no_more_bytes_than_it_needs),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
