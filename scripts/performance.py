@@ -56,8 +56,11 @@ Seven members. These were measured when the step was made, not by this sweep.
 | Reno for BBR on near links | transactions a second, where the system has BBR | 157,000 | 217,000 |
 | AES-GCM of intel-ipsec-mb | percent of the processors in the cipher, at saturation | 15 | 5 |
 | huge pages for batches | percent of them in direct writes | 5.1 | 3.8 |
-| sealing in time for the header | p50 on links of 50 ms, ms | 257 | 240 |
+| sealing in time for the header | p50 on links of 50 ms, ms | 254 to 268 | 232 to 259 |
 | intake by waiting time, and by equal shares | p50 when everything is offered, ms | 1,500 | 350 |
+
+Most of what saturation has gained is that of Reno, which the system's setting gives to any build: against the build
+before all these steps it is 1.3 times as much under BBR, and 1.1 times with `--congestion reno` for both.
 
 What is left at saturation is per byte: each node encrypts or decrypts, hashes and writes all payload. Seven nodes on
 one disk write 3.6 KB for a transaction of 512 bytes, so a disk of 500 MB/s ends at 140,000 a second.
@@ -71,7 +74,7 @@ PER_MB = {"checks_mb": "checks a MB", "messages_mb": "messages a MB", "bytes_mb"
 
 def table(columns, rows):
     def cell(value):
-        return f"{value:,.0f}" if value >= 100 else f"{value:.3g}"
+        return value if isinstance(value, str) else f"{value:,.0f}" if value >= 100 else f"{value:.3g}"
     lines = [columns.values(), ["---:"] * len(columns), *([cell(row[name]) for name in columns] for row in rows)]
     return "\n".join("| " + " | ".join(line) + " |" for line in lines)
 
@@ -84,6 +87,7 @@ def simulated_cost():
 
 def main():
     sweep = json.loads((ROOT / "build/bench/summary.json").read_text(encoding="ascii"))
+    sweep["runs"][-1]["offered_tps"] = "all"
     cost = simulated_cost()
     series = [(label, [(row["nodes"], row[name]) for row in cost if not row["down"]]) for name, label in PER_MB.items()]
     plot(ROOT / "docs/performance-growth.svg", "Work of one node for a committed megabyte", series, cost[-1]["nodes"], "nodes")
