@@ -14,8 +14,9 @@ struct certified {
     uint64_t last;
     struct digest last_digest;
     bool has_digest;
-    struct waiting waiting[CERTIFIED_WAITING_MAX - 1];
+    struct waiting *waiting;
     uint32_t waiting_count;
+    size_t waiting_bytes;
 };
 
 struct certified *certified_open(const struct certified_options *options)
@@ -37,6 +38,9 @@ static void drop_waiting(struct certified *certified)
 {
     while (certified->waiting_count > 0)
         free((uint8_t *)(uintptr_t)certified->waiting[--certified->waiting_count].subdag.data);
+    free(certified->waiting);
+    certified->waiting = NULL;
+    certified->waiting_bytes = 0;
 }
 
 void certified_close(struct certified *certified)
@@ -79,9 +83,19 @@ static void wait_for_certificate(struct certified *certified,
 {
     uint8_t *copy = malloc(subdag.len);
 
+    certified->waiting =
+        reallocarray(certified->waiting, certified->waiting_count + 1, sizeof *certified->waiting);
     CHECK(copy != NULL);
+    CHECK(certified->waiting != NULL);
+    certified->waiting_bytes += sizeof *certified->waiting + subdag.len;
     memcpy(copy, subdag.data, subdag.len);
     certified->waiting[certified->waiting_count++] = (struct waiting){*item, {copy, subdag.len}};
+}
+
+static bool may_wait(const struct certified *certified)
+{
+    return certified->options.is_patient ? certified->waiting_bytes < CERTIFIED_PATIENT_BYTES_MAX
+                                         : certified->waiting_count + 1 < CERTIFIED_WAITING_MAX;
 }
 
 static enum status refuse(char *ret_text, const char *text)
@@ -109,7 +123,7 @@ enum status certified_take(struct certified *certified,
         return refuse(ret_text, "does not chain to the pre-block before");
     if (!item.certified) {
         if (item.handover != NULL) return refuse(ret_text, "a handover without its certificate");
-        if (certified->waiting_count + 1 == CERTIFIED_WAITING_MAX)
+        if (!may_wait(certified))
             return refuse(ret_text, "too many pre-blocks without a certificate");
         wait_for_certificate(certified, &item, subdag);
         return OK;

@@ -9,6 +9,9 @@
 /* Items under one certificate; more do not fit one segment of a rollup's inbox. */
 #define CERTIFIED_WAITING_MAX 20u
 
+/* What a patient reader holds of them, however many they are. */
+#define CERTIFIED_PATIENT_BYTES_MAX ((size_t)256 * 1024 * 1024)
+
 struct certified;
 
 struct certified_options {
@@ -17,6 +20,7 @@ struct certified_options {
     uint64_t from;                     /* the last index that the reader has; 0: none */
     const struct digest *previous;     /* of that one, copied; NULL: not known */
     bool contents_only;                /* verify_contents_only */
+    bool is_patient;                   /* it can use more than CERTIFIED_WAITING_MAX */
 
     /* The next one, an encoded exporter.SubDag. False: the reader cannot use it, and the node is to be left. */
     bool (*on_item)(void *context, const struct verify_item *item, struct bytes subdag);

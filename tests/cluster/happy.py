@@ -106,11 +106,13 @@ def the_foreground_ends_with_its_nodes(cluster):
 
 
 def a_later_certificate_is_as_good(cluster):
+    """Also for more pre-blocks than a rollup takes under one."""
+    until(lambda: cluster.submit([3], cluster.new_file("more", "").name, "--count", 1).finish()[0].index > 30, 60, "31 pre-blocks")
     address = f"127.0.0.1:{cluster.base + 6}"
-    bare = cluster.spawn([cluster.build / "tests/cluster/liar", cluster.url(1, EXPORT), address, "bare", 2], "bare")
+    bare = cluster.spawn([cluster.build / "tests/cluster/liar", cluster.url(1, EXPORT), address, "bare", 30], "bare")
     done = cluster.run(cluster.tool("dsn-listener"), "--endpoint", f"http://{address}", "--certified", "--verify", "--committee",
-                       cluster.committee, "--count", 3)
-    check("3 verified" in done.stdout, f"pre-block 2 under the certificate of 3: {done.stdout}")
+                       cluster.committee, "--count", 31)
+    check("31 verified" in done.stdout, f"30 pre-blocks under a later certificate: {done.stdout}")
     bare.kill()
 
 

@@ -1,6 +1,6 @@
 /* A member that lies to who follows it: liar MEMBER_URL LISTEN LIE INDEX. It hands on what a member sends, but for pre-block
  * INDEX: `byte` changes one of it, `drop` leaves it out, `stop` sends nothing from there on, as if it were the newest.
- * `bare` is no lie: it comes without its certificate, as from a member that caught up. */
+ * `bare` is no lie: it and all before it come without certificates, as from a member that caught up. */
 #include <poll.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -46,7 +46,7 @@ static void learn(const struct client_event *event)
     buffer->len = event->subdag.len;
     if (strcmp(liar.lie, "byte") == 0 && event->id == liar.index)
         buffer->data[buffer->len / 2] ^= 1;
-    if (strcmp(liar.lie, "bare") == 0 && event->id == liar.index)
+    if (strcmp(liar.lie, "bare") == 0 && event->id <= liar.index)
         buffer->len = bare_bytes(event->subdag);
     liar.items[at] = buffer;
     liar.count = at + 1;
