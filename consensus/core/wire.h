@@ -28,6 +28,8 @@
  *   20 PROOF           1 u8 | certificate, or 0 u8 | header | signature 64
  *   21 MOTION          common/config/motion.h: the sender holds it. For the driver, as is
  *   22 ABOUT           lines of name and value: version and parameters, first on each link
+ *   23 WANT_GAP        after u64 | before u64         certificates of the pre-blocks between. For the driver, as is
+ *   24 GAP             after u64 | before u64 | vec<index u64, quorum>
  *   bulk
  *   32 BATCH           fetched u8 | batch bytes
  *   33 WANT_BATCH      digest 32
@@ -64,6 +66,8 @@ enum wire_kind {
     WIRE_PROOF = 20,
     WIRE_MOTION = 21,
     WIRE_ABOUT = 22,
+    WIRE_WANT_GAP = 23,
+    WIRE_GAP = 24,
     WIRE_BATCH = 32,
     WIRE_WANT_BATCH = 33,
     WIRE_NO_BATCH = 34,

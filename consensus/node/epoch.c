@@ -178,6 +178,11 @@ static enum status take_answer(struct epoch *epoch, struct storage_request *requ
         storage_request_free(request);
         return status == ERR_IO ? status : OK;
     }
+    if (request->context == &epoch->backfill) {
+        status = backfill_completed(epoch->backfill, request);
+        history_post_tip(epoch->node);
+        return status;
+    }
     switch (request->kind) {
     case STORAGE_APPEND:
     case STORAGE_FIND_BATCH:
@@ -246,6 +251,10 @@ static void on_frame(void *context,
         motions_receive(epoch, peer, (struct bytes){body + 1, len - 1});
     } else if (body[0] == WIRE_ABOUT) {
         rules_compare(epoch, peer, (struct bytes){body + 1, len - 1});
+    } else if (body[0] == WIRE_WANT_GAP) {
+        serve_gap(epoch->serve, peer, (struct bytes){body, len});
+    } else if (body[0] == WIRE_GAP) {
+        backfill_receive(epoch->backfill, peer, (struct bytes){body, len});
     } else if (!outbox_is_full(epoch->outbox)) {
         struct core_event event = {
             .kind = CORE_EVENT_MESSAGE, .peer = peer, .message = {body, len}};
@@ -453,6 +462,7 @@ enum status epoch_open(struct epoch *epoch, enum store_mode mode, bool runs, cha
     if (runs) status = rules_keep(epoch, ret_error);
     if (runs && status == OK) status = open_core(epoch, ret_error);
     if (status == OK) read_tip(epoch);
+    if (runs && status == OK) history_open_backfill(epoch);
     return status;
 }
 
@@ -471,6 +481,7 @@ void epoch_turn(struct epoch *epoch)
 {
     worker_turn(epoch->worker);
     motions_turn(epoch);
+    backfill_turn(epoch->backfill, epoch->oldest);
     on_turn_end(-1, 0, epoch);
 }
 
@@ -487,6 +498,8 @@ void epoch_stop(struct epoch *epoch)
     node_free_event(epoch->turn_end);
     worker_close(epoch->worker);
     serve_close(epoch->serve);
+    backfill_close(epoch->backfill);
+    epoch->backfill = NULL;
     outbox_close(epoch->outbox);
     signer_line_close(epoch->signer);
     epoch->signer = NULL;

@@ -11,18 +11,22 @@
 #define STORES_MAX 64u
 
 /* Up to the first epoch that still catches up, from behind the last hole on. A handover is shown with its certificate and
- * its change, or not at all. */
+ * its change, or not at all. Certified ones end at the first gap that is being filled. */
 void history_post_tip(struct node *node)
 {
-    uint64_t oldest = 1, made = 0, certified = 0;
+    uint64_t oldest = 1, made = 0, certified = 0, limit = UINT64_MAX;
 
     for (const struct epoch *epoch = node->oldest; epoch != NULL; epoch = epoch->next) {
-        if (epoch->oldest != made + 1) oldest = epoch->oldest;
+        if (epoch->oldest != made + 1) {
+            oldest = epoch->oldest;
+            limit = UINT64_MAX;
+        }
+        if (epoch->backfill != NULL) limit = u64_min(limit, backfill_limit(epoch->backfill));
         made = epoch->last > 0 && !epoch_is_whole(epoch) ? epoch->last - 1 : epoch->made;
         certified = u64_min(epoch->certified, made);
         if (epoch->core != NULL && !epoch_is_whole(epoch)) break;
     }
-    exports_set_tip(node->exports, oldest, made, certified);
+    exports_set_tip(node->exports, oldest, made, u64_min(certified, limit));
 
     const uint64_t last = node->newest == NULL || node->left_us > 0 ? certified : UINT64_MAX;
     if (last != node->last) api_post_last(node->api, last);
@@ -52,6 +56,51 @@ bool history_repair(void *node, uint64_t index, const struct digest *digest)
     const struct epoch *epoch = epoch_of(node, index);
 
     return epoch->core != NULL && worker_repair(epoch->worker, digest);
+}
+
+/* ---- what the backfill needs of its epoch ---------------------------------------------------- */
+
+static bool send_control(void *context, authority_t peer, struct bytes body)
+{
+    const struct epoch *epoch = context;
+    struct buffer *frame = buffer_frame(body);
+    const bool is_sent = mesh_send(epoch->mesh, peer, MESH_CONTROL, frame);
+
+    buffer_unref(frame);
+    return is_sent;
+}
+
+static void charge_control(void *context, authority_t peer, uint64_t cost_us)
+{
+    const struct epoch *epoch = context;
+
+    mesh_charge(epoch->mesh, peer, MESH_CONTROL, cost_us);
+}
+
+static bool submit_request(void *context, struct storage_request *request)
+{
+    struct epoch *epoch = context;
+
+    request->context = &epoch->backfill;
+    return storage_submit(epoch->client, request);
+}
+
+void history_open_backfill(struct epoch *epoch)
+{
+    const uint64_t marked = store_number(storage_store(epoch->storage), META_COVERED);
+    const struct backfill_options options = {
+        .committee = &epoch->file.committee,
+        .counters = &epoch->node->backfilled,
+        .self = epoch->seat.self,
+        .covered = u64_max(marked, epoch->oldest - 1),
+        .send = send_control,
+        .charge = charge_control,
+        .submit = submit_request,
+        .context = epoch,
+    };
+
+    epoch->backfill = backfill_open(&options);
+    backfill_note_certified(epoch->backfill, epoch->certified);
 }
 
 /* ---- retention ------------------------------------------------------------------------------- */

@@ -7,6 +7,7 @@
 #include <pthread.h>
 
 #include "common/http/http.h"
+#include "consensus/node/backfill.h"
 #include "consensus/node/bridge_watch.h"
 #include "consensus/node/exports.h"
 #include "consensus/node/marks.h"
@@ -62,6 +63,7 @@ struct epoch {
     struct mesh *mesh;
     struct worker *worker;
     struct serve *serve;
+    struct backfill *backfill;
     struct outbox *outbox;
     struct signer_line *signer; /* NULL: nothing was asked */
 
@@ -146,6 +148,7 @@ struct node {
     bool serving; /* what the gRPC health service was told last */
     struct clock_watch clock;
     struct preblock_latency preblocks;
+    struct backfill_counters backfilled;
     bool stopping;
     bool restarts; /* the stop is to be followed by a start */
     enum status result;
@@ -247,6 +250,9 @@ void history_post_tip(struct node *node);
 /* exports_options, for a node. */
 bool history_read(void *node, uint64_t index, bool certified, void *request_context);
 bool history_repair(void *node, uint64_t index, const struct digest *digest);
+
+/* Of an epoch that runs, once its tip is known. Its requests have `&epoch->backfill` for their context. */
+void history_open_backfill(struct epoch *epoch);
 
 /* Once a second: retention by count of pre-blocks and by bytes of the batch logs. */
 void history_retain(struct node *node);

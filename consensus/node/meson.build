@@ -1,6 +1,8 @@
 # The driver: turns of the loop between the core and its adapters.
 consensus_node = static_library('consensus_node',
   'access.c',
+  'backfill.c',
+  'backfill_frame.c',
   'bridge_watch.c',
   'carry.c',
   'epoch.c',

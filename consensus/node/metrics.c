@@ -155,6 +155,16 @@ static void write_batches(FILE *out, const struct worker_counters *worker)
           "Peers' batches on their way to the disk.");
 }
 
+static void write_backfill(FILE *out, const struct backfill_counters *backfilled)
+{
+    counter(out, "dsn_backfill_fetched_total", backfilled->fetched,
+            "Missed certificates of pre-blocks that peers sent.");
+    counter(out, "dsn_backfill_refused_total", backfilled->refused,
+            "Answers with such that were wrong, or not asked for.");
+    counter(out, "dsn_backfill_given_up_total", backfilled->given_up,
+            "Pre-blocks in gaps that no peer could fill.");
+}
+
 static void write_api(FILE *out, const struct api_counters *api)
 {
     static const char *const reasons[] = {
@@ -250,6 +260,7 @@ char *node_metrics(struct node *node)
     write_rounds(out, &snapshot.core);
     write_core(out, &snapshot);
     write_batches(out, &snapshot.worker);
+    write_backfill(out, &snapshot.backfilled);
     write_times(out, &snapshot);
     write_api(out, &snapshot.api);
     write_machine(out, &snapshot);

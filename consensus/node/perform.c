@@ -94,6 +94,7 @@ void epoch_perform(struct epoch *epoch, const struct core_action *action)
         if (epoch->next == NULL)
             preblock_latency_certified(&epoch->node->preblocks, action->index, node_now_us());
         epoch->certified = u64_max(epoch->certified, action->index);
+        backfill_note_certified(epoch->backfill, action->index);
         history_post_tip(epoch->node);
         if (epoch->certified == epoch->last) epochs_wake(epoch->node);
         break;

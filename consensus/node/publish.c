@@ -118,6 +118,7 @@ void node_publish(struct node *node)
         .spare_members = -1,
         .preblocks_certified = node->preblocks.latency,
         .handed_out = exports_handed_out(node->exports),
+        .backfilled = node->backfilled,
         .oldest_index = exports_oldest(node->exports),
         .mesh_refused = gate_refused(node->gate),
         .steps = node->steps,

@@ -3,6 +3,11 @@
 #include <stdlib.h>
 
 #include "consensus/core/core.h"
+#include "consensus/node/backfill_frame.h"
+
+/* Of a link's budget, for a WANT_GAP: 200 a second. */
+#define GAP_US 5000u
+_Static_assert(GAP_ANSWER_BYTES_MAX <= WIRE_ANSWER_BYTES_MAX, "it is built in the same memory");
 
 struct serve {
     struct mesh *mesh;
@@ -105,6 +110,15 @@ static struct storage_request *request_records(const struct serve *serve,
     return request;
 }
 
+static void begin_read(struct serve *serve, struct storage_request *request, uint64_t token)
+{
+    request->token = token;
+    if (storage_submit(serve->storage, request))
+        serve->reading[token_peer(token)]++;
+    else
+        storage_request_free(request);
+}
+
 void serve_begin(struct serve *serve, const struct core_action *action)
 {
     struct storage_request *request = NULL;
@@ -126,12 +140,17 @@ void serve_begin(struct serve *serve, const struct core_action *action)
     default:
         CHECK(false);
     }
-    request->token = token_of(
-        action->peer, action->kind == CORE_ACTION_SERVE_PROOF ? PROOF_OFFSET : action->offset);
-    if (storage_submit(serve->storage, request))
-        serve->reading[action->peer]++;
-    else
-        storage_request_free(request);
+    const uint32_t offset = action->kind == CORE_ACTION_SERVE_PROOF ? PROOF_OFFSET : action->offset;
+    begin_read(serve, request, token_of(action->peer, offset));
+}
+
+void serve_gap(struct serve *serve, authority_t peer, struct bytes body)
+{
+    struct gap gap;
+
+    mesh_charge(serve->mesh, peer, MESH_CONTROL, GAP_US);
+    if (serve->reading[peer] < SERVE_MAX && gap_read_question(&gap, body))
+        begin_read(serve, gap_scan(gap), token_of(peer, 0));
 }
 
 static void send_body(struct serve *serve, authority_t peer, struct bytes body)
@@ -208,6 +227,8 @@ enum status serve_completed(struct serve *serve, struct storage_request *request
         send_certificates(serve, peer, request);
     else if (status == OK && request->table == TABLE_ORDERING)
         send_records(serve, peer, request);
+    else if (request->status == OK && request->table == TABLE_PREBLOCK_CERTIFICATES)
+        send_body(serve, peer, gap_write_answer(serve->memory, request));
     storage_request_free(request);
     return status;
 }

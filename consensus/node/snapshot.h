@@ -6,6 +6,7 @@
 #include "consensus/api/api.h"
 #include "consensus/core/core.h"
 #include "consensus/mesh/mesh.h"
+#include "consensus/node/backfill.h"
 #include "consensus/node/readiness.h"
 #include "consensus/node/worker.h"
 #include "consensus/store/storage.h"
@@ -32,6 +33,7 @@ struct snapshot {
     struct latency preblocks_certified;
     struct latency handed_out; /* exports_handed_out */
     struct worker_counters worker;
+    struct backfill_counters backfilled;
     struct api_counters api;
     struct storage_stats storage;
     uint64_t oldest_index;

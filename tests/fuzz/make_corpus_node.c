@@ -50,6 +50,24 @@ static void save_frames(void)
     corpus_save_writer("worker_frame", "want", &writer);
 }
 
+static void save_gaps(void)
+{
+    const struct quorum quorum = {.count = 3, .signers = {0, 1, 3}};
+    struct writer writer = writer_make(memory, sizeof memory);
+
+    writer_u8(&writer, WIRE_WANT_GAP);
+    writer_u64(&writer, 10);
+    writer_u64(&writer, 70);
+    corpus_save_writer("backfill_frame", "question", &writer);
+    memory[0] = WIRE_GAP;
+    writer_u8(&writer, 2);
+    for (uint64_t index = 30; index < 70; index += 20) {
+        writer_u64(&writer, index);
+        quorum_encode(&writer, &quorum);
+    }
+    corpus_save_writer("backfill_frame", "answer", &writer);
+}
+
 static void save_checkpoints(void)
 {
     static struct checkpoint_proof proof;
@@ -282,6 +300,7 @@ void make_corpus_node(void)
 {
     save_frames();
     save_wire();
+    save_gaps();
     save_checkpoints();
     save_receipts();
     save_calls();
