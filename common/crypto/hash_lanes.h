@@ -97,6 +97,16 @@ static inline const uint8_t *lane_block(struct lane *lane, uint32_t block)
     return lane->stage;
 }
 
+/* Has the share of one block fetched of the pages that follow those at `data`. A batch is mostly not in the cache when it
+ * is hashed, and the processor does not foresee so many short runs. Beyond its end that does no harm. */
+static inline void lanes_prefetch(const uint8_t *data, uint32_t count, uint32_t block)
+{
+    const uintptr_t next = (uintptr_t)data + (uintptr_t)count * PAGE_CONTENT_BYTES_MAX;
+
+    for (uint32_t at = 0; at < count * BLAKE2B_BLOCK_BYTES; at += 64)
+        __builtin_prefetch((const void *)(next + block * count * BLAKE2B_BLOCK_BYTES + at), 0, 2);
+}
+
 /* Bytes hashed once the block is taken, and the mask of the final block. */
 static inline uint64_t lane_counter(const struct lane *lane, uint32_t block)
 {

@@ -118,6 +118,7 @@ void hash_lanes_avx2(struct digest *ret_digests, const uint8_t *data, size_t len
             final[i] = lane_final(&lanes[i], block);
             active[i] = block < lanes[i].blocks ? ~(uint64_t)0 : 0;
         }
+        lanes_prefetch(data, LANES, block);
         compress(h, rows, load(counter), load(final), load(active));
     }
 

@@ -117,6 +117,7 @@ void hash_lanes_avx512(struct digest *ret_digests, const uint8_t *data, size_t l
             final[i] = lane_final(&lanes[i], block);
             active |= (block < lanes[i].blocks ? 1u : 0u) << i;
         }
+        lanes_prefetch(data, LANES, block);
         compress(h, rows, _mm512_loadu_si512(counter), _mm512_loadu_si512(final), (__mmask8)active);
     }
 

@@ -247,7 +247,6 @@ static bool worker_receive(struct worker *worker,
         worker_refuse(worker, peer, "not of its author");
         return false;
     }
-    hash_pages_root(&record.digest, batch.data, batch.len);
     const bool asked = wanted_remove(worker->wanted, &record.digest);
     if (asked) {
         worker->counters.fetched += fetched;

@@ -1,5 +1,6 @@
 #include "consensus/node/worker_frame.h"
 
+#include "common/crypto/hash_pages.h"
 #include "common/format/format.h"
 #include "consensus/mesh/mesh.h"
 
@@ -31,6 +32,8 @@ const char *worker_frame_read_batch(struct batch_record *ret_record,
     const uint8_t fetched = reader_u8(&reader);
     if (reader.failed || fetched > 1 || reader.left > BATCH_BYTES_MAX) return "malformed fields";
     record.bytes = (uint32_t)reader.left;
+    /* The hash first: it brings the batch into the cache, where the walk would wait at each transaction. */
+    if (reader.left > 0) hash_pages_root(&record.digest, reader.next, reader.left);
     if (batch_validate(&record.transactions, reader.next, reader.left) != OK)
         return "not a canonical batch";
     record.id = batch_get_id(reader.next, reader.left);
