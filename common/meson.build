@@ -8,6 +8,7 @@ subdir('http')
 common_shelf = static_library('common_shelf',
   'buffer.c',
   'check.c',
+  'congestion.c',
   'digest_index.c',
   'errand.c',
   'lineage.c',

@@ -8,6 +8,7 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
+#include "common/congestion.h"
 #include "common/format/format.h"
 
 /* Under its own type: the C library declares accept4 with a transparent union. */
@@ -42,11 +43,6 @@ uint64_t api_accept_refused(void)
     return atomic_load_explicit(&refused, memory_order_relaxed);
 }
 
-void api_accept_add(uint16_t port)
-{
-    ports[ports_count++ % API_PORTS_MAX] = port;
-}
-
 static bool is_ours(int listener)
 {
     struct sockaddr_storage address;
@@ -62,13 +58,33 @@ static bool is_ours(int listener)
     return false;
 }
 
+static bool is_listening(int fd)
+{
+    int listens = 0;
+    socklen_t len = sizeof listens;
+
+    return getsockopt(fd, SOL_SOCKET, SO_ACCEPTCONN, &listens, &len) == 0 && listens != 0;
+}
+
+/* gRPC does not tell its descriptors. */
+void api_accept_add(uint16_t port)
+{
+    ports[ports_count++ % API_PORTS_MAX] = port;
+    for (int fd = 0; fd < (int)API_DESCRIPTORS_MAX; fd++)
+        if (is_listening(fd) && is_ours(fd)) congestion_begin(fd);
+}
+
 int api_accept4(int listener, struct sockaddr *address, socklen_t *len, int flags)
 {
     socklen_t size = len != NULL ? *len : 0;
 
     while (true) {
         int fd = (int)syscall(SYS_accept4, listener, address, len, flags);
-        if (fd < bound || !is_ours(listener)) return fd;
+        if (fd < 0 || !is_ours(listener)) return fd;
+        if (fd < bound) {
+            congestion_settle(fd);
+            return fd;
+        }
         /* gRPC waits for the next edge once it is told that there is nothing: take them all. */
         (void)close(fd);
         atomic_fetch_add_explicit(&refused, 1, memory_order_relaxed);

@@ -24,8 +24,8 @@
  * what clients may have. */
 uint32_t api_accept_bound(void);
 
-/* A port of gRPC's. The other servers (mesh, HTTP) bound their connections themselves. The newest
- * API_PORTS_MAX ones count. */
+/* A port that gRPC listens on; its connections get the congestion control of common/congestion.h. The
+ * other servers (mesh, HTTP) bound their connections themselves. The newest API_PORTS_MAX ones count. */
 #define API_PORTS_MAX 8u
 void api_accept_add(uint16_t port);
 

@@ -64,24 +64,6 @@ void mesh_tune_socket(struct mesh *mesh, int fd)
     name[0] = '\0';
 }
 
-/* BBR spaces packets by timers, so that queues on a long way stay short. Within a machine or a rack there is nothing to
- * gain by it, and the timers cost a quarter of the throughput. */
-#define NEAR_RTT_US 1000u
-
-void mesh_tune_near(const struct mesh *mesh, int fd)
-{
-    char name[MESH_CONGESTION_BYTES] = "";
-    struct tcp_info info;
-    socklen_t name_len = sizeof name - 1, info_len = sizeof info;
-
-    if (mesh->options.congestion[0] != '\0') return;
-    if (getsockopt(fd, IPPROTO_TCP, TCP_CONGESTION, name, &name_len) != 0 ||
-        getsockopt(fd, IPPROTO_TCP, TCP_INFO, &info, &info_len) != 0)
-        return;
-    if (strcmp(name, "bbr") == 0 && info.tcpi_min_rtt < NEAR_RTT_US)
-        (void)setsockopt(fd, IPPROTO_TCP, TCP_CONGESTION, "reno", (socklen_t)strlen("reno"));
-}
-
 size_t mesh_most_crowding(const struct sockaddr_storage *const *addresses, size_t count)
 {
     struct rate_address all[MESH_PENDING_MAX];

@@ -7,6 +7,7 @@
 
 #include <event2/event.h>
 
+#include "common/congestion.h"
 #include "common/log.h"
 
 static uint64_t random_u64(void)
@@ -48,7 +49,7 @@ static void become_up(struct mesh_connection *connection)
               SSL_get_cipher(connection->stream.ssl));
     connection->state = MESH_UP;
     connection->was_up = true;
-    mesh_tune_near(connection->mesh, connection->stream.fd);
+    if (connection->mesh->options.congestion[0] == '\0') congestion_settle(connection->stream.fd);
     if (!connection->pin.dialled) {
         TAILQ_REMOVE(&connection->mesh->pending, connection, entry);
         connection->mesh->pending_count--;

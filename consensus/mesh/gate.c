@@ -9,6 +9,7 @@
 #include <event2/event.h>
 
 #include "common/access/access.h"
+#include "common/congestion.h"
 #include "common/log.h"
 
 /* Connections taken per call, so that a flood of them does not hold up the loop. */
@@ -275,6 +276,7 @@ enum status gate_listen(struct gate *gate,
     if (gate->listeners[link] != NULL && memcmp(address, &gate->options.listen[link], len) == 0)
         return OK;
     const int fd = socket(address->ss_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+    if (fd >= 0) congestion_begin(fd);
     if (fd < 0 || setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &one, sizeof one) != 0 ||
         bind(fd, (const struct sockaddr *)address, len) != 0 || listen(fd, BACKLOG) != 0 ||
         getsockname(fd, (struct sockaddr *)&gate->options.listen[link], &len) != 0) {

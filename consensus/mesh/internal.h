@@ -200,8 +200,6 @@ size_t mesh_most_crowding(const struct sockaddr_storage *const *addresses, size_
 void mesh_accept_tick(struct mesh *mesh, uint64_t now_us);
 /* Options of a socket that was just made. */
 void mesh_tune_socket(struct mesh *mesh, int fd);
-/* And those that depend on how far the peer is, once that is known. */
-void mesh_tune_near(const struct mesh *mesh, int fd);
 /* Logs the death of a connection that nobody vouched for, at a bounded rate. */
 void mesh_accept_refused(struct mesh *mesh,
                          const struct mesh_connection *connection,

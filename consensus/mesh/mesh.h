@@ -95,9 +95,8 @@ struct mesh_options {
     struct sockaddr_storage listen[MESH_LINKS]; /* port 0: any, see mesh_get_address */
     const struct mesh_peer_options *peers; /* committee->count of them, copied; own entry unused */
 
-    /* TCP congestion control of all links, or "" for the system's. "reno" costs a fifth less
-     * processor time than "bbr" over loopback; elsewhere leave it alone. Unknown names are ignored,
-     * with a warning. */
+    /* TCP congestion control of all links, or "" for that of common/congestion.h. Unknown names
+     * are ignored, with a warning. */
     char congestion[MESH_CONGESTION_BYTES];
 
     /* Limits; 0 takes the default above. */

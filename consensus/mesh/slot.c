@@ -8,6 +8,7 @@
 
 #include <event2/event.h>
 
+#include "common/congestion.h"
 #include "common/log.h"
 
 /* Members that start together do not all listen at once: for so long that is no news. */
@@ -67,6 +68,7 @@ static void connect_to(struct mesh_slot *slot)
     }
     fd = socket(slot->address.ss_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
     if (fd >= 0) {
+        congestion_begin(fd);
         mesh_tune_socket(slot->mesh, fd);
         if (connect(fd, address, address_len(&slot->address)) == 0 || errno == EINPROGRESS) {
             slot->dialling = mesh_connection_new(slot->mesh, slot, slot->kind, fd, &slot->address);

@@ -1,0 +1,40 @@
+#include "common/congestion.h"
+
+#include <linux/tcp.h>
+#include <netinet/in.h>
+#include <stdbool.h>
+#include <string.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+static void use(int fd, const char *name)
+{
+    (void)setsockopt(fd, IPPROTO_TCP, TCP_CONGESTION, name, (socklen_t)strlen(name));
+}
+
+/* Asked of a fresh socket: a service may not see /proc/sys. */
+static bool system_has_bbr(void)
+{
+    const int fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
+    char name[16] = "";
+    socklen_t len = sizeof name - 1;
+
+    if (fd < 0) return false;
+    (void)getsockopt(fd, IPPROTO_TCP, TCP_CONGESTION, name, &len);
+    (void)close(fd);
+    return strcmp(name, "bbr") == 0;
+}
+
+void congestion_begin(int fd)
+{
+    if (system_has_bbr()) use(fd, "reno");
+}
+
+void congestion_settle(int fd)
+{
+    struct tcp_info info = {.tcpi_min_rtt = CONGESTION_NEAR_RTT_US};
+    socklen_t len = sizeof info;
+
+    (void)getsockopt(fd, IPPROTO_TCP, TCP_INFO, &info, &len);
+    if (info.tcpi_min_rtt >= CONGESTION_NEAR_RTT_US && system_has_bbr()) use(fd, "bbr");
+}
