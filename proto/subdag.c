@@ -146,14 +146,9 @@ void subdag_write_batch(struct writer *writer, struct bytes batch)
     pb_write_bytes(writer, PAYLOAD_BATCHES, batch);
 }
 
-uint8_t *subdag_reserve_batch(struct writer *writer, uint32_t len)
+void subdag_begin_batch(struct writer *writer, uint32_t len)
 {
     pb_write_head(writer, PAYLOAD_BATCHES, len);
-    if (len > writer->capacity - writer->len) writer->failed = true;
-    if (writer->failed) return NULL;
-    uint8_t *room = writer->data + writer->len;
-    writer->len += len;
-    return room;
 }
 
 void subdag_write_end(struct writer *writer,

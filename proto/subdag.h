@@ -7,7 +7,7 @@
  *     subdag_write_start          id and leader
  *     subdag_write_certificate    for each certificate, in execution order, the leader last
  *     subdag_write_payload        for each certificate: the sizes of its batches (none: count 0),
- * and subdag_write_batch        for each of them (or subdag_reserve_batch, then fill it)
+ * and subdag_write_batch        for each of them (or subdag_begin_batch, then its bytes)
  *     subdag_write_end            pre-block header and certificate
  *
  * into memory of at least subdag_bytes_max bytes plus subdag_certificate_bytes of every
@@ -31,8 +31,8 @@ void subdag_write_certificate(struct writer *writer, const struct certificate *c
 void subdag_write_payload(struct writer *writer, const uint32_t *batch_bytes, uint32_t count);
 void subdag_write_batch(struct writer *writer, struct bytes batch);
 
-/* Room for a batch of `len` bytes, to be filled at once; NULL when the writer has no room. */
-uint8_t *subdag_reserve_batch(struct writer *writer, uint32_t len);
+/* All of a batch but its `len` bytes, which follow from elsewhere. */
+void subdag_begin_batch(struct writer *writer, uint32_t len);
 
 /* `quorum` is NULL while the pre-block has no certificate of its own. */
 void subdag_write_end(struct writer *writer,

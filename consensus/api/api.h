@@ -46,6 +46,7 @@
 #include "common/buffer.h"
 #include "common/format/format.h"
 #include "common/lineage.h"
+#include "common/rope.h"
 #include "consensus/api/accept.h"
 
 /* Sealed batches that are not ordered, and their bytes: 256 buffers of 256 KiB. */
@@ -222,6 +223,7 @@ void api_set_signer(struct api *api, uint64_t epoch, uint32_t signer, const stru
 /* The encoded exporter.SubDag of a wanted pre-block. The API takes a count of its own, and shares
  * the bytes between all subscribers without a copy: they must not change any more. */
 void api_post_item(struct api *api, uint64_t index, bool certified, struct buffer *subdag);
+void api_post_pieces(struct api *api, uint64_t index, bool certified, struct rope *subdag);
 
 /* A wanted pre-block is not kept any more (`oldest` > index), or cannot be read (`oldest` <=
  * index). */

@@ -155,12 +155,12 @@ static void on_sent(struct queue_tag *tag, bool ok)
     release(call);
 }
 
-void call_send(struct call *call, grpc_slice message)
+void call_send(struct call *call, grpc_slice *message, size_t slices_count)
 {
     if (call->finished) return;
     CHECK(!call->sending);
     call->sending = true;
-    call->sending_message = grpc_raw_byte_buffer_create(&message, 1);
+    call->sending_message = grpc_raw_byte_buffer_create(message, slices_count);
     grpc_op ops[2];
     size_t count = 0;
     if (!call->greeted) ops[count++] = initial_metadata(call);

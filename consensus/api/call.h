@@ -85,9 +85,9 @@ void call_watch(struct call *call);
 /* Lets the client see that the call was accepted, before any message. */
 void call_greet(struct call *call);
 
-/* Sends a message; `sent` is called when gRPC takes the next one. One at a time. The slice stays
- * the caller's. */
-void call_send(struct call *call, grpc_slice message);
+/* Sends a message in slices; `sent` is called when gRPC takes the next one. One at a time. The
+ * slices stay the caller's. */
+void call_send(struct call *call, grpc_slice *message, size_t slices_count);
 
 /* Ends the call with a status; `message` may be NULL. The text is copied. When a message is still
  * being sent and does not get out, the status waits behind it: see call_cut. */

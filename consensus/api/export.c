@@ -40,7 +40,7 @@ struct exported {
     size_t held_bytes;     /* in places */
     size_t expected_bytes; /* of the next answers, each; 0: nothing was answered yet */
     uint64_t cut_us;       /* when gRPC has had the message in its hand for too long */
-    struct buffer *places[API_EXPORT_AHEAD_MAX];
+    struct rope *places[API_EXPORT_AHEAD_MAX];
 };
 
 static uint64_t tip_of(const struct api *api, bool certified)
@@ -82,18 +82,18 @@ static void want_answered(struct api *api, uint64_t index, bool certified)
 
 /* ---- one subscriber -------------------------------------------------------------------------- */
 
-static struct buffer **place_of(struct exported *export, uint64_t index)
+static struct rope **place_of(struct exported *export, uint64_t index)
 {
     return &export->places[index % API_EXPORT_AHEAD_MAX];
 }
 
-static void hold(struct exported *export, const struct buffer *subdag)
+static void hold(struct exported *export, const struct rope *subdag)
 {
     export->held_bytes += subdag->len;
     export->call->api->counters.exports_held_bytes += subdag->len;
 }
 
-static void let_go(struct exported *export, const struct buffer *subdag)
+static void let_go(struct exported *export, const struct rope *subdag)
 {
     CHECK(export->held_bytes >= subdag->len);
     export->held_bytes -= subdag->len;
@@ -159,17 +159,17 @@ static void want_more(struct exported *export)
 static void give_back(struct exported *export, uint64_t index)
 {
     for (uint64_t i = index; i < export->next_want; i++) {
-        struct buffer **place = place_of(export, i);
+        struct rope **place = place_of(export, i);
         if (*place == NULL) export->unanswered--;
         if (*place != NULL) let_go(export, *place);
-        buffer_unref(*place);
+        rope_unref(*place);
         *place = NULL;
     }
     export->next_want = index;
 }
 
 /* Takes an answer, unless that would be too much. */
-static void take(struct exported *export, uint64_t index, struct buffer *subdag)
+static void take(struct exported *export, uint64_t index, struct rope *subdag)
 {
     const size_t faded = export->expected_bytes - export->expected_bytes / 16;
     export->expected_bytes = subdag->len > faded ? subdag->len : faded;
@@ -178,57 +178,61 @@ static void take(struct exported *export, uint64_t index, struct buffer *subdag)
         give_back(export, index);
         return;
     }
-    *place_of(export, index) = buffer_ref(subdag);
+    *place_of(export, index) = rope_ref(subdag);
     hold(export, subdag);
     export->unanswered--;
 }
 
-static void unref_subdag(void *subdag)
+static void unref_piece(void *buffer)
 {
-    HANDOVER_TAKE(subdag);
-    buffer_unref(subdag);
+    HANDOVER_TAKE(buffer);
+    buffer_unref(buffer);
 }
 
-/* The sub-DAG that is being sent, or in its place a copy with the handovers that this subscriber needs for it. */
-static struct buffer *with_handovers(struct exported *export, struct buffer *subdag)
+static grpc_slice slice_of(const struct rope_piece *piece)
+{
+    HANDOVER_GIVE(piece->buffer);
+    return grpc_slice_new_with_user_data(piece->buffer->data + piece->begin, piece->len,
+                                         unref_piece, buffer_ref(piece->buffer));
+}
+
+/* Behind the sub-DAG that is being sent: the handovers that this subscriber needs for it. */
+static void add_handovers(struct exported *export, grpc_slice_buffer *message)
 {
     const struct api *api = export->call->api;
-    uint32_t end = export->handovers;
-    size_t bytes = subdag->len;
 
-    for (; end < api->handovers_count && api->handovers[end]->last.index < export->next_send; end++)
-        bytes += pb_bytes_bytes(api->handovers[end]->bytes.len);
-    if (end == export->handovers) return subdag;
+    while (export->handovers < api->handovers_count &&
+           api->handovers[export->handovers]->last.index < export->next_send) {
+        const struct bytes handover = api->handovers[export->handovers++]->bytes;
+        grpc_slice slice = grpc_slice_malloc(pb_bytes_bytes(handover.len));
+        struct writer writer = writer_make(GRPC_SLICE_START_PTR(slice), GRPC_SLICE_LENGTH(slice));
 
-    struct buffer *copy = buffer_new(bytes);
-    struct writer writer = writer_make(copy->data, bytes);
-    writer_copy(&writer, subdag->data + subdag->begin, subdag->len);
-    while (export->handovers < end)
-        subdag_write_handover(&writer, api->handovers[export->handovers++]->bytes);
-    CHECK(writer.len == bytes);
-    copy->begin = 0;
-    copy->len = bytes;
-    buffer_unref(subdag);
-    return copy;
+        subdag_write_handover(&writer, handover);
+        CHECK(writer.len == GRPC_SLICE_LENGTH(slice));
+        grpc_slice_buffer_add(message, slice);
+    }
 }
 
-static void send_subdag(struct exported *export, struct buffer **place)
+static void send_subdag(struct exported *export, struct rope **place)
 {
     struct api *api = export->call->api;
-    struct buffer *subdag = *place;
+    struct rope *subdag = *place;
+    grpc_slice_buffer message;
+
     *place = NULL;
     export->next_send++;
+    grpc_slice_buffer_init(&message);
+    for (size_t i = 0; i < subdag->count; i++)
+        grpc_slice_buffer_add(&message, slice_of(&subdag->pieces[i]));
+    add_handovers(export, &message);
     let_go(export, subdag);
-    subdag = with_handovers(export, subdag);
+    rope_unref(subdag);
     export->cut_us = api->now_us + api->options.export_stall_us;
     api->exports_due_us = u64_min(api->exports_due_us, export->cut_us);
     api->counters.exported++;
-    api->counters.exported_bytes += subdag->len;
-    HANDOVER_GIVE(subdag);
-    grpc_slice slice = grpc_slice_new_with_user_data(subdag->data + subdag->begin, subdag->len,
-                                                     unref_subdag, subdag);
-    call_send(export->call, slice);
-    grpc_slice_unref(slice);
+    api->counters.exported_bytes += message.length;
+    call_send(export->call, message.slices, message.count);
+    grpc_slice_buffer_destroy(&message);
 }
 
 /* Gives gRPC the next pre-block when it is there and gRPC is free; wants more. May end the call. */
@@ -236,7 +240,7 @@ static void send_next(struct exported *export)
 {
     if (!export->opened) return;
     if (!export->call->sending) {
-        struct buffer **place = place_of(export, export->next_send);
+        struct rope **place = place_of(export, export->next_send);
         if (export->next_send < export->next_want && *place != NULL) {
             send_subdag(export, place);
         } else if (export->next_send < export->call->api->oldest) {
@@ -352,7 +356,7 @@ void exports_on_tip(struct api *api)
 struct answer {
     uint64_t index;
     bool certified;
-    struct buffer *subdag; /* NULL: gone */
+    struct rope *subdag; /* NULL: gone */
 };
 
 static void give(struct exported *export, const void *argument)
@@ -372,7 +376,7 @@ static void give(struct exported *export, const void *argument)
     send_next(export);
 }
 
-void exports_on_item(struct api *api, uint64_t index, bool certified, struct buffer *subdag)
+void exports_on_item(struct api *api, uint64_t index, bool certified, struct rope *subdag)
 {
     want_answered(api, index, certified);
     struct answer answer = {index, certified, subdag};

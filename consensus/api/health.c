@@ -93,7 +93,7 @@ static void tell(struct call *call)
     if ((int)status == watcher->told) return;
     watcher->told = (int)status;
     grpc_slice slice = response(status);
-    call_send(call, slice);
+    call_send(call, &slice, 1);
     grpc_slice_unref(slice);
 }
 

@@ -82,7 +82,7 @@ void submit_stop(struct api *api);
 
 void exports_init(struct api *api);
 void exports_on_tip(struct api *api);
-void exports_on_item(struct api *api, uint64_t index, bool certified, struct buffer *subdag);
+void exports_on_item(struct api *api, uint64_t index, bool certified, struct rope *subdag);
 void exports_on_gone(struct api *api, uint64_t index, bool certified);
 
 /* Cuts the subscribers that have stalled. */

@@ -35,7 +35,7 @@ struct command {
     uint64_t made;
     uint64_t certified_tip;
     bool certified;
-    struct buffer *subdag;
+    struct rope *subdag;
     bool on;
     uint64_t rate;
     uint32_t doublings;
@@ -79,7 +79,7 @@ static void run_command(struct queue_tag *tag, bool ok)
         break;
     case COMMAND_ITEM:
         exports_on_item(api, command->index, command->certified, command->subdag);
-        buffer_unref(command->subdag);
+        rope_unref(command->subdag);
         break;
     case COMMAND_GONE:
         api->oldest = u64_max(api->oldest, command->oldest);
@@ -210,13 +210,21 @@ void api_set_signer(struct api *api, uint64_t epoch, uint32_t signer, const stru
     post(command);
 }
 
-void api_post_item(struct api *api, uint64_t index, bool certified, struct buffer *subdag)
+void api_post_pieces(struct api *api, uint64_t index, bool certified, struct rope *subdag)
 {
     struct command *command = make_command(api, COMMAND_ITEM);
     command->index = index;
     command->certified = certified;
-    command->subdag = buffer_ref(subdag);
+    command->subdag = rope_ref(subdag);
     post(command);
+}
+
+void api_post_item(struct api *api, uint64_t index, bool certified, struct buffer *subdag)
+{
+    struct rope *rope = rope_of(subdag);
+
+    api_post_pieces(api, index, certified, rope);
+    rope_unref(rope);
 }
 
 void api_post_gone(struct api *api, uint64_t index, bool certified, uint64_t oldest)

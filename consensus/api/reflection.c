@@ -41,7 +41,7 @@ static void pack_and_send(struct call *call, const reflection_response *response
     size_t size = grpc__reflection__v1__server_reflection_response__get_packed_size(response);
     grpc_slice slice = grpc_slice_malloc(size);
     grpc__reflection__v1__server_reflection_response__pack(response, GRPC_SLICE_START_PTR(slice));
-    call_send(call, slice);
+    call_send(call, &slice, 1);
     grpc_slice_unref(slice);
 }
 

@@ -148,7 +148,7 @@ enum status exports_completed(struct exports *exports, struct storage_request *r
 
     CHECK(want != NULL);
     if (status == OK) {
-        api_post_item(exports->options.api, want->index, want->certified, request->buffer);
+        api_post_pieces(exports->options.api, want->index, want->certified, request->subdag);
         latency_add(&exports->handed_out, node_now_us() - want->since_us);
         drop_want(exports, want);
     } else if (!begin_repair(exports, want, request)) {

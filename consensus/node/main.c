@@ -32,6 +32,10 @@ static int exit_code(enum status status)
 #define MMAP_BYTES_MIN (512 * 1024)
 _Static_assert(MMAP_BYTES_MIN > BATCH_BYTES_MAX + 16384, "a batch's buffer is reused, not mapped");
 
+/* Free memory at the top of a heap that is kept. With the 128 KB that the above leaves, gRPC's buffers for reading go back
+ * to the system all the time. */
+#define TRIM_BYTES_MIN (4 * 1024 * 1024)
+
 /* The newest batches, which the store keeps, and those on their way to it. */
 #define RESERVE_BYTES (STORAGE_RING_BYTES + 16u * 1024u * 1024u)
 
@@ -86,6 +90,7 @@ int main(int argc, char **argv)
     struct error_line few;
     if (waiting_check_descriptors(&few) != OK) return fail(few.text, EXIT_FAILURE);
     (void)mallopt(M_MMAP_THRESHOLD, MMAP_BYTES_MIN);
+    (void)mallopt(M_TRIM_THRESHOLD, TRIM_BYTES_MIN);
     buffer_reserve(RESERVE_BYTES);
     (void)api_accept_bound();
     status = settings_apply(&options, &network, error, &settings);

@@ -9,6 +9,9 @@
 /* Certificates looked up in one step; each is a read of about 1 KB and a hash. */
 #define STEP_CERTIFICATES 32u
 
+/* Batches from this size on stay where they are; smaller ones cost less copied than as pieces. */
+#define PIECE_BYTES_MIN (16u * 1024u)
+
 enum phase { PHASE_READ, PHASE_CERTIFICATES, PHASE_BATCHES, PHASE_DONE };
 
 struct history {
@@ -27,8 +30,10 @@ struct history {
     size_t *rows_len;
     size_t certificates_bytes; /* of all of them in a SubDag, the leader once more */
     struct certificate certificate;
-    struct buffer *buffer;
+    struct buffer *buffer; /* all but the large batches */
     struct writer writer;
+    size_t roped; /* bytes of it that are in `rope` */
+    struct rope *rope;
 };
 
 enum status history_begin(struct history **ret_history,
@@ -81,6 +86,7 @@ void history_end(struct history *history)
     free(history->rows);
     free(history->rows_len);
     buffer_unref(history->buffer);
+    rope_unref(history->rope);
     free(history->record_bytes);
     free(history);
 }
@@ -122,6 +128,26 @@ static enum status history_read_row(struct history *history,
     return status;
 }
 
+static void history_make_room(struct history *history)
+{
+    const struct preblock_record *record = &history->record;
+    uint64_t copied = record->header.bytes;
+    size_t large = 0;
+
+    for (uint32_t i = 0; i < record->batches_count; i++) {
+        const uint32_t bytes = preblock_record_batch(record, i).bytes;
+
+        if (bytes < PIECE_BYTES_MIN) continue;
+        copied = u64_minus(copied, bytes);
+        large++;
+    }
+    history->buffer =
+        buffer_new(subdag_bytes_max(record->vertices_count, record->batches_count, copied) +
+                   history->certificates_bytes);
+    history->writer = writer_make(history->buffer->data, history->buffer->capacity);
+    history->rope = rope_new(2 * large + 1);
+}
+
 /* The row after the vertices' is the anchor's. */
 static enum status history_step_read(struct history *history)
 {
@@ -138,12 +164,8 @@ static enum status history_step_read(struct history *history)
     }
     if (history->vertex <= record->vertices_count) return OK;
 
-    const size_t capacity =
-        subdag_bytes_max(record->vertices_count, record->batches_count, record->header.bytes) +
-        history->certificates_bytes;
+    history_make_room(history);
     const uint32_t last = record->vertices_count;
-    history->buffer = buffer_new(capacity);
-    history->writer = writer_make(history->buffer->data, history->buffer->capacity);
     const enum status status =
         history_decode(history, &record->anchor, history->rows[last], history->rows_len[last]);
     if (status != OK) return status;
@@ -176,6 +198,24 @@ static enum status history_step_certificates(struct history *history)
 
 /* ---- batches --------------------------------------------------------------------------------- */
 
+/* What was written since the last time is the next piece. */
+static void history_rope_written(struct history *history)
+{
+    rope_add(history->rope, history->buffer, history->roped, history->writer.len - history->roped);
+    history->roped = history->writer.len;
+}
+
+static void history_add_batch(struct history *history, struct buffer *batch, uint32_t bytes)
+{
+    if (bytes < PIECE_BYTES_MIN) {
+        subdag_write_batch(&history->writer, (struct bytes){batch->data + BUFFER_BATCH, bytes});
+        return;
+    }
+    subdag_begin_batch(&history->writer, bytes);
+    history_rope_written(history);
+    rope_add(history->rope, batch, BUFFER_BATCH, bytes);
+}
+
 static enum status history_write_batch(struct history *history, const struct preblock_batch *batch)
 {
     struct buffer *buffer = NULL;
@@ -186,10 +226,7 @@ static enum status history_write_batch(struct history *history, const struct pre
     if (history->lacks_batch) return ERR_MISSING;
     if (status != OK) return status;
     const bool right = record.bytes == batch->bytes;
-    if (right) {
-        subdag_write_batch(&history->writer,
-                           (struct bytes){buffer->data + BUFFER_BATCH, record.bytes});
-    }
+    if (right) history_add_batch(history, buffer, record.bytes);
     buffer_unref(buffer);
     return right ? OK : ERR_CORRUPT;
 }
@@ -237,8 +274,7 @@ static enum status history_finish(struct history *history)
     free(row);
     if (status != OK) return status;
     if (history->writer.failed) return ERR_CORRUPT; /* batches larger than the header says */
-    history->buffer->begin = 0;
-    history->buffer->len = history->writer.len;
+    history_rope_written(history);
     history->phase = PHASE_DONE;
     return OK;
 }
@@ -298,12 +334,12 @@ bool history_lacks(const struct history *history, struct digest *ret_digest)
     return true;
 }
 
-struct buffer *history_take(struct history *history, bool *ret_certified)
+struct rope *history_take(struct history *history, bool *ret_certified)
 {
-    struct buffer *buffer = history->buffer;
+    struct rope *rope = history->rope;
 
     CHECK(history->phase == PHASE_DONE);
-    history->buffer = NULL;
+    history->rope = NULL;
     *ret_certified = history->certified;
-    return buffer;
+    return rope;
 }

@@ -13,6 +13,7 @@
 #ifndef CONSENSUS_STORE_HISTORY_H
 #define CONSENSUS_STORE_HISTORY_H
 
+#include "common/rope.h"
 #include "consensus/store/batch_log.h"
 #include "consensus/store/meta.h"
 
@@ -36,7 +37,7 @@ enum status history_step(struct history *history, bool *ret_done);
 bool history_lacks(const struct history *history, struct digest *ret_digest);
 
 /* After done: the SubDag, in use from `begin` for `len` bytes; the caller's. */
-struct buffer *history_take(struct history *history, bool *ret_certified);
+struct rope *history_take(struct history *history, bool *ret_certified);
 
 /* NULL is fine; at any moment. */
 void history_end(struct history *history);

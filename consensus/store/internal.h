@@ -24,7 +24,7 @@ struct storage_request *request_queue_pop(struct request_queue *queue); /* NULL:
 
 /* One assembled sub-DAG; `used` orders them by last use. */
 struct cache_entry {
-    struct buffer *buffer; /* NULL: free */
+    struct rope *subdag; /* NULL: free */
     uint64_t index;
     bool certified;
     uint64_t used;

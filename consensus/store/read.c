@@ -11,7 +11,7 @@ static struct cache_entry *cache_find(struct storage *storage, uint64_t index, b
 {
     for (size_t i = 0; i < CACHE_ENTRIES_MAX; i++) {
         struct cache_entry *entry = &storage->cache[i];
-        if (entry->buffer == NULL || entry->index != index || entry->certified != certified)
+        if (entry->subdag == NULL || entry->index != index || entry->certified != certified)
             continue;
         entry->used = ++storage->cache_clock;
         return entry;
@@ -21,9 +21,9 @@ static struct cache_entry *cache_find(struct storage *storage, uint64_t index, b
 
 static void cache_drop(struct storage *storage, struct cache_entry *entry)
 {
-    storage->cache_bytes -= entry->buffer->capacity;
-    buffer_unref(entry->buffer);
-    *entry = (struct cache_entry){.buffer = NULL};
+    storage->cache_bytes -= entry->subdag->memory;
+    rope_unref(entry->subdag);
+    *entry = (struct cache_entry){.subdag = NULL};
 }
 
 /* A free entry, made by dropping the longest unused ones until there is one and `bytes` fit. */
@@ -34,7 +34,7 @@ static struct cache_entry *cache_make_room(struct storage *storage, size_t bytes
         struct cache_entry *free_entry = NULL;
         for (size_t i = 0; i < CACHE_ENTRIES_MAX; i++) {
             struct cache_entry *entry = &storage->cache[i];
-            if (entry->buffer == NULL) {
+            if (entry->subdag == NULL) {
                 free_entry = entry;
             } else if (oldest == NULL || entry->used < oldest->used) {
                 oldest = entry;
@@ -48,19 +48,16 @@ static struct cache_entry *cache_make_room(struct storage *storage, size_t bytes
     }
 }
 
-static void cache_add(struct storage *storage,
-                      struct buffer *buffer,
-                      uint64_t index,
-                      bool certified)
+static void cache_add(struct storage *storage, struct rope *subdag, uint64_t index, bool certified)
 {
-    if (buffer->capacity > storage->cache_bytes_max) return;
-    struct cache_entry *entry = cache_make_room(storage, buffer->capacity);
+    if (subdag->memory > storage->cache_bytes_max) return;
+    struct cache_entry *entry = cache_make_room(storage, subdag->memory);
     CHECK(entry != NULL);
-    *entry = (struct cache_entry){.buffer = buffer_ref(buffer),
+    *entry = (struct cache_entry){.subdag = rope_ref(subdag),
                                   .index = index,
                                   .certified = certified,
                                   .used = ++storage->cache_clock};
-    storage->cache_bytes += buffer->capacity;
+    storage->cache_bytes += subdag->memory;
 }
 
 /* ---- batches --------------------------------------------------------------------------------- */
@@ -210,7 +207,7 @@ static enum status export_begin(struct storage *storage, struct storage_request 
                              request->index, request->certified);
     }
     storage->now.export_cache_hits++;
-    request->buffer = buffer_ref(entry->buffer);
+    request->subdag = rope_ref(entry->subdag);
     return OK;
 }
 
@@ -229,8 +226,8 @@ static void export_step(struct storage *storage)
             status == ERR_MISSING && history_lacks(storage->history, &request->record.digest);
     }
     if (status == OK && done) {
-        request->buffer = history_take(storage->history, &request->certified);
-        cache_add(storage, request->buffer, request->index, request->certified);
+        request->subdag = history_take(storage->history, &request->certified);
+        cache_add(storage, request->subdag, request->index, request->certified);
     }
     export_finish(storage, status);
 }

@@ -80,6 +80,7 @@ void storage_request_free(struct storage_request *request)
 {
     if (request == NULL) return;
     buffer_unref(request->buffer);
+    rope_unref(request->subdag);
     store_batch_free(request->batch);
     free(request->keys);
     free(request->rows);
@@ -320,7 +321,7 @@ static void drop_news(struct storage *storage)
 static void storage_free(struct storage *storage)
 {
     for (size_t i = 0; i < CACHE_ENTRIES_MAX; i++)
-        buffer_unref(storage->cache[i].buffer);
+        rope_unref(storage->cache[i].subdag);
     drop_news(storage);
     batch_log_close(storage->log);
     store_close(storage->store);

@@ -26,6 +26,7 @@
 #ifndef CONSENSUS_STORE_STORAGE_H
 #define CONSENSUS_STORE_STORAGE_H
 
+#include "common/rope.h"
 #include "consensus/order/orderer.h"
 #include "consensus/store/batch_log.h"
 #include "consensus/store/meta.h"
@@ -106,7 +107,7 @@ enum storage_kind {
                            and `record` */
     STORAGE_READ_ROWS,  /* `table`, `keys`: the rows that exist, in the order of the keys */
     STORAGE_SCAN_ROWS,  /* `table`, from `keys`[0] (or all), up to `rows_max` and `bytes_max` */
-    STORAGE_EXPORT,     /* pre-block `index` as serialized exporter.SubDag in `buffer` */
+    STORAGE_EXPORT,     /* pre-block `index` as serialized exporter.SubDag in `subdag` */
     STORAGE_RETAIN,     /* forget pre-blocks below `index` (at most the last certified one) and what
      only     they need, but never what consensus may still need; background work */
     STORAGE_KINDS
@@ -123,7 +124,7 @@ struct storage_row {
     struct bytes value;
 };
 
-/* Fields by kind: see enum storage_kind. What the request holds (buffer, batch, rows) is freed or
+/* Fields by kind: see enum storage_kind. What the request holds (buffer, subdag, batch, rows) is freed or
  * unref'ed with it by storage_request_free; set a field to NULL to take it over. */
 struct storage_request {
     enum storage_kind kind;
@@ -134,7 +135,8 @@ struct storage_request {
     void *context;
     uint64_t token;
 
-    struct buffer *buffer;      /* APPEND: in, batch at BUFFER_BATCH; READ_BATCH, EXPORT: out */
+    struct buffer *buffer;      /* APPEND: in, batch at BUFFER_BATCH; READ_BATCH: out */
+    struct rope *subdag;        /* EXPORT: out */
     struct batch_record record; /* APPEND: in; FIND_BATCH, READ_BATCH: in digest, out all */
     struct store_batch *batch;  /* COMMIT */
     uint64_t index; /* EXPORT, RETAIN; RETAIN out: the oldest kept, 0 when there is none */

@@ -1,6 +1,7 @@
 /* dsn-listener: follows the pre-blocks of one node, or of several with failover. */
 #include <errno.h>
 #include <inttypes.h>
+#include <malloc.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -83,6 +84,10 @@ static const struct config_program program = {
     .fields = fields,
     .fields_count = sizeof fields / sizeof fields[0],
 };
+
+/* Memory of pre-blocks is used again. The C library would give it back after each, and the next would pay a fault for
+ * every page: a quarter of this program's time. */
+#define KEPT_BYTES (32 * 1024 * 1024)
 
 struct listener {
     struct settings settings;
@@ -460,6 +465,8 @@ int main(int argc, char **argv)
     int code = config_start(&listener.settings, NULL, &program, argc, argv);
 
     if (code != CONFIG_RUN) return code;
+    (void)mallopt(M_MMAP_THRESHOLD, KEPT_BYTES);
+    (void)mallopt(M_TRIM_THRESHOLD, KEPT_BYTES);
     sigaction(SIGINT, &action, NULL);
     sigaction(SIGTERM, &action, NULL);
     code = open_verify(&listener);

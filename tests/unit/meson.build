@@ -2,7 +2,7 @@
 #
 #   folder: [tests, what they link, seconds that one may take]
 unit_tests = {
-  'common': [['buffer', 'congestion', 'errand', 'lineage', 'log', 'mailbox', 'stats', 'supervisor'], [common_dep, verify_world_dep], 30],
+  'common': [['buffer', 'congestion', 'errand', 'lineage', 'log', 'mailbox', 'rope', 'stats', 'supervisor'], [common_dep, verify_world_dep], 30],
   'common/format': [['batch', 'bytes', 'codec', 'committee', 'envelope', 'page'], common_dep, 30],
   'common/crypto': [['crypto', 'hash_pages'], common_dep, 30],
   'common/config': [['address', 'committee_file', 'config', 'key_file', 'motion'], common_dep, 30],

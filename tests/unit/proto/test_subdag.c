@@ -198,9 +198,8 @@ static struct bytes write_ours(const struct sample *sample)
             if (j % 2 == 0) {
                 subdag_write_batch(&writer, batches[j]);
             } else {
-                uint8_t *room = subdag_reserve_batch(&writer, sizes[j]);
-                assert_non_null(room);
-                memcpy(room, batches[j].data, sizes[j]);
+                subdag_begin_batch(&writer, sizes[j]);
+                writer_copy(&writer, batches[j].data, sizes[j]);
             }
         }
     }

@@ -91,7 +91,7 @@ struct storage_request *fixture_ask(struct fixture *fixture, struct storage_requ
 
 void fixture_append(struct fixture *fixture, uint64_t number)
 {
-    struct batch_log_item item = world_batch(number, BATCH_BYTES);
+    struct batch_log_item item = world_batch(number, fixture_batch_bytes(number));
 
     assert_true(storage_submit_append(fixture->client, item.buffer, &item.record, NULL));
     buffer_unref(item.buffer);

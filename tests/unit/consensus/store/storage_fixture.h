@@ -36,6 +36,12 @@ struct storage_request *fixture_ask(struct fixture *fixture, struct storage_requ
 void fixture_append(struct fixture *fixture, uint64_t number);
 void fixture_commit(struct fixture *fixture, struct store_batch *batch);
 
+/* Of the batch with this number: some are small. */
+static inline uint32_t fixture_batch_bytes(uint64_t number)
+{
+    return number % 10 == 1 ? BATCH_BYTES / 2 : BATCH_BYTES;
+}
+
 /* A row of numbers; `memory` takes CORE_KEY_BYTES_MAX bytes. */
 struct bytes fixture_key(uint8_t *memory, uint64_t number);
 void fixture_put(struct store_batch *batch, enum core_table table, uint64_t key, uint64_t value);

@@ -40,7 +40,8 @@ static void make_certificate(const struct world *world,
     if (at == 0 || at == 2) {
         header->payload_count = 2;
         for (uint32_t i = 0; i < 2; i++) {
-            struct batch_log_item item = world_batch(index * 10 + at + i, BATCH_BYTES);
+            struct batch_log_item item =
+                world_batch(index * 10 + at + i, fixture_batch_bytes(index * 10 + at + i));
             header->payload[i] = (struct batch_info){item.record.digest, item.record.id};
             if (at == 0 || i == 0) sample->batches[at + i] = item.record;
             buffer_unref(item.buffer);

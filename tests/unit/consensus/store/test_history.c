@@ -52,8 +52,24 @@ static void check_payload(const Exporter__Payload *found,
     }
 }
 
+/* Large batches must be pieces of their own, and small ones must not. */
+static Exporter__SubDag *unpack(const struct rope *rope, uint64_t index)
+{
+    struct writer whole = writer_make(malloc(rope->len), rope->len);
+    size_t large = 0;
+
+    for (uint32_t i = 0; i < HISTORY_BATCHES; i++)
+        large += fixture_batch_bytes(index * 10 + i) == BATCH_BYTES;
+    assert_int_equal(rope->count, 2 * large + 1);
+    for (const struct rope_piece *piece = rope->pieces; piece < rope->pieces + rope->count; piece++)
+        writer_copy(&whole, piece->buffer->data + piece->begin, piece->len);
+    Exporter__SubDag *subdag = exporter__sub_dag__unpack(NULL, whole.len, whole.data);
+    free(whole.data);
+    return subdag;
+}
+
 static void check_subdag(const struct fixture *fixture,
-                         const struct buffer *buffer,
+                         const struct rope *rope,
                          uint64_t index,
                          bool certified)
 {
@@ -63,8 +79,7 @@ static void check_subdag(const struct fixture *fixture,
     uint8_t quorum[QUORUM_BYTES_MAX];
     struct writer writer = writer_make(header, sizeof header);
     struct writer quorum_writer = writer_make(quorum, sizeof quorum);
-    Exporter__SubDag *subdag =
-        exporter__sub_dag__unpack(NULL, buffer->len, buffer->data + buffer->begin);
+    Exporter__SubDag *subdag = unpack(rope, index);
 
     assert_non_null(subdag);
     assert_int_equal(subdag->id, index);
@@ -73,7 +88,7 @@ static void check_subdag(const struct fixture *fixture,
     assert_int_equal(subdag->n_payloads, HISTORY_VERTICES);
     uint32_t batch = 0;
     for (uint32_t i = 0; i < HISTORY_BATCHES; i++)
-        items[i] = world_batch(index * 10 + i, BATCH_BYTES);
+        items[i] = world_batch(index * 10 + i, fixture_batch_bytes(index * 10 + i));
     for (uint32_t i = 0; i < HISTORY_VERTICES; i++) {
         check_certificate(subdag->certificates[i], &sample->certificates[i]);
         check_payload(subdag->payloads[i], &items[batch], sample_batches[i]);
@@ -92,23 +107,24 @@ static void check_subdag(const struct fixture *fixture,
     free(sample);
 }
 
-static enum status export(struct fixture *fixture,
-                          uint64_t index,
-                          bool certified,
-                          bool expect_certificate) {
+static enum status export_of(struct fixture *fixture,
+                             uint64_t index,
+                             bool certified,
+                             bool expect_certificate)
+{
     assert_true(storage_submit_export(fixture->client, index, certified, NULL));
     struct storage_request *request = fixture_take(fixture->client);
     const enum status status = request->status;
 
     assert_false(request->lacks_batch);
-    if (status == OK){assert_int_equal(request->certified, expect_certificate);
-                      check_subdag(fixture, request->buffer, index, expect_certificate);}
-else
-{
-    assert_null(request->buffer);
-}
-storage_request_free(request);
-return status;
+    if (status == OK) {
+        assert_int_equal(request->certified, expect_certificate);
+        check_subdag(fixture, request->subdag, index, expect_certificate);
+    } else {
+        assert_null(request->subdag);
+    }
+    storage_request_free(request);
+    return status;
 }
 
 /* The export fails for this batch of the pre-block, and says so. */
@@ -138,13 +154,13 @@ static void a_preblock_is_exported_as_protobuf_reads_it(void **state)
     (void)state;
     struct fixture fixture = fixture_open();
 
-    assert_int_equal(export(&fixture, 1, false, false), ERR_NOT_FOUND);
+    assert_int_equal(export_of(&fixture, 1, false, false), ERR_NOT_FOUND);
     for (uint64_t i = 1; i <= 12; i++)
         sample_write(&fixture, i, true);
     for (int pass = 0; pass < 2; pass++) { /* from the ring, and from the disk */
         for (uint64_t i = 1; i <= 12; i++)
-            assert_int_equal(export(&fixture, i, false, false), OK);
-        assert_int_equal(export(&fixture, 13, false, false), ERR_NOT_FOUND);
+            assert_int_equal(export_of(&fixture, i, false, false), OK);
+        assert_int_equal(export_of(&fixture, 13, false, false), ERR_NOT_FOUND);
         fixture_restart(&fixture);
     }
     fixture_close(&fixture);
@@ -156,16 +172,16 @@ static void subscribers_share_one_assembly_and_certificates_come_when_known(void
     struct fixture fixture = fixture_open();
 
     sample_write(&fixture, 1, true);
-    assert_int_equal(export(&fixture, 1, false, false), OK);
-    assert_int_equal(export(&fixture, 1, false, false), OK);
+    assert_int_equal(export_of(&fixture, 1, false, false), OK);
+    assert_int_equal(export_of(&fixture, 1, false, false), OK);
     assert_int_equal(cache_hits(&fixture), 1);
-    assert_int_equal(export(&fixture, 1, true, false), OK); /* not certified yet: bare */
+    assert_int_equal(export_of(&fixture, 1, true, false), OK); /* not certified yet: bare */
     sample_certify(&fixture, 1);
-    assert_int_equal(export(&fixture, 1, true, true), OK);
+    assert_int_equal(export_of(&fixture, 1, true, true), OK);
     assert_int_equal(cache_hits(&fixture), 1);
-    assert_int_equal(export(&fixture, 1, true, true), OK);
+    assert_int_equal(export_of(&fixture, 1, true, true), OK);
     assert_int_equal(cache_hits(&fixture), 2);
-    assert_int_equal(export(&fixture, 1, false, false),
+    assert_int_equal(export_of(&fixture, 1, false, false),
                      OK); /* who does not ask still gets the bare one */
     assert_int_equal(cache_hits(&fixture), 3);
     fixture_close(&fixture);
@@ -179,12 +195,12 @@ static void nothing_unverified_is_exported(void **state)
     struct store_batch *batch = store_batch_new();
 
     sample_write(&fixture, 1, false); /* not checked when it came, but good */
-    assert_int_equal(export(&fixture, 1, false, false), OK);
+    assert_int_equal(export_of(&fixture, 1, false, false), OK);
     sample_write(&fixture, 2, true);
     sample->certificates[3].quorum.signatures[1].bytes[5] ^= 1;
     sample_put_certificate(batch, &sample->certificates[3], false);
     fixture_commit(&fixture, batch);
-    assert_int_equal(export(&fixture, 2, false, false), ERR_SIGNATURE);
+    assert_int_equal(export_of(&fixture, 2, false, false), ERR_SIGNATURE);
     free(sample);
     fixture_close(&fixture);
 }
@@ -205,18 +221,19 @@ static void what_is_missing_or_wrong_is_not_exported(void **state)
     other->certificates[1].header.created_at++;
     sample_put_certificate(batch, &other->certificates[1], true);
     fixture_commit(&fixture, batch);
-    assert_int_equal(export(&fixture, 1, false, false), ERR_MISSING);
-    assert_int_equal(export(&fixture, 2, false, false), ERR_CORRUPT);
-    assert_int_equal(export(&fixture, 3, false, false), OK);
+    assert_int_equal(export_of(&fixture, 1, false, false), ERR_MISSING);
+    assert_int_equal(export_of(&fixture, 2, false, false), ERR_CORRUPT);
+    assert_int_equal(export_of(&fixture, 3, false, false), OK);
     free(other);
     fixture_stop(&fixture);
     /* A rotten batch: seen and named, until somebody stores it again. */
-    world_flip(world_path(fixture.world, "batches/00000001.log"), 4096 + 7 * 20480 + 300);
+    world_flip(world_path(fixture.world, "batches/00000001.log"),
+               4096 + 5 * 20480 + 2 * 12288 + 300);
     fixture_start(&fixture, STORE_EXISTING);
     check_lacks(&fixture, 3, 1);
     check_lacks(&fixture, 3, 1);
     fixture_append(&fixture, 31);
-    assert_int_equal(export(&fixture, 3, false, false), OK);
+    assert_int_equal(export_of(&fixture, 3, false, false), OK);
     fixture_close(&fixture);
 }
 
@@ -239,7 +256,7 @@ static void check_kept(struct fixture *fixture, uint64_t index, bool kept)
 
     assert_int_equal(fixture_has_row(fixture, TABLE_PREBLOCKS, fixture_key(key, index)), kept);
     assert_int_equal(fixture_has_row(fixture, TABLE_ATTESTATIONS, fixture_key(key, index)), kept);
-    assert_int_equal(export(fixture, index, false, false), kept ? OK : ERR_NOT_FOUND);
+    assert_int_equal(export_of(fixture, index, false, false), kept ? OK : ERR_NOT_FOUND);
     free(sample);
 }
 
@@ -345,7 +362,7 @@ static void forgetting_takes_what_only_old_preblocks_need(void **state)
     assert_true(stats.log.segments > segments / 2);
     for (int pass = 0; pass < 2; pass++) {
         for (uint64_t i = 200; i <= 300; i++)
-            assert_int_equal(export(&fixture, i, false, false), OK);
+            assert_int_equal(export_of(&fixture, i, false, false), OK);
         fixture_restart(&fixture);
     }
     storage_get_stats(fixture.storage, &stats);
@@ -369,7 +386,7 @@ static void a_clean_stop_without_syncs_survives_a_reboot(void **state)
         sample_write(&fixture, i, true);
     fixture_restart(&fixture); /* another boot id: this machine's */
     for (uint64_t i = 1; i <= 5; i++)
-        assert_int_equal(export(&fixture, i, false, false), OK);
+        assert_int_equal(export_of(&fixture, i, false, false), OK);
     fixture_close(&fixture);
 }
 
