@@ -20,6 +20,8 @@ import time
 from plot import plot
 
 ROOT = pathlib.Path(__file__).resolve().parent.parent
+PERCENTILES = ("p50_ms", "p95_ms", "p99_ms", "p999_ms")
+RECEIPTS_RATE = 29  # a second, beside the load: few, as answers take processors from the round; in step with no beat
 TICKS = os.sysconf("SC_CLK_TCK")
 
 
@@ -33,6 +35,8 @@ def arguments():
     parser.add_argument("--warm-up", type=int, default=5, help="seconds before")
     parser.add_argument("--sync", choices=["always", "process"], default="always")
     parser.add_argument("--link-delay", type=int, default=0, metavar="MS", help="emulated, one way, between any two nodes")
+    parser.add_argument("--receipts", action="store_true",
+                        help="with --rate: latency until the node that took a transaction answers that it is committed")
     parser.add_argument("--streams", type=int, default=14)
     parser.add_argument("--group", type=int, default=100, help="transactions per message")
     parser.add_argument("--port-base", type=int, default=62000)
@@ -42,7 +46,10 @@ def arguments():
     parser.add_argument("--against", default="", metavar="BUILD", help="another build, in turn with --build: prints ratios")
     parser.add_argument("--runs", type=int, default=4, help="of each build, with --against")
     parser.add_argument("--sweep", default="", metavar="RATE,..", help="one run for each rate, then one with all that is taken")
-    return parser.parse_args()
+    args = parser.parse_args()
+    if args.receipts and not args.rate:
+        parser.error("--receipts needs --rate")
+    return args
 
 
 class Cluster:
@@ -111,7 +118,8 @@ def last_json(text):
 
 
 def measure(args, cluster):
-    """What listeners heard: at every node when a rate is given; without one they would cost too much of it."""
+    """What listeners heard: at every node when a rate is given; without one they would cost too much of it. With
+    receipts every node tells its own clients, and the one listener only counts."""
     live = args.nodes - args.faults
     for node in range(live, args.nodes):
         cluster.kill_node(node + 1)
@@ -121,12 +129,18 @@ def measure(args, cluster):
     listeners = [start(
         f"{tools}/dsn-listener", "--endpoint", cluster.url(n, 1), "--warm-up", f"{args.warm_up}s",
         "--duration", f"{args.duration}s", "--summary-json",
-    ) for n in range(1, live + 1 if args.rate else 2)]
+    ) for n in range(1, live + 1 if args.rate and not args.receipts else 2)]
     spammer = start(
         f"{tools}/dsn-spammer", "--endpoint", ",".join(endpoints), *(["--rate", str(args.rate)] if args.rate else ["--max-rate"]),
         "--size", str(args.size), "--connections", str(args.streams), "--group", str(args.group),
         "--duration", f"{total + 2}s", "--json",
     )
+    clients = [spammer]
+    if args.receipts:
+        clients.append(start(
+            f"{tools}/dsn-spammer", "--endpoint", ",".join(endpoints), "--rate", str(RECEIPTS_RATE), "--level", "committed",
+            "--size", str(args.size), "--duration", f"{total}s", "--json",
+        ))
     try:
         time.sleep(args.warm_up)
         pids = cluster.pids()
@@ -137,12 +151,14 @@ def measure(args, cluster):
         elapsed = time.monotonic() - begun
         heard = [last_json(listener.communicate(timeout=30)[0]) for listener in listeners]
         rss = resident_mb(pids)
+        if args.receipts:
+            clients[1].wait(timeout=60)
     finally:
-        for process in (*listeners, spammer):
+        for process in (*listeners, *clients):
             if process.poll() is None:
                 process.send_signal(signal.SIGINT)
-    sent = last_json(spammer.communicate(timeout=30)[0])
-    return heard, sent, cpu, elapsed, rss
+    sent, *receipts = (last_json(client.communicate(timeout=30)[0]) for client in clients)
+    return heard, sent, receipts, cpu, elapsed, rss
 
 
 def run(args):
@@ -150,7 +166,7 @@ def run(args):
     cluster = Cluster(args)
     cluster.run("start")
     try:
-        heard, sent, cpu, elapsed, rss = measure(args, cluster)
+        heard, sent, receipts, cpu, elapsed, rss = measure(args, cluster)
     finally:
         cluster.run("kill")
     shutil.rmtree(cluster.local, ignore_errors=True)
@@ -164,7 +180,8 @@ def run(args):
         "duration_s": args.duration,
         "tps": round(tps, 1),
         **{name: round(statistics.mean(one[name] for one in heard), 1)
-           for name in ("latency_ms", "consensus_latency_ms", "p50_ms", "p95_ms", "p99_ms", "p999_ms")},
+           for name in ("latency_ms", "consensus_latency_ms")},
+        **{name: round(statistics.mean(one[name] for one in receipts or heard), 1) for name in PERCENTILES},
         "cpu_us_per_tx": round(cpu * 1e6 / (tps * elapsed), 3),
         "cores": round(cpu / elapsed, 3),
         "rss_max_mb": round(rss, 1),
@@ -192,6 +209,7 @@ def machine_line(machine):
 def summary_block(args, result, machine):
     rate = f"{args.rate:,} tx/s" if args.rate else "unbounded"
     checks = result["cpu_us_per_tx"] / machine["ed25519_check_us"]
+    until = " until the receipt" if args.receipts else ""
     bps = round(result["tps"] * args.size)
     return f"""
 -----------------------------------------
@@ -216,7 +234,7 @@ def summary_block(args, result, machine):
  End-to-end TPS: {round(result["tps"]):,} tx/s
  End-to-end BPS: {bps:,} B/s
  End-to-end latency: {round(result["latency_ms"]):,} ms
- p50 / p95 / p99 / p99.9: {result["p50_ms"]} / {result["p95_ms"]} / {result["p99_ms"]} / {result["p999_ms"]} ms
+ p50 / p95 / p99 / p99.9: {result["p50_ms"]} / {result["p95_ms"]} / {result["p99_ms"]} / {result["p999_ms"]} ms{until}
  CPU per committed transaction, all nodes: {result["cpu_us_per_tx"]:.2f} us, or {checks:.3f} Ed25519 checks
  CPU, all nodes: {result["cores"]:.2f} processors
  Largest resident memory of a node: {result["rss_max_mb"]:.0f} MB

@@ -39,6 +39,7 @@ struct settings {
 
 #define FIELD(member) .offset = offsetof(struct settings, member)
 
+enum { LEVEL_PLAIN, LEVEL_ACCEPTED, LEVEL_CERTIFIED, LEVEL_COMMITTED };
 static const char *const levels[] = {"plain", "accepted", "certified", "committed", NULL};
 
 static const struct config_field fields[] = {
@@ -66,7 +67,7 @@ static const struct config_field fields[] = {
     {"count", CONFIG_U64, FIELD(count), "0", 0, 0, NULL,
      "stop after so many transactions, without --rate; 0: never", 'n'},
     {"level", CONFIG_CHOICE, FIELD(level), "plain", 0, 0, levels,
-     "what to wait for, without --rate; plain: the node's own", 0},
+     "what to wait for; plain: the node's own. Else --rate sends single calls, and times each", 0},
     {"json", CONFIG_BOOL, FIELD(json), "false", 0, 0, NULL, "the summary as one JSON object", 0},
     CLIENT_ACCESS_FIELDS(struct settings),
     {"sign_key", CONFIG_STRING, FIELD(sign_key), "", 0, 0, NULL,
@@ -178,17 +179,25 @@ static int run_load(const struct settings *settings, struct presence *presence)
     return counters.sent > 0 && counters.failed == counters.sent ? EXIT_FAILURE : EXIT_SUCCESS;
 }
 
-/* ---- one at a time --------------------------------------------------------------------------- */
+/* ---- single calls ---------------------------------------------------------------------------- */
+
+#define ANSWER_MS 30000u
 
 struct single {
     struct presence *presence;
     struct client *client;
-    struct client_channel *channel;
+    struct client_channel *channels[CONFIG_LIST_MAX];
     struct stats latency;
     uint64_t sent;
     uint64_t acknowledged;
     uint64_t failed;
 };
+
+/* A line for each step, as for a person who watches. */
+static bool is_talkative(const struct settings *settings)
+{
+    return !settings->json && settings->rate == 0;
+}
 
 static void sleep_ms(const struct settings *settings, uint64_t started_us)
 {
@@ -212,42 +221,95 @@ static uint32_t make_transaction(uint8_t *ret, const struct settings *settings, 
     return size;
 }
 
-static void send_one(struct single *single, const struct settings *settings)
+/* Its time counts from `due_us`. */
+static void submit(struct single *single,
+                   const struct settings *settings,
+                   struct client_channel *channel,
+                   uint64_t due_us)
 {
     static uint8_t payload[TRANSACTION_BYTES_MAX];
     static uint8_t envelope[ENVELOPE_BYTES_MAX];
     static const enum client_level level_of[] = {CLIENT_LEVEL_PLAIN, CLIENT_LEVEL_ACCEPTED,
                                                  CLIENT_LEVEL_CERTIFIED, CLIENT_LEVEL_COMMITTED};
-    uint64_t now_ms = stamp_now_ms();
-    uint32_t size = make_transaction(payload, settings, now_ms);
-    const uint8_t *transaction = payload;
-    size_t len = size;
-    struct client_event *event = NULL;
+    const uint64_t late_us = report_now_us() - due_us;
+    const uint64_t due_ms = stamp_now_ms() - late_us / 1000;
+    const uint32_t size = make_transaction(payload, settings, due_ms);
+    struct bytes transaction = {payload, size};
 
-    if (!settings->json)
-        printf("Sending transaction (size %u, timestamp %" PRIu64 " ms)\n", size, now_ms);
-    if (single->presence->signs) {
-        len = signer_wrap(&single->presence->signer, envelope, (struct bytes){payload, size});
-        transaction = envelope;
-    }
+    if (is_talkative(settings))
+        printf("Sending transaction (size %u, timestamp %" PRIu64 " ms)\n", size, due_ms);
+    if (single->presence->signs)
+        transaction =
+            (struct bytes){envelope, signer_wrap(&single->presence->signer, envelope, transaction)};
     single->sent++;
-    if (client_submit(single->channel, level_of[settings->level], transaction, len, 30000, NULL) ==
-        OK)
-        while (event == NULL && !interrupted)
-            event = client_wait(single->client, 100);
-    if (event != NULL && event->code == CLIENT_OK) {
+    const enum status status =
+        client_submit(channel, level_of[settings->level], transaction.data, transaction.len,
+                      ANSWER_MS, (void *)(uintptr_t)late_us);
+    if (status != OK && (single->failed++ == 0 || settings->rate == 0))
+        log_warn("spammer: %s", status_text(status));
+}
+
+static uint64_t unanswered(const struct single *single)
+{
+    return single->sent - single->acknowledged - single->failed;
+}
+
+/* Counts the next answer, if one comes in time. */
+static void take_answer(struct single *single, const struct settings *settings, int timeout_ms)
+{
+    struct client_event *event = client_wait(single->client, timeout_ms);
+
+    if (event == NULL) return;
+    if (event->code == CLIENT_OK) {
         single->acknowledged++;
-        stats_add(&single->latency, event->elapsed_us);
-        if (!settings->json && settings->level == 3)
+        stats_add(&single->latency, (uintptr_t)event->user + event->elapsed_us);
+        if (is_talkative(settings) && settings->level == LEVEL_COMMITTED)
             printf("Committed in pre-block %" PRIu64 " at position %u\n", event->receipt.index,
                    event->receipt.position);
-        if (!settings->json) printf("Done. Sleep for %" PRIu64 "ms\n", settings->sleep);
-    } else {
-        single->failed++;
-        log_warn("spammer: %s: %s", event ? client_code_text(event->code) : "interrupted",
-                 event ? event->text : "");
+        if (is_talkative(settings)) printf("Done. Sleep for %" PRIu64 "ms\n", settings->sleep);
+    } else if (single->failed++ == 0 || settings->rate == 0) {
+        log_warn("spammer: %s: %s", client_code_text(event->code), event->text);
     }
     client_event_free(single->client, event);
+}
+
+static void await_answers(struct single *single, const struct settings *settings)
+{
+    while (unanswered(single) > 0 && !interrupted)
+        take_answer(single, settings, 100);
+    if (unanswered(single) == 0) return;
+    log_warn("spammer: interrupted before %" PRIu64 " answers", unanswered(single));
+    single->failed += unanswered(single);
+}
+
+static void send_in_turn(struct single *single,
+                         const struct settings *settings,
+                         uint64_t started_us)
+{
+    if (is_talkative(settings)) printf("Connecting to %s...\n", settings->endpoint.items[0]);
+    while (!is_over(settings, started_us)) {
+        submit(single, settings, single->channels[0], report_now_us());
+        await_answers(single, settings);
+        if (settings->count > 0 && single->sent >= settings->count) break;
+        sleep_ms(settings, started_us);
+    }
+}
+
+/* Each when it is due, whatever became of those before. */
+static void send_at_rate(struct single *single,
+                         const struct settings *settings,
+                         uint64_t started_us)
+{
+    while (!is_over(settings, started_us)) {
+        const uint64_t due_us = started_us + single->sent * 1000000 / settings->rate;
+        const uint64_t wait_us = u64_minus(due_us, report_now_us());
+
+        if (wait_us == 0)
+            submit(single, settings, single->channels[single->sent % settings->endpoint.count],
+                   due_us);
+        take_answer(single, settings, (int)u64_min((wait_us + 999) / 1000, 100));
+    }
+    await_answers(single, settings);
 }
 
 static void print_single(const struct single *single, uint64_t started_us, bool json)
@@ -274,29 +336,35 @@ static void print_single(const struct single *single, uint64_t started_us, bool 
     fflush(stdout);
 }
 
+static int open_channels(struct single *single, const struct config_list *endpoints)
+{
+    for (size_t i = 0; i < endpoints->count; i++) {
+        if (client_channel_open(&single->channels[i], single->client, endpoints->items[i]) != OK)
+            return fail("--endpoint: %s: expected http://host:port or https://host:port",
+                        endpoints->items[i]);
+    }
+    return CONFIG_RUN;
+}
+
 static int run_single(const struct settings *settings, struct presence *presence)
 {
     static struct single single;
-    uint64_t started_us = report_now_us();
-    const char *endpoint = settings->endpoint.items[0];
 
     single.presence = presence;
     if (client_open(&single.client, 0) != OK) return fail("cannot start the client%s", "");
     client_secure(single.client, presence->access.roots, presence->access.token);
-    if (client_channel_open(&single.channel, single.client, endpoint) != OK) {
-        client_close(single.client);
-        return fail("--endpoint: %s: expected http://host:port or https://host:port", endpoint);
+    int code = open_channels(&single, &settings->endpoint);
+    if (code == CONFIG_RUN) {
+        const uint64_t started_us = report_now_us();
+
+        (settings->rate > 0 ? send_at_rate : send_in_turn)(&single, settings, started_us);
+        print_single(&single, started_us, settings->json);
+        code = single.sent > 0 && single.acknowledged == 0 ? EXIT_FAILURE : EXIT_SUCCESS;
     }
-    if (!settings->json) printf("Connecting to %s...\n", endpoint);
-    while (!is_over(settings, started_us)) {
-        send_one(&single, settings);
-        if (settings->count > 0 && single.sent >= settings->count) break;
-        sleep_ms(settings, started_us);
-    }
-    print_single(&single, started_us, settings->json);
-    client_channel_close(single.channel);
+    for (size_t i = 0; i < settings->endpoint.count; i++)
+        client_channel_close(single.channels[i]);
     client_close(single.client);
-    return single.sent > 0 && single.acknowledged == 0 ? EXIT_FAILURE : EXIT_SUCCESS;
+    return code;
 }
 
 /* Reads the files that say who we are; EXIT_USAGE with the line printed when they do not. */
@@ -320,11 +388,12 @@ static int open_presence(struct presence *presence, const struct settings *setti
 static int run(const struct settings *settings)
 {
     static struct presence presence;
+    const bool streams =
+        settings->max_rate || (settings->rate > 0 && settings->level == LEVEL_PLAIN);
     int code = open_presence(&presence, settings);
 
     if (code == CONFIG_RUN)
-        code = settings->rate > 0 || settings->max_rate ? run_load(settings, &presence)
-                                                        : run_single(settings, &presence);
+        code = streams ? run_load(settings, &presence) : run_single(settings, &presence);
     client_access_clear(&presence.access);
     return code;
 }
