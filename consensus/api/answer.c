@@ -107,6 +107,7 @@ void submit_wait_for(struct submit *submit, const struct intake_place *place)
     if (submit_is_unary(submit)) {
         submit->offset = place->offset;
         submit->waiter.tell = answer_unary;
+        if (submit->level == API_LEVEL_ACCEPTED) intake_hurry(api->intake, place->ticket);
         intake_wait(api->intake, &submit->waiter, place->ticket, submit->level);
         return;
     }

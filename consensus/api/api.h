@@ -242,6 +242,9 @@ void api_set_access(struct api *api, const struct api_access *access);
 /* The open batch, if there is one, is sealed now: a header is about to leave. */
 void api_post_seal(struct api *api);
 
+/* No header leaves for so long, unless api_post_seal says so: beats seal only batches whose acceptance a call waits for. */
+void api_post_hold(struct api *api, uint64_t span_us);
+
 /* core_is_pressed changed. */
 void api_set_pressed(struct api *api, bool pressed);
 

@@ -50,13 +50,17 @@ void batch_maker_add(struct batch_maker *maker, uint64_t now_us, size_t bytes)
         maker->opened_us = now_us;
     }
     maker->open_bytes += bytes;
-    if (maker->open_bytes >= batch_maker_target(maker)) maker->deadline_us = maker->opened_us;
+    if (maker->open_bytes >= batch_maker_target(maker)) {
+        maker->deadline_us = maker->opened_us;
+        maker->hurried = true;
+    }
     batch_maker_check(maker);
 }
 
 uint64_t batch_maker_deadline_us(const struct batch_maker *maker)
 {
-    return maker->open_bytes == 0 ? UINT64_MAX : maker->deadline_us;
+    if (maker->open_bytes == 0) return UINT64_MAX;
+    return maker->hurried ? maker->deadline_us : u64_max(maker->deadline_us, maker->held_us);
 }
 
 bool batch_maker_is_due(const struct batch_maker *maker, uint64_t now_us)
@@ -68,6 +72,7 @@ void batch_maker_seal(struct batch_maker *maker)
 {
     CHECK(maker->open_bytes > 0);
     maker->open_bytes = 0;
+    maker->hurried = false;
     batch_maker_check(maker);
 }
 

@@ -5,6 +5,8 @@
  * begins: at the multiples of delay_us_max on the wall clock (consensus/core/beat.h). A batch that comes after a pause of
  * two beats is sealed after delay_us_min, so a single transaction is not kept waiting; a full one at once.
  *
+ * Where rounds are longer than beats, batches are held for the next header (consensus/node/sealing.h).
+ *
  * While the core is pressed (its own payload is not being ordered fast enough) batches grow instead
  * of multiplying: the size goes to BATCH_ENTRIES_BYTES_MAX and the delay to its maximum. */
 #ifndef CONSENSUS_API_BATCH_MAKER_H
@@ -20,6 +22,8 @@ struct batch_maker {
     uint64_t delay_us_min;
     uint64_t delay_us_max;
     uint32_t doublings; /* of delay_us_max and batch_bytes: set by the owner */
+    uint64_t held_us;   /* no deadline is before this: set by the owner */
+    bool hurried;       /* but that of the open batch: set by the owner, until it is sealed */
     bool pressed;
     size_t open_bytes;      /* of the open batch; 0: none is open */
     uint64_t opened_us;     /* of the open batch, or of the last one */

@@ -245,6 +245,16 @@ void intake_flush(struct intake *intake, uint64_t now_us)
     if (intake->open_transactions > 0) batch_seal(intake);
 }
 
+void intake_hold(struct intake *intake, uint64_t until_us)
+{
+    intake->maker.held_us = until_us;
+}
+
+void intake_hurry(struct intake *intake, uint64_t ticket)
+{
+    if (intake->open_transactions > 0 && ticket == intake->next - 1) intake->maker.hurried = true;
+}
+
 void intake_set_pressed(struct intake *intake, bool pressed)
 {
     intake->pressed = pressed;

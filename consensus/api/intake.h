@@ -89,6 +89,12 @@ void intake_tick(struct intake *intake, uint64_t now_us, uint64_t wall_us);
 /* Seals the open batch, if any. */
 void intake_flush(struct intake *intake, uint64_t now_us);
 
+/* Batches that are not full stay open until then, unless they are flushed or hurried. */
+void intake_hold(struct intake *intake, uint64_t until_us);
+
+/* The batch of this ticket is not held, if it is still open. */
+void intake_hurry(struct intake *intake, uint64_t ticket);
+
 void intake_set_pressed(struct intake *intake, bool pressed);
 void intake_set_slower(struct intake *intake, uint32_t doublings);
 void intake_set_share(struct intake *intake, uint64_t rate);

@@ -16,6 +16,7 @@ enum command_kind {
     COMMAND_READY,
     COMMAND_SERVING,
     COMMAND_SEAL,
+    COMMAND_HOLD,
     COMMAND_PRESSED,
     COMMAND_SLOWER,
     COMMAND_SHARE,
@@ -38,6 +39,7 @@ struct command {
     struct rope *subdag;
     bool on;
     uint64_t rate;
+    uint64_t span_us;
     uint32_t doublings;
     struct api_door *door;
     const struct handover *handover;
@@ -47,6 +49,14 @@ struct command {
 };
 
 /* ---- on the gRPC thread ---------------------------------------------------------------------- */
+
+static void move_tip(struct api *api, const struct command *command)
+{
+    api->oldest = u64_max(api->oldest, command->oldest);
+    api->made = u64_max(api->made, command->made);
+    api->certified = u64_max(api->certified, command->certified_tip);
+    exports_on_tip(api);
+}
 
 static void run_command(struct queue_tag *tag, bool ok)
 {
@@ -59,10 +69,7 @@ static void run_command(struct queue_tag *tag, bool ok)
         intake_event(api->intake, command->ticket, &command->result, api->now_us);
         break;
     case COMMAND_TIP:
-        api->oldest = u64_max(api->oldest, command->oldest);
-        api->made = u64_max(api->made, command->made);
-        api->certified = u64_max(api->certified, command->certified_tip);
-        exports_on_tip(api);
+        move_tip(api, command);
         break;
     case COMMAND_HANDOVER:
         CHECK(api->handovers_count < LINEAGE_HANDOVERS_MAX);
@@ -94,6 +101,9 @@ static void run_command(struct queue_tag *tag, bool ok)
         break;
     case COMMAND_SEAL:
         intake_flush(api->intake, api->now_us);
+        break;
+    case COMMAND_HOLD:
+        intake_hold(api->intake, api->now_us + command->span_us);
         break;
     case COMMAND_PRESSED:
         intake_set_pressed(api->intake, command->on);
@@ -253,6 +263,13 @@ void api_set_serving(struct api *api, bool serving)
 void api_post_seal(struct api *api)
 {
     post(make_command(api, COMMAND_SEAL));
+}
+
+void api_post_hold(struct api *api, uint64_t span_us)
+{
+    struct command *command = make_command(api, COMMAND_HOLD);
+    command->span_us = span_us;
+    post(command);
 }
 
 void api_set_pressed(struct api *api, bool pressed)

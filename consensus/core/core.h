@@ -82,10 +82,11 @@ enum core_event_kind {
 
 struct core_event {
     enum core_event_kind kind;
-    uint64_t now_us;  /* monotonic clock; never goes back */
-    uint64_t wall_ms; /* wall clock, ms since the Unix epoch; may jump */
-    uint32_t slower;  /* doublings of beat_us (and of the pace), while processors are short */
-    uint64_t report;  /* items of the bridge's log that are known to be final on L1 */
+    uint64_t now_us;       /* monotonic clock; never goes back */
+    uint64_t wall_ms;      /* wall clock, ms since the Unix epoch; may jump */
+    uint32_t slower;       /* doublings of beat_us (and of the pace), while processors are short */
+    uint64_t batch_due_us; /* no header is made before: a batch for it is being stored */
+    uint64_t report;       /* items of the bridge's log that are known to be final on L1 */
     struct digest
         wish; /* root of the change that this member would end the epoch with; zeros: none */
     authority_t peer;                  /* MESSAGE, PEER_UP, PEER_DOWN: who */
@@ -182,7 +183,7 @@ struct core_actions core_step(struct core *core, const struct core_event *event)
  */
 uint64_t core_deadline_us(const struct core *core);
 
-/* Where rounds take longer than beats: when the next own header is made at the earliest, as rounds went lately. A batch
+/* Where rounds take longer than beats: when the next own header is made, by the median of the last rounds. A batch
  * that is durable by then is a round sooner. UINT64_MAX: rounds are short, or none is under way. */
 uint64_t core_header_expected_us(const struct core *core);
 

@@ -265,7 +265,7 @@ uint64_t core_header_expected_us(const struct core *core)
     const struct proposer *proposer = &core->proposer;
 
     if (proposer->highest <= proposer->round || !rounds_outlast_beats(core)) return UINT64_MAX;
-    return proposer->proposed_us + proposer->shortest_us;
+    return proposer->proposed_us + 2 * proposer->delay_us;
 }
 
 uint64_t core_propose(struct core *core)
@@ -296,6 +296,7 @@ uint64_t core_propose(struct core *core)
     }
     if (!rounds_outlast_beats(core) && beat_batch_wait_us(&core->beat, core->wall_ms) > 0)
         return core->now_us + beat_batch_wait_us(&core->beat, core->wall_ms);
+    if (core->now_us < core->batch_due_us) return core->batch_due_us;
     recover_lost(core);
     learn_time(core, round);
     header.author = core->self;

@@ -15,9 +15,6 @@
 #define LAZY_US    100000u
 #define LAZY_BYTES (256u * 1024u)
 
-/* To the gRPC thread, and back with its batch. */
-#define SEAL_US 500u
-
 /* ---- the core's turn ------------------------------------------------------------------------- */
 
 static bool is_record(const struct core_action *action)
@@ -52,35 +49,6 @@ static void take_action(struct epoch *epoch, const struct core_action *action)
     }
 }
 
-/* UINT64_MAX: never. */
-static void arm(struct event *timer, uint64_t deadline)
-{
-    uint64_t wait = u64_minus(deadline, node_now_us());
-    struct timeval timeout = {(time_t)(wait / 1000000u), (suseconds_t)(wait % 1000000u)};
-
-    if (deadline == UINT64_MAX)
-        evtimer_del(timer);
-    else
-        evtimer_add(timer, &timeout);
-}
-
-static void on_sealing(evutil_socket_t fd, short what, void *node)
-{
-    (void)fd, (void)what;
-    api_post_seal(((struct node *)node)->api);
-}
-
-/* What clients sent since the last beat would just miss the next header, and wait for a whole round. */
-static void seal_in_time(struct epoch *epoch)
-{
-    const uint64_t header_us = core_header_expected_us(epoch->core);
-    const uint64_t lead_us = SEAL_US + tickets_accept_us(epoch->node->tickets);
-
-    if (header_us == epoch->header_us) return;
-    epoch->header_us = header_us;
-    arm(epoch->sealing, header_us == UINT64_MAX ? header_us : u64_minus(header_us, lead_us));
-}
-
 static void pass_pressure(struct epoch *epoch)
 {
     for (uint32_t peer = 0; peer < epoch->file.committee.count; peer++) {
@@ -102,6 +70,7 @@ void epoch_feed(struct epoch *epoch, struct core_event *event)
     event->now_us = node_now_us();
     event->wall_ms = node_wall_ms();
     event->report = epoch->node->bridge.count;
+    event->batch_due_us = in_time_batch_due_us(epoch, event->now_us);
     event->slower = epoch->node->tempo.doublings;
     if (epoch->end == NULL) event->wish = motions_wish(epoch);
     actions = core_step(epoch->core, event);
@@ -111,23 +80,30 @@ void epoch_feed(struct epoch *epoch, struct core_event *event)
     if (store_batch_count(epoch->batch) > 0) event_active(epoch->turn_end, EV_TIMEOUT, 0);
     if (core_closing(epoch->core)->decided > 0 && !epoch->is_closing) epochs_wake(epoch->node);
     pass_pressure(epoch);
-    arm(epoch->timer, core_deadline_us(epoch->core));
-    seal_in_time(epoch);
+    node_arm(epoch->timer, core_deadline_us(epoch->core));
+    in_time_plan(epoch);
     if (!event_pending(epoch->node->publishing, EV_TIMEOUT, NULL)) {
         const struct timeval delay = {.tv_usec = SNAPSHOT_DELAY_US};
         event_add(epoch->node->publishing, &delay);
     }
 }
 
-/* True when the batch may grow on; then its time to go is set. */
+void epoch_feed_message(struct epoch *epoch, authority_t peer, struct bytes message)
+{
+    if (outbox_is_full(epoch->outbox)) return;
+    epoch_feed(epoch,
+               &(struct core_event){.kind = CORE_EVENT_MESSAGE, .peer = peer, .message = message});
+}
+
+/* True when the batch may grow on; then its time to go is set. What is awaited goes at once, unless a header is about to be
+ * made: that would wait for two synced writes. */
 static bool batch_may_wait(struct epoch *epoch)
 {
-    const uint64_t age_us = node_now_us() - epoch->batch_since_us;
-    const struct timeval left = {.tv_usec = (suseconds_t)u64_minus(LAZY_US, age_us)};
+    const uint64_t until_us = epoch->batch_awaited ? sealing_header_due_us(&epoch->sealing)
+                                                   : epoch->batch_since_us + LAZY_US;
 
-    if (epoch->batch_awaited || age_us >= LAZY_US) return false;
-    if (store_batch_bytes(epoch->batch) >= LAZY_BYTES) return false;
-    evtimer_add(epoch->turn_end, &left);
+    if (until_us <= node_now_us() || store_batch_bytes(epoch->batch) >= LAZY_BYTES) return false;
+    node_arm(epoch->turn_end, until_us);
     return true;
 }
 
@@ -255,10 +231,10 @@ static void on_frame(void *context,
         serve_gap(epoch->serve, peer, (struct bytes){body, len});
     } else if (body[0] == WIRE_GAP) {
         backfill_receive(epoch->backfill, peer, (struct bytes){body, len});
-    } else if (!outbox_is_full(epoch->outbox)) {
-        struct core_event event = {
-            .kind = CORE_EVENT_MESSAGE, .peer = peer, .message = {body, len}};
-        epoch_feed(epoch, &event);
+    } else if (body[0] == WIRE_ATTESTATION) {
+        in_time_take_attestation(epoch, peer, frame, (struct bytes){body, len});
+    } else {
+        epoch_feed_message(epoch, peer, (struct bytes){body, len});
     }
 }
 
@@ -267,6 +243,7 @@ static void on_link(struct epoch *epoch, authority_t peer, enum mesh_link link, 
     struct core_event event = {.kind = up ? CORE_EVENT_PEER_UP : CORE_EVENT_PEER_DOWN,
                                .peer = peer};
     if (link != MESH_CONTROL) return;
+    in_time_unpark(epoch, peer);
     if (up) rules_tell(epoch, peer);
     if (up) motions_tell(epoch, peer);
     epoch_feed(epoch, &event);
@@ -413,7 +390,7 @@ static void open_parts(struct epoch *epoch)
     epoch->serve = serve_open(epoch->mesh, epoch->client, &epoch->file.committee);
     epoch->outbox = outbox_open();
     epoch->timer = evtimer_new(epoch->node->base, on_timer, epoch);
-    epoch->sealing = evtimer_new(epoch->node->base, on_sealing, epoch->node);
+    in_time_open(epoch);
     epoch->turn_end = evtimer_new(epoch->node->base, on_turn_end, epoch);
 }
 
@@ -494,7 +471,7 @@ void epoch_stop(struct epoch *epoch)
         epoch->batch = store_batch_new();
     store_batch_clear(epoch->batch);
     node_free_event(epoch->timer);
-    node_free_event(epoch->sealing);
+    in_time_close(epoch);
     node_free_event(epoch->turn_end);
     worker_close(epoch->worker);
     serve_close(epoch->serve);

@@ -14,6 +14,7 @@
 #include "consensus/node/node.h"
 #include "consensus/node/outbox.h"
 #include "consensus/node/readiness.h"
+#include "consensus/node/sealing.h"
 #include "consensus/node/serve.h"
 #include "consensus/node/snapshot.h"
 #include "consensus/node/tempo.h"
@@ -36,6 +37,12 @@ struct carry {
     uint64_t number; /* open ones before it */
     bool is_reading;
     bool is_done;
+};
+
+/* An attestation that waits for the own header. */
+struct parked {
+    struct buffer *frame; /* NULL: none */
+    struct bytes message; /* in it */
 };
 
 /* What a member has of one epoch. It runs while it has a core, then serves history while it has a storage; the rest stays
@@ -67,9 +74,11 @@ struct epoch {
     struct outbox *outbox;
     struct signer_line *signer; /* NULL: nothing was asked */
 
-    struct event *timer;      /* core_deadline_us */
-    struct event *sealing;    /* has the open batch sealed in time for the next header, */
-    uint64_t header_us;       /* which is expected then */
+    struct event *timer; /* core_deadline_us */
+    struct sealing sealing;
+    struct event *seal_timer; /* sealing.seal_us */
+    struct parked parked[AUTHORITIES_MAX];
+    struct event *park_timer; /* hands them to the core */
     struct event *turn_end;   /* submits the turn's store batch */
     struct event *storage_in; /* answers of the storage thread */
 
@@ -160,6 +169,9 @@ uint64_t node_now_us(void);
 uint64_t node_wall_ms(void);
 void node_free_event(struct event *event); /* NULL is fine */
 
+/* Sets the timer, on the clock of node_now_us; UINT64_MAX: never. */
+void node_arm(struct event *timer, uint64_t deadline);
+
 /* One line of the log: who this is, of which committee, on which ports, and who may use them. */
 void node_announce(const struct node *node);
 
@@ -196,6 +208,9 @@ void epoch_close(struct epoch *epoch);
 /* One event through the core, its actions performed or held. Times are filled in here. */
 void epoch_feed(struct epoch *epoch, struct core_event *event);
 
+/* The same for a peer's message, which is dropped while too much waits for the disk. */
+void epoch_feed_message(struct epoch *epoch, authority_t peer, struct bytes message);
+
 /* Performs one action now. */
 void epoch_perform(struct epoch *epoch, const struct core_action *action);
 
@@ -220,6 +235,24 @@ static inline bool epoch_is_whole(const struct epoch *epoch)
 {
     return epoch->end != NULL && epoch->certified == epoch->end->last.index;
 }
+
+/* ---- in_time.c ------------------------------------------------------------------------------- */
+
+void in_time_open(struct epoch *epoch);
+void in_time_close(struct epoch *epoch); /* also of one that was never opened */
+
+/* Before a step of the core: its `batch_due_us`. After it: has the batch for the next header sealed in time. */
+uint64_t in_time_batch_due_us(const struct epoch *epoch, uint64_t now_us);
+void in_time_plan(struct epoch *epoch);
+
+/* The core gets it now, or when the header that is about to be made should have left. `message` lies in `frame`. */
+void in_time_take_attestation(struct epoch *epoch,
+                              authority_t peer,
+                              struct buffer *frame,
+                              struct bytes message);
+
+/* The core gets now what waits of this peer. */
+void in_time_unpark(struct epoch *epoch, authority_t peer);
 
 /* ---- epochs.c -------------------------------------------------------------------------------- */
 

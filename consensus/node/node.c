@@ -253,6 +253,17 @@ bool node_restarts(const struct node *node)
     return node->restarts;
 }
 
+void node_arm(struct event *timer, uint64_t deadline)
+{
+    uint64_t wait = u64_minus(deadline, node_now_us());
+    struct timeval timeout = {(time_t)(wait / 1000000u), (suseconds_t)(wait % 1000000u)};
+
+    if (deadline == UINT64_MAX)
+        evtimer_del(timer);
+    else
+        evtimer_add(timer, &timeout);
+}
+
 void node_free_event(struct event *event)
 {
     if (event != NULL) event_free(event);

@@ -39,6 +39,27 @@ static void api_acknowledges_at_the_level_asked_for(void **unused)
     close_world(&world);
 }
 
+static bool has_a_transaction(const struct api_counters *counters)
+{
+    return counters->transactions > 0;
+}
+
+static void api_holds_a_batch_unless_its_acceptance_is_waited_for(void **unused)
+{
+    (void)unused;
+    struct world world = open_world(NULL);
+    api_post_hold(world.api, (uint64_t)10 * PATIENCE_US);
+    submit(&world, CLIENT_LEVEL_COMMITTED, "held");
+    run_until(&world, has_a_transaction);
+    assert_null(client_wait(world.client, 100));
+    assert_int_equal(api_counters_of(&world).batches, 0);
+    submit(&world, CLIENT_LEVEL_ACCEPTED, "in a hurry");
+    for (int i = 0; i < 2; i++)
+        expect_and_free(&world, CLIENT_EVENT_SUBMITTED, CLIENT_OK);
+    assert_int_equal(world.loop->batches_count, 1);
+    close_world(&world);
+}
+
 static struct committee committee; /* of one that matters */
 static struct secret_key signing_key;
 
@@ -511,6 +532,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(many_streams_share_one_allowance),
         cmocka_unit_test(api_acknowledges_at_the_level_asked_for),
+        cmocka_unit_test(api_holds_a_batch_unless_its_acceptance_is_waited_for),
         cmocka_unit_test(api_signs_what_it_promises),
         cmocka_unit_test(api_receipts_name_the_place_of_each_transaction),
         cmocka_unit_test(api_refuses_bad_transactions_with_a_reason),

@@ -156,6 +156,22 @@ static void batch_maker_refuses_bad_options(void **unused)
     assert_true(batch_maker_is_due(&maker, 9));
 }
 
+static void batch_maker_holds_what_is_neither_full_nor_hurried(void **unused)
+{
+    (void)unused;
+    struct batch_maker maker = make();
+    maker.held_us = 1100000;
+    batch_maker_add(&maker, 1000000, 515);
+    assert_int_equal(batch_maker_deadline_us(&maker), 1100000);
+    maker.hurried = true;
+    assert_int_equal(batch_maker_deadline_us(&maker), 1002000);
+    batch_maker_seal(&maker);
+    batch_maker_add(&maker, 1010000, 515);
+    assert_int_equal(batch_maker_deadline_us(&maker), 1100000);
+    batch_maker_add(&maker, 1020000, 200 * KB);
+    assert_true(batch_maker_is_due(&maker, 1020000));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -166,6 +182,7 @@ int main(void)
         cmocka_unit_test(batch_maker_is_due_at_once_when_full),
         cmocka_unit_test(batch_maker_grows_batches_while_pressed),
         cmocka_unit_test(batch_maker_grows_batches_with_the_beat),
+        cmocka_unit_test(batch_maker_holds_what_is_neither_full_nor_hurried),
         cmocka_unit_test(batch_maker_refuses_bad_options),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

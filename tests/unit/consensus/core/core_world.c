@@ -356,6 +356,7 @@ static void step(struct world *world, uint32_t n, struct core_event event)
 
     event.now_us = world->now_us;
     event.wall_ms = world_wall_ms(world);
+    if (world->options.batch_due_us != NULL) event.batch_due_us = *world->options.batch_due_us;
     actions = core_step(node->core, &event);
     if (world->order % CHECK_EVERY == 0) core_check(node->core);
     for (size_t i = 0; i < actions.count; i++)

@@ -13,8 +13,9 @@ struct world;
 
 struct world_options {
     uint32_t nodes;
-    const uint32_t *stakes; /* NULL: all 1 */
-    uint64_t delay_us;      /* of every message */
+    const uint32_t *stakes;       /* NULL: all 1 */
+    uint64_t delay_us;            /* of every message */
+    const uint64_t *batch_due_us; /* read for each event; NULL: 0 */
     struct core_parameters parameters;
 };
 

@@ -343,14 +343,16 @@ static void preblocks_of_one_round_share_certificates(void **state)
     world_close(watched.world);
 }
 
-/* Under steady load, what the core expects of its next header. True: it did say so, and was right. */
-static bool foresees_its_header(uint64_t delay_us)
+/* Under steady load, what the core expects of its next header. True: it did say so, and was right but for the
+ * wait for a batch that is due so much later. */
+static bool foresees_its_header(uint64_t delay_us, uint64_t late_us)
 {
     struct world_options options = world_options_default(4);
-    uint64_t expected_us = UINT64_MAX;
+    uint64_t expected_us = UINT64_MAX, batch_due_us = 0;
     struct watched watched = {0};
 
     options.delay_us = delay_us;
+    options.batch_due_us = &batch_due_us;
     watched.world = world_open(&options);
     world_watch(watched.world, watch, &watched);
     world_start_all(watched.world);
@@ -359,8 +361,11 @@ static bool foresees_its_header(uint64_t delay_us)
         world_run(watched.world, 5000);
         if (turn > 500) expected_us = core_header_expected_us(world_core(watched.world, 0));
     }
-    if (expected_us != UINT64_MAX)
+    if (expected_us != UINT64_MAX) {
+        expected_us += late_us;
+        if (late_us > 0) batch_due_us = expected_us;
         world_run(watched.world, expected_us + 1000 - world_now(watched.world));
+    }
     world_close(watched.world);
     return watched.header_us == expected_us;
 }
@@ -368,8 +373,9 @@ static bool foresees_its_header(uint64_t delay_us)
 static void the_next_header_is_foreseen_where_rounds_are_long(void **state)
 {
     (void)state;
-    assert_true(foresees_its_header(51000));
-    assert_false(foresees_its_header(2000));
+    assert_true(foresees_its_header(51000, 0));
+    assert_true(foresees_its_header(51000, 5000));
+    assert_false(foresees_its_header(2000, 0));
 }
 
 int main(void)

@@ -1,0 +1,46 @@
+#!/usr/bin/env python3
+"""Where rounds are much longer than beats, batches go by rounds, and all is committed and certified as elsewhere.
+
+Four members are 150 ms apart. Single calls come at a fixed rate, and wait until they are committed.
+"""
+
+import json
+import time
+
+from harness import TRANSACTIONS, Cluster, check, check_dense, main, step
+
+DELAY_MS = 150
+BEATS_A_SECOND = 50
+BATCHES = "narwhal_worker_batches_created_total"
+
+
+def spam(cluster, seconds):
+    done = cluster.run(cluster.tool("dsn-spammer"), "--endpoint", cluster.url(1, TRANSACTIONS), "--rate", 150,
+                       "--level", "committed", "--size", 100, "--duration", f"{seconds}s", "--json")
+    summary = json.loads(done.stdout)
+    check(summary["acknowledged"] == summary["sent"], f"not all calls were answered: {summary}")
+    check(summary["p50_ms"] >= 3 * DELAY_MS, f"a commit takes three message delays at the least: {summary}")
+    return summary
+
+
+def test(args, directory, clusters):
+    cluster = Cluster(directory, args.build, 4, ("--link-delay", ",".join(f"{n}:{DELAY_MS}" for n in range(1, 5))))
+    clusters.append(cluster)
+    cluster.make_committee()
+    cluster.start_all("--init")
+    listener = cluster.verify(2, flags=("--certified",))
+    spam(cluster, 2)  # members learn how long a round is
+
+    before, begun = cluster.metric(1, BATCHES), time.monotonic()
+    summary = spam(cluster, 4)
+    batches, beats = cluster.metric(1, BATCHES) - before, BEATS_A_SECOND * (time.monotonic() - begun)
+    check(batches < beats / 3, f"{batches:.0f} batches in {beats:.0f} beats")
+    step(f"{summary['sent']} calls, p50 {summary['p50_ms']} ms; {batches:.0f} batches in {beats:.0f} beats")
+
+    listener.reach(cluster.submit([1], "last", "--count", 1).finish()[0].index)
+    check_dense(listener.stop())
+    step("the last pre-block is certified")
+
+
+if __name__ == "__main__":
+    main(__doc__, test)
