@@ -95,14 +95,16 @@ void epoch_feed_message(struct epoch *epoch, authority_t peer, struct bytes mess
                &(struct core_event){.kind = CORE_EVENT_MESSAGE, .peer = peer, .message = message});
 }
 
-/* True when the batch may grow on; then its time to go is set. What is awaited goes at once, unless a header is about to be
- * made: that would wait for two synced writes. */
+/* True when the batch may grow on; then its time to go is set. What is awaited goes at once, unless the next header lacks
+ * nothing but its batch: that would wait for two synced writes. */
 static bool batch_may_wait(struct epoch *epoch)
 {
-    const uint64_t until_us = epoch->batch_awaited ? sealing_header_due_us(&epoch->sealing)
-                                                   : epoch->batch_since_us + LAZY_US;
+    const uint64_t now_us = node_now_us();
+    uint64_t until_us = epoch->batch_since_us + LAZY_US;
 
-    if (until_us <= node_now_us() || store_batch_bytes(epoch->batch) >= LAZY_BYTES) return false;
+    if (epoch->batch_awaited)
+        until_us = epoch->sealing.is_over ? in_time_batch_due_us(epoch, now_us) : 0;
+    if (until_us <= now_us || store_batch_bytes(epoch->batch) >= LAZY_BYTES) return false;
     node_arm(epoch->turn_end, until_us);
     return true;
 }

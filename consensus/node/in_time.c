@@ -10,22 +10,38 @@ static struct sealing_batches own_batches(const struct epoch *epoch)
                                     .stored = counters.own_batches - counters.own_appending};
 }
 
-static void on_seal_timer(evutil_socket_t fd, short what, void *context)
+static void hold(struct epoch *epoch)
 {
-    struct epoch *epoch = context;
+    api_post_hold(epoch->node->api, u64_minus(sealing_end_us(&epoch->sealing), node_now_us()));
+}
 
-    (void)fd, (void)what;
+static void seal(struct epoch *epoch)
+{
+    evtimer_del(epoch->seal_timer);
     sealing_note_asked(&epoch->sealing, own_batches(epoch));
     api_post_seal(epoch->node->api);
 }
 
+static void on_seal_timer(evutil_socket_t fd, short what, void *epoch)
+{
+    (void)fd, (void)what;
+    seal(epoch);
+}
+
 void in_time_plan(struct epoch *epoch)
 {
-    if (!sealing_plan(&epoch->sealing, own_batches(epoch), core_header_expected_us(epoch->core),
-                      tickets_accept_us(epoch->node->tickets)))
-        return;
-    node_arm(epoch->seal_timer, epoch->sealing.seal_us);
-    api_post_hold(epoch->node->api, u64_minus(sealing_end_us(&epoch->sealing), node_now_us()));
+    const uint64_t header_us =
+        epoch == epoch->node->taker ? core_header_expected_us(epoch->core) : UINT64_MAX;
+
+    if (sealing_is_overtaken(&epoch->sealing, header_us, node_now_us())) {
+        seal(epoch);
+        hold(epoch);
+    }
+    if (sealing_plan(&epoch->sealing, own_batches(epoch), header_us,
+                     tickets_accept_us(epoch->node->tickets))) {
+        node_arm(epoch->seal_timer, epoch->sealing.seal_us);
+        hold(epoch);
+    }
 }
 
 uint64_t in_time_batch_due_us(const struct epoch *epoch, uint64_t now_us)
@@ -55,7 +71,7 @@ static void on_park_timer(evutil_socket_t fd, short what, void *context)
 }
 
 /* They come just before the lists that end a round. Their checks, and the synced write of the certificate, would stand
- * between those and the next header; so the newest of each peer waits until that has left. */
+ * between those and the next header; so the newest of each peer waits until that should have left. */
 void in_time_take_attestation(struct epoch *epoch,
                               authority_t peer,
                               struct buffer *frame,
@@ -67,7 +83,8 @@ void in_time_take_attestation(struct epoch *epoch,
         return;
     }
     epoch->parked[peer] = (struct parked){buffer_ref(frame), message};
-    node_arm(epoch->park_timer, sealing_end_us(&epoch->sealing));
+    if (!evtimer_pending(epoch->park_timer, NULL))
+        node_arm(epoch->park_timer, sealing_end_us(&epoch->sealing));
 }
 
 /* ---- life ------------------------------------------------------------------------------------ */

@@ -1,5 +1,14 @@
 #include "consensus/node/sealing.h"
 
+bool sealing_is_overtaken(struct sealing *sealing, uint64_t header_us, uint64_t now_us)
+{
+    if (sealing->seal_us == 0 || header_us == sealing->header_us) return false;
+    sealing->is_over = true;
+    if (sealing->is_asked) return false;
+    sealing->seal_us = now_us;
+    return true;
+}
+
 bool sealing_plan(struct sealing *sealing,
                   struct sealing_batches batches,
                   uint64_t header_us,
@@ -36,9 +45,4 @@ uint64_t sealing_end_us(const struct sealing *sealing)
 bool sealing_is_header_near(const struct sealing *sealing, uint64_t now_us)
 {
     return now_us + SEALING_PATIENCE_US >= sealing->seal_us && now_us < sealing_end_us(sealing);
-}
-
-uint64_t sealing_header_due_us(const struct sealing *sealing)
-{
-    return sealing->is_asked ? sealing_end_us(sealing) : 0;
 }

@@ -29,13 +29,17 @@ struct sealing {
     uint64_t header_us; /* when the header is expected */
     uint64_t seal_us;   /* 0: never */
     bool is_asked;
+    bool is_over;    /* the round has ended, and the header is still to be made */
     bool is_loaded;  /* a batch was sealed between the last two plans */
     uint64_t sealed; /* own batches at the last plan, */
     uint64_t asked;  /* and when the batch was asked for */
 };
 
-/* What the core expects now (UINT64_MAX: nothing), and how long own batches took to the disk lately. True when there is a
- * new `seal_us`. */
+/* What the core expects now; UINT64_MAX: nothing. True when the round of the plan has ended before its batch was asked for:
+ * `seal_us` is now then. Else a header that is early would leave the batch held, for as long as that goes on. */
+bool sealing_is_overtaken(struct sealing *sealing, uint64_t header_us, uint64_t now_us);
+
+/* After that, with how long own batches took to the disk lately. True when there is a new plan. */
 bool sealing_plan(struct sealing *sealing,
                   struct sealing_batches batches,
                   uint64_t header_us,
@@ -54,8 +58,5 @@ uint64_t sealing_end_us(const struct sealing *sealing);
 
 /* The header is expected any moment: from SEALING_PATIENCE_US before the sealing until that end. */
 bool sealing_is_header_near(const struct sealing *sealing, uint64_t now_us);
-
-/* From when the batch is asked for until the header is made: when that is at the latest. Else 0. */
-uint64_t sealing_header_due_us(const struct sealing *sealing);
 
 #endif
