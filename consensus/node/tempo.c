@@ -28,7 +28,8 @@ bool tempo_note(struct tempo *tempo, uint64_t now_us, uint64_t waited_us)
     const uint64_t span_us = now_us - before.at_us;
     const bool is_loaded = before.transactions * 1000000 / span_us >= TEMPO_LOAD_MIN;
     const uint64_t percent = is_loaded ? 100 * (waited_us - before.waited_us) / span_us : 0;
-    if (percent >= TEMPO_SHORT_PERCENT && tempo->doublings < TEMPO_DOUBLINGS_MAX)
+    for (uint64_t left = percent;
+         left >= TEMPO_SHORT_PERCENT && tempo->doublings < TEMPO_DOUBLINGS_MAX; left /= 2)
         tempo->doublings++;
     if (percent < TEMPO_AMPLE_PERCENT && tempo->doublings > 0) tempo->doublings--;
     return tempo->doublings != before.doublings;

@@ -10,8 +10,8 @@
 
 #define TEMPO_DOUBLINGS_MAX 2u
 
-/* Percent of the time that the loop waited for a processor: above the first a doubling more, below the second one less.
- * Half the beat is about twice the wait, so they are further apart than that. */
+/* Percent of the time that the loop waited for a processor: above the first as many doublings more as should bring it
+ * below, below the second one less. Half the beat is about twice the wait, so they are further apart than that. */
 #define TEMPO_SHORT_PERCENT 24u
 #define TEMPO_AMPLE_PERCENT 8u
 

@@ -29,10 +29,20 @@ static void tempo_follows_the_wait_for_a_processor(void **state)
     assert_int_equal(settle(&tempo, 5, 2000), 0);
 }
 
+static void a_sudden_load_is_met_in_one_step(void **state)
+{
+    struct tempo tempo = {.at_us = 1000000, .transactions = 100000};
+
+    (void)state;
+    assert_true(tempo_note(&tempo, 2000000, 700000));
+    assert_int_equal(tempo.doublings, 2);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(tempo_follows_the_wait_for_a_processor),
+        cmocka_unit_test(a_sudden_load_is_met_in_one_step),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
