@@ -10,6 +10,15 @@ struct allowance allowance_make(uint64_t bytes_max)
                               .shortest_us = UINT64_MAX};
 }
 
+static uint64_t growth(const struct allowance *allowance, uint64_t bound_us)
+{
+    const uint64_t most = allowance->bytes / 2, least = allowance->bytes / 20;
+    const uint64_t room_us = u64_minus(bound_us, allowance->shortest_us);
+
+    if (allowance->longest_us < bound_us) return most;
+    return u64_min(u64_max(allowance->bytes * room_us / bound_us, least), most);
+}
+
 static void end_period(struct allowance *allowance, uint64_t now_us)
 {
     const uint64_t bound_us = allowance->way_us * 4 / 3 + ALLOWANCE_QUEUE_US;
@@ -19,10 +28,8 @@ static void end_period(struct allowance *allowance, uint64_t now_us)
         if (allowance->bytes == ALLOWANCE_BYTES_MIN) allowance->way_us = allowance->shortest_us;
         allowance->bytes = u64_max(allowance->bytes * 4 / 5, ALLOWANCE_BYTES_MIN);
     } else if (allowance->used_up) {
-        const uint64_t part = allowance->longest_us < bound_us ? 2 : 20;
-
         allowance->bytes =
-            u64_min(allowance->bytes + allowance->bytes / part, allowance->bytes_max);
+            u64_min(allowance->bytes + growth(allowance, bound_us), allowance->bytes_max);
     }
     allowance->turn_us = allowance->shortest_us;
     allowance->period_us = now_us;

@@ -5,7 +5,8 @@
  * hiccup (CoDel, RFC 8289); the shortest ever is what the way itself takes.
  *
  *     shortest > 4/3 x the way + ALLOWANCE_QUEUE_US     the allowance falls by a fifth
- *     else, when it was used up                         it grows by a twentieth; by half if the longest was within that bound too
+ *     else, when it was used up                         it grows by the share of that bound that was left: a twentieth
+ *                                                       to a half; by half if the longest was within the bound too
  *
  * The queues are everybody's, so a member with less than three quarters of an equal share does not yield. Else it would
  * be pushed down to its least, take the others' queue for the way, and push them down in turn, until all queues are full.

@@ -68,6 +68,19 @@ static void members_do_not_outbid_each_other(void **state)
         assert_true(members[i].bytes > in_flight / 7 / 2);
 }
 
+/* With long beats some batch of each period is late, though there is no queue. */
+static void a_start_is_quick_while_the_way_is_free(void **state)
+{
+    struct allowance allowance = allowance_make(64 * MB);
+
+    (void)state;
+    for (uint64_t at_us = 0; at_us < 1600000; at_us += 160000) {
+        allowance_note_ordered(&allowance, at_us, at_us + 160000, allowance.bytes);
+        allowance_note_ordered(&allowance, at_us + 120000, at_us + 160000, allowance.bytes);
+    }
+    assert_true(allowance.bytes > 2 * MB);
+}
+
 static void what_is_not_used_does_not_grow(void **state)
 {
     struct allowance allowance = allowance_make(64 * MB);
@@ -84,6 +97,7 @@ int main(void)
         cmocka_unit_test(queues_stay_short_whatever_the_network_orders),
         cmocka_unit_test(a_longer_way_does_not_starve_the_node),
         cmocka_unit_test(members_do_not_outbid_each_other),
+        cmocka_unit_test(a_start_is_quick_while_the_way_is_free),
         cmocka_unit_test(what_is_not_used_does_not_grow),
     };
 
