@@ -57,10 +57,15 @@ Seven members. These were measured when the step was made, not by this sweep.
 | AES-GCM of intel-ipsec-mb | percent of the processors in the cipher, at saturation | 15 | 5 |
 | huge pages for batches | percent of them in direct writes | 5.1 | 3.8 |
 | sealing in time for the header | p50 on links of 50 ms, ms | 254 to 268 | 232 to 259 |
+| one batch a round on such links | processors at 500 tx/s | 0.72 | 0.35 to 0.51 |
+| near links never have BBR | percent of the processors in the loop's interrupts, at saturation | 4.7 | 1.6 |
+| pages fetched before they are hashed | GB/s from memory, with AVX-512 | 2.74 | 3.25 |
+| pre-blocks without a copy of their batches | percent of the processors in reading for seven listeners | 8.3 | 0.8 |
 | intake by waiting time, and by equal shares | p50 when everything is offered, ms | 1,500 | 350 |
 
-Most of what saturation has gained is that of Reno, which the system's setting gives to any build: against the build
-before all these steps it is 1.3 times as much under BBR, and 1.1 times with `--congestion reno` for both.
+Against the build before all these steps, saturation is 1.46 times as high where the system has BBR (five pairs, 1.29 to
+1.85), and 1.42 times where it has Reno (three pairs, 1.22 to 1.51). On links of 50 ms a receipt comes after 224 to
+241 ms (p50), by how quick the machine is at the time.
 
 What is left at saturation is per byte: each node encrypts or decrypts, hashes and writes all payload. Seven nodes on
 one disk write 3.6 KB for a transaction of 512 bytes, so a disk of 500 MB/s ends at 140,000 a second.
