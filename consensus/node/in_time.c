@@ -1,15 +1,6 @@
 /* Around the moment of the next own header, where rounds are long: the timers for sealing.h, and attestations that wait. */
 #include "consensus/node/internal.h"
 
-static struct sealing_batches own_batches(const struct epoch *epoch)
-{
-    struct worker_counters counters;
-
-    worker_get_counters(epoch->worker, &counters);
-    return (struct sealing_batches){.sealed = counters.own_batches,
-                                    .stored = counters.own_batches - counters.own_appending};
-}
-
 static void hold(struct epoch *epoch)
 {
     api_post_hold(epoch->node->api, u64_minus(sealing_end_us(&epoch->sealing), node_now_us()));
@@ -18,7 +9,7 @@ static void hold(struct epoch *epoch)
 static void seal(struct epoch *epoch)
 {
     evtimer_del(epoch->seal_timer);
-    sealing_note_asked(&epoch->sealing, own_batches(epoch));
+    sealing_note_asked(&epoch->sealing, worker_own_batches(epoch->worker));
     api_post_seal(epoch->node->api);
 }
 
@@ -37,7 +28,7 @@ void in_time_plan(struct epoch *epoch)
         seal(epoch);
         hold(epoch);
     }
-    if (sealing_plan(&epoch->sealing, own_batches(epoch), header_us,
+    if (sealing_plan(&epoch->sealing, worker_own_batches(epoch->worker), header_us,
                      tickets_accept_us(epoch->node->tickets))) {
         node_arm(epoch->seal_timer, epoch->sealing.seal_us);
         hold(epoch);
@@ -46,7 +37,7 @@ void in_time_plan(struct epoch *epoch)
 
 uint64_t in_time_batch_due_us(const struct epoch *epoch, uint64_t now_us)
 {
-    return sealing_batch_due_us(&epoch->sealing, own_batches(epoch), now_us);
+    return sealing_batch_due_us(&epoch->sealing, worker_own_batches(epoch->worker), now_us);
 }
 
 /* ---- attestations that wait for the header --------------------------------------------------- */

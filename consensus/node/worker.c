@@ -454,6 +454,14 @@ enum status worker_completed(struct worker *worker, struct storage_request *requ
     return status;
 }
 
+struct sealing_batches worker_own_batches(const struct worker *worker)
+{
+    const struct worker_counters *counters = &worker->counters;
+
+    return (struct sealing_batches){.sealed = counters->own_batches,
+                                    .stored = counters->own_batches - counters->own_appending};
+}
+
 void worker_get_counters(const struct worker *worker, struct worker_counters *ret_counters)
 {
     *ret_counters = worker->counters;

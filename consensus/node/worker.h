@@ -20,6 +20,7 @@
 #include "consensus/api/api.h"
 #include "consensus/core/core.h"
 #include "consensus/mesh/mesh.h"
+#include "consensus/node/sealing.h"
 #include "consensus/node/tickets.h"
 #include "consensus/store/storage.h"
 
@@ -107,6 +108,9 @@ void worker_delivered(struct worker *worker, const struct preblock_record *recor
 /* An answer from the storage thread to one of the worker's requests (APPEND, FIND_BATCH,
  * READ_BATCH). Takes the request over. ERR_IO: the storage failed, stop the process. */
 enum status worker_completed(struct worker *worker, struct storage_request *request);
+
+/* How many were sealed, and how many of those are not on their way to the disk any more. */
+struct sealing_batches worker_own_batches(const struct worker *worker);
 
 struct worker_counters {
     uint64_t own_batches;
