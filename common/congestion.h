@@ -1,7 +1,7 @@
 /* TCP congestion control for links that may be near or far.
  *
  * BBR spaces packets by timers, so that queues on a long way stay short. Within a machine or a rack there is nothing to
- * gain by it, and the timers cost a third of the throughput. A socket that began with BBR keeps its timers whatever it is
+ * gain by it, and the timers cost a quarter of the throughput. A socket that began with BBR keeps its timers whatever it is
  * changed to (Linux, sk_pacing_status). So where the system has BBR, sockets begin with Reno, and far ones change to BBR.
  * Elsewhere nothing is touched. Failures leave the socket as it is. */
 #ifndef COMMON_CONGESTION_H

@@ -13,7 +13,7 @@
  *                                   <--- REQUEST_WANT ----  a subscriber wants pre-block i
  *      api_post_accepted, certified, committed, failed --->  waiting calls are answered
  *      api_post_tip (oldest, made, certified) ------------>  what subscribers may want
- *      api_post_item, api_post_gone ---------------------->  the answer to a want
+ *      api_post_item or _pieces, api_post_gone ----------->  the answer to a want
  *      api_set_ready, api_set_serving, api_set_pressed --->  intake and health
  *
  * Rules for the loop side:
@@ -223,6 +223,8 @@ void api_set_signer(struct api *api, uint64_t epoch, uint32_t signer, const stru
 /* The encoded exporter.SubDag of a wanted pre-block. The API takes a count of its own, and shares
  * the bytes between all subscribers without a copy: they must not change any more. */
 void api_post_item(struct api *api, uint64_t index, bool certified, struct buffer *subdag);
+
+/* The same for one that lies in several buffers. */
 void api_post_pieces(struct api *api, uint64_t index, bool certified, struct rope *subdag);
 
 /* A wanted pre-block is not kept any more (`oldest` > index), or cannot be read (`oldest` <=
@@ -242,7 +244,8 @@ void api_set_access(struct api *api, const struct api_access *access);
 /* The open batch, if there is one, is sealed now: a header is about to leave. */
 void api_post_seal(struct api *api);
 
-/* No header leaves for so long, unless api_post_seal says so: beats seal only batches whose acceptance a call waits for. */
+/* For so long beats seal no batch, unless a single call waits for its acceptance; a full one and api_post_seal still do.
+ * Replaces the hold before. */
 void api_post_hold(struct api *api, uint64_t span_us);
 
 /* core_is_pressed changed. */

@@ -15,7 +15,8 @@
 /* For the way to the gRPC thread and back, and for a round that is a little shorter than most. */
 #define SEALING_LEAD_US 2000u
 
-/* So long before and after the sealing a header waits for its batch, if the last round had one. After twice that, no header is expected any more. */
+/* So long before and after the sealing a header waits for its batch, if the last round had one.
+ * After twice that, no header is expected any more. */
 #define SEALING_PATIENCE_US 8000u
 
 /* Own batches so far. */

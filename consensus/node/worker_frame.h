@@ -15,7 +15,7 @@
 /* Writes length prefix and fields in front of the batch at BUFFER_BATCH, and makes the buffer that frame. */
 void worker_frame_batch(struct buffer *buffer, const struct batch_record *record, bool fetched);
 
-/* Takes a BATCH apart: everything of the record but the digest, and the batch as a view of `body`.
+/* Takes a BATCH apart: its record, with the digest, and the batch as a view of `body`.
  * NULL, or the reason to refuse it, a constant text. */
 const char *worker_frame_read_batch(struct batch_record *ret_record,
                                     bool *ret_fetched,

@@ -36,7 +36,7 @@ enum status history_step(struct history *history, bool *ret_done);
 /* After ERR_MISSING: the batch that the log does not have any more as it was; false: a certificate is missing. */
 bool history_lacks(const struct history *history, struct digest *ret_digest);
 
-/* After done: the SubDag, in use from `begin` for `len` bytes; the caller's. */
+/* After done: the SubDag, the caller's. Its large batches are pieces in the log's own buffers. */
 struct rope *history_take(struct history *history, bool *ret_certified);
 
 /* NULL is fine; at any moment. */

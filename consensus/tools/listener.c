@@ -86,7 +86,7 @@ static const struct config_program program = {
 };
 
 /* Memory of pre-blocks is used again. The C library would give it back after each, and the next would pay a fault for
- * every page: a quarter of this program's time. */
+ * every page. */
 #define KEPT_BYTES (32 * 1024 * 1024)
 
 struct listener {
