@@ -144,8 +144,6 @@ static bool suspend(struct core *core,
     core_note(core, TRACE_SUSPENDED, certificate->header.author, certificate->header.round, 0,
               digest);
     core->dag_dirty = true;
-    core->synchronizer.want_at_us =
-        u64_min(core->synchronizer.want_at_us, core->now_us + core->synchronizer.want_delay_us);
     return true;
 }
 

@@ -16,7 +16,7 @@ void core_add_candidate(struct core *core, const struct header *header)
         .round = header->round,
         .author = header->author,
         .verdict = VOTE_WAIT_PARENTS,
-        .since_us = core->now_us,
+        .want_at_us = core->now_us + SYNC_WANT_US,
     };
     core->candidates_dirty = true;
 }

@@ -113,8 +113,9 @@
 struct core_candidate {
     round_t round;
     authority_t author;
-    uint8_t verdict; /* enum vote_verdict when last judged */
-    uint64_t since_us;
+    uint8_t verdict;     /* enum vote_verdict when last judged */
+    uint32_t wants;      /* how often its parents or proofs were asked for */
+    uint64_t want_at_us; /* and when next */
 };
 
 /* Votes of ours that are in no list yet. */

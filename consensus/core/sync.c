@@ -344,14 +344,14 @@ static void send_want(struct core *core,
     synchronizer_note_question(&core->synchronizer, peer);
 }
 
-/* Asks `peer` for the parents of `header` that are not here, or not checked. True when it asked. */
-static bool want_parents(struct core *core, authority_t peer, const struct header *header)
+/* Asks `peer` for the parents of `header` that are not here, or not checked. */
+static void want_parents(struct core *core, authority_t peer, const struct header *header)
 {
     struct vertex_ref refs[AUTHORITIES_MAX];
     round_t round = header->round - 1;
     size_t count = 0;
 
-    if (round <= dag_gc_round(core->dag) || peer == core->self) return false;
+    if (round <= dag_gc_round(core->dag) || peer == core->self) return;
     for (uint32_t i = 0; i < header->parents_count; i++) {
         const struct dag_vertex *parent = dag_find(core->dag, round, &header->parents[i]);
         authority_t author =
@@ -362,19 +362,17 @@ static bool want_parents(struct core *core, authority_t peer, const struct heade
         refs[count++] =
             (struct vertex_ref){.round = round, .author = author, .digest = header->parents[i]};
     }
-    if (count == 0) return false;
-    send_want(core, peer, refs, count);
-    return true;
+    if (count > 0) send_want(core, peer, refs, count);
 }
 
-/* A peer that is up, starting at the turn: a signer when `signers` is given. */
-static authority_t next_peer(const struct core *core, const struct quorum *signers)
+/* A peer that is up, starting at `turn`: a signer when `signers` is given. */
+static authority_t next_peer(const struct core *core, uint64_t turn, const struct quorum *signers)
 {
     uint32_t count = core->committee->count;
     uint32_t choices = signers == NULL ? count : signers->count;
 
     for (uint32_t i = 0; i < choices; i++) {
-        uint32_t at = (core->synchronizer.want_turn + i) % choices;
+        uint64_t at = (turn + i) % choices;
         authority_t peer = signers == NULL ? (authority_t)at : signers->signers[at];
 
         if (peer != core->self && core->synchronizer.peers[peer].up) return peer;
@@ -394,7 +392,7 @@ static void refuse_chunk(struct core *core)
     core_refuse_signature(core, sender);
     synchronizer_answered(&core->synchronizer, sender, false, core->now_us);
     core->synchronizer.want_turn = sender + 1u;
-    peer = next_peer(core, NULL);
+    peer = next_peer(core, core->synchronizer.want_turn, NULL);
     if (count > 0 && peer != core->self) send_want(core, peer, refs, count);
 }
 
@@ -427,69 +425,82 @@ void core_work_chunk(struct core *core)
 }
 
 /* The lowest suspended certificate that misses parents which are not suspended themselves. */
-static bool want_for_suspended(struct core *core)
+static void want_for_suspended(struct core *core)
 {
     const struct suspended *lowest = synchronizer_lowest(&core->synchronizer);
-    bool any = false;
 
-    if (lowest == NULL) return false;
+    CHECK(lowest != NULL);
     for (authority_t a = 0; a < core->committee->count && core_has_room(core); a++) {
         const struct suspended *waiting =
             synchronizer_suspended(&core->synchronizer, lowest->round, a);
 
         if (waiting == NULL) continue;
-        any = true;
-        (void)want_parents(core, next_peer(core, &waiting->certificate.quorum),
-                           &waiting->certificate.header);
+        want_parents(core,
+                     next_peer(core, core->synchronizer.want_turn, &waiting->certificate.quorum),
+                     &waiting->certificate.header);
     }
-    return any;
 }
 
-static bool want_for_candidates(struct core *core)
+/* The wait before a question that follows `asked` others. */
+static uint64_t want_wait_us(uint32_t asked)
 {
-    bool any = false;
-
-    for (uint32_t i = 0; i < core->candidates_count && core_has_room(core); i++) {
-        const struct core_candidate *candidate = &core->candidates[i];
-        const struct certifier_slot *slot =
-            certifier_slot(&core->certifier, candidate->round, candidate->author);
-        authority_t peer = candidate->author;
-
-        if (slot == NULL) continue;
-        if (candidate->verdict == VOTE_WAIT_PROOF) {
-            any = true;
-            core_want_proofs(core, candidate->author, slot->headers[0].header);
-        }
-        if (candidate->verdict != VOTE_WAIT_PARENTS || candidate->round <= 1) continue;
-        any = true;
-        if (core->now_us - candidate->since_us < SYNC_WANT_US) continue;
-        if (!core->synchronizer.peers[peer].up || core->synchronizer.want_turn % 2 == 1) {
-            peer = next_peer(core, NULL);
-        }
-        (void)want_parents(core, peer, slot->headers[0].header);
-    }
-    return any;
+    return u64_min((uint64_t)SYNC_WANT_US << u64_min(asked, 16), SYNC_WANT_US_MAX);
 }
 
-/* Missing certificates by name, when they did not come by themselves. */
+/* Missing parents of certificates, by name, when they did not come by themselves. */
 static uint64_t want_missing(struct core *core)
 {
     struct synchronizer *sync = &core->synchronizer;
-    bool any;
 
-    if (sync->suspended_count == 0 && core->candidates_count == 0) {
-        sync->want_delay_us = SYNC_WANT_US;
+    if (sync->suspended_count == 0) {
+        sync->wants = 0;
         sync->want_at_us = UINT64_MAX;
         return UINT64_MAX;
     }
-    if (sync->want_at_us == UINT64_MAX) sync->want_at_us = core->now_us + sync->want_delay_us;
+    if (sync->want_at_us == UINT64_MAX) sync->want_at_us = core->now_us + want_wait_us(0);
     if (core->now_us < sync->want_at_us) return sync->want_at_us;
     sync->want_turn++;
-    any = want_for_suspended(core);
-    any = want_for_candidates(core) || any;
-    sync->want_delay_us = any ? u64_min(2 * sync->want_delay_us, 1000000) : SYNC_WANT_US;
-    sync->want_at_us = any ? core->now_us + sync->want_delay_us : UINT64_MAX;
+    want_for_suspended(core);
+    sync->want_at_us = core->now_us + want_wait_us(++sync->wants);
     return sync->want_at_us;
+}
+
+/* Its author has all that a header rests on; every second time somebody else is asked for the parents. */
+static void want_for_candidate(struct core *core,
+                               const struct core_candidate *candidate,
+                               const struct header *header)
+{
+    authority_t peer = candidate->author;
+
+    if (candidate->verdict == VOTE_WAIT_PROOF) {
+        core_want_proofs(core, peer, header);
+        return;
+    }
+    if (!core->synchronizer.peers[peer].up || candidate->wants % 2 == 1)
+        peer = next_peer(core, header->round + header->author + candidate->wants / 2, NULL);
+    want_parents(core, peer, header);
+}
+
+/* Each header that waits has a timer of its own: a bad member's may wait for ever, and must put off no other. */
+static uint64_t want_for_candidates(struct core *core)
+{
+    uint64_t deadline = UINT64_MAX;
+
+    for (uint32_t i = 0; i < core->candidates_count; i++) {
+        struct core_candidate *candidate = &core->candidates[i];
+        const struct certifier_slot *slot =
+            certifier_slot(&core->certifier, candidate->round, candidate->author);
+
+        if (slot == NULL) continue;
+        if (candidate->verdict != VOTE_WAIT_PARENTS && candidate->verdict != VOTE_WAIT_PROOF)
+            continue;
+        if (candidate->want_at_us <= core->now_us && core_has_room(core)) {
+            want_for_candidate(core, candidate, slot->headers[0].header);
+            candidate->want_at_us = core->now_us + want_wait_us(++candidate->wants);
+        }
+        deadline = u64_min(deadline, candidate->want_at_us);
+    }
+    return deadline;
 }
 
 /* First round that something may be missing of. A suspended certificate of the quorum round or the next misses
@@ -537,6 +548,7 @@ uint64_t core_synchronize(struct core *core)
     core_ask_headers(core);
     deadline = u64_min(deadline, core->header_ask_at_us);
     deadline = u64_min(deadline, want_missing(core));
+    deadline = u64_min(deadline, want_for_candidates(core));
     deadline = u64_min(deadline, request_range(core));
     deadline = u64_min(deadline, core_restore_turn(core));
     deadline = u64_min(deadline, repeat_attestation(core));

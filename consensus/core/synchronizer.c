@@ -17,7 +17,6 @@ void synchronizer_place(struct synchronizer *synchronizer,
     synchronizer->self = self;
     synchronizer->free_first = SUSPENDED_NONE;
     synchronizer->want_at_us = UINT64_MAX;
-    synchronizer->want_delay_us = SYNC_WANT_US;
     synchronizer->pool = region_take(region, sizeof *synchronizer->pool * SUSPENDED_MAX);
     synchronizer->places = region_take(region, sizeof *synchronizer->places * DAG_ROUNDS * count);
     synchronizer->implied = region_take(region, sizeof *synchronizer->implied * DAG_ROUNDS);

@@ -43,8 +43,9 @@
 #define SYNC_STEP_CERTIFICATES 128u
 #define SYNC_STEP_CHECKS       16u
 
-/* First wait before missing certificates are asked for by name: they are usually under way. */
-#define SYNC_WANT_US 40000u
+/* First wait before missing certificates are asked for by name: they are usually under way. It doubles. */
+#define SYNC_WANT_US     40000u
+#define SYNC_WANT_US_MAX 1000000u
 
 /* Answers owed by one peer at the most. Questions that got none add up, and what they allow may come at once. */
 #define SYNC_OWED_MAX  32u
@@ -121,10 +122,9 @@ struct synchronizer {
     uint32_t range_turn; /* who is asked for a range next */
     struct chunk chunk;
     struct vote_memo memo;
-    uint64_t
-        want_at_us; /* when missing certificates are asked for next; UINT64_MAX: nothing to ask */
-    uint64_t want_delay_us; /* doubles up to the retry bound while nothing comes */
-    uint32_t want_turn;     /* which signer is asked next */
+    uint64_t want_at_us; /* when parents of the suspended are asked for next; UINT64_MAX: never */
+    uint32_t wants;      /* how often, since none was suspended */
+    uint32_t want_turn;  /* which signer is asked next */
 };
 
 void synchronizer_place(struct synchronizer *synchronizer,

@@ -65,6 +65,8 @@ scenario_orphan = executable('scenario_orphan', 'scenario_orphan.c',
   include_directories: root, dependencies: sim_link)
 scenario_withheld = executable('scenario_withheld', 'scenario_withheld.c',
   include_directories: root, dependencies: sim_link)
+scenario_phantom = executable('scenario_phantom', 'scenario_phantom.c',
+  include_directories: root, dependencies: sim_link)
 scenario_shunned = executable('scenario_shunned', 'scenario_shunned.c',
   include_directories: root, dependencies: sim_link)
 scenario_hole = executable('scenario_hole', 'scenario_hole.c',
@@ -138,6 +140,7 @@ test('sim_a_late_record_ends_who_starts_from_a_checkpoint', scenario_return, arg
 test('sim_one_member_keeps_a_returning_one_out', scenario_return, args: 'small-answers', suite: 'sim')
 test('sim_what_a_dead_member_promised', scenario_orphan, suite: 'sim', timeout: 240)
 test('sim_a_network_that_keeps_anchors_back_for_hours', scenario_withheld, suite: 'sim', timeout: 240)
+test('sim_phantom', scenario_phantom, suite: 'sim', timeout: 120)
 test('sim_a_hole_below_the_quorum_round', scenario_hole, suite: 'sim', timeout: 120)
 test('sim_an_idle_network_costs_nothing', scenario_idle, suite: 'sim', timeout: 120)
 test('sim_latency', scenario_latency, suite: 'sim', timeout: 120)
