@@ -1,8 +1,9 @@
 #include "consensus/core/beat.h"
 
-void beat_set_length(struct beat *beat, uint64_t length_us)
+void beat_set_length(struct beat *beat, uint64_t length_us, uint32_t doublings)
 {
-    beat->length_ms = u64_max(1, length_us / 1000);
+    beat->length_ms = u64_max(1, (length_us << doublings) / 1000);
+    beat->grace_ms = beat->length_ms / (doublings > 0 ? 2 : 4);
 }
 
 void beat_note_stored(struct beat *beat, uint64_t wall_ms)
@@ -24,5 +25,5 @@ uint64_t beat_payload_wait_us(const struct beat *beat, uint64_t wall_ms)
 uint64_t beat_batch_wait_us(const struct beat *beat, uint64_t wall_ms)
 {
     if (beat->stored + 1 != wall_ms / beat->length_ms) return 0;
-    return 1000 * u64_minus(beat->length_ms / BEAT_GRACE_SHARE, wall_ms % beat->length_ms);
+    return 1000 * u64_minus(beat->grace_ms, wall_ms % beat->length_ms);
 }

@@ -15,18 +15,16 @@
 
 #include "common/format/format.h"
 
-/* A beat's own batch is waited for during this part of it. */
-#define BEAT_GRACE_SHARE 4u
-
 /* Beats are numbered by the wall clock. */
 struct beat {
     uint64_t length_ms;
-    uint64_t stored; /* in this one an own batch became durable last */
-    uint64_t named;  /* and an own header named all there was */
+    uint64_t grace_ms; /* so long its own batch is waited for: a quarter, of a stretched one half */
+    uint64_t stored;   /* in this one an own batch became durable last */
+    uint64_t named;    /* and an own header named all there was */
 };
 
 /* Before anything else. Lengths count in whole milliseconds, one at least. */
-void beat_set_length(struct beat *beat, uint64_t length_us);
+void beat_set_length(struct beat *beat, uint64_t length_us, uint32_t doublings);
 
 void beat_note_stored(struct beat *beat, uint64_t wall_ms);
 void beat_note_named(struct beat *beat, uint64_t wall_ms);

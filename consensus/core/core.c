@@ -299,7 +299,7 @@ static void begin(struct core *core, const struct core_event *event)
     core->report = event->report;
     core->wish = event->wish;
     core->batch_due_us = event->batch_due_us;
-    beat_set_length(&core->beat, core->options.parameters.beat_us << event->slower);
+    beat_set_length(&core->beat, core->options.parameters.beat_us, event->slower);
     proposer_set_slower(&core->proposer, event->slower);
     core->persists_count = 0;
     core->others_count = 0;

@@ -62,12 +62,10 @@ static const struct digest *own_vote(const struct core *core, round_t round, aut
     return slot == NULL || slot->headers_count == 0 ? NULL : &slot->headers[0].digest;
 }
 
-/* How long our votes of the round may wait for others to share a signature with. Those for the first quorum do not leave
- * at once: it is another one at each voter, so few headers would have enough. */
+/* How long our votes of the round may wait for others to share a signature with. */
 static uint64_t company_us(const struct core *core, round_t round)
 {
     const struct authority_set awaited = core_awaited(core);
-    const uint64_t delay_us = proposer_delay_us(&core->proposer);
     struct authority_set given = {{0, 0}};
     bool complete = true;
 
@@ -78,8 +76,8 @@ static uint64_t company_us(const struct core *core, round_t round)
             complete = false;
     }
     if (complete) return 0;
-    return committee_stake(core->committee, &given) >= core->committee->quorum ? delay_us / 2
-                                                                               : 4 * delay_us;
+    return proposer_company_us(&core->proposer,
+                               committee_stake(core->committee, &given) >= core->committee->quorum);
 }
 
 void core_list_vote(struct core *core, round_t round)

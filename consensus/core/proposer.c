@@ -16,6 +16,7 @@ void proposer_place(struct proposer *proposer,
 void proposer_set_slower(struct proposer *proposer, uint32_t doublings)
 {
     proposer->delay_us_min = proposer->parameters->header_delay_us_min << doublings;
+    proposer->patience_us = doublings > 0 ? proposer->delay_us_min : 0;
     proposer->pace_us = proposer->parameters->header_delay_us_min << u64_minus(doublings, 1);
 }
 
@@ -130,6 +131,14 @@ static uint64_t delay_doubled(uint64_t value, uint64_t shift)
     return u64_min(value << shift, PROPOSER_DELAY_US_MAX);
 }
 
+uint64_t proposer_company_us(const struct proposer *proposer, bool has_quorum)
+{
+    const uint64_t delay_us = proposer_delay_us(proposer);
+
+    if (!has_quorum) return 4 * delay_us;
+    return u64_min(u64_max(delay_us / 2, proposer->patience_us), delay_us);
+}
+
 uint64_t proposer_wait_us(const struct proposer *proposer, const struct authority_set *excluded)
 {
     uint32_t samples[AUTHORITIES_MAX * PROPOSER_SAMPLES];
@@ -144,7 +153,8 @@ uint64_t proposer_wait_us(const struct proposer *proposer, const struct authorit
             samples[count++] = lag->samples_us[i];
         }
     }
-    wait = u64_min(take_largest(samples, count, count / 20), proposer_delay_us(proposer));
+    wait = u64_max(take_largest(samples, count, count / 20), proposer->patience_us);
+    wait = u64_min(wait, proposer_delay_us(proposer));
     return u64_max(wait, proposer->parameters->anchor_wait_us_min);
 }
 
@@ -317,7 +327,9 @@ void proposer_fill(struct proposer *proposer,
         }
         number = next;
     }
-    proposer->transfer_bytes = batch_table_take_acked(batches);
+    /* Not what came since the last header alone: two of one beat have no acknowledgement between them. */
+    proposer->transfer_bytes =
+        u64_max(batch_table_take_acked(batches), proposer->transfer_bytes / 8 * 7);
     CHECK(header->payload_count <= HEADER_BATCHES_MAX);
 }
 

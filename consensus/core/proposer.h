@@ -83,13 +83,14 @@ struct proposer {
     uint32_t doublings;                  /* of the wait for a leader */
     uint64_t pace_us;                    /* header_delay_us_min, or longer */
     uint64_t delay_us_min;               /* likewise */
+    uint64_t patience_us;                /* the least wait for who is missing */
     uint64_t paced_us;                   /* until when own headers have used up their time */
     uint64_t quorum_us[PROPOSER_ROUNDS]; /* by round: when it got its quorum */
     struct proposer_lag trips;           /* from an own header to the quorum of its round */
     uint64_t delay_us;                   /* half their median */
     uint64_t shortest_us;                /* the shortest of them */
     struct proposer_lag *lags;           /* per author */
-    uint64_t transfer_bytes;             /* own bulk bytes acknowledged by Q in the last round */
+    uint64_t transfer_bytes; /* the most own bytes that Q acknowledged between two headers lately */
 };
 
 /* What a decision rests on, gathered by the caller. */
@@ -112,7 +113,8 @@ void proposer_place(struct proposer *proposer,
                     authority_t self);
 
 /* The beat is doubled so often. The pace is doubled once less, so that a member whose beat is half as long has its rounds:
- * else every header would wait for the pace, and all payload with it. Before anything else. */
+ * else every header would wait for the pace, and all payload with it. Processors are short then, and who is missing most
+ * likely waits for one: to go on without it would only make more lists to check, and more rounds. Before anything else. */
 void proposer_set_slower(struct proposer *proposer, uint32_t doublings);
 
 /* R is `round` now: remembers when it got there and starts the wait if none is running. */
@@ -141,6 +143,10 @@ void proposer_note_proposed(struct proposer *proposer,
 /* One message delay, as rounds went lately, but header_delay_us_min at least, doubled as the beat is: below that,
  * schedulers and disks differ more than networks. In [anchor_wait_us_min, header_delay_us_max]. */
 uint64_t proposer_delay_us(const struct proposer *proposer);
+
+/* How long our votes of a round wait for those still missing, to share a signature with them. Those for the first quorum
+ * do not leave at once: it is another one at each voter, so few headers would have enough. */
+uint64_t proposer_company_us(const struct proposer *proposer, bool has_quorum);
 
 /* p95 of the lags of the authors not in `excluded`, clamped as the wait is. */
 uint64_t proposer_wait_us(const struct proposer *proposer, const struct authority_set *excluded);

@@ -132,6 +132,26 @@ static void a_slow_member_costs_one_message_delay(void **state)
     fixture_close(&fixture);
 }
 
+static void who_is_short_of_processors_waits_a_whole_delay(void **state)
+{
+    struct fixture fixture;
+
+    (void)state;
+    fixture_open(&fixture);
+    set_lags(&fixture, 2000);
+    fixture.proposer.delay_us = 3000;
+    proposer_set_slower(&fixture.proposer, 0);
+    assert_int_equal(proposer_wait_us(&fixture.proposer, &nobody), 2000);
+    assert_int_equal(proposer_company_us(&fixture.proposer, true), 4000);
+    proposer_set_slower(&fixture.proposer, 2);
+    assert_int_equal(proposer_wait_us(&fixture.proposer, &nobody), 32000);
+    assert_int_equal(proposer_company_us(&fixture.proposer, true), 32000);
+    fixture.parameters.header_delay_us_max = 20000;
+    assert_int_equal(proposer_wait_us(&fixture.proposer, &nobody), 20000);
+    assert_int_equal(proposer_company_us(&fixture.proposer, true), 20000);
+    fixture_close(&fixture);
+}
+
 static void one_member_cannot_drive_rounds_on(void **state)
 {
     struct fixture fixture;
@@ -152,7 +172,6 @@ static void one_member_cannot_drive_rounds_on(void **state)
     fixture_close(&fixture);
 }
 
-/* One in twenty may be as late as it likes; the own samples and those of who is excluded do not count. */
 /* Two rounds in each of its beats, and none waits for our pace. */
 static void a_member_with_half_the_beat_has_its_rounds(void **state)
 {
@@ -174,6 +193,7 @@ static void a_member_with_half_the_beat_has_its_rounds(void **state)
     }
 }
 
+/* One in twenty may be as late as it likes; the own samples and those of who is excluded do not count. */
 static void the_wait_is_the_95th_percentile(void **state)
 {
     struct fixture fixture;
@@ -299,58 +319,116 @@ static void nothing_is_due_beside_an_own_header_as_high(void **state)
     fixture_close(&fixture);
 }
 
-static void add_batch(struct batch_table *batches, uint64_t number, authority_t author)
+/* What a header is filled from. */
+struct stock {
+    struct batch_table batches;
+    struct orderer *orderer;
+    void *memory[2];
+};
+
+static void *zeroes(size_t bytes)
+{
+    void *memory = aligned_alloc(64, (bytes + 63) / 64 * 64);
+
+    assert_non_null(memory);
+    return memset(memory, 0, bytes);
+}
+
+static void stock_open(struct stock *stock, const struct committee *committee)
+{
+    const struct orderer_options options =
+        orderer_options_default(committee, &(struct commit_parameters){.stride = 1});
+    struct region region = region_make(NULL, 0);
+
+    *stock = (struct stock){0};
+    batch_table_place(&stock->batches, &region, committee, 0, 1);
+    stock->memory[0] = zeroes(region.used);
+    region = region_make(stock->memory[0], region.used);
+    batch_table_place(&stock->batches, &region, committee, 0, 1);
+    stock->memory[1] = zeroes(orderer_bytes(&options));
+    orderer_init(&stock->orderer, stock->memory[1], &options);
+}
+
+static void stock_close(struct stock *stock)
+{
+    free(stock->memory[0]);
+    free(stock->memory[1]);
+}
+
+static uint32_t add_batch(struct stock *stock, uint64_t number, authority_t author, uint32_t bytes)
 {
     struct batch_stored stored = {.info.id = {author, number},
-                                  .bytes = 100,
+                                  .bytes = bytes,
                                   .transactions = 1,
                                   .streamed = author != 0,
                                   .sealed = author == 0};
     uint32_t entry;
 
     crypto_hash_one(&stored.info.digest, &number, sizeof number);
-    assert_int_equal(batch_table_store(batches, &entry, &stored, 1, 0), OK);
-    if (author == 0) return;
-    assert_int_equal(batch_table_name(batches, &entry, &stored.info, author, 1, 0), OK);
-    batch_table_make_nameable(batches, entry);
+    assert_int_equal(batch_table_store(&stock->batches, &entry, &stored, 1, UINT64_MAX), OK);
+    if (author == 0) return entry;
+    assert_int_equal(batch_table_name(&stock->batches, &entry, &stored.info, author, 1, 0), OK);
+    batch_table_make_nameable(&stock->batches, entry);
+    return entry;
+}
+
+static struct header filled(struct fixture *fixture, struct stock *stock, round_t round)
+{
+    struct header header = {.author = 0, .round = round};
+
+    proposer_fill(&fixture->proposer, &header, &stock->batches, stock->orderer, 1000000);
+    return header;
 }
 
 /* Of a member that is gone more batches wait to be named again than are looked at for one header. */
 static void others_batches_leave_room_for_own_ones(void **state)
 {
     struct fixture fixture;
-    struct region region = region_make(NULL, 0);
-    struct header header = {.author = 0, .round = 5};
-    struct batch_table batches = {0};
-    struct orderer *orderer;
+    struct stock stock;
     uint32_t own = 0;
 
     (void)state;
     fixture_open(&fixture);
-    batch_table_place(&batches, &region, &fixture.committee, 0, 1);
-    uint8_t *memory = aligned_alloc(64, (region.used + 63) / 64 * 64);
-    assert_non_null(memory);
-    memset(memory, 0, region.used);
-    region = region_make(memory, region.used);
-    batch_table_place(&batches, &region, &fixture.committee, 0, 1);
-    struct orderer_options options =
-        orderer_options_default(&fixture.committee, &(struct commit_parameters){.stride = 1});
-    void *order = aligned_alloc(64, (orderer_bytes(&options) + 63) / 64 * 64);
-    assert_non_null(order);
-    memset(order, 0, orderer_bytes(&options));
-    orderer_init(&orderer, order, &options);
-
+    stock_open(&stock, &fixture.committee);
     for (uint64_t i = 1; i <= 100; i++)
-        add_batch(&batches, i, 0);
+        (void)add_batch(&stock, i, 0, 100);
     for (uint64_t i = 101; i <= 100 + 2 * PROPOSER_SCAN_MAX; i++)
-        add_batch(&batches, i, 3);
-    proposer_fill(&fixture.proposer, &header, &batches, orderer, 1000000);
+        (void)add_batch(&stock, i, 3, 100);
+    const struct header header = filled(&fixture, &stock, 5);
     assert_int_equal(header.payload_count, HEADER_BATCHES_MAX);
     for (uint32_t i = 0; i < header.payload_count; i++)
         own += batch_member(&header.payload[i].id) == 0;
     assert_int_equal(own, HEADER_BATCHES_MAX - HEADER_ADOPTED_MAX);
-    free(order);
-    free(memory);
+    stock_close(&stock);
+    fixture_close(&fixture);
+}
+
+/* Each beat has a large batch, a header, the acknowledgements, and two more headers. Three such batches are too many. */
+static void a_beats_own_batch_does_not_make_the_links_lag(void **state)
+{
+    struct fixture fixture;
+    struct stock stock;
+
+    (void)state;
+    fixture_open(&fixture);
+    fixture.committee.quorum = 5;
+    fixture.committee.total = COUNT;
+    for (authority_t a = 0; a < COUNT; a++)
+        fixture.committee.members[a].stake = 1;
+    stock_open(&stock, &fixture.committee);
+    for (uint64_t beat = 1; beat <= 6; beat++) {
+        const uint32_t entry = add_batch(&stock, beat, 0, 400000);
+
+        assert_int_equal(filled(&fixture, &stock, 3 * beat).payload_count, beat > 1);
+        for (authority_t peer = 1; peer < COUNT; peer++)
+            (void)batch_table_acknowledge(&stock.batches, entry, peer);
+        assert_int_equal(filled(&fixture, &stock, 3 * beat + 1).payload_count, beat == 1);
+        assert_int_equal(filled(&fixture, &stock, 3 * beat + 2).payload_count, 0);
+    }
+    for (uint64_t number = 7; number <= 9; number++)
+        (void)add_batch(&stock, number, 0, 400000);
+    assert_int_equal(filled(&fixture, &stock, 21).payload_count, 0);
+    stock_close(&stock);
     fixture_close(&fixture);
 }
 
@@ -358,6 +436,8 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_slow_member_costs_one_message_delay),
+        cmocka_unit_test(who_is_short_of_processors_waits_a_whole_delay),
+        cmocka_unit_test(a_beats_own_batch_does_not_make_the_links_lag),
         cmocka_unit_test(one_member_cannot_drive_rounds_on),
         cmocka_unit_test(a_member_with_half_the_beat_has_its_rounds),
         cmocka_unit_test(who_is_overtaken_proposes_all_the_same),
