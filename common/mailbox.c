@@ -14,6 +14,7 @@ struct mailbox {
     size_t capacity;
     size_t first;
     size_t count;
+    bool is_told; /* the receiver, since the mailbox was empty */
     void *ring[];
 };
 
@@ -32,25 +33,41 @@ enum status mailbox_open(struct mailbox **ret, size_t capacity)
     mailbox->capacity = capacity;
     mailbox->first = 0;
     mailbox->count = 0;
+    mailbox->is_told = false;
     *ret = mailbox;
     return OK;
 }
 
-bool mailbox_post(struct mailbox *mailbox, void *item)
+bool mailbox_leave(struct mailbox *mailbox, void *item)
 {
     CHECK(item != NULL);
 
     pthread_mutex_lock(&mailbox->lock);
     bool room = mailbox->count < mailbox->capacity;
-    bool wake = mailbox->count == 0;
     if (room) {
         mailbox->ring[(mailbox->first + mailbox->count) % mailbox->capacity] = item;
         mailbox->count++;
     }
     pthread_mutex_unlock(&mailbox->lock);
+    return room;
+}
+
+void mailbox_wake(struct mailbox *mailbox)
+{
+    pthread_mutex_lock(&mailbox->lock);
+    const bool wake = mailbox->count > 0 && !mailbox->is_told;
+    if (wake) mailbox->is_told = true;
+    pthread_mutex_unlock(&mailbox->lock);
 
     /* Cannot fail: the counter would need 2^64 - 1 wake-ups that nobody drained. */
-    if (room && wake) CHECK(eventfd_write(mailbox->fd, 1) == 0);
+    if (wake) CHECK(eventfd_write(mailbox->fd, 1) == 0);
+}
+
+bool mailbox_post(struct mailbox *mailbox, void *item)
+{
+    const bool room = mailbox_leave(mailbox, item);
+
+    mailbox_wake(mailbox);
     return room;
 }
 
@@ -62,7 +79,7 @@ void *mailbox_take(struct mailbox *mailbox)
     if (mailbox->count > 0) {
         item = mailbox->ring[mailbox->first];
         mailbox->first = (mailbox->first + 1) % mailbox->capacity;
-        mailbox->count--;
+        if (--mailbox->count == 0) mailbox->is_told = false;
     }
     pthread_mutex_unlock(&mailbox->lock);
     return item;

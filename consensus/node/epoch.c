@@ -379,6 +379,7 @@ static void open_parts(struct epoch *epoch)
     const struct worker_options options = {
         .committee = &epoch->file.committee,
         .self = epoch->seat.self,
+        .base = epoch->node->base,
         .mesh = epoch->mesh,
         .tickets = epoch->node->tickets,
         .storage = epoch->client,
@@ -458,6 +459,10 @@ enum status epoch_start(struct epoch *epoch, char *ret_error)
 
 void epoch_turn(struct epoch *epoch)
 {
+    const uint32_t doublings = epoch->node->tempo.doublings;
+
+    worker_set_stretched_beat(
+        epoch->worker, doublings > 0 ? epoch->node->options.parameters.beat_us << doublings : 0);
     worker_turn(epoch->worker);
     motions_turn(epoch);
     backfill_turn(epoch->backfill, epoch->oldest);

@@ -204,6 +204,7 @@ static void write_machine(FILE *out, const struct snapshot *snapshot)
     gauge(out, "dsn_disk_bytes", (double)(storage->store_bytes + storage->log.bytes),
           "Store and batch log.");
     counter(out, "dsn_commits_total", storage->commits, "Synced writes of metadata.");
+    counter(out, "dsn_appends_total", storage->log.groups, "Synced writes of batches.");
     counter(out, "dsn_batch_memory_reads_total", storage->log.ring_hits,
             "Batches read from memory.");
     counter(out, "dsn_batch_disk_reads_total", storage->log.disk_reads,

@@ -4,6 +4,8 @@
 
 #include "common/crypto/hash_pages.h"
 #include "common/log.h"
+#include "consensus/node/company.h"
+#include "consensus/node/internal.h"
 #include "consensus/node/repairs.h"
 #include "consensus/node/tickets.h"
 #include "consensus/node/wanted.h"
@@ -31,6 +33,9 @@ struct worker {
     size_t appending_count;
     uint64_t number; /* of the newest own batch */
     bool is_closing;
+    struct company company;
+    struct event *company_timer;
+    uint64_t stretched_beat_us;
     struct worker_counters counters;
 };
 
@@ -47,6 +52,14 @@ static void repair_give_up(void *context, const struct digest *digest)
     worker->options.on_repaired(worker->options.context, digest, false);
 }
 
+static void on_company_timer(evutil_socket_t fd, short what, void *context)
+{
+    const struct worker *worker = context;
+
+    (void)fd, (void)what;
+    storage_cork(worker->options.storage, false);
+}
+
 struct worker *worker_open(const struct worker_options *options)
 {
     struct worker *worker = calloc(1, sizeof *worker);
@@ -59,12 +72,16 @@ struct worker *worker_open(const struct worker_options *options)
                                                              .give_up = repair_give_up,
                                                              .context = worker});
     worker->tickets = options->tickets;
+    worker->company_timer = evtimer_new(options->base, on_company_timer, worker);
+    CHECK(worker->company_timer != NULL);
     return worker;
 }
 
 void worker_close(struct worker *worker)
 {
     if (worker == NULL) return;
+    storage_cork(worker->options.storage, false);
+    event_free(worker->company_timer);
     wanted_close(worker->wanted);
     repairs_close(worker->repairs);
     free(worker);
@@ -116,14 +133,37 @@ static void worker_measure(struct worker *worker)
         worker_pause(worker, false);
 }
 
+void worker_set_stretched_beat(struct worker *worker, uint64_t beat_us)
+{
+    worker->stretched_beat_us = beat_us;
+}
+
+/* Appends that wait are written after `wait_us` at the latest. */
+static void write_within(struct worker *worker, uint64_t wait_us)
+{
+    if (wait_us == 0)
+        evtimer_del(worker->company_timer);
+    else if (!evtimer_pending(worker->company_timer, NULL))
+        node_arm(worker->company_timer, node_now_us() + wait_us);
+    storage_cork(worker->options.storage, wait_us > 0);
+}
+
 static bool worker_append(struct worker *worker,
                           struct buffer *buffer,
                           const struct batch_record *record,
                           enum request_context what,
                           authority_t peer)
 {
-    if (!storage_submit_append(worker->options.storage, buffer, record, context_make(what, peer)))
-        return false;
+    const uint64_t wait_us = what != CONTEXT_STREAMED
+                                 ? 0
+                                 : company_note_batch(&worker->company, peer, record->bytes,
+                                                      worker->stretched_beat_us, node_now_us());
+
+    storage_cork(worker->options.storage, true);
+    const bool is_taken =
+        storage_submit_append(worker->options.storage, buffer, record, context_make(what, peer));
+    write_within(worker, wait_us);
+    if (!is_taken) return false;
     worker->counters.appending += record->bytes;
     worker->appending_count++;
     worker->counters.own_appending += record->own;

@@ -1,7 +1,7 @@
 /* The worker half of a node: batches, between clients, disk, peers and the core.
  *
- *   own        API seals -> hash -> bulk broadcast and append -> durable: ACCEPTED, core
- * BATCH_STORED peer's     bulk BATCH -> check and hash -> append -> durable: core BATCH_STORED
+ *   own        API seals -> hash -> bulk broadcast and append -> durable: ACCEPTED, core BATCH_STORED
+ *   peer's     bulk BATCH -> check and hash -> append -> durable: core BATCH_STORED
  *   wanted     core FETCH_BATCH -> WANT_BATCH to a peer -> BATCH (fetched) -> as a peer's
  *   asked for  bulk WANT_BATCH -> read from the log -> BATCH (fetched), or NO_BATCH
  *   rotten     found so on reading -> WANT_BATCH to one peer after the other (repairs.h) -> append
@@ -44,6 +44,7 @@ enum worker_stored {
 struct worker_options {
     const struct committee *committee; /* outlives the worker */
     authority_t self;
+    struct event_base *base;
     struct mesh *mesh;
     struct tickets *tickets; /* of all epochs */
     struct storage_client *storage;
@@ -74,6 +75,9 @@ void worker_carry(struct worker *worker,
 
 /* While the epoch closes nobody is told that a batch is accepted: it may yet get another digest. */
 void worker_set_closing(struct worker *worker, bool closing);
+
+/* The beat, while it is stretched (tempo.h); else 0. Peers' small batches share writes then (company.h). */
+void worker_set_stretched_beat(struct worker *worker, uint64_t beat_us);
 
 /* An own batch found at start. Feeds on_stored. */
 void worker_restore(struct worker *worker, const struct batch_record *record);

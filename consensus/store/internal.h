@@ -35,6 +35,7 @@ struct storage_client {
     struct mailbox *mailbox;
     size_t requests_max;
     size_t in_flight; /* submitter's thread only */
+    bool is_corked;
 };
 
 /* A thread and the mailbox before it. */

@@ -1,0 +1,52 @@
+/* Goal: the batches of a beat wait for the last of them, and never for a member that has none. Method: a clock by hand. */
+#include "consensus/node/company.h"
+
+#include "tests/unit/unit.h"
+
+#define BEAT_US 80000u
+
+/* Peers 1 to `peers` send a batch each, a millisecond apart; returns how many of them wait. */
+static unsigned play_beat(struct company *company, uint64_t beat, authority_t peers, uint32_t bytes)
+{
+    unsigned waiting = 0;
+
+    for (authority_t peer = 1; peer <= peers; peer++) {
+        const uint64_t now_us = beat * BEAT_US + 1000u * peer;
+        const uint64_t wait_us = company_note_batch(company, peer, bytes, BEAT_US, now_us);
+
+        assert_true(wait_us == 0 || wait_us == BEAT_US / 4);
+        waiting += wait_us > 0;
+    }
+    return waiting;
+}
+
+static void all_but_the_last_wait(void **state)
+{
+    struct company company = {0};
+
+    (void)state;
+    assert_int_equal(play_beat(&company, 1, 6, 1000), 0);
+    assert_int_equal(play_beat(&company, 2, 6, 1000), 5);
+    assert_int_equal(play_beat(&company, 3, 6, COMPANY_BATCH_BYTES), 0);
+    assert_int_equal(company_note_batch(&company, 1, 1000, 0, 4 * BEAT_US), 0);
+}
+
+static void who_stops_is_waited_for_once(void **state)
+{
+    struct company company = {0};
+
+    (void)state;
+    assert_int_equal(play_beat(&company, 1, 6, 1000), 0);
+    assert_int_equal(play_beat(&company, 2, 4, 1000), 4);
+    assert_int_equal(play_beat(&company, 3, 4, 1000), 3);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(all_but_the_last_wait),
+        cmocka_unit_test(who_stops_is_waited_for_once),
+    };
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
