@@ -32,6 +32,8 @@ def arguments():
     parser.add_argument("--rate", type=int, default=0, help="tx/s offered; 0: all that is taken")
     parser.add_argument("--size", type=int, default=512, help="bytes of a transaction")
     parser.add_argument("--duration", type=int, default=60, help="seconds measured")
+    parser.add_argument("--listeners", type=int, default=0, metavar="N",
+                        help="nodes that a listener follows; else all with --rate, and one without or with --receipts")
     parser.add_argument("--warm-up", type=int, default=5, help="seconds before")
     parser.add_argument("--sync", choices=["always", "process"], default="always")
     parser.add_argument("--link-delay", type=int, default=0, metavar="MS", help="emulated, one way, between any two nodes")
@@ -129,7 +131,7 @@ def measure(args, cluster):
     listeners = [start(
         f"{tools}/dsn-listener", "--endpoint", cluster.url(n, 1), "--warm-up", f"{args.warm_up}s",
         "--duration", f"{args.duration}s", "--summary-json",
-    ) for n in range(1, live + 1 if args.rate and not args.receipts else 2)]
+    ) for n in range(1, 1 + min(live, args.listeners or (live if args.rate and not args.receipts else 1)))]
     spammer = start(
         f"{tools}/dsn-spammer", "--endpoint", ",".join(endpoints), *(["--rate", str(args.rate)] if args.rate else ["--max-rate"]),
         "--size", str(args.size), "--connections", str(args.streams), "--group", str(args.group),
