@@ -1,7 +1,7 @@
 /* A bounded queue between threads: any number of senders, one receiver that sleeps in its event
  * loop on a file descriptor. The only place where threads of a node meet.
  *
- * The descriptor becomes readable when an item arrives in an empty mailbox, not once for each item:
+ * The descriptor becomes readable when an item is posted to an empty mailbox, not once for each item:
  * the receiver first calls mailbox_drain_fd and then takes until NULL. A receiver that stops
  * earlier comes back by itself. Items are pointers; whoever takes one owns what it points to. */
 #ifndef COMMON_MAILBOX_H

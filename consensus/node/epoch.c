@@ -233,8 +233,6 @@ static void on_frame(void *context,
         serve_gap(epoch->serve, peer, (struct bytes){body, len});
     } else if (body[0] == WIRE_GAP) {
         backfill_receive(epoch->backfill, peer, (struct bytes){body, len});
-    } else if (body[0] == WIRE_ATTESTATION) {
-        in_time_take_attestation(epoch, peer, frame, (struct bytes){body, len});
     } else {
         epoch_feed_message(epoch, peer, (struct bytes){body, len});
     }
@@ -245,7 +243,6 @@ static void on_link(struct epoch *epoch, authority_t peer, enum mesh_link link, 
     struct core_event event = {.kind = up ? CORE_EVENT_PEER_UP : CORE_EVENT_PEER_DOWN,
                                .peer = peer};
     if (link != MESH_CONTROL) return;
-    in_time_unpark(epoch, peer);
     if (up) rules_tell(epoch, peer);
     if (up) motions_tell(epoch, peer);
     epoch_feed(epoch, &event);

@@ -1,4 +1,4 @@
-/* Around the moment of the next own header, where rounds are long: the timers for sealing.h, and attestations that wait. */
+/* Around the moment of the next own header, where rounds are long: the timers for sealing.h, and the attestation that waits. */
 #include "consensus/node/internal.h"
 
 static void hold(struct epoch *epoch)
@@ -40,42 +40,32 @@ uint64_t in_time_batch_due_us(const struct epoch *epoch, uint64_t now_us)
     return sealing_batch_due_us(&epoch->sealing, worker_own_batches(epoch->worker), now_us);
 }
 
-/* ---- attestations that wait for the header --------------------------------------------------- */
+/* ---- the attestation that waits --------------------------------------------------------------- */
 
-void in_time_unpark(struct epoch *epoch, authority_t peer)
+static void send_parked(struct epoch *epoch)
 {
-    const struct parked parked = epoch->parked[peer];
-
-    if (parked.frame == NULL) return;
-    epoch->parked[peer].frame = NULL;
-    epoch_feed_message(epoch, peer, parked.message);
-    buffer_unref(parked.frame);
+    if (epoch->parked == NULL) return;
+    mesh_broadcast(epoch->mesh, MESH_CONTROL, epoch->parked);
+    buffer_unref(epoch->parked);
+    epoch->parked = NULL;
 }
 
-static void on_park_timer(evutil_socket_t fd, short what, void *context)
+static void on_park_timer(evutil_socket_t fd, short what, void *epoch)
 {
-    struct epoch *epoch = context;
-
     (void)fd, (void)what;
-    for (authority_t peer = 0; peer < epoch->file.committee.count; peer++)
-        in_time_unpark(epoch, peer);
+    send_parked(epoch);
 }
 
-/* They come just before the lists that end a round. Their checks, and the synced write of the certificate, would stand
- * between those and the next header; so the newest of each peer waits until that should have left. */
-void in_time_take_attestation(struct epoch *epoch,
-                              authority_t peer,
-                              struct buffer *frame,
-                              struct bytes message)
+/* It is made just before our votes, and would come just before the lists that end a round: to send it, and there to check
+ * it and to write the certificate, would stand in the way of both. */
+void in_time_broadcast_attestation(struct epoch *epoch, struct buffer *frame)
 {
-    in_time_unpark(epoch, peer);
-    if (!sealing_is_header_near(&epoch->sealing, node_now_us())) {
-        epoch_feed_message(epoch, peer, message);
-        return;
-    }
-    epoch->parked[peer] = (struct parked){buffer_ref(frame), message};
-    if (!evtimer_pending(epoch->park_timer, NULL))
-        node_arm(epoch->park_timer, sealing_end_us(&epoch->sealing));
+    send_parked(epoch);
+    epoch->parked = buffer_ref(frame);
+    if (core_header_expected_us(epoch->core) == UINT64_MAX)
+        send_parked(epoch);
+    else
+        node_arm(epoch->park_timer, node_now_us() + 2 * SEALING_PATIENCE_US);
 }
 
 /* ---- life ------------------------------------------------------------------------------------ */
@@ -90,8 +80,6 @@ void in_time_close(struct epoch *epoch)
 {
     node_free_event(epoch->seal_timer);
     node_free_event(epoch->park_timer);
-    for (authority_t peer = 0; peer < AUTHORITIES_MAX; peer++) {
-        buffer_unref(epoch->parked[peer].frame);
-        epoch->parked[peer].frame = NULL;
-    }
+    buffer_unref(epoch->parked);
+    epoch->parked = NULL;
 }

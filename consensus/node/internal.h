@@ -39,12 +39,6 @@ struct carry {
     bool is_done;
 };
 
-/* An attestation that waits for the own header. */
-struct parked {
-    struct buffer *frame; /* NULL: none */
-    struct bytes message; /* in it */
-};
-
 /* What a member has of one epoch. It runs while it has a core, then serves history while it has a storage; the rest stays
  * as long as the node, for other threads. */
 struct epoch {
@@ -77,8 +71,8 @@ struct epoch {
     struct event *timer; /* core_deadline_us */
     struct sealing sealing;
     struct event *seal_timer; /* sealing.seal_us */
-    struct parked parked[AUTHORITIES_MAX];
-    struct event *park_timer; /* hands them to the core */
+    struct buffer *parked;    /* an attestation of ours; NULL: none */
+    struct event *park_timer; /* sends it */
     struct event *turn_end;   /* submits the turn's store batch */
     struct event *storage_in; /* answers of the storage thread */
 
@@ -245,14 +239,8 @@ void in_time_close(struct epoch *epoch); /* also of one that was never opened */
 uint64_t in_time_batch_due_us(const struct epoch *epoch, uint64_t now_us);
 void in_time_plan(struct epoch *epoch);
 
-/* The core gets it now, or when the header that is about to be made should have left. `message` lies in `frame`. */
-void in_time_take_attestation(struct epoch *epoch,
-                              authority_t peer,
-                              struct buffer *frame,
-                              struct bytes message);
-
-/* The core gets now what waits of this peer. */
-void in_time_unpark(struct epoch *epoch, authority_t peer);
+/* Now, or where rounds are long a little later. Takes a reference of its own. */
+void in_time_broadcast_attestation(struct epoch *epoch, struct buffer *frame);
 
 /* ---- epochs.c -------------------------------------------------------------------------------- */
 

@@ -6,6 +6,8 @@ void epoch_send(struct epoch *epoch, const struct core_action *action, struct bu
 {
     if (action->kind == CORE_ACTION_SEND)
         (void)mesh_send(epoch->mesh, action->peer, MESH_CONTROL, frame);
+    else if (frame->data[BUFFER_BODY] == WIRE_ATTESTATION)
+        in_time_broadcast_attestation(epoch, frame);
     else
         mesh_broadcast(epoch->mesh, MESH_CONTROL, frame);
 }

@@ -32,7 +32,8 @@ uint64_t sealing_batch_due_us(const struct sealing *sealing,
                               struct sealing_batches batches,
                               uint64_t now_us)
 {
-    if (!sealing->is_loaded || !sealing_is_header_near(sealing, now_us)) return 0;
+    if (!sealing->is_loaded || now_us + SEALING_PATIENCE_US < sealing->seal_us) return 0;
+    if (now_us >= sealing_end_us(sealing)) return 0;
     if (sealing->is_asked && batches.stored > sealing->asked) return 0;
     return sealing->seal_us + SEALING_PATIENCE_US;
 }
@@ -40,9 +41,4 @@ uint64_t sealing_batch_due_us(const struct sealing *sealing,
 uint64_t sealing_end_us(const struct sealing *sealing)
 {
     return sealing->seal_us + 2 * SEALING_PATIENCE_US;
-}
-
-bool sealing_is_header_near(const struct sealing *sealing, uint64_t now_us)
-{
-    return now_us + SEALING_PATIENCE_US >= sealing->seal_us && now_us < sealing_end_us(sealing);
 }

@@ -57,7 +57,4 @@ uint64_t sealing_batch_due_us(const struct sealing *sealing,
 /* Until when the header is expected at the latest. */
 uint64_t sealing_end_us(const struct sealing *sealing);
 
-/* The header is expected any moment: from SEALING_PATIENCE_US before the sealing until that end. */
-bool sealing_is_header_near(const struct sealing *sealing, uint64_t now_us);
-
 #endif

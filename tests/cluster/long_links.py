@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Where rounds are much longer than beats, batches go by rounds, and all is committed and certified as elsewhere.
 
-Four members are 150 ms apart. Single calls come at a fixed rate, and wait until they are committed.
+Four members are 100 ms apart. Single calls come at a fixed rate, and wait until they are committed.
 """
 
 import json
@@ -9,9 +9,10 @@ import time
 
 from harness import TRANSACTIONS, Cluster, check, check_dense, main, step
 
-DELAY_MS = 150
+DELAY_MS = 100
 BEATS_A_SECOND = 50
 BATCHES = "narwhal_worker_batches_created_total"
+SOON_CERTIFIED = 'dsn_preblock_certify_seconds_bucket{le="0.16"}'
 
 
 def spam(cluster, seconds):
@@ -32,10 +33,14 @@ def test(args, directory, clusters):
     spam(cluster, 2)  # members learn how long a round is
 
     before, begun = cluster.metric(1, BATCHES), time.monotonic()
+    soon = cluster.metric(1, SOON_CERTIFIED)
     summary = spam(cluster, 4)
     batches, beats = cluster.metric(1, BATCHES) - before, BEATS_A_SECOND * (time.monotonic() - begun)
     check(batches < beats / 3, f"{batches:.0f} batches in {beats:.0f} beats")
     step(f"{summary['sent']} calls, p50 {summary['p50_ms']} ms; {batches:.0f} batches in {beats:.0f} beats")
+
+    # One delay and 16 ms. Attestations that stayed until the next ones push them out would take a round more.
+    check(cluster.metric(1, SOON_CERTIFIED) > soon, "no pre-block was certified within 160 ms")
 
     listener.reach(cluster.submit([1], "last", "--count", 1).finish()[0].index)
     check_dense(listener.stop())

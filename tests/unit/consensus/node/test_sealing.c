@@ -17,16 +17,11 @@ static void a_plan_stands_until_another_header_is_expected(void **state)
     struct sealing sealing = {0};
 
     (void)state;
-    assert_false(sealing_is_header_near(&sealing, HEADER_US));
     assert_false(sealing_plan(&sealing, batches(0, 0), UINT64_MAX, STORE_US));
     assert_true(sealing_plan(&sealing, batches(0, 0), HEADER_US, STORE_US));
     assert_false(sealing_plan(&sealing, batches(0, 0), HEADER_US, 2 * STORE_US));
     assert_false(sealing_plan(&sealing, batches(0, 0), UINT64_MAX, STORE_US));
     assert_int_equal(sealing.seal_us, SEAL_US);
-    assert_false(sealing_is_header_near(&sealing, SEAL_US - SEALING_PATIENCE_US - 1));
-    assert_true(sealing_is_header_near(&sealing, SEAL_US - SEALING_PATIENCE_US));
-    assert_true(sealing_is_header_near(&sealing, sealing_end_us(&sealing) - 1));
-    assert_false(sealing_is_header_near(&sealing, sealing_end_us(&sealing)));
 }
 
 static void a_header_waits_for_the_batch_that_was_asked_for(void **state)
@@ -37,6 +32,9 @@ static void a_header_waits_for_the_batch_that_was_asked_for(void **state)
     (void)state;
     assert_true(sealing_plan(&sealing, batches(3, 3), HEADER_US, STORE_US));
     assert_int_equal(sealing_batch_due_us(&sealing, batches(3, 3), SEAL_US - 1), due_us);
+    assert_int_equal(
+        sealing_batch_due_us(&sealing, batches(3, 3), SEAL_US - SEALING_PATIENCE_US - 1), 0);
+    assert_int_equal(sealing_batch_due_us(&sealing, batches(3, 3), sealing_end_us(&sealing)), 0);
     sealing_note_asked(&sealing, batches(5, 4)); /* full ones are under way, too */
     assert_int_equal(sealing_batch_due_us(&sealing, batches(6, 5), SEAL_US + 900), due_us);
     assert_int_equal(sealing_batch_due_us(&sealing, batches(7, 6), SEAL_US + 1000), 0);
