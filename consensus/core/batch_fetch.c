@@ -18,20 +18,6 @@ static bool entry_is_uncertain(const struct batch_entry *entry)
     return entry->pins == 0 && entry->certified == 0;
 }
 
-void batch_entry_note_namer(struct batch_table *table, uint32_t number, authority_t member)
-{
-    struct batch_entry *entry = &table->entries[number];
-
-    CHECK(!batch_entry_is_held(entry));
-    if (member == entry->namer || !entry_is_uncertain(entry)) return;
-    if (batch_entry_is_proven(entry))
-        return; /* we had it before a restart: the log is given its time */
-    entry->namer = member;
-    entry->due_us = 0;
-    entry->gave_way = true;
-    batch_entry_move(table, number, BATCH_LIST_MISSING, true);
-}
-
 /* A due entry of FETCHING, or BATCH_NONE; those that give way go back to MISSING. */
 static uint32_t fetching_due(struct batch_table *table, uint64_t *deadline_us, uint64_t now_us)
 {
@@ -63,7 +49,7 @@ uint32_t batch_table_fetches(const struct batch_table *table)
     return (uint32_t)u64_max(BATCH_FETCHES_MIN, u64_min(fitting, BATCH_FETCHES_MAX));
 }
 
-/* Per member that names them: fetches under way of batches that may not exist. */
+/* Per author: fetches under way of batches that may not exist. */
 static void count_uncertain(const struct batch_table *table, uint16_t *ret_counts)
 {
     uint32_t number = table->lists[BATCH_LIST_FETCHING].first;
@@ -72,7 +58,7 @@ static void count_uncertain(const struct batch_table *table, uint16_t *ret_count
     for (; number != BATCH_NONE; number = table->entries[number].next) {
         const struct batch_entry *entry = &table->entries[number];
 
-        if (entry_is_uncertain(entry)) ret_counts[entry->namer]++;
+        if (entry_is_uncertain(entry)) ret_counts[entry->author]++;
     }
 }
 
@@ -92,7 +78,7 @@ static bool urgent_is_due(const struct batch_table *table, uint64_t now_us)
            entry_due(table, entry) <= now_us;
 }
 
-/* A due entry of MISSING, or BATCH_NONE. Those whose namer has its share under way go to the end, so that
+/* A due entry of MISSING, or BATCH_NONE. Those whose author has its share under way go to the end, so that
  * they hide nobody's. */
 static uint32_t missing_due(struct batch_table *table, uint64_t *deadline_us, uint64_t now_us)
 {
@@ -108,7 +94,7 @@ static uint32_t missing_due(struct batch_table *table, uint64_t *deadline_us, ui
         const struct batch_entry *entry = &table->entries[number];
         uint32_t next = entry->next;
 
-        if (entry_is_uncertain(entry) && uncertain[entry->namer] >= share) {
+        if (entry_is_uncertain(entry) && uncertain[entry->author] >= share) {
             batch_entry_move(table, number, BATCH_LIST_MISSING, false);
         } else {
             uint64_t due = entry_due(table, entry);
@@ -136,7 +122,7 @@ uint32_t batch_table_fetch_due(struct batch_table *table,
             return BATCH_NONE;
         }
         entry = &table->entries[number];
-        entry->next_peer = entry->namer;
+        entry->next_peer = entry->author;
         entry->asked = 0;
         entry->owing = (struct authority_set){{0, 0}};
         batch_entry_move(table, number, BATCH_LIST_FETCHING, false);

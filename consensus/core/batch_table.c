@@ -361,7 +361,7 @@ enum status batch_table_name(struct batch_table *table,
         if (number == BATCH_NONE) return ERR_FULL;
         entry = &table->entries[number];
         entry->id = info->id;
-        entry->author = entry->namer = batch_member(&info->id);
+        entry->author = batch_member(&info->id);
         entry->due_us = fetch_at_us;
         list_insert(table, number, BATCH_LIST_MISSING, false);
     }
@@ -388,7 +388,6 @@ enum status batch_table_name(struct batch_table *table,
     case BATCH_LIST_MISSING:
     case BATCH_LIST_FETCHING:
         entry->round = u64_max(entry->round, round);
-        if (!batch_entry_is_held(entry)) batch_entry_note_namer(table, number, author);
         break;
     case BATCH_LIST_FREE:
     case BATCH_LISTS:

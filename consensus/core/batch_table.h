@@ -14,7 +14,6 @@
  *   peer is asked, then another after BATCH_FETCH_RETRY_US, doubled each time, and from the third
  *   time on two: on a machine that is late every answer is, and to ask everybody for everything makes
  *   it later still (CONSENSUS 4; measured in docs/protocol.md, batches).
- * - Who names another's batch is asked for it, at once: its author may be gone, or have given it to a few on purpose.
  * - *Pinned* entries (in PINNED, or missing) are never given up. Everything else may be evicted
  *   when the table is full (what is durable is found again in the batch log): first UNNAMED, then
  *   MISSING, then NAMED of others.
@@ -57,7 +56,7 @@
 /* Batches asked for at one time: as many as make BATCH_FETCH_BYTES at the mean size of those fetched lately,
  * within these bounds. 64 of the largest are 30 MB under way; small ones would come no faster than 64 in a
  * round trip, which is less than a network at rest can make. Of those that no certified header names, and
- * which may not exist, each member that names some has an equal share. */
+ * which may not exist, each author has an equal share. */
 #define BATCH_FETCHES_MIN 64u
 #define BATCH_FETCHES_MAX 256u
 #define BATCH_FETCH_BYTES (4u * 1024u * 1024u)
@@ -113,7 +112,6 @@ struct batch_entry {
     uint32_t previous; /* neighbours in its list */
     uint32_t next;
     authority_t author;    /* batch_member of its id */
-    authority_t namer;     /* missing: whose header named it last; at first its author */
     authority_t next_peer; /* FETCHING: where asking goes on */
     uint16_t asked;        /* FETCHING: rounds of asking */
     uint8_t list;          /* enum batch_list */
@@ -256,7 +254,7 @@ uint32_t batch_table_fetch_due(struct batch_table *table,
 /* Peers to ask this time for an entry just returned by batch_table_fetch_due. */
 uint32_t batch_table_fetch_peers(const struct batch_table *table, uint32_t entry);
 
-/* Peer to ask next for the entry: one that signed for holding it, or who named it when nobody is known
+/* Peer to ask next for the entry: one that signed for holding it, or its author when nobody is known
  * to; then the others, round robin. */
 authority_t batch_table_fetch_peer(struct batch_table *table, uint32_t entry);
 

@@ -11,7 +11,4 @@ void batch_entry_move(struct batch_table *table,
                       enum batch_list list,
                       bool in_front);
 
-/* A header of `member` names a missing batch. If no certificate tells who has it, that one is asked next, and at once. */
-void batch_entry_note_namer(struct batch_table *table, uint32_t number, authority_t member);
-
 #endif

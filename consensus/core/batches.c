@@ -185,6 +185,27 @@ void core_recv_no_batch(struct core *core, authority_t peer, struct reader *read
         core_restore_note_absent(core, peer, &batch_table_entry(&core->batches, number)->digest);
 }
 
+static void ask_for_batch(struct core *core, authority_t peer, const struct batch_entry *entry)
+{
+    struct core_action *action = core_act(core, CORE_ACTION_FETCH_BATCH);
+
+    action->peer = peer;
+    action->digest = entry->digest;
+    core_note(core, TRACE_FETCH, peer, entry->round, entry->asked, &entry->digest);
+}
+
+void core_want_adopted(struct core *core, const struct header *header)
+{
+    for (uint32_t i = 0; i < header->payload_count; i++) {
+        const uint32_t number = batch_table_find(&core->batches, &header->payload[i].digest);
+
+        if (number == BATCH_NONE || batch_member(&header->payload[i].id) == header->author)
+            continue;
+        const struct batch_entry *entry = batch_table_entry(&core->batches, number);
+        if (!batch_entry_is_held(entry)) ask_for_batch(core, header->author, entry);
+    }
+}
+
 uint64_t core_fetch_batches(struct core *core)
 {
     uint64_t deadline = UINT64_MAX;
@@ -197,15 +218,8 @@ uint64_t core_fetch_batches(struct core *core)
         number = batch_table_fetch_due(&core->batches, &deadline, core->now_us);
         if (number == BATCH_NONE) return deadline;
         entry = batch_table_entry(&core->batches, number);
-        for (uint32_t i = 0; i < batch_table_fetch_peers(&core->batches, number); i++) {
-            struct core_action *action;
-            authority_t peer = batch_table_fetch_peer(&core->batches, number);
-
-            action = core_act(core, CORE_ACTION_FETCH_BATCH);
-            action->peer = peer;
-            action->digest = entry->digest;
-            core_note(core, TRACE_FETCH, peer, entry->round, entry->asked, &entry->digest);
-        }
+        for (uint32_t i = 0; i < batch_table_fetch_peers(&core->batches, number); i++)
+            ask_for_batch(core, batch_table_fetch_peer(&core->batches, number), entry);
     }
     core->more_work = true;
     return UINT64_MAX;

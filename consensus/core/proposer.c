@@ -225,7 +225,7 @@ bool proposer_is_due(const struct proposer *proposer,
 
 /* ---- payload --------------------------------------------------------------------------------- */
 
-/* While the links to a quorum lag more than twice a beat's transfer, only acknowledged batches are
+/* While the links to a quorum lag more than twice the most that was transferred lately, only acknowledged batches are
  * named. */
 static bool links_lag(const struct proposer *proposer, const struct batch_table *batches)
 {

@@ -497,6 +497,10 @@ uint64_t core_fetch_at(const struct core *core, authority_t author);
 void core_name_batches(struct core *core, const struct header *header, const struct quorum *quorum);
 void core_look_up(struct core *core, uint32_t entry);
 
+/* Asks the header's author for the batches of others that it names and that are missing here. This is beside the table's
+ * own asking and changes nothing of it, so a bad member can neither put that off nor bring it on. */
+void core_want_adopted(struct core *core, const struct header *header);
+
 /* Asks for missing batches; returns when to come back. */
 uint64_t core_fetch_batches(struct core *core);
 

@@ -453,11 +453,16 @@ static uint64_t want_missing(struct core *core)
     struct synchronizer *sync = &core->synchronizer;
 
     if (sync->suspended_count == 0) {
-        sync->wants = 0;
+        sync->want_round = 0;
         sync->want_at_us = UINT64_MAX;
         return UINT64_MAX;
     }
-    if (sync->want_at_us == UINT64_MAX) sync->want_at_us = core->now_us + want_wait_us(0);
+    const round_t lowest = synchronizer_lowest(sync)->round;
+    if (lowest != sync->want_round) { /* the last question was about something else */
+        sync->want_round = lowest;
+        sync->wants = 0;
+        sync->want_at_us = u64_min(sync->want_at_us, core->now_us + want_wait_us(0));
+    }
     if (core->now_us < sync->want_at_us) return sync->want_at_us;
     sync->want_turn++;
     want_for_suspended(core);
@@ -467,18 +472,29 @@ static uint64_t want_missing(struct core *core)
 
 /* Its author has all that a header rests on; every second time somebody else is asked for the parents. */
 static void want_for_candidate(struct core *core,
-                               const struct core_candidate *candidate,
+                               struct core_candidate *candidate,
                                const struct header *header)
 {
     authority_t peer = candidate->author;
 
-    if (candidate->verdict == VOTE_WAIT_PROOF) {
+    if (candidate->verdict == VOTE_WAIT_BATCHES) {
+        core_want_adopted(core, header);
+        candidate->wants = (uint32_t)u64_max(candidate->wants, 3); /* the answers are large */
+    }
+    if (candidate->verdict != VOTE_WAIT_PARENTS) {
         core_want_proofs(core, peer, header);
         return;
     }
     if (!core->synchronizer.peers[peer].up || candidate->wants % 2 == 1)
         peer = next_peer(core, header->round + header->author + candidate->wants / 2, NULL);
     want_parents(core, peer, header);
+}
+
+/* Batches only for the rounds that are being made: older headers hold nobody up, and would be many to ask for. */
+static bool is_worth_asking(const struct core *core, const struct core_candidate *candidate)
+{
+    if (candidate->verdict == VOTE_WAIT_BATCHES) return candidate->round >= core_quorum_round(core);
+    return candidate->verdict == VOTE_WAIT_PARENTS || candidate->verdict == VOTE_WAIT_PROOF;
 }
 
 /* Each header that waits has a timer of its own: a bad member's may wait for ever, and must put off no other. */
@@ -491,9 +507,7 @@ static uint64_t want_for_candidates(struct core *core)
         const struct certifier_slot *slot =
             certifier_slot(&core->certifier, candidate->round, candidate->author);
 
-        if (slot == NULL) continue;
-        if (candidate->verdict != VOTE_WAIT_PARENTS && candidate->verdict != VOTE_WAIT_PROOF)
-            continue;
+        if (slot == NULL || !is_worth_asking(core, candidate)) continue;
         if (candidate->want_at_us <= core->now_us && core_has_room(core)) {
             want_for_candidate(core, candidate, slot->headers[0].header);
             candidate->want_at_us = core->now_us + want_wait_us(++candidate->wants);

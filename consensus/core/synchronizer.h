@@ -123,7 +123,8 @@ struct synchronizer {
     struct chunk chunk;
     struct vote_memo memo;
     uint64_t want_at_us; /* when parents of the suspended are asked for next; UINT64_MAX: never */
-    uint32_t wants;      /* how often, since none was suspended */
+    round_t want_round;  /* of the lowest of them; 0: none */
+    uint32_t wants;      /* how often, for that round */
     uint32_t want_turn;  /* which signer is asked next */
 };
 

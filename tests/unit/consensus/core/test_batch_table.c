@@ -438,32 +438,6 @@ static void the_window_follows_the_sizes(void **state)
 }
 
 /* Ordered batches find room though all shares are taken by what never was; and that makes room in its turn. */
-/* Its author, who keeps silent about it, has filled its share with batches that never were. */
-static void who_names_anothers_batch_is_asked_at_once(void **state)
-{
-    struct fixture fixture;
-    const struct batch_stored wanted = stored_make(1000, 1, 100);
-    uint64_t deadline;
-
-    (void)state;
-    fixture_open(&fixture, 4);
-    for (uint64_t number = 1; number <= 100; number++) {
-        const struct batch_stored lie = stored_make(number, 1, 100);
-
-        (void)name(&fixture, &lie, 1, 3);
-    }
-    const uint32_t entry = name(&fixture, &wanted, 1, 3);
-    while (batch_table_fetch_due(&fixture.table, &deadline, 5000) != BATCH_NONE)
-        continue;
-    assert_int_equal(batch_table_entry(&fixture.table, entry)->list, BATCH_LIST_MISSING);
-    (void)name(&fixture, &wanted, 3, 4);
-    assert_int_equal(batch_table_fetch_due(&fixture.table, &deadline, 5000), entry);
-    assert_int_equal(batch_table_fetch_peer(&fixture.table, entry), 3);
-    (void)name(&fixture, &wanted, 3, 5);
-    assert_int_equal(batch_table_fetch_due(&fixture.table, &deadline, 5000), BATCH_NONE);
-    fixture_close(&fixture);
-}
-
 static void batches_that_never_were_make_room(void **state)
 {
     struct fixture fixture;
@@ -663,7 +637,6 @@ int main(void)
         cmocka_unit_test(absence_brings_the_next_turn_at_once),
         cmocka_unit_test(everybody_is_asked_for_a_missing_batch_in_the_end),
         cmocka_unit_test(lies_of_one_author_hide_nobodys_batches),
-        cmocka_unit_test(who_names_anothers_batch_is_asked_at_once),
         cmocka_unit_test(batches_that_never_were_make_room),
         cmocka_unit_test(the_window_follows_the_sizes),
         cmocka_unit_test(the_next_preblock_waits_for_none_that_is_gone),
