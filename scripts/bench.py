@@ -98,6 +98,11 @@ def cpu_seconds(pids):
     return total / TICKS
 
 
+def stolen_seconds():
+    """For how long the host of a virtual machine kept its processors from it, in all: proc_stat(5)."""
+    return int(pathlib.Path("/proc/stat").read_text(encoding="ascii").split()[8]) / TICKS
+
+
 def resident_mb(pids):
     """Largest peak of resident memory, MB."""
     peak = 0
@@ -146,10 +151,10 @@ def measure(args, cluster):
     try:
         time.sleep(args.warm_up)
         pids = cluster.pids()
-        cpu = cpu_seconds(pids)
+        cpu, stolen = cpu_seconds(pids), stolen_seconds()
         begun = time.monotonic()
         time.sleep(args.duration)
-        cpu = cpu_seconds(pids) - cpu
+        cpu, stolen = cpu_seconds(pids) - cpu, stolen_seconds() - stolen
         elapsed = time.monotonic() - begun
         heard = [last_json(listener.communicate(timeout=30)[0]) for listener in listeners]
         rss = resident_mb(pids)
@@ -160,7 +165,7 @@ def measure(args, cluster):
             if process.poll() is None:
                 process.send_signal(signal.SIGINT)
     sent, *receipts = (last_json(client.communicate(timeout=30)[0]) for client in clients)
-    return heard, sent, receipts, cpu, elapsed, rss
+    return heard, sent, receipts, cpu, stolen, elapsed, rss
 
 
 def run(args):
@@ -168,7 +173,7 @@ def run(args):
     cluster = Cluster(args)
     cluster.run("start")
     try:
-        heard, sent, receipts, cpu, elapsed, rss = measure(args, cluster)
+        heard, sent, receipts, cpu, stolen, elapsed, rss = measure(args, cluster)
     finally:
         cluster.run("kill")
     shutil.rmtree(cluster.local, ignore_errors=True)
@@ -186,6 +191,7 @@ def run(args):
         **{name: round(statistics.mean(one[name] for one in receipts or heard), 1) for name in PERCENTILES},
         "cpu_us_per_tx": round(cpu * 1e6 / (tps * elapsed), 3),
         "cores": round(cpu / elapsed, 3),
+        "stolen_cores": round(stolen / elapsed, 2),
         "rss_max_mb": round(rss, 1),
         "sync": args.sync,
         "sent": sent.get("sent", 0),
@@ -238,7 +244,7 @@ def summary_block(args, result, machine):
  End-to-end latency: {round(result["latency_ms"]):,} ms
  p50 / p95 / p99 / p99.9: {result["p50_ms"]} / {result["p95_ms"]} / {result["p99_ms"]} / {result["p999_ms"]} ms{until}
  CPU per committed transaction, all nodes: {result["cpu_us_per_tx"]:.2f} us, or {checks:.3f} Ed25519 checks
- CPU, all nodes: {result["cores"]:.2f} processors
+ CPU, all nodes: {result["cores"]:.2f} processors; stolen by the host: {result["stolen_cores"]:.2f}
  Largest resident memory of a node: {result["rss_max_mb"]:.0f} MB
  Sent by the spammer: {result["sent"]:,} transactions, {result["stream_errors"]} stream errors
 -----------------------------------------
