@@ -62,10 +62,14 @@ Seven members. These were measured when the step was made, not by this sweep.
 | pages fetched before they are hashed | GB/s from memory, with AVX-512 | 2.74 | 3.25 |
 | pre-blocks without a copy of their batches | percent of the processors in reading for seven listeners | 8.3 | 0.8 |
 | intake by waiting time, and by equal shares | p50 when everything is offered, ms | 1,500 | 350 |
+| a beat's own batch is no lag | rounds a second at 90,000 tx/s | 36 to 43 | 26 |
+| patience while processors are short | transactions a second | 212,000 | 238,000 |
+| small batches share a write | percent of the processors in writing them, 13 members | 6.7 | 4.1 |
 
-Against the build before all these steps, saturation is 1.46 times as high where the system has BBR (five pairs, 1.29 to
-1.85), and 1.42 times where it has Reno (three pairs, 1.22 to 1.51). On links of 50 ms a receipt comes after 224 to
-241 ms (p50), by how quick the machine is at the time.
+Against the build before all these steps, saturation is 1.59 times as high where the system has BBR (four pairs, 1.47 to
+1.79). At half of it, p50 is 81 to 95 ms with one listener, and 94 to 207 ms with one at every node: these share the
+processors too (`--listeners`). On links of 50 ms a receipt comes after 224 to 237 ms (p50), by how quick the machine is
+at the time.
 
 What is left at saturation is per byte: each node encrypts or decrypts, hashes and writes all payload. Seven nodes on
 one disk write 3.6 KB for a transaction of 512 bytes, so a disk of 500 MB/s ends at 140,000 a second.
