@@ -6,6 +6,7 @@ at the place that its receipt names, and its page's events came without a gap.""
 import hashlib
 import json
 import re
+import socket
 import subprocess
 import threading
 import time
@@ -152,6 +153,11 @@ def check_snapshot(observer, cluster):
     step(f"a snapshot of {whole} pre-blocks, {len(data)} bytes: written, checked, the beginning of another observer")
 
 
+def is_listening(port):
+    with socket.socket() as probe:
+        return probe.connect_ex(("127.0.0.1", port)) == 0
+
+
 def check_liars(observer, cluster):
     """Who changes a byte, leaves a pre-block out or keeps back what is new is named in the log, and left for the next."""
     urls = []
@@ -159,6 +165,7 @@ def check_liars(observer, cluster):
         port = cluster.base + 6 + 10 * number
         cluster.spawn([cluster.build / "tests/cluster/liar", cluster.url(2 + number, EXPORT), f"127.0.0.1:{port}", lie,
                        str(5 + 10 * number)], f"liar-{lie}")
+        until(lambda port=port: is_listening(port), 60, lambda: "a liar listens")  # else it is passed over
         urls.append(f"http://127.0.0.1:{port}")
     misled = Observer(cluster, "misled", cluster.base + 8, "--primary-node-url", ",".join([*urls, cluster.url(5, EXPORT)]))
     until(lambda: misled.last() >= observer.last(), 120, lambda: f"it has the true chain: {misled.last()} {misled.process.tail()}")
