@@ -14,6 +14,7 @@
  *   peer is asked, then another after BATCH_FETCH_RETRY_US, doubled each time, and from the third
  *   time on two: on a machine that is late every answer is, and to ask everybody for everything makes
  *   it later still (CONSENSUS 4; measured in docs/protocol.md, batches).
+ * - Beside this table, who names another's batch is asked for it while its header waits (core_want_adopted).
  * - *Pinned* entries (in PINNED, or missing) are never given up. Everything else may be evicted
  *   when the table is full (what is durable is found again in the batch log): first UNNAMED, then
  *   MISSING, then NAMED of others.

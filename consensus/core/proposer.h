@@ -148,7 +148,7 @@ uint64_t proposer_delay_us(const struct proposer *proposer);
  * do not leave at once: it is another one at each voter, so few headers would have enough. */
 uint64_t proposer_company_us(const struct proposer *proposer, bool has_quorum);
 
-/* p95 of the lags of the authors not in `excluded`, clamped as the wait is. */
+/* p95 of the lags of the authors not in `excluded`, `patience_us` at least, clamped as the wait is. */
 uint64_t proposer_wait_us(const struct proposer *proposer, const struct authority_set *excluded);
 
 /* True when a header of R+1 should be made now; else `ret_deadline_us` says when to ask again at

@@ -114,8 +114,8 @@ struct core_candidate {
     round_t round;
     authority_t author;
     uint8_t verdict;     /* enum vote_verdict when last judged */
-    uint32_t wants;      /* how often its parents or proofs were asked for */
-    uint64_t want_at_us; /* and when next */
+    uint32_t wants;      /* doublings of the wait between two questions for what it lacks */
+    uint64_t want_at_us; /* the next question */
 };
 
 /* Votes of ours that are in no list yet. */
