@@ -387,7 +387,7 @@ enum status batch_table_name(struct batch_table *table,
     case BATCH_LIST_PINNED:
     case BATCH_LIST_MISSING:
     case BATCH_LIST_FETCHING:
-        entry->round = u64_max(entry->round, round);
+        if (ours || !entry->debt) entry->round = u64_max(entry->round, round);
         break;
     case BATCH_LIST_FREE:
     case BATCH_LISTS:

@@ -288,8 +288,8 @@ uint32_t batch_table_passed_by(const struct batch_table *table,
  * where others may follow. Looks at the whole table. */
 round_t batch_table_owed(const struct batch_table *table, round_t round);
 
-/* All that is owed now becomes a debt: no header of another member keeps it from being named again. And whether a debt
- * is still open. Both look at the whole table. */
+/* All that is owed now becomes a debt: no header of another member keeps it from being named again, or from being
+ * forgotten if it is missing. And whether a debt is still open. Both look at the whole table. */
 void batch_table_mark_debts(struct batch_table *table);
 bool batch_table_has_debts(const struct batch_table *table, const struct orderer *orderer);
 

@@ -344,8 +344,12 @@ static void send_want(struct core *core,
     synchronizer_note_question(&core->synchronizer, peer);
 }
 
-/* Asks `peer` for the parents of `header` that are not here, or not checked. */
-static void want_parents(struct core *core, authority_t peer, const struct header *header)
+/* Asks `peer` for the parents of `header` that are not here, or not checked. A name with its author costs the peer a read,
+ * and us of our budget there; so it is given only for what exists for sure, as the parents of a certified header do. */
+static void want_parents(struct core *core,
+                         authority_t peer,
+                         const struct header *header,
+                         bool is_certified)
 {
     struct vertex_ref refs[AUTHORITIES_MAX];
     round_t round = header->round - 1;
@@ -354,9 +358,9 @@ static void want_parents(struct core *core, authority_t peer, const struct heade
     if (round <= dag_gc_round(core->dag) || peer == core->self) return;
     for (uint32_t i = 0; i < header->parents_count; i++) {
         const struct dag_vertex *parent = dag_find(core->dag, round, &header->parents[i]);
-        authority_t author =
-            parent == NULL ? author_of(core, round, &header->parents[i]) : parent->author;
+        authority_t author = parent == NULL ? CORE_AUTHOR_UNKNOWN : parent->author;
 
+        if (parent == NULL && is_certified) author = author_of(core, round, &header->parents[i]);
         if (parent != NULL && !synchronizer_is_implied(&core->synchronizer, round, author))
             continue;
         refs[count++] =
@@ -437,7 +441,7 @@ static void want_for_suspended(struct core *core)
         if (waiting == NULL) continue;
         want_parents(core,
                      next_peer(core, core->synchronizer.want_turn, &waiting->certificate.quorum),
-                     &waiting->certificate.header);
+                     &waiting->certificate.header, true);
     }
 }
 
@@ -487,7 +491,7 @@ static void want_for_candidate(struct core *core,
     }
     if (!core->synchronizer.peers[peer].up || candidate->wants % 2 == 1)
         peer = next_peer(core, header->round + header->author + candidate->wants / 2, NULL);
-    want_parents(core, peer, header);
+    want_parents(core, peer, header, false);
 }
 
 /* Batches only for the rounds that are being made: older headers hold nobody up, and would be many to ask for. */

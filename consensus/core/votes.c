@@ -121,6 +121,10 @@ static bool judge_candidate(struct core *core, struct core_candidate *candidate)
         verdict =
             voter_judge(&core->voter, &context, slot->headers[0].header, &slot->headers[0].digest);
     }
+    if (verdict == VOTE_WAIT_PROOF && candidate->verdict == VOTE_WAIT_BATCHES) {
+        candidate->wants = 0; /* the long wait was for large answers */
+        candidate->want_at_us = u64_min(candidate->want_at_us, core->now_us + SYNC_WANT_US);
+    }
     candidate->verdict = (uint8_t)verdict;
     switch (verdict) {
     case VOTE_GIVE:

@@ -552,6 +552,22 @@ static void stale_batches_are_found_oldest_first(void **state)
     fixture_close(&fixture);
 }
 
+/* Its author can prove what it never gives out, and name it in every round: the epoch would never end. */
+static void no_header_of_another_keeps_a_missing_debt(void **state)
+{
+    struct fixture fixture;
+    const struct batch_stored never = stored_make(1, 3, 100);
+
+    (void)state;
+    fixture_open(&fixture, 4);
+    const uint32_t entry = name(&fixture, &never, 3, 5);
+    batch_table_prove(&fixture.table, entry, &(struct vertex_ref){.round = 5, .author = 3}, false);
+    batch_table_mark_debts(&fixture.table);
+    (void)name(&fixture, &never, 3, 40);
+    assert_int_equal(batch_table_stale_named(&fixture.table, BATCH_LIST_MISSING, 5, 5000), entry);
+    fixture_close(&fixture);
+}
+
 static void pinned_missing_batches_are_counted_and_never_stale(void **state)
 {
     struct fixture fixture;
@@ -643,6 +659,7 @@ int main(void)
         cmocka_unit_test(lag_is_that_of_the_slowest_in_the_fastest_quorum),
         cmocka_unit_test(unnamed_share_of_an_author_is_bounded),
         cmocka_unit_test(stale_batches_are_found_oldest_first),
+        cmocka_unit_test(no_header_of_another_keeps_a_missing_debt),
         cmocka_unit_test(pinned_missing_batches_are_counted_and_never_stale),
         cmocka_unit_test(renamed_batches_wait_their_time),
         cmocka_unit_test(digest_map_survives_many_removals),

@@ -31,15 +31,25 @@ static void a_header_proves_its_batches_only_with_its_signature(void **state)
     assert_int_equal(vote_and_collect(2), 0);
 }
 
-static void a_proof_from_the_far_future_stops_nobody_at_his_next_start(void **state)
+static void send_proof(struct world *world, const struct header *header)
 {
     uint8_t memory[2 + HEADER_ROW_BYTES_MAX] = {WIRE_PROOF, 0};
     struct writer writer = writer_make(memory + 2, HEADER_ROW_BYTES_MAX);
+    struct signature signature;
+    struct digest digest;
+
+    header_digest(&digest, header);
+    crypto_sign(&signature, SCOPE_HEADER, &digest, world_key(world, HOSTILE));
+    header_row_write(&writer, header, &signature);
+    world_inject(world, 0, HOSTILE, (struct bytes){memory, 2 + writer.len});
+}
+
+static void a_proof_from_the_far_future_stops_nobody_at_his_next_start(void **state)
+{
     struct world *world = open_world();
     struct batch_info unproven = world_batch(world, 2);
     struct seen seen = {.cuts = 0};
     struct header header = header_in_time(world, &seen, &unproven);
-    struct signature signature;
     struct digest digest;
 
     (void)state;
@@ -47,10 +57,7 @@ static void a_proof_from_the_far_future_stops_nobody_at_his_next_start(void **st
     (void)send_header(world, 0, &header, HOSTILE);
     world_run(world, 200000); /* it asks for the proof */
     header = header_make(world, ((round_t)1 << 40) + quorum_round(world, 0) + 5);
-    header_digest(&digest, &header);
-    crypto_sign(&signature, SCOPE_HEADER, &digest, world_key(world, HOSTILE));
-    header_row_write(&writer, &header, &signature);
-    world_inject(world, 0, HOSTILE, (struct bytes){memory, 2 + writer.len});
+    send_proof(world, &header);
     world_stop(world, 0);
     world_start(world, 0, false);
     for (uint32_t i = 0; i < 10; i++) {
@@ -58,6 +65,74 @@ static void a_proof_from_the_far_future_stops_nobody_at_his_next_start(void **st
         world_run(world, 500000);
     }
     assert_everywhere(world, &digest);
+    world_close(world);
+}
+
+/* What node 0 asks of others. */
+struct questions {
+    uint32_t proofs;
+    uint32_t parents;
+    uint32_t authors; /* of those parents: so many come with their author */
+};
+
+static void see_question(void *context, uint32_t node, const struct core_action *action)
+{
+    struct questions *questions = context;
+    struct reader reader = reader_make(action->message.data, action->message.len);
+    struct vertex_ref ref;
+
+    if (node != 0 || action->kind != CORE_ACTION_SEND) return;
+    const uint8_t kind = reader_u8(&reader);
+    questions->proofs += kind == WIRE_WANT_PROOF;
+    if (kind != WIRE_WANT) return;
+    for (uint32_t left = bcs_read_length(&reader, WIRE_WANT_REFS_MAX); left > 0; left--) {
+        vertex_decode(&ref, &reader);
+        questions->parents++;
+        questions->authors += ref.author < NODES;
+    }
+}
+
+/* A member serves only so many reads at a time, and drops the rest. */
+static void a_proof_is_asked_for_again_soon_after_its_batch_came(void **state)
+{
+    struct world *world = open_world();
+    struct batch_info adopted = world_batch(world, 2);
+    struct seen seen = {.cuts = 0};
+    struct header header = header_in_time(world, &seen, &adopted);
+    struct questions questions = {0};
+
+    (void)state;
+    world_lose(world, WIRE_VOTES); /* the round waits, as it would for this header */
+    world_watch(world, see_question, &questions);
+    (void)send_header(world, 0, &header, HOSTILE);
+    world_run(world, 100000);
+    assert_int_equal(questions.proofs, 1);
+    world_store(world, 0, &adopted);
+    world_run(world, 50000);
+    assert_int_equal(questions.proofs, 2);
+    world_close(world);
+}
+
+/* With its author a name costs the one who is asked a read, and us of our budget there. */
+static void parents_without_a_certificate_are_asked_for_by_their_digests_alone(void **state)
+{
+    struct world *world = open_world();
+    struct batch_info never = world_batch(world, HOSTILE);
+    struct seen seen = {.cuts = 0};
+    struct header header = header_in_time(world, &seen, &never);
+    struct questions questions = {0};
+
+    (void)state;
+    world_watch(world, see_question, &questions);
+    const struct digest parent = send_header(world, 0, &header, HOSTILE);
+    header.round++;
+    header.payload_count = 0;
+    for (uint32_t i = 0; i < header.parents_count; i++)
+        header.parents[i] = i == 0 ? parent : (struct digest){{255, 255, 255, 255, (uint8_t)i}};
+    (void)send_header(world, 0, &header, HOSTILE);
+    world_run(world, 200000);
+    assert_true(questions.parents >= header.parents_count);
+    assert_int_equal(questions.authors, 0);
     world_close(world);
 }
 
@@ -120,6 +195,8 @@ int main(void)
         cmocka_unit_test(a_batch_under_an_executed_number_is_not_stored),
         cmocka_unit_test(a_header_proves_its_batches_only_with_its_signature),
         cmocka_unit_test(a_proof_from_the_far_future_stops_nobody_at_his_next_start),
+        cmocka_unit_test(a_proof_is_asked_for_again_soon_after_its_batch_came),
+        cmocka_unit_test(parents_without_a_certificate_are_asked_for_by_their_digests_alone),
         cmocka_unit_test(lost_attestations_leave_no_preblock_without_its_certificate),
         cmocka_unit_test(two_votes_for_one_slot_are_evidence),
     };
