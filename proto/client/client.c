@@ -332,7 +332,9 @@ enum status client_channel_open(struct client_channel **ret_channel,
         argument(GRPC_ARG_KEEPALIVE_TIME_MS, 10000),
         argument(GRPC_ARG_KEEPALIVE_TIMEOUT_MS, 15000),
         argument(GRPC_ARG_HTTP2_MAX_PINGS_WITHOUT_DATA, 0),
-        argument(GRPC_ARG_HTTP2_BDP_PROBE, 0),
+        /* Without it the connection's window stays at 64 KiB, whatever that of a stream is: a larger pre-block costs a
+         * round trip more. */
+        argument(GRPC_ARG_HTTP2_BDP_PROBE, 1),
         argument(GRPC_ARG_HTTP2_STREAM_LOOKAHEAD_BYTES, 4 << 20),
         argument(GRPC_ARG_HTTP2_MAX_FRAME_SIZE, 1 << 20),
         argument(GRPC_ARG_TCP_READ_CHUNK_SIZE, 256 << 10),
