@@ -28,8 +28,9 @@ struct worker {
     struct tickets *tickets;
     struct wanted *wanted;
     struct repairs *repairs;
-    bool full[AUTHORITIES_MAX];        /* peers whose share of unnamed batches is used up */
-    uint32_t serving[AUTHORITIES_MAX]; /* WANT_BATCH reads in flight, per peer */
+    bool full[AUTHORITIES_MAX];               /* peers whose share of unnamed batches is used up */
+    uint32_t serving[AUTHORITIES_MAX];        /* WANT_BATCH reads in flight, per peer */
+    struct digest appending[AUTHORITIES_MAX]; /* per peer: its newest batch, until it is durable */
     size_t appending_count;
     uint64_t number; /* of the newest own batch */
     bool is_closing;
@@ -164,6 +165,7 @@ static bool worker_append(struct worker *worker,
         storage_submit_append(worker->options.storage, buffer, record, context_make(what, peer));
     write_within(worker, wait_us);
     if (!is_taken) return false;
+    worker->appending[peer] = record->digest;
     worker->counters.appending += record->bytes;
     worker->appending_count++;
     worker->counters.own_appending += record->own;
@@ -393,6 +395,9 @@ void worker_turn(struct worker *worker)
 
 void worker_look_up(struct worker *worker, const struct digest *digest)
 {
+    /* A header often comes while its batch is being written: then the core hears of it anyway. */
+    for (uint32_t peer = 0; peer < worker->options.committee->count; peer++)
+        if (digest_equal(&worker->appending[peer], digest)) return;
     /* No room means no answer, which means "not here": the core then asks a peer. */
     (void)storage_submit_find(worker->options.storage, digest, context_make(CONTEXT_LOOK_UP, 0));
 }
@@ -424,7 +429,9 @@ void worker_delivered(struct worker *worker, const struct preblock_record *recor
 static enum status completed_append(struct worker *worker, struct storage_request *request)
 {
     const struct batch_record *record = &request->record;
+    struct digest *newest = &worker->appending[context_peer(request)];
 
+    if (digest_equal(newest, &record->digest)) *newest = (struct digest){{0}};
     worker->counters.appending -= record->bytes;
     worker->appending_count--;
     worker->counters.own_appending -= record->own;

@@ -1,6 +1,7 @@
 /* Goal: what the storage thread answers OK is durable, in groups that form by themselves; its reads return what
  * was written; after a failed write nothing is answered OK. Method: a real thread on real files; children that
  * are killed or run out of disk. Exports and retention are in test_history.c. */
+#include <poll.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -106,6 +107,37 @@ static void reads_go_on_while_batches_are_appended(void **state)
 }
 
 /* While one group is written, the next one gathers: far fewer writes and syncs than requests. */
+static void corked_appends_wait_and_share_a_write(void **state)
+{
+    (void)state;
+    struct fixture fixture = fixture_open();
+    struct pollfd answers = {.fd = storage_client_fd(fixture.client), .events = POLLIN};
+    struct storage_stats stats;
+
+    /* Again and again: a thread that is awake for another reason takes what it finds. */
+    for (uint64_t tries = 0;; tries++) {
+        assert_true(tries < 100);
+        storage_get_stats(fixture.storage, &stats);
+        const uint64_t groups = stats.log.groups;
+        bool waited = true;
+
+        storage_client_drain_fd(fixture.client);
+        storage_cork(fixture.client, true);
+        for (uint64_t i = 0; i < 3; i++) {
+            struct batch_log_item item = world_batch(3 * tries + i, BATCH_BYTES);
+            assert_true(storage_submit_append(fixture.client, item.buffer, &item.record, NULL));
+            buffer_unref(item.buffer);
+            waited = poll(&answers, 1, 20) == 0 && waited;
+        }
+        storage_cork(fixture.client, false);
+        for (uint64_t i = 0; i < 3; i++)
+            assert_int_equal(fixture_take_status(fixture.client), OK);
+        storage_get_stats(fixture.storage, &stats);
+        if (waited && stats.log.groups == groups + 1) break;
+    }
+    fixture_close(&fixture);
+}
+
 static void groups_form_by_themselves(void **state)
 {
     (void)state;
@@ -417,6 +449,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(appends_are_answered_in_order_and_found_again),
         cmocka_unit_test(reads_go_on_while_batches_are_appended),
+        cmocka_unit_test(corked_appends_wait_and_share_a_write),
         cmocka_unit_test(groups_form_by_themselves),
         cmocka_unit_test(commits_are_answered_in_order_and_kept),
         cmocka_unit_test(a_client_is_refused_beyond_its_bound_and_goes_on_later),
