@@ -257,6 +257,10 @@ void api_set_share(struct api *api, uint64_t rate);
 /* The beat is batch_delay_us_max, doubled so often; so is the size of a batch. */
 void api_set_slower(struct api *api, uint32_t doublings);
 
+/* What is posted between the two goes to the gRPC thread at the second, in order, and wakes it once. Not nested. */
+void api_cork(struct api *api);
+void api_uncork(struct api *api);
+
 /* Counters for the metrics, since the start unless named otherwise. May be called from any thread.
  */
 struct api_counters {

@@ -105,6 +105,10 @@ struct want {
 };
 
 struct api {
+    /* The loop's: commands since api_cork, and where the next one goes; NULL when not corked. */
+    struct command *corked;
+    struct command **corked_end;
+
     struct api_options options;
     struct queue *queue;
     struct mailbox *requests; /* to the loop thread */

@@ -29,6 +29,7 @@ struct command {
     struct queue_tag tag;
     enum command_kind kind;
     struct api *api;
+    struct command *next; /* posted with it */
     uint64_t ticket;
     struct intake_result result;
     uint64_t index;
@@ -58,11 +59,9 @@ static void move_tip(struct api *api, const struct command *command)
     exports_on_tip(api);
 }
 
-static void run_command(struct queue_tag *tag, bool ok)
+static void run_command(struct command *command)
 {
-    struct command *command = QUEUE_ITEM(tag, struct command, tag);
     struct api *api = command->api;
-    CHECK(ok);
     api->now_us = queue_now_us(); /* the thread may have slept long */
     switch (command->kind) {
     case COMMAND_EVENT:
@@ -125,7 +124,19 @@ static void run_command(struct queue_tag *tag, bool ok)
         api_run_close(api);
         break;
     }
-    free(command);
+}
+
+static void run_commands(struct queue_tag *tag, bool ok)
+{
+    struct command *next;
+
+    CHECK(ok);
+    for (struct command *command = QUEUE_ITEM(tag, struct command, tag); command != NULL;
+         command = next) {
+        next = command->next;
+        run_command(command);
+        free(command);
+    }
 }
 
 /* ---- from the loop --------------------------------------------------------------------------- */
@@ -134,7 +145,7 @@ static struct command *make_command(struct api *api, enum command_kind kind)
 {
     struct command *command = calloc(1, sizeof *command);
     CHECK(command != NULL);
-    command->tag.run = run_command;
+    command->tag.run = run_commands;
     command->kind = kind;
     command->api = api;
     return command;
@@ -142,7 +153,29 @@ static struct command *make_command(struct api *api, enum command_kind kind)
 
 static void post(struct command *command)
 {
-    queue_post(command->api->queue, &command->tag);
+    struct api *api = command->api;
+
+    if (api->corked_end == NULL) {
+        queue_post(api->queue, &command->tag);
+        return;
+    }
+    *api->corked_end = command;
+    api->corked_end = &command->next;
+}
+
+void api_cork(struct api *api)
+{
+    CHECK(api->corked_end == NULL);
+    api->corked_end = &api->corked;
+}
+
+void api_uncork(struct api *api)
+{
+    struct command *first = api->corked;
+
+    api->corked = NULL;
+    api->corked_end = NULL;
+    if (first != NULL) post(first);
 }
 
 static void post_level(struct api *api,

@@ -42,7 +42,7 @@ static void take_action(struct epoch *epoch, const struct core_action *action)
     } else if (store_batch_count(epoch->batch) > 0) {
         outbox_hold(epoch->outbox, action, epoch->token);
         epoch->batch_awaited = true;
-    } else if (epoch->token - 1 > epoch->durable) {
+    } else if (epoch->token - 1 > epoch->durable || outbox_count(epoch->outbox) > 0) {
         outbox_hold(epoch->outbox, action, epoch->token - 1);
     } else {
         epoch_perform(epoch, action);
@@ -95,8 +95,8 @@ void epoch_feed_message(struct epoch *epoch, authority_t peer, struct bytes mess
                &(struct core_event){.kind = CORE_EVENT_MESSAGE, .peer = peer, .message = message});
 }
 
-/* True when the batch may grow on; then its time to go is set. What is awaited goes at once, unless the next header lacks
- * nothing but its batch: that would wait for two synced writes. */
+/* True when the batch may grow on; then its time to go is set. What is awaited goes at once, but for a hush, and unless
+ * the next header lacks nothing but its batch: that would wait for two synced writes. */
 static bool batch_may_wait(struct epoch *epoch)
 {
     const uint64_t now_us = node_now_us();
@@ -104,6 +104,7 @@ static bool batch_may_wait(struct epoch *epoch)
 
     if (epoch->batch_awaited)
         until_us = epoch->sealing.is_over ? in_time_batch_due_us(epoch, now_us) : 0;
+    until_us = u64_max(until_us, epoch->hush.until_us);
     if (until_us <= now_us || store_batch_bytes(epoch->batch) >= LAZY_BYTES) return false;
     node_arm(epoch->turn_end, until_us);
     return true;
@@ -132,19 +133,45 @@ static void on_timer(evutil_socket_t fd, short what, void *context)
 
 /* ---- answers of the storage thread ----------------------------------------------------------- */
 
-static void committed(struct epoch *epoch, uint64_t token)
+/* True when the next action is a broadcast that has to wait; then its time to go is set. */
+static bool is_hushed(struct epoch *epoch)
+{
+    const struct outbox_item *next = outbox_first(epoch->outbox);
+
+    if (next == NULL || next->action.kind != CORE_ACTION_BROADCAST) return false;
+    if (epoch->hush.until_us <= node_now_us()) return false;
+    node_arm(epoch->hush_timer, epoch->hush.until_us);
+    return true;
+}
+
+/* Performs what has waited for records that are durable now. */
+static void release(struct epoch *epoch)
 {
     struct outbox_item *item;
 
-    CHECK(token > epoch->durable);
-    epoch->durable = token;
-    while (!epoch->node->stopping && (item = outbox_take(epoch->outbox, epoch->durable)) != NULL) {
+    api_cork(epoch->node->api);
+    while (!epoch->node->stopping && !is_hushed(epoch) &&
+           (item = outbox_take(epoch->outbox, epoch->durable)) != NULL) {
         if (item->frame != NULL)
             epoch_send(epoch, &item->action, item->frame);
         else
             epoch_perform(epoch, &item->action);
         outbox_free(item);
     }
+    api_uncork(epoch->node->api);
+}
+
+static void on_hush_timer(evutil_socket_t fd, short what, void *epoch)
+{
+    (void)fd, (void)what;
+    release(epoch);
+}
+
+static void committed(struct epoch *epoch, uint64_t token)
+{
+    CHECK(token > epoch->durable);
+    epoch->durable = token;
+    release(epoch);
 }
 
 static enum status take_answer(struct epoch *epoch, struct storage_request *request)
@@ -391,6 +418,7 @@ static void open_parts(struct epoch *epoch)
     epoch->outbox = outbox_open();
     epoch->timer = evtimer_new(epoch->node->base, on_timer, epoch);
     in_time_open(epoch);
+    epoch->hush_timer = evtimer_new(epoch->node->base, on_hush_timer, epoch);
     epoch->turn_end = evtimer_new(epoch->node->base, on_turn_end, epoch);
 }
 
@@ -456,10 +484,7 @@ enum status epoch_start(struct epoch *epoch, char *ret_error)
 
 void epoch_turn(struct epoch *epoch)
 {
-    const uint32_t doublings = epoch->node->tempo.doublings;
-
-    worker_set_stretched_beat(
-        epoch->worker, doublings > 0 ? epoch->node->options.parameters.beat_us << doublings : 0);
+    worker_set_stretched_beat(epoch->worker, node_stretched_beat_us(epoch->node));
     worker_turn(epoch->worker);
     motions_turn(epoch);
     backfill_turn(epoch->backfill, epoch->oldest);
@@ -476,6 +501,7 @@ void epoch_stop(struct epoch *epoch)
     store_batch_clear(epoch->batch);
     node_free_event(epoch->timer);
     in_time_close(epoch);
+    node_free_event(epoch->hush_timer);
     node_free_event(epoch->turn_end);
     worker_close(epoch->worker);
     serve_close(epoch->serve);

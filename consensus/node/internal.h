@@ -10,6 +10,7 @@
 #include "consensus/node/backfill.h"
 #include "consensus/node/bridge_watch.h"
 #include "consensus/node/exports.h"
+#include "consensus/node/hush.h"
 #include "consensus/node/marks.h"
 #include "consensus/node/node.h"
 #include "consensus/node/outbox.h"
@@ -73,6 +74,8 @@ struct epoch {
     struct event *seal_timer; /* sealing.seal_us */
     struct buffer *parked;    /* an attestation of ours; NULL: none */
     struct event *park_timer; /* sends it */
+    struct hush hush;
+    struct event *hush_timer; /* hush.until_us */
     struct event *turn_end;   /* submits the turn's store batch */
     struct event *storage_in; /* answers of the storage thread */
 
@@ -165,6 +168,9 @@ void node_free_event(struct event *event); /* NULL is fine */
 
 /* Sets the timer, on the clock of node_now_us; UINT64_MAX: never. */
 void node_arm(struct event *timer, uint64_t deadline);
+
+/* The beat while the tempo stretches it; else 0. */
+uint64_t node_stretched_beat_us(const struct node *node);
 
 /* One line of the log: who this is, of which committee, on which ports, and who may use them. */
 void node_announce(const struct node *node);

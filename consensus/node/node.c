@@ -78,6 +78,13 @@ static void on_bridge(void *node)
     if (epoch != NULL) epoch_feed(epoch, &(struct core_event){.kind = CORE_EVENT_TIMER});
 }
 
+uint64_t node_stretched_beat_us(const struct node *node)
+{
+    const uint32_t doublings = node->tempo.doublings;
+
+    return doublings > 0 ? node->options.parameters.beat_us << doublings : 0;
+}
+
 static void keep_tempo(struct node *node)
 {
     if (tempo_note(&node->tempo, node_now_us(), tempo_waited_us()))

@@ -104,13 +104,16 @@ bool outbox_is_full(const struct outbox *outbox)
     return outbox->count >= OUTBOX_ACTIONS_MAX;
 }
 
+struct outbox_item *outbox_first(const struct outbox *outbox)
+{
+    return outbox->count == 0 ? NULL : outbox->items[outbox->first];
+}
+
 struct outbox_item *outbox_take(struct outbox *outbox, uint64_t durable)
 {
-    struct outbox_item *item;
+    struct outbox_item *item = outbox_first(outbox);
 
-    if (outbox->count == 0) return NULL;
-    item = outbox->items[outbox->first];
-    if (item->token > durable) return NULL;
+    if (item == NULL || item->token > durable) return NULL;
     outbox->first = (outbox->first + 1) % outbox->capacity;
     outbox->count--;
     return item;

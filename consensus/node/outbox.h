@@ -9,7 +9,7 @@
  * for 7
  *
  * Holding 1 for b too costs nothing: both are in one synced write. Actions that came while nothing
- * is on its way to the disk are not held at all, nor those that rest on no record (epoch.c).
+ * is on its way to the disk, or held, are not held at all, nor those that rest on no record (epoch.c).
  * The outbox owns copies of what it holds. */
 #ifndef CONSENSUS_NODE_OUTBOX_H
 #define CONSENSUS_NODE_OUTBOX_H
@@ -40,6 +40,9 @@ void outbox_hold(struct outbox *outbox, const struct core_action *action, uint64
 
 size_t outbox_count(const struct outbox *outbox);
 bool outbox_is_full(const struct outbox *outbox);
+
+/* The oldest item, which stays held, or NULL. */
+struct outbox_item *outbox_first(const struct outbox *outbox);
 
 /* The oldest item, when its token is at most `durable`; else NULL. It is the caller's to perform
  * and then to give to outbox_free. */

@@ -46,6 +46,8 @@ static void perform_deliver(struct epoch *epoch, const struct core_action *actio
     CHECK(action->index == epoch->made + 1);
     if (preblock_is_handover(&record.header)) epoch->last = action->index;
     epoch->made = action->index;
+    hush_note_preblock(&epoch->hush, record.header.round, node_stretched_beat_us(epoch->node),
+                       node_now_us());
     history_post_tip(epoch->node);
 }
 

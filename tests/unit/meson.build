@@ -20,7 +20,7 @@ unit_tests = {
   'consensus/api': [['allowance', 'api', 'api_accept', 'api_access', 'api_compressed', 'api_export', 'api_health', 'batch_maker',
     'intake'], api_world_dep, 120],
   'consensus/signer': [['guard'], [consensus_signer_dep, declare_dependency(link_args: '-Wl,--wrap=fdatasync')], 120],
-  'consensus/node': [['backfill', 'company', 'latency', 'outbox', 'readiness', 'repairs', 'sealing', 'tempo', 'tickets', 'wanted'],
+  'consensus/node': [['backfill', 'company', 'hush', 'latency', 'outbox', 'readiness', 'repairs', 'sealing', 'tempo', 'tickets', 'wanted'],
     consensus_node_dep, 30],
   'observer/archive': [['archive'], [observer_archive_dep, verify_world_dep], 30],
   'sequencer': [['da_batch', 'da_poster', 'dal_poster', 'dal_slot', 'slots'],

@@ -71,6 +71,25 @@ static void export_gives_history_then_live_without_a_gap(void **unused)
     close_world(&world);
 }
 
+static void corked_posts_arrive_together_and_in_order(void **unused)
+{
+    (void)unused;
+    struct world world = open_world(NULL);
+    struct client_export *export = open_export(&world, 0, false);
+    expect_and_free(&world, CLIENT_EVENT_EXPORT_UP, 0);
+    api_cork(world.api);
+    api_post_last(world.api, 3);
+    for (int i = 0; i < 3; i++)
+        memory_loop_make(world.loop, 1, 30);
+    api_post_last(world.api, UINT64_MAX);
+    assert_true(is_quiet(&world));
+    api_uncork(world.api);
+    expect_ids(&world, 1, 3);
+    assert_true(is_quiet(&world));
+    end_export(&world, export);
+    close_world(&world);
+}
+
 static void export_begins_after_the_id_asked_for(void **unused)
 {
     (void)unused;
@@ -568,6 +587,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(export_gives_history_then_live_without_a_gap),
+        cmocka_unit_test(corked_posts_arrive_together_and_in_order),
         cmocka_unit_test(export_begins_after_the_id_asked_for),
         cmocka_unit_test(export_certified_waits_for_the_certificate),
         cmocka_unit_test(export_below_the_history_names_the_oldest),
