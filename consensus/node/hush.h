@@ -4,8 +4,8 @@
  *                                              |------- hush --------|
  *
  * What follows a beat's pre-block has most of the beat's signatures, and nothing needs it before the next beat. So it waits a
- * sixteenth of the beat. Where every round makes a pre-block something does need it, and nothing waits. Decisions only,
- * no clock; times are monotonic, microseconds. */
+ * sixteenth of the beat; so does the next pre-block, if one follows at once. Where every round makes one, no further hush
+ * begins. Decisions only, no clock; times are monotonic, microseconds. */
 #ifndef CONSENSUS_NODE_HUSH_H
 #define CONSENSUS_NODE_HUSH_H
 

@@ -9,7 +9,7 @@
  * A program without a loop uses client_wait instead of the descriptor. Every event carries the
  * `user` pointer that the operation was started with. What an operation may hold is bounded:
  * submissions by `submissions_max`, a stream by `window_bytes`, an export by CLIENT_EXPORT_AHEAD
- * sub-DAGs.
+ * sub-DAGs and the window that gRPC chooses for the connection (some MiB, more on a long and wide link).
  *
  *   submission   client_submit                -> one SUBMITTED
  *   stream       client_stream_open, _send .. -> WRITABLE when it takes more after ERR_FULL,
