@@ -36,25 +36,28 @@ class Deadline {
   }
 }
 
-/** The body, in pieces that end anywhere. Whoever has enough of it closes the connection: Node forgets an answer's signal when it
- * collects garbage, and a stream that nobody reads would keep the process alive. */
-async function* readText(response) {
+/** The body, in pieces that end anywhere. The signal, and whoever has enough of it, close the connection here: Node forgets an
+ * answer's signal when it collects garbage, and then a stream would outlast its deadline and keep the process alive. */
+async function* readText(response, signal) {
   const reader = response.body.getReader();
   const decoder = new TextDecoder();
+  const close = () => reader.cancel().catch(() => {});
+  signal.addEventListener("abort", close);
   try {
     for (;;) {
       const { value, done } = await reader.read();
+      if (signal.aborted) throw signal.reason;
       if (done) return;
       yield decoder.decode(value, { stream: true });
     }
   } finally {
-    reader.cancel().catch(() => {});
+    close();
   }
 }
 
-async function readJson(response) {
+async function readJson(pieces) {
   let text = "";
-  for await (const piece of readText(response)) {
+  for await (const piece of pieces) {
     text += piece;
     if (text.length > ANSWER_CHARS_MAX) throw new Error(`an answer of more than ${ANSWER_CHARS_MAX} characters`);
   }
@@ -62,17 +65,17 @@ async function readJson(response) {
 }
 
 /** Observers say why; what stands between them and us may not. */
-async function readRefusal(response, where) {
+async function readRefusal(response, pieces, where) {
   try {
-    return new Refused(where, response.status, await readJson(response));
+    return new Refused(where, response.status, await readJson(pieces));
   } catch {
     return new Unreachable(`${where}: ${response.status} ${response.statusText}, and no reason as JSON`);
   }
 }
 
-async function* readLines(response) {
+async function* readLines(pieces) {
   let rest = "";
-  for await (const piece of readText(response)) {
+  for await (const piece of pieces) {
     const lines = (rest + piece).split("\n");
     rest = lines.pop();
     if (rest.length > EVENT_CHARS_MAX) throw new Error("an event is too long");
@@ -87,13 +90,14 @@ export class Server {
     this.headers = token ? { Authorization: `Bearer ${token}` } : {};
   }
 
-  /** An answer of which the head has come, and is not a refusal. */
+  /** The body of an answer of which the head has come, and is not a refusal. */
   async open(path, deadline, body) {
     const { signal } = deadline.controller;
     const method = body === undefined ? "GET" : "POST";
     const response = await fetch(this.url + path, { method, body, headers: this.headers, signal, redirect: "error" });
-    if (response.status !== 200) throw await readRefusal(response, this.url + path);
-    return response;
+    const pieces = readText(response, signal);
+    if (response.status !== 200) throw await readRefusal(response, pieces, this.url + path);
+    return pieces;
   }
 
   async within(path, ms, use) {

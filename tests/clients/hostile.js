@@ -1,8 +1,11 @@
 // The JavaScript half of test_hostile.py: reads a list of {call, urls, seconds} and prints how each ends.
-//   node hostile.js PACKAGE_FOLDER <LIST
+//   node --expose-gc hostile.js PACKAGE_FOLDER <LIST
 
 import { readFileSync } from "node:fs";
 import { pathToFileURL } from "node:url";
+
+// Deadlines hold whenever garbage is collected.
+setInterval(globalThis.gc, 300).unref();
 
 const { Network, DsnError } = await import(pathToFileURL(`${process.argv[2]}/index.js`));
 

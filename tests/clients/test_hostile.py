@@ -173,8 +173,8 @@ def by_javascript(package, url):
     asked = [{"call": case.call, "urls": case.urls(f"{url}/{number}"), "seconds": case.seconds}
              for number, case in enumerate(CASES.values())]
     # Whoever has its answers and does not end still holds a stream open.
-    done = subprocess.run(["timeout", "240", "node", ROOT / "tests/clients/hostile.js", package], input=json.dumps(asked),
-                          capture_output=True, text=True, check=False)
+    done = subprocess.run(["timeout", "240", "node", "--expose-gc", ROOT / "tests/clients/hostile.js", package],
+                          input=json.dumps(asked), capture_output=True, text=True, check=False)
     assert done.returncode == 0, done.stderr
     return done.stdout.splitlines()
 
