@@ -65,11 +65,14 @@ Seven members. These were measured when the step was made, not by this sweep.
 | a beat's own batch is no lag | rounds a second at 90,000 tx/s | 36 to 43 | 26 |
 | patience while processors are short | transactions a second | 212,000 | 238,000 |
 | small batches share a write | percent of the processors in writing them, 13 members | 6.7 | 4.1 |
+| a hush after each pre-block | mean latency at 2,000 tx/s, ms | 72.8 | 67.1 |
+| gRPC sizes the window of a client | the same at 20,000 tx/s | 85.3 | 83.0 |
 
-Against the build before all these steps, saturation is 1.59 times as high where the system has BBR (four pairs, 1.47 to
-1.79). At half of it, p50 is 81 to 95 ms with one listener, and 94 to 207 ms with one at every node: these share the
-processors too (`--listeners`). On links of 50 ms a receipt comes after 224 to 237 ms (p50), by how quick the machine is
-at the time.
+Against the build before all these steps, saturation is 1.60 times as high where the system has BBR (three pairs, 1.27
+to 1.63). At 2,000 tx/s the nodes take 0.39 of its processor time and p50 is 0.47 of its (four pairs of 60 s); in runs
+of 6 s, where that build is quicker, 0.35 and 0.64. At 100,000 tx/s p50 is 67 to 75 ms with one listener, and 71 to 84
+ms with one at every node: these share the processors too (`--listeners`). On links of 50 ms a receipt comes after 224
+to 237 ms (p50), by how quick the machine is at the time.
 
 What is left at saturation is per byte: each node encrypts or decrypts, hashes and writes all payload. Seven nodes on
 one disk write 3.6 KB for a transaction of 512 bytes, so a disk of 500 MB/s ends at 140,000 a second.
