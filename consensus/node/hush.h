@@ -13,7 +13,7 @@
 
 /* Begins zero-filled. */
 struct hush {
-    uint64_t until_us; /* so long nothing is broadcast, and no records are written */
+    uint64_t until_us; /* so long records wait, and the broadcasts in the outbox */
     round_t round;     /* of the last pre-block */
 };
 

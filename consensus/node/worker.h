@@ -104,6 +104,7 @@ void worker_turn(struct worker *worker);
 
 /* Core actions. */
 void worker_fetch(struct worker *worker, authority_t peer, const struct digest *digest);
+/* Not for a batch that is being written: `on_stored` tells of that one when it is durable. */
 void worker_look_up(struct worker *worker, const struct digest *digest);
 void worker_certified(struct worker *worker, const struct digest *digest);
 void worker_dropped(struct worker *worker, const struct digest *digest);
