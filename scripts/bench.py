@@ -22,6 +22,7 @@ from plot import plot
 ROOT = pathlib.Path(__file__).resolve().parent.parent
 PERCENTILES = ("p50_ms", "p95_ms", "p99_ms", "p999_ms")
 RECEIPTS_RATE = 29  # a second, beside the load: few, as answers take processors from the round; in step with no beat
+STOLEN_SHARE_MAX = 0.05  # of the processors; with half of them stolen, p50 on links of 50 ms was 420 ms and not 230
 TICKS = os.sysconf("SC_CLK_TCK")
 
 
@@ -179,6 +180,9 @@ def run(args):
     shutil.rmtree(cluster.local, ignore_errors=True)
     if not all(one.get("transactions") for one in heard):
         return None
+    if stolen / elapsed > STOLEN_SHARE_MAX * os.cpu_count():
+        print(f"bench: the host of this virtual machine took {stolen / elapsed:.2f} of its {os.cpu_count()} processors "
+              "during a run: its figures are worse than the program is", file=sys.stderr, flush=True)
     tps = statistics.mean(one["tps"] for one in heard)
     return {
         "nodes": args.nodes,
@@ -197,6 +201,10 @@ def run(args):
         "sent": sent.get("sent", 0),
         "stream_errors": sent.get("stream_errors", 0),
     }
+
+
+def run_with(args, **changes):
+    return run(argparse.Namespace(**{**vars(args), **changes}))
 
 
 def measure_machine(args):
@@ -262,10 +270,12 @@ COMPARED = {"tps": "transactions per second", "p50_ms": "latency, p50", "p99_ms"
 
 
 def compare(args):
-    """Both builds in turn, so that what the machine does meanwhile meets both."""
+    """Both builds in turn, so that what the machine does meanwhile meets both; each is the first of every other pair, so
+    that neither has the better of a machine that gets slower."""
     pairs = []
     for number in range(1, args.runs + 1):
-        pair = [run(argparse.Namespace(**{**vars(args), "build": build})) for build in (args.build, args.against)]
+        step = 1 if number % 2 else -1
+        pair = [run_with(args, build=build) for build in (args.build, args.against)[::step]][::step]
         if None in pair:
             return None
         pairs.append(pair)
@@ -282,7 +292,7 @@ def sweep(args):
     """One run for each rate: a table as CSV, and latency against throughput as SVG."""
     rows = []
     for rate in [*map(int, args.sweep.split(",")), 0]:
-        result = run(argparse.Namespace(**{**vars(args), "rate": rate}))
+        result = run_with(args, rate=rate)
         if result is None:
             return None
         rows.append(result)
