@@ -29,7 +29,7 @@ enum status batch_log_roll(struct batch_log *log)
     segment.synced = segment.bytes;
     pthread_mutex_lock(&log->lock);
     log->direct = segment.direct;
-    segment.used_round = log->newest_round;
+    segment.written_round = segment.used_round = log->newest_round;
     (void)batch_log_add_segment(log, &segment);
     pthread_mutex_unlock(&log->lock);
     return OK;
@@ -99,7 +99,7 @@ static void place_item(struct batch_log *log,
 }
 
 /* The record that holds the item's digest, durable or placed in this group: `ret_place` and whether it says
- * that the batch is our own. False: there is none. */
+ * that the batch is our own. False: there is none, or it will not stay. */
 static bool find_held(struct batch_log *log,
                       struct batch_place *ret_place,
                       bool *ret_own,
@@ -118,7 +118,7 @@ static bool find_held(struct batch_log *log,
     }
     if (batch_log_locate(log, &log->append_files, ret_place, &record, digest) != OK) return false;
     *ret_own = record.own;
-    return true;
+    return batch_log_vouch(log, *ret_place);
 }
 
 /* The run ends where the segment is full, and the next segment begins. */
@@ -167,7 +167,7 @@ static void publish_group(struct batch_log *log, const struct group *group)
             batch_log_remove(log, &item->record.digest, group->replaced[i]);
         CHECK(batch_index_add(log->index, &item->record.digest, group->places[i]));
         segment->batches++;
-        segment->used_round = log->newest_round;
+        segment->written_round = segment->used_round = log->newest_round;
         batch_ring_add(&log->ring, group->places[i], item);
     }
     log->stats.groups++;

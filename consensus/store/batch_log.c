@@ -50,6 +50,15 @@ void batch_log_remove(struct batch_log *log, const struct digest *digest, struct
 
 /* ---- retention ------------------------------------------------------------------------------- */
 
+/* Rounds without pre-blocks pass unseen: what was used in a long pause may have been at its end (under the lock). */
+static void note_round(struct batch_log *log, round_t round)
+{
+    for (size_t i = 0; round > log->newest_round + GC_DEPTH && i < log->segments_count; i++) {
+        if (log->segments[i].used_round == log->newest_round) log->segments[i].used_round = round;
+    }
+    log->newest_round = u64_max(log->newest_round, round);
+}
+
 void batch_log_note_executed(struct batch_log *log,
                              const struct digest *digest,
                              uint64_t index,
@@ -64,17 +73,36 @@ void batch_log_note_executed(struct batch_log *log,
         struct segment *segment = batch_log_segment(log, place);
         segment->executed_index = u64_max(segment->executed_index, index);
     }
-    log->newest_round = u64_max(log->newest_round, round);
+    note_round(log, round);
     pthread_mutex_unlock(&log->lock);
+}
+
+/* Nothing but what was vouched for keeps it (under the lock). */
+static bool is_due(const struct batch_log *log, const struct segment *segment)
+{
+    return segment != &log->segments[log->segments_count - 1] &&
+           segment->written_round < u64_minus(log->oldest_round, RETAIN_ROUNDS);
+}
+
+bool batch_log_vouch(struct batch_log *log, struct batch_place place)
+{
+    pthread_mutex_lock(&log->lock);
+    struct segment *segment = batch_log_segment(log, place);
+    const bool stays = segment != NULL && !is_due(log, segment);
+    if (stays) segment->used_round = u64_max(segment->used_round, log->newest_round);
+    pthread_mutex_unlock(&log->lock);
+    return stays;
 }
 
 /* True when the oldest segment may be deleted (under the lock). */
 static bool oldest_is_spent(struct batch_log *log, uint64_t oldest_index, round_t oldest_round)
 {
     for (size_t i = 0; i < log->segments_count; i++) {
-        if (log->segments[i].used_round == ROUND_UNKNOWN)
-            log->segments[i].used_round = log->newest_round;
+        struct segment *segment = &log->segments[i];
+        if (segment->used_round == ROUND_UNKNOWN)
+            segment->written_round = segment->used_round = log->newest_round;
     }
+    log->oldest_round = oldest_round;
     const struct segment *oldest = &log->segments[0];
     return log->segments_count >= 2 && oldest->executed_index < oldest_index &&
            oldest->used_round + RETAIN_ROUNDS < oldest_round;

@@ -79,13 +79,14 @@ struct batch_log_item {
 
 /* Appends `count` <= BATCH_LOG_GROUP_MAX batches as one group, durable on return as the sync mode
  * says, and keeps a reference to each buffer in the ring. A digest that is already held is not
- * written again, unless it is our own now and was not before. The digests are the caller's word. ERR_FULL: nothing was written; ERR_IO: stop the
+ * written again, unless it is our own now and was not before, or its segment is due (batch_log_retain). The digests are the caller's word. ERR_FULL: nothing was written; ERR_IO: stop the
  * process. */
 enum status batch_log_append(struct batch_log *log,
                              const struct batch_log_item *items,
                              size_t count);
 
-/* What is known of a batch. ERR_NOT_FOUND, ERR_CORRUPT or ERR_IO. Counts as a use for retention. */
+/* What is known of a batch, which then stays as long as one that is appended now. ERR_NOT_FOUND, also when its segment
+ * is due (batch_log_retain); ERR_CORRUPT or ERR_IO. */
 enum status batch_log_find(struct batch_log *log,
                            struct batch_record *ret_record,
                            const struct digest *digest);
@@ -122,7 +123,9 @@ void batch_log_note_executed(struct batch_log *log,
  * one. Deletes at most one segment: the oldest, when it is not being written, none of its batches
  * is executed by a kept pre-block, and it was not appended to nor looked up since round
  * `oldest_round` - 4 GC_DEPTH: batches in it that were not executed by then can not be ordered any
- * more (CONSENSUS 4). `ret_deleted` says whether one was deleted: call again then. ERR_IO. */
+ * more (CONSENSUS 4). A segment that was last written before that round is *due*: what is in it is
+ * still read, but no longer found, or a peer could keep it and all behind it by naming one batch.
+ * `ret_deleted` says whether one was deleted: call again then. ERR_IO. */
 enum status batch_log_retain(struct batch_log *log,
                              bool *ret_deleted,
                              uint64_t oldest_index,

@@ -10,8 +10,7 @@
 #include "consensus/store/batch_segment.h"
 #include "consensus/store/error.h"
 
-/* A segment's used_round right after opening: not known, taken for the newest round once that is.
- */
+/* A segment's rounds right after opening: not known, taken for the newest round once that is. */
 #define ROUND_UNKNOWN UINT64_MAX
 
 /* Two threads: one appends and retains, one finds and reads. The lock is over what both touch; it is
@@ -31,6 +30,7 @@ struct batch_log {
     size_t segments_capacity;
     struct batch_index *index;
     round_t newest_round; /* of the pre-blocks noted */
+    round_t oldest_round; /* of those kept, as batch_log_retain was told */
     struct batch_ring ring;
     struct batch_log_stats stats;
     bool direct;
@@ -50,6 +50,9 @@ enum status batch_log_roll(struct batch_log *log);
 
 /* The segment of a place, NULL when it was deleted. Under the lock; valid while it is held. */
 struct segment *batch_log_segment(struct batch_log *log, struct batch_place place);
+
+/* Keeps the record at this place as long as one that is written now. False: its segment is gone, or due. Takes the lock. */
+bool batch_log_vouch(struct batch_log *log, struct batch_place place);
 
 /* Takes a place of a digest out of the index, if it is in. Under the lock. */
 void batch_log_remove(struct batch_log *log, const struct digest *digest, struct batch_place place);

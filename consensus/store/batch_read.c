@@ -179,12 +179,7 @@ enum status batch_log_find(struct batch_log *log,
     const enum status status = batch_log_locate(log, &log->read_files, &place, ret_record, digest);
 
     if (status != OK) return status;
-    pthread_mutex_lock(&log->lock);
-    struct segment *segment = batch_log_segment(log, place);
-    if (segment != NULL && segment->used_round != ROUND_UNKNOWN)
-        segment->used_round = log->newest_round;
-    pthread_mutex_unlock(&log->lock);
-    return segment == NULL ? ERR_NOT_FOUND : OK;
+    return batch_log_vouch(log, place) ? OK : ERR_NOT_FOUND;
 }
 
 /* ---- reading --------------------------------------------------------------------------------- */

@@ -301,7 +301,7 @@ static enum status recover_segment(struct batch_log *log,
                             strerror(errno));
     }
     log->direct = opened.direct;
-    opened.used_round = ROUND_UNKNOWN;
+    opened.written_round = opened.used_round = ROUND_UNKNOWN;
     opened.synced = opened.bytes;
     if (log->segments_count > 0) {
         const struct segment *before = &log->segments[log->segments_count - 1];
