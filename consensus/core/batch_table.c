@@ -73,13 +73,19 @@ static void list_remove(struct batch_table *table, uint32_t number)
 }
 
 /* The entry that `number` comes behind at the end of `list`. Own batches are named in the order of their numbers: one that
- * came late would wait for ever behind those that may not begin before it is ordered. */
+ * came late would wait for ever behind those that may not begin before it is ordered. Others' come behind
+ * each other, not behind ours: a header adopts few, and newer ones would keep an old one back for ever. */
 static uint32_t list_end(const struct batch_table *table, uint32_t number, enum batch_list list)
 {
     const struct batch_entry *entry = &table->entries[number];
     uint32_t at = table->lists[list].last;
 
-    if (list != BATCH_LIST_NAMEABLE || !entry->sealed) return at;
+    if (list != BATCH_LIST_NAMEABLE) return at;
+    if (!entry->sealed) {
+        while (at != BATCH_NONE && table->entries[at].sealed)
+            at = table->entries[at].previous;
+        return at;
+    }
     while (at != BATCH_NONE &&
            (!table->entries[at].sealed || table->entries[at].id.number > entry->id.number))
         at = table->entries[at].previous;
@@ -326,6 +332,7 @@ enum status batch_table_store(struct batch_table *table,
         }
         if (entry->list == BATCH_LIST_FETCHING)
             table->fetched_bytes = (7 * table->fetched_bytes + stored->bytes) / 8;
+        entry->stored = round;
         entry_arrive(table, number, stored, due_us);
         if (stored->sealed) own_start_lag(table, &table->entries[number]);
         *ret_entry = number;
@@ -337,12 +344,30 @@ enum status batch_table_store(struct batch_table *table,
     entry = &table->entries[number];
     entry_fill(entry, stored);
     entry->round = round;
+    entry->stored = round;
     entry->due_us = due_us;
     list_insert(table, number, stored->sealed ? BATCH_LIST_NAMEABLE : BATCH_LIST_UNNAMED, false);
     count_bytes(table, entry, true);
     if (stored->sealed) own_note_stored(table, entry);
     *ret_entry = number;
     return OK;
+}
+
+/* Somebody may have been told that it will be executed. */
+static bool entry_is_promised(const struct batch_entry *entry)
+{
+    return entry->sealed || entry->certified > 0 || entry->proof.round > 0 || entry->debt;
+}
+
+/* The log may not hold it any more. */
+static void entry_doubt(struct batch_table *table, uint32_t number, uint64_t fetch_at_us)
+{
+    struct batch_entry *entry = &table->entries[number];
+
+    entry->looked_up = false;
+    entry->asked = 0;
+    entry->due_us = fetch_at_us;
+    batch_entry_move(table, number, BATCH_LIST_MISSING, false);
 }
 
 enum status batch_table_name(struct batch_table *table,
@@ -378,16 +403,17 @@ enum status batch_table_name(struct batch_table *table,
         batch_entry_move(table, number, BATCH_LIST_NAMED, false);
         break;
     case BATCH_LIST_NAMED:
-        if (!ours && (entry->sealed || entry->certified > 0)) break;
-        if (!ours && entry->debt) break;
-        if (!ours && entry->proof.round > 0 && author != entry->author) break;
+        if (!ours && entry_is_promised(entry)) break;
         entry->round = u64_max(entry->round, round);
-        batch_entry_move(table, number, BATCH_LIST_NAMED, false);
+        if (!ours && round > entry->stored + GC_DEPTH)
+            entry_doubt(table, number, fetch_at_us);
+        else
+            batch_entry_move(table, number, BATCH_LIST_NAMED, false);
         break;
     case BATCH_LIST_PINNED:
     case BATCH_LIST_MISSING:
     case BATCH_LIST_FETCHING:
-        if (ours || !entry->debt) entry->round = u64_max(entry->round, round);
+        if (ours || !entry_is_promised(entry)) entry->round = u64_max(entry->round, round);
         break;
     case BATCH_LIST_FREE:
     case BATCH_LISTS:
@@ -401,14 +427,14 @@ enum status batch_table_name(struct batch_table *table,
 void batch_table_prove(struct batch_table *table,
                        uint32_t number,
                        const struct vertex_ref *ref,
-                       bool certificate)
+                       enum core_table rows)
 {
     struct batch_entry *entry = batch_table_entry(table, number);
 
     CHECK(ref->round > 0);
-    if (ref->round < entry->proof.round) return;
+    if (ref->round < entry->proof.round || (rows == TABLE_PROOFS && entry->proof.round > 0)) return;
     entry->proof = *ref;
-    entry->certificate = certificate;
+    entry->proof_table = (uint8_t)rows;
 }
 
 bool batch_table_owes_enough(const struct batch_table *table, uint32_t number)
@@ -514,7 +540,7 @@ void batch_table_make_nameable(struct batch_table *table, uint32_t number)
     CHECK(entry->pins == 0);
     CHECK(batch_entry_is_held(entry));
     entry->was_named = true;
-    batch_entry_move(table, number, BATCH_LIST_NAMEABLE, true);
+    batch_entry_move(table, number, BATCH_LIST_NAMEABLE, entry->author == table->self);
 }
 
 void batch_table_rename_later(struct batch_table *table, uint32_t number, uint64_t due_us)
@@ -567,6 +593,8 @@ uint32_t batch_table_stale_named(const struct batch_table *table,
         bool awaited = list == BATCH_LIST_MISSING &&
                        (entry->certified > 0 || entry->proof.round > 0) && entry->due_us > now_us;
 
+        if (list != BATCH_LIST_NAMED && u64_max(entry->certified, entry->proof.round) > round)
+            awaited = true;
         if (entry->pins == 0 && entry->round <= round && !awaited) return number;
         if (entry->pins == 0 && list == BATCH_LIST_NAMED) return BATCH_NONE;
         number = entry->next;
@@ -601,6 +629,8 @@ round_t batch_table_owed(const struct batch_table *table, round_t round)
         if (entry->list == BATCH_LIST_FREE || entry->pins > 0) continue;
         if (entry->proof.round > 0) round = u64_min(round, entry->proof.round);
         if (entry->sealed) round = u64_min(round, entry->round);
+        if (entry_is_promised(entry) && batch_entry_is_held(entry))
+            round = u64_min(round, entry->stored);
     }
     return round;
 }
@@ -610,7 +640,7 @@ void batch_table_mark_debts(struct batch_table *table)
     for (uint32_t i = 0; i < table->used_max; i++) {
         struct batch_entry *entry = &table->entries[i];
 
-        entry->debt = entry->sealed || entry->certified > 0 || entry->proof.round > 0;
+        entry->debt = entry_is_promised(entry);
     }
 }
 

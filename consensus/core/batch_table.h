@@ -21,8 +21,10 @@
  * - At most UNNAMED_BATCH_BYTES_MAX of unnamed batches per author are held, each counted as at
  *   least one 4 KiB record of the batch log.
  * - What waits to be named by us (NAMEABLE, RENAME) is taken off by our own header or by an ordering
- *   record, and what is ours or certified is not kept alive by other headers: a member that names it
- *   again and again where nothing comes of it would keep it back for ever.
+ *   record, and what is ours, certified or proven is not kept alive by other headers: a member that names it
+ *   again and again where nothing comes of it would keep it back for ever, and with it all history since.
+ * - The batch log forgets what it is not asked about. So its word holds for headers of the next GC_DEPTH
+ *   rounds; for a later one the batch is missing until it is looked up again.
  * - What is *sealed* here our own clients wait for, and it is named until it is executed. Others' batches we owe
  *   when we have a *proof*: a stored header of the author, or a certificate, that names it. Somebody may have been
  *   told that it is certified, so its author, or each holder in turn, names it again.
@@ -35,6 +37,7 @@
 
 #include "common/format/format.h"
 #include "consensus/core/digest_map.h"
+#include "consensus/core/records.h"
 #include "consensus/order/orderer.h"
 
 /* Size at which an unnamed batch is counted at least: one padded record of the batch log. */
@@ -98,11 +101,12 @@ struct batch_entry {
     struct digest digest;
     struct batch_id id; /* as its bytes say; while it is missing, as a header does */
     struct vertex_ref
-        proof; /* newest stored header of its author, or certificate, naming it; round 0: none */
+        proof; /* key of the newest row that proves it, in `proof_table`; round 0: none */
     uint64_t
         due_us; /* MISSING, FETCHING: when to ask; RENAME: when it becomes nameable; own NAMEABLE: when
                       * it is named though stake Q did not acknowledge it */
     round_t round;     /* UNNAMED: round here at arrival; named: highest round naming it */
+    round_t stored;    /* round here when the log said that it holds it */
     round_t certified; /* highest round of a certified header that names it; 0: none */
     struct authority_set holders; /* who else is known to have it */
     struct authority_set
@@ -116,7 +120,7 @@ struct batch_entry {
     authority_t next_peer; /* FETCHING: where asking goes on */
     uint16_t asked;        /* FETCHING: rounds of asking */
     uint8_t list;          /* enum batch_list */
-    bool certificate;      /* `proof` is one */
+    uint8_t proof_table;   /* enum core_table */
     bool looked_up;        /* MISSING: the local log was asked */
     bool gave_way;         /* MISSING: its author's bulk stream tells nothing any more */
     bool sealed;           /* here */
@@ -195,12 +199,12 @@ enum status batch_table_name(struct batch_table *table,
                              round_t round,
                              uint64_t fetch_at_us);
 
-/* The row of `ref`, a certificate or a signed header of the batch's author, is stored and names it. The newest counts.
- */
+/* The row of `ref` in `rows`, a certificate or a signed header of the batch's author, is stored and names it. The newest
+ * counts; one of TABLE_PROOFS only when there is none. */
 void batch_table_prove(struct batch_table *table,
                        uint32_t entry,
                        const struct vertex_ref *ref,
-                       bool certificate);
+                       enum core_table rows);
 
 /* True when its author named it for sure: we know a proof, or did it ourselves. */
 bool batch_entry_is_proven(const struct batch_entry *entry);
@@ -228,7 +232,7 @@ uint64_t batch_table_quorum_lag(const struct batch_table *table);
 /* Own bytes acknowledged by stake Q since the last call. */
 uint64_t batch_table_take_acked(struct batch_table *table);
 
-/* The batch may be named (again) by us: in front when it was named before. Not for pinned ones. */
+/* The batch may be named (again) by us: an own one first of all, another's behind those of others. Not for pinned ones. */
 void batch_table_make_nameable(struct batch_table *table, uint32_t entry);
 
 /* The same for another's, at `due_us`, unless it is ordered first. */
@@ -272,7 +276,7 @@ uint32_t batch_table_stale_unnamed(const struct batch_table *table, round_t roun
 
 /* First entry of `list` (NAMED, MISSING or FETCHING) that is not pinned and named by rounds at or
  * below `round` only, or BATCH_NONE. A certified or proven one in MISSING has until its due_us to be found in
- * the log. */
+ * the log; one that is not here is wanted while a certificate or proof of it is above `round`. */
 uint32_t batch_table_stale_named(const struct batch_table *table,
                                  enum batch_list list,
                                  round_t round,
@@ -284,7 +288,7 @@ uint32_t batch_table_passed_by(const struct batch_table *table,
                                round_t round,
                                round_t ordered_round);
 
-/* What is owed here and not ordered came, or is proven by rows, of the returned round and above; at most `round`,
+/* What is owed here and not ordered was stored, and is proven by rows, of the returned round and above; at most `round`,
  * where others may follow. Looks at the whole table. */
 round_t batch_table_owed(const struct batch_table *table, round_t round);
 

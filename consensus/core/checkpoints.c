@@ -81,13 +81,7 @@ void core_persist_owed(struct core *core)
     core->owed = batch_table_owed(&core->batches, dag_gc_round(core->dag) + 1);
     core_persist_meta(core, META_OWED, core->owed);
     core_erase_below(core, TABLE_HEADERS, core->owed);
-}
-
-void core_owe_from(struct core *core, round_t round)
-{
-    if (round >= core->owed) return;
-    core->owed = round;
-    core_persist_meta(core, META_OWED, core->owed);
+    core_erase_below(core, TABLE_PROOFS, core->owed);
 }
 
 void core_make_checkpoint(struct core *core, const struct ordering_record *record)

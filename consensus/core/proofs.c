@@ -9,24 +9,54 @@
  *            for whoever is behind them
  *
  * What proves a batch is stored as long as the batch is owed: whoever voted for it can name it again and show why. Nearly
- * always that is the certificate; the signature of a header that we voted for is checked when none came in time. */
+ * always that is the certificate; the signature of a header that we voted for is checked when none came in time.
+ *
+ * History stays from the oldest such row on. So a proof of a collected round is filed under the round at which it came:
+ * under its own, a bad member could keep all history with ever new proofs of round 1. */
+
+/* The entry that the header proves at this place of its payload, or BATCH_NONE. */
+static uint32_t proven_at(const struct core *core,
+                          const struct header *header,
+                          uint32_t place,
+                          bool certificate)
+{
+    const struct batch_info *info = &header->payload[place];
+    const uint32_t number = batch_table_find(&core->batches, &info->digest);
+
+    if (number == BATCH_NONE) return BATCH_NONE;
+    if (!certificate && batch_member(&info->id) != header->author) return BATCH_NONE;
+    return batch_id_equal(&batch_table_entry(&core->batches, number)->id, &info->id) ? number
+                                                                                     : BATCH_NONE;
+}
+
+static void prove(struct core *core,
+                  const struct header *header,
+                  bool certificate,
+                  enum core_table table,
+                  const struct vertex_ref *row)
+{
+    for (uint32_t i = 0; i < header->payload_count; i++) {
+        const uint32_t number = proven_at(core, header, i, certificate);
+
+        if (number != BATCH_NONE) batch_table_prove(&core->batches, number, row, table);
+    }
+}
 
 void core_prove_batches(struct core *core,
                         const struct header *header,
                         const struct digest *digest,
                         bool certificate)
 {
-    struct vertex_ref ref = {.round = header->round, .author = header->author, .digest = *digest};
+    struct vertex_ref row = {.round = header->round, .author = header->author, .digest = *digest};
 
-    for (uint32_t i = 0; i < header->payload_count; i++) {
-        const struct batch_info *info = &header->payload[i];
-        uint32_t number = batch_table_find(&core->batches, &info->digest);
+    prove(core, header, certificate, certificate ? TABLE_CERTIFICATES : TABLE_HEADERS, &row);
+}
 
-        if (number == BATCH_NONE) continue;
-        if (!batch_id_equal(&batch_table_entry(&core->batches, number)->id, &info->id)) continue;
-        if (!certificate && batch_member(&info->id) != header->author) continue;
-        batch_table_prove(&core->batches, number, &ref, certificate);
-    }
+void core_prove_late(struct core *core,
+                     const struct wire_proof *proof,
+                     const struct vertex_ref *row)
+{
+    prove(core, &proof->certificate.header, proof->is_certificate, TABLE_PROOFS, row);
 }
 
 bool core_is_proof(const struct core *core, const struct certifier_header *known)
@@ -36,7 +66,7 @@ bool core_is_proof(const struct core *core, const struct certifier_header *known
         const struct batch_entry *entry =
             number == BATCH_NONE ? NULL : batch_table_entry(&core->batches, number);
 
-        if (entry != NULL && !entry->certificate &&
+        if (entry != NULL && entry->proof_table == TABLE_HEADERS &&
             digest_equal(&entry->proof.digest, &known->digest))
             return true;
     }
@@ -103,23 +133,48 @@ void core_recv_want_proof(struct core *core, authority_t peer, struct reader *re
     *ref = entry->proof;
     action = core_act(core, CORE_ACTION_SERVE_PROOF);
     action->peer = peer;
-    action->table = entry->certificate ? TABLE_CERTIFICATES : TABLE_HEADERS;
+    action->table = (enum core_table)entry->proof_table;
     action->refs = ref;
     action->refs_count = 1;
 }
 
-/* A certificate of a live round takes the usual way, which ends in core_prove_batches. */
-static void take_certificate(struct core *core,
-                             const struct certificate *certificate,
-                             const struct digest *digest)
+static bool is_news(const struct core *core, const struct wire_proof *proof)
 {
-    if (certificate->header.round > dag_gc_round(core->dag)) {
-        (void)core_accept_certificate(core, certificate, digest, true);
-        return;
+    const struct header *header = &proof->certificate.header;
+
+    for (uint32_t i = 0; i < header->payload_count; i++) {
+        const uint32_t number = proven_at(core, header, i, proof->is_certificate);
+
+        if (number != BATCH_NONE && batch_table_entry(&core->batches, number)->proof.round == 0)
+            return true;
     }
-    core_persist_certificate(core, certificate, true);
-    core_prove_batches(core, &certificate->header, digest, true);
-    core_owe_from(core, certificate->header.round);
+    return false;
+}
+
+static bool holds(const struct core *core,
+                  const struct wire_proof *proof,
+                  const struct digest *digest)
+{
+    const authority_t author = proof->certificate.header.author;
+
+    if (proof->is_certificate)
+        return certificate_verify(&proof->certificate, NULL, digest, core->committee) == OK;
+    return crypto_verify(SCOPE_HEADER, digest, &core->committee->members[author].key,
+                         &proof->signature);
+}
+
+static void file_late(struct core *core, const struct wire_proof *proof, struct bytes value)
+{
+    struct vertex_ref row = {.round = dag_gc_round(core->dag),
+                             .author = proof->certificate.header.author};
+    uint8_t *key = core_take(core, CORE_KEY_BYTES_MAX);
+    struct writer writer = core_writer(core, value.len);
+
+    crypto_hash_one(&row.digest, value.data, value.len);
+    writer_copy(&writer, value.data, value.len);
+    core_persist(core, TABLE_PROOFS, (struct bytes){key, key_of_vertex(key, &row)},
+                 core_written(core, &writer));
+    core_prove_late(core, proof, &row);
 }
 
 static void take_header(struct core *core,
@@ -133,21 +188,31 @@ static void take_header(struct core *core,
     core_prove_batches(core, header, digest, false);
 }
 
+/* A certificate of a live round takes the usual way, which ends in core_prove_batches. */
+static void take(struct core *core,
+                 const struct wire_proof *proof,
+                 const struct digest *digest,
+                 struct bytes value)
+{
+    const struct header *header = &proof->certificate.header;
+
+    if (header->round <= dag_gc_round(core->dag))
+        file_late(core, proof, value);
+    else if (proof->is_certificate)
+        (void)core_accept_certificate(core, &proof->certificate, digest, true);
+    else
+        take_header(core, header, digest, &proof->signature);
+    core->candidates_dirty = true;
+}
+
 void core_recv_proof(struct core *core, authority_t peer, struct reader *reader)
 {
-    struct certificate *certificate = core_take(core, sizeof *certificate);
-    const struct header *header = &certificate->header;
-    struct signature signature;
+    struct wire_proof *proof = core_take(core, sizeof *proof);
+    const struct header *header = &proof->certificate.header;
+    struct reader whole = *reader;
     struct digest digest;
-    bool is_certificate = reader_u8(reader) == 1;
-    bool valid;
 
-    if (is_certificate) {
-        certificate_decode(certificate, reader);
-    } else {
-        header_decode(&certificate->header, reader);
-        reader_copy(reader, signature.bytes, sizeof signature.bytes);
-    }
+    wire_read_proof(proof, reader);
     if (!reader_done(reader) || header_validate(header, core->committee) != OK) {
         core_refuse(core, REFUSED_MALFORMED, peer);
         return;
@@ -158,23 +223,14 @@ void core_recv_proof(struct core *core, authority_t peer, struct reader *reader)
     }
     core->proofs_due[peer]--;
     /* A stored header takes the place of its round at the next start. */
-    if (!is_certificate && header->round > core_quorum_round(core) + 2) {
+    if (!proof->is_certificate && header->round > core_quorum_round(core) + 2) {
         core_refuse(core, REFUSED_AHEAD, peer);
         return;
     }
+    if (!is_news(core, proof)) return;
     header_digest(&digest, header);
-    if (is_certificate)
-        valid = certificate_verify(certificate, NULL, &digest, core->committee) == OK;
+    if (holds(core, proof, &digest))
+        take(core, proof, &digest, reader_view(&whole, whole.left));
     else
-        valid = crypto_verify(SCOPE_HEADER, &digest, &core->committee->members[header->author].key,
-                              &signature);
-    if (!valid) {
         core_refuse_signature(core, peer);
-        return;
-    }
-    if (is_certificate)
-        take_certificate(core, certificate, &digest);
-    else
-        take_header(core, header, &digest, &signature);
-    core->candidates_dirty = true;
 }

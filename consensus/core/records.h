@@ -12,13 +12,15 @@
  *   certificate row    flag u8 | certificate; flag 1: every signature of a quorum was checked here;
  *                      0: implied by a checked descendant, never to be served or exported before
  *                      its signatures are checked
+ *   proof row          0 u8 | header row, or a certificate row of flag 1: what was shown to us as
+ *                      the proof of a batch when its round was collected already
  *   checkpoint row     consensus/core/checkpoint.h
  *   evidence row       two header rows, different digests, same author and round; or, under the
  *                      longer key with the digest, a certificate row: a second certified digest
  *   meta rows          name -> u64: "ordering" last ordered round, "cut" last ordered round whose
  *                      pre-blocks are made (or that has none), "preblock" last pre-block
- *                      index, "certified" last certified index, "gc" gc_round, "owed" headers and
- *                      certificates of rounds below it prove nothing that is owed, "floor" nothing
+ *                      index, "certified" last certified index, "gc" gc_round, "owed" nothing that
+ *                      was stored in a round below it is needed for what is owed, "floor" nothing
  *                      is signed at or below this round, "rejoining" 1 while the floor is not known
  *
  * One file knows these bytes: recovery, export, verify and the simulator all come here. */
@@ -43,6 +45,7 @@ enum core_table {
     TABLE_VOTES,                 /* round u64 | author u16 -> header digest */
     TABLE_EVIDENCE, /* round u64 | author u16 -> two conflicting signed headers; with a digest
  behind: a second certificate, or two vote lists */
+    TABLE_PROOFS,   /* gc_round u64 when it came | author u16 | digest of the row -> proof row */
     CORE_TABLES
 };
 

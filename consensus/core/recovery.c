@@ -38,6 +38,7 @@ size_t core_recover_first(const struct core *core, enum core_table table, uint8_
     case TABLE_OWN_HEADERS:
     case TABLE_HEADERS:
     case TABLE_VOTES:
+    case TABLE_PROOFS:
         return 0;
     case TABLE_EVIDENCE:
     case CORE_TABLES:
@@ -205,10 +206,7 @@ static enum status recover_attestation(struct core *core, struct bytes key, stru
 
 /* A header at or below gc_round, certified or voted for. What of its payload was not executed is owed to its clients: it
  * is looked up, and then named again as if it had just been collected. */
-static void recover_collected(struct core *core,
-                              const struct header *header,
-                              const struct digest *digest,
-                              bool certificate)
+static void name_collected(struct core *core, const struct header *header, bool certificate)
 {
     for (uint32_t i = 0; i < header->payload_count; i++) {
         const struct batch_info *info = &header->payload[i];
@@ -219,7 +217,32 @@ static void recover_collected(struct core *core,
             return;
         if (certificate) batch_table_entry(&core->batches, number)->certified = header->round;
     }
+}
+
+static void recover_collected(struct core *core,
+                              const struct header *header,
+                              const struct digest *digest,
+                              bool certificate)
+{
+    name_collected(core, header, certificate);
     core_prove_batches(core, header, digest, certificate);
+}
+
+static enum status recover_proof(struct core *core, struct bytes key, struct bytes value)
+{
+    struct reader reader = reader_make(value.data, value.len);
+    struct wire_proof proof;
+    const struct header *header = &proof.certificate.header;
+    struct vertex_ref row;
+
+    wire_read_proof(&proof, &reader);
+    if (!reader_done(&reader) || header_validate(header, core->committee) != OK) return ERR_CORRUPT;
+    if (slot_of_key(&row.round, &row.author, key) != OK) return ERR_CORRUPT;
+    if (row.round < header->round || row.author != header->author) return ERR_CORRUPT;
+    crypto_hash_one(&row.digest, value.data, value.len);
+    name_collected(core, header, proof.is_certificate);
+    core_prove_late(core, &proof, &row);
+    return OK;
 }
 
 static enum status recover_certificate(struct core *core, struct bytes value)
@@ -330,6 +353,8 @@ enum status core_recover(struct core *core,
         return recover_header(core, value, false);
     case TABLE_VOTES:
         return recover_vote(core, key, value);
+    case TABLE_PROOFS:
+        return recover_proof(core, key, value);
     case TABLE_EVIDENCE:
     case CORE_TABLES:
         return OK;

@@ -427,12 +427,9 @@ void core_recover_own_checkpoint(struct core *core);
 
 void core_persist_checkpoint(struct core *core, const struct checkpoint_proof *proof);
 
-/* Notes from which round on rows prove what we owe, and erases the headers below. It holds until the next time: what
+/* Notes from which round on rows prove what we owe, and erases the headers and proofs below. It holds until the next time: what
  * is collected meanwhile is of higher rounds. */
 void core_persist_owed(struct core *core);
-
-/* A row of this round, or of a higher one, proves something that we owe. */
-void core_owe_from(struct core *core, round_t round);
 
 /* Our signature on our newest one, while that is not final, to `peer`, or to all when peer is self. */
 void core_send_checkpoint_signature(struct core *core, authority_t peer);
@@ -514,6 +511,11 @@ void core_prove_batches(struct core *core,
                         const struct header *header,
                         const struct digest *digest,
                         bool certificate);
+
+/* The same for a row of TABLE_PROOFS. */
+void core_prove_late(struct core *core,
+                     const struct wire_proof *proof,
+                     const struct vertex_ref *row);
 
 /* True when the header's row would prove batches as soon as it is written, so that its signature must be good. */
 bool core_is_proof(const struct core *core, const struct certifier_header *known);

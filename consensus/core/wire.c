@@ -1,7 +1,6 @@
 #include "consensus/core/wire.h"
 
 #include "common/format/format.h"
-#include "consensus/core/records.h"
 
 /* Room for the fields around the certificates of an answer: kind, last, and a count of up to 5
  * bytes. The count is written in its fixed place at the end, so certificates are appended behind
@@ -67,15 +66,29 @@ struct bytes wire_answer_finish(struct wire_answer *answer, bool last)
     return (struct bytes){begin, answer->writer.len - (ANSWER_PREFIX_BYTES - front.len)};
 }
 
-struct bytes wire_proof_body(uint8_t *memory, struct bytes value, bool certificate)
+struct bytes wire_proof_body(uint8_t *memory, struct bytes value, enum core_table table)
 {
     struct writer writer = writer_make(memory, CERTIFICATE_BYTES_MAX + 2u);
 
     writer_u8(&writer, WIRE_PROOF);
-    if (!certificate) writer_u8(&writer, 0); /* a certificate's row begins with its own 1 */
+    if (table == TABLE_HEADERS) writer_u8(&writer, 0); /* other rows begin with their kind */
     writer_copy(&writer, value.data, value.len);
     CHECK(!writer.failed);
     return writer_view(&writer);
+}
+
+void wire_read_proof(struct wire_proof *ret_proof, struct reader *reader)
+{
+    const uint8_t kind = reader_u8(reader);
+
+    if (kind > 1) reader_fail(reader);
+    ret_proof->is_certificate = kind == 1;
+    if (ret_proof->is_certificate) {
+        certificate_decode(&ret_proof->certificate, reader);
+    } else {
+        header_decode(&ret_proof->certificate.header, reader);
+        reader_copy(reader, ret_proof->signature.bytes, sizeof ret_proof->signature.bytes);
+    }
 }
 
 bool wire_record_body(struct bytes *ret_body,

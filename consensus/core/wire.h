@@ -42,6 +42,7 @@
 #define CONSENSUS_CORE_WIRE_H
 
 #include "common/format/format.h"
+#include "consensus/core/records.h"
 
 enum wire_kind {
     WIRE_HEADER = 1,
@@ -104,9 +105,18 @@ bool wire_answer_append(struct wire_answer *answer, struct bytes value);
 /* The frame body. */
 struct bytes wire_answer_finish(struct wire_answer *answer, bool last);
 
-/* The answer to SERVE_PROOF: a PROOF body from a TABLE_CERTIFICATES or TABLE_HEADERS value. `memory` takes
- * CERTIFICATE_BYTES_MAX + 2 bytes. */
-struct bytes wire_proof_body(uint8_t *memory, struct bytes value, bool certificate);
+/* The answer to SERVE_PROOF: a PROOF body from a value of TABLE_CERTIFICATES, TABLE_HEADERS or TABLE_PROOFS.
+ * `memory` takes CERTIFICATE_BYTES_MAX + 2 bytes. */
+struct bytes wire_proof_body(uint8_t *memory, struct bytes value, enum core_table table);
+
+/* What follows the kind of a PROOF, and is a proof row as well. */
+struct wire_proof {
+    bool is_certificate;
+    struct certificate certificate; /* else its header alone */
+    struct signature signature;     /* of that one */
+};
+
+void wire_read_proof(struct wire_proof *ret_proof, struct reader *reader);
 
 /* The answer to SERVE_RECORDS is made by whoever owns the store: one RECORD for each of the up to
  * WIRE_RECORDS_MAX records found, from the round asked for downward without a gap, only the first one from

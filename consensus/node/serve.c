@@ -209,10 +209,8 @@ static bool is_proof(const struct storage_request *request)
 
 static void send_proof(struct serve *serve, authority_t peer, const struct storage_request *request)
 {
-    const bool certificate = request->table == TABLE_CERTIFICATES;
-
     if (request->status != OK || request->rows_count != 1) return;
-    send_body(serve, peer, wire_proof_body(serve->memory, request->rows[0].value, certificate));
+    send_body(serve, peer, wire_proof_body(serve->memory, request->rows[0].value, request->table));
 }
 
 enum status serve_completed(struct serve *serve, struct storage_request *request)

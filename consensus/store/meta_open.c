@@ -40,6 +40,7 @@ static const char *const family_names[CORE_TABLES] = {
     [TABLE_HEADERS] = "headers",
     [TABLE_VOTES] = "votes",
     [TABLE_EVIDENCE] = "evidence",
+    [TABLE_PROOFS] = "proofs",
 };
 
 static char *path_join(const char *directory, const char *name)

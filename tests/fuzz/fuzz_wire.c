@@ -55,7 +55,7 @@ static void check_answers(const uint8_t *data, size_t size)
     bool verified;
 
     if (header_row_read(&header, &signature, value) == OK) {
-        struct bytes body = wire_proof_body(memory, value, false);
+        struct bytes body = wire_proof_body(memory, value, TABLE_HEADERS);
         struct reader reader = reader_make(body.data, body.len);
         struct header again;
         CHECK(reader_u8(&reader) == WIRE_PROOF);

@@ -138,7 +138,7 @@ static void serve_proof(struct sim_node *node, const struct core_action *action)
     struct bytes value = table_get(&node->disk.tables[action->table], (struct bytes){key, len});
 
     if (value.len > 0)
-        serve(node, action->peer, 1, wire_proof_body(proof_memory, value, certificate));
+        serve(node, action->peer, 1, wire_proof_body(proof_memory, value, action->table));
 }
 
 /* The run of records downward from the one asked for, as the real driver sends it. */

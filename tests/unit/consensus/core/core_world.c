@@ -242,8 +242,7 @@ static void answer_row(struct world *world, uint32_t n, const struct core_action
     struct bytes value = world_table_get(&world->nodes[n].tables[table], (struct bytes){key, len});
 
     if (value.data == NULL) return;
-    post_message(world, n, action->peer,
-                 wire_proof_body(memory, value, table == TABLE_CERTIFICATES));
+    post_message(world, n, action->peer, wire_proof_body(memory, value, table));
 }
 
 static void send_all(struct world *world, uint32_t n, struct bytes body)

@@ -52,6 +52,20 @@ static inline struct digest send_header(struct world *world,
     return digest;
 }
 
+/* Shows node 0 a header of the hostile member as a proof. */
+static inline void send_proof(struct world *world, const struct header *header)
+{
+    uint8_t memory[2 + HEADER_ROW_BYTES_MAX] = {WIRE_PROOF, 0};
+    struct writer writer = writer_make(memory + 2, HEADER_ROW_BYTES_MAX);
+    struct signature signature;
+    struct digest digest;
+
+    header_digest(&digest, header);
+    crypto_sign(&signature, SCOPE_HEADER, &digest, world_key(world, HOSTILE));
+    header_row_write(&writer, header, &signature);
+    world_inject(world, 0, HOSTILE, (struct bytes){memory, 2 + writer.len});
+}
+
 static inline round_t quorum_round(struct world *world, uint32_t node)
 {
     struct core_status status;

@@ -1,77 +1,5 @@
 /* The batch table: an entry is in one list at a time, and every way from stored to forgotten works. */
-#include "consensus/core/batch_table.h"
-
-#include <stdlib.h>
-
-#include "common/format/crypto.h"
-#include "tests/unit/unit.h"
-
-struct fixture {
-    struct committee committee;
-    struct batch_table table;
-    void *memory;
-};
-
-static void fixture_open(struct fixture *fixture, uint32_t count)
-{
-    struct region region = region_make(NULL, 0);
-
-    memset(fixture, 0, sizeof *fixture);
-    fixture->committee.count = count;
-    for (uint32_t i = 0; i < count; i++) {
-        uint8_t seed[32] = {(uint8_t)(i + 1)};
-        struct secret_key secret;
-
-        crypto_key_pair(&fixture->committee.members[i].key, &secret, seed);
-        seed[1] = 1;
-        crypto_key_pair(&fixture->committee.members[i].network_key, &secret, seed);
-        fixture->committee.members[i].stake = 1;
-    }
-    assert_int_equal(committee_finish(&fixture->committee), OK);
-    batch_table_place(&fixture->table, &region, &fixture->committee, 0, 7);
-    fixture->memory = calloc(1, region.used + 64);
-    assert_non_null(fixture->memory);
-    region = region_make((void *)(((uintptr_t)fixture->memory + 63) / 64 * 64), region.used);
-    batch_table_place(&fixture->table, &region, &fixture->committee, 0, 7);
-}
-
-static void fixture_close(struct fixture *fixture)
-{
-    batch_table_check(&fixture->table);
-    free(fixture->memory);
-}
-
-static struct batch_stored stored_make(uint64_t number, authority_t author, uint32_t bytes)
-{
-    struct batch_stored stored = {.info.id = {author, number},
-                                  .bytes = bytes,
-                                  .transactions = 1,
-                                  .streamed = author != 0,
-                                  .sealed = author == 0};
-
-    crypto_hash_one(&stored.info.digest, &number, sizeof number);
-    return stored;
-}
-
-static uint32_t store(struct fixture *fixture, const struct batch_stored *stored, round_t round)
-{
-    uint32_t entry;
-
-    assert_int_equal(batch_table_store(&fixture->table, &entry, stored, round, 1000), OK);
-    return entry;
-}
-
-static uint32_t name(struct fixture *fixture,
-                     const struct batch_stored *stored,
-                     authority_t author,
-                     round_t round)
-{
-    uint32_t entry;
-
-    assert_int_equal(batch_table_name(&fixture->table, &entry, &stored->info, author, round, 5000),
-                     OK);
-    return entry;
-}
+#include "tests/unit/consensus/core/batch_table_fixture.h"
 
 static void own_batch_waits_to_be_named(void **state)
 {
@@ -110,7 +38,7 @@ static void a_batch_says_itself_what_it_is(void **state)
     fixture_open(&fixture, 4);
     said.info.id = (struct batch_id){2, 77};
     number = name(&fixture, &said, 2, 3);
-    batch_table_prove(&fixture.table, number, &header, false);
+    batch_table_prove(&fixture.table, number, &header, TABLE_HEADERS);
     entry = batch_table_entry(&fixture.table, number);
     assert_true(batch_entry_is_proven(entry));
     assert_false(batch_entry_is_held(entry));
@@ -552,22 +480,6 @@ static void stale_batches_are_found_oldest_first(void **state)
     fixture_close(&fixture);
 }
 
-/* Its author can prove what it never gives out, and name it in every round: the epoch would never end. */
-static void no_header_of_another_keeps_a_missing_debt(void **state)
-{
-    struct fixture fixture;
-    const struct batch_stored never = stored_make(1, 3, 100);
-
-    (void)state;
-    fixture_open(&fixture, 4);
-    const uint32_t entry = name(&fixture, &never, 3, 5);
-    batch_table_prove(&fixture.table, entry, &(struct vertex_ref){.round = 5, .author = 3}, false);
-    batch_table_mark_debts(&fixture.table);
-    (void)name(&fixture, &never, 3, 40);
-    assert_int_equal(batch_table_stale_named(&fixture.table, BATCH_LIST_MISSING, 5, 5000), entry);
-    fixture_close(&fixture);
-}
-
 static void pinned_missing_batches_are_counted_and_never_stale(void **state)
 {
     struct fixture fixture;
@@ -584,24 +496,6 @@ static void pinned_missing_batches_are_counted_and_never_stale(void **state)
     (void)store(&fixture, &stored, 3);
     assert_int_equal(batch_table_missing(&fixture.table), 0);
     assert_int_equal(batch_table_entry(&fixture.table, entry)->list, BATCH_LIST_PINNED);
-    fixture_close(&fixture);
-}
-
-static void renamed_batches_wait_their_time(void **state)
-{
-    struct fixture fixture;
-    struct batch_stored stored = stored_make(1, 2, 10);
-    uint32_t entry;
-
-    (void)state;
-    fixture_open(&fixture, 4);
-    (void)store(&fixture, &stored, 3);
-    entry = name(&fixture, &stored, 2, 3);
-    batch_table_rename_later(&fixture.table, entry, 9000);
-    assert_int_equal(batch_table_rename_due(&fixture.table, 8999), 9000);
-    assert_int_equal(batch_table_entry(&fixture.table, entry)->list, BATCH_LIST_RENAME);
-    assert_int_equal(batch_table_rename_due(&fixture.table, 9000), UINT64_MAX);
-    assert_int_equal(batch_table_entry(&fixture.table, entry)->list, BATCH_LIST_NAMEABLE);
     fixture_close(&fixture);
 }
 
@@ -659,9 +553,7 @@ int main(void)
         cmocka_unit_test(lag_is_that_of_the_slowest_in_the_fastest_quorum),
         cmocka_unit_test(unnamed_share_of_an_author_is_bounded),
         cmocka_unit_test(stale_batches_are_found_oldest_first),
-        cmocka_unit_test(no_header_of_another_keeps_a_missing_debt),
         cmocka_unit_test(pinned_missing_batches_are_counted_and_never_stale),
-        cmocka_unit_test(renamed_batches_wait_their_time),
         cmocka_unit_test(digest_map_survives_many_removals),
     };
 

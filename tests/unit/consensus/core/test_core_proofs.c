@@ -31,19 +31,6 @@ static void a_header_proves_its_batches_only_with_its_signature(void **state)
     assert_int_equal(vote_and_collect(2), 0);
 }
 
-static void send_proof(struct world *world, const struct header *header)
-{
-    uint8_t memory[2 + HEADER_ROW_BYTES_MAX] = {WIRE_PROOF, 0};
-    struct writer writer = writer_make(memory + 2, HEADER_ROW_BYTES_MAX);
-    struct signature signature;
-    struct digest digest;
-
-    header_digest(&digest, header);
-    crypto_sign(&signature, SCOPE_HEADER, &digest, world_key(world, HOSTILE));
-    header_row_write(&writer, header, &signature);
-    world_inject(world, 0, HOSTILE, (struct bytes){memory, 2 + writer.len});
-}
-
 static void a_proof_from_the_far_future_stops_nobody_at_his_next_start(void **state)
 {
     struct world *world = open_world();
