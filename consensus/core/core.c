@@ -336,6 +336,11 @@ uint64_t core_deadline_us(const struct core *core)
 
 /* ---- looking in ------------------------------------------------------------------------------ */
 
+round_t core_quorum_round(const struct core *core)
+{
+    return dag_quorum_round(core->dag);
+}
+
 void core_get_status(const struct core *core, struct core_status *ret_status)
 {
     struct core_status *status = ret_status;

@@ -183,6 +183,9 @@ struct core_actions core_step(struct core *core, const struct core_event *event)
  */
 uint64_t core_deadline_us(const struct core *core);
 
+/* The highest round with a certificate quorum in the DAG. */
+round_t core_quorum_round(const struct core *core);
+
 /* Where rounds take longer than beats: when the next own header is made, by the median of the last rounds. A batch
  * that is durable by then is a round sooner. UINT64_MAX: rounds are short, or none is under way. */
 uint64_t core_header_expected_us(const struct core *core);

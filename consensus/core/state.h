@@ -321,11 +321,6 @@ void core_note(struct core *core,
 /* True when a header or vote of this round may be signed. */
 bool core_may_sign(const struct core *core, round_t round);
 
-static inline round_t core_quorum_round(const struct core *core)
-{
-    return dag_quorum_round(core->dag);
-}
-
 /* ---- headers.c ------------------------------------------------------------------------------- */
 
 void core_recv_header(struct core *core, authority_t peer, struct reader *reader);

@@ -62,6 +62,13 @@ static void pass_pressure(struct epoch *epoch)
     api_set_pressed(epoch->node->api, epoch->node->pressed);
 }
 
+static void pass_round(struct epoch *epoch)
+{
+    if (epoch->round == core_quorum_round(epoch->core)) return;
+    epoch->round = core_quorum_round(epoch->core);
+    storage_note_round(epoch->storage, epoch->round);
+}
+
 void epoch_feed(struct epoch *epoch, struct core_event *event)
 {
     struct core_actions actions;
@@ -75,6 +82,7 @@ void epoch_feed(struct epoch *epoch, struct core_event *event)
     if (epoch->end == NULL) event->wish = motions_wish(epoch);
     actions = core_step(epoch->core, event);
     epoch->node->steps++;
+    pass_round(epoch);
     for (size_t i = 0; i < actions.count; i++)
         take_action(epoch, &actions.items[i]);
     if (store_batch_count(epoch->batch) > 0) event_active(epoch->turn_end, EV_TIMEOUT, 0);

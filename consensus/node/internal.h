@@ -61,6 +61,7 @@ struct epoch {
     size_t core_bytes;
     struct core *core;
     struct storage *storage;
+    round_t round; /* as the storage was told */
     struct storage_client *client;
     struct mesh *mesh;
     struct worker *worker;

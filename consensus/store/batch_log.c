@@ -50,13 +50,11 @@ void batch_log_remove(struct batch_log *log, const struct digest *digest, struct
 
 /* ---- retention ------------------------------------------------------------------------------- */
 
-/* Rounds without pre-blocks pass unseen: what was used in a long pause may have been at its end (under the lock). */
-static void note_round(struct batch_log *log, round_t round)
+void batch_log_note_round(struct batch_log *log, round_t round)
 {
-    for (size_t i = 0; round > log->newest_round + GC_DEPTH && i < log->segments_count; i++) {
-        if (log->segments[i].used_round == log->newest_round) log->segments[i].used_round = round;
-    }
+    pthread_mutex_lock(&log->lock);
     log->newest_round = u64_max(log->newest_round, round);
+    pthread_mutex_unlock(&log->lock);
 }
 
 void batch_log_note_executed(struct batch_log *log,
@@ -73,7 +71,7 @@ void batch_log_note_executed(struct batch_log *log,
         struct segment *segment = batch_log_segment(log, place);
         segment->executed_index = u64_max(segment->executed_index, index);
     }
-    note_round(log, round);
+    log->newest_round = u64_max(log->newest_round, round);
     pthread_mutex_unlock(&log->lock);
 }
 

@@ -112,6 +112,10 @@ void batch_log_drop_ring(struct batch_log *log);
 
 /* ---- retention ------------------------------------------------------------------------------- */
 
+/* The node has reached this round: what is appended or found from now on counts as of it. Pre-blocks do not tell that,
+ * as there may be none for long, or only old ones. Any thread. */
+void batch_log_note_round(struct batch_log *log, round_t round);
+
 /* Pre-block `index` of leader round `round` executes this batch: its segment is kept while
  * pre-block `index` is. To be told for every kept pre-block at start, and for each new one. */
 void batch_log_note_executed(struct batch_log *log,

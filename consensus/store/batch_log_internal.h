@@ -29,7 +29,7 @@ struct batch_log {
     size_t segments_count;
     size_t segments_capacity;
     struct batch_index *index;
-    round_t newest_round; /* of the pre-blocks noted */
+    round_t newest_round; /* that was noted */
     round_t oldest_round; /* of those kept, as batch_log_retain was told */
     struct batch_ring ring;
     struct batch_log_stats stats;

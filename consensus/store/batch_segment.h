@@ -35,7 +35,7 @@ struct segment {
     uint8_t salt[SEGMENT_SALT_BYTES];
     size_t batches;          /* in the index */
     uint64_t executed_index; /* greatest pre-block that executes a batch of it */
-    round_t written_round;   /* newest pre-block's round when a record was written last */
+    round_t written_round;   /* the node's round when a record was written last */
     round_t used_round;      /* and when one was vouched for last; see batch_log_retain */
 };
 

@@ -275,6 +275,11 @@ void storage_drop_ring(struct storage *storage)
     batch_log_drop_ring(storage->log);
 }
 
+void storage_note_round(struct storage *storage, round_t round)
+{
+    batch_log_note_round(storage->log, round);
+}
+
 void storage_get_stats(struct storage *storage, struct storage_stats *ret_stats)
 {
     pthread_mutex_lock(&storage->stats_lock);

@@ -73,6 +73,9 @@ void storage_close(struct storage *storage);
 /* Its newest batches are no news any more: they leave the memory. */
 void storage_drop_ring(struct storage *storage);
 
+/* batch_log_note_round. */
+void storage_note_round(struct storage *storage, round_t round);
+
 /* The store, for reading (recovery). Never commit through it. */
 struct store *storage_store(struct storage *storage);
 

@@ -313,7 +313,6 @@ static struct batch_log *open_with_an_old_segment(struct world *world)
 
     for (uint64_t i = 0; i < 14; i++)
         batch_world_append(log, i, 1, 30000);
-    note(log, 1, 1, 10);
     note(log, 13, 2, 1000);
     return log;
 }
@@ -351,8 +350,7 @@ static void asking_does_not_keep_a_segment_for_ever(void **state)
 
     assert_int_equal(batch_log_find(log, &record, &item.record.digest), OK);
     assert_false(deletes(log, 1000));
-    note(log, 13, 3, 1010);
-    note(log, 13, 4, 2000);
+    note(log, 13, 3, 2000);
     assert_int_equal(batch_log_find(log, &record, &item.record.digest), ERR_NOT_FOUND);
     batch_world_holds(log, 0, 1, 30000); /* for who relies on the first answer */
     batch_world_append(log, 0, 1, 30000);
@@ -364,20 +362,19 @@ static void asking_does_not_keep_a_segment_for_ever(void **state)
     world_close(world);
 }
 
-/* The log knows rounds only by their pre-blocks, and a member can make many without any. */
-static void what_is_found_in_a_pause_counts_as_of_its_end(void **state)
+/* There may be many rounds without a batch that is executed, and a node may be far ahead of its pre-blocks. */
+static void a_batch_counts_as_of_the_round_of_the_node(void **state)
 {
     (void)state;
     struct world *world = world_open();
-    struct batch_log *log = open_with_an_old_segment(world);
-    struct batch_log_item item = world_batch(0, 30000);
-    struct batch_record record;
+    struct batch_log *log = batch_world_open(world);
 
-    assert_int_equal(batch_log_find(log, &record, &item.record.digest), OK);
-    note(log, 13, 3, 5000);
-    assert_false(deletes(log, 5000));
+    batch_log_note_round(log, 5000);
+    for (uint64_t i = 0; i < 14; i++)
+        batch_world_append(log, i, 1, 30000);
+    note(log, 13, 2, 1000);
+    assert_false(deletes(log, 5000 + 4 * GC_DEPTH));
     assert_true(deletes(log, 5001 + 4 * GC_DEPTH));
-    buffer_unref(item.buffer);
     batch_log_close(log);
     world_close(world);
 }
@@ -556,7 +553,7 @@ int main(void)
         cmocka_unit_test(a_batch_asked_for_keeps_its_segment),
         cmocka_unit_test(a_batch_appended_again_is_kept_as_a_new_one),
         cmocka_unit_test(asking_does_not_keep_a_segment_for_ever),
-        cmocka_unit_test(what_is_found_in_a_pause_counts_as_of_its_end),
+        cmocka_unit_test(a_batch_counts_as_of_the_round_of_the_node),
         cmocka_unit_test(after_a_start_segments_wait_for_a_whole_retention),
         cmocka_unit_test(nothing_acknowledged_is_lost_when_the_process_is_killed),
         cmocka_unit_test(a_refused_write_stops_the_log_and_loses_nothing),
