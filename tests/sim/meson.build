@@ -168,6 +168,10 @@ test('sim_rejoin_asks_again', sim_shallow, args: ['--seed', '273', '--fast', '1'
   '300', '--rate', '205', '--bytes', '8453'], suite: 'sim', timeout: 120)
 # A member whose own batch rotted before anybody had it named it for ever, and nobody could vote for its headers.
 test('sim_rotten_batch_nobody_has', sim, args: ['--seed', '283', '--seconds', '30'], suite: 'sim', timeout: 120)
+# An own batch is seen to have rotted between a start and the first new one, which must not get its number.
+test('sim_rotten_batch_keeps_its_number', sim, args: ['--seed', '1028953', '--seconds', '8', '--fast', '0', '--every', '1',
+  '--unequal', '1', '--prune', '0', '--faults', 'crash,rot', '--delay-min', '29000', '--delay-mean', '34000', '--sync', '300',
+  '--rate', '136', '--bytes', '13270', '--stride', '1'], suite: 'sim', timeout: 120)
 # An order that rests on an own vote which has not left yet is no fork and no order without a quorum: both are durable, or
 # neither.
 test('sim_own_vote_has_not_left', sim, args: ['--seed', '1001083', '--nodes', '4', '--seconds', '4', '--faults',

@@ -295,14 +295,16 @@ static void offer_own_batches(struct sim_node *node)
     }
 }
 
-/* The highest number that the log or the core knows of. */
+/* The highest number that the log or the core knows of. A record whose batch has rotted still tells its number: the log
+ * lists it when it is opened (epoch_found_batch). */
 static uint64_t last_number(const struct sim_node *node)
 {
     uint64_t last = core_last_number(node->core);
 
     if (node->world->options.bug == BUG_NUMBERS) return last;
     for (uint64_t number = 0; number < node->disk.batches_capacity; number++) {
-        if (!disk_has_batch(&node->disk, number)) continue;
+        if (!disk_has_batch(&node->disk, number) && !disk_batch_is_lost(&node->disk, number))
+            continue;
         if (disk_batch_author(&node->disk, number) != node->index) continue;
         last = u64_max(last, registry_batch(&node->world->registry, number)->id.number);
     }
