@@ -106,6 +106,18 @@ static void store_make_options(struct store *store, bool direct)
 
 /* ---- opening --------------------------------------------------------------------------------- */
 
+/* Those that are there, and TABLE_PROOFS in any case: programs that do without it share stores with this one. */
+static size_t name_families(const char **ret_names, char *const *listed, size_t listed_count)
+{
+    size_t count = 0;
+
+    for (size_t i = 0; i < listed_count && count + 1 < STORE_FAMILIES_MAX; i++) {
+        if (strcmp(listed[i], family_names[TABLE_PROOFS]) != 0) ret_names[count++] = listed[i];
+    }
+    ret_names[count++] = family_names[TABLE_PROOFS];
+    return count;
+}
+
 static enum status store_open_database(struct store *store, char *ret_error, bool create)
 {
     const char *names[STORE_FAMILIES_MAX] = {"default"};
@@ -130,15 +142,13 @@ static enum status store_open_database(struct store *store, char *ret_error, boo
                                 "%s: corrupt store, start with --rejoin: no readable manifest",
                                 store->path);
         }
-        count = listed_count < STORE_FAMILIES_MAX ? listed_count : STORE_FAMILIES_MAX;
-        for (size_t i = 0; i < count; i++)
-            names[i] = listed[i];
+        count = name_families(names, listed, listed_count);
     }
     for (size_t i = 0; i < count; i++)
         options[i] = store->options;
     rocksdb_options_set_create_if_missing(store->options, create);
     rocksdb_options_set_error_if_exists(store->options, create);
-    rocksdb_options_set_create_missing_column_families(store->options, create);
+    rocksdb_options_set_create_missing_column_families(store->options, true);
     store->db = rocksdb_open_column_families(store->options, store->path, (int)count, names,
                                              options, store->handles, &error);
     if (store->db != NULL) {

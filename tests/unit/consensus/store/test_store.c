@@ -287,7 +287,7 @@ static void a_newer_schema_is_refused(void **state)
     assert_int_equal(store_identity_write(store, true), OK);
     store_close(store);
     refused(world, &options, ERR_VERSION,
-            "%s/meta: schema 8 is newer than this program's 7, use the newer program");
+            "%s/meta: schema 7 is newer than this program's 6, use the newer program");
     world_close(world);
 }
 
@@ -302,7 +302,7 @@ static void an_older_schema_is_refused(void **state)
     assert_int_equal(store_identity_write(store, true), OK);
     store_close(store);
     refused(world, &options, ERR_VERSION,
-            "%s/meta: schema 6 is older than this program's 7, start with --rejoin");
+            "%s/meta: schema 5 is older than this program's 6, start with --rejoin");
     world_close(world);
 }
 
