@@ -226,6 +226,8 @@ void disk_put_batch(struct disk *disk, uint64_t batch, authority_t author, autho
         memset(disk->batches + disk->batches_capacity, 0, capacity - disk->batches_capacity);
         disk->batches_capacity = capacity;
     }
+    /* The rotten record stays in the log beside its repair, and still says that the batch is our own. */
+    if (disk_batch_is_lost(disk, batch) && disk_batch_author(disk, batch) == self) author = self;
     if (!disk_has_batch(disk, batch) || author == self)
         disk->batches[batch] = (uint8_t)(author + 1);
 }

@@ -172,6 +172,8 @@ test('sim_rotten_batch_nobody_has', sim, args: ['--seed', '283', '--seconds', '3
 test('sim_rotten_batch_keeps_its_number', sim, args: ['--seed', '1028953', '--seconds', '8', '--fast', '0', '--every', '1',
   '--unequal', '1', '--prune', '0', '--faults', 'crash,rot', '--delay-min', '29000', '--delay-mean', '34000', '--sync', '300',
   '--rate', '136', '--bytes', '13270', '--stride', '1'], suite: 'sim', timeout: 120)
+# The same, and it was repaired by then.
+test('sim_repaired_batch_keeps_its_number', sim, args: ['--seed', '1028953', '--seconds', '30'], suite: 'sim', timeout: 120)
 # An order that rests on an own vote which has not left yet is no fork and no order without a quorum: both are durable, or
 # neither.
 test('sim_own_vote_has_not_left', sim, args: ['--seed', '1001083', '--nodes', '4', '--seconds', '4', '--faults',
