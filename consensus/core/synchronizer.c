@@ -176,6 +176,7 @@ static bool chunk_index(struct synchronizer *synchronizer, struct reader *reader
         if (certificate.header.round < previous) return false;
         previous = certificate.header.round;
         if (i == 0) chunk->first = previous;
+        chunk->highest = previous;
         memset(item, 0, sizeof *item);
         item->offset = (uint32_t)begin;
         header_digest(&item->digest, &certificate.header);
@@ -196,17 +197,22 @@ static void chunk_clear(struct chunk *chunk)
 }
 
 /* Rounds have no gaps: an answer that begins above the round asked for comes from a peer that holds no more
- * below. */
+ * below. Unless it is one round and no more: those are the parents of a header, which were asked for as well. */
 static void note_range(struct synchronizer *synchronizer, authority_t peer)
 {
-    round_t first = synchronizer->chunk.first;
+    struct chunk *chunk = &synchronizer->chunk;
 
     for (unsigned i = 0; i < SYNC_REQUESTS; i++) {
         const struct sync_request *request = &synchronizer->requests[i];
 
-        if (!request->active || request->peer != peer || first == 0) continue;
-        synchronizer->peers[peer].beyond = first > request->after + 1 ? request->after + 1 : 0;
-        synchronizer->chunk.beyond = first > request->after + 1;
+        if (!request->active || request->peer != peer || chunk->first == 0) continue;
+        const bool is_above = chunk->first > request->after + 1;
+        if (is_above && chunk->last && chunk->highest == chunk->first) {
+            chunk->ranged = false;
+            return;
+        }
+        synchronizer->peers[peer].beyond = is_above ? request->after + 1 : 0;
+        chunk->beyond = is_above;
     }
 }
 

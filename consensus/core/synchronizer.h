@@ -73,10 +73,11 @@ struct chunk_item {
 struct chunk {
     enum chunk_state state;
     authority_t peer;
-    bool last;     /* the peer's answer was complete */
-    bool ranged;   /* it answers a range request */
-    bool beyond;   /* .. and begins above the round asked for */
-    round_t first; /* lowest round in it; 0: empty */
+    bool last;       /* the peer's answer was complete */
+    bool ranged;     /* it answers a range request */
+    bool beyond;     /* .. and begins above the round asked for */
+    round_t first;   /* lowest round in it; 0: empty */
+    round_t highest; /* of its last one */
     uint32_t count;
     uint32_t next;  /* item to work on: downward while verifying, upward after that */
     uint32_t added; /* items that entered or were suspended */

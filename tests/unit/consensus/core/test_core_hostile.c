@@ -273,6 +273,70 @@ static void nobody_is_sent_to_a_checkpoint_unasked(void **state)
     world_close(world);
 }
 
+/* Certificates as node 1 stores them: the first of each of its two newest rounds. */
+struct newest {
+    struct seen seen;
+    round_t round;
+    uint8_t rows[2][1 + CERTIFICATE_BYTES_MAX];
+    size_t lens[2];
+};
+
+static void see_newest(void *context, uint32_t node, const struct core_action *action)
+{
+    struct newest *newest = context;
+    authority_t author;
+    round_t round;
+
+    see(&newest->seen, node, action);
+    if (node != 1 || action->kind != CORE_ACTION_PERSIST || action->table != TABLE_CERTIFICATES)
+        return;
+    assert_int_equal(slot_of_key(&round, &author, action->key), OK);
+    if (round <= newest->round) return;
+    newest->round = round;
+    memcpy(newest->rows[round % 2], action->value.data, action->value.len);
+    newest->lens[round % 2] = action->value.len;
+}
+
+/* Node 0 is far behind, and the only answers that reach it hold so many of the newest rounds. */
+static uint32_t restores_after_answers_of(round_t rounds)
+{
+    static uint8_t memory[FRAME_BYTES_MAX];
+    static struct newest newest;
+    const struct world_options options = world_options_default(NODES);
+    struct world *world = world_open(&options);
+    struct wire_answer answer;
+
+    newest = (struct newest){.round = 0};
+    world_watch(world, see_newest, &newest);
+    world_start_all(world);
+    world_stop(world, 0);
+    while (newest.round < 30) {
+        (void)world_submit(world, 1, 500);
+        world_run(world, 50000);
+    }
+    wire_answer_begin(&answer, memory, world_committee(world));
+    for (round_t r = newest.round + 1 - rounds; r <= newest.round; r++)
+        assert_true(
+            wire_answer_append(&answer, (struct bytes){newest.rows[r % 2], newest.lens[r % 2]}));
+    const struct bytes body = wire_answer_finish(&answer, true);
+    world_lose(world, WIRE_CERTIFICATES);
+    world_start(world, 0, false);
+    for (uint32_t i = 0; i < 300; i++) {
+        world_run(world, 10000);
+        world_inject(world, 0, 1 + i % 3, body);
+    }
+    world_close(world);
+    return newest.seen.restores;
+}
+
+/* Else a member that is catching up would pass over pre-blocks that all its peers have. */
+static void an_answer_about_parents_is_no_reason_for_a_checkpoint(void **state)
+{
+    (void)state;
+    assert_int_equal(restores_after_answers_of(1), 0);
+    assert_true(restores_after_answers_of(2) > 0);
+}
+
 /* A header that waits for the clock names a batch that is executed meanwhile: it gets its votes when its time comes. */
 static void execution_takes_no_batch_from_a_vote(void **state)
 {
@@ -511,6 +575,7 @@ int main(void)
         cmocka_unit_test(one_member_has_so_many_certificates_read),
         cmocka_unit_test(nobody_is_sent_to_a_checkpoint_unasked),
         cmocka_unit_test(one_member_cannot_claim_that_we_are_behind),
+        cmocka_unit_test(an_answer_about_parents_is_no_reason_for_a_checkpoint),
         cmocka_unit_test(execution_takes_no_batch_from_a_vote),
         cmocka_unit_test(a_header_that_waits_for_the_clock_tells_how_far_it_is_behind),
         cmocka_unit_test(executed_batch_is_not_owed_to_who_names_it),
