@@ -100,7 +100,8 @@ void junk_range(struct world *world, authority_t member, authority_t asker)
         if (!wire_answer_append(&answer, table_value(rows, rows->count - 1))) return;
         break;
     }
-    send_body(world, member, asker, wire_answer_finish(&answer, true));
+    /* One round and no more would pass for the parents of a header. */
+    send_body(world, member, asker, wire_answer_finish(&answer, false));
 }
 
 void junk_checkpoint(struct world *world, authority_t member, authority_t asker)
