@@ -75,7 +75,7 @@ void batch_log_note_executed(struct batch_log *log,
     pthread_mutex_unlock(&log->lock);
 }
 
-/* Nothing but what was vouched for keeps it (under the lock). */
+/* Its last write does not keep it any more (under the lock). */
 static bool is_due(const struct batch_log *log, const struct segment *segment)
 {
     return segment != &log->segments[log->segments_count - 1] &&
