@@ -195,8 +195,8 @@ static bool send_message(struct load *load, struct load_stream *stream, uint64_t
     struct writer writer = writer_make(load->message, MESSAGE_BYTES_MAX);
     uint64_t stamp_ms = intended_ms(load);
     uint64_t made = 0;
-    enum status status;
 
+    if (!client_stream_has_room(stream->stream, count * load->options.size_min)) return false;
     while (made < count) {
         size_t size = make_transaction(load, payload, stamp_ms);
         if (signer != NULL) size = signer_wrap(signer, envelope, (struct bytes){payload, size});
@@ -209,11 +209,7 @@ static bool send_message(struct load *load, struct load_stream *stream, uint64_t
         batch_append(&writer, transaction, size);
         made++;
     }
-    status = client_stream_send(stream->stream, writer.data, writer.len);
-    if (status != OK) {
-        stream->writable = false;
-        return false;
-    }
+    if (client_stream_send(stream->stream, writer.data, writer.len) != OK) return false;
     stream->sent += made;
     load->counters.sent += made;
     load->counters.sent_bytes += writer.len;
@@ -239,7 +235,8 @@ static void send_due(struct load *load, uint64_t now)
         uint64_t count = u64_min(left, load->options.group);
 
         load->next_stream = (load->next_stream + 1) % load->options.streams;
-        if (!stream->writable || !send_message(load, stream, count)) {
+        stream->writable = stream->writable && send_message(load, stream, count);
+        if (!stream->writable) {
             full++;
             continue;
         }

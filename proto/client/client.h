@@ -180,6 +180,10 @@ enum status client_stream_open(struct client_stream **ret_stream,
                                uint32_t timeout_ms,
                                void *user);
 
+/* Whether the window takes a message of `len` bytes, for who would rather not make it in vain. If not, WRITABLE follows,
+ * unless the stream ends. */
+bool client_stream_has_room(struct client_stream *stream, size_t len);
+
 /* Queues one message, copied. ERR_FULL: the window is full, wait for WRITABLE. ERR_STOPPING: the
  * stream has failed or was finished. Messages are put on the wire together as they come; nothing
  * waits. */

@@ -315,16 +315,20 @@ enum status client_stream_open(struct client_stream **ret_stream,
     return OK;
 }
 
+bool client_stream_has_room(struct client_stream *stream, size_t len)
+{
+    if (stream->used <= stream->window / 2 || stream->used + len <= stream->window) return true;
+    stream->refused = true;
+    return false;
+}
+
 enum status client_stream_send(struct client_stream *stream, const uint8_t *data, size_t len)
 {
     if (stream->finished) return ERR_STOPPING;
     /* A batch is the message; a single transaction is field 1 of one. */
     bool single = stream->kind == CLIENT_STREAM_SINGLE;
     size_t size = single ? pb_bytes_bytes(len) : len;
-    if (stream->used > stream->window / 2 && stream->used + size > stream->window) {
-        stream->refused = true;
-        return ERR_FULL;
-    }
+    if (!client_stream_has_room(stream, size)) return ERR_FULL;
     struct message *message = calloc(1, sizeof *message);
     CHECK(message != NULL);
     grpc_slice slice = grpc_slice_malloc(size);
