@@ -23,6 +23,7 @@ ROOT = pathlib.Path(__file__).resolve().parent.parent
 PERCENTILES = ("p50_ms", "p95_ms", "p99_ms", "p999_ms")
 RECEIPTS_RATE = 29  # a second, beside the load: few, as answers take processors from the round; in step with no beat
 STOLEN_SHARE_MAX = 0.05  # of the processors; with half of them stolen, p50 on links of 50 ms was 420 ms and not 230
+DISK_SHARE_MAX = 0.1  # of the processors, at saturation; it is below 0.02 with a disk that keeps up
 TICKS = os.sysconf("SC_CLK_TCK")
 
 
@@ -99,9 +100,20 @@ def cpu_seconds(pids):
     return total / TICKS
 
 
-def stolen_seconds():
-    """For how long the host of a virtual machine kept its processors from it, in all: proc_stat(5)."""
-    return int(pathlib.Path("/proc/stat").read_text(encoding="ascii").split()[8]) / TICKS
+def lost_seconds():
+    """For how long the processors were idle while the disk worked, and kept from a virtual machine by its host: proc_stat(5)."""
+    fields = pathlib.Path("/proc/stat").read_text(encoding="ascii").split()
+    return {"disk": int(fields[5]) / TICKS, "stolen": int(fields[8]) / TICKS}
+
+
+def warn_of_machine(args, lost):
+    """`lost`: lost_seconds for each second of a run."""
+    if lost["stolen"] > STOLEN_SHARE_MAX * os.cpu_count():
+        print(f"bench: the host of this virtual machine took {lost['stolen']:.2f} of its {os.cpu_count()} processors "
+              "during a run: its figures are worse than the program is", file=sys.stderr, flush=True)
+    if not args.rate and lost["disk"] > DISK_SHARE_MAX * os.cpu_count():
+        print(f"bench: {lost['disk']:.2f} of {os.cpu_count()} processors waited for the disk during a run: it found the "
+              "limit of the one disk that all nodes share, not theirs", file=sys.stderr, flush=True)
 
 
 def resident_mb(pids):
@@ -152,11 +164,12 @@ def measure(args, cluster):
     try:
         time.sleep(args.warm_up)
         pids = cluster.pids()
-        cpu, stolen = cpu_seconds(pids), stolen_seconds()
+        cpu, lost = cpu_seconds(pids), lost_seconds()
         begun = time.monotonic()
         time.sleep(args.duration)
-        cpu, stolen = cpu_seconds(pids) - cpu, stolen_seconds() - stolen
+        cpu = cpu_seconds(pids) - cpu
         elapsed = time.monotonic() - begun
+        lost = {name: (seconds - lost[name]) / elapsed for name, seconds in lost_seconds().items()}
         heard = [last_json(listener.communicate(timeout=30)[0]) for listener in listeners]
         rss = resident_mb(pids)
         if args.receipts:
@@ -166,7 +179,7 @@ def measure(args, cluster):
             if process.poll() is None:
                 process.send_signal(signal.SIGINT)
     sent, *receipts = (last_json(client.communicate(timeout=30)[0]) for client in clients)
-    return heard, sent, receipts, cpu, stolen, elapsed, rss
+    return heard, sent, receipts, cpu, lost, elapsed, rss
 
 
 def run(args):
@@ -174,15 +187,17 @@ def run(args):
     cluster = Cluster(args)
     cluster.run("start")
     try:
-        heard, sent, receipts, cpu, stolen, elapsed, rss = measure(args, cluster)
+        heard, sent, receipts, cpu, lost, elapsed, rss = measure(args, cluster)
+    except FileNotFoundError as error:
+        if not str(error.filename).startswith("/proc/"):
+            raise
+        sys.exit(f"bench: a node has ended during the run; the logs are in {cluster.local}")
     finally:
         cluster.run("kill")
     shutil.rmtree(cluster.local, ignore_errors=True)
     if not all(one.get("transactions") for one in heard):
         return None
-    if stolen / elapsed > STOLEN_SHARE_MAX * os.cpu_count():
-        print(f"bench: the host of this virtual machine took {stolen / elapsed:.2f} of its {os.cpu_count()} processors "
-              "during a run: its figures are worse than the program is", file=sys.stderr, flush=True)
+    warn_of_machine(args, lost)
     tps = statistics.mean(one["tps"] for one in heard)
     return {
         "nodes": args.nodes,
@@ -195,7 +210,7 @@ def run(args):
         **{name: round(statistics.mean(one[name] for one in receipts or heard), 1) for name in PERCENTILES},
         "cpu_us_per_tx": round(cpu * 1e6 / (tps * elapsed), 3),
         "cores": round(cpu / elapsed, 3),
-        "stolen_cores": round(stolen / elapsed, 2),
+        "stolen_cores": round(lost["stolen"], 2),
         "rss_max_mb": round(rss, 1),
         "sync": args.sync,
         "sent": sent.get("sent", 0),
