@@ -492,7 +492,8 @@ enum status epoch_start(struct epoch *epoch, char *ret_error)
 
 void epoch_turn(struct epoch *epoch)
 {
-    worker_set_stretched_beat(epoch->worker, node_stretched_beat_us(epoch->node));
+    worker_set_tempo(epoch->worker, node_stretched_beat_us(epoch->node),
+                     epoch->node->tempo.is_starved);
     worker_turn(epoch->worker);
     motions_turn(epoch);
     backfill_turn(epoch->backfill, epoch->oldest);

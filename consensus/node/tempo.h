@@ -15,6 +15,9 @@
 #define TEMPO_SHORT_PERCENT 24u
 #define TEMPO_AMPLE_PERCENT 8u
 
+/* From this wait on at the longest beat, work stands in queues: to do it later and in one go makes nobody late. */
+#define TEMPO_STARVED_PERCENT 55u
+
 /* Transactions a second, of the whole network, below which there is no payload to leave processors to: a longer beat would
  * only keep the few clients waiting, and whoever keeps the machine busy could bring it about. */
 #define TEMPO_LOAD_MIN 200u
@@ -22,6 +25,7 @@
 /* Begins zero-filled. */
 struct tempo {
     uint32_t doublings;
+    bool is_starved;
     uint64_t at_us; /* of the last look; 0: none */
     uint64_t waited_us;
     uint64_t transactions; /* ordered since then: the caller adds them */

@@ -36,7 +36,6 @@ struct worker {
     bool is_closing;
     struct company company;
     struct event *company_timer;
-    uint64_t stretched_beat_us;
     struct worker_counters counters;
 };
 
@@ -134,9 +133,10 @@ static void worker_measure(struct worker *worker)
         worker_pause(worker, false);
 }
 
-void worker_set_stretched_beat(struct worker *worker, uint64_t beat_us)
+void worker_set_tempo(struct worker *worker, uint64_t stretched_beat_us, bool is_starved)
 {
-    worker->stretched_beat_us = beat_us;
+    worker->company.beat_us = stretched_beat_us;
+    worker->company.is_starved = is_starved;
 }
 
 /* Appends that wait are written after `wait_us` at the latest. */
@@ -155,11 +155,11 @@ static bool worker_append(struct worker *worker,
                           enum request_context what,
                           authority_t peer)
 {
-    const uint64_t wait_us = what != CONTEXT_STREAMED
-                                 ? 0
-                                 : company_note_batch(&worker->company, peer, record->bytes,
-                                                      worker->stretched_beat_us, node_now_us());
+    uint64_t wait_us = 0;
 
+    if (what == CONTEXT_OWN) wait_us = company_wait_us(&worker->company, record->bytes);
+    if (what == CONTEXT_STREAMED)
+        wait_us = company_note_batch(&worker->company, peer, record->bytes, node_now_us());
     storage_cork(worker->options.storage, true);
     const bool is_taken =
         storage_submit_append(worker->options.storage, buffer, record, context_make(what, peer));

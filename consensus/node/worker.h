@@ -76,8 +76,8 @@ void worker_carry(struct worker *worker,
 /* While the epoch closes nobody is told that a batch is accepted: it may yet get another digest. */
 void worker_set_closing(struct worker *worker, bool closing);
 
-/* The beat, while it is stretched (tempo.h); else 0. Peers' small batches share writes then (company.h). */
-void worker_set_stretched_beat(struct worker *worker, uint64_t beat_us);
+/* The beat while it is stretched, else 0, and whether the node is starved (tempo.h): batches share writes then (company.h). */
+void worker_set_tempo(struct worker *worker, uint64_t stretched_beat_us, bool is_starved);
 
 /* An own batch found at start. Feeds on_stored. */
 void worker_restore(struct worker *worker, const struct batch_record *record);

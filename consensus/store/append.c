@@ -44,7 +44,6 @@ static void gather(struct storage *storage)
             storage->batches.stopping = true;
         }
     }
-    take_news(storage);
 }
 
 static bool is_idle(const struct storage *storage)
@@ -52,17 +51,24 @@ static bool is_idle(const struct storage *storage)
     return storage->appends.first == NULL && !storage->retain_segments;
 }
 
-static void wait_for_work(struct storage *storage)
+/* Takes what it is woken for, and waits for that when it is idle. So appends of a corked client stay where they are. */
+static void take_work(struct storage *storage)
 {
     struct pollfd poll_fds[] = {
         {.fd = mailbox_fd(storage->batches.mailbox), .events = POLLIN},
         {.fd = mailbox_fd(storage->news), .events = POLLIN},
     };
 
-    const int ready = poll(poll_fds, 2, -1);
-    CHECK(ready > 0 || errno == EINTR);
-    mailbox_drain_fd(storage->batches.mailbox);
-    mailbox_drain_fd(storage->news);
+    const int ready = poll(poll_fds, 2, is_idle(storage) ? -1 : 0);
+    CHECK(ready >= 0 || errno == EINTR);
+    if (poll_fds[0].revents != 0) {
+        mailbox_drain_fd(storage->batches.mailbox);
+        gather(storage);
+    }
+    if (poll_fds[1].revents != 0) {
+        mailbox_drain_fd(storage->news);
+        take_news(storage);
+    }
 }
 
 /* ---- writing --------------------------------------------------------------------------------- */
@@ -140,16 +146,11 @@ void *storage_batches_main(void *argument)
 {
     struct storage *storage = argument;
 
-    for (;;) {
-        gather(storage);
-        if (!is_idle(storage)) {
-            if (!storage_may_begin(&storage->batches)) continue;
-            do_appends(storage);
-            retain_segments(storage);
-        } else if (storage->batches.stopping) {
-            return NULL;
-        } else {
-            wait_for_work(storage);
-        }
+    while (!storage->batches.stopping || !is_idle(storage)) {
+        take_work(storage);
+        if (is_idle(storage) || !storage_may_begin(&storage->batches)) continue;
+        do_appends(storage);
+        retain_segments(storage);
     }
+    return NULL;
 }

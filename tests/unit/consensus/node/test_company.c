@@ -12,7 +12,7 @@ static unsigned play_beat(struct company *company, uint64_t beat, authority_t pe
 
     for (authority_t peer = 1; peer <= peers; peer++) {
         const uint64_t now_us = beat * BEAT_US + 1000u * peer;
-        const uint64_t wait_us = company_note_batch(company, peer, bytes, BEAT_US, now_us);
+        const uint64_t wait_us = company_note_batch(company, peer, bytes, now_us);
 
         assert_true(wait_us == 0 || wait_us == BEAT_US / 4);
         waiting += wait_us > 0;
@@ -22,18 +22,32 @@ static unsigned play_beat(struct company *company, uint64_t beat, authority_t pe
 
 static void all_but_the_last_wait(void **state)
 {
-    struct company company = {0};
+    struct company company = {.beat_us = BEAT_US};
 
     (void)state;
     assert_int_equal(play_beat(&company, 1, 6, 1000), 0);
     assert_int_equal(play_beat(&company, 2, 6, 1000), 5);
-    assert_int_equal(play_beat(&company, 3, 6, COMPANY_BATCH_BYTES), 0);
-    assert_int_equal(company_note_batch(&company, 1, 1000, 0, 4 * BEAT_US), 0);
+    assert_int_equal(play_beat(&company, 3, 6, COMPANY_LARGE_BYTES), 0);
+    company.beat_us = 0;
+    assert_int_equal(play_beat(&company, 4, 6, 1000), 0);
+}
+
+static void large_batches_wait_only_where_the_node_is_starved(void **state)
+{
+    struct company company = {.beat_us = BEAT_US};
+
+    (void)state;
+    assert_int_equal(company_wait_us(&company, COMPANY_LARGE_BYTES), 0);
+    company.is_starved = true;
+    assert_int_equal(company_wait_us(&company, COMPANY_LARGE_BYTES), BEAT_US / 4);
+    assert_int_equal(company_wait_us(&company, COMPANY_LARGE_BYTES - 1), 0);
+    assert_int_equal(play_beat(&company, 1, 6, COMPANY_LARGE_BYTES), 6);
+    assert_int_equal(play_beat(&company, 2, 6, 1000), 5);
 }
 
 static void who_stops_is_waited_for_once(void **state)
 {
-    struct company company = {0};
+    struct company company = {.beat_us = BEAT_US};
 
     (void)state;
     assert_int_equal(play_beat(&company, 1, 6, 1000), 0);
@@ -45,6 +59,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(all_but_the_last_wait),
+        cmocka_unit_test(large_batches_wait_only_where_the_node_is_starved),
         cmocka_unit_test(who_stops_is_waited_for_once),
     };
 

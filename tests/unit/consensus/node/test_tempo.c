@@ -38,11 +38,25 @@ static void a_sudden_load_is_met_in_one_step(void **state)
     assert_int_equal(tempo.doublings, 2);
 }
 
+static void starved_is_who_waits_long_at_the_longest_beat(void **state)
+{
+    struct tempo tempo = {0};
+
+    (void)state;
+    assert_int_equal(settle(&tempo, 200, 2000), TEMPO_DOUBLINGS_MAX);
+    assert_false(tempo.is_starved);
+    assert_int_equal(settle(&tempo, 280, 2000), TEMPO_DOUBLINGS_MAX);
+    assert_true(tempo.is_starved);
+    assert_int_equal(settle(&tempo, 200, 2000), TEMPO_DOUBLINGS_MAX);
+    assert_false(tempo.is_starved);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(tempo_follows_the_wait_for_a_processor),
         cmocka_unit_test(a_sudden_load_is_met_in_one_step),
+        cmocka_unit_test(starved_is_who_waits_long_at_the_longest_beat),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
