@@ -174,6 +174,8 @@ test('sim_rotten_batch_keeps_its_number', sim, args: ['--seed', '1028953', '--se
   '--rate', '136', '--bytes', '13270', '--stride', '1'], suite: 'sim', timeout: 120)
 # The same, and it was repaired by then.
 test('sim_repaired_batch_keeps_its_number', sim, args: ['--seed', '1028953', '--seconds', '30'], suite: 'sim', timeout: 120)
+# A message that was delayed before the healing holds up its link for 82 s after it, and a quorum needs that link.
+test('sim_link_stalled_beyond_healing', sim, args: ['--seed', '1034142', '--seconds', '30'], suite: 'sim', timeout: 120)
 # An order that rests on an own vote which has not left yet is no fork and no order without a quorum: both are durable, or
 # neither.
 test('sim_own_vote_has_not_left', sim, args: ['--seed', '1001083', '--nodes', '4', '--seconds', '4', '--faults',

@@ -93,6 +93,20 @@ void network_heal(struct world *world)
         }
 }
 
+uint64_t network_drained_us(const struct world *world)
+{
+    uint64_t at_us = world->now_us;
+
+    for (authority_t a = 0; a < world->options.nodes; a++)
+        for (authority_t b = 0; b < world->options.nodes; b++) {
+            const struct link *link = &world->network.links[a][b];
+
+            if (world->nodes[a].byzantine || world->nodes[b].byzantine) continue;
+            at_us = u64_max(at_us, u64_max(link->last_us[false], link->last_us[true]));
+        }
+    return at_us;
+}
+
 bool network_accepts(const struct world *world, const struct sim_event *event)
 {
     const struct link *link = &world->network.links[event->node][event->peer];

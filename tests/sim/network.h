@@ -56,4 +56,7 @@ void network_node_up(struct world *world, authority_t node);
 /* Removes every block and slowness, and connects all who live. */
 void network_heal(struct world *world);
 
+/* When all has come that is on its way between honest members now. Until then it holds up what follows it. */
+uint64_t network_drained_us(const struct world *world);
+
 #endif

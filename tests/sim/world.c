@@ -317,9 +317,10 @@ void world_recover(struct world *world, uint64_t load_us)
 {
     world_heal(world);
     uint64_t healed_us = world->now_us;
+    /* Progress is promised only from when messages are timely again. */
+    uint64_t deadline = network_drained_us(world) + (uint64_t)world->options.heal_seconds * 1000000;
     world_run(world, healed_us + load_us);
     world->clients.stopped = true;
-    uint64_t deadline = healed_us + (uint64_t)world->options.heal_seconds * 1000000;
     if (world->options.handover) deadline += CLOSING_US_MAX;
     while (!check_progress_reached(world)) {
         if (world->now_us >= deadline) {
