@@ -67,15 +67,18 @@ Seven members. These were measured when the step was made, not by this sweep.
 | small batches share a write | percent of the processors in writing them, 13 members | 6.7 | 4.1 |
 | a hush after each pre-block | mean latency at 2,000 tx/s, ms | 72.8 | 67.1 |
 | gRPC sizes the window of a client | the same at 20,000 tx/s | 85.3 | 83.0 |
+| large batches share a write where a node is starved | percent of the processors in writing them, at saturation | 8.9 | 4.6 |
 
-Against the build before all these steps, saturation is 1.60 times as high where the system has BBR (three pairs, 1.27
-to 1.63). At 2,000 tx/s the nodes take 0.39 of its processor time and p50 is 0.47 of its (four pairs of 60 s); in runs
-of 6 s, where that build is quicker, 0.35 and 0.64. At 100,000 tx/s p50 is 67 to 75 ms with one listener, and 71 to 84
-ms with one at every node: these share the processors too (`--listeners`). On links of 50 ms a receipt comes after 224
-to 237 ms (p50), by how quick the machine is at the time.
+Against the build before all these steps, where the system has BBR, saturation is 1.66 to 1.75 times as high with
+`sync=always` (medians of four pairs of 8 s), and 1.37 to 1.59 times with `sync=process`: less on a quicker machine.
+At 2,000 tx/s the nodes take 0.35 to 0.39 of its processor time and p50 is 0.47 to 0.58 of its (four pairs of 60 s, on
+two machines); in runs of 6 s, where that build is quicker, 0.35 and 0.64. At half of saturation p50 is 77 to 102 ms
+with a listener at every node: these share the processors too (`--listeners`). On links of 50 ms a receipt comes after
+222 to 237 ms (p50), by how quick the machine is at the time.
 
 What is left at saturation is per byte: each node encrypts or decrypts, hashes and writes all payload. Seven nodes on
-one disk write 3.6 KB for a transaction of 512 bytes, so a disk of 500 MB/s ends at 140,000 a second.
+one disk write 3.6 KB for a transaction of 512 bytes, so a disk of 500 MB/s ends at 140,000 a second,
+whatever the build. The bench says so when it happens; a virtual disk may be twice as quick for its first 20 s.
 """
 SWEEP = {"offered_tps": "offered, tx/s", "tps": "ordered, tx/s", "p50_ms": "p50, ms", "p99_ms": "p99, ms",
          "cores": "processors, all nodes", "cpu_us_per_tx": "us of them a transaction"}
