@@ -64,7 +64,10 @@ def same_stream(cluster, listener, oldest):
     other.reach(listener.last_id)
     other.stop()
     check_same(listener.digests, other.digests, "the stream and node 4's")
-    check(not gaps(other), f"node 4 has no pre-blocks {gaps(other)}")
+    # Who begins with the oldest pre-block can be overtaken by retention.
+    forgotten = min(cluster.value(4, "oldest_index") - 1, tip(cluster, 4) - KEPT)
+    check(all(last <= forgotten for _, last in gaps(other)),
+          f"node 4 has no pre-blocks {gaps(other)}, and has forgotten only those up to {forgotten}")
     check(min(other.digests) >= oldest, f"node 4 has pre-block {min(other.digests)}, its first one was {oldest}")
     refused = cluster.run(cluster.tool("dsn-listener"), "--endpoint", cluster.url(4, EXPORT), "--complete", code=1)
     named = re.search(r"the oldest id is (\d+)", refused.stderr)
