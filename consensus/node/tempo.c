@@ -32,6 +32,6 @@ bool tempo_note(struct tempo *tempo, uint64_t now_us, uint64_t waited_us)
          left >= TEMPO_SHORT_PERCENT && tempo->doublings < TEMPO_DOUBLINGS_MAX; left /= 2)
         tempo->doublings++;
     if (percent < TEMPO_AMPLE_PERCENT && tempo->doublings > 0) tempo->doublings--;
-    tempo->is_starved = tempo->doublings == TEMPO_DOUBLINGS_MAX && percent >= TEMPO_STARVED_PERCENT;
+    tempo->is_starved = percent >= TEMPO_STARVED_PERCENT;
     return tempo->doublings != before.doublings;
 }

@@ -15,7 +15,7 @@
 #define TEMPO_SHORT_PERCENT 24u
 #define TEMPO_AMPLE_PERCENT 8u
 
-/* From this wait on at the longest beat, work stands in queues: to do it later and in one go makes nobody late. */
+/* From this wait on the beat is the longest and work stands in queues: to do it later and in one go is worth the delay. */
 #define TEMPO_STARVED_PERCENT 55u
 
 /* Transactions a second, of the whole network, below which there is no payload to leave processors to: a longer beat would
