@@ -70,7 +70,8 @@ Seven members. These were measured when the step was made, not by this sweep.
 | large batches share a write where a node is starved | percent of the processors in writing them, at saturation | 8.9 | 4.6 |
 
 Against the build before all these steps, where the system has BBR, saturation is 1.66 to 1.75 times as high with
-`sync=always` (medians of four pairs of 8 s), and 1.37 to 1.59 times with `sync=process`: less on a quicker machine.
+`sync=always` (medians of four pairs of 8 s), and 1.37 times with `sync=process`, in part at the limit of the disk
+(1.52 and 1.59 before the last step, on other days).
 At 2,000 tx/s the nodes take 0.35 to 0.39 of its processor time and p50 is 0.47 to 0.58 of its (four pairs of 60 s, on
 two machines); in runs of 6 s, where that build is quicker, 0.35 and 0.64. At half of saturation p50 is 77 to 102 ms
 with a listener at every node: these share the processors too (`--listeners`). On links of 50 ms a receipt comes after

@@ -69,7 +69,7 @@ struct sim_options {
     uint64_t seed;
     uint32_t nodes;
     uint32_t seconds;      /* of the safety phase, simulated */
-    uint32_t heal_seconds; /* the liveness phase must reach its goal within this */
+    uint32_t heal_seconds; /* for the liveness phase, from when links are timely again */
     uint32_t stride;       /* 0: drawn */
     int fast;              /* -1: drawn */
     int every;             /* -1: drawn */
