@@ -73,14 +73,24 @@ static inline uint32_t lanes_cut(struct lane *lanes,
     return most;
 }
 
-/* The 128 bytes of a lane's block: straight from the content, or staged when they hold the page
+/* True when no page begins or ends with this block, as for nearly all of a batch: the lanes differ in their bytes only. */
+static inline bool lanes_are_inner(const struct lane *lanes, uint32_t count, uint32_t block)
+{
+    return block > 0 && block + 1 < lanes[count - 1].blocks; /* the last is the shortest */
+}
+
+/* The 128 bytes of a block that is neither the first nor the last of its lane. */
+static inline const uint8_t *lane_inner_block(const struct lane *lane, uint32_t block)
+{
+    return lane->content + (size_t)block * BLAKE2B_BLOCK_BYTES - PAGE_HEADER_BYTES;
+}
+
+/* The 128 bytes of any block of a lane: straight from the content, or staged when they hold the page
  * header or the padded end. A lane that is through gives any 128 bytes. */
 static inline const uint8_t *lane_block(struct lane *lane, uint32_t block)
 {
     if (block >= lane->blocks) return lane->stage;
-    if (block > 0 && block + 1 < lane->blocks) {
-        return lane->content + (size_t)block * BLAKE2B_BLOCK_BYTES - PAGE_HEADER_BYTES;
-    }
+    if (lanes_are_inner(lane, 1, block)) return lane_inner_block(lane, block);
 
     uint32_t from = block * BLAKE2B_BLOCK_BYTES; /* in the page */
     uint32_t head = block == 0 ? PAGE_HEADER_BYTES : 0;

@@ -96,6 +96,33 @@ static inline void compress(__m256i *h,
     }
 }
 
+static inline void compress_inner(__m256i *h, const struct lane *lanes, uint32_t block)
+{
+    const long long counter = (block + 1) * BLAKE2B_BLOCK_BYTES;
+    const uint8_t *rows[LANES];
+
+    for (uint32_t i = 0; i < LANES; i++) {
+        rows[i] = lane_inner_block(&lanes[i], block);
+    }
+    compress(h, rows, _mm256_set1_epi64x(counter), _mm256_setzero_si256(), _mm256_set1_epi64x(-1));
+}
+
+static inline void compress_edge(__m256i *h, struct lane *lanes, uint32_t block)
+{
+    const uint8_t *rows[LANES];
+    uint64_t counter[LANES];
+    uint64_t final[LANES];
+    uint64_t active[LANES];
+
+    for (uint32_t i = 0; i < LANES; i++) {
+        rows[i] = lane_block(&lanes[i], block);
+        counter[i] = lane_counter(&lanes[i], block);
+        final[i] = lane_final(&lanes[i], block);
+        active[i] = block < lanes[i].blocks ? ~(uint64_t)0 : 0;
+    }
+    compress(h, rows, load(counter), load(final), load(active));
+}
+
 void hash_lanes_avx2(struct digest *ret_digests, const uint8_t *data, size_t len)
 {
     struct lane lanes[LANES];
@@ -108,18 +135,11 @@ void hash_lanes_avx2(struct digest *ret_digests, const uint8_t *data, size_t len
     h[0] = _mm256_xor_si256(h[0], _mm256_set1_epi64x(BLAKE2B_256_PARAMETERS));
 
     for (uint32_t block = 0; block < blocks; block++) {
-        const uint8_t *rows[LANES];
-        uint64_t counter[LANES];
-        uint64_t final[LANES];
-        uint64_t active[LANES];
-        for (uint32_t i = 0; i < LANES; i++) {
-            rows[i] = lane_block(&lanes[i], block);
-            counter[i] = lane_counter(&lanes[i], block);
-            final[i] = lane_final(&lanes[i], block);
-            active[i] = block < lanes[i].blocks ? ~(uint64_t)0 : 0;
-        }
         lanes_prefetch(data, LANES, block);
-        compress(h, rows, load(counter), load(final), load(active));
+        if (lanes_are_inner(lanes, LANES, block))
+            compress_inner(h, lanes, block);
+        else
+            compress_edge(h, lanes, block);
     }
 
     uint64_t words[4][LANES];

@@ -95,6 +95,33 @@ static inline void compress(__m512i *h,
     }
 }
 
+static inline void compress_inner(__m512i *h, const struct lane *lanes, uint32_t block)
+{
+    const long long counter = (block + 1) * BLAKE2B_BLOCK_BYTES;
+    const uint8_t *rows[LANES];
+
+    for (uint32_t i = 0; i < LANES; i++) {
+        rows[i] = lane_inner_block(&lanes[i], block);
+    }
+    compress(h, rows, _mm512_set1_epi64(counter), _mm512_setzero_si512(), 0xff);
+}
+
+static inline void compress_edge(__m512i *h, struct lane *lanes, uint32_t block)
+{
+    const uint8_t *rows[LANES];
+    uint64_t counter[LANES];
+    uint64_t final[LANES];
+    unsigned active = 0;
+
+    for (uint32_t i = 0; i < LANES; i++) {
+        rows[i] = lane_block(&lanes[i], block);
+        counter[i] = lane_counter(&lanes[i], block);
+        final[i] = lane_final(&lanes[i], block);
+        active |= (block < lanes[i].blocks ? 1u : 0u) << i;
+    }
+    compress(h, rows, _mm512_loadu_si512(counter), _mm512_loadu_si512(final), (__mmask8)active);
+}
+
 void hash_lanes_avx512(struct digest *ret_digests, const uint8_t *data, size_t len)
 {
     struct lane lanes[LANES];
@@ -107,18 +134,11 @@ void hash_lanes_avx512(struct digest *ret_digests, const uint8_t *data, size_t l
     h[0] = _mm512_xor_si512(h[0], _mm512_set1_epi64(BLAKE2B_256_PARAMETERS));
 
     for (uint32_t block = 0; block < blocks; block++) {
-        const uint8_t *rows[LANES];
-        uint64_t counter[LANES];
-        uint64_t final[LANES];
-        unsigned active = 0;
-        for (uint32_t i = 0; i < LANES; i++) {
-            rows[i] = lane_block(&lanes[i], block);
-            counter[i] = lane_counter(&lanes[i], block);
-            final[i] = lane_final(&lanes[i], block);
-            active |= (block < lanes[i].blocks ? 1u : 0u) << i;
-        }
         lanes_prefetch(data, LANES, block);
-        compress(h, rows, _mm512_loadu_si512(counter), _mm512_loadu_si512(final), (__mmask8)active);
+        if (lanes_are_inner(lanes, LANES, block))
+            compress_inner(h, lanes, block);
+        else
+            compress_edge(h, lanes, block);
     }
 
     uint64_t words[4][LANES];
