@@ -111,7 +111,7 @@ mutated_sources = custom_target('mutated_sources', output: mutated_outputs, depe
 sim_mutated_parts = static_library('sim_mutated_parts', 'mutation.c', mutated_sources, include_directories: root,
   override_options: ['werror=false', 'warning_level=0'])
 foreach program : ['sim', 'scenario_fast_commit', 'scenario_heal', 'scenario_hole', 'scenario_orphan', 'scenario_return',
-    'scenario_handover', 'scenario_shunned', 'scenario_withheld']
+    'scenario_handover', 'scenario_idle', 'scenario_shunned', 'scenario_withheld']
   executable(program + '_mutated', program == 'sim' ? 'main.c' : program + '.c',
     objects: sim_mutated_parts.extract_all_objects(recursive: false), dependencies: sim_link)
 endforeach
