@@ -20,6 +20,8 @@ import time
 from plot import plot
 
 ROOT = pathlib.Path(__file__).resolve().parent.parent
+PROGRAMS = ("consensus/node/dsn-node", "consensus/tools/dsn", "consensus/tools/dsn-listener", "consensus/tools/dsn-spammer")
+YARDSTICK = "tests/bench/yardstick"
 PERCENTILES = ("p50_ms", "p95_ms", "p99_ms", "p999_ms")
 RECEIPTS_RATE = 29  # a second, beside the load: few, as answers take processors from the round; in step with no beat
 STOLEN_SHARE_MAX = 0.05  # of the processors; with half of them stolen, p50 on links of 50 ms was 420 ms and not 230
@@ -53,6 +55,10 @@ def arguments():
     args = parser.parse_args()
     if args.receipts and not args.rate:
         parser.error("--receipts needs --rate")
+    needed = [(args.build, name) for name in (*PROGRAMS, YARDSTICK)] + [(args.against, name) for name in PROGRAMS if args.against]
+    for build, name in needed:
+        if not (ROOT / build / name).is_file():
+            parser.exit(2, f"bench: {build} has no {name}: expected a build directory, as `make build` makes it\n")
     return args
 
 
@@ -225,7 +231,7 @@ def run_with(args, **changes):
 def measure_machine(args):
     """The yardstick, of this build."""
     directory = ROOT / "build" / "bench"
-    return last_json(start(f"{args.build}/tests/bench/yardstick", str(directory)).communicate(timeout=120)[0])
+    return last_json(start(f"{args.build}/{YARDSTICK}", str(directory)).communicate(timeout=120)[0])
 
 
 # ---- what is printed and written ---------------------------------------------------------------------------------------
@@ -237,9 +243,14 @@ def machine_line(machine):
             f"{os.cpu_count()} processors")
 
 
+def in_yardsticks(us, machine):
+    """A time in units that are the same on a machine which is quicker in everything."""
+    return (f"{us / machine['ed25519_check_us']:.3f} Ed25519 checks, {1000 * us / machine['hash_mb_us']:,.1f} KB hashed, "
+            f"{1000 * us / machine['encrypt_mb_us']:,.1f} KB encrypted, {us / machine['synced_4k_us']:.3f} synced writes")
+
+
 def summary_block(args, result, machine):
     rate = f"{args.rate:,} tx/s" if args.rate else "unbounded"
-    checks = result["cpu_us_per_tx"] / machine["ed25519_check_us"]
     until = " until the receipt" if args.receipts else ""
     bps = round(result["tps"] * args.size)
     return f"""
@@ -266,7 +277,8 @@ def summary_block(args, result, machine):
  End-to-end BPS: {bps:,} B/s
  End-to-end latency: {round(result["latency_ms"]):,} ms
  p50 / p95 / p99 / p99.9: {result["p50_ms"]} / {result["p95_ms"]} / {result["p99_ms"]} / {result["p999_ms"]} ms{until}
- CPU per committed transaction, all nodes: {result["cpu_us_per_tx"]:.2f} us, or {checks:.3f} Ed25519 checks
+ CPU per committed transaction, all nodes: {result["cpu_us_per_tx"]:.2f} us
+   as long as {in_yardsticks(result["cpu_us_per_tx"], machine)}
  CPU, all nodes: {result["cores"]:.2f} processors; stolen by the host: {result["stolen_cores"]:.2f}
  Largest resident memory of a node: {result["rss_max_mb"]:.0f} MB
  Sent by the spammer: {result["sent"]:,} transactions, {result["stream_errors"]} stream errors
@@ -284,7 +296,7 @@ COMPARED = {"tps": "transactions per second", "p50_ms": "latency, p50", "p99_ms"
             "cpu_us_per_tx": "CPU per transaction", "cores": "CPU"}
 
 
-def compare(args):
+def compare(args, machine):
     """Both builds in turn, so that what the machine does meanwhile meets both; each is the first of every other pair, so
     that neither has the better of a machine that gets slower."""
     pairs = []
@@ -300,6 +312,8 @@ def compare(args):
         found = sorted(ours[name] / theirs[name] for ours, theirs in pairs)
         ratios[name] = {"median": round(statistics.median(found), 3), "least": round(found[0], 3), "most": round(found[-1], 3)}
         print(f"{text:26} {statistics.median(found):.2f} of the other build's ({found[0]:.2f} to {found[-1]:.2f})")
+    for side, build in enumerate((args.build, args.against)):
+        print(f"a transaction of {build}: {in_yardsticks(statistics.median(pair[side]['cpu_us_per_tx'] for pair in pairs), machine)}")
     return {"against": args.against, "ratios": ratios, "runs": pairs}
 
 
@@ -333,7 +347,7 @@ def main():
     (ROOT / "build" / "bench").mkdir(parents=True, exist_ok=True)
     machine = measure_machine(args)
     print(machine_line(machine), flush=True)
-    result = compare(args) if args.against else sweep(args) if args.sweep else run(args)
+    result = compare(args, machine) if args.against else sweep(args) if args.sweep else run(args)
     if result is None:
         print("bench: a listener heard no transaction", file=sys.stderr)
         return 1
