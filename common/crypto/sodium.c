@@ -51,12 +51,26 @@ void crypto_sign(struct signature *ret_signature,
     crypto_sign_ed25519_detached(ret_signature->bytes, NULL, message, sizeof message, key->bytes);
 }
 
+static _Thread_local crypto_recall *recall_verdict;
+static _Thread_local void *recall_context;
+
+void crypto_set_recall(crypto_recall *recall, void *context)
+{
+    recall_verdict = recall;
+    recall_context = context;
+}
+
 bool crypto_verify(enum crypto_scope scope,
                    const struct digest *digest,
                    const struct public_key *key,
                    const struct signature *signature)
 {
+    const struct crypto_claim claim = {scope, *digest, *key, *signature};
     uint8_t message[INTENT_MESSAGE_BYTES];
+    bool is_valid;
+
+    if (recall_verdict != NULL && recall_verdict(&is_valid, &claim, recall_context))
+        return is_valid;
     intent_message(message, scope, digest);
     return crypto_sign_ed25519_verify_detached(signature->bytes, message, sizeof message,
                                                key->bytes) == 0;

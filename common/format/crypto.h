@@ -46,6 +46,21 @@ bool crypto_verify(enum crypto_scope scope,
                    const struct public_key *key,
                    const struct signature *signature);
 
+/* The arguments of crypto_verify. */
+struct crypto_claim {
+    enum crypto_scope scope;
+    struct digest digest;
+    struct public_key key;
+    struct signature signature;
+};
+
+/* True when it knows what crypto_verify says of exactly this claim: that is `ret_valid`. */
+typedef bool crypto_recall(bool *ret_valid, const struct crypto_claim *claim, void *context);
+
+/* Has crypto_verify ask `recall` first, on the calling thread alone; NULL: no more. Callers cannot tell but by the time it
+ * takes, so the core gains by a thread that it does not know of (consensus/node/precheck.h). Only in programs. */
+void crypto_set_recall(crypto_recall *recall, void *context);
+
 /* Derives a key pair from a 32-byte seed. Not present in the kernel. */
 void crypto_key_pair(struct public_key *ret_public,
                      struct secret_key *ret_secret,

@@ -99,6 +99,9 @@ void epoch_feed(struct epoch *epoch, struct core_event *event)
 void epoch_feed_message(struct epoch *epoch, authority_t peer, struct bytes message)
 {
     if (outbox_is_full(epoch->outbox)) return;
+    if (node_prechecks(epoch->node))
+        precheck_message(epoch->node->precheck, &epoch->file.committee, epoch->seat.self, peer,
+                         message, node_now_us());
     epoch_feed(epoch,
                &(struct core_event){.kind = CORE_EVENT_MESSAGE, .peer = peer, .message = message});
 }

@@ -117,6 +117,7 @@ struct node {
     struct tickets *tickets;
     struct exports *exports;
     struct hold *hold;
+    struct precheck *precheck; /* NULL: never */
     struct bridge_watch bridge;
     struct http_server *http;
     pthread_mutex_t dag_lock;    /* of the next line */
@@ -172,6 +173,9 @@ void node_arm(struct event *timer, uint64_t deadline);
 
 /* The beat while the tempo stretches it; else 0. */
 uint64_t node_stretched_beat_us(const struct node *node);
+
+/* True while signatures are to be checked off the loop. */
+bool node_prechecks(const struct node *node);
 
 /* One line of the log: who this is, of which committee, on which ports, and who may use them. */
 void node_announce(const struct node *node);

@@ -155,6 +155,14 @@ static void write_batches(FILE *out, const struct worker_counters *worker)
           "Peers' batches on their way to the disk.");
 }
 
+static void write_prechecks(FILE *out, const struct precheck_counters *prechecked)
+{
+    counter(out, "dsn_prechecks_total", prechecked->checked,
+            "Signatures of vote lists and attestations checked off the loop.");
+    counter(out, "dsn_prechecks_used_total", prechecked->recalled,
+            "Of these, those that the loop needed and did not check again.");
+}
+
 static void write_backfill(FILE *out, const struct backfill_counters *backfilled)
 {
     counter(out, "dsn_backfill_fetched_total", backfilled->fetched,
@@ -261,6 +269,7 @@ char *node_metrics(struct node *node)
     write_rounds(out, &snapshot.core);
     write_core(out, &snapshot);
     write_batches(out, &snapshot.worker);
+    write_prechecks(out, &snapshot.prechecked);
     write_backfill(out, &snapshot.backfilled);
     write_times(out, &snapshot);
     write_api(out, &snapshot.api);

@@ -1,6 +1,7 @@
 #include "consensus/node/node.h"
 
 #include <errno.h>
+#include <sched.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -83,6 +84,12 @@ uint64_t node_stretched_beat_us(const struct node *node)
     const uint32_t doublings = node->tempo.doublings;
 
     return doublings > 0 ? node->options.parameters.beat_us << doublings : 0;
+}
+
+bool node_prechecks(const struct node *node)
+{
+    return node->precheck != NULL &&
+           (node->options.precheck == PRECHECK_ALWAYS || node->tempo.is_ample);
 }
 
 static void keep_tempo(struct node *node)
@@ -183,6 +190,14 @@ static void open_events(struct node *node)
     node->publishing = evtimer_new(node->base, on_publishing, node);
 }
 
+static bool has_second_processor(void)
+{
+    cpu_set_t set;
+
+    /* It fails where there are more than a set holds. */
+    return sched_getaffinity(0, sizeof set, &set) != 0 || CPU_COUNT(&set) > 1;
+}
+
 static void open_parts(struct node *node)
 {
     const struct exports_options exports = {
@@ -195,6 +210,9 @@ static void open_parts(struct node *node)
                                          .on_more = on_bridge,
                                          .context = node};
     node->hold = hold_open(node->base, node->options.retain_for, node->options.retain_for_count);
+    if (node->options.precheck == PRECHECK_ALWAYS ||
+        (node->options.precheck == PRECHECK_AUTO && has_second_processor()))
+        node->precheck = precheck_open();
 }
 
 /* By default timers go by a clock that ticks every few milliseconds, which is as long as a round may take. */
@@ -301,6 +319,7 @@ void node_close(struct node *node)
     exports_close(node->exports);
     bridge_watch_close(&node->bridge);
     hold_close(node->hold);
+    precheck_close(node->precheck);
     pthread_mutex_destroy(&node->stores_lock);
     server_access_close(&node->access);
     snapshot_board_free(node->board);

@@ -132,6 +132,7 @@ void node_publish(struct node *node)
         snapshot.storage.log.bytes += stats.log.bytes;
     }
     snapshot.readiness = judge(node, &snapshot.core, snapshot.spare_members);
+    if (node->precheck != NULL) snapshot.prechecked = precheck_get_counters(node->precheck);
     api_get_counters(node->api, &snapshot.api);
     snapshot_publish(node->board, &snapshot);
 }

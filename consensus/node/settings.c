@@ -12,6 +12,8 @@
 #define FIELD(member) .offset = offsetof(struct settings, member)
 
 static const char *const sync_choices[] = {"always", "process", NULL};
+static const char *const precheck_choices[] = {"auto", "always", "never",
+                                               NULL}; /* enum precheck_mode */
 static const char *const level_choices[] = {"accepted", "certified", "committed", NULL};
 
 static const struct config_field fields[] = {
@@ -95,6 +97,8 @@ static const struct config_field fields[] = {
      0},
     {"congestion", CONFIG_STRING, FIELD(congestion), "", 0, 0, NULL,
      "TCP congestion control of the mesh; empty: the system's, but reno for bbr within 1 ms", 0},
+    {"precheck", CONFIG_CHOICE, FIELD(precheck), "auto", 0, 0, precheck_choices,
+     "a second thread checks signatures as they come; auto: while a processor is free", 0},
     {"tls_certificate", CONFIG_STRING, FIELD(tls_certificate), "", 0, 0, NULL,
      "PEM chain: TLS on the gRPC and HTTP ports; read again at SIGHUP", 0},
     {"tls_key", CONFIG_STRING, FIELD(tls_key), "", 0, 0, NULL,
@@ -413,6 +417,7 @@ enum status settings_apply(struct node_options *ret_options,
                         : settings->rejoin ? STORE_REJOIN
                                            : STORE_EXISTING;
     ret_options->sync = settings->sync == 0 ? SYNC_ALWAYS : SYNC_PROCESS;
+    ret_options->precheck = (enum precheck_mode)settings->precheck;
     apply_core(&ret_options->parameters, settings);
     apply_api(&ret_options->api, settings, self);
     ret_options->api.access.network = ret_network->first.committee.digest;

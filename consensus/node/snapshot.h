@@ -7,6 +7,7 @@
 #include "consensus/core/core.h"
 #include "consensus/mesh/mesh.h"
 #include "consensus/node/backfill.h"
+#include "consensus/node/precheck.h"
 #include "consensus/node/readiness.h"
 #include "consensus/node/worker.h"
 #include "consensus/store/storage.h"
@@ -34,6 +35,7 @@ struct snapshot {
     struct latency handed_out; /* exports_handed_out */
     struct worker_counters worker;
     struct backfill_counters backfilled;
+    struct precheck_counters prechecked;
     struct api_counters api;
     struct storage_stats storage;
     uint64_t oldest_index;

@@ -27,11 +27,13 @@ bool tempo_note(struct tempo *tempo, uint64_t now_us, uint64_t waited_us)
     if (before.at_us == 0) return false;
     const uint64_t span_us = now_us - before.at_us;
     const bool is_loaded = before.transactions * 1000000 / span_us >= TEMPO_LOAD_MIN;
-    const uint64_t percent = is_loaded ? 100 * (waited_us - before.waited_us) / span_us : 0;
+    const uint64_t waited_percent = 100 * (waited_us - before.waited_us) / span_us;
+    const uint64_t percent = is_loaded ? waited_percent : 0;
     for (uint64_t left = percent;
          left >= TEMPO_SHORT_PERCENT && tempo->doublings < TEMPO_DOUBLINGS_MAX; left /= 2)
         tempo->doublings++;
     if (percent < TEMPO_AMPLE_PERCENT && tempo->doublings > 0) tempo->doublings--;
     tempo->is_starved = percent >= TEMPO_STARVED_PERCENT;
+    tempo->is_ample = before.doublings == 0 && waited_percent < TEMPO_AMPLE_PERCENT;
     return tempo->doublings != before.doublings;
 }

@@ -26,6 +26,7 @@
 struct tempo {
     uint32_t doublings;
     bool is_starved;
+    bool is_ample;  /* at the shortest beat it hardly waits, whatever the load */
     uint64_t at_us; /* of the last look; 0: none */
     uint64_t waited_us;
     uint64_t transactions; /* ordered since then: the caller adds them */

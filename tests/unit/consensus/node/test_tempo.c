@@ -51,12 +51,27 @@ static void starved_is_who_waits_long_at_the_longest_beat(void **state)
     assert_false(tempo.is_starved);
 }
 
+static void ample_is_who_hardly_waits_at_the_shortest_beat(void **state)
+{
+    struct tempo tempo = {0};
+
+    (void)state;
+    assert_int_equal(settle(&tempo, 5, 2000), 0);
+    assert_true(tempo.is_ample);
+    assert_int_equal(settle(&tempo, 100, 40), 0); /* others keep the machine busy */
+    assert_false(tempo.is_ample);
+    assert_int_equal(settle(&tempo, 100, 2000), TEMPO_DOUBLINGS_MAX);
+    assert_true(tempo_note(&tempo, tempo.at_us + 1000000, tempo.waited_us));
+    assert_false(tempo.is_ample);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(tempo_follows_the_wait_for_a_processor),
         cmocka_unit_test(a_sudden_load_is_met_in_one_step),
         cmocka_unit_test(starved_is_who_waits_long_at_the_longest_beat),
+        cmocka_unit_test(ample_is_who_hardly_waits_at_the_shortest_beat),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
