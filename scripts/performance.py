@@ -68,14 +68,24 @@ Seven members. These were measured when the step was made, not by this sweep.
 | a hush after each pre-block | mean latency at 2,000 tx/s, ms | 72.8 | 67.1 |
 | gRPC sizes the window of a client | the same at 20,000 tx/s | 85.3 | 83.0 |
 | large batches share a write where a node is starved | percent of the processors in writing them, at saturation | 8.9 | 4.6 |
+| blocks inside of all pages without a look at each lane | GB/s of pages, with AVX2 (AVX-512: 3.55, 3.77) | 2.01 | 2.45 |
+| checks off the loop, where a processor is free | signatures a second that a loop is spared, at 100 tx/s | 0 | 297 |
 
-Against the build before all these steps, where the system has BBR, saturation is 1.66 to 1.75 times as high with
-`sync=always` (medians of four pairs of 8 s), and 1.37 times with `sync=process`, in part at the limit of the disk
-(1.52 and 1.59 before the last step, on other days).
-At 2,000 tx/s the nodes take 0.35 to 0.39 of its processor time and p50 is 0.47 to 0.58 of its (four pairs of 60 s, on
-two machines); in runs of 6 s, where that build is quicker, 0.35 and 0.64. At half of saturation p50 is 77 to 102 ms
-with a listener at every node: these share the processors too (`--listeners`). On links of 50 ms a receipt comes after
-222 to 237 ms (p50), by how quick the machine is at the time.
+Against the build before all these steps, where the system has BBR. The machines are virtual and their speed changes by
+the hour, which the two builds feel differently; so here are the medians of several series, not of this sweep either.
+
+| what | pairs in a series | against that build |
+|---|---|---|
+| saturation, `sync=always` | 4 or 6 of 8 to 10 s | 1.66, 1.75, 1.77 |
+| saturation, `sync=process` | 4 or 8 of 8 to 10 s | 1.37 (twice), 1.51, 1.77, 1.81 |
+| the same, both at the limit of the disk | 1 of 60 s | 1.25 |
+| processor time at 2,000 tx/s | 4 of 60 s | 0.29 to 0.39 |
+| p50 at 2,000 tx/s | the same | 0.47 to 0.67 |
+
+The last two pull against each other: of 57 ms, 40 are the wait for a beat of 80, and a shorter beat costs more rounds.
+The quicker the machine, the better the first and the worse the second. At half of saturation p50 is 68 to 75 ms with
+one listener (125,000 tx/s), and 79 to 85 with one at every node, which share the processors too (90,000; at 125,000
+between 75 and 241). On links of 50 ms a receipt comes after 220 to 237 ms (p50).
 
 What is left at saturation is per byte: each node encrypts or decrypts, hashes and writes all payload. Seven nodes on
 one disk write 3.6 KB for a transaction of 512 bytes, so a disk of 500 MB/s ends at 140,000 a second,
