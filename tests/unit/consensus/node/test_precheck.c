@@ -120,6 +120,17 @@ static void what_the_core_will_not_ask_for_is_not_checked(void **state)
     assert_int_equal(precheck_get_counters(*state).recalled, 4);
 }
 
+/* As after a change of epoch, or from members that lie. Where the last list is not checked, this does not end. */
+static void higher_rounds_of_others_are_no_quorum_for_this_one(void **state)
+{
+    for (authority_t a = 3; a < MEMBERS; a++)
+        (void)send_list(*state, a, a, a, 1000);
+    const struct crypto_claim low = send_list(*state, 2, 2, 2, 1);
+    await_checks(*state, 5);
+    assert_true(verify(low));
+    assert_int_equal(precheck_get_counters(*state).recalled, 1);
+}
+
 static void a_flood_costs_the_thread_little(void **state)
 {
     const struct crypto_claim first = send_list(*state, 6, 6, 6, 1);
@@ -163,6 +174,7 @@ int main(void)
         TEST(good_and_bad_verdicts_are_recalled),
         TEST(a_verdict_holds_for_the_very_claim_only),
         TEST(what_the_core_will_not_ask_for_is_not_checked),
+        TEST(higher_rounds_of_others_are_no_quorum_for_this_one),
         TEST(a_flood_costs_the_thread_little),
         TEST(verdicts_are_right_in_a_race),
     };
