@@ -188,6 +188,7 @@ enum mesh_stream_result mesh_stream_read(size_t *ret_len,
 
     CHECK(len > 0);
     CHECK(len <= INT_MAX);
+    if (stream->input_len == 0 && !SSL_has_pending(stream->ssl)) return MESH_STREAM_WAIT;
     result = SSL_read(stream->ssl, data, (int)len);
     if (result <= 0) return judge_failure(stream, result);
     *ret_len = (size_t)result;
