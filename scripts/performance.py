@@ -32,7 +32,7 @@ one listener follows.
 
 ## Growth with the committee
 
-What one node does, counted in the simulator (`tests/sim/scenario_cost.c`) at 10 MB/s: signatures, and control messages
+What one node does, counted in the simulator (`tests/sim/scenario_cost.c`) at 250 kB a beat: signatures, and control messages
 sent. Each batch comes on top, once to each member.
 
 {cost}

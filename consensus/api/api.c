@@ -15,7 +15,7 @@ struct api_options api_options_default(void)
         .level = API_LEVEL_CERTIFIED,
         .batch_bytes = 261000, /* 64 pages, hashed eight at a time, in a buffer of 256 KiB */
         .batch_delay_us_min = 2000,
-        .batch_delay_us_max = 20000,
+        .batch_delay_us_max = 16000,
         .export_stall_us = 30000000,
     };
 }

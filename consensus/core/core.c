@@ -6,8 +6,8 @@
 struct core_parameters core_parameters_default(void)
 {
     return (struct core_parameters){.rule = {.stride = 1, .fast = true, .every = true},
-                                    .header_delay_us_min = 8000,
-                                    .beat_us = 20000,
+                                    .header_delay_us_min = 6000,
+                                    .beat_us = 16000,
                                     .header_delay_us_max = 150000,
                                     .anchor_wait_us_min = 1000,
                                     .idle_delay_us = 1000000,

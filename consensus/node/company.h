@@ -1,7 +1,7 @@
 /* Batches share a synced write while processors are short.
  *
  * Members seal when a beat begins (consensus/core/beat.h), so their batches come within milliseconds, and our votes need
- * all of them. A write costs the same for one as for all. So a peer's small batch waits for those of the others who had
+ * all of them. A write costs the same for one as for all. So a small batch, ours too, waits for those of the others who had
  * one in the last beat. Large ones come at all times, and wait for whatever comes, but only where the node is starved
  * (tempo.h). Decisions only, no clock; times are monotonic, microseconds. */
 #ifndef CONSENSUS_NODE_COMPANY_H
@@ -15,15 +15,13 @@
 struct company {
     uint64_t beat_us; /* while it is stretched; 0: nothing waits. Set by the owner */
     bool is_starved;  /* the same */
-    uint64_t came_us[AUTHORITIES_MAX]; /* by peer: its last batch; 0: none */
+    uint64_t came_us[AUTHORITIES_MAX]; /* by member: its last batch; 0: none */
 };
 
-/* How long an own batch waits for others at the most, which is a quarter of the beat; 0: it does not. */
-uint64_t company_wait_us(const struct company *company, uint32_t bytes);
-
-/* A batch of `peer` has come. Returns the same for it. */
+/* A batch of `member` has come, or was sealed here. Returns how long it waits for others at the most, which is a quarter of
+ * the beat; 0: it does not, nor do those before it. */
 uint64_t company_note_batch(struct company *company,
-                            authority_t peer,
+                            authority_t member,
                             uint32_t bytes,
                             uint64_t now_us);
 

@@ -9,8 +9,8 @@
 /* Answers of the storage thread outstanding at once. */
 #define STORAGE_REQUESTS 4000u
 
-/* Records that nothing waits for (others' certificates, most of all) go with the next ones that
- * something waits for, or alone when they are so old or so many: a synced write costs the same whatever
+/* Records that nothing urgent waits for (others' certificates, most of all) go with the next ones that
+ * something urgent waits for, or alone when they are so old or so many: a synced write costs the same whatever
  * is in it. */
 #define LAZY_US    100000u
 #define LAZY_BYTES (256u * 1024u)
@@ -30,6 +30,14 @@ static bool rests_on_no_record(const struct core_action *action)
            action->kind == CORE_ACTION_ACKNOWLEDGE_BATCH;
 }
 
+/* While processors are short, the news of a pre-block's certificate goes with the next beat's first write. An epoch that
+ * is closing may have no next one. */
+static bool is_urgent(const struct epoch *epoch, const struct core_action *action)
+{
+    return action->kind != CORE_ACTION_CERTIFY || node_stretched_beat_us(epoch->node) == 0 ||
+           epoch->is_closing;
+}
+
 /* The durability contract in one place: a record goes into the turn's batch; what follows one waits, also
  * for records whose own step had nothing to say. */
 static void take_action(struct epoch *epoch, const struct core_action *action)
@@ -41,7 +49,7 @@ static void take_action(struct epoch *epoch, const struct core_action *action)
         epoch_perform(epoch, action);
     } else if (store_batch_count(epoch->batch) > 0) {
         outbox_hold(epoch->outbox, action, epoch->token);
-        epoch->batch_awaited = true;
+        if (is_urgent(epoch, action)) epoch->batch_awaited = true;
     } else if (epoch->token - 1 > epoch->durable || outbox_count(epoch->outbox) > 0) {
         outbox_hold(epoch->outbox, action, epoch->token - 1);
     } else {

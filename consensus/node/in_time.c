@@ -1,4 +1,4 @@
-/* Around the moment of the next own header, where rounds are long: the timers for sealing.h, and the attestation that waits. */
+/* What is timed by the next own header or votes: sealing where rounds are long (sealing.h), and the attestation that waits. */
 #include "consensus/node/internal.h"
 
 static void hold(struct epoch *epoch)
@@ -10,6 +10,7 @@ static void seal(struct epoch *epoch)
 {
     evtimer_del(epoch->seal_timer);
     sealing_note_asked(&epoch->sealing, worker_own_batches(epoch->worker));
+    worker_hurry(epoch->worker);
     api_post_seal(epoch->node->api);
 }
 
@@ -45,6 +46,7 @@ uint64_t in_time_batch_due_us(const struct epoch *epoch, uint64_t now_us)
 static void send_parked(struct epoch *epoch)
 {
     if (epoch->parked == NULL) return;
+    evtimer_del(epoch->park_timer);
     mesh_broadcast(epoch->mesh, MESH_CONTROL, epoch->parked);
     buffer_unref(epoch->parked);
     epoch->parked = NULL;
@@ -56,16 +58,35 @@ static void on_park_timer(evutil_socket_t fd, short what, void *epoch)
     send_parked(epoch);
 }
 
-/* It is made just before our votes, and would come just before the lists that end a round: to send it, and there to check
- * it and to write the certificate, would stand in the way of both. */
-void in_time_broadcast_attestation(struct epoch *epoch, struct buffer *frame)
+static bool rounds_are_long(const struct epoch *epoch)
 {
+    return core_header_expected_us(epoch->core) != UINT64_MAX;
+}
+
+/* An attestation is made just before our votes. Where rounds are long it would come just before the lists that end one: to
+ * send it, and there to check it and to write the certificate, would stand in the way of both. Where processors are short
+ * it leaves with those votes: a message costs the same whatever is in it. */
+static void park(struct epoch *epoch, struct buffer *frame)
+{
+    const uint64_t wait_us =
+        rounds_are_long(epoch) ? 2 * SEALING_PATIENCE_US : node_stretched_beat_us(epoch->node) / 4;
+
     send_parked(epoch);
     epoch->parked = buffer_ref(frame);
-    if (core_header_expected_us(epoch->core) == UINT64_MAX)
+    if (wait_us == 0)
         send_parked(epoch);
     else
-        node_arm(epoch->park_timer, node_now_us() + 2 * SEALING_PATIENCE_US);
+        node_arm(epoch->park_timer, node_now_us() + wait_us);
+}
+
+void in_time_broadcast(struct epoch *epoch, struct buffer *frame)
+{
+    if (frame->data[BUFFER_BODY] == WIRE_ATTESTATION) {
+        park(epoch, frame);
+        return;
+    }
+    mesh_broadcast(epoch->mesh, MESH_CONTROL, frame);
+    if (!rounds_are_long(epoch)) send_parked(epoch);
 }
 
 /* ---- life ------------------------------------------------------------------------------------ */

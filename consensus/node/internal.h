@@ -82,7 +82,7 @@ struct epoch {
 
     struct store_batch *batch; /* PERSISTs of this turn */
     uint64_t batch_since_us;   /* when its first record came */
-    bool batch_awaited;        /* the outbox holds something for it */
+    bool batch_awaited;        /* the outbox holds something urgent for it */
     uint64_t token;            /* of that batch; commits are numbered from 1 */
     uint64_t durable;          /* highest commit known durable */
 
@@ -150,7 +150,6 @@ struct node {
     struct supervisor *supervisor;
     struct event *signals[3]; /* SIGTERM, SIGINT, SIGHUP */
 
-    uint64_t share_bytes; /* ordered since the last housekeeping, for each member */
     struct tempo tempo;
     bool pressed;
     bool serving; /* what the gRPC health service was told last */
@@ -250,8 +249,8 @@ void in_time_close(struct epoch *epoch); /* also of one that was never opened */
 uint64_t in_time_batch_due_us(const struct epoch *epoch, uint64_t now_us);
 void in_time_plan(struct epoch *epoch);
 
-/* Now, or where rounds are long a little later. Takes a reference of its own. */
-void in_time_broadcast_attestation(struct epoch *epoch, struct buffer *frame);
+/* To all members now; an attestation may leave a little later. Takes a reference of its own. */
+void in_time_broadcast(struct epoch *epoch, struct buffer *frame);
 
 /* ---- epochs.c -------------------------------------------------------------------------------- */
 

@@ -94,6 +94,7 @@ bool node_prechecks(const struct node *node)
 
 static void keep_tempo(struct node *node)
 {
+    api_set_share(node->api, node->tempo.share_bytes);
     if (tempo_note(&node->tempo, node_now_us(), tempo_waited_us()))
         api_set_slower(node->api, node->tempo.doublings);
 }
@@ -106,8 +107,6 @@ static void on_housekeeping(evutil_socket_t fd, short what, void *context)
     (void)fd;
     (void)what;
     keep_tempo(node);
-    api_set_share(node->api, node->share_bytes);
-    node->share_bytes = 0;
     bridge_watch_ask(&node->bridge, node->base);
     for (struct epoch *epoch = node->oldest; epoch != NULL; epoch = epoch->next)
         if (epoch->core != NULL) epoch_turn(epoch);

@@ -6,10 +6,8 @@ void epoch_send(struct epoch *epoch, const struct core_action *action, struct bu
 {
     if (action->kind == CORE_ACTION_SEND)
         (void)mesh_send(epoch->mesh, action->peer, MESH_CONTROL, frame);
-    else if (frame->data[BUFFER_BODY] == WIRE_ATTESTATION)
-        in_time_broadcast_attestation(epoch, frame);
     else
-        mesh_broadcast(epoch->mesh, MESH_CONTROL, frame);
+        in_time_broadcast(epoch, frame);
 }
 
 static void perform_send(struct epoch *epoch, const struct core_action *action)
@@ -39,7 +37,7 @@ static void perform_deliver(struct epoch *epoch, const struct core_action *actio
     CHECK(preblock_record_open(&record, action->record) == OK);
     CHECK(record.header.index == action->index);
     epoch->node->tempo.transactions += record.header.transactions;
-    epoch->node->share_bytes += record.header.bytes / epoch->file.committee.count;
+    epoch->node->tempo.share_bytes += record.header.bytes / epoch->file.committee.count;
     worker_delivered(epoch->worker, &record);
     if (epoch->next == NULL)
         preblock_latency_made(&epoch->node->preblocks, action->index, node_now_us());

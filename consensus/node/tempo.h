@@ -8,15 +8,21 @@
 
 #include "common/format/format.h"
 
-#define TEMPO_DOUBLINGS_MAX 2u
+/* So many for a node that waits; one more for one that stays starved under a light load, as long as it waits. */
+#define TEMPO_DOUBLINGS_SHORT 2u
+#define TEMPO_DOUBLINGS_MAX   (TEMPO_DOUBLINGS_SHORT + 1u)
 
 /* Percent of the time that the loop waited for a processor: above the first as many doublings more as should bring it
  * below, below the second one less. Half the beat is about twice the wait, so they are further apart than that. */
 #define TEMPO_SHORT_PERCENT 24u
 #define TEMPO_AMPLE_PERCENT 8u
 
-/* From this wait on the beat is the longest and work stands in queues: to do it later and in one go is worth the delay. */
+/* From this wait on work stands in queues: to do it later and in one go is worth the delay. */
 #define TEMPO_STARVED_PERCENT 55u
+
+/* A light load, in bytes a second of one member: it is the rounds that take the time, as in a large committee. Where the
+ * bytes do, a still longer beat gains nothing. */
+#define TEMPO_LIGHT_BYTES (1024u * 1024u)
 
 /* Transactions a second, of the whole network, below which there is no payload to leave processors to: a longer beat would
  * only keep the few clients waiting, and whoever keeps the machine busy could bring it about. */
@@ -30,6 +36,7 @@ struct tempo {
     uint64_t at_us; /* of the last look; 0: none */
     uint64_t waited_us;
     uint64_t transactions; /* ordered since then: the caller adds them */
+    uint64_t share_bytes;  /* likewise, for each member */
 };
 
 /* How long the calling thread has been ready to run without a processor, in all; 0 where the system does not tell. */

@@ -34,6 +34,7 @@ struct worker {
     size_t appending_count;
     uint64_t number; /* of the newest own batch */
     bool is_closing;
+    bool is_hurried; /* the next own batch */
     struct company company;
     struct event *company_timer;
     struct worker_counters counters;
@@ -139,6 +140,24 @@ void worker_set_tempo(struct worker *worker, uint64_t stretched_beat_us, bool is
     worker->company.is_starved = is_starved;
 }
 
+void worker_hurry(struct worker *worker)
+{
+    worker->is_hurried = true;
+}
+
+/* How long an append may wait for others. */
+static uint64_t company_us(struct worker *worker,
+                           const struct batch_record *record,
+                           authority_t from)
+{
+    const uint64_t wait_us =
+        company_note_batch(&worker->company, from, record->bytes, node_now_us());
+    const bool is_hurried = record->own && worker->is_hurried;
+
+    if (is_hurried) worker->is_hurried = false;
+    return is_hurried && record->bytes < COMPANY_LARGE_BYTES ? 0 : wait_us;
+}
+
 /* Appends that wait are written after `wait_us` at the latest. */
 static void write_within(struct worker *worker, uint64_t wait_us)
 {
@@ -155,11 +174,8 @@ static bool worker_append(struct worker *worker,
                           enum request_context what,
                           authority_t peer)
 {
-    uint64_t wait_us = 0;
+    const uint64_t wait_us = what == CONTEXT_FETCHED ? 0 : company_us(worker, record, peer);
 
-    if (what == CONTEXT_OWN) wait_us = company_wait_us(&worker->company, record->bytes);
-    if (what == CONTEXT_STREAMED)
-        wait_us = company_note_batch(&worker->company, peer, record->bytes, node_now_us());
     storage_cork(worker->options.storage, true);
     const bool is_taken =
         storage_submit_append(worker->options.storage, buffer, record, context_make(what, peer));

@@ -79,6 +79,9 @@ void worker_set_closing(struct worker *worker, bool closing);
 /* The beat while it is stretched, else 0, and whether the node is starved (tempo.h): batches share writes then (company.h). */
 void worker_set_tempo(struct worker *worker, uint64_t stretched_beat_us, bool is_starved);
 
+/* The next own batch is sealed for a header that is about to be made (sealing.h): if it is small, it waits for no company. */
+void worker_hurry(struct worker *worker);
+
 /* An own batch found at start. Feeds on_stored. */
 void worker_restore(struct worker *worker, const struct batch_record *record);
 

@@ -11,7 +11,7 @@ import time
 from harness import TRANSACTIONS, Cluster, check, check_dense, main, step
 
 DELAY_MS = 100
-BEATS_A_SECOND = 50
+BEATS_A_SECOND = 62.5
 BATCHES = "narwhal_worker_batches_created_total"
 PRECHECKS = ("dsn_prechecks_total", "dsn_prechecks_used_total")
 SOON_CERTIFIED = 'dsn_preblock_certify_seconds_bucket{le="0.16"}'

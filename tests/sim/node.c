@@ -234,7 +234,7 @@ static void node_step(struct sim_node *node, struct core_event *event)
     event->wish = world_wish(node->world, node->index);
     /* With slow nodes, each changes its tempo every second, and a sixth of the time its header waits for a batch. */
     if (sim_options_has(&node->world->options, FAULT_SLOW_NODE)) {
-        event->slower = (uint32_t)((node->world->now_us / 1000000 + node->index) % 3);
+        event->slower = (uint32_t)((node->world->now_us / 1000000 + node->index) % 4);
         event->batch_due_us = event->now_us / 96000 * 96000 + 16000;
     }
     struct work_step work = check_work_begin(node, event);

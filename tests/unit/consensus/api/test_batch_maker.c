@@ -80,7 +80,7 @@ static void batch_maker_waits_longer_under_load(void **unused)
 static void batch_maker_seals_when_a_beat_of_the_wall_clock_begins(void **unused)
 {
     (void)unused;
-    for (uint32_t doublings = 0; doublings <= 2; doublings++) {
+    for (uint32_t doublings = 0; doublings <= 3; doublings++) {
         struct batch_maker maker = make();
         maker.doublings = doublings;
         batch_maker_set_clock(&maker, 123, 1700000000000000u);

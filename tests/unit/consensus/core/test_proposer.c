@@ -142,10 +142,10 @@ static void who_is_short_of_processors_waits_a_whole_delay(void **state)
     fixture.proposer.delay_us = 3000;
     proposer_set_slower(&fixture.proposer, 0);
     assert_int_equal(proposer_wait_us(&fixture.proposer, &nobody), 2000);
-    assert_int_equal(proposer_company_us(&fixture.proposer, true), 4000);
+    assert_int_equal(proposer_company_us(&fixture.proposer, true), 3000);
     proposer_set_slower(&fixture.proposer, 2);
-    assert_int_equal(proposer_wait_us(&fixture.proposer, &nobody), 32000);
-    assert_int_equal(proposer_company_us(&fixture.proposer, true), 32000);
+    assert_int_equal(proposer_wait_us(&fixture.proposer, &nobody), 24000);
+    assert_int_equal(proposer_company_us(&fixture.proposer, true), 24000);
     fixture.parameters.header_delay_us_max = 20000;
     assert_int_equal(proposer_wait_us(&fixture.proposer, &nobody), 20000);
     assert_int_equal(proposer_company_us(&fixture.proposer, true), 20000);
@@ -179,7 +179,7 @@ static void a_member_with_half_the_beat_has_its_rounds(void **state)
     struct fixture fixture;
 
     (void)state;
-    for (uint32_t doublings = 1; doublings <= 2; doublings++) {
+    for (uint32_t doublings = 1; doublings <= 3; doublings++) {
         fixture_open(&fixture);
         proposer_set_slower(&fixture.proposer, doublings);
         for (round_t round = 1; round <= 40; round++) {

@@ -37,12 +37,10 @@ static void large_batches_wait_only_where_the_node_is_starved(void **state)
     struct company company = {.beat_us = BEAT_US};
 
     (void)state;
-    assert_int_equal(company_wait_us(&company, COMPANY_LARGE_BYTES), 0);
+    assert_int_equal(play_beat(&company, 1, 6, COMPANY_LARGE_BYTES), 0);
     company.is_starved = true;
-    assert_int_equal(company_wait_us(&company, COMPANY_LARGE_BYTES), BEAT_US / 4);
-    assert_int_equal(company_wait_us(&company, COMPANY_LARGE_BYTES - 1), 0);
-    assert_int_equal(play_beat(&company, 1, 6, COMPANY_LARGE_BYTES), 6);
-    assert_int_equal(play_beat(&company, 2, 6, 1000), 5);
+    assert_int_equal(play_beat(&company, 2, 6, COMPANY_LARGE_BYTES), 6);
+    assert_int_equal(play_beat(&company, 3, 6, COMPANY_LARGE_BYTES - 1), 5);
 }
 
 static void who_stops_is_waited_for_once(void **state)
