@@ -32,8 +32,8 @@ one listener follows.
 
 ## Growth with the committee
 
-What one node does, counted in the simulator (`tests/sim/scenario_cost.c`) at 250 kB a beat: signatures, and control messages
-sent. Each batch comes on top, once to each member.
+What one node does, counted in the simulator (`tests/sim/scenario_cost.c`) at 250 kB a beat: signatures, and control
+messages sent. Each batch comes on top, once to each member.
 
 {cost}
 
