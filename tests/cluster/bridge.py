@@ -66,6 +66,15 @@ class Rollup:
         return b"w".hex() + self.dsn("address", receiver) + mutez.to_bytes(8, "little").hex()
 
 
+def make_user(cluster, key):
+    """A public key that deposits can go to: the bank takes the receiver's first byte for an order, and two of those trap."""
+    while True:
+        user = cluster.run(cluster.tool("dsn"), "keygen", "--output", key).stdout.strip()
+        if bytes.fromhex(user)[0] not in b"to":
+            return user
+        key.unlink()
+
+
 class World:
     def __init__(self, cluster, args, timeout=TIMEOUT, packing=()):
         self.cluster, self.sequencer = cluster, None
@@ -74,7 +83,7 @@ class World:
         self.l1 = ["--block-time", "300ms", "--faults", "reorg=10%:2"]
         self.url = f"http://127.0.0.1:{self.rollup.port + 1}"
         self.key = cluster.directory / "user.key"
-        self.user = cluster.run(cluster.tool("dsn"), "keygen", "--output", self.key).stdout.strip()
+        self.user = make_user(cluster, self.key)
 
     def start_sequencer(self):
         cluster = self.cluster
