@@ -70,22 +70,29 @@ Seven members. These were measured when the step was made, not by this sweep.
 | large batches share a write where a node is starved | percent of the processors in writing them, at saturation | 8.9 | 4.6 |
 | blocks inside of all pages without a look at each lane | GB/s of pages, with AVX2 (AVX-512: 3.55, 3.77) | 2.01 | 2.45 |
 | checks off the loop, where a processor is free | signatures a second that a loop is spared, at 100 tx/s | 0 | 297 |
+| attestation, own batch and certificate have company | processors at 2,000 tx/s, with a beat of 64 ms | 0.68 | 0.61 |
+| with that, a beat of 16 ms for 20 | p50 at 2,000 tx/s, ms | 57 to 61 | 48 to 50 |
+| a third doubling of the beat | the same with 13 members | 202 | 129 |
+| all steps, at 2,000 tx/s | allocations of a node in a second, its libraries' included | 9,490 | 5,630 |
+| the same | TLS records that it sends | 906 | 473 |
+| the same | synced writes | 295 | 89 |
 
 Against the build before all these steps, where the system has BBR. The machines are virtual and their speed changes by
 the hour, which the two builds feel differently; so here are the medians of several series, not of this sweep either.
 
 | what | pairs in a series | against that build |
 |---|---|---|
-| saturation, `sync=always` | 4 or 6 of 8 to 10 s | 1.66, 1.75, 1.77 |
-| saturation, `sync=process` | 4 or 8 of 8 to 10 s | 1.37 (twice), 1.51, 1.77, 1.81 |
+| saturation, `sync=always` | 4 or 6 of 8 to 10 s | 1.66, 1.68, 1.75, 1.77 |
+| saturation, `sync=process` | 4 or 8 of 8 to 10 s | 1.37 (twice), 1.51, 1.66, 1.77, 1.81 |
 | the same, both at the limit of the disk | 1 of 60 s | 1.25 |
-| processor time at 2,000 tx/s | 4 of 60 s | 0.29 to 0.39 |
-| p50 at 2,000 tx/s | the same | 0.47 to 0.67 |
+| processor time at 2,000 tx/s | 3 or 4 of 10 to 30 s | 0.35, 0.38 |
+| p50 at 2,000 tx/s | the same | 0.52, 0.44 |
+| the two, while the host takes up to 0.6 processors away | 4 of 60 s | 0.51 and 0.54 |
 
-The last two pull against each other: of 57 ms, 40 are the wait for a beat of 80, and a shorter beat costs more rounds.
-The quicker the machine, the better the first and the worse the second. At half of saturation p50 is 68 to 75 ms with
-one listener (125,000 tx/s), and 79 to 85 with one at every node, which share the processors too (90,000; at 125,000
-between 75 and 241). On links of 50 ms a receipt comes after 220 to 237 ms (p50).
+The last ones pull against each other: of 50 ms, 32 are the wait for a beat of 64, and a shorter beat costs more rounds.
+The quicker the machine, the better the first and the worse the second. At half of saturation p50 is 63 ms with one
+listener (125,000 tx/s) and 92 with one at every node, which share the processors too (90,000); in an hour when the
+machine saturates at 180,000 it is 145 to 160. On links of 50 ms a receipt comes after 220 to 240 ms (p50).
 
 What is left at saturation is per byte: each node encrypts or decrypts, hashes and writes all payload. Seven nodes on
 one disk write 3.6 KB for a transaction of 512 bytes, so a disk of 500 MB/s ends at 140,000 a second,
