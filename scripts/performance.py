@@ -92,7 +92,7 @@ the hour, which the two builds feel differently; so here are the medians of seve
 The last ones pull against each other: of 50 ms, 32 are the wait for a beat of 64, and a shorter beat costs more rounds.
 The quicker the machine, the better the first and the worse the second. At half of saturation p50 is 63 to 65 ms with
 one listener (125,000 tx/s) and 83 to 92 with one at every node, which share the processors too (90,000); while the host
-is busy it is 145 to 180. On links of 50 ms a receipt comes after 228 ms (p50), with a busy host after 235 or more.
+is busy it is 128 to 184. On links of 50 ms a receipt comes after 228 ms (p50), with a busy host after 235 or more.
 
 What is left at saturation is per byte: each node encrypts or decrypts, hashes and writes all payload. Seven nodes on
 one disk write 3.6 KB for a transaction of 512 bytes, so a disk of 500 MB/s ends at 140,000 a second,
