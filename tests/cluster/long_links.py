@@ -39,7 +39,7 @@ def test(args, directory, clusters):
     soon = cluster.metric(1, SOON_CERTIFIED)
     summary = spam(cluster, 4)
     batches, beats = cluster.metric(1, BATCHES) - before, BEATS_A_SECOND * (time.monotonic() - begun)
-    check(batches < beats / 3, f"{batches:.0f} batches in {beats:.0f} beats")
+    check(batches < beats / 4, f"{batches:.0f} batches in {beats:.0f} beats")
     step(f"{summary['sent']} calls, p50 {summary['p50_ms']} ms; {batches:.0f} batches in {beats:.0f} beats")
 
     # One delay and 16 ms. Attestations that stayed until the next ones push them out would take a round more.

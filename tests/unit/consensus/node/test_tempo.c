@@ -57,6 +57,7 @@ static void who_stays_starved_doubles_once_more(void **state)
     assert_int_equal(wait_for(&tempo, 70, 0), TEMPO_DOUBLINGS_SHORT);
     assert_true(tempo.is_starved);
     assert_int_equal(wait_for(&tempo, 50, 0), TEMPO_DOUBLINGS_SHORT);
+    assert_false(tempo.is_starved);
     assert_int_equal(wait_for(&tempo, 70, 0), TEMPO_DOUBLINGS_SHORT);
     assert_int_equal(wait_for(&tempo, 70, 0), TEMPO_DOUBLINGS_MAX);
     assert_int_equal(wait_for(&tempo, 99, 0), TEMPO_DOUBLINGS_MAX);
