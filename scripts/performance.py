@@ -70,9 +70,9 @@ Seven members. These were measured when the step was made, not by this sweep.
 | large batches share a write where a node is starved | percent of the processors in writing them, at saturation | 8.9 | 4.6 |
 | blocks inside of all pages without a look at each lane | GB/s of pages, with AVX2 (AVX-512: 3.55, 3.77) | 2.01 | 2.45 |
 | checks off the loop, where a processor is free | signatures a second that a loop is spared, at 100 tx/s | 0 | 297 |
-| attestation, own batch and certificate have company | processors at 2,000 tx/s, with a beat of 64 ms | 0.68 | 0.61 |
-| with that, a beat of 16 ms for 20 | p50 at 2,000 tx/s, ms | 57 to 61 | 48 to 50 |
-| a third doubling of the beat | the same with 13 members | 202 | 129 |
+| attestation, own batch and certificate have company | processors at 2,000 tx/s, with a beat of 64 ms (one pair of runs) | 0.68 | 0.61 |
+| with that, a beat of 16 ms for 20 | p50 at 2,000 tx/s, ms | 57 to 61 | 48 to 55 |
+| a third doubling of the beat | the same with 13 members (one pair, the first with a busy host) | 202 | 129 |
 | all steps, at 2,000 tx/s | allocations of a node in a second, its libraries' included | 9,490 | 5,630 |
 | the same | TLS records that it sends | 906 | 473 |
 | the same | synced writes | 295 | 89 |
