@@ -2,6 +2,7 @@
 
 #include <grpc/grpc.h>
 
+#include <dlfcn.h>
 #include <grpc/support/log.h>
 #include <grpc/support/time.h>
 #include <pthread.h>
@@ -25,6 +26,20 @@ static void log_grpc(gpr_log_func_args *line)
     log_debug("grpc: %s", line->message);
 }
 
+/* Debian builds Abseil for debugging: then each lock that gRPC takes is entered into a graph of all locks, which is searched
+ * for cycles. The switch is absl::SetMutexDeadlockDetectionMode (absl/synchronization/mutex.h) and has no name in C; an
+ * Abseil that calls it otherwise stays as it is. */
+static void stop_deadlock_detection(void)
+{
+    enum { ON_DEADLOCK_CYCLE_IGNORE };
+    const void *found = dlsym(
+        RTLD_DEFAULT, "_ZN4absl7debian329SetMutexDeadlockDetectionModeENS0_15OnDeadlockCycleE");
+    void (*set_mode)(int);
+
+    memcpy(&set_mode, &found, sizeof set_mode);
+    if (set_mode != NULL) set_mode(ON_DEADLOCK_CYCLE_IGNORE);
+}
+
 struct queue *queue_open(void)
 {
     struct queue *queue = calloc(1, sizeof *queue);
@@ -37,6 +52,7 @@ struct queue *queue_open(void)
     /* Names are looked up as every other program of the machine does; c-ares, gRPC's own choice,
      * does not read all of that configuration, and leaks. Whoever set the variable means it. */
     CHECK(setenv("GRPC_DNS_RESOLVER", "native", 0) == 0);
+    stop_deadlock_detection();
     grpc_init();
     queue->completions = grpc_completion_queue_create_for_next(NULL);
     CHECK(queue->completions != NULL);
