@@ -32,6 +32,7 @@ void in_time_plan(struct epoch *epoch)
     if (sealing_plan(&epoch->sealing, worker_own_batches(epoch->worker), header_us,
                      tickets_accept_us(epoch->node->tickets))) {
         node_arm(epoch->seal_timer, epoch->sealing.seal_us);
+        worker_note_round(epoch->worker, header_us);
         hold(epoch);
     }
 }

@@ -140,6 +140,11 @@ void worker_set_tempo(struct worker *worker, uint64_t stretched_beat_us, bool is
     worker->company.is_starved = is_starved;
 }
 
+void worker_note_round(struct worker *worker, uint64_t end_us)
+{
+    company_note_round(&worker->company, end_us, node_now_us());
+}
+
 void worker_hurry(struct worker *worker)
 {
     worker->is_hurried = true;
@@ -150,12 +155,11 @@ static uint64_t company_us(struct worker *worker,
                            const struct batch_record *record,
                            authority_t from)
 {
-    const uint64_t wait_us =
-        company_note_batch(&worker->company, from, record->bytes, node_now_us());
     const bool is_hurried = record->own && worker->is_hurried;
 
     if (is_hurried) worker->is_hurried = false;
-    return is_hurried && record->bytes < COMPANY_LARGE_BYTES ? 0 : wait_us;
+    if (is_hurried && record->bytes < COMPANY_LARGE_BYTES) return 0; /* nor is it waited for */
+    return company_note_batch(&worker->company, from, record->bytes, node_now_us());
 }
 
 /* Appends that wait are written after `wait_us` at the latest. */

@@ -3,7 +3,8 @@
 
 #include "tests/unit/unit.h"
 
-#define BEAT_US 80000u
+#define BEAT_US  80000u
+#define ROUND_US 110000u
 
 /* Peers 1 to `peers` send a batch each, a millisecond apart; returns how many of them wait. */
 static unsigned play_beat(struct company *company, uint64_t beat, authority_t peers, uint32_t bytes)
@@ -53,12 +54,36 @@ static void who_stops_is_waited_for_once(void **state)
     assert_int_equal(play_beat(&company, 3, 4, 1000), 3);
 }
 
+/* Peers 1 and 2 send a batch each in the middle of a round; returns how long the first waits. */
+static uint64_t play_round(struct company *company, uint64_t round, bool is_long, uint32_t bytes)
+{
+    const uint64_t begin_us = round * ROUND_US;
+
+    if (is_long) company_note_round(company, begin_us + ROUND_US, begin_us);
+    const uint64_t wait_us = company_note_batch(company, 1, bytes, begin_us + ROUND_US / 2);
+    assert_int_equal(company_note_batch(company, 2, bytes, begin_us + ROUND_US / 2 + 1000), 0);
+    return wait_us;
+}
+
+static void batches_of_a_long_round_wait_a_little(void **state)
+{
+    struct company company = {0};
+
+    (void)state;
+    assert_int_equal(play_round(&company, 1, true, 1000), 0);
+    assert_int_equal(play_round(&company, 2, true, 1000), COMPANY_ROUND_WAIT_US);
+    assert_int_equal(play_round(&company, 3, true, COMPANY_LARGE_BYTES), 0);
+    assert_int_equal(play_round(&company, 4, true, 1000), COMPANY_ROUND_WAIT_US);
+    assert_int_equal(play_round(&company, 5, false, 1000), 0);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(all_but_the_last_wait),
         cmocka_unit_test(large_batches_wait_only_where_the_node_is_starved),
         cmocka_unit_test(who_stops_is_waited_for_once),
+        cmocka_unit_test(batches_of_a_long_round_wait_a_little),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
