@@ -134,6 +134,7 @@ static void order_one(struct core *core, const struct commit_decision *decision)
     core_note(core, TRACE_ORDERED, record.leader.author, record.round, record.vertices_count,
               &record.leader.digest);
     core_collect(core, old_gc_round);
+    core_adopt_passed_by(core);
 }
 
 void core_order(struct core *core)

@@ -499,6 +499,10 @@ uint64_t core_fetch_batches(struct core *core);
 /* Forgets what nothing needs any more, names again what was collected unordered. */
 void core_sweep_batches(struct core *core);
 
+/* After a round is ordered: we name the batches of vertices that came too late to be parents, where we lead their round. The
+ * headers of a member that is far away always do, so it is no use that it names them again. */
+void core_adopt_passed_by(struct core *core);
+
 /* ---- proofs.c -------------------------------------------------------------------------------- */
 
 /* The header's row is stored, a certificate or signed, and proves what it names. */
