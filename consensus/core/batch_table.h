@@ -147,7 +147,7 @@ struct batch_table {
     struct batch_queue lists[BATCH_LISTS];
     uint32_t fetched_bytes;   /* mean size of the batches fetched lately */
     uint64_t *unnamed_bytes;  /* per author: charged bytes in UNNAMED, own: new in NAMEABLE */
-    uint64_t *owed_bytes;     /* per author: charged bytes in RENAME, and from there in NAMEABLE */
+    uint64_t *owed_bytes;     /* per author: charged bytes of others in RENAME and NAMEABLE */
     uint64_t *lag_bytes;      /* per peer: own bulk bytes it has not acknowledged */
     uint64_t *streamed_until; /* per author: number that its bulk stream has reached */
     uint64_t *stream_due_us;  /* per author: until when its bulk stream counts as moving */

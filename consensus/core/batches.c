@@ -113,32 +113,42 @@ static void settle_collected(struct core *core, uint32_t number)
     }
 }
 
-/* Those of its batches that we owe, and that no header of ours above `passed` names. */
-static void adopt(struct core *core, const struct dag_vertex *vertex, round_t passed)
+/* Once for each batch: one that few hold would else hold up header after header of ours. */
+static void adopt(struct core *core, const struct dag_vertex *vertex)
 {
     for (uint32_t i = 0; i < vertex->payload_count; i++) {
         const uint32_t number = batch_table_find(&core->batches, &vertex->payload[i].digest);
 
         if (number == BATCH_NONE) continue;
         const struct batch_entry *entry = batch_table_entry(&core->batches, number);
-        if (entry->list != BATCH_LIST_NAMED || entry->round > passed) continue;
-        if (entry->author == core->self || !batch_entry_is_proven(entry)) continue;
-        if (!batch_table_owes_enough(&core->batches, number))
+        if (entry->list != BATCH_LIST_NAMED || entry->was_named || entry->author == core->self)
+            continue;
+        if (batch_entry_is_proven(entry) && orderer_is_open(core->orderer, &entry->id) &&
+            !batch_table_owes_enough(&core->batches, number))
             batch_table_make_nameable(&core->batches, number);
     }
 }
 
+/* Vertices up to this round that came in time are ordered. With fewer anchors it takes some rounds more to reach them. */
+static round_t reached_round(const struct core *core)
+{
+    const struct commit_parameters *rule = &core->options.parameters.rule;
+
+    return u64_minus(orderer_round(core->orderer),
+                     rule->every && rule->stride == 1 ? 1 : PROPOSER_LOST_ROUNDS);
+}
+
 void core_adopt_passed_by(struct core *core)
 {
-    const round_t passed = orderer_round(core->orderer) - 1;
+    const round_t reached = reached_round(core);
 
-    for (round_t round = dag_gc_round(core->dag) + 1; round <= passed; round++) {
+    for (round_t round = dag_gc_round(core->dag) + 1; round <= reached; round++) {
         for (authority_t a = 0; a < core->committee->count; a++) {
             const struct dag_vertex *vertex = dag_get(core->dag, round, a);
 
             if (vertex == NULL || vertex->ordered || vertex->payload_count == 0) continue;
             if (schedule_leader(orderer_schedule(core->orderer), round) != core->self) break;
-            adopt(core, vertex, passed);
+            adopt(core, vertex);
         }
     }
 }
