@@ -73,6 +73,9 @@ Seven members. These were measured when the step was made, not by this sweep.
 | attestation, own batch and certificate have company | processors at 2,000 tx/s, with a beat of 64 ms (one pair of runs) | 0.68 | 0.61 |
 | with that, a beat of 16 ms for 20 | p50 at 2,000 tx/s, ms | 57 to 61 | 48 to 55 |
 | a third doubling of the beat | the same with 13 members (one pair, the first with a busy host) | 202 | 129 |
+| Abseil does not search for deadlocks | processors at 2,000 tx/s | 0.62 to 0.64 | 0.56 to 0.61 |
+| the batches of a long round share a write | synced writes of a node in a second, links of 50 ms (one pair of runs) | 88 | 67 |
+| late batches are adopted | simulator: mean latency at a member 100 ms from others that are 50 apart, ms | above 10,000 | 560 |
 | all steps, at 2,000 tx/s | allocations of a node in a second, its libraries' included | 9,490 | 5,630 |
 | the same | TLS records that it sends | 906 | 473 |
 | the same | synced writes | 295 | 89 |

@@ -51,6 +51,8 @@ scenario_latency = executable('scenario_latency', 'scenario_latency.c',
   include_directories: root, dependencies: sim_link)
 scenario_cost = executable('scenario_cost', 'scenario_cost.c',
   include_directories: root, dependencies: sim_link)
+scenario_slow = executable('scenario_slow', 'scenario_slow.c',
+  include_directories: root, dependencies: sim_link)
 scenario_heal = executable('scenario_heal', 'scenario_heal.c',
   include_directories: root, dependencies: sim_link)
 scenario_fast_commit = executable('scenario_fast_commit', 'scenario_fast_commit.c',
@@ -111,7 +113,7 @@ mutated_sources = custom_target('mutated_sources', output: mutated_outputs, depe
 sim_mutated_parts = static_library('sim_mutated_parts', 'mutation.c', mutated_sources, include_directories: root,
   override_options: ['werror=false', 'warning_level=0'])
 foreach program : ['sim', 'scenario_fast_commit', 'scenario_heal', 'scenario_hole', 'scenario_orphan', 'scenario_return',
-    'scenario_handover', 'scenario_idle', 'scenario_shunned', 'scenario_withheld']
+    'scenario_handover', 'scenario_idle', 'scenario_shunned', 'scenario_slow', 'scenario_withheld']
   executable(program + '_mutated', program == 'sim' ? 'main.c' : program + '.c',
     objects: sim_mutated_parts.extract_all_objects(recursive: false), dependencies: sim_link)
 endforeach
@@ -214,6 +216,7 @@ endforeach
 # About the checkers and about time, not about memory: not in the sanitizer builds.
 if get_option('b_sanitize') == 'none'
   test('sim_cost', scenario_cost, suite: 'sim', timeout: 240)
+  test('sim_one_slow_member', scenario_slow, suite: 'sim', timeout: 240)
   test('sim_heal', scenario_heal, suite: 'sim', timeout: 120)
   test('sim_mutations', find_program('mutations.py'),
     args: ['--programs', meson.current_build_dir(), '--jobs', '1'], suite: 'sim', timeout: 600, priority: 1)
