@@ -12,7 +12,7 @@
 #define WARM_BEATS 300u
 #define BEATS      200u
 #define LAST_BEATS 200u /* without new batches */
-#define LOOKS      16u /* in a beat, at what is committed */
+#define LOOKS      16u  /* in a beat, at what is committed */
 
 struct trouble {
     uint32_t disk; /* times as long */
@@ -111,9 +111,9 @@ int main(void)
         struct trouble trouble;
         struct latencies most;
     } cases[] = {
-        {1, {1, 1}, {8, 8}},        {1, {10, 1}, {70, 13}},     {1, {100, 1}, {600, 13}},
-        {1, {1, 10}, {80, 13}},     {50, {1, 1}, {230, 230}},   {50, {30, 1}, {400, 270}},
-        {50, {100, 1}, {900, 235}}, {50, {1, 2}, {700, 235}},   {50, {1, 10}, {1800, 235}},
+        {1, {1, 1}, {8, 8}},        {1, {10, 1}, {70, 13}},   {1, {100, 1}, {600, 13}},
+        {1, {1, 10}, {80, 13}},     {50, {1, 1}, {230, 230}}, {50, {30, 1}, {400, 270}},
+        {50, {100, 1}, {900, 235}}, {50, {1, 2}, {700, 235}}, {50, {1, 10}, {1800, 235}},
     };
 
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
@@ -122,7 +122,8 @@ int main(void)
         printf("links of %2u ms; its disk x %3u, its links x %2u: own %6.1f ms, others %5.1f ms\n",
                cases[i].delay_ms, cases[i].trouble.disk, cases[i].trouble.links, mean.own_ms,
                mean.others_ms);
-        if (mean.own_ms <= cases[i].most.own_ms && mean.others_ms <= cases[i].most.others_ms) continue;
+        if (mean.own_ms <= cases[i].most.own_ms && mean.others_ms <= cases[i].most.others_ms)
+            continue;
         fprintf(stderr, "sim: LIVENESS: %s wait too long\n",
                 mean.own_ms > cases[i].most.own_ms ? "the slow member's clients" : "the others");
         return FAILURE_LIVENESS;
