@@ -2,7 +2,7 @@
  * it. An entry is in exactly one list:
  *
  *     UNNAMED    another's, durable here, named by no header yet; in order of arrival
- *     NAMEABLE   waits for the proposer: ours and new, or to be named again
+ *     NAMEABLE   waits for the proposer: ours and new, to be named again, or adopted from a late vertex
  *     RENAME     another's, voted for or certified, collected unordered: becomes NAMEABLE at `due_us`
  *     NAMED      durable here, named by a live header; in order of the highest round naming it
  *     PINNED     durable here, taken by an ordering record whose pre-block is not made yet
@@ -126,7 +126,7 @@ struct batch_entry {
     bool sealed;           /* here */
     bool acknowledged;     /* sealed here: stake Q has it */
     bool debt;             /* the epoch does not end with our word before it is executed */
-    bool was_named;        /* some own header named it before */
+    bool was_named;        /* an own header named it, or it waited to be named again */
 };
 
 struct batch_queue {

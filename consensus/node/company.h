@@ -12,15 +12,15 @@
 
 #define COMPANY_LARGE_BYTES (64u * 1024u)
 
-/* The wait in a long round: about what a batch is ahead of its header, so one that does not come costs the votes nothing. */
+/* The wait in a long round: about what a batch is ahead of its header, so one that does not come costs the votes little. */
 #define COMPANY_ROUND_WAIT_US 3000u
 
 /* Begins zero-filled. */
 struct company {
-    uint64_t beat_us;      /* while it is stretched; 0: nothing waits. Set by the owner */
-    bool is_starved;       /* the same */
-    uint64_t round_us;     /* of a long round, */
-    uint64_t round_end_us; /* until then */
+    uint64_t beat_us;                  /* while it is stretched, else 0. Set by the owner */
+    bool is_starved;                   /* the same */
+    uint64_t round_us;                 /* of a long round, */
+    uint64_t round_end_us;             /* until then */
     uint64_t came_us[AUTHORITIES_MAX]; /* by member: its last batch; 0: none */
 };
 
