@@ -161,6 +161,10 @@ int main(int count, char **arguments)
         if (used <= 0) return 2;
         i += used;
     }
+    if (options.delay_us_mean != 0 && options.delay_us_mean < options.delay_us_min) {
+        fprintf(stderr, "sim: --delay-mean: expected at least --delay-min\n");
+        return 2;
+    }
     if (!many) first = last = options.seed;
     double began = wall_seconds();
     for (uint64_t seed = first; seed <= last; seed++) {

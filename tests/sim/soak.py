@@ -16,6 +16,7 @@ FAILURES = {3: "crash", 4: "safety", 5: "liveness"}
 CHUNK = 40  # seeds of one process
 SIZES = [7, 7, 7, 4, 10, 7, 7, 13]  # chunk after chunk
 TRACE_LINES = 25
+ENDLESS = "does not end"
 DONE = re.compile(r"(\d+) runs, (\d+) simulated s")
 
 
@@ -25,7 +26,7 @@ def run(program, *arguments, timeout=3600):
         done = subprocess.run([str(program), *map(str, arguments)], stdin=subprocess.DEVNULL, check=False,
                               stdout=subprocess.PIPE, stderr=subprocess.STDOUT, timeout=timeout)
     except subprocess.TimeoutExpired:
-        return 5, "does not end"
+        return 5, ENDLESS
     return (3 if done.returncode < 0 else done.returncode), done.stdout.decode(errors="replace")
 
 
@@ -45,12 +46,13 @@ def words_of(options):
 def smaller(options):
     """Options with one thing less each, the greatest steps first."""
     faults = options["--faults"].split(",")
+    nearest = int(options["--delay-min"])
     if faults != ["none"]:
         for fault in faults:
             rest = [f for f in faults if f != fault]
             yield dict(options, **{"--faults": ",".join(rest) or "none"})
     for name, low, steps in (("--nodes", 4, (4, 7)), ("--seconds", 1, ()), ("--rate", 1, ()), ("--bytes", 1, ()),
-                             ("--unequal", 0, (0,)), ("--delay-mean", 1, (int(options["--delay-min"]),))):
+                             ("--unequal", 0, (0,)), ("--delay-mean", nearest, (nearest,))):
         value = int(options[name])
         for less in sorted({*steps, value // 2, value * 3 // 4, value * 9 // 10}):
             if low <= less < value:
@@ -65,7 +67,8 @@ def shrink(program, options, code, timeout):
         changed = False
         for candidate in smaller(options):
             tried += 1
-            if run(program, *words_of(candidate), timeout=timeout)[0] == code:
+            ended, output = run(program, *words_of(candidate), timeout=timeout)
+            if ended == code and output != ENDLESS:
                 options = candidate
                 changed = True
                 break
