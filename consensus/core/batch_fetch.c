@@ -1,15 +1,23 @@
 /* The batch table: which missing batches to ask for, when, and whom. */
 #include "consensus/core/batch_table_internal.h"
 
-/* When a missing batch should be asked for. */
-static uint64_t entry_due(const struct batch_table *table, const struct batch_entry *entry)
+/* When a missing batch should be asked for, if nothing waits for it. */
+static uint64_t named_due(const struct batch_stream *stream, const struct batch_entry *entry)
 {
-    uint64_t patience_us;
-
     if (entry->gave_way) return entry->due_us;
-    if (table->streamed_until[entry->author] > entry->id.number) return 0;
-    patience_us = entry->due_us + BATCH_PATIENCE_US;
-    return u64_max(entry->due_us, u64_min(table->stream_due_us[entry->author], patience_us));
+    if (stream->number > entry->id.number) return 0;
+    return u64_max(entry->due_us, u64_min(stream->moving_us, entry->due_us + BATCH_PATIENCE_US));
+}
+
+/* When a missing batch should be asked for. */
+static uint64_t entry_due(const struct batch_table *table, uint32_t number, uint64_t now_us)
+{
+    const struct batch_entry *entry = &table->entries[number];
+    const struct batch_stream *stream = &table->streams[entry->author];
+    uint64_t ordered_us = number == table->urgent ? table->urgent_due_us : UINT64_MAX;
+
+    if (entry->pins > 0 && stream->lacking_us > now_us) ordered_us = 0;
+    return u64_min(named_due(stream, entry), u64_max(ordered_us, stream->late_us));
 }
 
 /* It may be that nobody has it. */
@@ -62,20 +70,26 @@ static void count_uncertain(const struct batch_table *table, uint16_t *ret_count
     }
 }
 
-void batch_table_urge(struct batch_table *table, uint32_t number)
+void batch_table_urge(struct batch_table *table, uint32_t number, uint64_t now_us)
 {
     CHECK(batch_table_entry(table, number)->pins > 0);
+    CHECK(!batch_entry_is_held(&table->entries[number]));
+    if (table->urgent != number) table->urgent_due_us = now_us + BATCH_URGENT_US;
     table->urgent = number;
 }
 
-static bool urgent_is_due(const struct batch_table *table, uint64_t now_us)
+void batch_table_note_late(struct batch_table *table, authority_t author, uint64_t until_us)
 {
-    const struct batch_entry *entry;
+    CHECK(author < table->committee->count);
+    table->streams[author].late_us = until_us;
+}
 
-    if (table->urgent == BATCH_NONE) return false;
-    entry = &table->entries[table->urgent];
-    return entry->list == BATCH_LIST_MISSING && entry->pins > 0 &&
-           entry_due(table, entry) <= now_us;
+/* UINT64_MAX when none is urgent, or it is asked for already. */
+static uint64_t urgent_due(const struct batch_table *table, uint64_t now_us)
+{
+    if (table->urgent == BATCH_NONE || table->entries[table->urgent].list != BATCH_LIST_MISSING)
+        return UINT64_MAX;
+    return entry_due(table, table->urgent, now_us);
 }
 
 /* A due entry of MISSING, or BATCH_NONE. Those whose author has its share under way go to the end, so that
@@ -85,9 +99,11 @@ static uint32_t missing_due(struct batch_table *table, uint64_t *deadline_us, ui
     uint32_t fetches = batch_table_fetches(table);
     uint32_t share = (uint32_t)u64_max(1, fetches / table->committee->count);
     uint32_t number = table->lists[BATCH_LIST_MISSING].first;
+    uint64_t urgent_us = urgent_due(table, now_us);
     uint16_t uncertain[AUTHORITIES_MAX];
 
-    if (urgent_is_due(table, now_us)) return table->urgent;
+    if (urgent_us <= now_us) return table->urgent;
+    *deadline_us = u64_min(*deadline_us, urgent_us);
     if (table->lists[BATCH_LIST_FETCHING].count >= fetches) return BATCH_NONE;
     count_uncertain(table, uncertain);
     for (uint32_t scanned = 0; number != BATCH_NONE && scanned < BATCH_SCAN_MAX; scanned++) {
@@ -97,7 +113,7 @@ static uint32_t missing_due(struct batch_table *table, uint64_t *deadline_us, ui
         if (entry_is_uncertain(entry) && uncertain[entry->author] >= share) {
             batch_entry_move(table, number, BATCH_LIST_MISSING, false);
         } else {
-            uint64_t due = entry_due(table, entry);
+            uint64_t due = entry_due(table, number, now_us);
 
             if (due <= now_us) return number;
             *deadline_us = u64_min(*deadline_us, due);

@@ -22,8 +22,7 @@ void batch_table_place(struct batch_table *table,
     table->unnamed_bytes = region_take(region, sizeof *table->unnamed_bytes * committee->count);
     table->owed_bytes = region_take(region, sizeof *table->owed_bytes * committee->count);
     table->lag_bytes = region_take(region, sizeof *table->lag_bytes * committee->count);
-    table->streamed_until = region_take(region, sizeof *table->streamed_until * committee->count);
-    table->stream_due_us = region_take(region, sizeof *table->stream_due_us * committee->count);
+    table->streams = region_take(region, sizeof *table->streams * committee->count);
     for (unsigned i = 0; i < BATCH_LISTS; i++) {
         table->lists[i] = (struct batch_queue){.first = BATCH_NONE, .last = BATCH_NONE, .count = 0};
     }
@@ -261,6 +260,7 @@ static void entry_arrive(struct batch_table *table,
         CHECK(table->missing_pinned > 0);
         table->missing_pinned--;
     }
+    if (table->urgent == number) table->urgent = BATCH_NONE;
     batch_entry_move(table, number, arrival_list(entry), false);
     CHECK(batch_entry_is_held(entry));
 }
@@ -315,12 +315,12 @@ enum status batch_table_store(struct batch_table *table,
     CHECK(author < table->committee->count);
     CHECK(stored->bytes >= 1);
     CHECK(!stored->sealed || author == table->self);
+    struct batch_stream *stream = &table->streams[author];
     if (stored->sealed)
         table->lowest_sealed = u64_min(table->lowest_sealed, stored->info.id.number);
     if (stored->streamed) {
-        table->streamed_until[author] =
-            u64_max(table->streamed_until[author], stored->info.id.number);
-        table->stream_due_us[author] = due_us;
+        stream->number = u64_max(stream->number, stored->info.id.number);
+        stream->moving_us = due_us;
     }
     if (number != BATCH_NONE) {
         entry = &table->entries[number];
@@ -330,8 +330,10 @@ enum status batch_table_store(struct batch_table *table,
             *ret_entry = number;
             return OK;
         }
-        if (entry->list == BATCH_LIST_FETCHING)
+        if (entry->list == BATCH_LIST_FETCHING) {
             table->fetched_bytes = (7 * table->fetched_bytes + stored->bytes) / 8;
+            if (entry->pins > 0 && !stored->streamed) stream->lacking_us = due_us;
+        }
         entry->stored = round;
         entry_arrive(table, number, stored, due_us);
         if (stored->sealed) own_start_lag(table, &table->entries[number]);

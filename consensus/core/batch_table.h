@@ -14,6 +14,10 @@
  *   peer is asked, then another after BATCH_FETCH_RETRY_US, doubled each time, and from the third
  *   time on two: on a machine that is late every answer is, and to ask everybody for everything makes
  *   it later still (CONSENSUS 4; measured in docs/protocol.md, batches).
+ * - An ordered batch holds up pre-blocks, and is waited for less. The one that the next pre-block needs is *urgent*, and
+ *   asked for after BATCH_URGENT_US; when an answer has brought one, its author's stream is *lacking*, and all
+ *   its ordered ones are asked for at once. Neither while that stream is *late*, that is, brings what is ordered
+ *   already: to ask for what it is about to bring would make it later still.
  * - Beside this table, who names another's batch is asked for it while its header waits (core_want_adopted).
  * - *Pinned* entries (in PINNED, or missing) are never given up. Everything else may be evicted
  *   when the table is full (what is durable is found again in the batch log): first UNNAMED, then
@@ -56,6 +60,9 @@
 
 /* How long a bulk stream that moves is waited for past a missing batch's due time. */
 #define BATCH_PATIENCE_US 3000000u
+
+/* How long the next pre-block waits for a batch before it is asked for. */
+#define BATCH_URGENT_US 100000u
 
 /* Batches asked for at one time: as many as make BATCH_FETCH_BYTES at the mean size of those fetched lately,
  * within these bounds. 64 of the largest are 30 MB under way; small ones would come no faster than 64 in a
@@ -135,6 +142,14 @@ struct batch_queue {
     uint32_t count;
 };
 
+/* What is known of an author's bulk stream. Each time is `batch_fetch` after the last event of its kind. */
+struct batch_stream {
+    uint64_t number;     /* the highest that it has brought */
+    uint64_t moving_us;  /* until then it counts as moving: it brought a batch */
+    uint64_t late_us;    /* .. as late: it brought one that was ordered already */
+    uint64_t lacking_us; /* .. as lacking: an ordered one came as an answer */
+};
+
 /* Invariants (batch_table_check): list counts agree with the map; fetches are bounded; entries in
  * MISSING and FETCHING are not durable and all others are. */
 struct batch_table {
@@ -145,16 +160,16 @@ struct batch_table {
     uint32_t capacity;
     uint32_t used_max; /* entries ever used; memory beyond is untouched */
     struct batch_queue lists[BATCH_LISTS];
-    uint32_t fetched_bytes;   /* mean size of the batches fetched lately */
-    uint64_t *unnamed_bytes;  /* per author: charged bytes in UNNAMED, own: new in NAMEABLE */
-    uint64_t *owed_bytes;     /* per author: charged bytes of others in RENAME and NAMEABLE */
-    uint64_t *lag_bytes;      /* per peer: own bulk bytes it has not acknowledged */
-    uint64_t *streamed_until; /* per author: number that its bulk stream has reached */
-    uint64_t *stream_due_us;  /* per author: until when its bulk stream counts as moving */
-    uint32_t missing_pinned;  /* missing batches that are pinned */
-    uint32_t urgent;          /* the one that the next pre-block waits for, or BATCH_NONE */
-    uint64_t acked_bytes;     /* own bytes that reached stake Q since batch_table_take_acked */
-    uint64_t lowest_sealed;   /* no batch sealed here and not ordered has a lower number */
+    uint32_t fetched_bytes;       /* mean size of the batches fetched lately */
+    uint64_t *unnamed_bytes;      /* per author: charged bytes in UNNAMED, own: new in NAMEABLE */
+    uint64_t *owed_bytes;         /* per author: charged bytes of others in RENAME and NAMEABLE */
+    uint64_t *lag_bytes;          /* per peer: own bulk bytes it has not acknowledged */
+    struct batch_stream *streams; /* per author */
+    uint32_t missing_pinned;      /* missing batches that are pinned */
+    uint32_t urgent;              /* the one that the next pre-block waits for, or BATCH_NONE */
+    uint64_t urgent_due_us;       /* BATCH_URGENT_US after it became that */
+    uint64_t acked_bytes;         /* own bytes that reached stake Q since batch_table_take_acked */
+    uint64_t lowest_sealed;       /* no batch sealed here and not ordered has a lower number */
 };
 
 void batch_table_place(struct batch_table *table,
@@ -244,9 +259,13 @@ uint64_t batch_table_rename_due(struct batch_table *table, uint64_t now_us);
 /* Forgets an entry that is not pinned. */
 void batch_table_forget(struct batch_table *table, uint32_t entry);
 
-/* The next pre-block waits for this batch: it is asked for though as many are as may be. Those may be gone everywhere,
+/* The next pre-block waits for this batch: it is asked for sooner, and though as many are as may be. Those may be gone everywhere,
  * and for ever. */
-void batch_table_urge(struct batch_table *table, uint32_t entry);
+void batch_table_urge(struct batch_table *table, uint32_t entry, uint64_t now_us);
+
+/* The author's stream has brought a batch that was ordered already, whether it was still missing or not: it counts as
+ * late until `until_us`. */
+void batch_table_note_late(struct batch_table *table, authority_t author, uint64_t until_us);
 
 /* Batches that may be asked for at one time now: BATCH_FETCHES_MIN .. BATCH_FETCHES_MAX. */
 uint32_t batch_table_fetches(const struct batch_table *table);

@@ -161,15 +161,18 @@ void core_batch_stored(struct core *core, const struct core_event *event)
                                   .streamed = event->batch.streamed,
                                   .sealed = event->batch.sealed};
     uint32_t number = batch_table_find(&core->batches, &stored.info.digest);
+    const bool is_open = orderer_is_open(core->orderer, &stored.info.id);
+    const uint64_t due_us = core->now_us + core->options.parameters.batch_fetch_us;
     const struct batch_entry *entry;
     enum status status;
 
     if (stored.streamed) acknowledge_soon(core, event);
     if (stored.sealed) beat_note_stored(&core->beat, core->wall_ms);
-    if (number == BATCH_NONE && !orderer_is_open(core->orderer, &stored.info.id)) return;
+    if (stored.streamed && !is_open)
+        batch_table_note_late(&core->batches, batch_member(&stored.info.id), due_us);
+    if (number == BATCH_NONE && !is_open) return;
     if (number == BATCH_NONE && !stored.streamed && !stored.sealed) return;
-    status = batch_table_store(&core->batches, &number, &stored, core_quorum_round(core),
-                               core->now_us + core->options.parameters.batch_fetch_us);
+    status = batch_table_store(&core->batches, &number, &stored, core_quorum_round(core), due_us);
     if (status == ERR_FULL) {
         core_refuse(core, REFUSED_FULL, batch_member(&stored.info.id));
         drop(core, &stored.info.digest);

@@ -180,7 +180,7 @@ static bool record_sizes(struct core *core,
             if (!batch_entry_is_held(entry)) {
                 pending->waits = true;
                 pending->missing = batch.digest;
-                batch_table_urge(&core->batches, number);
+                batch_table_urge(&core->batches, number, core->now_us);
                 return false;
             }
             core->sizes[count++] =

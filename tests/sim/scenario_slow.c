@@ -17,6 +17,7 @@
 struct trouble {
     uint32_t disk; /* times as long */
     uint32_t links;
+    bool deaf; /* nothing of member 0 reaches it: it has to ask the others for its batches */
 };
 
 struct latencies {
@@ -80,6 +81,7 @@ static void open_world(uint64_t delay_us, struct trouble trouble)
     world.nodes[SLOW].slow_disk = trouble.disk;
     for (authority_t i = 0; i < NODES; i++)
         world.network.links[SLOW][i].slow = world.network.links[i][SLOW].slow = trouble.links;
+    world.network.links[SLOW][0].blocked = trouble.deaf;
     memset(clients, 0, sizeof clients);
 }
 
@@ -111,17 +113,21 @@ int main(void)
         struct trouble trouble;
         struct latencies most;
     } cases[] = {
-        {1, {1, 1}, {8, 8}},        {1, {10, 1}, {70, 13}},   {1, {100, 1}, {600, 13}},
-        {1, {1, 10}, {80, 13}},     {50, {1, 1}, {230, 230}}, {50, {30, 1}, {400, 270}},
-        {50, {100, 1}, {900, 235}}, {50, {1, 2}, {700, 235}}, {50, {1, 10}, {1800, 235}},
+        {1, {1, 1, false}, {8, 8}},        {1, {10, 1, false}, {70, 13}},
+        {1, {100, 1, false}, {600, 13}},   {1, {1, 10, false}, {80, 13}},
+        {50, {1, 1, false}, {230, 230}},   {50, {30, 1, false}, {400, 270}},
+        {50, {100, 1, false}, {900, 235}}, {50, {1, 2, false}, {700, 235}},
+        {50, {1, 10, false}, {1800, 235}}, {1, {1, 1, true}, {250, 13}},
+        {50, {1, 1, true}, {1000, 235}},
     };
 
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
         const struct latencies mean = measure(1000 * cases[i].delay_ms, cases[i].trouble);
 
-        printf("links of %2u ms; its disk x %3u, its links x %2u: own %6.1f ms, others %5.1f ms\n",
-               cases[i].delay_ms, cases[i].trouble.disk, cases[i].trouble.links, mean.own_ms,
-               mean.others_ms);
+        printf(
+            "links of %2u ms; its disk x %3u, its links x %2u%s: own %6.1f ms, others %5.1f ms\n",
+            cases[i].delay_ms, cases[i].trouble.disk, cases[i].trouble.links,
+            cases[i].trouble.deaf ? ", one cut" : "", mean.own_ms, mean.others_ms);
         if (mean.own_ms <= cases[i].most.own_ms && mean.others_ms <= cases[i].most.others_ms)
             continue;
         fprintf(stderr, "sim: LIVENESS: %s wait too long\n",

@@ -405,8 +405,80 @@ static void the_next_preblock_waits_for_none_that_is_gone(void **state)
     const uint32_t entry = name(&fixture, &next, 3, 3);
     batch_table_pin(&fixture.table, entry);
     assert_false(is_asked(&fixture, &next, 5000));
-    batch_table_urge(&fixture.table, entry);
+    batch_table_urge(&fixture.table, entry, 5000);
     assert_int_equal(batch_table_fetch_due(&fixture.table, &deadline, 5001), entry);
+    fixture_close(&fixture);
+}
+
+#define PATIENT_US 10000000u /* when a batch that nothing waits for is due */
+
+static uint32_t order_missing(struct fixture *fixture, const struct batch_stored *stored)
+{
+    const uint32_t entry = name(fixture, stored, 2, 3);
+
+    batch_table_entry(&fixture->table, entry)->due_us = PATIENT_US;
+    batch_table_pin(&fixture->table, entry);
+    return entry;
+}
+
+static void answer(struct fixture *fixture, struct batch_stored stored)
+{
+    uint32_t entry;
+
+    stored.streamed = false;
+    assert_int_equal(batch_table_store(&fixture->table, &entry, &stored, 3, PATIENT_US), OK);
+}
+
+/* The batch becomes urgent at `now_us`, and is asked for at `due_us`: not before, and nothing else is. */
+static void expect_urgent_at(struct fixture *fixture,
+                             uint32_t entry,
+                             uint64_t now_us,
+                             uint64_t due_us)
+{
+    uint64_t deadline;
+
+    batch_table_urge(&fixture->table, entry, now_us);
+    batch_table_urge(&fixture->table, entry, due_us - 1);
+    assert_int_equal(batch_table_fetch_due(&fixture->table, &deadline, due_us - 1), BATCH_NONE);
+    assert_int_equal(deadline, due_us);
+    assert_int_equal(batch_table_fetch_due(&fixture->table, &deadline, due_us), entry);
+    assert_int_equal(batch_table_fetch_due(&fixture->table, &deadline, due_us), BATCH_NONE);
+}
+
+static void a_stream_that_lacks_an_ordered_batch_is_not_waited_for(void **state)
+{
+    const struct batch_stored first = stored_make(1, 2, 100), second = stored_make(2, 2, 100),
+                              others = stored_make(3, 3, 100);
+    const uint64_t now = BATCH_URGENT_US;
+    struct fixture fixture;
+    uint64_t deadline;
+
+    (void)state;
+    fixture_open(&fixture, 4);
+    const uint32_t entry = order_missing(&fixture, &first);
+    const uint32_t next = order_missing(&fixture, &second);
+    const uint32_t unrelated = order_missing(&fixture, &others);
+    expect_urgent_at(&fixture, entry, 0, now);
+    answer(&fixture, first);
+    assert_int_equal(batch_table_fetch_due(&fixture.table, &deadline, now), next);
+    answer(&fixture, second);
+    expect_urgent_at(&fixture, unrelated, now, now + BATCH_URGENT_US);
+    fixture_close(&fixture);
+}
+
+/* Who asked for all that a slow link is about to bring would never catch up. Answers that were under way change nothing. */
+static void a_stream_that_is_late_is_waited_for(void **state)
+{
+    const struct batch_stored first = stored_make(1, 2, 100), second = stored_make(2, 2, 100);
+    const uint64_t now = BATCH_URGENT_US, until = 10 * now;
+    struct fixture fixture;
+
+    (void)state;
+    fixture_open(&fixture, 4);
+    expect_urgent_at(&fixture, order_missing(&fixture, &first), 0, now);
+    batch_table_note_late(&fixture.table, 2, until);
+    answer(&fixture, first);
+    expect_urgent_at(&fixture, order_missing(&fixture, &second), now, until);
     fixture_close(&fixture);
 }
 
@@ -550,6 +622,8 @@ int main(void)
         cmocka_unit_test(batches_that_never_were_make_room),
         cmocka_unit_test(the_window_follows_the_sizes),
         cmocka_unit_test(the_next_preblock_waits_for_none_that_is_gone),
+        cmocka_unit_test(a_stream_that_lacks_an_ordered_batch_is_not_waited_for),
+        cmocka_unit_test(a_stream_that_is_late_is_waited_for),
         cmocka_unit_test(lag_is_that_of_the_slowest_in_the_fastest_quorum),
         cmocka_unit_test(unnamed_share_of_an_author_is_bounded),
         cmocka_unit_test(stale_batches_are_found_oldest_first),
