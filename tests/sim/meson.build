@@ -100,7 +100,7 @@ mutated_files = [
   'consensus/order/dag.c', 'consensus/order/dag_walk.c', 'consensus/order/executed.c',
   'consensus/order/orderer.c', 'consensus/core/recovery.c', 'consensus/core/rejoin.c',
   'consensus/order/reports.c', 'consensus/order/schedule.c', 'consensus/core/voter.c',
-  'consensus/order/closing.c', 'consensus/order/preblock_cutter.c', 'consensus/core/epoch.c', 'consensus/core/batch_table.c',
+  'consensus/order/closing.c', 'consensus/order/preblock_cutter.c', 'consensus/core/epoch.c', 'consensus/core/batch_table.c', 'consensus/core/batch_fetch.c',
 ]
 mutated_outputs = ['mutation_names.h']
 mutated_inputs = [files('mutations.ini', 'mutate.py')]
@@ -200,6 +200,11 @@ test('sim_bridge', sim, args: ['--seeds', '1..20', '--bridge', '1'], suite: 'sim
 test('sim_lives_out_of_order', sim, args: ['--seed', '1000719', '--seconds', '30', '--bridge', '1'], suite: 'sim', timeout: 120)
 # The last vote of a quorum leaves its voter in a certificate alone.
 test('sim_a_vote_in_a_certificate', sim, args: ['--seed', '1003845', '--seconds', '30'], suite: 'sim', timeout: 120)
+# Byzantine members leave batches out, and honest ones waited for seconds before they asked: one was always behind.
+test('sim_ordered_batches_left_out', sim, args: ['--seed', '1104820', '--nodes', '10', '--seconds', '30', '--stride', '1',
+  '--fast', '0', '--every', '1', '--unequal', '0', '--prune', '1', '--faults', 'one-way,links,wipe,clock,flood',
+  '--delay-min', '1000', '--delay-mean', '1000', '--sync', '300', '--rate', '204', '--bytes', '400000'],
+  suite: 'sim', timeout: 600)
 # A missing batch was asked of two members in turn, for ever, and both were dead.
 test('sim_batch_of_dead_members', sim, args: ['--seed', '2276', '--seconds', '30'], suite: 'sim', timeout: 120)
 foreach blow : ['power', 'crash', 'turns', 'absence']

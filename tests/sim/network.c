@@ -211,6 +211,7 @@ void network_send(struct world *world,
         return;
     }
     if (delay == ROUTE_USUAL) delay = draw_delay(world, link);
+    if (bulk) delay += link->backlog_us;
     if (bulk && packet->batch != UINT64_MAX && !world->options.steady)
         delay += registry_batch(&world->registry, packet->batch)->bytes / BULK_BYTES_PER_MS * 1000;
     if (world->route_vote != NULL && votes_read(&list, packet))

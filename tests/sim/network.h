@@ -21,8 +21,9 @@ struct link {
     uint64_t last_us[2]; /* arrival of the newest message to it: control, bulk */
     uint64_t
         burst_us; /* when all comes at once that a stall has held up for longer than a real mesh bears */
-    bool blocked;  /* messages from second to first index vanish */
-    uint32_t slow; /* delays are multiplied by this */
+    bool blocked;        /* messages from second to first index vanish */
+    uint32_t slow;       /* delays are multiplied by this */
+    uint32_t backlog_us; /* added to the delay of bulk frames */
 };
 
 struct network {

@@ -61,6 +61,7 @@ struct sim_node {
     uint64_t stuck_us;  /* time of the last step, and how many steps had that time */
     uint64_t stuck_steps;
     uint64_t steps;
+    uint64_t fetches;   /* questions for a batch */
     uint64_t ordered;   /* last ordering record of this store that was checked */
     uint64_t delivered; /* index of the last pre-block delivered, over all lives */
     bool read_again;    /* delivery starts again below `delivered` after a wipe */

@@ -387,6 +387,7 @@ void node_perform(struct sim_node *node, const struct core_action *action, struc
         look_up_batch(node, &action->digest);
         return;
     case CORE_ACTION_FETCH_BATCH:
+        node->fetches++;
         node_want_batch(node, action->peer, &action->digest);
         return;
     case CORE_ACTION_ACKNOWLEDGE_BATCH:

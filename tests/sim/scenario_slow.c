@@ -1,23 +1,29 @@
 /* One slow member costs its own latency and hardly anybody else's; and its own is a few times what its slowness explains,
  * though none of its vertices is ever a parent. Seven members, each with a batch in every beat; one has a disk, or links,
  * that take a multiple of the others' time. Counted is the mean time from sealing a batch until its member has the
- * pre-block. For the others the worst is one that is a little slow: it is waited for (docs/protocol.md, 10). */
+ * pre-block. For the others the worst is one that is a little slow: it is waited for (docs/protocol.md, 10).
+ * Or its link from one other member is cut, and it has to ask for that one's batches; or they come late, and it must not. */
 #include <stdio.h>
 
 #include "tests/sim/world.h"
 
-#define NODES      7u
-#define SLOW       3u
-#define SYNC_US    400u
-#define WARM_BEATS 300u
-#define BEATS      200u
-#define LAST_BEATS 200u /* without new batches */
-#define LOOKS      16u  /* in a beat, at what is committed */
+#define NODES                7u
+#define SLOW                 3u
+#define SYNC_US              400u
+#define WARM_BEATS           300u
+#define BEATS                200u
+#define LAST_BEATS           200u /* without new batches */
+#define LOOKS                16u  /* in a beat, at what is committed */
+
+#define BACKLOG_US           300000u
+#define NEEDLESS_FETCHES_MAX 50u /* a tenth of one member's batches */
+
+enum stream { WHOLE, LATE, CUT };
 
 struct trouble {
     uint32_t disk; /* times as long */
     uint32_t links;
-    bool deaf; /* nothing of member 0 reaches it: it has to ask the others for its batches */
+    enum stream stream; /* from member 0 */
 };
 
 struct latencies {
@@ -81,7 +87,8 @@ static void open_world(uint64_t delay_us, struct trouble trouble)
     world.nodes[SLOW].slow_disk = trouble.disk;
     for (authority_t i = 0; i < NODES; i++)
         world.network.links[SLOW][i].slow = world.network.links[i][SLOW].slow = trouble.links;
-    world.network.links[SLOW][0].blocked = trouble.deaf;
+    world.network.links[SLOW][0].blocked = trouble.stream == CUT;
+    world.network.links[SLOW][0].backlog_us = trouble.stream == LATE ? BACKLOG_US : 0;
     memset(clients, 0, sizeof clients);
 }
 
@@ -102,23 +109,28 @@ static struct latencies measure(uint64_t delay_us, struct trouble trouble)
         else
             mean.others_ms += ms / (NODES - 1);
     }
+    const unsigned long long fetches = world.nodes[SLOW].fetches;
+    if (trouble.stream != CUT && fetches > NEEDLESS_FETCHES_MAX)
+        world_fail(&world, FAILURE_LIVENESS, "%llu questions for batches that were on their way",
+                   fetches);
     world_close(&world);
     return mean;
 }
 
 int main(void)
 {
+    static const char *const streams[] = {[WHOLE] = "", [LATE] = ", one late", [CUT] = ", one cut"};
     static const struct {
         uint32_t delay_ms;
         struct trouble trouble;
         struct latencies most;
     } cases[] = {
-        {1, {1, 1, false}, {8, 8}},        {1, {10, 1, false}, {70, 13}},
-        {1, {100, 1, false}, {600, 13}},   {1, {1, 10, false}, {80, 13}},
-        {50, {1, 1, false}, {230, 230}},   {50, {30, 1, false}, {400, 270}},
-        {50, {100, 1, false}, {900, 235}}, {50, {1, 2, false}, {700, 235}},
-        {50, {1, 10, false}, {1800, 235}}, {1, {1, 1, true}, {250, 13}},
-        {50, {1, 1, true}, {1000, 235}},
+        {1, {1, 1, WHOLE}, {8, 8}},        {1, {10, 1, WHOLE}, {70, 13}},
+        {1, {100, 1, WHOLE}, {600, 13}},   {1, {1, 10, WHOLE}, {80, 13}},
+        {50, {1, 1, WHOLE}, {230, 230}},   {50, {30, 1, WHOLE}, {400, 270}},
+        {50, {100, 1, WHOLE}, {900, 235}}, {50, {1, 2, WHOLE}, {700, 235}},
+        {50, {1, 10, WHOLE}, {1800, 235}}, {1, {1, 1, CUT}, {250, 13}},
+        {50, {1, 1, CUT}, {1000, 235}},    {1, {1, 1, LATE}, {400, 13}},
     };
 
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
@@ -127,7 +139,7 @@ int main(void)
         printf(
             "links of %2u ms; its disk x %3u, its links x %2u%s: own %6.1f ms, others %5.1f ms\n",
             cases[i].delay_ms, cases[i].trouble.disk, cases[i].trouble.links,
-            cases[i].trouble.deaf ? ", one cut" : "", mean.own_ms, mean.others_ms);
+            streams[cases[i].trouble.stream], mean.own_ms, mean.others_ms);
         if (mean.own_ms <= cases[i].most.own_ms && mean.others_ms <= cases[i].most.others_ms)
             continue;
         fprintf(stderr, "sim: LIVENESS: %s wait too long\n",
