@@ -116,7 +116,7 @@ lint: ## format, floors, banned calls, lengths
 	@./scripts/lint.sh
 
 format: ## apply .clang-format
-	@git ls-files '*.c' '*.h' | xargs clang-format -i
+	@git ls-files --cached --others --exclude-standard '*.c' '*.h' | xargs clang-format -i
 
 clean: ## remove everything that was built; local clusters too
 	@./scripts/cluster.sh kill
