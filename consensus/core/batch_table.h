@@ -259,8 +259,8 @@ uint64_t batch_table_rename_due(struct batch_table *table, uint64_t now_us);
 /* Forgets an entry that is not pinned. */
 void batch_table_forget(struct batch_table *table, uint32_t entry);
 
-/* The next pre-block waits for this batch: it is asked for sooner, and though as many are as may be. Those may be gone everywhere,
- * and for ever. */
+/* The next pre-block waits for this batch: it is asked for sooner, and though as many are as may be. Those may be
+ * gone everywhere, and for ever. */
 void batch_table_urge(struct batch_table *table, uint32_t entry, uint64_t now_us);
 
 /* The author's stream has brought a batch that was ordered already, whether it was still missing or not: it counts as
