@@ -29,7 +29,8 @@ static bool may_go_on(const struct api *api)
     return intake_has_room(api->intake) && link_is_alone(&api->blocked);
 }
 
-/* Large calls do not take the places of those that stay below their equal share. */
+/* Large calls do not take the places of those that stay below a quarter of an equal share. Whole shares would add up to
+ * 7.5 allowances (1 + 1/2 + .. + 1/1,024). */
 static bool may_wait(const struct api *api, size_t len)
 {
     const uint64_t allowance = intake_get_counters(api->intake).allowance;

@@ -411,6 +411,38 @@ static void api_stops_reading_while_too_much_is_in_flight(void **unused)
     close_world(&world);
 }
 
+static bool refuses_four(const struct api_counters *counters)
+{
+    return counters->refused_exhausted >= 4;
+}
+
+/* Of eight large calls two fill the allowance, and two the waiting room. */
+static void large_calls_do_not_keep_a_small_one_out(void **unused)
+{
+    (void)unused;
+    static char large[ALLOWANCE_BYTES_MIN * 3 / 4];
+    struct world world = open_world(NULL);
+    uint32_t taken = 0;
+    world.loop->level_max = API_LEVEL_ACCEPTED;
+    memset(large, 'x', sizeof large - 1);
+    for (int i = 0; i < 8; i++) {
+        if (i == 2) run_until(&world, is_full);
+        submit(&world, CLIENT_LEVEL_PLAIN, large);
+    }
+    run_until(&world, refuses_four);
+    submit(&world, CLIENT_LEVEL_PLAIN, "small");
+    for (int turn = 0; turn < 20; turn++)
+        memory_loop_turn(world.loop, 10);
+    world.loop->level_max = API_LEVEL_COMMITTED;
+    for (int i = 0; i < 9; i++) {
+        struct client_event *event = next_event(&world);
+        taken += event->code == CLIENT_OK;
+        client_event_free(world.client, event);
+    }
+    assert_int_equal(taken, 5);
+    close_world(&world);
+}
+
 static void api_refuses_submissions_until_it_is_ready(void **unused)
 {
     (void)unused;
@@ -541,6 +573,7 @@ int main(void)
         cmocka_unit_test(api_streams_keep_order_and_are_answered_once),
         cmocka_unit_test(api_reports_batches_that_were_given_up),
         cmocka_unit_test(api_stops_reading_while_too_much_is_in_flight),
+        cmocka_unit_test(large_calls_do_not_keep_a_small_one_out),
         cmocka_unit_test(api_refuses_submissions_until_it_is_ready),
         cmocka_unit_test(a_batch_is_sealed_for_a_header),
         cmocka_unit_test(api_stop_seals_and_answers_what_it_took),
