@@ -100,7 +100,8 @@ mutated_files = [
   'consensus/order/dag.c', 'consensus/order/dag_walk.c', 'consensus/order/executed.c',
   'consensus/order/orderer.c', 'consensus/core/recovery.c', 'consensus/core/rejoin.c',
   'consensus/order/reports.c', 'consensus/order/schedule.c', 'consensus/core/voter.c',
-  'consensus/order/closing.c', 'consensus/order/preblock_cutter.c', 'consensus/core/epoch.c', 'consensus/core/batch_table.c', 'consensus/core/batch_fetch.c',
+  'consensus/order/closing.c', 'consensus/order/preblock_cutter.c', 'consensus/core/epoch.c',
+  'consensus/core/batch_table.c', 'consensus/core/batch_fetch.c',
 ]
 mutated_outputs = ['mutation_names.h']
 mutated_inputs = [files('mutations.ini', 'mutate.py')]
@@ -119,6 +120,8 @@ foreach program : ['sim', 'scenario_fast_commit', 'scenario_heal', 'scenario_hol
 endforeach
 executable('sim_narrow_mutated', 'main.c', 'mutation.c', mutated_sources, c_args: narrow,
   include_directories: root, dependencies: sim_narrow_link, override_options: ['werror=false', 'warning_level=0'])
+executable('sim_shallow_mutated', 'main.c', 'mutation.c', mutated_sources, c_args: shallow,
+  include_directories: root, dependencies: sim_shallow_link, override_options: ['werror=false', 'warning_level=0'])
 
 # The same with real hashes and signatures.
 sim_sodium = executable('sim_sodium', 'main.c', include_directories: root, link_with: sim_parts, link_args: count_checks,

@@ -107,6 +107,29 @@ struct authority_set mutation_indirect(const struct commit_decision *decision)
     return indirect;
 }
 
+static const struct dag *restarted;
+
+void mutation_note_restart(const struct dag *dag)
+{
+    restarted = dag;
+}
+
+void mutation_end_open_round(struct commit_decision *line,
+                             const struct commit_parameters *parameters,
+                             const struct dag *dag)
+{
+    enum commit_how how;
+    uint32_t decided = 0;
+
+    if (dag != restarted) return;
+    restarted = NULL;
+    for (; decided < line->count; decided++) {
+        const struct dag_vertex *vertex = dag_get(dag, line->round, line->slots[decided].author);
+        if (vertex == NULL || !commit_rule_is_direct(&how, parameters, dag, vertex)) break;
+    }
+    if (decided > 0) line->count = decided;
+}
+
 bool mutation_never(bool value)
 {
     (void)value;

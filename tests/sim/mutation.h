@@ -33,4 +33,10 @@ struct authority_set mutation_indirect(const struct commit_decision *decision);
 /* False, whatever the value: for the compiler. */
 bool mutation_never(bool value);
 
+/* The first round that this node looks at after a restart ends with the slots that were decided before it. */
+void mutation_note_restart(const struct dag *dag);
+void mutation_end_open_round(struct commit_decision *line,
+                             const struct commit_parameters *parameters,
+                             const struct dag *dag);
+
 #endif
