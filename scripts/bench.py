@@ -214,6 +214,7 @@ def run(args):
         **{name: round(statistics.mean(one[name] for one in heard), 1)
            for name in ("latency_ms", "consensus_latency_ms")},
         **{name: round(statistics.mean(one[name] for one in receipts or heard), 1) for name in PERCENTILES},
+        "worst_p99_ms": round(max(one["p99_ms"] for one in receipts or heard), 1),
         "cpu_us_per_tx": round(cpu * 1e6 / (tps * elapsed), 3),
         "cores": round(cpu / elapsed, 3),
         "stolen_cores": round(lost["stolen"], 2),

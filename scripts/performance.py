@@ -23,8 +23,8 @@ more than how quick one can be: where processors are short, nodes stretch their 
 ## Latency against throughput
 
 {nodes} nodes, transactions of {tx_bytes} bytes, `sync={sync}`, {duration_s} s for each row. Latency is from when a transaction was
-due at its client until a listener has it, at every node. In the last row the nodes are offered all that they take, and
-one listener follows.
+due at its client until a listener has it, at every node; p50 and p99 are the means of the nodes'. In the last row the
+nodes are offered all that they take, latency is from when a transaction was sent, and one listener follows.
 
 {sweep}
 
@@ -102,7 +102,8 @@ one disk write 3.6 KB for a transaction of 512 bytes, so a disk of 500 MB/s ends
 whatever the build. The bench says so when it happens; a virtual disk may be twice as quick for its first 20 s.
 """
 SWEEP = {"offered_tps": "offered, tx/s", "tps": "ordered, tx/s", "p50_ms": "p50, ms", "p99_ms": "p99, ms",
-         "cores": "processors, all nodes", "cpu_us_per_tx": "us of them a transaction"}
+         "worst_p99_ms": "at the worst node", "cores": "processors, all nodes", "cpu_us_per_tx": "us of them a transaction",
+         "checks_per_tx": "in Ed25519 checks"}
 COST = {"nodes": "members", "down": "down", "checks": "checks a round", "signatures": "signed a round",
         "messages": "messages a round"}
 PER_MB = {"checks_mb": "checks a MB", "messages_mb": "messages a MB", "bytes_mb": "bytes a MB"}
@@ -124,6 +125,8 @@ def simulated_cost():
 def main():
     sweep = json.loads((ROOT / "build/bench/summary.json").read_text(encoding="ascii"))
     sweep["runs"][-1]["offered_tps"] = "all"
+    for run in sweep["runs"]:
+        run["checks_per_tx"] = run["cpu_us_per_tx"] / sweep["machine"]["ed25519_check_us"]
     cost = simulated_cost()
     series = [(label, [(row["nodes"], row[name]) for row in cost if not row["down"]]) for name, label in PER_MB.items()]
     plot(ROOT / "docs/performance-growth.svg", "Work of one node for a committed megabyte", series, cost[-1]["nodes"], "nodes")
