@@ -76,6 +76,7 @@ Seven members. These were measured when the step was made, not by this sweep.
 | Abseil does not search for deadlocks | processors at 2,000 tx/s | 0.62 to 0.64 | 0.56 to 0.61 |
 | the batches of a long round share a write | synced writes of a node in a second, links of 50 ms (one pair of runs) | 88 | 67 |
 | late batches are adopted | simulator: mean latency at a member 100 ms from others that are 50 apart, ms | above 10,000 | 560 |
+| ordered batches are asked for soon | simulator: mean latency at a member that hears nothing of one other, ms | 1,198 | 186 |
 | all steps, at 2,000 tx/s | allocations of a node in a second, its libraries' included | 9,490 | 5,630 |
 | the same | TLS records that it sends | 906 | 473 |
 | the same | synced writes | 295 | 89 |
@@ -85,17 +86,18 @@ the hour, which the two builds feel differently; so here are the medians of seve
 
 | what | pairs in a series | against that build |
 |---|---|---|
-| saturation, `sync=always` | 4 or 6 of 8 to 10 s | 1.66, 1.68, 1.75, 1.77 |
-| saturation, `sync=process` | 4 or 8 of 8 to 10 s | 1.37 (twice), 1.51, 1.66, 1.77, 1.81 |
+| saturation, `sync=always` | 3 to 6 of 8 to 10 s | 1.66, 1.68, 1.69 (twice), 1.75, 1.77 |
+| saturation, `sync=process` | 3 to 8 of 8 to 10 s | 1.37 (twice), 1.50, 1.51, 1.63, 1.66, 1.77, 1.81 |
 | the same, both at the limit of the disk | 1 of 60 s | 1.25 |
-| processor time at 2,000 tx/s | 3 or 4 of 10 to 30 s | 0.35, 0.38 |
-| p50 at 2,000 tx/s | the same | 0.52, 0.44 |
+| processor time at 2,000 tx/s | 3 or 4 of 10 to 30 s | 0.35 (twice), 0.38, 0.39 |
+| p50 at 2,000 tx/s | the same | 0.44 (twice), 0.48, 0.52 |
 | the two, while the host takes up to 0.6 processors away | 4 of 60 s | 0.51 and 0.54 |
 
 The last ones pull against each other: of 50 ms, 32 are the wait for a beat of 64, and a shorter beat costs more rounds.
 The quicker the machine, the better the first and the worse the second. At half of saturation p50 is 63 to 65 ms with
 one listener (125,000 tx/s) and 83 to 92 with one at every node, which share the processors too (90,000); while the host
-is busy it is 128 to 184. On links of 50 ms a receipt comes after 228 ms (p50), with a busy host after 235 or more.
+is busy it is 127 to 184, and far more where that leaves less than is offered. On links of 50 ms a receipt comes after
+222 to 228 ms (p50), with a busy host after 235 to 285.
 
 What is left at saturation is per byte: each node encrypts or decrypts, hashes and writes all payload. Seven nodes on
 one disk write 3.6 KB for a transaction of 512 bytes, so a disk of 500 MB/s ends at 140,000 a second,
