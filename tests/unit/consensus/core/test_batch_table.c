@@ -482,6 +482,23 @@ static void a_stream_that_is_late_is_waited_for(void **state)
     fixture_close(&fixture);
 }
 
+static void an_entry_that_is_used_again_is_not_urgent(void **state)
+{
+    const struct batch_stored first = stored_make(1, 2, 100), second = stored_make(2, 3, 100);
+    const uint64_t now = BATCH_URGENT_US;
+    struct fixture fixture;
+
+    (void)state;
+    fixture_open(&fixture, 4);
+    const uint32_t entry = order_missing(&fixture, &first);
+    expect_urgent_at(&fixture, entry, 0, now);
+    answer(&fixture, first);
+    batch_table_unpin(&fixture.table, entry);
+    assert_int_equal(order_missing(&fixture, &second), entry);
+    expect_urgent_at(&fixture, entry, now, now + BATCH_URGENT_US);
+    fixture_close(&fixture);
+}
+
 static void lag_is_that_of_the_slowest_in_the_fastest_quorum(void **state)
 {
     struct fixture fixture;
@@ -624,6 +641,7 @@ int main(void)
         cmocka_unit_test(the_next_preblock_waits_for_none_that_is_gone),
         cmocka_unit_test(a_stream_that_lacks_an_ordered_batch_is_not_waited_for),
         cmocka_unit_test(a_stream_that_is_late_is_waited_for),
+        cmocka_unit_test(an_entry_that_is_used_again_is_not_urgent),
         cmocka_unit_test(lag_is_that_of_the_slowest_in_the_fastest_quorum),
         cmocka_unit_test(unnamed_share_of_an_author_is_bounded),
         cmocka_unit_test(stale_batches_are_found_oldest_first),
