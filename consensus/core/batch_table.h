@@ -196,7 +196,8 @@ struct batch_stored {
 };
 
 /* A batch became durable here while the node was in `round`. One sealed here becomes nameable, at
- * `due_us` though the links lag; a streamed one says that its author's stream moves, until `due_us`.
+ * `due_us` though the links lag; a streamed one says that its author's stream moves, until `due_us`; an ordered
+ * one that was asked for and is not streamed, that it is lacking, as long.
  * OK; ERR_DUPLICATE when it was held already; ERR_FULL when its author's share or the table is
  * full: the caller lets it be forgotten. `ret_entry` on OK. */
 enum status batch_table_store(struct batch_table *table,

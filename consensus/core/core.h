@@ -44,7 +44,7 @@ struct core_parameters {
     uint64_t anchor_wait_us_min; /* least adaptive wait for the certificates beyond the quorum */
     uint64_t idle_delay_us;      /* first idle round after the last header; doubles (proposer.h) */
     uint64_t retry_delay_us;     /* first retransmission delay; doubles up to 5 s */
-    uint64_t batch_fetch_us; /* a batch is fetched at the latest this long after it was missed */
+    uint64_t batch_fetch_us; /* wait for a missing batch's stream; batch_table.h has the rules */
     uint64_t clock_tolerance_ms; /* headers further in the future than this wait */
 };
 

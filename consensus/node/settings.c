@@ -64,7 +64,7 @@ static const struct config_field fields[] = {
     {"retry_delay", CONFIG_DURATION, FIELD(retry_delay), "0us", 0, 5000000, NULL,
      "first retransmission delay; 0us: the core's default", 0},
     {"batch_fetch", CONFIG_DURATION, FIELD(batch_fetch), "0us", 0, 0, NULL,
-     "a missing batch is fetched at the latest after this; 0us: the core's default", 0},
+     "usual wait before a missing batch is fetched; 0us: the core's default", 0},
     {"batch_size", CONFIG_SIZE, FIELD(batch_size), "0", 0, BATCH_BYTES_MAX, NULL,
      "a batch is sealed at this size, which stretches with the beat; 0: the API's default", 0},
     {"batch_delay_min", CONFIG_DURATION, FIELD(batch_delay_min), "0us", 0, 0, NULL,
