@@ -2,10 +2,9 @@
 """Half of a committee runs the last release and half this build. Under load all go over to this one, one by one with their
 stores, and all back. Once a quorum is new again it changes the commit rule at an epoch, as no restart can."""
 
-import os
 import subprocess
-import sys
 
+import release
 from harness import ROOT, check, check_delivered, check_dense, check_same, main, step, until
 from living import LivingCluster
 
@@ -15,22 +14,11 @@ ALL = (1, 2, 3, 4)
 
 
 def build_release(build):
-    """Its build directory; ends the test as skipped (77) in a tree without its history."""
-    def git(*words):
-        return subprocess.run(["git", *words], cwd=ROOT, capture_output=True, check=False).stdout
-
-    release = git("describe", "--tags", "--abbrev=0", "--match", "v*", "HEAD^").decode().strip() or BEFORE_RELEASES
-    tree = build / "tests" / f"release-{release}"
-    if not tree.exists():
-        if not (archive := git("archive", release)):
-            print(f"{release} is not in this history: skipped")
-            sys.exit(77)
-        tree.mkdir()
-        subprocess.run(["tar", "-x", "-C", tree], input=archive, check=True)
-    subprocess.run([tree / "scripts/build.sh", "build/release", "-Doptimization=0", "-Dwerror=false"], check=True,
-                   env=dict(os.environ, TARGETS="consensus/node/dsn-node consensus/tools/dsn"))
-    step(f"{release} is built")
-    return tree / "build/release"
+    tag = subprocess.run(["git", "describe", "--tags", "--abbrev=0", "--match", "v*", "HEAD^"], cwd=ROOT, capture_output=True, check=False)
+    commit = tag.stdout.decode().strip() or BEFORE_RELEASES
+    built = release.build(build, release.NODE, release.DSN, commit=commit)
+    step(f"{commit} is built")
+    return built
 
 
 def test(args, directory, clusters):
