@@ -24,9 +24,11 @@ build: setup ## build every program into build/release
 	@./scripts/build.sh $(BUILD)
 
 test: setup ## every test, plain and under ASan + UBSan; ends with "N passed, N failed"
+	@./scripts/setup.sh lint
 	@./scripts/test.sh
 
 test-quick: build ## unit, golden and lint tests only
+	@./scripts/setup.sh lint
 	@meson test -C $(BUILD) --suite unit --suite golden --suite lint --print-errorlogs
 
 demo: build ## the main job end to end: one transaction from client to kernel (KEEP=1 leaves it running)
@@ -112,7 +114,8 @@ soak: build ## SEEDS=10000 more seeds of the simulator, committees of 4 to 13; a
 deb: build ## Debian packages of programs and library, in build/release/deb
 	@./scripts/deb.sh $(BUILD)
 
-lint: ## format, floors, banned calls, lengths
+lint: build ## format, floors, banned calls, lengths; ruff, mypy, clang-tidy
+	@./scripts/setup.sh lint
 	@./scripts/lint.sh
 
 format: ## apply .clang-format

@@ -1,9 +1,11 @@
 #!/usr/bin/env bash
-# lint.sh [rules|format|shell]...: what no compiler checks, all three by default.
+# lint.sh [rules|format|shell|python|tidy]...: what no compiler checks, all parts by default.
 #   rules   scripts/lint.py: include floors, guards, banned calls, sizes, leftovers
 #   format  every C file is as clang-format writes it
 #   shell   shellcheck over the scripts
-# A tool that is not installed skips its part (exit 77 when nothing else was asked for).
+#   python  scripts/lint_new.py: ruff and mypy
+#   tidy    scripts/lint_new.py: clang-tidy
+# A missing clang-format or shellcheck skips its part (exit 77 when nothing else was asked for).
 set -uo pipefail
 cd "$(dirname "$0")/.." || exit 1
 
@@ -26,13 +28,14 @@ shell() {
     list '*.sh' | xargs shellcheck --severity=warning
 }
 
-[ $# -gt 0 ] || set -- rules format shell
+[ $# -gt 0 ] || set -- rules format shell python tidy
 failed=0 skipped=0
 for part in "$@"; do
     case $part in
     rules | format | shell) "$part" ;;
+    python | tidy) python3 scripts/lint_new.py "$part" ;;
     *)
-        echo "usage: $0 [rules|format|shell]..." >&2
+        echo "usage: $0 [rules|format|shell|python|tidy]..." >&2
         exit 2
         ;;
     esac

@@ -1,17 +1,30 @@
 #!/usr/bin/env bash
 # Installs what the build and the tests need from Debian's packages. Does nothing when a stamp says that
 # this list was installed before and the tools still answer. Runs as root or with sudo.
+# `setup.sh lint` also installs ruff and mypy from PyPI into build/lint-tools.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 
+if [ "${1:-}" = lint ]; then
+    scripts/setup.sh
+    tools=(ruff==0.17.8 mypy==2.5.0)
+    venv=build/lint-tools
+    [ "$(cat "$venv/installed" 2>/dev/null)" != "${tools[*]}" ] || exit 0
+    echo "setup: installing ${tools[*]}" >&2
+    python3 -m venv "$venv"
+    "$venv/bin/pip" install --quiet --no-compile --disable-pip-version-check "${tools[@]}"
+    echo "${tools[*]}" >"$venv/installed"
+    exit 0
+fi
+
 packages=(
     gcc libc6-dev make ninja-build meson pkg-config ccache
-    clang lld llvm libclang-rt-14-dev clang-format wabt binaryen
+    clang lld llvm libclang-rt-14-dev clang-format clang-tidy wabt binaryen
     rustc cargo libstd-rust-dev-wasm32
     libsodium-dev libssl-dev libgnutls28-dev libmicrohttpd-dev libcurl4-openssl-dev libevent-dev
     librocksdb-dev libjansson-dev libgrpc-dev libprotobuf-c-dev protobuf-c-compiler libcmocka-dev
     dpkg-dev xz-utils ca-certificates openssl curl iproute2 procps shellcheck python3 python3-yaml haproxy prometheus
-    chromium chromium-driver
+    python3-venv chromium chromium-driver
 )
 [ "$(uname -m)" != x86_64 ] || packages+=(libipsec-mb-dev)
 # The interop and kernel tests run JavaScript; any Node.js from 18 on will do.

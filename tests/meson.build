@@ -19,6 +19,8 @@ lint = find_program('../scripts/lint.sh')
 test('lint_rules', lint, args: 'rules', suite: 'lint')
 test('lint_format', lint, args: 'format', suite: 'lint', timeout: 120)
 test('lint_shell', lint, args: 'shell', suite: 'lint')
+test('lint_python', lint, args: 'python', suite: 'lint', timeout: 120)
+test('lint_tidy', lint, args: 'tidy', env: {'BUILD': meson.project_build_root()}, suite: 'lint', timeout: 120)
 test('core_symbols', find_program('../scripts/check_core_symbols.sh'),
   args: [common_format, consensus_order, consensus_core], suite: 'lint')
 

@@ -13,7 +13,7 @@ sys.path.insert(0, str(ROOT / "scripts"))
 sys.dont_write_bytecode = True
 from lint import ROOMS, strip  # noqa: E402
 
-PAGES = [ROOT / "README.md", ROOT / "CHANGELOG.md", *sorted((ROOT / "docs").glob("*.md"))]
+PAGES = [ROOT / "README.md", ROOT / "CHANGELOG.md", *sorted((ROOT / "docs").rglob("*.md"))]
 METRIC = re.compile(r"\b((?:narwhal|dsn|process)_[a-z][a-z0-9_]*[a-z0-9])")
 # Words of that shape that are no metrics.
 NOT_METRICS = {"dsn_some_name"}
@@ -38,13 +38,14 @@ def made_metrics():
 
 def metrics():
     made = made_metrics()
-    listed = set(METRIC.findall(read(ROOT / "docs/operations.md"))) - NOT_METRICS
+    pages = [ROOT / "docs/operations.md", *(page for page in PAGES if page.parent.name in ("operating", "reference"))]
+    listed = {name: page for page in pages for name in METRIC.findall(read(page)) if name not in NOT_METRICS}
     if len(made) < 40:
         findings.append(f"only {len(made)} metrics found in the sources: this check is out of date")
-    for name in sorted(made - listed):
+    for name in sorted(made - set(listed)):
         findings.append(f"docs/operations.md: the metric {name} is not listed")
-    for name in sorted(listed - made):
-        findings.append(f"docs/operations.md: there is no metric {name}")
+    for name in sorted(set(listed) - made):
+        findings.append(f"{listed[name].relative_to(ROOT)}: there is no metric {name}")
 
 
 def monitoring():
@@ -75,7 +76,7 @@ def targets():
 def links():
     for page in PAGES:
         text = read(page)
-        for target in re.findall(r"\]\(([^)#:]+)\)", text):
+        for target in re.findall(r"\]\(([^)#:]+)(?:#[\w-]+)?\)", text):
             if not (page.parent / target).exists():
                 findings.append(f"{page.relative_to(ROOT)}: the link {target} leads nowhere")
         for path in PATH.findall(text):
@@ -178,7 +179,7 @@ def columns():
         fenced = False
         for number, line in enumerate(read(page).splitlines(), 1):
             fenced ^= line.startswith("```")
-            if page.name != "rollup.md" and len(line) > 120 and not fenced and not line.startswith(("|", "    ")):
+            if page != ROOT / "docs/rollup.md" and len(line) > 120 and not fenced and not line.startswith(("|", "    ")):
                 findings.append(f"{page.relative_to(ROOT)}:{number}: {len(line)} columns")
 
 
