@@ -26,7 +26,7 @@ kernel=rollup-kernel/kernel
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 kept=${kept:-$work}
-newest=$(ls -td scripts/build_kernel.sh common/format/* $kernel/* $kernel/apps/* rollup-kernel/application/* | head -n 1)
+newest=$(ls -td scripts/build_kernel.sh common/format/* $kernel/* $kernel/*/* rollup-kernel/application/* | head -n 1)
 
 resources=$(clang -print-resource-dir)
 target="--target=wasm32-unknown-unknown -mcpu=mvp -Oz -ffunction-sections -fdata-sections"
@@ -36,6 +36,14 @@ common="$target -std=c17 -flto -ffreestanding -fno-builtin
     -isystem $sodium/crypto_sign/ed25519/ref10
     -DNATIVE_LITTLE_ENDIAN -DCONFIGURED=1 -DSODIUM_STATIC"
 warnings="-Wall -Wextra -Werror -Wconversion -Wshadow -Wstrict-prototypes -Wmissing-prototypes -Wvla -Wundef"
+
+# Only the plain kernel trades speed for size: it must fit into one origination.
+small_field='' small_link='' small_passes=''
+if [ "${output%.a}$application$kernel_file" = "$output" ]; then
+    small_field="-include $kernel/shim/small_field.h"
+    small_link="-mllvm -disable-lsr -mllvm -inline-threshold=0"
+    small_passes="--flatten --rereloop -Oz -Oz --const-hoisting"
+fi
 
 objects=
 compile() { # SOURCE OBJECT options...
@@ -47,7 +55,7 @@ compile() { # SOURCE OBJECT options...
 for name in batch bcs bytes codec committee micheline page preblock signed_call; do
     compile "common/format/$name.c" "format_$name.o" $warnings "$@"
 done
-compile "$sodium/crypto_core/ed25519/ref10/ed25519_ref10.c" sodium_ed25519.o -w \
+compile "$sodium/crypto_core/ed25519/ref10/ed25519_ref10.c" sodium_ed25519.o -w $small_field \
     -Dsc25519_reduce=unused_sc25519_reduce # ours is in scalar.c
 compile "$sodium/crypto_sign/ed25519/ref10/open.c" sodium_open.o -w
 [ "${output%.a}$application" = "$output" ] || set -- -DAPPLICATION_OWN "$@"
@@ -93,11 +101,15 @@ elif [ -z "$kernel_file" ]; then
     done
 fi
 
+# The arena is linked last, so that all other addresses are below 1 MiB and take a byte less in the code.
+arena=$kept/kernel_dsn_kernel.o
+objects="${objects%%"$arena"*}${objects#*"$arena"} $arena"
+
 # The stack comes first, so that running out of it traps instead of eating data; so no object is in the lowest
 # KiB, which wasm-opt is told (it may then fold small offsets).
-wasm-ld --no-entry --gc-sections --stack-first --strip-all --lto-O2 -z stack-size=65536 \
+wasm-ld --no-entry --gc-sections --stack-first --strip-all --lto-O2 -z stack-size=65536 $small_link \
     --initial-memory=1572864 --max-memory=1572864 $objects -o "$work/linked.wasm"
-wasm-opt -Oz --mvp-features --low-memory-unused --converge "$work/linked.wasm" -o "$work/kernel.wasm"
+wasm-opt -Oz --mvp-features --low-memory-unused --converge $small_passes "$work/linked.wasm" -o "$work/kernel.wasm"
 wasm-validate --disable-mutable-globals --disable-saturating-float-to-int --disable-sign-extension \
     --disable-simd --disable-multi-value --disable-bulk-memory --disable-reference-types \
     "$work/kernel.wasm"

@@ -7,9 +7,24 @@
 
 #define WEAK __attribute__((weak))
 
+static void *copy_forward(uint8_t *target, const uint8_t *source, size_t len)
+{
+    size_t i = 0;
+
+    for (; i + 8 <= len; i += 8) {
+        uint64_t word;
+        __builtin_memcpy(&word, source + i, sizeof word);
+        __builtin_memcpy(target + i, &word, sizeof word);
+    }
+    for (; i < len; i++) {
+        target[i] = source[i];
+    }
+    return target;
+}
+
 WEAK void *memcpy(void *to, const void *from, size_t len)
 {
-    return memmove(to, from, len);
+    return copy_forward(to, from, len);
 }
 
 WEAK void *memmove(void *to, const void *from, size_t len)
@@ -17,21 +32,10 @@ WEAK void *memmove(void *to, const void *from, size_t len)
     uint8_t *target = to;
     const uint8_t *source = from;
 
-    if (target <= source) {
-        size_t i = 0;
-        for (; i + 8 <= len; i += 8) {
-            uint64_t word;
-            __builtin_memcpy(&word, source + i, sizeof word);
-            __builtin_memcpy(target + i, &word, sizeof word);
-        }
-        for (; i < len; i++) {
-            target[i] = source[i];
-        }
-    } else {
-        while (len > 0) {
-            len--;
-            target[len] = source[len];
-        }
+    if (target <= source) return copy_forward(target, source, len);
+    while (len > 0) {
+        len--;
+        target[len] = source[len];
     }
     return to;
 }

@@ -2,6 +2,7 @@
  * steps: a third of the size of libsodium's. Checked against libsodium in tests/kernel. */
 #include "common/format/format.h"
 #include "rollup-kernel/kernel/blake2b.h"
+#include "rollup-kernel/kernel/byte_order.h"
 
 #include "crypto_hash_sha512.h"
 
@@ -42,7 +43,7 @@ static void compress(uint64_t *chain, const uint8_t *block)
     for (unsigned i = 0; i < 16; i++) {
         uint64_t word;
         memcpy(&word, block + 8 * i, sizeof word);
-        words[i] = __builtin_bswap64(word);
+        words[i] = swap_bytes(word);
     }
     memcpy(s, chain, sizeof s);
     for (unsigned i = 0; i < 80; i++) {
@@ -58,7 +59,8 @@ static void compress(uint64_t *chain, const uint8_t *block)
                       ((s[4] & s[5]) ^ (~s[4] & s[6])) + sha512_k[i] + *word;
         uint64_t t2 = (rotate_right(s[0], 28) ^ rotate_right(s[0], 34) ^ rotate_right(s[0], 39)) +
                       ((s[0] & s[1]) ^ (s[0] & s[2]) ^ (s[1] & s[2]));
-        memmove(s + 1, s, 7 * sizeof s[0]);
+        for (unsigned j = 7; j > 0; j--)
+            s[j] = s[j - 1];
         s[4] += t1;
         s[0] = t1 + t2;
     }
@@ -92,7 +94,7 @@ int crypto_hash_sha512_update(crypto_hash_sha512_state *state,
 
 int crypto_hash_sha512_final(crypto_hash_sha512_state *state, unsigned char *out)
 {
-    const uint64_t bits[2] = {0, __builtin_bswap64(state->count[0] * 8)};
+    const uint64_t bits[2] = {0, swap_bytes(state->count[0] * 8)};
     unsigned char pad = 0x80;
 
     /* 0x80, zeros up to the last 16 bytes of a block, and the length in bits, 128-bit big-endian.
@@ -103,7 +105,7 @@ int crypto_hash_sha512_final(crypto_hash_sha512_state *state, unsigned char *out
     } while (state->count[0] % sizeof state->buf != 112);
     crypto_hash_sha512_update(state, (const unsigned char *)bits, sizeof bits);
     for (unsigned i = 0; i < 8; i++) {
-        uint64_t word = __builtin_bswap64(state->state[i]);
+        uint64_t word = swap_bytes(state->state[i]);
         memcpy(out + 8 * i, &word, sizeof word);
     }
     return 0;

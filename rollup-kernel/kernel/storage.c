@@ -1,6 +1,7 @@
 #include "rollup-kernel/kernel/storage.h"
 
 #include "common/format/format.h"
+#include "rollup-kernel/kernel/byte_order.h"
 #include "rollup-kernel/kernel/host.h"
 
 #define DECIMAL_DIGITS_MAX 20u
@@ -151,18 +152,18 @@ uint64_t storage_read_u64(const char *text)
     uint64_t value = 0;
 
     storage_read(text, &value, sizeof value);
-    return __builtin_bswap64(value);
+    return swap_bytes(value);
 }
 
 void storage_write_u64(const char *text, uint64_t value)
 {
-    value = __builtin_bswap64(value);
+    value = swap_bytes(value);
     storage_write(text, &value, sizeof value);
 }
 
 void storage_write_u32(const char *text, uint32_t value)
 {
-    value = __builtin_bswap32(value);
+    value = (uint32_t)(swap_bytes(value) >> 32);
     storage_write(text, &value, sizeof value);
 }
 

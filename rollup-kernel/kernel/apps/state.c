@@ -1,5 +1,6 @@
 /* The state of an application: storage below /stage/app, which is a copy of /state/app while a step runs (apply.h). */
 #include "rollup-kernel/application/application.h"
+#include "rollup-kernel/kernel/byte_order.h"
 #include "rollup-kernel/kernel/storage.h"
 
 #define STATE_ROOT "/stage/app/"
@@ -74,11 +75,11 @@ uint64_t state_get_u64(const char *name, struct bytes key)
     uint64_t value = 0;
 
     state_get(name, key, &value, sizeof value);
-    return __builtin_bswap64(value);
+    return swap_bytes(value);
 }
 
 void state_put_u64(const char *name, struct bytes key, uint64_t value)
 {
-    value = __builtin_bswap64(value);
+    value = swap_bytes(value);
     state_put(name, key, &value, sizeof value);
 }
