@@ -47,9 +47,8 @@ static void on_follow_preblock(void *context, struct da_preblock *preblock)
         return;
     }
     sequencer_remember(sequencer, preblock);
-    bool certified = preblock->quorum.count > 0;
     optimistic_add(sequencer->optimistic, preblock);
-    if (certified && optimistic_is_full(sequencer->optimistic))
+    if (optimistic_is_full(sequencer->optimistic))
         consensus_pause(sequencer->options.consensus, sequencer->follow_stream, true);
 }
 

@@ -32,14 +32,13 @@ struct optimistic {
     int32_t level;
     struct da_preblock *queue[OPTIMISTIC_QUEUE_MAX + 32u];
     uint32_t count;
-    uint32_t covered; /* of the queue, by a certificate: the first ones */
-    uint32_t page;    /* of the first in the queue: next to feed */
-    bool begun;       /* the first's segment was fed */
-    uint64_t border;  /* the first, when it was fed and waits for another kernel; else 0 */
+    uint32_t page;   /* of the first in the queue: next to feed */
+    bool begun;      /* the first is accepted */
+    uint64_t border; /* the first, when it was fed and waits for another kernel; else 0 */
     bool in_level;
     bool failed;
     struct cursor cursors[CURSORS_KEPT];
-    uint8_t messages[LEVEL_MESSAGES_MAX + 1][INBOX_MESSAGE_BYTES_MAX];
+    uint8_t messages[LEVEL_MESSAGES_MAX][INBOX_MESSAGE_BYTES_MAX];
 };
 
 static const struct timeval at_once = {0, 0};
@@ -121,44 +120,51 @@ static void take_view(struct optimistic *optimistic)
 
 /* ---- levels ---------------------------------------------------------------------------------- */
 
-/* How many of the queue the segment that begins with its first covers. */
-static uint32_t segment_count(const struct optimistic *optimistic)
-{
-    uint32_t count = 0;
-
-    while (count < optimistic->covered && optimistic->queue[count]->quorum.count == 0)
-        count++;
-    return count < optimistic->covered ? count + 1 : 0;
-}
-
 /* The kernel would accept the first of the queue. */
 static bool has_preblock(const struct optimistic *optimistic)
 {
-    const uint32_t headers = segment_count(optimistic);
-
-    return headers > 0 && optimistic->border == 0 &&
+    return optimistic->count > 0 && optimistic->border == 0 &&
            (optimistic->base == NULL ||
-            optimistic->queue[headers - 1]->header.delayed <= optimistic_log(optimistic).items);
+            optimistic->queue[0]->header.delayed <= optimistic_log(optimistic).items);
 }
 
-/* The next level for the first pre-block of the queue: its segment, then its pages. Or an empty one. */
+/* Writes what the kernel writes when it has verified a certificate; the stream has verified it already. All earlier pre-blocks
+ * are applied, so no header passes a pending handover. False when the pre-block does not extend the accepted chain. */
+static bool accept_first(struct optimistic *optimistic)
+{
+    const struct da_preblock *preblock = optimistic->queue[0];
+    const uint64_t index = preblock->header.index;
+    const char *prefix = optimistic->options.prefix;
+    struct durable *durable = pvm_durable(optimistic->pvm);
+    uint8_t header[PREBLOCK_HEADER_BYTES];
+    struct writer writer = writer_make(header, sizeof header);
+    struct bytes last;
+    char name[32];
+
+    optimistic->begun = true;
+    if (index <= read_number(durable, prefix, "/accepted")) return true;
+    (void)read_value(&last, durable, prefix, "/accepted/digest");
+    if (last.len != sizeof(struct digest) ||
+        memcmp(last.data, preblock->header.previous.bytes, last.len) != 0)
+        return false;
+    preblock_encode(&writer, &preblock->header);
+    (void)snprintf(name, sizeof name, "/pending/%llu", (unsigned long long)index);
+    durable_set(durable, durable_path(path_of(prefix, name).text), writer_view(&writer));
+    durable_set_number(durable, durable_path(path_of(prefix, "/accepted").text), index);
+    durable_set(durable, durable_path(path_of(prefix, "/accepted/digest").text),
+                (struct bytes){preblock->digest.bytes, sizeof preblock->digest.bytes});
+    return true;
+}
+
+/* A level with the next pages of the first pre-block of the queue, or an empty one. */
 static void begin_level(struct optimistic *optimistic)
 {
     struct da_preblock *preblock = optimistic->queue[0];
-    struct bytes messages[LEVEL_MESSAGES_MAX + 1];
+    struct bytes messages[LEVEL_MESSAGES_MAX];
     uint32_t count = 0;
 
     optimistic->before = machine_place(optimistic);
     optimistic->has_news = false;
-    if (!optimistic->begun && has_preblock(optimistic)) {
-        uint32_t headers = segment_count(optimistic);
-        CHECK(headers >= 1);
-        size_t len =
-            da_segment_message(optimistic->messages[0], optimistic->options.address,
-                               (const struct da_preblock *const *)optimistic->queue, headers);
-        messages[count++] = (struct bytes){optimistic->messages[0], len};
-        optimistic->begun = true;
-    }
     while (optimistic->begun && optimistic->page < preblock->pages_count &&
            count < LEVEL_MESSAGES_MAX) {
         size_t len = da_page_message(optimistic->messages[count], optimistic->options.address,
@@ -217,7 +223,6 @@ static void end_level(struct optimistic *optimistic)
     take_view(optimistic);
     da_preblock_free(preblock);
     optimistic->count--;
-    optimistic->covered--;
     memmove(optimistic->queue, optimistic->queue + 1,
             optimistic->count * sizeof(struct da_preblock *));
     optimistic->page = 0;
@@ -236,6 +241,11 @@ static void on_step(evutil_socket_t fd, short what, void *context)
         (!optimistic->in_level && !optimistic->has_news && !has_preblock(optimistic)))
         return;
     event_add(optimistic->step, &at_once); /* first: a callback may close this */
+    if (!optimistic->in_level && !optimistic->begun && has_preblock(optimistic) &&
+        !accept_first(optimistic)) {
+        fail(optimistic, "the members' pre-blocks do not extend the chain in this state");
+        return;
+    }
     if (!optimistic->in_level) begin_level(optimistic);
     switch (pvm_step(optimistic->pvm)) {
     case PVM_LEVEL_DONE:
@@ -254,6 +264,27 @@ static void on_step(evutil_socket_t fd, short what, void *context)
 
 /* ---- life ------------------------------------------------------------------------------------ */
 
+/* Removes what would make the kernel count L1 levels, read DAL slots or request preimages. */
+static void detach_from_l1(struct durable *durable, const char *prefix)
+{
+    static const char *const names[] = {"/upgrade", "/certified", "/deferred", "/slots",
+                                        "/settings/next"};
+    uint8_t bytes[SETTINGS_BYTES_MAX];
+    struct writer writer = writer_make(bytes, sizeof bytes);
+    struct config_settings settings;
+    struct bytes value;
+
+    for (size_t i = 0; i < sizeof names / sizeof names[0]; i++)
+        durable_delete(durable, durable_path(path_of(prefix, names[i]).text));
+    (void)read_value(&value, durable, prefix, "/settings");
+    struct reader reader = reader_make(value.data, value.len);
+    config_settings_decode(&settings, &reader);
+    if (reader.failed || settings.mode != CONFIG_MODE_REVEAL) return;
+    settings.from = UINT64_MAX;
+    config_settings_encode(&writer, &settings);
+    durable_set(durable, durable_path(path_of(prefix, "/settings").text), writer_view(&writer));
+}
+
 /* Over `durable`, which it takes, with nothing in the queue. */
 static void start_machine(struct optimistic *optimistic, struct durable *durable)
 {
@@ -263,11 +294,12 @@ static void start_machine(struct optimistic *optimistic, struct durable *durable
 
     while (optimistic->count > 0)
         da_preblock_free(optimistic->queue[--optimistic->count]);
-    optimistic->covered = optimistic->page = 0;
+    optimistic->page = 0;
     optimistic->border = 0;
     optimistic->begun = optimistic->in_level = false;
     memset(optimistic->cursors, 0, sizeof optimistic->cursors);
     memcpy(machine.address, optimistic->options.address, sizeof machine.address);
+    detach_from_l1(durable, optimistic->options.prefix);
     /* What trapped at the cursor is tried anew, as on L1 when items are forced in before it. */
     if (durable_has(durable, durable_path(run.text)) > 0)
         durable_set(durable, durable_path(run.text), (struct bytes){(const uint8_t *)"", 1});
@@ -289,7 +321,6 @@ struct optimistic *optimistic_open(const struct optimistic_options *options,
     optimistic->options = *options;
     optimistic->step = event_new(options->base, -1, 0, on_step, optimistic);
     CHECK(optimistic->step != NULL);
-    durable_delete(durable, durable_path(path_of(options->prefix, "/upgrade").text));
     if (durable_has(durable, durable_path(bridge.text)) > 0) { /* levels here are not L1's */
         durable_write(durable, durable_path(bridge.text), offsetof(struct config_bridge, timeout),
                       (struct bytes){never, sizeof never});
@@ -319,8 +350,6 @@ void optimistic_add(struct optimistic *optimistic, struct da_preblock *preblock)
     CHECK(optimistic->count < sizeof optimistic->queue / sizeof optimistic->queue[0]);
     optimistic->given++;
     optimistic->queue[optimistic->count++] = preblock;
-    if (preblock->quorum.count == 0) return;
-    optimistic->covered = optimistic->count;
     event_add(optimistic->step, &at_once);
 }
 

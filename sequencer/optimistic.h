@@ -1,5 +1,5 @@
-/* The rollup's state ahead of L1: the kernel runs natively on each certified pre-block as it arrives, with the
- * same inbox messages that are posted, from the state that the rollup had at some head. An application sees nothing
+/* The rollup's state ahead of L1: the kernel runs natively on each certified pre-block as it arrives, from the state
+ * that the rollup had at some head. Headers are written into its storage, and pages are inbox messages. An application sees nothing
  * of L1 (docs/rollup.md, applications), so this is the state that the rollup will have.
  *
  *     rollup's storage at a head -> machine -> pre-block -> view -> pre-block -> view ..
@@ -48,7 +48,7 @@ struct optimistic *optimistic_open(const struct optimistic_options *options,
                                    struct durable *durable);
 void optimistic_close(struct optimistic *optimistic); /* NULL is fine */
 
-/* The pre-block after the last one given (checked); takes it. */
+/* The pre-block after the last one given (checked); takes it. The caller has verified a certificate that covers it. */
 void optimistic_add(struct optimistic *optimistic, struct da_preblock *preblock);
 bool optimistic_is_full(const struct optimistic *optimistic);
 

@@ -50,6 +50,13 @@ foreach name : ['feeder', 'sequencer_status']
     suite: 'unit')
 endforeach
 
+foreach name : ['optimistic']
+  test(name,
+    executable('test_' + name, 'sequencer/test_' + name + '.c',
+      include_directories: root, dependencies: [sequencer_dep, kernel_rig_dep, cmocka]),
+    suite: 'unit', timeout: 120)
+endforeach
+
 test('dag_property',
   executable('test_dag_property', 'consensus/order/test_dag_property.c', dependencies: dag_testing_dep),
   args: get_option('b_sanitize') == 'none' ? [] : ['2'], suite: 'unit', timeout: 120)
