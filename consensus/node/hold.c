@@ -20,7 +20,7 @@ struct rollup {
     struct event_base *base;
     struct http_call *call; /* NULL: none under way */
     void (*next)(struct rollup *rollup, const json_t *json);
-    long long cemented; /* level of the last cemented commitment; 0: not known */
+    long long cemented; /* level of the last cemented commitment; 0: there is none */
     bool reveals;       /* payload comes, or came since then, by pages that are not on L1 */
     uint64_t applied;   /* for good */
     char finalized[20]; /* /index there, in hex */
@@ -52,8 +52,8 @@ static void on_done(void *context, const struct http_response *response)
                                                       response->body.len, JSON_DECODE_ANY, NULL);
 
     rollup->call = NULL;
-    (json != NULL ? rollup->next
-                  : on_index)(rollup, json); /* nothing is concluded from a part of the answers */
+    /* Only the first question has a fallback. Nothing is concluded from a part of the answers. */
+    (json != NULL || rollup->next == on_cemented ? rollup->next : on_index)(rollup, json);
     json_decref(json);
 }
 
@@ -84,16 +84,27 @@ static void ask_value(struct rollup *rollup, on_answer *next, bool cemented, con
 
 /* ---- the answers ----------------------------------------------------------------------------- */
 
-/* What the node calls the level has changed over its versions. */
+/* Without this level, nobody knows whether payload was revealed since then. */
+static void on_cemented_level(struct rollup *rollup, const json_t *json)
+{
+    rollup->cemented = json_integer_value(json);
+    if (json_is_integer(json))
+        ask_value(rollup, on_finalized, false, "/index");
+    else
+        on_index(rollup, NULL);
+}
+
+/* Older versions of Octez lack this route, and it may answer null after a snapshot import. */
 static void on_cemented(struct rollup *rollup, const json_t *json)
 {
     const json_t *level = json_object_get(json, "inbox_level");
 
     if (level == NULL) level = json_object_get(json_object_get(json, "commitment"), "inbox_level");
     if (level == NULL) level = json_object_get(json, "level");
-    rollup->cemented =
-        json_integer_value(level); /* 0: nothing was cemented yet, or it does not say */
-    ask_value(rollup, on_finalized, false, "/index");
+    if (json_is_integer(level))
+        on_cemented_level(rollup, level);
+    else
+        ask(rollup, on_cemented_level, "/global/block/cemented/level");
 }
 
 /* Before the mode is asked for: the finalized block moves on between two questions. */

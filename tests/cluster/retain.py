@@ -36,14 +36,18 @@ class Rollup(http.server.BaseHTTPRequestHandler):
 
     applied, cemented, modes = 0, 0, (0, 0)  # modes: then and now
     failures = None  # of the question for what is cemented; None: it is answered
+    commitment = {"inbox_level": 7}  # or None, or 404
 
     def do_GET(self):  # pylint: disable=invalid-name
         if "cemented" in self.path and Rollup.failures is not None:
             Rollup.failures += 1
             self.send_error(500)
             return
+        if "commitment" in self.path and Rollup.commitment == 404:
+            self.send_error(404)
+            return
         then = "/block/7/" in self.path
-        answer = ({"inbox_level": 7} if "cemented" in self.path
+        answer = (Rollup.commitment if "commitment" in self.path else 7 if "cemented/level" in self.path
                   else f"{self.modes[not then]:02x}00" if "settings" in self.path
                   else f"{self.cemented if then else self.applied:016x}")
         body = json.dumps(answer).encode()
@@ -64,12 +68,14 @@ def rollup_needs_it(cluster, load):
     check(oldest() <= 1, f"forgotten before the rollup had it: {oldest()}")
     Rollup.applied = 40
     until(lambda: oldest() == 41, 30, lambda: f"41 is the oldest: {oldest()}")
+    Rollup.commitment = 404  # an Octez without the route
     Rollup.modes, Rollup.cemented, Rollup.applied = (0, 1), 60, 100
     until(lambda: oldest() == 61, 30, lambda: f"61 is the oldest: {oldest()}")
+    Rollup.commitment = None  # after a snapshot import
     Rollup.modes, Rollup.cemented = (1, 0), 70  # back to the inbox, but what was revealed is not on L1
     until(lambda: oldest() == 71, 30, lambda: f"71 is the oldest: {oldest()}")
     Rollup.failures = 0
-    until(lambda: Rollup.failures >= 2, 30, "it was asked, and had time to act on an error")
+    until(lambda: Rollup.failures >= 4, 30, "it was asked, and had time to act on an error")
     Rollup.failures = None
     check(oldest() == 71, f"what is not cemented is forgotten: {oldest()}")
     Rollup.applied = Rollup.cemented = 1 << 60
