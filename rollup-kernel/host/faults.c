@@ -111,12 +111,12 @@ enum status faults_parse(struct faults_spec *ret_spec, const char *text, struct 
         const char *value = at + name_len + 1;
         uint32_t fault;
         if (at[name_len] != '=' || !find_name(&fault, at, name_len))
-            return error_line_set(
-                error, ERR_CONFIG,
-                "\"%.*s\": expected drop=, delay=, duplicate=, reorder=, error=, "
-                "hang=, reorg=, slot_stolen=, slot_late=, slot_lost=, "
-                "slot_garbage=, dal_down=, slot_early=, page_late=, page_lost= or seed=",
-                (int)(end - at < 40 ? end - at : 40), at);
+            return error_line_set(error, ERR_CONFIG,
+                                  "\"%.*s\": expected drop=, delay=, duplicate=, reorder=, error=, "
+                                  "hang=, reorg=, slot_stolen=, slot_late=, slot_lost=, "
+                                  "slot_garbage=, dal_down=, slot_early=, page_late=, page_lost=, "
+                                  "degraded=, no_commitment= or seed=",
+                                  (int)(end - at < 40 ? end - at : 40), at);
         if (given[fault])
             return error_line_set(error, ERR_CONFIG, "%.*s: given twice", (int)name_len, at);
         given[fault] = true;

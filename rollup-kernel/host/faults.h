@@ -18,6 +18,8 @@
  *                   and a level whose kernel reads a slot waits
  *   page_late=9%:20 a page that the kernel reveals takes so many milliseconds more
  *   page_lost=1%:3  such a page is refused, until it was asked for so many times
+ *   degraded=5%:8   the node is degraded and processes nothing for so many L1 blocks; then it catches up
+ *   no_commitment=9%  /global/last_cemented_commitment answers null or 404, one half each
  *   seed=7          what the decisions follow from; 1 if it is not given
  *
  * A list of these, separated by commas; an empty one is no faults. Every percentage is of its own
@@ -59,7 +61,9 @@
     X(DAL_DOWN, "dal_down", "REQUESTS", FAULTS_REQUESTS_MAX)      \
     X(SLOT_EARLY, "slot_early", NULL, 0)                          \
     X(PAGE_LATE, "page_late", "MILLISECONDS", FAULTS_HANG_MS_MAX) \
-    X(PAGE_LOST, "page_lost", "REQUESTS", FAULTS_REQUESTS_MAX)
+    X(PAGE_LOST, "page_lost", "REQUESTS", FAULTS_REQUESTS_MAX)    \
+    X(DEGRADED, "degraded", "LEVELS", FAULTS_DELAY_LEVELS_MAX)    \
+    X(NO_COMMITMENT, "no_commitment", NULL, 0)
 
 enum fault {
 #define FAULT_ENUM(name, text, amount, max) FAULT_##name,

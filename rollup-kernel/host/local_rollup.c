@@ -81,6 +81,7 @@ static void on_step(evutil_socket_t fd, short what, void *context)
         break;
     case ROLLUP_BLOCK:
         take_block(rollup);
+        event_add(rollup->step, &no_time);
         break;
     case ROLLUP_WAITING:
         log_waiting(rollup);

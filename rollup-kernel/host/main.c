@@ -135,8 +135,8 @@ static const struct config_field fields[] = {
      .help = "misbehave on purpose: a list of drop=P%, delay=P%:LEVELS, duplicate=P%, reorder=P%, "
              "error=P%, hang=P%:MILLISECONDS, reorg=P%:BLOCKS (1 or 2), slot_stolen=P%, "
              "slot_late=P%:LEVELS, slot_lost=P%, slot_garbage=P%, dal_down=P%:REQUESTS, "
-             "slot_early=P%, page_late=P%:MILLISECONDS, page_lost=P%:REQUESTS, seed=N; "
-             "empty: none"},
+             "slot_early=P%, page_late=P%:MILLISECONDS, page_lost=P%:REQUESTS, "
+             "degraded=P%:LEVELS, no_commitment=P%, seed=N; empty: none"},
 };
 
 static const struct config_program program = {

@@ -26,6 +26,7 @@ rollup_node_sources = files(
   'rpc_blocks.c',
   'rpc_dal.c',
   'rpc_faults.c',
+  'rpc_health.c',
   'rpc_ledger.c',
 )
 rollup_main = files('main.c')

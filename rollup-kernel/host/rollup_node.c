@@ -31,8 +31,11 @@ struct rollup_node {
     bool slow_vm_fallback;
     bool exit_on_missing_page;
     bool in_level;
-    bool is_done;       /* the level, but for the time that it took */
-    uint64_t reveal_us; /* rollup_node_options */
+    bool is_waiting;       /* for a page */
+    uint32_t due;          /* L1 blocks that the node has not begun to process */
+    uint32_t degraded_for; /* L1 blocks */
+    bool is_done;          /* the level, but for the time that it took */
+    uint64_t reveal_us;    /* rollup_node_options */
     uint64_t slot_us;
     uint32_t lost_for; /* requests: the page that the kernel asks for */
     uint64_t delay_us; /* that pages took */
@@ -355,11 +358,11 @@ static size_t slots_of(const struct bytes **ret_messages, struct rollup_node *no
     return dal_messages(ret_messages, node->dal, level, &settings);
 }
 
-void rollup_node_tick(struct rollup_node *node, int64_t now)
+static void begin_level(struct rollup_node *node)
 {
     const struct bytes *messages;
 
-    if (node->in_level) return;
+    node->due--;
     maybe_reorg(node);
     const struct rollup_block *head = rollup_node_head(node);
     size_t count = batcher_next_block(&messages, node->batcher);
@@ -371,8 +374,29 @@ void rollup_node_tick(struct rollup_node *node, int64_t now)
     level.transfers_count = ledger_next_block(&level.transfers, node->ledger,
                                               pvm_durable(node->pvm), head, node->finalized);
     pvm_begin(node->pvm, &level, messages, count);
-    node->timestamp = now;
     node->in_level = true;
+}
+
+void rollup_node_tick(struct rollup_node *node, int64_t now)
+{
+    const bool is_idle = rollup_node_blocks_late(node) == 0;
+
+    if (!is_idle && node->degraded_for == 0 && !(node->in_level && node->is_waiting)) return;
+    node->due++;
+    node->timestamp = now;
+    if (node->degraded_for > 0) node->degraded_for--;
+    if (is_idle && faults_decide(&node->faults, FAULT_DEGRADED) != 0)
+        node->degraded_for = node->faults.spec.amount[FAULT_DEGRADED];
+}
+
+uint32_t rollup_node_blocks_late(const struct rollup_node *node)
+{
+    return node->due + node->in_level;
+}
+
+bool rollup_node_is_degraded(const struct rollup_node *node)
+{
+    return node->degraded_for > 0;
 }
 
 static void copy_outbox(struct outbox *ret_outbox, const struct pvm *pvm)
@@ -424,8 +448,10 @@ static enum rollup_step make_block(struct rollup_node *node, struct error_line *
         node->finalized = block->level - ROLLUP_FINALITY;
     if (node->floor < node->finalized) node->floor = node->finalized;
     batcher_included(node->batcher, block->level);
-    batcher_make_operations(node->batcher);
-    dal_make_operations(node->dal);
+    if (node->due == 0) {
+        batcher_make_operations(node->batcher);
+        dal_make_operations(node->dal);
+    }
     if (rollup_store_is_long(node->store) &&
         rollup_store_begin(node->store, &node->identity, node->blocks, node->count, error) != OK) {
         return ROLLUP_FAILED;
@@ -456,8 +482,10 @@ enum rollup_step rollup_node_step(struct rollup_node *node, struct error_line *e
         *error = node->failure;
         return ROLLUP_FAILED;
     }
-    if (!node->in_level) return ROLLUP_IDLE;
+    if (rollup_node_blocks_late(node) == 0 || node->degraded_for > 0) return ROLLUP_IDLE;
+    if (!node->in_level) begin_level(node);
     if (node->is_done) return make_block(node, error);
+    node->is_waiting = false;
     switch (pvm_step(node->pvm)) {
     case PVM_LEVEL_DONE:
         node->is_done = node->delay_us > 0;
@@ -465,6 +493,7 @@ enum rollup_step rollup_node_step(struct rollup_node *node, struct error_line *e
     case PVM_AGAIN:
         return ROLLUP_AGAIN;
     case PVM_WAITING:
+        node->is_waiting = true;
         return wait_for_page(node, error);
     case PVM_BROKEN:
         break;
@@ -522,6 +551,7 @@ const struct rollup_block *rollup_node_block(const struct rollup_node *node, con
     char *end;
 
     if (strcmp(id, "head") == 0) return head;
+    if (strcmp(id, "cemented") == 0) return node->blocks[0]; /* the oldest that is kept */
     if (strcmp(id, "finalized") == 0) {
         const struct rollup_block *block = rollup_node_level(node, node->finalized);
         return block != NULL ? block : node->blocks[0];

@@ -7,6 +7,9 @@
  * Blocks keep their state: `head`, `finalized` (two behind), a level or a hash name one of the last
  * hundred.
  *
+ * While the node waits for a page or is degraded, L1 goes on. The node then catches up, and injects nothing until it
+ * has. L1 does wait for the kernel's CPU time, so that a slow machine does not fall behind without end.
+ *
  * With faults (faults.h), or when asked, the head goes back by one or two blocks, never below what
  * was `finalized`, and the levels are made again from there. */
 #ifndef HOST_ROLLUP_NODE_H
@@ -50,14 +53,17 @@ enum status rollup_node_open(struct rollup_node **ret_node,
                              struct error_line *error);
 void rollup_node_close(struct rollup_node *node); /* NULL is fine */
 
-/* A block is due: begins a level unless one is being worked off, perhaps (faults) of an earlier
- * block than the head. `now` in seconds. */
+/* L1 makes a block, unless the kernel is running. The next steps process it. `now` in seconds. */
 void rollup_node_tick(struct rollup_node *node, int64_t now);
+
+/* L1 blocks that the node has not finished processing. */
+uint32_t rollup_node_blocks_late(const struct rollup_node *node);
+bool rollup_node_is_degraded(const struct rollup_node *node);
 
 enum rollup_step {
     ROLLUP_IDLE,    /* nothing to do until the next tick */
     ROLLUP_AGAIN,   /* call again soon */
-    ROLLUP_BLOCK,   /* a block was made and stored */
+    ROLLUP_BLOCK,   /* a block was made and stored: call again soon, as more may be due */
     ROLLUP_WAITING, /* for a page: call again in a while */
     ROLLUP_FAILED,  /* the program must stop: `error` says why */
 };

@@ -66,17 +66,7 @@ static void get_tezos_head(void *context, struct http_request *request)
     http_reply_json(request, 200, rpc_hash(BASE58_BLOCK, &rollup_node_head(rpc->node)->hash));
 }
 
-/* No commitments are made here: the oldest block that is kept stands for the last cemented one. */
-static void get_cemented(void *context, struct http_request *request)
-{
-    const struct rpc *rpc = context;
-    int32_t level = rollup_node_head(rpc->node)->level;
-
-    while (rollup_node_level(rpc->node, level - 1) != NULL)
-        level--;
-    http_reply_json(request, 200, json_pack("{s:i}", "inbox_level", level));
-}
-
+/* As in Octez, this is the last processed level. /health has L1's. */
 static void get_tezos_level(void *context, struct http_request *request)
 {
     struct rpc *rpc = context;
@@ -312,22 +302,6 @@ static void get_message(void *context, struct http_request *request)
     http_reply_json(request, 200, object);
 }
 
-static void get_health(void *context, struct http_request *request)
-{
-    struct rpc *rpc = context;
-    const struct rollup_block *head = rollup_node_head(rpc->node);
-    json_t *seen = json_object();
-
-    json_object_set_new(seen, "hash", rpc_hash(BASE58_BLOCK, &head->hash));
-    json_object_set_new(seen, "level", json_integer(head->level));
-    json_object_set_new(seen, "timestamp", json_integer(head->timestamp));
-    http_reply_json(request, 200,
-                    json_pack("{s:b, s:b, s:{s:s, s:i, s:o}, s:[[s,s],[s,s]]}", "healthy", 1,
-                              "degraded", 0, "l1", "connection", "connected", "blocks_late", 0,
-                              "last_seen_head", seen, "active_workers", "batcher", "running",
-                              "kernel", "running"));
-}
-
 static void get_version(void *context, struct http_request *request)
 {
     (void)context;
@@ -351,7 +325,7 @@ static const struct http_route routes[] = {
     {"GET", "/global/smart_rollup_address", get_address, 0},
     {"GET", "/global/tezos_head", get_tezos_head, 0},
     {"GET", "/global/tezos_level", get_tezos_level, 0},
-    {"GET", "/global/last_cemented_commitment", get_cemented, 0},
+    {"GET", "/global/last_cemented_commitment", rpc_get_cemented, 0},
     {"GET", "/global/monitor_blocks", get_monitor_blocks, 0},
     {"GET", "/global/monitor_finalized_blocks", get_monitor_finalized, 0},
     {"GET", BLOCK, rpc_get_block, 0},
@@ -381,7 +355,7 @@ static const struct http_route routes[] = {
     {"GET", SLOT "/pages", rpc_get_slot_pages, 0},
     {"GET", "/local/outbox/pending", rpc_get_pending, 0},
     {"POST", "/l1/*", rpc_post_operation, 4 * INBOX_MESSAGE_BYTES_MAX},
-    {"GET", "/health", get_health, 0},
+    {"GET", "/health", rpc_get_health, 0},
     {"GET", "/version", get_version, 0},
     {"GET", "/ping", get_ping, 0},
     {"GET", "/admin/faults", rpc_get_faults, 0},

@@ -4,7 +4,7 @@
  *   GET  /global/smart_rollup_address            "sr1..."
  *   GET  /global/tezos_head  /global/tezos_level hash, number
  *   GET  /global/monitor_blocks  /global/monitor_finalized_blocks   a stream of headers, one a line
- *   GET  /global/block/{id}          header with counts; id: head, finalized, a level, a hash
+ *   GET  /global/block/{id}          header with counts; id: head, finalized, cemented, a level, a hash
  *   GET  /global/block/{id}/hash /level /num_messages /state_hash /status
  *   GET  /global/block/{id}/durable/wasm_2_0_0/value /length /subkeys /values ?key=/a/b
  *   GET  /global/block/{id}/outbox/{level}/messages, /outbox?outbox_level=

@@ -1,4 +1,4 @@
-/* The inside of struct rpc: rpc.c (streams, batcher, health), rpc_blocks.c (blocks and
+/* The inside of struct rpc: rpc.c (streams, batcher), rpc_blocks.c (blocks and
  * storage), rpc_dal.c and rpc_faults.c. */
 #ifndef HOST_RPC_STATE_H
 #define HOST_RPC_STATE_H
@@ -56,6 +56,10 @@ void rpc_get_length(void *context, struct http_request *request);
 void rpc_get_subkeys(void *context, struct http_request *request);
 void rpc_get_values(void *context, struct http_request *request);
 void rpc_get_outbox(void *context, struct http_request *request);
+
+/* Handlers of rpc_health.c. */
+void rpc_get_health(void *context, struct http_request *request);
+void rpc_get_cemented(void *context, struct http_request *request);
 
 /* Handlers of rpc_dal.c. */
 void rpc_post_slot_indexes(void *context, struct http_request *request);

@@ -371,6 +371,37 @@ async function testUndoneState() {
   blockTime = '50ms';
 }
 
+// L1 goes on without a degraded node. Only /health shows that; afterwards the node processes every missed block.
+async function testDegraded() {
+  const late = (blocks) => until('a late node', async () => {
+    const health = await get('/health');
+    return health.degraded && health.l1.blocks_late >= blocks && health;
+  });
+  await admin('faults', 'degraded=100%:20');
+  const health = await until('two answers about one head', async () => {
+    const answer = await late(5);
+    return (await level()) === answer.l1.last_seen_head.level - answer.l1.blocks_late && answer;
+  });
+  assert.equal(health.healthy, false);
+  await admin('faults', '');
+  await until('a healthy node', async () => (await get('/health')).healthy);
+  assert.ok((await level()) >= health.l1.last_seen_head.level - health.l1.blocks_late + 20);
+}
+
+async function testMissingCommitment() {
+  const cemented = (await get('/global/last_cemented_commitment')).commitment.inbox_level;
+  const answers = new Set();
+  await admin('faults', 'no_commitment=100%');
+  for (let n = 0; n < 16; n++) {
+    const answer = await raw('/global/last_cemented_commitment');
+    const body = await answer.json();
+    answers.add(answer.status === 200 ? body : answer.status);
+  }
+  assert.deepEqual(answers, new Set([null, 404]));
+  assert.ok((await get('/global/block/cemented/level')) >= cemented);
+  await admin('faults', '');
+}
+
 async function testErrorsAndHangs() {
   const contents = Array.from({ length: 12 }, (_, n) => `00dddd${n.toString(16).padStart(2, '0')}`);
   await admin('faults', 'error=100%');
@@ -430,6 +461,7 @@ async function testReveal() {
   assert.equal((await post(segments.map(reframe))).status, 200);
   await until('a question', () => asked.none > 0);
   assert.equal(await index(), 0); // and the RPC answers while the level waits
+  await until('a late node', async () => (await get('/health')).l1.blocks_late > 2);
   mood = 'lies';
   await until('another question', () => asked.lies > 0);
   assert.equal(await index(), 0);
@@ -461,6 +493,8 @@ async function main() {
   await testFaultsAreSet();
   await testReorg();
   await testUndoneMessages();
+  await testDegraded();
+  await testMissingCommitment();
   await testErrorsAndHangs();
   await testUndoneState();
   await testReveal();
