@@ -21,4 +21,5 @@ for file in rollup-kernel/contracts/bridge.tz "$(dirname "$kernel")"/00*; do # a
     [ ! -f "$file" ] || arguments+=(-v "$(realpath "$file"):/kernel/$(basename "$file"):ro")
 done
 [ "$1" = run_node ] && arguments+=(-p 127.0.0.1:8932:8932)
+[ "$1" = run_publisher ] && arguments+=(-p 127.0.0.1:8933:8933)
 exec "$engine" "${arguments[@]}" dsn-operator "$@"

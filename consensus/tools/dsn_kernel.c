@@ -92,7 +92,7 @@ static const struct config_field pack_fields[] = {
      "order",
      0},
     {"slots", CONFIG_LIST, offsetof(struct pack_settings, slots), "", 0, 0, NULL,
-     "mode dal: the slot indexes that they use, as in 0-34 or 0,1,7; DAL nodes follow these", 0},
+     "mode dal: the slot indexes that they use, as in 8-42 or 8,9,15; DAL nodes follow these", 0},
     {"notice", CONFIG_U32, offsetof(struct pack_settings, notice), "14400", 1, 1000000, NULL,
      "levels that a change of these waits when rollup nodes need more for it (dsn settings)", 0},
     {"application", CONFIG_CHOICE, offsetof(struct pack_settings, application), "log", 0, 0,
@@ -218,7 +218,7 @@ enum status dsn_read_payload(struct config_settings *ret,
         if (!add_slots(ret, slots->items[i]))
             return error_line_set(
                 error, ERR_CONFIG,
-                "--slots: %.20s: expected an index or a range, as in 0-34, below %u",
+                "--slots: %.20s: expected an index or a range, as in 8-42, below %u",
                 slots->items[i], SLOT_INDEXES_MAX);
     uint32_t indexes = 0;
     for (size_t i = 0; i < sizeof ret->slots; i++)

@@ -32,7 +32,7 @@ static const struct config_field propose_fields[] = {
     {"publishers", CONFIG_LIST, FIELD(publishers), "", 0, 0, NULL,
      "mode dal: tz addresses of those who may publish slots, in the order of the sequencers", 0},
     {"slots", CONFIG_LIST, FIELD(slots), "", 0, 0, NULL,
-     "mode dal: the slot indexes that they use, as in 0-34 or 0,1,7", 0},
+     "mode dal: the slot indexes that they use, as in 8-42 or 8,9,15", 0},
     {"from", CONFIG_U64, FIELD(from), "0", 0, 0, NULL,
      "mode reveal: first pre-block whose pages may be asked for; above all that feeders do not "
      "have",

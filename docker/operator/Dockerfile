@@ -8,5 +8,6 @@ COPY operator.sh /usr/local/bin/operator.sh
 RUN mkdir -p /operator /kernel && chown tezos /operator /kernel
 USER tezos
 VOLUME /operator
-EXPOSE 8932
+ENV RPC_ADDR=0.0.0.0
+EXPOSE 8932 8933
 ENTRYPOINT ["/bin/sh", "/usr/local/bin/operator.sh"]

@@ -2,10 +2,12 @@
 # The operator of a DSN rollup: keys, origination, rollup node.
 #
 #   generate_key             make the keys that are missing; print the operator's address
+#   fund_keys TEZ            create a key for each job, and top each up to TEZ from the operator's account
 #   account_info             address and balance of each key
 #   deploy_bridge            originate bridge.tz, which lies beside the kernel; print its address
 #   deploy_rollup [--force]  originate the rollup with the packed kernel; --force: although there is one
-#   run_node                 run the rollup node as operator, RPC on port 8932
+#   run_node [FLAG...]       run the rollup node as operator, RPC on port 8932; the flags go to Octez
+#   run_publisher [FLAG...]  mode dal: run a second rollup node that publishes DAL slots, RPC on port 8933
 #   send_message HEX         put one external message into the inbox
 #
 # Environment:
@@ -13,7 +15,11 @@
 #   NODE_URI        RPC of an L1 node of that network (required)
 #   OPERATOR_KEY    secret key URI, such as unencrypted:edsk...; imported once, instead of generate_key
 #   BATCHING_KEYS   1 to 16 (default 1): keys that put messages into the inbox, one 32 KiB operation a block each.
-#                   One: the operator's own. Several: generate_key makes them, and they need tez for fees
+#                   fund_keys adds a spare one. Without fund_keys, a single key is the operator's own
+#   DAL_NODE_URI    mode dal: RPC of a DAL node that follows every slot index of the rollup
+#   FEEDER_URI      mode reveal: the dsn-feeder that serves pages
+#   RPC_ADDR        address that the node listens on (default 127.0.0.1; 0.0.0.0 inside the container)
+#   RPC_PORT        port of run_node; PUBLISHER_PORT: port of run_publisher
 #   ROLLUP_ADDRESS  sr1... of the rollup; default: the one that deploy_rollup made here
 #   LOG_CONFIG      logging of the octez programs (their TEZOS_LOG), such as "* -> info"
 #   KERNEL          packed kernel (default /kernel/kernel.wasm, see dsn pack-kernel), or an installer with its pages beside it
@@ -22,6 +28,9 @@ set -eu
 alias=operator
 keys=${BATCHING_KEYS:-1}
 bond_tez=10000
+# Octez does not use a key while one of its operations is pending. By default it waits 120 blocks for a lost one.
+injection_ttl=4
+rpc_addr=${RPC_ADDR:-127.0.0.1}
 # What a bridge sends. A type can never change, so every rollup gets it.
 rollup_type='or bytes (pair bytes (ticket (pair nat (option bytes))))'
 
@@ -39,9 +48,13 @@ case $keys in
 [1-9] | 1[0-6]) ;;
 *) fail "BATCHING_KEYS: expected a number from 1 to 16" 2 ;;
 esac
+case $rpc_addr in
+*[!0-9A-Za-z.-]*) fail "RPC_ADDR: expected an IPv4 address or a host name" 2 ;;
+esac
 home=${OPERATOR_HOME:-/operator}/$NETWORK
 client_dir=$home/client
 node_dir=$home/rollup-node
+publisher_dir=$home/publisher-node
 kernel=${KERNEL:-/kernel/kernel.wasm}
 if [ -n "${LOG_CONFIG:-}" ]; then export TEZOS_LOG="$LOG_CONFIG"; fi
 export TEZOS_CLIENT_UNSAFE_DISABLE_DISCLAIMER=yes
@@ -57,6 +70,19 @@ has_key() { client list known addresses 2>/dev/null | grep -q "^${1:-$alias}: ";
 # would wait in line with messages.
 batchers() {
     [ "$keys" -eq 1 ] || seq -f 'batcher-%.0f' "$keys"
+}
+
+# L1 includes one operation per key in a block, so every job gets its own key.
+job_keys() {
+    seq -f 'batcher-%.0f' "$keys"
+    echo spare executor messenger
+    if [ -n "${DAL_NODE_URI:-}" ] || has_key publisher; then echo publisher; fi
+}
+
+need_batchers() {
+    for batcher in $(batchers); do
+        has_key "$batcher" || fail "no key $batcher: run generate_key" 2
+    done
 }
 
 # The client takes the key as an argument, so it can be read in the host's list of processes for a moment;
@@ -98,13 +124,40 @@ generate_key() {
     address
 }
 
+fund_keys() {
+    case ${1:-} in
+    "" | 0* | *[!0-9]* | ??????????*) fail "fund_keys: expected a whole number of tez for each key, such as 100" 2 ;;
+    esac
+    need_key
+    transfers=
+    for key in $(job_keys); do
+        has_key "$key" || client gen keys "$key"
+        balance=$(client get balance for "$key")
+        missing=$(($1 - $(echo "$balance" | whole_tez)))
+        [ "$missing" -le 0 ] || transfers="$transfers,{\"destination\":\"$key\",\"amount\":\"$missing\"}"
+    done
+    [ -z "$transfers" ] || client --wait 1 multiple transfers from "$alias" using "[${transfers#,}]" --burn-cap 2 >&2
+    # Octez' injector does not count a reveal in the size of an operation, so a full first batch would not fit.
+    reveals=
+    for key in $(job_keys); do
+        manager=$(client rpc get "/chains/main/blocks/head/context/contracts/$(address "$key")/manager_key")
+        [ "$manager" = null ] || continue
+        client --wait 0 reveal key for "$key" >&2 &
+        reveals="$reveals $!"
+    done
+    for pid in $reveals; do
+        wait "$pid" || fail "a key was not revealed on L1: run fund_keys again"
+    done
+    account_info
+}
+
 account_info() {
     need_key
     echo "address: $(address)"
     echo "balance: $(client get balance for "$alias")"
-    for batcher in $(batchers); do
-        has_key "$batcher" || fail "no key $batcher: run generate_key" 2
-        echo "$batcher: $(address "$batcher"), $(client get balance for "$batcher")"
+    need_batchers
+    for key in $(job_keys); do
+        if has_key "$key"; then echo "$key: $(address "$key"), $(client get balance for "$key")"; fi
     done
 }
 
@@ -141,26 +194,77 @@ deploy_rollup() {
     [ -n "$found" ] || fail "the client named no rollup address: $home/origination.log"
     echo "$found" >"$home/rollup-address"
     # The state of another rollup is of no use to this one, but nothing is destroyed.
-    if [ -d "$node_dir" ]; then mv "$node_dir" "$node_dir.$(date +%s)"; fi
+    for dir in "$node_dir" "$publisher_dir"; do
+        if [ -d "$dir" ]; then mv "$dir" "$dir.$(date +%s)"; fi
+    done
     echo "rollup: $found"
+}
+
+# The settings that Octez has no flags for. With min_batch_elements 1, a message does not wait for the next block
+# before it joins a batch.
+node_config() {
+    cat <<CONFIG
+{
+  "smart-rollup-address": "$rollup",
+  "mode": "$mode",
+  "acl": [{"address": "$rpc_addr", $acl}],
+  "batcher": {"min_batch_elements": 1},
+  "injector": {"injection_ttl": $injection_ttl},
+  "execute-outbox-messages-filter": [$outbox_filter]
+}
+CONFIG
+}
+
+# exec_node MODE DIR PORT KEY... [FLAG...]; the caller sets acl and outbox_filter.
+exec_node() {
+    mode=$1 dir=$2 port=$3
+    shift 3
+    rollup=$(rollup_address)
+    mkdir -p "$dir/wasm_2_0_0"
+    for page in "$(dirname "$kernel")"/00*; do
+        [ ! -f "$page" ] || cp "$page" "$dir/wasm_2_0_0"
+    done
+    set -- "$@" --data-dir "$dir" --rpc-addr "$rpc_addr" --rpc-port "$port"
+    [ -z "${DAL_NODE_URI:-}" ] || set -- "$@" --dal-node "$DAL_NODE_URI"
+    [ -z "${FEEDER_URI:-}" ] || set -- "$@" --pre-images-endpoint "$FEEDER_URI"
+    node_config >"$dir/dsn-config.json"
+    if [ -f "$dir/config.json" ]; then
+        echo "operator: using your $dir/config.json instead of dsn-config.json" >&2
+        grep -q '"acl"' "$dir/config.json" || set -- "$@" --acl-override allow-all
+    else
+        set -- "$@" --config-file "$dir/dsn-config.json"
+    fi
+    exec octez-smart-rollup-node --base-dir "$client_dir" --endpoint "$NODE_URI" run "$mode" for "$rollup" with operators "$@"
 }
 
 run_node() {
     need_key
-    rollup=$(rollup_address)
-    set -- "$alias"
-    for batcher in $(batchers); do
-        has_key "$batcher" || fail "no key $batcher: run generate_key" 2
-        [ "$1" != "$alias" ] || set -- "operating:$alias" "cementing:$alias"
-        set -- "$@" "batching:$batcher"
-    done
-    mkdir -p "$node_dir/wasm_2_0_0"
-    for page in "$(dirname "$kernel")"/00*; do
-        [ ! -f "$page" ] || cp "$page" "$node_dir/wasm_2_0_0"
-    done
-    exec octez-smart-rollup-node --base-dir "$client_dir" --endpoint "$NODE_URI" \
-        run operator for "$rollup" with operators "$@" \
-        --data-dir "$node_dir" --rpc-addr 0.0.0.0 --rpc-port 8932 --acl-override allow-all
+    need_batchers
+    batching=$(batchers)
+    if has_key spare; then batching="${batching:-batcher-1} spare"; fi
+    # The key without a purpose is Octez' default: it takes every purpose that no other key has.
+    operators=$alias
+    for key in $batching; do operators="$operators batching:$key"; done
+    outbox_filter=
+    if has_key executor; then
+        operators="$operators executing_outbox:executor"
+        outbox_filter='{"transaction": {"destination": "any", "entrypoint": ["withdraw"]}}'
+    else
+        echo "operator: no spare key, and no automatic execution of withdrawals: run fund_keys" >&2
+    fi
+    # This node would sign DAL slots with its batching keys, and the kernel ignores those slots.
+    acl='"blacklist": ["/local/dal/**"]'
+    # shellcheck disable=SC2086 # a list
+    exec_node operator "$node_dir" "${RPC_PORT:-8932}" $operators "$@"
+}
+
+# The kernel knows one address per publisher, so this node has exactly one key.
+run_publisher() {
+    [ -n "${DAL_NODE_URI:-}" ] || fail "DAL_NODE_URI is not set: the RPC of a DAL node" 2
+    has_key publisher || fail "no key publisher: run fund_keys" 2
+    outbox_filter=
+    acl='"blacklist": ["/local/batcher/**", "/admin/**"]'
+    exec_node batcher "$publisher_dir" "${PUBLISHER_PORT:-8933}" batching:publisher "$@"
 }
 
 send_message() {
@@ -171,18 +275,23 @@ send_message() {
     [ $((${#message} % 2)) -eq 0 ] || fail "send_message: an odd number of hex digits" 2
     [ "${#message}" -le 8190 ] || fail "send_message: longer than 4095 bytes" 2
     need_key
-    client --wait 1 send smart rollup message "hex:[ \"$message\" ]" from "$alias"
+    sender=messenger
+    if ! has_key "$sender"; then
+        echo "operator: using the operator's key, which can conflict with a running node: run fund_keys" >&2
+        sender=$alias
+    fi
+    client --wait 1 send smart rollup message "hex:[ \"$message\" ]" from "$sender"
 }
 
 command=${1:-}
 [ $# -eq 0 ] || shift
 case $command in
-generate_key | account_info | deploy_bridge | deploy_rollup | run_node | send_message)
+generate_key | fund_keys | account_info | deploy_bridge | deploy_rollup | run_node | run_publisher | send_message)
     import_key
     "$command" "$@"
     ;;
 *)
-    sed -n '2,19p' "$0" >&2
+    sed -n '/^set -eu/q; 2,$p' "$0" >&2
     exit 2
     ;;
 esac

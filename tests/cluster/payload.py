@@ -23,7 +23,7 @@ from rollup import Rollup, all_applied, check_history, demo
 NOTICE = 6  # levels
 BLOCKS = "--block-time 300ms"
 PUBLISHER = "tz1Ke2h7sDdakHJQh8WX4Z372du1KChsksyU"
-FLAGS = {"reveal": ["--mode", "reveal"], "dal": ["--mode", "dal", "--publishers", PUBLISHER, "--slots", "0-6"]}
+FLAGS = {"reveal": ["--mode", "reveal"], "dal": ["--mode", "dal", "--publishers", PUBLISHER, "--slots", "8-14"]}
 FAULTS = "slot_stolen=20%,slot_late=25%:2,slot_lost=20%,slot_garbage=10%,dal_down=8%:6,slot_early=15%,reorg=4%:2,seed=5"
 FAULTS_SEEN = ("slots_stolen", "slots_late", "slots_lost", "slots_garbage", "dal_node_down", "slots_early", "reorgs")
 

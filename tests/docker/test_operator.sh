@@ -17,12 +17,14 @@ case "$*" in
     [ ! -f "$STATE/key" ] || echo "operator: tz1abc (unencrypted sk known)"
     for name in $(cat "$STATE/batchers" 2>/dev/null); do echo "$name: tz1def (unencrypted sk known)"; done
     ;;
-"gen keys batcher-"*) echo "$3" >>"$STATE/batchers" ;;
-"show address batcher-"*) printf 'Hash: tz1def\nPublic Key: edpkdef\n' ;;
-"get balance for batcher-"*) echo "3 ꜩ" ;;
 "gen keys operator" | "import secret key operator"*) touch "$STATE/key" ;;
 "show address operator") printf 'Hash: tz1abc\nPublic Key: edpkabc\n' ;;
 "get balance for operator") echo "$BALANCE ꜩ" ;;
+"gen keys "*) echo "$3" >>"$STATE/batchers" ;;
+"show address "*) printf 'Hash: tz1def\nPublic Key: edpkdef\n' ;;
+"get balance for "*) echo "3 ꜩ" ;;
+*/manager_key) echo null ;;
+*"reveal key for ${REFUSED_KEY:-none}") exit 1 ;;
 *"originate contract"*) echo "New contract KT18amZmM5W7qDWVt2pH6uj7sCEd3kbzLrHT originated." ;;
 *originate*) echo "Address: sr1RYurGZtN8KNSpkMcCt9CgWeUaNkzsAfXf" ;;
 esac
@@ -30,6 +32,8 @@ STUB
 cat >"$work/bin/octez-smart-rollup-node" <<'STUB'
 #!/bin/sh
 echo "octez-smart-rollup-node $*" >>"$RECORD"
+while [ $# -gt 0 ] && [ "$1" != --config-file ]; do shift; done
+[ $# -eq 0 ] || python3 -m json.tool --compact "$2"
 STUB
 chmod +x "$work/bin/octez-client" "$work/bin/octez-smart-rollup-node"
 printf '\000asm\377' >"$work/kernel.wasm"
@@ -78,7 +82,7 @@ BATCHING_KEYS=3 expect 2 "no key batcher-1: run generate_key" run_node
 BATCHING_KEYS=3 expect 0 "gen keys batcher-3" generate_key
 BATCHING_KEYS=3 expect 0 "batcher-3: tz1def, 3" account_info
 BATCHING_KEYS=3 expect 0 \
-    "with operators operating:operator cementing:operator batching:batcher-1 batching:batcher-2 batching:batcher-3 --data" \
+    "with operators operator batching:batcher-1 batching:batcher-2 batching:batcher-3 --data" \
     run_node
 mkdir -p "$work/home/testnet/rollup-node"
 expect 0 "rollup: sr1RYur" deploy_rollup --force
@@ -88,6 +92,33 @@ expect 0 'send smart rollup message hex:[ "00ff" ] from operator' send_message 0
 expect 2 "expected one message in hex" send_message xyz
 expect 2 "odd number" send_message 00f
 expect 2 "expected one message" send_message
+expect 0 '"execute-outbox-messages-filter":[]' run_node
+
+for amount in "" 0 010 1.5 -1 10000000000; do expect 2 "expected a whole number of tez" fund_keys "$amount"; done
+expect 0 'using [{"destination":"batcher-1","amount":"7"},{"destination":"spare","amount":"7"},' fund_keys 10
+expect 0 "reveal key for executor" fund_keys 3
+! grep "multiple transfers" "$RECORD" || failed=1
+REFUSED_KEY=spare expect 1 "was not revealed" fund_keys 3
+expect 0 "from messenger" send_message 00ff
+expect 0 "operators operator batching:batcher-1 batching:spare executing_outbox:executor --data" run_node
+BATCHING_KEYS=2 expect 0 "batching:batcher-1 batching:batcher-2 batching:spare" run_node
+expect 0 '"entrypoint":["withdraw"]' run_node
+expect 0 '"batcher":{"min_batch_elements":1},"injector":{"injection_ttl":4}' run_node
+expect 0 "--rpc-addr 127.0.0.1 --rpc-port 8932" run_node
+RPC_ADDR=0.0.0.0 expect 0 '"acl":[{"address":"0.0.0.0","blacklist":["/local/dal/**"]}]' run_node
+RPC_ADDR='a"b' expect 2 "RPC_ADDR: expected" run_node
+expect 0 "--history-mode archive" run_node --history-mode archive
+FEEDER_URI=http://127.0.0.1:3 expect 0 "--pre-images-endpoint http://127.0.0.1:3" run_node
+expect 2 "DAL_NODE_URI is not set" run_publisher
+export DAL_NODE_URI=http://127.0.0.1:2
+expect 0 "--dal-node $DAL_NODE_URI" run_node
+expect 2 "no key publisher" run_publisher
+expect 0 "publisher: tz1def" fund_keys 10
+BATCHING_KEYS=3 expect 0 "with operators batching:publisher --data-dir $work/home/testnet/publisher-node" run_publisher
+echo '{}' >"$work/home/testnet/rollup-node/config.json"
+expect 0 "--acl-override allow-all" run_node
+! grep -e --config-file "$RECORD" || failed=1
+
 rm "$work/key"
 OPERATOR_KEY=unencrypted:edsk1 expect 0 "import secret key operator unencrypted:edsk1" account_info
 exit "$failed"
