@@ -4,6 +4,9 @@
 #include "observer/json.h"
 #include "observer/web_internal.h"
 
+/* Bounds the reply, at 31 MB of headers. Verifiers have no such limit. */
+#define PROOF_HEADERS_MAX 100000u
+
 static void add_page(void *context,
                      enum page_kind kind,
                      const struct digest *digest,
@@ -31,13 +34,14 @@ static json_t *make_headers(struct archive *archive, json_t *headers, uint64_t i
         struct archive_block block;
         struct subdag subdag;
         json_t *certificate = NULL;
-        struct buffer *bytes = archive_get(archive, index + i);
 
+        if (!archive_block(archive, &block, index + i)) return NULL;
+        add_header(headers, &block.header);
+        if (!archive_may_have_certificate(archive, index + i)) continue;
+        struct buffer *bytes = archive_get(archive, index + i);
         if (bytes == NULL) return NULL;
-        if (archive_block(archive, &block, index + i) &&
-            subdag_open(&subdag, (struct bytes){bytes->data, bytes->len}) == OK) {
+        if (subdag_open(&subdag, (struct bytes){bytes->data, bytes->len}) == OK) {
             const struct bytes quorum = subdag.preblock_certificate;
-            add_header(headers, &block.header);
             if (quorum.len > 0) certificate = json_hex(quorum.data, quorum.len);
         }
         buffer_unref(bytes);

@@ -1,10 +1,16 @@
 #include "proto/certified.h"
 
+#include <errno.h>
+#include <stdio.h>
 #include <stdlib.h>
+#include <time.h>
 
+#include "proto/spool.h"
+
+/* Precedes each sub-DAG in the spool. The item's pointers stay valid: only this process reads it. */
 struct waiting {
     struct verify_item item;
-    struct bytes subdag; /* a copy */
+    size_t len;
 };
 
 struct certified {
@@ -14,9 +20,11 @@ struct certified {
     uint64_t last;
     struct digest last_digest;
     bool has_digest;
-    struct waiting *waiting;
-    uint32_t waiting_count;
-    size_t waiting_bytes;
+    struct spool spool;
+    uint64_t waiting_count;
+    bool is_covered; /* the spool's last item has a certificate */
+    uint64_t waiting_since_ms;
+    uint64_t timeout_ms;
 };
 
 struct certified *certified_open(const struct certified_options *options)
@@ -27,6 +35,10 @@ struct certified *certified_open(const struct certified_options *options)
     certified->options = *options;
     if (options->lineage == NULL)
         certified->options.lineage = certified->own = lineage_new(options->committee);
+    certified->spool.memory_max =
+        options->memory_bytes > 0 ? options->memory_bytes : CERTIFIED_MEMORY_BYTES;
+    certified->spool.disk_max = CERTIFIED_DISK_BYTES;
+    certified->timeout_ms = options->timeout_ms;
     certified->last = options->from;
     certified->has_digest = options->previous != NULL;
     if (certified->has_digest) certified->last_digest = *options->previous;
@@ -36,11 +48,9 @@ struct certified *certified_open(const struct certified_options *options)
 
 static void drop_waiting(struct certified *certified)
 {
-    while (certified->waiting_count > 0)
-        free((uint8_t *)(uintptr_t)certified->waiting[--certified->waiting_count].subdag.data);
-    free(certified->waiting);
-    certified->waiting = NULL;
-    certified->waiting_bytes = 0;
+    spool_clear(&certified->spool);
+    certified->waiting_count = 0;
+    certified->is_covered = false;
 }
 
 void certified_close(struct certified *certified)
@@ -66,36 +76,14 @@ uint64_t certified_last(const struct certified *certified)
     return certified->last;
 }
 
-static bool hand_on(struct certified *certified,
-                    const struct verify_item *item,
-                    struct bytes subdag)
+bool certified_has_next(const struct certified *certified)
 {
-    if (!certified->options.on_item(certified->options.context, item, subdag)) return false;
-    certified->last = item->preblock.index;
-    certified->last_digest = item->digest;
-    certified->has_digest = true;
-    return true;
+    return certified->is_covered;
 }
 
-static void wait_for_certificate(struct certified *certified,
-                                 const struct verify_item *item,
-                                 struct bytes subdag)
+bool certified_is_waiting(const struct certified *certified)
 {
-    uint8_t *copy = malloc(subdag.len);
-
-    certified->waiting =
-        reallocarray(certified->waiting, certified->waiting_count + 1, sizeof *certified->waiting);
-    CHECK(copy != NULL);
-    CHECK(certified->waiting != NULL);
-    certified->waiting_bytes += sizeof *certified->waiting + subdag.len;
-    memcpy(copy, subdag.data, subdag.len);
-    certified->waiting[certified->waiting_count++] = (struct waiting){*item, {copy, subdag.len}};
-}
-
-static bool may_wait(const struct certified *certified)
-{
-    return certified->options.is_patient ? certified->waiting_bytes < CERTIFIED_PATIENT_BYTES_MAX
-                                         : certified->waiting_count + 1 < CERTIFIED_WAITING_MAX;
+    return certified->waiting_count > 0 && !certified->is_covered;
 }
 
 static enum status refuse(char *ret_text, const char *text)
@@ -104,14 +92,91 @@ static enum status refuse(char *ret_text, const char *text)
     return ERR_CHAIN;
 }
 
+static enum status spool_failed(char *ret_text)
+{
+    (void)snprintf(ret_text, VERIFY_TEXT_BYTES,
+                   "too many pre-blocks without a certificate to buffer in %.120s (TMPDIR): %s",
+                   spool_directory(), strerror(errno));
+    return ERR_IO;
+}
+
+static enum status hand_on(struct certified *certified,
+                           char *ret_text,
+                           const struct verify_item *item,
+                           struct bytes subdag)
+{
+    if (!certified->options.on_item(certified->options.context, item, subdag))
+        return refuse(ret_text, "cannot be used");
+    certified->last = item->preblock.index;
+    certified->last_digest = item->digest;
+    certified->has_digest = true;
+    certified->timeout_ms = certified->options.timeout_ms;
+    return OK;
+}
+
+enum status certified_step(struct certified *certified, char *ret_text)
+{
+    struct waiting waiting;
+    uint8_t *subdag = NULL;
+
+    CHECK(certified->is_covered);
+    bool is_read = spool_read(&certified->spool, &waiting, sizeof waiting);
+    if (is_read) {
+        subdag = malloc(waiting.len);
+        CHECK(subdag != NULL);
+        is_read = spool_read(&certified->spool, subdag, waiting.len);
+    }
+    const enum status status =
+        is_read ? hand_on(certified, ret_text, &waiting.item, (struct bytes){subdag, waiting.len})
+                : spool_failed(ret_text);
+    free(subdag);
+    if (status != OK || --certified->waiting_count == 0) drop_waiting(certified);
+    return status;
+}
+
+static enum status check_timeout(struct certified *certified, char *ret_text)
+{
+    struct timespec now;
+
+    clock_gettime(CLOCK_MONOTONIC, &now);
+    const uint64_t now_ms = (uint64_t)now.tv_sec * 1000u + (uint64_t)now.tv_nsec / 1000000u;
+    if (certified->waiting_count == 1) certified->waiting_since_ms = now_ms;
+    if (certified->timeout_ms == 0 || now_ms - certified->waiting_since_ms <= certified->timeout_ms)
+        return OK;
+    (void)snprintf(ret_text, VERIFY_TEXT_BYTES, "no certificate within %llu ms",
+                   (unsigned long long)certified->timeout_ms);
+    certified->timeout_ms *= 2;
+    return ERR_QUORUM;
+}
+
+static enum status enqueue(struct certified *certified,
+                           char *ret_text,
+                           const struct verify_item *item,
+                           struct bytes subdag)
+{
+    const struct waiting waiting = {*item, subdag.len};
+    enum status status;
+
+    if (!spool_write(&certified->spool, &waiting, sizeof waiting) ||
+        !spool_write(&certified->spool, subdag.data, subdag.len))
+        return spool_failed(ret_text);
+    certified->waiting_count++;
+    if (!item->certified) return check_timeout(certified, ret_text);
+    certified->is_covered = true;
+    do {
+        status = certified_step(certified, ret_text);
+    } while (certified->is_covered && !certified->options.is_stepped);
+    return status;
+}
+
 enum status certified_take(struct certified *certified,
                            char *ret_text,
                            uint64_t id,
                            struct bytes subdag)
 {
     struct verify_item item;
-    bool good = true;
 
+    CHECK(!certified->is_covered);
     if (id != certified->last + certified->waiting_count + 1) {
         (void)verify_learn(certified->options.lineage, subdag);
         return OK;
@@ -121,16 +186,9 @@ enum status certified_take(struct certified *certified,
     if (certified->waiting_count == 0 && certified->has_digest &&
         !digest_equal(&item.preblock.previous, &certified->last_digest))
         return refuse(ret_text, "does not chain to the pre-block before");
-    if (!item.certified) {
-        if (item.handover != NULL) return refuse(ret_text, "a handover without its certificate");
-        if (!may_wait(certified))
-            return refuse(ret_text, "too many pre-blocks without a certificate");
-        wait_for_certificate(certified, &item, subdag);
-        return OK;
-    }
-    for (uint32_t i = 0; i < certified->waiting_count && good; i++)
-        good = hand_on(certified, &certified->waiting[i].item, certified->waiting[i].subdag);
-    drop_waiting(certified);
-    good = good && hand_on(certified, &item, subdag);
-    return good ? OK : refuse(ret_text, "cannot be used");
+    if (!item.certified && item.handover != NULL)
+        return refuse(ret_text, "a handover without its certificate");
+    if (item.certified && certified->waiting_count == 0)
+        return hand_on(certified, ret_text, &item, subdag);
+    return enqueue(certified, ret_text, &item, subdag);
 }

@@ -1,16 +1,18 @@
 /* Pre-blocks that a quorum has certified, out of what nodes send, whichever they come from: each item is checked (verify.h),
  * follows the one before, and is handed on once a certificate covers it, its own or that of a later one. So a node can send
- * nothing that has to be taken back when another one goes on. */
+ * nothing that has to be taken back when another one goes on. One certificate covers any number of items: until it comes they
+ * wait in a spool (spool.h). */
 #ifndef PROTO_CERTIFIED_H
 #define PROTO_CERTIFIED_H
 
 #include "proto/verify.h"
 
-/* Items under one certificate; more do not fit one segment of a rollup's inbox. */
-#define CERTIFIED_WAITING_MAX 20u
+/* Limits on the items that wait for one certificate. The memory holds 20 of the largest. */
+#define CERTIFIED_MEMORY_BYTES ((size_t)64 << 20)
+#define CERTIFIED_DISK_BYTES   ((uint64_t)64 << 30)
 
-/* What a patient reader holds of them, however many they are. */
-#define CERTIFIED_PATIENT_BYTES_MAX ((size_t)256 * 1024 * 1024)
+/* `timeout_ms` for readers that can go to another node. */
+#define CERTIFIED_TIMEOUT_MS 30000u
 
 struct certified;
 
@@ -20,7 +22,12 @@ struct certified_options {
     uint64_t from;                     /* the last index that the reader has; 0: none */
     const struct digest *previous;     /* of that one, copied; NULL: not known */
     bool contents_only;                /* verify_contents_only */
-    bool is_patient;                   /* it can use more than CERTIFIED_WAITING_MAX */
+    bool is_stepped; /* certified_take delivers one item at most, certified_step each further one */
+    size_t memory_bytes; /* 0: CERTIFIED_MEMORY_BYTES */
+
+    /* Items without a certificate can be forged without end, so a node has this long from the first of them to the certificate.
+     * Each timeout doubles the time until a certificate comes, so an honest node gets through on any link. 0: no limit. */
+    uint64_t timeout_ms;
 
     /* The next one, an encoded exporter.SubDag. False: the reader cannot use it, and the node is to be left. */
     bool (*on_item)(void *context, const struct verify_item *item, struct bytes subdag);
@@ -37,6 +44,15 @@ enum status certified_take(struct certified *certified,
                            char *ret_text,
                            uint64_t id,
                            struct bytes subdag);
+
+/* Stepped readers: covered items remain. Until they are delivered, certified_take must not be called. */
+bool certified_has_next(const struct certified *certified);
+
+/* Delivers the next of them. Fails as certified_take does. */
+enum status certified_step(struct certified *certified, char *ret_text);
+
+/* Some items have no certificate yet. Restart when their node is lost: else the next node is blamed if they are forged. */
+bool certified_is_waiting(const struct certified *certified);
 
 /* Another node goes on, or the same one anew, after certified_last. */
 void certified_restart(struct certified *certified);

@@ -24,8 +24,8 @@ static enum status check_headers(struct preblock *ret_preblock,
     struct preblock preblock;
     struct digest before;
 
-    if (proof->headers_count == 0 || proof->headers_count > PROOF_HEADERS_MAX)
-        return wrong(ret_text, ERR_MALFORMED, "headers: expected 1 to 1000");
+    if (proof->headers_count == 0)
+        return wrong(ret_text, ERR_MALFORMED, "headers: expected at least one");
     for (uint32_t i = 0; i < proof->headers_count; i++) {
         struct reader reader = reader_make(proof->headers[i].data, proof->headers[i].len);
         preblock_decode(&preblock, &reader);

@@ -13,9 +13,8 @@
 #include "common/format/format.h"
 #include "common/lineage.h"
 
-#define PROOF_HEADERS_MAX 1000u
-#define PROOF_PAGES_MAX   1000u
-#define PROOF_TEXT_BYTES  160u
+#define PROOF_PAGES_MAX  1000u
+#define PROOF_TEXT_BYTES 160u
 
 struct proof {
     struct bytes transaction;

@@ -13,7 +13,8 @@ struct consensus_follow {
     uint64_t from;
 
     /* The next pre-block, checked with its chain and certificate; the callee owns it. A pre-block without a
-     * certificate of its own (`quorum.count` 0) is followed in the same turn by one that covers it. */
+     * certificate of its own (`quorum.count` 0) is covered by the verified certificate of a later one, at any distance.
+     * The callee may pause or close the stream after any pre-block. */
     void (*on_preblock)(void *context, struct da_preblock *preblock);
 
     /* The stream has ended for good: no node has these pre-blocks. `oldest` is the first after them that one has; 0: not
@@ -36,7 +37,8 @@ struct consensus_ops {
                    const struct submission *submission);
     bool (*is_up)(const struct consensus *consensus);
     void (*report)(struct consensus *consensus,
-                   uint64_t items); /* NULL: members look for themselves */
+                   uint64_t items);              /* NULL: members look for themselves */
+    void (*rotate)(struct consensus *consensus); /* NULL: there is one source */
 };
 
 /* Each implementation begins with this. */
@@ -55,6 +57,12 @@ static inline struct consensus_stream *consensus_open_stream(struct consensus *c
                                                              const struct consensus_follow *follow)
 {
     return consensus->ops->open(consensus, follow);
+}
+
+/* Streams that are opened from now on begin at the next node, which may have other certificates. */
+static inline void consensus_rotate(struct consensus *consensus)
+{
+    if (consensus->ops->rotate != NULL) consensus->ops->rotate(consensus);
 }
 
 /* While paused nothing is delivered, and a bounded number of pre-blocks waits. */

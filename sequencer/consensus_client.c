@@ -68,6 +68,11 @@ static bool remote_is_up(const struct consensus *consensus)
     return members_is_up(((const struct remote *)consensus)->members);
 }
 
+static void remote_rotate(struct consensus *consensus)
+{
+    members_rotate(((struct remote *)consensus)->members);
+}
+
 static void remote_close(struct consensus *consensus)
 {
     members_close(((struct remote *)consensus)->members);
@@ -81,6 +86,7 @@ static const struct consensus_ops remote_ops = {
     .close_stream = remote_close_stream,
     .submit = remote_submit,
     .is_up = remote_is_up,
+    .rotate = remote_rotate,
 };
 
 enum status consensus_client_open(struct consensus **ret_consensus,

@@ -9,6 +9,9 @@
  * asked. One that is on its way may need as long. */
 #define SILENCE_US_MAX 30000000u
 
+/* How long dsn_next goes on past its timeout while pre-blocks without a certificate keep arriving. */
+#define OVERTIME_US 100000u
+
 /* Verified, and not asked for yet. */
 struct ready {
     struct dsn_preblock preblock;
@@ -21,12 +24,10 @@ struct dsn_stream {
     struct link link;
     struct client_export *export;
     struct certified *certified;
-    uint64_t silent_since_us;                  /* the last pre-block, or turn to another server */
-    bool turning;                              /* its EXPORT_DOWN is on its way, and is no fault */
-    struct ready ready[CERTIFIED_WAITING_MAX]; /* what one certificate covers, at the most */
-    uint32_t ready_count;
-    uint32_t ready_next;
-    uint8_t *subdag; /* that dsn_next returned last */
+    uint64_t silent_since_us; /* the last pre-block, or turn to another server */
+    bool turning;             /* its EXPORT_DOWN is on its way, and is no fault */
+    struct ready ready;       /* none while its `subdag` is NULL */
+    uint8_t *subdag;          /* that dsn_next returned last */
     /* where dsn_next_transaction is in it */
     struct reader payloads;
     struct reader batches;
@@ -43,9 +44,9 @@ struct dsn_stream {
 static bool on_item(void *context, const struct verify_item *item, struct bytes subdag)
 {
     struct dsn_stream *stream = context;
-    struct ready *ready = &stream->ready[stream->ready_count];
+    struct ready *ready = &stream->ready;
 
-    CHECK(stream->ready_count < CERTIFIED_WAITING_MAX);
+    CHECK(ready->subdag == NULL);
     *ready = (struct ready){
         .preblock = {.index = item->preblock.index,
                      .timestamp_ms = item->preblock.timestamp,
@@ -56,7 +57,6 @@ static bool on_item(void *context, const struct verify_item *item, struct bytes 
     CHECK(ready->subdag != NULL);
     memcpy(ready->preblock.digest, item->digest.bytes, sizeof item->digest.bytes);
     memcpy(ready->subdag, subdag.data, subdag.len);
-    stream->ready_count++;
     return true;
 }
 
@@ -93,6 +93,17 @@ static void take_subdag(struct dsn_stream *stream, const struct client_event *ev
     turn(stream);
 }
 
+/* The next pre-block of those that one certificate covers. */
+static void take_covered(struct dsn_stream *stream)
+{
+    char text[VERIFY_TEXT_BYTES];
+
+    stream->silent_since_us = queue_now_us();
+    if (certified_step(stream->certified, text) == OK) return;
+    (void)snprintf(stream->fault, sizeof stream->fault, "; %.200s", text);
+    turn(stream);
+}
+
 static void take_end(struct dsn_stream *stream, const struct client_event *event)
 {
     const bool refused =
@@ -114,6 +125,7 @@ static void take(struct dsn_stream *stream, const struct client_event *event)
     case CLIENT_EVENT_EXPORT_DOWN:
         if (!stream->turning)
             note_fault(stream, event, "%s: %s", client_code_text(event->code), event->text);
+        if (certified_is_waiting(stream->certified)) turn(stream);
         stream->turning = false;
         (void)roster_hear(stream->link.roster);
         roster_ask(stream->link.roster, SCOUT_US);
@@ -135,7 +147,7 @@ static void take(struct dsn_stream *stream, const struct client_event *event)
 
 static void hand_out(struct dsn_stream *stream, struct dsn_preblock *ret_preblock)
 {
-    const struct ready *ready = &stream->ready[stream->ready_next++];
+    struct ready *ready = &stream->ready;
 
     free(stream->subdag);
     stream->subdag = ready->subdag;
@@ -144,6 +156,7 @@ static void hand_out(struct dsn_stream *stream, struct dsn_preblock *ret_prebloc
     stream->position = 0;
     stream->fault[0] = '\0';
     *ret_preblock = ready->preblock;
+    ready->subdag = NULL;
 }
 
 /* The next event, until `deadline_us` at the latest. NULL: none came yet. */
@@ -165,18 +178,20 @@ enum dsn_result dsn_next(struct dsn_stream *stream,
     const uint64_t deadline_us = link_deadline_us(timeout_ms);
     const uint64_t index = certified_last(stream->certified) + 1;
 
-    while (stream->ready_next == stream->ready_count) {
-        stream->ready_next = stream->ready_count = 0;
+    if (certified_has_next(stream->certified)) take_covered(stream);
+    for (bool is_late = false; stream->ready.subdag == NULL;) {
         if (stream->ended != DSN_OK)
             return fail(error, stream->ended, "the stream has ended before pre-block %llu%s",
                         (unsigned long long)index, stream->fault);
-        struct client_event *event = wait_for_event(stream, deadline_us);
+        struct client_event *event = is_late ? NULL : wait_for_event(stream, deadline_us);
         if (event == NULL && queue_now_us() < deadline_us) continue;
         if (event == NULL)
             return fail(error, DSN_TIMEOUT, "no pre-block %llu within %u ms%s",
                         (unsigned long long)index, (unsigned)timeout_ms, stream->fault);
         take(stream, event);
         client_event_free(stream->link.client, event);
+        is_late = certified_is_waiting(stream->certified) &&
+                  u64_minus(queue_now_us(), deadline_us) > OVERTIME_US;
     }
     hand_out(stream, ret_preblock);
     return DSN_OK;
@@ -223,10 +238,12 @@ enum dsn_result dsn_follow(struct dsn_stream **ret_stream,
     const struct certified_options options = {.committee = &client->network.first.committee,
                                               .lineage = stream->link.lineage,
                                               .from = after,
+                                              .is_stepped = true,
+                                              .timeout_ms = CERTIFIED_TIMEOUT_MS,
                                               .on_item = on_item,
                                               .context = stream};
     stream->certified = certified_open(&options);
-    stream->export = roster_follow(stream->link.roster, after, stream);
+    stream->export = roster_follow(stream->link.roster, after, 0, stream);
     *ret_stream = stream;
     return DSN_OK;
 }
@@ -236,8 +253,6 @@ void dsn_stream_close(struct dsn_stream *stream)
     if (stream == NULL) return;
     certified_close(stream->certified);
     link_close(&stream->link);
-    while (stream->ready_next < stream->ready_count)
-        free(stream->ready[stream->ready_next++].subdag);
     free(stream->subdag);
     free(stream);
 }

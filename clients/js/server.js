@@ -4,6 +4,7 @@ import { DsnError, Refused, Unreachable } from "./errors.js";
 
 // The longest answers are a proof with a whole batch and a page of transactions: less than 3 MB both.
 const ANSWER_CHARS_MAX = 1 << 22;
+const PROOF_CHARS_MAX = 36 << 20; // a proof has up to 100,000 headers
 const EVENT_CHARS_MAX = 1 << 20;
 
 /** Whatever a bad connection or a strange answer leads to is Unreachable, and says where. */
@@ -55,11 +56,11 @@ async function* readText(response, signal) {
   }
 }
 
-async function readJson(pieces) {
+async function readJson(pieces, limit = ANSWER_CHARS_MAX) {
   let text = "";
   for await (const piece of pieces) {
     text += piece;
-    if (text.length > ANSWER_CHARS_MAX) throw new Error(`an answer of more than ${ANSWER_CHARS_MAX} characters`);
+    if (text.length > limit) throw new Error(`an answer of more than ${limit} characters`);
   }
   return JSON.parse(text);
 }
@@ -113,7 +114,8 @@ export class Server {
 
   /** What `read` makes of the answer's JSON. */
   call(path, read, ms, body) {
-    return this.within(path, ms, async (deadline) => read(await readJson(await this.open(path, deadline, body))));
+    const limit = path.endsWith("/proof") ? PROOF_CHARS_MAX : ANSWER_CHARS_MAX;
+    return this.within(path, ms, async (deadline) => read(await readJson(await this.open(path, deadline, body), limit)));
   }
 
   /** Itself, when members give it pre-blocks. */

@@ -7,7 +7,7 @@
 
 #include "consensus/store/storage.h"
 
-/* Pre-blocks that followers take under one certificate: CERTIFIED_WAITING_MAX. */
+/* Pre-blocks that followers of earlier releases take under one certificate. */
 #define GAP_SPAN 20u
 
 /* Certificates of one answer, and the rows that are read for them. */

@@ -35,7 +35,7 @@ static const struct config_program program = {
 /* A proof as it was read, and the memory behind it. */
 struct document {
     struct proof proof;
-    struct bytes lists[PROOF_HEADERS_MAX + PROOF_PAGES_MAX]; /* headers, then pages */
+    struct bytes *lists; /* headers, then pages */
     uint8_t *memory;
     size_t len;
 };
@@ -84,14 +84,17 @@ static enum status read_document(struct document *ret, FILE *file, struct error_
     ret->memory = malloc(strlen(text));
     CHECK(ret->memory != NULL);
     free(text);
-    struct bytes *pages = ret->lists + PROOF_HEADERS_MAX;
+    const uint32_t headers =
+        (uint32_t)u64_min(json_array_size(json_object_get(json, "headers")), UINT32_MAX);
+    ret->lists = calloc((size_t)headers + PROOF_PAGES_MAX, sizeof *ret->lists);
+    CHECK(ret->lists != NULL);
+    struct bytes *pages = ret->lists + headers;
     ret->proof = (struct proof){
         .transaction = read_hex(ret, json_object_get(json, "transaction")),
         .batch = (uint32_t)batch,
         .offset = (uint32_t)offset,
         .headers = ret->lists,
-        .headers_count =
-            read_list(ret, ret->lists, json_object_get(json, "headers"), PROOF_HEADERS_MAX),
+        .headers_count = read_list(ret, ret->lists, json_object_get(json, "headers"), headers),
         .certificate = read_hex(ret, json_object_get(json, "certificate")),
         .handovers = read_hex(ret, json_object_get(json, "handovers")),
         .pages = pages,
@@ -119,7 +122,7 @@ static void print_proven(const struct proof *proof, const struct preblock *prebl
 /* Exit codes: 0 it holds, 1 it does not, 2 it is no proof. */
 static int check(FILE *file, struct lineage *lineage, struct error_line *error)
 {
-    static struct document document; /* large */
+    struct document document = {0};
     char text[PROOF_TEXT_BYTES];
     struct preblock preblock;
 
@@ -129,6 +132,7 @@ static int check(FILE *file, struct lineage *lineage, struct error_line *error)
         print_proven(&document.proof, &preblock);
     else
         (void)error_line_set(error, status, "not proven: %s", text);
+    free(document.lists);
     free(document.memory);
     return status == OK ? EXIT_SUCCESS : EXIT_FAILURE;
 }

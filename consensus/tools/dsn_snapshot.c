@@ -147,6 +147,7 @@ struct export
     uint64_t started_ms;
     uint32_t idles;      /* in a row */
     char part[PATH_MAX]; /* name of the output until it is whole; "": it is no file */
+    uint64_t received;   /* members_received at the last idle check */
     bool uncovered;      /* the last one written has its certificate in a later one */
     struct error_line error;
 };
@@ -196,8 +197,13 @@ static void on_idle(evutil_socket_t fd, short what, void *context)
 
     (void)fd;
     (void)what;
-    if (++export->idles < (!is_up ? IDLES_DOWN : export->tally.first == 0 ? IDLES_FIRST : 1))
-        return;
+    const uint64_t received = members_received(export->stream);
+    const bool is_waiting = export->tally.first == 0 || received > export->tally.last;
+
+    /* Pre-blocks are still arriving, but their certificate has not yet. */
+    if (received > export->received) export->idles = 0;
+    export->received = received;
+    if (++export->idles < (!is_up ? IDLES_DOWN : is_waiting ? IDLES_FIRST : 1)) return;
     if (!is_up) (void)error_line_set(&export->error, ERR_IO, "--endpoint: nobody gives pre-blocks");
     event_base_loopbreak(export->base);
 }

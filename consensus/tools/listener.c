@@ -237,7 +237,7 @@ static enum status take_certified(struct listener *listener,
     const struct certified_options options = {.committee = &listener->network->first.committee,
                                               .lineage = listener->network->lineage,
                                               .from = event->id - 1,
-                                              .is_patient = true,
+                                              .memory_bytes = 4 * CERTIFIED_MEMORY_BYTES,
                                               .on_item = on_verified,
                                               .context = listener};
 

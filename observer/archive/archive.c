@@ -84,6 +84,8 @@ static void put_block(struct archive *archive,
     writer_u64(&value, item->preblock.index);
     rows_put(archive, BLOCKS, &block, writer_view(&row));
     rows_put(archive, BLOCKS, &digest, writer_view(&value));
+    const struct key uncertified = rows_number_key('U', item->preblock.index);
+    rows_put(archive, BLOCKS, &uncertified, (struct bytes){(const uint8_t[]){!item->certified}, 1});
 }
 
 static bool keep_handovers(struct archive *archive)
@@ -358,6 +360,7 @@ static void drop_before(struct archive *archive, uint64_t index)
 {
     rows_drop(archive, SUBDAGS, 0, 0, index);
     rows_drop(archive, BLOCKS, 'E', 0, index);
+    rows_drop(archive, BLOCKS, 'U', 0, index);
     rows_drop(archive, BLOCKS, 'B', 0, index - 1);
     if (rows_commit(archive)) archive->has_dropped = true;
 }

@@ -6,6 +6,7 @@
  *   blocks         B | index u64 BE           ->  when it was learnt, u64 ms | bytes of all up to it u64 | header 153
  *                  D | pre-block digest 32    ->  index u64
  *                  E | index u64 BE           ->  for each vertex the authors of its parents, u64: a bit for each
+ *                  U | index u64 BE           ->  u8, 1 when its sub-DAG has no certificate. A hint that older archives lack
  *                  P, A, F | index u64 BE     ->  level u32 | when, u64 ms: a rollup had so much (enum archive_stage)
  *   subdags        index u64 BE               ->  exporter.SubDag; in files of their own
  *   transactions   hash, 12 bytes of it | index u64 BE | position u32 BE  ->  nothing: 24 bytes for each
@@ -67,6 +68,9 @@ struct archive_block {
     uint64_t bytes; /* of the sub-DAG */
 };
 bool archive_block(struct archive *archive, struct archive_block *ret, uint64_t index);
+
+/* False when the sub-DAG is known to carry no certificate, which saves reading it. */
+bool archive_may_have_certificate(struct archive *archive, uint64_t index);
 
 /* For each of its vertices the authors of its parents (a bit for each), the first `max`. */
 uint32_t archive_parents(struct archive *archive, uint64_t *ret, uint32_t max, uint64_t index);

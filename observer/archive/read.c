@@ -50,6 +50,16 @@ uint32_t archive_parents(struct archive *archive, uint64_t *ret, uint32_t max, u
     return count;
 }
 
+bool archive_may_have_certificate(struct archive *archive, uint64_t index)
+{
+    const struct key key = rows_number_key('U', index);
+    const struct bytes value = rows_get(archive, BLOCKS, &key);
+    const bool has_none = value.len == 1 && value.data[0] == 1;
+
+    rows_give_back(value);
+    return !has_none;
+}
+
 uint64_t archive_by_digest(struct archive *archive, const struct digest *digest)
 {
     const struct key key = rows_digest_key(digest);

@@ -81,6 +81,7 @@ struct client_export {
 enum status export_open(struct client_export **ret_export,
                         struct client *client,
                         const struct route *route,
+                        uint32_t first_place,
                         uint64_t from_id,
                         bool certified,
                         void *user);

@@ -143,12 +143,13 @@ enum status client_export_open(struct client_export **ret_export,
     if (channels_count == 0 || channels_count > CLIENT_EXPORT_CHANNELS_MAX) return ERR_CONFIG;
     struct route route = {.given = ((uint64_t)1 << channels_count) - 1};
     memcpy(route.channels, channels, channels_count * sizeof(struct client_channel *));
-    return export_open(ret_export, client, &route, from_id, certified, user);
+    return export_open(ret_export, client, &route, 0, from_id, certified, user);
 }
 
 enum status export_open(struct client_export **ret_export,
                         struct client *client,
                         const struct route *route,
+                        uint32_t first_place,
                         uint64_t from_id,
                         bool certified,
                         void *user)
@@ -158,6 +159,7 @@ enum status export_open(struct client_export **ret_export,
     CHECK(export != NULL);
     export->client = client;
     export->route = *route;
+    export->current = first_place;
     export->certified = certified;
     export->user = user;
     export->last_id = from_id;

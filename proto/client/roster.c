@@ -163,13 +163,17 @@ static struct route make_route(struct roster *roster, const struct committee *or
     return route;
 }
 
-struct client_export *roster_follow(struct roster *roster, uint64_t from_id, void *user)
+struct client_export *roster_follow(struct roster *roster,
+                                    uint64_t from_id,
+                                    uint32_t skip,
+                                    void *user)
 {
     const struct route route =
         make_route(roster, committee_after(roster->options.lineage, from_id));
     struct client_export *export;
 
-    CHECK(export_open(&export, roster->options.client, &route, from_id, true, user) == OK);
+    CHECK(export_open(&export, roster->options.client, &route, skip % roster->count, from_id, true,
+                      user) == OK);
     return export;
 }
 

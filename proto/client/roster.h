@@ -50,8 +50,11 @@ bool roster_is_extra(const struct roster *roster, uint32_t place);
 
 /* ---- pre-blocks ------------------------------------------------------------------------------ */
 
-/* client_export_open, certified. Never NULL. */
-struct client_export *roster_follow(struct roster *roster, uint64_t from_id, void *user);
+/* client_export_open, certified, beginning `skip` servers after the first. Never NULL. */
+struct client_export *roster_follow(struct roster *roster,
+                                    uint64_t from_id,
+                                    uint32_t skip,
+                                    void *user);
 
 /* Whenever the lineage may have grown, or the reader has come further: `last` is the last index that it has. */
 void roster_steer(struct roster *roster, struct client_export *export, uint64_t last);

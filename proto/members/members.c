@@ -25,6 +25,9 @@ static const struct timeval silence = {.tv_sec = 10};
 /* Between two questions for handovers, while nobody gives pre-blocks. */
 #define SCOUT_US 100000u
 
+/* Deliveries of one stream before the event loop runs again. */
+#define TURN_ITEMS_MAX 32u
+
 struct members {
     struct client *client;
     struct event *readable;
@@ -32,6 +35,7 @@ struct members {
     struct roster *primaries;
     struct roster *workers;
     uint32_t worker; /* that is asked first */
+    uint32_t rotations;
     struct lineage *lineage;
     struct lineage *own; /* the same, unless it is a network's */
     bool contents_only;
@@ -47,8 +51,11 @@ struct members_stream {
     struct members_follow follow;
     struct client_export *export;
     struct certified *certified;
-    struct client_event *held[CLIENT_EXPORT_AHEAD]; /* while paused */
+    struct client_event *held[CLIENT_EXPORT_AHEAD]; /* not yet verified */
     uint32_t held_count;
+    uint64_t received;
+    struct client_event end; /* EXPORT_DONE, reported after the last item */
+    bool has_end;
     struct event *resume;
     struct event *silent;
     bool is_asking;     /* another node, because of the silence */
@@ -108,18 +115,58 @@ static void steer(struct members_stream *stream)
         roster_steer(stream->members->primaries, stream->export, certified_last(stream->certified));
 }
 
-static void take_subdag(struct members_stream *stream, const struct client_event *event)
+/* Drops what is not delivered, and reads it again from the next node. */
+static void read_again(struct members_stream *stream)
+{
+    certified_restart(stream->certified);
+    if (stream->export != NULL)
+        client_export_next_channel(stream->export, certified_last(stream->certified));
+}
+
+static bool has_backlog(const struct members_stream *stream)
+{
+    return stream->held_count > 0 || certified_has_next(stream->certified);
+}
+
+/* Delivers the next covered item, or else verifies the next that came. */
+static void step(struct members_stream *stream)
 {
     char text[VERIFY_TEXT_BYTES];
-    const enum status status = certified_take(stream->certified, text, event->id, event->subdag);
+    uint64_t id = certified_last(stream->certified) + 1;
+    uint32_t channel = stream->following;
+    enum status status;
 
+    if (certified_has_next(stream->certified)) {
+        status = certified_step(stream->certified, text);
+    } else {
+        struct client_event *event = stream->held[0];
+        stream->held_count--;
+        memmove(stream->held, stream->held + 1, stream->held_count * sizeof stream->held[0]);
+        id = event->id;
+        channel = event->channel;
+        status = certified_take(stream->certified, text, id, event->subdag);
+        client_event_free(stream->members->client, event);
+    }
     steer(stream);
     if (status == OK) return;
     log_warn("consensus: %s: pre-block %llu: %s; going to the next node",
-             roster_url(stream->members->primaries, event->channel), (unsigned long long)event->id,
-             text);
-    certified_restart(stream->certified);
-    client_export_next_channel(stream->export, certified_last(stream->certified));
+             roster_url(stream->members->primaries, channel), (unsigned long long)id, text);
+    read_again(stream);
+}
+
+static void deliver(struct members_stream *stream)
+{
+    for (uint32_t i = 0; has_backlog(stream); i++) {
+        if (stream->paused || stream->closed) return;
+        if (i == TURN_ITEMS_MAX) {
+            event_add(stream->resume, &(struct timeval){0, 0});
+            return;
+        }
+        step(stream);
+    }
+    if (!stream->has_end || stream->closed) return;
+    stream->has_end = false;
+    stream->follow.on_ended(stream->follow.context, stream->end.text, stream->end.oldest_id);
 }
 
 static void on_silent(evutil_socket_t fd, short what, void *context)
@@ -130,7 +177,7 @@ static void on_silent(evutil_socket_t fd, short what, void *context)
     (void)what;
     event_add(stream->silent, &silence);
     steer(stream);
-    if (!stream->up || stream->closed || stream->paused || stream->held_count > 0 ||
+    if (!stream->up || stream->closed || stream->paused || has_backlog(stream) ||
         roster_count(stream->members->primaries) < 2)
         return;
     if (stream->asked_ms == 0) {
@@ -138,8 +185,7 @@ static void on_silent(evutil_socket_t fd, short what, void *context)
         stream->channel = stream->following;
     }
     stream->is_asking = true;
-    certified_restart(stream->certified);
-    client_export_next_channel(stream->export, certified_last(stream->certified));
+    read_again(stream);
 }
 
 /* ---- streams --------------------------------------------------------------------------------- */
@@ -173,7 +219,7 @@ static void log_following(struct members_stream *stream, const struct client_eve
                  roster_url(stream->members->primaries, event->channel));
 }
 
-/* True when the event is kept for later. */
+/* True when the stream has taken the event over. */
 static bool stream_event(struct members_stream *stream, struct client_event *event)
 {
     switch (event->kind) {
@@ -187,7 +233,8 @@ static bool stream_event(struct members_stream *stream, struct client_event *eve
             stream->is_asking = false;
             break;
         }
-        stream->up = false; /* the next node goes on behind what waits for a certificate */
+        stream->up = false;
+        if (stream->held_count == 0 && certified_is_waiting(stream->certified)) read_again(stream);
         stream->has_failed = true;
         members_scout(stream->members);
         steer(stream);
@@ -200,20 +247,20 @@ static bool stream_event(struct members_stream *stream, struct client_event *eve
         if (stream->closed) break;
         log_following(stream, event);
         event_add(stream->silent, &silence);
-        if (stream->paused || stream->held_count > 0) {
-            CHECK(stream->held_count < CLIENT_EXPORT_AHEAD);
-            stream->held[stream->held_count++] = event;
-            return true;
-        }
-        take_subdag(stream, event);
-        break;
+        CHECK(stream->held_count < CLIENT_EXPORT_AHEAD);
+        stream->held[stream->held_count++] = event;
+        stream->received = u64_max(stream->received, event->id);
+        deliver(stream);
+        return true;
     case CLIENT_EVENT_EXPORT_DONE:
         stream->export = NULL;
         stream->up = false;
         if (stream->closed) {
             event_active(stream->resume, 0, 0); /* frees the stream */
         } else {
-            stream->follow.on_ended(stream->follow.context, event->text, event->oldest_id);
+            stream->end = *event;
+            stream->has_end = true;
+            deliver(stream);
         }
         break;
     case CLIENT_EVENT_SUBMITTED:
@@ -230,20 +277,24 @@ static void on_resume(evutil_socket_t fd, short what, void *context)
 
     (void)fd;
     (void)what;
-    while (stream->held_count > 0 && !stream->paused && !stream->closed) {
-        struct client_event *event = stream->held[0];
-        stream->held_count--;
-        memmove(stream->held, stream->held + 1, stream->held_count * sizeof stream->held[0]);
-        take_subdag(stream, event);
-        client_event_free(stream->members->client, event);
-    }
+    deliver(stream);
     if (stream->closed && stream->export == NULL) stream_free(stream);
 }
 
 void members_pause(struct members_stream *stream, bool pause)
 {
     stream->paused = pause;
-    if (!pause && stream->held_count > 0) event_active(stream->resume, 0, 0);
+    if (!pause && has_backlog(stream)) event_active(stream->resume, 0, 0);
+}
+
+void members_rotate(struct members *members)
+{
+    members->rotations++;
+}
+
+uint64_t members_received(const struct members_stream *stream)
+{
+    return stream->received;
 }
 
 struct members_stream *members_follow(struct members *members, const struct members_follow *follow)
@@ -255,6 +306,8 @@ struct members_stream *members_follow(struct members *members, const struct memb
         .from = follow->from,
         .previous = follow->previous,
         .contents_only = members->contents_only,
+        .is_stepped = true,
+        .timeout_ms = CERTIFIED_TIMEOUT_MS,
         .on_item = on_item,
         .context = stream,
     };
@@ -267,7 +320,7 @@ struct members_stream *members_follow(struct members *members, const struct memb
     stream->silent = event_new(event_get_base(members->readable), -1, 0, on_silent, stream);
     CHECK(stream->resume != NULL && stream->silent != NULL);
     event_add(stream->silent, &silence);
-    stream->export = roster_follow(members->primaries, follow->from, stream);
+    stream->export = roster_follow(members->primaries, follow->from, members->rotations, stream);
     stream->next = members->streams;
     members->streams = stream;
     return stream;

@@ -45,8 +45,8 @@ struct members_follow {
     uint64_t from;                 /* exclusive */
     const struct digest *previous; /* of that pre-block, copied; NULL: not known */
 
-    /* The next pre-block, an encoded exporter.SubDag. One without a certificate of its own is followed in the same turn by
-     * one that covers it. False: it cannot be used, and the node is left for the next. */
+    /* The next pre-block, an encoded exporter.SubDag. A verified certificate covers it: its own, or that of a later one at any
+     * distance. The callee may pause or leave after any item. False: it cannot be used, and the node is left for the next. */
     bool (*on_item)(void *context, const struct verify_item *item, struct bytes subdag);
 
     /* The stream has ended for good: no node has these pre-blocks. `oldest` is the first after them that one has; 0: not
@@ -59,7 +59,13 @@ struct members_follow {
 struct members_stream *members_follow(struct members *members,
                                       const struct members_follow *follow); /* never NULL */
 
-/* While paused nothing is delivered, and a bounded number of pre-blocks waits. */
+/* Streams that are opened from now on begin one node further in the list. Nodes differ in the certificates that they have. */
+void members_rotate(struct members *members);
+
+/* The highest index that a node has sent, covered by a certificate or not; 0: none. */
+uint64_t members_received(const struct members_stream *stream);
+
+/* Takes effect at once: while paused nothing is delivered. What waits is bounded (proto/certified.h). */
 void members_pause(struct members_stream *stream, bool pause);
 
 /* Allowed from inside on_item; nothing is called afterwards. */

@@ -13,6 +13,7 @@ const follow = async (network, options) => (await network.follow(0, options).nex
 
 const calls = {
   find: (network) => network.find("00".repeat(32)),
+  proof: async (network) => (await network.proof("00".repeat(32))).headers.length,
   follow: (network) => follow(network, { patienceMs: 0 }),
   "follow on": (network) => follow(network, { patienceMs: 1e9 }),
   "follow either": (network) => follow(network),

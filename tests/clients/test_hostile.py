@@ -95,6 +95,7 @@ CASES = {
     "drips a body": Case("find", lambda *_: drip(OK + b"Content-Length: 1000\r\n\r\n"), text="time"),
     "floods the head": Case("find", lambda *_: flood(OK, b"X: " + b"x" * 60000 + b"\r\n")),
     "floods the body": Case("find", lambda *_: flood(OK + b"\r\n", b" " * 60000), text="an answer of more than"),
+    "has a long proof": Case("proof", lambda *_: [answer({"headers": ["00" * 153] * 15000})], "done", "15000"),
     "hangs up": Case("find", lambda *_: []),
     "hangs up early": Case("find", lambda *_: [OK + b"Content-Length: 1000\r\n\r\n{"]),
     "nests deeply": Case("find", lambda *_: [OK + b"\r\n" + b"[" * 1000000]),
@@ -153,6 +154,7 @@ class Server(socketserver.ThreadingTCPServer):
 
 CALLS = {
     "find": lambda network: network.find("00" * 32),
+    "proof": lambda network: len(network.proof("00" * 32)["headers"]),
     "follow": lambda network: next(network.follow(patience=0)).index,
     "follow on": lambda network: next(network.follow(patience=10**6)).index,
     "follow either": lambda network: next(network.follow()).index,

@@ -38,6 +38,7 @@ def cases():
         yield changed, *rest, False
     for changed, *rest in proofs.behind(good["behind others, under a later certificate"], network.committee):
         yield changed, *rest, False
+    yield "15,000 headers under one certificate", network.prove(few, 0, 0, [0, 1, 2], later=15000), network.committee, True
     unequal = proofs.Network(5, 1, 1, 1, 2)  # quorum: 7
     yield "two members of five have a quorum", unequal.prove(few, 0, 1, [0, 4]), unequal.committee, True
     yield "four members of five have none", unequal.prove(few, 0, 1, [1, 2, 3, 4]), unequal.committee, False

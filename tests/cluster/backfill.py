@@ -12,7 +12,7 @@ from harness import check, check_dense, main, step, until
 from living import LivingCluster
 
 COUNT = 4
-WAITING_MAX = 20  # CERTIFIED_WAITING_MAX
+WAITING_MAX = 20  # GAP_SPAN
 
 
 def make(cluster, count):

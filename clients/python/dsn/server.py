@@ -15,6 +15,7 @@ T = TypeVar("T")
 
 # The longest answers are a proof with a whole batch and a page of transactions: less than 3 MB both.
 ANSWER_BYTES_MAX = 1 << 22
+PROOF_BYTES_MAX = 36 << 20  # a proof has up to 100,000 headers
 EVENT_BYTES_MAX = 1 << 20
 
 
@@ -91,7 +92,7 @@ class Server:
     def call(self, path: str, read: Callable[[Any], T], seconds: float, body: Optional[bytes] = None) -> T:
         """What `read` makes of the answer's JSON."""
         with self.exchange(path, seconds, body) as (response, _):
-            return read(read_json(response))
+            return read(read_json(response, PROOF_BYTES_MAX if path.endswith("/proof") else ANSWER_BYTES_MAX))
 
     def ready(self, seconds: float) -> "Server":
         """Itself, when members give it pre-blocks."""
@@ -114,10 +115,10 @@ class Server:
                     line.extend(silence)
 
 
-def read_json(response: http.client.HTTPResponse) -> Any:
-    text = response.read(ANSWER_BYTES_MAX + 1)
-    if len(text) > ANSWER_BYTES_MAX:
-        raise ValueError(f"an answer of more than {ANSWER_BYTES_MAX} bytes")
+def read_json(response: http.client.HTTPResponse, limit: int = ANSWER_BYTES_MAX) -> Any:
+    text = response.read(limit + 1)
+    if len(text) > limit:
+        raise ValueError(f"an answer of more than {limit} bytes")
     return json.loads(text)
 
 

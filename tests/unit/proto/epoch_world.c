@@ -157,3 +157,22 @@ struct bytes epoch_item(struct preblock preblock, uint64_t signers, uint32_t han
     CHECK(!writer.failed);
     return writer_view(&writer);
 }
+
+struct bytes epoch_run_item(uint64_t index, bool has_certificate)
+{
+    static struct preblock last;
+    struct header leader;
+
+    if (last.index == 0 || last.index > index) last = epoch_preblock(1);
+    while (last.index < index) {
+        struct digest previous;
+
+        preblock_digest(&previous, &last);
+        last.previous = previous;
+        last.index++;
+        last.round++;
+        last.timestamp++;
+        make_leader(&leader, &last);
+    }
+    return epoch_item(last, has_certificate ? 0 : WORLD_EPOCHS, 0);
+}

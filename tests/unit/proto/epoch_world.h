@@ -33,4 +33,7 @@ struct lineage *epoch_lineage(uint64_t epoch);
  * handovers of the epochs that have a bit in `handovers`. */
 struct bytes epoch_item(struct preblock preblock, uint64_t signers, uint32_t handovers);
 
+/* An item of another history, in which epoch 0 never ends. */
+struct bytes epoch_run_item(uint64_t index, bool has_certificate);
+
 #endif

@@ -4,10 +4,7 @@
 
 #include "common/format/crypto.h"
 #include "consensus/node/backfill.h"
-#include "proto/certified.h"
 #include "tests/unit/unit.h"
-
-_Static_assert(GAP_SPAN == CERTIFIED_WAITING_MAX, "the span is that of followers");
 
 #define MEMBERS   4u /* 0 is the one that was away */
 #define LAST      1100u
@@ -259,7 +256,7 @@ static struct bytes forge(uint64_t index, struct quorum quorum)
 static void assert_covered_from(uint64_t last)
 {
     for (uint64_t index = last + 1; index <= LAST; index++) {
-        assert_true(index - last <= CERTIFIED_WAITING_MAX);
+        assert_true(index - last <= GAP_SPAN);
         if (world.holds[0][index]) last = index;
     }
     assert_int_equal(backfill_limit(world.backfill), UINT64_MAX);

@@ -102,7 +102,7 @@ static void a_reader_behind_asks_those_who_ordered_what_comes_next(void **state)
     begin(ROSTER_PREBLOCKS, false, NULL);
     for (int i = 0; i < 3; i++)
         hand_over();
-    struct client_export *export = roster_follow(roster, 3, NULL);
+    struct client_export *export = roster_follow(roster, 3, 0, NULL);
     assert_int_equal(tried(5 + 7), 1u << 1 | 1u << 3);
     roster_steer(roster, export, 4);
     (void)tried(1); /* it may have been on its way */
