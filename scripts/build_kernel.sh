@@ -68,7 +68,7 @@ done
 # likes. Many bring memcpy and its kin: ours give way to them.
 if [ "${output%.a}" != "$output" ]; then
     llvm-link $objects -o "$work/linked.bc"
-    opt -passes=internalize -internalize-public-api-list=dsn_open,dsn_allow_upgrades,dsn_message,dsn_next,dsn_stop,dsn_withdraw \
+    opt -passes=internalize -internalize-public-api-list=dsn_open,dsn_allow_upgrades,dsn_message,dsn_next,dsn_stop,dsn_withdraw,dsn_refund_address \
         "$work/linked.bc" -o "$work/library.bc"
     clang $target -c -x ir "$work/library.bc" -o "$work/dsn_kernel.o"
     clang $common -fno-lto $warnings -c "$kernel/memory.c" -o "$work/memory.o"

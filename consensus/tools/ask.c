@@ -10,6 +10,7 @@ struct question {
     struct event_base *base;
     struct error_line *error;
     json_t *answer;
+    int code;
 };
 
 static void on_done(void *context, const struct http_response *response)
@@ -20,6 +21,7 @@ static void on_done(void *context, const struct http_response *response)
     const char *refusal = response->code == 0 ? response->failure
                                               : json_string_value(json_object_get(json, "message"));
 
+    question->code = response->code;
     if (response->code == 200 && json != NULL)
         question->answer = json_incref(json);
     else if (refusal != NULL)
@@ -32,6 +34,17 @@ static void on_done(void *context, const struct http_response *response)
 }
 
 json_t *ask(const struct server *server, const char *path, json_t *body, struct error_line *error)
+{
+    int code;
+
+    return ask_with_code(&code, server, path, body, error);
+}
+
+json_t *ask_with_code(int *ret_code,
+                      const struct server *server,
+                      const char *path,
+                      json_t *body,
+                      struct error_line *error)
 {
     struct question question = {.server = server, .base = event_base_new(), .error = error};
     char *text = body == NULL ? NULL : json_dumps(body, JSON_COMPACT);
@@ -61,5 +74,6 @@ json_t *ask(const struct server *server, const char *path, json_t *body, struct 
     event_base_free(question.base);
     json_decref(body);
     free(text);
+    *ret_code = question.code;
     return question.answer;
 }

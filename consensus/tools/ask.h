@@ -17,4 +17,11 @@ struct server {
 /* GET, or POST of `body`, which it takes. The answer of status 200; else NULL, and `error` says why. */
 json_t *ask(const struct server *server, const char *path, json_t *body, struct error_line *error);
 
+/* The same, with the HTTP status; 0: none. */
+json_t *ask_with_code(int *ret_code,
+                      const struct server *server,
+                      const char *path,
+                      json_t *body,
+                      struct error_line *error);
+
 #endif

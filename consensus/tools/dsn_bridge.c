@@ -1,4 +1,4 @@
-/* dsn bridge: into a rollup and out of it, by L1 alone (docs/rollup.md, "The bridge"). A rollup node is asked what there is;
+/* dsn bridge: into a rollup and out of it, by L1 alone (docs/rollup/bridge.md). A rollup node is asked what there is;
  * operations go to Tezos through octez-client, or to dsn-rollup, which is its own L1. */
 #include <inttypes.h>
 #include <spawn.h>
@@ -8,6 +8,7 @@
 
 #include "common/access/access.h"
 #include "consensus/tools/ask.h"
+#include "consensus/tools/bridge_execute.h"
 #include "consensus/tools/dsn.h"
 
 /* Three days before a message expires. */
@@ -32,7 +33,10 @@ struct bridge_settings {
 static const struct config_field fields[] = {
     {"rollup_node_url", CONFIG_STRING, FIELD(rollup_node_url), "http://127.0.0.1:8932", 0, 0, NULL,
      "a node of the rollup", 0},
-    {"source", CONFIG_STRING, FIELD(source), "", 0, 0, NULL, "account on L1 that pays", 0},
+    {"source", CONFIG_STRING, FIELD(source), "", 0, 0, NULL,
+     "account on L1 that pays; execute takes several, separated by commas, and each sends one "
+     "message a block",
+     0},
     {"octez_client", CONFIG_STRING, FIELD(octez_client), "", 0, 0, NULL,
      "program that sends operations to Tezos; empty: the node is a dsn-rollup, and takes them", 0},
     {"sign_key", CONFIG_STRING, FIELD(sign_key), "", 0, 0, NULL,
@@ -49,7 +53,8 @@ static const struct config_program program = {
     .arguments_max = 3,
     .about = "Into a rollup and out of it, without the committee. COMMAND is one of: deposit TEZ "
              "RECEIVER (hex); force DATA (hex), for 1 tez; withdrawals [FIRST], which lists them; "
-             "execute, all outbox messages that can be; claim [ADDRESS], which is paid the credit "
+             "execute [LEVEL], the cemented outbox messages, of one level or all; claim [ADDRESS], "
+             "which is paid the credit "
              "that this gave it (default: --source); resend NUMBER, a withdrawal whose message has "
              "expired; address ADDRESS, which prints its bytes.",
     .fields = fields,
@@ -76,11 +81,15 @@ static bool require(struct session *session, bool condition, enum status status,
 
 /* ---- the rollup node ------------------------------------------------------------------------- */
 
+static struct server node_of(const struct bridge_settings *settings)
+{
+    return (struct server){"--rollup-node-url", settings->rollup_node_url, settings->tls_ca,
+                           settings->token_file, 60000000};
+}
+
 static json_t *ask_node(struct session *session, const char *path, json_t *body)
 {
-    const struct bridge_settings *settings = &session->settings;
-    const struct server node = {"--rollup-node-url", settings->rollup_node_url, settings->tls_ca,
-                                settings->token_file, 60000000};
+    const struct server node = node_of(&session->settings);
 
     if (session->status != OK) {
         json_decref(body);
@@ -91,14 +100,19 @@ static json_t *ask_node(struct session *session, const char *path, json_t *body)
     return answer;
 }
 
-/* False when the kernel has no value of this length there. */
-static bool read_value(struct session *session, void *ret, size_t len, const char *key)
+static json_t *ask_value(struct session *session, const char *key)
 {
     char path[400];
 
     snprintf(path, sizeof path, "/global/block/head/durable/wasm_2_0_0/value?key=%.100s%s",
              session->settings.prefix, key);
-    json_t *json = ask_node(session, path, NULL);
+    return ask_node(session, path, NULL);
+}
+
+/* False when the kernel has no value of this length there. */
+static bool read_value(struct session *session, void *ret, size_t len, const char *key)
+{
+    json_t *json = ask_value(session, key);
     const bool found = hex_decode(ret, len, json_string_value(json), json_string_length(json));
     json_decref(json);
     return found;
@@ -134,10 +148,17 @@ static const char *text_of(const json_t *object, const char *name)
 /* The oldest outbox level that has not expired. */
 static json_int_t oldest_outbox(struct session *session)
 {
-    json_t *json = ask_node(session, "/global/last_cemented_commitment", NULL);
+    const struct server node = node_of(&session->settings);
+    struct error_line ignored;
+    json_t *json = ask(&node, "/global/last_cemented_commitment", NULL, &ignored);
     const json_t *commitment = json_object_get(json, "commitment");
-    const json_int_t level = number_of(commitment != NULL ? commitment : json, "inbox_level");
+    json_int_t level = number_of(commitment != NULL ? commitment : json, "inbox_level");
 
+    if (!json_is_object(json)) { /* Octez before 25.0, or after a snapshot import */
+        json_decref(json);
+        json = ask_node(session, "/global/block/cemented/level", NULL);
+        level = json_integer_value(json);
+    }
     json_decref(json);
     return level - session->settings.outbox_levels + 1;
 }
@@ -244,7 +265,48 @@ static void send_in(struct session *session,
 static bool read_address(struct session *session, uint8_t ret[L1_ADDRESS_BYTES], const char *text)
 {
     return require(session, pack_read_address(ret, text) == OK, ERR_CONFIG,
-                   "ADDRESS: expected tz1 to tz4, or KT1");
+                   "ADDRESS: expected tz1 to tz5, or KT1");
+}
+
+/* An announcement stays after its kernel is activated. */
+static bool is_running(struct session *session, const struct digest *announced)
+{
+    static uint8_t kernel[UPGRADE_BYTES_MAX];
+    json_t *hex = ask_node(
+        session, "/global/block/head/durable/wasm_2_0_0/value?key=/kernel/boot.wasm", NULL);
+    const size_t len = json_string_length(hex) / 2;
+    struct digest root = {{0}};
+
+    if (len > 0 && len <= sizeof kernel && hex_decode(kernel, len, json_string_value(hex), 2 * len))
+        page_tree(&root, kernel, len, NULL, NULL);
+    json_decref(hex);
+    return digest_equal(&root, announced);
+}
+
+/* A depositor who comes during a notice has less time to exit than the notice promises. */
+static void warn_of_changes(struct session *session)
+{
+    struct announcement announced;
+    char root[2 * sizeof announced.root + 1], when[48] = "at any time";
+    json_t *settings = ask_value(session, "/settings/next");
+    uint32_t level;
+
+    if (json_string_length(settings) > 2 * sizeof level &&
+        hex_decode((uint8_t *)&level, sizeof level, json_string_value(settings), 2 * sizeof level))
+        fprintf(stderr,
+                "dsn bridge: warning: new settings take effect at level %u; a staker whose node "
+                "cannot follow them cannot defend deposits\n",
+                level);
+    json_decref(settings);
+    if (!read_value(session, &announced, sizeof announced, "/upgrade") ||
+        digest_is_zero(&announced.root) || is_running(session, &announced.root))
+        return;
+    hex_encode(root, announced.root.bytes, sizeof announced.root);
+    if (announced.from > 0) snprintf(when, sizeof when, "from level %" PRIu64, announced.from);
+    fprintf(stderr,
+            "dsn bridge: warning: the committee can activate kernel %s %s; a new kernel controls "
+            "all deposits (dsn upgrade status)\n",
+            root, when);
 }
 
 static void deposit(struct session *session, const char *const *arguments)
@@ -253,6 +315,7 @@ static void deposit(struct session *session, const char *const *arguments)
 
     require(session, mutez >= LEDGER_MUTEZ_MIN, ERR_CONFIG,
             "TEZ: expected 1 or more, with at most six places, as in 2.5");
+    warn_of_changes(session);
     send_in(session, "deposit", mutez, arguments[1]);
     if (session->status == OK) printf("%s tez deposited\n", tez_of(mutez).text);
 }
@@ -279,72 +342,18 @@ static void claim(struct session *session, const char *const *arguments)
                       json_pack("{s:s}", "source", owner));
 }
 
-static void execute_one(struct session *session, json_int_t level, json_int_t index)
-{
-    char path[128];
-
-    if (is_local(session)) {
-        json_decref(
-            ask_node(session, "/l1/execute",
-                     json_pack("{s:I, s:I}", "outbox_level", level, "message_index", index)));
-        return;
-    }
-    snprintf(path, sizeof path, "/global/block/head/helpers/proofs/outbox/%lld/messages?index=%lld",
-             level, index);
-    json_t *found = ask_node(session, path, NULL);
-    json_t *proof = json_sprintf("0x%s", text_of(found, "proof"));
-    run_client(session, (const char *[]){session->settings.octez_client,
-                                         "execute",
-                                         "outbox",
-                                         "message",
-                                         "of",
-                                         "smart",
-                                         "rollup",
-                                         session->rollup,
-                                         "from",
-                                         session->settings.source,
-                                         "for",
-                                         "commitment",
-                                         "hash",
-                                         text_of(found, "commitment"),
-                                         "and",
-                                         "output",
-                                         "proof",
-                                         json_string_value(proof),
-                                         "--burn-cap",
-                                         "1",
-                                         NULL});
-    json_decref(proof);
-    json_decref(found);
-}
-
-/* One that fails does not keep the others waiting. */
 static void execute(struct session *session, const char *const *arguments)
 {
-    json_t *pending = ask_node(session, "/local/outbox/pending", NULL), *outbox, *message;
-    size_t i, j, done = 0, failed = 0;
+    const struct bridge_settings *settings = &session->settings;
+    char *end = NULL;
+    const uint64_t level = arguments[0] == NULL ? 0 : strtoull(arguments[0], &end, 10);
+    const struct bridge_execution execution = {node_of(settings), settings->octez_client,
+                                               settings->source,  session->rollup,
+                                               session->contract, level};
 
-    (void)arguments;
-    if (pending == NULL) return;
-    json_array_foreach(pending, i, outbox)
-    {
-        if (strcmp(text_of(outbox, "status"), "executable") != 0) continue;
-        json_array_foreach(json_object_get(outbox, "messages"), j, message)
-        {
-            const json_int_t level = number_of(outbox, "outbox_level"),
-                             index = number_of(message, "message_index");
-
-            execute_one(session, level, index);
-            if (session->status != OK)
-                fprintf(stderr, "message %lld of level %lld: %s\n", index, level,
-                        session->error.text);
-            *(session->status == OK ? &done : &failed) += 1;
-            session->status = OK;
-        }
-    }
-    json_decref(pending);
-    printf("%zu executed\n", done);
-    require(session, failed == 0, ERR_IO, "not all could be executed");
+    if (require(session, end == NULL || (*end == '\0' && level > 0 && level <= INT32_MAX),
+                ERR_CONFIG, "LEVEL: expected the level of an outbox, from 1 on"))
+        session->status = bridge_execute(&execution, &session->error);
 }
 
 /* ---- withdrawals ----------------------------------------------------------------------------- */
@@ -386,11 +395,31 @@ static const char *fate_of(const struct message *message, const json_t *pending,
             return strcmp(status, "lost") == 0 ? "expired: resend it" : "executable";
         }
     }
-    return message->level < oldest ? "executed, or expired: resending does no harm" : "executed";
+    return message->level < oldest ? "executed, or expired: resending cannot pay twice"
+                                   : "executed";
 }
 
-static void warn_of_expiry(const json_t *pending, json_int_t oldest)
+/* Asks for one level: Octez checks out a state for each level that it lists. */
+static const char *ask_fate(struct session *session,
+                            const struct message *message,
+                            json_int_t oldest)
 {
+    char path[64];
+    int32_t paid_at;
+
+    snprintf(path, sizeof path, "/withdrawals/%" PRIu64 "/paid", message->first);
+    if (read_value(session, &paid_at, sizeof paid_at, path)) return "executed";
+    snprintf(path, sizeof path, "/local/outbox/pending?outbox_level=%d", message->level);
+    json_t *pending = ask_node(session, path, NULL);
+    const char *fate = fate_of(message, pending, oldest);
+    json_decref(pending);
+    return fate;
+}
+
+static void warn_of_expiry(struct session *session, json_int_t oldest)
+{
+    const struct server node = node_of(&session->settings);
+    json_t *pending = bridge_list_executable(&node, 0, &session->error);
     const json_t *outbox;
     size_t i;
 
@@ -398,12 +427,14 @@ static void warn_of_expiry(const json_t *pending, json_int_t oldest)
     {
         const json_int_t level = number_of(outbox, "outbox_level");
 
-        if (strcmp(text_of(outbox, "status"), "executable") == 0 && level - oldest < WARNING_LEVELS)
+        if (level - oldest < WARNING_LEVELS)
             fprintf(stderr,
                     "dsn bridge: the messages of level %lld expire in about %lld levels: execute "
                     "them\n",
                     level, level - oldest);
     }
+    if (pending == NULL) session->status = ERR_IO;
+    json_decref(pending);
 }
 
 static uint64_t read_number(struct session *session, const char *key)
@@ -432,7 +463,8 @@ static void withdrawals(struct session *session, const char *const *arguments)
     const json_int_t oldest = oldest_outbox(session);
     json_t *head = ask_node(session, "/global/block/head/level",
                             NULL); /* later messages may be missing in the list */
-    json_t *pending = ask_node(session, "/local/outbox/pending", NULL);
+    const char *fate = "";
+    uint64_t fate_first = 0;
     struct message message = {0};
     uint8_t value[L1_ADDRESS_BYTES + sizeof(uint64_t)];
     char key[64], receiver[BASE58_TEXT_MAX];
@@ -442,15 +474,19 @@ static void withdrawals(struct session *session, const char *const *arguments)
         const bool has_left =
             find_message(session, &message, number) && message.level <= json_integer_value(head);
 
+        if (has_left && fate_first != message.first) {
+            fate = ask_fate(session, &message, oldest);
+            fate_first = message.first;
+        }
         snprintf(key, sizeof key, "/withdrawals/%" PRIu64, number);
-        if (!read_value(session, value, sizeof value, key) || !micheline_is_address(value)) break;
+        if (!read_value(session, value, sizeof value, key)) break;
+        if (!micheline_is_address(value) && !bridge_is_tz5(value)) break;
         pack_write_address(receiver, value);
         printf("%" PRIu64 ": %s tez to %s, %s\n", number, tez_of(reader_u64(&mutez)).text, receiver,
-               has_left ? fate_of(&message, pending, oldest) : "waits for the outbox");
+               has_left ? fate : "waits for the outbox");
     }
     if (count == 0 && session->status == OK) printf("none so far\n");
-    warn_of_expiry(pending, oldest);
-    json_decref(pending);
+    if (session->status == OK) warn_of_expiry(session, oldest);
     json_decref(head);
 }
 
@@ -464,6 +500,10 @@ static void resend(struct session *session, const char *const *arguments)
 
     require(session, find_message(session, &message, number_argument(session, arguments[0])),
             ERR_IO, "no such withdrawal has left");
+    int32_t paid_at;
+    snprintf(text, sizeof text, "/withdrawals/%" PRIu64 "/paid", message.first);
+    require(session, !read_value(session, &paid_at, sizeof paid_at, text), ERR_IO,
+            "its message is paid already");
     const json_int_t from = message.level + (json_int_t)config_again_levels(&session->bridge);
     snprintf(text, sizeof text, "its message can be sent again from level %lld on", from);
     require(session, json_integer_value(head) >= from, ERR_IO, text);
@@ -501,7 +541,7 @@ static const struct {
     void (*run)(struct session *session, const char *const *arguments);
 } commands[] = {
     {"deposit", 2, 2, deposit}, {"force", 1, 1, force}, {"withdrawals", 0, 1, withdrawals},
-    {"execute", 0, 0, execute}, {"claim", 0, 1, claim}, {"resend", 1, 1, resend},
+    {"execute", 0, 1, execute}, {"claim", 0, 1, claim}, {"resend", 1, 1, resend},
     {"address", 1, 1, address},
 };
 
@@ -517,9 +557,10 @@ static void run(struct session *session, struct config_arguments *words)
         if (session->status == OK) commands[i].run(session, words->items + 1);
         return;
     }
-    require(session, false, ERR_CONFIG,
-            "expected deposit TEZ RECEIVER, force DATA, withdrawals [FIRST], execute, claim "
-            "[ADDRESS], resend NUMBER or address ADDRESS");
+    require(
+        session, false, ERR_CONFIG,
+        "expected deposit TEZ RECEIVER, force DATA, withdrawals [FIRST], execute [LEVEL], claim "
+        "[ADDRESS], resend NUMBER or address ADDRESS");
 }
 
 int dsn_bridge(int argc, char **argv)

@@ -105,7 +105,9 @@ static const struct config_field pack_fields[] = {
     {"parameters", CONFIG_STRING, offsetof(struct pack_settings, parameters), "", 0, 0, NULL,
      "what application own is started with, as hex, at most 63 bytes", 0},
     {"bridge", CONFIG_STRING, offsetof(struct pack_settings, bridge), "", 0, 0, NULL,
-     "KT1 address of bridge.tz, for deposits, withdrawals and forced transactions; empty: none", 0},
+     "KT1 address of the bridge contract, for deposits, withdrawals and forced transactions; "
+     "empty: none",
+     0},
     {"bridge_timeout", CONFIG_U32, offsetof(struct pack_settings, bridge_timeout), "7200", 1, 25200,
      NULL, "levels that the committee has to order what comes through it; below 600 for tests only",
      0},

@@ -38,7 +38,8 @@ static const struct config_field propose_fields[] = {
      "have",
      0},
     {"notice", CONFIG_U32, FIELD(notice), "14400", 1, 1000000, NULL,
-     "levels that later changes wait when rollup nodes need more for them", 0},
+     "levels that later changes wait when rollup nodes need more for them; a bridge sets a minimum",
+     0},
     {"output", CONFIG_STRING, FIELD(output), NULL, 0, 0, NULL, "file to write", 'o'},
 };
 

@@ -8,6 +8,7 @@ dsn_listener = executable('dsn-listener', 'listener.c', include_directories: roo
 dsn_spammer = executable('dsn-spammer', 'spammer.c', include_directories: root, dependencies: tools_dep, install: true)
 dsn_tool = executable('dsn', 
   'ask.c',
+  'bridge_execute.c',
   'dsn.c',
   'dsn_bridge.c',
   'dsn_call.c',

@@ -115,10 +115,12 @@ void outbox_add(const void *message, uint32_t len);
 
 /* Deposited tez go back through the bridge, exactly once, and are credited to `address` there (`dsn bridge address` shows the
  * bytes of one). False, and nothing done, for what is no address, for 0, and for more than the rollup has. 1,600 leave in a
- * level: ask for a minimum. A user must get out by one transaction, as he may have to force it. */
+ * level: ask for a minimum. A user must get out by one transaction, as he may have to force it. A tz5 address counts
+ * only after L1 has sent one through the bridge. */
 bool withdraw(const uint8_t address[L1_ADDRESS_BYTES], uint64_t mutez);
 
-/* A deposit goes back to the account that signed it. */
+/* In `deposit`: withdraws to the deposit's refund address, by default the account or contract that called the bridge. Version 1 of
+ * the contract sends no such address; then the account that signed on L1 gets the tez. */
 void refund(struct bytes receiver, uint64_t mutez, const struct application_context *context);
 
 /* ---- who sent it ----------------------------------------------------------------------------------------------------

@@ -17,6 +17,8 @@ enum base58_kind {
     BASE58_ACCOUNT_2,
     BASE58_ACCOUNT_3,
     BASE58_ACCOUNT_4,
+    BASE58_ACCOUNT_5,
+    BASE58_EXPRESSION, /* expr..., 32 bytes: the hash of a big map key */
 };
 
 /* Characters of the longest kind, and the final 0. */

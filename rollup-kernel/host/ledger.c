@@ -20,7 +20,7 @@ struct operation {
     uint32_t index;
     uint64_t mutez; /* of a TRANSFER's ticket; what a CLAIM got */
     size_t len;
-    uint8_t data[PVM_MESSAGE_BYTES_MAX]; /* the message, or who claims */
+    uint8_t data[PVM_MESSAGE_BYTES_MAX]; /* the inbox message that it causes, or who claims */
 };
 
 struct ledger {
@@ -31,7 +31,8 @@ struct ledger {
     FILE *journal; /* operations as they are in memory */
     size_t count;
     struct operation *operations[LEDGER_OPERATIONS_MAX];
-    struct bytes messages[LEDGER_BLOCK_MAX];
+    struct operation automatic[LEDGER_EXECUTIONS_MAX]; /* of the last block */
+    struct bytes messages[LEDGER_BLOCK_MAX + LEDGER_EXECUTIONS_MAX];
 };
 
 /* ---- the state ------------------------------------------------------------------------------- */
@@ -81,17 +82,17 @@ static uint64_t credit(struct durable *state, struct bytes receivers)
         micheline_expect(&reader, MICHELINE_PAIR);
         const struct bytes address = micheline_read_list(&reader, MICHELINE_BYTES);
         const uint64_t mutez = micheline_read_nat(&reader);
-        if (reader.failed || address.len != L1_ADDRESS_BYTES || !micheline_is_address(address.data))
-            return 0;
+        if (reader.failed || address.len != L1_ADDRESS_BYTES) return 0;
+        if (!micheline_is_address(address.data) && !bridge_is_tz5(address.data)) return 0;
         if (__builtin_add_overflow(sum, mutez, &sum)) return 0;
         if (state != NULL) add(state, credit_of(address.data), mutez);
     }
     return sum;
 }
 
-static const char *withdraw(const struct ledger *ledger,
-                            struct durable *state,
-                            struct bytes message)
+static bool parse_withdrawal(struct ledger_withdrawal *ret,
+                             const struct ledger *ledger,
+                             struct bytes message)
 {
     struct reader reader = reader_make(message.data, message.len);
     uint8_t target[L1_ADDRESS_BYTES + 12];
@@ -100,19 +101,57 @@ static const char *withdraw(const struct ledger *ledger,
     memcpy(target + L1_ADDRESS_BYTES, "\0\0\0\10withdraw", 12);
     if (reader_u8(&reader) != 0 || reader_u32_be(&reader) != message.len - 5) reader_fail(&reader);
     micheline_expect(&reader, MICHELINE_PAIR);
-    const uint64_t mutez = micheline_read_ticket(&reader, ledger->bridge);
+    struct reader ticket = reader;
+    ret->contract = ledger->bridge;
+    ret->is_pair = reader_u16(&ticket) == MICHELINE_PAIR;
+    ret->mutez = bridge_read_ticket(&reader, ledger->bridge);
     micheline_expect(&reader, MICHELINE_PAIR);
-    const struct key paid = key_of("/paid/%" PRIu64, micheline_read_nat(&reader));
-    const struct bytes receivers = micheline_read_list(&reader, MICHELINE_SEQUENCE);
-    if (reader.failed || reader.left != sizeof target ||
-        memcmp(reader.next, target, sizeof target) != 0)
+    ret->first = micheline_read_nat(&reader);
+    ret->receivers = micheline_read_list(&reader, MICHELINE_SEQUENCE);
+    return !reader.failed && reader.left == sizeof target &&
+           memcmp(reader.next, target, sizeof target) == 0;
+}
+
+static void write_route(struct writer *writer, const struct ledger *ledger, const uint8_t *source)
+{
+    writer_copy(writer, ledger->bridge, sizeof ledger->bridge);
+    writer_copy(writer, source, L1_ACCOUNT_BYTES);
+    writer_copy(writer, ledger->rollup.address, sizeof ledger->rollup.address);
+    CHECK(!writer->failed);
+}
+
+static void acknowledge(struct operation *operation, const struct ledger *ledger, uint64_t first)
+{
+    static const uint8_t executor[L1_ACCOUNT_BYTES];
+    struct writer writer = writer_make(operation->data, sizeof operation->data);
+
+    writer_u16(&writer, 0); /* internal, a transfer */
+    writer_u16(&writer, MICHELINE_RIGHT);
+    writer_u16(&writer, MICHELINE_RIGHT);
+    micheline_write_nat(&writer, first);
+    write_route(&writer, ledger, executor);
+    operation->len = writer.len;
+}
+
+static const char *withdraw(const struct ledger *ledger,
+                            struct durable *state,
+                            struct operation *operation,
+                            struct bytes message)
+{
+    struct ledger_withdrawal call;
+
+    if (!parse_withdrawal(&call, ledger, message))
         return "no withdrawal from the bridge, which is the only contract here";
+    const struct key paid = key_of("/paid/%" PRIu64, call.first);
+    /* Tezos moves the ticket before it runs the contract. */
+    if (call.mutez > get(state, key_of("/tickets"))) return "the rollup has fewer tickets";
     if (get(state, paid) > 0) return "paid already";
-    if (mutez > get(state, key_of("/tickets"))) return "the rollup has fewer tickets";
-    if (mutez == 0 || credit(NULL, receivers) != mutez) return "the ticket is not their sum";
-    (void)credit(state, receivers);
-    add(state, key_of("/tickets"), -mutez);
+    if (call.mutez == 0 || credit(NULL, call.receivers) != call.mutez)
+        return "the ticket is not their sum";
+    (void)credit(state, call.receivers);
+    add(state, key_of("/tickets"), -call.mutez);
     add(state, paid, 1);
+    if (ledger->options.is_version_2) acknowledge(operation, ledger, call.first);
     return NULL;
 }
 
@@ -127,7 +166,7 @@ static const char *status_of(const struct ledger *ledger, int32_t level, int32_t
 
 static const char *execute(const struct ledger *ledger,
                            struct durable *state,
-                           const struct operation *operation,
+                           struct operation *operation,
                            int32_t head)
 {
     const struct key key = key_of(OUTBOX, operation->level, operation->index);
@@ -139,7 +178,7 @@ static const char *execute(const struct ledger *ledger,
         return "there is no such message, or it was executed";
     if (strcmp(status, "executable") != 0) return status;
     message.data = memcpy(copy, message.data, message.len);
-    const char *refusal = withdraw(ledger, state, message);
+    const char *refusal = withdraw(ledger, state, operation, message);
     if (refusal == NULL) durable_delete(state, durable_path(key.text));
     return refusal;
 }
@@ -202,7 +241,8 @@ static const char *simulate(struct ledger *ledger,
 static const char *forward(struct ledger *ledger,
                            const uint8_t *source,
                            struct bytes data,
-                           uint64_t mutez)
+                           uint64_t mutez,
+                           const uint8_t *refund)
 {
     struct operation operation = {.kind = TRANSFER, .mutez = mutez};
     struct writer writer = writer_make(operation.data, sizeof operation.data);
@@ -210,13 +250,15 @@ static const char *forward(struct ledger *ledger,
     if (!ledger->has_bridge) return "the kernel was packed without a bridge";
     writer_u16(&writer, 0); /* internal, a transfer */
     writer_u16(&writer, mutez == 0 ? MICHELINE_LEFT : MICHELINE_RIGHT);
+    if (mutez > 0 && ledger->options.is_version_2) {
+        writer_u16(&writer, MICHELINE_LEFT);
+        writer_u16(&writer, MICHELINE_PAIR);
+        micheline_write_list(&writer, MICHELINE_BYTES, refund, L1_ADDRESS_BYTES);
+    }
     if (mutez > 0) writer_u16(&writer, MICHELINE_PAIR);
     micheline_write_list(&writer, MICHELINE_BYTES, data.data, data.len);
     if (mutez > 0) micheline_write_ticket(&writer, ledger->bridge, mutez);
-    writer_copy(&writer, ledger->bridge, sizeof ledger->bridge);
-    writer_copy(&writer, source, L1_ACCOUNT_BYTES);
-    writer_copy(&writer, ledger->rollup.address, sizeof ledger->rollup.address);
-    CHECK(!writer.failed);
+    write_route(&writer, ledger, source);
     operation.len = writer.len;
     return enqueue(ledger, &operation);
 }
@@ -226,10 +268,25 @@ const char *ledger_deposit(struct ledger *ledger,
                            struct bytes receiver,
                            uint64_t mutez)
 {
+    uint8_t refund[L1_ADDRESS_BYTES] = {0};
+
+    memcpy(refund + 1, source, L1_ACCOUNT_BYTES);
+    return ledger_deposit_with_refund(ledger, source, receiver, mutez, refund);
+}
+
+const char *ledger_deposit_with_refund(struct ledger *ledger,
+                                       const uint8_t source[L1_ACCOUNT_BYTES],
+                                       struct bytes receiver,
+                                       uint64_t mutez,
+                                       const uint8_t refund[L1_ADDRESS_BYTES])
+{
+    if (!ledger->options.is_version_2 &&
+        (refund[0] != 0 || memcmp(refund + 1, source, L1_ACCOUNT_BYTES) != 0))
+        return "a refund address needs --bridge-version 2";
     if (receiver.len > LEDGER_RECEIVER_BYTES_MAX) return "a receiver has at most 256 bytes";
     if (mutez < LEDGER_MUTEZ_MIN) return "a deposit is at least 1 tez";
     if (mutez > 1ull << 50) return "there are not so many tez";
-    return forward(ledger, source, receiver, mutez);
+    return forward(ledger, source, receiver, mutez, refund);
 }
 
 const char *ledger_force(struct ledger *ledger,
@@ -238,7 +295,7 @@ const char *ledger_force(struct ledger *ledger,
 {
     if (transaction.len == 0 || transaction.len > LEDGER_TRANSACTION_BYTES_MAX)
         return "a transaction has 1 to 4000 bytes";
-    return forward(ledger, source, transaction, 0);
+    return forward(ledger, source, transaction, 0, NULL);
 }
 
 const char *ledger_transfer(struct ledger *ledger, struct bytes message)
@@ -276,6 +333,28 @@ const char *ledger_claim(struct ledger *ledger,
 
 /* ---- blocks ---------------------------------------------------------------------------------- */
 
+struct executor {
+    struct ledger *ledger;
+    struct durable *state;
+    int32_t head;
+    size_t executed, messages;
+};
+
+/* Like Octez, it tries a failing message again in each block. */
+static void execute_automatically(void *context, int32_t level, uint32_t index, const char *status)
+{
+    struct executor *executor = context;
+    struct ledger *ledger = executor->ledger;
+
+    if (executor->executed == LEDGER_EXECUTIONS_MAX || strcmp(status, "executable") != 0) return;
+    struct operation *operation = &ledger->automatic[executor->executed];
+    *operation = (struct operation){.kind = EXECUTE, .level = level, .index = index};
+    if (execute(ledger, executor->state, operation, executor->head) != NULL) return;
+    executor->executed++;
+    if (operation->len > 0)
+        ledger->messages[executor->messages++] = (struct bytes){operation->data, operation->len};
+}
+
 size_t ledger_next_block(const struct bytes **ret_messages,
                          struct ledger *ledger,
                          struct durable *state,
@@ -299,13 +378,14 @@ size_t ledger_next_block(const struct bytes **ret_messages,
         if (!waits(operation, head)) continue;
         operation->included = messages < LEDGER_BLOCK_MAX ? head->level + 1 : 0;
         if (operation->included == 0) continue;
-        (void)apply(ledger, state, operation, head->level);
-        if (operation->kind == TRANSFER)
+        if (apply(ledger, state, operation, head->level) == NULL && operation->len > 0)
             ledger->messages[messages++] = (struct bytes){operation->data, operation->len};
     }
     ledger->count = kept;
+    struct executor executor = {ledger, state, head->level, 0, messages};
+    if (ledger->options.executes) ledger_pending(ledger, head, execute_automatically, &executor);
     *ret_messages = ledger->messages;
-    return messages;
+    return executor.messages;
 }
 
 void ledger_pending(const struct ledger *ledger,
@@ -324,6 +404,21 @@ void ledger_pending(const struct ledger *ledger,
     }
     for (uint32_t i = 0; i < head->outbox.count; i++)
         visit(context, head->level, i, "pending");
+}
+
+bool ledger_find_withdrawal(struct ledger_withdrawal *ret,
+                            const struct ledger *ledger,
+                            const struct rollup_block *head,
+                            int32_t level,
+                            uint32_t index)
+{
+    const struct key key = key_of(OUTBOX, level, index);
+    struct bytes message;
+
+    if (level == head->level && index < head->outbox.count)
+        return parse_withdrawal(ret, ledger, head->outbox.messages[index]);
+    return durable_value(&message, head->state, durable_path(key.text)) &&
+           parse_withdrawal(ret, ledger, message);
 }
 
 /* ---- life ------------------------------------------------------------------------------------ */
@@ -349,6 +444,13 @@ enum status ledger_open(struct ledger **ret_ledger,
     ledger->has_bridge = durable_value(&kernel, head->state, durable_path("/kernel/boot.wasm")) &&
                          pack_read_config(&config, kernel) == OK && config.has_bridge;
     memcpy(ledger->bridge, config.bridge.contract, sizeof ledger->bridge);
+    /* An upgrade installs a kernel that need not be packed; the bridge stays in storage. */
+    struct bytes stored;
+    if (durable_value(&stored, head->state, durable_path("/bridge")) &&
+        stored.len == sizeof config.bridge) {
+        ledger->has_bridge = true;
+        memcpy(ledger->bridge, stored.data, sizeof ledger->bridge);
+    }
     while (journal != NULL && fread(&operation, sizeof operation, 1, journal) == 1)
         if (operation.kind == TRANSFER && operation.len <= sizeof operation.data)
             (void)enqueue(ledger, &operation);

@@ -1,4 +1,4 @@
-/* What L1 does around a rollup with a bridge: the contract (rollup-kernel/contracts/bridge.tz, here in C; the tests hold the two
+/* What L1 does around a rollup with a bridge: the contract (rollup-kernel/contracts/bridge.tz or bridge_v2.tz, here in C; the tests hold them
  * against each other), the rollup's tickets, and outbox messages until they are executed. Accounts have all the tez they want.
  *
  * Operations wait, are taken into the next block, and wait again when that is undone. What they change is in the block's own
@@ -17,12 +17,17 @@
 #define LEDGER_OPERATIONS_MAX 20000u
 #define LEDGER_BLOCK_MAX      2000u
 
+/* Automatic executions in a block: Octez sends one operation of 32 KiB, and each proof takes a part of it. */
+#define LEDGER_EXECUTIONS_MAX 10u
+
 struct ledger;
 
 struct ledger_options {
     uint32_t cement_levels; /* from an outbox to the cemented commitment that has it */
     uint32_t outbox_levels; /* that its messages can be executed from then on; 0: as on Tezos */
     const char *journal;    /* file of all transfers, which a new rollup gets again; NULL: none */
+    bool is_version_2;      /* of the contract */
+    bool executes;          /* withdrawals, as Octez does with execute-outbox-messages-filter */
 };
 #define LEDGER_OUTBOX_LEVELS 151200u
 
@@ -40,6 +45,11 @@ const char *ledger_deposit(struct ledger *ledger,
                            const uint8_t source[L1_ACCOUNT_BYTES],
                            struct bytes receiver,
                            uint64_t mutez);
+const char *ledger_deposit_with_refund(struct ledger *ledger,
+                                       const uint8_t source[L1_ACCOUNT_BYTES],
+                                       struct bytes receiver,
+                                       uint64_t mutez,
+                                       const uint8_t refund[L1_ADDRESS_BYTES]);
 const char *ledger_force(struct ledger *ledger,
                          const uint8_t source[L1_ACCOUNT_BYTES],
                          struct bytes transaction);
@@ -66,5 +76,20 @@ void ledger_pending(const struct ledger *ledger,
                     const struct rollup_block *head,
                     ledger_visit *visit,
                     void *context);
+
+struct ledger_withdrawal {
+    const uint8_t *contract; /* L1_HASH_BYTES */
+    bool is_pair;            /* the ticket is written with `Pair` */
+    uint64_t mutez;
+    uint64_t first;
+    struct bytes receivers; /* Micheline, not checked */
+};
+
+/* A message that ledger_pending lists, as views into `head`. False when it is not a withdrawal from the bridge. */
+bool ledger_find_withdrawal(struct ledger_withdrawal *ret,
+                            const struct ledger *ledger,
+                            const struct rollup_block *head,
+                            int32_t level,
+                            uint32_t index);
 
 #endif

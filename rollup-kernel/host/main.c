@@ -24,6 +24,8 @@ struct settings {
     uint32_t batching_keys;
     uint32_t cement_levels;
     uint32_t outbox_levels;
+    uint32_t bridge_version;
+    bool execute_outbox;
     uint64_t reveal_time;
     uint64_t slot_time;
     bool slow_vm_fallback;
@@ -103,6 +105,18 @@ static const struct config_field fields[] = {
      .initial = "151200",
      .min = 1,
      .help = "levels from then on until it cannot any more"},
+    {.name = "bridge_version",
+     .kind = CONFIG_U32,
+     AT(bridge_version),
+     .initial = "1",
+     .min = 1,
+     .max = 2,
+     .help = "contract to imitate: 1 is bridge.tz, which every kernel supports; 2 is bridge_v2.tz"},
+    {.name = "execute_outbox",
+     .kind = CONFIG_BOOL,
+     AT(execute_outbox),
+     .initial = "false",
+     .help = "execute cemented withdrawals, as Octez does with execute-outbox-messages-filter"},
     {.name = "reveal_time",
      .kind = CONFIG_DURATION,
      AT(reveal_time),
@@ -186,7 +200,8 @@ static int rollup_open(struct rollup *rollup, const struct settings *settings)
                  .preimages = or_null(settings->preimages),
                  .preimages_endpoint = or_null(settings->preimages_endpoint),
                  .kernel_debug_log = or_null(settings->log_kernel_debug),
-                 .ledger = {settings->cement_levels, settings->outbox_levels, NULL},
+                 .ledger = {settings->cement_levels, settings->outbox_levels, NULL,
+                            settings->bridge_version == 2, settings->execute_outbox},
                  .batching_keys = settings->batching_keys,
                  .reveal_us = settings->reveal_time,
                  .slot_us = settings->slot_time,

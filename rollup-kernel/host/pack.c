@@ -118,7 +118,7 @@ void pack_installer(uint8_t **ret_installer,
 
 enum status pack_read_publisher(uint8_t ret_publisher[PUBLISHER_BYTES], const char *text)
 {
-    for (uint8_t kind = 0; kind <= BASE58_ACCOUNT_4 - BASE58_ACCOUNT_1; kind++) {
+    for (uint8_t kind = 0; kind <= BASE58_ACCOUNT_5 - BASE58_ACCOUNT_1; kind++) {
         if (base58_decode(ret_publisher + 1, BASE58_ACCOUNT_1 + kind, text) != OK) continue;
         ret_publisher[0] = kind;
         return OK;
@@ -128,7 +128,7 @@ enum status pack_read_publisher(uint8_t ret_publisher[PUBLISHER_BYTES], const ch
 
 void pack_write_publisher(char ret_text[BASE58_TEXT_MAX], const uint8_t publisher[PUBLISHER_BYTES])
 {
-    CHECK(publisher[0] <= BASE58_ACCOUNT_4 - BASE58_ACCOUNT_1);
+    CHECK(publisher[0] <= BASE58_ACCOUNT_5 - BASE58_ACCOUNT_1);
     base58_encode(ret_text, BASE58_ACCOUNT_1 + publisher[0], publisher + 1);
 }
 

@@ -29,7 +29,7 @@ void pack_installer(uint8_t **ret_installer,
 /* The application that the kernel was built for, with its parameters in hex; false when they are no hex or too many. */
 bool pack_own_application(struct config *config, const char *parameters);
 
-/* Who may publish slots: tz1, tz2, tz3 or tz4 addresses as L1 writes them. ERR_MALFORMED. */
+/* Who may publish slots: tz1 to tz5 addresses as L1 writes them. ERR_MALFORMED. */
 enum status pack_read_publisher(uint8_t ret_publisher[PUBLISHER_BYTES], const char *text);
 void pack_write_publisher(char ret_text[BASE58_TEXT_MAX], const uint8_t publisher[PUBLISHER_BYTES]);
 

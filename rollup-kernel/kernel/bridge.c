@@ -52,6 +52,15 @@ bool bridge_take(struct bytes transfer, const uint8_t *rollup, int32_t level)
     if (memcmp(route->destination, rollup, L1_HASH_BYTES) != 0) return false;
     if (memcmp(route->sender, bridge.contract, L1_HASH_BYTES) != 0) return false;
 
+    struct reader reader = reader_make(transfer.data, len);
+    micheline_expect(&reader, MICHELINE_RIGHT);
+    micheline_expect(&reader, MICHELINE_RIGHT);
+    const uint64_t paid = micheline_read_nat(&reader);
+    if (reader_done(&reader)) {
+        withdrawals_acknowledge(paid);
+        return true;
+    }
+
     const uint64_t number = storage_read_u64("/log") + 1;
     path_set_item(&path, "/log", number);
     storage_delete(&path); /* of a run that trapped */
@@ -114,16 +123,25 @@ enum dsn_event bridge_read(struct dsn_item *ret_item, uint8_t *memory)
         reader_make(memory, storage_read_at(&path, 0, memory, HOST_MESSAGE_BYTES_MAX));
     reader_u32(&reader); /* the level, which no application may see */
     ret_item->source = reader_view(&reader, L1_ACCOUNT_BYTES).data;
+    uint8_t sender[L1_ADDRESS_BYTES] = {0};
+    if (!reader.failed) memcpy(sender + 1, ret_item->source, L1_ACCOUNT_BYTES);
     const uint16_t side = reader_u16(&reader);
+    if (side == MICHELINE_RIGHT && bridge_accept(&reader, MICHELINE_LEFT)) { /* version 2 */
+        micheline_expect(&reader, MICHELINE_PAIR);
+        const struct bytes address = micheline_read_list(&reader, MICHELINE_BYTES);
+        if (address.len != sizeof sender) reader_fail(&reader);
+        if (!reader.failed) memcpy(sender, address.data, sizeof sender);
+    }
     if (side == MICHELINE_RIGHT) micheline_expect(&reader, MICHELINE_PAIR);
     const struct bytes data = micheline_read_list(&reader, MICHELINE_BYTES);
-    if (side == MICHELINE_RIGHT) ret_item->mutez = micheline_read_ticket(&reader, bridge.contract);
+    if (side == MICHELINE_RIGHT) ret_item->mutez = bridge_read_ticket(&reader, bridge.contract);
     ret_item->data = data.data;
     ret_item->len = (uint32_t)data.len;
     ret_item->number = done.items + 1;
     ret_item->preblock = &done.header;
 
     if (!reader_done(&reader)) return DSN_IDLE;
+    withdrawals_set_refund_address(sender);
     if (side != MICHELINE_RIGHT)
         return side == MICHELINE_LEFT && data.len > 0 ? DSN_FORCED : DSN_IDLE;
     withdrawals_fund(ret_item->mutez);

@@ -13,6 +13,7 @@
 #define KERNEL_CONFIG_H
 
 #include "common/format/format.h"
+#include "rollup-kernel/kernel/bridge_format.h"
 #include "rollup-kernel/kernel/module.h"
 
 #define CONFIG_VERSION 1u

@@ -84,4 +84,8 @@ void dsn_stop(void);
  * debit with it. */
 bool dsn_withdraw(const uint8_t *address, const uint64_t *mutez);
 
+/* During a DSN_DEPOSIT: the 22 bytes to pass to dsn_withdraw for a refund. Version 2 of the contract names the address. With
+ * version 1, and during a DSN_FORCED, it is the account that signed on L1. Undefined during other events. */
+const uint8_t *dsn_refund_address(void);
+
 #endif

@@ -34,6 +34,7 @@ kernel_headers = application_headers + files(
   'byte_order.h',
   'blake2b.h',
   'bridge.h',
+  'bridge_format.h',
   'config.h',
   'dsn_kernel.h',
   'handover.h',

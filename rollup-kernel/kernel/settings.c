@@ -18,6 +18,11 @@ void settings_read(struct config_settings *ret_settings)
     config_settings_decode(ret_settings, &reader);
 }
 
+uint64_t settings_notice(const struct config_settings *settings)
+{
+    return u64_max(settings->notice, HAS_BRIDGE ? config_upgrade_levels(&bridge) : 0);
+}
+
 /* A value in one piece: whoever writes a shorter one would leave the end of the one before. */
 static void replace(const char *text, struct bytes value)
 {
@@ -100,7 +105,7 @@ void settings_take(struct bytes body, const struct committee *committee, int32_t
         install(settings);
         return;
     }
-    writer_u32(&writer, (uint32_t)level + now.notice);
+    writer_u32(&writer, (uint32_t)u64_min((uint32_t)level + settings_notice(&now), UINT32_MAX));
     writer_copy(&writer, settings.data, settings.len);
     replace("/settings/next", writer_view(&writer));
 }

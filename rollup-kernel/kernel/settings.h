@@ -15,6 +15,10 @@
 /* What /settings holds. */
 void settings_read(struct config_settings *ret_settings);
 
+/* Levels that a new kernel or more demanding settings wait. Either can take the deposits (settings by stopping the honest
+ * staker's node), so with a bridge no quorum can make this shorter than the time that users need to exit. */
+uint64_t settings_notice(const struct config_settings *settings);
+
 /* First in a level: what has waited long enough comes into force. */
 void settings_begin_level(int32_t level);
 

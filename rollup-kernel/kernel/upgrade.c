@@ -45,7 +45,7 @@ static uint64_t notice_levels(void)
     struct config_settings settings;
 
     settings_read(&settings);
-    return u64_max(settings.notice, HAS_BRIDGE ? config_upgrade_levels(&bridge) : 0);
+    return settings_notice(&settings);
 }
 
 void upgrade_take(struct bytes body, const struct committee *committee, int32_t level)

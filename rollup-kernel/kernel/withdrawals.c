@@ -6,11 +6,31 @@
 
 #define ENTRYPOINT "withdraw"
 
-/* A receiver takes 40 at the most, all else 120. */
+/* A receiver takes 40 at the most, all else 130. */
 #define MESSAGE_BYTES_MAX 1024u
 
 /* Where the next one goes. */
 static struct withdrawals_message next;
+
+static uint8_t refund_address[L1_ADDRESS_BYTES];
+
+void withdrawals_set_refund_address(const uint8_t address[L1_ADDRESS_BYTES])
+{
+    memcpy(refund_address, address, sizeof refund_address);
+    if (bridge_is_tz5(address)) storage_write_u64("/stage/tz5", 1);
+}
+
+const uint8_t *dsn_refund_address(void)
+{
+    return refund_address;
+}
+
+/* One address that L1 refuses would block the other withdrawals of its message. */
+static bool l1_accepts(const uint8_t address[L1_ADDRESS_BYTES])
+{
+    return bridge_is_tz5(address) ? storage_read_u64("/stage/tz5") > 0
+                                  : micheline_is_address(address);
+}
 
 void withdrawals_fund(uint64_t mutez)
 {
@@ -23,7 +43,7 @@ bool dsn_withdraw(const uint8_t *address, const uint64_t *mutez)
     const uint64_t number = storage_read_u64("/stage/withdrawals") + 1;
     struct path path;
 
-    if (*mutez == 0 || *mutez > locked || !micheline_is_address(address)) return false;
+    if (*mutez == 0 || *mutez > locked || !l1_accepts(address)) return false;
     path_set_item(&path, "/withdrawals", number);
     storage_write_at(&path, 0, address, L1_ADDRESS_BYTES);
     storage_write_at(&path, L1_ADDRESS_BYTES, mutez, sizeof *mutez);
@@ -59,7 +79,7 @@ static bool push(uint64_t first, uint32_t count)
     struct writer call = writer_make(memory[1], MESSAGE_BYTES_MAX);
 
     writer_u16(&call, MICHELINE_PAIR);
-    micheline_write_ticket(&call, bridge.contract, write_receivers(&other, first, count));
+    bridge_write_ticket(&call, bridge.contract, write_receivers(&other, first, count));
     writer_u16(&call, MICHELINE_PAIR);
     micheline_write_nat(&call, first);
     micheline_write_list(&call, MICHELINE_SEQUENCE, other.data, other.len);
@@ -101,6 +121,22 @@ void withdrawals_begin_level(int32_t level)
     next.index = 0;
 }
 
+static void paid_path(struct path *ret_path, uint64_t first)
+{
+    path_set_item(ret_path, "/withdrawals", first);
+    path_add(ret_path, "/paid");
+}
+
+void withdrawals_acknowledge(uint64_t first)
+{
+    struct path path;
+
+    paid_path(&path, first);
+    storage_write_at(&path, 0, &next.level, sizeof next.level);
+    /* docker/operator/bridge.sh recognizes a kernel that supports the contract by this text. */
+    debug_number("bridge_v2 paid", first);
+}
+
 void withdrawals_send_again(struct bytes body)
 {
     struct reader reader = reader_make(body.data, body.len);
@@ -109,6 +145,8 @@ void withdrawals_send_again(struct bytes body)
     struct path path;
 
     if (!reader_done(&reader) || next.index == WITHDRAWALS_AGAIN_PER_LEVEL) return;
+    paid_path(&path, first);
+    if (storage_has(&path)) return;
     if (first > storage_read_u64("/withdrawals") || !find_message(&message, &path, first)) return;
     if ((uint32_t)(next.level - message.level) >= config_again_levels(&bridge))
         send(&path, first, message.count);

@@ -5,6 +5,8 @@
  *   /state/withdrawals         u64: how many there are; part of the state, so a step that is redone writes the same again
  *   /withdrawals/N             address 22 | mutez u64 LE
  *   /withdrawals/N/message     struct withdrawals_message, of the one that begins with N
+ *   /withdrawals/N/paid        level u32 LE at which the contract (version 2) acknowledged that message; it is never resent
+ *   /state/tz5                 u64: 1 once L1 has sent a tz5 address, which proves that it accepts them
  *   /withdrawals               u64: how many have left
  *
  * What a message holds is fixed before it leaves and never changes, and the bridge pays the message of a first number once.
@@ -25,6 +27,12 @@ struct withdrawals_message {
     int32_t level;  /* of the outbox that it was put into last, */
     uint32_t index; /* and its place there, unless the kernel had put others before ours */
 };
+
+/* In the step of each item of the log, with an address that L1 has validated. */
+void withdrawals_set_refund_address(const uint8_t address[L1_ADDRESS_BYTES]);
+
+/* In the first run of a level: the contract has paid the message that begins with `first`. */
+void withdrawals_acknowledge(uint64_t first);
 
 /* In the step of a deposit. */
 void withdrawals_fund(uint64_t mutez);

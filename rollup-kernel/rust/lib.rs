@@ -62,10 +62,8 @@ pub trait Application {
     fn end_block(_preblock: &Preblock) {}
 
     /// Tez have come through the bridge. Here they go back; after a panic they stay locked.
-    fn deposit(_receiver: &[u8], mutez: u64, context: &Context) {
-        let mut depositor = [0; 22];
-        depositor[1..].copy_from_slice(context.source.unwrap());
-        assert!(withdraw(&depositor, mutez));
+    fn deposit(_receiver: &[u8], mutez: u64, _context: &Context) {
+        assert!(withdraw(&refund_address(), mutez));
     }
 }
 
@@ -93,6 +91,14 @@ pub fn withdraw(address: &[u8; 22], mutez: u64) -> bool {
         fn dsn_withdraw(address: *const u8, mutez: *const u64) -> bool;
     }
     unsafe { dsn_withdraw(address.as_ptr(), &mutez) }
+}
+
+/// During a deposit: where a refund goes. Undefined at other times.
+pub fn refund_address() -> [u8; 22] {
+    extern "C" {
+        fn dsn_refund_address() -> *const [u8; 22];
+    }
+    unsafe { *dsn_refund_address() }
 }
 
 /// What somebody has signed for this rollup.

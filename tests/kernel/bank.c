@@ -2,6 +2,7 @@
  * it saw. A transaction may be a signed call; it, or the receiver of a deposit, says
  *
  *   w | address 22 | mutez u64   withdraw          t | the same   and then trap
+ *   r                            (a receiver of this one byte) refund
  *   o                            trap if `count`, of what went well so far, is odd */
 #include "rollup-kernel/application/application.h"
 
@@ -36,6 +37,7 @@ static void take(struct bytes data, uint64_t mutez, const struct application_con
     loaded = true;
     if ((order == 'w' || order == 't') && reader_done(&reader))
         (void)withdraw(address.data, amount);
+    if (order == 'r' && data.len == 1 && mutez > 0) refund(data, mutez, context);
     CHECK(order != 't');
     CHECK(order != 'o' || count % 2 == 0);
     crypto_hash(&trace, parts, context->source == NULL ? 4 : 5);

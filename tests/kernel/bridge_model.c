@@ -156,6 +156,20 @@ static void add_sized(struct blob *blob, unsigned tag, const struct blob *conten
     if (content->len > 0) blob_add(blob, content->data, content->len);
 }
 
+void bridge_model_ticket(struct blob *blob, uint64_t mutez)
+{
+    struct blob arguments = {0};
+
+    blob_add(&arguments, "\x0a\0\0\0\x16\x01", 6);
+    fill(&arguments, CHAIN_BRIDGE);
+    blob_add(&arguments, "\0\x07\x65\x03\x62\x05\x63\x03\x69\x07\x07\0\0\x03\x06", 15);
+    add_nat(&arguments, mutez);
+    blob_u8(blob, 9);
+    add_sized(blob, 157, &arguments);
+    blob_big(blob, 0, 4);
+    blob_free(&arguments);
+}
+
 void bridge_model_transfer(struct blob *ret,
                            const struct chain *chain,
                            const struct bridge_item *item)
@@ -186,7 +200,7 @@ void bridge_model_message(struct blob *ret,
         sum += little(model->withdrawals[i] + 22);
     }
     blob_add(&call, "\x07\x07", 2);
-    add_ticket(&call, sum);
+    bridge_model_ticket(&call, sum);
     blob_add(&call, "\x07\x07", 2);
     add_nat(&call, first);
     add_sized(&call, 2, &list);

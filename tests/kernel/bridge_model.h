@@ -45,6 +45,9 @@ void bridge_model_level(struct bridge_model *model, int32_t level);
 /* Prints the first difference. */
 bool bridge_model_agrees(const struct bridge_model *model, const struct durable *durable);
 
+/* Appends a ticket of the bridge, written with `Ticket`. */
+void bridge_model_ticket(struct blob *blob, uint64_t mutez);
+
 /* The inbox message of an item, and the outbox message of withdrawals. */
 void bridge_model_transfer(struct blob *ret,
                            const struct chain *chain,

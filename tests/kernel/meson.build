@@ -146,6 +146,9 @@ test('kernel_native_bridge',
   executable('test_kernel_native_bridge', 'bank.c', include_directories: root, c_args: '-Dcheck_failed=native_trap',
     link_whole: bridge_tests, link_with: [kernel_rig_base, bridge_native], dependencies: [rollup_host_dep, sodium, cmocka]),
   depends: kernel_bank_library, suite: 'kernel', timeout: 600)
+test('kernel_refunds',
+  executable('test_kernel_refunds', 'test_refunds.c', 'bridge_model.c', c_args: kernel_bank_args, dependencies: kernel_rig_dep),
+  depends: kernel_bank_library, suite: 'kernel', timeout: 120)
 bridge_scenario = custom_target('bridge_scenario', output: 'bridge.json', depends: kernel_bank_library, build_by_default: true,
   command: [test_bridge, '@OUTPUT@'])
 test('kernel_node_bridge', node.found() ? node : find_program('false'),

@@ -312,26 +312,57 @@ static void a_quorum_cannot_order_what_l1_never_had(void **state)
     end();
 }
 
+static void change_settings(unsigned mode, uint32_t notice, uint64_t number)
+{
+    struct blob all = {0}, message;
+    struct digest digest;
+
+    blob_u8(&all, 5);
+    blob_add(&all, chain.address, 20);
+    blob_little(&all, 1000000, 4);
+    chain_settings(&all, mode);
+    all.len -= 12;
+    blob_little(&all, notice, 4);
+    blob_little(&all, number, 8);
+    crypto_hash_one(&digest, all.data, all.len);
+    message_frame(&message, &chain, 5);
+    blob_add(&message, all.data + 21, all.len - 21);
+    blob_quorum(&message, &chain, 15, digest.bytes, (const uint8_t[]){0}, 1);
+    rig_junk(&rig, &message);
+    blob_free(&all);
+    level();
+}
+
+static bool has(const char *path)
+{
+    return durable_has(pvm_durable(rig.pvm), durable_path(path));
+}
+
+static void a_quorum_cannot_shorten_the_notice_of_settings(void **state)
+{
+    (void)state;
+    for (int wraps = 0; wraps <= 1; wraps++) {
+        const uint32_t notice = wraps ? UINT32_MAX : 1;
+
+        begin(1);
+        change_settings(0, notice, 1);
+        levels(14 * T);
+        assert_false(has("/settings/next"));
+        change_settings(2, notice, 2);
+        levels(14 * T - 1);
+        assert_true(has("/settings/next"));
+        level();
+        assert_int_equal(has("/settings/next"), wraps);
+        end();
+    }
+}
+
 static void a_quorum_cannot_go_over_to_reveal(void **state)
 {
     (void)state;
     begin(1);
     for (unsigned mode = 1; mode <= 2; mode++) {
-        struct blob all = {0}, message;
-        struct digest digest;
-
-        blob_u8(&all, 5);
-        blob_add(&all, chain.address, 20);
-        blob_little(&all, 1000000, 4);
-        chain_settings(&all, mode);
-        all.data[all.len - 8] = 1; /* number */
-        crypto_hash_one(&digest, all.data, all.len);
-        message_frame(&message, &chain, 5);
-        blob_add(&message, all.data + 21, all.len - 21);
-        blob_quorum(&message, &chain, 15, digest.bytes, (const uint8_t[]){0}, 1);
-        rig_junk(&rig, &message);
-        blob_free(&all);
-        level();
+        change_settings(mode, CHAIN_NOTICE, 1);
         assert_int_equal(durable_has(pvm_durable(rig.pvm), durable_path("/settings/next")),
                          mode == 2);
     }
@@ -459,7 +490,7 @@ static void collect_outbox(struct digest *known, size_t *count)
             at++;
         if (at < *count) continue;
         known[(*count)++] = digest;
-        const uint64_t receivers = (outbox[i].len - 88) / 31;
+        const uint64_t receivers = (outbox[i].len - 102) / 31;
         expect_message(outbox[i], sent + 1, receivers);
         sent += receivers;
     }
@@ -609,6 +640,7 @@ int main(int argc, char **argv)
         cmocka_unit_test(a_quorum_cannot_order_what_l1_never_had),
         cmocka_unit_test(a_quorum_cannot_go_over_to_reveal),
         cmocka_unit_test(what_the_bridge_would_not_send_is_kept_and_gives_nothing),
+        cmocka_unit_test(a_quorum_cannot_shorten_the_notice_of_settings),
         cmocka_unit_test(a_full_outbox_loses_nothing_and_old_items_go),
         cmocka_unit_test(items_are_forced_into_the_middle_of_a_batch),
         cmocka_unit_test(a_forced_place_divides_a_step),

@@ -296,7 +296,10 @@ static void set_notice(uint32_t notice)
     blob_little(&body, notice, 4);
     blob_little(&body, 1, 8);
     decide(&body, 5, 15, NONE);
-    levels(CHAIN_NOTICE + 1);
+    levels(1);
+    rig.level += 1400000; /* the change itself waits as long as a kernel */
+    levels(1);
+    assert_false(durable_has(pvm_durable(rig.pvm), durable_path("/settings/next")));
 }
 
 static void no_quorum_shortens_the_time_to_leave_by_the_bridge(void **state)

@@ -5,6 +5,8 @@
 #include "rollup-kernel/kernel/host.h"
 #include "rollup-kernel/kernel/storage.h"
 
+const uint8_t *outbox_item_source;
+
 static void message_path(struct path *ret_path, uint64_t number)
 {
     path_set_item(ret_path, "/out", number);
@@ -30,11 +32,12 @@ bool withdraw(const uint8_t address[L1_ADDRESS_BYTES], uint64_t mutez)
 
 void refund(struct bytes receiver, uint64_t mutez, const struct application_context *context)
 {
-    uint8_t address[L1_ADDRESS_BYTES] = {0};
+    uint8_t signer[L1_ADDRESS_BYTES] = {0};
 
     (void)receiver;
-    memcpy(address + 1, context->source, L1_ACCOUNT_BYTES);
-    CHECK(withdraw(address, mutez));
+    CHECK(context->source != NULL);
+    memcpy(signer + 1, context->source, L1_ACCOUNT_BYTES);
+    CHECK(withdraw(context->source == outbox_item_source ? dsn_refund_address() : signer, mutez));
 }
 
 void outbox_send(void)

@@ -10,6 +10,12 @@
 #ifndef KERNEL_APPS_OUTBOX_H
 #define KERNEL_APPS_OUTBOX_H
 
+#include <stdint.h>
+
+/* `source` of the item that is being applied. With a context that the application made itself, for example to refund an earlier
+ * deposit, `refund` pays that context's source and not the current item's refund address. */
+extern const uint8_t *outbox_item_source;
+
 /* In the first run of a level, when its messages are read. */
 void outbox_send(void);
 

@@ -46,6 +46,7 @@ static void apply(const struct application *chosen,
     const struct application_context context = {item->preblock, item->batch, item->transaction,
                                                 item->source};
 
+    if (HAS_BRIDGE) outbox_item_source = item->source;
     if (HAS_BRIDGE && event == DSN_DEPOSIT) {
         (chosen->deposit != NULL ? chosen->deposit : refund)((struct bytes){item->data, item->len},
                                                              item->mutez, &context);

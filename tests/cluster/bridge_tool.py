@@ -1,0 +1,115 @@
+#!/usr/bin/env python3
+"""`dsn bridge` against a stub rollup node and a stub octez-client: parallel payers, paid copies, failures, warnings."""
+
+import http.server
+import json
+import struct
+import threading
+
+from bridge import BRIDGE
+from harness import Cluster, check, main, step
+
+ROLLUP = "sr16gW4duQ14BRJ1Yj4HzGxgxUsZXhU8j2S2"
+PAID_KEY = "expru4AszexH3MkrMrh4HhwLVQFmFbazkQexMonGoqN8opu6WpooDv"  # the hash of `Pair ROLLUP 100`
+VALUE = "/global/block/head/durable/wasm_2_0_0/value?key="
+EXECUTABLE = "/local/outbox/pending/executable"
+
+# An execution by a or b returns only when both have begun one.
+CLIENT = f"""#!/bin/sh
+cd "$(dirname "$0")"
+case "$*" in
+"get contract storage for {BRIDGE}") echo 'Pair (Right "{ROLLUP}") 6 7' ;;
+"get element {PAID_KEY} of big map 7") echo Unit ;;
+transfer*) ;;
+execute*)
+    [ "$9" != empty ] || exit 1
+    echo "${{17}}" >>"sent-$9"
+    case $9 in a | b) timeout 50 sh -c 'until [ -f sent-a ] && [ -f sent-b ]; do sleep 0.05; done' ;; esac ;;
+*) exit 1 ;;
+esac
+"""
+
+routes = {"/global/smart_rollup_address": ROLLUP, VALUE + "/bridge": "00" * 20 + "01000000"}
+
+
+class Node(http.server.BaseHTTPRequestHandler):
+    def do_GET(self):
+        body = json.dumps(routes.get(self.path)).encode()
+        self.send_response(200 if self.path in routes or self.path.startswith(VALUE) else 404)
+        self.send_header("Content-Length", str(len(body)))
+        self.end_headers()
+        self.wfile.write(body)
+
+    def log_message(self, *_):
+        pass
+
+
+def outbox(level, first, destination=BRIDGE):
+    proof = {"commitment": "src1", "proof": f"{level:02}"}
+    routes[f"/global/block/head/helpers/proofs/outbox/{level}/messages?index=0"] = proof
+    parameters = {"prim": "Pair", "args": [{}, {"prim": "Pair", "args": [{"int": str(first)}, []]}]}
+    call = {"destination": destination, "entrypoint": "withdraw", "parameters": parameters}
+    return {"outbox_level": level, "messages": [{"message_index": 0, "message": {"transactions": [call]}}]}
+
+
+def executes(dsn, directory):
+    def sent(payer):
+        return (directory / f"sent-{payer}").read_text().split()
+
+    routes[EXECUTABLE] = [outbox(1, 1), outbox(2, 2), outbox(3, 100), outbox(4, 1), outbox(5, 100, "KT1other")]
+    said = dsn("a,b", "execute")
+    check(said.startswith("3 executed") and said.count("paid already") == 2, said)
+    check((sent("a"), sent("b")) == (["0x01", "0x05"], ["0x02"]), "each unpaid message is sent once")
+    said = dsn("empty,c", "execute", code=1)
+    check("failed for empty" in said and said.count("paid already") == 1 and sent("c") == ["0x02"], said)
+
+    routes[EXECUTABLE + "?outbox_level=9"] = [outbox(9, 9)]
+    check(dsn("d", "execute", 9) == "1 executed" and sent("d") == ["0x09"], "one level")
+    check("LEVEL: expected" in dsn("d", "execute", "9x", code=2), "a bad level")
+    for payers in "a,a", "a,", ",".join(map(str, range(101))):
+        check("different accounts" in dsn(payers, "execute", code=2), payers)
+
+    routes.update({"/global/block/cemented/level": 151_000, "/global/block/head/level": 152_000})
+    check("level 1 expire in about 200 levels" in dsn("a", "withdrawals"), "a node without last_cemented_commitment")
+
+    del routes[EXECUTABLE]
+    routes["/local/outbox/pending"] = [outbox(1, 1) | {"status": "lost"}, outbox(2, 2) | {"status": "executable"}]
+    check(dsn("e", "execute") == "1 executed" and sent("e") == ["0x02"], "a node without the route")
+    step("execute")
+
+
+def warns(dsn, cluster):
+    kernel = cluster.build / "rollup-kernel/kernel.wasm"
+    proposal = "--rollup", ROLLUP, "--until", 1, "--kernel", kernel, "--output", cluster.directory / "proposal"
+    running = cluster.run(cluster.tool("dsn"), "upgrade", "propose", *proposal).stdout.split()[-1]
+    routes[VALUE + "/kernel/boot.wasm"] = kernel.read_bytes().hex()
+    other = "11" * 32
+    cases = (0, "00" * 32, None), (0, running, None), (70, other, "from level 70"), (0, other, "at any time")
+    for level, root, warning in cases:
+        routes[VALUE + "/upgrade"] = struct.pack("<QQ", 1, level).hex() + root
+        said = dsn("a", "deposit", 1, "61")
+        check(f"{root} {warning}" in said if warning else said == "1 tez deposited", said)
+    routes[VALUE + "/settings/next"] = struct.pack("<I", 300).hex() + "00" * 54
+    check("new settings take effect at level 300" in dsn("a", "deposit", 1, "61"), "pending settings")
+    step("warnings")
+
+
+def test(args, directory, clusters):
+    cluster = Cluster(directory, args.build, count=4)
+    clusters.append(cluster)
+    client = directory / "client"
+    client.write_text(CLIENT)
+    client.chmod(0o755)
+    node = http.server.ThreadingHTTPServer(("127.0.0.1", 0), Node)
+    threading.Thread(target=node.serve_forever, daemon=True).start()
+    flags = "--rollup-node-url", f"http://127.0.0.1:{node.server_port}", "--octez-client", client
+
+    def dsn(source, *words, code=0):
+        done = cluster.run(cluster.tool("dsn"), "bridge", *flags, "--source", source, *words, code=code)
+        return (done.stdout + done.stderr).strip()
+
+    executes(dsn, directory)
+    warns(dsn, cluster)
+
+
+main(__doc__, test)
