@@ -59,7 +59,7 @@ compile "$sodium/crypto_core/ed25519/ref10/ed25519_ref10.c" sodium_ed25519.o -w 
     -Dsc25519_reduce=unused_sc25519_reduce # ours is in scalar.c
 compile "$sodium/crypto_sign/ed25519/ref10/open.c" sodium_open.o -w
 [ "${output%.a}$application" = "$output" ] || set -- -DAPPLICATION_OWN "$@"
-for name in apply blake2b bridge config crypto dsn_kernel handover inbox module pages scalar settings sha512 slots storage \
+for name in apply blake2b bridge bundle chain config crypto dsn_kernel handover inbox module pages scalar settings sha512 slots storage \
     upgrade verify withdrawals; do
     compile "$kernel/$name.c" "kernel_$name.o" $warnings "$@"
 done

@@ -2,12 +2,12 @@
 
 #include "common/format/format.h"
 #include "rollup-kernel/kernel/bridge.h"
+#include "rollup-kernel/kernel/chain.h"
 #include "rollup-kernel/kernel/config.h"
 #include "rollup-kernel/kernel/handover.h"
 #include "rollup-kernel/kernel/pages.h"
 #include "rollup-kernel/kernel/storage.h"
 #include "rollup-kernel/kernel/upgrade.h"
-#include "rollup-kernel/kernel/verify.h"
 
 #define CURSOR_BYTES 60u
 
@@ -31,7 +31,6 @@ enum run_marker { RUN_NORMAL = 0, RUN_ALONE = 1 };
 struct applier {
     struct cursor cursor;
     struct slots slots;
-    uint64_t accepted;
     uint32_t budget;      /* payload bytes that are left to the run */
     enum dsn_event event; /* that was given last */
     bool reveal;
@@ -121,7 +120,7 @@ bool apply_wanted(void)
     struct path path;
 
     path_set(&path, "/run");
-    return applied < storage_read_u64("/accepted") || upgrade_is_due(applied) ||
+    return applied < chain_accepted.index || slots_may_wait() || upgrade_is_due(applied) ||
            storage_has(&path) || (HAS_BRIDGE && bridge_has_forcing());
 }
 
@@ -133,7 +132,7 @@ void apply_force(int32_t level)
     cursor_read(&cursor);
     struct forcing here = {
         .index = cursor.index, .batch = cursor.batch, .transaction = cursor.transaction};
-    const bool any = pending_read(&last, &cursor.digest, storage_read_u64("/accepted"));
+    const bool any = chain_read(&last, &cursor.digest, chain_accepted.index);
     bridge_force(&here, any ? last.delayed : 0, level);
 }
 
@@ -167,7 +166,7 @@ static void load_header(void)
     const uint64_t index = applier.cursor.index + 1;
 
     if (applier.preblock.index != index)
-        CHECK(pending_read(&applier.preblock, &applier.digest, index));
+        CHECK(chain_read(&applier.preblock, &applier.digest, index));
 }
 
 /* False when pages of it are missing. A handover is made here, or has to wait; what is left of it is an empty pre-block. */
@@ -299,7 +298,6 @@ void apply_open(uint8_t *arena)
     memset(&applier, 0, offsetof(struct applier, manifest));
     applier.batch = arena;
     applier.budget = APPLY_BYTES_MAX;
-    applier.accepted = storage_read_u64("/accepted");
     applier.careful = storage_read("/run", &marker, sizeof marker) > 0;
     applier.skip = applier.careful && marker == RUN_ALONE;
     slots_open(&applier.slots, arena + BATCH_BYTES_MAX);
@@ -330,7 +328,7 @@ static enum dsn_event end_run(void)
         return DSN_AGAIN;
     }
     if (applier.budget == 0 || applier.slots.left == 0) return go_on();
-    slots_done(&applier.slots, applier.cursor.index, applier.accepted);
+    slots_done(&applier.slots, applier.cursor.index);
     storage_delete_at("/runs");
     return DSN_IDLE;
 }
@@ -392,15 +390,17 @@ static enum dsn_event find_event(void)
             end_batch();
             continue;
         }
-        if (applier.budget == 0 || cursor->index >= applier.accepted) return DSN_IDLE;
-        load_header();
-        if (HAS_BRIDGE && bridge_done() < applier.preblock.delayed) return DSN_FORCED;
-        if (load_manifest()) {
-            if (cursor->batch >= applier.batches) return DSN_END_PREBLOCK;
-            if (open_batch()) continue;
+        if (applier.budget == 0) return DSN_IDLE;
+        if (cursor->index < chain_accepted.index) {
+            load_header();
+            if (HAS_BRIDGE && bridge_done() < applier.preblock.delayed) return DSN_FORCED;
+            if (load_manifest()) {
+                if (cursor->batch >= applier.batches) return DSN_END_PREBLOCK;
+                if (open_batch()) continue;
+            }
         }
-        if (!slots_read(slots, cursor->index, applier.accepted)) return DSN_IDLE;
-        if (applier.careful) slots_done(slots, cursor->index, applier.accepted);
+        if (!slots_read(slots, cursor->index)) return DSN_IDLE;
+        if (applier.careful) slots_done(slots, cursor->index);
     }
 }
 

@@ -18,6 +18,13 @@
 
 #define CONFIG_VERSION 1u
 
+/* The value of /format: what a poster may send. A kernel without that value takes format 1. */
+#define POSTING_FORMAT_SEGMENTS 1u /* segments, pages and DSN1 slots */
+#define POSTING_FORMAT_BUNDLES  2u /* also bundles and DSN2 slots */
+
+/* In mode `reveal` the kernel reveals headers at most this far ahead of the last applied one. */
+#define REVEAL_HEADERS_MAX 4096u
+
 /* Where payload comes from. In each mode it may come through the inbox, too. */
 enum config_mode {
     CONFIG_MODE_INBOX = 0,

@@ -3,12 +3,12 @@
 #include "common/format/format.h"
 #include "rollup-kernel/kernel/apply.h"
 #include "rollup-kernel/kernel/bridge.h"
+#include "rollup-kernel/kernel/chain.h"
 #include "rollup-kernel/kernel/config.h"
 #include "rollup-kernel/kernel/host.h"
 #include "rollup-kernel/kernel/inbox.h"
 #include "rollup-kernel/kernel/storage.h"
 #include "rollup-kernel/kernel/upgrade.h"
-#include "rollup-kernel/kernel/verify.h"
 
 /* Messages of a level in the first run, a batch and a slot in the others. */
 static _Alignas(16) uint8_t kernel_arena[APPLY_ARENA_BYTES];
@@ -85,6 +85,8 @@ bool dsn_open(const char *prefix)
         return false;
     }
     if (has_application(CONFIG_APPLICATION_OWN)) bridge_open();
+    storage_write("/format", &(uint8_t){POSTING_FORMAT_BUNDLES}, 1);
+    chain_load();
     upgrade_open(false);
     inbox_open(kernel_arena);
     is_applying = false;
@@ -103,7 +105,7 @@ bool dsn_message(int32_t level, const void *message, uint32_t len)
 
 enum dsn_event dsn_next(struct dsn_item *ret_item)
 {
-    if (inbox_end()) return apply_wanted() ? DSN_AGAIN : DSN_IDLE;
+    if (inbox_end()) return inbox_has_deferred() || apply_wanted() ? DSN_AGAIN : DSN_IDLE;
     if (!is_applying) apply_open(kernel_arena);
     is_applying = true;
     return apply_next(ret_item);

@@ -2,6 +2,8 @@
 
 #include "rollup-kernel/kernel/apply.h"
 #include "rollup-kernel/kernel/bridge.h"
+#include "rollup-kernel/kernel/bundle.h"
+#include "rollup-kernel/kernel/chain.h"
 #include "rollup-kernel/kernel/config.h"
 #include "rollup-kernel/kernel/handover.h"
 #include "rollup-kernel/kernel/host.h"
@@ -20,29 +22,46 @@
 #define FRAME_TARGETTED   0u
 #define TAG_SEGMENT       1u
 #define TAG_PAGE          2u
+#define TAG_BUNDLE        3u
 #define TAG_SETTINGS      5u
-#define TAG_LAST          8u /* of those that are reserved */
+#define TAG_BUNDLE_END    7u
+#define TAG_BUNDLE_START  8u
+#define TAG_LAST          8u
 
 /* Kind, frame and address: what comes before the tag. */
 #define FRAME_BYTES (2u + HOST_ADDRESS_BYTES)
 
-/* What comes before the raw page: frame, tag, index and attempt. */
-#define PAGE_PREFIX_BYTES (FRAME_BYTES + 1u + 9u)
+/* Of a bundle that came in two messages. */
+#define MESSAGE_BYTES_MAX (2u * HOST_MESSAGE_BYTES_MAX)
 
 /* Messages and entries begin on multiples of this. */
 #define ARENA_ALIGN 16u
 
-/* A segment, placed in the arena behind the message it views; so is a page's entry. */
-struct segment_entry {
-    struct segment segment;
-    struct segment_entry *next;
+/* An own message in the arena. The entry lies behind it. */
+struct entry {
+    struct entry *next; /* in inbox order */
+    const uint8_t *message;
+    uint32_t len;
     bool done;
+    union {
+        struct segment segment;
+        struct page_entry page;
+        struct {
+            struct bundle bundle;
+            struct entry *lower; /* the next bundle by rank */
+        };
+    };
+};
+
+/* /deferred, as it is stored: the messages /deferred/N with next <= N < end wait. */
+struct deferred {
+    uint32_t next;
+    uint32_t end;
+    int32_t level;
 };
 
 /* Room that any one message and its entry may take. */
-#define ENTRY_BYTES_MAX (HOST_MESSAGE_BYTES_MAX + 2u * ARENA_ALIGN + 128u)
-_Static_assert(sizeof(struct segment_entry) <= 128 && sizeof(struct page_entry) <= 128,
-               "an entry fits behind its message");
+#define ENTRY_BYTES_MAX (MESSAGE_BYTES_MAX + 2u * ARENA_ALIGN + sizeof(struct entry))
 
 /* One run. */
 struct inbox {
@@ -50,11 +69,14 @@ struct inbox {
     uint32_t used;
     bool any; /* message */
     uint64_t applied;
-    int32_t level;
-    struct segment_entry *first;
-    struct segment_entry *last;
+    struct entry *first;
+    struct entry **tail;
+    struct entry *bundles; /* by descending rank */
+    struct deferred deferred;
+    uint32_t end_len; /* of the last message 07 */
     struct committee committee;
     uint8_t address[HOST_ADDRESS_BYTES];
+    uint8_t end[HOST_MESSAGE_BYTES_MAX];
 };
 
 static struct inbox inbox;
@@ -64,23 +86,12 @@ static uint32_t arena_align(uint32_t offset)
     return (offset + ARENA_ALIGN - 1) & ~(ARENA_ALIGN - 1);
 }
 
-/* Room for the entry of the message of `len` bytes that was copied last. */
-static void *entry_behind(uint32_t len)
-{
-    return inbox.arena + arena_align(inbox.used + len);
-}
-
-/* The message stays, and its entry, which ends at `end`. */
-static void keep_up_to(const void *end)
-{
-    inbox.used = arena_align((uint32_t)((const uint8_t *)end - inbox.arena));
-}
-
 static void inbox_reset(void)
 {
     inbox.used = 0;
     inbox.first = NULL;
-    inbox.last = NULL;
+    inbox.tail = &inbox.first;
+    inbox.bundles = NULL;
     pages_reset(inbox.applied);
 }
 
@@ -93,6 +104,8 @@ void inbox_open(uint8_t *arena)
 
     inbox.arena = arena;
     inbox.any = false;
+    verify_signatures = inbox.end_len = inbox.deferred.next = inbox.deferred.end = 0;
+    storage_read("/deferred", &inbox.deferred, sizeof inbox.deferred);
     inbox.applied = apply_index();
     inbox.committee.count = 0; /* loaded when the first segment comes */
     reveal_metadata(&metadata, sizeof metadata);
@@ -106,87 +119,158 @@ const uint8_t *inbox_address(void)
     return inbox.address;
 }
 
-static void keep_segment(const uint8_t *message, uint32_t len)
+static bool may_verify(void)
 {
-    const struct bytes body = {message + FRAME_BYTES + 1, len - FRAME_BYTES - 1};
-    struct segment segment;
-
-    if (!segment_parse(&segment, body, inbox.committee.epoch)) return;
-
-    struct segment_entry *entry = entry_behind(len);
-    *entry = (struct segment_entry){.segment = segment};
-    if (inbox.last == NULL) {
-        inbox.first = entry;
-    } else {
-        inbox.last->next = entry;
-    }
-    inbox.last = entry;
-    keep_up_to(entry + 1);
+    return verify_signatures < INBOX_SIGNATURES_MAX;
 }
 
-static void keep_page(const uint8_t *message, uint32_t len)
+/* A bundle can only be certified by one of a higher rank. */
+static uint64_t rank_of(const struct entry *entry)
 {
-    struct page_entry *entry = entry_behind(len);
-    struct reader reader = reader_make(message + FRAME_BYTES + 1, sizeof entry->index);
-
-    if (len <= PAGE_PREFIX_BYTES) return;
-    entry->index = reader_u64(&reader);
-    entry->page = message + PAGE_PREFIX_BYTES;
-    entry->len = len - PAGE_PREFIX_BYTES;
-    if (pages_add(entry)) keep_up_to(entry + 1);
+    return 2 * entry->bundle.last + bundle_is_signed(&entry->bundle);
 }
 
-/* Keeps an own message, in the arena, by moving `used` over it; another one leaves it where it is. */
-static void keep(const uint8_t *message, uint32_t len)
+static bool parse_bundle(struct entry *entry, struct bytes body)
 {
-    const uint8_t tag = message[FRAME_BYTES];
-    const struct bytes body = {message + FRAME_BYTES + 1, len - FRAME_BYTES - 1};
+    struct entry **at = &inbox.bundles;
 
-    if (tag == TAG_PAGE) keep_page(message, len);
+    if (!bundle_parse(&entry->bundle, body, inbox.committee.epoch)) return false;
+    const uint64_t rank = rank_of(entry);
+    while (*at != NULL && rank_of(*at) >= rank)
+        at = &(*at)->lower;
+    entry->lower = *at;
+    *at = entry;
+    return true;
+}
+
+static bool parse_page(struct page_entry *page, struct bytes body)
+{
+    struct reader reader = reader_make(body.data, body.len);
+
+    page->index = reader_u64(&reader);
+    reader_u8(&reader); /* attempt */
+    page->page = reader.next;
+    page->len = (uint32_t)reader.left;
+    return !reader.failed && page->len > 0 && pages_add(page);
+}
+
+/* True when the message has to stay until the next flush. */
+static bool parse(struct entry *entry)
+{
+    const uint8_t tag = entry->message[FRAME_BYTES];
+    const struct bytes body = {entry->message + FRAME_BYTES + 1, entry->len - FRAME_BYTES - 1};
+
+    if (tag == TAG_PAGE) return parse_page(&entry->page, body);
     if (HAS_BRIDGE && tag == BRIDGE_TAG_AGAIN) withdrawals_send_again(body);
-    if (tag != TAG_SEGMENT && tag != UPGRADE_TAG && tag != TAG_SETTINGS) return;
-    if (inbox.committee.count == 0) handover_read_committee(&inbox.committee);
-    if (tag == TAG_SEGMENT) keep_segment(message, len);
-    if (tag == UPGRADE_TAG) upgrade_take(body, &inbox.committee, inbox.level);
-    if (tag == TAG_SETTINGS) {
-        settings_take(body, &inbox.committee, inbox.level);
-        slots_begin_level(inbox.level);
+    if (tag == TAG_BUNDLE_END) {
+        inbox.end_len = (uint32_t)body.len;
+        memcpy(inbox.end, body.data, body.len);
     }
+    if (tag > TAG_SETTINGS) return false;
+    if (inbox.committee.count == 0) handover_read_committee(&inbox.committee);
+    if (tag == TAG_SEGMENT) return segment_parse(&entry->segment, body, inbox.committee.epoch);
+    if (tag == TAG_BUNDLE) return parse_bundle(entry, body);
+    if (!may_verify()) return true;
+    if (tag == UPGRADE_TAG) upgrade_take(body, &inbox.committee, inbox.deferred.level);
+    if (tag == TAG_SETTINGS) {
+        settings_take(body, &inbox.committee, inbox.deferred.level);
+        slots_begin_level(inbox.deferred.level);
+    }
+    return false;
+}
+
+/* Takes the message at the end of the arena, and keeps it by moving `used` over it. */
+static void keep(uint8_t *message, uint32_t len)
+{
+    if (message[FRAME_BYTES] == TAG_BUNDLE_START) {
+        message[FRAME_BYTES] = TAG_BUNDLE;
+        memcpy(message + len, inbox.end, inbox.end_len);
+        len += inbox.end_len;
+        inbox.end_len = 0; /* else short messages could have it hashed many times */
+    }
+    struct entry *entry = (void *)(message + arena_align(len));
+    *entry = (struct entry){.message = message, .len = len};
+    if (!parse(entry)) return;
+    *inbox.tail = entry;
+    inbox.tail = &entry->next;
+    inbox.used += arena_align(len) + arena_align(sizeof *entry);
 }
 
 /* Takes segments in inbox order until none connects any more. */
-static void take_segments(struct accepted *accepted)
+static void take_segments(void)
 {
     bool again = true;
 
     while (again) {
         again = false;
-        for (struct segment_entry *entry = inbox.first; entry != NULL; entry = entry->next) {
-            if (entry->done) continue;
-            enum segment_verdict verdict =
-                segment_take(&entry->segment, &inbox.committee, accepted);
+        for (struct entry *entry = inbox.first; entry != NULL && may_verify();
+             entry = entry->next) {
+            if (entry->done || entry->message[FRAME_BYTES] != TAG_SEGMENT) continue;
+            enum segment_verdict verdict = segment_take(&entry->segment, &inbox.committee);
             entry->done = verdict != SEGMENT_UNCONNECTED;
             again = again || verdict == SEGMENT_ACCEPTED;
         }
     }
 }
 
+static void defer(void)
+{
+    struct path path;
+
+    for (const struct entry *entry = inbox.first; entry != NULL; entry = entry->next) {
+        if (entry->done) continue;
+        path_set_item(&path, "/deferred", inbox.deferred.end++);
+        storage_replace(&path, entry->message, entry->len);
+    }
+}
+
 /* Works off what is in memory. */
 static void flush(void)
 {
-    struct accepted accepted = {.index = storage_read_u64("/accepted")};
-
-    storage_read("/accepted/digest", accepted.digest.bytes, sizeof accepted.digest.bytes);
-    take_segments(&accepted);
-    pages_store(inbox.applied, accepted.index);
-    upgrade_store_pages();
+    for (struct entry *entry = inbox.bundles; entry != NULL && may_verify(); entry = entry->lower) {
+        bundle_take(&entry->bundle, &inbox.committee, inbox.applied);
+        entry->done = true;
+    }
+    chain_advance();
+    take_segments();
+    if (may_verify()) {
+        pages_store(inbox.applied);
+        upgrade_store_pages();
+    } else {
+        defer();
+    }
     inbox_reset();
+}
+
+/* Where the next message is copied to. */
+static uint8_t *make_room(void)
+{
+    if (inbox.used > INBOX_ARENA_BYTES - ENTRY_BYTES_MAX) flush();
+    return inbox.arena + inbox.used;
+}
+
+bool inbox_has_deferred(void)
+{
+    return inbox.deferred.next < inbox.deferred.end;
+}
+
+static void take_deferred(void)
+{
+    const uint32_t end = inbox.deferred.end;
+    struct path path;
+
+    storage_write_u64("/deferred", 0); /* a trap must not repeat this run */
+    while (inbox.deferred.next < end) {
+        uint8_t *message = make_room();
+        path_set_item(&path, "/deferred", inbox.deferred.next++);
+        keep(message, storage_read_at(&path, 0, message, MESSAGE_BYTES_MAX));
+    }
 }
 
 static void begin_level(int32_t level)
 {
     inbox.any = true;
-    inbox.level = level;
+    inbox.deferred.level = level;
     storage_delete_at("/runs");
     settings_begin_level(level);
     upgrade_begin_level(level);
@@ -207,17 +291,23 @@ bool inbox_take(int32_t level, const uint8_t *message, uint32_t len)
     if (message[FRAME_BYTES] == 0 || message[FRAME_BYTES] > TAG_LAST) return false;
 
     CHECK(len <= HOST_MESSAGE_BYTES_MAX);
-    if (inbox.used > INBOX_ARENA_BYTES - ENTRY_BYTES_MAX) flush();
-    keep(memcpy(inbox.arena + inbox.used, message, len), len);
+    keep(memcpy(make_room(), message, len), len);
     return true;
 }
 
 bool inbox_end(void)
 {
-    if (!inbox.any) return false;
+    if (!inbox.any) {
+        if (!inbox_has_deferred()) return false;
+        take_deferred();
+    }
     flush();
-    if (HAS_BRIDGE) {
-        apply_force(inbox.level);
+    if (inbox_has_deferred())
+        storage_write("/deferred", &inbox.deferred, sizeof inbox.deferred);
+    else
+        storage_delete_at("/deferred");
+    if (HAS_BRIDGE && inbox.any) {
+        apply_force(inbox.deferred.level);
         withdrawals_send();
     }
     return true;

@@ -1,10 +1,10 @@
 #include "rollup-kernel/kernel/pages.h"
 
 #include "common/format/format.h"
+#include "rollup-kernel/kernel/chain.h"
 #include "rollup-kernel/kernel/host.h"
 #include "rollup-kernel/kernel/storage.h"
 #include "rollup-kernel/kernel/upgrade.h"
-#include "rollup-kernel/kernel/verify.h"
 
 /* A level of 512 KiB holds 130 full pages; 1,024 buckets keep 14,000 tiny ones findable too. */
 #define BUCKETS 1024u
@@ -13,6 +13,7 @@ uint32_t pages_visits;
 static uint32_t pages_visits_max; /* for the tree that is being stored */
 
 static uint64_t pages_applied;
+static uint64_t pages_last; /* the highest pre-block in the table */
 static struct page_entry *pages_buckets[BUCKETS];
 
 /* One bit for each pre-block after `pages_applied`: set when the table has pages for it. */
@@ -40,7 +41,7 @@ static const struct page_entry *find(uint64_t index, const struct digest *digest
 
 void pages_reset(uint64_t applied)
 {
-    pages_applied = applied;
+    pages_applied = pages_last = applied;
     pages_has_kernel = false;
     memset(pages_buckets, 0, sizeof pages_buckets);
 }
@@ -49,12 +50,13 @@ bool pages_add(struct page_entry *entry)
 {
     uint64_t ahead = entry->index - pages_applied - 1; /* wraps around for those applied */
 
-    if (entry->index == UPGRADE_INDEX)
+    if (entry->index == UPGRADE_INDEX) {
         pages_has_kernel = true;
-    else if (ahead < PAGES_AHEAD_MAX)
+    } else {
+        if (ahead >= PAGES_AHEAD_MAX) return false;
         pages_wanting[ahead / 8] |= (uint8_t)(1u << ahead % 8);
-    else
-        return false;
+        pages_last = u64_max(pages_last, entry->index);
+    }
     crypto_hash_one(&entry->digest, entry->page, entry->len);
     if (find(entry->index, &entry->digest) != NULL) return false;
     struct page_entry **bucket = bucket_of(&entry->digest);
@@ -124,7 +126,7 @@ static void store_preblock(uint64_t index)
 
     if ((pages_wanting[ahead / 8] & bit) == 0) return;
     pages_wanting[ahead / 8] &= (uint8_t)~bit;
-    CHECK(pending_read(&preblock, &digest, index));
+    if (!chain_read(&preblock, &digest, index)) return;
     pages_visits_max = pages_visits + PAGES_PER_PREBLOCK_MAX;
     if (preblock_is_handover(&preblock))
         store_tree(index, &preblock.payload, BATCH_DEPTH, 0);
@@ -132,11 +134,9 @@ static void store_preblock(uint64_t index)
         store_tree(index, &preblock.payload, MANIFEST_DEPTH, BATCH_DEPTH);
 }
 
-void pages_store(uint64_t applied, uint64_t accepted)
+void pages_store(uint64_t applied)
 {
-    const uint64_t last = u64_min(accepted, pages_applied + PAGES_AHEAD_MAX);
-
-    for (uint64_t index = applied + 1; index <= last && pages_visits < 2 * PAGES_PER_RUN_MAX;
+    for (uint64_t index = applied + 1; index <= pages_last && pages_visits < 2 * PAGES_PER_RUN_MAX;
          index++)
         store_preblock(index);
 }
@@ -145,6 +145,42 @@ void pages_store_kernel(const struct digest *root)
 {
     pages_visits_max = pages_visits + PAGES_PER_PREBLOCK_MAX;
     if (pages_has_kernel) store_tree(UPGRADE_INDEX, root, BATCH_DEPTH, 0);
+}
+
+static void build_page(struct digest *ret_digest,
+                       uint64_t index,
+                       enum page_kind kind,
+                       const void *data,
+                       uint32_t len)
+{
+    struct writer page = writer_make(pages_buffers[0], PAGE_BYTES_MAX);
+    struct path path;
+
+    writer_u8(&page, (uint8_t)kind);
+    writer_u32_be(&page, len);
+    writer_copy(&page, data, len);
+    crypto_hash_one(ret_digest, page.data, page.len);
+    if (index == 0) return;
+    page_path(&path, index, ret_digest);
+    if (page.len <= HOST_STORE_BYTES_MAX) /* one host call is atomic */
+        storage_write_at(&path, 0, page.data, (uint32_t)page.len);
+    else
+        storage_replace(&path, page.data, (uint32_t)page.len);
+}
+
+/* page_tree for at most two levels, which takes less code. */
+void tree_build(struct digest *ret_root, uint64_t index, const void *data, uint32_t len)
+{
+    struct writer hashes = writer_make(pages_buffers[1], PAGE_CONTENT_BYTES_MAX);
+
+    for (uint32_t at = 0; at < len; at += PAGE_CONTENT_BYTES_MAX) {
+        build_page(ret_root, index, PAGE_CONTENT, (const uint8_t *)data + at,
+                   (uint32_t)u64_min(len - at, PAGE_CONTENT_BYTES_MAX));
+        writer_u8(&hashes, 0);
+        writer_copy(&hashes, ret_root, sizeof *ret_root);
+    }
+    if (len > PAGE_CONTENT_BYTES_MAX)
+        build_page(ret_root, index, PAGE_HASHES, hashes.data, (uint32_t)hashes.len);
 }
 
 /* A tree being read. */

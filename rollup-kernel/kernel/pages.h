@@ -45,11 +45,15 @@ void pages_reset(uint64_t applied);
  * ahead (then nothing is hashed), or when it is there already. */
 bool pages_add(struct page_entry *entry);
 
-/* Stores what the trees of the pre-blocks behind `applied`, up to `accepted`, need and the table has. */
-void pages_store(uint64_t applied, uint64_t accepted);
+/* Stores what the table has for the trees of the certified pre-blocks after `applied`. */
+void pages_store(uint64_t applied);
 
 /* The same for the tree of an announced kernel (upgrade.h). */
 void pages_store_kernel(const struct digest *root);
+
+/* Computes the root of the page tree over 1 to BATCH_BYTES_MAX bytes. Unless `index` is 0, it
+ * stores the pages for that pre-block: the caller knows that the root is certified. */
+void tree_build(struct digest *ret_root, uint64_t index, const void *data, uint32_t len);
 
 enum tree_result {
     TREE_MISSING, /* a page is not there yet */

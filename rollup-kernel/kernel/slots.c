@@ -1,13 +1,16 @@
 #include "rollup-kernel/kernel/slots.h"
 
 #include "common/format/format.h"
+#include "rollup-kernel/kernel/bundle.h"
+#include "rollup-kernel/kernel/chain.h"
+#include "rollup-kernel/kernel/handover.h"
 #include "rollup-kernel/kernel/host.h"
 #include "rollup-kernel/kernel/settings.h"
 #include "rollup-kernel/kernel/storage.h"
 
 #define REVEAL_SLOT_PAGE 2u
 
-#define MAGIC            "DSN1"
+#define MAGIC            "DSN" /* and the version, "1" or "2" */
 #define HEADER_BYTES     (4u + 32u + 8u + 8u)
 
 /* The slots of one publisher, as they are stored. */
@@ -51,6 +54,14 @@ void slots_begin_level(int32_t level)
 
     storage_read("/settings", &mode, sizeof mode);
     if (mode == CONFIG_MODE_DAL) storage_write_u64("/slots", (uint64_t)level);
+}
+
+bool slots_may_wait(void)
+{
+    struct path path;
+
+    path_set(&path, "/slots");
+    return store_has(path.text, path.len) > 1; /* it has a subtree */
 }
 
 /* ---- what became available ------------------------------------------------------------------- */
@@ -152,10 +163,7 @@ static bool is_before(const struct slot *slot, const struct slot *other)
 
 /* The first slot by level and index that has pages of the next pre-block, or may have; those that nobody needs any more
  * go. */
-static bool find_next(struct slots *slots,
-                      struct slot *ret_slot,
-                      uint64_t applied,
-                      uint64_t accepted)
+static bool find_next(struct slots *slots, struct slot *ret_slot, uint64_t applied)
 {
     bool found = false;
 
@@ -171,7 +179,8 @@ static bool find_next(struct slots *slots,
                 changed = true;
                 continue;
             }
-            if (slot->first > applied + 1 || slot->last > accepted) continue;
+            if (slot->first > applied + 1) continue;
+            if (!slot->has_bundle && slot->last > chain_accepted.index) continue;
             if (found && !is_before(slot, ret_slot)) continue;
             found = true;
             *ret_slot = *slot;
@@ -200,12 +209,15 @@ static uint32_t read_page(const struct slot *slot, uint32_t page, uint8_t *ret_p
 static void look(const struct slots *slots, struct slot *slot)
 {
     struct reader reader = reader_make(slots->arena, read_page(slot, 0, slots->arena));
-    struct bytes magic = reader_view(&reader, 4 + sizeof slots->network.bytes);
+    const struct bytes magic = reader_view(&reader, 3);
 
+    slot->has_bundle = (uint8_t)(reader_u8(&reader) - '1');
+    const struct bytes network = reader_view(&reader, sizeof slots->network);
     slot->first = reader_u64(&reader);
     slot->last = reader_u64(&reader);
-    if (!reader.failed && slot->first > 0 && memcmp(magic.data, MAGIC, 4) == 0 &&
-        memcmp(magic.data + 4, slots->network.bytes, sizeof slots->network.bytes) == 0)
+    if (!reader.failed && slot->first > 0 && slot->has_bundle <= 1 &&
+        memcmp(magic.data, MAGIC, 3) == 0 &&
+        memcmp(network.data, &slots->network, sizeof slots->network) == 0)
         return;
     *slot = free_slot;
 }
@@ -225,13 +237,28 @@ static uint32_t read_slot(const struct slots *slots, const struct slot *slot)
     return len;
 }
 
-/* The slot's pages into the table. */
-static void add_pages(const struct slots *slots, uint32_t len, uint64_t applied)
+static void take_bundle(struct bytes body, uint64_t applied)
+{
+    static struct committee committee;
+    struct bundle bundle;
+
+    handover_read_committee(&committee);
+    if (!bundle_parse(&bundle, body, committee.epoch)) return;
+    bundle_take(&bundle, &committee, applied);
+    chain_advance();
+}
+
+/* The slot's bundle into storage, and its pages into the table. */
+static void take_slot(const struct slots *slots,
+                      const struct slot *slot,
+                      uint32_t len,
+                      uint64_t applied)
 {
     struct reader reader = reader_make(slots->arena + HEADER_BYTES, len - HEADER_BYTES);
     struct page_entry *entry = (struct page_entry *)(void *)(slots->arena + SLOT_BYTES_MAX);
     const struct page_entry *end = entry + SLOT_ENTRIES_MAX;
 
+    if (slot->has_bundle) take_bundle(reader_view(&reader, reader_u32(&reader)), applied);
     pages_reset(applied);
     for (;;) {
         uint64_t index = reader_u64(&reader);
@@ -247,12 +274,12 @@ static void add_pages(const struct slots *slots, uint32_t len, uint64_t applied)
     }
 }
 
-bool slots_read(struct slots *slots, uint64_t applied, uint64_t accepted)
+bool slots_read(struct slots *slots, uint64_t applied)
 {
     struct slot slot;
 
-    slots_done(slots, applied, accepted);
-    while (slots->left > 0 && find_next(slots, &slot, applied, accepted)) {
+    slots_done(slots, applied);
+    while (slots->left > 0 && find_next(slots, &slot, applied)) {
         slots->left--;
         if (slot.first == 0) {
             look(slots, &slot);
@@ -261,7 +288,7 @@ bool slots_read(struct slots *slots, uint64_t applied, uint64_t accepted)
         }
         uint32_t len = read_slot(slots, &slot);
         if (len > HEADER_BYTES) {
-            add_pages(slots, len, applied);
+            take_slot(slots, &slot, len, applied);
             return true;
         }
         replace(slots, &free_slot);
@@ -270,10 +297,10 @@ bool slots_read(struct slots *slots, uint64_t applied, uint64_t accepted)
     return false;
 }
 
-void slots_done(struct slots *slots, uint64_t applied, uint64_t accepted)
+void slots_done(struct slots *slots, uint64_t applied)
 {
     if (slots->at == SLOTS_KEPT) return;
-    pages_store(applied, accepted);
+    pages_store(applied);
     pages_reset(applied);
     replace(slots, &free_slot);
     slots->at = SLOTS_KEPT;

@@ -5,7 +5,10 @@
  * question about a slot whose fate is open ends the node. Nothing that a poster writes leads to a question.
  *
  *   slot    "DSN1" | network 32 | first index u64 | last index u64 | groups, then zeros
+ *           "DSN2" | network 32 | first index u64 | last index u64 | length u32 | bundle | groups, then zeros
  *   group   index u64 | pages u16 | pages x (length u16 | raw page)
+ *
+ * A DSN2 slot brings its own headers (bundle.h). A DSN1 slot waits until they are accepted.
  *
  * A slot is read when the next pre-block lacks pages and lies in its range: whole, into memory, where its pages are found
  * like those of the inbox. Only certified headers lead to them, so nobody has to trust the publisher: garbage, or a lie
@@ -42,7 +45,8 @@ struct slot {
     int32_t published;
     uint8_t index;
     uint8_t pages;
-    uint8_t unused[2];
+    uint8_t has_bundle; /* DSN2 */
+    uint8_t unused;
 };
 
 /* The first run of a level tells the others which one it is: /slots, u64. */
@@ -51,6 +55,9 @@ void slots_begin_level(int32_t level);
 /* A message of the protocol, without the two bytes of its kind: published level i32 | number of slots u16 | slot size i32
  * | page size u16 | u32 length | (publisher 21 | bit set of slots)... , integers big-endian. */
 void slots_take(struct bytes message);
+
+/* True in mode `dal` once the protocol has named a slot. */
+bool slots_may_wait(void);
 
 /* Memory of slots_read: the slot, and an entry for each page in it. */
 #define SLOTS_ARENA_BYTES (SLOT_BYTES_MAX + SLOT_ENTRIES_MAX * sizeof(struct page_entry))
@@ -71,9 +78,9 @@ void slots_open(struct slots *ret_slots, uint8_t *arena);
 
 /* Puts the pages of the next slot that may have some of pre-block `applied` + 1 into the table; the slot before it is done
  * with. False when there is none, or none may be looked at in this run any more (`left` is 0). */
-bool slots_read(struct slots *slots, uint64_t applied, uint64_t accepted);
+bool slots_read(struct slots *slots, uint64_t applied);
 
 /* Stores what the slot in memory has for pre-blocks that are not applied, and forgets it. */
-void slots_done(struct slots *slots, uint64_t applied, uint64_t accepted);
+void slots_done(struct slots *slots, uint64_t applied);
 
 #endif

@@ -104,5 +104,6 @@ void upgrade_activate(uint64_t applied)
     struct path path;
 
     path_set_item(&path, "/boot", applied);
+    storage_delete_at("/format"); /* the next kernel states its own */
     store_move(path.text, path.len, HOST_KERNEL_PATH, sizeof HOST_KERNEL_PATH - 1);
 }

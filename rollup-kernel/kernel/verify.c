@@ -2,8 +2,11 @@
 
 #include "common/format/format.h"
 #include "rollup-kernel/kernel/bridge.h"
+#include "rollup-kernel/kernel/chain.h"
 #include "rollup-kernel/kernel/inbox.h"
 #include "rollup-kernel/kernel/storage.h"
+
+uint32_t verify_signatures;
 
 static const uint8_t *header_at(const struct segment *segment, uint64_t index)
 {
@@ -55,16 +58,17 @@ static bool chain_holds(struct digest *ret_last, const struct segment *segment)
     }
 }
 
-static bool quorum_signs(struct reader *reader,
-                         const struct committee *committee,
-                         enum crypto_scope scope,
-                         const struct digest *digest)
+bool quorum_signs(struct reader *reader,
+                  const struct committee *committee,
+                  enum crypto_scope scope,
+                  const struct digest *digest)
 {
     static struct quorum quorum;
 
     quorum_decode(&quorum, reader);
-    return reader_done(reader) &&
-           committee_verify_quorum(committee, (int)scope, digest, &quorum) == OK;
+    if (!reader_done(reader)) return false;
+    verify_signatures += quorum.count;
+    return committee_verify_quorum(committee, (int)scope, digest, &quorum) == OK;
 }
 
 bool decision_is_signed(struct reader *reader,
@@ -82,19 +86,6 @@ bool decision_is_signed(struct reader *reader,
     return quorum_signs(reader, committee, scope, &digest);
 }
 
-bool pending_read(struct preblock *ret_preblock, struct digest *ret_digest, uint64_t index)
-{
-    uint8_t header[PREBLOCK_HEADER_BYTES];
-    struct path path;
-
-    path_set_item(&path, "/pending", index);
-    struct reader reader = reader_make(header, storage_read_at(&path, 0, header, sizeof header));
-    preblock_decode(ret_preblock, &reader);
-    if (!reader_done(&reader)) return false;
-    crypto_hash_one(ret_digest, header, sizeof header);
-    return true;
-}
-
 /* The digest known for `index`, which is at most the accepted one. False for those no longer known.
  */
 static bool known_digest(struct digest *ret_digest, uint64_t index, const struct accepted *accepted)
@@ -102,59 +93,12 @@ static bool known_digest(struct digest *ret_digest, uint64_t index, const struct
     struct preblock header;
 
     *ret_digest = accepted->digest;
-    return index == accepted->index || pending_read(&header, ret_digest, index);
+    return index == accepted->index || chain_read(&header, ret_digest, index);
 }
 
-/* True when the last accepted pre-block has ended this epoch. It is pending for as long as that is the present one. */
-static bool is_closed(uint64_t epoch, const struct accepted *accepted)
+enum segment_verdict segment_take(const struct segment *segment, const struct committee *committee)
 {
-    struct preblock last;
-    struct digest digest;
-
-    return pending_read(&last, &digest, accepted->index) && preblock_is_handover(&last) &&
-           last.epoch == epoch;
-}
-
-static void record_fork(const struct segment *segment)
-{
-    struct path path;
-
-    path_set(&path, "/fault/fork");
-    if (storage_has(&path)) return;
-    storage_write_at(&path, 0, header_at(segment, segment->last), PREBLOCK_HEADER_BYTES);
-    debug_number("fork at", segment->last);
-}
-
-void accepted_write(const struct accepted *accepted)
-{
-    struct path path;
-
-    path_set(&path, "/accepted");
-    storage_write("/incoming/digest", accepted->digest.bytes, sizeof accepted->digest.bytes);
-    storage_write_u64("/incoming", accepted->index);
-    storage_move("/incoming", &path);
-}
-
-static void accept(const struct segment *segment,
-                   struct accepted *accepted,
-                   const struct digest *digest)
-{
-    struct path path;
-
-    while (accepted->index < segment->last) {
-        accepted->index++;
-        path_set_item(&path, "/pending", accepted->index);
-        storage_write_at(&path, 0, header_at(segment, accepted->index), PREBLOCK_HEADER_BYTES);
-    }
-    accepted->digest = *digest;
-    accepted_write(accepted);
-    debug_number("accepted", accepted->index);
-}
-
-enum segment_verdict segment_take(const struct segment *segment,
-                                  const struct committee *committee,
-                                  struct accepted *accepted)
-{
+    const struct accepted *accepted = &chain_accepted;
     struct reader quorum = segment->quorum;
     struct digest last, known;
     bool fork;
@@ -171,13 +115,15 @@ enum segment_verdict segment_take(const struct segment *segment,
         struct preblock next;
         header_at_decode(&next, segment, accepted->index + 1);
         fork = !digest_equal(&next.previous, &accepted->digest) || segment->overruns ||
-               is_closed(next.epoch, accepted);
+               chain_is_closed(next.epoch);
     }
     if (!quorum_signs(&quorum, committee, SCOPE_PREBLOCK, &last)) return SEGMENT_USELESS;
     if (fork) {
-        record_fork(segment);
+        chain_record_fork(segment->last, header_at(segment, segment->last));
         return SEGMENT_USELESS;
     }
-    accept(segment, accepted, &last);
+    for (uint64_t index = segment->last; index > accepted->index; index--)
+        chain_put(index, header_at(segment, index));
+    chain_advance();
     return SEGMENT_ACCEPTED;
 }

@@ -25,23 +25,20 @@ struct segment {
     struct reader quorum; /* not decoded */
 };
 
-/* The last accepted pre-block; index 0 and the committee digest at the start. */
-struct accepted {
-    uint64_t index;
-    struct digest digest;
-};
-
 enum segment_verdict {
     SEGMENT_UNCONNECTED, /* may connect later in this level */
     SEGMENT_USELESS,     /* bad, old, or a fork that was recorded */
     SEGMENT_ACCEPTED,
 };
 
-/* Writes /accepted and /accepted/digest, both at once. */
-void accepted_write(const struct accepted *accepted);
+/* The signatures of the quorums that this run has checked. */
+extern uint32_t verify_signatures;
 
-/* The header of a pre-block that is accepted and not applied; false for any other. */
-bool pending_read(struct preblock *ret_preblock, struct digest *ret_digest, uint64_t index);
+/* True when the rest of `reader` is a quorum that signs `digest`. */
+bool quorum_signs(struct reader *reader,
+                  const struct committee *committee,
+                  enum crypto_scope scope,
+                  const struct digest *digest);
 
 /* Of a message that a quorum has to sign, whose body begins at `body` and is read up to the quorum: true when that is the rest
  * of it, and signs BLAKE2b-256 of tag | address of this rollup | what was read. */
@@ -55,9 +52,7 @@ bool decision_is_signed(struct reader *reader,
  * costs. */
 bool segment_parse(struct segment *ret_segment, struct bytes body, uint64_t epoch);
 
-/* Accepts what is new in the segment: writes /pending/N and /accepted, moves `accepted`. */
-enum segment_verdict segment_take(const struct segment *segment,
-                                  const struct committee *committee,
-                                  struct accepted *accepted);
+/* Accepts what is new in the segment (chain.h). */
+enum segment_verdict segment_take(const struct segment *segment, const struct committee *committee);
 
 #endif

@@ -2,7 +2,7 @@
  * one pre-block applied and one accepted. Nothing may trap, and as nobody else holds the committee's keys, nothing may
  * be accepted that was not made below.
  *
- *   input = messages: length u16 LE | bytes; a message whose first byte is 1 or 2 is framed with that tag */
+ *   input = messages: length u16 LE | bytes; a message whose first byte is 1 to 8 is framed with that tag */
 #include <stdlib.h>
 
 #include "tests/fuzz/fuzz.h"
@@ -60,7 +60,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         struct bytes bytes = reader_view(&reader, len < reader.left ? len : reader.left);
         struct blob *blob = &blobs[count];
         *blob = (struct blob){0};
-        if (bytes.len > 0 && (bytes.data[0] == 1 || bytes.data[0] == 2)) {
+        if (bytes.len > 0 && bytes.data[0] >= 1 && bytes.data[0] <= 8) {
             message_frame(blob, &chain, bytes.data[0]);
             bytes = (struct bytes){bytes.data + 1, bytes.len - 1};
         }

@@ -409,3 +409,56 @@ void message_header(struct blob *ret_message, const struct chain *chain, const u
     blob_add(ret_message, header, 153);
     blob_quorum(ret_message, chain, 10, digest, signers, chain->quorum);
 }
+
+static void blob_number(struct blob *blob, uint64_t value)
+{
+    for (; value > 127; value /= 128)
+        blob_u8(blob, 128 + (unsigned)(value % 128));
+    blob_u8(blob, (unsigned)value);
+}
+
+/* A field of a header; 0 without a header. */
+static uint64_t field(const uint8_t *header, size_t at, size_t width)
+{
+    uint64_t value = 0;
+
+    while (header != NULL && width-- > 0)
+        value = value << 8 | header[at + width];
+    return value;
+}
+
+void blob_bundle(struct blob *blob,
+                 const struct chain *chain,
+                 uint64_t first,
+                 uint64_t last,
+                 unsigned flags)
+{
+    static const uint8_t signers[CHAIN_MEMBERS_MAX] = {0, 1, 2, 3, 4, 5, 6, 7, 8, 9};
+    static const size_t differences[] = {81, 89, 145}; /* round, timestamp, delayed */
+    const uint8_t *before = NULL;
+
+    blob_quorum(blob, chain, 10, chain->preblocks[last - 1].digest, signers,
+                flags & BUNDLE_SIGNED ? chain->quorum : 0);
+    blob_number(blob, first);
+    blob_add(blob, chain->preblocks[first - 1].header + 17, 32);
+    for (uint64_t index = first; index <= last; index++) {
+        const struct chain_preblock *preblock = &chain->preblocks[index - 1];
+        const uint8_t *header = preblock->header;
+        const uint32_t batches = flags & BUNDLE_PAYLOAD ? preblock->batches_count : 0;
+
+        blob_add(blob, header + 49, 32);
+        for (size_t i = 0; i < 3; i++)
+            blob_number(blob, field(header, differences[i], 8) - field(before, differences[i], 8));
+        blob_number(blob, field(header, 133, 4));
+        blob_number(blob, batches);
+        for (uint32_t b = 0; b < batches; b++) {
+            blob_number(blob, preblock->batches[b].bytes.len);
+            blob_add(blob, preblock->batches[b].bytes.data, preblock->batches[b].bytes.len);
+        }
+        before = header;
+        if (batches > 0) continue;
+        blob_add(blob, header + 97, 32);
+        blob_number(blob, field(header, 129, 4));
+        blob_number(blob, field(header, 137, 8));
+    }
+}

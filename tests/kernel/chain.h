@@ -137,6 +137,15 @@ void message_frame(struct blob *ret_message, const struct chain *chain, unsigned
 /* A segment of one header of any content, signed by the first members that are a quorum. */
 void message_header(struct blob *ret_message, const struct chain *chain, const uint8_t header[153]);
 
+/* Appends the bundle of the pre-blocks first .. last, with batches and a quorum as `flags` say. */
+#define BUNDLE_PAYLOAD 1u
+#define BUNDLE_SIGNED  2u
+void blob_bundle(struct blob *blob,
+                 const struct chain *chain,
+                 uint64_t first,
+                 uint64_t last,
+                 unsigned flags);
+
 /* The signature part alone, over any digest. */
 void blob_quorum(struct blob *blob,
                  const struct chain *chain,

@@ -80,6 +80,14 @@ int main(int argc, char **argv)
     add_segment(&old, &chain, 1, 1);
     add_segment(&old, &chain, 1, 2);
     save(argv[1], "old", &old);
+    struct blob bundles = {0}, message;
+    for (uint64_t index = 3; index <= 4; index++) {
+        message_frame(&message, &chain, 3);
+        blob_bundle(&message, &chain, index, index, index == 4 ? BUNDLE_SIGNED : 0);
+        add(&bundles, &message);
+    }
+    save(argv[1], "bundles", &bundles);
+    blob_free(&bundles);
     blob_free(&pages);
     blob_free(&segments);
     blob_free(&both);

@@ -8,7 +8,7 @@ kernel_rig_dep = declare_dependency(link_with: [kernel_rig_base, kernel_rig],
 # The same rig around the kernel's C code compiled natively, for the sanitizers and the fuzzer.
 kernel_native_sources = ['native.c']
 foreach name : ['apply', 'apps/calls', 'apps/counter', 'apps/log', 'apps/outbox', 'apps/run', 'apps/state', 'blake2b', 'bridge',
-    'dsn_kernel', 'handover', 'inbox', 'pages', 'settings', 'slots', 'storage', 'upgrade', 'verify', 'withdrawals']
+    'bundle', 'chain', 'dsn_kernel', 'handover', 'inbox', 'pages', 'settings', 'slots', 'storage', 'upgrade', 'verify', 'withdrawals']
   kernel_native_sources += '../../rollup-kernel/kernel/' + name + '.c'
 endforeach
 kernel_native = static_library('kernel_native', kernel_native_sources, c_args: '-Dcheck_failed=kernel_check_failed',
@@ -164,7 +164,7 @@ kernel_other = custom_target('kernel_other.wasm',
 kernel_other_library = custom_target('kernel_other.so', output: 'kernel_other.so', input: kernel_other, build_by_default: true,
   command: [dsn_tool, 'kernel-compile', '--output', '@OUTPUT@', '@INPUT@'])
 border = static_library('border', 'border.c', 'bridge_model.c', 'trap.c', include_directories: root, c_args: kernel_bank_args)
-foreach name : ['handover', 'upgrade']
+foreach name : ['bundle', 'handover', 'upgrade']
   foreach prefix, rig : {'kernel_': kernel_rig_dep, 'kernel_native_': kernel_native_rig_dep}
     test(prefix + name,
       executable('test_' + prefix + name, 'test_' + name + '.c', include_directories: root, link_whole: border, dependencies: rig,

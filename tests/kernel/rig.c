@@ -43,6 +43,10 @@ static size_t reveal(void *context, uint8_t *ret_page, const struct digest *dige
     if (rig->reveals_refused) return 0;
     for (uint32_t i = 0; i < rig->chain->count; i++) {
         const struct chain_preblock *preblock = &rig->chain->preblocks[i];
+        if (memcmp(preblock->digest, digest->bytes, 32) == 0) {
+            memcpy(ret_page, preblock->header, sizeof preblock->header);
+            return sizeof preblock->header;
+        }
         for (int p = 0; p < preblock->pages_count; p++) {
             if (memcmp(preblock->pages[p].digest, digest->bytes, 32) != 0) continue;
             memcpy(ret_page, preblock->pages[p].bytes.data, preblock->pages[p].bytes.len);

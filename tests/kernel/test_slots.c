@@ -181,10 +181,11 @@ static void a_slot_gets_too_old(void **state)
     add_whole(slots_publish(&slots, 1, 0, 1, 1), 1);
     name_next(0);
     levels(121);
+    assert_int_equal(slots.asked, 1); /* its first page, which says that it has no headers */
     rig_segment(&rig, 1, 1);
     levels(3);
     assert_int_equal(rig.model.applied, 0);
-    assert_int_equal(slots.asked, 0);
+    assert_int_equal(slots.asked, 1);
     close_rig();
 }
 
