@@ -32,6 +32,8 @@ def arguments():
     parser.add_argument("--mode", choices=("inbox", "dal", "reveal"), default=os.environ.get("MODE", "inbox"))
     parser.add_argument("--rate", type=int, default=0, help="tx/s offered; 0: 10, 2000 or 5000, by mode")
     parser.add_argument("--size", type=int, default=512, help="bytes of a transaction")
+    parser.add_argument("--group", type=int, default=0, help="transactions in a request; 1: unbatched; 0: rate / 200")
+    parser.add_argument("--batching-keys", type=int, default=1, help="L1 keys that post inbox messages")
     parser.add_argument("--duration", type=int, default=120, help="seconds of load")
     parser.add_argument("--block-time", type=float, default=6, help="seconds between levels")
     parser.add_argument("--publishers", type=int, default=7, help="of slots, in mode dal: as many sequencers")
@@ -40,6 +42,7 @@ def arguments():
     parser.add_argument("--output", default="", help="default: build/bench/rollup-MODE.json")
     args = parser.parse_args()
     args.rate = args.rate or {"inbox": 10, "dal": 2000, "reveal": 5000}[args.mode]
+    args.group = args.group or max(1, args.rate // 200)
     args.output = args.output or f"build/bench/rollup-{args.mode}.json"
     return args
 
@@ -67,8 +70,8 @@ class World:
         self.env = dict(
             os.environ, MODE=args.mode, LOCAL=str(self.local), PORT_BASE=str(args.port_base), BUILD=args.build,
             ROLLUP_PORT=str(self.rollup_port), SEQUENCER_PORT=str(self.sequencer_port), FEEDER_PORT=str(args.port_base + 7),
-            PUBLISHERS=",".join(account(n + 1) for n in range(args.publishers)), SLOTS=f"0-{slots - 1}",
-            ROLLUP_ARGS=f"--block-time {args.block_time * 1000:.0f}ms --log-level debug")
+            PUBLISHERS=",".join(account(n + 1) for n in range(args.publishers)), SLOTS=f"8-{slots + 7}",
+            ROLLUP_ARGS=f"--block-time {args.block_time * 1000:.0f}ms --batching-keys {args.batching_keys} --log-level debug")
         self.others = []
 
     def script(self, *command):
@@ -78,9 +81,10 @@ class World:
         return f"http://127.0.0.1:{self.args.port_base + 10 * node + service}"
 
     def sequencer_flags(self, number):
+        keys = ["--batching-keys", str(self.args.batching_keys)]
         if self.args.mode != "dal":
-            return []
-        return ["--sequencers", str(self.args.publishers), "--node-id", str(number),
+            return keys
+        return [*keys, "--sequencers", str(self.args.publishers), "--node-id", str(number),
                 "--publisher-url", f"http://127.0.0.1:{self.rollup_port}/publisher/{number}"]
 
     def start(self):
@@ -179,7 +183,7 @@ def load(world):
     try:
         sent = subprocess.run(
             [tools / "dsn-spammer", "--endpoint", ",".join(world.url(n, 2) for n in range(1, 8)), "--rate", str(args.rate),
-             "--size", str(args.size), "--connections", "7", "--group", str(max(1, args.rate // 200)), "--duration",
+             "--size", str(args.size), "--connections", "7", "--group", str(args.group), "--duration",
              f"{args.duration}s", "--json"], stdout=subprocess.PIPE, stderr=subprocess.DEVNULL, text=True, check=True).stdout
         time.sleep(2)
     finally:
@@ -208,12 +212,14 @@ def delays(preblocks, stamps, heads):
     return found
 
 
-def steady_rate(found, heads, begin, end):
-    """Transactions applied per second from the first head after `begin` to the last one before `end`."""
-    inside = [seen for seen, _, _ in heads if begin <= seen <= end]
-    if len(inside) < 2:
-        return 0
-    return sum(1 for _, applied, _ in found if inside[0] < applied <= inside[-1]) / (inside[-1] - inside[0])
+def steady_rate(found):
+    """Transactions applied per second, without the first and the last level that applied any: the load covers those
+    only in part. With fewer levels it is the average from the first submission on."""
+    counts = collections.Counter(applied for _, applied, _ in found)
+    times = sorted(counts)
+    if len(times) >= 3:
+        return sum(counts[at] for at in times[1:-1]) / (times[-2] - times[0])
+    return len(found) / (times[-1] - min(sent for sent, _, _ in found)) if found else 0
 
 
 def percentile(values, share):
@@ -268,18 +274,22 @@ def measure(world):
     found = delays(preblocks, stamps, rows)
     kernel = [float(ms) for ms in re.findall(r"messages, ([0-9.]+) ms", (world.local / "rollup.log").read_text())]
     megabytes = len(found) * args.size / 1e6
-    steady = steady_rate(found, rows, begun + max(args.duration / 3, 7 * args.block_time), begun + args.duration)
+    steady = steady_rate(found)
+    tez = status["fees_tez_total"] - fees["fees_tez_total"]
+    thirds = [found[len(found) * i // 3 : len(found) * (i + 1) // 3] for i in range(3)]
     result = {
         "mode": args.mode, "offered_tps": args.rate, "tx_bytes": args.size, "duration_s": args.duration,
         "block_time_s": args.block_time, "acknowledged": sent.get("acknowledged", sent.get("accepted", 0)),
+        "group": args.group, "batching_keys": args.batching_keys, "preblocks_per_s": round(len(preblocks) / args.duration, 1),
         "ordered": len(stamps), "applied": len(found),
         "applied_tps": round(steady, 1), "payload_mb_s": round(steady * args.size / 1e6, 3),
         "p50_s": round(percentile([b - a for a, b, _ in found], 0.5), 2),
         "p99_s": round(percentile([b - a for a, b, _ in found], 0.99), 2),
         "p50_levels": percentile([n for _, _, n in found], 0.5), "p99_levels": percentile([n for _, _, n in found], 0.99),
+        "p50_s_by_third": [round(percentile([b - a for a, b, _ in third], 0.5), 1) for third in thirds],
         "behind_at_end_preblocks": behind, "levels_waiting_for": dict(heads.waits.most_common()),
         "kernel_ms_per_level_p50": percentile(kernel, 0.5), "kernel_ms_per_level_max": max(kernel, default=0),
-        "tez_per_mb": round((status["fees_tez_total"] - fees["fees_tez_total"]) / max(megabytes, 1e-9), 5),
+        "tez_per_mb": round(tez / max(megabytes, 1e-9), 5), "tez_per_day": round(tez / args.duration * 86400, 1),
         "cpu_s": {name: round(value, 1) for name, value in sorted(cpu.items())},
     }
     return result, curves(begun, found, rows, preblocks)
