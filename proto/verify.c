@@ -369,7 +369,7 @@ static enum status check_epoch(struct verify *verify, struct verify_item *item)
         return wrong(verify, ERR_CONFLICT,
                      "pre-block: 0 batches, and its payload is no handover that came");
     if (committee != verify->committee) memset(&verify->memo, 0, sizeof verify->memo);
-    verify->committee = committee;
+    verify->committee = item->committee = committee;
     return OK;
 }
 

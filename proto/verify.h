@@ -45,8 +45,9 @@ void verify_contents_only(struct verify *verify);
 struct verify_item {
     struct preblock preblock;
     struct digest digest;
-    const struct handover *handover; /* when it is one, else NULL; the lineage's */
-    bool certified;                  /* it carried its certificate, and that is valid */
+    const struct committee *committee; /* of its epoch; the lineage's */
+    const struct handover *handover;   /* when it is one, else NULL; the lineage's */
+    bool certified;                    /* it carried its certificate, and that is valid */
 };
 
 /* Checks the next item (an encoded exporter.SubDag). `require_certificate`: an item without a

@@ -178,14 +178,15 @@ def show_path(text, receipt):
     if ENVIRONMENT["MODE"] == "reveal":
         until(lambda: (get(f"{FEEDER}/status") or {}).get("last", 0) >= index, f"the pages of pre-block {index}")
         at(time.time() - sent, "its pages are where the rollup node reveals them from")
-    when, _, message, first, last = until(lambda: posted(r"(scmsg\w+): segment of pre-blocks", index),
-                                       f"a message that carries pre-block {index}")
-    at(when - sent, f"posted in message {message} (segment of pre-blocks {first} to {last})")
-    level = until(lambda: included_level(message), f"message {message} in a block")
-    at(time.time() - sent, f"message included at level {level}")
-    if ENVIRONMENT["MODE"] == "dal":
-        when, head, slot, first, last = until(lambda: posted(r"slot (\d+) with pre-blocks", index),
-                                        f"a slot with pre-block {index}")
+    when, head, name, first, last = until(
+        lambda: posted(r"(scmsg\w+): segment of pre-blocks", index) or posted(r"slot (\d+) with pre-blocks", index),
+        f"a message or a slot that carries pre-block {index}")
+    if name.startswith("scmsg"):
+        at(when - sent, f"posted in message {name} (segment of pre-blocks {first} to {last})")
+        level = until(lambda: included_level(name), f"message {name} in a block")
+        at(time.time() - sent, f"message included at level {level}")
+    else:
+        slot = name
         at(when - sent, f"payload published on slot index {slot} (pre-blocks {first} to {last})")
         level = until(lambda: attested_level(int(slot), head), f"slot {slot} is attested")
         at(time.time() - sent, f"attested by the bakers at level {level}: the kernel may read it")

@@ -5,8 +5,6 @@
 #include "common/digest_index.h"
 #include "common/format/format.h"
 
-enum da_tag { DA_TAG_SEGMENT = 1, DA_TAG_PAGE = 2 };
-
 /* Collects the pages of one tree after another. */
 struct builder {
     struct da_preblock *preblock;
@@ -90,12 +88,15 @@ static void add_place(struct builder *builder, uint32_t page, uint32_t parent)
             realloc(preblock->places, builder->places_capacity * sizeof *preblock->places);
         CHECK(preblock->places != NULL);
     }
-    preblock->places[preblock->places_count++] = (struct da_place){page, parent};
+    preblock->places[preblock->places_count++] = (struct da_place){page, parent, 0};
 }
 
 /* Where each content page belongs: `roots` are the batches' digests. A batch is one page of content, or one of hashes and
  * content pages below it. */
-static void add_places(struct builder *builder, const struct digest *roots, uint32_t count)
+static void add_places(struct builder *builder,
+                       const struct digest *roots,
+                       const struct bytes *batches,
+                       uint32_t count)
 {
     const struct da_preblock *preblock = builder->preblock;
     struct digest_index *pages = digest_index_new();
@@ -105,6 +106,7 @@ static void add_places(struct builder *builder, const struct digest *roots, uint
     for (uint32_t i = 0; i < count; i++) {
         const struct da_page *root = digest_index_get(pages, &roots[i]);
         const uint32_t at = (uint32_t)(root - preblock->pages);
+        const uint32_t place = preblock->places_count;
         enum page_kind kind;
         struct bytes payload;
         CHECK(page_parse(&kind, &payload, preblock->memory + root->offset, root->len) == OK);
@@ -115,6 +117,7 @@ static void add_places(struct builder *builder, const struct digest *roots, uint
             const struct da_page *page = digest_index_get(pages, &child);
             add_place(builder, (uint32_t)(page - preblock->pages), at);
         }
+        preblock->places[place].batch_bytes = (uint32_t)batches[i].len;
     }
     digest_index_free(pages);
 }
@@ -133,7 +136,7 @@ static enum status build(struct builder *builder, const struct bytes *batches, u
     builder->manifest = false;
     for (uint32_t i = 0; i < count && good; i++)
         add_tree(builder, &root, batches[i].data, batches[i].len);
-    if (good) add_places(builder, manifest, count);
+    if (good) add_places(builder, manifest, batches, count);
     free(manifest);
     return good ? OK : ERR_CONFLICT;
 }
@@ -147,7 +150,7 @@ static enum status build_handover(struct builder *builder, struct bytes body)
     memcpy(&preblock->upgrade, body.data, sizeof preblock->upgrade);
     builder->manifest = true;
     add_tree(builder, &root, body.data, body.len);
-    add_places(builder, &root, 1);
+    add_places(builder, &root, &body, 1);
     return digest_equal(&root, &preblock->header.payload) ? OK : ERR_CONFLICT;
 }
 
@@ -277,7 +280,7 @@ uint32_t da_segment_headers_max(uint32_t signers)
     return count > 0 ? count : 1;
 }
 
-static void write_frame(struct writer *writer, const uint8_t *address, enum da_tag tag)
+void da_write_frame(struct writer *writer, const uint8_t *address, enum da_tag tag)
 {
     writer_u8(writer, 0);
     writer_copy(writer, address, DA_ADDRESS_BYTES);
@@ -292,7 +295,7 @@ size_t da_segment_message(uint8_t *ret,
     struct writer writer = writer_make(ret, INBOX_MESSAGE_BYTES_MAX);
 
     CHECK(count >= 1);
-    write_frame(&writer, address, DA_TAG_SEGMENT);
+    da_write_frame(&writer, address, DA_TAG_SEGMENT);
     bcs_write_length(&writer, count);
     for (uint32_t i = 0; i < count; i++)
         preblock_encode(&writer, &preblocks[i]->header);
@@ -309,7 +312,7 @@ size_t da_page_message(uint8_t *ret,
 {
     struct writer writer = writer_make(ret, INBOX_MESSAGE_BYTES_MAX);
 
-    write_frame(&writer, address, DA_TAG_PAGE);
+    da_write_frame(&writer, address, DA_TAG_PAGE);
     writer_u64(&writer, preblock->header.index);
     writer_u8(&writer, attempt);
     writer_copy(&writer, preblock->memory + page->offset, page->len);

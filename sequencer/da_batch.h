@@ -3,8 +3,7 @@
  *   segment   frame | 01 | vec<pre-block header> | quorum       as many headers as fit one message
  *   page      frame | 02 | index u64 | attempt u8 | raw page    each page of the manifest's and the batches' trees
  *
- * frame = 00 | 20-byte rollup address. Cutting is deterministic: every sequencer makes the same messages from
- * the same pre-blocks, so overlap between sequencers costs fees and nothing else. Pure; no I/O.
+ * frame = 00 | 20-byte rollup address. Bundles: da_bundle.h. Pure; no I/O.
  * docs/rollup.md, messages; ROLLUP 1 and 4. */
 #ifndef SEQUENCER_DA_BATCH_H
 #define SEQUENCER_DA_BATCH_H
@@ -12,6 +11,21 @@
 #include "common/format/format.h"
 
 #define DA_ADDRESS_BYTES 20u
+
+enum da_tag {
+    DA_TAG_SEGMENT = 1,
+    DA_TAG_PAGE = 2,
+    DA_TAG_BUNDLE = 3,
+    DA_TAG_BUNDLE_END = 7, /* of a bundle that takes two messages; it comes first */
+    DA_TAG_BUNDLE_START = 8,
+};
+
+/* Headers that a slot carries to reach a certificate. A longer chain goes through the inbox. */
+#define DA_CHAIN_MAX 1024u
+
+/* Publishers of slots share the pre-blocks by their offset in a period of time (dal_poster.h). */
+#define DA_PERIOD_MS      30000u
+#define DA_OFFSET_UNKNOWN UINT64_MAX
 
 /* One page of a pre-block, in posting order. */
 struct da_page {
@@ -27,6 +41,7 @@ struct da_page {
 struct da_place {
     uint32_t page;
     uint32_t parent;
+    uint32_t batch_bytes; /* at the first place of a batch; else 0 */
 };
 #define DA_NO_PARENT UINT32_MAX
 
@@ -42,6 +57,7 @@ struct da_preblock {
     uint32_t places_count;
     uint8_t *memory;
     size_t memory_len;
+    uint64_t period_offset; /* set by da_poster_add */
 };
 
 /* Builds the pages of a pre-block from its batches, in execution order. Pages that occur twice (batches may
@@ -72,6 +88,8 @@ enum status da_tree_read(uint8_t *ret_data,
                          size_t capacity,
                          const struct da_preblock *preblock,
                          const struct digest *root);
+
+void da_write_frame(struct writer *writer, const uint8_t *address, enum da_tag tag);
 
 /* Headers that fit one segment whose certificate has `signers` signers; at least 1. */
 uint32_t da_segment_headers_max(uint32_t signers);

@@ -2,47 +2,40 @@
  * is L1 levels, the cursor is the rollup's state at a head, and nothing is remembered beyond the process, so a
  * sequencer that starts anew, or a second one beside it, continues where the rollup is.
  *
- *   certified pre-blocks -> window -> segment --------> accepted --> content pages ---> applied -> finalized
- *                                     manifest and hash pages -> shown ---^                        (dropped)
- *
- *   - Headers first: content pages of a pre-block are posted when the state at head has accepted it and shows
- *     all its manifest and hash pages. Manifest and hash pages go with the segment, for as many pre-blocks as
- *     the content that may be outstanding needs.
- *   - One POST per level, at most DA_POST_MESSAGES_MAX messages, by pre-block index.
- *   - At most 2 K operations of bytes (K batching keys) are outstanding: posted and not shown.
+ *   - Payload goes together with its headers (da_plan.h).
+ *   - There is one POST per level, of at most K operations for K batching keys.
+ *   - At most 2 K operations of bytes are outstanding: posted and not shown.
  *   - A message that is not shown 3 levels after posting is asked for. Unknown: posted again. In the batcher's
  *     queue: counts as posted now. Injected, but not included 5 levels after posting: posted again. Included: posted
- *     again when 3 levels later it is still not shown. A page that is posted again has attempt + 1; a segment goes alone
- *     with drop_duplicate off.
- *   - Segments end with a handover, and none follows until the state at head has applied it: the kernel would drop it.
+ *     again when 3 levels later it is still not shown. A page that is posted again has attempt + 1; a POST that repeats
+ *     a header has drop_duplicate off.
+ *   - Nothing follows a handover until the state at head has applied it: the kernel would drop it.
  *   - Heads may go back (a reorganisation): all above is decided from the state at the last head.
  *   - Several sequencers take turns: slots.h.
  *
- * Pure: no clock, no I/O. ROLLUP 4; docs/rollup.md. */
+ * Pure: no clock, no I/O. docs/rollup/posting.md. */
 #ifndef SEQUENCER_DA_POSTER_H
 #define SEQUENCER_DA_POSTER_H
 
 #include "sequencer/da_batch.h"
 
 /* Messages of one POST. */
-#define DA_POST_MESSAGES_MAX 128u
+#define DA_POST_MESSAGES_MAX 1024u
 
-/* Bytes of pages, and number of pre-blocks, held at once; what is beyond is fetched again later. Payload in slots takes
+/* Bytes, and number of pre-blocks, held at once; what is beyond is fetched again later. Payload in slots takes
  * eight levels from consensus to being final: at 5 MB/s these are 240 MB. */
 #define DA_WINDOW_BYTES_MAX     (256u * 1024u * 1024u)
-#define DA_WINDOW_PREBLOCKS_MAX 4096u
+#define DA_WINDOW_PREBLOCKS_MAX 32768u
 
 #define DA_SHOWN_LEVELS         3 /* from included to shown */
 #define DA_INCLUDED_LEVELS      5 /* from posting to included */
-
-/* Segments that may be outstanding; each carries up to 24 headers or so. */
-#define DA_SEGMENTS_MAX 32u
 
 struct da_poster_options {
     uint8_t address[DA_ADDRESS_BYTES];
     uint32_t batching_keys; /* K >= 1 */
     uint32_t sequencers;    /* S >= 1 */
     uint32_t self;          /* 0 .. S-1 */
+    uint64_t window_bytes;  /* 0: DA_WINDOW_BYTES_MAX */
 };
 
 struct da_poster;
@@ -57,11 +50,24 @@ void da_poster_reset(struct da_poster *poster);
 void da_poster_add(struct da_poster *poster, struct da_preblock *preblock);
 bool da_poster_is_full(const struct da_poster *poster);
 
+/* True when the window has enough room to read pre-blocks again after it was full. */
+bool da_poster_wants_more(const struct da_poster *poster);
+
+/* True when the rollup needs pre-blocks before the window: reset it and read them again. */
+bool da_poster_needs_earlier(const struct da_poster *poster);
+
+/* True when the kernel takes only segments, and none reaches from its last header to a certificate. */
+bool da_poster_is_at_gap(const struct da_poster *poster);
+
 /* Index that the next pre-block must have; 0: any. */
 uint64_t da_poster_next(const struct da_poster *poster);
 
 /* A pre-block of the window, NULL when it is not there. */
 const struct da_preblock *da_poster_get(const struct da_poster *poster, uint64_t index);
+
+/* Before da_poster_head: the indexes under /certified at that head. Sorts them. */
+void da_poster_unconnected(struct da_poster *poster, uint64_t *indexes, size_t count);
+bool da_poster_has_header(const struct da_poster *poster, uint64_t index);
 
 /* What the rollup's state at a head says. */
 struct da_head {
@@ -88,18 +94,41 @@ bool da_poster_is_shown(const struct da_poster *poster, uint64_t index, uint32_t
 
 /* A message by what it carries, so that answers that come late find it, or find it gone. */
 struct da_message {
-    uint64_t first; /* segment: its first index */
-    uint64_t index; /* pre-block of the page; of a segment, its last */
-    uint32_t page;  /* in the pre-block; DA_SEGMENT for a segment */
+    enum da_tag tag;
+    uint32_t bytes;  /* in an operation */
+    uint64_t number; /* among those that were posted; 0 in a plan */
+    uint64_t first;  /* pre-blocks */
+    uint64_t index;  /* the last of them */
+
+    /* Of a page. */
+    uint32_t page;
     uint8_t attempt;
+
+    /* Of a bundle. */
+    bool has_certificate;
+    bool is_revealed;      /* it has only the last header, and the kernel reveals the others */
+    uint64_t payload_last; /* small pre-blocks up to this one come with their batches */
 };
-#define DA_SEGMENT UINT32_MAX
 
 struct da_post {
     struct da_message messages[DA_POST_MESSAGES_MAX];
     uint32_t count;
-    bool drop_duplicate; /* off when a segment is posted again: it would be the same message */
+    int32_t level;       /* of the head that it was planned at */
+    bool drop_duplicate; /* off when a header is posted again: it may be the same message */
 };
+
+/* How headers reach the kernel. At first: in segments. */
+enum da_headers {
+    DA_HEADERS_SEGMENTS, /* posting format 1, in every mode */
+    DA_HEADERS_BUNDLES,
+    DA_HEADERS_IN_SLOTS,
+    DA_HEADERS_REVEALED,
+};
+void da_poster_set_headers(struct da_poster *poster, enum da_headers headers);
+
+/* Sends these pre-blocks through the inbox, whoever has the turn: they are too small for a slot. */
+void da_poster_route(struct da_poster *poster, uint64_t first, uint64_t last);
+bool da_poster_uses_inbox(const struct da_poster *poster, uint64_t index);
 
 /* Pages go through the inbox up to this pre-block only; others come in another way. At first: all. */
 void da_poster_set_inbox_last(struct da_poster *poster, uint64_t last);

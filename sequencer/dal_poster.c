@@ -4,9 +4,6 @@
 
 #include "common/format/format.h"
 
-/* Pre-blocks that the inbox helps out with at once. */
-#define INBOX_PREBLOCKS 10u
-
 /* What is posted at one head is in the block after the next, if nothing holds it up; so much later another block counts. */
 #define USUAL_LEVELS 2
 #define GRACE_LEVELS 6
@@ -19,6 +16,7 @@ struct flight {
     int32_t published; /* as the kernel was told; 0: not yet */
     int32_t seen;      /* level of the last head at which it waited to be read */
     uint32_t tries;
+    bool by_inbox; /* no slot: the inbox carries this range */
 };
 
 struct dal_poster {
@@ -28,6 +26,8 @@ struct dal_poster {
     int32_t stand_in
         [SETTINGS_PUBLISHERS_MAX]; /* level up to which this one publishes for that one, too */
     struct flight flights[DAL_FLIGHTS_MAX];
+    struct dal_slot filling; /* the last slot that was too small, */
+    int32_t filling_level;   /* and since when */
     struct dal_poster_figures figures;
 };
 
@@ -64,29 +64,43 @@ size_t dal_named_read(struct dal_named *ret_named, struct bytes list)
 
 /* ---- whose it is ----------------------------------------------------------------------------- */
 
-static uint64_t stripe_of(const struct da_preblock *preblock)
+static const struct da_preblock *get(const struct dal_poster *poster, uint64_t index)
 {
-    return preblock->header.timestamp / DAL_STRIPE_MS;
+    return poster->options.source.get(poster->options.source.context, index);
 }
 
+/* A publisher that began in the middle of a period takes the rest of it. */
 static uint32_t owner_of(const struct dal_poster *poster, uint64_t index)
 {
-    const struct dal_poster_options *options = &poster->options;
+    const struct da_preblock *preblock = get(poster, index);
+    const uint64_t stripe =
+        preblock->header.timestamp / DA_PERIOD_MS + preblock->period_offset / DAL_STRIPE_BYTES;
 
-    return (uint32_t)(stripe_of(options->get(options->context, index)) % options->publishers);
+    return preblock->period_offset == DA_OFFSET_UNKNOWN
+               ? poster->options.self
+               : (uint32_t)(stripe % poster->options.publishers);
 }
 
 /* The last pre-block of the stripe that is there; `index` itself must be. */
 static uint64_t stripe_end(const struct dal_poster *poster, uint64_t index)
 {
-    const struct dal_poster_options *options = &poster->options;
-    const uint64_t stripe = stripe_of(options->get(options->context, index));
-    const struct da_preblock *next;
+    const uint32_t owner = owner_of(poster, index);
 
-    if (options->publishers == 1) return UINT64_MAX;
-    while ((next = options->get(options->context, index + 1)) != NULL && stripe_of(next) == stripe)
+    while (get(poster, index + 1) != NULL && owner_of(poster, index + 1) == owner)
         index++;
     return index;
+}
+
+static bool has_bundles(const struct dal_poster *poster)
+{
+    return poster->options.source.has_header != NULL;
+}
+
+/* True when the rollup could apply its next pre-block if it had the slot. */
+static bool is_awaited(const struct dal_poster *poster, const struct dal_rollup *state)
+{
+    return get(poster, state->applied + 1) != NULL &&
+           (has_bundles(poster) || state->accepted > state->applied);
 }
 
 /* The owner's, or what everybody waits for: then the others help, one after the other. */
@@ -99,8 +113,7 @@ static bool is_mine(struct dal_poster *poster, uint64_t index)
     const int32_t wait = DAL_STANDBY_LEVELS + DAL_STANDBY_EACH * (int32_t)rank;
 
     if (rank == 0 || state->level < poster->stand_in[owner]) return true;
-    if (state->level - poster->moved < wait || state->accepted == state->applied ||
-        options->get(options->context, state->applied + 1) == NULL ||
+    if (state->level - poster->moved < wait || !is_awaited(poster, state) ||
         owner_of(poster, state->applied + 1) != owner)
         return false;
     poster->stand_in[owner] = state->level + DAL_STAND_IN_LEVELS;
@@ -117,14 +130,14 @@ static bool is_without_effect(const struct dal_poster *poster, const struct flig
     const struct dal_slot *slot = &flight->slot;
     const uint64_t index = state->applied + 1;
 
-    if (index < slot->first || slot->last > state->accepted || state->level < flight->seen + 2)
-        return false;
-    const struct da_preblock *preblock = poster->options.get(poster->options.context, index);
+    if (index < slot->first || state->level < flight->seen + 2) return false;
+    if (slot->last > state->accepted) return has_bundles(poster);
+    const struct da_preblock *preblock = get(poster, index);
     if (preblock == NULL) return false;
     uint32_t begin = index == slot->begin.index ? slot->begin.place : 0;
     uint32_t end = index == slot->end.index ? slot->end.place : preblock->places_count;
     for (; begin < end; begin++)
-        if (!poster->options.is_shown(poster->options.context, index, begin)) return true;
+        if (!poster->options.is_shown(poster->options.source.context, index, begin)) return true;
     return false;
 }
 
@@ -189,8 +202,8 @@ static void follow(struct dal_poster *poster, struct flight *flight, const struc
 
 void dal_poster_head(struct dal_poster *poster, const struct dal_rollup *state)
 {
-    if (state->applied != poster->state.applied || state->accepted == state->applied ||
-        state->level < poster->moved)
+    if (state->applied != poster->state.applied || !is_awaited(poster, state) ||
+        state->level < poster->moved || poster->moved == 0)
         poster->moved = state->level;
     for (uint32_t i = 0; i < SETTINGS_PUBLISHERS_MAX;
          i++) /* after a reorganisation levels repeat */
@@ -202,7 +215,7 @@ void dal_poster_head(struct dal_poster *poster, const struct dal_rollup *state)
         if (flight->slot.first == 0) continue;
         if (flight->slot.last <= state->applied) {
             *flight = (struct flight){.slot.first = 0};
-        } else if (flight->posted > 0) {
+        } else if (flight->posted > 0 && !flight->by_inbox) {
             /* After a reorganisation levels repeat. */
             if (flight->posted > state->level) flight->posted = state->level;
             if (flight->published > state->level) flight->published = 0;
@@ -296,15 +309,15 @@ static bool next_slot(struct dal_poster *poster,
 
     for (;;) {
         pass_all(poster, plan, &cursor);
-        const struct da_preblock *preblock = options->get(options->context, cursor.index);
+        const struct da_preblock *preblock = get(poster, cursor.index);
         if (preblock == NULL) return false;
-        if (preblock->places_count == 0) {
+        if (preblock->places_count == 0 && !has_bundles(poster)) {
             cursor.index++;
             continue;
         }
         if (is_mine(poster, cursor.index))
-            return dal_slot_write(bytes, ret_slot, &options->network, &cursor,
-                                  stripe_end(poster, cursor.index), options->get, options->context);
+            return dal_slot_write(bytes, ret_slot, &options->source, &cursor,
+                                  stripe_end(poster, cursor.index));
         cursor = (struct dal_cursor){stripe_end(poster, cursor.index) + 1, 0};
     }
 }
@@ -320,8 +333,29 @@ static bool rest_of(const struct dal_poster *poster,
 
     if (begin.index <= poster->state.applied)
         begin = (struct dal_cursor){poster->state.applied + 1, 0};
-    return dal_slot_write(bytes, ret_slot, &options->network, &begin, slot->last, options->get,
-                          options->context);
+    return dal_slot_write(bytes, ret_slot, &options->source, &begin, slot->last);
+}
+
+enum route { ROUTE_SLOT, ROUTE_INBOX, ROUTE_WAIT };
+
+static enum route choose_route(struct dal_poster *poster, const struct dal_slot *slot)
+{
+    const struct dal_slot before = poster->filling;
+    const bool is_same = before.first == slot->first && before.begin.place == slot->begin.place;
+    const bool is_whole = slot->begin.place == 0 && slot->end.place == 0;
+
+    if (slot->bytes >= DAL_FILL_BYTES) return ROUTE_SLOT;
+    if (!is_same || poster->filling_level > poster->state.level)
+        poster->filling_level = poster->state.level;
+    poster->filling = *slot;
+
+    const int32_t waited = poster->state.level - poster->filling_level;
+    const size_t inbox_levels = (slot->bytes - 1) / DAL_INBOX_BYTES_PER_LEVEL;
+    const bool suits_inbox = is_whole && inbox_levels <= DAL_FILL_LEVELS;
+    if (suits_inbox && (int32_t)inbox_levels <= waited) return ROUTE_INBOX;
+    /* At the end of a stripe or of an epoch the slot cannot grow, and later pre-blocks wait for it. */
+    if (waited >= DAL_FILL_LEVELS || get(poster, slot->end.index) != NULL) return ROUTE_SLOT;
+    return waited > 0 && slot->bytes == before.bytes && !suits_inbox ? ROUTE_SLOT : ROUTE_WAIT;
 }
 
 void dal_poster_plan(struct dal_poster *poster, struct dal_plan *ret_plan)
@@ -332,6 +366,7 @@ void dal_poster_plan(struct dal_poster *poster, struct dal_plan *ret_plan)
     struct dal_slot slot;
 
     ret_plan->count = 0;
+    ret_plan->inbox_first = ret_plan->inbox_last = 0;
     ret_plan->level = poster->state.level;
     for (uint32_t i = 0; i < DAL_FLIGHTS_MAX && ret_plan->count < DAL_PLAN_MAX; i++) {
         const struct flight *flight = &poster->flights[i];
@@ -344,6 +379,14 @@ void dal_poster_plan(struct dal_poster *poster, struct dal_plan *ret_plan)
          i++) {
         if (poster->flights[i].slot.first != 0) continue;
         if (!next_slot(poster, ret_plan, &slot)) return;
+        const enum route route = choose_route(poster, &slot);
+        if (route == ROUTE_INBOX) {
+            poster->flights[i] =
+                (struct flight){.slot = slot, .posted = ret_plan->level, .by_inbox = true};
+            ret_plan->inbox_first = slot.first;
+            ret_plan->inbox_last = slot.last;
+        }
+        if (route != ROUTE_SLOT) return;
         add_slot(ret_plan, indexes[0][--counts[0]], i, &slot);
     }
 }
@@ -355,8 +398,7 @@ void dal_poster_write(const struct dal_poster *poster,
     const struct dal_poster_options *options = &poster->options;
     struct dal_slot again;
 
-    CHECK(dal_slot_write(ret, &again, &options->network, &slot->begin, slot->last, options->get,
-                         options->context));
+    CHECK(dal_slot_write(ret, &again, &options->source, &slot->begin, slot->last));
 }
 
 void dal_poster_posted(struct dal_poster *poster, const struct dal_plan *plan)
@@ -378,8 +420,7 @@ uint64_t dal_poster_inbox_last(const struct dal_poster *poster)
     for (uint32_t i = 0; i < DAL_FLIGHTS_MAX; i++) {
         const struct flight *flight = &poster->flights[i];
         if (flight->slot.first == 0 || flight->tries < 2) continue;
-        if (flight->slot.first <= next && next <= flight->slot.last)
-            return u64_min(next + INBOX_PREBLOCKS - 1, flight->slot.last);
+        if (flight->slot.first <= next && next <= flight->slot.last) return flight->slot.last;
     }
     return 0;
 }
@@ -399,8 +440,7 @@ enum dal_stage dal_poster_stage(const struct dal_poster *poster, uint64_t index)
         if (flight->published == 0) stage = DAL_PUBLISHED;
     }
     if (found) return stage;
-    const bool is_own =
-        options->get(options->context, index) == NULL || owner_of(poster, index) == options->self;
+    const bool is_own = get(poster, index) == NULL || owner_of(poster, index) == options->self;
     return is_own ? DAL_TO_PUBLISH : DAL_OTHERS;
 }
 
@@ -409,7 +449,7 @@ void dal_poster_get_figures(const struct dal_poster *poster, struct dal_poster_f
     *ret_figures = poster->figures;
     for (uint32_t i = 0; i < DAL_FLIGHTS_MAX; i++) {
         const struct flight *flight = &poster->flights[i];
-        if (flight->slot.first == 0) continue;
+        if (flight->slot.first == 0 || flight->by_inbox) continue;
         ret_figures->on_their_way += flight->published == 0;
         ret_figures->named += flight->published != 0 && flight->seen == poster->state.level;
     }

@@ -5,8 +5,11 @@
  *   payload --plan--> posted --2 blocks--> published --2 to 5--> named --> read and gone --> applied
  *                        \--------- not named in time, or gone without effect: again -------/
  *
- *   - Whose a pre-block is follows from its timestamp alone: publishers take turns of DAL_STRIPE_MS. When nothing is
- *     applied for long although headers are accepted, the r-th after the owner publishes them, too; doubles cost fees.
+ *   - Publishers take stripes of DAL_STRIPE_BYTES in turn, counted from the start of each period of DA_PERIOD_MS. So
+ *     one publisher has all of a light load and can fill its slots. When nothing is applied for long, the r-th after
+ *     the owner publishes the stripe, too; doubles cost fees.
+ *   - A slot costs a DAL node seconds of CPU however little it holds. So little payload goes through the inbox, and a
+ *     slot that is less than a quarter full waits for more.
  *   - Of the indexes in the settings, the k-th is that of publisher k mod P; the last quarter is for what is published
  *     again, and goes round with the level.
  *   - What failed twice and stands in the way goes through the inbox, if that can carry it (dal_poster_inbox_last).
@@ -19,9 +22,15 @@
 #include "rollup-kernel/host/host.h"
 #include "sequencer/dal_slot.h"
 
-/* Time of which one publisher has all pre-blocks. At 2 MB/s these are eleven slots, the last one not full, and each of seven
- * publishers has room for nearly twelve until his next turn. Nobody needs to know what came before to know whose they are. */
-#define DAL_STRIPE_MS 2000u
+/* A little less than the slots that one publisher has in a block. */
+#define DAL_STRIPE_BYTES 1800000u
+
+/* A smaller slot waits while it grows, for at most so many levels. */
+#define DAL_FILL_BYTES  (DAL_SLOT_CAPACITY / 4)
+#define DAL_FILL_LEVELS 6
+
+/* The inbox takes up to so many bytes for each level that they cover: 30 tez a day. */
+#define DAL_INBOX_BYTES_PER_LEVEL 2048u
 
 /* Slots of one publisher in a block (more leave a DAL node before their shards do), and on their way. */
 #define DAL_PLAN_MAX    5u
@@ -36,12 +45,10 @@
 #define DAL_STAND_IN_LEVELS 100
 
 struct dal_poster_options {
-    struct digest network;
+    struct dal_source source;
     uint32_t publishers; /* P >= 1 */
     uint32_t self;       /* 0 .. P-1 */
     uint8_t slots[SLOT_INDEXES_MAX / 8];
-    dal_preblock_get *get;
-    void *context;
 
     /* Whether the state at head has content page `place` of a pre-block. */
     bool (*is_shown)(const void *context, uint64_t index, uint32_t place);
@@ -85,6 +92,10 @@ struct dal_plan {
     } slots[DAL_PLAN_MAX];
     uint32_t count;
     int32_t level; /* of the head that it was made at */
+
+    /* Pre-blocks that the caller must send through the inbox, whatever becomes of the slots. 0: none. */
+    uint64_t inbox_first;
+    uint64_t inbox_last;
 };
 void dal_poster_plan(struct dal_poster *poster, struct dal_plan *ret_plan);
 
@@ -99,7 +110,7 @@ void dal_poster_posted(struct dal_poster *poster, const struct dal_plan *plan);
 /* The last pre-block whose pages should go through the inbox, since slots failed twice; 0: none. */
 uint64_t dal_poster_inbox_last(const struct dal_poster *poster);
 
-/* Where an accepted pre-block is: another publisher's, to be published, published and not named yet, or named: then the
+/* Where a pre-block is: another publisher's, to be published, published and not named yet, or named: then the
  * kernel has the next step. */
 enum dal_stage { DAL_OTHERS, DAL_TO_PUBLISH, DAL_PUBLISHED, DAL_NAMED };
 enum dal_stage dal_poster_stage(const struct dal_poster *poster, uint64_t index);

@@ -81,6 +81,8 @@ struct feeder {
     uint64_t again_first;
     uint64_t again_last;
 
+    struct consensus_stream *ahead; /* headers only, while `stream` is paused */
+
     struct wait *waits;
     uint32_t waits_count;
     uint32_t remote_count;
@@ -101,28 +103,32 @@ static uint64_t disk_bytes(const struct feeder *feeder)
     return feeder->pages_count * PAGE_BYTES;
 }
 
-/* All pages of a pre-block to the directory, then into the index. */
-static bool write_pages(struct feeder *feeder, const struct da_preblock *preblock)
+/* The first `pages` pages of a pre-block and its header to the directory, then into the index. */
+static bool write_pages(struct feeder *feeder, const struct da_preblock *preblock, uint32_t pages)
 {
-    struct digest *digests = calloc(preblock->pages_count, sizeof *digests);
+    struct digest *digests = calloc(pages + 1, sizeof *digests);
+    uint8_t header[PREBLOCK_HEADER_BYTES];
+    struct writer writer = writer_make(header, sizeof header);
     uint32_t before = 0;
-    bool written = true;
 
     CHECK(digests != NULL);
-    for (uint32_t i = 0; i < preblock->pages_count && written; i++) {
+    preblock_encode(&writer, &preblock->header);
+    digests[pages] = preblock->digest;
+    bool written = preimages_put(feeder->pages, header, sizeof header);
+    for (uint32_t i = 0; i < pages && written; i++) {
         const struct bytes page = da_page_bytes(preblock, &preblock->pages[i]);
         digests[i] = preblock->pages[i].digest;
         written = preimages_put(feeder->pages, page.data, page.len);
     }
     const int error = written ? EIO : errno;
     written = written && page_index_add(feeder->index, &before, preblock->header.index, digests,
-                                        preblock->pages_count, log_now_ms());
+                                        pages + 1, log_now_ms());
     free(digests);
     feeder->write_error = written ? 0 : error;
     if (log_changed(&feeder->write_logged, !written) && !written)
         log_error("feeder: pages of pre-block %" PRIu64 " cannot be written: %s; trying again",
                   preblock->header.index, strerror(error));
-    if (written) feeder->pages_count += preblock->pages_count - before;
+    if (written) feeder->pages_count = u64_minus(feeder->pages_count + pages + 1, before);
     return written;
 }
 
@@ -154,7 +160,7 @@ static void on_preblock(void *context, struct da_preblock *preblock)
 {
     struct feeder *feeder = context;
 
-    if (write_pages(feeder, preblock)) {
+    if (write_pages(feeder, preblock, preblock->pages_count)) {
         feeder->last = preblock->header.index;
         keep_pace(feeder);
         serve_waits(feeder);
@@ -259,7 +265,7 @@ static void on_again(void *context, struct da_preblock *preblock)
     struct feeder *feeder = context;
     const uint64_t at = preblock->header.index;
 
-    const bool written = write_pages(feeder, preblock);
+    const bool written = write_pages(feeder, preblock, preblock->pages_count);
 
     da_preblock_free(preblock);
     feeder->read_again++;
@@ -282,12 +288,49 @@ static void on_again_ended(void *context, const char *reason, uint64_t oldest)
 
 static void read_again(struct feeder *feeder, uint64_t preblock)
 {
-    const struct consensus_follow follow = {preblock - 1, on_again, on_again_ended, feeder};
+    /* The kernel asks for headers from the last one down, and for pages from the first one up. */
+    const uint64_t before =
+        u64_minus(preblock, preblock + 1 == feeder->again_first ? READ_AGAIN : 1);
+    const struct consensus_follow follow = {before, on_again, on_again_ended, feeder};
 
     if (feeder->again != NULL) return;
-    feeder->again_first = preblock;
-    feeder->again_last = u64_min(preblock + READ_AGAIN - 1, feeder->last);
+    feeder->again_first = before + 1;
+    feeder->again_last = u64_min(before + READ_AGAIN, feeder->last);
     feeder->again = consensus_open_stream(feeder->options.consensus, &follow);
+}
+
+/* ---- headers ahead ----------------------------------------------------------------------------- */
+
+static void on_ahead(void *context, struct da_preblock *preblock)
+{
+    struct feeder *feeder = context;
+    const uint64_t at = preblock->header.index;
+
+    if (page_index_find(feeder->index, &preblock->digest) == 0)
+        (void)write_pages(feeder, preblock, 0);
+    da_preblock_free(preblock);
+    serve_waits(feeder);
+    if (feeder->waits == NULL || at >= feeder->last + REVEAL_HEADERS_MAX)
+        stop(feeder, &feeder->ahead);
+}
+
+static void on_ahead_ended(void *context, const char *reason, uint64_t oldest)
+{
+    struct feeder *feeder = context;
+
+    (void)reason;
+    (void)oldest;
+    stop(feeder, &feeder->ahead);
+}
+
+/* Anybody can post a certificate ahead of a full feeder. The kernel then asks for the headers before
+ * it, and applies nothing that would make room until it has them. */
+static void read_headers_ahead(struct feeder *feeder)
+{
+    const struct consensus_follow follow = {feeder->last, on_ahead, on_ahead_ended, feeder};
+
+    if (feeder->ahead == NULL)
+        feeder->ahead = consensus_open_stream(feeder->options.consensus, &follow);
 }
 
 /* ---- requests ---------------------------------------------------------------------------------- */
@@ -415,6 +458,8 @@ static void look_at_waits(struct feeder *feeder)
             wait_end(at);
             continue;
         }
+        if (preblock == 0 && wait->ticks == 1 && feeder->paused && !wait->is_remote)
+            read_headers_ahead(feeder);
         if (preblock == 0 || wait->is_gone)
             ask_peer(feeder, wait);
         else if (!wait->is_remote || !is_crowded(feeder)) /* the last room is for the own rollup */
@@ -525,6 +570,7 @@ void feeder_close(struct feeder *feeder)
     }
     stop(feeder, &feeder->stream);
     stop(feeder, &feeder->again);
+    stop(feeder, &feeder->ahead);
     rollup_client_close(feeder->rollup);
     event_free(feeder->tick);
     end_safe(feeder);

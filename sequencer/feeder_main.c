@@ -110,12 +110,12 @@ static void get_status(void *context, struct http_request *request)
     const struct feeder_status status = feeder_get_status(program->feeder);
 
     http_reply_json(request, 200,
-                    json_pack("{s:I, s:I, s:I, s:I, s:I, s:I, s:I, s:s?}", "last",
+                    json_pack("{s:I, s:I, s:I, s:I, s:I, s:I, s:I, s:b, s:s?}", "last",
                               (json_int_t)status.last, "applied", (json_int_t)status.applied,
                               "pages", (json_int_t)status.pages, "bytes", (json_int_t)status.bytes,
                               "served", (json_int_t)status.served, "read_again",
                               (json_int_t)status.read_again, "waiting", (json_int_t)status.waiting,
-                              "unready", unready(&status)));
+                              "headers", true, "unready", unready(&status)));
 }
 
 static void get_metrics(void *context, struct http_request *request)

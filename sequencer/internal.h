@@ -59,6 +59,8 @@ struct sequencer {
     uint64_t post_next;     /* index that it gives next */
     char post_reason[200];  /* why it ended when it did last; "" once pre-blocks come */
     uint64_t post_retry_us; /* not opened before */
+    int32_t gap_level;      /* at which the stream was last reopened for a missing certificate */
+    bool feeder_has_headers;
     struct event *post_timer;
     uint64_t post_at_us;
     struct da_post post; /* under way */
@@ -69,6 +71,7 @@ struct sequencer {
     /* slots, in mode `dal` */
     struct dal_poster *publisher; /* NULL: another mode, or not one of the publishers */
     uint64_t publisher_settings;  /* their number then */
+    uint8_t publisher_format;
     struct event *publish_timer;
     struct dal_plan plan; /* under way, and its slots */
     uint8_t slots[DAL_PLAN_MAX][DAL_SLOT_CAPACITY];
@@ -119,6 +122,9 @@ bool sequencer_is_behind(const struct sequencer *sequencer);
 /* Plans and posts after so long, unless that is to happen already. */
 void sequencer_schedule_post(struct sequencer *sequencer, uint64_t delay_us);
 void sequencer_on_post_timer(evutil_socket_t fd, short what, void *context);
+
+/* Tells the poster how headers and payload reach the kernel at this head. */
+void sequencer_set_routes(struct sequencer *sequencer);
 
 /* Opens, closes or moves the stream of pre-blocks to post, as the window and the state at head need it. */
 void sequencer_keep_posting(struct sequencer *sequencer);

@@ -1,6 +1,6 @@
 # Messages for the inbox, and when to post them: no clock, no socket.
-sequencer_pure = static_library('sequencer_pure', 'da_batch.c', 'da_poster.c', 'dal_poster.c', 'dal_slot.c',
-  'slots.c',
+sequencer_pure = static_library('sequencer_pure', 'da_batch.c', 'da_bundle.c', 'da_plan.c', 'da_poster.c', 'da_window.c',
+  'dal_poster.c', 'dal_slot.c', 'slots.c',
   include_directories: root)
 sequencer_pure_dep = declare_dependency(link_with: sequencer_pure, include_directories: root,
   dependencies: common_dep)

@@ -1,12 +1,33 @@
 /* Pre-blocks into the window, and out of it into the inbox. */
 #include <inttypes.h>
 #include <stdio.h>
+#include <stdlib.h>
 
 #include "common/format/format.h"
 #include "sequencer/internal.h"
 
 /* What arrives after this level's time to post goes at once, but together with what comes within so long. */
 #define POST_GATHER_US 20000u
+
+/* Levels between two attempts to get certificates that a kernel of posting format 1 can take. */
+#define GAP_RETRY_LEVELS 5
+
+static enum da_headers headers_route(const struct sequencer *sequencer)
+{
+    if (sequencer->state.format < POSTING_FORMAT_BUNDLES) return DA_HEADERS_SEGMENTS;
+    if (sequencer->state.settings.mode == CONFIG_MODE_DAL) return DA_HEADERS_IN_SLOTS;
+    if (sequencer->state.settings.mode == CONFIG_MODE_INBOX) return DA_HEADERS_BUNDLES;
+    return sequencer->feeder_has_headers ? DA_HEADERS_REVEALED : DA_HEADERS_SEGMENTS;
+}
+
+void sequencer_set_routes(struct sequencer *sequencer)
+{
+    const bool reveals = sequencer->state.settings.mode == CONFIG_MODE_REVEAL;
+
+    da_poster_set_headers(sequencer->poster, headers_route(sequencer));
+    da_poster_set_inbox_last(sequencer->poster, sequencer_inbox_last(sequencer));
+    da_poster_set_segments_last(sequencer->poster, reveals ? sequencer->fed : UINT64_MAX);
+}
 
 void sequencer_schedule_post(struct sequencer *sequencer, uint64_t delay_us)
 {
@@ -21,7 +42,7 @@ static void log_message(const struct sequencer *sequencer,
                         const struct da_message *message,
                         const char *id)
 {
-    if (message->page == DA_SEGMENT)
+    if (message->tag != DA_TAG_PAGE)
         log_debug("poster: level %" PRId32 ": %s: segment of pre-blocks %" PRIu64 " to %" PRIu64,
                   sequencer->head_level, id, message->first, message->index);
     else
@@ -88,7 +109,8 @@ static void on_fed(void *context, const json_t *json, const char *failure)
     }
     if (failure != NULL || sequencer->stopped) return;
     sequencer->fed = (uint64_t)json_integer_value(last);
-    da_poster_set_segments_last(sequencer->poster, sequencer->fed);
+    sequencer->feeder_has_headers = json_is_true(json_object_get(json, "headers"));
+    sequencer_set_routes(sequencer);
     post(sequencer);
 }
 
@@ -109,7 +131,6 @@ void sequencer_on_post_timer(evutil_socket_t fd, short what, void *context)
         sequencer->posting = true;
         rollup_get_feeder(sequencer->rollup, on_fed, sequencer);
     } else {
-        da_poster_set_segments_last(sequencer->poster, UINT64_MAX);
         post(sequencer);
     }
 }
@@ -166,10 +187,9 @@ static void on_post_preblock(void *context, struct da_preblock *preblock)
     }
     sequencer_remember(sequencer, preblock);
     sequencer->post_reason[0] = '\0';
-    bool certified = preblock->quorum.count > 0;
     sequencer->post_next = preblock->header.index + 1;
     da_poster_add(sequencer->poster, preblock);
-    if (certified && da_poster_is_full(sequencer->poster)) {
+    if (da_poster_is_full(sequencer->poster)) {
         consensus_close_stream(sequencer->options.consensus, sequencer->post_stream);
         sequencer->post_stream = NULL;
     }
@@ -192,30 +212,43 @@ static void on_post_ended(void *context, const char *reason, uint64_t oldest)
     sequencer->post_stream = NULL;
 }
 
-void sequencer_keep_posting(struct sequencer *sequencer)
+/* True when the pre-blocks have to be read again from the rollup's cursor. */
+static bool needs_new_stream(struct sequencer *sequencer)
 {
-    struct da_figures figures;
     const struct rollup_state *state = &sequencer->state;
 
-    da_poster_figures(sequencer->poster, &figures);
+    if (da_poster_is_at_gap(sequencer->poster) &&
+        abs(state->level - sequencer->gap_level) >= GAP_RETRY_LEVELS) {
+        log_warn("poster: no certificate after pre-block %" PRIu64
+                 " fits a segment; asking the next member",
+                 state->accepted);
+        sequencer->gap_level = state->level;
+        return true;
+    }
     /* An empty window begins with what the stream gives next: all before it was final once. */
-    uint64_t first = figures.first;
-    if (first == 0 && sequencer->post_stream != NULL) first = sequencer->post_next;
-    if (first > state->applied + 1) {
-        log_warn("rollup: state went back to pre-block %" PRIu64 "; reading again from there",
-                 state->applied);
+    if (da_poster_next(sequencer->poster) == 0
+            ? sequencer->post_stream == NULL || sequencer->post_next <= state->applied + 1
+            : !da_poster_needs_earlier(sequencer->poster))
+        return false;
+    log_warn("rollup: state went back to pre-block %" PRIu64
+             ", or needs earlier headers; reading again from there",
+             state->applied);
+    return true;
+}
+
+void sequencer_keep_posting(struct sequencer *sequencer)
+{
+    if (needs_new_stream(sequencer)) {
         da_poster_reset(sequencer->poster);
         if (sequencer->publisher != NULL) dal_poster_reset(sequencer->publisher);
         consensus_close_stream(sequencer->options.consensus, sequencer->post_stream);
         sequencer->post_stream = NULL;
-        figures.next = 0;
-        figures.window_bytes = 0;
     }
     if (sequencer_now_us() < sequencer->post_retry_us) return;
-    if (sequencer->post_stream != NULL || figures.window_bytes > DA_WINDOW_BYTES_MAX / 2) return;
-    if (figures.next > figures.first + DA_WINDOW_PREBLOCKS_MAX / 2) return;
+    if (sequencer->post_stream != NULL || !da_poster_wants_more(sequencer->poster)) return;
+    const uint64_t next = da_poster_next(sequencer->poster);
     const struct consensus_follow follow = {
-        .from = figures.next != 0 ? figures.next - 1 : state->applied,
+        .from = next != 0 ? next - 1 : sequencer->state.applied,
         .on_preblock = on_post_preblock,
         .on_ended = on_post_ended,
         .context = sequencer,

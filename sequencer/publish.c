@@ -19,6 +19,13 @@ static const struct da_preblock *get_preblock(const void *context, uint64_t inde
     return da_poster_get(sequencer->poster, index);
 }
 
+static bool has_header(const void *context, uint64_t index)
+{
+    const struct sequencer *sequencer = context;
+
+    return da_poster_has_header(sequencer->poster, index);
+}
+
 static bool is_shown(const void *context, uint64_t index, uint32_t place)
 {
     const struct sequencer *sequencer = context;
@@ -47,20 +54,22 @@ static void keep_publisher(struct sequencer *sequencer)
     struct dal_poster_options options = {
         .publishers = settings->publishers_count,
         .self = self,
-        .get = get_preblock,
-        .context = sequencer,
+        .source = {.get = get_preblock, .context = sequencer},
         .is_shown = is_shown,
     };
 
-    if (sequencer->publisher != NULL && sequencer->publisher_settings != settings->number) {
+    if (sequencer->publisher != NULL && (sequencer->publisher_settings != settings->number ||
+                                         sequencer->publisher_format != sequencer->state.format)) {
         sequencer->slots_before = sequencer_slots(sequencer);
         dal_poster_free(sequencer->publisher);
         sequencer->publisher = NULL;
     }
     if (!wanted || sequencer->publisher != NULL) return;
     sequencer->publisher_settings = settings->number;
-    memcpy(options.network.bytes, sequencer->options.committee->network,
-           sizeof options.network.bytes);
+    sequencer->publisher_format = sequencer->state.format;
+    if (sequencer->state.format >= POSTING_FORMAT_BUNDLES) options.source.has_header = has_header;
+    memcpy(options.source.network.bytes, sequencer->options.committee->network,
+           sizeof options.source.network.bytes);
     memcpy(options.slots, settings->slots, sizeof options.slots);
     sequencer->publisher = dal_poster_new(&options);
     log_info("publisher: number %" PRIu32 " of %" PRIu32 " in the rollup's settings", self + 1,
@@ -108,7 +117,7 @@ void sequencer_read_slots(struct sequencer *sequencer)
     char path[ROLLUP_PATH_BYTES];
 
     keep_publisher(sequencer);
-    da_poster_set_inbox_last(sequencer->poster, sequencer_inbox_last(sequencer));
+    sequencer_set_routes(sequencer);
     if (sequencer->publisher == NULL || sequencer->stopped) {
         sequencer_ask_late(sequencer);
         return;
@@ -163,6 +172,10 @@ void sequencer_on_publish_timer(evutil_socket_t fd, short what, void *context)
     if (sequencer->publishing || sequencer->publisher == NULL || sequencer_is_behind(sequencer))
         return;
     dal_poster_plan(sequencer->publisher, &sequencer->plan);
+    if (sequencer->plan.inbox_first > 0) {
+        da_poster_route(sequencer->poster, sequencer->plan.inbox_first, sequencer->plan.inbox_last);
+        sequencer_schedule_post(sequencer, 0);
+    }
     if (sequencer->plan.count == 0) return;
     for (uint32_t i = 0; i < sequencer->plan.count; i++) {
         indexes[i] = sequencer->plan.slots[i].index;

@@ -1,5 +1,7 @@
 #include "sequencer/rollup_answer.h"
 
+#include <stdlib.h>
+
 #include "common/format/format.h"
 #include "rollup-kernel/host/host.h"
 
@@ -57,6 +59,21 @@ uint32_t rollup_read_digests(struct digest *ret_digests, uint32_t max, const jso
             count++;
     }
     return count;
+}
+
+uint64_t *rollup_read_numbers(size_t *ret_count, const json_t *json)
+{
+    uint64_t *numbers = calloc(json_array_size(json) + 1, sizeof *numbers);
+
+    CHECK(numbers != NULL);
+    *ret_count = 0;
+    for (size_t i = 0; i < json_array_size(json); i++) {
+        const char *name = json_string_value(json_array_get(json, i));
+
+        if (name != NULL && name[0] != '\0' && name[strspn(name, "0123456789")] == '\0')
+            numbers[(*ret_count)++] = strtoull(name, NULL, 10);
+    }
+    return numbers;
 }
 
 const char *rollup_read_ids(struct digest *ret_ids, uint32_t count, const json_t *json)

@@ -47,4 +47,7 @@ bool rollup_read_message(enum rollup_message_state *ret_state,
 /* A block's value (/blocks/N) as a list of its digests in hex, for the caller to free; NULL when it is none. */
 json_t *rollup_block_digests(struct bytes value);
 
+/* The names of a list of subkeys that are decimal numbers. The caller frees the result. */
+uint64_t *rollup_read_numbers(size_t *ret_count, const json_t *json);
+
 #endif

@@ -46,6 +46,11 @@ static void take_epoch(struct rollup_state *state, struct reader *reader)
     state->epoch = reader_u64_be(reader);
 }
 
+static void take_format(struct rollup_state *state, struct reader *reader)
+{
+    state->format = reader_u8(reader);
+}
+
 static void take_items(struct rollup_state *state, struct reader *reader)
 {
     state->items = reader_u64_be(reader);
@@ -83,6 +88,7 @@ static const struct field fields[] = {
     {"/index", 8, take_applied, false},
     {"/digest", 32, take_applied_digest, false},
     {"/index", 8, take_finalized, true},
+    {"/format", 1, take_format, false},
     {"/head", 4, take_head, false},
     {"/settings", 0, take_settings, false},
     {"/state/cursor", ROLLUP_CURSOR_BYTES, take_cursor, false},

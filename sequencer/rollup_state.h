@@ -18,6 +18,7 @@ struct rollup_state {
     uint64_t applied;
     struct digest applied_digest;
     uint64_t finalized; /* applied, two blocks or so behind */
+    uint8_t format;     /* of posting; 0: the kernel states none */
     uint64_t epoch;
     uint64_t items;    /* in the log of its bridge */
     uint64_t forcings; /* of that log */

@@ -9,13 +9,13 @@
 #include "rollup-kernel/host/host.h"
 #include "sequencer/internal.h"
 
-/* A POST is made when three quarters of a level are over: the batcher makes operations when it sees the next head, and what
- * came meanwhile goes with them. At first, when the time between levels is not known, so long after a head. */
-#define POST_DELAY_US 1500000u
+/* The POST is made after 1 / this of a level. Octez injects with a dedicated batching key halfway
+ * through the level, so these messages are in the next block. */
+#define POST_DIVISOR 4u
 
 /* Pre-blocks whose pages are read at one head, and messages asked for. */
-#define WANTED_MAX 64u
-#define LATE_MAX   128u
+#define WANTED_MAX 512u
+#define LATE_MAX   512u
 
 struct page_read {
     struct sequencer *sequencer;
@@ -157,18 +157,36 @@ static void give_up_head(struct sequencer *sequencer)
     if (!sequencer->stopped && sequencer->head_waits) read_next_head(sequencer);
 }
 
-/* The state at head is known and good: what follows from it. */
-static void use_state(struct sequencer *sequencer)
+/* Without the list the poster keeps the last one, and at worst posts a header twice. */
+static void on_unconnected(void *context, const json_t *json, const char *failure)
 {
+    struct sequencer *sequencer = context;
     const struct rollup_state *state = &sequencer->state;
     const struct da_head head = {state->level, state->accepted, state->applied, state->finalized};
+    size_t count;
 
+    if (sequencer->stopped) return;
+    if (failure == NULL) {
+        uint64_t *indexes = rollup_read_numbers(&count, json);
+        da_poster_unconnected(sequencer->poster, indexes, count);
+        free(indexes);
+    }
     sequencer->has_state = true;
-    da_poster_head(sequencer->poster, &head);
     sequencer_count_ways(sequencer);
+    da_poster_head(sequencer->poster, &head);
+    sequencer_set_routes(sequencer);
     sequencer_keep_posting(sequencer);
     sequencer_keep_ahead(sequencer);
     read_pages(sequencer);
+}
+
+/* The state at head is known and good: what follows from it. */
+static void use_state(struct sequencer *sequencer)
+{
+    char path[ROLLUP_PATH_BYTES];
+
+    snprintf(path, sizeof path, "%s/certified", sequencer->prefix);
+    rollup_get_subkeys(sequencer->rollup, on_unconnected, sequencer, sequencer->state.hash, path);
 }
 
 static void on_committee(void *context, const json_t *json, const char *failure)
@@ -280,9 +298,7 @@ static void measure_level(struct sequencer *sequencer, int32_t level, uint64_t n
     }
     sequencer->timed_level = level;
     sequencer->head_us = now;
-    sequencer->post_at_us =
-        now +
-        (sequencer->level_us == LEVEL_US_INITIAL ? POST_DELAY_US : sequencer->level_us / 4 * 3);
+    sequencer->post_at_us = now + sequencer->level_us / POST_DIVISOR;
 }
 
 static void on_head(void *context, int32_t level, const char *hash)

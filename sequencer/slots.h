@@ -6,8 +6,8 @@
  *
  * The owner posts from the fourth level of its slot on, so that what the one before it posted has been included. The
  * r-th after the owner (r = 1 .. S-1) stands by: it posts when, although something is pending, nothing moved for
- * 4 + 3 r levels, the next ones after it if it does not. Two that post at once cost fees, never correctness: messages
- * are cut the same everywhere. A reorganisation gives levels back, and with them the turn.
+ * 4 + 3 r levels, the next ones after it if it does not. Two that post at once cost fees, never correctness.
+ * A reorganisation gives levels back, and with them the turn.
  *
  * Pure. ROLLUP 4. */
 #ifndef SEQUENCER_SLOTS_H

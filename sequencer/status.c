@@ -117,12 +117,15 @@ static enum sequencer_wait find_wait(const struct sequencer *sequencer,
     const uint64_t next = status->applied + 1;
 
     if (next > status->tip) return SEQUENCER_WAIT_NOTHING;
-    if (next > status->accepted)
+    const bool in_slots =
+        status->mode == CONFIG_MODE_DAL && sequencer->state.format >= POSTING_FORMAT_BUNDLES;
+    if (next > status->accepted && !in_slots)
         return status->mode == CONFIG_MODE_REVEAL && status->fed < next ? SEQUENCER_WAIT_FEEDER
                                                                         : SEQUENCER_WAIT_HEADER;
     if (status->mode == CONFIG_MODE_REVEAL && next >= sequencer->state.settings.from)
         return SEQUENCER_WAIT_KERNEL;
-    if (status->mode != CONFIG_MODE_DAL) return SEQUENCER_WAIT_INBOX;
+    if (status->mode != CONFIG_MODE_DAL || da_poster_uses_inbox(sequencer->poster, next))
+        return SEQUENCER_WAIT_INBOX;
     return sequencer->publisher == NULL ? SEQUENCER_WAIT_OTHERS
                                         : stages[dal_poster_stage(sequencer->publisher, next)];
 }

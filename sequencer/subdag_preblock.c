@@ -2,6 +2,7 @@
 
 #include "common/format/format.h"
 #include "proto/proto.h"
+#include "sequencer/da_bundle.h"
 
 /* Views of the batches in execution order; 0 when there are none, or more than a pre-block has. */
 static uint32_t collect_batches(struct bytes *ret_batches, const struct subdag *subdag)
@@ -38,6 +39,7 @@ enum status subdag_preblock_make(struct da_preblock **ret_preblock,
             reader_make(opened.preblock_certificate.data, opened.preblock_certificate.len);
         quorum_decode(&quorum, &reader);
         if (!reader_done(&reader)) return ERR_MALFORMED;
+        da_quorum_trim(&quorum, item->committee);
     }
     if (item->handover != NULL && !item->certified)
         return ERR_MALFORMED; /* no later certificate covers it */

@@ -43,7 +43,8 @@ static uint64_t first_after(const struct sequencer *sequencer, uint64_t index)
 
 static uint32_t way_of(const struct sequencer *sequencer, uint64_t index)
 {
-    if (index <= sequencer_inbox_last(sequencer)) return CONFIG_MODE_INBOX;
+    if (sequencer->poster == NULL || da_poster_uses_inbox(sequencer->poster, index))
+        return CONFIG_MODE_INBOX;
     return sequencer->state.settings.mode == CONFIG_MODE_DAL ? CONFIG_MODE_DAL : CONFIG_MODE_REVEAL;
 }
 

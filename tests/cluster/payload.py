@@ -156,7 +156,7 @@ def slots_by_name(cluster, rollup):
     slot = until(attested, 60, "a slot was published and attested")
     pages = get(slot + "/pages")
     check(len(pages) == 96 and "".join(pages) == get(slot + "/content"), "the pages are the slot's")
-    check(bytes.fromhex(pages[0]).startswith(b"DSN1"), f"another content: {pages[0][:80]}")
+    check(bytes.fromhex(pages[0]).startswith(b"DSN2"), f"another content: {pages[0][:80]}")
 
     def publish():
         asked = urllib.request.Request(f"http://127.0.0.1:{cluster.rollup_port}/slots?slot_index=150", b"\0\0\0\4mine")

@@ -58,6 +58,12 @@ foreach name : ['optimistic']
     suite: 'unit', timeout: 120)
 endforeach
 
+test('posting',
+  executable('test_posting', 'sequencer/test_posting.c', 'sequencer/posting_world.c',
+    c_args: '-DGOLDEN="' + meson.project_source_root() / 'tests/golden' + '"',
+    include_directories: root, dependencies: [sequencer_pure_dep, rollup_node_dep, cmocka]),
+  suite: 'unit', timeout: 300)
+
 test('dag_property',
   executable('test_dag_property', 'consensus/order/test_dag_property.c', dependencies: dag_testing_dep),
   args: get_option('b_sanitize') == 'none' ? [] : ['2'], suite: 'unit', timeout: 120)

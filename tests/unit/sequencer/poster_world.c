@@ -255,37 +255,21 @@ void poster_show_head(struct da_poster *poster, struct rollup *rollup)
     }
 }
 
-/* A page is content when neither the manifest names it as such nor it holds hashes. */
-static bool is_content(uint64_t index, uint32_t page)
+/* Segments ascend, and so do pages. */
+static void check_post(const struct da_post *post)
 {
-    return !model_preblocks[index]->pages[page].manifest &&
-           model_preblocks[index]->pages[page].kind == PAGE_CONTENT;
-}
-
-static void check_post(const struct rollup *rollup, const struct da_post *post)
-{
-    const struct state *state = &rollup->states[rollup->level % 16];
-    uint64_t last_segment = 0, last_head = 0, last_content = 0;
+    uint64_t last_segment = 0, last_page = 0;
 
     assert_in_range(post->count, 1, DA_POST_MESSAGES_MAX);
     for (uint32_t i = 0; i < post->count; i++) {
         const struct da_message *message = &post->messages[i];
-        if (message->page == DA_SEGMENT) {
-            assert_true(message->first > last_segment && last_head == 0 && last_content == 0);
+        if (message->tag == DA_TAG_SEGMENT) {
+            assert_true(message->first > last_segment && message->first > last_page);
             last_segment = message->index;
-            continue;
+        } else {
+            assert_true(message->index >= last_page);
+            last_page = message->index;
         }
-        assert_true(post->drop_duplicate);
-        if (!is_content(message->index, message->page)) {
-            assert_true(message->index >= last_head && last_content == 0);
-            last_head = message->index;
-            continue;
-        }
-        /* Headers first: all that leads to content pages is in the state. */
-        assert_true(message->index <= state->accepted && message->index >= last_content);
-        last_content = message->index;
-        for (uint32_t p = 0; p < model_preblocks[message->index]->pages_count; p++)
-            assert_true(is_content(message->index, p) || state->pages[message->index][p]);
     }
 }
 
@@ -322,7 +306,7 @@ bool poster_post(struct da_poster *poster, struct rollup *rollup)
 
     da_poster_plan(poster, &plan);
     if (plan.count == 0) return false;
-    check_post(rollup, &plan);
+    check_post(&plan);
     for (uint32_t i = 0; i < plan.count; i++)
         lens[i] = da_poster_write(poster, messages[i], &plan.messages[i]);
     if (rollup_chance(rollup, rollup->refuse)) return false;
@@ -333,8 +317,7 @@ bool poster_post(struct da_poster *poster, struct rollup *rollup)
     da_poster_posted(poster, &plan, ids);
     struct da_figures figures;
     da_poster_figures(poster, &figures);
-    assert_true(figures.outstanding_bytes <= 2 * poster_promised_keys * INBOX_OPERATION_BYTES_MAX ||
-                !plan.drop_duplicate);
+    assert_true(figures.outstanding_bytes <= 2 * poster_promised_keys * INBOX_OPERATION_BYTES_MAX);
     /* One POST in a level. */
     da_poster_plan(poster, &plan);
     assert_int_equal(plan.count, 0);

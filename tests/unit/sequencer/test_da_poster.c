@@ -267,12 +267,39 @@ static void segments_end_with_a_certificate(void **state)
         da_poster_add(poster, preblock);
     }
     da_poster_plan(poster, &plan);
-    assert_int_equal(plan.messages[0].page, DA_SEGMENT);
+    assert_int_equal(plan.messages[0].tag, DA_TAG_SEGMENT);
     assert_int_equal(plan.messages[0].first, 1);
     assert_int_equal(plan.messages[0].index, 3);
     for (uint32_t i = 1; i < plan.count; i++)
-        assert_true(plan.messages[i].page != DA_SEGMENT && plan.messages[i].index <= 3);
+        assert_true(plan.messages[i].tag == DA_TAG_PAGE && plan.messages[i].index <= 3);
     da_poster_free(poster);
+}
+
+/* Too far for a segment, or too many signers for a message. */
+static void a_certificate_that_fits_no_segment_is_reported(void **state)
+{
+    static const struct {
+        uint64_t distance;
+        uint32_t signers;
+        bool is_gap;
+    } cases[] = {{24, 5, false}, {25, 5, true}, {40, 5, true},
+                 {1, 60, false}, {2, 58, true}, {1, 61, true}};
+    static struct da_post plan;
+
+    (void)state;
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        struct da_poster *poster = da_poster_new(&alone);
+        da_poster_head(poster, &(struct da_head){.level = 10});
+        for (uint64_t index = 1; index <= cases[i].distance; index++) {
+            struct da_preblock *preblock = model_preblock_make(index);
+            preblock->quorum.count = index == cases[i].distance ? cases[i].signers : 0;
+            da_poster_add(poster, preblock);
+        }
+        da_poster_plan(poster, &plan);
+        assert_int_equal(plan.count == 0, cases[i].is_gap);
+        assert_int_equal(da_poster_is_at_gap(poster), cases[i].is_gap);
+        da_poster_free(poster);
+    }
 }
 
 /* A batcher that is slower than its keys promise: what waits in its queue counts as posted. */
@@ -300,7 +327,7 @@ static struct da_poster *fresh(int32_t level)
     return poster;
 }
 
-static void a_segment_that_did_nothing_goes_again_alone(void **state)
+static void a_segment_that_did_nothing_goes_again_with_its_pages(void **state)
 {
     struct da_poster *poster = fresh(10);
     static struct da_post plan;
@@ -310,7 +337,7 @@ static void a_segment_that_did_nothing_goes_again_alone(void **state)
 
     (void)state;
     da_poster_plan(poster, &plan);
-    assert_int_equal(plan.messages[0].page, DA_SEGMENT);
+    assert_int_equal(plan.messages[0].tag, DA_TAG_SEGMENT);
     da_poster_posted(poster, &plan, ids);
     for (int32_t level = 11; level <= 13; level++) {
         const struct da_head head = {.level = level};
@@ -327,8 +354,8 @@ static void a_segment_that_did_nothing_goes_again_alone(void **state)
     assert_int_equal(da_poster_late(poster, &late, &id, 1), 1);
     da_poster_status(poster, &late, DA_STATUS_INCLUDED, 11);
     da_poster_plan(poster, &plan);
-    assert_int_equal(plan.count, 1);
-    assert_int_equal(plan.messages[0].page, DA_SEGMENT);
+    assert_int_equal(plan.count, 1 + model_preblocks[1]->pages_count);
+    assert_int_equal(plan.messages[0].tag, DA_TAG_SEGMENT);
     assert_false(plan.drop_duplicate);
     da_poster_free(poster);
 }
@@ -413,9 +440,10 @@ int main(void)
         cmocka_unit_test(a_standby_takes_over_from_a_dead_owner),
         cmocka_unit_test(several_together_end_well),
         cmocka_unit_test(segments_end_with_a_certificate),
+        cmocka_unit_test(a_certificate_that_fits_no_segment_is_reported),
         cmocka_unit_test(segments_wait_behind_a_handover),
         cmocka_unit_test(what_waits_in_the_queue_is_not_posted_again),
-        cmocka_unit_test(a_segment_that_did_nothing_goes_again_alone),
+        cmocka_unit_test(a_segment_that_did_nothing_goes_again_with_its_pages),
         cmocka_unit_test(a_head_that_goes_back_can_be_posted_at),
     };
     return cmocka_run_group_tests(tests, model_set_up, model_tear_down);

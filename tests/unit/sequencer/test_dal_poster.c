@@ -87,9 +87,9 @@ static int set_up(void **state)
         struct preblock header;
         struct bytes views[4];
         memset(batches, 0, sizeof batches);
-        const uint32_t count = 1 + (uint32_t)index % 3;
+        const uint32_t count = 1 + (uint32_t)index % 3; /* enough for a slot not to wait */
         for (uint32_t b = 0; b < count; b++)
-            batch_random(&batches[b], &random, index % 7 == 0 ? 100 : 5, 3900);
+            batch_random(&batches[b], &random, index % 7 == 0 ? 100 : 60 / count, 3900);
         chain_append(&chain, batches, count, 0);
         const struct chain_preblock *source = &chain.preblocks[index - 1];
         struct reader reader = reader_make(source->header, sizeof source->header);
@@ -97,7 +97,7 @@ static int set_up(void **state)
         for (uint32_t b = 0; b < count; b++)
             views[b] = (struct bytes){source->batches[b].bytes.data, source->batches[b].bytes.len};
         assert_int_equal(da_preblock_make(&preblocks[index], &header, &quorum, views, count), OK);
-        preblocks[index]->header.timestamp = index * DAL_STRIPE_MS / 8; /* posters take turns */
+        preblocks[index]->header.timestamp = index * DA_PERIOD_MS / 8; /* posters take turns */
     }
     return 0;
 }
@@ -137,8 +137,8 @@ static void begin(const char *spec_text, uint64_t seed)
     slowness = seed;
     for (uint32_t i = 0; i < CHAIN_PUBLISHERS; i++) {
         struct dal_poster_options options = {
-            .publishers = CHAIN_PUBLISHERS, .self = i, .get = get, .is_shown = is_shown};
-        memcpy(options.network.bytes, chain.network, sizeof options.network.bytes);
+            .publishers = CHAIN_PUBLISHERS, .self = i, .source.get = get, .is_shown = is_shown};
+        memcpy(options.source.network.bytes, chain.network, sizeof options.source.network.bytes);
         memcpy(options.slots, settings.slots, DAL_SLOTS / 8); /* as many as L1 has */
         posters[i] = dal_poster_new(&options);
     }
@@ -195,6 +195,7 @@ static void order_slots(uint32_t publisher)
     dal_poster_head(posters[publisher], &head);
     by_inbox = u64_max(by_inbox, dal_poster_inbox_last(posters[publisher]));
     dal_poster_plan(posters[publisher], &order->plan);
+    assert_int_equal(order->plan.inbox_first, 0);
     for (uint32_t i = 0; i < order->plan.count; i++)
         dal_poster_write(posters[publisher], order->slots[i], &order->plan.slots[i].slot);
     if (publisher == 0 && head.accepted > head.applied)

@@ -81,11 +81,11 @@ static int tear_down(void **state)
 static void make_slots(void)
 {
     struct dal_cursor cursor = {1, 0};
-    struct digest network;
+    struct dal_source source = {.get = get};
 
-    memcpy(network.bytes, chain.network, sizeof network.bytes);
-    for (made_count = 0; dal_slot_write(bytes[made_count], &made[made_count], &network, &cursor,
-                                        PREBLOCKS, get, NULL);
+    memcpy(source.network.bytes, chain.network, sizeof source.network.bytes);
+    for (made_count = 0;
+         dal_slot_write(bytes[made_count], &made[made_count], &source, &cursor, PREBLOCKS);
          made_count++) {
         assert_true(made_count < SLOTS - 1);
         cursor = made[made_count].end;

@@ -113,6 +113,8 @@ static void check_pages(uint64_t index, bool there)
     for (uint32_t i = 0; i < preblock->pages_count; i++)
         assert_int_equal(preimages_get(files, page, &preblock->pages[i].digest),
                          there ? preblock->pages[i].len : 0);
+    assert_int_equal(preimages_get(files, page, &preblock->digest),
+                     there ? PREBLOCK_HEADER_BYTES : 0);
     preimages_close(files);
     da_preblock_free(preblock);
 }
@@ -120,13 +122,13 @@ static void check_pages(uint64_t index, bool there)
 static void pages_wait_for_room_and_go_when_they_are_old(void **state)
 {
     struct event_base *base = event_base_new();
-    struct feeder *feeder = open_feeder(base, 3600000, 100 * 4096);
+    struct feeder *feeder = open_feeder(base, 3600000, 120 * 4096);
 
     (void)state;
     assert_int_equal(stream.follow.from, 0);
     give(PREBLOCKS);
     assert_true(stream.paused);
-    assert_int_equal(feeder_get_status(feeder).last, 20); /* of five pages each */
+    assert_int_equal(feeder_get_status(feeder).last, 20); /* of five pages and a header each */
     for (uint64_t index = 1; index <= 20; index++)
         check_pages(index, true);
     /* Nobody waits for the oldest: they make room. */
@@ -137,7 +139,7 @@ static void pages_wait_for_room_and_go_when_they_are_old(void **state)
     assert_int_equal(feeder_get_status(feeder).last, PREBLOCKS);
     check_pages(1, false);
     check_pages(PREBLOCKS, true);
-    assert_true(feeder_get_status(feeder).bytes <= 100 * 4096);
+    assert_true(feeder_get_status(feeder).bytes <= 120 * 4096);
     feeder_close(feeder);
 
     /* The next one knows what is there, and takes away what has become old. */
