@@ -17,7 +17,7 @@ kernel=${KERNEL:-build/local/kernel.wasm}
 arguments=(run --rm --init --env-file "$env_file" -v dsn-operator:/operator)
 [ -t 0 ] && arguments+=(-it)
 [ -f "$kernel" ] && arguments+=(-v "$(realpath "$kernel"):/kernel/kernel.wasm:ro")
-for file in rollup-kernel/contracts/bridge.tz "$(dirname "$kernel")"/00*; do # an installer's pages
+for file in rollup-kernel/contracts/*.tz "$(dirname "$kernel")"/00*; do # an installer's pages
     [ ! -f "$file" ] || arguments+=(-v "$(realpath "$file"):/kernel/$(basename "$file"):ro")
 done
 [ "$1" = run_node ] && arguments+=(-p 127.0.0.1:8932:8932)

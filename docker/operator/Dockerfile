@@ -4,7 +4,7 @@
 ARG OCTEZ_IMAGE=tezos/tezos:octez-v25.1
 FROM ${OCTEZ_IMAGE}
 USER root
-COPY operator.sh /usr/local/bin/operator.sh
+COPY operator.sh bridge.sh /usr/local/bin/
 RUN mkdir -p /operator /kernel && chown tezos /operator /kernel
 USER tezos
 VOLUME /operator

@@ -4,8 +4,9 @@
 #   generate_key             make the keys that are missing; print the operator's address
 #   fund_keys TEZ            create a key for each job, and top each up to TEZ from the operator's account
 #   account_info             address and balance of each key
-#   deploy_bridge            originate bridge.tz, which lies beside the kernel; print its address
+#   deploy_bridge            originate bridge_v2.tz, or else bridge.tz, from beside the kernel; print its address
 #   deploy_rollup [--force]  originate the rollup with the packed kernel; --force: although there is one
+#   bind_bridge              bind the bridge to the rollup, if deploy_rollup was interrupted before it did
 #   run_node [FLAG...]       run the rollup node as operator, RPC on port 8932; the flags go to Octez
 #   run_publisher [FLAG...]  mode dal: run a second rollup node that publishes DAL slots, RPC on port 8933
 #   send_message HEX         put one external message into the inbox
@@ -21,6 +22,8 @@
 #   RPC_ADDR        address that the node listens on (default 127.0.0.1; 0.0.0.0 inside the container)
 #   RPC_PORT        port of run_node; PUBLISHER_PORT: port of run_publisher
 #   ROLLUP_ADDRESS  sr1... of the rollup; default: the one that deploy_rollup made here
+#   BRIDGE_VERSION  1 or 2: the contract that deploy_bridge originates
+#   ROLLUP_TYPE     Michelson type for deploy_rollup of a kernel without a bridge (default bytes)
 #   LOG_CONFIG      logging of the octez programs (their TEZOS_LOG), such as "* -> info"
 #   KERNEL          packed kernel (default /kernel/kernel.wasm, see dsn pack-kernel), or an installer with its pages beside it
 set -eu
@@ -31,8 +34,8 @@ bond_tez=10000
 # Octez does not use a key while one of its operations is pending. By default it waits 120 blocks for a lost one.
 injection_ttl=4
 rpc_addr=${RPC_ADDR:-127.0.0.1}
-# What a bridge sends. A type can never change, so every rollup gets it.
-rollup_type='or bytes (pair bytes (ticket (pair nat (option bytes))))'
+# shellcheck source=/dev/null
+. "$(dirname "$(readlink -f "$0")")/bridge.sh"
 
 fail() {
     echo "operator: $1" >&2
@@ -162,11 +165,17 @@ account_info() {
 }
 
 deploy_bridge() {
-    contract=$(dirname "$kernel")/bridge.tz
     need_key
-    [ -r "$contract" ] || fail "$contract: not there (rollup-kernel/contracts/bridge.tz)" 2
+    case ${BRIDGE_VERSION:-2} in
+    1 | 2) ;;
+    *) fail "BRIDGE_VERSION: expected 1 or 2" 2 ;;
+    esac
+    contract=$(dirname "$kernel")/bridge_v2.tz storage="Pair (Left \"$(address)\") {} {}"
+    [ -r "$contract" ] || : "${BRIDGE_VERSION:=1}"
+    [ "${BRIDGE_VERSION:-2}" = 2 ] || contract=$(dirname "$kernel")/bridge.tz storage='Pair {} {}'
+    [ -r "$contract" ] || fail "$contract: not there (see rollup-kernel/contracts)" 2
     client --wait 1 originate contract "bridge-$(date +%s)" transferring 0 from "$alias" running "file:$contract" \
-        --init 'Pair {} {}' --burn-cap 2 | tee "$home/bridge.log"
+        --init "$storage" --burn-cap 2 | tee "$home/bridge.log"
     found=$(grep -o 'KT1[1-9A-HJ-NP-Za-km-z]\{33\}' "$home/bridge.log" | head -n 1)
     [ -n "$found" ] || fail "the client named no contract: $home/bridge.log"
     echo "bridge: $found"
@@ -187,8 +196,9 @@ deploy_rollup() {
     balance=$(client get balance for "$alias" | whole_tez)
     [ "${balance:-0}" -ge "$bond_tez" ] ||
         fail "the balance of $(address) is ${balance:-0} tez; an operator needs more than $bond_tez (the bond)"
-    od -An -v -tx1 "$kernel" | tr -d ' \n' >"$home/kernel.hex"
-    client --wait 1 originate smart rollup "dsn-$(date +%s)" from "$alias" of kind wasm_2_0_0 of type "$rollup_type" \
+    inspect_bridge
+    hex_of "$kernel" >"$home/kernel.hex"
+    client --wait 1 originate smart rollup "dsn-$(date +%s)" from "$alias" of kind wasm_2_0_0 of type "${rollup_type:?}" \
         with kernel "file:$home/kernel.hex" --burn-cap 999 | tee "$home/origination.log"
     found=$(grep -o 'sr1[1-9A-HJ-NP-Za-km-z]\{33\}' "$home/origination.log" | head -n 1)
     [ -n "$found" ] || fail "the client named no rollup address: $home/origination.log"
@@ -197,6 +207,7 @@ deploy_rollup() {
     for dir in "$node_dir" "$publisher_dir"; do
         if [ -d "$dir" ]; then mv "$dir" "$dir.$(date +%s)"; fi
     done
+    [ -z "${unbound:-}" ] || bind_to "$found"
     echo "rollup: $found"
 }
 
@@ -286,7 +297,7 @@ send_message() {
 command=${1:-}
 [ $# -eq 0 ] || shift
 case $command in
-generate_key | fund_keys | account_info | deploy_bridge | deploy_rollup | run_node | run_publisher | send_message)
+generate_key | fund_keys | account_info | deploy_bridge | deploy_rollup | bind_bridge | run_node | run_publisher | send_message)
     import_key
     "$command" "$@"
     ;;

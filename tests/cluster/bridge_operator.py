@@ -1,0 +1,68 @@
+#!/usr/bin/env python3
+"""operator.sh with really packed kernels and a stub octez-client: the rollup's type, and when it binds a bridge."""
+
+import shutil
+
+from harness import ROOT, Cluster, check, main
+
+CONTRACT, CONTRACT_HASH = "KT1BEqzn5Wx8uJrZNvuS9DVHmLvG9td3fDLi", "1d23c1d3d2f8a4ea5e8784b8f7ecf2ad304c0fe6"
+ROLLUP = "sr1RYurGZtN8KNSpkMcCt9CgWeUaNkzsAfXf"
+BIND = f'to {CONTRACT} --entrypoint bind --arg "{ROLLUP}"'
+CLIENT = f"""#!/bin/sh
+shift 4
+case "$*" in
+"list known addresses") echo "operator: tz1abc" ;;
+"show address operator") echo "Hash: tz1abc" ;;
+"get balance"*) echo 20000 ;;
+"normalize data 0x01{CONTRACT_HASH}00 of type address") echo '"{CONTRACT}"' ;;
+"get contract storage for {CONTRACT}") [ -n "$STORAGE" ] && echo "$STORAGE" ;;
+*originate* | *transfer*) echo "$* {CONTRACT} {ROLLUP}" ;;
+*) exit 1 ;;
+esac
+"""
+
+
+def test(args, directory, clusters):
+    cluster = Cluster(directory, args.build, count=4)
+    clusters.append(cluster)
+    cluster.make_committee()
+    (directory / "octez-client").write_text(CLIENT)
+    (directory / "octez-client").chmod(0o755)
+    pack = cluster.tool("dsn"), "pack-kernel", "--committee", cluster.committee, "--application", "own"
+    pack += "--kernel", args.build / "tests/kernel/kernel_bank.wasm", "--installer", directory, "--output"
+    cluster.run(*pack, directory / "plain.wasm")
+    cluster.run(*pack, directory / "packed.wasm", "--bridge", CONTRACT)
+    (directory / "old.wasm").write_bytes((directory / "packed.wasm").read_bytes().replace(b"bridge_v2", b"123456789"))
+    shutil.copytree(ROOT / "rollup-kernel/contracts", directory, dirs_exist_ok=True)
+
+    def expect(text, kernel, *variables, command="deploy_rollup", code=0):
+        done = cluster.run(
+            "env", f"PATH={directory}:/usr/bin:/bin", f"OPERATOR_HOME={directory}", "NETWORK=test", "NODE_URI=none",
+            f"KERNEL={directory}/{kernel}.wasm", 'STORAGE=Pair (Left "tz1abc") 4 5', *variables,
+            "sh", ROOT / "docker/operator/operator.sh", command, "--force", code=code)
+        check(text in done.stdout + done.stderr, f"{kernel} {variables}: {done.stdout}{done.stderr}")
+        check(code == 0 or not done.stdout, f"a refusal sends nothing: {done.stdout}")
+        return done.stdout
+
+    expect('bridge_v2.tz --init Pair (Left "tz1abc") {} {}', "packed", command="deploy_bridge")
+    expect("bridge.tz --init Pair {} {}", "packed", "BRIDGE_VERSION=1", command="deploy_bridge")
+    expect("expected 1 or 2", "packed", "BRIDGE_VERSION=3", command="deploy_bridge", code=2)
+    check(BIND not in expect("of type bytes with", "plain"), "no bridge")
+    expect("of type nat with", "plain", "ROLLUP_TYPE=nat")
+    expect("did not originate", "packed", command="bind_bridge", code=2)
+    for kernel in "packed", "installer":
+        check(BIND not in expect("of type or bytes (pair bytes", kernel, "STORAGE=Pair 4 5"), "version 1")
+        check(BIND in expect("of type or bytes (or (pair address bytes", kernel, "ROLLUP_ADDRESS=sr1x"), "version 2")
+    expect(BIND, "installer", command="bind_bridge")
+    expect("of type or bytes (pair bytes", "old", "STORAGE=Pair 4 5")
+    expect("too old", "old", code=2)
+    expect("not on this network", "packed", "STORAGE=", code=2)
+    expect("bound already", "packed", f'STORAGE=Pair (Right "{ROLLUP}") 4 5', code=2)
+    expect("another account", "packed", 'STORAGE=Pair (Left "tz1def") 4 5', code=2)
+    for page in directory.glob("00*"):
+        if page.read_bytes()[0] == 0:
+            page.unlink()
+    expect("page of the installer is missing", "installer", code=2)
+
+
+main(__doc__, test)
