@@ -10,6 +10,7 @@
 # 8932 and the sequencer 8080. The addresses inside are fixed, since a node resolves its peers once, at start.
 x-node: &node
   image: dsn
+  command: run-node.sh --rollup-node-url http://172.30.64.31:8932
   depends_on:
     keys:
       condition: service_completed_successfully

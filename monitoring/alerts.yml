@@ -247,3 +247,83 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} does not have what the members have ordered."
           runbook: docs/runbook.md#observerbehind
+
+  - name: backpressure
+    rules:
+      - alert: SubmissionsRefused
+        expr: increase(dsn_backlog_refusals_total[5m]) > 0 or increase(dsn_sequencer_backlog_refusals_total[5m]) > 0
+        for: 10m
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $labels.instance }} keeps refusing submissions because of the rollup's backlog."
+          runbook: docs/runbook.md#submissionsrefused
+
+      - alert: BacklogUnknown
+        expr: dsn_backlog_stale == 1
+        for: 10m
+        labels: {severity: ticket}
+        annotations:
+          summary: "The rollup node of {{ $labels.instance }} is down or behind L1."
+          runbook: docs/runbook.md#backlogunknown
+
+      - alert: FeeBudgetLow
+        expr: >-
+          dsn_fee_spent_tez / (dsn_fee_budget_tez > 0) > 0.8 < 1
+          or dsn_sequencer_fee_spent_tez / (dsn_sequencer_fee_budget_tez > 0) > 0.8 < 1
+        for: 5m
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $labels.instance }} has used more than 80 % of its daily fee budget."
+          runbook: docs/runbook.md#feebudgetlow
+
+      - alert: FeeBudgetSpent
+        expr: >-
+          dsn_fee_spent_tez >= (dsn_fee_budget_tez > 0)
+          or dsn_sequencer_fee_spent_tez >= (dsn_sequencer_fee_budget_tez > 0)
+        for: 2m
+        labels: {severity: page}
+        annotations:
+          summary: "{{ $labels.instance }} refuses all submissions: its daily fee budget is spent."
+          runbook: docs/runbook.md#feebudgetspent
+
+  # The thresholds in levels are for mainnet's commitment period and challenge window.
+  - name: commitments
+    rules:
+      - alert: CommitmentNotPublished
+        expr: >-
+          dsn_sequencer_published_age_levels > 600
+          or (max(dsn_sequencer_published_age_levels) < 0 and max(dsn_sequencer_rollup_up) == 1)
+        for: 30m
+        labels: {severity: page}
+        annotations:
+          summary: "A staker has published no commitment for an hour, or no sequencer watches a staker."
+          runbook: docs/runbook.md#commitmentnotpublished
+
+      - alert: CommitmentNotCemented
+        expr: dsn_sequencer_cemented_age_levels > 201600 + 3600
+        for: 10m
+        labels: {severity: page}
+        annotations:
+          summary: "The last cemented commitment is {{ $value }} levels old at {{ $labels.instance }}."
+          runbook: docs/runbook.md#commitmentnotcemented
+
+      - alert: CommitmentDisputed
+        expr: dsn_sequencer_disputes > 0
+        labels: {severity: page}
+        annotations:
+          summary: "The rollup node of {{ $labels.instance }} is playing a refutation game."
+          runbook: docs/runbook.md#commitmentdisputed
+
+      - alert: SettingsChangePending
+        expr: dsn_sequencer_settings_pending_levels >= 0
+        labels: {severity: page}
+        annotations:
+          summary: "New rollup settings take effect in {{ $value }} levels."
+          runbook: docs/runbook.md#settingschangepending
+
+      - alert: KernelUpgradePending
+        expr: dsn_sequencer_upgrade_pending_levels >= 0
+        labels: {severity: page}
+        annotations:
+          summary: "An announced kernel can be activated in {{ $value }} levels."
+          runbook: docs/runbook.md#kernelupgradepending

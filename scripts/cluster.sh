@@ -114,7 +114,8 @@ start_node() {
     # shellcheck disable=SC2086
     background "node-$n" "$bin" --committee "$LOCAL/committee.json" --id "$n" \
         --key "$LOCAL/node-$n/key" --network-key "$LOCAL/node-$n/network-key" \
-        --data-dir "$LOCAL/node-$n/data" "${mode[@]}" $NODE_ARGS "$@"
+        --data-dir "$LOCAL/node-$n/data" --rollup-node-url "http://127.0.0.1:$ROLLUP_PORT" \
+        "${mode[@]}" $NODE_ARGS "$@"
 }
 
 pack_kernel() {

@@ -56,7 +56,8 @@ static void submit(struct http_api *api,
 {
     json_t *body =
         json_loadb((const char *)request->body.data, request->body.len, JSON_DECODE_ANY, NULL);
-    const struct submission submission = {.done = done, .context = request};
+    const struct submission submission = {
+        .done = done, .context = request, .busy = submission_reply_busy};
     size_t count;
     const char *digits = json_rpc_digits(&count, json_object_get(body, "data"));
     const size_t len = count / 2;
@@ -334,7 +335,46 @@ static void get_readyz(void *context, struct http_request *request)
 }
 
 /* Every figure once: its metric is dsn_sequencer_NAME, its field in /status is NAME. */
-#define FIGURES_MAX 40u
+#define FIGURES_MAX    64u
+#define ROLLUP_FIGURES 14u
+
+/* Backpressure, commitments and announced changes. */
+static size_t collect_rollup_figures(struct metric *ret, const struct sequencer_status *status)
+{
+    const struct pressure_view *view = &status->admission.view;
+    const struct metric figures[ROLLUP_FIGURES] = {
+        {"backlog_bytes", "gauge", (double)view->backlog_bytes,
+         "Ordered bytes that the rollup has not applied."},
+        {"backlog_limit_bytes", "gauge", (double)view->limit_bytes,
+         "Limit of the backlog; 0: none."},
+        {"backlog_age_seconds", "gauge", (double)view->waited_us / 1e6,
+         "How long its oldest pre-block has waited."},
+        {"backlog_refusals_total", "counter", (double)status->admission.refused_backlog,
+         "Submissions refused because of the backlog."},
+        {"fee_budget_tez", "gauge", (double)view->budget_mutez / 1e6, "Daily fee budget; 0: none."},
+        {"fee_spent_tez", "gauge", (double)view->spent_mutez / 1e6,
+         "Estimated L1 fees of the last 24 hours."},
+        {"fee_refusals_total", "counter", (double)status->admission.refused_budget,
+         "Submissions refused because of the fee budget."},
+        {"rollup_blocks_late", "gauge", status->health.blocks_late,
+         "L1 blocks that the rollup node has not processed."},
+        {"rollup_degraded", "gauge", status->health.is_degraded,
+         "1 while the rollup node is in degraded mode."},
+        {"disputes", "gauge", status->health.disputes,
+         "Refutation games that the rollup node plays."},
+        {"published_age_levels", "gauge", status->monitor.published_age,
+         "Age of the last commitment that the rollup node published; -1: none."},
+        {"cemented_age_levels", "gauge", status->monitor.cemented_age,
+         "Age of the last cemented commitment; -1: unknown."},
+        {"settings_pending_levels", "gauge", status->monitor.settings_wait,
+         "Levels until announced settings take effect; -1: none."},
+        {"upgrade_pending_levels", "gauge", status->monitor.upgrade_wait,
+         "Levels until an announced kernel can be activated; -1: none."},
+    };
+
+    memcpy(ret, figures, sizeof figures);
+    return ROLLUP_FIGURES;
+}
 
 static size_t collect_figures(struct metric *ret,
                               const struct sequencer_status *status,
@@ -403,9 +443,9 @@ static size_t collect_figures(struct metric *ret,
         {"ready", "gauge", status->unready == NULL, "1 when /readyz says 200."},
     };
 
-    _Static_assert(sizeof figures / sizeof figures[0] <= FIGURES_MAX, "all fit");
-    memcpy(ret, figures, sizeof figures);
-    return sizeof figures / sizeof figures[0];
+    _Static_assert(sizeof figures / sizeof figures[0] + ROLLUP_FIGURES <= FIGURES_MAX, "all fit");
+    memcpy(ret + collect_rollup_figures(ret, status), figures, sizeof figures);
+    return ROLLUP_FIGURES + sizeof figures / sizeof figures[0];
 }
 
 static void write_ways(FILE *stream, const struct sequencer_way *ways)

@@ -14,9 +14,6 @@
 /* Time between levels until it is measured: mainnet's. */
 #define LEVEL_US_INITIAL 6000000u
 
-/* Levels that the rollup node may be behind L1. Further back its state does not show what L1 has already. */
-#define BEHIND_LEVELS_MAX 3
-
 /* What failed for a reason that levels do not mend (history that is gone, another kernel) is tried again after so long. */
 #define RETRY_US 30000000u
 
@@ -52,6 +49,10 @@ struct sequencer {
     bool has_state;
     bool knows_committee; /* the rollup's is ours */
     struct log_change read_logged;
+    struct rollup_health health;
+    bool was_behind; /* at the previous head, for the log */
+    struct rollup_monitor *monitor;
+    struct admission *admission;
 
     /* posting */
     struct da_poster *poster;
@@ -157,6 +158,9 @@ void sequencer_count_ways(struct sequencer *sequencer);
 void sequencer_measure_ways(const struct sequencer *sequencer, struct sequencer_status *status);
 
 /* ---- status.c -------------------------------------------------------------------------------- */
+
+/* At each head: updates backpressure. */
+void sequencer_measure_head(struct sequencer *sequencer);
 
 /* Why the sequencer is not ready; NULL when it is. */
 const char *sequencer_unready(const struct sequencer *sequencer,

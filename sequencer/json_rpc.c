@@ -138,6 +138,13 @@ static void on_appended(void *context,
     }
 }
 
+static void on_append_busy(void *call, const char *text, uint32_t retry_ms)
+{
+    call_done(call, "error",
+              json_pack("{s:i, s:s, s:{s:I}}", "code", (int)RPC_BUSY, "message", text, "data",
+                        "retry_after_ms", (json_int_t)retry_ms));
+}
+
 const char *json_rpc_digits(size_t *ret_count, const json_t *data)
 {
     const char *text = json_string_value(data);
@@ -153,7 +160,8 @@ static void append(struct json_rpc *rpc, struct call *call, const json_t *parame
     size_t count;
     const char *digits = json_rpc_digits(&count, parameter(parameters, 0, "data"));
     const size_t len = count / 2;
-    const struct submission submission = {.done = on_appended, .context = call, .committed = true};
+    const struct submission submission = {
+        .done = on_appended, .context = call, .committed = true, .busy = on_append_busy};
     uint8_t *transaction = malloc(len + 1);
 
     CHECK(transaction != NULL);

@@ -327,6 +327,7 @@ static enum status open_program(struct program *program, struct error_line *erro
     struct sequencer_options options = {
         .committee = &program->network.first.committee,
         .batching_keys = settings->batching_keys,
+        .pressure = {settings->backlog_levels, settings->budget_tez, settings->batching_keys},
         .kernel_state = settings->kernel_state,
         .sequencers = settings->sequencers,
         .self = settings->node_id - 1,

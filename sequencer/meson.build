@@ -7,6 +7,7 @@ sequencer_pure_dep = declare_dependency(link_with: sequencer_pure, include_direc
 
 # What talks: to consensus, to the rollup node, to clients.
 sequencer_lib = static_library('sequencer',
+  'admission.c',
   'balance.c',
   'consensus_client.c',
   'feeder.c',
@@ -22,6 +23,7 @@ sequencer_lib = static_library('sequencer',
   'rollup_copy.c',
   'rollup_heads.c',
   'rollup_log.c',
+  'rollup_monitor.c',
   'rollup_state.c',
   'sequencer.c',
   'ahead.c',

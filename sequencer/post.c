@@ -147,6 +147,7 @@ void sequencer_remember(struct sequencer *sequencer, const struct da_preblock *p
     *own = (struct own_digest){index, preblock->digest, preblock->header.bytes};
     if (index <= sequencer->tip) return;
     sequencer->tip = index;
+    admission_note_preblock(sequencer->admission, &preblock->header);
     sequencer->epoch = preblock->header.epoch + preblock_is_handover(&preblock->header);
     sequencer->seen_count++;
     uint64_t bytes = PREBLOCK_HEADER_BYTES + preblock->memory_len + 35u * preblock->pages_count;

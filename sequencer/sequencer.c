@@ -175,6 +175,7 @@ static void on_unconnected(void *context, const json_t *json, const char *failur
     sequencer_count_ways(sequencer);
     da_poster_head(sequencer->poster, &head);
     sequencer_set_routes(sequencer);
+    sequencer_measure_head(sequencer);
     sequencer_keep_posting(sequencer);
     sequencer_keep_ahead(sequencer);
     read_pages(sequencer);
@@ -239,15 +240,18 @@ static void on_state(void *context, const struct rollup_state *state, const char
     }
 }
 
-/* Without an answer the node counts as being where L1 is. */
-static void on_l1_level(void *context, const json_t *json, const char *failure)
+/* Without an answer the previous one holds. */
+static void on_health(void *context, const json_t *json, const char *failure)
 {
     struct sequencer *sequencer = context;
-    const bool was_behind = sequencer_is_behind(sequencer);
+    const bool was_behind = sequencer->was_behind;
 
     if (sequencer->stopped) return;
-    if (failure != NULL || !rollup_read_level(&sequencer->l1_level, json)) sequencer->l1_level = 0;
+    if (failure == NULL) sequencer->health = rollup_health_read(json);
+    sequencer->l1_level = (int32_t)u64_min(
+        (uint64_t)sequencer->head_level + (uint64_t)sequencer->health.blocks_late, INT32_MAX);
     const bool behind = sequencer_is_behind(sequencer);
+    sequencer->was_behind = behind;
     if (behind && !was_behind)
         log_warn("rollup: the node is at level %" PRId32 ", L1 at %" PRId32
                  "; nothing is posted until it has caught up",
@@ -261,7 +265,7 @@ static void read_next_head(struct sequencer *sequencer)
 {
     sequencer->head_waits = false;
     sequencer->reading = true;
-    rollup_get(sequencer->rollup, on_l1_level, sequencer, "/global/tezos_level");
+    rollup_get(sequencer->rollup, on_health, sequencer, "/health");
 }
 
 static void on_address(void *context, const json_t *json, const char *failure)
@@ -327,6 +331,7 @@ struct sequencer *sequencer_open(struct event_base *base, const struct sequencer
     CHECK(sequencer != NULL);
     sequencer->base = base;
     sequencer->options = *options;
+    sequencer->admission = admission_new(&options->pressure);
     sequencer->prefix = options->kernel_state.count > 0 ? options->kernel_state.items[0] : "";
     sequencer->epoch = options->committee->epoch;
     sequencer->level_us = LEVEL_US_INITIAL;
@@ -350,6 +355,8 @@ struct sequencer *sequencer_open(struct event_base *base, const struct sequencer
         .context = sequencer,
     };
     sequencer->rollup = rollup_client_open(base, &rollup);
+    sequencer->monitor =
+        rollup_monitor_open(base, sequencer->rollup, sequencer->prefix, &sequencer->health);
     return sequencer;
 }
 
@@ -358,11 +365,13 @@ void sequencer_close(struct sequencer *sequencer)
     if (sequencer == NULL) return;
     sequencer->stopped = true;
     rollup_client_close(sequencer->rollup);
+    rollup_monitor_close(sequencer->monitor);
     consensus_close_stream(sequencer->options.consensus, sequencer->post_stream);
     consensus_close_stream(sequencer->options.consensus, sequencer->follow_stream);
     optimistic_close(sequencer->optimistic);
     da_poster_free(sequencer->poster);
     dal_poster_free(sequencer->publisher);
+    admission_release(sequencer->admission);
     engine_close(sequencer->engine);
     event_free(sequencer->post_timer);
     event_free(sequencer->publish_timer);

@@ -12,11 +12,14 @@
 #define SEQUENCER_SEQUENCER_H
 
 #include "common/format/format.h"
+#include "common/rollup_health.h"
+#include "sequencer/admission.h"
 #include "sequencer/balance.h"
 #include "sequencer/consensus.h"
 #include "sequencer/da_poster.h"
 #include "sequencer/dal_poster.h"
 #include "sequencer/rollup_client.h"
+#include "sequencer/rollup_monitor.h"
 #include "sequencer/rollup_state.h"
 
 struct event_base;
@@ -36,6 +39,7 @@ struct sequencer_options {
     struct config_list
         kernel_state; /* of a kernel that is not ours: paths, the prefix of ours first */
     uint32_t batching_keys;
+    struct pressure_options pressure;
     uint32_t sequencers; /* S, and which of them this is */
     uint32_t self;
     const struct balance *balance; /* for the status; NULL: not watched */
@@ -54,7 +58,8 @@ bool sequencer_has_stopped(const struct sequencer *sequencer);
 
 struct consensus *sequencer_consensus(struct sequencer *sequencer);
 
-/* A transaction to consensus; SUBMITTED_DOWN when what is ordered now cannot reach this rollup any more. */
+/* A transaction to consensus; SUBMITTED_DOWN when what is ordered now cannot reach this rollup any more,
+ * SUBMITTED_BUSY under backpressure. */
 void sequencer_submit(struct sequencer *sequencer,
                       const uint8_t *transaction,
                       size_t len,
@@ -139,6 +144,9 @@ struct sequencer_status {
     struct dal_poster_figures slots;
     struct sequencer_way ways[SEQUENCER_WAYS];
     enum sequencer_wait waits_for;
+    struct admission_figures admission;
+    struct rollup_health health;
+    struct rollup_monitor_figures monitor;
 };
 void sequencer_get_status(struct sequencer *sequencer, struct sequencer_status *ret_status);
 

@@ -1,6 +1,7 @@
 #include "sequencer/settings.h"
 
 #include "common/access/access.h"
+#include "common/pressure.h"
 
 #define FIELD(member) .offset = offsetof(struct settings, member)
 
@@ -30,6 +31,10 @@ static const struct config_field fields[] = {
      "sequencers that take turns in posting, 20 levels each", 0},
     {"batching_keys", CONFIG_U32, FIELD(batching_keys), "1", 1, 16, NULL,
      "keys of the batcher: each carries one 32 KiB operation per level", 0},
+    {"backlog_levels", CONFIG_U32, FIELD(backlog_levels), PRESSURE_LEVELS_DEFAULT, 0,
+     PRESSURE_LEVELS_MAX, NULL, PRESSURE_LEVELS_HELP, 0},
+    {"daily_fee_budget", CONFIG_U32, FIELD(budget_tez), "0", 0, UINT32_MAX, NULL,
+     PRESSURE_BUDGET_HELP, 0},
     {"l1_node_url", CONFIG_STRING, FIELD(l1_node_url), "http://127.0.0.1:8732", 0, 0, NULL,
      "octez-node that --fee-accounts are looked up at", 0},
     {"fee_accounts", CONFIG_LIST, FIELD(fee_accounts), "", 0, 0, NULL,

@@ -15,6 +15,8 @@ struct settings {
     uint32_t node_id;
     uint32_t sequencers;
     uint32_t batching_keys;
+    uint32_t backlog_levels;
+    uint32_t budget_tez;
     char *l1_node_url;
     struct config_list fee_accounts;
     bool mock_consensus;

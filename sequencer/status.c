@@ -2,9 +2,6 @@
 #include "common/format/format.h"
 #include "sequencer/internal.h"
 
-/* Not ready when the backlog takes longer to drain. ROLLUP 4. */
-#define DRAIN_SECONDS_MAX 600.0
-
 struct consensus *sequencer_consensus(struct sequencer *sequencer)
 {
     return sequencer->options.consensus;
@@ -18,7 +15,10 @@ void sequencer_submit(struct sequencer *sequencer,
     if (sequencer->post_reason[0] != '\0') {
         submission->done(submission->context, SUBMITTED_DOWN, NULL, sequencer->post_reason);
     } else {
-        consensus_submit(sequencer->options.consensus, transaction, len, submission);
+        const bool is_down = sequencer->rollup != NULL && !rollup_client_is_up(sequencer->rollup);
+        admission_submit(sequencer->admission, sequencer->options.consensus,
+                         (struct bytes){transaction, len}, submission,
+                         is_down || sequencer_is_behind(sequencer));
     }
 }
 
@@ -46,20 +46,22 @@ const struct durable *sequencer_view(const struct sequencer *sequencer, const ch
 
 bool sequencer_is_behind(const struct sequencer *sequencer)
 {
-    return (int64_t)sequencer->l1_level - sequencer->head_level > BEHIND_LEVELS_MAX;
+    return sequencer->health.is_degraded ||
+           sequencer->health.blocks_late > ROLLUP_HEALTH_LATE_MAX ||
+           (int64_t)sequencer->l1_level - sequencer->head_level > ROLLUP_HEALTH_LATE_MAX;
 }
 
 const char *sequencer_unready(const struct sequencer *sequencer,
                               const struct sequencer_status *status)
 {
     if (!status->rollup_up) return "the rollup node does not answer";
+    if (sequencer->health.is_degraded)
+        return "the rollup node is in degraded mode; its log says why";
     if (sequencer_is_behind(sequencer)) return "the rollup node is behind L1, and catches up";
     if (!sequencer->has_state) return "the rollup's state was not read yet";
     if (sequencer->post_reason[0] != '\0') return sequencer->post_reason;
     if (!status->consensus_up)
         return "no consensus node gives pre-blocks of this committee; the log says why";
-    if (status->drain_seconds > DRAIN_SECONDS_MAX)
-        return "the backlog takes longer than 10 minutes to drain: add batching keys";
     if (status->mode == CONFIG_MODE_REVEAL && sequencer->publish_logged.any &&
         sequencer->publish_logged.last != 0)
         return "no feeder answers at --publisher-url";
@@ -68,7 +70,7 @@ const char *sequencer_unready(const struct sequencer *sequencer,
         return "the rollup node takes no slots; the log says why";
     if (sequencer->post_logged.any && sequencer->post_logged.last != 0)
         return "the batcher takes no messages";
-    return NULL;
+    return status->admission.unready;
 }
 
 /* What is certified and not applied, and the levels that it takes: through the inbox, or in slots. */
@@ -148,6 +150,9 @@ void sequencer_get_status(struct sequencer *sequencer, struct sequencer_status *
         .bridge_items = sequencer->state.items,
         .posts_failed = sequencer->posts_failed,
         .balance_tez = balance_least(sequencer->options.balance),
+        .admission = admission_figures(sequencer->admission),
+        .health = sequencer->health,
+        .monitor = rollup_monitor_figures(sequencer->monitor, sequencer->head_level),
     };
 
     if (sequencer->optimistic != NULL) {
@@ -168,4 +173,12 @@ void sequencer_get_status(struct sequencer *sequencer, struct sequencer_status *
         sequencer->rate * (gap < RATE_SECONDS ? 1.0 - gap / RATE_SECONDS : 0.0);
     status.unready = sequencer_unready(sequencer, &status);
     *ret_status = status;
+}
+
+void sequencer_measure_head(struct sequencer *sequencer)
+{
+    struct sequencer_status status;
+
+    sequencer_get_status(sequencer, &status);
+    admission_note_state(sequencer->admission, &sequencer->state, status.fees_tez);
 }

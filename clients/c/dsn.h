@@ -111,6 +111,10 @@ enum dsn_result dsn_submit(struct dsn *client,
                            uint32_t timeout_ms,
                            struct dsn_error *error);
 
+/* After dsn_submit returned DSN_BUSY: the milliseconds to wait before submitting again. The error's text has the reason.
+ * 0 if no server named a time, and after any other result. */
+uint32_t dsn_retry_after_ms(const struct dsn *client);
+
 /* The hash by which receipts and observers name a transaction. */
 void dsn_hash(uint8_t ret_hash[DSN_HASH_BYTES], const void *transaction, size_t len);
 

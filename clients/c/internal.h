@@ -33,6 +33,9 @@ struct dsn {
     char token[TOKEN_BYTES_MAX + 1];
     struct link link;
     uint32_t current; /* the server that is asked first */
+    /* Of the last submission: the refusal of the busy server with the earliest retry time. */
+    struct dsn_error busy; /* "": none */
+    uint32_t retry_ms;
 };
 
 /* Writes the line, unless `error` is NULL, and returns `result`. */

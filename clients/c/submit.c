@@ -142,18 +142,24 @@ static enum dsn_result try_server(struct dsn *client,
             roster_is_extra(client->link.roster, client->current))
             result = DSN_UNREACHABLE;
         (void)fail(error, result, "%s: %s: %s", url, client_code_text(answer->code), answer->text);
+        if (result == DSN_BUSY &&
+            (client->busy.text[0] == '\0' || answer->retry_ms < client->retry_ms)) {
+            (void)fail(&client->busy, result, "%s: %s: %s", url, client_code_text(answer->code),
+                       answer->text);
+            client->retry_ms = answer->retry_ms;
+        }
     }
     client_event_free(client->link.client, answer);
     return result;
 }
 
-enum dsn_result dsn_submit(struct dsn *client,
-                           struct dsn_receipt *ret_receipt,
-                           const void *transaction,
-                           size_t len,
-                           enum dsn_level level,
-                           uint32_t timeout_ms,
-                           struct dsn_error *error)
+static enum dsn_result try_servers(struct dsn *client,
+                                   struct dsn_receipt *ret_receipt,
+                                   const void *transaction,
+                                   size_t len,
+                                   enum dsn_level level,
+                                   uint32_t timeout_ms,
+                                   struct dsn_error *error)
 {
     const uint64_t deadline_us = link_deadline_us(timeout_ms);
     const struct bytes bytes = {transaction, len};
@@ -175,6 +181,31 @@ enum dsn_result dsn_submit(struct dsn *client,
             result = try_server(client, ret_receipt, &final, bytes, level, left_ms, error);
             if (result != DSN_OK) client->current++;
         }
-    } while (result == DSN_UNREACHABLE && find_successors(client, deadline_us));
+    } while (result == DSN_UNREACHABLE && client->busy.text[0] == '\0' &&
+             find_successors(client, deadline_us));
     return result;
+}
+
+enum dsn_result dsn_submit(struct dsn *client,
+                           struct dsn_receipt *ret_receipt,
+                           const void *transaction,
+                           size_t len,
+                           enum dsn_level level,
+                           uint32_t timeout_ms,
+                           struct dsn_error *error)
+{
+    client->busy.text[0] = '\0';
+    const enum dsn_result result =
+        try_servers(client, ret_receipt, transaction, len, level, timeout_ms, error);
+
+    /* A server that is down must not hide that the others are busy. */
+    if ((result == DSN_BUSY || result == DSN_UNREACHABLE) && client->busy.text[0] != '\0')
+        return fail(error, DSN_BUSY, "%s", client->busy.text);
+    client->retry_ms = 0;
+    return result;
+}
+
+uint32_t dsn_retry_after_ms(const struct dsn *client)
+{
+    return client->retry_ms;
 }

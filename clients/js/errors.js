@@ -11,10 +11,11 @@ export class Unreachable extends DsnError {
 export class Refused extends DsnError {
   name = "Refused";
 
-  constructor(where, status, { code, message }) {
+  constructor(where, status, { code, message }, retryAfterMs) {
     super(`${where}: ${message} (${status} ${code})`);
     this.status = status;
     this.code = code;
+    this.retryAfterMs = retryAfterMs;
   }
 
   /** Asking again changes nothing. Of what is not there, or of who is busy, it may. */

@@ -7,7 +7,7 @@ import { blame } from "./server.js";
 const PREBLOCK_BYTES_MAX = 3 << 20; // of its batches: docs/protocol.md, 23
 const STALE_MS = 15_000; // without a pre-block, after which another observer is asked: this one may have lost the members
 
-export const pause = () => new Promise((resolve) => setTimeout(resolve, 500));
+export const pause = (ms) => new Promise((resolve) => setTimeout(resolve, ms || 500));
 
 /** Goes on behind the last one that was taken, wherever that is possible. Ends with an error when no observer was of any use for
  * `patienceMs`, or when all say that what comes next is not kept any more. */

@@ -106,6 +106,8 @@ export class Unreachable extends DsnError {}
 export class Refused extends DsnError {
   status: number;
   code: string;
+  /** How long to wait before trying again, if the observer named a time. */
+  retryAfterMs?: number;
 }
 
 /** A transaction was sent, and nobody said what became of it. Look for `hash` before you send it again. */

@@ -25,9 +25,9 @@ export class Network {
         return await server.call("/v1/transactions", read, Math.max(end - Date.now(), 1000), body);
       } catch (failure) {
         if (!(failure instanceof Refused) || failure.status >= 500) throw new Unsure(hash, failure);
-        if (failure.status !== 429 || Date.now() > end) throw failure;
+        if (failure.status !== 429 || Date.now() + (failure.retryAfterMs ?? 0) > end) throw failure;
+        await pause(failure.retryAfterMs);
       }
-      await pause();
     }
   }
 

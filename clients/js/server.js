@@ -68,7 +68,8 @@ async function readJson(pieces, limit = ANSWER_CHARS_MAX) {
 /** Observers say why; what stands between them and us may not. */
 async function readRefusal(response, pieces, where) {
   try {
-    return new Refused(where, response.status, await readJson(pieces));
+    const seconds = response.headers.get("Retry-After") ?? "";
+    return new Refused(where, response.status, await readJson(pieces), /^\d+$/.test(seconds) ? seconds * 1000 : undefined);
   } catch {
     return new Unreachable(`${where}: ${response.status} ${response.statusText}, and no reason as JSON`);
   }

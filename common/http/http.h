@@ -68,6 +68,9 @@ void http_reply_json(struct http_request *request, int code, json_t *json);
 void http_fail(struct http_request *request, int code, const char *name, const char *format, ...)
     __attribute__((format(printf, 4, 5)));
 
+/* 429 "busy" with the header Retry-After, and "retry_after_ms" in the body. */
+void http_fail_busy(struct http_request *request, const char *text, uint32_t retry_ms);
+
 /* Begins a reply that lasts: what is written to the descriptor is sent. A write that fails says that the client has left
  * or lags by more than a pipe holds. The caller closes it. -1: none was to be had, and 503 was replied. */
 int http_reply_stream(struct http_request *request, const char *type);

@@ -33,6 +33,7 @@ struct exchange {
     int code;                      /* of the reply */
     int len;                       /* -1: a stream */
     struct MHD_Response *response; /* NULL: no reply yet */
+    char retry_after[12];          /* seconds; "": no such header */
 };
 
 #define INFO(connection, what) MHD_get_connection_info(connection, MHD_CONNECTION_INFO_##what)
@@ -99,6 +100,19 @@ void http_fail(struct http_request *request, int code, const char *name, const c
     va_end(arguments);
     if (text == NULL) text = json_string("refused"); /* not UTF-8: the client's, not repeated */
     http_reply_json(request, code, json_pack("{s:s, s:o}", "code", name, "message", text));
+}
+
+void http_fail_busy(struct http_request *request, const char *text, uint32_t retry_ms)
+{
+    struct exchange *exchange = request->exchange;
+    json_t *message = json_string(text); /* NULL: not UTF-8 */
+
+    (void)snprintf(exchange->retry_after, sizeof exchange->retry_after, "%u",
+                   retry_ms / 1000 + (retry_ms % 1000 > 0));
+    http_reply_json(request, 429,
+                    json_pack("{s:s, s:o, s:I}", "code", "busy", "message",
+                              message != NULL ? message : json_string("busy"), "retry_after_ms",
+                              (json_int_t)retry_ms));
 }
 
 int http_reply_stream(struct http_request *request, const char *type)
@@ -201,6 +215,9 @@ static void judge(struct exchange *exchange, const struct http_server_options *o
 static enum MHD_Result send_reply(struct exchange *exchange)
 {
     if (exchange->server->options.cors) add_header(exchange, "Access-Control-Allow-Origin", "*");
+    if (exchange->server->options.cors && exchange->code == 429)
+        add_header(exchange, "Access-Control-Expose-Headers", "Retry-After");
+    if (exchange->retry_after[0] != 0) add_header(exchange, "Retry-After", exchange->retry_after);
     if (exchange->request.tag[0] != 0) add_header(exchange, "ETag", exchange->request.tag);
     if (exchange->len >= 0) waiting_again(client_of(exchange->connection), (size_t)exchange->len);
     if (exchange->len < 0 && !waiting_stream(client_of(exchange->connection))) return MHD_NO;

@@ -46,6 +46,7 @@
 #include "common/buffer.h"
 #include "common/format/format.h"
 #include "common/lineage.h"
+#include "common/pressure.h"
 #include "common/rope.h"
 #include "consensus/api/accept.h"
 
@@ -248,6 +249,12 @@ void api_post_seal(struct api *api);
  * Replaces the hold before. */
 void api_post_hold(struct api *api, uint64_t span_us);
 
+/* The rollup's backlog and fees, and this member's place among those that admit. Until the first call there is no such limit. */
+void api_set_pressure(struct api *api,
+                      const struct pressure_view *view,
+                      uint32_t members,
+                      uint32_t self);
+
 /* core_is_pressed changed. */
 void api_set_pressed(struct api *api, bool pressed);
 
@@ -270,15 +277,17 @@ struct api_counters {
     uint64_t refused_invalid;     /* transactions: empty, too large, malformed */
     uint64_t refused_exhausted;   /* calls */
     uint64_t refused_unavailable; /* calls */
-    uint64_t bytes_in_flight;     /* now */
-    uint64_t allowance;           /* now: bytes that may be in flight */
-    uint64_t tickets;             /* without an end, now */
-    uint64_t exports;             /* streams open, now */
-    uint64_t exports_held_bytes;  /* read ahead of what they send, now */
-    uint64_t exported;            /* pre-blocks sent, over all streams */
-    uint64_t exported_bytes;      /* over all streams */
-    uint64_t exports_cut;         /* streams cut because they stalled */
-    uint64_t slowed;              /* times that a stream's message waited for a limit */
+    uint64_t refused_backlog;     /* calls; also in `refused_exhausted`, like the next */
+    uint64_t refused_budget;
+    uint64_t bytes_in_flight;    /* now */
+    uint64_t allowance;          /* now: bytes that may be in flight */
+    uint64_t tickets;            /* without an end, now */
+    uint64_t exports;            /* streams open, now */
+    uint64_t exports_held_bytes; /* read ahead of what they send, now */
+    uint64_t exported;           /* pre-blocks sent, over all streams */
+    uint64_t exported_bytes;     /* over all streams */
+    uint64_t exports_cut;        /* streams cut because they stalled */
+    uint64_t slowed;             /* times that a stream's message waited for a limit */
     uint64_t refused_access[API_REFUSALS];
 };
 void api_get_counters(const struct api *api, struct api_counters *ret_counters);

@@ -355,6 +355,11 @@ void intake_event(struct intake *intake,
     }
 }
 
+uint64_t intake_unordered_bytes(const struct intake *intake)
+{
+    return intake->bytes_in_flight + intake->maker.open_bytes;
+}
+
 struct intake_counters intake_get_counters(const struct intake *intake)
 {
     struct intake_counters counters = intake->counters;

@@ -130,4 +130,7 @@ struct intake_counters {
 };
 struct intake_counters intake_get_counters(const struct intake *intake);
 
+/* In flight, and in the open batch. */
+uint64_t intake_unordered_bytes(const struct intake *intake);
+
 #endif

@@ -104,6 +104,13 @@ struct want {
     bool certified;
 };
 
+/* api_set_pressure */
+struct api_pressure {
+    struct pressure_view view;
+    uint32_t members;
+    uint32_t self;
+};
+
 struct api {
     /* The loop's: commands since api_cork, and where the next one goes; NULL when not corked. */
     struct command *corked;
@@ -123,12 +130,13 @@ struct api {
     bool serving;
     bool stopping;
     bool closing;
+    struct api_pressure pressure;
     /* submit.c */
     struct link blocked;    /* struct submit, in order of arrival */
     unsigned waiting_calls; /* unary ones among them */
     uint64_t waiting_bytes; /* of their messages */
-    struct link slowed;     /* struct submit: streams that a limit holds back */
-    size_t held_bytes;      /* of streams' messages that are blocked or slowed */
+    struct link slowed;     /* struct submit: calls that a limit holds back */
+    size_t held_bytes;      /* of slowed messages, and of streams' blocked ones */
     /* export.c */
     struct link exports;
     unsigned exports_count;

@@ -18,6 +18,7 @@ enum command_kind {
     COMMAND_SEAL,
     COMMAND_HOLD,
     COMMAND_PRESSED,
+    COMMAND_PRESSURE,
     COMMAND_SLOWER,
     COMMAND_SHARE,
     COMMAND_ACCESS,
@@ -42,6 +43,7 @@ struct command {
     uint64_t rate;
     uint64_t span_us;
     uint32_t doublings;
+    struct api_pressure pressure;
     struct api_door *door;
     const struct handover *handover;
     uint64_t epoch;
@@ -106,6 +108,9 @@ static void run_command(struct command *command)
         break;
     case COMMAND_PRESSED:
         intake_set_pressed(api->intake, command->on);
+        break;
+    case COMMAND_PRESSURE:
+        api->pressure = command->pressure;
         break;
     case COMMAND_SLOWER:
         intake_set_slower(api->intake, command->doublings);
@@ -309,6 +314,16 @@ void api_set_pressed(struct api *api, bool pressed)
 {
     struct command *command = make_command(api, COMMAND_PRESSED);
     command->on = pressed;
+    post(command);
+}
+
+void api_set_pressure(struct api *api,
+                      const struct pressure_view *view,
+                      uint32_t members,
+                      uint32_t self)
+{
+    struct command *command = make_command(api, COMMAND_PRESSURE);
+    command->pressure = (struct api_pressure){*view, members, self};
     post(command);
 }
 

@@ -61,10 +61,15 @@ static void refuse_for_now(struct submit *submit, grpc_byte_buffer *message)
     submit_fail(submit, GRPC_STATUS_RESOURCE_EXHAUSTED, "too much is in flight, try again later");
 }
 
+static bool slow_down(struct submit *submit,
+                      const struct refusal *refusal,
+                      grpc_byte_buffer *message);
+
 static void take_unary(struct submit *submit, grpc_byte_buffer *message)
 {
     struct refusal refusal;
     bool good = submit_take_message(submit, &refusal, message);
+    if (!good && slow_down(submit, &refusal, message)) return;
     grpc_byte_buffer_destroy(message);
     if (!good) submit_refuse(submit, &refusal);
 }
@@ -98,7 +103,7 @@ static void read_on(struct submit *submit)
     }
 }
 
-/* Keeps a stream's message for later. False: too much is kept. */
+/* Keeps a message for later. False: too much is kept. */
 static bool hold(struct submit *submit, grpc_byte_buffer *message)
 {
     struct api *api = submit->call->api;
@@ -114,23 +119,27 @@ static grpc_byte_buffer *release(struct submit *submit)
 {
     struct api *api = submit->call->api;
     grpc_byte_buffer *message = submit->held;
+    const bool is_counted = !submit_is_unary(submit) || !link_is_alone(&submit->slowed);
     link_remove(&submit->slowed);
     submit->held = NULL;
-    if (message == NULL || submit_is_unary(submit)) return message;
+    if (message == NULL || !is_counted) return message;
     CHECK(api->held_bytes >= grpc_byte_buffer_length(message));
     api->held_bytes -= grpc_byte_buffer_length(message);
     return message;
 }
 
-/* A stream's message over a limit waits for its time instead of ending the stream, if there is
- * room. True when it is kept. */
+/* A stream's message over a rate limit waits for its time instead of ending the stream, if there is
+ * room. So does any message that backpressure delays. True when it is kept. */
 static bool slow_down(struct submit *submit,
                       const struct refusal *refusal,
                       grpc_byte_buffer *message)
 {
     struct api *api = submit->call->api;
-    if (refusal->retry_ms == 0 || !hold(submit, message)) return false;
-    api->counters.slowed++;
+    const bool is_limited =
+        refusal->pressure == PRESSURE_ADMIT && refusal->retry_ms > 0 && !submit_is_unary(submit);
+    if (!is_limited && refusal->pressure != PRESSURE_DELAY) return false;
+    if (!hold(submit, message)) return false;
+    api->counters.slowed += is_limited;
     submit->resume_us = api->now_us + (uint64_t)refusal->retry_ms * 1000u;
     link_append(&api->slowed, &submit->slowed);
     return true;
@@ -249,7 +258,7 @@ void submit_tick(struct api *api)
         struct submit *submit = LINK_ITEM(link, struct submit, slowed);
         link = link->next;
         if (submit->resume_us > api->now_us) continue;
-        take_of_stream(submit, release(submit));
+        submit->call->received(submit->call, release(submit));
     }
 }
 

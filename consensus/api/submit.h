@@ -24,6 +24,7 @@ struct submit {
     uint64_t bytes;
     struct link slowed; /* in api->slowed while a limit holds it back */
     uint64_t resume_us;
+    uint64_t judged_us;          /* when backpressure first delayed the message; 0: it did not */
     struct rate_address address; /* of the client, when addresses are limited */
 };
 
@@ -39,6 +40,11 @@ static inline bool submit_is_unary(const struct submit *submit)
 bool submit_take_message(struct submit *submit,
                          struct refusal *ret_refusal,
                          grpc_byte_buffer *message);
+
+/* ---- backpressure.c -------------------------------------------------------------------------- */
+
+/* Whether the rollup can take a message of `len` bytes now. */
+bool backpressure_admit(struct submit *submit, struct refusal *refusal, size_t len);
 
 /* ---- guard.c: all of it does nothing when the node is open to everybody ---------------------- */
 

@@ -226,6 +226,7 @@ bool submit_take_message(struct submit *submit, struct refusal *refusal, grpc_by
 {
     struct guard_meter meter;
     if (!guard_admit(&meter, submit, refusal)) return false;
+    if (!backpressure_admit(submit, refusal, grpc_byte_buffer_length(message))) return false;
     bool good = take_message(submit, refusal, message);
     guard_charge(submit, &meter, message);
     return good;

@@ -8,6 +8,7 @@
 
 #include "common/http/http.h"
 #include "consensus/node/backfill.h"
+#include "consensus/node/backlog.h"
 #include "consensus/node/bridge_watch.h"
 #include "consensus/node/exports.h"
 #include "consensus/node/hush.h"
@@ -119,6 +120,7 @@ struct node {
     struct hold *hold;
     struct precheck *precheck; /* NULL: never */
     struct bridge_watch bridge;
+    struct backlog backlog;
     struct http_server *http;
     pthread_mutex_t dag_lock;    /* of the next line */
     uint64_t dag_turn_us;        /* when the next answer to /dag may be made */

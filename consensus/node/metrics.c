@@ -256,6 +256,26 @@ static void write_peers(FILE *out, const struct snapshot *snapshot, const struct
                     (double)snapshot->peers[i].rtt_us / 1e6);
 }
 
+static void write_backpressure(FILE *out, const struct snapshot *snapshot)
+{
+    const struct pressure_view *view = &snapshot->pressure;
+
+    gauge(out, "dsn_backlog_bytes", (double)view->backlog_bytes,
+          "Ordered bytes that the rollup has not applied.");
+    gauge(out, "dsn_backlog_limit_bytes", (double)view->limit_bytes,
+          "Limit of the backlog; 0: none.");
+    gauge(out, "dsn_backlog_stale", view->is_stale,
+          "1 while the member's rollup node is down or behind L1.");
+    gauge(out, "dsn_fee_budget_tez", (double)view->budget_mutez / 1e6,
+          "Daily fee budget; 0: none.");
+    gauge(out, "dsn_fee_spent_tez", (double)view->spent_mutez / 1e6,
+          "Estimated L1 fees of the last 24 hours.");
+    counter(out, "dsn_backlog_refusals_total", snapshot->api.refused_backlog,
+            "Calls refused because of the backlog.");
+    counter(out, "dsn_fee_refusals_total", snapshot->api.refused_budget,
+            "Calls refused because of the fee budget.");
+}
+
 char *node_metrics(struct node *node)
 {
     struct snapshot snapshot;
@@ -273,6 +293,7 @@ char *node_metrics(struct node *node)
     write_backfill(out, &snapshot.backfilled);
     write_times(out, &snapshot);
     write_api(out, &snapshot.api);
+    write_backpressure(out, &snapshot);
     write_machine(out, &snapshot);
     gauge(out, "dsn_epoch", (double)snapshot.newest_epoch, "The newest epoch that is known here.");
     gauge(out, "dsn_epoch_closing", snapshot.is_closing,

@@ -208,6 +208,7 @@ static void open_parts(struct node *node)
                                          .path = node->options.bridge_log,
                                          .on_more = on_bridge,
                                          .context = node};
+    backlog_open(node);
     node->hold = hold_open(node->base, node->options.retain_for, node->options.retain_for_count);
     if (node->options.precheck == PRECHECK_ALWAYS ||
         (node->options.precheck == PRECHECK_AUTO && has_second_processor()))
@@ -317,6 +318,7 @@ void node_close(struct node *node)
     tickets_close(node->tickets);
     exports_close(node->exports);
     bridge_watch_close(&node->bridge);
+    backlog_close(node);
     hold_close(node->hold);
     precheck_close(node->precheck);
     pthread_mutex_destroy(&node->stores_lock);

@@ -54,6 +54,9 @@ struct node_options {
     size_t retain_for_count;
     struct address bridge_node; /* bridge_watch.h */
     const char *bridge_log;
+    struct address rollup_node; /* backlog.h; port 0: none */
+    struct bytes rollup_prefix; /* of its kernel's paths */
+    struct pressure_options pressure;
 };
 
 struct node;

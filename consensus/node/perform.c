@@ -38,6 +38,7 @@ static void perform_deliver(struct epoch *epoch, const struct core_action *actio
     CHECK(record.header.index == action->index);
     epoch->node->tempo.transactions += record.header.transactions;
     epoch->node->tempo.share_bytes += record.header.bytes / epoch->file.committee.count;
+    backlog_add(epoch->node, &record.header);
     worker_delivered(epoch->worker, &record);
     if (epoch->next == NULL)
         preblock_latency_made(&epoch->node->preblocks, action->index, node_now_us());

@@ -121,6 +121,7 @@ void node_publish(struct node *node)
         .backfilled = node->backfilled,
         .oldest_index = exports_oldest(node->exports),
         .mesh_refused = gate_refused(node->gate),
+        .pressure = node->backlog.view,
         .steps = node->steps,
     };
     struct storage_stats stats;

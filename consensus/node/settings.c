@@ -89,6 +89,15 @@ static const struct config_field fields[] = {
      "this member's own node of the rollup with a bridge: what came through that is ordered", 0},
     {"bridge_log", CONFIG_STRING, FIELD(bridge_log), "/log", 0, 0, NULL,
      "where its kernel keeps the log: PREFIX/log with libdsn_kernel.a", 0},
+    {"rollup_node_url", CONFIG_STRING, FIELD(rollup_node_url), "", 0, 0, NULL,
+     "rollup node for backpressure; default: --bridge-node-url, or else the first of --retain-for",
+     0},
+    {"backlog_levels", CONFIG_U32, FIELD(pressure.backlog_levels), PRESSURE_LEVELS_DEFAULT, 0,
+     PRESSURE_LEVELS_MAX, NULL, PRESSURE_LEVELS_HELP, 0},
+    {"daily_fee_budget", CONFIG_U32, FIELD(pressure.budget_tez), "0", 0, UINT32_MAX, NULL,
+     PRESSURE_BUDGET_HELP, 0},
+    {"batching_keys", CONFIG_U32, FIELD(pressure.batching_keys), "1", 1, 16, NULL,
+     "the sequencer's --batching-keys: the inbox capacity to assume until more is measured", 0},
     {"test_censor", CONFIG_STRING, FIELD(test_censor), "", 0, 0, NULL,
      "for tests: refuse calls of this key (hex), and report nothing of the bridge", 0},
     {"test_old_keys", CONFIG_DURATION, FIELD(test_old_keys), "2m", 0, 600000000, NULL,
@@ -384,6 +393,31 @@ static enum status apply_bridge(struct node_options *options,
     return problem == NULL ? OK : ERR_CONFIG;
 }
 
+/* After the two flags that it defaults to. */
+static enum status apply_pressure(struct node_options *options,
+                                  const struct settings *settings,
+                                  char *ret_error)
+{
+    const char *url = settings->rollup_node_url, *log = settings->bridge_log;
+    const char *slash = strrchr(log, '/'), *problem = NULL;
+    bool tls;
+
+    options->pressure = settings->pressure;
+    options->rollup_prefix =
+        (struct bytes){(const uint8_t *)log, slash == NULL ? 0 : (size_t)(slash - log)};
+    if (url[0] == '\0') url = settings->bridge_node_url;
+    if (url[0] == '\0' && settings->retain_for.count > 0) url = settings->retain_for.items[0];
+    if (url[0] == '\0') {
+        if (settings->pressure.budget_tez > 0)
+            problem = "--daily-fee-budget needs --rollup-node-url";
+    } else if (address_parse_url(&options->rollup_node, &tls, url) != OK || tls ||
+               options->rollup_node.port == 0) {
+        problem = "--rollup-node-url: expected http://host:port";
+    }
+    if (problem != NULL) snprintf(ret_error, NODE_ERROR_BYTES, "%s", problem);
+    return problem == NULL ? OK : ERR_CONFIG;
+}
+
 enum status settings_apply(struct node_options *ret_options,
                            struct network *ret_network,
                            char *ret_error,
@@ -428,5 +462,6 @@ enum status settings_apply(struct node_options *ret_options,
     ret_options->retain_preblocks = settings->retain;
     ret_options->retain_bytes = settings->retain_bytes;
     if (apply_bridge(ret_options, settings, ret_error) != OK) return ERR_CONFIG;
-    return apply_retain_for(ret_options, &settings->retain_for, ret_error);
+    if (apply_retain_for(ret_options, &settings->retain_for, ret_error) != OK) return ERR_CONFIG;
+    return apply_pressure(ret_options, settings, ret_error);
 }

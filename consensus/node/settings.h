@@ -37,6 +37,8 @@ struct settings {
     uint64_t retain;
     uint64_t retain_bytes;
     struct config_list retain_for;
+    char *rollup_node_url;
+    struct pressure_options pressure;
     char *bridge_node_url;
     char *bridge_log;
     char *test_censor;

@@ -37,6 +37,7 @@ struct snapshot {
     struct backfill_counters backfilled;
     struct precheck_counters prechecked;
     struct api_counters api;
+    struct pressure_view pressure;
     struct storage_stats storage;
     uint64_t oldest_index;
     uint64_t outbox_actions;

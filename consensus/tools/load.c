@@ -141,7 +141,7 @@ static void stream_done(struct load *load, const struct client_event *event)
     }
     stream->stream = NULL;
     stream->writable = false;
-    stream->reopen_us = now_us() + REOPEN_US;
+    stream->reopen_us = now_us() + u64_max(REOPEN_US, (uint64_t)event->retry_ms * 1000u);
 }
 
 static void take_events(struct load *load, int timeout_ms)

@@ -76,6 +76,8 @@ struct pending {
     struct submission submission;
     uint32_t worker; /* that is asked */
     uint32_t tried;
+    char busy[CLIENT_TEXT_BYTES]; /* from the busy member with the earliest retry time; "": none */
+    uint32_t retry_ms;
     uint8_t *data;
     size_t len;
 };
@@ -353,12 +355,23 @@ static void pending_free(struct pending *pending)
     free(pending);
 }
 
+void submission_end_busy(const struct submission *submission, const char *text, uint32_t retry_ms)
+{
+    if (submission->busy != NULL)
+        submission->busy(submission->context, text, retry_ms > 0 ? retry_ms : 1000);
+    else
+        submission->done(submission->context, SUBMITTED_BUSY, NULL, text);
+}
+
 static void pending_end(struct pending *pending,
                         enum submitted result,
                         const struct receipt *receipt,
                         const char *text)
 {
-    pending->submission.done(pending->submission.context, result, receipt, text);
+    if (result == SUBMITTED_BUSY)
+        submission_end_busy(&pending->submission, text, pending->retry_ms);
+    else
+        pending->submission.done(pending->submission.context, result, receipt, text);
     pending_free(pending);
 }
 
@@ -403,18 +416,23 @@ static void on_submitted(struct pending *pending, const struct client_event *eve
         pending_end(pending, SUBMITTED_UNCERTAIN, NULL, text);
         return;
     }
+    if (event->code == CLIENT_RESOURCE_EXHAUSTED &&
+        (pending->busy[0] == '\0' || event->retry_ms < pending->retry_ms)) {
+        (void)snprintf(pending->busy, sizeof pending->busy, "%s", text);
+        pending->retry_ms = event->retry_ms;
+    }
     if (++pending->tried < roster_count(members->workers)) {
         pending->worker++;
         pending_try(pending);
         return;
     }
-    if ((event->code == CLIENT_PERMISSION_DENIED || event->code == CLIENT_UNAUTHENTICATED) &&
-        !roster_is_extra(members->workers, pending->worker))
+    if (pending->busy[0] != '\0')
+        pending_end(pending, SUBMITTED_BUSY, NULL, pending->busy);
+    else if ((event->code == CLIENT_PERMISSION_DENIED || event->code == CLIENT_UNAUTHENTICATED) &&
+             !roster_is_extra(members->workers, pending->worker))
         pending_end(pending, SUBMITTED_REFUSED, NULL, text);
     else
-        pending_end(pending,
-                    event->code == CLIENT_RESOURCE_EXHAUSTED ? SUBMITTED_BUSY : SUBMITTED_DOWN,
-                    NULL, text);
+        pending_end(pending, SUBMITTED_DOWN, NULL, text);
 }
 
 void members_submit(struct members *members,

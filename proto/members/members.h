@@ -96,7 +96,13 @@ struct submission {
                  const char *text);
     void *context;
     bool committed; /* wait for the pre-block, not only for the certificate */
+
+    /* Optional. Called instead of `done` with SUBMITTED_BUSY when there is a retry time. */
+    void (*busy)(void *context, const char *text, uint32_t retry_ms);
 };
+
+/* Ends a submission as busy. With `retry_ms` 0 the client is told one second. */
+void submission_end_busy(const struct submission *submission, const char *text, uint32_t retry_ms);
 
 /* To one node after the other, as long as it is certain that none has taken it: it is never executed twice. */
 void members_submit(struct members *members,
@@ -112,5 +118,8 @@ bool submission_of_post(struct submission *ret, struct http_request *request);
 
 /* Replies to a request whose submission did not end with SUBMITTED_OK. */
 void submission_fail(struct http_request *request, enum submitted result, const char *text);
+
+/* The `busy` of a submission whose context is a request. */
+void submission_reply_busy(void *request, const char *text, uint32_t retry_ms);
 
 #endif

@@ -20,6 +20,11 @@ void submission_fail(struct http_request *request, enum submitted result, const 
               failures[result].more);
 }
 
+void submission_reply_busy(void *request, const char *text, uint32_t retry_ms)
+{
+    http_fail_busy(request, text, retry_ms);
+}
+
 static json_t *hex(const uint8_t *data, size_t len)
 {
     char text[2 * sizeof(struct signature) + 1];
@@ -62,7 +67,8 @@ static void on_submitted(void *context,
 
 bool submission_of_post(struct submission *ret, struct http_request *request)
 {
-    *ret = (struct submission){.done = on_submitted, .context = request, .committed = true};
+    *ret = (struct submission){
+        .done = on_submitted, .context = request, .committed = true, .busy = submission_reply_busy};
     if (request->body.len > 0 && request->body.len <= TRANSACTION_BYTES_MAX) return true;
     http_fail(request, 400, "bad_transaction", "expected a body of 1 to %u bytes",
               TRANSACTION_BYTES_MAX);

@@ -24,7 +24,7 @@ rollup_node_sources = files(
   'rollup_store.c',
   'rpc.c',
   'rpc_blocks.c',
-  'rpc_dal.c',
+  'rpc_commitments.c', 'rpc_dal.c',
   'rpc_faults.c',
   'rpc_health.c',
   'rpc_ledger.c',

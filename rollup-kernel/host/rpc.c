@@ -340,6 +340,7 @@ static const struct http_route routes[] = {
     {"GET", DURABLE "/values", rpc_get_values, 0},
     {"GET", BLOCK "/outbox", rpc_get_outbox, 0},
     {"GET", BLOCK "/outbox/*/messages", rpc_get_outbox, 0},
+    {"GET", "/local/last_published_commitment", rpc_get_published, 0},
     {"POST", "/local/batcher/injection", post_injection, INJECTION_BYTES_MAX},
     {"GET", "/local/batcher/queue", get_queue, 0},
     {"GET", "/local/batcher/queue/*", get_message, 0},

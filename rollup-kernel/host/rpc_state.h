@@ -76,6 +76,9 @@ bool rpc_intercept(void *context, struct http_request *request);
 bool rpc_lost_answer(struct rpc *rpc, struct http_request *request);
 void rpc_drop_held(struct rpc *rpc);
 
+/* Handler of rpc_commitments.c. */
+void rpc_get_published(void *context, struct http_request *request);
+
 /* Handlers of rpc_ledger.c. */
 void rpc_get_pending(void *context, struct http_request *request);
 void rpc_post_operation(void *context, struct http_request *request);

@@ -43,8 +43,8 @@ def drip(head):
         yield b" "
 
 
-def refusal(status):
-    return b"HTTP/1.1 %d Oh\r\n\r\n" % status + b'{"code": "reason", "message": "because"}'
+def refusal(status, header=b""):
+    return b"HTTP/1.1 %d Oh\r\n%b\r\n" % (status, header) + b'{"code": "reason", "message": "because"}'
 
 
 def silence():
@@ -117,6 +117,9 @@ CASES = {
     "takes it and falls silent": Case("submit", submissions(None), "Unsure", "time", 1),
     "takes it and has no members": Case("submit", submissions([refusal(503)]), "Unsure", "was sent, and no answer came", 1),
     "is busy at first": Case("submit", submissions([refusal(429)], [refusal(429)], [answer({"preblock": 7})]), "done", "7", 3),
+    "is busy for an hour": Case("submit", submissions([refusal(429, b"Retry-After: 3600\r\n")]), "Refused", "(429 reason)", 1),
+    "is busy for a second": Case("submit", submissions([refusal(429, b"Retry-After: 1\r\n")], [refusal(429, b"Retry-After: -x\r\n")],
+                                                       [answer({"preblock": 7})]), "done", "7", 3),
     "refuses it": Case("submit", submissions([refusal(400)]), "Refused", "because (400 reason)", 1),
     "is not ready": Case("submit", lambda path, _: silence() if path.endswith("/readyz") else [], text="time"),
 }

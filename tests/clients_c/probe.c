@@ -58,7 +58,9 @@ static int submit(struct dsn *dsn, const char *prefix, uint32_t timeout_ms)
 
         printf("%s %d %" PRIu64 " %" PRIu32 " ", text, result, receipt.preblock, receipt.position);
         print_hex(receipt.hash, sizeof receipt.hash);
-        printf(" %s\n", result == DSN_OK ? "" : error.text);
+        printf(" %s", result == DSN_OK ? "" : error.text);
+        if (result == DSN_BUSY) printf(" retry_after_ms=%" PRIu32, dsn_retry_after_ms(dsn));
+        printf("\n");
     }
     return 0;
 }

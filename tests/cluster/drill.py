@@ -8,19 +8,24 @@ that is very busy is a fault of its own: --slow 2 doubles the durations."""
 
 import collections
 import concurrent.futures
+import http.server
+import json
 import os
 import re
 import resource
 import socket
 import subprocess
 import sys
+import threading
 import time
 import urllib.request
 
+from bridge import USER, ask
 from drill_site import ROOM, SPARE, Site
 from harness import EXPORT, TRANSACTIONS, check, die_with_parent, main, step, until
 from monitoring import RULES, longest
 from stores import damage_batches
+from upgrade import Quorum
 
 FOR_EVER = 3600
 ONE_LESS = "MemberAway NoSpareMember"
@@ -186,7 +191,7 @@ def an_account_is_emptied(site):
     site.set_balance(2)
 
 
-@drill("PostsLost RollupStands", rollup="feeder")
+@drill("PostsLost RollupStands SequencerNotReady", rollup="feeder")
 def l1_drops_operations(site):
     urllib.request.urlopen(site.rollup.url + "/admin/faults", b"drop=100%", timeout=60).close()
 
@@ -208,12 +213,12 @@ def the_rollup_node_runs_another_kernel(site):
     site.submit([1], "trap", "--interval", "200ms")
 
 
-@drill("BridgeNotOrdered", rollup="bridge")
+@drill("BridgeNotOrdered BacklogUnknown", rollup="bridge")
 def one_member_sees_the_bridge(site):
     deposit_unseen_by(site, 2, 3, 4)
 
 
-@drill("BridgeNotSeen", rollup="bridge")
+@drill("BridgeNotSeen BacklogUnknown", rollup="bridge")
 def one_member_misses_the_bridge(site):
     deposit_unseen_by(site, 4)
 
@@ -235,6 +240,50 @@ def a_member_keeps_preblocks_from_the_observer(site):
     last = site.value(2, "preblock_index") + 20
     site.spawn([site.build / "tests/cluster/liar", site.url(2, EXPORT), site.nowhere, "stop", last], "liar")
     site.start_program("observer", "--primary-node-url", f"http://{site.nowhere}")
+
+
+@drill("SubmissionsRefused", "SequencerNotReady", rollup="bridge")
+def clients_offer_too_much(site):
+    while True:
+        yield [ask(site.url_of("sequencer") + "/broadcast", {"data": "6a" * 250000}) for _ in range(2)]
+
+
+@drill("FeeBudgetLow FeeBudgetSpent", "SubmissionsRefused", rollup="bridge")
+def the_fee_budget_runs_out(site):
+    site.start_program("sequencer", "--daily-fee-budget", 1)
+    until(lambda: site.ask("sequencer", "/readyz")[0] == 200, 30, "the sequencer is back")
+    while True:
+        is_low = json.loads(site.ask("sequencer", "/status")[1])["fee_spent_tez"] > 0.8
+        if not is_low or "FeeBudgetLow" in site.prometheus.alerts("1h"):
+            ask(site.url_of("sequencer") + "/broadcast", {"data": "6a" * 30000})
+        yield
+
+
+@drill("CommitmentNotPublished CommitmentNotCemented CommitmentDisputed SequencerNotReady", "RollupStands", rollup="feeder")
+def the_staker_is_weeks_behind_and_challenged(site):
+    """dsn-rollup plays no games, so a proxy answers /health in Octez' format."""
+    health = json.dumps({"l1": {"blocks_late": 210000}, "active_workers": [[f"refutation_player (against {USER})", "running"]]})
+
+    class Proxy(http.server.BaseHTTPRequestHandler):
+        def do_GET(self):
+            own = {"/health": (200, health), "/global/monitor_blocks": (404, "")}
+            code, text = own.get(self.path) or ask(site.rollup.url + self.path)
+            self.send_response_only(code or 502)
+            self.end_headers()
+            self.wfile.write(text.encode())
+
+    proxy = http.server.ThreadingHTTPServer(("127.0.0.1", 0), Proxy)
+    threading.Thread(target=proxy.serve_forever, daemon=True).start()
+    site.start_program("sequencer", "--rollup-node-url", f"http://127.0.0.1:{proxy.server_port}")
+
+
+@drill("SettingsChangePending KernelUpgradePending", rollup="feeder")
+def a_quorum_announces_changes(site):
+    quorum = Quorum(site, site.rollup.url)
+    quorum.decide("settings", ("--mode", "dal", "--publishers", USER, "--slots", "16-22"))
+    ask(site.rollup.url + "/local/batcher/injection", [quorum.dsn("settings", "message", *quorum.file)])
+    quorum.choose_kernel(site.rollup.kernel)
+    quorum.upgrade("post", "--kernel", site.rollup.kernel, *quorum.file)
 
 
 # ---- running them ----------------------------------------------------------------------------------

@@ -137,7 +137,7 @@ def test(args, directory, clusters):
     cluster = LivingCluster(directory, args.build)
     clusters.append(cluster)
     cluster.make_committee()
-    cluster.flags += ["--retain-for", f"http://127.0.0.1:{cluster.rollup_port}"]
+    cluster.flags += ["--retain-for", f"http://127.0.0.1:{cluster.rollup_port}", "--backlog-levels", "0"]
     cluster.flags += [] if args.whole else ["--header-delay-min", "2ms"]
     rollup = start_rollup(cluster)
     cluster.start_all("--init")

@@ -234,6 +234,7 @@ def test(args, directory, clusters):
     cluster.directory.mkdir()
     # As octez is: the node ends at the first page that is refused.
     os.environ |= {"ROLLUP_ARGS": f"{BLOCKS} --exit-on-missing-page", "NOTICE": str(NOTICE)}
+    os.environ["NODE_ARGS"] = "--backlog-levels 0"  # the load goes on while the rollup is stopped
     demo(cluster)
     rollup = Rollup(cluster)
     listener = cluster.verify(3, flags=["--certified"])

@@ -116,10 +116,12 @@ def another_kernel(world):
     until(lambda: world.cluster.spawn(status, "status").wait(60) == 0, 60, "it is ripe and complete")
     check((world.home / "seen.wasm").read_bytes() == world.kernel.read_bytes(), "anybody can read it")
     check(not world.value(NEW_PATH), "it runs before a handover names it")
+    until(lambda: world.status()["upgrade_pending_levels"] == 0, 60, "the sequencer reports the pending kernel")
     quorum.is_refused((*named[:-1], "11" * 32), "another kernel than is announced")
     world.cluster.change(*named, submitting=("--rollup-node-url", world.url))
     world.is_in_epoch("another kernel")
     until(lambda: world.value(NEW_PATH) and world.optimistic(NEW_PATH), 60, "it runs on both sides")
+    until(lambda: world.status()["upgrade_pending_levels"] == -1, 60, "a kernel that runs is not pending")
 
     world.start_sequencer("--publisher-url", world.feeder)
     until(lambda: "--next-kernel" in world.sequencer.log.read_text(), 60, "a sequencer without the file says so")

@@ -16,7 +16,7 @@ from lint import ROOMS, strip  # noqa: E402
 PAGES = [ROOT / "README.md", ROOT / "CHANGELOG.md", *sorted((ROOT / "docs").rglob("*.md"))]
 METRIC = re.compile(r"\b((?:narwhal|dsn|process)_[a-z][a-z0-9_]*[a-z0-9])")
 # Words of that shape that are no metrics.
-NOT_METRICS = {"dsn_some_name"}
+NOT_METRICS = {"dsn_retry_after_ms", "dsn_some_name"}
 PATH = re.compile(r"`((?:common|proto|consensus|sequencer|rollup-kernel|tests|scripts|docker|monitoring|packaging|docs)/[\w./-]*)`")
 findings = []
 

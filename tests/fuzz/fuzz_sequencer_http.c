@@ -62,7 +62,7 @@ static void close_consensus(struct consensus *consensus)
 }
 
 static const struct consensus_ops ops = {close_consensus, open_stream, pause_stream, close_stream,
-                                         submit,          is_up,       NULL};
+                                         submit,          is_up,       NULL,         NULL};
 static struct consensus consensus = {&ops};
 static struct committee committee = {.count = 1};
 static struct event_base *base;

@@ -29,6 +29,10 @@ GOOD = {
     "dsn_sequencer_ready": 1, "dsn_sequencer_balance_tez": 1000, "dsn_sequencer_fees_tez_total": "+0.01",
     "dsn_sequencer_messages_posted_again_total": 3, "dsn_sequencer_accepted_index": "+60",
     "dsn_sequencer_applied_index": "+60", "dsn_sequencer_lag_preblocks": 70, "dsn_sequencer_divergences_total": 0,
+    "dsn_backlog_refusals_total": 7, "dsn_backlog_stale": 0, "dsn_fee_spent_tez": 30, "dsn_fee_budget_tez": 100,
+    "dsn_sequencer_backlog_refusals_total": 0, "dsn_sequencer_fee_spent_tez": 30, "dsn_sequencer_fee_budget_tez": 0,
+    "dsn_sequencer_published_age_levels": 160, "dsn_sequencer_cemented_age_levels": 201800, "dsn_sequencer_disputes": 0,
+    "dsn_sequencer_settings_pending_levels": -1, "dsn_sequencer_upgrade_pending_levels": -1, "dsn_sequencer_rollup_up": 1,
     "dsn_feeder_ready": 1, "dsn_feeder_requests_waiting": 0, "dsn_observer_members_up": 1, "dsn_observer_last_index": "+60",
 }
 
@@ -75,6 +79,21 @@ FAULTS = {
     "BridgeNotSeen": {node("dsn_bridge_items_seen"): "+0"},
     "FeederNotReady": {"dsn_feeder_requests_waiting": 2},
     "ObserverBehind": {"dsn_observer_last_index": "+0"},
+    "SubmissionsRefused": {"dsn_backlog_refusals_total": "+1"},
+    "BacklogUnknown": {"dsn_backlog_stale": 1},
+    "FeeBudgetLow": {"dsn_fee_spent_tez": 81},
+    "FeeBudgetSpent": {"dsn_fee_spent_tez": 100},
+    "CommitmentNotPublished": {"dsn_sequencer_published_age_levels": "+10"},
+    "CommitmentNotCemented": {"dsn_sequencer_cemented_age_levels": 206000},
+    "CommitmentDisputed": {"dsn_sequencer_disputes": 1},
+    "SettingsChangePending": {"dsn_sequencer_settings_pending_levels": 14400},
+    "KernelUpgradePending": {"dsn_sequencer_upgrade_pending_levels": 0},
+}
+OTHER_CAUSES = {
+    "SubmissionsRefused": {"dsn_sequencer_backlog_refusals_total": "+1"},
+    "FeeBudgetLow": {"dsn_sequencer_fee_budget_tez": 35},
+    "FeeBudgetSpent": {"dsn_sequencer_fee_budget_tez": 29},
+    "CommitmentNotPublished": {"dsn_sequencer_published_age_levels": -1},
 }
 HARMLESS = {
     "a node has left an idle network, with payload that it never got ordered": {
@@ -117,7 +136,7 @@ def main():
         return 1
     with tempfile.NamedTemporaryFile("w", suffix=".json") as file:
         json.dump({"rule_files": [str(RULES)], "evaluation_interval": "2m",
-                   "tests": [case(*f) for f in (FAULTS | HARMLESS).items()]}, file)
+                   "tests": [case(*f) for f in [*(FAULTS | HARMLESS).items(), *OTHER_CAUSES.items()]]}, file)
         file.flush()
         done = subprocess.run(["promtool", "test", "rules", file.name], capture_output=True, text=True, check=False)
     print(done.stdout + done.stderr + f"{len(FAULTS)} alerts")

@@ -164,8 +164,8 @@ class Behind(http.server.BaseHTTPRequestHandler):
             code, text = 200, json.dumps(self.balances.get(self.path.split("/")[-2]))
         else:
             code, text, _ = request(f"http://127.0.0.1:{Behind.port}{self.path}", body)
-        if self.path == "/global/tezos_level" and code == 200:
-            text = str(int(text) + Behind.levels)
+        if self.path == "/health" and code == 200:
+            text = json.dumps({**json.loads(text), "l1": {"connection": "connected", "blocks_late": Behind.levels}})
         self.send_response(code or 502)
         self.send_header("Content-Type", "application/json")
         self.send_header("Content-Length", str(len(text)))

@@ -2,7 +2,7 @@
 #
 #   folder: [tests, what they link, seconds that one may take]
 unit_tests = {
-  'common': [['buffer', 'congestion', 'errand', 'lineage', 'log', 'mailbox', 'rope', 'stats', 'supervisor'], [common_dep, verify_world_dep], 30],
+  'common': [['buffer', 'congestion', 'errand', 'lineage', 'log', 'mailbox', 'pressure', 'rope', 'stats', 'supervisor'], [common_dep, verify_world_dep], 30],
   'common/format': [['batch', 'bytes', 'codec', 'committee', 'envelope', 'page'], common_dep, 30],
   'common/crypto': [['crypto', 'hash_pages'], common_dep, 30],
   'common/config': [['address', 'committee_file', 'config', 'key_file', 'motion'], common_dep, 30],
@@ -19,7 +19,7 @@ unit_tests = {
   'consensus/store': [['batch_index', 'batch_log', 'batch_recover', 'disk_faults', 'history', 'storage', 'store', 'store_tail',
     'store_unreadable'],
     [storage_world_dep, proto_messages], 240],
-  'consensus/api': [['allowance', 'api', 'api_accept', 'api_access', 'api_compressed', 'api_export', 'api_health', 'batch_maker',
+  'consensus/api': [['allowance', 'api', 'api_accept', 'api_access', 'api_backpressure', 'api_compressed', 'api_export', 'api_health', 'batch_maker',
     'intake'], api_world_dep, 120],
   'consensus/signer': [['guard'], [consensus_signer_dep, declare_dependency(link_args: '-Wl,--wrap=fdatasync')], 120],
   'consensus/node': [['backfill', 'company', 'hush', 'latency', 'outbox', 'precheck', 'readiness', 'repairs', 'sealing', 'tempo', 'tickets',

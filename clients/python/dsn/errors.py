@@ -1,6 +1,6 @@
 """What can go wrong with a call. What is wrong with a proof is a ProofError."""
 
-from typing import Sequence
+from typing import Optional, Sequence
 
 
 class Error(Exception):
@@ -12,11 +12,11 @@ class Unreachable(Error):
 
 
 class Refused(Error):
-    """An observer answered, and said no."""
+    """An observer answered, and said no. `retry_after` is the seconds to wait before trying again, if it named a time."""
 
-    def __init__(self, where: str, status: int, code: str, message: str):
+    def __init__(self, where: str, status: int, code: str, message: str, retry_after: Optional[float] = None):
         super().__init__(f"{where}: {message} ({status} {code})")
-        self.status, self.code = status, code
+        self.status, self.code, self.retry_after = status, code, retry_after
 
     @property
     def is_final(self) -> bool:

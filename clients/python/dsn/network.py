@@ -68,9 +68,9 @@ class Network:
             except Refused as refusal:
                 if refusal.status >= 500:
                     raise Unsure(name, refusal) from refusal
-                if refusal.status != 429 or time.monotonic() > end:
+                if refusal.status != 429 or time.monotonic() + (refusal.retry_after or 0) > end:
                     raise
-            time.sleep(PAUSE_SECONDS)
+                time.sleep(refusal.retry_after or PAUSE_SECONDS)
 
     def find(self, name: str, wait: float = 0.0) -> Transaction:
         """By its hash. Refused (404) when no observer has it: with `wait`, only after so many seconds."""

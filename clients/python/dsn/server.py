@@ -126,6 +126,8 @@ def read_refusal(response: http.client.HTTPResponse, where: str) -> Error:
     """Observers say why; what stands between them and us may not."""
     try:
         said = read_json(response)
-        return Refused(where, response.status, str(said["code"]), str(said["message"]))
+        seconds = response.getheader("Retry-After", "")
+        retry_after = float(seconds) if seconds.isdecimal() else None
+        return Refused(where, response.status, str(said["code"]), str(said["message"]), retry_after)
     except (ValueError, LookupError, TypeError, RecursionError):
         return Unreachable(f"{where}: {response.status} {response.reason}, and no reason as JSON")

@@ -14,6 +14,7 @@ member: ""
 # As given to `dsn committee join`: this port and the four after it. Behind the proxy the node has the next two.
 portBase: 64010
 # More flags of dsn-node, as in ["--retain-bytes", "80GiB", "--token-file", "/keys/tokens"].
+# With a rollup, add "--rollup-node-url", "http://HOST:8932" for backpressure.
 extraArgs: []
 resources:
   requests: {cpu: "1", memory: 1Gi}

@@ -1,0 +1,115 @@
+/* Backpressure policy, shared by members and sequencers. Pure: no clock, no I/O.
+ *
+ *   ordered pre-blocks --+
+ *                        +--> struct pressure --> struct pressure_view --> pressure_judge(submission)
+ *   rollup heads --------+
+ *
+ * The backlog is the ordered bytes that the rollup has not applied. Its limit is a number of levels times the capacity of a
+ * level. The capacity is the nominal one of the rollup's mode, or the measured one if that is higher.
+ *
+ * A member learns what other members admitted only when it is ordered. Each member therefore admits a small share of the free
+ * space at any time, and a large share only in its turn. Turns rotate by the wall clock. They limit how far a burst to all
+ * members overshoots the limit; agreement does not depend on them. docs/operating/backpressure.md. */
+#ifndef COMMON_PRESSURE_H
+#define COMMON_PRESSURE_H
+
+#include "common/format/format.h"
+
+/* Defaults and help of the flags that both programs have. */
+#define PRESSURE_LEVELS_DEFAULT "14"
+#define PRESSURE_LEVELS_MAX     100000u
+#define PRESSURE_LEVELS_HELP \
+    "refuse submissions when the rollup's backlog would take more L1 levels to post; 0: no limit"
+#define PRESSURE_BUDGET_HELP                                                                     \
+    "refuse submissions when estimated L1 fees of the last 24 hours reach this many tez; 0: no " \
+    "limit"
+
+/* The longest that a member delays a submission. Clients time out after 10 s. */
+#define PRESSURE_DELAY_MS_MAX 5000u
+
+#define PRESSURE_TEXT_BYTES   128u
+
+struct pressure_options {
+    uint32_t backlog_levels; /* 0: no limit */
+    uint32_t budget_tez;     /* for 24 hours; 0: no limit */
+    uint32_t batching_keys;
+};
+
+/* The values of the first byte of the kernel's /settings. */
+enum pressure_mode { PRESSURE_INBOX, PRESSURE_REVEAL, PRESSURE_DAL };
+
+/* The rollup's state at one L1 level. */
+struct pressure_head {
+    int32_t level;
+    uint64_t applied; /* /index */
+    uint8_t format;   /* /format; 0 if absent */
+    enum pressure_mode mode;
+    uint32_t dal_slots; /* that the publishers can fill in a level */
+};
+
+/* Sets `mode` and `dal_slots` from the value of /settings. False if it is malformed. */
+bool pressure_read_settings(struct pressure_head *head, struct bytes settings);
+
+/* ---- measuring ------------------------------------------------------------------------------- */
+
+struct pressure;
+
+struct pressure *pressure_new(const struct pressure_options *options); /* never NULL */
+void pressure_free(struct pressure *pressure);                         /* NULL is fine */
+
+/* `now_us` is monotonic in all calls. A pre-block that was already noted or applied is ignored. */
+void pressure_note_ordered(struct pressure *pressure,
+                           uint64_t index,
+                           uint64_t bytes,
+                           uint64_t now_us);
+void pressure_note_head(struct pressure *pressure,
+                        const struct pressure_head *head,
+                        uint64_t now_us);
+
+/* A sequencer's running total of fees, including reposts. It counts when it exceeds the estimate from ordered bytes. */
+void pressure_note_posted(struct pressure *pressure, uint64_t total_mutez, uint64_t now_us);
+
+/* A value that can be copied to another thread. All zero until the first head, which admits everything. */
+struct pressure_view {
+    uint64_t backlog_bytes;
+    uint64_t limit_bytes; /* 0: no limit */
+    uint64_t level_bytes; /* capacity */
+    uint64_t level_us;
+    uint64_t waited_us; /* by the oldest pre-block of the backlog */
+    uint64_t spent_mutez;
+    uint64_t budget_mutez;
+    uint64_t budget_wait_us; /* until spending is below the budget; 0: it is */
+    bool is_stale;           /* set by the caller: its rollup node is down or behind L1 */
+};
+struct pressure_view pressure_view(const struct pressure *pressure, uint64_t now_us);
+
+/* Why the rollup does not keep up, as a constant text; NULL if it does. Independent of the limits. */
+const char *pressure_unready(const struct pressure *pressure, uint64_t now_us);
+
+/* ---- deciding -------------------------------------------------------------------------------- */
+
+struct pressure_request {
+    uint64_t bytes;
+    uint64_t unordered_bytes; /* admitted here and not yet in the backlog */
+    uint32_t members;         /* that admit independently; 0: take no turns, and never delay */
+    uint32_t self;
+    uint64_t wall_ms;
+    uint64_t delayed_ms; /* so far */
+};
+
+enum pressure_action {
+    PRESSURE_ADMIT,
+    PRESSURE_DELAY, /* judge it again after `retry_ms` */
+    PRESSURE_REFUSE_BACKLOG,
+    PRESSURE_REFUSE_BUDGET,
+};
+
+struct pressure_verdict {
+    enum pressure_action action;
+    uint32_t retry_ms;
+    char text[PRESSURE_TEXT_BYTES]; /* of a refusal: the reason and the retry time */
+};
+struct pressure_verdict pressure_judge(const struct pressure_view *view,
+                                       const struct pressure_request *request);
+
+#endif

@@ -1,0 +1,47 @@
+/* Applies the backpressure policy (common/pressure.h) to a received message. */
+#include <inttypes.h>
+#include <stdio.h>
+#include <time.h>
+
+#include "consensus/api/submit.h"
+
+bool backpressure_admit(struct submit *submit, struct refusal *refusal, size_t len)
+{
+    struct api *api = submit->call->api;
+    struct timespec wall;
+
+    if (api->pressure.members == 0) return true;
+    clock_gettime(CLOCK_REALTIME, &wall);
+    if (submit->judged_us == 0) submit->judged_us = api->now_us;
+    const struct pressure_request request = {
+        /* A single transaction that is larger is refused later, as invalid. */
+        .bytes = submit->kind == SUBMIT_BATCHES ? len : u64_min(len, TRANSACTION_BYTES_MAX),
+        .unordered_bytes = intake_unordered_bytes(api->intake),
+        .members = api->pressure.members,
+        .self = api->pressure.self,
+        .wall_ms = (uint64_t)wall.tv_sec * 1000u + (uint64_t)wall.tv_nsec / 1000000u,
+        .delayed_ms = (api->now_us - submit->judged_us) / 1000u,
+    };
+    const struct pressure_verdict verdict = pressure_judge(&api->pressure.view, &request);
+
+    if (verdict.action == PRESSURE_ADMIT) {
+        submit->judged_us = 0;
+        return true;
+    }
+    api->counters.refused_backlog += verdict.action == PRESSURE_REFUSE_BACKLOG;
+    api->counters.refused_budget += verdict.action == PRESSURE_REFUSE_BUDGET;
+    *refusal = (struct refusal){.code = GRPC_STATUS_RESOURCE_EXHAUSTED,
+                                .retry_ms = verdict.retry_ms,
+                                .pressure = verdict.action};
+    /* The client sees the text of a delay only if there is no memory left to hold its message. */
+    const char *text = verdict.action == PRESSURE_DELAY
+                           ? "rollup backlog: too many submissions are waiting"
+                           : verdict.text;
+    if (submit_is_unary(submit))
+        (void)snprintf(refusal->text, sizeof refusal->text, "%s", text);
+    else
+        (void)snprintf(refusal->text, sizeof refusal->text,
+                       "%s; the stream's first %" PRIu64 " transactions were taken", text,
+                       submit->accepted);
+    return false;
+}

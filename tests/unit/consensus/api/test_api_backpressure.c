@@ -1,0 +1,69 @@
+/* Goal: the gRPC server delays and refuses as the backpressure policy says. Method: views of the test's own. */
+#include "tests/unit/consensus/api/api_world.h"
+
+static const struct pressure_view empty = {.limit_bytes = 456498,
+                                           .level_bytes = 32607,
+                                           .level_us = 6000000};
+
+static void submit_bytes(struct world *world, size_t len)
+{
+    static const uint8_t zeros[TRANSACTION_BYTES_MAX + 1];
+
+    assert_int_equal(
+        client_submit(world->transactions, CLIENT_LEVEL_COMMITTED, zeros, len, PATIENCE_MS, NULL),
+        OK);
+}
+
+/* A slow machine may miss every turn within the longest delay. The client then tries again. */
+static int submit_until_judged(struct world *world, size_t len)
+{
+    int code = CLIENT_RESOURCE_EXHAUSTED;
+
+    for (int tries = 0; tries < 10 && code == CLIENT_RESOURCE_EXHAUSTED; tries++) {
+        submit_bytes(world, len);
+        struct client_event *event = next_event(world);
+        code = event->code;
+        client_event_free(world->client, event);
+    }
+    return code;
+}
+
+static void a_large_transaction_waits_for_the_turn(void **state)
+{
+    struct world world = open_world(NULL);
+
+    (void)state;
+    for (uint32_t self = 0; self < 3; self++) {
+        api_set_pressure(world.api, &empty, 4, self);
+        assert_int_equal(submit_until_judged(&world, TRANSACTION_BYTES_MAX), CLIENT_OK);
+    }
+    assert_int_equal(submit_until_judged(&world, TRANSACTION_BYTES_MAX + 1),
+                     CLIENT_INVALID_ARGUMENT);
+    close_world(&world);
+}
+
+static void a_refusal_has_a_reason_and_a_retry_time(void **state)
+{
+    struct world world = open_world(NULL);
+    struct pressure_view view = empty;
+
+    (void)state;
+    view.backlog_bytes = view.limit_bytes + 2 * view.level_bytes;
+    api_set_pressure(world.api, &view, 4, 0);
+    submit_bytes(&world, 144);
+    struct client_event *event = expect(&world, CLIENT_EVENT_SUBMITTED, CLIENT_RESOURCE_EXHAUSTED);
+    assert_int_equal(event->retry_ms, 18000);
+    assert_non_null(strstr(event->text, "rollup backlog: "));
+    client_event_free(world.client, event);
+    assert_int_equal(api_counters_of(&world).transactions, 0);
+    close_world(&world);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_large_transaction_waits_for_the_turn),
+        cmocka_unit_test(a_refusal_has_a_reason_and_a_retry_time),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
