@@ -40,7 +40,7 @@ warnings="-Wall -Wextra -Werror -Wconversion -Wshadow -Wstrict-prototypes -Wmiss
 # Only the plain kernel trades speed for size: it must fit into one origination.
 small_field='' small_link='' small_passes=''
 if [ "${output%.a}$application$kernel_file" = "$output" ]; then
-    small_field="-include $kernel/shim/small_field.h"
+    small_field="-include private/ed25519_ref10.h -include $kernel/shim/small_field.h"
     small_link="-mllvm -disable-lsr -mllvm -inline-threshold=0"
     small_passes="--flatten --rereloop -Oz -Oz --const-hoisting"
 fi
@@ -60,7 +60,7 @@ compile "$sodium/crypto_core/ed25519/ref10/ed25519_ref10.c" sodium_ed25519.o -w 
 compile "$sodium/crypto_sign/ed25519/ref10/open.c" sodium_open.o -w
 [ "${output%.a}$application" = "$output" ] || set -- -DAPPLICATION_OWN "$@"
 for name in apply blake2b bridge bundle chain config crypto dsn_kernel handover inbox module pages scalar settings sha512 slots storage \
-    upgrade verify withdrawals; do
+    upgrade verify withdrawals work; do
     compile "$kernel/$name.c" "kernel_$name.o" $warnings "$@"
 done
 
@@ -68,7 +68,7 @@ done
 # likes. Many bring memcpy and its kin: ours give way to them.
 if [ "${output%.a}" != "$output" ]; then
     llvm-link $objects -o "$work/linked.bc"
-    opt -passes=internalize -internalize-public-api-list=dsn_open,dsn_allow_upgrades,dsn_message,dsn_next,dsn_stop,dsn_withdraw,dsn_refund_address \
+    opt -passes=internalize -internalize-public-api-list=dsn_open,dsn_allow_upgrades,dsn_message,dsn_next,dsn_stop,dsn_charge,dsn_withdraw,dsn_refund_address \
         "$work/linked.bc" -o "$work/library.bc"
     clang $target -c -x ir "$work/library.bc" -o "$work/dsn_kernel.o"
     clang $common -fno-lto $warnings -c "$kernel/memory.c" -o "$work/memory.o"
@@ -77,10 +77,7 @@ if [ "${output%.a}" != "$output" ]; then
     exit
 fi
 
-compile "$kernel/memory.c" kernel_memory.o $warnings "$@"
-if [ -n "$kernel_file" ]; then
-    compile "$kernel_file" kernel.o $warnings "$@"
-else
+if [ -z "$kernel_file" ]; then
     for name in calls outbox run state; do
         compile "$kernel/apps/$name.c" "apps_$name.o" $warnings "$@"
     done
@@ -89,6 +86,10 @@ inner=
 if [ -n "${KERNEL_WRAPPER:-}" ]; then
     inner="-Dapplication_log=inner_application_log -Dapplication_counter=inner_application_counter"
     compile "$KERNEL_WRAPPER" wrapper.o $warnings "$@"
+fi
+ours=$objects objects=
+if [ -n "$kernel_file" ]; then
+    compile "$kernel_file" kernel.o $warnings "$@"
 fi
 if [ "${application%.a}" != "$application" ]; then
     objects="$objects $application"
@@ -103,7 +104,19 @@ fi
 
 # The arena is linked last, so that all other addresses are below 1 MiB and take a byte less in the code.
 arena=$kept/kernel_dsn_kernel.o
-objects="${objects%%"$arena"*}${objects#*"$arena"} $arena"
+ours="${ours%%"$arena"*}${ours#*"$arena"} $arena"
+
+# An application may use any name: where one of ours is the same, ours becomes private.
+if [ -n "$application$kernel_file" ]; then
+    names() { llvm-nm --quiet --defined-only --extern-only --format=just-symbols "$@"; }
+    names $objects >"$work/taken" 2>/dev/null || true # a library may hold a newer LLVM's bitcode
+    names $ours | grep -vxFf "$work/taken" >"$work/public"
+    llvm-link $ours | opt -passes=internalize -internalize-public-api-file="$work/public" -o "$work/ours.o"
+    ours=$work/ours.o
+fi
+theirs=$objects objects=
+compile "$kernel/memory.c" kernel_memory.o $warnings "$@"
+objects="$objects $theirs $ours"
 
 # The stack comes first, so that running out of it traps instead of eating data; so no object is in the lowest
 # KiB, which wasm-opt is told (it may then fold small offsets).

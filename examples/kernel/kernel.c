@@ -91,6 +91,7 @@ static enum dsn_event read_ordered(void)
     for (uint32_t lines = 0; lines < LINES_PER_RUN; lines++) {
         const enum dsn_event event = dsn_next(&item);
         if (event < DSN_TRANSACTION) return event;
+        dsn_charge(4 * 100000); /* the library does not see these calls */
         if (event == DSN_TRANSACTION) add_ordered(&item);
     }
     dsn_stop();

@@ -19,8 +19,8 @@
  *                   kernel begins, which is between any two transactions: what is to last goes into the state
  *   a trap          (a failed CHECK, memory out of bounds, a division by 0, too deep a stack) undoes the transaction, which
  *                   is counted in /fault/skipped, and costs no other one
- *   steps           are not counted: bound each loop by what a transaction can pay for. One without end stops every node of
- *                   the rollup, and so does INT_MIN / -1: divide unsigned numbers */
+ *   steps           are not limited inside a transaction (see dsn_charge): bound each loop. One without end stops every
+ *                   node of the rollup, and so does INT_MIN / -1: divide unsigned numbers */
 #ifndef ROLLUP_KERNEL_APPLICATION_APPLICATION_H
 #define ROLLUP_KERNEL_APPLICATION_APPLICATION_H
 
@@ -61,6 +61,11 @@ struct application {
 
 /* The one that a kernel is built for (application.mk). */
 extern const struct application application;
+
+/* Declares computation of the application's own, in WebAssembly instructions, so that the kernel ends its run in time. Call it
+ * before work beyond 10,000 instructions a transaction plus 500 a byte. The kernel already counts state access, hashes and
+ * signature checks. The transaction always runs to its end (docs/rollup/work-limits.md). */
+void dsn_charge(uint32_t instructions);
 
 /* ---- the state ------------------------------------------------------------------------------------------------------
  *

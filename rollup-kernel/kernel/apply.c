@@ -8,11 +8,9 @@
 #include "rollup-kernel/kernel/pages.h"
 #include "rollup-kernel/kernel/storage.h"
 #include "rollup-kernel/kernel/upgrade.h"
+#include "rollup-kernel/kernel/work.h"
 
 #define CURSOR_BYTES 60u
-
-/* An item of the bridge's log in bytes of payload: 8,192 in a level, twenty times what L1 lets in. */
-#define ITEM_PRICE 8192u
 
 struct cursor {
     uint64_t index;
@@ -31,8 +29,9 @@ enum run_marker { RUN_NORMAL = 0, RUN_ALONE = 1 };
 struct applier {
     struct cursor cursor;
     struct slots slots;
-    uint32_t budget;      /* payload bytes that are left to the run */
-    enum dsn_event event; /* that was given last */
+    uint32_t faults_published; /* the sum of both counters, as this run wrote them */
+    enum dsn_event event;      /* that was given last */
+    bool ending;               /* the run gives no further item */
     bool reveal;
     bool careful;
     bool skip; /* the transaction at the cursor trapped alone */
@@ -88,14 +87,20 @@ static void cursor_read(struct cursor *ret_cursor)
     CHECK(reader_done(&reader));
 }
 
-/* What readers of the state look at: copies of the cursor. */
-static void publish(const struct cursor *cursor)
+/* Copies of the cursor for readers of the state, who look between runs. */
+static void publish_index(const struct cursor *cursor)
 {
     storage_write_u64("/index", cursor->index);
     storage_write("/digest", cursor->digest.bytes, sizeof cursor->digest.bytes);
     storage_write_u32("/head", (uint32_t)cursor->index);
+}
+
+/* These copies count whole pre-blocks, so they cannot wait for the end of the run. */
+static void publish_faults(const struct cursor *cursor)
+{
     storage_write_u32("/fault/skipped", cursor->skipped);
     storage_write_u32("/fault/faulty", cursor->faulty);
+    applier.faults_published = cursor->skipped + cursor->faulty;
 }
 
 void apply_install(const struct digest *genesis)
@@ -103,7 +108,8 @@ void apply_install(const struct digest *genesis)
     struct cursor cursor = {.digest = *genesis};
 
     cursor_write("/state/cursor", &cursor);
-    publish(&cursor);
+    publish_index(&cursor);
+    publish_faults(&cursor);
 }
 
 uint64_t apply_index(void)
@@ -143,6 +149,12 @@ static void run_mark(enum run_marker marker)
     storage_write("/run", &byte, sizeof byte);
 }
 
+/* Called only where the run has made progress or is about to, so that every run makes some. */
+static void check_limits(void)
+{
+    if (work_is_used_up() || pages_visits >= PAGES_PER_RUN_MAX) applier.ending = true;
+}
+
 static void step_begin(void)
 {
     storage_copy("/state", "/stage");
@@ -157,6 +169,7 @@ static void step_commit(void)
     if (applier.careful) run_mark(RUN_NORMAL);
     path_set(&path, "/state");
     storage_move("/stage", &path);
+    check_limits();
 }
 
 /* ---- the pre-block at hand ------------------------------------------------------------------- */
@@ -200,6 +213,7 @@ static bool load_manifest(void)
 
 static void read_next(void)
 {
+    dsn_charge(WORK_PARSE);
     if (!batch_next(&applier.next, &applier.reader)) applier.next.len = 0;
 }
 
@@ -207,13 +221,6 @@ static void read_transaction(void)
 {
     applier.transaction = applier.next;
     if (applier.next.len > 0) read_next();
-}
-
-/* A step has its price, too: so runs can be of one step. */
-static void pay(uint32_t bytes)
-{
-    applier.budget -= bytes < applier.budget ? bytes : applier.budget;
-    if (pages_visits >= PAGES_PER_RUN_MAX) applier.budget = 0;
 }
 
 /* Reads the batch at the cursor, up to the cursor. False when pages of it are missing. */
@@ -225,7 +232,6 @@ static bool open_batch(void)
                   &applier.manifest[applier.cursor.batch], BATCH_DEPTH, applier.reveal);
 
     if (result == TREE_MISSING) return false;
-    pay(len + 1);
     applier.batch_broken = result == TREE_BROKEN;
     applier.reader = reader_make(applier.batch, len);
     read_next();
@@ -255,7 +261,7 @@ static void settle(const struct cursor *cursor)
 {
     struct path path;
 
-    publish(cursor);
+    if (cursor->skipped + cursor->faulty != applier.faults_published) publish_faults(cursor);
     path_set_item(&path, "/pages", cursor->index);
     storage_delete(&path);
     path_set_item(&path, "/pending", cursor->index);
@@ -265,7 +271,7 @@ static void settle(const struct cursor *cursor)
 /* What follows the handover that names a kernel is that kernel's. */
 static void stop_at_border(void)
 {
-    if (upgrade_is_due(applier.cursor.index)) applier.budget = 0;
+    if (upgrade_is_due(applier.cursor.index)) applier.ending = true;
 }
 
 static void end_preblock(void)
@@ -281,11 +287,10 @@ static void end_preblock(void)
     cursor->count = 0;
     cursor->digest = applier.digest;
     step_commit();
-    pay(1);
     applier.careful = false;
 
     settle(cursor);
-    stop_at_border();
+    if (preblock_is_handover(&applier.preblock)) stop_at_border();
     debug_number("applied", cursor->index);
 }
 
@@ -297,7 +302,7 @@ void apply_open(uint8_t *arena)
 
     memset(&applier, 0, offsetof(struct applier, manifest));
     applier.batch = arena;
-    applier.budget = APPLY_BYTES_MAX;
+    applier.ending = !work_begin();
     applier.careful = storage_read("/run", &marker, sizeof marker) > 0;
     applier.skip = applier.careful && marker == RUN_ALONE;
     slots_open(&applier.slots, arena + BATCH_BYTES_MAX);
@@ -311,24 +316,23 @@ void apply_open(uint8_t *arena)
     }
 }
 
-/* The work of a run is not done: whether there is another one in this level. */
-static enum dsn_event go_on(void)
-{
-    uint64_t runs = storage_read_u64("/runs") + 1;
-
-    storage_write_u64("/runs", runs);
-    return runs < APPLY_RUNS_MAX ? DSN_AGAIN : DSN_IDLE;
-}
-
+/* A run that reaches a limit while it redoes a batch leaves /run, and the next run goes on with
+ * that. Otherwise the limits could make the kernel retry a trapping item for ever. */
 static enum dsn_event end_run(void)
 {
-    storage_delete_at("/run");
-    if (upgrade_is_due(applier.cursor.index)) {
-        upgrade_activate(applier.cursor.index);
+    const uint64_t applied = applier.cursor.index;
+    const bool is_upgrade = upgrade_is_due(applied);
+    const bool has_more = applier.ending || applier.slots.left == 0;
+
+    slots_done(&applier.slots, applied);
+    publish_index(&applier.cursor);
+    if (is_upgrade || !has_more || !applier.careful) storage_delete_at("/run");
+    const bool has_work = work_end();
+    if (is_upgrade) {
+        upgrade_activate(applied);
         return DSN_AGAIN;
     }
-    if (applier.budget == 0 || applier.slots.left == 0) return go_on();
-    slots_done(&applier.slots, applier.cursor.index);
+    if (has_more) return has_work ? DSN_AGAIN : DSN_IDLE;
     storage_delete_at("/runs");
     return DSN_IDLE;
 }
@@ -368,7 +372,6 @@ static void finish_event(void)
     } else if (is_item(applier.event)) {
         bridge_advance();
         step_commit();
-        pay(ITEM_PRICE);
     }
     applier.event = DSN_IDLE;
 }
@@ -383,14 +386,18 @@ static enum dsn_event find_event(void)
     for (;;) {
         if (is_forced(0)) {
             leave_batch();
-            return applier.budget == 0 ? DSN_IDLE : DSN_FORCED;
+            return applier.ending ? DSN_IDLE : DSN_FORCED;
         }
         if (applier.in_batch) {
-            if (applier.transaction.len > 0) return DSN_TRANSACTION;
-            end_batch();
+            if (applier.transaction.len == 0)
+                end_batch();
+            else if (applier.ending)
+                leave_batch();
+            else
+                return DSN_TRANSACTION;
             continue;
         }
-        if (applier.budget == 0) return DSN_IDLE;
+        if (applier.ending) return DSN_IDLE;
         if (cursor->index < chain_accepted.index) {
             load_header();
             if (HAS_BRIDGE && bridge_done() < applier.preblock.delayed) return DSN_FORCED;
@@ -401,6 +408,7 @@ static enum dsn_event find_event(void)
         }
         if (!slots_read(slots, cursor->index)) return DSN_IDLE;
         if (applier.careful) slots_done(slots, cursor->index);
+        check_limits();
     }
 }
 
@@ -413,12 +421,16 @@ static bool begin_event(struct dsn_item *ret_item)
     applier.skip = false;
     if (applier.careful || applier.event != DSN_TRANSACTION) step_begin();
     if (HAS_BRIDGE && !is_forced(0)) bridge_set_header(&applier.preblock);
+    dsn_charge(is_item(applier.event)
+                   ? WORK_BRIDGE_ITEM
+                   : WORK_ITEM + WORK_ITEM_BYTE * (uint32_t)applier.transaction.len);
+    check_limits(); /* before the item: the application must know that it is the last one */
     *ret_item = (struct dsn_item){
         .data = applier.transaction.data,
         .len = (uint32_t)applier.transaction.len, /* 0 at the end of a pre-block */
         .batch = applier.cursor.batch,
         .transaction = applier.cursor.transaction,
-        .is_last = applier.careful || applier.next.len == 0 || is_forced(1),
+        .is_last = applier.ending || applier.careful || applier.next.len == 0 || is_forced(1),
         .preblock = &applier.preblock,
     };
     if (is_item(applier.event)) {
@@ -454,5 +466,6 @@ void apply_stop(void)
 {
     finish_event();
     leave_batch();
+    publish_index(&applier.cursor);
     storage_delete_at("/run");
 }

@@ -20,8 +20,8 @@
  *
  * 1 is there only while a lone transaction runs, so a trap elsewhere costs nobody anything.
  *
- * After each pre-block /index, /digest, /head and /fault/... are written from the cursor, and its pages go; a run
- * that comes after a trap begins with that. ROLLUP 2.
+ * After each pre-block its pages go and /fault/... is brought up to date; a run that comes after a trap begins with that.
+ * /index, /digest and /head are written at the end of a run. A run ends at its limit of work (work.h), also inside a batch.
  */
 #ifndef KERNEL_APPLY_H
 #define KERNEL_APPLY_H
@@ -29,22 +29,11 @@
 #include "rollup-kernel/kernel/dsn_kernel.h"
 #include "rollup-kernel/kernel/slots.h"
 
-/* Payload of one run, bytes: far below the tick limit, and a node answers RPCs between runs. */
-#ifndef APPLY_BYTES_MAX /* tests build a kernel of very short runs */
-#define APPLY_BYTES_MAX (8u * 1024u * 1024u)
-#endif
-
 /* The state before the first pre-block. `genesis` is the committee digest. */
 void apply_install(const struct digest *genesis);
 
 /* Index of the last applied pre-block. */
 uint64_t apply_index(void);
-
-/* Runs of a level that use up their payload, counted in /runs (u64), which the first run removes: the rest is applied in
- * the next level. Else a rollup that was behind would stand for an hour, and look dead. */
-#ifndef APPLY_RUNS_MAX
-#define APPLY_RUNS_MAX 8u
-#endif
 
 /* Whether a run may have something to do: what is accepted is not applied, a run has trapped, or another kernel is due. */
 bool apply_wanted(void);

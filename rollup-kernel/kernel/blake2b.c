@@ -1,5 +1,7 @@
 #include "rollup-kernel/kernel/blake2b.h"
 
+#include "rollup-kernel/kernel/work.h"
+
 const uint64_t blake2b_iv[8] = {
     0x6a09e667f3bcc908u, 0xbb67ae8584caa73bu, 0x3c6ef372fe94f82bu, 0xa54ff53a5f1d36f1u,
     0x510e527fade682d1u, 0x9b05688c2b3e6c1fu, 0x1f83d9abfb41bd6bu, 0x5be0cd19137e2179u,
@@ -57,6 +59,7 @@ static void compress(struct blake2b *state, const uint8_t *block, uint32_t used,
 {
     uint64_t *chain = state->chain;
 
+    dsn_charge(WORK_HASH_BLOCK);
     state->total += used;
     uint64_t v[16] = {
         chain[0],      chain[1],      chain[2],      chain[3],      chain[4],      chain[5],

@@ -2,6 +2,7 @@
 #include "common/format/format.h"
 
 #include "rollup-kernel/kernel/blake2b.h"
+#include "rollup-kernel/kernel/work.h"
 
 #include "crypto_hash_sha512.h"
 #include "crypto_sign_ed25519.h"
@@ -64,6 +65,7 @@ bool crypto_verify(enum crypto_scope scope,
 {
     uint8_t message[INTENT_BYTES + sizeof digest->bytes] = {(uint8_t)scope, 0, 1};
 
+    dsn_charge(WORK_SIGNATURE);
     memcpy(message + INTENT_BYTES, digest->bytes, sizeof digest->bytes);
     return crypto_sign_ed25519_verify_detached(signature->bytes, message, sizeof message,
                                                key->bytes) == 0;

@@ -9,6 +9,7 @@
 #include "rollup-kernel/kernel/inbox.h"
 #include "rollup-kernel/kernel/storage.h"
 #include "rollup-kernel/kernel/upgrade.h"
+#include "rollup-kernel/kernel/work.h"
 
 /* Messages of a level in the first run, a batch and a slot in the others. */
 static _Alignas(16) uint8_t kernel_arena[APPLY_ARENA_BYTES];
@@ -79,6 +80,7 @@ bool dsn_open(const char *prefix)
 
     storage_prefix = prefix;
     pages_visits = 0;
+    work_reset();
     path_set(&path, "/accepted");
     if (!storage_has(&path) && !install()) {
         debug_number("no config", 0);

@@ -72,6 +72,10 @@ bool dsn_message(int32_t level, const void *message, uint32_t len);
 /* What comes next. The kernel is done with the item before it. */
 enum dsn_event dsn_next(struct dsn_item *ret_item);
 
+/* Declares work that the kernel does for the current item, in WebAssembly instructions; count 100,000 for a host call. The
+ * library adds its own work, and ends runs and levels by the sum (docs/rollup/work-limits.md). */
+void dsn_charge(uint32_t instructions);
+
 /* Ends a run before its time, between two items, for a kernel whose transactions take long: it goes on from there in the next
  * run, for which the reboot flag stays. Commits like an item with `is_last`. */
 void dsn_stop(void);

@@ -28,6 +28,7 @@ kernel_sources = files(
   'upgrade.c',
   'verify.c',
   'withdrawals.c',
+  'work.c',
 )
 kernel_headers = application_headers + files(
   'apply.h',
@@ -52,4 +53,5 @@ kernel_headers = application_headers + files(
   'upgrade.h',
   'verify.h',
   'withdrawals.h',
+  'work.h',
 )

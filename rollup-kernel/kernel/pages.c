@@ -5,6 +5,7 @@
 #include "rollup-kernel/kernel/host.h"
 #include "rollup-kernel/kernel/storage.h"
 #include "rollup-kernel/kernel/upgrade.h"
+#include "rollup-kernel/kernel/work.h"
 
 /* A level of 512 KiB holds 130 full pages; 1,024 buckets keep 14,000 tiny ones findable too. */
 #define BUCKETS 1024u
@@ -87,6 +88,7 @@ static void store_tree(uint64_t index, const struct digest *digest, uint32_t dep
 
     if (pages_visits == pages_visits_max) return;
     pages_visits++;
+    dsn_charge(WORK_PAGE);
     page_path(&path, index, digest);
     if (storage_has(&path)) {
         if (depth + below > 1) len = storage_read_at(&path, 0, buffer, PAGE_BYTES_MAX);
@@ -202,6 +204,7 @@ static struct bytes fetch(const struct tree *tree, const struct digest *digest, 
     uint32_t len = 0;
 
     pages_visits++;
+    dsn_charge(WORK_PAGE);
     if (entry != NULL) return (struct bytes){entry->page, entry->len};
     if (tree->stored) {
         page_path(&path, tree->index, digest);

@@ -7,6 +7,7 @@
 #include "rollup-kernel/kernel/host.h"
 #include "rollup-kernel/kernel/settings.h"
 #include "rollup-kernel/kernel/storage.h"
+#include "rollup-kernel/kernel/work.h"
 
 #define REVEAL_SLOT_PAGE 2u
 
@@ -281,6 +282,7 @@ bool slots_read(struct slots *slots, uint64_t applied)
     slots_done(slots, applied);
     while (slots->left > 0 && find_next(slots, &slot, applied)) {
         slots->left--;
+        dsn_charge(WORK_SLOT);
         if (slot.first == 0) {
             look(slots, &slot);
             replace(slots, &slot);

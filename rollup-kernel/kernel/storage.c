@@ -3,6 +3,7 @@
 #include "common/format/format.h"
 #include "rollup-kernel/kernel/byte_order.h"
 #include "rollup-kernel/kernel/host.h"
+#include "rollup-kernel/kernel/work.h"
 
 #define DECIMAL_DIGITS_MAX 20u
 
@@ -53,11 +54,13 @@ void path_add_digest(struct path *path, const struct digest *digest)
 
 bool storage_has(const struct path *path)
 {
+    dsn_charge(WORK_HOST_CALL);
     return store_has(path->text, path->len) > 0;
 }
 
 uint32_t storage_size(const struct path *path)
 {
+    dsn_charge(WORK_HOST_CALL);
     int32_t size = store_value_size(path->text, path->len);
 
     return size < 0 ? 0 : (uint32_t)size;
@@ -73,6 +76,7 @@ uint32_t storage_read_at(const struct path *path,
     while (done < capacity) {
         uint32_t slice = capacity - done;
         if (slice > HOST_STORE_BYTES_MAX) slice = HOST_STORE_BYTES_MAX;
+        dsn_charge(WORK_HOST_CALL);
         int32_t got =
             store_read(path->text, path->len, offset + done, (uint8_t *)ret_data + done, slice);
         if (got <= 0) break;
@@ -97,6 +101,7 @@ void storage_write_at(const struct path *path, uint32_t offset, const void *data
     do {
         uint32_t slice = len - done;
         if (slice > HOST_STORE_BYTES_MAX) slice = HOST_STORE_BYTES_MAX;
+        dsn_charge(WORK_HOST_CALL);
         CHECK(store_write(path->text, path->len, offset + done, (const uint8_t *)data + done,
                           slice) == 0);
         done += slice;
@@ -119,6 +124,7 @@ void storage_replace(const struct path *path, const void *data, uint32_t len)
 
 void storage_delete(const struct path *path)
 {
+    dsn_charge(WORK_HOST_CALL);
     store_delete(path->text, path->len);
 }
 
@@ -136,6 +142,7 @@ void storage_copy(const char *from, const char *to)
 
     path_set(&source, from);
     path_set(&target, to);
+    dsn_charge(WORK_HOST_CALL);
     CHECK(store_copy(source.text, source.len, target.text, target.len) == 0);
 }
 
@@ -144,6 +151,7 @@ void storage_move(const char *from, const struct path *to)
     struct path source;
 
     path_set(&source, from);
+    dsn_charge(WORK_HOST_CALL);
     CHECK(store_move(source.text, source.len, to->text, to->len) == 0);
 }
 
@@ -177,5 +185,6 @@ void debug_number(const char *text, uint64_t number)
     path_add_number(&line, number);
     line.text[at] = ' '; /* where a path has its slash */
     path_add(&line, "\n");
+    dsn_charge(WORK_HOST_CALL);
     write_debug(line.text, line.len);
 }

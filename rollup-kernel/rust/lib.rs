@@ -77,6 +77,15 @@ macro_rules! application {
     };
 }
 
+/// Declares computation of your own, in WebAssembly instructions, so that the kernel ends its run in time. For applications and
+/// for kernels that use [`network`]; see docs/rollup/work-limits.md.
+pub fn charge(instructions: u32) {
+    extern "C" {
+        fn dsn_charge(instructions: u32);
+    }
+    unsafe { dsn_charge(instructions) }
+}
+
 /// A message to L1, of 1 to 4,096 bytes.
 pub fn outbox_add(message: &[u8]) {
     extern "C" {

@@ -2,7 +2,7 @@
 application_testing = static_library('application_testing', 'testing.c',
   '../../rollup-kernel/kernel/apps/calls.c', '../../rollup-kernel/kernel/apps/outbox.c',
   '../../rollup-kernel/kernel/apps/state.c', '../../rollup-kernel/kernel/storage.c',
-  '../../rollup-kernel/kernel/bridge.c', '../../rollup-kernel/kernel/withdrawals.c',
+  '../../rollup-kernel/kernel/bridge.c', '../../rollup-kernel/kernel/withdrawals.c', '../../rollup-kernel/kernel/work.c',
   '../../rollup-kernel/host/durable.c', '../../rollup-kernel/host/durable_node.c',
   '../../common/crypto/sodium.c', common_format_sources,
   include_directories: root, dependencies: sodium, override_options: 'b_sanitize=none')

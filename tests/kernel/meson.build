@@ -8,7 +8,8 @@ kernel_rig_dep = declare_dependency(link_with: [kernel_rig_base, kernel_rig],
 # The same rig around the kernel's C code compiled natively, for the sanitizers and the fuzzer.
 kernel_native_sources = ['native.c']
 foreach name : ['apply', 'apps/calls', 'apps/counter', 'apps/log', 'apps/outbox', 'apps/run', 'apps/state', 'blake2b', 'bridge',
-    'bundle', 'chain', 'dsn_kernel', 'handover', 'inbox', 'pages', 'settings', 'slots', 'storage', 'upgrade', 'verify', 'withdrawals']
+    'bundle', 'chain', 'dsn_kernel', 'handover', 'inbox', 'pages', 'settings', 'slots', 'storage', 'upgrade', 'verify', 'withdrawals',
+    'work']
   kernel_native_sources += '../../rollup-kernel/kernel/' + name + '.c'
 endforeach
 kernel_native = static_library('kernel_native', kernel_native_sources, c_args: '-Dcheck_failed=kernel_check_failed',
@@ -86,7 +87,7 @@ kernel_own = custom_target('kernel_own.wasm',
   depends: libsodium_source,
   depend_files: [kernel_sources, kernel_headers, common_format_sources, files('application.c')],
   env: {'APPLICATION': meson.current_source_dir() / 'application.c'},
-  command: [build_kernel, '@OUTPUT@', libsodium_directory, '-DAPPLY_BYTES_MAX=1500u', '-DAPPLY_RUNS_MAX=1000u'])
+  command: [build_kernel, '@OUTPUT@', libsodium_directory, '-DWORK_RUN_MAX=15000000u'])
 kernel_own_library = custom_target('kernel_own.so',
   output: 'kernel_own.so',
   input: kernel_own,
@@ -196,6 +197,21 @@ kernel_counted = custom_target('kernel_counted.wasm',
   command: [find_program('cost.py'), '@INPUT@', '@OUTPUT@'])
 run_target('kernel-cost', depends: [kernel_scenario, kernel_counted],
   command: [node.found() ? node : find_program('false'), files('cost.mjs'), meson.current_build_dir(), kernel_counted])
+
+# The limits on the work of runs and levels, in counted instructions.
+kernel_limits = custom_target('kernel_limits.wasm',
+  output: 'kernel_limits.wasm',
+  depends: libsodium_source,
+  depend_files: [kernel_sources, kernel_headers, common_format_sources, files('cost_application.c')],
+  env: {'APPLICATION': meson.current_source_dir() / 'cost_application.c'},
+  command: [build_kernel, '@OUTPUT@', libsodium_directory])
+kernel_limits_counted = custom_target('kernel_limits_counted.wasm', output: 'kernel_limits_counted.wasm',
+  input: kernel_limits, depends: kernel_counted, build_by_default: true,
+  command: [find_program('cost.py'), '@INPUT@', '@OUTPUT@'])
+if get_option('b_sanitize') == 'none' # it runs no native code
+  test('kernel_work_limits', node.found() ? node : find_program('false'),
+    args: [files('cost_limits.mjs'), kernel_counted, kernel_limits_counted], suite: 'kernel', timeout: 600)
+endif
 
 # The kernel's own crypto, compiled natively under other names.
 kernel_crypto_native = static_library('kernel_crypto_native',

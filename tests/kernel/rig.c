@@ -164,11 +164,11 @@ void rig_open_own(struct rig *rig,
     rig->model.own = own;
 }
 
-void rig_set_budget(struct rig *rig, uint32_t bytes)
+void rig_set_budget(struct rig *rig, uint32_t work)
 {
     struct blob value = {0};
 
-    blob_big(&value, bytes, 8);
+    blob_big(&value, work, 8);
     durable_set(pvm_durable(rig->pvm), durable_path("/readonly/budget"),
                 (struct bytes){value.data, value.len});
     blob_free(&value);

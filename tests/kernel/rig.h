@@ -63,8 +63,8 @@ void rig_open_own(struct rig *rig,
                   size_t len,
                   const struct rig_kernel *kernel);
 
-/* Payload bytes after which a run of a test kernel stops; at least 1. */
-void rig_set_budget(struct rig *rig, uint32_t bytes);
+/* Work after which a run of a test kernel stops, in units of WORK_ITEM; at least 1. */
+void rig_set_budget(struct rig *rig, uint32_t work);
 void rig_close(struct rig *rig);
 
 /* Adds a message; takes the blob. */

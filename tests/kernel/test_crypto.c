@@ -14,6 +14,7 @@
 #include <sodium/utils.h>
 
 #include "rollup-kernel/kernel/blake2b.h"
+#include "rollup-kernel/kernel/work.h"
 #include "tests/kernel/chain.h"
 
 /* sha512.c and scalar.c define libsodium's names, which the build renames. */
@@ -110,6 +111,12 @@ static void reduction_equals_that_of_libsodium(void **state)
         kernel_sc25519_reduce(number);
         assert_memory_equal(number, expected, 32);
     }
+}
+
+/* BLAKE2b charges its work, which does not matter here. */
+void dsn_charge(uint32_t instructions)
+{
+    (void)instructions;
 }
 
 int main(void)

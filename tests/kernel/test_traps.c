@@ -1,5 +1,5 @@
-/* A trap at every host call of every run of a small story, one or several in a row, and runs that end at every byte
- * of their budget. What comes out must be what the model says: the same as without, but for transactions that
+/* A trap at every host call of every run of a small story, one or several in a row, and runs that end behind every
+ * item. What comes out must be what the model says: the same as without, but for transactions that
  * trapped again. KERNEL_TRAPS_ALL=1 takes every pair of traps instead of a part of them. */
 #include <setjmp.h>
 #include <stdarg.h>
@@ -326,116 +326,29 @@ static void traps_in_many_runs_in_a_row_cost_only_what_they_hit(void **state)
 }
 
 #ifndef RIG_NATIVE
-/* Runs that apply in a level, by the rule: the step with which `budget` bytes are used up ends one. A step is a batch
- * of its bytes and one, or the end of a pre-block of one. `ret_near`: a budget of a byte less or more would make a
- * run end elsewhere, or this one ends somewhere exactly. */
-static uint32_t expected_runs(int level, uint64_t budget, uint64_t *ret_bytes, bool *ret_near)
+/* Budgets from one item in a run up to the whole level. */
+static void runs_may_end_behind_every_item(void **state)
 {
-    uint64_t index = level == 0 ? 0 : ends[level - 1].applied;
-    uint32_t batch = level == 0 ? 0 : ends[level - 1].batch;
-    uint64_t used = 0;
-    uint32_t runs = 1;
-
-    *ret_bytes = 0;
-    *ret_near = false;
-    while (index < ends[level].applied || batch < ends[level].batch) {
-        const struct chain_preblock *preblock = &chain.preblocks[index];
-        const bool end = batch == preblock->batches_count;
-        const uint64_t step = end ? 1 : preblock->batches[batch].bytes.len + 1;
-        batch = end ? 0 : batch + 1;
-        index += end;
-        *ret_bytes += step;
-        used += step;
-        *ret_near = *ret_near || used + 1 == budget || used == budget || used == budget + 1;
-        if (used < budget) continue;
-        used = 0;
-        runs++;
-    }
-    return runs;
-}
-
-/* Budgets up to all that a level applies: so runs end behind every batch and every pre-block, exactly there and a byte
- * to either side. */
-static void runs_may_end_at_every_byte(void **state)
-{
-    uint64_t total;
-    bool near;
-
     (void)state;
-    begin(MODEL_LOG, 0, &test_kernel, false);
-    for (int level = 0; level < LEVELS; level++) {
-        expected_runs(level, 1, &total, &near);
-        for (uint32_t budget = 1; budget <= total + 1; budget++) {
-            uint32_t runs = 1 + expected_runs(level, budget, &total, &near);
-            if (!near && budget % 64 != 0 && !all_of_them()) continue;
-            pvm_reset(rig.pvm, durable_snapshot(begins[level]));
+    for (int traps = 0; traps < 2; traps++) {
+        begin(traps ? MODEL_COUNTER : MODEL_LOG, 0, &test_kernel, traps);
+        uint32_t most = 0;
+        for (uint32_t budget = 1; budget < 2000; budget += all_of_them() ? 1 : 3) {
+            pvm_reset(rig.pvm, durable_snapshot(begins[1]));
             rig_set_budget(&rig, budget);
             trap_arm(0, NULL, 0);
-            run(level);
-            if (!model_agrees(&ends[level], pvm_durable(rig.pvm))) fail_msg("budget %u", budget);
-            assert_int_equal(trap_done()->runs, runs);
+            run(1);
+            if (!model_agrees(&ends[1], pvm_durable(rig.pvm))) fail_msg("budget %u", budget);
+            if (budget == 1) most = trap_done()->runs;
         }
+        /* The inbox, ten transactions, two ends of pre-blocks, and a run that finds nothing. The
+         * transaction that traps takes three more: twice to trap, once to be skipped. */
+        assert_int_equal(most, 1 + 10 + 2 + 1 + 3 * traps);
+        assert_int_equal(trap_done()->runs, 2 + 2 * traps);
+        finish();
     }
-    finish();
 }
 #endif
-
-/* The cursor's batch after `runs` steps of the machine. */
-static uint8_t batch_after(int runs)
-{
-    struct bytes cursor;
-
-    while (runs-- > 0) {
-        assert_int_equal(pvm_step(rig.pvm), PVM_AGAIN);
-    }
-    assert_true(durable_value(&cursor, pvm_durable(rig.pvm), durable_path("/state/cursor")));
-    return cursor.data[11];
-}
-
-/* Seventeen full batches, then one that ends a byte before 8 MiB are used, there, and a byte behind; then a small
- * one. */
-static void the_budget_is_8_mib(void **state)
-{
-    const uint32_t full = 480000;
-    const uint32_t rest = 8 * 1024 * 1024 - 17 * (full + 1) - 1;
-    uint8_t transaction[4000] = {0};
-
-    (void)state;
-    for (uint32_t more = 0; more < 3; more++) {
-        struct chain_batch batches[19];
-        struct blob message;
-        memset(batches, 0, sizeof batches);
-        chain_open(&chain, 5, 1);
-        for (uint32_t b = 0; b < 19; b++) {
-            const uint32_t len = (b < 17    ? full
-                                  : b == 17 ? rest - 1 + more
-                                            : 100) -
-                                 CHAIN_BATCH_ID_BYTES;
-            /* A transaction adds three bytes of its own, one below 128 bytes two. */
-            while (len - batches[b].bytes.len > 2 * sizeof transaction) {
-                batch_add(&batches[b], transaction, sizeof transaction - 3);
-            }
-            while (len - batches[b].bytes.len > 200) {
-                batch_add(&batches[b], transaction, 60);
-            }
-            batch_add(&batches[b], transaction, (len - batches[b].bytes.len) / 2 - 2);
-            batch_add(&batches[b], transaction, len - batches[b].bytes.len - 2);
-            assert_int_equal(batches[b].bytes.len, len);
-        }
-        chain_append(&chain, batches, 19, 0);
-        rig_open(&rig, &chain, MODEL_COUNTER, 1, NULL);
-        message_segment_quorum(&message, &chain, 1, 1);
-        rig_add(&rig, &message, (struct model_message){MODEL_SEGMENT, 1, 1, NULL});
-        rig_begin(&rig);
-        assert_int_equal(batch_after(1), 0);
-        assert_int_equal(batch_after(1), more == 0 ? 19 : 18);
-        assert_int_equal(pvm_finish(rig.pvm), PVM_LEVEL_DONE);
-        assert_true(rig_end(&rig));
-        assert_int_equal(rig.model.applied, 1);
-        rig_close(&rig);
-        chain_close(&chain);
-    }
-}
 
 int main(void)
 {
@@ -445,9 +358,8 @@ int main(void)
         cmocka_unit_test(a_second_trap_costs_at_most_the_transaction_it_hits),
         cmocka_unit_test(traps_in_many_runs_in_a_row_cost_only_what_they_hit),
 #ifndef RIG_NATIVE
-        cmocka_unit_test(runs_may_end_at_every_byte),
+        cmocka_unit_test(runs_may_end_behind_every_item),
 #endif
-        cmocka_unit_test(the_budget_is_8_mib),
     };
 
 #ifndef RIG_NATIVE

@@ -3,22 +3,23 @@
  * a pre-block whose leader digest begins with the byte TRAPPING_LEADER, an option of the build. */
 #include "rollup-kernel/kernel/apps/builtin.h"
 #include "rollup-kernel/kernel/storage.h"
+#include "rollup-kernel/kernel/work.h"
 #include "tests/kernel/budget.h"
 
-/* The budget of a run, as the test wants it (rig_set_budget); for budget.h. */
-uint32_t budget_of_test(void)
+/* The work of a run, as the test wants it (rig_set_budget); for budget.h. */
+uint64_t budget_of_test(void)
 {
     uint64_t budget = storage_read_u64("/readonly/budget");
 
-    return budget > 0 ? (uint32_t)budget : 8u * 1024u * 1024u;
+    return budget > 0 ? budget * WORK_ITEM : UINT32_MAX;
 }
 
-/* As many as the machine makes, if the test does not say otherwise. */
-uint32_t runs_of_test(void)
+/* Work for so many short runs; no limit if the test sets none. */
+uint64_t level_of_test(void)
 {
     uint64_t runs = storage_read_u64("/readonly/runs");
 
-    return runs > 0 ? (uint32_t)runs : UINT32_MAX;
+    return runs > 0 ? runs * WORK_AHEAD : UINT64_MAX;
 }
 
 extern const struct application inner_application_log;

@@ -1,5 +1,7 @@
-/* Included before libsodium's ed25519_ref10.c in the plain kernel, which must fit into one
- * origination: squaring calls libsodium's multiplication, and limb-wise operations are loops.
+/* Included between libsodium's field and curve arithmetic in the plain kernel, which must fit
+ * into one origination.
+ *
+ * Squaring calls libsodium's multiplication, and limb-wise operations are loops.
  * This removes 2 KB of code and makes a signature check slower. The plain kernel checks only the
  * committee's signatures.
  *
@@ -7,8 +9,6 @@
  * preconditions and postconditions of fe25519_sq. */
 #ifndef KERNEL_SHIM_SMALL_FIELD_H
 #define KERNEL_SHIM_SMALL_FIELD_H
-
-#include "private/ed25519_ref10.h"
 
 #define FIELD_LIMBS (sizeof(fe25519) / sizeof(int32_t))
 
