@@ -105,6 +105,13 @@ test('costly traps, and a forced item in the backlog', OWN, (rollup) => {
   assert.deepEqual([rollup.number(COUNT), rollup.number('/fault/skipped')], [51, 50]);
 });
 
+test('a level that ends between the two tries of a trap', OWN, (rollup) => {
+  rollup.preblock(Array(10).fill(rollup.batch(['T'])));
+  playToEnd(rollup);
+  assert.deepEqual(rollup.levels.map((runs) => runs.length), [15 + 1, 5 + 1]);
+  assert.equal(rollup.number('/fault/skipped'), 10);
+});
+
 test('a token at 2,400 tx/s', OWN, (rollup) => {
   const receiver = Buffer.alloc(40);
   times(360, (i) => rollup.preblock([rollup.batch(times(40, (j) => rollup.call(40 * i + j + 1, receiver)))]));
