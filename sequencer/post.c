@@ -224,6 +224,7 @@ static bool needs_new_stream(struct sequencer *sequencer)
                  " fits a segment; asking the next member",
                  state->accepted);
         sequencer->gap_level = state->level;
+        consensus_rotate(sequencer->options.consensus);
         return true;
     }
     /* An empty window begins with what the stream gives next: all before it was final once. */

@@ -30,6 +30,8 @@
  *   22 ABOUT           lines of name and value: version and parameters, first on each link
  *   23 WANT_GAP        after u64 | before u64         certificates of the pre-blocks between. For the driver, as is
  *   24 GAP             after u64 | before u64 | vec<index u64, quorum>
+ *   25 WANT_ATTESTATIONS  vec<index u64>           of stored pre-blocks. For the driver, as is
+ *   26 LATE_ATTESTATION   index u64 | signature 64
  *   bulk
  *   32 BATCH           fetched u8 | batch bytes
  *   33 WANT_BATCH      digest 32
@@ -69,6 +71,8 @@ enum wire_kind {
     WIRE_ABOUT = 22,
     WIRE_WANT_GAP = 23,
     WIRE_GAP = 24,
+    WIRE_WANT_ATTESTATIONS = 25,
+    WIRE_LATE_ATTESTATION = 26,
     WIRE_BATCH = 32,
     WIRE_WANT_BATCH = 33,
     WIRE_NO_BATCH = 34,

@@ -1,7 +1,7 @@
 /* Certificates of pre-blocks that this member missed, on their way back from peers.
  *
- * The core asks for the newest certificate only, which covers all before it. Followers take no more than GAP_SPAN
- * pre-blocks under one, so a member that was away has a gap that they cannot pass:
+ * The core asks for the newest certificate only, which covers all before it. Followers of earlier releases take
+ * GAP_SPAN pre-blocks under one, so a member that was away has a gap that they cannot pass:
  *
  *     certificates   | | | | | |                              | | |
  *                              ^ covered                          ^ certified
@@ -69,7 +69,7 @@ void backfill_receive(struct backfill *backfill, authority_t peer, struct bytes 
 /* The answer of a storage thread to a request submitted here; takes it over. ERR_IO and ERR_CORRUPT stop the process. */
 enum status backfill_completed(struct backfill *backfill, struct storage_request *request);
 
-/* For a timer of a second. `oldest`: the first pre-block that is kept. */
+/* For a timer of a second. `oldest`: the first pre-block that is kept and may lie in a gap. */
 void backfill_turn(struct backfill *backfill, uint64_t oldest);
 
 /* The last pre-block that subscribers of certified ones may get now; UINT64_MAX: any. */

@@ -202,6 +202,9 @@ static enum status take_answer(struct epoch *epoch, struct storage_request *requ
         storage_request_free(request);
         return status == ERR_IO ? status : OK;
     }
+    if (request->context == &epoch->late) return late_attest_completed(epoch->late, request);
+    if (request->context == &epoch->recertify)
+        return recertify_completed(epoch->recertify, request);
     if (request->context == &epoch->backfill) {
         status = backfill_completed(epoch->backfill, request);
         history_post_tip(epoch->node);
@@ -277,6 +280,8 @@ static void on_frame(void *context,
         rules_compare(epoch, peer, (struct bytes){body + 1, len - 1});
     } else if (body[0] == WIRE_WANT_GAP) {
         serve_gap(epoch->serve, peer, (struct bytes){body, len});
+    } else if (body[0] == WIRE_WANT_ATTESTATIONS || body[0] == WIRE_LATE_ATTESTATION) {
+        gaps_receive(epoch, peer, (struct bytes){body, len});
     } else if (body[0] == WIRE_GAP) {
         backfill_receive(epoch->backfill, peer, (struct bytes){body, len});
     } else {
@@ -487,6 +492,7 @@ enum status epoch_open(struct epoch *epoch, enum store_mode mode, bool runs, cha
     if (runs && status == OK) status = open_core(epoch, ret_error);
     if (status == OK) read_tip(epoch);
     if (runs && status == OK) history_open_backfill(epoch);
+    if (runs && status == OK) gaps_open(epoch);
     return status;
 }
 
@@ -507,7 +513,7 @@ void epoch_turn(struct epoch *epoch)
                      epoch->node->tempo.is_starved);
     worker_turn(epoch->worker);
     motions_turn(epoch);
-    backfill_turn(epoch->backfill, epoch->oldest);
+    gaps_turn(epoch);
     on_turn_end(-1, 0, epoch);
 }
 
@@ -525,6 +531,7 @@ void epoch_stop(struct epoch *epoch)
     node_free_event(epoch->turn_end);
     worker_close(epoch->worker);
     serve_close(epoch->serve);
+    gaps_close(epoch);
     backfill_close(epoch->backfill);
     epoch->backfill = NULL;
     outbox_close(epoch->outbox);

@@ -12,6 +12,7 @@
 #include "consensus/node/bridge_watch.h"
 #include "consensus/node/exports.h"
 #include "consensus/node/hush.h"
+#include "consensus/node/late_attest.h"
 #include "consensus/node/marks.h"
 #include "consensus/node/node.h"
 #include "consensus/node/outbox.h"
@@ -68,6 +69,9 @@ struct epoch {
     struct worker *worker;
     struct serve *serve;
     struct backfill *backfill;
+    struct recertify *recertify;
+    struct late_attest *late;
+    struct signer_line *late_signer; /* NULL: nothing was asked */
     struct outbox *outbox;
     struct signer_line *signer; /* NULL: nothing was asked */
 
@@ -158,6 +162,7 @@ struct node {
     struct clock_watch clock;
     struct preblock_latency preblocks;
     struct backfill_counters backfilled;
+    struct recertify_counters recertified;
     bool stopping;
     bool restarts; /* the stop is to be followed by a start */
     enum status result;
@@ -345,5 +350,14 @@ void knocks_move(struct node *node, const struct authority_entry *entry);
 
 /* Of one that runs, once a second at least: keys that were replaced lose their links. ERR_IO. */
 enum status old_keys_turn(struct epoch *epoch, struct error_line *error);
+
+/* ---- gaps.c ---------------------------------------------------------------------------------- */
+
+void gaps_open(struct epoch *epoch);
+void gaps_close(struct epoch *epoch);
+void gaps_turn(struct epoch *epoch);
+
+/* A WANT_ATTESTATIONS or a LATE_ATTESTATION, with its kind. */
+void gaps_receive(struct epoch *epoch, authority_t peer, struct bytes body);
 
 #endif

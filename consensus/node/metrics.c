@@ -173,6 +173,14 @@ static void write_backfill(FILE *out, const struct backfill_counters *backfilled
             "Pre-blocks in gaps that no peer could fill.");
 }
 
+static void write_recertify(FILE *out, const struct recertify_counters *recertified)
+{
+    counter(out, "dsn_recertify_made_total", recertified->made,
+            "Pre-block certificates made from late attestations.");
+    counter(out, "dsn_recertify_failed_total", recertified->failed,
+            "Attempts at such a certificate that got no quorum.");
+}
+
 static void write_api(FILE *out, const struct api_counters *api)
 {
     static const char *const reasons[] = {
@@ -291,6 +299,7 @@ char *node_metrics(struct node *node)
     write_batches(out, &snapshot.worker);
     write_prechecks(out, &snapshot.prechecked);
     write_backfill(out, &snapshot.backfilled);
+    write_recertify(out, &snapshot.recertified);
     write_times(out, &snapshot);
     write_api(out, &snapshot.api);
     write_backpressure(out, &snapshot);

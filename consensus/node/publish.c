@@ -119,6 +119,7 @@ void node_publish(struct node *node)
         .preblocks_certified = node->preblocks.latency,
         .handed_out = exports_handed_out(node->exports),
         .backfilled = node->backfilled,
+        .recertified = node->recertified,
         .oldest_index = exports_oldest(node->exports),
         .mesh_refused = gate_refused(node->gate),
         .pressure = node->backlog.view,

@@ -9,6 +9,7 @@
 #include "consensus/node/backfill.h"
 #include "consensus/node/precheck.h"
 #include "consensus/node/readiness.h"
+#include "consensus/node/recertify.h"
 #include "consensus/node/worker.h"
 #include "consensus/store/storage.h"
 
@@ -35,6 +36,7 @@ struct snapshot {
     struct latency handed_out; /* exports_handed_out */
     struct worker_counters worker;
     struct backfill_counters backfilled;
+    struct recertify_counters recertified;
     struct precheck_counters prechecked;
     struct api_counters api;
     struct pressure_view pressure;

@@ -57,7 +57,7 @@ static void take_answer(struct signer_line *line, const struct request_answer *a
     line->is_missed = false;
     if (status == ERR_NOT_FOUND)
         fail(line, status, "lacks this epoch's key; its log says where it looked");
-    else if (status != OK)
+    else if (status != OK && !(status == ERR_STALE && line->options.expects_stale))
         log_warn("signer: refused: %s; has another node or store used it?", status_text(status));
     line->options.on_answer(line->options.context, &event);
     free(question);

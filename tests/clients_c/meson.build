@@ -13,3 +13,8 @@ test('cluster_followers', find_program('../cluster/followers.py'),
 test('cluster_backpressure', find_program('../cluster/backpressure.py'),
   args: ['--build', meson.project_build_root(), '--slow', cluster_slow],
   depends: [libdsn_probe, dsn_node, dsn_tool, dsn_observer, dsn_spammer, dsn_sequencer, dsn_rollup, kernel_bank], suite: 'cluster', timeout: 600)
+if get_option('b_sanitize') == 'none'
+  test('cluster_gaps', find_program('../cluster/gaps.py'), args: ['--build', meson.project_build_root()],
+    depends: [libdsn_probe, drop_certificates, dsn_node, dsn_signer, dsn_listener, dsn_tool, dsn_observer, dsn_rollup,
+      dsn_sequencer, cluster_submit], suite: 'cluster', timeout: 1200)
+endif

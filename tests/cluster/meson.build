@@ -36,3 +36,5 @@ foreach name : ['happy', 'faults', 'config', 'strangers', 'rollup', 'retain', 's
 endforeach
 test('cluster_signer', find_program('signer.py'), args: ['--build', meson.project_build_root(), '--slow', cluster_slow],
   depends: [dsn_node, dsn_signer, dsn_listener, dsn_tool, cluster_submit], suite: 'cluster', timeout: 400)
+drop_certificates = executable('drop_certificates', 'drop_certificates.c',
+  include_directories: root, dependencies: [consensus_store_dep, common_dep])

@@ -1,6 +1,7 @@
 #include "tests/fuzz/fuzz.h"
 
 #include "consensus/node/backfill_frame.h"
+#include "consensus/node/late_frame.h"
 
 /* A peer's WANT_GAP and GAP. What is taken has one form only, and stays inside its gap. */
 static void check_question(struct bytes body)
@@ -27,10 +28,26 @@ static void check_answer(struct bytes body)
     }
 }
 
+/* WANT_ATTESTATIONS and LATE_ATTESTATION have one form each, too. */
+static void check_late(struct bytes body)
+{
+    uint8_t memory[LATE_REQUEST_BYTES_MAX];
+    struct late_request request;
+    struct late_answer answer;
+    struct bytes again = body;
+
+    if (body.data[0] == WIRE_WANT_ATTESTATIONS && late_read_request(&request, body))
+        again = late_write_request(memory, &request);
+    if (body.data[0] == WIRE_LATE_ATTESTATION && late_read_answer(&answer, body))
+        again = late_write_answer(memory, &answer);
+    CHECK(again.len == body.len && memcmp(again.data, body.data, body.len) == 0);
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     if (size == 0) return 0; /* no frame is empty (frame.h) */
     if (data[0] == WIRE_WANT_GAP) check_question((struct bytes){data, size});
     if (data[0] == WIRE_GAP) check_answer((struct bytes){data, size});
+    check_late((struct bytes){data, size});
     return 0;
 }

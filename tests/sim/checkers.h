@@ -11,6 +11,7 @@
  * and core's numbers agree check_latency     (steady runs) from a header's creation to its
  * ordering, over all nodes check_progress    after healing, all members reach the same state in
  * bounded time
+ *   check_posting     a rollup can take the stream in each member's store
  *   check_work        one Byzantine member cannot keep an honest one from its work */
 #ifndef TESTS_SIM_CHECKERS_H
 #define TESTS_SIM_CHECKERS_H
@@ -112,6 +113,10 @@ void check_order_ordering(struct sim_node *node, struct bytes key, struct bytes 
 
 /* A node made an ordering record in a steady run. */
 void check_latency_ordering(struct sim_node *node, struct bytes value);
+
+/* Only at rest. Returns how many runs under one certificate are too long for a kernel of posting format 1. */
+uint64_t check_posting_node(struct sim_node *node);
+void check_posting_end(struct world *world);
 
 void check_clients_end(struct world *world);
 

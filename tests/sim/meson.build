@@ -7,6 +7,7 @@ sim_sources = files(
   'check_latency.c',
   'check_memory.c',
   'check_order.c',
+  'check_posting.c',
   'check_progress.c',
   'check_rot.c',
   'check_shown.c',
@@ -67,6 +68,8 @@ scenario_orphan = executable('scenario_orphan', 'scenario_orphan.c',
   include_directories: root, dependencies: sim_link)
 scenario_withheld = executable('scenario_withheld', 'scenario_withheld.c',
   include_directories: root, dependencies: sim_link)
+scenario_sparse = executable('scenario_sparse', 'scenario_sparse.c', crypto_fast_source,
+  dependencies: [sim_link, consensus_node_dep])
 scenario_phantom = executable('scenario_phantom', 'scenario_phantom.c',
   include_directories: root, dependencies: sim_link)
 scenario_shunned = executable('scenario_shunned', 'scenario_shunned.c',
@@ -118,6 +121,8 @@ foreach program : ['sim', 'scenario_fast_commit', 'scenario_heal', 'scenario_hol
   executable(program + '_mutated', program == 'sim' ? 'main.c' : program + '.c',
     objects: sim_mutated_parts.extract_all_objects(recursive: false), dependencies: sim_link)
 endforeach
+executable('scenario_sparse_mutated', 'scenario_sparse.c', crypto_fast_source,
+  objects: sim_mutated_parts.extract_all_objects(recursive: false), dependencies: [sim_link, consensus_node_dep])
 executable('sim_narrow_mutated', 'main.c', 'mutation.c', mutated_sources, c_args: narrow,
   include_directories: root, dependencies: sim_narrow_link, override_options: ['werror=false', 'warning_level=0'])
 executable('sim_shallow_mutated', 'main.c', 'mutation.c', mutated_sources, c_args: shallow,
@@ -145,6 +150,7 @@ test('sim_a_late_record_ends_who_starts_from_a_checkpoint', scenario_return, arg
 test('sim_one_member_keeps_a_returning_one_out', scenario_return, args: 'small-answers', suite: 'sim')
 test('sim_what_a_dead_member_promised', scenario_orphan, suite: 'sim', timeout: 240)
 test('sim_a_network_that_keeps_anchors_back_for_hours', scenario_withheld, suite: 'sim', timeout: 240)
+test('sim_one_member_attests_sparsely', scenario_sparse, suite: 'sim', timeout: 240)
 test('sim_phantom', scenario_phantom, suite: 'sim', timeout: 120)
 test('sim_a_hole_below_the_quorum_round', scenario_hole, suite: 'sim', timeout: 120)
 test('sim_an_idle_network_costs_nothing', scenario_idle, suite: 'sim', timeout: 120)

@@ -330,6 +330,7 @@ void world_recover(struct world *world, uint64_t load_us)
     }
     world->checkers.recovered_us = world->now_us - healed_us;
     check_clients_end(world);
+    check_posting_end(world);
 }
 
 void world_play(struct world *world)

@@ -22,7 +22,7 @@ unit_tests = {
   'consensus/api': [['allowance', 'api', 'api_accept', 'api_access', 'api_backpressure', 'api_compressed', 'api_export', 'api_health', 'batch_maker',
     'intake'], api_world_dep, 120],
   'consensus/signer': [['guard'], [consensus_signer_dep, declare_dependency(link_args: '-Wl,--wrap=fdatasync')], 120],
-  'consensus/node': [['backfill', 'company', 'hush', 'latency', 'outbox', 'precheck', 'readiness', 'repairs', 'sealing', 'tempo', 'tickets',
+  'consensus/node': [['backfill', 'company', 'hush', 'latency', 'outbox', 'precheck', 'readiness', 'recertify', 'repairs', 'sealing', 'tempo', 'tickets',
     'wanted'],
     consensus_node_dep, 30],
   'observer/archive': [['archive'], [observer_archive_dep, verify_world_dep], 30],

@@ -112,6 +112,38 @@ static void a_committee_proves_what_is_in_its_epoch(void **state)
     assert_int_equal(check_with(epoch_lineage(0)), ERR_MISSING);
 }
 
+static void a_certificate_covers_any_number_of_headers(void **state)
+{
+    enum { COUNT = 5000 };
+    static uint8_t encoded[COUNT][PREBLOCK_HEADER_BYTES];
+    static struct bytes chain[COUNT];
+    struct preblock preblock = {
+        .index = 3, .batches = 1, .payload = verify_world_item(1)->preblock.payload};
+    struct writer certificate = writer_make(certificate_memory, sizeof certificate_memory);
+    struct digest previous = {{0}};
+    struct quorum quorum;
+
+    (void)state;
+    assert_true(make(1, 0, false));
+    for (uint32_t i = 0; i < COUNT; i++) {
+        struct writer writer = writer_make(encoded[i], PREBLOCK_HEADER_BYTES);
+
+        preblock.index++;
+        preblock.previous = previous;
+        preblock_digest(&previous, &preblock);
+        preblock_encode(&writer, &preblock);
+        chain[i] = writer_view(&writer);
+    }
+    epoch_sign(&quorum, &preblock, 0);
+    quorum_encode(&certificate, &quorum);
+    proof.certificate = writer_view(&certificate);
+    proof.headers = chain;
+    proof.headers_count = COUNT;
+    assert_int_equal(check_with(epoch_lineage(0)), OK);
+    encoded[COUNT / 2][PREBLOCK_HEADER_BYTES - 1] ^= 1;
+    assert_int_equal(check_with(epoch_lineage(0)), ERR_CHAIN);
+}
+
 static void every_transaction_can_be_proven(void **state)
 {
     uint32_t proofs = 0, offsets = 0, batches = 0;
@@ -227,6 +259,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_committee_proves_what_is_in_its_epoch),
+        cmocka_unit_test(a_certificate_covers_any_number_of_headers),
         cmocka_unit_test(every_transaction_can_be_proven),
         cmocka_unit_test(a_later_certificate_does_through_the_chain),
         cmocka_unit_test(what_is_spoiled_proves_nothing),
