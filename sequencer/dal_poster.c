@@ -26,6 +26,7 @@ struct dal_poster {
     int32_t stand_in
         [SETTINGS_PUBLISHERS_MAX]; /* level up to which this one publishes for that one, too */
     struct flight flights[DAL_FLIGHTS_MAX];
+    uint64_t rotation;       /* of the own indexes: Octez retries a failed slot on the same one */
     struct dal_slot filling; /* the last slot that was too small, */
     int32_t filling_level;   /* and since when */
     struct dal_poster_figures figures;
@@ -363,6 +364,7 @@ void dal_poster_plan(struct dal_poster *poster, struct dal_plan *ret_plan)
     uint8_t indexes[2][SLOT_INDEXES_MAX]; /* his own; for what is published again */
     uint32_t counts[2] = {list_indexes(poster, false, indexes[0]),
                           list_indexes(poster, true, indexes[1])};
+    const uint32_t own = counts[0];
     struct dal_slot slot;
 
     ret_plan->count = 0;
@@ -372,8 +374,10 @@ void dal_poster_plan(struct dal_poster *poster, struct dal_plan *ret_plan)
         const struct flight *flight = &poster->flights[i];
         const uint32_t from = counts[1] > 0;
         if (flight->slot.first == 0 || flight->posted > 0 || counts[from] == 0) continue;
-        if (rest_of(poster, &flight->slot, &slot))
-            add_slot(ret_plan, indexes[from][--counts[from]], i, &slot);
+        if (!rest_of(poster, &flight->slot, &slot)) continue;
+        counts[from]--;
+        add_slot(ret_plan, indexes[from][from == 0 ? poster->rotation++ % own : counts[from]], i,
+                 &slot);
     }
     for (uint32_t i = 0; i < DAL_FLIGHTS_MAX && ret_plan->count < DAL_PLAN_MAX && counts[0] > 0;
          i++) {
@@ -387,7 +391,8 @@ void dal_poster_plan(struct dal_poster *poster, struct dal_plan *ret_plan)
             ret_plan->inbox_last = slot.last;
         }
         if (route != ROUTE_SLOT) return;
-        add_slot(ret_plan, indexes[0][--counts[0]], i, &slot);
+        counts[0]--;
+        add_slot(ret_plan, indexes[0][poster->rotation++ % own], i, &slot);
     }
 }
 

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "common/format/format.h"
+#include "sequencer/da_bundle.h"
 #include "sequencer/internal.h"
 
 /* What arrives after this level's time to post goes at once, but together with what comes within so long. */
@@ -151,6 +152,8 @@ void sequencer_remember(struct sequencer *sequencer, const struct da_preblock *p
     sequencer->epoch = preblock->header.epoch + preblock_is_handover(&preblock->header);
     sequencer->seen_count++;
     uint64_t bytes = PREBLOCK_HEADER_BYTES + preblock->memory_len + 35u * preblock->pages_count;
+    if (sequencer->state.format >= POSTING_FORMAT_BUNDLES)
+        bytes = da_record_bytes(NULL, preblock, preblock->header.batches > 0);
     sequencer->seen_bytes += bytes;
     uint64_t now = sequencer_now_us();
     double gap = (double)(now - sequencer->rate_us) / 1e6;

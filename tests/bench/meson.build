@@ -4,3 +4,4 @@ executable('api_bench', 'api_bench.c', include_directories: root, dependencies: 
 executable('mesh_bench', 'mesh_bench.c', include_directories: root, dependencies: consensus_mesh_dep)
 executable('store_bench', 'store_bench.c', include_directories: root, dependencies: consensus_store_dep)
 executable('yardstick', 'yardstick.c', include_directories: root, dependencies: [common_dep, openssl])
+test('bench_rollup_rate', find_program('test_rollup_rate.py'), suite: 'unit')

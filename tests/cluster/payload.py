@@ -85,6 +85,28 @@ def pages_of_before(cluster, items):
     step("and another feeder has it from this one")
 
 
+def headers_ahead(cluster, items):
+    """A feeder with a full disk still serves the headers that a certificate ahead of it makes the kernel ask for."""
+    url = f"http://127.0.0.1:{cluster.base + 8}"
+    full = cluster.spawn([cluster.build / "sequencer/dsn-feeder", "--committee", cluster.committee, "--disk", "1MiB",
+                          "--rollup-node-url", "http://127.0.0.1:1", "--pages-dir", cluster.directory / "full-pages",
+                          "--primary-node-url", f"http://127.0.0.1:{cluster.base + 31}",
+                          "--data-dir", cluster.directory / "full-feeder", "--rpc-port", cluster.base + 8], "full-feeder")
+
+    def get(path):
+        with urllib.request.urlopen(url + path, timeout=150) as reply:
+            return reply.read()
+
+    until(lambda: "pages on port" in full.log.read_text() and json.loads(get("/status"))["bytes"] >= 2**20, 60, "it is full")
+    item = items[json.loads(get("/status"))["last"] + 30]
+    header = get("/00" + item.digest.hex())
+    check(hashlib.blake2b(header, digest_size=32).digest() == item.digest, f"another header: {header.hex()}")
+    check(json.loads(get("/status"))["last"] < item.id, "it wrote payload beyond its limit")
+    full.signal(signal.SIGTERM)
+    check(full.wait(20) == 0, f"the full feeder ends: {full.tail()}")
+    step("a full feeder serves a header ahead of its pages")
+
+
 def a_quorum_withholds(cluster, rollup):
     """Five members sign a pre-block and give nobody its payload. In this mode they can stop the rollup, and nothing in the
     inbox helps, not even the way back to it; only the pages do."""
@@ -260,6 +282,7 @@ def test(args, directory, clusters):
     check(rollup.status()["divergences_total"] == 0, f"divergences: {rollup.status()}")
     if args.mode == "reveal":
         pages_of_before(cluster, items)
+        headers_ahead(cluster, items)
         a_quorum_withholds(cluster, rollup)
     cluster.script_kill()
 
