@@ -232,7 +232,12 @@ static uint64_t outstanding(const struct da_poster *poster)
 
     for (uint32_t i = 0; i < poster->flights_count; i++) {
         const struct flight *flight = &poster->flights[i];
-        if (flight->posted != 0 && effect_of(&poster->window, &flight->message) != EFFECT_SHOWN)
+        if (flight->posted == 0) continue;
+        /* Pages far ahead may never be read while earlier ones are missing: they must not block those. */
+        const enum effect effect = effect_of(&poster->window, &flight->message);
+        if (effect == EFFECT_MISSING ||
+            (effect == EFFECT_NOT_READ &&
+             poster->window.head.level < flight->posted + DA_SHOWN_LEVELS))
             bytes += flight->message.bytes;
     }
     return bytes;

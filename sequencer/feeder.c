@@ -513,16 +513,32 @@ static void on_tick(evutil_socket_t fd, short what, void *context)
 
 /* ---- life -------------------------------------------------------------------------------------- */
 
+/* False for a pre-block that was written by a release whose feeder served no headers. */
+static bool has_header(struct feeder *feeder, uint64_t preblock)
+{
+    uint8_t page[PAGE_BYTES];
+    struct page_list list;
+
+    if (!page_index_next(feeder->index, &list, preblock - 1)) return true;
+    const size_t len =
+        list.count > 0 ? preimages_get(feeder->pages, page, &list.digests[list.count - 1]) : 0;
+    free(list.digests);
+    return len == PREBLOCK_HEADER_BYTES && page[0] == PREBLOCK_VERSION;
+}
+
 /* Where it was when it ended, and what is on disk since then. */
 static void resume(struct feeder *feeder)
 {
     struct page_list list = {.preblock = 0};
+    uint64_t first = UINT64_MAX;
 
     feeder->last = feeder->safe = page_index_last(feeder->index);
     while (page_index_next(feeder->index, &list, list.preblock)) {
+        first = u64_min(first, list.preblock);
         feeder->pages_count += list.count;
         free(list.digests);
     }
+    if (first <= feeder->last && !has_header(feeder, feeder->last)) feeder->last = first - 1;
 }
 
 enum status feeder_open(struct feeder **ret,

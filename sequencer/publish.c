@@ -63,6 +63,7 @@ static void keep_publisher(struct sequencer *sequencer)
         sequencer->slots_before = sequencer_slots(sequencer);
         dal_poster_free(sequencer->publisher);
         sequencer->publisher = NULL;
+        sequencer->plan.count = 0; /* the next publisher must not take over a plan under way */
     }
     if (!wanted || sequencer->publisher != NULL) return;
     sequencer->publisher_settings = settings->number;
@@ -155,7 +156,7 @@ static void on_indexes_set(void *context, const json_t *json, const char *failur
     struct sequencer *sequencer = context;
 
     (void)json;
-    if (failure == NULL && !sequencer->stopped)
+    if (failure == NULL && !sequencer->stopped && sequencer->plan.count > 0)
         rollup_publish(sequencer->rollup, on_published, sequencer, sequencer->slots[0],
                        DAL_SLOT_CAPACITY, sequencer->plan.count);
     else
@@ -171,6 +172,8 @@ void sequencer_on_publish_timer(evutil_socket_t fd, short what, void *context)
     (void)what;
     if (sequencer->publishing || sequencer->publisher == NULL || sequencer_is_behind(sequencer))
         return;
+    /* At a gap the window is read again and again, and its slots would be paid each time. */
+    if (da_poster_is_at_gap(sequencer->poster)) return;
     dal_poster_plan(sequencer->publisher, &sequencer->plan);
     if (sequencer->plan.inbox_first > 0) {
         da_poster_route(sequencer->poster, sequencer->plan.inbox_first, sequencer->plan.inbox_last);

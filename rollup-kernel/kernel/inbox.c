@@ -306,9 +306,7 @@ bool inbox_end(void)
         storage_write("/deferred", &inbox.deferred, sizeof inbox.deferred);
     else
         storage_delete_at("/deferred");
-    if (HAS_BRIDGE && inbox.any) {
-        apply_force(inbox.deferred.level);
-        withdrawals_send();
-    }
+    if (HAS_BRIDGE && !inbox_has_deferred()) apply_force(inbox.deferred.level);
+    if (HAS_BRIDGE && inbox.any) withdrawals_send();
     return true;
 }

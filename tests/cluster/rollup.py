@@ -87,7 +87,7 @@ def sequencer_is_killed(cluster, rollup):
             before = posted()
             until(lambda: posted() > before, 60, "another segment is posted")
         elif number == 2:
-            cluster.submit([5], "large", "--count", "1", size=200000).finish()  # takes several levels
+            cluster.submit([5], "large", "--count", "4", size=60000).finish()  # each takes two levels
             until(lambda: (s := rollup.status()) and s["accepted_index"] > s["applied_index"], 60,
                   "something is accepted and not applied")
         else:

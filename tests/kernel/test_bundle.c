@@ -266,6 +266,24 @@ static void forged_certificates_cost_runs_and_keep_nothing_out(void **state)
     }
 }
 
+/* The item came at level 0, and the inbox of this level ends in a deferred run. */
+static void a_flood_does_not_delay_forced_items(void **state)
+{
+    (void)state;
+    begin_bridge(1);
+    append();
+    durable_set_number(pvm_durable(rig.pvm), durable_path("/log"), 1);
+    durable_set_number(pvm_durable(rig.pvm), durable_path("/log/1"), 0);
+    for (uint32_t i = 0; i < INBOX_SIGNATURES_MAX / 2; i++) {
+        add_bundle(1, 1, SIGNED);
+        rig.blobs[i].data[FRAME + 60] ^= 1;
+    }
+    levels(1);
+    assert_int_equal(number_at("/forced"), 1);
+    expect_nothing_stored();
+    end();
+}
+
 static void expect_three_applied(void)
 {
     assert_int_equal(number_at("/index"), 3);
@@ -298,6 +316,7 @@ int main(void)
         cmocka_unit_test(headers_are_revealed_from_one_certificate),
         cmocka_unit_test(a_slot_brings_its_own_headers),
         cmocka_unit_test(forged_certificates_cost_runs_and_keep_nothing_out),
+        cmocka_unit_test(a_flood_does_not_delay_forced_items),
         cmocka_unit_test(a_trap_at_any_host_call_loses_no_pre_block),
     };
 

@@ -302,6 +302,30 @@ static void a_certificate_that_fits_no_segment_is_reported(void **state)
     }
 }
 
+/* Somebody else has posted all headers, and the pages of the later pre-blocks are not read. */
+static void unread_messages_do_not_block_earlier_pre_blocks(void **state)
+{
+    static const struct digest ids[DA_POST_MESSAGES_MAX];
+    static struct da_post plan;
+    struct da_poster *poster = da_poster_new(&alone);
+
+    (void)state;
+    for (uint64_t index = 1; index <= 13; index++)
+        da_poster_add(poster, model_preblock_make(index));
+    for (int32_t level = 10; level <= 11; level++) {
+        da_poster_head(poster, &(struct da_head){.level = level, .accepted = 13});
+        da_poster_shown(poster, 13, NULL, 0);
+        da_poster_plan(poster, &plan);
+        assert_true(plan.count > 0 && plan.messages[0].index == 13);
+        da_poster_posted(poster, &plan, ids);
+    }
+    da_poster_head(poster, &(struct da_head){.level = 14, .accepted = 13});
+    da_poster_shown(poster, 1, NULL, 0);
+    da_poster_plan(poster, &plan);
+    assert_true(plan.count > 0 && plan.messages[0].index == 1);
+    da_poster_free(poster);
+}
+
 /* A batcher that is slower than its keys promise: what waits in its queue counts as posted. */
 static void what_waits_in_the_queue_is_not_posted_again(void **state)
 {
@@ -441,6 +465,7 @@ int main(void)
         cmocka_unit_test(several_together_end_well),
         cmocka_unit_test(segments_end_with_a_certificate),
         cmocka_unit_test(a_certificate_that_fits_no_segment_is_reported),
+        cmocka_unit_test(unread_messages_do_not_block_earlier_pre_blocks),
         cmocka_unit_test(segments_wait_behind_a_handover),
         cmocka_unit_test(what_waits_in_the_queue_is_not_posted_again),
         cmocka_unit_test(a_segment_that_did_nothing_goes_again_with_its_pages),

@@ -205,6 +205,28 @@ static void a_directory_that_takes_no_pages_is_named_as_the_reason(void **state)
     event_base_free(base);
 }
 
+static void pages_that_were_written_without_headers_are_read_again(void **state)
+{
+    struct event_base *base = event_base_new();
+    struct page_index *index;
+    struct error_line error;
+    uint32_t before;
+
+    (void)state;
+    unit_remove_tree(data);
+    assert_int_equal(page_index_open(&index, data, &error), OK);
+    for (uint64_t i = 5; i <= 9; i++)
+        assert_true(page_index_add(index, &before, i, &(struct digest){{(uint8_t)i}}, 1, 1));
+    page_index_set_last(index, 9);
+    page_index_close(index);
+    struct feeder *feeder = open_feeder(base, 3600000, 1u << 30);
+    assert_int_equal(feeder_get_status(feeder).last, 4);
+    give(9);
+    check_pages(5, true);
+    feeder_close(feeder);
+    event_base_free(base);
+}
+
 static int set_up(void **state)
 {
     (void)state;
@@ -228,6 +250,7 @@ int main(void)
         cmocka_unit_test(a_page_leads_to_its_pre_block_after_it_is_gone),
         cmocka_unit_test(a_pre_block_that_is_read_again_changes_nothing_for_others),
         cmocka_unit_test(a_directory_that_takes_no_pages_is_named_as_the_reason),
+        cmocka_unit_test(pages_that_were_written_without_headers_are_read_again),
     };
 
     return cmocka_run_group_tests(tests, set_up, tear_down);
