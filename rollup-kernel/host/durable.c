@@ -11,12 +11,9 @@ struct durable {
 /* Takes the first step off a path; false at its end. */
 static bool path_next(struct bytes *ret_step, struct bytes *path)
 {
-    size_t len = 1;
-
     if (path->len == 0) return false;
-    while (len < path->len && path->data[len] != '/') {
-        len++;
-    }
+    const uint8_t *end = memchr(path->data + 1, '/', path->len - 1);
+    const size_t len = end == NULL ? path->len : (size_t)(end - path->data);
     *ret_step = (struct bytes){path->data + 1, len - 1};
     *path = (struct bytes){path->data + len, path->len - len};
     return true;
@@ -27,12 +24,8 @@ static const struct node *find(const struct durable *durable, struct bytes path)
     const struct node *node = durable->root;
     struct bytes step;
 
-    while (path_next(&step, &path)) {
-        bool found;
-        size_t position = child_position(node, step, &found);
-        if (!found) return NULL;
-        node = node->children[position].node;
-    }
+    while (node != NULL && path_next(&step, &path))
+        node = child_find(node, step);
     return node;
 }
 
@@ -42,13 +35,8 @@ static struct node **find_slot(struct durable *durable, struct bytes path)
     struct node **slot = &durable->root;
     struct bytes step;
 
-    while (path_next(&step, &path)) {
-        struct node *node = node_own(slot);
-        bool found;
-        size_t position = child_position(node, step, &found);
-        if (!found) child_insert(node, position, step, node_new());
-        slot = &node->children[position].node;
-    }
+    while (path_next(&step, &path))
+        slot = child_slot(node_own(slot), step);
     return slot;
 }
 
@@ -56,23 +44,20 @@ static struct node **find_slot(struct durable *durable, struct bytes path)
 static void prune(struct node **slot, struct bytes path, bool value_only)
 {
     struct bytes step;
-    bool found;
 
-    if (!path_next(&step, &path)) {
+    if (path_next(&step, &path)) {
+        struct node *node = node_own(slot);
+        struct node **child = child_slot(node, step);
+        prune(child, path, value_only);
+        if ((*child)->value == NULL && (*child)->count == 0) child_remove(node, step);
+    } else if (value_only) {
         struct node *node = node_own(slot);
         value_unref(node->value);
         node->value = NULL;
-        while (!value_only && node->count > 0) {
-            child_remove(node, node->count - 1);
-        }
-        return;
+    } else {
+        node_unref(*slot);
+        *slot = node_new();
     }
-    struct node *node = node_own(slot);
-    size_t position = child_position(node, step, &found);
-    CHECK(found);
-    prune(&node->children[position].node, path, value_only);
-    const struct node *child = node->children[position].node;
-    if (child->value == NULL && child->count == 0) child_remove(node, position);
 }
 
 struct durable *durable_new(void)
@@ -166,7 +151,7 @@ int32_t durable_write(struct durable *durable, struct bytes path, size_t offset,
     if (offset + data.len > len) len = offset + data.len;
     struct value *value = node_own_value(node_own(find_slot(durable, path)), len);
     if (data.len > 0) memcpy(value->data + offset, data.data, data.len);
-    value->len = len;
+    value->len = (uint32_t)len;
     return 0;
 }
 
@@ -175,7 +160,7 @@ void durable_set(struct durable *durable, struct bytes path, struct bytes data)
     struct value *value = node_own_value(node_own(find_slot(durable, path)), data.len);
 
     if (data.len > 0) memcpy(value->data, data.data, data.len);
-    value->len = data.len;
+    value->len = (uint32_t)data.len;
 }
 
 void durable_delete(struct durable *durable, struct bytes path)
@@ -239,7 +224,7 @@ bool durable_nth_key(struct bytes *ret_name,
         *ret_name = (struct bytes){NULL, 0};
         return true;
     }
-    const struct name *name = node->children[n - (node->value != NULL)].name;
+    const struct name *name = child_at(node, n - (node->value != NULL))->name;
     *ret_name = (struct bytes){name->text, name->len};
     return true;
 }

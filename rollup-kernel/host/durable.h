@@ -14,7 +14,8 @@
  * Rules of paths, sizes and errors are those of the machine's host functions (Tezos, wasm_2_0_0):
  * (/[A-Za-z0-9._-]+)+ of at most 240 bytes, values of at most 2^31-1 bytes, and the codes below. A
  * node with neither value nor children does not exist. One thread at a time may touch trees that
- * share. */
+ * share, with one exception: another thread may call durable_value and durable_compare on snapshots
+ * that nobody changes or closes meanwhile. */
 #ifndef HOST_DURABLE_H
 #define HOST_DURABLE_H
 
@@ -105,7 +106,7 @@ bool durable_nth_key(struct bytes *ret_name,
 void durable_hash(struct digest *ret_digest, const struct durable *durable, struct bytes path);
 
 /* How `to` differs from `from` (NULL: from an empty tree), as calls that turn `from` into it. Costs
- * what differs, not what is shared. */
+ * what differs, not what is shared. Without `delete`, each value of a removed subtree gets a `delete_value`. */
 struct durable_diff {
     void (*set)(void *context, struct bytes path, struct bytes value);
     void (*delete_value)(void *context, struct bytes path);

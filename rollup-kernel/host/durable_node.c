@@ -4,6 +4,10 @@
 
 #include "common/format/format.h"
 
+/* Entries of one node. A full one splits in halves, so HEIGHT_MAX takes 2^64 insertions. */
+#define ENTRIES_MAX 32u
+#define HEIGHT_MAX  16u
+
 void *node_allocate(void *old, size_t size)
 {
     void *memory = realloc(old, size);
@@ -12,20 +16,9 @@ void *node_allocate(void *old, size_t size)
     return memory;
 }
 
-static struct value *value_new(size_t capacity)
-{
-    struct value *value = node_allocate(NULL, sizeof *value);
-
-    *value = (struct value){.refs = 1, .capacity = capacity};
-    value->data = node_allocate(NULL, capacity > 0 ? capacity : 1);
-    return value;
-}
-
 void value_unref(struct value *value)
 {
-    if (value == NULL || --value->refs > 0) return;
-    free(value->data);
-    free(value);
+    if (value != NULL && --value->refs == 0) free(value);
 }
 
 static struct name *name_new(struct bytes step)
@@ -33,7 +26,7 @@ static struct name *name_new(struct bytes step)
     struct name *name = node_allocate(NULL, offsetof(struct name, text) + step.len);
 
     name->refs = 1;
-    name->len = step.len;
+    name->len = (uint32_t)step.len;
     memcpy(name->text, step.data, step.len);
     return name;
 }
@@ -51,17 +44,23 @@ struct node *node_new(void)
     return node;
 }
 
-/* Depth of the recursion is the depth of paths: DURABLE_REACH_BYTES_MAX / 2. */
+/* Depth of the recursion is the depth of paths, DURABLE_REACH_BYTES_MAX / 2, and their groups. */
 void node_unref(struct node *node)
 {
     if (node == NULL || --node->refs > 0) return;
     value_unref(node->value);
-    for (size_t i = 0; i < node->count; i++) {
-        name_unref(node->children[i].name);
-        node_unref(node->children[i].node);
+    for (size_t i = 0; i < node->used; i++) {
+        name_unref(node->entries[i].name);
+        node_unref(node->entries[i].node);
     }
-    free(node->children);
+    free(node->entries);
     free(node);
+}
+
+static struct child *entries_copy(const struct child *entries, size_t count)
+{
+    if (count == 0) return NULL;
+    return memcpy(node_allocate(NULL, count * sizeof *entries), entries, count * sizeof *entries);
 }
 
 struct node *node_own(struct node **slot)
@@ -72,15 +71,11 @@ struct node *node_own(struct node **slot)
         struct node *copy = node_new();
         *copy = *node;
         copy->refs = 1;
-        copy->capacity = node->count;
-        copy->children = NULL;
-        if (node->count > 0) {
-            copy->children = node_allocate(NULL, node->count * sizeof *copy->children);
-            memcpy(copy->children, node->children, node->count * sizeof *copy->children);
-        }
-        for (size_t i = 0; i < copy->count; i++) {
-            copy->children[i].name->refs++;
-            copy->children[i].node->refs++;
+        copy->capacity = node->used;
+        copy->entries = entries_copy(node->entries, node->used);
+        for (size_t i = 0; i < copy->used; i++) {
+            copy->entries[i].name->refs++;
+            copy->entries[i].node->refs++;
         }
         if (copy->value != NULL) copy->value->refs++;
         node->refs--;
@@ -100,15 +95,18 @@ static int name_compare(const struct name *name, struct bytes step)
     return name->len < step.len ? -1 : name->len > step.len;
 }
 
-size_t child_position(const struct node *node, struct bytes step, bool *ret_found)
+/* At height 0, the position of `step` or where it would go. Above it, the group for `step`. The last entry is tried first, because
+ * a tree is loaded in ascending order. */
+static size_t entry_position(const struct node *node, struct bytes step, bool *ret_found)
 {
-    size_t low = 0;
-    size_t high = node->count;
+    const size_t first = node->height > 0;
+    size_t low = first;
+    size_t high = node->used;
 
     *ret_found = false;
     while (low < high) {
-        size_t middle = low + (high - low) / 2;
-        int order = name_compare(node->children[middle].name, step);
+        size_t middle = high == node->used ? high - 1 : low + (high - low) / 2;
+        int order = name_compare(node->entries[middle].name, step);
         if (order == 0) {
             *ret_found = true;
             return middle;
@@ -119,55 +117,131 @@ size_t child_position(const struct node *node, struct bytes step, bool *ret_foun
             high = middle;
         }
     }
-    return low;
+    return low - first;
 }
 
-void child_insert(struct node *node, size_t position, struct bytes step, struct node *child)
+static void entry_insert(struct node *node, size_t position, struct child entry)
 {
-    if (node->count == node->capacity) {
-        node->capacity = node->capacity < 4 ? 4 : 2 * node->capacity;
-        node->children = node_allocate(node->children, node->capacity * sizeof *node->children);
+    CHECK(node->used < ENTRIES_MAX);
+    if (node->used == node->capacity) {
+        node->capacity = (uint8_t)u64_min(2u * node->capacity + 2u, ENTRIES_MAX);
+        node->entries = node_allocate(node->entries, node->capacity * sizeof entry);
     }
-    memmove(node->children + position + 1, node->children + position,
-            (node->count - position) * sizeof *node->children);
-    node->children[position] = (struct child){name_new(step), child};
-    node->count++;
+    memmove(node->entries + position + 1, node->entries + position,
+            (node->used - position) * sizeof entry);
+    node->entries[position] = entry;
+    node->used++;
 }
 
-void child_remove(struct node *node, size_t position)
+/* Moves the entries from `first` on into a new group of the node's height. The caller corrects the node's count. */
+static struct child split_off(struct node *node, uint8_t first)
 {
-    name_unref(node->children[position].name);
-    node_unref(node->children[position].node);
+    struct node *group = node_new();
+
+    group->height = node->height;
+    group->used = group->capacity = (uint8_t)(node->used - first);
+    group->entries = entries_copy(node->entries + first, group->used);
+    for (size_t i = 0; i < group->used; i++)
+        group->count += group->height == 0 ? 1 : group->entries[i].node->count;
+    node->used = first;
+    group->entries[0].name->refs++;
+    return (struct child){group->entries[0].name, group};
+}
+
+const struct node *child_find(const struct node *node, struct bytes step)
+{
+    bool found;
+
+    while (node->height > 0)
+        node = node->entries[entry_position(node, step, &found)].node;
+    const size_t position = entry_position(node, step, &found);
+    return found ? node->entries[position].node : NULL;
+}
+
+const struct child *child_at(const struct node *node, size_t position)
+{
+    CHECK(position < node->count);
+    while (node->height > 0) {
+        const struct child *entry = node->entries;
+        for (; position >= entry->node->count; entry++)
+            position -= entry->node->count;
+        node = entry->node;
+    }
+    return &node->entries[position];
+}
+
+/* Full groups are split on the way down, so the node above always has room. */
+struct node **child_slot(struct node *node, struct bytes step)
+{
+    struct node *above[HEIGHT_MAX];
+    size_t depth = 0;
+    bool found;
+
+    if (node->used == ENTRIES_MAX) {
+        entry_insert(node, 0, split_off(node, 0));
+        node->height++;
+        CHECK(node->height < HEIGHT_MAX);
+    }
+    while (node->height > 0) {
+        const size_t position = entry_position(node, step, &found);
+        struct node *group = node_own(&node->entries[position].node);
+        if (group->used == ENTRIES_MAX) {
+            const struct child half = split_off(group, ENTRIES_MAX / 2);
+            group->count -= half.node->count;
+            entry_insert(node, position + 1, half);
+            if (name_compare(half.name, step) <= 0) group = half.node;
+        }
+        above[depth++] = node;
+        node = group;
+    }
+    const size_t position = entry_position(node, step, &found);
+    if (!found) {
+        entry_insert(node, position, (struct child){name_new(step), node_new()});
+        node->count++;
+        while (depth > 0)
+            above[--depth]->count++;
+    }
+    return &node->entries[position].node;
+}
+
+/* Groups are removed when they are empty, and never merged. */
+void child_remove(struct node *node, struct bytes step)
+{
+    bool found;
+    const size_t position = entry_position(node, step, &found);
+    struct child *entry = &node->entries[position];
+
+    CHECK(found || node->height > 0);
     node->count--;
-    memmove(node->children + position, node->children + position + 1,
-            (node->count - position) * sizeof *node->children);
+    if (node->height > 0) {
+        child_remove(node_own(&entry->node), step);
+        if (entry->node->count > 0) return;
+    }
+    name_unref(entry->name);
+    node_unref(entry->node);
+    node->used--;
+    memmove(entry, entry + 1, (node->used - position) * sizeof *entry);
+    if (node->used == 0) node->height = 0;
 }
 
 struct value *node_own_value(struct node *node, size_t len)
 {
     struct value *value = node->value;
 
+    CHECK(len <= DURABLE_VALUE_BYTES_MAX);
     if (value == NULL || value->refs > 1) {
-        struct value *copy = value_new(len);
+        node->value = node_allocate(NULL, sizeof *value + len);
+        *node->value = (struct value){.refs = 1, .capacity = (uint32_t)len};
         if (value != NULL) {
-            copy->len = value->len < len ? value->len : len;
-            memcpy(copy->data, value->data, copy->len);
+            node->value->len = (uint32_t)u64_min(value->len, len);
+            memcpy(node->value->data, value->data, node->value->len);
             value_unref(value);
         }
-        node->value = value = copy;
     } else if (value->capacity < len) {
-        value->capacity = len > 2 * value->capacity ? len : 2 * value->capacity;
-        value->data = node_allocate(value->data, value->capacity);
+        value->capacity = (uint32_t)u64_max(len, 2 * value->capacity);
+        node->value = node_allocate(value, sizeof *value + value->capacity);
     }
-    value->hashed = false;
-    return value;
-}
-
-static const struct digest *value_hash(struct value *value)
-{
-    if (!value->hashed) crypto_hash_one(&value->hash, value->data, value->len);
-    value->hashed = true;
-    return &value->hash;
+    return node->value;
 }
 
 const struct digest *node_hash(struct node *node)
@@ -176,15 +250,17 @@ const struct digest *node_hash(struct node *node)
 
     /* Three parts for each child and two for the value. */
     size_t count = 0;
-    struct bytes *parts = node_allocate(NULL, (2 + 3 * node->count) * sizeof *parts);
+    struct digest value;
+    struct bytes *parts = node_allocate(NULL, (2 + 3 * (size_t)node->count) * sizeof *parts);
     uint8_t *lengths = node_allocate(NULL, 1 + node->count);
     lengths[0] = node->value != NULL;
     parts[count++] = (struct bytes){lengths, 1};
     if (node->value != NULL) {
-        parts[count++] = (struct bytes){value_hash(node->value)->bytes, sizeof(struct digest)};
+        crypto_hash_one(&value, node->value->data, node->value->len);
+        parts[count++] = (struct bytes){value.bytes, sizeof value};
     }
     for (size_t i = 0; i < node->count; i++) {
-        const struct child *child = &node->children[i];
+        const struct child *child = child_at(node, i);
         lengths[1 + i] = (uint8_t)child->name->len;
         parts[count++] = (struct bytes){lengths + 1 + i, 1};
         parts[count++] = (struct bytes){child->name->text, child->name->len};
@@ -201,11 +277,13 @@ struct extent node_extent(struct node *node)
 {
     struct extent extent = {0, 1};
 
-    for (size_t i = 0; !node->measured && i < node->count; i++) {
-        const struct child *child = &node->children[i];
-        const struct extent its = node_extent(child->node);
-        extent.path_bytes = u64_max(extent.path_bytes, 1 + child->name->len + its.path_bytes);
-        extent.nodes += its.nodes;
+    for (size_t i = 0; !node->measured && i < node->used; i++) {
+        const struct child *entry = &node->entries[i];
+        const struct extent its = node_extent(entry->node);
+        const bool is_group = node->height > 0;
+        const uint32_t step = is_group ? 0 : 1 + entry->name->len;
+        extent.path_bytes = (uint32_t)u64_max(extent.path_bytes, step + its.path_bytes);
+        extent.nodes += its.nodes - is_group;
     }
     if (!node->measured) node->extent = extent;
     node->measured = true;
@@ -237,29 +315,74 @@ static bool same_value(const struct value *a, const struct value *b)
     return a != NULL && b != NULL && a->len == b->len && memcmp(a->data, b->data, a->len) == 0;
 }
 
-static void compare(const struct node *from,
-                    const struct node *to,
-                    struct trail *trail,
-                    const struct durable_diff *diff);
+/* A position among the entries of a node and of its groups. */
+struct walk {
+    size_t depth; /* 0: at the end */
+    const struct node *nodes[HEIGHT_MAX];
+    uint8_t positions[HEIGHT_MAX];
+};
 
-/* The child of `to` at `i` against the one of the same name in `from`, if any. */
-static void compare_child(const struct node *from,
-                          const struct child *child,
-                          struct trail *trail,
-                          const struct durable_diff *diff)
+static void walk_enter(struct walk *walk, const struct node *node)
 {
-    const size_t len = trail->len;
-    const struct node *before = NULL;
-    bool found = false;
+    if (node->used == 0) return;
+    walk->nodes[walk->depth] = node;
+    walk->positions[walk->depth++] = 0;
+}
 
-    if (from != NULL) {
-        size_t at =
-            child_position(from, (struct bytes){child->name->text, child->name->len}, &found);
-        if (found) before = from->children[at].node;
+static void walk_skip(struct walk *walk)
+{
+    while (walk->depth > 0 &&
+           ++walk->positions[walk->depth - 1] == walk->nodes[walk->depth - 1]->used)
+        walk->depth--;
+}
+
+static struct child walk_entry(const struct walk *walk)
+{
+    if (walk->depth == 0) return (struct child){NULL, NULL};
+    return walk->nodes[walk->depth - 1]->entries[walk->positions[walk->depth - 1]];
+}
+
+static uint8_t walk_height(const struct walk *walk)
+{
+    return walk->depth == 0 ? 0 : walk->nodes[walk->depth - 1]->height;
+}
+
+/* Two walks side by side, and the next name at which they differ. A node is NULL on the side that lacks the name. */
+struct merge {
+    struct walk from;
+    struct walk to;
+    const struct name *name;
+    const struct node *before;
+    const struct node *after;
+};
+
+/* Skips shared groups without entering them. False at the end. */
+static bool merge_next(struct merge *merge)
+{
+    while (merge->from.depth > 0 || merge->to.depth > 0) {
+        const struct child a = walk_entry(&merge->from), b = walk_entry(&merge->to);
+        const uint8_t height = walk_height(&merge->from);
+
+        if (a.node == b.node && (height > 0 || a.name == b.name)) {
+            walk_skip(&merge->from);
+            walk_skip(&merge->to);
+        } else if (walk_height(&merge->to) > height) {
+            walk_enter(&merge->to, b.node);
+        } else if (height > 0) {
+            walk_enter(&merge->from, a.node);
+        } else {
+            int order = a.node == NULL ? 1 : -1;
+            if (a.node != NULL && b.node != NULL)
+                order = name_compare(a.name, (struct bytes){b.name->text, b.name->len});
+            merge->name = order <= 0 ? a.name : b.name;
+            merge->before = order <= 0 ? a.node : NULL;
+            merge->after = order >= 0 ? b.node : NULL;
+            if (order <= 0) walk_skip(&merge->from);
+            if (order >= 0) walk_skip(&merge->to);
+            return true;
+        }
     }
-    trail_push(trail, child->name);
-    compare(before, child->node, trail, diff);
-    trail->len = len;
+    return false;
 }
 
 static void compare(const struct node *from,
@@ -267,10 +390,17 @@ static void compare(const struct node *from,
                     struct trail *trail,
                     const struct durable_diff *diff)
 {
-    if (from == to) return;
+    static const struct node empty;
+    const size_t len = trail->len;
 
-    const struct value *before = from == NULL ? NULL : from->value;
-    if (!same_value(before, to->value)) {
+    if (from == to) return;
+    if (to == NULL && diff->delete != NULL) {
+        diff->delete (diff->context, trail_view(trail));
+        return;
+    }
+    if (from == NULL) from = &empty;
+    if (to == NULL) to = &empty;
+    if (!same_value(from->value, to->value)) {
         if (to->value == NULL) {
             diff->delete_value(diff->context, trail_view(trail));
         } else {
@@ -278,19 +408,18 @@ static void compare(const struct node *from,
                       (struct bytes){to->value->data, to->value->len});
         }
     }
-    for (size_t i = 0; from != NULL && i < from->count; i++) {
-        const struct name *name = from->children[i].name;
-        const size_t len = trail->len;
-        bool found;
-        child_position(to, (struct bytes){name->text, name->len}, &found);
-        if (found) continue;
-        trail_push(trail, name);
-        diff->delete (diff->context, trail_view(trail));
+    if (from->used == 0 && to->used == 0) return;
+
+    struct merge *merge = node_allocate(NULL, sizeof *merge); /* the recursion may be deep */
+    merge->from.depth = merge->to.depth = 0;
+    walk_enter(&merge->from, from);
+    walk_enter(&merge->to, to);
+    while (merge_next(merge)) {
+        trail_push(trail, merge->name);
+        compare(merge->before, merge->after, trail, diff);
         trail->len = len;
     }
-    for (size_t i = 0; i < to->count; i++) {
-        compare_child(from, &to->children[i], trail, diff);
-    }
+    free(merge);
 }
 
 void node_compare(const struct node *from, const struct node *to, const struct durable_diff *diff)

@@ -5,18 +5,16 @@
 #include "rollup-kernel/host/durable.h"
 
 struct value {
-    size_t refs;
-    size_t len;
-    size_t capacity;
-    bool hashed;
-    struct digest hash;
-    uint8_t *data;
+    uint32_t refs;
+    uint32_t len;
+    uint32_t capacity;
+    uint8_t data[];
 };
 
 struct name {
-    size_t refs;
-    size_t len;
-    uint8_t text[DURABLE_PATH_BYTES_MAX];
+    uint32_t refs;
+    uint32_t len;
+    uint8_t text[];
 };
 
 struct node;
@@ -27,17 +25,23 @@ struct child {
 
 /* How far a subtree reaches. */
 struct extent {
-    size_t path_bytes; /* of the longest path in it */
-    size_t nodes;
+    uint32_t path_bytes; /* of the longest path in it */
+    uint32_t nodes;
 };
 
-/* Invariants: children sorted by name, names distinct, no child without value and children. */
+/* The children of a node are a B+ tree, so a write to a shared table of a million keys copies a few short arrays. At height 0 the
+ * entries are the children. Above it they are groups: nodes without a value, one lower, that no path names. The name of a
+ * group's entry is a lower bound of the names in it, except in the first entry, where it is not used.
+ *
+ * Invariants: children sorted by name, names distinct, no child without value and children, no empty group. */
 struct node {
-    size_t refs;
+    uint32_t refs;
+    uint32_t count; /* of children, in all groups */
     struct value *value;
-    struct child *children;
-    size_t count;
-    size_t capacity;
+    struct child *entries;
+    uint8_t used;
+    uint8_t capacity;
+    uint8_t height;
     bool hashed;
     struct digest hash;
     bool measured;
@@ -57,10 +61,13 @@ struct node *node_own(struct node **slot);
 /* The node's value for writing, with room for `len` bytes. The node is owned. */
 struct value *node_own_value(struct node *node, size_t len);
 
-/* Position of `step` among the children, or where it would go. */
-size_t child_position(const struct node *node, struct bytes step, bool *ret_found);
-void child_insert(struct node *node, size_t position, struct bytes step, struct node *child);
-void child_remove(struct node *node, size_t position);
+/* The child named `step`, or NULL; and the child at a position below `count`. */
+const struct node *child_find(const struct node *node, struct bytes step);
+const struct child *child_at(const struct node *node, size_t position);
+
+/* These take an owned node. child_slot adds an empty child when there is none; child_remove needs one. */
+struct node **child_slot(struct node *node, struct bytes step);
+void child_remove(struct node *node, struct bytes step);
 
 /* Both are remembered in the nodes until they change. */
 const struct digest *node_hash(struct node *node);

@@ -291,6 +291,68 @@ static void comparing_gives_what_turns_one_into_the_other(void **state)
     }
 }
 
+#define WIDE_KEYS 20000u
+
+static struct bytes wide_path(uint32_t key)
+{
+    static char path[16];
+
+    snprintf(path, sizeof path, "/t/%05u", key);
+    return durable_path(path);
+}
+
+static void assert_table(const struct durable *tree, const uint64_t values[WIDE_KEYS])
+{
+    struct bytes name;
+    size_t count = 0;
+
+    for (uint32_t key = 0; key < WIDE_KEYS; key++) {
+        assert_int_equal(durable_number(tree, wide_path(key)), values[key]);
+        if (values[key] == 0) continue;
+        assert_true(durable_nth_key(&name, tree, durable_path("/t"), count++));
+        assert_memory_equal(name.data, wide_path(key).data + 3, 5);
+    }
+    assert_int_equal(durable_list_size(tree, durable_path("/t")), count);
+}
+
+/* Runs of keys are set or removed, so that groups of every height split and disappear. */
+static void wide_tables_keep_order_snapshots_and_differences(void **state)
+{
+    static uint64_t values[WIDE_KEYS], old[WIDE_KEYS];
+    struct durable *tree = durable_new(), *replayed = durable_new();
+    uint64_t random = 11;
+
+    (void)state;
+    for (uint32_t round = 1; round <= 40; round++) {
+        const struct durable_diff diff = {apply_set, apply_delete_value,
+                                          round % 2 ? apply_delete : NULL, replayed};
+        struct durable *before = durable_snapshot(tree);
+        const uint32_t stride =
+            (const uint32_t[]){1, WIDE_KEYS - 1, 7919}[random_below(&random, 3)];
+        const uint32_t count = round % 10 == 0 ? WIDE_KEYS : 1u << random_below(&random, 15);
+        uint32_t key = random_below(&random, WIDE_KEYS);
+        struct digest expected, got;
+
+        memcpy(old, values, sizeof old);
+        for (uint32_t i = 0; i < count; i++, key = (key + stride) % WIDE_KEYS) {
+            values[key] = round % 3 == 0 ? 0 : round;
+            if (values[key] == 0)
+                durable_delete(tree, wide_path(key));
+            else
+                durable_set_number(tree, wide_path(key), round);
+        }
+        assert_table(tree, values);
+        assert_table(before, old);
+        durable_compare(before, tree, &diff);
+        durable_hash(&expected, tree, durable_path(""));
+        durable_hash(&got, replayed, durable_path(""));
+        assert_memory_equal(expected.bytes, got.bytes, sizeof got.bytes);
+        durable_close(before);
+    }
+    durable_close(tree);
+    durable_close(replayed);
+}
+
 static void paths_follow_the_grammar(void **state)
 {
     char path[300];
@@ -385,6 +447,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(random_operations_on_shared_trees),
         cmocka_unit_test(comparing_gives_what_turns_one_into_the_other),
+        cmocka_unit_test(wide_tables_keep_order_snapshots_and_differences),
         cmocka_unit_test(paths_follow_the_grammar),
         cmocka_unit_test(subkeys_come_in_order_with_the_value_first),
         cmocka_unit_test(copies_into_themselves_end_no_process),
