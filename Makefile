@@ -13,6 +13,8 @@ ARGS ?=
 .PHONY: help setup build test test-quick demo run-dsn kill-dsn run-listener run-spammer run-sequencer \
 	run-rollup run-feeder run-observer run-operator bench bench-sweep bench-observer bench-rollup kernel-cost kernel-flood rollup-faults fuzz fuzz-seeded tsan power-loss under-fire epochs fire-drill mutations soak deb lint format clean
 
+.PHONY: bench-state
+
 help: ## this list
 	@grep -hE '^[a-z-]+:.*##' $(MAKEFILE_LIST) | sed -E 's/^([a-z-]+):.*## /\1\t/' | \
 		awk -F'\t' '{ printf "  make %-15s %s\n", $$1, $$2 }'
@@ -92,6 +94,9 @@ tsan: setup ## the tests whose threads meet, and a cluster under load, under the
 
 bench-observer: build ## how fast an observer follows, serves history, and serves a thousand readers (ARGS)
 	@python3 scripts/bench_observer.py $(ARGS)
+
+bench-state: build ## restart time and memory of a sequencer with 1,000,000 keys (ARGS)
+	@python3 scripts/bench_state.py $(ARGS)
 
 power-loss: build ## seven nodes on disks that forget what was not synced, killed under load (ROUNDS=20, ARGS)
 	@./tests/cluster/power.py --build $(BUILD) --rounds $(or $(ROUNDS),20) $(ARGS)

@@ -187,7 +187,7 @@ services:
     restart: on-failure
     command: >-
       dsn-sequencer --committee /network/committee.json --kernel /network/kernel.wasm --rpc-addr 0.0.0.0
-      --rollup-node-url http://172.30.64.31:8932
+      --data-dir /data/sequencer --rollup-node-url http://172.30.64.31:8932
       --primary-node-url http://172.30.64.11:64011,http://172.30.64.12:64021
       --worker-node-url http://172.30.64.11:64012,http://172.30.64.12:64022
     environment:
@@ -196,6 +196,7 @@ services:
       - "127.0.0.1:8080:8080"
     volumes:
       - network:/network:ro
+      - sequencer:/data
     networks:
       mesh:
         ipv4_address: 172.30.64.32
@@ -249,3 +250,4 @@ volumes:
   keys-7:
   data-7:
   rollup:
+  sequencer:

@@ -225,7 +225,7 @@ sequencer | start-sequencer)
     args=(--committee "$LOCAL/committee.json" --rollup-node-url "http://127.0.0.1:$ROLLUP_PORT"
         --primary-node-url "http://127.0.0.1:$(port 1 1),http://127.0.0.1:$(port 2 1)"
         --worker-node-url "http://127.0.0.1:$(port 1 2),http://127.0.0.1:$(port 2 2)"
-        --kernel "$LOCAL/kernel.wasm" --rpc-port "$SEQUENCER_PORT")
+        --kernel "$LOCAL/kernel.wasm" --rpc-port "$SEQUENCER_PORT" --data-dir "$LOCAL/sequencer-$SEQUENCER_PORT")
     [ "$MODE" != reveal ] || args+=(--publisher-url "http://127.0.0.1:$FEEDER_PORT")
     args+=("$@")
     if [ "$what" = sequencer ]; then foreground sequencer "$BUILD/sequencer/dsn-sequencer" "${args[@]}"; fi

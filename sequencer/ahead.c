@@ -9,13 +9,32 @@
 /* A place of forced items that the members' pre-blocks do not lead to: they are gone, or withhold. */
 #define STUCK_HEADS_MAX 3u
 
-static void drop_optimistic(struct sequencer *sequencer, const char *reason)
+void sequencer_stop_machine(struct sequencer *sequencer, const char *reason)
 {
     snprintf(sequencer->copy_reason, sizeof sequencer->copy_reason, "%s", reason);
     consensus_close_stream(sequencer->options.consensus, sequencer->follow_stream);
     sequencer->follow_stream = NULL;
     optimistic_close(sequencer->optimistic);
     sequencer->optimistic = NULL;
+    resume_end(&sequencer->start.resume);
+    rollup_copy_cancel(sequencer->start.query);
+    sequencer->start.query = NULL;
+    sequencer->log_is_stale = true;
+}
+
+/* The state is wrong or cannot be continued, and so is its copy on disk. */
+static void drop_optimistic(struct sequencer *sequencer, const char *reason)
+{
+    sequencer_stop_machine(sequencer, reason);
+    state_saver_discard(sequencer->start.saver);
+}
+
+/* A saved state that fails before it was served is no divergence. True when there was one. */
+static bool reject_if_resuming(struct sequencer *sequencer, const char *reason)
+{
+    if (!resume_is_active(&sequencer->start.resume)) return false;
+    sequencer_reject_saved(sequencer, reason);
+    return true;
 }
 
 static void on_applied(void *context, uint64_t index)
@@ -31,6 +50,7 @@ static void on_optimistic_failed(void *context, const char *reason)
 {
     struct sequencer *sequencer = context;
 
+    if (reject_if_resuming(sequencer, reason)) return;
     log_error("optimistic: %s; reading the rollup's state again in %u s", reason,
               RETRY_US / 1000000u);
     sequencer->divergences++;
@@ -41,12 +61,19 @@ static void on_optimistic_failed(void *context, const char *reason)
 static void on_follow_preblock(void *context, struct da_preblock *preblock)
 {
     struct sequencer *sequencer = context;
+    const uint64_t index = preblock->header.index;
 
-    if (!sequencer_check_first(sequencer, preblock)) {
+    if (!sequencer_check_first(sequencer, preblock) ||
+        !sequencer_check_saved(sequencer, index - 1, &preblock->header.previous) ||
+        !sequencer_check_saved(sequencer, index, &preblock->digest)) {
         da_preblock_free(preblock);
         return;
     }
     sequencer_remember(sequencer, preblock);
+    if (index <= optimistic_given(sequencer->optimistic)) {
+        da_preblock_free(preblock);
+        return;
+    }
     optimistic_add(sequencer->optimistic, preblock);
     if (optimistic_is_full(sequencer->optimistic))
         consensus_pause(sequencer->options.consensus, sequencer->follow_stream, true);
@@ -57,14 +84,20 @@ static void on_follow_ended(void *context, const char *reason, uint64_t oldest)
     struct sequencer *sequencer = context;
 
     (void)oldest;
+    if (reject_if_resuming(sequencer, reason)) return;
     drop_optimistic(sequencer, reason);
     sequencer->copy_retry_us = sequencer_now_us() + RETRY_US;
 }
 
-static void follow(struct sequencer *sequencer)
+void sequencer_follow(struct sequencer *sequencer)
 {
+    const struct resume *resume = &sequencer->start.resume;
+    const uint64_t given = optimistic_given(sequencer->optimistic);
+    /* Only the members can confirm a saved pre-block that the rollup has not applied. */
+    const bool confirm =
+        resume_is_active(resume) && given == resume->index && given > sequencer->state.applied;
     const struct consensus_follow follow = {
-        .from = optimistic_given(sequencer->optimistic),
+        .from = given - confirm,
         .on_preblock = on_follow_preblock,
         .on_ended = on_follow_ended,
         .context = sequencer,
@@ -75,78 +108,47 @@ static void follow(struct sequencer *sequencer)
     sequencer->stuck_heads = 0;
 }
 
-/* A kernel is compiled at the start, and only from a file of the operator's. */
-static bool has_kernel(struct sequencer *sequencer, const struct durable *durable)
+void sequencer_start_machine(struct sequencer *sequencer,
+                             struct durable *durable,
+                             const struct durable *base)
 {
-    engine_entry *entry;
-    const char *reason;
-    struct bytes wasm;
-
-    return durable_value(&wasm, durable, durable_path("/kernel/boot.wasm")) &&
-           engine_find(&entry, &reason, sequencer->engine, wasm) == OK;
-}
-
-static void on_copied(void *context, struct durable *durable, const char *failure)
-{
-    struct sequencer *sequencer = context;
     struct optimistic_options options = {
         .base = sequencer->base,
         .engine = sequencer->engine,
         .prefix = sequencer->prefix,
+        .saved_base = base,
         .on_applied = on_applied,
         .on_failed = on_optimistic_failed,
         .context = sequencer,
     };
 
-    sequencer->copying = false;
-    if (sequencer->stopped) durable_close(durable);
-    if (sequencer->stopped) return;
-    if (failure == NULL && !optimistic_is_installed(durable, options.prefix)) {
-        durable_close(durable);
-        failure = "the rollup's first block is not final yet";
-    }
-    if (failure == NULL && !has_kernel(sequencer, durable)) {
-        durable_close(durable);
-        failure =
-            "the rollup runs another kernel than this program was given: --kernel, --next-kernel";
-        log_warn("optimistic: %s", failure);
-        sequencer->copy_retry_us = sequencer_now_us() + RETRY_US;
-    }
-    if (failure != NULL) {
-        snprintf(sequencer->copy_reason, sizeof sequencer->copy_reason, "%s", failure);
-        return;
-    }
     memcpy(options.address, sequencer->address, sizeof options.address);
     sequencer->optimistic = optimistic_open(&options, durable);
-    follow(sequencer);
-    log_info("optimistic: running the kernel from pre-block %" PRIu64 " on",
-             optimistic_given(sequencer->optimistic));
 }
 
-static void on_finalized(void *context, const json_t *json, const char *failure)
+/* The kernel of a finalized block after the handover that waits. */
+static void on_next_kernel(void *context, struct durable *durable, const char *failure)
 {
     struct sequencer *sequencer = context;
-    char hash[ROLLUP_HASH_BYTES];
+    const uint64_t border = optimistic_border(sequencer->optimistic);
+    struct bytes wasm;
 
-    if (failure == NULL && rollup_read_hash(hash, json))
-        rollup_copy(sequencer->rollup, on_copied, sequencer, hash,
-                    &sequencer->options.kernel_state);
-    else
-        on_copied(sequencer, NULL, "the rollup node does not name its finalized block");
-}
-
-/* What came through the bridge may still be undone at the head. */
-static void begin_copy(struct sequencer *sequencer)
-{
-    if (sequencer->copying || sequencer->reading_log ||
-        sequencer_now_us() < sequencer->copy_retry_us)
-        return;
-    sequencer->copying = true;
-    if (sequencer->state.items > 0)
-        rollup_get(sequencer->rollup, on_finalized, sequencer, "/global/block/finalized/hash");
-    else
-        rollup_copy(sequencer->rollup, on_copied, sequencer, sequencer->state.hash,
-                    &sequencer->options.kernel_state);
+    sequencer->start.query = NULL;
+    if (failure != NULL || border == 0) {
+        /* asked again at a later head */
+    } else if (!sequencer_has_kernel(sequencer, durable)) {
+        /* The saved state stays, for a restart with --next-kernel. */
+        sequencer_stop_machine(sequencer, "the rollup has another kernel");
+    } else if (durable_value(&wasm, durable, durable_path(OPTIMISTIC_KERNEL_PATH)) &&
+               optimistic_upgrade(sequencer->optimistic, wasm)) {
+        log_info("optimistic: changing to the new kernel at pre-block %" PRIu64, border);
+    } else {
+        log_info("optimistic: cannot repeat the upgrade of pre-block %" PRIu64
+                 "; reading the rollup's state again",
+                 border);
+        drop_optimistic(sequencer, "the rollup has another kernel");
+    }
+    durable_close(durable);
 }
 
 static void on_log(void *context, const struct durable *news, enum status status)
@@ -154,9 +156,10 @@ static void on_log(void *context, const struct durable *news, enum status status
     struct sequencer *sequencer = context;
 
     sequencer->reading_log = false;
-    if (sequencer->stopped || sequencer->optimistic == NULL || status == ERR_IO) return;
+    if (sequencer->stopped || sequencer->log_is_stale || status == ERR_IO) return;
     if (status == ERR_MISSING) {
-        drop_optimistic(sequencer, "too far behind the log of the bridge");
+        const char *reason = "too far behind the log of the bridge";
+        if (!reject_if_resuming(sequencer, reason)) drop_optimistic(sequencer, reason);
         return;
     }
     if (optimistic_add_log(sequencer->optimistic, news)) {
@@ -164,10 +167,12 @@ static void on_log(void *context, const struct durable *news, enum status status
                  "to pre-block %" PRIu64,
                  optimistic_given(sequencer->optimistic));
         sequencer->rewinds++;
-        follow(sequencer);
+        sequencer_follow(sequencer);
     }
     if (status == OK) optimistic_finalize(sequencer->optimistic, sequencer->log_finalized);
-    consensus_report(sequencer->options.consensus, optimistic_log(sequencer->optimistic).items);
+    sequencer->start.resume.log_read = status == OK;
+    if (sequencer_serves_state(sequencer))
+        consensus_report(sequencer->options.consensus, optimistic_log(sequencer->optimistic).items);
 }
 
 static void read_log(struct sequencer *sequencer)
@@ -177,9 +182,11 @@ static void read_log(struct sequencer *sequencer)
     if (sequencer->reading_log) return;
     if (sequencer->state.items == 0) {
         optimistic_finalize(sequencer->optimistic, sequencer->state.finalized);
+        sequencer->start.resume.log_read = true;
         return;
     }
     sequencer->reading_log = true;
+    sequencer->log_is_stale = false;
     sequencer->log_finalized = sequencer->state.finalized;
     rollup_log_read(sequencer->rollup, on_log, sequencer, sequencer->prefix, &known);
 }
@@ -189,23 +196,23 @@ static void check(struct sequencer *sequencer)
 {
     const struct optimistic *optimistic = sequencer->optimistic;
     const uint64_t forcings = optimistic_log(optimistic).forcings;
-    const bool waits = optimistic_is_redoing(optimistic);
+    const bool waits = sequencer_serves_state(sequencer) && optimistic_is_redoing(optimistic);
     const uint64_t at = optimistic_progress(optimistic);
     const uint64_t border = optimistic_border(optimistic);
 
     sequencer->stuck_heads = waits && at == sequencer->stuck_at ? sequencer->stuck_heads + 1 : 0;
     sequencer->stuck_at = at;
     if (border > 0 && sequencer->state.finalized >= border) {
-        log_info("optimistic: pre-block %" PRIu64
-                 " names another kernel; reading the rollup's state again",
-                 border);
-        drop_optimistic(sequencer, "the rollup has another kernel");
+        sequencer->stuck_heads = 0;
+        if (sequencer->start.query == NULL)
+            sequencer->start.query = sequencer_fetch_kernel(sequencer, on_next_kernel, "finalized");
     } else if (sequencer->stuck_heads == STUCK_HEADS_MAX) {
         log_warn("optimistic: the members do not give pre-blocks again; reading the rollup's state "
                  "again");
         drop_optimistic(sequencer, "L1 has forced items");
     } else if (forcings == sequencer->state.forcings &&
                optimistic_compare(optimistic, &sequencer->state) == OPTIMISTIC_DIFFERENT) {
+        if (reject_if_resuming(sequencer, "its cursor is not the rollup's")) return;
         log_error("optimistic: diverged from the rollup at level %" PRId32 ", pre-block %" PRIu64
                   "; reading the rollup's state again",
                   sequencer->state.level, sequencer->state.applied);
@@ -216,9 +223,10 @@ static void check(struct sequencer *sequencer)
 
 void sequencer_keep_ahead(struct sequencer *sequencer)
 {
+    sequencer_find_state(sequencer);
     if (sequencer->optimistic != NULL) check(sequencer);
     if (sequencer->optimistic != NULL)
         read_log(sequencer);
     else
-        begin_copy(sequencer);
+        sequencer_find_state(sequencer);
 }

@@ -6,7 +6,10 @@
 
 #include "common/log.h"
 #include "sequencer/optimistic.h"
+#include "sequencer/resume.h"
+#include "sequencer/rollup_copy.h"
 #include "sequencer/sequencer.h"
+#include "sequencer/state_saver.h"
 
 /* Own digests kept for the check against the rollup. */
 #define DIGESTS_KEPT 16384u
@@ -24,6 +27,20 @@ struct own_digest {
     uint64_t index; /* 0: none */
     struct digest digest;
     uint64_t bytes; /* of its payload */
+};
+
+/* Of ahead_start.c. */
+struct ahead_start {
+    struct state_saver *saver; /* NULL: no data directory */
+    bool loading;
+    bool tried_saved;
+    struct resume resume;
+    struct event *poll;
+    struct rollup_copy *query; /* of a few values, for the running machine */
+    struct rollup_copy *copy;  /* of the state, for the next machine */
+    char block[ROLLUP_HASH_BYTES];
+    uint64_t copy_us; /* when it began */
+    uint64_t copies;
 };
 
 struct sequencer {
@@ -90,6 +107,8 @@ struct sequencer {
     struct engine *engine;
     struct optimistic *optimistic;
     struct consensus_stream *follow_stream;
+    struct ahead_start start;
+    bool log_is_stale; /* it is being read for a machine that has stopped */
     bool copying;
     uint64_t copy_retry_us; /* no copy before */
     char copy_reason[256];
@@ -170,5 +189,34 @@ const char *sequencer_unready(const struct sequencer *sequencer,
 
 /* Compares with the state at head; begins the machine when there is none. */
 void sequencer_keep_ahead(struct sequencer *sequencer);
+
+/* Takes `durable`; `base` is that of a saved state, or NULL. sequencer_follow opens the machine's stream. */
+void sequencer_start_machine(struct sequencer *sequencer,
+                             struct durable *durable,
+                             const struct durable *base);
+void sequencer_follow(struct sequencer *sequencer);
+void sequencer_stop_machine(struct sequencer *sequencer, const char *reason);
+
+/* ---- ahead_start.c --------------------------------------------------------------------------- */
+
+void sequencer_open_ahead(struct sequencer *sequencer);
+void sequencer_close_ahead(struct sequencer *sequencer);
+
+/* Resumes or copies, unless a state is served. */
+void sequencer_find_state(struct sequencer *sequencer);
+bool sequencer_serves_state(const struct sequencer *sequencer);
+double sequencer_saved_index(const struct sequencer *sequencer); /* -1: nothing is saved */
+
+/* resume_check_chain; after false the machine is gone. */
+bool sequencer_check_saved(struct sequencer *sequencer,
+                           uint64_t index,
+                           const struct digest *digest);
+void sequencer_reject_saved(struct sequencer *sequencer, const char *reason);
+
+/* Copies what sequencer_has_kernel and optimistic_is_installed look at. */
+struct rollup_copy *sequencer_fetch_kernel(struct sequencer *sequencer,
+                                           rollup_copy_done *done,
+                                           const char *block);
+bool sequencer_has_kernel(struct sequencer *sequencer, const struct durable *durable);
 
 #endif

@@ -37,6 +37,7 @@ struct program {
     bool rollup_failed;
     char directory[1024]; /* of the mocks, and of compiled kernels */
     char kernel_cache[1024 + 16];
+    char state_directory[1024 + 16];
     bool temporary; /* it is removed at the end */
     char kernel[2048];
     bool is_built;             /* and not packed: --kernel is under construction */
@@ -352,6 +353,11 @@ static enum status open_program(struct program *program, struct error_line *erro
     options.consensus = program->consensus;
     options.balance = program->balance;
     if (program->kernel_cache[0] != '\0') options.kernel_cache = program->kernel_cache;
+    snprintf(program->state_directory, sizeof program->state_directory, "%s/optimistic",
+             program->directory);
+    /* A kernel under construction gets a new rollup at each start. */
+    if (is_set(settings->data_dir) && !program->is_built)
+        options.state_directory = program->state_directory;
     program->sequencer = sequencer_open(program->base, &options);
     status = http_api_open(&program->api, program->base, &address, program->sequencer,
                            &program->access, error);

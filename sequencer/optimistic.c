@@ -193,6 +193,20 @@ static bool names_kernel(const struct optimistic *optimistic, const struct upgra
            memcmp(upgrade->rollup, optimistic->options.address, sizeof upgrade->rollup) == 0;
 }
 
+static struct prefixed upgrade_pages(const char *prefix)
+{
+    char name[32];
+
+    (void)snprintf(name, sizeof name, "/pages/%llu", (unsigned long long)UPGRADE_INDEX);
+    return path_of(prefix, name);
+}
+
+static void forget_upgrade(struct durable *durable, const char *prefix)
+{
+    durable_delete(durable, durable_path(path_of(prefix, "/upgrade").text));
+    durable_delete(durable, durable_path(upgrade_pages(prefix).text));
+}
+
 /* A level is done; with the pre-block's last one, it must be applied. */
 static void end_level(struct optimistic *optimistic)
 {
@@ -220,6 +234,8 @@ static void end_level(struct optimistic *optimistic)
         fail(optimistic, reason);
         return;
     }
+    if (names_kernel(optimistic, &preblock->upgrade))
+        forget_upgrade(pvm_durable(optimistic->pvm), optimistic->options.prefix);
     take_view(optimistic);
     da_preblock_free(preblock);
     optimistic->count--;
@@ -267,13 +283,13 @@ static void on_step(evutil_socket_t fd, short what, void *context)
 /* Removes what would make the kernel count L1 levels, read DAL slots or request preimages. */
 static void detach_from_l1(struct durable *durable, const char *prefix)
 {
-    static const char *const names[] = {"/upgrade", "/certified", "/deferred", "/slots",
-                                        "/settings/next"};
+    static const char *const names[] = {"/certified", "/deferred", "/slots", "/settings/next"};
     uint8_t bytes[SETTINGS_BYTES_MAX];
     struct writer writer = writer_make(bytes, sizeof bytes);
     struct config_settings settings;
     struct bytes value;
 
+    forget_upgrade(durable, prefix);
     for (size_t i = 0; i < sizeof names / sizeof names[0]; i++)
         durable_delete(durable, durable_path(path_of(prefix, names[i]).text));
     (void)read_value(&value, durable, prefix, "/settings");
@@ -324,7 +340,8 @@ struct optimistic *optimistic_open(const struct optimistic_options *options,
     if (durable_has(durable, durable_path(bridge.text)) > 0) { /* levels here are not L1's */
         durable_write(durable, durable_path(bridge.text), offsetof(struct config_bridge, timeout),
                       (struct bytes){never, sizeof never});
-        optimistic->base = durable_snapshot(durable);
+        optimistic->base =
+            durable_snapshot(options->saved_base != NULL ? options->saved_base : durable);
     }
     start_machine(optimistic, durable);
     take_view(optimistic);
@@ -373,6 +390,41 @@ uint64_t optimistic_border(const struct optimistic *optimistic)
     return optimistic->border;
 }
 
+static void store_kernel_page(void *context,
+                              enum page_kind kind,
+                              const struct digest *digest,
+                              const uint8_t *page,
+                              size_t len)
+{
+    struct optimistic *optimistic = context;
+    char name[2 + 2 * sizeof *digest] = "/";
+
+    (void)kind;
+    hex_encode(name + 1, digest->bytes, sizeof digest->bytes);
+    const struct prefixed path = path_of(upgrade_pages(optimistic->options.prefix).text, name);
+    durable_set(pvm_durable(optimistic->pvm), durable_path(path.text), (struct bytes){page, len});
+}
+
+/* Stores what L1 had then: a complete announcement whose notice period is over. The kernel does the rest. */
+bool optimistic_upgrade(struct optimistic *optimistic, struct bytes wasm)
+{
+    const struct prefixed path = path_of(optimistic->options.prefix, "/upgrade");
+    struct durable *durable = pvm_durable(optimistic->pvm);
+    struct announcement announced = {0};
+
+    CHECK(optimistic->border > 0);
+    if (wasm.len == 0 || wasm.len > UPGRADE_BYTES_MAX ||
+        durable_has(durable, durable_path(path.text)) > 0)
+        return false;
+    page_tree(&announced.root, wasm.data, wasm.len, store_kernel_page, optimistic);
+    if (!digest_equal(&announced.root, &optimistic->queue[0]->upgrade.kernel)) return false;
+    durable_set(durable, durable_path(path.text),
+                (struct bytes){(const uint8_t *)&announced, sizeof announced});
+    optimistic->border = 0;
+    event_add(optimistic->step, &at_once);
+    return true;
+}
+
 enum optimistic_verdict optimistic_compare(const struct optimistic *optimistic,
                                            const struct rollup_state *state)
 {
@@ -400,17 +452,26 @@ struct rollup_log optimistic_log(const struct optimistic *optimistic)
                                read_number(durable, prefix, "/forced")};
 }
 
-struct rollup_log optimistic_log_done(const struct optimistic *optimistic)
+static struct rollup_log read_done(const struct durable *durable, const char *prefix)
 {
     struct rollup_log done;
     struct bytes value;
 
-    (void)read_value(&value, pvm_durable(optimistic->pvm), optimistic->options.prefix,
-                     "/state/bridge");
+    (void)read_value(&value, durable, prefix, "/state/bridge");
     struct reader reader = reader_make(value.data, value.len);
     done.items = reader_u64(&reader);
     done.forcings = reader_u64(&reader);
     return done;
+}
+
+struct rollup_log optimistic_log_done(const struct optimistic *optimistic)
+{
+    return read_done(pvm_durable(optimistic->pvm), optimistic->options.prefix);
+}
+
+const struct durable *optimistic_base(const struct optimistic *optimistic)
+{
+    return optimistic->base;
 }
 
 static void set_everywhere(void *context, struct bytes path, struct bytes value)
@@ -444,7 +505,8 @@ uint64_t optimistic_given(const struct optimistic *optimistic)
 
 bool optimistic_is_redoing(const struct optimistic *optimistic)
 {
-    return optimistic_log_done(optimistic).forcings < optimistic_log(optimistic).forcings ||
+    return read_done(optimistic->view, optimistic->options.prefix).forcings <
+               optimistic_log(optimistic).forcings ||
            machine_index(optimistic) < optimistic->applied;
 }
 
@@ -462,12 +524,16 @@ uint64_t optimistic_progress(const struct optimistic *optimistic)
                : machine_index(optimistic) + done.items;
 }
 
-/* A copy may have begun the pre-block after its last one. Between two runs it is as good as between two levels. */
+/* A copy may have begun the pre-block after its last one, if it has accepted that. Between two runs it
+ * is as good as between two levels. */
 void optimistic_finalize(struct optimistic *optimistic, uint64_t index)
 {
     if (optimistic->base == NULL) return;
     if (optimistic->next_base != NULL) {
-        if (read_index(optimistic->next_base, optimistic->options.prefix) >= index) return;
+        const char *prefix = optimistic->options.prefix;
+        if (read_index(optimistic->next_base, prefix) >= index &&
+            read_number(optimistic->next_base, prefix, "/accepted") > index)
+            return;
         durable_close(optimistic->base);
         optimistic->base = optimistic->next_base;
     }

@@ -10,8 +10,8 @@
  * pre-blocks that are applied here already: the machine goes back to a copy from before the finalized block, and gets them
  * again. Readers keep the old view until it is as far as it was.
  *
- * Whether another kernel is ripe depends on L1. So none is announced here, and a handover that names one waits for good: its
- * owner begins a new machine when the rollup is beyond it. */
+ * Whether another kernel is ripe depends on L1. So none is announced here, and a handover that names one waits until a
+ * finalized block has applied it: optimistic_upgrade. */
 #ifndef SEQUENCER_OPTIMISTIC_H
 #define SEQUENCER_OPTIMISTIC_H
 
@@ -24,13 +24,17 @@ struct event_base;
 struct optimistic;
 
 /* Pre-blocks that may wait for the machine. */
-#define OPTIMISTIC_QUEUE_MAX 16u
+#define OPTIMISTIC_QUEUE_MAX   16u
+
+#define OPTIMISTIC_KERNEL_PATH "/kernel/boot.wasm"
 
 struct optimistic_options {
     struct event_base *base;
     struct engine *engine;
     const char *prefix; /* of what the kernel keeps of the network */
     uint8_t address[DA_ADDRESS_BYTES];
+    const struct durable
+        *saved_base; /* with a saved view, its optimistic_base; read by the open only */
 
     /* From the loop, when a pre-block was applied and there is room again. */
     void (*on_applied)(void *context, uint64_t index);
@@ -58,6 +62,12 @@ const struct durable *optimistic_view(const struct optimistic *optimistic);
 
 /* The handover that waits for another kernel; 0: none. */
 uint64_t optimistic_border(const struct optimistic *optimistic);
+
+/* Lets that handover install `wasm`. False when it names another kernel, or did not take this one. */
+bool optimistic_upgrade(struct optimistic *optimistic, struct bytes wasm);
+
+/* The state that a rewind starts from; NULL without a bridge. */
+const struct durable *optimistic_base(const struct optimistic *optimistic);
 
 /* The lists of the bridge: how long they are here, and how much of them is applied. */
 struct rollup_log optimistic_log(const struct optimistic *optimistic);

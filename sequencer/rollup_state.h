@@ -48,15 +48,4 @@ void rollup_state_read(struct rollup_client *client,
                        const char *hash,
                        const char *prefix); /* of the paths: "" in our own kernel */
 
-struct durable;
-
-/* Copies the kernel's whole durable storage at a block: what docs/rollup.md lists, or what is under `paths` if there are
- * some. The callback owns the tree; NULL with a line when it cannot be had. */
-typedef void rollup_copy_done(void *context, struct durable *durable, const char *failure);
-void rollup_copy(struct rollup_client *client,
-                 rollup_copy_done *done,
-                 void *context,
-                 const char *hash,
-                 const struct config_list *paths);
-
 #endif

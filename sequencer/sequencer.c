@@ -357,6 +357,7 @@ struct sequencer *sequencer_open(struct event_base *base, const struct sequencer
     sequencer->rollup = rollup_client_open(base, &rollup);
     sequencer->monitor =
         rollup_monitor_open(base, sequencer->rollup, sequencer->prefix, &sequencer->health);
+    sequencer_open_ahead(sequencer);
     return sequencer;
 }
 
@@ -367,8 +368,7 @@ void sequencer_close(struct sequencer *sequencer)
     rollup_client_close(sequencer->rollup);
     rollup_monitor_close(sequencer->monitor);
     consensus_close_stream(sequencer->options.consensus, sequencer->post_stream);
-    consensus_close_stream(sequencer->options.consensus, sequencer->follow_stream);
-    optimistic_close(sequencer->optimistic);
+    sequencer_close_ahead(sequencer);
     da_poster_free(sequencer->poster);
     dal_poster_free(sequencer->publisher);
     admission_release(sequencer->admission);

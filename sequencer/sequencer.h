@@ -6,7 +6,7 @@
  *        |                                    state at each head
  *        \------stream from the copied state--> optimistic --view--> GET /state/...
  *
- * Stateless: what is done is read from the rollup at each head; pre-blocks are read again from the nodes. It stops
+ * Posting is stateless: what is done is read from the rollup at each head; pre-blocks are read again from the nodes. It stops
  * with an alarm when what the rollup accepted is not what consensus certified here. */
 #ifndef SEQUENCER_SEQUENCER_H
 #define SEQUENCER_SEQUENCER_H
@@ -45,6 +45,7 @@ struct sequencer_options {
     const struct balance *balance; /* for the status; NULL: not watched */
     const char *
         kernel_cache; /* directory of compiled kernels; NULL: only the linked one runs ahead of L1 */
+    const char *state_directory; /* of the saved optimistic state; NULL: it is not saved */
 };
 
 /* Begins to work. Never NULL. */
@@ -132,6 +133,8 @@ struct sequencer_status {
     double consensus_bytes_per_second; /* what arrived lately */
     uint64_t epoch;                    /* of the pre-block after the tip */
     uint64_t divergences;
+    uint64_t state_copies;
+    double saved_index; /* -1: no optimistic state is on disk */
     uint64_t rewinds;
     uint64_t bridge_items;   /* in the log at the head, */
     uint64_t bridge_waiting; /* and not applied ahead of L1 */

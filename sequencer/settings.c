@@ -63,7 +63,7 @@ static const struct config_field fields[] = {
     {"parameters", CONFIG_STRING, FIELD(parameters), "", 0, 0, NULL,
      "what that application is started with, as hex, at most 63 bytes", 0},
     {"data_dir", CONFIG_STRING, FIELD(data_dir), "", 0, 0, NULL,
-     "directory of what the mocks keep; default: a temporary one that is removed at the end", 0},
+     "directory of the optimistic state, compiled kernels and mocks; default: nothing is kept", 0},
     {"block_time", CONFIG_DURATION, FIELD(block_time), "1s", 10000, 3600000000, NULL,
      "time between the levels of --mock-rollup", 0},
     {"tls_certificate", CONFIG_STRING, FIELD(tls_certificate), "", 0, 0, NULL,

@@ -39,7 +39,7 @@ const struct rollup_state *sequencer_state(const struct sequencer *sequencer)
 
 const struct durable *sequencer_view(const struct sequencer *sequencer, const char **ret_reason)
 {
-    if (sequencer->optimistic != NULL) return optimistic_view(sequencer->optimistic);
+    if (sequencer_serves_state(sequencer)) return optimistic_view(sequencer->optimistic);
     *ret_reason = sequencer->copy_reason;
     return NULL;
 }
@@ -155,7 +155,9 @@ void sequencer_get_status(struct sequencer *sequencer, struct sequencer_status *
         .monitor = rollup_monitor_figures(sequencer->monitor, sequencer->head_level),
     };
 
-    if (sequencer->optimistic != NULL) {
+    status.state_copies = sequencer->start.copies;
+    status.saved_index = sequencer_saved_index(sequencer);
+    if (sequencer_serves_state(sequencer)) {
         status.optimistic = optimistic_index(sequencer->optimistic);
         status.bridge_waiting =
             u64_minus(status.bridge_items, optimistic_log_done(sequencer->optimistic).items);

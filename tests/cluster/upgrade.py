@@ -5,6 +5,7 @@ Then a second rollup, with a bridge, catches up over all of them. Its upgrade is
 and a user leaves meanwhile."""
 
 import json
+import shutil
 
 import bridge
 from harness import EXPORT, TRANSACTIONS, check, check_dense, main, step, until
@@ -118,10 +119,20 @@ def another_kernel(world):
     check(not world.value(NEW_PATH), "it runs before a handover names it")
     until(lambda: world.status()["upgrade_pending_levels"] == 0, 60, "the sequencer reports the pending kernel")
     quorum.is_refused((*named[:-1], "11" * 32), "another kernel than is announced")
+    until(lambda: world.status()["saved_index"] > 0, 60, "the state is saved")
+    world.sequencer.kill()
+    shutil.copytree(world.home / "rollup/optimistic", world.home / "before/optimistic")
+    shutil.copytree(world.home / "rollup/kernels", world.home / "before/kernels")
+    flags = "--publisher-url", world.feeder, "--next-kernel", world.kernel, "--data-dir"
+    world.start_sequencer(*flags, world.home / "rollup")
     world.cluster.change(*named, submitting=("--rollup-node-url", world.url))
     world.is_in_epoch("another kernel")
     until(lambda: world.value(NEW_PATH) and world.optimistic(NEW_PATH), 60, "it runs on both sides")
     until(lambda: world.status()["upgrade_pending_levels"] == -1, 60, "a kernel that runs is not pending")
+    check(world.status()["state_copies_total"] == 0, f"the upgrade needs no copy: {world.sequencer.tail()}")
+    world.start_sequencer(*flags, world.home / "before")
+    until(lambda: world.optimistic(NEW_PATH), 60, "a state saved before the upgrade catches up")
+    check(world.status()["state_copies_total"] == 0, f"without a copy: {world.sequencer.tail()}")
 
     world.start_sequencer("--publisher-url", world.feeder)
     until(lambda: "--next-kernel" in world.sequencer.log.read_text(), 60, "a sequencer without the file says so")

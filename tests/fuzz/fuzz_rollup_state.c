@@ -1,11 +1,12 @@
 #include "tests/fuzz/fuzz.h"
 
 #include "common/format/bytes.h"
+#include "common/http/http.h"
 #include "rollup-kernel/host/durable.h"
-#include "sequencer/rollup_state.h"
+#include "sequencer/rollup_copy.h"
 
 /* Everything that the sequencer reads of a rollup node that may be anything: the state at a head, and the copy of all
- * durable storage. This driver stands where rollup_client.c does: each question is answered by the next line of the
+ * durable storage. This driver stands where rollup_client.c and the HTTP client do: each question is answered by the next line of the
  * input, as that line were the body of a reply; behind the last one nobody answers.
  *
  *   input = JSON texts, one per line */
@@ -32,13 +33,6 @@ static void ask(rollup_done *done, void *context, const char *path)
     questions[questions_count++] = (struct question){done, context};
 }
 
-/* So that a copy asks again for what was not answered. */
-bool rollup_client_is_up(const struct rollup_client *client)
-{
-    (void)client;
-    return true;
-}
-
 void rollup_get_value(struct rollup_client *client,
                       rollup_done *done,
                       void *context,
@@ -50,26 +44,59 @@ void rollup_get_value(struct rollup_client *client,
     ask(done, context, path);
 }
 
-void rollup_get_subkeys(struct rollup_client *client,
-                        rollup_done *done,
-                        void *context,
-                        const char *block,
-                        const char *path)
+static struct http_call {
+    struct http_call_options options;
+    bool open;
+} calls[QUESTIONS_MAX + 64];
+static size_t calls_count;
+
+struct http_call *http_call_start(struct event_base *base, const struct http_call_options *options)
 {
-    (void)client;
-    (void)block;
-    ask(done, context, path);
+    (void)base;
+    CHECK(durable_check_path(durable_path(strchr(options->path, '=') + 1)) == 0);
+    CHECK(calls_count < sizeof calls / sizeof calls[0]);
+    calls[calls_count] = (struct http_call){*options, true};
+    return &calls[calls_count++];
+}
+
+void http_call_cancel(struct http_call *call)
+{
+    if (call != NULL) call->open = false;
+}
+
+static struct bytes next_line(void)
+{
+    const uint8_t *end = memchr(answers.rest.data, '\n', answers.rest.len);
+    const struct bytes line = {
+        answers.rest.data, end == NULL ? answers.rest.len : (size_t)(end + 1 - answers.rest.data)};
+
+    answers.rest = (struct bytes){line.data + line.len, answers.rest.len - line.len};
+    return line;
 }
 
 static json_t *next_answer(void)
 {
-    const uint8_t *end = memchr(answers.rest.data, '\n', answers.rest.len);
-    size_t len = end == NULL ? answers.rest.len : (size_t)(end - answers.rest.data);
-    json_t *json = json_loadb((const char *)answers.rest.data, len, JSON_DECODE_ANY, NULL);
+    const struct bytes line = next_line();
 
-    len += end != NULL;
-    answers.rest = (struct bytes){answers.rest.data + len, answers.rest.len - len};
-    return json;
+    return json_loadb((const char *)line.data, line.len, JSON_DECODE_ANY, NULL);
+}
+
+static void answer_calls(const uint8_t *data, size_t size)
+{
+    answers = (struct answers){.rest = {data, size}};
+    for (size_t i = 0; i < calls_count; i++) {
+        const struct http_call_options *options = &calls[i].options;
+        struct http_response response = {.failure = "nobody answers"};
+
+        if (answers.rest.len > 0 && i < QUESTIONS_MAX)
+            response = (struct http_response){.code = 200, .body = next_line()};
+        for (size_t at = 0; options->on_chunk != NULL && calls[i].open && at < response.body.len;
+             at += 7)
+            options->on_chunk(options->context, response.body.data + at,
+                              u64_min(7, response.body.len - at));
+        if (calls[i].open) options->on_done(options->context, &response);
+    }
+    calls_count = 0;
 }
 
 static void answer_all(const uint8_t *data, size_t size)
@@ -122,8 +149,9 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     answer_all(data, size);
     CHECK(ended);
     ended = false;
-    rollup_copy(NULL, on_copy, &ended, hash, &no_paths);
-    answer_all(data, size);
+    (void)rollup_copy_start(&(struct rollup_copy_options){
+        .block = hash, .kernel_state = &no_paths, .done = on_copy, .context = &ended});
+    answer_calls(data, size);
     CHECK(ended);
     return 0;
 }

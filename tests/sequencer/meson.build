@@ -7,3 +7,14 @@ foreach name : ['api', 'restarts'] + sequencer_long
     args: ['--build', meson.project_build_root(), '--slow', sequencer_slow],
     depends: [dsn_sequencer, dsn_rollup, dsn_node, dsn_listener, dsn_tool, cluster_submit], suite: 'cluster', timeout: 300)
 endforeach
+
+kernel_table = custom_target('kernel_table.wasm',
+  output: 'kernel_table.wasm',
+  build_by_default: true,
+  depends: libsodium_source,
+  depend_files: [kernel_sources, kernel_headers, common_format_sources, 'table.c'],
+  env: {'APPLICATION': meson.current_source_dir() / 'table.c'},
+  command: [build_kernel, '@OUTPUT@', libsodium_directory])
+test('sequencer_saved_state', find_program('saved_state.py'),
+  args: ['--build', meson.project_build_root(), '--slow', sequencer_slow],
+  depends: [dsn_sequencer, dsn_rollup, dsn_node, dsn_tool, cluster_submit, kernel_table], suite: 'cluster', timeout: 600)

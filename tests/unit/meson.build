@@ -51,10 +51,11 @@ foreach name : ['feeder', 'sequencer_status']
     suite: 'unit')
 endforeach
 
-foreach name : ['optimistic']
+foreach name : ['optimistic', 'rollup_copy', 'state_store']
   test(name,
     executable('test_' + name, 'sequencer/test_' + name + '.c',
       include_directories: root, dependencies: [sequencer_dep, kernel_rig_dep, cmocka]),
+    args: name == 'state_store' ? files('../golden/state_store_v1.records') : [],
     suite: 'unit', timeout: 120)
 endforeach
 
