@@ -160,7 +160,8 @@ void waiting_again(struct waiting *waiting, size_t bytes)
 
     pthread_mutex_lock(&room->lock);
     leave(room, waiting);
-    append(room, waiting, bytes);
+    /* One reply of any size leaves room for small ones, but not for a second like it. */
+    append(room, waiting, u64_min(bytes, BYTES_MAX / 4 * 3));
     waiting->is_served = waiting->is_stream = false;
     for (struct waiting *one = room->ring.next; room->bytes > BYTES_MAX && one != waiting;
          one = one->next) {

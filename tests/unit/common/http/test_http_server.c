@@ -66,6 +66,17 @@ static void handle_large(void *context, struct http_request *request)
     http_reply(request, 200, "text/plain", large);
 }
 
+#define HUGE_BYTES (65u * 1024u * 1024u)
+
+static void handle_huge(void *context, struct http_request *request)
+{
+    char *text = calloc(1, HUGE_BYTES + 1);
+
+    (void)context;
+    http_reply(request, 200, "text/plain", memset(text, 'x', HUGE_BYTES));
+    free(text);
+}
+
 static bool intercept(void *context, struct http_request *request)
 {
     (void)context;
@@ -78,7 +89,7 @@ static const struct http_route routes[] = {
     {"GET", "/hello", handle_hello, 0},   {"GET", "/blocks/*/value", handle_query, 0},
     {"POST", "/json", handle_json, 1000}, {"GET", "/json", handle_hello, 0},
     {"GET", "/later", handle_later, 0},   {"GET", "/stream", handle_stream, 0},
-    {"GET", "/large", handle_large, 0},
+    {"GET", "/large", handle_large, 0},   {"GET", "/huge", handle_huge, 0},
 };
 
 static void open_server(struct http_server_options options)
@@ -274,6 +285,29 @@ static void replies_that_nobody_takes_are_bounded(void **state)
     http_server_close(server);
 }
 
+static void one_reply_above_the_bound_survives_small_ones(void **state)
+{
+    int clients[2];
+
+    (void)state;
+    open_server((struct http_server_options){.silence_s = 0});
+    for (size_t i = 0; i < 2; i++) {
+        clients[i] = loopback_connect(http_server_port(server));
+        say(clients[i], "GET /huge HTTP/1.1\r\n" HOST "\r\n");
+        assert_int_equal(poll(&(struct pollfd){.fd = clients[i], .events = POLLIN}, 1, 30000), 1);
+    }
+    assert_int_equal(ask("GET /hello HTTP/1.1\r\n" HOST "\r\n"), 200);
+    for (size_t i = 0; i < 2; i++) {
+        size_t got = 0;
+        ssize_t part;
+        while (got < HUGE_BYTES && (part = recv(clients[i], reply, sizeof reply, 0)) > 0)
+            got += (size_t)part;
+        assert_int_equal(got >= HUGE_BYTES, i == 1);
+        (void)close(clients[i]);
+    }
+    http_server_close(server);
+}
+
 /* ---- handlers on another thread -------------------------------------------------------------- */
 
 /* What a client thread asks, and the code. */
@@ -360,6 +394,7 @@ int main(void)
         cmocka_unit_test(a_page_from_elsewhere_reaches_no_loopback_port),
         cmocka_unit_test(silent_connections_keep_nobody_out),
         cmocka_unit_test(replies_that_nobody_takes_are_bounded),
+        cmocka_unit_test(one_reply_above_the_bound_survives_small_ones),
         cmocka_unit_test(a_handler_elsewhere_may_take_its_time),
         cmocka_unit_test(a_stream_goes_on_until_its_client_leaves),
     };
