@@ -11,6 +11,7 @@ subdir('browser')
 subdir('clients')
 subdir('sequencer')
 subdir('clients_c')
+subdir('compat')
 subdir('packaging')
 subdir('bench')
 

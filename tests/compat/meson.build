@@ -1,0 +1,9 @@
+# Data, kernels, applications and clients of the last release, with today's programs: docs/development/compatibility.md.
+if get_option('b_sanitize') == 'none'
+  foreach name : ['data', 'rollups']
+    test('compat_' + name, find_program('test_' + name + '.py'), args: ['--build', meson.project_build_root()],
+      depends: [dsn_node, dsn_signer, dsn_listener, dsn_tool, dsn_observer, dsn_rollup, dsn_sequencer, dsn_feeder,
+        cluster_submit, libdsn, libdsn_kernel, application_testing],
+      suite: 'compat', timeout: 800)
+  endforeach
+endif
