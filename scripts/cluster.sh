@@ -227,6 +227,7 @@ sequencer | start-sequencer)
         --worker-node-url "http://127.0.0.1:$(port 1 2),http://127.0.0.1:$(port 2 2)"
         --kernel "$LOCAL/kernel.wasm" --rpc-port "$SEQUENCER_PORT" --data-dir "$LOCAL/sequencer-$SEQUENCER_PORT")
     [ "$MODE" != reveal ] || args+=(--publisher-url "http://127.0.0.1:$FEEDER_PORT")
+    [ "$MODE" != dal ] || args+=(--publisher-url "http://127.0.0.1:$ROLLUP_PORT/publisher/1")
     args+=("$@")
     if [ "$what" = sequencer ]; then foreground sequencer "$BUILD/sequencer/dsn-sequencer" "${args[@]}"; fi
     background sequencer "$BUILD/sequencer/dsn-sequencer" "${args[@]}"

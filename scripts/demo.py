@@ -143,7 +143,7 @@ def included_level(message):
 
 def attested_level(slot, head):
     """L1 level at which a slot became available that was given to the rollup node at `head`."""
-    for item in get(f"{ROLLUP}/local/dal/injected/operations/statuses") or []:
+    for item in get(f"{ROLLUP}/publisher/1/local/dal/injected/operations/statuses") or []:
         level = item["status"].get("layer1", {}).get("level", 0)
         if item["status"]["operation"]["slot_index"] == slot and level > head:
             status = get(f"{ROLLUP}/levels/{level}/slots/{slot}/status")

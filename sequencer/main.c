@@ -249,6 +249,7 @@ static enum status open_mock_rollup(struct program *program,
     options->rollup_node = mock.address;
     options->rollup_node.port = local_rollup_port(program->rollup);
     options->batcher = options->publisher = options->rollup_node;
+    options->publisher_path = "/publisher/1"; /* its separate node for DAL slots */
     return OK;
 }
 

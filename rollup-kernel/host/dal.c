@@ -11,7 +11,7 @@
 #include "common/format/format.h"
 #include "rollup-kernel/host/pvm.h"
 
-/* Another user of the layer: he has stolen an index. */
+/* An account that is not in the kernel's settings: another user of the layer, or a further batching key. */
 #define STRANGER UINT32_MAX
 
 struct content {
@@ -21,6 +21,7 @@ struct content {
 };
 
 struct publisher {
+    struct batcher *batcher; /* NULL until the first slot */
     uint8_t indexes[DAL_SLOTS];
     uint32_t indexes_count;
     uint32_t turn;
@@ -28,7 +29,7 @@ struct publisher {
     size_t waiting_bytes;
 };
 
-/* An operation that no block has yet, with the whole slot. */
+/* A slot that no block has yet. */
 struct pending {
     STAILQ_ENTRY(pending) link;
     struct digest id;
@@ -51,8 +52,10 @@ struct publication {
 struct dal {
     char *directory;
     struct faults *faults;
-    struct publisher publishers[SETTINGS_PUBLISHERS_MAX];
-    STAILQ_HEAD(, pending) pending;
+    struct publisher publishers[DAL_BATCHER + 1];
+    uint32_t injection_ttl;
+    STAILQ_HEAD(, pending)
+    pending; /* each in an operation of its own: from dal_publish, or undone */
     uint64_t counter;
     struct publication *publications;
     size_t count;
@@ -162,7 +165,7 @@ enum status dal_open(struct dal **ret_dal,
     dal->faults = faults;
     CHECK(dal->directory != NULL);
     STAILQ_INIT(&dal->pending);
-    for (uint32_t i = 0; i < SETTINGS_PUBLISHERS_MAX; i++)
+    for (uint32_t i = 0; i <= DAL_BATCHER; i++)
         STAILQ_INIT(&dal->publishers[i].waiting);
     enum status status = OK;
     if (mkdir(directory, 0755) != 0 && errno != EEXIST)
@@ -174,6 +177,12 @@ enum status dal_open(struct dal **ret_dal,
     }
     *ret_dal = dal;
     return OK;
+}
+
+void dal_attach(struct dal *dal, struct batcher *batcher, uint32_t injection_ttl)
+{
+    dal->publishers[DAL_BATCHER].batcher = batcher;
+    dal->injection_ttl = injection_ttl;
 }
 
 static void drop_messages(struct dal *dal)
@@ -188,11 +197,12 @@ void dal_close(struct dal *dal)
     struct pending *pending;
 
     if (dal == NULL) return;
-    for (uint32_t i = 0; i < SETTINGS_PUBLISHERS_MAX; i++) {
+    for (uint32_t i = 0; i <= DAL_BATCHER; i++) {
         while ((content = STAILQ_FIRST(&dal->publishers[i].waiting)) != NULL) {
             STAILQ_REMOVE_HEAD(&dal->publishers[i].waiting, link);
             free(content);
         }
+        if (i != DAL_BATCHER) batcher_close(dal->publishers[i].batcher);
     }
     while ((pending = STAILQ_FIRST(&dal->pending)) != NULL) {
         STAILQ_REMOVE_HEAD(&dal->pending, link);
@@ -210,7 +220,7 @@ void dal_set_indexes(struct dal *dal, uint32_t publisher, const uint8_t *indexes
 {
     struct publisher *of = &dal->publishers[publisher];
 
-    CHECK(publisher < SETTINGS_PUBLISHERS_MAX);
+    CHECK(publisher <= DAL_BATCHER);
     CHECK(count <= DAL_SLOTS);
     memcpy(of->indexes, indexes, count);
     of->indexes_count = count;
@@ -221,7 +231,7 @@ enum status dal_add(struct dal *dal, uint32_t publisher, struct bytes content)
 {
     struct publisher *of = &dal->publishers[publisher];
 
-    CHECK(publisher < SETTINGS_PUBLISHERS_MAX);
+    CHECK(publisher <= DAL_BATCHER);
     if (of->indexes_count == 0) return ERR_CONFIG;
     if (content.len == 0 || content.len > DAL_SLOT_BYTES) return ERR_TOO_LARGE;
     if (of->waiting_bytes + content.len > DAL_WAITING_BYTES_MAX) return ERR_FULL;
@@ -286,15 +296,14 @@ static struct pending *pending_new(uint32_t publisher, uint8_t index)
     return pending;
 }
 
-/* The slot is full: its operation waits for the next block. */
-static void inject(struct dal *dal, struct pending *pending)
+/* The slot is complete: it gets an id and a status. */
+static void seal(struct dal *dal, struct pending *pending)
 {
     const uint64_t counter = dal->counter++;
     const struct bytes parts[2] = {{(const uint8_t *)&counter, sizeof counter},
                                    {pending->data, pending->len}};
 
     crypto_hash(&pending->id, parts, 2);
-    STAILQ_INSERT_TAIL(&dal->pending, pending, link);
     note_operation(dal, pending);
 }
 
@@ -304,27 +313,43 @@ enum status dal_publish(struct digest *ret_id,
                         uint8_t index,
                         struct bytes content)
 {
-    CHECK(publisher < SETTINGS_PUBLISHERS_MAX && index < DAL_SLOTS);
+    CHECK(publisher <= DAL_BATCHER && index < DAL_SLOTS);
     if (content.len == 0 || content.len > DAL_SLOT_BYTES) return ERR_TOO_LARGE;
     if (is_away(dal)) return ERR_IO;
     struct pending *pending = pending_new(publisher, index);
     memcpy(pending->data, content.data, content.len);
     pending->len = (uint32_t)content.len;
-    inject(dal, pending);
+    seal(dal, pending);
+    STAILQ_INSERT_TAIL(&dal->pending, pending, link);
     *ret_id = pending->id;
     return OK;
 }
 
+/* Content stays where it is while a full operation of slots waits for a key. */
+static void make_slots(struct dal *dal, uint32_t publisher)
+{
+    struct publisher *of = &dal->publishers[publisher];
+    const struct batcher_options one_key = {.keys = 1, .injection_ttl = dal->injection_ttl};
+
+    for (uint32_t n = 0; n < of->indexes_count && !STAILQ_EMPTY(&of->waiting); n++) {
+        if (of->batcher == NULL) of->batcher = batcher_new(one_key, dal->faults);
+        if (batcher_slots_waiting(of->batcher) >= BATCHER_OPERATION_SLOTS_MAX) return;
+        struct pending *pending =
+            pending_new(publisher, of->indexes[of->turn++ % of->indexes_count]);
+        fill(of, pending);
+        seal(dal, pending);
+        batcher_add_slot(of->batcher, pending);
+    }
+}
+
 void dal_make_operations(struct dal *dal)
 {
-    if (is_away(dal)) return;
-    for (uint32_t i = 0; i < SETTINGS_PUBLISHERS_MAX; i++) {
-        struct publisher *of = &dal->publishers[i];
-        for (uint32_t n = 0; n < of->indexes_count && !STAILQ_EMPTY(&of->waiting); n++) {
-            struct pending *pending = pending_new(i, of->indexes[of->turn++ % of->indexes_count]);
-            fill(of, pending);
-            inject(dal, pending);
-        }
+    const bool away = is_away(dal);
+
+    for (uint32_t i = 0; i <= DAL_BATCHER; i++) {
+        if (!away) make_slots(dal, i);
+        if (i != DAL_BATCHER && dal->publishers[i].batcher != NULL)
+            batcher_inject(dal->publishers[i].batcher);
     }
 }
 
@@ -357,28 +382,77 @@ static void damage(struct dal *dal, struct pending *pending)
         pending->data[at] = (uint8_t)faults_next(&random);
 }
 
-/* True when the operation has its index, and not somebody else, or one before it in the block. */
-static bool publish(struct dal *dal, struct pending *pending, int32_t level, bool *taken)
+struct block {
+    struct dal *dal;
+    int32_t level;
+    bool taken[DAL_SLOTS];
+};
+
+static void publish(struct block *block, const struct pending *pending, uint32_t signer, size_t len)
 {
-    const bool stolen = faults_decide(dal->faults, FAULT_SLOT_STOLEN) != 0 && !*taken;
-    const int32_t lag = *taken ? 0 : draw_lag(dal);
+    const int32_t lag = draw_lag(block->dal);
     struct publication publication = {
-        .published = level,
-        .attested = lag == 0 ? 0 : level + lag,
-        .publisher = stolen ? STRANGER : pending->publisher,
+        .published = block->level,
+        .attested = lag == 0 ? 0 : block->level + lag,
+        .publisher = signer,
         .index = pending->index,
         .id = pending->id,
     };
 
-    if (*taken) return false;
-    *taken = true;
-    dal->faults->counts[stolen ? FAULTS_SLOTS_STOLEN : FAULTS_SLOTS]++;
-    damage(dal, pending);
+    block->taken[pending->index] = true;
     /* Without its file nobody has the shards. */
-    if (!write_file(dal, &publication, pending->data, stolen ? 1 : pending->len))
-        publication.attested = 0;
-    add_publication(dal, &publication);
-    return !stolen;
+    if (!write_file(block->dal, &publication, pending->data, len)) publication.attested = 0;
+    add_publication(block->dal, &publication);
+}
+
+/* Whether an earlier operation of the block has the slot's index. The fault slot_stolen makes such an operation. */
+static bool is_taken(struct block *block, const struct pending *pending)
+{
+    struct faults *faults = block->dal->faults;
+
+    if (faults_decide(faults, FAULT_SLOT_STOLEN) != 0 && !block->taken[pending->index]) {
+        faults->counts[FAULTS_SLOTS_STOLEN]++;
+        publish(block, pending, STRANGER, 1);
+    }
+    return block->taken[pending->index];
+}
+
+/* Publishes the slot if its index is free. Frees it in either case. */
+static void settle(struct block *block, struct pending *pending, uint32_t key)
+{
+    struct dal_operation *operation = find_operation(block->dal, &pending->id);
+    const uint32_t first_key = pending->publisher == DAL_BATCHER ? 0 : pending->publisher;
+    const bool is_free = !block->taken[pending->index];
+
+    if (is_free) {
+        block->dal->faults->counts[FAULTS_SLOTS]++;
+        damage(block->dal, pending);
+        publish(block, pending, key == 0 ? first_key : STRANGER, pending->len);
+    }
+    if (operation != NULL) {
+        operation->state = is_free ? DAL_INCLUDED : DAL_FAILED;
+        operation->level = block->level;
+    }
+    free(pending);
+}
+
+/* A batcher_publish. An index that occurs twice does not fail the operation: Octez simulates it first, and drops the
+ * second slot. */
+static bool apply_operation(void *context, uint32_t key, void **slots, uint32_t count)
+{
+    struct block *block = context;
+    uint32_t failed = 0;
+
+    while (failed < count && !is_taken(block, slots[failed]))
+        failed++;
+    for (uint32_t i = 0; i < count; i++) {
+        struct pending *pending = slots[i];
+        if (failed == count || i == failed)
+            settle(block, pending, key);
+        else
+            batcher_add_slot(block->dal->publishers[pending->publisher].batcher, pending);
+    }
+    return failed == count;
 }
 
 static void forget_old(struct dal *dal, int32_t level)
@@ -397,8 +471,8 @@ static void forget_old(struct dal *dal, int32_t level)
 
 void dal_next_block(struct dal *dal, int32_t level)
 {
-    bool taken[DAL_SLOTS] = {false};
-    struct pending *pending;
+    struct block block = {.dal = dal, .level = level};
+    void *pending;
 
     if (faults_decide(dal->faults, FAULT_DAL_DOWN) != 0) {
         dal->away = dal->faults->spec.amount[FAULT_DAL_DOWN];
@@ -406,14 +480,16 @@ void dal_next_block(struct dal *dal, int32_t level)
     }
     forget_old(dal, level);
     for (size_t i = dal->count; i-- > 0 && dal->publications[i].published == level;)
-        taken[dal->publications[i].index] = true; /* before a restart */
+        block.taken[dal->publications[i].index] = true; /* before a restart */
     while ((pending = STAILQ_FIRST(&dal->pending)) != NULL) {
-        struct dal_operation *operation = find_operation(dal, &pending->id);
-        const bool good = publish(dal, pending, level, &taken[pending->index]);
-        if (operation != NULL) operation->state = good ? DAL_INCLUDED : DAL_FAILED;
-        if (operation != NULL) operation->level = level;
         STAILQ_REMOVE_HEAD(&dal->pending, link);
-        free(pending);
+        apply_operation(&block, 0, &pending, 1);
+    }
+    for (uint32_t i = 0; i <= DAL_BATCHER; i++) {
+        struct batcher *batcher = dal->publishers[i].batcher;
+        if (batcher == NULL) continue;
+        batcher_publish_slots(batcher, apply_operation, &block);
+        if (i != DAL_BATCHER) batcher_included(batcher, level);
     }
 }
 

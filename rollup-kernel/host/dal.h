@@ -5,10 +5,14 @@
  *                                                                                  --(2 blocks later)--> available
  *
  * Contents that wait are glued together as long as they fit a slot; a publisher has as many slots in a block as indexes. The
- * first operation for an index has it, others fail. A slot becomes available within DAL_LAG_MAX blocks, or never; the
+ * first operation for an index has it. A later one fails as a whole: its node forgets that slot, and retries the other slots
+ * and the messages. A slot becomes available within DAL_LAG_MAX blocks, or never; the
  * protocol tells each rollup of it. A question about a slot whose fate is open, or that is too old, ends a rollup node.
  *
- * Publishers are those of the kernel's settings, in their order, all served by this one node. With faults (faults.h) slots
+ * Each publisher of the kernel's settings, in their order, is a separate rollup node with one key. DAL_BATCHER is the node that
+ * also posts messages. Its keys sign slots in rotation, and only the first of them is a publisher, the first one.
+ *
+ * With faults (faults.h) slots
  * are stolen, late, lost or damaged, and the DAL node goes away. Slots are files in a directory, so that they are there
  * after a restart.
  *
@@ -17,7 +21,7 @@
 #define HOST_DAL_H
 
 #include "common/config/config.h"
-#include "rollup-kernel/host/faults.h"
+#include "rollup-kernel/host/batcher.h"
 #include "rollup-kernel/kernel/config.h"
 
 #define DAL_SLOTS       160u
@@ -26,6 +30,9 @@
 #define DAL_LAG         2 /* blocks from publication to attestation, if nothing is wrong */
 #define DAL_LAG_MAX     5
 #define DAL_LEVELS_KEPT 150
+
+/* In place of a publisher's number. */
+#define DAL_BATCHER SETTINGS_PUBLISHERS_MAX
 
 /* Contents that wait, of one publisher. */
 #define DAL_WAITING_BYTES_MAX (256u * 1024u * 1024u)
@@ -52,6 +59,9 @@ enum status dal_open(struct dal **ret_dal,
                      struct error_line *error);
 void dal_close(struct dal *dal); /* NULL is fine */
 
+/* Call it before any slot is added. The caller drives `batcher`, which is DAL_BATCHER's. The other nodes get this TTL. */
+void dal_attach(struct dal *dal, struct batcher *batcher, uint32_t injection_ttl);
+
 /* The indexes that a publisher uses, in turn; each below DAL_SLOTS. */
 void dal_set_indexes(struct dal *dal, uint32_t publisher, const uint8_t *indexes, uint32_t count);
 
@@ -66,10 +76,10 @@ enum status dal_publish(struct digest *ret_id,
                         uint8_t index,
                         struct bytes content);
 
-/* A new head was processed: what waits becomes operations. */
+/* A new head was processed: what waits becomes slots, and the separate nodes inject them. */
 void dal_make_operations(struct dal *dal);
 
-/* The block of `level` takes the operations. */
+/* The block of `level` takes the operations. Call it before batcher_next_block. */
 void dal_next_block(struct dal *dal, int32_t level);
 
 /* The protocol's messages at `level` about slots that became available; views until the next call. `settings` names the

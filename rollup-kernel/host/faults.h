@@ -1,7 +1,7 @@
 /* Faults on purpose, to see what a poster makes of them: what L1, the injecter and the node itself
  * may do to anybody, at a rate that a test can wait for.
  *
- *   drop=10%        an operation leaves the queue and is never included; its messages stay "injected"
+ *   drop=10%        an operation is never included; it blocks its key until the injection TTL is over
  *   delay=20%:3     an operation is included so many levels later than its turn
  *   duplicate=10%   its messages are included twice, in one block or in two
  *   reorder=20%     the operations of a block are shuffled

@@ -22,6 +22,8 @@ struct local_rollup {
     struct rpc *rpc;
     struct event *tick;
     struct event *step;
+    struct event *inject;
+    uint64_t next_tick_us;
     uint64_t busy_us;      /* that the level at hand took so far */
     struct digest waiting; /* preimage waited for, logged once */
     bool is_waiting;
@@ -53,7 +55,9 @@ static uint64_t now_us(void)
 static void take_block(struct local_rollup *rollup)
 {
     const struct rollup_block *head = rollup_node_head(rollup->node);
+    const struct timeval half = time_of(u64_minus(rollup->next_tick_us, now_us()) / 2);
 
+    event_add(rollup->inject, &half);
     rollup->is_waiting = false;
     log_debug("rollup: level %d, %u messages, %.1f ms", head->level, head->messages,
               (double)rollup->busy_us / 1000.0);
@@ -95,12 +99,22 @@ static void on_step(evutil_socket_t fd, short what, void *context)
     }
 }
 
+static void on_inject(evutil_socket_t fd, short what, void *context)
+{
+    struct local_rollup *rollup = context;
+
+    (void)fd;
+    (void)what;
+    rollup_node_inject(rollup->node);
+}
+
 static void on_tick(evutil_socket_t fd, short what, void *context)
 {
     struct local_rollup *rollup = context;
 
     (void)fd;
     (void)what;
+    rollup->next_tick_us = now_us() + rollup->options.block_time_us;
     rollup_node_tick(rollup->node, (int64_t)time(NULL));
     if (!event_pending(rollup->step, EV_TIMEOUT, NULL)) event_add(rollup->step, &no_time);
 }
@@ -123,7 +137,8 @@ enum status local_rollup_open(struct local_rollup **ret_rollup,
     }
     rollup->tick = event_new(base, -1, EV_PERSIST, on_tick, rollup);
     rollup->step = event_new(base, -1, 0, on_step, rollup);
-    CHECK(rollup->tick != NULL && rollup->step != NULL);
+    rollup->inject = event_new(base, -1, 0, on_inject, rollup);
+    CHECK(rollup->tick != NULL && rollup->step != NULL && rollup->inject != NULL);
     event_add(rollup->tick, &period);
     *ret_rollup = rollup;
     return OK;
@@ -134,6 +149,7 @@ void local_rollup_close(struct local_rollup *rollup)
     if (rollup == NULL) return;
     if (rollup->tick != NULL) event_free(rollup->tick);
     if (rollup->step != NULL) event_free(rollup->step);
+    if (rollup->inject != NULL) event_free(rollup->inject);
     rpc_close(rollup->rpc);
     rollup_node_close(rollup->node);
     free(rollup);

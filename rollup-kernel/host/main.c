@@ -22,6 +22,8 @@ struct settings {
     char *preimages_endpoint;
     char *log_kernel_debug;
     uint32_t batching_keys;
+    uint32_t injection_ttl;
+    uint32_t min_batch_elements;
     uint32_t cement_levels;
     uint32_t outbox_levels;
     uint32_t bridge_version;
@@ -93,6 +95,21 @@ static const struct config_field fields[] = {
      .min = 1,
      .max = 16,
      .help = "keys of the batcher: each puts one 32 KiB operation into a block"},
+    {.name = "injection_ttl",
+     .kind = CONFIG_U32,
+     AT(injection_ttl),
+     .initial = "4",
+     .min = 1,
+     .max = 65535,
+     .help = "levels for which a lost operation blocks its key; the default is operator.sh's, "
+             "Octez' own is 120"},
+    {.name = "min_batch_elements",
+     .kind = CONFIG_U32,
+     AT(min_batch_elements),
+     .initial = "1",
+     .min = 1,
+     .help = "fewer messages than this wait for the next head before they are batched; the default "
+             "is operator.sh's, Octez' own is 10"},
     {.name = "cement_levels",
      .kind = CONFIG_U32,
      AT(cement_levels),
@@ -203,6 +220,8 @@ static int rollup_open(struct rollup *rollup, const struct settings *settings)
                  .ledger = {settings->cement_levels, settings->outbox_levels, NULL,
                             settings->bridge_version == 2, settings->execute_outbox},
                  .batching_keys = settings->batching_keys,
+                 .injection_ttl = settings->injection_ttl,
+                 .min_batch_elements = settings->min_batch_elements,
                  .reveal_us = settings->reveal_time,
                  .slot_us = settings->slot_time,
                  .slow_vm_fallback = settings->slow_vm_fallback,

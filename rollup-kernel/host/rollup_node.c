@@ -31,6 +31,7 @@ struct rollup_node {
     bool slow_vm_fallback;
     bool exit_on_missing_page;
     bool in_level;
+    bool may_inject;
     bool is_waiting;       /* for a page */
     uint32_t due;          /* L1 blocks that the node has not begun to process */
     uint32_t degraded_for; /* L1 blocks */
@@ -253,6 +254,7 @@ static enum status open_parts(struct rollup_node *node,
         status = ledger_open(&node->ledger, &options->ledger, &node->identity,
                              rollup_node_head(node), error);
     if (status != OK) return status;
+    dal_attach(node->dal, node->batcher, options->injection_ttl);
     if (options->kernel_debug_log != NULL) {
         node->debug_log = fopen(options->kernel_debug_log, "ae");
         if (node->debug_log == NULL) {
@@ -280,7 +282,9 @@ enum status rollup_node_open(struct rollup_node **ret_node,
 
     CHECK(node != NULL);
     if (options->faults != NULL) faults_set(&node->faults, options->faults);
-    node->batcher = batcher_new(options->batching_keys, &node->faults);
+    const struct batcher_options batcher = {options->batching_keys, options->injection_ttl,
+                                            options->min_batch_elements};
+    node->batcher = batcher_new(batcher, &node->faults);
     enum status status = open_parts(node, options, error);
     if (status != OK) {
         rollup_node_close(node);
@@ -365,11 +369,11 @@ static void begin_level(struct rollup_node *node)
     node->due--;
     maybe_reorg(node);
     const struct rollup_block *head = rollup_node_head(node);
-    size_t count = batcher_next_block(&messages, node->batcher);
     struct pvm_level level = {.level = head->level + 1, .predecessor_timestamp = head->timestamp};
     memcpy(level.predecessor, head->hash.bytes, sizeof level.predecessor);
     if (head->level == ROLLUP_ORIGINATION_LEVEL) level.migration = PROTOCOL;
     dal_next_block(node->dal, level.level);
+    size_t count = batcher_next_block(&messages, node->batcher);
     level.slots_count = slots_of(&level.slots, node, level.level);
     level.transfers_count = ledger_next_block(&level.transfers, node->ledger,
                                               pvm_durable(node->pvm), head, node->finalized);
@@ -377,11 +381,18 @@ static void begin_level(struct rollup_node *node)
     node->in_level = true;
 }
 
+void rollup_node_inject(struct rollup_node *node)
+{
+    if (node->may_inject) batcher_inject(node->batcher);
+    node->may_inject = false;
+}
+
 void rollup_node_tick(struct rollup_node *node, int64_t now)
 {
     const bool is_idle = rollup_node_blocks_late(node) == 0;
 
     if (!is_idle && node->degraded_for == 0 && !(node->in_level && node->is_waiting)) return;
+    rollup_node_inject(node);
     node->due++;
     node->timestamp = now;
     if (node->degraded_for > 0) node->degraded_for--;
@@ -449,7 +460,8 @@ static enum rollup_step make_block(struct rollup_node *node, struct error_line *
     if (node->floor < node->finalized) node->floor = node->finalized;
     batcher_included(node->batcher, block->level);
     if (node->due == 0) {
-        batcher_make_operations(node->batcher);
+        node->may_inject = true;
+        batcher_cut(node->batcher, BATCHER_AT_HEAD);
         dal_make_operations(node->dal);
     }
     if (rollup_store_is_long(node->store) &&

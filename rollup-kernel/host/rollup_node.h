@@ -40,6 +40,8 @@ struct rollup_node_options {
     const char *kernel_debug_log;   /* file that is appended to; NULL: none */
     struct ledger_options ledger;
     uint32_t batching_keys;
+    uint32_t injection_ttl; /* batcher_options */
+    uint32_t min_batch_elements;
     uint64_t reveal_us;               /* that a page takes which the kernel asks for */
     uint64_t slot_us;                 /* that the first page of a slot takes more */
     bool slow_vm_fallback;            /* pvm.h */
@@ -55,6 +57,9 @@ void rollup_node_close(struct rollup_node *node); /* NULL is fine */
 
 /* L1 makes a block, unless the kernel is running. The next steps process it. `now` in seconds. */
 void rollup_node_tick(struct rollup_node *node, int64_t now);
+
+/* The batching keys inject, once after each head. Call it halfway to the next tick, as Octez does; otherwise that tick does. */
+void rollup_node_inject(struct rollup_node *node);
 
 /* L1 blocks that the node has not finished processing. */
 uint32_t rollup_node_blocks_late(const struct rollup_node *node);

@@ -183,7 +183,6 @@ static void inject(struct rpc *rpc,
                    struct batcher_submission *submission)
 {
     struct batcher *batcher = rollup_node_batcher(rpc->node);
-    struct batched_message *const *queue;
     size_t at;
     const json_t *item;
 
@@ -191,7 +190,7 @@ static void inject(struct rpc *rpc,
     {
         if (!check_message(item, at, request)) return;
     }
-    if (batcher_queue(&queue, batcher) + json_array_size(messages) > BATCHER_QUEUE_MAX) {
+    if (batcher_messages_waiting(batcher) + json_array_size(messages) > BATCHER_QUEUE_MAX) {
         rpc_fail(request, "rollup.node.queue_full", "more than %u messages wait",
                  BATCHER_QUEUE_MAX);
         return;
@@ -207,6 +206,7 @@ static void inject(struct rpc *rpc,
         CHECK(batcher_add(&id, batcher, submission) == OK);
         json_array_append_new(ids, rpc_hash(BASE58_MESSAGE, &id));
     }
+    batcher_cut(batcher, BATCHER_AFTER_REQUEST);
     if (rpc_lost_answer(rpc, request)) {
         json_decref(ids);
     } else {
@@ -287,11 +287,12 @@ static void get_message(void *context, struct http_request *request)
         http_reply_json(request, 200, json_pack("{s:s}", "status", "unknown"));
         return;
     }
-    static const char *const names[] = {"pending_batch", "injected", "included"};
+    static const char *const names[] = {"pending_batch", "pending_injection", "injected",
+                                        "included"};
     json_t *object = json_object();
     if (message->content.len > 0) json_object_set_new(object, "content", content_json(message));
     json_object_set_new(object, "status", json_string(names[message->state]));
-    if (message->state != BATCHED_PENDING) {
+    if (message->state >= BATCHED_INJECTED) {
         json_object_set_new(object, "layer1", layer1_json(rpc, message));
     }
     if (message->state == BATCHED_INCLUDED) {

@@ -1,6 +1,5 @@
-/* Content for slots, as octez-smart-rollup-node takes it, and what octez-dal-node says of slots. This node serves all
- * publishers of the kernel's settings: the first one under /local/dal, the others (and he, too) under
- * /publisher/N/local/dal, from 1 on. */
+/* Content for slots, as octez-smart-rollup-node takes it, and what octez-dal-node says of slots. /local/dal is the
+ * node that also posts messages. /publisher/N/local/dal, from 1 on, is a separate node with the key of the N-th publisher. */
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -12,7 +11,7 @@ static bool publisher_of(uint32_t *ret_publisher, struct http_request *request)
     char part[RPC_PART_BYTES];
     char *end;
 
-    *ret_publisher = 0;
+    *ret_publisher = DAL_BATCHER;
     if (strncmp(request->path, "/publisher/", strlen("/publisher/")) != 0) return true;
     rpc_part(part, request, 2);
     const unsigned long number = strtoul(part, &end, 10);
@@ -157,7 +156,7 @@ void rpc_post_slot(void *context, struct http_request *request)
         return;
     }
     const enum status status =
-        dal_publish(&id, rollup_node_dal(rpc->node), 0, (uint8_t)index, content);
+        dal_publish(&id, rollup_node_dal(rpc->node), DAL_BATCHER, (uint8_t)index, content);
     if (status != OK) {
         http_fail(request, status == ERR_IO ? 503 : 400, status == ERR_IO ? "busy" : "bad_request",
                   "%s", status == ERR_IO ? "the DAL node is away" : "expected 1 to 380832 bytes");

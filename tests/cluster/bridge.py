@@ -90,6 +90,7 @@ class World:
         self.sequencer = cluster.spawn(
             [cluster.build / "sequencer/dsn-sequencer", "--committee", cluster.committee, "--kernel", self.rollup.kernel, "--data-dir",
              cluster.directory / "rollup", "--rollup-node-url", self.rollup.url, "--rpc-port", self.rollup.port + 1,
+             "--publisher-url", self.rollup.url + "/publisher/1",
              "--primary-node-url", cluster.url(1, EXPORT), "--worker-node-url", cluster.url(1, TRANSACTIONS)], "sequencer")
         until(lambda: self.ahead("/index"), 120, lambda: f"there is a state ahead of L1: {self.sequencer.tail()}")
 

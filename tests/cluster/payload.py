@@ -168,7 +168,7 @@ def slots_by_name(cluster, rollup):
 
     def attested():
         """One of the sequencer's; some were lost to the faults."""
-        for item in get("/local/dal/injected/operations/statuses"):
+        for item in get("/publisher/1/local/dal/injected/operations/statuses"):
             if item["status"]["status"] == "included":
                 found = f"/levels/{item['status']['layer1']['level']}/slots/{item['status']['operation']['slot_index']}"
                 if get(found + "/status") == {"kind": "attested", "attestation_lag": 2}:

@@ -86,7 +86,7 @@ class World(Rollup):
 
 
 def by_slots(world):
-    world.start_sequencer()
+    world.start_sequencer("--publisher-url", world.url + "/publisher/1")
     world.is_in_epoch("the first committee")
     world.cluster.change(remove=[2])
     world.is_in_epoch("a handover by slots")

@@ -63,6 +63,7 @@ async function until(what, condition) {
 
 const index = async () => Number(BigInt('0x' + ((await value('/index')) ?? '0')));
 const level = () => get('/global/tezos_level');
+const statusOf = async (id) => (await get(`/local/batcher/queue/${id}`)).status;
 
 // The scenario's messages are for another rollup address than this one: put ours in the frame.
 const ours = Buffer.from('d601f22256d2ad1faec0c64374e527c6e62f2e5a', 'hex').toString('hex');
@@ -94,7 +95,7 @@ async function testMessageLife() {
   assert.deepEqual((await post(['00aabb'])).body, [id]);
   const status = await until('inclusion', async () => {
     const known = await get(`/local/batcher/queue/${id}`);
-    assert.ok(['pending_batch', 'injected', 'included'].includes(known.status), known.status);
+    assert.ok(['pending_injection', 'injected', 'included'].includes(known.status), known.status);
     return known.status === 'included' && known.finalized ? known : null;
   });
   assert.equal(status.content, '00aabb');
@@ -103,17 +104,22 @@ async function testMessageLife() {
   assert.equal((await get(`/local/batcher/queue/${unknown}`)).status, 'unknown');
 }
 
-// Messages wait for a head to be processed, however many they are.
-async function testNothingIsInjectedBetweenHeads() {
-  for (let seen = 0, n = 0; seen < 3; n++) {
-    assert.ok(n < 500, 'no time between two heads');
+// Enough messages are injected between two heads. A key injects once a level, and too few messages wait for the head.
+async function testInjectionTime() {
+  blockTime = '600ms';
+  node = await start('--min-batch-elements', '2');
+  const send = async (...contents) => (await post(contents, '?drop_duplicate=false')).body[0];
+  const statuses = await until('time between two heads', async () => {
+    await levelsPass(1);
     const before = await level();
-    const ids = (await post(Array.from({ length: 12 }, (_, i) => `00bbbb${(16 * n + i).toString(16).padStart(4, '0')}`))).body;
-    const { status } = await get(`/local/batcher/queue/${ids[0]}`);
-    if ((await level()) !== before) continue;
-    assert.equal(status, 'pending_batch');
-    seen++;
-  }
+    const early = await send('00', '00');
+    await until('injection', async () => (await statusOf(early)) !== 'pending_injection');
+    const seen = await Promise.all([early, await send('00', '00'), await send('00')].map(statusOf));
+    return (await get('/health')).l1.last_seen_head.level === before && seen;
+  });
+  assert.deepEqual(statuses, ['injected', 'pending_injection', 'pending_batch']);
+  await stop();
+  blockTime = '50ms';
 }
 
 // Three blocks from the stream: consecutive, each naming the one before.
@@ -161,7 +167,8 @@ async function testScenario() {
       await levelsPass(restarts.length % 3);
       restarts.push(await restart(restarts.length % 2 === 0 ? 'SIGKILL' : 'SIGTERM'));
     }
-    await until('empty queue', async () => (await get('/local/batcher/queue')).length === 0);
+    const [last] = (await post(['00'], '?drop_duplicate=false')).body;
+    await until('empty queue', async () => (await statusOf(last)) === 'included');
     const now = await level();
     await until('two more blocks', async () => (await level()) > now + 1);
   }
@@ -304,8 +311,7 @@ async function testUndoneMessages() {
     if (answer.status !== 200) continue; // final already
     const after = (await admin('faults')).counts;
     if (after.undone_operations_lost > before.undone_operations_lost) {
-      await levelsPass(3);
-      assert.equal(await status(), 'injected');
+      await until('expiry', async () => (await status()) === 'unknown');
       fates.add('lost');
     } else if (after.undone_operations_returned > before.undone_operations_returned) {
       await until('inclusion again', async () => (await status()) === 'included');
@@ -484,7 +490,6 @@ async function main() {
   await until('installed kernel', () => value('/accepted'));
   await testRefusals();
   await testMessageLife();
-  await testNothingIsInjectedBetweenHeads();
   await testMonitor();
   await testOwnKernel();
   await testWrongInput();
@@ -497,6 +502,7 @@ async function main() {
   await testMissingCommitment();
   await testErrorsAndHangs();
   await testUndoneState();
+  await testInjectionTime();
   await testReveal();
   console.log(`${messages.length} messages, ${scenario.applied} pre-blocks applied, restarts survived`);
 }

@@ -234,9 +234,132 @@ static void slots_are_there_after_a_restart_and_not_after_a_reorganisation(void 
     assert_int_equal(message(62)[0] != '\0', back);
 }
 
+/* ---- slots through the node that also posts messages ----------------------------------------- */
+
+static struct batcher *attach_batcher(uint32_t keys)
+{
+    struct batcher *batcher = batcher_new((struct batcher_options){.keys = keys}, &faults);
+
+    dal_attach(dal, batcher, 0);
+    return batcher;
+}
+
+static void add_slots(uint32_t publisher, uint8_t first_index, uint32_t count)
+{
+    static const uint8_t content[DAL_SLOT_BYTES];
+    uint8_t indexes[DAL_SLOTS];
+
+    for (uint32_t i = 0; i < count; i++)
+        indexes[i] = (uint8_t)(first_index + i);
+    dal_set_indexes(dal, publisher, indexes, count);
+    for (uint32_t i = 0; i < count; i++)
+        assert_int_equal(dal_add(dal, publisher, (struct bytes){content, sizeof content}), OK);
+}
+
+/* Eight fill a batch. */
+static void add_messages(struct batcher *batcher, uint32_t count)
+{
+    const struct batcher_submission submission = {.content = {page, 4040}};
+    struct digest id;
+
+    for (uint32_t i = 0; i < count; i++)
+        assert_int_equal(batcher_add(&id, batcher, &submission), OK);
+}
+
+/* Returns the number of messages in the block. */
+static size_t make_block(struct batcher *batcher, int32_t level)
+{
+    const struct bytes *messages;
+
+    batcher_cut(batcher, BATCHER_AT_HEAD);
+    dal_make_operations(dal);
+    batcher_inject(batcher);
+    dal_next_block(dal, level);
+    const size_t count = batcher_next_block(&messages, batcher);
+    batcher_included(batcher, level);
+    return count;
+}
+
+static bool is_published(int32_t level, uint8_t index)
+{
+    int32_t lag;
+
+    return dal_slot_state(dal, level, level, index, &lag) != DAL_UNPUBLISHED;
+}
+
+static void batching_keys_sign_slots_in_rotation(void **state)
+{
+    struct batcher *batcher = attach_batcher(3);
+
+    (void)state;
+    for (int32_t level = 30; level < 36; level++) {
+        add_slots(DAL_BATCHER, 1, 1);
+        make_block(batcher, level);
+        assert_true(is_published(level, 1));
+        const char *signer = message(level + DAL_LAG) + 2 * 18;
+        assert_int_equal(strncmp(signer, "000100", 6) == 0, level % 3 == 0);
+    }
+    batcher_close(batcher);
+}
+
+static void slots_delay_a_full_batch_unless_another_node_publishes_them(void **state)
+{
+    struct batcher *batcher = attach_batcher(1);
+
+    (void)state;
+    add_messages(batcher, 8);
+    for (int32_t level = 10; level < 13; level++) {
+        add_slots(level < 12 ? DAL_BATCHER : 0, 1, 3);
+        assert_int_equal(make_block(batcher, level), level < 12 ? 0 : 8);
+        assert_true(is_published(level, 3));
+    }
+    batcher_close(batcher);
+}
+
+static void a_taken_index_fails_the_whole_operation(void **state)
+{
+    struct batcher *batcher = attach_batcher(1);
+
+    (void)state;
+    add_slots(1, 2, 1);
+    add_slots(DAL_BATCHER, 1, 3);
+    add_messages(batcher, 2);
+    assert_int_equal(make_block(batcher, 10), 0);
+    assert_int_equal(make_block(batcher, 11), 2);
+    for (uint8_t index = 1; index <= 3; index++) {
+        assert_int_equal(is_published(10, index), index == 2);
+        assert_int_equal(is_published(11, index), index != 2);
+    }
+    batcher_close(batcher);
+}
+
+static void a_lost_operation_blocks_only_its_own_node(void **state)
+{
+    struct batcher *batcher = attach_batcher(1);
+
+    (void)state;
+    faults.spec.percent[FAULT_DROP] = 100;
+    add_slots(0, 1, 1);
+    make_block(batcher, 10);
+    faults.spec.percent[FAULT_DROP] = 0;
+    add_slots(0, 2, 1);
+    for (int32_t level = 11; level < 20; level++) {
+        add_messages(batcher, 1);
+        assert_int_equal(make_block(batcher, level), 1);
+        assert_false(is_published(level, 1));
+        assert_int_equal(is_published(level, 2), level == 11 + BATCHER_INJECTION_TTL);
+    }
+    batcher_close(batcher);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup_teardown(batching_keys_sign_slots_in_rotation, begin, finish),
+        cmocka_unit_test_setup_teardown(slots_delay_a_full_batch_unless_another_node_publishes_them,
+                                        begin, finish),
+        cmocka_unit_test_setup_teardown(a_taken_index_fails_the_whole_operation, begin, finish),
+        cmocka_unit_test_setup_teardown(a_lost_operation_blocks_only_its_own_node, begin, finish),
         cmocka_unit_test_setup_teardown(a_slot_is_available_two_blocks_after_its_publication, begin,
                                         finish),
         cmocka_unit_test_setup_teardown(the_first_in_a_block_has_the_slot, begin, finish),

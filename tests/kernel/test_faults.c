@@ -190,7 +190,7 @@ static void world_open(struct world *world, uint32_t keys, const char *list)
 
     memset(world, 0, sizeof *world);
     faults_set(&world->faults, &spec);
-    world->batcher = batcher_new(keys, &world->faults);
+    world->batcher = batcher_new((struct batcher_options){.keys = keys}, &world->faults);
 }
 
 /* Adds messages of which an operation takes seven. */
@@ -213,7 +213,8 @@ static uint32_t block(struct world *world)
 {
     const struct bytes *messages;
 
-    batcher_make_operations(world->batcher);
+    batcher_cut(world->batcher, BATCHER_AT_HEAD);
+    batcher_inject(world->batcher);
     size_t count = batcher_next_block(&messages, world->batcher);
     world->level++;
     for (size_t i = 0; i < count; i++) {
@@ -235,35 +236,64 @@ static enum batched_state state_of(const struct world *world, uint32_t message)
     return found->state;
 }
 
-static void dropped_operations_free_their_key_and_never_come(void **state)
+static void a_lost_operation_blocks_its_key_until_the_ttl(void **state)
 {
     static struct world world;
 
     (void)state;
-    world_open(&world, 1, "drop=50%,seed=3");
-    add(&world, 56);
-    for (int i = 0; i < 8; i++)
+    for (uint32_t keys = 1; keys <= 2; keys++) {
+        world_open(&world, keys, "drop=100%");
+        add(&world, 7);
         block(&world);
-    for (uint32_t m = 0; m < 56; m++) {
-        assert_true(world.seen[m] <= 1 && world.seen[m] == world.seen[m - m % 7]);
-        /* Nothing tells a poster that it is lost. */
-        assert_int_equal(state_of(&world, m),
-                         world.seen[m] == 1 ? BATCHED_INCLUDED : BATCHED_INJECTED);
+        faults_set(&world.faults, &(struct faults_spec){.seed = 1});
+        add(&world, 7);
+        for (uint32_t i = 0; i < BATCHER_INJECTION_TTL; i++) {
+            assert_int_equal(state_of(&world, 0), BATCHED_INJECTED);
+            block(&world);
+        }
+        for (uint32_t m = 0; m < 7; m++)
+            assert_null(batcher_find(world.batcher, &world.ids[m]));
+        block(&world);
+        assert_int_equal(world.first[7], keys == 1 ? BATCHER_INJECTION_TTL + 2 : 2);
+        assert_int_equal(world.included, 7);
+        assert_int_equal(world.faults.counts[FAULTS_DROPPED], 1);
+        assert_int_equal(world.faults.counts[FAULTS_MESSAGES_DROPPED], 7);
+        assert_int_equal(world.faults.counts[FAULTS_OPERATIONS], 2);
+        batcher_close(world.batcher);
     }
-    uint64_t dropped = world.faults.counts[FAULTS_DROPPED];
-    assert_in_range(dropped, 1, 7);
-    assert_int_equal(world.included, 56 - 7 * dropped);
-    assert_int_equal(world.faults.counts[FAULTS_MESSAGES_DROPPED], 7 * dropped);
-    assert_int_equal(world.faults.counts[FAULTS_OPERATIONS], 8);
-    /* The same content is known until it is forgotten, as what was included is. */
-    world.level += BATCHER_REMEMBER_LEVELS - 9;
-    block(&world);
-    for (uint32_t m = 0; m < 56; m++)
-        assert_non_null(batcher_find(world.batcher, &world.ids[m]));
-    world.level += 9;
-    block(&world);
-    for (uint32_t m = 0; m < 56; m++)
-        assert_null(batcher_find(world.batcher, &world.ids[m]));
+}
+
+/* Seven messages fit an operation, but a batch is not split to fill one. */
+static void batches_wait_for_a_key_as_they_were_cut(void **state)
+{
+    static const uint32_t sizes[] = {4, 4, 3};
+    static struct world world;
+
+    (void)state;
+    world_open(&world, 1, "");
+    for (size_t i = 0; i < 3; i++) {
+        add(&world, sizes[i]);
+        batcher_cut(world.batcher, BATCHER_AFTER_REQUEST);
+    }
+    assert_int_equal(block(&world), 4);
+    assert_int_equal(state_of(&world, 4), BATCHED_CUT);
+    assert_int_equal(batcher_messages_waiting(world.batcher), 7);
+    assert_int_equal(block(&world), 7);
+    batcher_close(world.batcher);
+}
+
+static void too_few_messages_wait_for_the_next_head(void **state)
+{
+    static struct world world;
+
+    (void)state;
+    world.batcher =
+        batcher_new((struct batcher_options){.keys = 2, .min_batch_elements = 10}, NULL);
+    add(&world, 12);
+    batcher_cut(world.batcher, BATCHER_AFTER_REQUEST);
+    assert_int_equal(state_of(&world, 6), BATCHED_CUT);
+    assert_int_equal(state_of(&world, 7), BATCHED_PENDING);
+    assert_int_equal(block(&world), 12);
     batcher_close(world.batcher);
 }
 
@@ -372,17 +402,20 @@ static void undone_blocks_give_back_or_lose_what_they_held(void **state)
     for (uint32_t m = 0; m < 56; m++)
         assert_int_equal(state_of(&world, m), m < 14   ? BATCHED_INCLUDED
                                               : m < 42 ? BATCHED_INJECTED
-                                                       : BATCHED_PENDING);
+                                                       : BATCHED_CUT);
     /* What waits again goes first, one operation for each key and block. */
     uint32_t before = world.included;
-    for (int i = 0; i < 4; i++)
+    for (uint32_t i = 0; i < BATCHER_INJECTION_TTL + 3; i++)
         assert_true(block(&world) <= 14);
     assert_int_equal(world.included - before, 7 * returned + 14);
     for (uint32_t i = before + 1; i < world.included; i++)
         assert_true(world.order[i] > world.order[i - 1]);
     for (uint32_t m = 0; m < 56; m++) {
         bool is_lost = world.seen[m] == 1 && m >= 14 && m < 42;
-        assert_int_equal(state_of(&world, m), is_lost ? BATCHED_INJECTED : BATCHED_INCLUDED);
+        if (is_lost)
+            assert_null(batcher_find(world.batcher, &world.ids[m]));
+        else
+            assert_int_equal(state_of(&world, m), BATCHED_INCLUDED);
     }
     /* Undone again, what was lost stays lost, and all of it is forgotten in its time. */
     batcher_undo(world.batcher, 1);
@@ -404,7 +437,8 @@ static void an_abandoned_block_is_made_again(void **state)
     world_open(&world, 2, "duplicate=100%,delay=30%:1,seed=8");
     add(&world, 28);
     block(&world);
-    batcher_make_operations(world.batcher);
+    batcher_cut(world.batcher, BATCHER_AT_HEAD);
+    batcher_inject(world.batcher);
     size_t begun = batcher_next_block(&messages, world.batcher);
     batcher_undo(world.batcher, world.level);
     assert_int_equal(batcher_next_block(&messages, world.batcher), begun);
@@ -422,7 +456,9 @@ int main(void)
         cmocka_unit_test(every_field_refuses_what_it_cannot_be),
         cmocka_unit_test(decisions_follow_from_the_seed),
         cmocka_unit_test(percentages_are_what_happens),
-        cmocka_unit_test(dropped_operations_free_their_key_and_never_come),
+        cmocka_unit_test(a_lost_operation_blocks_its_key_until_the_ttl),
+        cmocka_unit_test(batches_wait_for_a_key_as_they_were_cut),
+        cmocka_unit_test(too_few_messages_wait_for_the_next_head),
         cmocka_unit_test(delayed_operations_keep_their_key),
         cmocka_unit_test(duplicated_operations_come_twice),
         cmocka_unit_test(a_block_stays_as_large_as_a_block),

@@ -101,7 +101,7 @@ static struct digest add(struct batcher *batcher,
 
 static void a_block_takes_one_operation_per_key(void **state)
 {
-    struct batcher *batcher = batcher_new(2, NULL);
+    struct batcher *batcher = batcher_new((struct batcher_options){.keys = 2}, NULL);
     const struct bytes *messages;
     char name[16];
 
@@ -111,24 +111,28 @@ static void a_block_takes_one_operation_per_key(void **state)
         add(batcher, name, 4095, -1, true);
     }
     /* 32,607 / 4,099 = 7 messages in an operation; two keys; the rest waits. */
-    assert_int_equal(batcher_make_operations(batcher), 2);
-    assert_int_equal(batcher_make_operations(batcher), 0);
+    batcher_cut(batcher, BATCHER_AT_HEAD);
+    assert_int_equal(batcher_inject(batcher), 2);
+    batcher_cut(batcher, BATCHER_AT_HEAD);
+    assert_int_equal(batcher_inject(batcher), 0);
     assert_int_equal(batcher_next_block(&messages, batcher), 14);
     assert_string_equal((const char *)messages[0].data, "0");
     assert_string_equal((const char *)messages[13].data, "13");
     batcher_included(batcher, 5);
     assert_int_equal(batcher_next_block(&messages, batcher), 0);
-    assert_int_equal(batcher_make_operations(batcher), 2);
+    batcher_cut(batcher, BATCHER_AT_HEAD);
+    assert_int_equal(batcher_inject(batcher), 2);
     assert_int_equal(batcher_next_block(&messages, batcher), 14);
     batcher_included(batcher, 6);
-    assert_int_equal(batcher_make_operations(batcher), 1);
+    batcher_cut(batcher, BATCHER_AT_HEAD);
+    assert_int_equal(batcher_inject(batcher), 1);
     assert_int_equal(batcher_next_block(&messages, batcher), 2);
     batcher_close(batcher);
 }
 
 static void messages_with_an_order_go_first(void **state)
 {
-    struct batcher *batcher = batcher_new(1, NULL);
+    struct batcher *batcher = batcher_new((struct batcher_options){.keys = 1}, NULL);
     const struct bytes *messages;
 
     (void)state;
@@ -136,7 +140,8 @@ static void messages_with_an_order_go_first(void **state)
     add(batcher, "seven", 10, 7, true);
     add(batcher, "three", 10, 3, true);
     add(batcher, "seven again", 12, 7, true);
-    assert_int_equal(batcher_make_operations(batcher), 1);
+    batcher_cut(batcher, BATCHER_AT_HEAD);
+    assert_int_equal(batcher_inject(batcher), 1);
     assert_int_equal(batcher_next_block(&messages, batcher), 4);
     assert_string_equal((const char *)messages[0].data, "three");
     assert_string_equal((const char *)messages[1].data, "seven");
@@ -147,7 +152,7 @@ static void messages_with_an_order_go_first(void **state)
 
 static void ids_and_states_of_messages(void **state)
 {
-    struct batcher *batcher = batcher_new(1, NULL);
+    struct batcher *batcher = batcher_new((struct batcher_options){.keys = 1}, NULL);
     const struct bytes *messages;
     struct batched_message *const *queue;
 
@@ -159,7 +164,8 @@ static void ids_and_states_of_messages(void **state)
     assert_false(digest_equal(&a, &once_more));
     assert_int_equal(batcher_queue(&queue, batcher), 2);
     assert_int_equal(batcher_find(batcher, &a)->state, BATCHED_PENDING);
-    batcher_make_operations(batcher);
+    batcher_cut(batcher, BATCHER_AT_HEAD);
+    batcher_inject(batcher);
     assert_int_equal(batcher_find(batcher, &a)->state, BATCHED_INJECTED);
     again = add(batcher, "a", 5, -1, true); /* known: not queued again */
     assert_true(digest_equal(&a, &again));
@@ -186,7 +192,7 @@ static void ids_and_states_of_messages(void **state)
 static void messages_over_the_limit_are_refused(void **state)
 {
     static uint8_t content[INBOX_MESSAGE_BYTES_MAX + 1];
-    struct batcher *batcher = batcher_new(1, NULL);
+    struct batcher *batcher = batcher_new((struct batcher_options){.keys = 1}, NULL);
     struct batcher_submission submission = {.content = {content, sizeof content}};
     struct digest id;
 
