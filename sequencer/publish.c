@@ -45,6 +45,12 @@ struct dal_poster_figures sequencer_slots(const struct sequencer *sequencer)
     return figures;
 }
 
+static bool publishes_through_batcher(const struct sequencer_options *options)
+{
+    return options->publisher_path[0] == '\0' && options->publisher.port == options->batcher.port &&
+           strcmp(options->publisher.host, options->batcher.host) == 0;
+}
+
 /* The rollup's settings say who publishes; each sequencer is the publisher with its number. */
 static void keep_publisher(struct sequencer *sequencer)
 {
@@ -75,6 +81,12 @@ static void keep_publisher(struct sequencer *sequencer)
     sequencer->publisher = dal_poster_new(&options);
     log_info("publisher: number %" PRIu32 " of %" PRIu32 " in the rollup's settings", self + 1,
              settings->publishers_count);
+    if (publishes_through_batcher(&sequencer->options))
+        log_warn("publisher: slots go through the batcher's node, where they delay messages and "
+                 "are wasted if another batching key signs them; set --publisher-url to a separate "
+                 "rollup node with only the publisher's key (operator.sh run_publisher; "
+                 "dsn-rollup: URL/publisher/%" PRIu32 ")",
+                 self + 1);
 }
 
 static void use_list(struct sequencer *sequencer, const struct dal_named *named, size_t count)
@@ -132,7 +144,10 @@ static void note_published(struct sequencer *sequencer, const char *failure)
     sequencer->publishing = false;
     if (!log_changed(&sequencer->publish_logged, failure != NULL)) return;
     if (failure != NULL)
-        log_warn("publisher: %s; trying again at each level", failure);
+        log_warn("publisher: %s; trying again at each level%s", failure,
+                 publishes_through_batcher(&sequencer->options)
+                     ? "; the batcher's node may refuse slots: set --publisher-url"
+                     : "");
     else
         log_info("publisher: the rollup node takes slots");
 }

@@ -11,10 +11,8 @@ static const struct config_field fields[] = {
     {"batcher_url", CONFIG_STRING, FIELD(batcher_url), "", 0, 0, NULL,
      "rollup node that messages are posted to; default: --rollup-node-url", 0},
     {"publisher_url", CONFIG_STRING, FIELD(publisher_url), "", 0, 0, NULL,
-     "who brings the payload: in mode dal the rollup node, with a DAL node, that slots are "
-     "published "
-     "through; in mode reveal the dsn-feeder beside the rollup node; a path in it goes before "
-     "theirs; "
+     "mode dal: a separate rollup node with a DAL node and only the publisher's key (dsn-rollup: "
+     "URL/publisher/N); mode reveal: the dsn-feeder beside the rollup node; may have a path; "
      "default: --batcher-url",
      0},
     {"primary_node_url", CONFIG_LIST, FIELD(primary_node_url), "http://127.0.0.1:64011", 0, 0, NULL,

@@ -202,6 +202,7 @@ def dal(cluster, rollup):
     def counts():
         return json.loads(rollup.get(cluster.rollup_port, "/admin/faults"))["counts"]
 
+    check("through the batcher's" not in (cluster.directory / "sequencer.log").read_text(errors="replace"), "a separate node publishes")
     admin(FAULTS)
     rollup.goes_on("slots stolen, late, lost and damaged, the DAL node away", count=40)
     until(lambda: all(counts()[what] > 0 for what in FAULTS_SEEN), 90, lambda: f"each of them happened: {counts()}")

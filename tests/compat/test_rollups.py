@@ -213,6 +213,8 @@ def test(args, directory, clusters):
         rollup.start_sequencer(new, "--next-kernel", rollup.new_kernel)
     handovers = [(rollup, rollup.announce()) for rollup in rollups.values()]
     check_served(rollups, "today's programs serve the release's kernel")
+    warned = [name for name, rollup in rollups.items() if "through the batcher's" in rollup.sequencer.log.read_text()]
+    check(warned == ["dal"], f"warnings about --publisher-url: {warned}")
 
     for rollup, flags in handovers:
         rollup.activate(flags)

@@ -184,7 +184,7 @@ static void open_l1(void)
         faults_parse(&spec, world.setup.faults != NULL ? world.setup.faults : "", &error), OK);
     spec.seed = world.setup.seed;
     faults_set(&world.faults, &spec);
-    world.batcher = batcher_new(world.setup.keys, &world.faults);
+    world.batcher = batcher_new((struct batcher_options){.keys = world.setup.keys}, &world.faults);
     snprintf(world.directory, sizeof world.directory, "/tmp/test_posting_XXXXXX");
     assert_non_null(mkdtemp(world.directory));
     assert_int_equal(dal_open(&world.dal, world.directory, &world.faults, &error), OK);
@@ -207,7 +207,8 @@ static void make_block(void)
     pvm_begin(world.pvm, &level, messages, count);
     assert_int_equal(pvm_finish(world.pvm), PVM_LEVEL_DONE);
     batcher_included(world.batcher, world.level);
-    batcher_make_operations(world.batcher);
+    batcher_cut(world.batcher, BATCHER_AT_HEAD);
+    batcher_inject(world.batcher);
     dal_make_operations(world.dal);
     if (number("/index") > applied)
         world.result.latency =
@@ -302,6 +303,7 @@ static void read_head(uint32_t self)
 static void read_pages_and_statuses(struct da_poster *poster)
 {
     static const enum da_status statuses[] = {[BATCHED_PENDING] = DA_STATUS_QUEUED,
+                                              [BATCHED_CUT] = DA_STATUS_QUEUED,
                                               [BATCHED_INJECTED] = DA_STATUS_INJECTED,
                                               [BATCHED_INCLUDED] = DA_STATUS_INCLUDED};
     static struct digest digests[4096];
