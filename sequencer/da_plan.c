@@ -22,7 +22,7 @@ _Static_assert(QUORUM_BYTES_MAX + DA_BUNDLE_HEAD_BYTES_MAX + DA_RECORD_HEADER_BY
 struct plan {
     const struct da_window *window;
     struct da_post *post;
-    bool has_turn;
+    uint64_t turn_from;
     uint64_t last;       /* pre-block that may be posted */
     uint32_t operations; /* that may follow the present one */
     size_t room;         /* in the present one */
@@ -173,8 +173,8 @@ static bool sends_payload(const struct plan *plan, uint64_t index)
 {
     const struct da_window *window = plan->window;
 
-    return !window->has_slid && (plan->has_turn ? da_window_uses_inbox(window, index)
-                                                : da_window_at(window, index)->is_routed);
+    return !window->has_slid && (index >= plan->turn_from ? da_window_uses_inbox(window, index)
+                                                          : da_window_at(window, index)->is_routed);
 }
 
 /* The pages of a header that somebody else posted count as present until they were read. */
@@ -200,9 +200,9 @@ static bool needs_record(const struct plan *plan, uint64_t index)
 
     if (is_header_posted(window, index))
         return unposted_page_bytes(plan, index) > 0 && travels_in_bundle(window, index);
-    if (window->headers != DA_HEADERS_IN_SLOTS) return plan->has_turn;
+    if (window->headers != DA_HEADERS_IN_SLOTS) return index >= plan->turn_from;
     return sends_payload(plan, index) ||
-           (plan->has_turn && (window->has_slid || da_window_at(window, index)->is_far));
+           (index >= plan->turn_from && (window->has_slid || da_window_at(window, index)->is_far));
 }
 
 uint64_t da_plan_missing_bytes(const struct da_window *window, uint64_t index)
@@ -377,10 +377,10 @@ static void plan_pages(struct plan *plan, uint64_t index)
 void da_plan_make(struct da_post *ret_post,
                   const struct da_window *window,
                   uint32_t operations,
-                  bool has_turn)
+                  uint64_t turn_from)
 {
     struct plan plan = {
-        .window = window, .post = ret_post, .has_turn = has_turn, .operations = operations};
+        .window = window, .post = ret_post, .turn_from = turn_from, .operations = operations};
     uint64_t planned = 0;
 
     ret_post->count = 0;

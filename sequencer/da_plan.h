@@ -9,11 +9,11 @@
 
 #include "sequencer/da_window.h"
 
-/* Plans at most `operations` operations. Without `has_turn` it plans only routed pre-blocks. */
+/* Plans at most `operations` operations. Before index `turn_from` it plans only routed pre-blocks. */
 void da_plan_make(struct da_post *ret_post,
                   const struct da_window *window,
                   uint32_t operations,
-                  bool has_turn);
+                  uint64_t turn_from);
 
 /* Writes a planned message into INBOX_MESSAGE_BYTES_MAX bytes, and returns its length. */
 size_t da_plan_write(uint8_t *ret,

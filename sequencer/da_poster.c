@@ -29,8 +29,9 @@ struct da_poster {
     struct da_window window;
     struct flight flights[FLIGHTS_MAX];
     uint32_t flights_count;
-    int32_t posted; /* level of the last POST */
-    int32_t moved;  /* level at which the state last moved */
+    int32_t posted;       /* level of the last POST */
+    int32_t moved;        /* level at which the state last moved */
+    uint64_t others_last; /* certified at the last head of another sequencer's turn */
     uint64_t messages_posted;
     uint64_t bytes_posted;
     uint64_t messages_again;
@@ -282,6 +283,8 @@ void da_poster_head(struct da_poster *poster, const struct da_head *head)
     if (poster->moved > head->level) poster->moved = head->level;
     da_window_head(&poster->window, head);
     sweep_flights(poster);
+    if (slots_rank(&poster->slots, head->level) != 0)
+        poster->others_last = poster->window.certificate;
     if (head->accepted == head->applied && da_poster_next(poster) <= head->accepted + 1)
         poster->moved = head->level; /* nothing is pending */
 }
@@ -330,6 +333,18 @@ static bool repeats_header(const struct da_poster *poster, const struct da_messa
     return message->tag != DA_TAG_PAGE && entry != NULL && entry->was_lost;
 }
 
+/* The first pre-block that this sequencer may post. While the messages of the turn before are on
+ * their way, it posts only newer pre-blocks, which needs a kernel that keeps unconnected headers. */
+static uint64_t turn_from(const struct da_poster *poster)
+{
+    const int32_t level = poster->window.head.level;
+
+    if (slots_is_turn(&poster->slots, level, poster->moved)) return 0;
+    if (slots_rank(&poster->slots, level) != 0 || poster->window.headers == DA_HEADERS_SEGMENTS)
+        return UINT64_MAX;
+    return poster->others_last + 1;
+}
+
 void da_poster_plan(struct da_poster *poster, struct da_post *ret_post)
 {
     const int32_t level = poster->window.head.level;
@@ -343,8 +358,7 @@ void da_poster_plan(struct da_poster *poster, struct da_post *ret_post)
     /* Whole operations only: a nearly empty one would occupy a key for a level. */
     const uint64_t room = u64_minus(2 * keys * INBOX_OPERATION_BYTES_MAX, outstanding(poster));
     da_plan_make(ret_post, &poster->window,
-                 (uint32_t)u64_min(keys, room / INBOX_OPERATION_BYTES_MAX),
-                 slots_is_turn(&poster->slots, level, poster->moved));
+                 (uint32_t)u64_min(keys, room / INBOX_OPERATION_BYTES_MAX), turn_from(poster));
     for (uint32_t i = 0; i < ret_post->count; i++)
         if (repeats_header(poster, &ret_post->messages[i])) ret_post->drop_duplicate = false;
 }

@@ -44,6 +44,20 @@ static void a_late_operation_does_not_void_the_others(void **state)
         0);
 }
 
+/* Two turns end. Each repeats at most the last level of the sequencer before. */
+static void a_change_of_turn_adds_no_latency(void **state)
+{
+    (void)state;
+    for (enum config_mode mode = CONFIG_MODE_INBOX; mode <= CONFIG_MODE_REVEAL; mode++) {
+        const struct posting_result one = RUN(.mode = mode, .levels = 45, .preblocks = 10);
+        const struct posting_result two =
+            RUN(.mode = mode, .sequencers = 2, .levels = 45, .preblocks = 10);
+
+        assert_int_equal(two.latency, 2);
+        assert_true(two.inbox_bytes * 45 <= one.inbox_bytes * 47);
+    }
+}
+
 static void slots_cost_what_their_bytes_cost(void **state)
 {
     static const uint32_t rates[] = {1, 2, 3, 10, 40}; /* tx/s */
@@ -195,6 +209,7 @@ int main(void)
         cmocka_unit_test(a_key_carries_25_small_transactions_a_second),
         cmocka_unit_test(large_pre_blocks_need_no_round_trip),
         cmocka_unit_test(a_late_operation_does_not_void_the_others),
+        cmocka_unit_test(a_change_of_turn_adds_no_latency),
         cmocka_unit_test(slots_cost_what_their_bytes_cost),
         cmocka_unit_test(publishers_share_a_heavy_load),
         cmocka_unit_test(a_slot_of_tiny_pages_is_read_whole),
