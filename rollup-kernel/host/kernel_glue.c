@@ -35,7 +35,7 @@ static void *active_table;
 
 uint32_t wasm_rt_call_stack_depth;
 
-/* Four kinds are traps to octez' fast engine; calls without end and an overflow in a division are not. */
+/* Four kinds count as traps; calls without end and an overflow in a division are not. */
 void wasm_rt_trap(wasm_rt_trap_t code)
 {
     const int is_trap = code == WASM_RT_TRAP_UNREACHABLE || code == WASM_RT_TRAP_OOB ||

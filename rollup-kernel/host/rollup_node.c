@@ -498,7 +498,12 @@ enum rollup_step rollup_node_step(struct rollup_node *node, struct error_line *e
     if (!node->in_level) begin_level(node);
     if (node->is_done) return make_block(node, error);
     node->is_waiting = false;
-    switch (pvm_step(node->pvm)) {
+    const bool had_trapped = pvm_traps(node->pvm) > 0;
+    const enum pvm_result result = pvm_step(node->pvm);
+    if (!had_trapped && pvm_traps(node->pvm) > 0 && !node->slow_vm_fallback)
+        log_warn("the kernel trapped: an Octez rollup node exits here, unless it runs with "
+                 "--slow-vm-fallback");
+    switch (result) {
     case PVM_LEVEL_DONE:
         node->is_done = node->delay_us > 0;
         return node->is_done ? ROLLUP_AGAIN : make_block(node, error);
