@@ -13,7 +13,7 @@ Anybody may hand you the proof. The committee's file must come from somebody you
 
 Handovers in committee.json.handovers, if that is there, count too: a committee proves nothing behind its known end.
 
-Formats: protocol.md, sections 2 to 6. Exit code 0: one line says what is proven; 1: what does not hold; 2: wrong usage.
+Formats: protocol/formats.md. Exit code 0: one line says what is proven; 1: what does not hold; 2: wrong usage.
 """
 import argparse
 import hashlib

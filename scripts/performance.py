@@ -18,7 +18,7 @@ PAGE = """# Performance
 {machine}
 
 All nodes, the load and the listeners share these processors and one disk, so the figures say what a committee costs
-more than how quick one can be: where processors are short, nodes stretch their beat ([protocol](protocol.md), 10).
+more than how quick one can be: where processors are short, nodes stretch their beat ([pacing](protocol/pacing.md)).
 
 ## Latency against throughput
 

@@ -85,6 +85,25 @@ def links():
                 findings.append(f"{page.relative_to(ROOT)}: {path} does not exist")
 
 
+def headings() -> None:
+    """A link with a #fragment leads to a heading of its target page."""
+    for page in PAGES:
+        for target, fragment in re.findall(r"\]\(([^)#:]*)#([\w-]+)\)", read(page)):
+            path = page.parent / target if target else page
+            titles = re.findall(r"^#+ (.*)", read(path), re.MULTILINE) if path.is_file() else []
+            if fragment not in (re.sub(r"[^\w -]", "", title.lower()).replace(" ", "-") for title in titles):
+                findings.append(f"{page.relative_to(ROOT)}: the link {target}#{fragment} leads to no heading")
+
+
+def generated_blocks() -> None:
+    """Each page of the specification with a generated block is registered for docs_blocks.py."""
+    registered = read(ROOT / "tests/docs/meson.build")
+    for page in PAGES:
+        name = f"{page.parent.name}/{page.name}"
+        if page.parent.name in ("protocol", "reference") and "<!-- begin " in read(page) and name not in registered:
+            findings.append(f"docs/{name}: has a generated block, but tests/docs/meson.build does not list it")
+
+
 def files():
     """`file.c` or `file.h` without its whole path: it is in the folder of the path before it on the same line, or in one
     around that; alone on its line, it is somewhere."""
@@ -187,6 +206,8 @@ metrics()
 monitoring()
 targets()
 links()
+headings()
+generated_blocks()
 files()
 picture()
 ways()

@@ -2,8 +2,13 @@
 docs_blocks = find_program('../../scripts/docs_blocks.py')
 protocol_examples = executable('protocol_examples', 'protocol_examples.c', include_directories: root,
   dependencies: [consensus_core_dep, consensus_order_dep, consensus_mesh_dep, consensus_api_dep, common_dep])
-docs_protocol = [meson.project_source_root() / 'docs/protocol.md', 'example=' + protocol_examples.full_path(),
+docs_example = 'example=' + protocol_examples.full_path()
+docs_protocol = [meson.project_source_root() / 'docs/reference/grpc.md', docs_example,
   'proto=' + meson.current_source_dir() / 'proto_block.sh']
+foreach page : ['protocol/formats.md', 'protocol/network.md', 'protocol/pacing.md', 'protocol/ordering.md',
+    'protocol/recovery.md', 'protocol/storage.md', 'reference/limits.md']
+  docs_protocol += ['--', meson.project_source_root() / 'docs' / page, docs_example]
+endforeach
 docs_operations = [meson.project_source_root() / 'docs/operations.md',
   'node=' + dsn_node.full_path() + ',--help-markdown',
   'signer=' + dsn_signer.full_path() + ',--help-markdown',
@@ -21,15 +26,15 @@ docs_clients = [meson.project_source_root() / 'docs/clients.md',
   'example=' + find_program('cat').full_path() + ',' + meson.project_source_root() / 'clients/c/example.c']
 docs_build = [meson.project_source_root() / 'docs/build-a-rollup.md',
   'start=' + find_program('cat').full_path() + ',' + meson.project_source_root() / 'examples/start/application.c']
-test('docs_protocol', docs_blocks, suite: 'golden', timeout: 120, depends: docs_programs, args: docs_protocol)
+test('docs_protocol', docs_blocks, suite: 'golden', timeout: 120, depends: protocol_examples, args: docs_protocol)
 test('docs_operations', docs_blocks, suite: 'golden', timeout: 120, depends: docs_programs, args: docs_operations)
 test('docs_hacking', docs_blocks, suite: 'golden', timeout: 120, args: docs_hacking)
 test('docs_clients', docs_blocks, suite: 'golden', timeout: 120, args: docs_clients)
 test('docs_build', docs_blocks, suite: 'golden', timeout: 120, args: docs_build)
 
-# The formats once more, from the page alone.
+# The formats once more, from the specification alone.
 test('docs_second_reading', find_program('second_reading.py'), suite: 'golden', timeout: 120,
-  args: files('../../docs/protocol.md'))
+  args: [meson.project_source_root() / 'docs'])
 
 # Names that the manual lists: metrics, make targets, files that pages point to.
 test('docs_names', find_program('check_names.py'), suite: 'lint')

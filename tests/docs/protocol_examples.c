@@ -533,9 +533,9 @@ static void show_limits(const struct world *world)
     printf("| rounds whose headers and votes are kept | %u |\n", CERTIFIER_ROUNDS);
     printf("| suspended certificates | %u |\n", SUSPENDED_MAX);
     printf("| attestations above the last certified index | %u |\n", ATTESTOR_RING);
-    printf("| own certified, unordered payload before naming stops, bytes | %u |\n",
+    printf("| own certified, unordered payload before headers are empty, bytes | %u |\n",
            OWN_UNORDERED_BYTES_MAX);
-    printf("| unnamed batches of one author, bytes | %u |\n", UNNAMED_BATCH_BYTES_MAX);
+    printf("| unreferenced batches of one author, bytes | %u |\n", UNNAMED_BATCH_BYTES_MAX);
     printf("| clock tolerance for created_at, ms | %llu |\n",
            (unsigned long long)core.clock_tolerance_ms);
     printf("| frame; CERTIFICATES answer, bytes | %u; %u |\n", FRAME_BYTES_MAX,

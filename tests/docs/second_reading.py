@@ -1,12 +1,13 @@
 #!/usr/bin/env python3
-"""A second implementation of the formats, written from docs/protocol.md and nothing else, in another language
+"""A second implementation of the formats, written from docs/protocol/ and nothing else, in another language
 and with another hash and signature library: it makes the page's examples anew and compares. What it can not
 make from the text of the page, the page does not say.
 
-usage: second_reading.py docs/protocol.md
+usage: second_reading.py DOCS_FOLDER
 """
 
 import hashlib
+import pathlib
 import re
 import sys
 
@@ -14,9 +15,8 @@ import sys
 
 
 def examples(path):
-    """label -> list of byte strings, in order of appearance."""
-    with open(path, encoding="utf-8") as file:
-        text = file.read()
+    """label -> list of byte strings, in order of appearance, from all pages under the folder `path`."""
+    text = "".join(page.read_text(encoding="utf-8") for page in sorted(pathlib.Path(path).rglob("*.md")))
     found = {}
     for block in re.findall(r"<!-- begin example \w+ -->\n```\n(.*?)```\n", text, re.DOTALL):
         label = None
