@@ -16,7 +16,7 @@ from rollup import Rollup, all_applied, check_history
 BLOCKS = "--block-time", "200ms"
 
 # The next kernel keeps a counter under another name.
-OLD_PATH, NEW_PATH = "/fault/skipped", "/fault/dropped"
+OLD_PATH, NEW_PATH = "/head", "/last"
 
 
 class Quorum:
