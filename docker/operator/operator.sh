@@ -235,7 +235,8 @@ exec_node() {
     for page in "$(dirname "$kernel")"/00*; do
         [ ! -f "$page" ] || cp "$page" "$dir/wasm_2_0_0"
     done
-    set -- "$@" --data-dir "$dir" --rpc-addr "$rpc_addr" --rpc-port "$port"
+    # Without the fallback, one transaction that traps in the kernel makes the node exit.
+    set -- "$@" --data-dir "$dir" --rpc-addr "$rpc_addr" --rpc-port "$port" --slow-vm-fallback
     [ -z "${DAL_NODE_URI:-}" ] || set -- "$@" --dal-node "$DAL_NODE_URI"
     [ -z "${FEEDER_URI:-}" ] || set -- "$@" --pre-images-endpoint "$FEEDER_URI"
     node_config >"$dir/dsn-config.json"

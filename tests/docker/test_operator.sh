@@ -104,7 +104,7 @@ expect 0 "operators operator batching:batcher-1 batching:spare executing_outbox:
 BATCHING_KEYS=2 expect 0 "batching:batcher-1 batching:batcher-2 batching:spare" run_node
 expect 0 '"entrypoint":["withdraw"]' run_node
 expect 0 '"batcher":{"min_batch_elements":1},"injector":{"injection_ttl":4}' run_node
-expect 0 "--rpc-addr 127.0.0.1 --rpc-port 8932" run_node
+expect 0 "--rpc-addr 127.0.0.1 --rpc-port 8932 --slow-vm-fallback" run_node
 RPC_ADDR=0.0.0.0 expect 0 '"acl":[{"address":"0.0.0.0","blacklist":["/local/dal/**"]}]' run_node
 RPC_ADDR='a"b' expect 2 "RPC_ADDR: expected" run_node
 expect 0 "--history-mode archive" run_node --history-mode archive
