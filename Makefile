@@ -10,7 +10,7 @@ FROM_ID ?= 0
 SLEEP ?= 1000
 ARGS ?=
 
-.PHONY: help setup build test test-quick demo run-dsn kill-dsn run-listener run-spammer run-sequencer \
+.PHONY: help setup build test test-quick test-octez demo demo-octez run-dsn kill-dsn run-listener run-spammer run-sequencer \
 	run-rollup run-feeder run-observer run-operator bench bench-sweep bench-observer bench-rollup kernel-cost kernel-flood rollup-faults fuzz fuzz-seeded tsan power-loss under-fire epochs fire-drill mutations soak deb lint format clean
 
 .PHONY: bench-state
@@ -35,6 +35,19 @@ test-quick: build ## unit, golden and lint tests only
 
 demo: build ## the main job end to end: one transaction from client to kernel (KEEP=1 leaves it running)
 	@./scripts/demo.sh
+
+# These two look for Octez before they build anything.
+OCTEZ_PYTHON := PYTHONPATH=tests/cluster python3
+
+demo-octez: ## one transaction through a loopback sandbox of Octez, from PATH or OCTEZ_BIN (MODE=inbox|dal|reveal KEEP=1)
+	@$(OCTEZ_PYTHON) tests/octez/sandbox.py
+	@$(MAKE) --no-print-directory build
+	@$(OCTEZ_PYTHON) tests/octez/demo.py --build $(BUILD) $(ARGS)
+
+test-octez: ## every mode, the bridge, an upgrade and a refutation game on that sandbox (ARGS="inbox bridge": only these)
+	@$(OCTEZ_PYTHON) tests/octez/sandbox.py
+	@$(MAKE) --no-print-directory build
+	@$(OCTEZ_PYTHON) tests/octez/run.py --build $(BUILD) $(ARGS)
 
 run-dsn: build ## a fresh local committee of 7 nodes in the foreground; Ctrl-C stops them
 	@./scripts/cluster.sh run

@@ -1,0 +1,177 @@
+"""A private Tezos chain on loopback: Octez' node, one baker and optionally a DAL node, without any peers."""
+
+import json
+import os
+import shutil
+import subprocess
+import sys
+import time
+import urllib.error
+import urllib.request
+
+from harness import Failure, Process, check, die_with_parent, free_port_base, step, until
+
+PROGRAMS = "octez-node", "octez-client", "octez-baker", "octez-smart-rollup-node", "octez-dal-node"
+PROTOCOL = os.environ.get("OCTEZ_PROTOCOL", "PsUshuai9QapM5TGj1JpuVGkdxz5GykdnEvS6Rh8SUVrARvZLCY")
+COMMITMENT_LEVELS = 10
+SLOTS = "8,9"
+
+
+def require_programs():
+    """Puts OCTEZ_BIN first on PATH. Exits if a program is missing."""
+    if directory := os.environ.get("OCTEZ_BIN"):
+        os.environ["PATH"] = os.path.abspath(directory) + os.pathsep + os.environ.get("PATH", "")
+    if missing := [name for name in PROGRAMS if not shutil.which(name)]:
+        sys.exit(f"missing on PATH and in OCTEZ_BIN: {', '.join(missing)} (see docs/operating/octez.md)")
+
+
+def request(url, body=None):
+    """Returns the status and the decoded answer; status 0 if there is no answer."""
+    data = None if body is None else json.dumps(body).encode()
+    headers = {"Content-Type": "application/json"}
+    try:
+        reply = urllib.request.urlopen(urllib.request.Request(url, data, headers), timeout=60)
+    except urllib.error.HTTPError as error:
+        reply = error
+    except OSError:
+        return 0, None
+    with reply:
+        return reply.status, decode(reply.read())
+
+
+def decode(data):
+    try:
+        return json.loads(data)
+    except ValueError:
+        return data.decode(errors="replace")
+
+
+def get(url):
+    status, answer = request(url)
+    return answer if status == 200 else None
+
+
+def local(port):
+    return f"http://127.0.0.1:{port}"
+
+
+class Sandbox:
+    def __init__(self, directory, block_time):
+        self.directory, self.block_time = directory, block_time
+        self.port = free_port_base(4)
+        self.url, self.dal_url = local(self.port), None
+        self.processes = []
+        self.wallet = directory / "wallet"
+        self.wallet.mkdir()
+        # Nothing else is inherited: the user's shell may name a real network, wallet or signer.
+        self.environment = {name: os.environ[name] for name in
+                            ("PATH", "HOME", "LD_LIBRARY_PATH", "XDG_DATA_HOME", "XDG_DATA_DIRS", "OPAM_SWITCH_PREFIX")
+                            if name in os.environ}
+        self.environment |= {"TEZOS_CLIENT_DIR": str(self.wallet), "TEZOS_CLIENT_UNSAFE_DISABLE_DISCLAIMER": "yes"}
+        (self.wallet / "config").write_text(json.dumps({"base_dir": str(self.wallet), "endpoint": self.url}))
+
+    def run(self, *words, **settings):
+        words = [str(word) for word in words]
+        try:
+            done = subprocess.run(words, env=self.environment | settings, stdin=subprocess.DEVNULL, capture_output=True,
+                                  text=True, timeout=600, preexec_fn=die_with_parent, check=False)
+        except subprocess.TimeoutExpired as expired:
+            raise Failure(f"timeout: {' '.join(words)}") from expired
+        check(done.returncode == 0, f"{' '.join(words)}: {done.stdout[-1500:]}{done.stderr[-1500:]}")
+        return done.stdout.strip()
+
+    def spawn(self, name, *words, **settings):
+        self.processes.append(Process(words, self.directory / f"{name}.log", environment=self.environment | settings))
+        return self.processes[-1]
+
+    def stop(self, process):
+        self.processes.remove(process)
+        process.kill()
+
+    def close(self):
+        while self.processes:
+            self.stop(self.processes[-1])
+
+    def wait(self, condition, what, levels=15):
+        """Like harness.until, but polls less often and fails as soon as a program exits."""
+        def poll():
+            for process in self.processes:
+                if not process.is_alive():
+                    raise Failure(f"{process.log.stem} exited: {process.tail()}")
+            return condition() or time.sleep(0.3)
+
+        return until(poll, levels * self.block_time, what)
+
+    def client(self, *words):
+        return self.run("octez-client", "--base-dir", self.wallet, "--endpoint", self.url, *words)
+
+    def block(self, path, block="head"):
+        return get(f"{self.url}/chains/main/blocks/{block}/{path}")
+
+    def level(self):
+        return self.wait(lambda: self.block("header/shell"), "L1 answers")["level"]
+
+    def balance(self, address):
+        return int(self.block(f"context/contracts/{address}/balance"))
+
+    def operations(self, kind, since=2):
+        """The manager operations of one kind that L1 has applied."""
+        return [content for level in range(since, self.level() + 1) for operation in self.block("operations/3", level)
+                for content in operation["contents"]
+                if content["kind"] == kind and content["metadata"]["operation_result"]["status"] == "applied"]
+
+    def new_key(self, alias):
+        self.client("gen", "keys", alias)
+        lines = dict(line.split(": ") for line in self.client("show", "address", alias).splitlines())
+        return lines["Hash"], lines["Public Key"]
+
+    def parameters(self, accounts):
+        """Mainnet's constants, taken from the client, with short rollup periods."""
+        mockup = "octez-client", "--base-dir", self.directory / "mockup", "--mode", "mockup", "--protocol", PROTOCOL
+        self.run(*mockup, "create", "mockup")
+        constants = json.loads(self.run(*mockup, "rpc", "get", "/chains/main/blocks/head/context/constants/parametric"))
+        return constants | {
+            "bootstrap_accounts": accounts,
+            "minimal_block_delay": str(self.block_time),
+            "proof_of_work_threshold": "-1",
+            "consensus_committee_size": 512,
+            "consensus_threshold_size": 342,
+            "smart_rollup_commitment_period_in_blocks": COMMITMENT_LEVELS,
+            "smart_rollup_challenge_window_in_blocks": COMMITMENT_LEVELS,
+        }
+
+    def start(self, dal=False):
+        (_, activator), (baker, baker_key), (self.user, _) = map(self.new_key, ("activator", "baker", "user"))
+        genesis, parameters = self.directory / "genesis.json", self.directory / "parameters.json"
+        genesis.write_text(json.dumps({"genesis_pubkey": activator}))
+        accounts = [[baker_key, "4000000000000"], [self.user, "1000000000000"]]
+        parameters.write_text(json.dumps(self.parameters(accounts)))
+
+        data = "--data-dir", self.directory / "l1"
+        self.run("octez-node", "config", "init", *data, "--network", "sandbox", "--expected-pow", 0, "--connections", 0,
+                 "--no-bootstrap-peers", "--private-mode", "--synchronisation-threshold", 0,
+                 "--history-mode", "archive",
+                 "--net-addr", f"127.0.0.1:{self.port + 1}", "--rpc-addr", f"127.0.0.1:{self.port}")
+        self.spawn("l1", "octez-node", "run", *data, "--sandbox", genesis, "--singleprocess")
+        self.level()
+        self.client("--block", "genesis", "activate", "protocol", PROTOCOL, "with", "fitness", 1, "and", "key",
+                    "activator", "and", "parameters", parameters)
+        if dal:
+            self.start_dal(baker)
+        self.spawn("baker", "octez-baker", "--base-dir", self.wallet, "--endpoint", self.url, "run", "with", "local",
+                   "node", data[1], "baker", "--liquidity-baking-toggle-vote", "pass",
+                   *(["--dal-node", self.dal_url] if dal else ["--without-dal"]))
+        self.wait(lambda: self.level() > 1, "the baker makes a block")
+        step(f"L1 is at {self.url}: {self.run('octez-node', '--version')}, {self.block_time} s blocks")
+
+    def start_dal(self, baker):
+        self.dal_url, p2p = local(self.port + 2), f"127.0.0.1:{self.port + 3}"
+        self.spawn("dal", "octez-dal-node", "run", "--data-dir", self.directory / "dal", "--endpoint", self.url,
+                   "--rpc-addr", f"127.0.0.1:{self.port + 2}", "--net-addr", p2p, "--public-addr", p2p,
+                   "--expected-pow", 0, "--ignore-l1-config-peers", "--fetch-trusted-setup=false",
+                   "--operator-profiles", SLOTS, "--attester-profiles", baker)
+        self.wait(lambda: get(self.dal_url + "/profiles"), "the DAL node answers", levels=30)
+
+
+if __name__ == "__main__":
+    require_programs()

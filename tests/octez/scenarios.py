@@ -1,0 +1,230 @@
+"""The scenarios of `make test-octez`. Each gets a new chain."""
+
+import time
+
+import release
+from deployment import Operator, RollupNode
+from harness import check, step
+from sandbox import get, request
+from upgrade import Quorum
+
+LOG_STATE = "/state", "/blocks", "/head", "/index", "/epoch", "/authorities"
+TICKS_PER_RUN = 50 * 10**12
+
+
+def start_twin(world, kernel=None, block_time="300ms"):
+    """A dsn-rollup in mode inbox, with its own sequencer, that follows the same committee."""
+    twin = RollupNode()
+    if not kernel:
+        world.pack(kernel := world.directory / "twin.wasm")
+    world.l1.spawn("twin", world.build / "rollup-kernel/dsn-rollup", "--kernel", kernel, "--block-time", block_time,
+                   "--data-dir", world.directory / "twin", "--rpc-port", twin.port)
+    world.start_sequencer("twin-sequencer", twin.url)
+    return twin
+
+
+def compare(world, twin=None, roots=LOG_STATE):
+    index = world.submit("last")
+    twin = twin or start_twin(world)
+    world.wait_applied(index)
+    world.l1.wait(lambda: twin.number("/index") == world.node.number("/index"), "dsn-rollup catches up")
+    count = 0
+    for root in roots:
+        real, ours = world.node.tree(root), twin.tree(root)
+        check(real, f"{root} is empty on Octez")
+        check(real == ours, f"{root} differs: {sorted(real.items() ^ ours.items())[:4]}")
+        count += len(real)
+    for url in world.sequencers:
+        world.l1.wait(lambda url=url: request(url + "/state/value?path=/index")[0] == 200, "optimistic state is served")
+        check(get(url + "/status")["divergences_total"] == 0, f"{url}: the optimistic state diverged")
+    step(f"{count} values equal dsn-rollup's after {index} pre-blocks")
+
+
+def load(world, name, count, size=144, rate=20):
+    begun = time.monotonic()
+    index = world.submit(name, count, size, rate)
+    seconds, level = time.monotonic() - begun, world.l1.level()
+    applied = world.wait_applied(index)
+    step(f"{count} transactions of {size} bytes in {seconds:.0f} s: applied {applied - level} levels after the last")
+    return applied
+
+
+def handover(world, *flags, **change):
+    world.cluster.change(*flags, **change)
+    world.wait_applied(world.submit(f"epoch{world.cluster.epoch}"))
+    check(world.node.number("/epoch") == world.cluster.epoch, "the kernel is in another epoch than the committee")
+    step(f"handover to epoch {world.cluster.epoch}")
+
+
+def senders(world, kind):
+    return {operation["source"] for operation in world.l1.operations(kind)}
+
+
+def check_payload_bypassed_inbox(world, payload):
+    posted = sum(len(message) // 2 for operation in world.l1.operations("smart_rollup_add_messages")
+                 for message in operation["message"])
+    check(posted < payload / 4, f"{posted} bytes went through the inbox")
+    step(f"{posted} bytes went through the inbox")
+
+
+def report_latency(world):
+    """Single transactions on an idle rollup, spread over the time between two blocks."""
+    levels = []
+    for n in range(6):
+        head = world.l1.level()
+        world.l1.wait(lambda head=head: world.l1.level() > head, "the next block")
+        time.sleep(world.l1.block_time * n / 6)
+        head = world.l1.level()
+        levels.append(world.wait_applied(world.submit(f"single{n}")) - head)
+    step(f"levels from submission to applied: {levels}")
+
+
+def follow_message(world):
+    """Polls a message's status until L1 includes it, as a sequencer does for a message that is late."""
+    _, (message,) = request(world.url + "/local/batcher/injection", ["ff"])
+    world.l1.wait(lambda: "level" in get(f"{world.url}/local/batcher/queue/{message}").get("layer1", {}), "inclusion")
+
+
+def inbox(world):
+    """Three batching keys, two sequencers of which one is killed, a handover, and cementing."""
+    world.prepare("inbox", keys=3)
+    world.originate()
+    world.start(sequencers=2)
+    check(request(world.node.url + "/local/dal/slot/indices", {"indices": [8]})[0] == 401, "the DAL RPCs are open")
+    report_latency(world)
+    level = load(world, "small", 600)
+    load(world, "large", 100, size=3000)
+    batchers = {world.accounts[name] for name in ("batcher-1", "batcher-2", "batcher-3", "spare")}
+    check(senders(world, "smart_rollup_add_messages") == batchers, "the batching keys, and only they, post")
+    on_duty = list(world.sequencers)[world.l1.level() // 20 % 2]
+    world.l1.stop(world.sequencers.pop(on_duty))
+    handover(world, remove=[4])
+    compare(world)
+    world.wait_cemented(level)
+
+
+def reveal(world):
+    """Pages from a feeder, a handover, and a change to mode inbox through send_message."""
+    world.prepare("reveal")
+    world.originate()
+    world.start(member_flags=("--retain-for", world.url))
+    load(world, "large", 200, size=3000)
+    check_payload_bypassed_inbox(world, 600000)
+    handover(world)
+    quorum = Quorum(world.cluster, world.url)
+    quorum.decide("settings", ("--mode", "inbox", "--notice", 3))
+    world.operator.run("send_message", quorum.dsn("settings", "message", *quorum.file))
+    world.l1.wait(lambda: world.node.value("/settings").startswith("00"), "the mode is inbox")
+    check(world.accounts["messenger"] in senders(world, "smart_rollup_add_messages"), "the messenger's key is unused")
+    compare(world)
+
+
+def dal(world):
+    """Slots from a separate publishing node, three batching keys, and a handover."""
+    world.prepare("dal", keys=3)
+    world.originate()
+    world.start()
+    check(request(world.operator.publisher.url + "/local/batcher/injection", ["00"])[0] == 401, "the batcher is open")
+    follow_message(world)
+    load(world, "large", 200, size=3000)
+    check(senders(world, "dal_publish_commitment") == {world.accounts["publisher"]}, "only the publisher publishes")
+    check_payload_bypassed_inbox(world, 600000)
+    step(f"{len(world.l1.operations('dal_publish_commitment'))} slots were published")
+    handover(world)
+    compare(world)
+
+
+def bridge(world):
+    """An installer, a deposit, a trap, a withdrawal, a forced withdrawal, automatic execution, and the claim."""
+    world.prepare("inbox")
+    l1 = world.l1
+    contract = world.operator.run("deploy_bridge").split()[-1]
+    world.originate("--application", "own", "--bridge", contract, "--bridge-timeout", 10, installer=True,
+                    kernel="tests/kernel/kernel_bank.wasm")
+    world.start(member_flags=("--bridge-node-url", world.url))
+    on_tezos = "bridge", "--rollup-node-url", world.url, "--source", l1.user, "--octez-client", "octez-client"
+
+    def withdrawal(tez):
+        return b"w".hex() + world.dsn("bridge", "address", l1.user) + (tez * 10**6).to_bytes(8, "little").hex()
+
+    def wait_withdrawals(count):
+        l1.wait(lambda: world.node.number("/state/withdrawals") == count, f"withdrawal {count} is applied")
+
+    twin = start_twin(world, world.kernel, f"{l1.block_time}s")  # the bridge's timeout counts levels
+    world.dsn(*on_tezos, "deposit", 10, "aa")
+    world.dsn("bridge", "--rollup-node-url", twin.url, "--source", l1.user, "deposit", 10, "aa")
+    l1.wait(lambda: world.node.number("/state/app/count") == 1, "the deposit is applied")
+    check(l1.balance(contract) == 10**7, "the contract holds the deposit")
+    for data in b"trap".hex(), withdrawal(3):
+        check(request(next(iter(world.sequencers)) + "/broadcast", {"data": data})[0] == 200, f"{data} is refused")
+    wait_withdrawals(1)
+    step("a deposit, a transaction that traps and a withdrawal are applied")
+    compare(world, twin, ("/state/app", "/state/locked", "/state/withdrawals", "/index"))
+
+    world.cluster.kill9(1, 2, 3, 4)
+    world.dsn("keygen", "--output", key := world.directory / "user.key")
+    world.dsn(*on_tezos, "force", "--sign-key", key, withdrawal(4))
+    wait_withdrawals(2)
+    check(f"4 tez to {l1.user}" in world.dsn(*on_tezos, "withdrawals"), "the withdrawal is not listed")
+    step("a forced withdrawal is applied while all members are down")
+
+    world.wait_cemented(l1.level())
+    l1.wait(lambda: get(world.url + "/local/outbox/pending") == [], "the node executes the outbox")
+    check(senders(world, "smart_rollup_execute_outbox_message") == {world.accounts["executor"]}, "the executor pays")
+    held, owned = l1.balance(contract), l1.balance(l1.user)
+    world.dsn(*on_tezos, "claim")
+    check(held - l1.balance(contract) == 7 * 10**6 and l1.balance(l1.user) > owned + 6.9e6, "the claim pays 7 tez")
+    step("the node executed both withdrawals, and the claim paid 7 tez")
+
+
+def upgrade(world):
+    """Today's programs serve the previous release's kernel from the operator's key alone, and then upgrade it."""
+    old, new = release.build(world.build, release.DSN, release.KERNEL), world.build / release.KERNEL
+    world.prepare("inbox", fund=False)
+    world.originate(build=old)
+    world.start(sequencer_flags=("--next-kernel", new))
+    load(world, "old", 20)
+    check(world.node.value("/kernel/boot.wasm") == world.kernel.read_bytes().hex(), "the old kernel does not run")
+    quorum = Quorum(world.cluster, world.url)
+    named = quorum.choose_kernel(new)
+    quorum.upgrade("post", "--kernel", new, *quorum.file)
+    status = world.cluster.tool("dsn"), "upgrade", "status", "--rollup-node-url", world.url
+    world.l1.wait(lambda: world.cluster.run(*status, code=None).returncode == 0, "the notice period ends")
+    handover(world, *named, submitting=("--rollup-node-url", world.url))
+    check(world.node.value("/kernel/boot.wasm") == new.read_bytes().hex(), "the new kernel is not installed")
+    load(world, "new", 200)
+    compare(world)
+
+
+def refutation(world):
+    """A second staker withholds a DAL page from the running kernel, and loses its bond by a proof of that step."""
+    world.prepare("dal")
+    world.originate()
+    l1 = world.l1
+    liar = Operator(l1, "liar", ROLLUP_ADDRESS=world.address)
+    world.start()
+    # Octez' other loser modes change the state only between kernel runs.
+    liar_process = liar.start("run_node", "--loser-mode", "reveal_dal_page page_index:0 strategy:flip")
+    # Just enough for a slot: both nodes replay this level many times in the interpreter.
+    level = load(world, "large", 1, size=16000)
+    check(senders(world, "dal_publish_commitment"), "no slot was published")
+    games = f"staker/{liar.address}/games"
+    l1.wait(lambda: world.on_l1(games), "a game starts", levels=30)
+    step("the game has started")
+    l1.processes.remove(liar_process)  # it exits when it loses
+    world.cluster.processes.append(liar_process)
+    l1.wait(lambda: world.on_l1(games) == [], "the game ends", levels=150)
+
+    moves = l1.operations("smart_rollup_refute", level)
+    last = moves[-1]
+    result = last["metadata"]["operation_result"]["game_status"]["result"]
+    check(result == {"kind": "loser", "reason": "conflict_resolved", "player": liar.address}, f"the result: {result}")
+    proof = last["refutation"]["step"]["input_proof"]["reveal_proof"]
+    check(proof["reveal_proof_kind"] == "dal_page_proof", f"the disputed step: {proof['reveal_proof_kind']}")
+    check(world.on_l1("stakers") == [world.operator.address], "only the honest operator keeps its bond")
+    step(f"won after {len(moves)} moves, at tick {int(last['refutation']['choice']) % TICKS_PER_RUN} of a kernel run")
+    compare(world)
+    world.wait_cemented(level)
+
+
+SCENARIOS = {scenario.__name__: scenario for scenario in (inbox, reveal, dal, bridge, upgrade, refutation)}
