@@ -16,7 +16,7 @@ import subprocess
 import threading
 import urllib.request
 
-from harness import PATIENCE, ROOT, SLOW, ScriptCluster, check, check_dense, main, step, until
+from harness import PATIENCE, ROOT, SLOW, TRANSACTIONS, ScriptCluster, check, check_dense, main, step, until
 
 
 class Rollup:
@@ -87,7 +87,9 @@ def sequencer_is_killed(cluster, rollup):
             before = posted()
             until(lambda: posted() > before, 60, "another segment is posted")
         elif number == 2:
-            cluster.submit([5], "large", "--count", "4", size=60000).finish()  # each takes two levels
+            # It takes four levels. The content is random because equal pages are posted once.
+            cluster.run_until(lambda done: done.returncode == 0, cluster.tool("dsn"), "submit", "--endpoint",
+                              cluster.url(5, TRANSACTIONS), "--text", os.urandom(60000).hex())
             until(lambda: (s := rollup.status()) and s["accepted_index"] > s["applied_index"], 60,
                   "something is accepted and not applied")
         else:
