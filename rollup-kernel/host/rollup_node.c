@@ -5,6 +5,7 @@
 #include <stdlib.h>
 
 #include "common/format/format.h"
+#include "common/log.h"
 #include "rollup-kernel/host/base58.h"
 #include "rollup-kernel/host/pack.h"
 #include "rollup-kernel/host/pvm.h"
