@@ -121,7 +121,7 @@ objects="$objects $theirs $ours"
 # The stack comes first, so that running out of it traps instead of eating data; so no object is in the lowest
 # KiB, which wasm-opt is told (it may then fold small offsets).
 wasm-ld --no-entry --gc-sections --stack-first --strip-all --lto-O2 -z stack-size=65536 $small_link \
-    --initial-memory=1572864 --max-memory=1572864 $objects -o "$work/linked.wasm"
+    --initial-memory=1638400 --max-memory=1638400 $objects -o "$work/linked.wasm"
 wasm-opt -Oz --mvp-features --low-memory-unused --converge $small_passes "$work/linked.wasm" -o "$work/kernel.wasm"
 wasm-validate --disable-mutable-globals --disable-saturating-float-to-int --disable-sign-extension \
     --disable-simd --disable-multi-value --disable-bulk-memory --disable-reference-types \

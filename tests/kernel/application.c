@@ -7,11 +7,13 @@
 static const char *const names[] = {"a", "some-longer_name.of-24.b", "c"};
 static uint32_t done; /* since the last save */
 
+/* Earlier releases left an application 436,576 bytes of variables, so this must link. */
+static volatile uint8_t ballast[436576];
+
 /* In a rollup nothing is left of the last run; natively, here, what a trap left. */
 static void init(struct bytes parameters)
 {
-    (void)parameters;
-    done = 0;
+    done = ballast[parameters.len];
 }
 
 static void call(struct bytes value)
