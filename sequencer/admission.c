@@ -10,6 +10,7 @@
 struct admission {
     struct pressure *pressure;
     uint32_t references; /* the owner's, and one for each forwarded submission */
+    uint64_t counted;    /* pre-blocks; after a restart, one stream begins far ahead of the other */
     uint64_t reserved_bytes;
     uint64_t reserved_us;
     uint64_t refused_backlog;
@@ -41,7 +42,8 @@ void admission_release(struct admission *admission)
 
 void admission_note_preblock(struct admission *admission, const struct preblock *header)
 {
-    if (admission == NULL) return;
+    if (admission == NULL || header->index != admission->counted + 1) return;
+    admission->counted++;
     admission->reserved_bytes = u64_minus(admission->reserved_bytes, header->bytes);
     pressure_note_ordered(admission->pressure, header->index, header->bytes, sequencer_now_us());
 }
@@ -57,6 +59,7 @@ void admission_note_state(struct admission *admission,
 
     config_settings_encode(&writer, &state->settings);
     if (admission == NULL || !pressure_read_settings(&head, writer_view(&writer))) return;
+    admission->counted = u64_max(admission->counted, state->applied);
     pressure_note_head(admission->pressure, &head, sequencer_now_us());
     pressure_note_posted(admission->pressure, (uint64_t)(fees_tez * 1e6), sequencer_now_us());
 }

@@ -146,9 +146,9 @@ void sequencer_remember(struct sequencer *sequencer, const struct da_preblock *p
     if (own->index == index && !digest_equal(&own->digest, &preblock->digest))
         sequencer_alarm(sequencer, "two certified pre-blocks of one index");
     *own = (struct own_digest){index, preblock->digest, preblock->header.bytes};
+    admission_note_preblock(sequencer->admission, &preblock->header);
     if (index <= sequencer->tip) return;
     sequencer->tip = index;
-    admission_note_preblock(sequencer->admission, &preblock->header);
     sequencer->epoch = preblock->header.epoch + preblock_is_handover(&preblock->header);
     sequencer->seen_count++;
     uint64_t bytes = PREBLOCK_HEADER_BYTES + preblock->memory_len + 35u * preblock->pages_count;

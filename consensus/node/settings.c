@@ -90,8 +90,7 @@ static const struct config_field fields[] = {
     {"bridge_log", CONFIG_STRING, FIELD(bridge_log), "/log", 0, 0, NULL,
      "where its kernel keeps the log: PREFIX/log with libdsn_kernel.a", 0},
     {"rollup_node_url", CONFIG_STRING, FIELD(rollup_node_url), "", 0, 0, NULL,
-     "rollup node for backpressure; default: --bridge-node-url, or else the first of --retain-for",
-     0},
+     "rollup node for backpressure; default: --bridge-node-url, or else a single --retain-for", 0},
     {"backlog_levels", CONFIG_U32, FIELD(pressure.backlog_levels), PRESSURE_LEVELS_DEFAULT, 0,
      PRESSURE_LEVELS_MAX, NULL, PRESSURE_LEVELS_HELP, 0},
     {"daily_fee_budget", CONFIG_U32, FIELD(pressure.budget_tez), "0", 0, UINT32_MAX, NULL,
@@ -406,7 +405,7 @@ static enum status apply_pressure(struct node_options *options,
     options->rollup_prefix =
         (struct bytes){(const uint8_t *)log, slash == NULL ? 0 : (size_t)(slash - log)};
     if (url[0] == '\0') url = settings->bridge_node_url;
-    if (url[0] == '\0' && settings->retain_for.count > 0) url = settings->retain_for.items[0];
+    if (url[0] == '\0' && settings->retain_for.count == 1) url = settings->retain_for.items[0];
     if (url[0] == '\0') {
         if (settings->pressure.budget_tez > 0)
             problem = "--daily-fee-budget needs --rollup-node-url";

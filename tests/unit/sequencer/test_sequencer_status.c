@@ -93,9 +93,29 @@ static void a_rollup_node_behind_l1_is_a_reason(void **state)
     free(sequencer);
 }
 
+/* The optimistic state resumes at 30, while posting begins after 10. */
+static void the_backlog_counts_each_pre_block_of_both_streams_once(void **state)
+{
+    static struct da_preblock preblock = {.header = {.index = 30, .bytes = 960}};
+    struct sequencer *sequencer = calloc(1, sizeof *sequencer);
+
+    (void)state;
+    sequencer->admission =
+        admission_new(&(struct pressure_options){.backlog_levels = 14, .batching_keys = 1});
+    admission_note_state(sequencer->admission,
+                         &(struct rollup_state){.level = 5, .applied = 10, .format = 2}, 0);
+    sequencer_remember(sequencer, &preblock);
+    for (preblock.header.index = 11; preblock.header.index <= 30; preblock.header.index++)
+        sequencer_remember(sequencer, &preblock);
+    assert_int_equal(admission_figures(sequencer->admission).view.backlog_bytes, 20 * 1000);
+    admission_release(sequencer->admission);
+    free(sequencer);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(the_backlog_counts_each_pre_block_of_both_streams_once),
         cmocka_unit_test(a_rollup_node_behind_l1_is_a_reason),
         cmocka_unit_test(pre_blocks_that_are_pruned_are_not_called_a_consensus_that_is_down),
     };
