@@ -524,16 +524,13 @@ uint64_t optimistic_progress(const struct optimistic *optimistic)
                : machine_index(optimistic) + done.items;
 }
 
-/* A copy may have begun the pre-block after its last one, if it has accepted that. Between two runs it
- * is as good as between two levels. */
+/* A copy has begun no pre-block above its /accepted. Between two runs it is as good as between two levels. */
 void optimistic_finalize(struct optimistic *optimistic, uint64_t index)
 {
     if (optimistic->base == NULL) return;
     if (optimistic->next_base != NULL) {
         const char *prefix = optimistic->options.prefix;
-        if (read_index(optimistic->next_base, prefix) >= index &&
-            read_number(optimistic->next_base, prefix, "/accepted") > index)
-            return;
+        if (read_number(optimistic->next_base, prefix, "/accepted") > index) return;
         durable_close(optimistic->base);
         optimistic->base = optimistic->next_base;
     }

@@ -84,10 +84,12 @@ struct durable *durable_snapshot(const struct durable *durable)
     return copy;
 }
 
+/* A bit for each of - . 0-9, and of A-Z _ a-z. Comparisons would be mispredicted on hex keys. */
 static bool is_step_byte(uint8_t byte)
 {
-    return (byte >= 'a' && byte <= 'z') || (byte >= 'A' && byte <= 'Z') ||
-           (byte >= '0' && byte <= '9') || byte == '.' || byte == '_' || byte == '-';
+    static const uint64_t allowed[4] = {0x03ff600000000000u, 0x07fffffe87fffffeu};
+
+    return (allowed[byte / 64] >> byte % 64) & 1;
 }
 
 int32_t durable_check_deep_path(struct bytes path)

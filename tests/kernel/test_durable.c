@@ -367,6 +367,11 @@ static void paths_follow_the_grammar(void **state)
     for (size_t i = 0; i < sizeof bad / sizeof bad[0]; i++) {
         assert_int_equal(durable_check_path(durable_path(bad[i])), DURABLE_INVALID_KEY);
     }
+    for (int byte = 1; byte < 256; byte++) {
+        const char *steps = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-";
+        assert_int_equal(durable_check_path(durable_path((char[]){'/', (char)byte, 0})) == 0,
+                         strchr(steps, byte) != NULL);
+    }
     memset(path, 'a', sizeof path);
     path[0] = '/';
     path[240] = '\0';

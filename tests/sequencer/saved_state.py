@@ -63,7 +63,12 @@ def one_rollup(world):
     world.start(1, "--retain", 20)
     world.wait_ready()
     restart(world, "the store is rebuilt", ROOT, world.final(ROOT), post=True)
-    until(lambda: world.settle(world.append()) or world.value(1, "oldest_index") > 3, 120, "the member prunes")
+
+    def pruned():
+        world.reach(max(world.append() for _ in range(18)), "applied_index")
+        return world.value(1, "oldest_index") > 3
+    until(pruned, 120, "the member prunes")
+    world.settle(world.append())
     restore(world, early)
     restart(world, "pruned history", ROOT, world.final(ROOT), "is not used")
     return early
