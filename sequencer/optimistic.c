@@ -280,25 +280,14 @@ static void on_step(evutil_socket_t fd, short what, void *context)
 
 /* ---- life ------------------------------------------------------------------------------------ */
 
-/* Removes what would make the kernel count L1 levels, read DAL slots or request preimages. */
+/* Removes what would make the kernel count L1 levels or read DAL slots. This machine reveals no preimages. */
 static void detach_from_l1(struct durable *durable, const char *prefix)
 {
     static const char *const names[] = {"/certified", "/deferred", "/slots", "/settings/next"};
-    uint8_t bytes[SETTINGS_BYTES_MAX];
-    struct writer writer = writer_make(bytes, sizeof bytes);
-    struct config_settings settings;
-    struct bytes value;
 
     forget_upgrade(durable, prefix);
     for (size_t i = 0; i < sizeof names / sizeof names[0]; i++)
         durable_delete(durable, durable_path(path_of(prefix, names[i]).text));
-    (void)read_value(&value, durable, prefix, "/settings");
-    struct reader reader = reader_make(value.data, value.len);
-    config_settings_decode(&settings, &reader);
-    if (reader.failed || settings.mode != CONFIG_MODE_REVEAL) return;
-    settings.from = UINT64_MAX;
-    config_settings_encode(&writer, &settings);
-    durable_set(durable, durable_path(path_of(prefix, "/settings").text), writer_view(&writer));
 }
 
 /* Over `durable`, which it takes, with nothing in the queue. */

@@ -36,10 +36,17 @@ static void open_world(enum config_mode mode)
     for (uint32_t i = 1; i <= PREBLOCKS; i++) {
         struct chain_batch batches[4];
         const uint32_t count = i == 5 ? 4 : 1; /* the fifth needs several levels */
-        for (uint32_t b = 0; b < count; b++)
-            batch_random(&batches[b], &random, i == 5 ? 1600 : 1, 144);
+        for (uint32_t b = 0; b < count; b++) {
+            static uint64_t large[15000];
+            batch_random(&batches[b], &random, 1, 144);
+            if (count == 1) continue;
+            for (size_t at = 0; at < sizeof large / sizeof large[0]; at++)
+                large[at] = random_next(&random);
+            batch_add(&batches[b], large, sizeof large);
+        }
         chain_append(&chain, batches, count, 0);
     }
+    assert_true(chain.preblocks[4].pages_count > 120);
     rig_open(&rig, &chain, MODEL_LOG, mode, NULL);
     assert_true(rig_level(&rig));
     base = event_base_new();
