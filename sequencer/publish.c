@@ -8,10 +8,6 @@
 /* Of a list of the kernel. */
 #define SLOTS_BYTES_MAX 2048u
 
-/* Slots are published so late in a level, in quarters of it: before the rollup node sees the next head, and with as much
- * in them as there is. */
-#define PUBLISH_QUARTERS 3u
-
 static const struct da_preblock *get_preblock(const void *context, uint64_t index)
 {
     const struct sequencer *sequencer = context;
@@ -93,9 +89,7 @@ static void use_list(struct sequencer *sequencer, const struct dal_named *named,
 {
     const struct rollup_state *state = &sequencer->state;
     const struct dal_rollup rollup = {state->level, state->accepted, state->applied, named, count};
-    const uint64_t at = sequencer->head_us + sequencer->level_us * PUBLISH_QUARTERS / 4;
-    const uint64_t now = sequencer_now_us();
-    const uint64_t wait = at > now ? at - now : 0;
+    const uint64_t wait = u64_minus(sequencer->post_at_us, sequencer_now_us());
     const struct timeval delay = {(time_t)(wait / 1000000), (suseconds_t)(wait % 1000000)};
 
     dal_poster_head(sequencer->publisher, &rollup);
