@@ -1,5 +1,6 @@
 #include "consensus/tools/bridge_execute.h"
 
+#include <ctype.h>
 #include <fcntl.h>
 #include <inttypes.h>
 #include <spawn.h>
@@ -12,6 +13,7 @@
 #include "rollup-kernel/host/host.h"
 
 #define OUTPUT_BYTES 256u
+#define ATTEMPTS     3u
 
 enum outcome { FAILED, EXECUTED, PAID_ALREADY, OUTCOMES };
 
@@ -137,7 +139,8 @@ static enum status find_paid_map(uint64_t *ret_id, const struct bridge_execution
                                              "for", execution->contract, NULL});
     const char *last = status == OK ? strrchr(storage, ' ') : NULL;
 
-    *ret_id = last == NULL ? UINT64_MAX : strtoull(last, NULL, 10);
+    *ret_id =
+        last == NULL || !isdigit((unsigned char)last[1]) ? UINT64_MAX : strtoull(last, NULL, 10);
     return status;
 }
 
@@ -233,10 +236,17 @@ static enum outcome settle(const struct bridge_execution *execution,
                            const struct job *job)
 {
     struct error_line error;
+    const bool can_confirm = !is_local(execution) && job->first > 0 && map != UINT64_MAX;
 
-    if (is_paid(execution, map, job->first)) return PAID_ALREADY;
-    if (execute_job(execution, payer, job, &error) == OK) return EXECUTED;
-    if (is_paid(execution, map, job->first)) return PAID_ALREADY; /* another executor was faster */
+    /* An attempt can fail because another executor was faster, because the mempool still holds the payer's previous operation,
+     * or because another execution in the block changed its cost. In the last case octez-client still exits with 0. */
+    for (unsigned attempt = 0; attempt < ATTEMPTS; attempt++) {
+        if (attempt > 0 && !is_local(execution)) sleep(attempt);
+        if (is_paid(execution, map, job->first)) return PAID_ALREADY;
+        if (execute_job(execution, payer, job, &error) != OK) continue;
+        if (!can_confirm || is_paid(execution, map, job->first)) return EXECUTED;
+        (void)error_line_set(&error, ERR_IO, "sent, but the contract has not recorded the payment");
+    }
     fprintf(stderr, "message %lld of level %lld: %s\n", job->index, job->level, error.text);
     return FAILED;
 }

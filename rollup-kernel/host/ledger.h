@@ -17,7 +17,7 @@
 #define LEDGER_OPERATIONS_MAX 20000u
 #define LEDGER_BLOCK_MAX      2000u
 
-/* Automatic executions in a block: Octez sends one operation of 32 KiB, and each proof takes a part of it. */
+/* Automatic executions in a block: Octez sends one operation of 32 KiB, and this allows 3 KB for each proof. */
 #define LEDGER_EXECUTIONS_MAX 10u
 
 struct ledger;

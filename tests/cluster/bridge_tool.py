@@ -14,15 +14,18 @@ PAID_KEY = "expru4AszexH3MkrMrh4HhwLVQFmFbazkQexMonGoqN8opu6WpooDv"  # the hash 
 VALUE = "/global/block/head/durable/wasm_2_0_0/value?key="
 EXECUTABLE = "/local/outbox/pending/executable"
 
-# An execution by a or b returns only when both have begun one.
+# An execution by a or b returns only when both have begun one. L1 includes d's first one without applying it.
 CLIENT = f"""#!/bin/sh
 cd "$(dirname "$0")"
 case "$*" in
 "get contract storage for {BRIDGE}") echo 'Pair (Right "{ROLLUP}") 6 7' ;;
 "get element {PAID_KEY} of big map 7") echo Unit ;;
+"get element "*) rm "applied-$PPID" && echo Unit ;;
 transfer*) ;;
 execute*)
     [ "$9" != empty ] || exit 1
+    [ "$9" != d ] || [ -f tried ] || ! touch tried || exit 0
+    [ "${{17}}" = 0x05 ] || touch "applied-$PPID"
     echo "${{17}}" >>"sent-$9"
     case $9 in a | b) timeout 50 sh -c 'until [ -f sent-a ] && [ -f sent-b ]; do sleep 0.05; done' ;; esac ;;
 *) exit 1 ;;
@@ -64,7 +67,7 @@ def executes(dsn, directory):
     check("failed for empty" in said and said.count("paid already") == 1 and sent("c") == ["0x02"], said)
 
     routes[EXECUTABLE + "?outbox_level=9"] = [outbox(9, 9)]
-    check(dsn("d", "execute", 9) == "1 executed" and sent("d") == ["0x09"], "one level")
+    check(dsn("d", "execute", 9) == "1 executed" and sent("d") == ["0x09"], "one level, at the second attempt")
     check("LEVEL: expected" in dsn("d", "execute", "9x", code=2), "a bad level")
     for payers in "a,a", "a,", ",".join(map(str, range(101))):
         check("different accounts" in dsn(payers, "execute", code=2), payers)

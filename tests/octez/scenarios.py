@@ -3,6 +3,7 @@
 import time
 
 import release
+from contracts import contracts
 from deployment import Operator, RollupNode
 from harness import check, step
 from sandbox import get, request
@@ -227,4 +228,4 @@ def refutation(world):
     world.wait_cemented(level)
 
 
-SCENARIOS = {scenario.__name__: scenario for scenario in (inbox, reveal, dal, bridge, upgrade, refutation)}
+SCENARIOS = {each.__name__: each for each in (inbox, reveal, dal, bridge, contracts, upgrade, refutation)}
