@@ -14,8 +14,8 @@ EXCHANGE_BYTES_MAX = 4000
 
 
 def route(path):
-    """The path without its query, hashes and numbers."""
-    return re.sub(r"/(\d+|[0-9A-Za-z]{36,})(?=/|$)", "/*", path.partition("?")[0])
+    """The path without its query and identifiers."""
+    return re.sub(r"/(head|\d+|[0-9A-Za-z]{36,})(?=/|$)", "/*", path.partition("?")[0])
 
 
 def shape(value, where=""):
@@ -35,8 +35,8 @@ def shape(value, where=""):
 
 
 def kind(exchange):
-    """Top-level storage keys are kinds of their own, because clients read the rollup's settings from them."""
-    key = re.search(r"head/durable/.*key=(/\w+)$", exchange["path"])
+    """Each key that a client reads at the head is a kind of its own, so that the client can be replayed."""
+    key = re.search(r"head/durable/.*key=(.*)", exchange["path"])
     return route(exchange["path"]), key and key[1], exchange["status"], frozenset(shape(exchange["answer"]))
 
 
@@ -47,6 +47,10 @@ def read_exchanges(path):
 class Handler(http.server.BaseHTTPRequestHandler):
     def log_message(self, *_):
         pass
+
+    def handle(self):
+        with contextlib.suppress(ConnectionError):
+            super().handle()
 
     def do_POST(self):
         self.do_GET()

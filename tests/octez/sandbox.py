@@ -36,7 +36,7 @@ def request(url, body=None):
     except OSError:
         return 0, None
     with reply:
-        return reply.status, decode(reply.read())
+        return reply.status, decode(reply.readline() if "/monitor_" in url else reply.read())
 
 
 def decode(data):
@@ -68,7 +68,8 @@ class Sandbox:
                             ("PATH", "HOME", "LD_LIBRARY_PATH", "XDG_DATA_HOME", "XDG_DATA_DIRS", "OPAM_SWITCH_PREFIX")
                             if name in os.environ}
         self.environment |= {"TEZOS_CLIENT_DIR": str(self.wallet), "TEZOS_CLIENT_UNSAFE_DISABLE_DISCLAIMER": "yes"}
-        (self.wallet / "config").write_text(json.dumps({"base_dir": str(self.wallet), "endpoint": self.url}))
+        config = {"base_dir": str(self.wallet), "endpoint": self.url, "confirmations": 0}
+        (self.wallet / "config").write_text(json.dumps(config))
 
     def run(self, *words, **settings):
         words = [str(word) for word in words]

@@ -20,7 +20,7 @@ def start_twin(world, kernel=None, block_time="300ms"):
         world.pack(kernel := world.directory / "twin.wasm")
     world.l1.spawn("twin", world.build / "rollup-kernel/dsn-rollup", "--kernel", kernel, "--block-time", block_time,
                    "--data-dir", world.directory / "twin", "--rpc-port", twin.port)
-    world.start_sequencer("twin-sequencer", twin.url)
+    world.start_sequencer("twin-sequencer", twin.url, "--backlog-levels", 0)
     return twin
 
 
@@ -102,6 +102,15 @@ def inbox(world):
     handover(world, remove=[4])
     compare(world)
     world.wait_cemented(level)
+
+
+def sustained(world):
+    """Five minutes at 20 tx/s with a single key. It reports how far behind the rollup is at the end."""
+    world.prepare("inbox", fund=False)
+    world.originate()
+    world.start()
+    load(world, "small", 6000)
+    compare(world, roots=("/state", "/head", "/index"))
 
 
 def reveal(world):
@@ -207,7 +216,7 @@ def refutation(world):
     # Octez' other loser modes change the state only between kernel runs.
     liar_process = liar.start("run_node", "--loser-mode", "reveal_dal_page page_index:0 strategy:flip")
     # Just enough for a slot: both nodes replay this level many times in the interpreter.
-    level = load(world, "large", 1, size=16000)
+    level = load(world, "large", 2, size=12000)
     check(senders(world, "dal_publish_commitment"), "no slot was published")
     games = f"staker/{liar.address}/games"
     l1.wait(lambda: world.on_l1(games), "a game starts", levels=30)
@@ -228,4 +237,4 @@ def refutation(world):
     world.wait_cemented(level)
 
 
-SCENARIOS = {each.__name__: each for each in (inbox, reveal, dal, bridge, contracts, upgrade, refutation)}
+SCENARIOS = {each.__name__: each for each in (inbox, sustained, reveal, dal, bridge, contracts, upgrade, refutation)}
