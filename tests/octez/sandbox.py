@@ -82,7 +82,9 @@ class Sandbox:
         return done.stdout.strip()
 
     def spawn(self, name, *words, **settings):
-        self.processes.append(Process(words, self.directory / f"{name}.log", environment=self.environment | settings))
+        """Linux shares the CPU between sessions, so a session of its own keeps a busy program from starving others."""
+        self.processes.append(Process(words, self.directory / f"{name}.log", before=os.setsid,
+                                      environment=self.environment | settings))
         return self.processes[-1]
 
     def stop(self, process):
