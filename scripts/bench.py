@@ -75,7 +75,7 @@ class Cluster:
             LOCAL=str(self.local),
             PORT_BASE=str(args.port_base),
             BUILD=args.build,
-            NODE_ARGS=f"--rollup-node-url= --sync {args.sync} {args.node_args}" + (f" --link-delay {delays}" if args.link_delay else ""),
+            NODE_ARGS=f"--sync {args.sync} {args.node_args}" + (f" --link-delay {delays}" if args.link_delay else ""),
         )
 
     def run(self, *command):

@@ -111,11 +111,12 @@ start_node() {
     local n=$1 mode=()
     shift
     [ -d "$LOCAL/node-$n/data" ] || mode=(--init)
+    # `bench.py --against` starts nodes of earlier releases, which have no backpressure.
+    [[ $("$bin" --help) != *--backlog-levels* ]] || mode+=(--rollup-node-url "http://127.0.0.1:$ROLLUP_PORT")
     # shellcheck disable=SC2086
     background "node-$n" "$bin" --committee "$LOCAL/committee.json" --id "$n" \
         --key "$LOCAL/node-$n/key" --network-key "$LOCAL/node-$n/network-key" \
-        --data-dir "$LOCAL/node-$n/data" --rollup-node-url "http://127.0.0.1:$ROLLUP_PORT" \
-        "${mode[@]}" $NODE_ARGS "$@"
+        --data-dir "$LOCAL/node-$n/data" "${mode[@]}" $NODE_ARGS "$@"
 }
 
 pack_kernel() {
