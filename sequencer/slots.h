@@ -9,6 +9,8 @@
  * 4 + 3 r levels, the next ones after it if it does not. Two that post at once cost fees, never correctness.
  * A reorganisation gives levels back, and with them the turn.
  *
+ * With bundles, the owner posts newer pre-blocks during its first three levels too (da_poster.c).
+ *
  * Pure. ROLLUP 4. */
 #ifndef SEQUENCER_SLOTS_H
 #define SEQUENCER_SLOTS_H

@@ -14,7 +14,8 @@
  *
  * A kernel that cannot run, and a run that fails other than by a trap, end a rollup node (since octez
  * 25), unless its operator lets a slower interpreter take over: then the last kernel that ran comes
- * back, and such a run is a trap. `slow_vm_fallback` chooses. */
+ * back, and such a run is a trap. `slow_vm_fallback` chooses. Without the fallback, Octez 25.1 also
+ * exits at a trap; this machine continues. */
 #ifndef HOST_PVM_H
 #define HOST_PVM_H
 
