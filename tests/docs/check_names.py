@@ -135,11 +135,11 @@ def picture():
 
 
 def way(title):
-    """The table of a section in the hacking guide: file or "", functions, text."""
-    section = read(ROOT / "docs/hacking.md").partition(f"## {title}\n")[2].partition("\n## ")[0]
+    """The table of a section in the architecture page: file or "", functions, text."""
+    section = read(ROOT / "docs/architecture.md").partition(f"## {title}\n")[2].partition("\n## ")[0]
     for line in section.splitlines():
         match = re.match(r"\| *(?:`(.*?)`)? *\| *(.*?) *\| *(.*?) *\|$", line)
-        if match and not line.startswith(("| file", "|--")):
+        if match and not line.startswith(("| File", "|--")):
             yield match.group(1) or "", re.findall(r"`(\w+)`", match.group(2)), match.group(3)
 
 
@@ -153,26 +153,26 @@ def words_of(path, function):
 def ways():
     """The ways of a transaction and of a certificate are one way through the code: each function is named in the one
     before it, or in one that led there; or what the text has in `quotes` is in both. Rows without a file begin anew."""
-    certificate = list(way("The way of one certificate"))
+    certificate = list(way("The path of a certificate"))
     rows = []
-    for row in way("The way of one transaction"):
-        rows += certificate if "#the-way-of-one-certificate" in row[2] else [row]
+    for row in way("The path of a transaction"):
+        rows += certificate if "#the-path-of-a-certificate" in row[2] else [row]
     if len(certificate) < 20 or len(rows) < len(certificate) + 20:
-        findings.append(f"docs/hacking.md: the ways have only {len(rows)} steps: this check is out of date")
+        findings.append(f"docs/architecture.md: the ways have only {len(rows)} steps: this check is out of date")
     leading, before, said = [], set(), set()
     for path, functions, text in rows:
         here, saying = set(), set(re.findall(r"`(\w+)`", text))
         for function in functions:
             words = words_of(path, function)
             if not words:
-                findings.append(f"docs/hacking.md: {path} does not define {function}")
+                findings.append(f"docs/architecture.md: {path} does not define {function}")
                 leading = []
                 continue
             callers = leading
             while callers and function not in callers[-1]:
                 callers = callers[:-1]
             if leading and not callers and not (said | saying) & (before | here) & words:
-                findings.append(f"docs/hacking.md: nothing before it leads to {function} in {path}")
+                findings.append(f"docs/architecture.md: nothing before it leads to {function} in {path}")
             leading = [*callers, words]
             here |= words
         if not path:
@@ -180,17 +180,16 @@ def ways():
         before, said = here, saying
 
 
-def tests():
-    """`file:name` in the security page: the file has the name in it."""
-    page = read(ROOT / "docs/security.md")
-    named = re.findall(r"`(tests/[\w./-]+):([\w' -]+)`", page)
-    if len(named) < 40:
-        findings.append(f"docs/security.md: only {len(named)} tests are named")
+def tests(page: str, least: int) -> None:
+    """The page cites at least so many tests as `file:name`, and each file contains its name."""
+    named = re.findall(r"`(tests/[\w./-]+):([\w' -]+)`", read(ROOT / page))
+    if len(named) < least:
+        findings.append(f"{page}: only {len(named)} tests are named")
     for path, name in named:
         if not (ROOT / path).exists():
-            findings.append(f"docs/security.md: there is no {path}")
+            findings.append(f"{page}: there is no {path}")
         elif name not in read(ROOT / path):
-            findings.append(f"docs/security.md: {path} has no {name}")
+            findings.append(f"{page}: {path} has no {name}")
 
 
 def columns():
@@ -211,7 +210,8 @@ generated_blocks()
 files()
 picture()
 ways()
-tests()
+tests("docs/security.md", 40)
+tests("docs/development/known-failures.md", 30)
 columns()
 print("\n".join(findings) or f"docs_names: {len(PAGES)} pages, nothing to say")
 sys.exit(1 if findings else 0)

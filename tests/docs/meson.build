@@ -19,8 +19,6 @@ docs_operations = [meson.project_source_root() / 'docs/operations.md',
   'listener=' + dsn_listener.full_path() + ',--help-markdown',
   'spammer=' + dsn_spammer.full_path() + ',--help-markdown',
   'dsn=' + dsn_tool.full_path() + ',{},--help-markdown']
-docs_hacking = [meson.project_source_root() / 'docs/hacking.md',
-  'mutations=' + meson.project_source_root() / 'tests/sim/mutations.py' + ',--list']
 docs_programs = [protocol_examples, dsn_node, dsn_signer, dsn_sequencer, dsn_feeder, dsn_observer, dsn_rollup, dsn_listener, dsn_spammer, dsn_tool]
 docs_clients = [meson.project_source_root() / 'docs/clients.md',
   'example=' + find_program('cat').full_path() + ',' + meson.project_source_root() / 'clients/c/example.c']
@@ -28,7 +26,6 @@ docs_build = [meson.project_source_root() / 'docs/build-a-rollup.md',
   'start=' + find_program('cat').full_path() + ',' + meson.project_source_root() / 'examples/start/application.c']
 test('docs_protocol', docs_blocks, suite: 'golden', timeout: 120, depends: protocol_examples, args: docs_protocol)
 test('docs_operations', docs_blocks, suite: 'golden', timeout: 120, depends: docs_programs, args: docs_operations)
-test('docs_hacking', docs_blocks, suite: 'golden', timeout: 120, args: docs_hacking)
 test('docs_clients', docs_blocks, suite: 'golden', timeout: 120, args: docs_clients)
 test('docs_build', docs_blocks, suite: 'golden', timeout: 120, args: docs_build)
 
@@ -41,4 +38,4 @@ test('docs_names', find_program('check_names.py'), suite: 'lint')
 
 # ninja docs-update: writes the blocks anew.
 run_target('docs-update', depends: docs_programs,
-  command: [docs_blocks, '--write', docs_protocol, '--', docs_operations, '--', docs_hacking, '--', docs_clients, '--', docs_build])
+  command: [docs_blocks, '--write', docs_protocol, '--', docs_operations, '--', docs_clients, '--', docs_build])
