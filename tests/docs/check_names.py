@@ -197,7 +197,7 @@ def columns():
         fenced = False
         for number, line in enumerate(read(page).splitlines(), 1):
             fenced ^= line.startswith("```")
-            if page != ROOT / "docs/rollup.md" and len(line) > 120 and not fenced and not line.startswith(("|", "    ")):
+            if len(line) > 120 and not fenced and not line.startswith(("|", "    ")):
                 findings.append(f"{page.relative_to(ROOT)}:{number}: {len(line)} columns")
 
 
