@@ -13,6 +13,7 @@ struct flight {
     struct dal_slot slot; /* slot.first 0: free */
     uint8_t index;
     int32_t posted;    /* level of the head then; 0: to be posted again */
+    int32_t late;      /* levels until the rollup node answered that it has the slot */
     int32_t published; /* as the kernel was told; 0: not yet */
     int32_t seen;      /* level of the last head at which it waited to be read */
     uint32_t tries;
@@ -177,7 +178,8 @@ static const struct dal_named *find_named(const struct dal_poster *poster,
         if (flight->published != 0 && named->published == flight->published) return named;
         if (flight->published != 0 || is_taken(poster, named)) continue;
         if (after == USUAL_LEVELS) return named;
-        if (state->level >= flight->posted + GRACE_LEVELS && after >= 1 && after <= GRACE_LEVELS)
+        if (state->level >= flight->posted + GRACE_LEVELS && after >= 1 &&
+            after <= GRACE_LEVELS + flight->late)
             return named;
     }
     return NULL;
@@ -193,7 +195,7 @@ static void follow(struct dal_poster *poster, struct flight *flight, const struc
         flight->seen = state->level;
         return;
     }
-    if (flight->published == 0 ? state->level > flight->posted + DAL_NAMED_LEVELS
+    if (flight->published == 0 ? state->level > flight->posted + flight->late + DAL_NAMED_LEVELS
                                : is_without_effect(poster, flight)) {
         flight->posted = 0;
         flight->published = 0;
@@ -415,6 +417,7 @@ void dal_poster_posted(struct dal_poster *poster, const struct dal_plan *plan)
         flight->slot = plan->slots[i].slot;
         flight->index = plan->slots[i].index;
         flight->posted = plan->level;
+        flight->late = poster->state.level > plan->level ? poster->state.level - plan->level : 0;
     }
 }
 

@@ -36,7 +36,7 @@
 #define DAL_PLAN_MAX    5u
 #define DAL_FLIGHTS_MAX 80u
 
-/* From posting to being named at the latest: two heads, and the lag that L1 allows. */
+/* From the rollup node's answer to being named at the latest: two heads, and the lag that L1 allows. */
 #define DAL_NAMED_LEVELS   9
 #define DAL_STANDBY_LEVELS 12
 #define DAL_STANDBY_EACH   4

@@ -17,8 +17,11 @@
  * a block on L1, so that this is rare there. */
 #define STREAM_TIMEOUT_MS 20000u
 
-#define RETRY_US_MIN      250000u
-#define RETRY_US_MAX      5000000u
+/* A rollup node may not answer while its DAL node computes a slot. It still publishes the slots of a call that timed out. */
+#define PUBLISH_TIMEOUT_MS 60000u
+
+#define RETRY_US_MIN       250000u
+#define RETRY_US_MAX       5000000u
 
 /* Each has a connection of its own, and a node that is busy with a level answers nobody: more would only pile up there. */
 #define CALLS_MAX 8u
@@ -140,7 +143,7 @@ static void call_send(struct call *call)
         .path = call->path,
         .body = {call->body, call->body_bytes},
         .is_binary = call->is_binary,
-        .timeout_ms = CALL_TIMEOUT_MS,
+        .timeout_ms = call->server == PUBLISHER ? PUBLISH_TIMEOUT_MS : CALL_TIMEOUT_MS,
         .response_bytes_max = RESPONSE_BYTES_MAX,
         .on_done = on_call_done,
         .context = call,

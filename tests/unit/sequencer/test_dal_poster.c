@@ -176,9 +176,9 @@ static void run_level(void)
     dal_make_operations(dal);
 }
 
-static void order_slots(uint32_t publisher)
+/* True when the kernel has accepted pre-blocks that it has not applied. */
+static bool show_head(uint32_t publisher)
 {
-    struct order *order = &orders[publisher];
     struct dal_named named[DAL_NAMED_MAX];
     struct bytes list = {NULL, 0};
     char path[32];
@@ -193,13 +193,28 @@ static void order_slots(uint32_t publisher)
         .named_count = dal_named_read(named, list),
     };
     dal_poster_head(posters[publisher], &head);
+    return head.accepted > head.applied;
+}
+
+static void plan_slots(uint32_t publisher)
+{
+    struct order *order = &orders[publisher];
+    const bool is_waiting = show_head(publisher);
+
     by_inbox = u64_max(by_inbox, dal_poster_inbox_last(posters[publisher]));
     dal_poster_plan(posters[publisher], &order->plan);
     assert_int_equal(order->plan.inbox_first, 0);
     for (uint32_t i = 0; i < order->plan.count; i++)
         dal_poster_write(posters[publisher], order->slots[i], &order->plan.slots[i].slot);
-    if (publisher == 0 && head.accepted > head.applied)
-        stages |= 1u << dal_poster_stage(posters[0], head.applied + 1);
+    if (publisher == 0 && is_waiting)
+        stages |= 1u << dal_poster_stage(posters[0], number("/index") + 1);
+}
+
+static void order_slots(uint32_t publisher)
+{
+    const struct order *order = &orders[publisher];
+
+    plan_slots(publisher);
     if (order->plan.count > 0) dal_poster_posted(posters[publisher], &order->plan);
 }
 
@@ -294,6 +309,35 @@ static void slots_that_go_out_late_are_not_mistaken_for_others_for_long(void **s
     slow_percent = 0;
 }
 
+/* The rollup node takes the slot only after seven levels, because it waits for its DAL node. */
+static void a_slot_that_the_node_takes_late_is_published_once(void **state)
+{
+    struct dal_poster_figures figures;
+    uint32_t owner = 0;
+
+    (void)state;
+    begin("", 1);
+    run_level();
+    certified = 1;
+    rig_segment(&rig, 1, 1);
+    for (plan_slots(owner); orders[owner].plan.count == 0; plan_slots(owner))
+        assert_true(++owner < CHAIN_PUBLISHERS);
+    for (int32_t level = 0; level < 7; level++) {
+        run_level();
+        show_head(owner);
+    }
+    dal_poster_posted(posters[owner], &orders[owner].plan);
+    for (int32_t level = 0; number("/index") == 0; level++) {
+        assert_true(level < 20);
+        deliver(owner);
+        run_level();
+        order_slots(owner);
+    }
+    dal_poster_get_figures(posters[owner], &figures);
+    assert_int_equal(figures.posted, 1);
+    finish();
+}
+
 /* Of three one is down: the others publish what is his. */
 static void a_publisher_that_is_down_is_stood_in_for(void **state)
 {
@@ -320,6 +364,7 @@ int main(void)
         cmocka_unit_test(without_faults_payload_is_applied_five_levels_after_it_was_posted),
         cmocka_unit_test(slots_that_are_stolen_lost_or_late_cost_levels_and_nothing_else),
         cmocka_unit_test(slots_that_go_out_late_are_not_mistaken_for_others_for_long),
+        cmocka_unit_test(a_slot_that_the_node_takes_late_is_published_once),
         cmocka_unit_test(a_publisher_that_is_down_is_stood_in_for),
         cmocka_unit_test(without_the_layer_the_inbox_carries_it),
     };
