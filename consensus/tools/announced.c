@@ -4,6 +4,7 @@
 #include <stdio.h>
 
 #include "consensus/tools/ask.h"
+#include "consensus/tools/output.h"
 #include "rollup-kernel/host/host.h"
 
 static json_t *ask_node(const struct announced_source *source,
@@ -81,7 +82,7 @@ static enum status read_kernel(const struct announced_source *source,
     if (status != OK || !module_is_kernel(writer_view(&wasm)))
         return error_line_set(error, ERR_MISSING, "that is no kernel, and will not be activated");
     printf("complete, %zu bytes\n", wasm.len);
-    return output[0] == '\0' ? OK : file_replace(output, writer_view(&wasm), error);
+    return output[0] == '\0' ? OK : output_write(output, OUTPUT_KERNEL, writer_view(&wasm), error);
 }
 
 enum status announced_show(struct digest *ret_root,

@@ -9,6 +9,7 @@
 #include "common/log.h"
 #include "consensus/tools/announced.h"
 #include "consensus/tools/dsn.h"
+#include "consensus/tools/output.h"
 #include "consensus/tools/petition.h"
 #include "rollup-kernel/host/host.h"
 
@@ -400,6 +401,8 @@ static int run(const struct config_program *program,
         network_load(&petition.network, flags.committee, &error) == OK ? OK : ERR_CONFIG;
     if (arguments.count != program->arguments_max)
         status = error_line_set(&error, ERR_CONFIG, "expected the file of a motion");
+    if (status == OK && flags.output != NULL) /* before rekey makes keys */
+        status = output_check("--output", flags.output, OUTPUT_MOTION, &error);
     if (status == OK) status = work(&flags, &error);
     network_close(&petition.network);
     config_free(&flags, program);

@@ -9,6 +9,7 @@
 
 #include "common/config/config.h"
 #include "consensus/tools/dsn.h"
+#include "consensus/tools/output.h"
 #include "rollup-kernel/host/host.h"
 
 /* Kernels are at most 32 KB when originated directly; others may be larger. */
@@ -278,6 +279,30 @@ static enum status write_installer(const char *folder,
     return pages.status;
 }
 
+static bool contains(struct bytes wasm, const char *text)
+{
+    return memmem(wasm.data, wasm.len, text, strlen(text)) != NULL;
+}
+
+/* A kernel starts only with the kind of application that it was built for (has_application in
+ * rollup-kernel/kernel/dsn_kernel.c). Every DSN kernel holds the debug line for that failure, and
+ * only one built for an own application links the bridge, with its storage path. */
+static enum status check_application(struct bytes wasm,
+                                     const char *path,
+                                     const struct config *config,
+                                     struct error_line *error)
+{
+    const bool is_own = contains(wasm, "/state/bridge");
+
+    if (!contains(wasm, "no config") ||
+        is_own == (config->application[0] == CONFIG_APPLICATION_OWN))
+        return OK;
+    return error_line_set(error, ERR_CONFIG, "%s: %s", path,
+                          is_own ? "is built with its own application; expected --application own"
+                                 : "has only the applications log and counter; with --application "
+                                   "own, expected a --kernel that is built with yours");
+}
+
 static enum status pack(const struct pack_settings *settings,
                         size_t *ret_len,
                         struct error_line *error)
@@ -305,8 +330,10 @@ static enum status pack(const struct pack_settings *settings,
     if (status != OK)
         (void)error_line_set(error, ERR_CONFIG, "%s: cannot be packed: %s", path,
                              status == ERR_CONFLICT ? "it is packed already" : status_text(status));
-    else
-        status = write_file(settings->output, packed, *ret_len, error);
+    if (status == OK) status = check_application((struct bytes){wasm, len}, path, &config, error);
+    if (status == OK)
+        status =
+            output_write(settings->output, OUTPUT_KERNEL, (struct bytes){packed, *ret_len}, error);
     if (status == OK && settings->installer[0] != '\0')
         status = write_installer(settings->installer, (struct bytes){packed, *ret_len}, error);
     free(wasm);
@@ -371,6 +398,7 @@ int dsn_kernel_compile(int argc, char **argv)
     if (code != CONFIG_RUN) return code;
     if (arguments.count != 1)
         status = error_line_set(&error, ERR_CONFIG, "expected one KERNEL.wasm; see --help");
+    if (status == OK) status = output_check("--output", settings.output, OUTPUT_LIBRARY, &error);
     if (status == OK) status = read_file(&wasm, &len, arguments.items[0], &error);
     if (status == OK)
         status = kernel_compile(settings.output, (struct bytes){wasm, len}, error.text,

@@ -1,6 +1,6 @@
 # What the listener and the spammer share.
-tools_common = static_library('tools_common', 'item.c', 'load.c', 'report.c', 'saved.c', 'signer.c', 'stamp.c',
-  include_directories: root, dependencies: [proto_client, common_dep])
+tools_common = static_library('tools_common', 'item.c', 'load.c', 'output.c', 'report.c', 'saved.c', 'signer.c', 'stamp.c',
+  include_directories: root, dependencies: [proto_client, common_dep, jansson])
 tools_dep = declare_dependency(link_with: tools_common,
   dependencies: [proto_client, proto_verify, common_dep])
 

@@ -5,6 +5,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "consensus/tools/output.h"
+
 static enum status proposal_load(struct proposal *ret, const char *path, struct error_line *error)
 {
     json_error_t where;
@@ -37,9 +39,13 @@ static enum status proposal_save(const struct proposal *proposal,
     hex_encode(hex, proposal->body, proposal->body_len);
     json_t *json = json_pack("{s:s, s:s, s:O}", "rollup", proposal->rollup, "body", hex,
                              "signatures", proposal->signatures);
-    const int failed = json_dump_file(json, path, JSON_INDENT(2));
+    char *text = json_dumps(json, JSON_INDENT(2));
+    CHECK(text != NULL);
+    const enum status status =
+        output_write(path, OUTPUT_PROPOSAL, (struct bytes){(uint8_t *)text, strlen(text)}, error);
+    free(text);
     json_decref(json);
-    return failed == 0 ? OK : error_line_set(error, ERR_IO, "%s: cannot be written", path);
+    return status;
 }
 
 /* What members sign. */

@@ -1,0 +1,78 @@
+#!/usr/bin/env python3
+"""A command replaces only a file of the kind that it writes, and pack-kernel writes no kernel that cannot start."""
+
+from harness import Cluster, check, main, step
+
+ROLLUP = "sr1RYurGZtN8KNSpkMcCt9CgWeUaNkzsAfXf"
+BRIDGE = "KT1BEqzn5Wx8uJrZNvuS9DVHmLvG9td3fDLi"
+
+
+def other_kinds_stay(cluster):
+    dsn, home = cluster.tool("dsn"), cluster.home(1)
+    kernel = cluster.build / "rollup-kernel/kernel.wasm"
+    alone = "--committee", cluster.committee, "--offline-key", home / "offline-key"
+    commands = {
+        "move": (dsn, "committee", "move", *alone, "--port-base", 5000, "--output"),
+        "rekey": (dsn, "committee", "rekey", *alone, "--dir", home, "--output"),
+        "pack": (dsn, "pack-kernel", "--committee", cluster.committee, "--kernel", kernel, "--output"),
+        "settings": (dsn, "settings", "propose", "--rollup", ROLLUP, "--number", 1, "--until", 9, "--mode", "inbox",
+                     "--output"),
+        "upgrade": (dsn, "upgrade", "propose", "--rollup", ROLLUP, "--number", 1, "--until", 9, "--kernel", kernel,
+                    "--output"),
+    }
+    for name, command in commands.items():
+        for _ in range(2):  # the second run replaces the first run's file
+            cluster.run(*command, cluster.directory / name)
+    listener = cluster.tool("dsn-listener"), "--endpoint", cluster.url(1, 1), "--duration", "1ms"
+    commands |= {
+        "next": (dsn, "committee", "next", "--committee", cluster.committee, "--commit-rule", "shoal", "--output"),
+        "compile": (dsn, "kernel-compile", kernel, "--output"),
+        "times": (*listener, "--tx-output"),
+    }
+    keys = sorted(home.iterdir())
+    for name, command in commands.items():
+        other = cluster.directory / ("move" if name == "pack" else "pack")
+        for path in (cluster.committee, home / "offline-key", other):
+            before = path.read_bytes()
+            said = cluster.run(*command, path, code=2).stderr
+            check(f"{path}: exists and is not" in said, f"{name}: {said}")
+            check(path.read_bytes() == before, f"{name} changed {path}")
+    check(sorted(home.iterdir()) == keys, "a refused rekey made keys")
+
+    times = cluster.directory / "times"
+    for content in ("1,2,3,4,5\n", "sent_ms,received_ms,tx_len,num_rounds,num_blocks\n"):
+        times.write_text(content)
+        cluster.run(*commands["times"], times, code=1)  # no node runs
+        check(times.read_text() == "", "the listener does not replace its own CSV")
+    link = cluster.directory / "link"
+    link.symlink_to(cluster.directory / "rekey")
+    cluster.run(*commands["move"], link)
+    check(link.is_symlink() and link.read_bytes() == (cluster.directory / "move").read_bytes(), "a link was replaced")
+    step("no command replaced a file of another kind")
+
+
+def kernels_can_start(cluster):
+    output = cluster.directory / "packed.wasm"
+    pack = cluster.tool("dsn"), "pack-kernel", "--committee", cluster.committee, "--output", output, "--kernel"
+    plain, own = cluster.build / "rollup-kernel/kernel.wasm", cluster.build / "tests/kernel/kernel_bank.wasm"
+    for flags, line in (((own,), "expected --application own"),
+                        ((own, "--application", "counter"), "expected --application own"),
+                        ((plain, "--application", "own"), "expected a --kernel that is built with yours"),
+                        ((plain, "--application", "own", "--bridge", BRIDGE), "expected a --kernel")):
+        said = cluster.run(*pack, *flags, code=2).stderr
+        check(line in said and not output.exists(), f"{flags}: {said}")
+    cluster.run(*pack, own, "--application", "own", "--bridge", BRIDGE)
+    cluster.run(*pack, plain, "--application", "counter")
+    step("kernel and application must match")
+
+
+def test(args, directory, clusters):
+    cluster = Cluster(directory, args.build, count=4)
+    clusters.append(cluster)
+    cluster.make_committee()
+    other_kinds_stay(cluster)
+    kernels_can_start(cluster)
+
+
+if __name__ == "__main__":
+    main(__doc__, test)
