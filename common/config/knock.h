@@ -7,14 +7,16 @@
  *   LINK       TLS follows, between members of that committee. In the first epoch it comes without a knock
  *   HANDOVERS  answer: the one that ended that committee's epoch and later ones, as many as fit
  *   MOTION     body: one (motion.h). Answer: why it is refused, or nothing
- *   KEYS       body: key 32 | network key 32. Answer: why the node could not begin the next epoch with them, or nothing */
+ *   KEYS       body: key 32 | network key 32. Answer: why the node could not begin the next epoch with them, or nothing
+ *   TRIAL      body: reached u8 | signed motion. `reached`: the node answers at its next primary address already. Answer:
+ *              why it could not sign or listen after that change, or nothing */
 #ifndef COMMON_CONFIG_KNOCK_H
 #define COMMON_CONFIG_KNOCK_H
 
 #include "common/config/address.h"
 #include "common/config/text_file.h"
 
-enum knock_kind { KNOCK_LINK, KNOCK_HANDOVERS, KNOCK_MOTION, KNOCK_KEYS };
+enum knock_kind { KNOCK_LINK, KNOCK_HANDOVERS, KNOCK_MOTION, KNOCK_KEYS, KNOCK_TRIAL };
 
 #define KNOCK_MAGIC      "DSN"
 #define KNOCK_HEAD_BYTES 40u

@@ -344,6 +344,9 @@ enum status rules_keep(struct epoch *epoch, char *ret_error);
 void rules_tell(struct epoch *epoch, authority_t peer);
 void rules_compare(struct epoch *epoch, authority_t peer, struct bytes about);
 
+/* The body of a KNOCK_TRIAL. Not OK, with a line, when this node could not carry that change out. */
+enum status trial_run(const struct node *node, struct bytes body, struct error_line *error);
+
 /* Opens the gate; moves it when this is our entry from now on. */
 enum status knocks_open(struct node *node, char *ret_error);
 void knocks_move(struct node *node, const struct authority_entry *entry);

@@ -29,15 +29,20 @@ static bool answer_knock(void *context, struct writer *answer, const struct knoc
     const struct lineage *lineage = node->network->lineage;
     const struct committee *committee = lineage_newest(lineage);
     struct error_line error;
+    enum status status = OK;
 
     while (committee != NULL && !digest_equal(&committee->digest, &knock->committee))
         committee = lineage_committee(lineage, committee->epoch - 1);
     if (committee == NULL) return false;
     if (knock->kind == KNOCK_HANDOVERS)
         lineage_encode(answer, lineage, committee->epoch);
-    else if ((knock->kind == KNOCK_KEYS ? check_keys(node, knock->body, &error)
-                                        : motions_take(node, knock->body, &error)) != OK)
-        writer_copy(answer, error.text, strlen(error.text));
+    else if (knock->kind == KNOCK_KEYS)
+        status = check_keys(node, knock->body, &error);
+    else if (knock->kind == KNOCK_TRIAL)
+        status = trial_run(node, knock->body, &error);
+    else
+        status = motions_take(node, knock->body, &error);
+    if (status != OK) writer_copy(answer, error.text, strlen(error.text));
     return true;
 }
 

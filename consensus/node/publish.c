@@ -47,6 +47,8 @@ static struct readiness judge(struct node *node,
     const struct readiness readiness =
         epochs_present(node) == NULL || node->newest->is_leaving
             ? (struct readiness){READINESS_NO_MEMBER, 0}
+        : signer_line_is_stalled(node->newest->signer)
+            ? (struct readiness){READINESS_NO_SIGNER, 0}
             : readiness_judge(status, node->taker == node->newest, spare_members >= 0);
     const bool serving = readiness.kind == READINESS_READY;
 

@@ -62,6 +62,7 @@ const char *readiness_code(const struct readiness *readiness)
         CHECK(false);
     case READINESS_CATCHING_UP:
     case READINESS_NO_MEMBER:
+    case READINESS_NO_SIGNER:
     case READINESS_NO_QUORUM:
         return "not_ready";
     case READINESS_ROUNDS_BEHIND:
@@ -86,6 +87,9 @@ void readiness_text(char *ret, const struct readiness *readiness)
         break;
     case READINESS_NO_MEMBER:
         (void)snprintf(ret, READINESS_TEXT_BYTES, "no member of the present committee");
+        break;
+    case READINESS_NO_SIGNER:
+        (void)snprintf(ret, READINESS_TEXT_BYTES, "the signer does not answer");
         break;
     case READINESS_ROUNDS_BEHIND:
         (void)snprintf(ret, READINESS_TEXT_BYTES, "%" PRIu64 " rounds behind", readiness->behind);

@@ -6,6 +6,7 @@
  *   rounds behind      peers of stake V have certificates of higher rounds
  *   pre-blocks behind  rounds are in step, but the pre-blocks they order are not made yet: after a rejoin
  *                      there can be thousands, each with batches to fetch
+ *   no signer          its dsn-signer has left a request unanswered for seconds
  *
  * Only the first of these refuses submissions: the others can pass within a second, and what was
  * taken in meanwhile waits. */
@@ -30,6 +31,7 @@ enum readiness_kind {
     READINESS_ROUNDS_BEHIND,
     READINESS_PREBLOCKS_BEHIND,
     READINESS_NO_MEMBER, /* not yet, or no more */
+    READINESS_NO_SIGNER,
 };
 
 struct readiness {

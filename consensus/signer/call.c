@@ -94,6 +94,25 @@ enum status signer_first_key(struct public_key *ret_key,
     return OK;
 }
 
+enum status signer_check_key(const char *path,
+                             const struct public_key *key,
+                             struct error_line *error)
+{
+    struct signer_caller caller = {.path = path, .fd = -1};
+    uint8_t memory[REQUEST_HEAD_BYTES];
+    struct writer writer = writer_make(memory, sizeof memory);
+    struct request_answer answer;
+
+    request_begin(&writer, REQUEST_HAS_KEY, key);
+    if (!call(&caller, &answer, request_end(&writer)))
+        return error_line_set(error, ERR_IO, "its dsn-signer does not answer: %s", strerror(errno));
+    signer_caller_close(&caller);
+    if (-answer.refusal != ERR_NOT_FOUND) return OK;
+    return error_line_set(error, ERR_NOT_FOUND,
+                          "its dsn-signer cannot read the new key; --signer-dir of dsn committee "
+                          "rekey puts it there");
+}
+
 bool signer_sign_receipt(struct signer_caller *caller,
                          struct receipt *receipt,
                          const struct digest *network,

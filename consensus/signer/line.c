@@ -9,6 +9,9 @@
 #include "consensus/signer/call.h"
 #include "consensus/signer/request.h"
 
+/* A signer answers after one fsync. */
+#define STALLED_US 2000000u
+
 struct question {
     struct question *next;
     uint64_t asked_us;    /* by the line's clock */
@@ -172,6 +175,12 @@ void signer_line_ask(struct signer_line *line, struct bytes message)
     if (line->connection != NULL) send_from(line, line->last);
     if (!evtimer_pending(line->tick, NULL))
         event_add(line->tick, &(struct timeval){.tv_usec = CALL_AGAIN_US});
+}
+
+bool signer_line_is_stalled(const struct signer_line *line)
+{
+    return line != NULL && line->first != NULL &&
+           line->clock_us - line->first->asked_us >= STALLED_US;
 }
 
 struct signer_line *signer_line_open(const struct signer_line_options *options)

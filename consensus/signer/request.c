@@ -118,7 +118,7 @@ enum status request_read(struct request *ret_request, struct bytes bytes)
     reader_copy(&reader, ret_request->key.bytes, sizeof ret_request->key.bytes);
     if (readers[ret_request->scope] != NULL)
         readers[ret_request->scope](ret_request, &reader);
-    else if (ret_request->scope != REQUEST_FIRST_KEY)
+    else if (ret_request->scope != REQUEST_FIRST_KEY && ret_request->scope != REQUEST_HAS_KEY)
         return ERR_MALFORMED;
     return reader_done(&reader) ? OK : ERR_MALFORMED;
 }

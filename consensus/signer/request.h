@@ -5,6 +5,7 @@
  *
  *   scope               body
  *   REQUEST_FIRST_KEY   none; the answer has that key in place of a signature
+ *   REQUEST_HAS_KEY     none; the answer is ERR_NOT_FOUND when the signer cannot read that key
  *   SCOPE_HEADER        header
  *   SCOPE_VOTES         depth of the tree u8 | the headers voted for, of one epoch and round, authors ascending
  *   SCOPE_PREBLOCK      pre-block header
@@ -20,6 +21,7 @@
 #include "consensus/signer/guard.h"
 
 #define REQUEST_FIRST_KEY  0u
+#define REQUEST_HAS_KEY    1u
 #define REQUEST_HEAD_BYTES (4u + 1u + 32u)
 #define REQUEST_BYTES_MAX  (REQUEST_HEAD_BYTES + 1u + AUTHORITIES_MAX * HEADER_BYTES_MAX)
 

@@ -146,6 +146,7 @@ static enum status sign(struct session *session,
         return OK;
     }
     enum status status = hold_key(session, &request.key);
+    if (request.scope == REQUEST_HAS_KEY) return status;
     if (status == OK) status = pass_guard(session, &request);
     if (status == OK)
         crypto_sign(ret_signature, request.scope, &request.digest, &session->held.secret);

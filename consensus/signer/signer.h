@@ -39,12 +39,21 @@ void signer_line_close(struct signer_line *line);                               
 /* The message of a CORE_ACTION_SIGN. A vote list whose round the core has left behind gets no answer. */
 void signer_line_ask(struct signer_line *line, struct bytes message);
 
+/* True while a question has waited for 2 s or more. False for NULL. */
+bool signer_line_is_stalled(const struct signer_line *line);
+
 /* ---- for who can wait ------------------------------------------------------------------------ */
 
 /* The key that the signer was started with; it is tried for so long. ERR_IO. */
 enum status signer_first_key(struct public_key *ret_key,
                              const char *path,
                              uint64_t timeout_us,
+                             struct error_line *error);
+
+/* Whether the signer can sign with that key; waits a second at most. ERR_IO, ERR_NOT_FOUND. A signer that does not know
+ * the request passes. */
+enum status signer_check_key(const char *path,
+                             const struct public_key *key,
                              struct error_line *error);
 
 /* A connection of one thread, made when it is needed. Begins with a path and an fd of -1. */

@@ -9,6 +9,7 @@
 
 #include "common/log.h"
 #include "consensus/tools/dsn.h"
+#include "consensus/tools/output.h"
 #include "rollup-kernel/host/host.h"
 
 /* Between two questions whether the epoch has ended. */
@@ -89,7 +90,7 @@ enum status petition_write(const struct petition *petition,
                            const char *path,
                            struct error_line *error)
 {
-    return file_replace(path, bytes_of(&petition->motion), error);
+    return output_write(path, OUTPUT_MOTION, bytes_of(&petition->motion), error);
 }
 
 /* Every field, for nothing must be signed unseen. */
@@ -158,8 +159,10 @@ static enum status ask_member(const struct authority_entry *entry,
     return status;
 }
 
-/* As ask_member, for a member of the next committee. ERR_CONFLICT: the change takes its seat from a node that runs. */
-static enum status ask_for_keys(const struct petition *petition,
+/* As ask_member, for a member of the next committee. ERR_CONFLICT: the change takes its seat from a node that runs.
+ * On success `ret_entry` has the address at which the node answered. */
+static enum status ask_for_keys(const struct authority_entry **ret_entry,
+                                const struct petition *petition,
                                 authority_t member,
                                 struct error_line *error)
 {
@@ -172,12 +175,43 @@ static enum status ask_for_keys(const struct petition *petition,
     struct error_line unused;
     authority_t before;
 
+    *ret_entry = &next->entries[member];
     if (status == OK) return OK;
     if (committee_file_named(&before, now, next->entries[member].name) != OK ||
         committee_file_same(now, before, next, member))
         return ERR_IO;
     /* A node that only changes its address is still at the old one. */
+    *ret_entry = &now->entries[before];
     return status == ERR_IO ? ask_member(&now->entries[before], &knock, &unused) : status;
+}
+
+/* ERR_CONFLICT when the node at `running` could not sign or listen as that member of the next committee. A node that does
+ * not know KNOCK_TRIAL gives no answer, so for it only the names are checked. */
+static enum status try_change(const struct petition *petition,
+                              authority_t member,
+                              const struct authority_entry *running,
+                              struct error_line *error)
+{
+    static uint8_t body[1 + MOTION_BYTES_MAX];
+    const struct committee_file *now = &petition->network.newest, *next = &petition->next;
+    const struct authority_entry *entry = &next->entries[member];
+    const struct address *addresses[] = {&entry->primary, &entry->worker};
+    struct writer writer = writer_make(body, sizeof body);
+    struct sockaddr_storage resolved;
+    socklen_t len;
+    authority_t before;
+
+    if (committee_file_named(&before, now, entry->name) == OK &&
+        committee_file_same(now, before, next, member))
+        return OK;
+    for (size_t i = 0; running != entry && i < 2; i++)
+        if (address_resolve(&resolved, &len, addresses[i]) != OK)
+            return error_line_set(error, ERR_CONFLICT, "%s: the host %s does not resolve",
+                                  entry->name, addresses[i]->host);
+    writer_u8(&writer, running == entry);
+    motion_encode(&writer, &petition->motion);
+    const struct knock knock = {KNOCK_TRIAL, now->committee.digest, writer_view(&writer)};
+    return ask_member(running, &knock, error) == ERR_CONFLICT ? ERR_CONFLICT : OK;
 }
 
 static enum status refuse_unseating(struct error_line *error)
@@ -198,8 +232,10 @@ enum status petition_check_nodes(const struct petition *petition, struct error_l
 
     for (authority_t i = 0; i < next->committee.count; i++) {
         const bool is_new = committee_file_named(&before, now, next->entries[i].name) != OK;
-        const enum status status = ask_for_keys(petition, i, error);
+        const struct authority_entry *running;
+        enum status status = ask_for_keys(&running, petition, i, error);
 
+        if (status == OK) status = try_change(petition, i, running, error);
         if (status == ERR_CONFLICT) return refuse_unseating(error);
         if (status != OK && is_new) return ERR_IO;
         if (status == OK)
@@ -227,6 +263,22 @@ static stake_t hand_in(const struct petition *petition, struct error_line *error
     return stake;
 }
 
+/* After the handover a member that has moved answers only at its new address, and it may be the only member. */
+static void ask_moved_members(struct petition *petition)
+{
+    const struct committee_file *now = &petition->network.newest, *next = &petition->next;
+    const struct knock knock = {.kind = KNOCK_HANDOVERS, .committee = now->committee.digest};
+
+    for (authority_t i = 0; i < next->committee.count; i++) {
+        struct text_file answer;
+
+        if (knock_ask(&answer, &next->entries[i].primary, &knock) != OK) continue;
+        (void)lineage_add(petition->network.lineage,
+                          (struct bytes){(uint8_t *)answer.text, answer.len});
+        text_file_free(&answer);
+    }
+}
+
 enum status petition_submit(struct petition *petition, uint64_t wait_us, struct error_line *error)
 {
     const uint64_t epoch = petition->network.newest.committee.epoch;
@@ -245,7 +297,10 @@ enum status petition_submit(struct petition *petition, uint64_t wait_us, struct 
     do {
         (void)usleep(POLL_US);
         if (is_in && stake < enough) stake = hand_in(petition, &unused);
-        (void)petition_update(petition, &unused);
+        if (petition_update(petition, &unused) == ERR_IO) {
+            ask_moved_members(petition);
+            (void)petition_update(petition, &unused);
+        }
         end = lineage_end(petition->network.lineage, epoch);
     } while (end == NULL && is_in && log_now_ms() < until_ms);
     if (end == NULL)

@@ -31,7 +31,8 @@ enum status petition_write(const struct petition *petition,
 void petition_print(const struct petition *petition);
 
 /* ERR_IO unless every new member, and a quorum of all, runs a node that knows the present epoch and has its keys: else
- * the network could hand over to nobody. Also when a member changes whose node runs, and none would after the change. */
+ * the network could hand over to nobody. Also when a member changes whose node runs, and none would after the change:
+ * its signer lacks the new key, or it could not listen on the new addresses. */
 enum status petition_check_nodes(const struct petition *petition, struct error_line *error);
 
 /* Gives it to the members, and waits so long for the handover. ERR_STALE: another change came first. ERR_IO: nobody took

@@ -6,7 +6,7 @@ import re
 from harness import TRANSACTIONS, Cluster, check, free_port_base, until
 
 MACHINES = 18
-UNANSWERED = re.compile("answers at|could begin the next epoch")
+UNANSWERED = re.compile("answers at|could begin the next epoch|dsn-signer does not answer")
 
 
 class LivingCluster(Cluster):

@@ -3,6 +3,7 @@
 and again, while each is needed, and none is refused anything. A signer dies, hangs, and gets a new key."""
 
 import pathlib
+import shutil
 import signal
 import tempfile
 
@@ -89,6 +90,13 @@ def signer_away(cluster, load):
     cluster.start_signer(2)
     wait_line(cluster.nodes[2], "is back")
     go_on(load)
+    cluster.terminate(2)
+    cluster.start(2, "--signer-timeout", "10m")
+    cluster.wait_ready([2])
+    cluster.signers[2].signal(signal.SIGSTOP)
+    until(lambda: "the signer does not answer" in cluster.get(2, "/readyz")[1], 30, "node 2 is not ready without its signer")
+    cluster.signers[2].signal(signal.SIGCONT)
+    cluster.wait_ready([2, 3, 4])
     cluster.start(1, "--signer-timeout", "2s")
     until(lambda: cluster.status(1) or not cluster.nodes[1].is_alive(), 10, "node 1 starts")
     cluster.signers[1].signal(signal.SIGSTOP)
@@ -106,6 +114,10 @@ def operator(cluster):
     cluster.run(cluster.tool("dsn"), "verify-receipt", "--committee", cluster.committee, receipt)
     rekey = ("rekey", *cluster.alone(2), "--dir", cluster.home(2))
     check("--signer-dir" in cluster.operate(*rekey, code=2), "the new key went to the node")
+    shutil.copy(cluster.vault(2) / "key", cluster.home(2))
+    cluster.run_until(lambda done: check(done.returncode == 1, f"a key that the signer lacks: {done.stdout}") or
+                      "dsn-signer cannot read the new key" in done.stderr, *cluster.command(*rekey))
+    (cluster.home(2) / "key").unlink()
     cluster.operate(*rekey, "--signer-dir", cluster.vault(2))
     cluster.handed_over()
     step("doctor, a receipt, a new key")
@@ -133,6 +145,7 @@ def test(args, directory, clusters):
     until(lambda: cluster.metric(2, "dsn_checkpoint_round") > 0, 30, "a final checkpoint")
     check_one_vertex_per_slot(cluster, [2, 3, 4])
     operator(cluster)
+    misplaced = [path.name for path in cluster.home(2).glob("key.*")]  # the keys of the refused rekey
     go_on(load)
     promises = load.stop() + cluster.submit([2], "last", "--count", 1).finish()
     listener = cluster.verify(2, flags=("--certified",))
@@ -141,7 +154,8 @@ def test(args, directory, clusters):
     check_dense(items)
     check_delivered(items, promises)
     for n in (2, 3, 4):
-        check("refused" not in cluster.signers[n].log.read_text(), f"signer {n}: {cluster.signers[n].tail()}")
+        refusals = [line for line in cluster.signers[n].log.read_text().splitlines() if "refused" in line]
+        check(all(n == 2 and any(name in line for name in misplaced) for line in refusals), f"signer {n}: {refusals}")
     old_key_is_destroyed(cluster)
 
 
