@@ -2,6 +2,7 @@
 
 #include "common/access/access.h"
 #include "common/pressure.h"
+#include "proto/members/members.h"
 
 #define FIELD(member) .offset = offsetof(struct settings, member)
 
@@ -15,10 +16,14 @@ static const struct config_field fields[] = {
      "URL/publisher/N); mode reveal: the dsn-feeder beside the rollup node; may have a path; "
      "default: --batcher-url",
      0},
-    {"primary_node_url", CONFIG_LIST, FIELD(primary_node_url), "http://127.0.0.1:64011", 0, 0, NULL,
-     "pre-block ports of consensus nodes; the next one is taken when one fails", 0},
-    {"worker_node_url", CONFIG_LIST, FIELD(worker_node_url), "http://127.0.0.1:64012", 0, 0, NULL,
-     "transaction ports of consensus nodes; the next one is taken when one fails", 0},
+    {"primary_node_url", CONFIG_LIST, FIELD(primary_node_url), MEMBERS_DEFAULT_PRIMARY, 0, 0, NULL,
+     "pre-block ports of consensus nodes; the next one is taken when one fails; the default is "
+     "followed by those of --committee",
+     0},
+    {"worker_node_url", CONFIG_LIST, FIELD(worker_node_url), MEMBERS_DEFAULT_WORKER, 0, 0, NULL,
+     "transaction ports of consensus nodes; the next one is taken when one fails; the default is "
+     "followed by those of --committee",
+     0},
     {"rpc_addr", CONFIG_STRING, FIELD(rpc_addr), "127.0.0.1", 0, 0, NULL,
      "address that the HTTP API listens on", 0},
     {"rpc_port", CONFIG_U32, FIELD(rpc_port), "8080", 0, 65535, NULL,

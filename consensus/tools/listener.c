@@ -10,11 +10,15 @@
 #include "common/access/access.h"
 #include "common/config/config.h"
 #include "common/log.h"
+#include "consensus/tools/output.h"
 #include "consensus/tools/report.h"
 #include "consensus/tools/saved.h"
 #include "consensus/tools/stamp.h"
 #include "proto/client/client.h"
 #include "proto/proto.h"
+
+/* Without a pre-block for this long, the listener asks the next endpoint. */
+#define SILENCE_US 10000000u
 
 struct settings {
     struct config_list endpoint;
@@ -41,7 +45,7 @@ struct settings {
 
 static const struct config_field fields[] = {
     {"endpoint", CONFIG_LIST, FIELD(endpoint), "http://127.0.0.1:64011", 0, 0, NULL,
-     "export ports; the next one is taken when one fails", 'e'},
+     "export ports; the next one is taken when one fails or is silent for 10 s", 'e'},
     {"from_id", CONFIG_STRING, FIELD(from_id), "0", 0, 0, NULL,
      "last id that is already known, exclusive; tip: only what comes from now on", 'f'},
     {"tx_output", CONFIG_STRING, FIELD(tx_output), "", 0, 0, NULL,
@@ -107,8 +111,10 @@ struct listener {
     uint64_t started_ms; /* wall clock */
     bool tip;            /* skip what was proposed before that */
     bool live;
-    bool warm;    /* the warm-up is over */
-    bool reached; /* somebody exported to us */
+    bool warm;         /* the warm-up is over */
+    bool reached;      /* somebody exported to us */
+    bool is_rotating;  /* the stream was left because it was silent; no item has come since */
+    bool expects_down; /* the end of that stream is no failure */
     int code;
 };
 
@@ -323,13 +329,20 @@ static void take_event(struct listener *listener, const struct client_event *eve
     switch (event->kind) {
     case CLIENT_EVENT_EXPORT_UP:
         listener->reached = true;
+        if (listener->is_rotating) break;
         log_info("Connected to %s. Exporting subdags from #%" PRIu64 "...", endpoint,
                  listener->next_id);
         break;
     case CLIENT_EVENT_EXPORT_DOWN:
-        log_warn("%s: %s: %s; reconnecting", endpoint, client_code_text(event->code), event->text);
+        if (!listener->expects_down)
+            log_warn("%s: %s: %s; reconnecting", endpoint, client_code_text(event->code),
+                     event->text);
+        listener->expects_down = false;
         break;
     case CLIENT_EVENT_SUBDAG:
+        if (listener->is_rotating)
+            log_info("no pre-block for %u s; going on with %s", SILENCE_US / 1000000u, endpoint);
+        listener->is_rotating = false;
         listener->next_id = event->id + 1;
         if (!is_history(listener, event) && !is_warming_up(listener))
             take_subdag(listener, event);
@@ -374,6 +387,8 @@ static int open_files(struct listener *listener)
     struct error_line error;
 
     if (settings->tx_output[0] != 0) {
+        if (output_check("--tx-output", settings->tx_output, OUTPUT_TIMES, &error) != OK)
+            return fail("%s", error.text);
         listener->csv = fopen(settings->tx_output, "w");
         if (listener->csv == NULL)
             return fail("--tx-output: %s: cannot be written", settings->tx_output);
@@ -433,10 +448,19 @@ static void listener_close(struct listener *listener)
     config_free(&listener->settings, &program);
 }
 
+/* A server that answers may still lack what the others have. In an idle network this costs one call. */
+static void leave_silent_server(struct listener *listener)
+{
+    if (listener->settings.endpoint.count < 2 || interrupted) return;
+    listener->is_rotating = listener->expects_down = true;
+    client_export_next_channel(listener->stream, listener->next_id - 1);
+}
+
 static void listener_run(struct listener *listener)
 {
     const struct settings *settings = &listener->settings;
     uint64_t last_us = report_now_us();
+    uint64_t rotated_us = last_us;
     bool warned = false;
 
     while (!interrupted) {
@@ -447,6 +471,10 @@ static void listener_run(struct listener *listener)
             if (event->kind == CLIENT_EVENT_SUBDAG) last_us = now;
             warned = false;
             client_event_free(listener->client, event);
+        }
+        if (now - u64_max(last_us, rotated_us) > SILENCE_US) {
+            leave_silent_server(listener);
+            rotated_us = now;
         }
         if (settings->idle > 0 && now - last_us > settings->idle && !warned) {
             log_warn("no data for %" PRIu64 " s", (now - last_us) / 1000000u);

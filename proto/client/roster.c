@@ -82,8 +82,9 @@ static void take_member(struct roster *roster, const struct authority_entry *ent
 
 static bool may_ask(const struct roster *roster, const struct committee *committee)
 {
-    return roster->named == 0 || (committee != lineage_first(roster->options.lineage) &&
-                                  roster->options.client->authorization == NULL);
+    if (roster->named == 0) return true;
+    return (roster->options.adds_first || committee != lineage_first(roster->options.lineage)) &&
+           roster->options.client->authorization == NULL;
 }
 
 static void take_committee(struct roster *roster, const struct committee *committee)

@@ -27,6 +27,7 @@ struct roster_options {
     struct lineage *lineage;
     const struct committee_file *first; /* NULL: its addresses are not known */
     bool tls;                           /* with members; implied by a URL with https */
+    bool adds_first;                    /* the first committee is asked behind named servers too */
 };
 
 /* ERR_CONFIG with a line: a URL is none, there are too many, or nobody is known. */

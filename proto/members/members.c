@@ -507,6 +507,11 @@ void members_close(struct members *members)
     free(members);
 }
 
+static bool is_only(const struct config_list *urls, const char *url)
+{
+    return urls != NULL && urls->count == 1 && strcmp(urls->items[0], url) == 0;
+}
+
 static enum status open_rosters(struct members *members,
                                 const struct members_options *options,
                                 struct error_line *error)
@@ -518,6 +523,7 @@ static enum status open_rosters(struct members *members,
         .lineage = members->lineage,
         .first = options->network != NULL ? &options->network->first : NULL,
         .tls = options->tls,
+        .adds_first = is_only(options->primaries, MEMBERS_DEFAULT_PRIMARY),
     };
     struct error_line line;
 
@@ -525,6 +531,7 @@ static enum status open_rosters(struct members *members,
         return error_line_set(error, ERR_CONFIG, "--primary-node-url: %s", line.text);
     roster.port = ROSTER_TRANSACTIONS;
     roster.urls = options->workers;
+    roster.adds_first = is_only(options->workers, MEMBERS_DEFAULT_WORKER);
     if (roster.urls != NULL && roster_open(&members->workers, &roster, &line) != OK)
         return error_line_set(error, ERR_CONFIG, "--worker-node-url: %s", line.text);
     return OK;

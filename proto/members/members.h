@@ -17,6 +17,11 @@ struct http_request;
 struct members;
 struct members_stream;
 
+/* Where the sequencer and the feeder look for a node by default. Behind these URLs they also ask the members that
+ * `network` names. */
+#define MEMBERS_DEFAULT_PRIMARY "http://127.0.0.1:64011"
+#define MEMBERS_DEFAULT_WORKER  "http://127.0.0.1:64012"
+
 struct members_options {
     const struct config_list *primaries; /* URLs of pre-block ports; outlive the members */
     const struct config_list *workers;   /* URLs of transaction ports; NULL: nothing is submitted */
