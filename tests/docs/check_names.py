@@ -38,12 +38,12 @@ def made_metrics():
 
 def metrics():
     made = made_metrics()
-    pages = [ROOT / "docs/operations.md", *(page for page in PAGES if page.parent.name in ("operating", "reference"))]
+    pages = [page for page in PAGES if page.parent.name in ("operating", "reference")]
     listed = {name: page for page in pages for name in METRIC.findall(read(page)) if name not in NOT_METRICS}
     if len(made) < 40:
         findings.append(f"only {len(made)} metrics found in the sources: this check is out of date")
     for name in sorted(made - set(listed)):
-        findings.append(f"docs/operations.md: the metric {name} is not listed")
+        findings.append(f"docs/reference/metrics.md: the metric {name} is not listed")
     for name in sorted(set(listed) - made):
         findings.append(f"{listed[name].relative_to(ROOT)}: there is no metric {name}")
 

@@ -9,16 +9,21 @@ foreach page : ['protocol/formats.md', 'protocol/network.md', 'protocol/pacing.m
     'protocol/recovery.md', 'protocol/storage.md', 'reference/limits.md']
   docs_protocol += ['--', meson.project_source_root() / 'docs' / page, docs_example]
 endforeach
-docs_operations = [meson.project_source_root() / 'docs/operations.md',
+docs_dsn = 'dsn=' + dsn_tool.full_path() + ',{},--help-markdown'
+docs_operations = [meson.project_source_root() / 'docs/reference/flags-node.md',
   'node=' + dsn_node.full_path() + ',--help-markdown',
   'signer=' + dsn_signer.full_path() + ',--help-markdown',
+  '--', meson.project_source_root() / 'docs/reference/flags-sequencer.md',
   'sequencer=' + dsn_sequencer.full_path() + ',--help-markdown',
   'feeder=' + dsn_feeder.full_path() + ',--help-markdown',
-  'observer=' + dsn_observer.full_path() + ',--help-markdown',
   'rollup=' + dsn_rollup.full_path() + ',--help-markdown',
+  '--', meson.project_source_root() / 'docs/reference/flags-observer.md',
+  'observer=' + dsn_observer.full_path() + ',--help-markdown',
   'listener=' + dsn_listener.full_path() + ',--help-markdown',
-  'spammer=' + dsn_spammer.full_path() + ',--help-markdown',
-  'dsn=' + dsn_tool.full_path() + ',{},--help-markdown']
+  'spammer=' + dsn_spammer.full_path() + ',--help-markdown']
+foreach page : ['reference/flags-committee.md', 'reference/flags-client.md', 'reference/flags-rollup.md']
+  docs_operations += ['--', meson.project_source_root() / 'docs' / page, docs_dsn]
+endforeach
 docs_programs = [protocol_examples, dsn_node, dsn_signer, dsn_sequencer, dsn_feeder, dsn_observer, dsn_rollup, dsn_listener, dsn_spammer, dsn_tool]
 docs_clients = [meson.project_source_root() / 'docs/clients.md',
   'example=' + find_program('cat').full_path() + ',' + meson.project_source_root() / 'clients/c/example.c']
