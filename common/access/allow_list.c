@@ -5,21 +5,36 @@
 #include "common/config/config.h"
 #include "common/format/format.h"
 
-/* "name=123" with a number up to RATE_MAX; false when it is not that. */
-static bool read_limit(uint64_t *ret, struct bytes word, const char *name)
+/* Copies VALUE of "name=VALUE"; false for another word. */
+static bool value_of(char *ret, size_t capacity, struct bytes word, const char *name)
 {
-    size_t at = strlen(name);
-    uint64_t value = 0;
+    const size_t at = strlen(name);
 
-    if (word.len <= at + 1 || memcmp(word.data, name, at) != 0 || word.data[at] != '=')
+    if (word.len <= at || word.len - at > capacity || memcmp(word.data, name, at) != 0 ||
+        word.data[at] != '=')
         return false;
-    for (at++; at < word.len; at++) {
-        if (word.data[at] < '0' || word.data[at] > '9') return false;
-        value = value * 10 + (uint64_t)(word.data[at] - '0');
-        if (value > RATE_MAX) return false;
-    }
-    *ret = value;
+    memcpy(ret, word.data + at + 1, word.len - at - 1);
+    ret[word.len - at - 1] = '\0';
     return true;
+}
+
+/* NULL, or what is wrong with the word. */
+static const char *read_limit(struct allow_entry *entry, struct bytes word)
+{
+    static const char expected[] =
+        "expected transactions=NUMBER or bytes=SIZE, once each, after the key";
+    const char *problem = "";
+    char value[64];
+
+    if (!entry->has_transactions && value_of(value, sizeof value, word, "transactions")) {
+        entry->has_transactions = true;
+        problem = quantity_number(&entry->rates.transactions, value);
+    } else if (!entry->has_bytes && value_of(value, sizeof value, word, "bytes")) {
+        entry->has_bytes = true;
+        problem = quantity_size(&entry->rates.bytes, value);
+    }
+    if (problem != NULL) return *problem == '\0' ? expected : problem;
+    return u64_max(entry->rates.transactions, entry->rates.bytes) > RATE_MAX ? expected : NULL;
 }
 
 /* NULL, or what is wrong with the line. */
@@ -29,18 +44,12 @@ static const char *read_line(struct allow_entry *ret, const struct text_line *li
     if (!text_is_name(line->words[0], ALLOW_NAME_BYTES_MAX))
         return "expected a name of at most 32 letters, digits, dots, dashes and underscores";
     memcpy(ret->name, line->words[0].data, line->words[0].len);
-    if (line->count < 2 || !hex_decode(ret->key.bytes, sizeof ret->key.bytes,
-                                       (const char *)line->words[1].data, line->words[1].len))
+    if (line->count < 2 || !text_hex_decode(ret->key.bytes, sizeof ret->key.bytes, line->words[1]))
         return "expected a public key of 64 hex digits after the name";
     if (!crypto_key_is_valid(&ret->key)) return "the key is not a good Ed25519 public key";
     for (size_t i = 2; i < line->count; i++) {
-        if (!ret->has_transactions &&
-            read_limit(&ret->rates.transactions, line->words[i], "transactions"))
-            ret->has_transactions = true;
-        else if (!ret->has_bytes && read_limit(&ret->rates.bytes, line->words[i], "bytes"))
-            ret->has_bytes = true;
-        else
-            return "expected transactions=NUMBER or bytes=NUMBER, once each, after the key";
+        const char *problem = read_limit(ret, line->words[i]);
+        if (problem != NULL) return problem;
     }
     return NULL;
 }
@@ -96,8 +105,7 @@ enum status allow_list_parse(struct allow_list **ret_list,
 
     CHECK(list != NULL);
     while (wrong == NULL && (status = text_lines_next(&line, &lines)) != ERR_NOT_FOUND)
-        wrong = status == OK ? add_line(list, &line)
-                             : "expected NAME KEY [LIMIT...] in printable characters";
+        wrong = status == OK ? add_line(list, &line) : lines.problem;
     status = OK;
     if (wrong != NULL) {
         status = text_lines_error(error, path, &lines, wrong);

@@ -101,8 +101,7 @@ enum status token_table_parse(struct token_table **ret_table,
 
     CHECK(table != NULL);
     while (wrong == NULL && (status = text_lines_next(&line, &lines)) != ERR_NOT_FOUND)
-        wrong = status == OK ? add_line(table, &line)
-                             : "expected NAME TOKEN RIGHT... in printable characters";
+        wrong = status == OK ? add_line(table, &line) : lines.problem;
     if (wrong == NULL && table->count > 0) {
         *ret_table = table;
         return OK;
@@ -189,6 +188,7 @@ enum status token_file_read(char *ret_token, const char *path, struct error_line
     }
     text_file_free(&file);
     if (good) return OK;
+    if (lines.problem != NULL) return text_lines_error(error, path, &lines, lines.problem);
     return error_line_set(error, ERR_MALFORMED,
                           "%s: expected one token of 16 to 256 letters, digits and -._~+/=", path);
 }

@@ -41,7 +41,7 @@ enum status address_parse(struct address *ret, const char *text)
     size_t len;
     bool brackets;
     const char *colon;
-    struct address address;
+    struct address address = {.port = 0};
 
     if (strncmp(text, scheme, sizeof scheme - 1) == 0) {
         text += sizeof scheme - 1;
@@ -73,23 +73,6 @@ enum status address_parse(struct address *ret, const char *text)
     if (!port_parse(&address.port, colon + 1, (size_t)(end - colon) - 1)) return ERR_MALFORMED;
     *ret = address;
     return OK;
-}
-
-enum status address_parse_url(struct address *ret, bool *ret_tls, const char *text)
-{
-    static const char scheme[] = "https://";
-    char plain[sizeof scheme + ADDRESS_TEXT_BYTES_MAX];
-    bool tls = strncmp(text, scheme, sizeof scheme - 1) == 0;
-
-    if (tls) {
-        /* The same form without the letter s. */
-        int len = snprintf(plain, sizeof plain, "http://%s", text + sizeof scheme - 1);
-        if (len < 0 || (size_t)len >= sizeof plain) return ERR_MALFORMED;
-        text = plain;
-    }
-    enum status status = address_parse(ret, text);
-    if (status == OK) *ret_tls = tls;
-    return status;
 }
 
 bool address_is_loopback(const struct address *address)
@@ -149,17 +132,6 @@ enum status address_of_number(struct sockaddr_storage *ret, const struct address
     socklen_t len;
 
     return resolve(ret, &len, address, AI_NUMERICHOST);
-}
-
-enum status address_read_flag(struct address *ret,
-                              bool *ret_tls,
-                              const char *flag,
-                              const char *url,
-                              struct error_line *error)
-{
-    if (address_parse_url(ret, ret_tls, url) == OK && ret->port != 0) return OK;
-    return error_line_set(error, ERR_CONFIG,
-                          "%s: %s: expected http://host:port or https://host:port", flag, url);
 }
 
 enum status address_listen(int *ret_fd, const struct address *address, struct error_line *error)

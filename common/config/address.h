@@ -10,6 +10,7 @@
 #define ADDRESS_HOST_BYTES_MAX 254u /* longest DNS name, with the final 0 */
 #define ADDRESS_TEXT_BYTES_MAX (ADDRESS_HOST_BYTES_MAX + 2u + 6u)
 
+/* The address of a URL also carries its scheme and path, behind the host's final 0: see address_path. */
 struct address {
     char host[ADDRESS_HOST_BYTES_MAX]; /* without brackets */
     uint16_t port;                     /* 0 asks the system for a free port when listening */
@@ -18,15 +19,21 @@ struct address {
 /* ERR_MALFORMED for anything else than the forms above. */
 enum status address_parse(struct address *ret, const char *text);
 
-/* The same, and "https://host:port" with `*ret_tls` true. */
+/* "http://host[:port][/path]", the same with https and `*ret_tls` true, or "host:port[/path]". The port defaults to the
+ * scheme's. ERR_MALFORMED. */
 enum status address_parse_url(struct address *ret, bool *ret_tls, const char *text);
 
-/* The same as the value of a flag. ERR_CONFIG with a line that names it. */
+/* The same as the value of a flag. ERR_CONFIG with a line that names it and the cause. */
 enum status address_read_flag(struct address *ret,
                               bool *ret_tls,
                               const char *flag,
                               const char *url,
                               struct error_line *error);
+
+/* Of an address that was read from a URL: the prefix of each request's path, "" or "/a/b", and whether the scheme is
+ * https. Of any other address: "" and false. */
+const char *address_path(const struct address *address);
+bool address_is_https(const struct address *address);
 
 /* True for 127.0.0.0/8, ::1 and "localhost". */
 bool address_is_loopback(const struct address *address);

@@ -213,6 +213,11 @@ static enum status read_root(struct place *place, json_t *root, struct committee
     enum status status;
 
     if (!json_is_object(root)) return fail(place, "top level", "expected an object");
+    if (json_object_get(root, "network") == NULL &&
+        json_is_object(json_object_get(root, "authorities")))
+        return fail(place, "network",
+                    "missing; this is a file of the Narwhal-based DSN, which cannot be converted: "
+                    "make new keys and a new file with dsn committee new, or join and propose");
     if ((status = check_fields(place, root, fields)) != OK) return status;
     if ((status = read_hex(place, root, "network", file->committee.network)) != OK) return status;
 
@@ -248,6 +253,23 @@ static enum status read_root(struct place *place, json_t *root, struct committee
     return OK;
 }
 
+/* Takes `root` over. */
+static enum status take_json(struct committee_file *ret,
+                             const char *name,
+                             json_t *root,
+                             struct error_line *error)
+{
+    struct committee_file *file = calloc(1, sizeof *file);
+    CHECK(file != NULL);
+    struct place place = {.file = name, .field = "", .error = error};
+    enum status status = read_root(&place, root, file);
+    if (status == OK) *ret = *file;
+    free(file);
+    json_decref(root);
+    return status;
+}
+
+/* Plain JSON only: this also reads the text inside a change, which every release must judge alike. */
 enum status committee_file_parse(struct committee_file *ret,
                                  const char *name,
                                  const char *text,
@@ -260,15 +282,7 @@ enum status committee_file_parse(struct committee_file *ret,
         return error_line_set(error, ERR_MALFORMED, "%s:%d: %s", name, json_error.line,
                               error_line_unquoted(json_error.text));
     }
-
-    struct committee_file *file = calloc(1, sizeof *file);
-    CHECK(file != NULL);
-    struct place place = {.file = name, .field = "", .error = error};
-    enum status status = read_root(&place, root, file);
-    if (status == OK) *ret = *file;
-    free(file);
-    json_decref(root);
-    return status;
+    return take_json(ret, name, root, error);
 }
 
 enum status committee_file_of_change(struct committee_file *ret,
@@ -292,20 +306,10 @@ enum status committee_file_load(struct committee_file *ret,
     FILE *stream = fopen(path, "re");
     if (stream == NULL) return error_line_set(error, ERR_IO, "%s: %s", path, strerror(errno));
 
-    char *text = malloc(FILE_BYTES_MAX + 1);
-    CHECK(text != NULL);
-    size_t len = fread(text, 1, FILE_BYTES_MAX + 1, stream);
-    enum status status;
-    if (ferror(stream)) {
-        status = error_line_set(error, ERR_IO, "%s: %s", path, strerror(errno));
-    } else if (len > FILE_BYTES_MAX) {
-        status = error_line_set(error, ERR_TOO_LARGE, "%s: larger than 1 MiB", path);
-    } else {
-        status = committee_file_parse(ret, path, text, len, error);
-    }
-    free(text);
+    json_t *root = NULL;
+    const enum status status = text_json_read(&root, path, stream, FILE_BYTES_MAX, error);
     fclose(stream);
-    return status;
+    return status == OK ? take_json(ret, path, root, error) : status;
 }
 
 static void set_hex(json_t *object, const char *field, const void *data, size_t len)

@@ -6,7 +6,10 @@
 #include <event2/event.h>
 
 #include "common/config/value.h"
+#include "common/config/variables.h"
 #include "common/log.h"
+
+#define FILE_BYTES_MAX (1u << 20)
 
 static const char *const log_formats[] = {"text", "json", NULL};
 static const char *const log_levels[] = {"error", "warn", "info", "debug", "trace", NULL};
@@ -56,11 +59,13 @@ static const struct config_field *field_at(struct loader *loader, size_t i, void
 
 static enum status refuse(struct loader *loader,
                           const char *where,
-                          const struct config_field *field)
+                          const struct config_field *field,
+                          const char *cause)
 {
     char expected[CONFIG_EXPECTED_BYTES_MAX];
     config_expected(expected, field);
-    return error_line_set(loader->error, ERR_CONFIG, "%s: expected %s", where, expected);
+    return error_line_set(loader->error, ERR_CONFIG, "%s: expected %s%s%s", where, expected,
+                          *cause == '\0' ? "" : "; ", cause);
 }
 
 /* The first item of a list in a layer replaces what lower layers said. */
@@ -101,7 +106,8 @@ static enum status load_environment(struct loader *loader)
         const char *text = getenv(name);
         if (text == NULL) continue;
         begin_list(loader, field, values);
-        if (!config_set_text(field, values, text)) return refuse(loader, name, field);
+        if (!config_set_text(field, values, text))
+            return refuse(loader, name, field, config_cause(field, text));
     }
     return OK;
 }
@@ -137,25 +143,25 @@ static enum status load_object(struct loader *loader, const char *path, json_t *
         }
         begin_list(loader, field, values);
         snprintf(where, sizeof where / 2, "%s: %s", path, key);
-        if (!config_set_json(field, values, json)) return refuse(loader, where, field);
+        if (!config_set_json(field, values, json))
+            return refuse(loader, where, field, config_json_cause(field, json));
     }
     return OK;
 }
 
 static enum status load_file(struct loader *loader, const char *path)
 {
-    json_error_t json_error;
+    json_t *root;
+    FILE *stream = fopen(path, "re");
 
     loader->listed_count = 0;
-    json_t *root = json_load_file(path, JSON_REJECT_DUPLICATES, &json_error);
-    if (root == NULL && json_error.line < 0) {
+    if (stream == NULL) {
         return error_line_set(loader->error, ERR_CONFIG, "%s: cannot be read: %s", path,
                               strerror(errno));
     }
-    if (root == NULL) {
-        return error_line_set(loader->error, ERR_CONFIG, "%s:%d: %s", path, json_error.line,
-                              error_line_unquoted(json_error.text));
-    }
+    const enum status parsed = text_json_read(&root, path, stream, FILE_BYTES_MAX, loader->error);
+    fclose(stream);
+    if (parsed != OK) return ERR_CONFIG;
     enum status status = load_object(loader, path, root);
     json_decref(root);
     return status;
@@ -218,7 +224,8 @@ static enum status load_flag(struct loader *loader, int argc, char *const *argv,
     char where[CONFIG_NAME_BYTES_MAX + 2];
     snprintf(where, sizeof where, "%.*s", (int)len, flag);
     begin_list(loader, field, values);
-    if (!config_set_text(field, values, value)) return refuse(loader, where, field);
+    if (!config_set_text(field, values, value))
+        return refuse(loader, where, field, config_cause(field, value));
     return OK;
 }
 
@@ -368,12 +375,14 @@ int config_start(void *values,
         return EXIT_SUCCESS;
     }
     if (load(&loader, argc, argv) != OK) {
+        variables_warn_unknown(program); /* a misspelled one may be the cause */
         log_plain("%s: %s", program->name, error.text);
         return EXIT_USAGE;
     }
     log_set_level((enum log_level)loader.common.log_level);
     log_set_json(loader.common.log_format == 1);
     log_take_signals();
+    variables_warn_unknown(program);
     event_set_log_callback(log_libevent); /* by itself it would wait for stderr */
     if (ret_arguments != NULL) *ret_arguments = loader.arguments;
     return CONFIG_RUN;

@@ -32,6 +32,7 @@
 #include "common/config/knock.h"
 #include "common/config/motion.h"
 #include "common/config/network.h"
+#include "common/config/quantity.h"
 #include "common/config/scout.h"
 #include "common/config/text_file.h"
 
@@ -50,8 +51,8 @@ enum config_kind {
     CONFIG_BOOL,     /* bool; on the command line --name, --no-name or --name=false */
     CONFIG_U32,      /* uint32_t */
     CONFIG_U64,      /* uint64_t */
-    CONFIG_SIZE,     /* uint64_t, bytes: 4096, 64KiB, 16MiB, 1GiB */
-    CONFIG_DURATION, /* uint64_t, microseconds: 250us, 100ms, 5s, 2m, 1h */
+    CONFIG_SIZE,     /* uint64_t, bytes: 4096, 64KiB, 1.5GiB, 10 GB (quantity.h) */
+    CONFIG_DURATION, /* uint64_t, microseconds: 250us, 1.5s, 1m30s, 30d */
     CONFIG_STRING,   /* char *, never NULL */
     CONFIG_ADDRESS,  /* struct address; with the default "" unset is host[0] == 0 */
     CONFIG_CHOICE,   /* uint32_t, index into `choices` */
@@ -89,7 +90,8 @@ struct config_arguments {
 #define CONFIG_RUN (-1)
 
 /* All that a main needs: fills `values` and returns CONFIG_RUN, or prints (help and version to
- * stdout, one line of error to stderr) and returns the exit code. Sets the log level.
+ * stdout, one line of error to stderr) and returns the exit code. Sets the log level, and warns
+ * of each DSN_ variable that no program has.
  * `ret_arguments` may be NULL when the program takes none. argv[0] is skipped. */
 int config_start(void *values,
                  struct config_arguments *ret_arguments,

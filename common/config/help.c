@@ -38,19 +38,29 @@ static void format_number(char *ret, const struct config_field *field, uint64_t 
     }
 }
 
+/* `usual` if the field allows it, else the nearest bound. */
+static void format_example(char *ret, const struct config_field *field, uint64_t usual)
+{
+    char value[32];
+
+    if (field->max != 0) usual = u64_min(usual, field->max);
+    format_number(value, field, u64_max(usual, field->min));
+    snprintf(ret, 48, " (such as %s)", value);
+}
+
 static void expected_number(char *ret, const struct config_field *field)
 {
     const char *what = "a number";
-    const char *example = "";
+    char example[48] = "";
     char min[32];
     char max[32];
 
     if (field->kind == CONFIG_DURATION) {
         what = "a duration";
-        example = " (such as 100ms)";
+        format_example(example, field, 100000);
     } else if (field->kind == CONFIG_SIZE) {
         what = "a size";
-        example = " (such as 64KiB)";
+        format_example(example, field, 65536);
     }
     format_number(min, field, field->min);
     format_number(max, field, field->max);

@@ -6,14 +6,16 @@
 #include <sodium/randombytes.h>
 #include <sodium/utils.h>
 #include <stdio.h>
+#include <strings.h>
 #include <sys/resource.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 #include "common/config/text_file.h"
 #include "common/format/format.h"
 
-#define KEY_DIGITS (2 * KEY_SEED_BYTES)
+#define KEY_DIGITS     (2 * KEY_SEED_BYTES)
+
+#define FILE_BYTES_MAX 65536u
 
 /* Of a public key, in the name of its file. */
 #define NAME_BYTES 8u
@@ -48,47 +50,38 @@ enum status key_file_create(const char *path,
     return error_line_set(error, ERR_IO, "%s: cannot write: %s", path, strerror(why));
 }
 
-/* Reads at most `capacity` bytes; -1 with errno on failure. */
-static ssize_t read_all(int fd, char *ret, size_t capacity)
+/* What the first word of a file is, if not a key. The word itself may be a secret and is not shown. */
+static const char *describe(struct bytes word)
 {
-    size_t len = 0;
-    while (len < capacity) {
-        ssize_t part = read(fd, ret + len, capacity - len);
-        if (part < 0 && errno == EINTR) continue;
-        if (part < 0) return -1;
-        if (part == 0) break;
-        len += (size_t)part;
-    }
-    return (ssize_t)len;
+    /* A blank, a line end, a comment or the file's final 0 follows the word and ends each span. */
+    const char *text = (const char *)word.data;
+    const size_t prefix = strncasecmp(text, "0x", 2) == 0 ? 2 : 0;
+    const size_t digits = strspn(text + prefix, "0123456789abcdefABCDEF");
+    const size_t base64 =
+        strspn(text, "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/=");
+
+    if (prefix + digits == word.len)
+        return digits < KEY_DIGITS ? "it has too few" : "it has too many";
+    if (strncmp(text, "-----", 5) == 0) return "this is a PEM file; dsn keygen makes a key";
+    if (strncmp(text, "edsk", 4) == 0 || strncmp(text, "unencrypted:", 12) == 0)
+        return "this is a Tezos key; dsn keygen makes a key";
+    if (text[0] == '{' || (base64 == word.len && word.len % 4 == 0 && word.len >= 44 &&
+                           word.len != KEY_DIGITS && prefix == 0))
+        return "this is base64 or JSON, as in the Narwhal-based DSN, whose keys cannot be used; "
+               "dsn keygen makes a new key";
+    return "it has a character that is not a hex digit";
 }
 
-static enum status read_open_file(uint8_t *ret_seed,
-                                  int fd,
-                                  const char *path,
-                                  struct error_line *error)
+/* NULL, or what is wrong with the text. */
+static const char *parse_key(uint8_t *ret_seed, struct text_lines *lines)
 {
-    struct stat stat;
-    char line[KEY_DIGITS + 2]; /* one more than a good file has */
+    struct text_line line;
+    enum status status = text_lines_next(&line, lines);
 
-    if (fstat(fd, &stat) != 0) {
-        return error_line_set(error, ERR_IO, "%s: %s", path, strerror(errno));
-    }
-    if (!S_ISREG(stat.st_mode)) {
-        return error_line_set(error, ERR_CONFIG, "%s: not a regular file", path);
-    }
-    if (secret_file_check(error, path, &stat) != OK) return ERR_CONFIG;
-    ssize_t len = read_all(fd, line, sizeof line);
-    if (len < 0) return error_line_set(error, ERR_IO, "%s: %s", path, strerror(errno));
-
-    size_t digits = (size_t)len;
-    if (digits == KEY_DIGITS + 1 && line[KEY_DIGITS] == '\n') digits--;
-    uint8_t seed[KEY_SEED_BYTES];
-    bool good = hex_decode(seed, sizeof seed, line, digits);
-    if (good) memcpy(ret_seed, seed, sizeof seed);
-    sodium_memzero(seed, sizeof seed);
-    sodium_memzero(line, sizeof line);
-    if (good) return OK;
-    return error_line_set(error, ERR_MALFORMED, "%s: expected one line of 64 hex digits", path);
+    if (status != OK) return status == ERR_NOT_FOUND ? "the file holds no key" : lines->problem;
+    if (!text_hex_decode(ret_seed, KEY_SEED_BYTES, line.words[0])) return describe(line.words[0]);
+    if (line.count == 1 && text_lines_next(&line, lines) == ERR_NOT_FOUND) return NULL;
+    return "more text follows the key";
 }
 
 /* A limit of 1, and not 0: where dumps go to a program, Linux heeds no other. */
@@ -105,13 +98,20 @@ enum status key_file_read(uint8_t ret_seed[KEY_SEED_BYTES],
                           const char *path,
                           struct error_line *error)
 {
-    int fd = open(path, O_RDONLY | O_CLOEXEC);
-    if (fd < 0) return error_line_set(error, ERR_IO, "%s: %s", path, strerror(errno));
+    struct text_file file;
+    uint8_t seed[KEY_SEED_BYTES];
 
     leave_no_dump();
-    enum status status = read_open_file(ret_seed, fd, path, error);
-    close(fd);
-    return status;
+    const enum status status = text_file_read(&file, path, FILE_BYTES_MAX, true, error);
+    if (status != OK) return status;
+    struct text_lines lines = {.rest = {(const uint8_t *)file.text, file.len}};
+    const char *problem = parse_key(seed, &lines);
+    if (problem == NULL) memcpy(ret_seed, seed, sizeof seed);
+    sodium_memzero(seed, sizeof seed);
+    text_file_free(&file);
+    if (problem == NULL) return OK;
+    return error_line_set(error, ERR_MALFORMED, "%s: expected one line of 64 hex digits; %s", path,
+                          problem);
 }
 
 /* The length of PATH in PATH.HEX; of any other path, all of it. */

@@ -1,3 +1,7 @@
+setting_names = custom_target('setting_names', input: 'setting_names.py', output: 'setting_names.inc',
+  depfile: 'setting_names.d',
+  command: [find_program('python3'), '@INPUT@', meson.project_source_root(), '@OUTPUT@', '@DEPFILE@'])
+
 common_config = static_library('common_config',
   'address.c',
   'committee_file.c',
@@ -8,8 +12,11 @@ common_config = static_library('common_config',
   'knock.c',
   'motion.c',
   'network.c',
+  'quantity.c',
   'scout.c',
   'text_file.c',
+  'url.c',
   'value.c',
+  'variables.c', setting_names,
   c_args: '-DDSN_VERSION="' + meson.project_version() + '"',
-  include_directories: root, dependencies: [jansson, libevent, sodium])
+  include_directories: root, dependencies: [jansson, libcurl, libevent, sodium])

@@ -2,6 +2,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <jansson.h>
 #include <libgen.h>
 #include <limits.h>
 #include <sodium/utils.h>
@@ -92,47 +93,140 @@ void text_file_free(struct text_file *file)
     *file = (struct text_file){NULL, 0};
 }
 
+/* ---- encoding -------------------------------------------------------------------------------- */
+
+#define BYTE_ORDER_MARK "\xef\xbb\xbf"
+#define NO_BREAK_SPACE  "\xc2\xa0"
+
+/* The length of `prefix` if the text has it at `at`, else 0. */
+static size_t match(struct bytes text, size_t at, const char *prefix)
+{
+    const size_t len = strlen(prefix);
+
+    return text.len - at >= len && memcmp(text.data + at, prefix, len) == 0 ? len : 0;
+}
+
+/* NULL unless the text begins like UTF-16 or UTF-32, with or without a byte order mark. */
+static const char *encoding_problem(struct bytes text)
+{
+    if (text.len < 4) return NULL;
+    const uint8_t *b = text.data;
+    const bool has_mark = match(text, 0, "\xff\xfe") > 0 || match(text, 0, "\xfe\xff") > 0;
+
+    if (memcmp(b, "\xff\xfe\0\0", 4) == 0 || memcmp(b, "\0\0\xfe\xff", 4) == 0)
+        return "the file is UTF-32; save it as UTF-8";
+    if (has_mark || (b[0] != 0 && b[1] == 0 && b[2] != 0 && b[3] == 0) ||
+        (b[0] == 0 && b[1] != 0 && b[2] == 0 && b[3] != 0))
+        return "the file is UTF-16; save it as UTF-8";
+    return NULL;
+}
+
+/* ---- JSON ------------------------------------------------------------------------------------ */
+
+/* What an editor or a habit left at `end`, where the parser stopped; NULL if it is nothing known. */
+static const char *json_problem(struct bytes text, const json_error_t *where)
+{
+    const size_t end = u64_min((uint64_t)where->position, text.len);
+
+    if (json_error_code(where) == json_error_invalid_utf8)
+        return "a character is not UTF-8; save the file as UTF-8";
+    if (end == 0 || json_error_code(where) == json_error_premature_end_of_input) return NULL;
+    const uint8_t last = text.data[end - 1];
+    size_t before = end - 1;
+
+    if (json_error_code(where) != json_error_invalid_syntax &&
+        json_error_code(where) != json_error_end_of_input_expected)
+        return NULL;
+    if (last == '#' || last == '/') return "JSON has no comments";
+    if (last == '\'') return "JSON strings take double quotes";
+    if (last > 0x7f) return "a typographic quote, no-break space or similar character; use ASCII";
+    while (before > 0 && text.data[before - 1] <= ' ')
+        before--;
+    if ((last == '}' || last == ']') && before > 0 && text.data[before - 1] == ',')
+        return "JSON allows no comma after the last item";
+    return NULL;
+}
+
+static enum status parse_json(json_t **ret,
+                              const char *name,
+                              struct bytes text,
+                              struct error_line *error)
+{
+    const char *problem = encoding_problem(text);
+    const size_t mark = match(text, 0, BYTE_ORDER_MARK);
+    json_error_t where;
+
+    if (problem != NULL) return error_line_set(error, ERR_MALFORMED, "%s:1: %s", name, problem);
+    text = (struct bytes){text.data + mark, text.len - mark};
+    *ret = json_loadb((const char *)text.data, text.len, JSON_REJECT_DUPLICATES, &where);
+    if (*ret != NULL) return OK;
+    problem = json_problem(text, &where);
+    return error_line_set(error, ERR_MALFORMED, "%s:%d: %s%s%s", name, where.line,
+                          error_line_unquoted(where.text), problem == NULL ? "" : ": ",
+                          problem == NULL ? "" : problem);
+}
+
+enum status text_json_read(json_t **ret,
+                           const char *name,
+                           FILE *stream,
+                           size_t bytes_max,
+                           struct error_line *error)
+{
+    uint8_t *text = malloc(bytes_max + 1);
+    enum status status;
+
+    CHECK(text != NULL);
+    const size_t len = fread(text, 1, bytes_max + 1, stream);
+    if (ferror(stream))
+        status = error_line_set(error, ERR_IO, "%s: %s", name, strerror(errno));
+    else if (len > bytes_max)
+        status = error_line_set(error, ERR_TOO_LARGE, "%s: larger than %g MiB", name,
+                                (double)bytes_max / (1 << 20));
+    else
+        status = parse_json(ret, name, (struct bytes){text, len}, error);
+    free(text);
+    return status;
+}
+
 /* ---- lines ----------------------------------------------------------------------------------- */
 
-static bool is_blank(uint8_t byte)
+/* The length of the blank at `at`, or 0. Files that were concatenated have byte order marks inside. */
+static size_t blank_len(struct bytes line, size_t at)
 {
-    return byte == ' ' || byte == '\t';
+    return match(line, at, " ") + match(line, at, "\t") + match(line, at, NO_BREAK_SPACE) +
+           match(line, at, BYTE_ORDER_MARK);
 }
 
 /* Cuts the first line off, without its end. */
 static struct bytes cut_line(struct bytes *rest)
 {
-    const uint8_t *end = memchr(rest->data, '\n', rest->len);
-    struct bytes line = {rest->data, end == NULL ? rest->len : (size_t)(end - rest->data)};
-    size_t taken = end == NULL ? line.len : line.len + 1;
+    struct bytes line = {rest->data, 0};
 
-    rest->data += taken;
-    rest->len -= taken;
-    if (line.len > 0 && line.data[line.len - 1] == '\r') line.len--;
+    while (line.len < rest->len && line.data[line.len] != '\n' && line.data[line.len] != '\r')
+        line.len++;
+    const size_t end_len = match(*rest, line.len, "\r\n") > 0 ? 2 : line.len < rest->len;
+    rest->data += line.len + end_len;
+    rest->len -= line.len + end_len;
     return line;
 }
 
-static bool is_text(struct bytes line)
-{
-    for (size_t i = 0; i < line.len; i++)
-        if (!is_blank(line.data[i]) && (line.data[i] <= ' ' || line.data[i] > '~')) return false;
-    return true;
-}
-
-/* Words up to a comment; false when there are too many. */
-static bool split(struct text_line *ret_line, struct bytes line)
+/* Words up to a comment. NULL, or what is wrong with the line. */
+static const char *split(struct text_line *ret_line, struct bytes line)
 {
     size_t at = 0;
 
     ret_line->count = 0;
+    for (size_t i = 0; i < line.len; i++)
+        if ((line.data[i] < ' ' && line.data[i] != '\t') || line.data[i] == 0x7f)
+            return "a control character; expected plain text";
     for (;;) {
-        while (at < line.len && is_blank(line.data[at]))
-            at++;
-        if (at == line.len || line.data[at] == '#') return true;
-        if (ret_line->count == TEXT_WORDS_MAX) return false;
-        size_t begin = at;
-        while (at < line.len && !is_blank(line.data[at]) && line.data[at] != '#')
-            at++;
+        while (blank_len(line, at) > 0)
+            at += blank_len(line, at);
+        if (at == line.len || line.data[at] == '#') return NULL;
+        if (ret_line->count == TEXT_WORDS_MAX) return "more than 8 words; a comment begins with #";
+        const size_t begin = at;
+        for (; at < line.len && blank_len(line, at) == 0 && line.data[at] != '#'; at++)
+            if (line.data[at] > '~') return "a character that is not ASCII, outside a # comment";
         ret_line->words[ret_line->count++] = (struct bytes){line.data + begin, at - begin};
     }
 }
@@ -140,13 +234,22 @@ static bool split(struct text_line *ret_line, struct bytes line)
 enum status text_lines_next(struct text_line *ret_line, struct text_lines *lines)
 {
     while (lines->rest.len > 0) {
-        struct bytes line = cut_line(&lines->rest);
+        lines->problem = lines->number == 0 ? encoding_problem(lines->rest) : NULL;
+        const struct bytes line = cut_line(&lines->rest);
 
         lines->number++;
-        if (!is_text(line) || !split(ret_line, line)) return ERR_MALFORMED;
+        if (lines->problem == NULL) lines->problem = split(ret_line, line);
+        if (lines->problem != NULL) return ERR_MALFORMED;
         if (ret_line->count > 0) return OK;
     }
     return ERR_NOT_FOUND;
+}
+
+bool text_hex_decode(void *ret, size_t len, struct bytes word)
+{
+    const size_t prefix = match(word, 0, "0x") + match(word, 0, "0X");
+
+    return hex_decode(ret, len, (const char *)word.data + prefix, word.len - prefix);
 }
 
 enum status text_lines_error(struct error_line *error,

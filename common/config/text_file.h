@@ -3,10 +3,13 @@
  *     # a comment, also behind words
  *     word word word
  *
- * Words are separated by blanks or tabs. Anything but printable ASCII, blanks, tabs and line ends
- * (LF or CR LF) is refused. */
+ * Words are printable ASCII, separated by spaces, no-break spaces or tabs. A comment may hold anything but control
+ * characters. Lines end with LF, CR LF or CR. In these files and in JSON files, a UTF-8 byte order mark is ignored, and
+ * UTF-16 is refused by name. */
 #ifndef COMMON_CONFIG_TEXT_FILE_H
 #define COMMON_CONFIG_TEXT_FILE_H
+
+#include <stdio.h>
 
 #include "common/config/error_line.h"
 
@@ -39,11 +42,24 @@ void text_file_free(struct text_file *file);
 /* Replaces a file as a whole and durably, or leaves it as it was. Everybody may read it. ERR_IO. */
 enum status file_replace(const char *path, struct bytes content, struct error_line *error);
 
+/* ---- JSON ------------------------------------------------------------------------------------ */
+
+struct json_t;
+
+/* Reads a stream, which may be a pipe, to its end as one JSON object or array without duplicate keys. `name` is for the
+ * error line. ERR_IO, ERR_TOO_LARGE, ERR_MALFORMED. */
+enum status text_json_read(struct json_t **ret,
+                           const char *name,
+                           FILE *stream,
+                           size_t bytes_max,
+                           struct error_line *error);
+
 /* ---- lines ----------------------------------------------------------------------------------- */
 
 struct text_lines {
     struct bytes rest;
-    uint32_t number; /* of the line returned last, from 1 */
+    uint32_t number;     /* of the line returned last, from 1 */
+    const char *problem; /* after ERR_MALFORMED: the cause */
 };
 
 struct text_line {
@@ -60,6 +76,9 @@ enum status text_lines_error(struct error_line *error,
                              const char *path,
                              const struct text_lines *lines,
                              const char *text);
+
+/* Exactly `len` bytes in hex, with or without 0x. */
+bool text_hex_decode(void *ret, size_t len, struct bytes word);
 
 /* A name of 1 to `bytes_max` letters, digits, dots, dashes and underscores. */
 bool text_is_name(struct bytes word, size_t bytes_max);

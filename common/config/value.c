@@ -2,56 +2,9 @@
 
 #include <stdlib.h>
 
-static const struct {
-    const char *suffix;
-    uint64_t factor;
-} duration_units[] = {{"us", 1}, {"ms", 1000}, {"s", 1000000}, {"m", 60000000}, {"h", 3600000000}},
-  size_units[] = {{"", 1}, {"KiB", 1024}, {"MiB", 1024 * 1024}, {"GiB", 1024 * 1024 * 1024}};
+#include "common/config/quantity.h"
 
-/* Decimal digits only; `*ret_rest` is what follows them. */
-static bool read_number(uint64_t *ret, const char *text, const char **ret_rest)
-{
-    uint64_t value = 0;
-    const char *next = text;
-
-    for (; *next >= '0' && *next <= '9'; next++) {
-        uint64_t digit = (uint64_t)(*next - '0');
-        if (value > (UINT64_MAX - digit) / 10) return false;
-        value = value * 10 + digit;
-    }
-    *ret = value;
-    *ret_rest = next;
-    return next != text;
-}
-
-static bool scale(uint64_t *value, uint64_t factor)
-{
-    if (*value > UINT64_MAX / factor) return false;
-    *value *= factor;
-    return true;
-}
-
-static bool read_duration(uint64_t *ret, const char *text)
-{
-    const char *unit;
-    if (!read_number(ret, text, &unit)) return false;
-    if (*ret == 0 && *unit == '\0') return true;
-    for (size_t i = 0; i < sizeof duration_units / sizeof duration_units[0]; i++) {
-        if (strcmp(unit, duration_units[i].suffix) == 0)
-            return scale(ret, duration_units[i].factor);
-    }
-    return false;
-}
-
-static bool read_size(uint64_t *ret, const char *text)
-{
-    const char *unit;
-    if (!read_number(ret, text, &unit)) return false;
-    for (size_t i = 0; i < sizeof size_units / sizeof size_units[0]; i++) {
-        if (strcmp(unit, size_units[i].suffix) == 0) return scale(ret, size_units[i].factor);
-    }
-    return false;
-}
+static const char blanks[] = " \t\r\n";
 
 static uint64_t field_max(const struct config_field *field)
 {
@@ -100,13 +53,22 @@ static char *copy_text(const char *text, size_t len)
     return copy;
 }
 
+static char *copy_trimmed(const char *text, size_t len)
+{
+    for (; len > 0 && strchr(blanks, *text) != NULL; len--)
+        text++;
+    while (len > 0 && strchr(blanks, text[len - 1]) != NULL)
+        len--;
+    return copy_text(text, len);
+}
+
 /* Appends the parts of a comma-separated text; an empty text is an empty list. */
 static bool store_items(struct config_list *list, const char *text)
 {
     while (*text != '\0') {
         size_t len = strcspn(text, ",");
-        if (len == 0 || list->count == CONFIG_LIST_MAX) return false;
-        list->items[list->count++] = copy_text(text, len);
+        if (strspn(text, blanks) >= len || list->count == CONFIG_LIST_MAX) return false;
+        list->items[list->count++] = copy_trimmed(text, len);
         text += len;
         if (*text == ',' && *++text == '\0') return false;
     }
@@ -120,23 +82,25 @@ static bool store_string(char **at, const char *text)
     return true;
 }
 
-bool config_set_text(const struct config_field *field, void *values, const char *text)
+static const char *read_quantity(uint64_t *ret, enum config_kind kind, const char *text)
 {
-    void *at = (char *)values + field->offset;
-    const char *rest;
-    uint64_t number;
+    if (kind == CONFIG_SIZE) return quantity_size(ret, text);
+    if (kind == CONFIG_DURATION) return quantity_duration(ret, text);
+    return kind == CONFIG_U32 || kind == CONFIG_U64 ? quantity_number(ret, text) : "";
+}
+
+static bool store_text(const struct config_field *field, void *at, const char *text)
+{
+    uint64_t number = 0;
 
     switch (field->kind) {
     case CONFIG_BOOL:
         return store_bool(at, text);
     case CONFIG_U32:
     case CONFIG_U64:
-        return read_number(&number, text, &rest) && *rest == '\0' &&
-               store_number(field, at, number);
     case CONFIG_SIZE:
-        return read_size(&number, text) && store_number(field, at, number);
     case CONFIG_DURATION:
-        return read_duration(&number, text) && store_number(field, at, number);
+        return read_quantity(&number, field->kind, text) == NULL && store_number(field, at, number);
     case CONFIG_STRING:
         return store_string(at, text);
     case CONFIG_ADDRESS:
@@ -151,6 +115,38 @@ bool config_set_text(const struct config_field *field, void *values, const char 
         return store_items(at, text);
     }
     return false;
+}
+
+bool config_set_text(const struct config_field *field, void *values, const char *text)
+{
+    void *at = (char *)values + field->offset;
+
+    if (field->kind == CONFIG_STRING) return store_text(field, at, text);
+    char *trimmed = copy_trimmed(text, strlen(text));
+    const bool stored = store_text(field, at, trimmed);
+    free(trimmed);
+    return stored;
+}
+
+const char *config_cause(const struct config_field *field, const char *text)
+{
+    char *trimmed = copy_trimmed(text, strlen(text));
+    uint64_t number;
+    const char *cause = read_quantity(&number, field->kind, trimmed);
+
+    free(trimmed);
+    return cause == NULL ? "" : cause;
+}
+
+const char *config_json_cause(const struct config_field *field, const json_t *json)
+{
+    if (field->kind == CONFIG_DURATION && json_is_number(json))
+        return "write a string with a unit: us, ms, s, m, h, d or w";
+    if (!json_is_string(json)) return "";
+    if (field->kind == CONFIG_BOOL || field->kind == CONFIG_U32 || field->kind == CONFIG_U64)
+        return "write it without quotes";
+    if (field->kind == CONFIG_LIST) return "write it as a JSON array";
+    return config_cause(field, json_string_value(json));
 }
 
 static bool set_json_list(const struct config_field *field, void *values, const json_t *json)

@@ -13,6 +13,10 @@
 bool config_set_text(const struct config_field *field, void *values, const char *text);
 bool config_set_json(const struct config_field *field, void *values, const json_t *json);
 
+/* Why such a value was refused; "" when config_expected says it all. */
+const char *config_cause(const struct config_field *field, const char *text);
+const char *config_json_cause(const struct config_field *field, const json_t *json);
+
 /* Puts a field into the state of holding nothing; frees what it held when `free_old`. */
 void config_clear(const struct config_field *field, void *values, bool free_old);
 

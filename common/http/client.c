@@ -17,6 +17,12 @@ struct http_call {
     char failure[CURL_ERROR_SIZE];
 };
 
+/* An https URL is never called in the clear: without `tls`, the system's roots apply. */
+static bool uses_tls(const struct http_call_options *options)
+{
+    return options->tls != NULL || address_is_https(&options->address);
+}
+
 static void call_free(struct http_call *call)
 {
     curl_multi_remove_handle(call->multi, call->easy);
@@ -47,7 +53,7 @@ static void on_turn(evutil_socket_t fd, short what, void *context)
         if (call->failure[0] == 0) response.failure = curl_easy_strerror(end->data.result);
         if (end->data.result == CURLE_WRITE_ERROR) response.failure = "the reply is too large";
         if (end->data.result == CURLE_OPERATION_TIMEDOUT) response.failure = "no reply in time";
-        if (end->data.result == CURLE_GOT_NOTHING && call->options.tls == NULL)
+        if (end->data.result == CURLE_GOT_NOTHING && !uses_tls(&call->options))
             response.failure = "hangs up on plain HTTP: does it speak TLS?";
     } else {
         curl_easy_getinfo(call->easy, CURLINFO_RESPONSE_CODE, &code);
@@ -115,7 +121,8 @@ struct http_call *http_call_start(struct event_base *base, const struct http_cal
     CHECK(call->easy != NULL && call->multi != NULL && call->turn != NULL && call->body != NULL);
 
     address_format(host, &options->address);
-    CHECK(asprintf(&url, "http%s://%s%s", options->tls ? "s" : "", host, options->path) > 0);
+    CHECK(asprintf(&url, "http%s://%s%s%s", uses_tls(options) ? "s" : "", host,
+                   address_path(&options->address), options->path) > 0);
     SET(CURLOPT_URL, url);
     free(url);
     SET(CURLOPT_PROXY, ""); /* nor one of the environment */

@@ -248,34 +248,16 @@ struct client_event *client_wait(struct client *client, int timeout_ms)
 
 /* ---- channels -------------------------------------------------------------------------------- */
 
-/* The target of a URL: "http://host:port", "https://host:port" and "host:port", with or without a
- * slash at the end. */
+/* The gRPC target of a URL. gRPC fixes the path of each method, so the URL has none. */
 static bool parse_url(char *ret_target, size_t capacity, bool *ret_tls, const char *url)
 {
-    static const char scheme[] = "http://";
-    static const char secure[] = "https://";
-    *ret_tls = strncmp(url, secure, sizeof secure - 1) == 0;
-    if (*ret_tls)
-        url += sizeof secure - 1;
-    else if (strncmp(url, scheme, sizeof scheme - 1) == 0)
-        url += sizeof scheme - 1;
-    size_t len = strlen(url);
-    if (len > 0 && url[len - 1] == '/') len--;
-    const char *colon = memrchr(url, ':', len);
-    if (colon == NULL || colon == url || memchr(url, '/', len) != NULL) return false;
-    const char *end = url + len;
-    unsigned number = 0;
-    if (colon + 1 == end) return false;
-    for (const char *digit = colon + 1; digit < end; digit++) {
-        if (*digit < '0' || *digit > '9') return false;
-        number = number * 10 + (unsigned)(*digit - '0');
-        if (number > UINT16_MAX) return false;
-    }
-    /* More colons than one are an IPv6 address, which goes in brackets. */
-    bool bracketed = url[0] == '[' && colon[-1] == ']';
-    if (!bracketed && memchr(url, ':', (size_t)(colon - url)) != NULL) return false;
-    int written = snprintf(ret_target, capacity, "dns:///%.*s", (int)len, url);
-    return number > 0 && written > 0 && (size_t)written < capacity;
+    struct address address;
+    char text[ADDRESS_TEXT_BYTES_MAX];
+
+    if (address_parse_url(&address, ret_tls, url) != OK) return false;
+    if (address.port == 0 || address_path(&address)[0] != '\0') return false;
+    address_format(text, &address);
+    return (size_t)snprintf(ret_target, capacity, "dns:///%s", text) < capacity;
 }
 
 static grpc_arg argument(const char *key, int value)

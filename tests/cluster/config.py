@@ -4,11 +4,12 @@ machine is what refuses), and nothing on disk is changed."""
 
 import hashlib
 import json
+import re
 import shutil
 import signal
 import socket
 
-from harness import (EXPORT, HTTP, PRIMARY, TRANSACTIONS, WORKER, Cluster, check, main, step, until)
+from harness import (EXPORT, HTTP, PRIMARY, ROOT, TRANSACTIONS, WORKER, Cluster, check, main, step, until)
 
 LISTEN = {PRIMARY: "primary_listen", EXPORT: "export_listen", TRANSACTIONS: "transactions_listen",
           WORKER: "worker_listen", HTTP: "http_listen"}
@@ -266,6 +267,22 @@ def clients_of_another(cluster):
     check("refused" in done.stderr, f"a listener of nobody: {done.stderr}")
 
 
+def unknown_variables(cluster: Cluster) -> None:
+    """A DSN_ variable of no program gets a warning. Those of other programs, from the manual's tables, get none."""
+    def stderr_with(*variables: str) -> str:
+        return cluster.run("env", *variables, cluster.tool("dsn-listener"), "--no-such-flag", code=2).stderr
+
+    text = stderr_with("DSN_TOKENS_FILE=secret")
+    check("DSN_TOKENS_FILE: unknown variable" in text and "DSN_TOKEN_FILE?" in text and "secret" not in text, text)
+    done = cluster.run("env", "DSN_NOTHING=1", cluster.tool("dsn"), "keygen", "--output", cluster.directory / "spare-key")
+    check("DSN_NOTHING: unknown variable" in done.stderr, f"a command that succeeds: {done.stderr}")
+    names = {name for page in (ROOT / "docs").rglob("*.md")
+             for name in re.findall(r"^\| `(\w+)` \| `--", page.read_text(encoding="utf-8"), re.MULTILINE)}
+    check(len(names) > 100, f"the manual's tables have only {len(names)} settings")
+    text = stderr_with(*(f"DSN_{name.upper()}=" for name in names | {"cache", "release_build"}))
+    check("unknown variable" not in text, text)
+
+
 def test(args, directory, clusters):
     cluster = Cluster(directory / "ours", args.build)
     other = Cluster(directory / "other", args.build)
@@ -274,6 +291,7 @@ def test(args, directory, clusters):
         clusters.append(each)
         each.make_committee()
     refusals = Refusals(cluster)
+    unknown_variables(cluster)
     wrong_keys(cluster, refusals)
     wrong_access(cluster, refusals)
     wrong_committees(cluster, refusals)

@@ -39,6 +39,9 @@ class Rollup(http.server.BaseHTTPRequestHandler):
     commitment = {"inbox_level": 7}  # or None, or 404
 
     def do_GET(self):  # pylint: disable=invalid-name
+        if not self.path.startswith(("/mainnet/global/", "/mainnet/health")):
+            self.send_error(404)
+            return
         if "cemented" in self.path and Rollup.failures is not None:
             Rollup.failures += 1
             self.send_error(500)
@@ -90,7 +93,7 @@ def test(args, directory, clusters):
     cluster.make_committee()
     for n in range(1, COUNT):
         cluster.start(n, "--init")
-    cluster.start(4, "--init", "--retain-for", f"http://127.0.0.1:{server.server_port}")
+    cluster.start(4, "--init", "--retain-for", f"http://127.0.0.1:{server.server_port}/mainnet/")
     cluster.wait_ready()
     listener = cluster.verify(1, 2, 3, 4)
     load = cluster.submit((1, 2, 3, 4), "load", "--interval", "10ms")

@@ -22,6 +22,7 @@ static void check_url(const char *text)
     CHECK(strlen(address.host) < ADDRESS_HOST_BYTES_MAX);
     /* The host goes into headers of requests. */
     CHECK(strpbrk(address.host, "/?#@ \r\n") == NULL);
+    CHECK(strpbrk(address_path(&address), "?# \r\n") == NULL);
     address_format(plain, &address);
     (void)snprintf(url, sizeof url, "%s%s/", tls ? "https://" : "http://", plain);
     CHECK(address_parse_url(&again, &tls_again, url) == OK);

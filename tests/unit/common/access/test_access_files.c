@@ -171,6 +171,33 @@ static void an_allow_list_is_sorted_and_has_its_own_limits(void **state)
     allow_list_free(list);
 }
 
+static void files_are_read_as_editors_save_them(void **state)
+{
+    (void)state;
+    static const char tokens[] = "\xef\xbb\xbf# Z\xc3\xbcrich\r\n"
+                                 "a " READER " read # Z\xfcrich\r"
+                                 "b " WRITER " submit \n";
+    static const char keys[] = "\xef\xbb\xbfone 0x" KEY_A " bytes=1.5MB # Gen\xc3\xa8ve\r\n\r\n";
+    struct token_table *table;
+    struct allow_list *list;
+    struct error_line error;
+
+    assert_int_equal(token_table_parse(&table, "t", text_bytes(tokens), &error), OK);
+    assert_int_equal(judge(table, TOKEN_READ, "Bearer " READER), TOKEN_GOOD);
+    assert_int_equal(judge(table, TOKEN_SUBMIT, "Bearer " WRITER), TOKEN_GOOD);
+    token_table_free(table);
+    assert_int_equal(allow_list_parse(&list, "a", text_bytes(keys), &error), OK);
+    assert_string_equal(list->entries[0].name, "one");
+    assert_int_equal(list->entries[0].rates.bytes, 1500000);
+    allow_list_free(list);
+
+    const struct bytes wide = {(const uint8_t *)"a\0 \0", 4};
+    assert_int_equal(token_table_parse(&table, "t", wide, &error), ERR_MALFORMED);
+    assert_string_equal(error.text, "t:1: the file is UTF-16; save it as UTF-8");
+    assert_int_equal(allow_list_parse(&list, "a", wide, &error), ERR_MALFORMED);
+    assert_string_equal(error.text, "a:1: the file is UTF-16; save it as UTF-8");
+}
+
 static void bad_allow_files_are_refused_with_the_line(void **state)
 {
     (void)state;
@@ -257,6 +284,7 @@ int main(void)
         cmocka_unit_test(bad_token_files_are_refused_without_showing_tokens),
         cmocka_unit_test(token_files_are_private),
         cmocka_unit_test(an_allow_list_is_sorted_and_has_its_own_limits),
+        cmocka_unit_test(files_are_read_as_editors_save_them),
         cmocka_unit_test(bad_allow_files_are_refused_with_the_line),
         cmocka_unit_test(certificate_and_key_must_belong_together),
     };

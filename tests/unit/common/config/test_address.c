@@ -54,6 +54,59 @@ static void other_forms_are_refused(void **state)
     assert_int_equal(address_parse(&address, longest + 1), OK);
 }
 
+static void urls_may_have_a_path_and_no_port(void **state)
+{
+    (void)state;
+    const char *const cases[][3] = {
+        {"https://rpc.example", "rpc.example:443", ""},
+        {"http://rpc.example/", "rpc.example:80", ""},
+        {"https://rpc.example:8732/mainnet", "rpc.example:8732", "/mainnet"},
+        {"https://rpc.example/a/b%20c//\r\n", "rpc.example:443", "/a/b%20c"},
+        {"node_1:8932/rollup", "node_1:8932", "/rollup"},
+        {"http://[::1]", "[::1]:80", ""},
+        {"http://[fe80::1%2]:81", "[fe80::1%2]:81", ""},
+    };
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+        struct address address;
+        char text[ADDRESS_TEXT_BYTES_MAX];
+        bool tls;
+
+        assert_int_equal(address_parse_url(&address, &tls, cases[i][0]), OK);
+        address_format(text, &address);
+        assert_string_equal(text, cases[i][1]);
+        assert_string_equal(address_path(&address), cases[i][2]);
+        assert_int_equal(tls, strncmp(cases[i][0], "https", 5) == 0);
+        assert_int_equal(address_is_https(&address), tls);
+    }
+}
+
+static void a_refused_url_gets_its_cause(void **state)
+{
+    (void)state;
+    const char *const cases[][2] = {
+        {"", "host is missing"},
+        {"http:///a", "host is missing"},
+        {"localhost", "neither a scheme nor a port"},
+        {"ftp://a:1", "scheme is not"},
+        {"http://a:", "port after the colon"},
+        {"http://a:0", "port is 0"},
+        {"http://a:65536", "ort number"},
+        {"http://a:1 http://b:1", "space"},
+        {"https://me:secret@a", "password"},
+        {"https://a/?key=secret", "query"},
+    };
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+        struct address address;
+        struct error_line error;
+        bool tls;
+
+        assert_int_equal(address_read_flag(&address, &tls, "--url", cases[i][0], &error),
+                         ERR_CONFIG);
+        if (strstr(error.text, cases[i][1]) == NULL) fail_msg("%s", error.text);
+        assert_null(strstr(error.text, "secret"));
+    }
+}
+
 static void numbers_resolve_to_socket_addresses(void **state)
 {
     (void)state;
@@ -79,6 +132,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(good_addresses_are_read),
         cmocka_unit_test(other_forms_are_refused),
+        cmocka_unit_test(urls_may_have_a_path_and_no_port),
+        cmocka_unit_test(a_refused_url_gets_its_cause),
         cmocka_unit_test(numbers_resolve_to_socket_addresses),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

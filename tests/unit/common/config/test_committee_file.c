@@ -192,9 +192,47 @@ static void a_stake_above_f_is_warned_of(void **state)
     assert_non_null(strstr(warning.text, "authorities[2] (node-3): stake 2 exceeds F = 1"));
 }
 
+static enum status load_text(struct committee_file *ret,
+                             const char *prefix,
+                             const char *text,
+                             struct error_line *problem)
+{
+    char name[] = "/tmp/dsn-committee-XXXXXX";
+    FILE *stream = fdopen(mkstemp(name), "w");
+
+    assert_non_null(stream);
+    fprintf(stream, "%s%s \r\n", prefix, text);
+    fclose(stream);
+    const enum status status = committee_file_load(ret, name, problem);
+    unlink(name);
+    return status;
+}
+
+static void files_of_editors_and_of_the_predecessor_are_recognized(void **state)
+{
+    static struct committee_file plain, marked;
+    struct error_line problem;
+
+    (void)state;
+    make_file(4);
+    char *text = committee_file_text(&file);
+    assert_int_equal(load_text(&plain, "", text, &problem), OK);
+    assert_int_equal(load_text(&marked, "\xef\xbb\xbf", text, &problem), OK);
+    assert_true(digest_equal(&plain.committee.digest, &marked.committee.digest));
+    assert_int_equal(load_text(&marked, "\xff\xfe", text, &problem), ERR_MALFORMED);
+    assert_non_null(strstr(problem.text, "UTF-16"));
+    free(text);
+    assert_int_equal(load_text(&marked, "",
+                               "{\"authorities\": {\"q83v\": {\"stake\": 1}}, \"epoch\": 0}",
+                               &problem),
+                     ERR_CONFIG);
+    assert_non_null(strstr(problem.text, "Narwhal-based"));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(files_of_editors_and_of_the_predecessor_are_recognized),
         cmocka_unit_test(a_file_survives_the_round_trip),
         cmocka_unit_test(a_saved_file_loads),
         cmocka_unit_test(each_mistake_is_named),

@@ -185,9 +185,11 @@ static void a_wrong_flag_is_named(void **state)
         {"--large", "18446744073709551616", "--large: expected a number"},
         {"--large", "", "--large: expected a number"},
         {"--size", "2MiB", "--size: expected a size from 0 to 1MiB (such as 64KiB)"},
-        {"--size", "1kb", "--size: expected a size from 0 to 1MiB (such as 64KiB)"},
+        {"--size", "-1", "--size: expected a size from 0 to 1MiB (such as 64KiB)"},
         {"--size", "17179869185GiB", "--size: expected a size from 0 to 1MiB (such as 64KiB)"},
-        {"--delay", "100", "--delay: expected a duration from 1ms to 10s (such as 100ms)"},
+        {"--delay", "100",
+         "--delay: expected a duration from 1ms to 10s (such as 100ms); the unit is missing: us, "
+         "ms, s, m, h, d or w"},
         {"--delay", "0", "--delay: expected a duration from 1ms to 10s (such as 100ms)"},
         {"--delay", "11s", "--delay: expected a duration from 1ms to 10s (such as 100ms)"},
         {"--flag=1", "x", "--flag: expected true or false"},
@@ -219,13 +221,15 @@ static void a_wrong_file_is_named(void **state)
     } cases[] = {
         {"{\"smal\": 1}", ": smal: unknown field"},
         {"{\"config\": \"x\"}", ": config: unknown field"},
-        {"{\"small\": \"1\"}", ": small: expected a number from 1 to 10"},
+        {"{\"small\": \"1\"}", ": small: expected a number from 1 to 10; write it without quotes"},
         {"{\"small\": 1.0}", ": small: expected a number from 1 to 10"},
         {"{\"small\": -1}", ": small: expected a number from 1 to 10"},
-        {"{\"flag\": \"true\"}", ": flag: expected true or false"},
-        {"{\"delay\": 5}", ": delay: expected a duration from 1ms to 10s (such as 100ms)"},
+        {"{\"flag\": \"true\"}", ": flag: expected true or false; write it without quotes"},
+        {"{\"delay\": 5}", ": delay: expected a duration from 1ms to 10s (such as 100ms); write a "
+                           "string with a unit: us, ms, s, m, h, d or w"},
         {"{\"text\": null}", ": text: expected a text"},
-        {"{\"urls\": \"a\"}", ": urls: expected a list of at most 64 texts"},
+        {"{\"urls\": \"a\"}",
+         ": urls: expected a list of at most 64 texts; write it as a JSON array"},
         {"{\"urls\": [1]}", ": urls: expected a list of at most 64 texts"},
         {"[]", ": expected a JSON object"},
     };
@@ -272,6 +276,44 @@ static void start_answers_help_and_sets_the_log_level(void **state)
     assert_int_equal(code, EXIT_USAGE);
     assert_true(len > 0);
     assert_string_equal(line, "dsn-test: --small: expected a number from 1 to 10\n");
+}
+
+static void a_file_may_have_a_byte_order_mark(void **state)
+{
+    (void)state;
+    const char *const cases[][2] = {
+        {"\xff\xfe{}", ":1: the file is UTF-16; save it as UTF-8"},
+        {"{\"text\": \"Z\xfcrich\"}", "save the file as UTF-8"},
+        {"{\"small\": 2,\n}", "no comma after the last item"},
+        {"// node 1\n{}", "JSON has no comments"},
+        {"{\xe2\x80\x9csmall\xe2\x80\x9d: 2}", "typographic quote"},
+    };
+
+    write_file("\xef\xbb\xbf{\"small\": 2}  \r\n\r\n");
+    assert_int_equal(LOAD("--needed", "x", "--config", path), OK);
+    assert_int_equal(values.small, 2);
+    config_free(&values, &program);
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+        write_file(cases[i][0]);
+        assert_int_equal(LOAD("--needed", "x", "--config", path), ERR_CONFIG);
+        if (strstr(error.text, cases[i][1]) == NULL) fail_msg("%s", error.text);
+    }
+    unlink(path);
+}
+
+static void blanks_around_values_and_items_are_ignored(void **state)
+{
+    (void)state;
+    assert_int_equal(LOAD("--needed= x ", "--urls", "A, B c ,D\r", "--mode=inbox\r", "-s", " 9"),
+                     OK);
+    assert_string_equal(values.needed, " x ");
+    assert_int_equal(values.urls.count, 3);
+    assert_string_equal(values.urls.items[1], "B c");
+    assert_string_equal(values.urls.items[2], "D");
+    assert_int_equal(values.mode, 0);
+    assert_int_equal(values.small, 9);
+    config_free(&values, &program);
+    assert_int_equal(LOAD("--needed=x", "--urls", "a, ,b"), ERR_CONFIG);
 }
 
 static void help_shows_every_field_and_default(void **state)
@@ -343,6 +385,8 @@ int main(void)
         cmocka_unit_test(a_wrong_flag_is_named),
         cmocka_unit_test(a_wrong_file_is_named),
         cmocka_unit_test(start_answers_help_and_sets_the_log_level),
+        cmocka_unit_test(a_file_may_have_a_byte_order_mark),
+        cmocka_unit_test(blanks_around_values_and_items_are_ignored),
         cmocka_unit_test(help_shows_every_field_and_default),
         cmocka_unit_test(durations_and_sizes_are_written_exactly),
     };

@@ -119,8 +119,6 @@ static void anything_but_a_key_is_refused(void **state)
         "00112233445566778899aabbccddeeff00112233445566778899aabbccddeef\n",
         "00112233445566778899aabbccddeeff00112233445566778899aabbccddeeff0\n",
         "00112233445566778899aabbccddeeff00112233445566778899aabbccddeefg\n",
-        "00112233445566778899aabbccddeeff00112233445566778899aabbccddeeff\n\n",
-        "00112233445566778899aabbccddeeff00112233445566778899aabbccddeeff\r\n",
         " 0112233445566778899aabbccddeeff00112233445566778899aabbccddeeff",
     };
     uint8_t seed[KEY_SEED_BYTES] = {7};
@@ -137,6 +135,60 @@ static void anything_but_a_key_is_refused(void **state)
     assert_int_equal(key_file_read(seed, directory, &error), ERR_CONFIG);
 }
 
+#define KEY "00112233445566778899aabbccddeeff00112233445566778899aabbccddeeff"
+
+static void a_key_is_read_as_editors_save_it(void **state)
+{
+    (void)state;
+    const char *const texts[] = {
+        KEY,
+        KEY "\r\n",
+        KEY "\r",
+        KEY " \n",
+        KEY "\n\n",
+        "\n\t" KEY,
+        "0x" KEY "\n",
+        "\xef\xbb\xbf" KEY "\r\n",
+        KEY "\xc2\xa0\n",
+        "# Z\xc3\xbcrich\n" KEY "\n",
+    };
+    struct error_line error;
+
+    for (size_t i = 0; i < sizeof texts / sizeof texts[0]; i++) {
+        uint8_t seed[KEY_SEED_BYTES] = {7};
+
+        write_file(texts[i], 0600);
+        if (key_file_read(seed, path, &error) != OK) fail_msg("%zu: %s", i, error.text);
+        for (size_t at = 0; at < sizeof seed; at++)
+            assert_int_equal(seed[at], at % 16 * 0x11);
+    }
+    unlink(path);
+}
+
+static void a_refusal_names_the_cause_and_not_the_secret(void **state)
+{
+    (void)state;
+    const char *const cases[][2] = {
+        {"\xff\xfe" KEY, "UTF-16"},
+        {KEY "\n" KEY "\n", "more text follows"},
+        {KEY "00\n", "too many"},
+        {"00112233\n", "too few"},
+        {"\n", "holds no key"},
+        {"A0011iM0RVZneImaq7zN3u/wARIjNEVWZ3iJmqu8zd4=\n", "Narwhal-based"},
+        {"-----BEGIN PUBLIC KEY-----\n", "PEM"},
+    };
+    uint8_t seed[KEY_SEED_BYTES];
+    struct error_line error;
+
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+        write_file(cases[i][0], 0600);
+        assert_int_equal(key_file_read(seed, path, &error), ERR_MALFORMED);
+        if (strstr(error.text, cases[i][1]) == NULL) fail_msg("%s", error.text);
+        assert_null(strstr(error.text + strlen(path), "0011"));
+    }
+    unlink(path);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -144,6 +196,8 @@ int main(void)
         cmocka_unit_test(a_key_that_others_can_read_is_refused),
         cmocka_unit_test(a_key_of_root_that_the_group_can_read_is_taken),
         cmocka_unit_test(anything_but_a_key_is_refused),
+        cmocka_unit_test(a_key_is_read_as_editors_save_it),
+        cmocka_unit_test(a_refusal_names_the_cause_and_not_the_secret),
     };
     return cmocka_run_group_tests(tests, set_up, tear_down);
 }

@@ -310,6 +310,30 @@ static void no_proxy_is_asked(void **state)
     unsetenv("ALL_PROXY");
 }
 
+static void the_path_and_scheme_of_a_url_apply_to_each_call(void **state)
+{
+    (void)state;
+    struct http_call_options options = options_of(&result);
+    char url[64];
+    bool tls;
+
+    server.reply = "HTTP/1.1 200 OK\r\n\r\n";
+    snprintf(url, sizeof url, "http://127.0.0.1:%u/mainnet/", server.port);
+    assert_int_equal(address_parse_url(&options.address, &tls, url), OK);
+    assert_int_equal(call(&options)->code, 200);
+    assert_non_null(strstr(server.request, "GET /mainnet/a?b=c%20d HTTP/1.1"));
+
+    options = options_of(&result);
+    snprintf(url, sizeof url, "https://127.0.0.1:%u", server.port);
+    assert_int_equal(address_parse_url(&options.address, &tls, url), OK);
+    server.len = 0;
+    result.call = http_call_start(base, &options);
+    while (server.len == 0 && !result.done)
+        event_base_loop(base, EVLOOP_ONCE);
+    assert_int_equal(server.request[0], 0x16); /* a TLS handshake record */
+    if (!result.done) http_call_cancel(result.call);
+}
+
 static void a_call_can_be_cancelled_at_any_time(void **state)
 {
     (void)state;
@@ -417,6 +441,7 @@ int main(void)
         CLIENT_TEST(a_request_says_what_it_was_told),
         CLIENT_TEST(a_reply_comes_whole),
         CLIENT_TEST(a_call_that_cannot_succeed_says_why),
+        CLIENT_TEST(the_path_and_scheme_of_a_url_apply_to_each_call),
         CLIENT_TEST(no_proxy_is_asked),
         CLIENT_TEST(a_call_can_be_cancelled_at_any_time),
         CLIENT_TEST(a_stream_delivers_what_comes_until_it_is_silent),
