@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 """Names in the manual: every metric is listed and every metric listed exists, also in alerts and dashboard; every alert has its
-section in the run book; every make target is in the README
+section in the run book; every make target is described
 and every one mentioned exists; links and paths lead somewhere; the map of folders is the lint's; the ways through the
 code are ways; lines are at most 120 columns."""
 
@@ -14,6 +14,8 @@ sys.dont_write_bytecode = True
 from lint import ROOMS, strip  # noqa: E402
 
 PAGES = [ROOT / "README.md", ROOT / "CHANGELOG.md", *sorted((ROOT / "docs").rglob("*.md"))]
+TARGETS = "docs/development/make-targets.md"
+TREE = "docs/development/source-tree.md"
 METRIC = re.compile(r"\b((?:narwhal|dsn|process)_[a-z][a-z0-9_]*[a-z0-9])")
 # Words of that shape that are no metrics.
 NOT_METRICS = {"dsn_retry_after_ms", "dsn_some_name"}
@@ -65,9 +67,9 @@ def monitoring():
 
 def targets():
     exist = set(re.findall(r"^([a-z-]+):.*## ", read(ROOT / "Makefile"), re.MULTILINE))
-    named = set(re.findall(r"`make ([a-z-]+)", read(ROOT / "README.md")))
+    named = set(re.findall(r"`make ([a-z-]+)", read(ROOT / TARGETS)))
     for name in sorted(exist - named):
-        findings.append(f"README.md: make {name} is not described")
+        findings.append(f"{TARGETS}: make {name} is not described")
     for page in PAGES:
         for name in sorted(set(re.findall(r"(?:`|^    |&& |; )make ([a-z-]+)", read(page), re.MULTILINE)) - exist):
             findings.append(f"{page.relative_to(ROOT)}: there is no target make {name}")
@@ -120,18 +122,18 @@ def files():
 
 
 def picture():
-    """The README's picture of floors has the rooms that the lint checks, each on its floor, the highest first."""
+    """The map of folders has the rooms that the lint checks, each on its floor, the highest first."""
     shown, floor = [], None
-    for line in read(ROOT / "README.md").partition("## Map of folders")[2].partition("\n## ")[0].splitlines():
+    for line in read(ROOT / TREE).partition("## Map of folders")[2].partition("\n## ")[0].splitlines():
         match = re.match(r"    (\w*) +([\w/-]+)/  ", line)
         if match:
             floor = match.group(1) or floor
             shown.append((floor, match.group(2)))
     rooms = [(floor, room) for floor, room, _, _ in ROOMS]
     for floor, room in sorted(set(rooms) ^ set(shown)):
-        findings.append(f"README.md: the map of folders and scripts/lint.py differ: {room} on the floor {floor}")
+        findings.append(f"{TREE}: the map of folders and scripts/lint.py differ: {room} on the floor {floor}")
     if [floor for floor, _ in shown] != [floor for floor, _ in reversed(rooms)]:
-        findings.append("README.md: the map of folders has its floors in another order than scripts/lint.py")
+        findings.append(f"{TREE}: the map of folders has its floors in another order than scripts/lint.py")
 
 
 def way(title):
