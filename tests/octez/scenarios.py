@@ -1,16 +1,20 @@
 """The scenarios of `make test-octez`. Each gets a new chain."""
 
+import re
 import time
 
 import release
 from contracts import contracts
-from deployment import Operator, RollupNode
+from deployment import RollupNode
 from harness import check, step
-from sandbox import get, request
+from liar import TICKS_PER_RUN, Liar
+from sandbox import COMMITMENT_LEVELS, get, request
 from upgrade import Quorum
 
 LOG_STATE = "/state", "/blocks", "/head", "/index", "/epoch", "/authorities"
-TICKS_PER_RUN = 50 * 10**12
+# Past the decoding, linking and initialization of the kernel, and early enough for Octez to replay quickly.
+DISPUTED_TICK = 2 * 10**6
+OTHER_PHASES = {"snapshot", "decode", "link", "init", "stuck", "collect", "padding"}
 
 
 def start_twin(world, kernel=None, block_time="300ms"):
@@ -84,6 +88,12 @@ def follow_message(world):
     """Polls a message's status until L1 includes it, as a sequencer does for a message that is late."""
     _, (message,) = request(world.url + "/local/batcher/injection", ["ff"])
     world.l1.wait(lambda: "level" in get(f"{world.url}/local/batcher/queue/{message}").get("layer1", {}), "inclusion")
+
+
+def proof_tags(proof):
+    """A proof reveals the values that its step reads. Those that are names tell the PVM's phase and what it does."""
+    found = re.findall(rb"\0\0\0([\1-\x20])(?=([A-Za-z]\w+))", proof)
+    return {name[:size[0]].decode() for size, name in found if len(name) >= size[0]}
 
 
 def inbox(world):
@@ -207,32 +217,39 @@ def upgrade(world):
 
 
 def refutation(world):
-    """A second staker withholds a DAL page from the running kernel, and loses its bond by a proof of that step."""
-    world.prepare("dal")
+    """A second staker disputes a step inside the kernel's code, and loses its bond by a proof of that step."""
+    world.prepare("inbox")
     world.originate()
-    l1 = world.l1
-    liar = Operator(l1, "liar", ROLLUP_ADDRESS=world.address)
+    l1, liar = world.l1, Liar(world)
     world.start()
-    # Octez' other loser modes change the state only between kernel runs.
-    liar_process = liar.start("run_node", "--loser-mode", "reveal_dal_page page_index:0 strategy:flip")
-    # Just enough for a slot: both nodes replay this level many times in the interpreter.
-    level = load(world, "large", 2, size=12000)
-    check(senders(world, "dal_publish_commitment"), "no slot was published")
-    games = f"staker/{liar.address}/games"
-    l1.wait(lambda: world.on_l1(games), "a game starts", levels=30)
-    step("the game has started")
-    l1.processes.remove(liar_process)  # it exits when it loses
-    world.cluster.processes.append(liar_process)
-    l1.wait(lambda: world.on_l1(games) == [], "the game ends", levels=150)
+    level = load(world, "disputed", 1)
+
+    def covering():
+        commitment = world.on_l1(f"staker/{world.operator.address}/staked_on_commitment")
+        return commitment and commitment["inbox_level"] >= level and commitment
+
+    def first_tick(block):
+        return int(get(f"{world.node.url}/global/block/{block}")["initial_tick"])
+
+    commitment = l1.wait(covering, f"a commitment covers level {level}", levels=30)
+    # The first run of a level collects the inbox. The second calls the kernel.
+    run = (first_tick(level) - first_tick(commitment["inbox_level"] - COMMITMENT_LEVELS + 1)) // TICKS_PER_RUN + 1
+    liar.contest(commitment, run)
+    tick = liar.steer(run, DISPUTED_TICK)
+    l1.wait(lambda: liar.games() == [], "the game ends", levels=100)
 
     moves = l1.operations("smart_rollup_refute", level)
     last = moves[-1]
     result = last["metadata"]["operation_result"]["game_status"]["result"]
     check(result == {"kind": "loser", "reason": "conflict_resolved", "player": liar.address}, f"the result: {result}")
-    proof = last["refutation"]["step"]["input_proof"]["reveal_proof"]
-    check(proof["reveal_proof_kind"] == "dal_page_proof", f"the disputed step: {proof['reveal_proof_kind']}")
+    check(last["source"] == world.operator.address, "the last move is not the honest node's")
+    check(int(last["refutation"]["choice"]) == tick, f"the proof is for another tick than {tick}")
+    proof = last["refutation"]["step"]
+    check("input_proof" not in proof, "the disputed step reads an input")
+    tags = proof_tags(bytes.fromhex(proof["pvm_step"]))
+    check("eval" in tags and not tags & OTHER_PHASES, f"the disputed step is outside the kernel's code: {sorted(tags)}")
     check(world.on_l1("stakers") == [world.operator.address], "only the honest operator keeps its bond")
-    step(f"won after {len(moves)} moves, at tick {int(last['refutation']['choice']) % TICKS_PER_RUN} of a kernel run")
+    step(f"won after {len(moves)} moves, at tick {tick % TICKS_PER_RUN} of a kernel run: {' '.join(sorted(tags))}")
     compare(world)
     world.wait_cemented(level)
 
