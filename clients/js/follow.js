@@ -9,32 +9,33 @@ const STALE_MS = 15_000; // without a pre-block, after which another observer is
 
 export const pause = (ms) => new Promise((resolve) => setTimeout(resolve, ms || 500));
 
-/** Goes on behind the last one that was taken, wherever that is possible. Ends with an error when no observer was of any use for
- * `patienceMs`, or when all say that what comes next is not kept any more. */
+/** Goes on behind the last one that was taken, wherever that is possible. Ends with an error when all observers still fail
+ * `patienceMs` after the first failure, or when all say that what comes next is not kept any more. */
 export async function* follow(servers, after, timeoutMs, patienceMs) {
-  let useful = Date.now();
+  let deadline = null; // set by a failure, cleared by a stream that works
   for (;;) {
     const failures = [];
     for (const server of servers) {
       try {
         for await (const preblock of followOne(server, after, timeoutMs, servers.length > 1)) {
+          deadline = null;
+          if (preblock === null) continue;
           yield preblock;
           after = preblock.index;
-          useful = Date.now();
         }
-        useful = Date.now();
       } catch (failure) {
         if (!(failure instanceof DsnError)) throw failure;
         failures.push(failure);
+        deadline ??= Date.now() + patienceMs;
       }
     }
     const isGone = failures.every((failure) => failure instanceof Refused && failure.status === 404);
-    if (failures.length === servers.length && (isGone || Date.now() - useful > patienceMs)) throw sumUp(failures);
+    if (failures.length === servers.length && (isGone || Date.now() >= deadline)) throw sumUp(failures);
     await pause();
   }
 }
 
-/** Ends when there was nothing new for a while, and others may know more. */
+/** Yields null for a heartbeat. Ends when there was nothing new for a while, and others may know more. */
 async function* followOne(server, after, timeoutMs, hasOthers) {
   let fresh = Date.now();
   for await (const [name, data] of server.events(`/v1/events?after=${after}`, timeoutMs)) {
@@ -42,8 +43,9 @@ async function* followOne(server, after, timeoutMs, hasOthers) {
       after += 1;
       yield await readPreblock(server, data, after, timeoutMs);
       fresh = Date.now();
-    } else if (hasOthers && Date.now() - fresh > STALE_MS) {
-      return;
+    } else if (name !== "state") { // which opens every stream, also one that fails right after it
+      yield null;
+      if (hasOthers && Date.now() - fresh > STALE_MS) return;
     }
   }
 }

@@ -1,21 +1,24 @@
 /** Client of a DSN network: submit transactions, find them, follow pre-blocks, verify proofs. docs/clients.md shows how. All
  * times are milliseconds; those of the network since 1970. */
 
-/** `urls` are those of observers: one is enough, and each further one is asked when those before it fail. */
+/** `urls` are those of observers: one is enough, and each further one is asked when those before it fail. An
+ * argument of a wrong type is a `TypeError`. */
 export class Network {
   constructor(urls: string | string[], options?: { token?: string; /** for one exchange */ timeoutMs?: number });
 
-  /** Resolves when the transaction is ordered. It is sent once; when nobody says what became of it, that is `Unsure`. */
+  /** Resolves when the transaction is ordered. It is sent again only after an answer that it was not taken; when nobody says
+   * what became of it, that is `Unsure`. */
   submit(transaction: string | Uint8Array, options?: { waitMs?: number }): Promise<Receipt>;
 
-  /** `Refused` (404) when no observer has it: with `waitMs`, only after so long. */
-  find(hash: string, options?: { waitMs?: number }): Promise<Transaction>;
+  /** Its places in the pre-blocks after index `after`; in the first of those, from `position` on. `Refused` (404) when no
+   * observer has one: with `waitMs`, only after so long. */
+  find(hash: string, options?: { waitMs?: number; after?: number; position?: number }): Promise<Transaction>;
 
-  /** To hand on, or to keep: what `verifyProof` checks. */
-  proof(hash: string, options?: { waitMs?: number }): Promise<Proof>;
+  /** Of its first place after pre-block `after`. To hand on, or to keep: what `verifyProof` checks. */
+  proof(hash: string, options?: { waitMs?: number; after?: number }): Promise<Proof>;
 
-  /** That a transaction was ordered, without trust in any observer. */
-  verify(hash: string, committee: Committee, options?: { waitMs?: number; known?: Uint8Array }): Promise<Proven>;
+  /** That a transaction was ordered after pre-block `after`, without trust in any observer. */
+  verify(hash: string, committee: Committee, options?: { waitMs?: number; known?: Uint8Array; after?: number }): Promise<Proven>;
 
   /** Every pre-block behind the one with index `after` (0: all), each once, and then the new ones as they come; it does not end
    * by itself. While observers fail it goes on with others: an error when all did for `patienceMs`. */
@@ -36,6 +39,8 @@ export interface Transaction {
   data: Uint8Array | null;
   /** One for each submission. */
   places: Place[];
+  /** Null: these are all places. Else there are over 10,000, and `find(hash, next)` gives the following ones. */
+  next: { after: number; position: number } | null;
 }
 
 export interface Place {

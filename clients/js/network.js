@@ -1,57 +1,123 @@
 // A DSN network, through its observers. What each function gives is in index.d.ts.
 
 import { bytesToHex, hexToBytes, utf8ToBytes } from "@noble/hashes/utils.js";
-import { DsnError, Refused, Unsure, sumUp } from "./errors.js";
+import { Refused, Unreachable, Unsure, sumUp } from "./errors.js";
 import { follow, pause } from "./follow.js";
 import { ProofError, digestOf, verifyProof } from "./proof.js";
 import { Server } from "./server.js";
 
+const PLACES_MAX = 10_000; // find() asks for no further page once it has this many
+
+const isBytes = (value) => ArrayBuffer.isView(value) && value.BYTES_PER_ELEMENT === 1;
+const INDEX = ["an integer from 0", (value) => Number.isSafeInteger(value) && value >= 0];
+const DURATION = ["a number of milliseconds", (value) => typeof value === "number" && !Number.isNaN(value)];
+const OBJECT = ["an object", (value) => typeof value === "object" && value !== null];
+
+/** By the name of an argument: what is expected, and the test for it. */
+const ARGUMENTS = {
+  after: INDEX,
+  position: INDEX,
+  waitMs: DURATION,
+  timeoutMs: DURATION,
+  patienceMs: DURATION,
+  options: OBJECT,
+  committee: OBJECT,
+  hash: ["a string", (value) => typeof value === "string"],
+  known: ["a Uint8Array", isBytes],
+  transaction: ["a string or a Uint8Array", (value) => typeof value === "string" || isBytes(value)],
+};
+
+function checkArguments(values) {
+  for (const [name, value] of Object.entries(values)) {
+    const [expected, isValid] = ARGUMENTS[name];
+    if (isValid(value)) continue;
+    throw new TypeError(`${name}: expected ${expected}, got ${typeof value === "number" ? value : typeof value}`);
+  }
+}
+
+function readTransaction({ size, data, places, next }) {
+  if (!Array.isArray(places) || places.length === 0) throw new Error("a page without places");
+  const cursor = next ? { after: next.after, position: next.position } : null;
+  if (cursor) checkArguments(cursor);
+  return { size, data: data && hexToBytes(data), places, next: cursor };
+}
+
+/** Reads page after page from one observer, all within `timeoutMs`. */
+async function findAt(server, hash, cursor, timeoutMs) {
+  const deadline = Date.now() + timeoutMs;
+  let places = [];
+  for (;;) {
+    const path = `/v1/transactions/${hash}?after=${cursor.after}&position=${cursor.position}`;
+    const page = await server.call(path, readTransaction, deadline - Date.now());
+    places = places.concat(page.places);
+    if (page.next === null || places.length >= PLACES_MAX) return { hash, ...page, places };
+    cursor = page.next;
+  }
+}
+
 export class Network {
-  constructor(urls, { token, timeoutMs = 30_000 } = {}) {
+  constructor(urls, options = {}) {
+    const { token, timeoutMs = 30_000 } = options;
+    checkArguments({ options, timeoutMs });
     this.servers = [urls].flat().map((url) => new Server(url, token));
     if (this.servers.length === 0) throw new TypeError("expected the URL of at least one observer");
     this.timeoutMs = timeoutMs;
   }
 
-  /** Sends it once, to an observer that says it is ready, and again only to one that was too busy to take it. */
-  async submit(transaction, { waitMs = 60_000 } = {}) {
+  /** Sends it to an observer that says it is ready, and again only after an answer that it was not taken. */
+  async submit(transaction, options = {}) {
+    const { waitMs = 60_000 } = options;
+    checkArguments({ transaction, options, waitMs });
     const body = typeof transaction === "string" ? utf8ToBytes(transaction) : transaction;
-    const hash = bytesToHex(digestOf(body));
     const end = Date.now() + waitMs;
     for (;;) {
-      const server = await this.first((server) => server.ready(this.timeoutMs), end - Date.now());
-      try {
-        const read = ({ preblock }) => ({ hash, preblock });
-        return await server.call("/v1/transactions", read, Math.max(end - Date.now(), 1000), body);
-      } catch (failure) {
-        if (!(failure instanceof Refused) || failure.status >= 500) throw new Unsure(hash, failure);
-        if (failure.status !== 429 || Date.now() + (failure.retryAfterMs ?? 0) > end) throw failure;
-        await pause(failure.retryAfterMs);
-      }
+      const answer = await this.first((server) => this.offer(server, body, end), end - Date.now());
+      if (!(answer instanceof Refused)) return answer;
+      if (answer.status !== 429 || Date.now() + (answer.retryAfterMs ?? 0) > end) throw answer;
+      await pause(answer.retryAfterMs);
     }
   }
 
-  find(hash, { waitMs = 0 } = {}) {
-    const read = ({ size, data, places }) => ({ hash, size, data: data && hexToBytes(data), places });
-    return this.ask(`/v1/transactions/${hash}`, read, waitMs);
+  async find(hash, options = {}) {
+    const { waitMs = 0, after = 0, position = 0 } = options;
+    checkArguments({ hash, options, waitMs, after, position });
+    return this.first((server) => findAt(server, hash, { after, position }, this.timeoutMs), waitMs);
   }
 
-  proof(hash, { waitMs = 0 } = {}) {
-    return this.ask(`/v1/transactions/${hash}/proof`, (proof) => proof, waitMs);
+  async proof(hash, options = {}) {
+    const { waitMs = 0, after = 0 } = options;
+    checkArguments({ hash, options, waitMs, after });
+    const path = `/v1/transactions/${hash}/proof?after=${after}`;
+    return this.first((server) => server.call(path, (proof) => proof, this.timeoutMs), waitMs);
   }
 
-  async verify(hash, committee, options) {
-    const proven = verifyProof(await this.proof(hash, options), committee, options?.known);
+  async verify(hash, committee, options = {}) {
+    const { known = new Uint8Array(), after = 0 } = options;
+    checkArguments({ committee, known });
+    const proven = verifyProof(await this.proof(hash, options), committee, known);
     if (proven.hash !== hash.toLowerCase()) throw new ProofError(`a proof of ${proven.hash}, expected one of ${hash}`);
+    if (proven.preblock <= after) throw new ProofError(`a proof for pre-block ${proven.preblock}, expected one after ${after}`);
     return proven;
   }
 
-  follow(after = 0, { patienceMs = 60_000 } = {}) {
+  follow(after = 0, options = {}) {
+    const { patienceMs = 60_000 } = options;
+    checkArguments({ after, options, patienceMs });
     return follow(this.servers, after, this.timeoutMs, patienceMs);
   }
 
-  ask(path, read, waitMs) {
-    return this.first((server) => server.call(path, read, this.timeoutMs), waitMs);
+  /** Submits to one observer: a receipt or a refusal. Throws Refused or Unreachable only where the next observer may be tried. */
+  async offer(server, body, end) {
+    const hash = bytesToHex(digestOf(body));
+    await server.ready(this.timeoutMs);
+    try {
+      const read = ({ preblock }) => ({ hash, preblock });
+      return await server.call("/v1/transactions", read, Math.max(end - Date.now(), 1000), body);
+    } catch (failure) {
+      if (failure.code === "consensus_down") throw failure; // no member took it
+      if (!(failure instanceof Refused) || failure.status >= 500) throw new Unsure(hash, failure);
+      return failure;
+    }
   }
 
   /** What the first observer gives for which the attempt does not fail; all in turn, for `waitMs`. */
@@ -63,7 +129,7 @@ export class Network {
         try {
           return await attempt(server);
         } catch (failure) {
-          if (!(failure instanceof DsnError)) throw failure;
+          if (!(failure instanceof Refused || failure instanceof Unreachable)) throw failure;
           failures.push(failure);
         }
       }

@@ -115,7 +115,7 @@ export class Server {
 
   /** What `read` makes of the answer's JSON. */
   call(path, read, ms, body) {
-    const limit = path.endsWith("/proof") ? PROOF_CHARS_MAX : ANSWER_CHARS_MAX;
+    const limit = path.includes("/proof") ? PROOF_CHARS_MAX : ANSWER_CHARS_MAX;
     return this.within(path, ms, async (deadline) => read(await readJson(await this.open(path, deadline, body), limit)));
   }
 

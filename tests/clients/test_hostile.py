@@ -12,9 +12,11 @@ import subprocess
 import sys
 import threading
 import time
+import urllib.parse
 from concurrent.futures import ThreadPoolExecutor
 from typing import Callable, Iterable, NamedTuple
 
+import proofs
 from package import ROOT, SKIPPED, javascript
 
 import dsn
@@ -23,6 +25,10 @@ FLOOD_BYTES = 1 << 28
 TAKEN_BYTES_MAX = 1 << 25  # the clients' own limits, and what the system's buffers hold
 DRIP_SECONDS = 40  # much longer than the clients' timeout of 1 s, which each byte would prolong if it were for each read
 OK = b"HTTP/1.1 200 OK\r\n"
+STREAM_START = OK + b"\r\nevent: state\ndata: {}\n\n"
+SIGNERS = proofs.Network(1)
+PROOF = SIGNERS.prove([[b"hello"]], 0, 0, [0])
+HASH = proofs.formats.digest(b"hello").hex()
 
 
 def answer(value):
@@ -43,8 +49,11 @@ def drip(head):
         yield b" "
 
 
-def refusal(status, header=b""):
-    return b"HTTP/1.1 %d Oh\r\n%b\r\n" % (status, header) + b'{"code": "reason", "message": "because"}'
+def refusal(status, header=b"", code=b"reason"):
+    return b"HTTP/1.1 %d Oh\r\n%b\r\n" % (status, header) + b'{"code": "%b", "message": "because"}' % code
+
+
+DOWN = refusal(503, code=b"consensus_down")
 
 
 def silence():
@@ -65,6 +74,41 @@ def event(index, transactions):
     return OK + b"\r\nevent: preblock\ndata: " + data.encode() + b"\n\n"
 
 
+def quiet_then_cut(_path: str, count: int) -> Iterable[bytes]:
+    """Two streams that work for longer than the client's patience and then end; the third has a pre-block."""
+    if count == 2:
+        yield event(1, 0)
+        return
+    yield STREAM_START
+    for _ in range(3):
+        time.sleep(0.5)
+        yield b"event: second\ndata: {}\n\n"
+
+
+def places(total: int) -> Callable[[str, int], Iterable[bytes]]:
+    """Pages of 100 places of a transaction that is three times in each pre-block."""
+
+    def page(path: str, _count: int) -> Iterable[bytes]:
+        query = dict(urllib.parse.parse_qsl(path.partition("?")[2]))
+        start = 3 * int(query.get("after", 0)) + int(query.get("position", 0))
+        end = min(start + 100, total)
+        items = [{"preblock": 1 + i // 3, "position": i % 3, "timestamp": 0, "applied": None, "finalized": None}
+                 for i in range(start, end)]
+        cursor = {"after": end // 3, "position": end % 3} if end < total else None
+        yield answer({"hash": "00", "size": 1, "data": "00", "places": items, "next": cursor})
+
+    return page
+
+
+def first_is_down(path: str, _count: int) -> Iterable[bytes]:
+    yield DOWN if path.endswith("/v1/transactions") and "/other/" not in path else answer({"preblock": 7})
+
+
+def proof_after(after: int) -> Callable[[str, int], Iterable[bytes]]:
+    """The proof of pre-block 7, for a client that asks with this `after`."""
+    return lambda path, _: [answer(PROOF) if path.endswith(f"/proof?after={after}") else refusal(404)]
+
+
 class Case(NamedTuple):
     """One server: what it says to each request, piece by piece, and how the client's call must end."""
 
@@ -81,7 +125,7 @@ class Case(NamedTuple):
 
     def urls(self, url):
         """Of the case, and if it needs another observer, of that."""
-        return [url, f"{url}/other"] if self.call == "follow either" else [url]
+        return [url, f"{url}/other"] if self.call.endswith(" either") else [url]
 
 
 def submissions(*answers):
@@ -121,6 +165,23 @@ CASES = {
     "is busy for a second": Case("submit", submissions([refusal(429, b"Retry-After: 1\r\n")], [refusal(429, b"Retry-After: -x\r\n")],
                                                        [answer({"preblock": 7})]), "done", "7", 3),
     "refuses it": Case("submit", submissions([refusal(400)]), "Refused", "because (400 reason)", 1),
+    "reaches no member, unlike the next": Case("submit either", first_is_down, "done", "7", 1),
+    "reaches no member at first": Case("submit", submissions([DOWN], [answer({"preblock": 7})]), "done", "7", 2),
+    "reaches no member": Case("submit once", submissions([DOWN]), "Refused", "(503 consensus_down)", 1),
+    "takes it and fails, unlike the next": Case("submit either", submissions([refusal(504)]), "Unsure", "(504 reason)", 1),
+    "restarts after a quiet while": Case("follow briefly", quiet_then_cut, "done", "1"),
+    "only opens streams": Case("follow briefly", lambda *_: [STREAM_START], text="the stream has ended"),
+    "has three pages of places": Case("count", places(205), "done", "205 to 69, all"),
+    "has places after an index": Case("count after 6", places(205), "done", "187 to 69, all"),
+    "has places without end": Case("count", places(10**9), "done", "10000 to 3334, more"),
+    "has over 10,000 places": Case("count the rest", places(10005), "done", "5 to 3335, all"),
+    "has pages without places": Case("find", places(0), text="a page without places"),
+    "proves a later place": Case("verify after 6", proof_after(6), "done", "7"),
+    "proves an earlier place": Case("verify after 7", proof_after(7), "ProofError", "pre-block 7, expected one after 7"),
+    "gets an index as text": Case("follow text", lambda *_: [event(6, 0)], "TypeError", "after: expected"),
+    "gets a fraction as index": Case("find fraction", places(1), "TypeError", "after: expected"),
+    "gets a duration as text": Case("submit text", submissions([answer({"preblock": 7})]), "TypeError", "wait"),
+    "gets a hash as bytes": Case("find bytes", places(1), "TypeError", "expected"),
     "is not ready": Case("submit", lambda path, _: silence() if path.endswith("/readyz") else [], text="time"),
 }
 
@@ -155,6 +216,10 @@ class Server(socketserver.ThreadingTCPServer):
     request_queue_size = 50
 
 
+def summary(found: dsn.Transaction) -> str:
+    return f"{len(found.places)} to {found.places[-1].preblock}, {'more' if found.next else 'all'}"
+
+
 CALLS = {
     "find": lambda network: network.find("00" * 32),
     "proof": lambda network: len(network.proof("00" * 32)["headers"]),
@@ -162,6 +227,18 @@ CALLS = {
     "follow on": lambda network: next(network.follow(patience=10**6)).index,
     "follow either": lambda network: next(network.follow()).index,
     "submit": lambda network: network.submit(b"hello", wait=network.timeout).preblock,
+    "submit either": lambda network: network.submit(b"hello").preblock,
+    "submit once": lambda network: network.submit(b"hello", wait=0),
+    "submit text": lambda network: network.submit(b"hello", wait="5"),
+    "follow briefly": lambda network: next(network.follow(patience=1)).index,
+    "follow text": lambda network: network.follow("5"),
+    "find fraction": lambda network: network.find(HASH, after=0.5),
+    "find bytes": lambda network: network.find(bytes(32)),
+    "count": lambda network: summary(network.find(HASH)),
+    "count after 6": lambda network: summary(network.find(HASH, after=6)),
+    "count the rest": lambda network: summary(network.find(HASH, **network.find(HASH).next)),
+    "verify after 6": lambda network: network.verify(HASH, SIGNERS.committee, after=6).preblock,
+    "verify after 7": lambda network: network.verify(HASH, SIGNERS.committee, after=7).preblock,
 }
 
 
@@ -170,7 +247,7 @@ def by_python(url):
     for number, case in enumerate(CASES.values()):
         try:
             yield f"done: {CALLS[case.call](dsn.Network(*case.urls(f'{url}/{number}'), timeout=case.seconds))}"
-        except dsn.Error as error:
+        except (dsn.Error, dsn.ProofError, TypeError) as error:
             yield f"{type(error).__name__}: {error}"
 
 
@@ -179,7 +256,8 @@ def by_javascript(package, url):
              for number, case in enumerate(CASES.values())]
     # Whoever has its answers and does not end still holds a stream open.
     done = subprocess.run(["timeout", "240", "node", "--expose-gc", ROOT / "tests/clients/hostile.js", package],
-                          input=json.dumps(asked), capture_output=True, text=True, check=False)
+                          input=json.dumps({"asked": asked, "hash": HASH, "committee": SIGNERS.committee}),
+                          capture_output=True, text=True, check=False)
     assert done.returncode == 0, done.stderr
     return done.stdout.splitlines()
 

@@ -4,7 +4,7 @@ import contextlib
 import time
 from binascii import unhexlify
 from dataclasses import dataclass
-from typing import Any, Iterator, List, Sequence
+from typing import Any, Iterator, List, Optional, Sequence
 
 from dsn.errors import Error, Refused, Unreachable, sum_up
 from dsn.server import Server, blame
@@ -23,27 +23,31 @@ class PreBlock:
 
 
 def follow(servers: Sequence[Server], after: int, timeout: float, patience: float) -> Iterator[PreBlock]:
-    """Goes on behind the last one that was taken, wherever that is possible. Ends with an Error when no observer was of any
-    use for `patience` seconds, or when all say that what comes next is not kept any more."""
-    useful = time.monotonic()
+    """Goes on behind the last one that was taken, wherever that is possible. Ends with an Error when all observers still fail
+    `patience` seconds after the first failure, or when all say that what comes next is not kept any more."""
+    deadline: Optional[float] = None  # set by a failure, cleared by a stream that works
     while True:
         failures: List[Error] = []
         for server in servers:
             try:
                 for preblock in follow_one(server, after, timeout, len(servers) > 1):
-                    yield preblock
-                    after, useful = preblock.index, time.monotonic()
-                useful = time.monotonic()
+                    deadline = None
+                    if preblock is not None:
+                        yield preblock
+                        after = preblock.index
             except (Refused, Unreachable) as failure:
                 failures.append(failure)
+                if deadline is None:
+                    deadline = time.monotonic() + patience
         is_gone = all(isinstance(failure, Refused) and failure.status == 404 for failure in failures)
-        if len(failures) == len(servers) and (is_gone or time.monotonic() - useful > patience):
+        is_late = deadline is not None and time.monotonic() >= deadline
+        if len(failures) == len(servers) and (is_gone or is_late):
             raise sum_up(failures)
         time.sleep(PAUSE_SECONDS)
 
 
-def follow_one(server: Server, after: int, timeout: float, has_others: bool) -> Iterator[PreBlock]:
-    """Ends when there was nothing new for a while, and others may know more."""
+def follow_one(server: Server, after: int, timeout: float, has_others: bool) -> Iterator[Optional[PreBlock]]:
+    """Yields None for a heartbeat. Ends when there was nothing new for a while, and others may know more."""
     fresh = time.monotonic()
     with contextlib.closing(server.events(f"/v1/events?after={after}", timeout)) as events:
         for name, data in events:
@@ -51,8 +55,10 @@ def follow_one(server: Server, after: int, timeout: float, has_others: bool) -> 
                 after += 1
                 yield read_preblock(server, data, after, timeout)
                 fresh = time.monotonic()
-            elif has_others and time.monotonic() - fresh > STALE_SECONDS:
-                return
+            elif name != "state":  # which opens every stream, also one that fails right after it
+                yield None
+                if has_others and time.monotonic() - fresh > STALE_SECONDS:
+                    return
 
 
 def read_preblock(server: Server, event: Any, index: int, timeout: float) -> PreBlock:

@@ -3,8 +3,9 @@
 import hashlib
 import time
 from binascii import unhexlify
-from dataclasses import dataclass
-from typing import Any, Callable, Dict, Iterator, List, Optional, TypeVar
+from collections.abc import Mapping
+from dataclasses import dataclass, replace
+from typing import Any, Callable, Dict, Iterator, List, Optional, TypeVar, Union
 
 from dsn.errors import Error, Refused, Unreachable, Unsure, sum_up
 from dsn.follow import PAUSE_SECONDS, PreBlock, follow
@@ -12,6 +13,8 @@ from dsn.proof import ProofError, Proven, verify_proof
 from dsn.server import Server
 
 T = TypeVar("T")
+
+PLACES_MAX = 10_000  # find() asks for no further page once it has this many
 
 
 @dataclass(frozen=True)
@@ -41,6 +44,7 @@ class Transaction:
     size: int
     data: Optional[bytes]  # None for large ones: a proof has them
     places: List[Place]  # one for each submission
+    next: Optional[Dict[str, int]] = None  # None: these are all places; else find(hash, **next) gives the following ones
 
 
 class Network:
@@ -50,50 +54,72 @@ class Network:
     def __init__(self, *urls: str, token: Optional[str] = None, timeout: float = 30.0):
         if not urls:
             raise ValueError("expected the URL of at least one observer")
+        for url in urls:
+            check_type("url", url, str)
+        check_seconds("timeout", timeout)
         self.servers = [Server(url, token) for url in urls]
         self.timeout = timeout
 
     def submit(self, transaction: bytes, wait: float = 60.0) -> Receipt:
-        """Returns when it is ordered. Sends it once, to an observer that says it is ready, and again only to one that was too
-        busy to take it. When nobody says what became of it, that is Unsure."""
-        name = hashlib.blake2b(transaction, digest_size=32).hexdigest()
+        """Returns when it is ordered. Sends it to an observer that says it is ready, and again only after an answer that it was
+        not taken. When nobody says what became of it, that is Unsure."""
+        check_type("transaction", transaction, bytes, bytearray, memoryview)
+        check_seconds("wait", wait)
         end = time.monotonic() + wait
         while True:
-            server = self.first(lambda server: server.ready(self.timeout), end - time.monotonic())
-            try:
-                seconds = max(end - time.monotonic(), 1.0)
-                return server.call("/v1/transactions", lambda said: Receipt(name, int(said["preblock"])), seconds, transaction)
-            except Unreachable as failure:
-                raise Unsure(name, failure) from failure
-            except Refused as refusal:
-                if refusal.status >= 500:
-                    raise Unsure(name, refusal) from refusal
-                if refusal.status != 429 or time.monotonic() + (refusal.retry_after or 0) > end:
-                    raise
-                time.sleep(refusal.retry_after or PAUSE_SECONDS)
+            answer = self.first(lambda server: self.offer(server, transaction, end), end - time.monotonic())
+            if isinstance(answer, Receipt):
+                return answer
+            if answer.status != 429 or time.monotonic() + (answer.retry_after or 0) > end:
+                raise answer
+            time.sleep(answer.retry_after or PAUSE_SECONDS)
 
-    def find(self, name: str, wait: float = 0.0) -> Transaction:
-        """By its hash. Refused (404) when no observer has it: with `wait`, only after so many seconds."""
-        return self.ask(f"/v1/transactions/{name}", read_transaction, wait)
+    def find(self, name: str, wait: float = 0.0, *, after: int = 0, position: int = 0) -> Transaction:
+        """By its hash, with its places in the pre-blocks after index `after`; in the first of those, from `position` on. Refused
+        (404) when no observer has one: with `wait`, only after so many seconds."""
+        check_query(name, wait, after)
+        check_index("position", position)
+        return self.first(lambda server: find_at(server, name, {"after": after, "position": position}, self.timeout), wait)
 
-    def proof(self, name: str, wait: float = 0.0) -> Dict[str, Any]:
-        """To hand on, or to keep: what verify_proof() checks."""
-        return self.ask(f"/v1/transactions/{name}/proof", dict, wait)
+    def proof(self, name: str, wait: float = 0.0, *, after: int = 0) -> Dict[str, Any]:
+        """Of its first place after pre-block `after`. To hand on, or to keep: what verify_proof() checks."""
+        check_query(name, wait, after)
+        return self.first(lambda server: server.call(f"/v1/transactions/{name}/proof?after={after}", dict, self.timeout), wait)
 
-    def verify(self, name: str, committee: Dict[str, Any], wait: float = 0.0, known: bytes = b"") -> Proven:
-        """That it was ordered, without trust in any observer. `committee` and `known` as for verify_proof()."""
-        proven = verify_proof(self.proof(name, wait), committee, known)
+    def verify(self, name: str, committee: Dict[str, Any], wait: float = 0.0, known: bytes = b"", *, after: int = 0) -> Proven:
+        """That it was ordered after pre-block `after`, without trust in any observer. `committee` and `known` as for
+        verify_proof()."""
+        check_type("committee", committee, Mapping)
+        check_type("known", known, bytes, bytearray, memoryview)
+        proven = verify_proof(self.proof(name, wait, after=after), committee, known)
         if proven.hash != name.lower():
             raise ProofError(f"a proof of {proven.hash}, expected one of {name}")
+        if proven.preblock <= after:
+            raise ProofError(f"a proof for pre-block {proven.preblock}, expected one after {after}")
         return proven
 
     def follow(self, after: int = 0, patience: float = 60.0) -> Iterator[PreBlock]:
         """Every pre-block behind the one with index `after`, each once, and then the new ones as they come; it does not end by
         itself. While observers fail it goes on with others: an Error when all did for `patience` seconds."""
+        check_index("after", after)
+        check_seconds("patience", patience)
         return follow(self.servers, after, self.timeout, patience)
 
-    def ask(self, path: str, read: Callable[[Any], T], wait: float) -> T:
-        return self.first(lambda server: server.call(path, read, self.timeout), wait)
+    def offer(self, server: Server, transaction: bytes, end: float) -> Union[Receipt, Refused]:
+        """Submits to one observer. Raises Refused or Unreachable only where the next observer may be tried."""
+        name = hashlib.blake2b(transaction, digest_size=32).hexdigest()
+        server.ready(self.timeout)
+        try:
+            seconds = max(end - time.monotonic(), 1.0)
+            return server.call("/v1/transactions", lambda said: Receipt(name, int(said["preblock"])), seconds, transaction)
+        except Unreachable as failure:
+            raise Unsure(name, failure) from failure
+        except Refused as refusal:
+            if refusal.code == "consensus_down":  # no member took it
+                raise
+            if refusal.status >= 500:
+                raise Unsure(name, refusal) from refusal
+            return refusal
 
     def first(self, attempt: Callable[[Server], T], wait: float) -> T:
         """What the first observer gives for which the attempt does not fail; all in turn, for `wait` seconds."""
@@ -111,6 +137,40 @@ class Network:
             time.sleep(PAUSE_SECONDS)
 
 
+def check_type(name: str, value: object, *types: type) -> None:
+    if isinstance(value, bool) or not isinstance(value, types):
+        raise TypeError(f"{name}: expected {types[0].__name__}, got {type(value).__name__}")
+
+
+def check_seconds(name: str, value: float) -> None:
+    check_type(name, value, float, int)
+
+
+def check_index(name: str, value: int) -> None:
+    check_type(name, value, int)
+    if value < 0:
+        raise ValueError(f"{name}: expected an integer from 0, got {value}")
+
+
+def check_query(name: str, wait: float, after: int) -> None:
+    check_type("name", name, str)
+    check_seconds("wait", wait)
+    check_index("after", after)
+
+
+def find_at(server: Server, name: str, cursor: Dict[str, int], timeout: float) -> Transaction:
+    """Reads page after page from one observer, all within `timeout`."""
+    deadline = time.monotonic() + timeout
+    places: List[Place] = []
+    while True:
+        path = f"/v1/transactions/{name}?after={cursor['after']}&position={cursor['position']}"
+        page = server.call(path, read_transaction, deadline - time.monotonic())
+        places += page.places
+        if page.next is None or len(places) >= PLACES_MAX:
+            return replace(page, places=places)
+        cursor = page.next
+
+
 def read_level(item: Any) -> Optional[Level]:
     return Level(int(item["level"]), int(item["seen"])) if item else None
 
@@ -122,4 +182,8 @@ def read_place(item: Any) -> Place:
 
 def read_transaction(answer: Any) -> Transaction:
     data = None if answer["data"] is None else unhexlify(answer["data"])
-    return Transaction(str(answer["hash"]), int(answer["size"]), data, [read_place(item) for item in answer["places"]])
+    places = [read_place(item) for item in answer["places"]]
+    cursor = {key: int(answer["next"][key]) for key in ("after", "position")} if answer.get("next") else None
+    if not places:
+        raise ValueError("a page without places")
+    return Transaction(str(answer["hash"]), int(answer["size"]), data, places, cursor)

@@ -92,7 +92,7 @@ class Server:
     def call(self, path: str, read: Callable[[Any], T], seconds: float, body: Optional[bytes] = None) -> T:
         """What `read` makes of the answer's JSON."""
         with self.exchange(path, seconds, body) as (response, _):
-            return read(read_json(response, PROOF_BYTES_MAX if path.endswith("/proof") else ANSWER_BYTES_MAX))
+            return read(read_json(response, PROOF_BYTES_MAX if "/proof" in path else ANSWER_BYTES_MAX))
 
     def ready(self, seconds: float) -> "Server":
         """Itself, when members give it pre-blocks."""
