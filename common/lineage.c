@@ -59,6 +59,10 @@ const struct committee *lineage_signers(const struct lineage *lineage,
     const struct handover *end = lineage_end(lineage, preblock->epoch);
     struct digest digest;
 
+    /* Timestamps ascend along the chain, also across handovers. */
+    if (preblock->batches > 0 && ((begin != NULL && preblock->timestamp <= begin->last.timestamp) ||
+                                  (end != NULL && preblock->timestamp >= end->last.timestamp)))
+        return NULL;
     if (begin != NULL) {
         if (preblock->index <= begin->last.index) return NULL;
         if (preblock->index == begin->last.index + 1 &&

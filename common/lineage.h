@@ -47,7 +47,8 @@ const struct committee *lineage_committee(const struct lineage *lineage, uint64_
 const struct handover *lineage_end(const struct lineage *lineage, uint64_t epoch);
 
 /* The committee that may certify this pre-block. NULL when its epoch is not known, or it lies outside of it: before the
- * handover that began the epoch, not chained to it, beside or behind the one that ended it. */
+ * handover that began the epoch, not chained to it, beside or behind the one that ended it; or it has batches
+ * and its timestamp is not between theirs. */
 const struct committee *lineage_signers(const struct lineage *lineage,
                                         const struct preblock *preblock);
 

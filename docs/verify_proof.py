@@ -11,7 +11,8 @@ Anybody may hand you the proof. The committee's file must come from somebody you
     manifest      the first header names the root of a tree of pages: the digests of the pre-block's batches
     batch         each digest is the root of a tree of pages: the batch's transactions, one after the other
 
-Handovers in committee.json.handovers, if that is there, count too: a committee proves nothing behind its known end.
+Handovers in committee.json.handovers, if that is there, count too: a committee proves nothing behind its known end,
+by index or by timestamp. Before that end its old keys can still sign, so the result says when it is retired.
 
 Formats: protocol/formats.md. Exit code 0: one line says what is proven; 1: what does not hold; 2: wrong usage.
 """
@@ -177,11 +178,14 @@ class Lineage:
     def signers(self, header: bytes) -> Dict[str, Any]:
         at, index = number(header[1:9]) - self.committees[0]["epoch"], number(header[9:17])
         need(0 <= at < len(self.committees), "headers: of another epoch than the committee and its handovers")
+        timestamp, is_empty = number(header[89:97]), number(header[129:133]) == 0
         if at > 0:
             behind = index - number(self.ends[at - 1][9:17])
             need(behind > 1 or behind == 1 and header[17:49] == digest_of(self.ends[at - 1]), "headers: before their epoch began")
+            need(is_empty or timestamp > number(self.ends[at - 1][89:97]), "headers: dated before their epoch began")
         if at < len(self.ends):
             need(index < number(self.ends[at][9:17]) or header == self.ends[at], "headers: behind the end of their epoch")
+            need(is_empty or timestamp < number(self.ends[at][89:97]), "headers: dated after the end of their epoch")
         return self.committees[at]
 
     def add(self, handovers: bytes) -> None:
@@ -202,13 +206,19 @@ class Lineage:
             self.ends.append(header)
 
 
-class Proven(NamedTuple):
+class ProvenFields(NamedTuple):
     transaction: bytes
     hash: str
     preblock: int  # its index; there, the transaction is in this batch at this offset, both from 0
     batch: int
     offset: int
     timestamp: int  # of the pre-block, ms since 1970
+
+
+class Proven(ProvenFields):
+    """Unpacks to the six fields above."""
+
+    retired: bool = False  # the epoch of the committee that signed has ended: the proof is as good as its old keys are safe
 
 
 def verify_proof(proof: Dict[str, Any], committee: Dict[str, Any], known: bytes = b"") -> Proven:
@@ -230,7 +240,8 @@ def verify_proof(proof: Dict[str, Any], committee: Dict[str, Any], known: bytes 
     lineage = Lineage(committee)
     lineage.add(known)
     lineage.add(handovers)
-    check_certificate(certificate, digest_of(headers[-1]), lineage.signers(headers[-1]))
+    signers = [lineage.signers(header) for header in headers][-1]  # each header must lie within its epoch
+    check_certificate(certificate, digest_of(headers[-1]), signers)
 
     need(number(headers[0][129:133]) > 0, "headers: the first has no batches")  # a handover's payload is no manifest
     manifest = content(pages, headers[0][97:129])
@@ -238,7 +249,9 @@ def verify_proof(proof: Dict[str, Any], committee: Dict[str, Any], known: bytes 
     found = [take_transaction(transactions) for _ in range(offset + 1)][offset]
     need(found == transaction, "another transaction is at this batch and offset")
     index, timestamp = number(headers[0][9:17]), number(headers[0][89:97])
-    return Proven(transaction, digest_of(transaction).hex(), index, batch, offset, timestamp)
+    proven = Proven(transaction, digest_of(transaction).hex(), index, batch, offset, timestamp)
+    proven.retired = signers is not lineage.committees[-1]
+    return proven
 
 
 def main() -> int:
@@ -254,14 +267,16 @@ def main() -> int:
     except (OSError, ValueError) as error:
         parser.error(str(error))
     try:
-        _, name, index, batch, offset, timestamp = verify_proof(json.loads(proof), committee, known)
+        proven = verify_proof(json.loads(proof), committee, known)
     except (ValueError, RecursionError) as error:  # of JSON, too
         print(f"not proven: {error}", file=sys.stderr)
         return 1
     except (KeyError, TypeError) as error:
         parser.error(f"{arguments.committee} is not a committee's file: {error!r}")
+    _, name, index, batch, offset, timestamp = proven
+    remark = "; signed by a retired committee" if proven.retired else ""
     when = time.strftime("%Y-%m-%d %H:%M:%S UTC", time.gmtime(timestamp // 1000))
-    print(f"transaction {name} is in pre-block {index} of {when}, batch {batch}, offset {offset}")
+    print(f"transaction {name} is in pre-block {index} of {when}, batch {batch}, offset {offset}{remark}")
     return 0
 
 

@@ -59,6 +59,26 @@ bool receipt_is_signed(const struct receipt *receipt, const struct lineage *line
     return crypto_verify(SCOPE_RECEIPT, &digest, key, &receipt->signature);
 }
 
+static bool has_key(const struct committee *committee, const struct public_key *key)
+{
+    for (uint32_t i = 0; i < committee->count; i++)
+        if (memcmp(&committee->members[i].key, key, sizeof *key) == 0) return true;
+    return false;
+}
+
+const struct handover *receipt_key_retirement(const struct receipt *receipt,
+                                              const struct lineage *lineage)
+{
+    const struct public_key *key = key_of(receipt, lineage);
+    uint64_t epoch = lineage_newest(lineage)->epoch;
+
+    if (key == NULL) return NULL;
+    /* The receipt's epoch is not signed, so the last one with this key counts. */
+    while (!has_key(lineage_committee(lineage, epoch), key))
+        epoch--;
+    return lineage_end(lineage, epoch);
+}
+
 const char *receipt_contradiction(const struct receipt *a,
                                   const struct receipt *b,
                                   const struct lineage *lineage)

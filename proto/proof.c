@@ -44,25 +44,37 @@ static enum status check_headers(struct preblock *ret_preblock,
     return OK;
 }
 
+/* Each header, and not only the certified one: the first is what the proof is about. */
+static enum status check_epochs(char *ret_text, const struct proof *proof, struct lineage *lineage)
+{
+    const enum status status = lineage_add(lineage, proof->handovers);
+    struct preblock preblock;
+
+    if (status != OK) return wrong(ret_text, status, "handovers: not those of this network");
+    for (uint32_t i = 0; i < proof->headers_count; i++) {
+        struct reader reader = reader_make(proof->headers[i].data, proof->headers[i].len);
+
+        preblock_decode(&preblock, &reader);
+        if (lineage_signers(lineage, &preblock) == NULL)
+            return wrong(ret_text, ERR_EPOCH,
+                         "headers: an index or timestamp is outside of the epochs that are known");
+    }
+    return OK;
+}
+
 static enum status check_certificate(char *ret_text,
                                      const struct proof *proof,
                                      const struct preblock *last,
-                                     struct lineage *lineage)
+                                     const struct committee *committee)
 {
     static _Thread_local struct quorum quorum; /* large */
     struct reader reader = reader_make(proof->certificate.data, proof->certificate.len);
     struct digest digest;
-    enum status status = lineage_add(lineage, proof->handovers);
 
-    if (status != OK) return wrong(ret_text, status, "handovers: not those of this network");
-    const struct committee *committee = lineage_signers(lineage, last);
-    if (committee == NULL)
-        return wrong(ret_text, ERR_EPOCH,
-                     "headers: the last is outside of the epochs that are known");
     preblock_digest(&digest, last);
     quorum_decode(&quorum, &reader);
     if (!reader_done(&reader)) return wrong(ret_text, ERR_MALFORMED, "certificate: it is none");
-    status = committee_verify_quorum(committee, SCOPE_PREBLOCK, &digest, &quorum);
+    const enum status status = committee_verify_quorum(committee, SCOPE_PREBLOCK, &digest, &quorum);
     if (status != OK)
         snprintf(ret_text, PROOF_TEXT_BYTES, "certificate: not of a quorum of this committee: %s",
                  status_text(status));
@@ -126,9 +138,10 @@ static enum status check_content(char *ret_text, struct tree *tree, const struct
         return wrong(ret_text, ERR_MISSING, "pages: none leads from the header to this batch");
     memcpy(batch.bytes, tree->content + at, sizeof batch);
     const struct bytes content = read_tree(tree, batch.bytes);
+    /* Only a prefix of the batch: it need not end with the batch's identity. */
     struct reader reader = reader_make(content.data, content.len);
     for (uint32_t i = 0; i <= proof->offset; i++)
-        if (!batch_next(&transaction, &reader))
+        if (!batch_next_entry(&transaction, &reader))
             return wrong(ret_text, ERR_MISSING, "pages: none leads from the batch to this offset");
     if (transaction.len != proof->transaction.len ||
         memcmp(transaction.data, proof->transaction.data, transaction.len) != 0)
@@ -137,6 +150,7 @@ static enum status check_content(char *ret_text, struct tree *tree, const struct
 }
 
 enum status proof_check(struct preblock *ret_preblock,
+                        bool *ret_retired,
                         char *ret_text,
                         const struct proof *proof,
                         struct lineage *lineage)
@@ -144,8 +158,11 @@ enum status proof_check(struct preblock *ret_preblock,
     struct preblock last;
     enum status status = check_headers(ret_preblock, &last, ret_text, proof);
 
-    if (status == OK) status = check_certificate(ret_text, proof, &last, lineage);
+    if (status == OK) status = check_epochs(ret_text, proof, lineage);
+    if (status == OK)
+        status = check_certificate(ret_text, proof, &last, lineage_signers(lineage, &last));
     if (status != OK) return status;
+    *ret_retired = lineage_end(lineage, last.epoch) != NULL;
     if (proof->pages_count > PROOF_PAGES_MAX)
         return wrong(ret_text, ERR_MALFORMED, "pages: more than 1000");
     struct tree tree = {.proof = proof,

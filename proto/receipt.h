@@ -9,7 +9,7 @@
  *
  *   first committee's digest 32 | hash 32 | digest 32 | level u8 | index u64 | position u32 | offset u32
  *
- * Two of one key that cannot both be true are evidence against it, for everybody who has the committee record. */
+ * Two of one current key that cannot both be true are evidence against it, for everybody who has the committee record. */
 #ifndef PROTO_RECEIPT_H
 #define PROTO_RECEIPT_H
 
@@ -52,6 +52,11 @@ void receipt_sign(struct receipt *receipt,
 
 /* Whether the member that it names has signed it; false, too, while its epoch is not known. */
 bool receipt_is_signed(const struct receipt *receipt, const struct lineage *lineage);
+
+/* The handover that ended the last epoch of the receipt's key. NULL: the key is in the newest committee, or not known.
+ * Whoever has a retired key can sign receipts at any time, so those are no evidence against its member. */
+const struct handover *receipt_key_retirement(const struct receipt *receipt,
+                                              const struct lineage *lineage);
 
 /* Why two signed receipts cannot both be true. NULL: they can, or two keys signed them. */
 const char *receipt_contradiction(const struct receipt *a,

@@ -93,6 +93,8 @@ export interface Proven {
   batch: number;
   offset: number;
   timestamp: number;
+  /** The epoch of the committee that signed has ended: the proof is as good as its old keys are safe. */
+  retired: boolean;
 }
 
 /** Throws a `ProofError` that says what does not hold. `known`: committee.json.handovers; a committee proves nothing behind

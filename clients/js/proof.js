@@ -117,6 +117,7 @@ class Content {
 // ---- whose turn was it? -------------------------------------------------------------------------
 
 const indexOf = (header) => number(header.slice(9, 17));
+const timestampOf = (header) => number(header.slice(89, 97));
 const epochOf = (header) => Number(number(header.slice(1, 9)));
 const hasBatches = (header) => number(header.slice(129, 133)) > 0n;
 const split = (data, size) => Array.from({ length: Math.ceil(data.length / size) }, (_, i) => data.slice(i * size, (i + 1) * size));
@@ -150,6 +151,10 @@ class Lineage {
       need(behind > 1n || (behind === 1n && isEqual(header.slice(17, 49), digestOf(begin))), "headers: before their epoch began");
     }
     if (end) need(indexOf(header) < indexOf(end) || isEqual(header, end), "headers: behind the end of their epoch");
+    if (hasBatches(header)) {
+      need(!begin || timestampOf(header) > timestampOf(begin), "headers: dated before their epoch began");
+      need(!end || timestampOf(header) < timestampOf(end), "headers: dated after the end of their epoch");
+    }
     return this.committees[at];
   }
 
@@ -213,7 +218,8 @@ export function verifyProof(proof, committee, known = new Uint8Array()) {
   const lineage = new Lineage(committee);
   lineage.add(known);
   lineage.add(handovers);
-  checkCertificate(certificate, digestOf(headers.at(-1)), lineage.signers(headers.at(-1)));
+  const signers = headers.map((header) => lineage.signers(header)).at(-1); // each header must lie within its epoch
+  checkCertificate(certificate, digestOf(headers.at(-1)), signers);
 
   const manifest = new Content(walk(pages, headers[0].slice(97, 129)));
   for (let i = 0; i < batch; i++) manifest.take(32);
@@ -226,6 +232,7 @@ export function verifyProof(proof, committee, known = new Uint8Array()) {
     preblock: Number(number(headers[0].slice(9, 17))),
     batch,
     offset,
-    timestamp: Number(number(headers[0].slice(89, 97))),
+    timestamp: Number(timestampOf(headers[0])),
+    retired: signers !== lineage.committees.at(-1),
   };
 }

@@ -104,7 +104,9 @@ static enum status read_document(struct document *ret, FILE *file, struct error_
     return OK;
 }
 
-static void print_proven(const struct proof *proof, const struct preblock *preblock)
+static void print_proven(const struct proof *proof,
+                         const struct preblock *preblock,
+                         bool is_retired)
 {
     const time_t seconds = (time_t)(preblock->timestamp / 1000);
     char hex[2 * sizeof(struct digest) + 1], when[32];
@@ -114,9 +116,10 @@ static void print_proven(const struct proof *proof, const struct preblock *prebl
     crypto_hash_one(&hash, proof->transaction.data, proof->transaction.len);
     hex_encode(hex, hash.bytes, sizeof hash.bytes);
     strftime(when, sizeof when, "%Y-%m-%dT%H:%M:%S", gmtime_r(&seconds, &utc));
-    printf("transaction %s: pre-block %" PRIu64 ", batch %u, offset %u, %s.%03uZ\n", hex,
+    printf("transaction %s: pre-block %" PRIu64 ", batch %u, offset %u, %s.%03uZ%s\n", hex,
            preblock->index, proof->batch, proof->offset, when,
-           (unsigned)(preblock->timestamp % 1000));
+           (unsigned)(preblock->timestamp % 1000),
+           is_retired ? "; signed by a retired committee" : "");
 }
 
 /* Exit codes: 0 it holds, 1 it does not, 2 it is no proof. */
@@ -125,11 +128,12 @@ static int check(FILE *file, struct lineage *lineage, struct error_line *error)
     struct document document = {0};
     char text[PROOF_TEXT_BYTES];
     struct preblock preblock;
+    bool is_retired = false;
 
     if (read_document(&document, file, error) != OK) return EXIT_USAGE;
-    const enum status status = proof_check(&preblock, text, &document.proof, lineage);
+    const enum status status = proof_check(&preblock, &is_retired, text, &document.proof, lineage);
     if (status == OK)
-        print_proven(&document.proof, &preblock);
+        print_proven(&document.proof, &preblock, is_retired);
     else
         (void)error_line_set(error, status, "not proven: %s", text);
     free(document.lists);

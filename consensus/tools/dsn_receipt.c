@@ -22,36 +22,85 @@ static const struct config_program program = {
     .name = "dsn verify-receipt",
     .arguments = "FILE [FILE]",
     .arguments_max = 2,
-    .about = "Checks the signature of a receipt that dsn submit printed, and says what was "
-             "promised. Two "
-             "receipts are evidence against a member when it signed both and they cannot both be "
-             "true: exit "
-             "code 0 then, else 1.",
+    .about = "Checks the signature of a receipt, as dsn submit prints it or POST /v1/transactions "
+             "answers it, and says what was promised. Two receipts are evidence against a member "
+             "when its current key signed both and they cannot both be true: exit code 0 then, "
+             "else 1.",
     .fields = fields,
     .fields_count = sizeof fields / sizeof fields[0],
 };
 
-static bool read_hex(void *ret, size_t len, const json_t *json, const char *name)
-{
-    const json_t *text = json_object_get(json, name);
+/* A receipt's JSON object, and where to report a bad field of it. */
+struct source {
+    const json_t *json;
+    const char *path;
+    struct error_line *error;
+};
 
-    return json_is_string(text) &&
-           hex_decode(ret, len, json_string_value(text), json_string_length(text));
+static bool read_hex(void *ret, size_t len, const struct source *source, const char *name)
+{
+    const json_t *text = json_object_get(source->json, name);
+
+    if (json_is_string(text) &&
+        hex_decode(ret, len, json_string_value(text), json_string_length(text)))
+        return true;
+    (void)error_line_set(source->error, ERR_CONFIG, "%s: %s: expected a string of %zu hex digits",
+                         source->path, name, 2 * len);
+    return false;
 }
 
-static uint64_t read_number(const json_t *json, const char *name)
+/* A field that is absent and not required is 0. */
+static bool read_number(uint64_t *ret,
+                        const struct source *source,
+                        const char *name,
+                        uint64_t max,
+                        bool is_required)
 {
-    return (uint64_t)json_integer_value(json_object_get(json, name));
+    const json_t *number = json_object_get(source->json, name);
+
+    *ret = (uint64_t)json_integer_value(number);
+    if (number == NULL ? !is_required : json_is_integer(number) && *ret <= max) return true;
+    (void)error_line_set(source->error, ERR_CONFIG,
+                         "%s: %s: expected an integer from 0 to %" PRIu64
+                         ", without quotes or a decimal point",
+                         source->path, name, max);
+    return false;
 }
 
-static bool read_level(uint32_t *ret, const json_t *json)
+static bool read_level(uint32_t *ret, const struct source *source)
 {
     static const char *const levels[] = {"accepted", "certified", "committed"};
-    const char *text = json_string_value(json_object_get(json, "level"));
+    const char *text = json_string_value(json_object_get(source->json, "level"));
 
     for (uint32_t i = 0; text != NULL && i < 3; i++)
         if (strcmp(text, levels[i]) == 0) *ret = i + 1;
-    return *ret != 0;
+    if (*ret != 0) return true;
+    (void)error_line_set(source->error, ERR_CONFIG,
+                         "%s: level: expected accepted, certified or committed", source->path);
+    return false;
+}
+
+static bool read_receipt(struct receipt *ret, const struct source *source)
+{
+    uint64_t position, offset, signer;
+
+    *ret = (struct receipt){.level = 0};
+    if (!read_hex(ret->hash.bytes, sizeof ret->hash.bytes, source, "hash") ||
+        !read_hex(ret->digest.bytes, sizeof ret->digest.bytes, source, "batch") ||
+        !read_hex(ret->signature.bytes, sizeof ret->signature.bytes, source, "signature") ||
+        !read_level(&ret->level, source))
+        return false;
+    const bool is_committed = ret->level == 3;
+    if (!read_number(&ret->index, source, "index", INT64_MAX, is_committed) ||
+        !read_number(&position, source, "position", UINT32_MAX, is_committed) ||
+        !read_number(&offset, source, "offset", UINT32_MAX, true) ||
+        !read_number(&signer, source, "signer", UINT32_MAX, true) ||
+        !read_number(&ret->epoch, source, "epoch", INT64_MAX, false))
+        return false;
+    ret->position = (uint32_t)position;
+    ret->offset = (uint32_t)offset;
+    ret->signer = (uint32_t)signer;
+    return true;
 }
 
 static enum status load(struct receipt *ret, const char *path, struct error_line *error)
@@ -59,27 +108,27 @@ static enum status load(struct receipt *ret, const char *path, struct error_line
     json_error_t where;
     json_t *json = strcmp(path, "-") == 0 ? json_loadf(stdin, JSON_DISABLE_EOF_CHECK, &where)
                                           : json_load_file(path, 0, &where);
+    enum status status = ERR_CONFIG;
 
     if (json == NULL)
         return error_line_set(error, ERR_CONFIG, "%s:%d: %s", path, where.line, where.text);
-    *ret = (struct receipt){
-        .index = read_number(json, "index"),
-        .position = (uint32_t)read_number(json, "position"),
-        .offset = (uint32_t)read_number(json, "offset"),
-        .epoch = read_number(json, "epoch"),
-        .signer = (uint32_t)read_number(json, "signer"),
-    };
-    const bool good =
-        read_hex(ret->hash.bytes, sizeof ret->hash.bytes, json, "hash") &&
-        read_hex(ret->digest.bytes, sizeof ret->digest.bytes, json, "batch") &&
-        read_hex(ret->signature.bytes, sizeof ret->signature.bytes, json, "signature") &&
-        read_level(&ret->level, json);
+    /* The answer of POST /v1/transactions has it in a field. */
+    const json_t *inner = json_object_get(json, "receipt");
+    const struct source source = {inner != NULL ? inner : json, path, error};
+    if (json_object_get(source.json, "hash") == NULL)
+        (void)error_line_set(error, status,
+                             "%s: holds no receipt; expected what dsn submit prints or POST "
+                             "/v1/transactions answers",
+                             path);
+    else if (read_receipt(ret, &source))
+        status = OK;
     json_decref(json);
-    return good ? OK
-                : error_line_set(error, ERR_CONFIG, "%s: expected what dsn submit prints", path);
+    return status;
 }
 
-static void print_promise(const struct receipt *receipt, const struct network *network)
+static void print_promise(const struct receipt *receipt,
+                          const struct network *network,
+                          const struct handover *retirement)
 {
     static struct committee_file file; /* large */
     static const char *const levels[] = {"accepted", "certified"};
@@ -88,7 +137,7 @@ static void print_promise(const struct receipt *receipt, const struct network *n
     const bool is_named = network_file(&file, network, receipt->epoch, &error) == OK;
 
     hex_encode(hex, receipt->hash.bytes, sizeof receipt->hash.bytes);
-    printf("%s promised: transaction %s is ",
+    printf("%s%s promised: transaction %s is ", retirement != NULL ? "a retired key of " : "",
            is_named ? file.entries[receipt->signer].name : "a member", hex);
     if (receipt->index > 0)
         printf("in pre-block %" PRIu64 " at position %" PRIu32 "\n", receipt->index,
@@ -97,7 +146,7 @@ static void print_promise(const struct receipt *receipt, const struct network *n
         printf("%s\n", levels[receipt->level == 2]);
 }
 
-/* Members are asked only for an epoch that is not known here. */
+/* Members are asked for an epoch that is not known here. */
 static enum status learn_epoch(struct network *network, uint64_t epoch, struct error_line *error)
 {
     if (epoch > lineage_newest(network->lineage)->epoch) (void)network_ask(network, error);
@@ -105,6 +154,46 @@ static enum status learn_epoch(struct network *network, uint64_t epoch, struct e
     return error_line_set(
         error, ERR_EPOCH,
         "epoch %" PRIu64 ": no member tells of it, and no committee.json" HANDOVERS_SUFFIX, epoch);
+}
+
+/* Says what was promised, if a member's key signed it and could know it. */
+static enum status check_promise(const struct receipt *receipt,
+                                 const char *path,
+                                 struct network *network,
+                                 struct error_line *error)
+{
+    const enum status status = learn_epoch(network, receipt->epoch, error);
+
+    if (status != OK) return status;
+    if (!receipt_is_signed(receipt, network->lineage))
+        return error_line_set(error, ERR_SIGNATURE, "%s: no member of this committee signed it",
+                              path);
+    const struct handover *retirement = receipt_key_retirement(receipt, network->lineage);
+    if (retirement != NULL && receipt->index >= retirement->last.index)
+        return error_line_set(error, ERR_EPOCH,
+                              "%s: its key was retired at pre-block %" PRIu64
+                              ", so it promises nothing about pre-block %" PRIu64,
+                              path, retirement->last.index, receipt->index);
+    print_promise(receipt, network, retirement);
+    return OK;
+}
+
+/* OK: the two signed receipts are evidence against a member. */
+static enum status check_evidence(const struct receipt *receipts,
+                                  const struct lineage *lineage,
+                                  struct error_line *error)
+{
+    const char *why = receipt_contradiction(&receipts[0], &receipts[1], lineage);
+    const struct handover *retirement = receipt_key_retirement(&receipts[0], lineage);
+
+    if (why == NULL) return error_line_set(error, ERR_NOT_FOUND, "no evidence: both can be true");
+    if (retirement != NULL)
+        return error_line_set(error, ERR_EPOCH,
+                              "no evidence: %s, but the key was retired at pre-block %" PRIu64
+                              " and may have signed since",
+                              why, retirement->last.index);
+    printf("both cannot be true: %s\n", why);
+    return OK;
 }
 
 /* Exit codes: 0 as promised by `about`, 1 not, 2 no receipts. */
@@ -120,23 +209,18 @@ static int check(const struct config_arguments *files,
     }
     for (size_t i = 0; i < files->count; i++)
         if (load(&receipts[i], files->items[i], error) != OK) return EXIT_USAGE;
-    for (size_t i = 0; i < files->count; i++) {
-        if (learn_epoch(network, receipts[i].epoch, error) != OK) return EXIT_FAILURE;
-        if (!receipt_is_signed(&receipts[i], network->lineage)) {
-            (void)error_line_set(error, ERR_SIGNATURE, "%s: no member of this committee signed it",
-                                 files->items[i]);
-            return EXIT_FAILURE;
-        }
-        print_promise(&receipts[i], network);
-    }
+    /* Before anybody is accused: the key may have been retired by a handover that is not known here. */
+    const bool is_stale = files->count == 2 && network_ask(network, error) != OK;
+    for (size_t i = 0; i < files->count; i++)
+        if (check_promise(&receipts[i], files->items[i], network, error) != OK) return EXIT_FAILURE;
     if (files->count == 1) return EXIT_SUCCESS;
-    const char *why = receipt_contradiction(&receipts[0], &receipts[1], network->lineage);
-    if (why != NULL) {
-        printf("both cannot be true: %s\n", why);
-        return EXIT_SUCCESS;
-    }
-    (void)error_line_set(error, ERR_NOT_FOUND, "no evidence: both can be true");
-    return EXIT_FAILURE;
+    if (check_evidence(receipts, network->lineage, error) != OK) return EXIT_FAILURE;
+    if (is_stale)
+        fprintf(stderr,
+                "dsn verify-receipt: no member answers, so the key may have been retired after "
+                "epoch %" PRIu64 "\n",
+                lineage_newest(network->lineage)->epoch);
+    return EXIT_SUCCESS;
 }
 
 int dsn_verify_receipt(int argc, char **argv)

@@ -14,6 +14,7 @@ import second_reading as formats  # noqa: E402  pylint: disable=wrong-import-pos
 HEADER_FIELDS = {"version": 0, "epoch": 1, "index": 9, "previous": 17, "leader": 49, "round": 81, "timestamp": 89,
                  "payload": 97, "batches": 129, "transactions": 133, "bytes": 137, "delayed": 145}
 PAGE_BYTES = 4000
+START_MS = 1700000000000  # a pre-block's timestamp is this plus its index
 
 
 def entry(transaction):
@@ -34,9 +35,10 @@ class Network:
         signatures = [sign(self.seeds[i], scope, formats.digest(header)) for i in signers]
         return formats.vec([bytes([i]) for i in signers]) + formats.vec(signatures)
 
-    def header(self, index, previous, payload, batches):
+    def header(self, index, previous, payload, batches, timestamp=None):
         return (b"\1" + formats.uint(self.committee["epoch"], 8) + formats.uint(index, 8) + previous + bytes(32)
-                + formats.uint(index + 2, 8) + formats.uint(1700000000000 + index, 8) + payload + formats.uint(batches, 24))
+                + formats.uint(index + 2, 8) + formats.uint(timestamp or START_MS + index, 8) + payload
+                + formats.uint(batches, 24))
 
     def hand_over(self, heirs, index, signers=(0, 1, 2), batches=0):
         """As hex."""
@@ -46,7 +48,7 @@ class Network:
         header = self.header(index, bytes(32), formats.page_tree(body)[1], batches)
         return (header + self.certify(header, signers) + b"".join(formats.uleb(len(part)) + part for part in (body, file))).hex()
 
-    def prove(self, batches, batch, offset, signers, later=0, is_handover=False, **options):
+    def prove(self, batches, batch, offset, signers, later=0, is_handover=False, timestamp=None, **options):
         """That the transaction is there, in a pre-block whose certificate is that of the one `later` behind it."""
         contents = [b"".join(map(entry, transactions)) + b"\x75" + formats.uint(0, 4) + b"\x79" + formats.uint(i + 1, 8)
                     for i, transactions in enumerate(batches)]
@@ -54,7 +56,8 @@ class Network:
         manifest = formats.page_tree(b"".join(root for _, root in trees))
         headers, previous = [], bytes(32)
         for i in range(later + 1):
-            headers.append(self.header(7 + i, previous, manifest[1] if i == 0 else bytes(32), 0 if is_handover else len(batches)))
+            headers.append(self.header(7 + i, previous, manifest[1] if i == 0 else bytes(32), 0 if is_handover else len(batches),
+                                       timestamp if i == 0 else None))
             previous = formats.digest(headers[-1])
         end = sum(len(entry(transaction)) for transaction in batches[batch][: offset + 1])
         pages = needed(manifest[0], 32 * (batch + 1)) + needed(trees[batch][0], end)

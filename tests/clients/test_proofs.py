@@ -54,9 +54,19 @@ def epochs():
     foreign.committee["network"] = "00" * 32
     one, two = first.hand_over(second, 2), second.hand_over(third, 4)
     old, middle, new = (network.prove([[b"hello"]], 0, 0, [0, 1, 2]) for network in (first, second, third))
+
+    def dated(network: proofs.Network, ms: int, later: int = 0) -> dict:
+        return network.prove([[b"hello"]], 0, 0, [0, 1, 2], later, timestamp=proofs.START_MS + ms)
+
     for name, proof, handovers, known, holds in (
+            ("retired: dated just before the end", dated(first, 19), "", first.hand_over(second, 20), True),
+            ("dated at the end", dated(first, 20), "", first.hand_over(second, 20), False),
+            ("dated after the end, under a header that is not", dated(first, 99, 1), "", first.hand_over(second, 20), False),
+            ("dated just after the beginning", dated(second, 3), one, "", True),
+            ("dated at the beginning", dated(second, 2), one, "", False),
+            ("before the beginning, under a later header", dated(second, 9, 2), first.hand_over(second, 7), "", False),
             ("two handovers", new, one + two, "", True), ("one of them known", new, one + two, one, True),
-            ("before the known end", old, "", first.hand_over(second, 8), True),
+            ("retired: before the known end", old, "", first.hand_over(second, 8), True),
             ("no handover", new, "", "", False), ("the first left out", new, two, "", False),
             ("behind the end", old, one, "", False), ("behind the known end", middle, one, one + two, False),
             ("beside the known end", old, "", first.hand_over(second, 7), False),
@@ -88,7 +98,7 @@ def example():
 def by_python(proof, committee):
     try:
         proven = verifier.verify_proof(proof, committee, bytes.fromhex(committee.get("known", "")))
-        return f"ok {proven.hash} {proven.preblock}"
+        return f"ok {proven.hash} {proven.preblock} {'retired' if proven.retired else 'current'}"
     except verifier.ProofError as error:
         return f"no {error}"
 
@@ -144,7 +154,7 @@ def main():
     for language, said in answers.items():
         for (name, proof, _, holds), answer in zip(asked, said):
             expected = f"ok {formats.digest(bytes.fromhex(proof['transaction'])).hex()}" if holds else "no "
-            if not answer.startswith(expected):
+            if not answer.startswith(expected) or answer.endswith(" retired") != name.startswith("retired: "):
                 wrong += 1
                 print(f"{language}: {name}: {answer}")
         print(f"{language}: {len(said)} proofs, {sum(case[3] for case in asked)} of them right")

@@ -1,5 +1,5 @@
-// Verifies each line of standard input, {"proof", "committee"}, with the JavaScript client: prints "ok HASH PREBLOCK" or
-// "no REASON" for each.
+// Verifies each line of standard input, {"proof", "committee"}, with the JavaScript client: prints
+// "ok HASH PREBLOCK retired|current" or "no REASON" for each.
 //   node verify.js PACKAGE_FOLDER <LINES
 
 import { createInterface } from "node:readline";
@@ -10,8 +10,8 @@ const { verifyProof, ProofError } = await import(pathToFileURL(`${process.argv[2
 for await (const line of createInterface({ input: process.stdin })) {
   const { proof, committee } = JSON.parse(line);
   try {
-    const { hash, preblock } = verifyProof(proof, committee, Buffer.from(committee.known ?? "", "hex"));
-    console.log(`ok ${hash} ${preblock}`);
+    const { hash, preblock, retired } = verifyProof(proof, committee, Buffer.from(committee.known ?? "", "hex"));
+    console.log(`ok ${hash} ${preblock} ${retired ? "retired" : "current"}`);
   } catch (error) {
     if (!(error instanceof ProofError)) throw error;
     console.log(`no ${error.message}`);

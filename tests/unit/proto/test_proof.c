@@ -17,6 +17,7 @@ static struct bytes headers[2];
 static uint8_t certificate_memory[4096];
 static struct proof proof;
 static struct preblock proven;
+static bool is_retired;
 static char text[PROOF_TEXT_BYTES];
 
 static void add_page(void *context,
@@ -69,7 +70,7 @@ static bool make(uint32_t number, uint32_t position, bool later)
 /* Frees the lineage. */
 static enum status check_with(struct lineage *lineage)
 {
-    const enum status status = proof_check(&proven, text, &proof, lineage);
+    const enum status status = proof_check(&proven, &is_retired, text, &proof, lineage);
 
     lineage_free(lineage);
     return status;
@@ -80,11 +81,13 @@ static enum status check(void)
     return check_with(lineage_new(verify_world_committee()));
 }
 
-/* A proof whose pre-block is said to be the fourth, by a committee of epoch_world.h. */
+/* A proof whose pre-block is said to be the third, by a committee of epoch_world.h. */
 static void make_in_epoch(uint64_t epoch, uint32_t batches)
 {
     const struct preblock preblock = {.epoch = epoch,
-                                      .index = 4,
+                                      .index = 3,
+                                      .previous = epoch_preblock(3).previous,
+                                      .timestamp = epoch_preblock(3).timestamp,
                                       .batches = batches,
                                       .payload = verify_world_item(1)->preblock.payload};
     struct writer header = writer_make(headers_memory[0], PREBLOCK_HEADER_BYTES);
@@ -110,6 +113,58 @@ static void a_committee_proves_what_is_in_its_epoch(void **state)
     assert_int_equal(check_with(epoch_lineage(1)), ERR_EPOCH);
     make_in_epoch(0, 0); /* a handover */
     assert_int_equal(check_with(epoch_lineage(0)), ERR_MISSING);
+}
+
+/* The first of `count` headers has this timestamp; all else is as in the first pre-block of the epoch. */
+static void make_dated(uint64_t epoch, uint64_t timestamp, uint32_t count)
+{
+    struct writer certificate = writer_make(certificate_memory, sizeof certificate_memory);
+    struct preblock preblock = epoch_preblock(2 * epoch + 1);
+    const uint64_t true_timestamp = preblock.timestamp;
+    struct quorum quorum;
+
+    assert_true(make(1, 0, false));
+    preblock.batches = 1;
+    preblock.payload = verify_world_item(1)->preblock.payload;
+    preblock.timestamp = timestamp;
+    preblock.index -= count - 1;
+    for (uint32_t i = 0; i < count; i++) {
+        struct writer header = writer_make(headers_memory[i], PREBLOCK_HEADER_BYTES);
+        struct digest digest;
+
+        preblock_encode(&header, &preblock);
+        headers[i] = writer_view(&header);
+        epoch_sign(&quorum, &preblock, epoch);
+        preblock_digest(&digest, &preblock);
+        preblock.previous = digest;
+        preblock.index++;
+        preblock.timestamp = true_timestamp;
+    }
+    quorum_encode(&certificate, &quorum);
+    proof.headers_count = count;
+    proof.certificate = writer_view(&certificate);
+}
+
+static void a_retired_committee_proves_nothing_outside_its_time(void **state)
+{
+    const uint64_t end = epoch_preblock(2).timestamp;
+
+    (void)state;
+    make_dated(0, end - 1, 1);
+    assert_int_equal(check_with(epoch_lineage(0)), OK);
+    assert_false(is_retired);
+    assert_int_equal(check_with(epoch_lineage(1)), OK);
+    assert_true(is_retired);
+    for (uint32_t count = 1; count <= 2; count++) {
+        make_dated(0, end, count);
+        assert_int_equal(check_with(epoch_lineage(0)), OK);
+        assert_int_equal(check_with(epoch_lineage(1)), ERR_EPOCH);
+    }
+    make_dated(1, end + 1, 1);
+    assert_int_equal(check_with(epoch_lineage(1)), OK);
+    assert_false(is_retired);
+    make_dated(1, end, 1);
+    assert_int_equal(check_with(epoch_lineage(1)), ERR_EPOCH);
 }
 
 static void a_certificate_covers_any_number_of_headers(void **state)
@@ -207,31 +262,22 @@ static void what_is_spoiled_proves_nothing(void **state)
     }
 }
 
-/* A client hides a transaction in the bytes of a larger one, and has the page that it is in. */
-static void bytes_inside_of_a_transaction_are_none(void **state)
+/* Of the transaction at `position` of a pre-block with this one batch. */
+static void make_in_batch(struct bytes batch, uint32_t position)
 {
-    static uint8_t batch[3 * PAGE_CONTENT_BYTES_MAX], outer[2 * PAGE_CONTENT_BYTES_MAX];
     static struct world_item item;
-    const struct batch_id id = {1, 7};
-    const uint8_t inner[] = {0x0a, 5, 'h', 'e', 'l', 'l', 'o'};
-    struct writer writer = writer_make(batch, sizeof batch);
     struct proof_place place;
 
-    (void)state;
-    memset(outer, 'x', sizeof outer);
-    memcpy(outer + PAGE_CONTENT_BYTES_MAX, inner, sizeof inner);
-    batch_append(&writer, outer, sizeof outer);
-    batch_finish(&writer, &id);
     item = *verify_world_item(1);
     for (uint32_t i = 0; i < item.count; i++)
         item.batches[i] = 0;
     item.batches[0] = 1;
-    item.payloads[0][0] = writer_view(&writer);
+    item.payloads[0][0] = batch;
     verify_world_count(&item);
     verify_world_sign_preblock(&item, WORLD_NODES);
 
     proof = (struct proof){.headers = headers, .pages = pages};
-    assert_int_equal(proof_make(&place, verify_world_encode(&item), 0, add_page, NULL), OK);
+    assert_int_equal(proof_make(&place, verify_world_encode(&item), position, add_page, NULL), OK);
     struct writer header = writer_make(headers_memory[0], PREBLOCK_HEADER_BYTES),
                   quorum = writer_make(certificate_memory, sizeof certificate_memory);
     preblock_encode(&header, &item.preblock);
@@ -240,6 +286,42 @@ static void bytes_inside_of_a_transaction_are_none(void **state)
     proof.headers_count = 1;
     proof.certificate = writer_view(&quorum);
     proof.transaction = place.transaction;
+    proof.offset = place.offset;
+}
+
+/* Its entry is shorter than a batch's identity, and the proof has no page after it. */
+static void a_short_transaction_at_the_end_of_a_page_is_proven(void **state)
+{
+    enum { PER_PAGE = PAGE_CONTENT_BYTES_MAX / 10 };
+    static uint8_t batch[2 * PAGE_CONTENT_BYTES_MAX];
+    struct writer writer = writer_make(batch, sizeof batch);
+
+    (void)state;
+    for (uint32_t i = 0; i < PER_PAGE + 10; i++)
+        batch_append(&writer, (const uint8_t *)"12345678", 8);
+    batch_finish(&writer, &(struct batch_id){1, 7});
+    make_in_batch(writer_view(&writer), PER_PAGE - 1);
+    assert_int_equal(check(), OK);
+    make_in_batch(writer_view(&writer), PER_PAGE + 9);
+    assert_int_equal(check(), OK);
+    proof.offset++; /* the identity */
+    assert_int_equal(check(), ERR_MISSING);
+}
+
+/* A client hides a transaction in the bytes of a larger one, and has the page that it is in. */
+static void bytes_inside_of_a_transaction_are_none(void **state)
+{
+    static uint8_t batch[3 * PAGE_CONTENT_BYTES_MAX], outer[2 * PAGE_CONTENT_BYTES_MAX];
+    const struct batch_id id = {1, 7};
+    const uint8_t inner[] = {0x0a, 5, 'h', 'e', 'l', 'l', 'o'};
+    struct writer writer = writer_make(batch, sizeof batch);
+
+    (void)state;
+    memset(outer, 'x', sizeof outer);
+    memcpy(outer + PAGE_CONTENT_BYTES_MAX, inner, sizeof inner);
+    batch_append(&writer, outer, sizeof outer);
+    batch_finish(&writer, &id);
+    make_in_batch(writer_view(&writer), 0);
     assert_int_equal(check(), OK);
     proof.transaction = (struct bytes){inner + 2, 5};
     assert_int_equal(check(), ERR_CONFLICT);
@@ -259,6 +341,8 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_committee_proves_what_is_in_its_epoch),
+        cmocka_unit_test(a_retired_committee_proves_nothing_outside_its_time),
+        cmocka_unit_test(a_short_transaction_at_the_end_of_a_page_is_proven),
         cmocka_unit_test(a_certificate_covers_any_number_of_headers),
         cmocka_unit_test(every_transaction_can_be_proven),
         cmocka_unit_test(a_later_certificate_does_through_the_chain),
