@@ -12,6 +12,9 @@
 #include "consensus/tools/dsn.h"
 #include "proto/proto.h"
 
+/* An observer's longest proof has 31 MB of headers. */
+#define FILE_BYTES_MAX (64u << 20)
+
 struct proof_settings {
     char *committee;
 };
@@ -65,14 +68,16 @@ static uint32_t read_list(struct document *document,
     return (uint32_t)(count > max ? max + 1 : count);
 }
 
-static enum status read_document(struct document *ret, FILE *file, struct error_line *error)
+static enum status read_document(struct document *ret,
+                                 const char *path,
+                                 FILE *file,
+                                 struct error_line *error)
 {
-    json_error_t where;
-    json_t *json = json_loadf(file, JSON_DISABLE_EOF_CHECK, &where);
+    json_t *json = NULL;
     json_int_t batch, offset;
+    const enum status status = text_json_read(&json, path, file, FILE_BYTES_MAX, error);
 
-    if (json == NULL)
-        return error_line_set(error, ERR_MALFORMED, "line %d: %s", where.line, where.text);
+    if (status != OK) return status;
     if (json_unpack(json, "{s:I, s:I}", "batch", &batch, "offset", &offset) != 0 || batch < 0 ||
         batch > UINT32_MAX || offset < 0 || offset > UINT32_MAX) {
         json_decref(json);
@@ -123,14 +128,14 @@ static void print_proven(const struct proof *proof,
 }
 
 /* Exit codes: 0 it holds, 1 it does not, 2 it is no proof. */
-static int check(FILE *file, struct lineage *lineage, struct error_line *error)
+static int check(const char *path, FILE *file, struct lineage *lineage, struct error_line *error)
 {
     struct document document = {0};
     char text[PROOF_TEXT_BYTES];
     struct preblock preblock;
     bool is_retired = false;
 
-    if (read_document(&document, file, error) != OK) return EXIT_USAGE;
+    if (read_document(&document, path, file, error) != OK) return EXIT_USAGE;
     const enum status status = proof_check(&preblock, &is_retired, text, &document.proof, lineage);
     if (status == OK)
         print_proven(&document.proof, &preblock, is_retired);
@@ -155,7 +160,7 @@ int dsn_verify_proof(int argc, char **argv)
     if (file == NULL) (void)error_line_set(&error, ERR_IO, "%s: %s", path, strerror(errno));
     code = EXIT_USAGE;
     if (file != NULL && network_load(&network, settings.committee, &error) == OK)
-        code = check(file, network.lineage, &error);
+        code = check(path, file, network.lineage, &error);
     if (code != EXIT_SUCCESS) fprintf(stderr, "dsn verify-proof: %s\n", error.text);
     if (file != NULL && file != stdin) fclose(file);
     network_close(&network);

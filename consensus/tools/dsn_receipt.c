@@ -1,4 +1,5 @@
 /* dsn verify-receipt: what a member promised, as `dsn submit` prints it, and whether it broke its word (proto/receipt.h). */
+#include <errno.h>
 #include <inttypes.h>
 #include <jansson.h>
 #include <stdio.h>
@@ -8,6 +9,8 @@
 #include "common/config/config.h"
 #include "consensus/tools/dsn.h"
 #include "proto/proto.h"
+
+#define FILE_BYTES_MAX (1u << 20)
 
 struct receipt_settings {
     char *committee;
@@ -105,23 +108,23 @@ static bool read_receipt(struct receipt *ret, const struct source *source)
 
 static enum status load(struct receipt *ret, const char *path, struct error_line *error)
 {
-    json_error_t where;
-    json_t *json = strcmp(path, "-") == 0 ? json_loadf(stdin, JSON_DISABLE_EOF_CHECK, &where)
-                                          : json_load_file(path, 0, &where);
-    enum status status = ERR_CONFIG;
+    FILE *file = strcmp(path, "-") == 0 ? stdin : fopen(path, "r");
+    json_t *json = NULL;
 
-    if (json == NULL)
-        return error_line_set(error, ERR_CONFIG, "%s:%d: %s", path, where.line, where.text);
+    if (file == NULL) return error_line_set(error, ERR_IO, "%s: %s", path, strerror(errno));
+    enum status status = text_json_read(&json, path, file, FILE_BYTES_MAX, error);
+    if (file != stdin) fclose(file);
+    if (status != OK) return status;
     /* The answer of POST /v1/transactions has it in a field. */
     const json_t *inner = json_object_get(json, "receipt");
     const struct source source = {inner != NULL ? inner : json, path, error};
     if (json_object_get(source.json, "hash") == NULL)
-        (void)error_line_set(error, status,
-                             "%s: holds no receipt; expected what dsn submit prints or POST "
-                             "/v1/transactions answers",
-                             path);
-    else if (read_receipt(ret, &source))
-        status = OK;
+        status = error_line_set(error, ERR_CONFIG,
+                                "%s: holds no receipt; expected what dsn submit prints or POST "
+                                "/v1/transactions answers",
+                                path);
+    else if (!read_receipt(ret, &source))
+        status = ERR_CONFIG;
     json_decref(json);
     return status;
 }

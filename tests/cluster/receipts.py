@@ -31,6 +31,12 @@ def files(cluster: LivingCluster) -> None:
     promise = expect(cluster, 0, "node-1 promised", receipt)
     expect(cluster, 0, promise, {"hash": receipt["hash"], "preblock": receipt["index"], "receipt": receipt})
     expect(cluster, 0, promise, {name: value for name, value in receipt.items() if name != "epoch"})
+    marked = cluster.new_file("receipt", ".json")
+    marked.write_text(json.dumps(receipt) + "\r\n", encoding="utf-8-sig")
+    cluster.run(cluster.tool("dsn"), "verify-receipt", "--committee", cluster.committee, marked)
+    marked.write_text('{"batch": 0, "offset": 0}', encoding="utf-8-sig")
+    done = cluster.run(cluster.tool("dsn"), "verify-proof", "--committee", cluster.committee, marked, code=1)
+    check("not proven" in done.stderr, f"a proof with a byte order mark was not read: {done.stderr}")
     for other in ({"hash": receipt["hash"], "preblock": 1, "receipt": None}, {"code": "busy", "message": "later"}, []):
         expect(cluster, 2, "holds no receipt", other)
     for name in ("index", "position", "offset", "signer", "epoch"):
