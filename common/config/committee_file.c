@@ -35,6 +35,21 @@ static enum status fail(const struct place *place, const char *field, const char
                           field, why);
 }
 
+/* For a field that takes an integer. A value that only looks like one gets the cause. */
+static enum status fail_integer(const struct place *place,
+                                const char *field,
+                                const json_t *value,
+                                const char *expected)
+{
+    char why[128];
+
+    snprintf(why, sizeof why, "%s%s", expected,
+             json_is_string(value) ? ", as a number without quotes"
+             : json_is_real(value) ? ", without a decimal point or exponent"
+                                   : "");
+    return fail(place, field, why);
+}
+
 /* Refuses keys that are not in `fields`, a list that ends with NULL. The first may be missing. */
 static enum status check_fields(const struct place *place,
                                 json_t *object,
@@ -149,7 +164,7 @@ static enum status read_authority(const struct place *place,
     const json_t *stake = json_object_get(object, "stake");
     json_int_t value = json_integer_value(stake);
     if (!json_is_integer(stake) || value < 1 || value > UINT32_MAX) {
-        return fail(place, "stake", "expected 1..4294967295");
+        return fail_integer(place, "stake", stake, "expected 1..4294967295");
     }
     member->stake = (uint32_t)value;
 
@@ -223,7 +238,7 @@ static enum status read_root(struct place *place, json_t *root, struct committee
 
     const json_t *epoch = json_object_get(root, "epoch");
     if (!json_is_integer(epoch) || json_integer_value(epoch) < 0) {
-        return fail(place, "epoch", "expected 0..9223372036854775807");
+        return fail_integer(place, "epoch", epoch, "expected 0..9223372036854775807");
     }
     file->committee.epoch = (uint64_t)json_integer_value(epoch);
 

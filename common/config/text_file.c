@@ -130,6 +130,7 @@ static const char *json_problem(struct bytes text, const json_error_t *where)
 
     if (json_error_code(where) == json_error_invalid_utf8)
         return "a character is not UTF-8; save the file as UTF-8";
+    if (text.len == 0) return "the file is empty";
     if (end == 0 || json_error_code(where) == json_error_premature_end_of_input) return NULL;
     const uint8_t last = text.data[end - 1];
     size_t before = end - 1;
@@ -139,6 +140,7 @@ static const char *json_problem(struct bytes text, const json_error_t *where)
         return NULL;
     if (last == '#' || last == '/') return "JSON has no comments";
     if (last == '\'') return "JSON strings take double quotes";
+    if (last == '`') return "remove the Markdown code fence";
     if (last > 0x7f) return "a typographic quote, no-break space or similar character; use ASCII";
     while (before > 0 && text.data[before - 1] <= ' ')
         before--;

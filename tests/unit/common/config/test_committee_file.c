@@ -128,6 +128,8 @@ static void each_mistake_is_named(void **state)
         {-1, "network", json_string("12"), "committee.json: network: expected 64 hex digits"},
         {-1, "epoch", json_integer(-1), "committee.json: epoch: expected 0..9223372036854775807"},
         {-1, "epoch", NULL, "committee.json: epoch: missing"},
+        {-1, "epoch", json_string("1"),
+         "committee.json: epoch: expected 0..9223372036854775807, as a number without quotes"},
         {-1, "extra", json_true(), "committee.json: extra: unknown field"},
         {-1, "authorities", json_array(),
          "committee.json: authorities: expected a list of 1..100 authorities"},
@@ -136,9 +138,11 @@ static void each_mistake_is_named(void **state)
         {2, "stake", json_integer(4294967296),
          "committee.json: authorities[2].stake: expected 1..4294967295"},
         {2, "stake", json_real(1.0),
-         "committee.json: authorities[2].stake: expected 1..4294967295"},
+         "committee.json: authorities[2].stake: expected 1..4294967295, without a decimal point or "
+         "exponent"},
         {2, "stake", json_string("1"),
-         "committee.json: authorities[2].stake: expected 1..4294967295"},
+         "committee.json: authorities[2].stake: expected 1..4294967295, as a number without "
+         "quotes"},
         {1, "name", json_string(""),
          "committee.json: authorities[1].name: expected 1..63 letters, digits, '-', '_' or '.'"},
         {1, "name", json_string("a b"),

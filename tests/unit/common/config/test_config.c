@@ -285,6 +285,8 @@ static void a_file_may_have_a_byte_order_mark(void **state)
         {"\xff\xfe{}", ":1: the file is UTF-16; save it as UTF-8"},
         {"{\"text\": \"Z\xfcrich\"}", "save the file as UTF-8"},
         {"{\"small\": 2,\n}", "no comma after the last item"},
+        {"", "the file is empty"},
+        {"```json\n{}\n```", "code fence"},
         {"// node 1\n{}", "JSON has no comments"},
         {"{\xe2\x80\x9csmall\xe2\x80\x9d: 2}", "typographic quote"},
     };
