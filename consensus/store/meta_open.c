@@ -343,6 +343,11 @@ static enum status store_check_logs(const struct store *store, char *ret_error)
 {
     char name[STORE_TAIL_NAME_BYTES];
 
+    if (store_tail_is_missing(store->path))
+        return store_refuse(ret_error, ERR_CORRUPT,
+                            "%s: corrupt store, start with --rejoin: its write-ahead log (*.log) "
+                            "is missing",
+                            store->path);
     if (store_tail_check(store->path, name)) return OK;
     return store_refuse(ret_error, ERR_CORRUPT,
                         "%s: corrupt store, start with --rejoin: %s is damaged before its end",

@@ -1,6 +1,7 @@
 #include "consensus/store/meta_tail.h"
 
 #include <dirent.h>
+#include <errno.h>
 #include <fcntl.h>
 #include <pthread.h>
 #include <stdio.h>
@@ -252,6 +253,18 @@ bool store_tail_mend(const char *path)
     const bool mended = cut_torn(file);
     free(file);
     return mended;
+}
+
+bool store_tail_is_missing(const char *path)
+{
+    unsigned long long number = 0;
+    char *current = path_of(path, "CURRENT");
+    /* What cannot be listed, or is no database, is left to RocksDB, which says why. */
+    const bool is_database = access(path, R_OK) == 0 && access(current, F_OK) == 0;
+
+    free(current);
+    errno = 0;
+    return is_database && !newest_log(path, &number) && errno == 0;
 }
 
 bool store_tail_check(const char *path, char *ret_name)

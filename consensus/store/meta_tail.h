@@ -36,6 +36,10 @@ bool store_tail_mend(const char *path);
 #define STORE_TAIL_NAME_BYTES 64u
 bool store_tail_check(const char *path, char *ret_name);
 
+/* True when the database in this directory has no write-ahead log. RocksDB would open it, without its latest commits. No crash
+ * leaves this: RocksDB creates the next log and syncs the directory before it deletes one. */
+bool store_tail_is_missing(const char *path);
+
 /* A log in memory: true when its end is torn, as above, and then where that begins. */
 bool store_tail_torn(const uint8_t *data, size_t len, size_t *ret_end);
 

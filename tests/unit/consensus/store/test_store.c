@@ -538,6 +538,29 @@ static void damage_within_the_write_ahead_log_is_refused(void **state)
     world_close(world);
 }
 
+static void a_deleted_write_ahead_log_is_refused(void **state)
+{
+    (void)state;
+    struct world *world = world_open();
+    const struct store_options options = world_store_options(world, STORE_EXISTING);
+    struct store *store = NULL;
+    int pid = 0;
+
+    store_close(open_mode(world, STORE_INIT));
+    const int fd = world_fork(world, write_rows, 20, &pid);
+    assert_int_equal(world_wait(pid), 0);
+    (void)close(fd);
+    char *log = world_newest_file(world, ".log");
+    assert_int_equal(unlink(log), 0);
+    free(log);
+    for (int attempt = 0; attempt < 2; attempt++) { /* the first must not leave a new log */
+        assert_int_equal(store_open(&store, world->error, &options), ERR_CORRUPT);
+        assert_non_null(strstr(world->error, "--rejoin: its write-ahead log (*.log) is missing"));
+    }
+    store_close(open_mode(world, STORE_REJOIN));
+    world_close(world);
+}
+
 static void a_truncated_manifest_is_refused(void **state)
 {
     (void)state;
@@ -658,6 +681,7 @@ int main(void)
         cmocka_unit_test(a_store_in_use_is_refused),
         cmocka_unit_test(a_torn_tail_of_the_write_ahead_log_is_forgiven),
         cmocka_unit_test(damage_within_the_write_ahead_log_is_refused),
+        cmocka_unit_test(a_deleted_write_ahead_log_is_refused),
         cmocka_unit_test(a_truncated_manifest_is_refused),
         cmocka_unit_test(nothing_acknowledged_is_lost_when_the_process_is_killed),
         cmocka_unit_test(a_failed_write_stops_the_store_and_loses_nothing),
