@@ -40,6 +40,14 @@ json_t *web_page(json_t *items, bool has_more, uint64_t next)
                      has_more ? json_integer((json_int_t)next) : json_null());
 }
 
+bool web_fail_on_read_error(const struct web *web, struct http_request *request, json_t *json)
+{
+    if (!archive_read_failed(web->archive)) return false;
+    json_decref(json);
+    http_fail(request, 500, "internal", "the archive cannot be read; the observer's log says why");
+    return true;
+}
+
 void web_reply_fixed(struct http_request *request, json_t *json)
 {
     char *text = json_dumps(json, JSON_COMPACT);
@@ -155,7 +163,9 @@ static void get_readyz(void *context, struct http_request *request)
     struct observer_status status;
 
     observer_get_status(web->observer, &status);
-    if (status.is_up)
+    if (archive_is_damaged(web->archive))
+        http_fail(request, 503, "not_ready", "the archive is damaged; the log says where");
+    else if (status.is_up)
         http_reply(request, 200, "text/plain", "ready");
     else
         http_fail(request, 503, "not_ready", "no member gives pre-blocks; the log says why");
@@ -250,6 +260,15 @@ static enum token_right right_of(const char *method, const char *path)
     return strcmp(method, "POST") == 0 ? TOKEN_SUBMIT : TOKEN_READ;
 }
 
+static bool begin_request(void *context, struct http_request *request)
+{
+    const struct web *web = context;
+
+    (void)request;
+    archive_clear_read_error(web->archive);
+    return false;
+}
+
 static void on_preblock(void *context, uint64_t index)
 {
     const struct web *web = context;
@@ -290,6 +309,7 @@ enum status web_open(struct web **ret,
         .tls = access->tls,
         .guard = access->guard,
         .right_of = right_of,
+        .intercept = begin_request,
     };
 
     CHECK(web != NULL && count <= OPENAPI_ROUTES_MAX);

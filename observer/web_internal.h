@@ -33,6 +33,9 @@ bool web_path_digest(struct digest *ret, const struct http_request *request, con
 /* {"items", "next": where the next page begins, null at the end} */
 json_t *web_page(json_t *items, bool has_more, uint64_t next);
 
+/* True, with 500 replied and `json` (or NULL) freed, when a read of the archive failed during this request. */
+bool web_fail_on_read_error(const struct web *web, struct http_request *request, json_t *json);
+
 /* Replies with what never changes, under a tag (ETag): who has it already is told so. `json` is taken over. */
 void web_reply_fixed(struct http_request *request, json_t *json);
 

@@ -15,6 +15,7 @@ static uint64_t path_preblock(const struct web *web, struct http_request *reques
 
     if (web_path_digest(&digest, request, prefix)) {
         index = archive_by_digest(web->archive, &digest);
+        if (web_fail_on_read_error(web, request, NULL)) return 0;
     } else {
         index = strtoull(text, &end, 10);
         if (text[0] < '0' || text[0] > '9' || (*end != '\0' && *end != '/')) {
@@ -59,8 +60,9 @@ static void reply_after(const struct web *web,
                   (unsigned long long)first, (unsigned long long)last);
         return;
     }
-    while (index < last && json_array_size(items) < limit)
+    while (index < last && json_array_size(items) < limit && !archive_read_failed(web->archive))
         json_array_append_new(items, preblock_json(web, ++index));
+    if (web_fail_on_read_error(web, request, items)) return;
     http_reply_json(request, 200, web_page(items, index < last && limit > 0, index));
 }
 
@@ -74,8 +76,10 @@ static void reply_before(const struct web *web,
     json_t *items = json_array();
     uint64_t index = before;
 
-    while (index > first && index > 1 && json_array_size(items) < limit)
+    while (index > first && index > 1 && json_array_size(items) < limit &&
+           !archive_read_failed(web->archive))
         json_array_append_new(items, preblock_json(web, --index));
+    if (web_fail_on_read_error(web, request, items)) return;
     http_reply_json(request, 200, web_page(items, index > first && limit > 0, index));
 }
 
@@ -163,7 +167,7 @@ void web_get_preblock(void *context, struct http_request *request)
     if (index == 0) return;
     json_t *json = preblock_json(web, index);
     (void)set_vertices(web, json, index, false);
-    http_reply_json(request, 200, json);
+    if (!web_fail_on_read_error(web, request, json)) http_reply_json(request, 200, json);
 }
 
 json_t *web_preblock_event(void *context, uint64_t index)
@@ -171,9 +175,10 @@ json_t *web_preblock_event(void *context, uint64_t index)
     const struct web *web = context;
     struct archive_block block;
 
+    archive_clear_read_error(web->archive);
     if (!archive_block(web->archive, &block, index)) return NULL;
     json_t *json = json_preblock(&block.header, &block.digest, block.learnt_ms);
-    if (set_vertices(web, json, index, true)) return json;
+    if (set_vertices(web, json, index, true) && !archive_read_failed(web->archive)) return json;
     json_decref(json);
     return NULL;
 }
@@ -229,5 +234,6 @@ void web_get_preblock_transactions(void *context, struct http_request *request)
     const uint64_t next = after + json_array_size(list.items);
     const bool has_more =
         limit > 0 && archive_block(web->archive, &block, index) && next < block.header.transactions;
+    if (web_fail_on_read_error(web, request, list.items)) return;
     web_reply_fixed(request, web_page(list.items, has_more, next));
 }

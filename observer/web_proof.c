@@ -113,6 +113,7 @@ void web_get_proof(void *context, struct http_request *request)
     for (uint32_t i = 0; i < count && proof == NULL; i++)
         proof = make_proof(web->archive, observer_parts(web->observer)->network->lineage,
                            &places[i], &hash);
+    if (web_fail_on_read_error(web, request, proof)) return;
     if (proof == NULL)
         http_fail(request, 404, "not_found", "it is in no certified pre-block that is here");
     else

@@ -41,7 +41,12 @@ static bool look(void *context, uint32_t position, struct bytes transaction)
     if (position != search->place.position) return true;
     crypto_hash_one(&hash, transaction.data, transaction.len);
     if (!digest_equal(&hash, &search->hash)) return false;
-    json_array_append_new(search->places, place_json(search->web, &search->place));
+    json_t *place = place_json(search->web, &search->place);
+    if (archive_read_failed(search->web->archive)) {
+        json_decref(place);
+        return false;
+    }
+    json_array_append_new(search->places, place);
     if (json_object_get(search->json, "size") != NULL) return false;
     json_object_set_new(search->json, "size", json_integer((json_int_t)transaction.len));
     json_object_set_new(search->json, "data",
@@ -51,7 +56,7 @@ static bool look(void *context, uint32_t position, struct bytes transaction)
     return false;
 }
 
-/* Adds places from `search->place` on, and leaves that where to go on. True: there are more. */
+/* Adds places from `search->place` on, and leaves that where to go on. True: there are more, or one cannot be read. */
 static bool add_places(struct search *search)
 {
     struct archive *archive = search->web->archive;
@@ -70,9 +75,10 @@ static bool add_places(struct search *search)
             bytes += subdag->len;
         }
         buffer_unref(subdag);
+        if (archive_read_failed(archive)) return true;
         search->place.position++;
     }
-    return false;
+    return archive_read_failed(archive);
 }
 
 /* True when that is news. */
@@ -81,6 +87,7 @@ static bool update_stages(const struct web *web, json_t *place)
     if (!json_is_null(json_object_get(place, "finalized"))) return false;
     json_t *before = json_copy(place);
     web_add_stages(web, place, (uint64_t)json_integer_value(json_object_get(place, "preblock")));
+    if (archive_read_failed(web->archive)) json_object_update(place, before);
     const bool is_news = !json_equal(before, place);
     json_decref(before);
     return is_news;
@@ -88,8 +95,10 @@ static bool update_stages(const struct web *web, json_t *place)
 
 bool web_learn(void *context, struct story *story, bool with_stages)
 {
+    const struct web *web = context;
     bool is_news = story->json == NULL;
 
+    archive_clear_read_error(web->archive);
     if (is_news)
         story->json = json_pack("{s:o, s:[]}", "hash", json_digest(&story->hash), "places");
     struct search search = {context, story->hash, story->json,
@@ -127,6 +136,7 @@ void web_get_transaction(void *context, struct http_request *request)
     story.next = (struct archive_place){after + 1, (uint32_t)position};
     (void)web_learn(context, &story, false);
     json_t *json = story.json;
+    if (web_fail_on_read_error(web, request, json)) return;
     if (json_array_size(json_object_get(json, "places")) > 0) {
         http_reply_json(request, 200, json);
         return;
@@ -140,9 +150,14 @@ void web_get_transaction(void *context, struct http_request *request)
 void web_get_transaction_events(void *context, struct http_request *request)
 {
     const struct web *web = context;
-    struct digest hash;
+    struct story story = {.json = NULL};
 
-    if (path_hash(&hash, request)) events_listen_to(web->events, request, &hash);
+    if (!path_hash(&story.hash, request)) return;
+    /* The status code cannot be changed once the stream has begun. */
+    (void)web_learn(context, &story, false);
+    json_decref(story.json);
+    if (!web_fail_on_read_error(web, request, NULL))
+        events_listen_to(web->events, request, &story.hash);
 }
 
 /* ---- submitting ------------------------------------------------------------------------------ */

@@ -236,9 +236,12 @@ static bool may_go(const struct feeder *feeder, const struct page_list *list)
 /* A page that a later pre-block has, too, goes with that one. */
 static void remove_pages(struct feeder *feeder, const struct page_list *list)
 {
-    for (uint32_t i = 0; i < list->count; i++)
-        if (page_index_find(feeder->index, &list->digests[i]) <= list->preblock)
-            preimages_remove(feeder->pages, &list->digests[i]);
+    page_index_clear_read_error(feeder->index);
+    for (uint32_t i = 0; i < list->count; i++) {
+        const uint64_t latest = page_index_find(feeder->index, &list->digests[i]);
+        if (page_index_read_failed(feeder->index)) return;
+        if (latest <= list->preblock) preimages_remove(feeder->pages, &list->digests[i]);
+    }
     page_index_drop(feeder->index, list->preblock);
     feeder->pages_count = u64_minus(feeder->pages_count, list->count);
 }
@@ -421,8 +424,12 @@ void feeder_get(struct feeder *feeder,
                 bool waits)
 {
     if (serve(feeder, request, digest)) return;
+    page_index_clear_read_error(feeder->index);
     if (!waits && page_index_find(feeder->index, digest) == 0) {
-        http_fail(request, 404, "not_found", "no pre-block is known that has this page");
+        if (page_index_read_failed(feeder->index))
+            http_fail(request, 500, "internal", "the page index cannot be read; the log says why");
+        else
+            http_fail(request, 404, "not_found", "no pre-block is known that has this page");
         return;
     }
     if (feeder->waits_count == WAITS_MAX ||
@@ -552,13 +559,19 @@ enum status feeder_open(struct feeder **ret,
     feeder->base = base;
     feeder->options = *options;
     enum status status = preimages_open(&feeder->pages, options->pages_directory, NULL, error);
-    if (status == OK) status = page_index_open(&feeder->index, options->data_directory, error);
+    if (status == OK)
+        status = page_index_open(&feeder->index, options->data_directory, options->lineage, error);
+    if (status == OK) resume(feeder);
+    if (status == OK && page_index_read_failed(feeder->index))
+        status =
+            error_line_set(error, ERR_IO, "%s: the page index cannot be read; the log says why",
+                           options->data_directory);
     if (status != OK) {
+        page_index_close(feeder->index);
         preimages_close(feeder->pages);
         free(feeder);
         return status;
     }
-    resume(feeder);
     feeder->tick = event_new(base, -1, EV_PERSIST, on_tick, feeder);
     CHECK(feeder->tick != NULL);
     event_add(feeder->tick, &tick_time);

@@ -18,6 +18,7 @@
 struct event_base;
 struct feeder;
 struct http_request;
+struct lineage;
 struct tls_roots;
 
 /* Other feeders that are asked. */
@@ -25,6 +26,7 @@ struct tls_roots;
 
 struct feeder_options {
     struct consensus *consensus;   /* outlives the feeder */
+    const struct lineage *lineage; /* of the network, for page_index_open */
     const char *pages_directory;   /* of the rollup node */
     const char *data_directory;    /* of the feeder */
     const struct address *node;    /* the rollup node; NULL: none, pages go by age alone */

@@ -198,6 +198,7 @@ static enum status open_feeder(struct program *program, struct error_line *error
     struct address node;
     struct feeder_options options = {
         .consensus = program->consensus,
+        .lineage = program->network.lineage,
         .pages_directory = settings->pages_dir,
         .data_directory = settings->data_dir,
         .roots = program->access.roots,

@@ -15,6 +15,8 @@ struct page_index {
     rocksdb_readoptions_t *reads;
     rocksdb_writeoptions_t *writes; /* not synced: what is lost is seen again */
     rocksdb_t *db;
+    bool read_failed; /* since page_index_clear_read_error */
+    uint64_t read_errors;
 };
 
 static bool is_good(char *error)
@@ -25,9 +27,29 @@ static bool is_good(char *error)
     return false;
 }
 
-enum status page_index_open(struct page_index **ret,
-                            const char *directory,
-                            struct error_line *error)
+static void note_read(struct page_index *index, char *error)
+{
+    if (error == NULL) return;
+    index->read_failed = true;
+    /* Reads are repeated with every tick: only errors 1, 2, 4, 8, ... are logged. */
+    if (__builtin_popcountll(++index->read_errors) == 1)
+        log_error("page index: read error %llu: %s", (unsigned long long)index->read_errors, error);
+    rocksdb_free(error);
+}
+
+void page_index_clear_read_error(struct page_index *index)
+{
+    index->read_failed = false;
+}
+
+bool page_index_read_failed(const struct page_index *index)
+{
+    return index->read_failed;
+}
+
+static enum status open_database(struct page_index **ret,
+                                 const char *directory,
+                                 struct error_line *error)
 {
     struct page_index *index = calloc(1, sizeof *index);
     char *reason = NULL;
@@ -53,6 +75,25 @@ enum status page_index_open(struct page_index **ret,
     }
     *ret = index;
     return OK;
+}
+
+enum status page_index_open(struct page_index **ret,
+                            const char *directory,
+                            const struct lineage *lineage,
+                            struct error_line *error)
+{
+    const struct directory_label label = {directory, "page index", PAGE_INDEX_VERSION, lineage};
+    struct page_index *index = NULL;
+
+    enum status status = lineage != NULL ? directory_label_check(&label, error) : OK;
+    const bool lacks_label = status == ERR_NOT_FOUND;
+    if (status == OK || lacks_label) status = open_database(&index, directory, error);
+    if (status == OK && lacks_label) status = directory_label_write(&label, error);
+    if (status == OK)
+        *ret = index;
+    else
+        page_index_close(index);
+    return status;
 }
 
 void page_index_close(struct page_index *index)
@@ -91,7 +132,7 @@ static uint64_t get_number(struct page_index *index, const char *key, size_t key
     struct reader reader = reader_make((const uint8_t *)value, value == NULL ? 0 : len);
     const uint64_t number = reader_u64(&reader);
 
-    (void)is_good(reason);
+    note_read(index, reason);
     rocksdb_free(value);
     return reader.failed ? 0 : number;
 }
@@ -114,7 +155,7 @@ static uint32_t count_list(struct page_index *index, const char *key, size_t key
     size_t len = 0;
     char *value = rocksdb_get(index->db, index->reads, key, key_len, &len, &reason);
 
-    (void)is_good(reason);
+    note_read(index, reason);
     if (value == NULL || len < 8) len = 8;
     rocksdb_free(value);
     return (uint32_t)((len - 8) / sizeof(struct digest));
@@ -191,7 +232,7 @@ static bool read_list(struct page_list *ret, struct bytes key, struct bytes valu
 bool page_index_next(struct page_index *index, struct page_list *ret_list, uint64_t preblock)
 {
     rocksdb_iterator_t *iterator = rocksdb_create_iterator(index->db, index->reads);
-    char key[KEY_BYTES_MAX];
+    char key[KEY_BYTES_MAX], *reason = NULL;
     bool found = false;
 
     rocksdb_iter_seek(iterator, key, list_key(key, preblock + 1));
@@ -201,6 +242,8 @@ bool page_index_next(struct page_index *index, struct page_list *ret_list, uint6
         parts[1].data = (const uint8_t *)rocksdb_iter_value(iterator, &parts[1].len);
         found = read_list(ret_list, parts[0], parts[1]);
     }
+    rocksdb_iter_get_error(iterator, &reason);
+    note_read(index, reason);
     rocksdb_iter_destroy(iterator);
     return found;
 }

@@ -4,22 +4,33 @@
  *
  *   50 | first 16 bytes of the digest  ->  pre-block u64
  *   4C | pre-block u64 BE              ->  written at u64 ms | digests 32 each, of the pages on disk
- *   42                                 ->  pre-block up to which all pages were seen and are safe, u64 */
+ *   42                                 ->  pre-block up to which all pages were seen and are safe, u64
+ *
+ * The directory's label (common/config/directory_label.h) names the network and PAGE_INDEX_VERSION. */
 #ifndef SEQUENCER_PAGE_INDEX_H
 #define SEQUENCER_PAGE_INDEX_H
 
 #include "common/config/config.h"
 #include "common/format/format.h"
 
-#define PAGE_INDEX_DAYS 30
+#define PAGE_INDEX_DAYS    30
+#define PAGE_INDEX_VERSION 1u
 
+struct lineage;
 struct page_index;
 
-/* `directory` is made when missing. ERR_IO with a line. */
+/* `directory` is made when missing. `lineage` is of the network; NULL: the label is neither checked nor written. An index
+ * without a label gets one. ERR_IO, ERR_CORRUPT or ERR_CONFIG (of another network) with a line. */
 enum status page_index_open(struct page_index **ret,
                             const char *directory,
+                            const struct lineage *lineage,
                             struct error_line *error);
 void page_index_close(struct page_index *index); /* NULL is fine */
+
+/* A read that fails is logged, and returns what a missing row does. So clear the error before a group of reads, and trust
+ * their results only if none failed. */
+void page_index_clear_read_error(struct page_index *index);
+bool page_index_read_failed(const struct page_index *index);
 
 /* The pages of a pre-block are on disk since `now_ms`. `ret_before`: how many of it were already. False: not written. */
 bool page_index_add(struct page_index *index,

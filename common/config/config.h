@@ -27,6 +27,7 @@
 
 #include "common/config/address.h"
 #include "common/config/committee_file.h"
+#include "common/config/directory_label.h"
 #include "common/config/error_line.h"
 #include "common/config/key_file.h"
 #include "common/config/knock.h"

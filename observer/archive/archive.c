@@ -232,8 +232,15 @@ static uint64_t edge(struct archive *archive, enum family family, bool is_last)
         struct reader reader = reader_make(key.data, key.len);
         number = reader_u64_be(&reader);
     }
-    rocksdb_iter_destroy(iterator);
+    rows_close_iterator(archive, iterator);
     return number;
+}
+
+static enum status unreadable(const struct archive *archive, struct error_line *error)
+{
+    return error_line_set(error, archive->is_damaged ? ERR_CORRUPT : ERR_IO,
+                          "%s: the archive cannot be read; the log says why",
+                          archive->options.directory);
 }
 
 static enum status find_range(struct archive *archive, struct error_line *error)
@@ -244,17 +251,45 @@ static enum status find_range(struct archive *archive, struct error_line *error)
         archive->head.last[stage] = rows_last_noted(archive, stage);
     archive->last = edge(archive, SUBDAGS, true);
     atomic_store(&archive->first, first);
-    if (archive->last == 0) return OK;
-    if (!rows_bytes_up_to(archive, &archive->bytes_all, archive->last))
+    const bool has_row =
+        archive->last == 0 || rows_bytes_up_to(archive, &archive->bytes_all, archive->last);
+    if (first > 0) (void)rows_bytes_up_to(archive, &archive->bytes_before, first - 1);
+    if (archive->read_failed) return unreadable(archive, error);
+    if (!has_row)
         return error_line_set(error, ERR_CORRUPT, "%s: pre-block %llu has no row",
                               archive->options.directory, (unsigned long long)archive->last);
-    (void)rows_bytes_up_to(archive, &archive->bytes_before, first - 1);
     return OK;
 }
 
-enum status archive_open(struct archive **ret,
-                         const struct archive_options *options,
-                         struct error_line *error)
+/* Pre-blocks were verified and chained when they were added, so the last one speaks for all. */
+static enum status verify_last(struct archive *archive, struct error_line *error)
+{
+    struct lineage *lineage = archive->options.network->lineage;
+    const struct committee *first = lineage_first(lineage);
+    char text[VERIFY_TEXT_BYTES], network[2 * sizeof first->network + 1];
+    struct verify_item item;
+
+    if (archive->last == 0) return OK;
+    struct buffer *subdag = archive_get(archive, archive->last);
+    if (subdag == NULL) return unreadable(archive, error);
+    struct verify *verify = verify_open(first);
+    verify_use_lineage(verify, lineage);
+    const enum status status =
+        verify_next(verify, &item, text, (struct bytes){subdag->data, subdag->len}, false);
+    verify_close(verify);
+    buffer_unref(subdag);
+    if (status == OK) return OK;
+    hex_encode(network, first->network, sizeof first->network);
+    return error_line_set(error, ERR_CONFIG,
+                          "%s: the archive does not belong to network %.16s of --committee; use "
+                          "another directory (pre-block %llu: %s)",
+                          archive->options.directory, network, (unsigned long long)archive->last,
+                          text);
+}
+
+static enum status open_database(struct archive **ret,
+                                 const struct archive_options *options,
+                                 struct error_line *error)
 {
     static const char *const names[FAMILIES] = {
         [BLOCKS] = "default", [SUBDAGS] = "subdags", [TRANSACTIONS] = "transactions"};
@@ -283,6 +318,28 @@ enum status archive_open(struct archive **ret,
         return status;
     }
     archive->edges = edges_new();
+    *ret = archive;
+    return OK;
+}
+
+enum status archive_open(struct archive **ret,
+                         const struct archive_options *options,
+                         struct error_line *error)
+{
+    const struct network *network = options->network;
+    const struct directory_label label = {options->directory, "archive", ARCHIVE_VERSION,
+                                          network != NULL ? network->lineage : NULL};
+    struct archive *archive = NULL;
+
+    enum status status = network != NULL ? directory_label_check(&label, error) : OK;
+    const bool lacks_label = status == ERR_NOT_FOUND;
+    if (status == OK || lacks_label) status = open_database(&archive, options, error);
+    if (status == OK && lacks_label) status = verify_last(archive, error);
+    if (status == OK && lacks_label) status = directory_label_write(&label, error);
+    if (status != OK) {
+        archive_close(archive);
+        return status;
+    }
     learn_last(archive);
     *ret = archive;
     return OK;

@@ -15,6 +15,9 @@
  *
  * Handovers are taken out of sub-DAGs and kept for ever in a file of their own, HANDOVERS_FILE.
  *
+ * The directory's label (common/config/directory_label.h) names the network and ARCHIVE_VERSION. An archive without a label
+ * gets one when its last pre-block verifies against the committee.
+ *
  * One thread. */
 #ifndef OBSERVER_ARCHIVE_ARCHIVE_H
 #define OBSERVER_ARCHIVE_ARCHIVE_H
@@ -23,6 +26,8 @@
 #include "common/config/config.h"
 #include "proto/proto.h"
 
+#define ARCHIVE_VERSION 1u
+
 struct archive;
 
 struct archive_options {
@@ -30,7 +35,8 @@ struct archive_options {
     uint64_t bytes_max;    /* of sub-DAGs; 0: no bound */
     uint64_t age_ms_max;   /* 0: no bound */
 
-    /* Gets the handovers that were kept; those that it has learnt are kept with the next pre-block. NULL: none are. */
+    /* Gets the handovers that were kept; those that it has learnt are kept with the next pre-block. NULL: none are, and
+     * the label is neither checked nor written. */
     struct network *network;
 };
 
@@ -57,6 +63,14 @@ bool archive_add(struct archive *archive,
 void archive_tend(struct archive *archive, uint64_t now_ms);
 
 /* ---- reading --------------------------------------------------------------------------------- */
+
+/* A read that fails is logged, and returns what a missing row does. So clear the error before a group of reads, and trust
+ * their results only if none failed. */
+void archive_clear_read_error(struct archive *archive);
+bool archive_read_failed(const struct archive *archive);
+
+/* Some read since the start has met a corrupt file. */
+bool archive_is_damaged(const struct archive *archive);
 
 /* A sub-DAG as it came, the caller's; NULL: not there. */
 struct buffer *archive_get(struct archive *archive, uint64_t index);

@@ -32,6 +32,9 @@ struct archive {
     uint64_t flushed_ms;
     bool has_dropped; /* pre-blocks whose files are still there */
     bool is_dirty;
+    bool read_failed; /* since archive_clear_read_error */
+    bool is_damaged;
+    uint64_t read_errors;
     struct archive_head head;
     char handovers_path[PATH_MAX];
     size_t handovers_bytes; /* written there since the start */
@@ -51,6 +54,10 @@ struct key {
 
 /* True when there is no error; else it is logged. */
 bool rows_good(char *error);
+
+/* Every read ends in one of these two, so that an error never passes for a missing row. */
+void rows_note_read(struct archive *archive, char *error);
+void rows_close_iterator(struct archive *archive, rocksdb_iterator_t *iterator);
 
 /* Of `kind` 0 the number alone. */
 struct key rows_number_key(char kind, uint64_t number);

@@ -1,5 +1,20 @@
 #include "observer/archive/internal.h"
 
+void archive_clear_read_error(struct archive *archive)
+{
+    archive->read_failed = false;
+}
+
+bool archive_read_failed(const struct archive *archive)
+{
+    return archive->read_failed;
+}
+
+bool archive_is_damaged(const struct archive *archive)
+{
+    return archive->is_damaged;
+}
+
 struct buffer *archive_get(struct archive *archive, uint64_t index)
 {
     const struct key key = rows_number_key(0, index);
@@ -111,7 +126,7 @@ uint32_t archive_find(struct archive *archive,
         ret[count].index = reader_u64_be(&reader);
         ret[count++].position = reader_u32_be(&reader);
     }
-    rocksdb_iter_destroy(iterator);
+    rows_close_iterator(archive, iterator);
     return count;
 }
 
@@ -159,7 +174,7 @@ uint64_t rows_last_noted(struct archive *archive, enum archive_stage stage)
         struct reader reader = reader_make(at.data, at.len);
         if (reader_u8(&reader) == (uint8_t)stage_kinds[stage]) number = reader_u64_be(&reader);
     }
-    rocksdb_iter_destroy(iterator);
+    rows_close_iterator(archive, iterator);
     return number;
 }
 
@@ -183,6 +198,6 @@ struct archive_level archive_level(struct archive *archive,
             found.seen_ms = reader_u64(&reader);
         }
     }
-    rocksdb_iter_destroy(iterator);
+    rows_close_iterator(archive, iterator);
     return found;
 }

@@ -8,6 +8,26 @@ bool rows_good(char *error)
     return false;
 }
 
+void rows_note_read(struct archive *archive, char *error)
+{
+    if (error == NULL) return;
+    archive->read_failed = true;
+    if (strstr(error, "Corruption") != NULL) archive->is_damaged = true;
+    /* Anybody can repeat a request that fails: only errors 1, 2, 4, 8, ... are logged. */
+    if (__builtin_popcountll(++archive->read_errors) == 1)
+        log_error("archive: read error %llu: %s", (unsigned long long)archive->read_errors, error);
+    rocksdb_free(error);
+}
+
+void rows_close_iterator(struct archive *archive, rocksdb_iterator_t *iterator)
+{
+    char *error = NULL;
+
+    rocksdb_iter_get_error(iterator, &error);
+    rocksdb_iter_destroy(iterator);
+    rows_note_read(archive, error);
+}
+
 struct key rows_number_key(char kind, uint64_t number)
 {
     struct key key;
@@ -74,7 +94,7 @@ struct bytes rows_get(struct archive *archive, enum family family, const struct 
     char *value = rocksdb_get_cf(archive->db, archive->reads, archive->families[family],
                                  (const char *)key->bytes, key->len, &len, &error);
 
-    (void)rows_good(error);
+    rows_note_read(archive, error);
     return (struct bytes){(const uint8_t *)value, value == NULL ? 0 : len};
 }
 

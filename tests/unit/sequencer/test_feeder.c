@@ -4,6 +4,7 @@
 
 #include <errno.h>
 #include <event2/event.h>
+#include <glob.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <unistd.h>
@@ -160,7 +161,7 @@ static void a_page_leads_to_its_pre_block_after_it_is_gone(void **state)
     struct error_line error;
 
     (void)state;
-    assert_int_equal(page_index_open(&index, data, &error), OK);
+    assert_int_equal(page_index_open(&index, data, NULL, &error), OK);
     for (uint64_t i = 1; i <= PREBLOCKS; i++) {
         struct da_preblock *preblock = make(i);
         for (uint32_t p = 0; p < preblock->pages_count; p++)
@@ -180,7 +181,7 @@ static void a_pre_block_that_is_read_again_changes_nothing_for_others(void **sta
     uint32_t before;
 
     (void)state;
-    assert_int_equal(page_index_open(&index, data, &error), OK);
+    assert_int_equal(page_index_open(&index, data, NULL, &error), OK);
     assert_true(page_index_add(index, &before, 500, shared, 2, 1));
     assert_int_equal(before, 0);
     assert_true(page_index_add(index, &before, 500, shared, 2, 2));
@@ -214,7 +215,7 @@ static void pages_that_were_written_without_headers_are_read_again(void **state)
 
     (void)state;
     unit_remove_tree(data);
-    assert_int_equal(page_index_open(&index, data, &error), OK);
+    assert_int_equal(page_index_open(&index, data, NULL, &error), OK);
     for (uint64_t i = 5; i <= 9; i++)
         assert_true(page_index_add(index, &before, i, &(struct digest){{(uint8_t)i}}, 1, 1));
     page_index_set_last(index, 9);
@@ -224,6 +225,46 @@ static void pages_that_were_written_without_headers_are_read_again(void **state)
     give(9);
     check_pages(5, true);
     feeder_close(feeder);
+    event_base_free(base);
+}
+
+static void a_damaged_page_index_is_not_taken_for_an_empty_one(void **state)
+{
+    struct event_base *base = event_base_new();
+    const struct feeder_options options = {
+        .consensus = &consensus, .pages_directory = pages, .data_directory = data};
+    const struct digest page = {{7}};
+    struct page_index *index;
+    struct page_list list;
+    struct feeder *feeder;
+    struct error_line error;
+    char pattern[96];
+    uint32_t before;
+    glob_t tables;
+
+    (void)state;
+    unit_remove_tree(data);
+    assert_int_equal(page_index_open(&index, data, NULL, &error), OK);
+    assert_true(page_index_add(index, &before, 1, &page, 1, 1));
+    page_index_close(index);
+    assert_int_equal(page_index_open(&index, data, NULL, &error), OK); /* writes a table file */
+    page_index_close(index);
+    snprintf(pattern, sizeof pattern, "%s/*.sst", data);
+    assert_int_equal(glob(pattern, 0, NULL, &tables), 0);
+    FILE *file = fopen(tables.gl_pathv[0], "r+b");
+    assert_non_null(file);
+    assert_true(fputs("damage", file) >= 0);
+    assert_int_equal(fclose(file), 0);
+    globfree(&tables);
+
+    assert_int_equal(page_index_open(&index, data, NULL, &error), OK);
+    assert_false(page_index_next(index, &list, 0));
+    assert_true(page_index_read_failed(index));
+    page_index_clear_read_error(index);
+    assert_int_equal(page_index_find(index, &page), 0);
+    assert_true(page_index_read_failed(index));
+    page_index_close(index);
+    assert_int_equal(feeder_open(&feeder, base, &options, &error), ERR_IO);
     event_base_free(base);
 }
 
@@ -251,6 +292,7 @@ int main(void)
         cmocka_unit_test(a_pre_block_that_is_read_again_changes_nothing_for_others),
         cmocka_unit_test(a_directory_that_takes_no_pages_is_named_as_the_reason),
         cmocka_unit_test(pages_that_were_written_without_headers_are_read_again),
+        cmocka_unit_test(a_damaged_page_index_is_not_taken_for_an_empty_one),
     };
 
     return cmocka_run_group_tests(tests, set_up, tear_down);

@@ -1,0 +1,33 @@
+/* The file that says what a data directory holds, in which format version, and for which network:
+ *
+ *     {"kind": "archive", "version": 1, "network": HEX, "epoch": 0, "committee": HEX}
+ *
+ * `committee` is the digest of the committee of `epoch`, the first that the writer knew. A reader that does not know that
+ * epoch, because its committee file is a later one, compares `network` alone. */
+#ifndef COMMON_CONFIG_DIRECTORY_LABEL_H
+#define COMMON_CONFIG_DIRECTORY_LABEL_H
+
+#include "common/config/error_line.h"
+#include "common/lineage.h"
+
+#define DIRECTORY_LABEL_FILE "label.json"
+
+struct directory_label {
+    const char *directory;
+    const char *kind;
+    uint32_t version;
+    const struct lineage *lineage;
+};
+
+/* Changes nothing. ERR_NOT_FOUND, without a line: there is no label. With a line: ERR_CONFIG for another kind, version or
+ * network, ERR_CORRUPT or ERR_IO for a label that cannot be read. */
+enum status directory_label_check(const struct directory_label *expected, struct error_line *error);
+
+/* Durably, into a directory that exists. ERR_IO with a line. */
+enum status directory_label_write(const struct directory_label *label, struct error_line *error);
+
+/* For the digest, in hex, by which another program names its first committee: true when it is of no epoch of this lineage.
+ * False when that cannot be told: `hex` is NULL, or the lineage does not begin with epoch 0. */
+bool committee_hex_is_foreign(const struct lineage *lineage, const char *hex);
+
+#endif
