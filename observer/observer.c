@@ -195,6 +195,7 @@ struct observer *observer_open(struct event_base *base, const struct observer_op
     CHECK(observer->again != NULL);
     const struct watch_options watch = {
         .committee = &options->network->newest,
+        .lineage = options->network->lineage,
         .sequencer = options->sequencer,
         .to_members = options->to_members,
         .to_sequencer = options->to_sequencer,

@@ -5,6 +5,8 @@
 #include <stdlib.h>
 #include <time.h>
 
+#include "common/log.h"
+
 #define ANSWER_MS_MAX    3000u
 #define ANSWER_BYTES_MAX (256u * 1024u)
 
@@ -20,6 +22,7 @@ struct question {
     struct watch *watch;
     struct http_call *call; /* NULL: none under way */
     uint64_t asked_us;
+    struct log_change foreign_logged;
 };
 
 struct watch {
@@ -30,6 +33,7 @@ struct watch {
     struct question questions[AUTHORITIES_MAX + 1];
     struct watch_member member[AUTHORITIES_MAX];
     struct watch_rollup rollup;
+    bool is_info_forbidden; /* by the sequencer, since it last failed to answer */
 };
 
 static uint64_t now_us(clockid_t clock)
@@ -94,16 +98,50 @@ static void read_rollup(struct watch_rollup *rollup, const json_t *json)
     snprintf(rollup->waits_for, sizeof rollup->waits_for, "%s", waits_for == NULL ? "" : waits_for);
 }
 
+static const char *text(const json_t *json, const char *name)
+{
+    return json_string_value(json_object_get(json, name));
+}
+
+/* Whether an answer names another network, by its id or by its committee. Logged when that begins. */
+static bool is_foreign(struct question *question, const json_t *json, const char *who)
+{
+    const struct lineage *lineage = question->watch->options.lineage;
+    const struct committee *first = lineage_first(lineage);
+    const char *network = text(json, "network"), *committee = text(json, "committee");
+    char own[2 * sizeof first->network + 1];
+
+    hex_encode(own, first->network, sizeof first->network);
+    const bool foreign = (network != NULL && strcmp(network, own) != 0) ||
+                         committee_hex_is_foreign(lineage, committee);
+    if (log_changed(&question->foreign_logged, foreign) && foreign) {
+        hex_encode(own, first->digest.bytes, sizeof first->digest.bytes);
+        log_error("observer: %s belongs to another network and is ignored: its committee is "
+                  "%.16s, and --committee is %.16s",
+                  who, committee != NULL ? committee : "unknown", own);
+    }
+    return foreign;
+}
+
+static json_t *read_body(const struct http_response *response)
+{
+    if (response->code != 200) return NULL;
+    return json_loadb((const char *)response->body.data, response->body.len, 0, NULL);
+}
+
 static void on_answer(void *context, const struct http_response *response)
 {
     struct question *question = context;
     struct watch *watch = question->watch;
     const size_t at = (size_t)(question - watch->questions);
-    json_t *json = NULL;
+    json_t *json = read_body(response);
 
     question->call = NULL;
-    if (response->code == 200)
-        json = json_loadb((const char *)response->body.data, response->body.len, 0, NULL);
+    if (at == SEQUENCER && json == NULL) watch->is_info_forbidden = false;
+    if (at != SEQUENCER && json != NULL && is_foreign(question, json, watch->member[at].name)) {
+        json_decref(json);
+        json = NULL;
+    }
     if (at == SEQUENCER)
         read_rollup(&watch->rollup, json);
     else
@@ -133,6 +171,51 @@ static void ask(struct question *question,
     question->call = http_call_start(question->watch->base, &options);
 }
 
+static void on_info(void *context, const struct http_response *response)
+{
+    struct question *question = context;
+    struct watch *watch = question->watch;
+    json_t *json = read_body(response);
+    const json_t *info = json_object_get(json, "result");
+
+    question->call = NULL;
+    watch->is_info_forbidden = response->code == 403;
+    if (watch->is_info_forbidden)
+        log_warn("observer: the network of --sequencer-url is not checked: sequencer_info needs "
+                 "a token with the right to submit");
+    if (info != NULL && is_foreign(question, info, "the sequencer of --sequencer-url"))
+        watch->rollup = (struct watch_rollup){0};
+    else if (info != NULL || watch->is_info_forbidden)
+        ask(question, watch->options.sequencer, &watch->options.to_sequencer);
+    else
+        read_rollup(&watch->rollup, NULL);
+    json_decref(json);
+}
+
+/* Its network first, and each time: another sequencer may have taken the port. */
+static void ask_sequencer(struct watch *watch)
+{
+    static const char body[] = "{\"jsonrpc\":\"2.0\",\"id\":1,\"method\":\"sequencer_info\"}";
+    struct question *question = &watch->questions[SEQUENCER];
+    const struct http_call_options options = {
+        .address = *watch->options.sequencer,
+        .tls = watch->options.to_sequencer.tls,
+        .token = watch->options.to_sequencer.token,
+        .method = "POST",
+        .path = "/",
+        .body = {(const uint8_t *)body, sizeof body - 1},
+        .timeout_ms = ANSWER_MS_MAX,
+        .response_bytes_max = ANSWER_BYTES_MAX,
+        .on_done = on_info,
+        .context = question,
+    };
+
+    if (watch->is_info_forbidden)
+        ask(question, watch->options.sequencer, &watch->options.to_sequencer);
+    else if (question->call == NULL)
+        question->call = http_call_start(watch->base, &options);
+}
+
 static void on_tick(evutil_socket_t fd, short what, void *context)
 {
     struct watch *watch = context;
@@ -142,8 +225,7 @@ static void on_tick(evutil_socket_t fd, short what, void *context)
     (void)what;
     for (uint32_t i = 0; i < watch->members; i++)
         ask(&watch->questions[i], &options->committee->entries[i].http, &options->to_members);
-    if (options->sequencer != NULL)
-        ask(&watch->questions[SEQUENCER], options->sequencer, &options->to_sequencer);
+    if (options->sequencer != NULL) ask_sequencer(watch);
     options->on_second(options->context);
 }
 

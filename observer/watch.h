@@ -1,5 +1,5 @@
 /* What members and a sequencer say of themselves, asked each second. Nothing here is signed: it is shown, and nothing rests on
- * it. */
+ * it. The answers of a member or sequencer that names another network are dropped. */
 #ifndef OBSERVER_WATCH_H
 #define OBSERVER_WATCH_H
 
@@ -10,6 +10,7 @@
 #include "common/http/http.h"
 
 struct event_base;
+struct lineage;
 struct watch;
 
 struct watch_member {
@@ -43,6 +44,7 @@ struct watch_access {
 
 struct watch_options {
     const struct committee_file *committee; /* outlives the watch */
+    const struct lineage *lineage;          /* outlives the watch */
     const struct address *sequencer;        /* NULL: none */
     struct watch_access to_members;
     struct watch_access to_sequencer;
