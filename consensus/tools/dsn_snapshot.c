@@ -3,6 +3,7 @@
 #include <errno.h>
 #include <event2/event.h>
 #include <inttypes.h>
+#include <jansson.h>
 #include <limits.h>
 #include <signal.h>
 #include <stdio.h>
@@ -12,17 +13,24 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "common/http/http.h"
 #include "consensus/tools/dsn.h"
 #include "consensus/tools/saved.h"
 #include "observer/archive/archive.h"
 #include "proto/members/members.h"
 
-/* Nothing came for so long: what was there before the start has come. */
+/* Progress is checked this often. */
 #define IDLE_S 5
 
-/* So many times that long the first pre-block may take, and nobody may answer. */
-#define IDLES_FIRST 10u
-#define IDLES_DOWN  3u
+/* Checks without progress that fail an export: while a node is connected and more must come, and otherwise. */
+#define IDLES_EXPECTING  10u
+#define IDLES_MAX        3u
+
+#define STATUS_MS_MAX    3000u
+#define STATUS_BYTES_MAX (256u * 1024u)
+
+/* A pre-block that is this much younger than the export ends it, whatever index a member has claimed. Allows for clock skew. */
+#define YOUNGER_MS 60000u
 
 struct settings {
     struct config_list endpoint;
@@ -135,9 +143,16 @@ static void print_tally(FILE *stream, const struct tally *tally, const char *wha
 
 /* ---- export ---------------------------------------------------------------------------------- */
 
+struct question {
+    struct export *export;
+    struct http_call *call; /* NULL: none under way */
+};
+
 struct export
 {
     const struct settings *settings;
+    struct network *network;
+    const struct client_access *access;
     struct event_base *base;
     struct event *idle;
     struct members *members;
@@ -145,32 +160,54 @@ struct export
     struct saved *saved;
     struct tally tally;
     uint64_t started_ms;
-    uint32_t idles;      /* in a row */
-    char part[PATH_MAX]; /* name of the output until it is whole; "": it is no file */
-    uint64_t received;   /* members_received at the last idle check */
-    bool uncovered;      /* the last one written has its certificate in a later one */
+    uint32_t idles; /* in a row */
+    uint64_t end;   /* the pre-block to reach: --to-id, or the newest that a member names */
+    bool knows_end;
+    bool has_answer;
+    uint32_t questions_open;
+    struct question questions[AUTHORITIES_MAX];
+    char target[PATH_MAX]; /* the output, with links resolved */
+    char part[PATH_MAX +
+              sizeof ".part"]; /* name of the output until it is whole; "": it is no file */
+    uint64_t received;         /* members_received at the last idle check */
+    bool uncovered;            /* the last one written has its certificate in a later one */
     struct error_line error;
 };
+
+static uint64_t last_written(const struct export *export)
+{
+    return u64_max(export->tally.last, export->settings->from_id);
+}
+
+static bool is_complete(const struct export *export)
+{
+    return export->knows_end && last_written(export) >= export->end && !export->uncovered;
+}
+
+/* Whether a pre-block's time proves that all which existed at the start are before it. */
+static bool is_after_start(const struct export *export, const struct preblock *preblock)
+{
+    const bool may_learn_end = export->knows_end || export->questions_open > 0;
+
+    return export->settings->to_id == 0 &&
+           preblock->timestamp >= export->started_ms + (may_learn_end ? YOUNGER_MS : 0);
+}
 
 static bool on_export_item(void *context, const struct verify_item *item, struct bytes subdag)
 {
     const struct timeval idle = {.tv_sec = IDLE_S};
     struct export *export = context;
-    const uint64_t to = export->settings->to_id;
 
-    const bool beyond =
-        to == 0 ? item->preblock.timestamp >= export->started_ms : item->preblock.index > to;
-    if (beyond && !export->uncovered) {
-        event_base_loopbreak(export->base);
-        return true;
-    }
     export->uncovered = !item->certified;
     add_up(&export->tally, &item->preblock, subdag.len);
     export->idles = 0;
     event_add(export->idle, &idle);
-    if (saved_write(export->saved, subdag) != OK) {
+    if (saved_write(export->saved, subdag) != OK)
         (void)error_line_set(&export->error, ERR_IO, "%s: cannot be written",
                              export->settings->output);
+    if (export->error.text[0] != '\0' || is_complete(export) ||
+        (item->certified && is_after_start(export, &item->preblock))) {
+        members_pause(export->stream, true);
         event_base_loopbreak(export->base);
     }
     return export->error.text[0] == '\0';
@@ -180,6 +217,7 @@ static void on_export_ended(void *context, const char *reason, uint64_t oldest)
 {
     struct export *export = context;
 
+    if (is_complete(export)) return;
     (void)error_line_set(&export->error, ERR_MISSING, "%s%s", reason,
                          oldest == 0 ? "" : ": begin at the oldest that is kept, with --from-id");
     if (oldest > 0)
@@ -190,44 +228,124 @@ static void on_export_ended(void *context, const char *reason, uint64_t oldest)
     event_base_loopbreak(export->base);
 }
 
+/* ---- export: where it ends ------------------------------------------------------------------- */
+
+static void on_status(void *context, const struct http_response *response)
+{
+    struct question *question = context;
+    struct export *export = question->export;
+    json_t *json = response->code != 200
+                       ? NULL
+                       : json_loadb((const char *)response->body.data, response->body.len, 0, NULL);
+    const json_int_t index = json_integer_value(json_object_get(json, "certified_index"));
+    const char *committee = json_string_value(json_object_get(json, "committee"));
+
+    question->call = NULL;
+    /* A member that is not ready may be far behind. */
+    if (index >= 0 && json_is_true(json_object_get(json, "ready")) &&
+        !committee_hex_is_foreign(export->network->lineage, committee)) {
+        export->end = u64_max(export->end, (uint64_t)index);
+        export->has_answer = true;
+    }
+    json_decref(json);
+    if (--export->questions_open > 0 || !export->has_answer) return;
+    export->knows_end = true;
+    if (is_complete(export)) event_base_loopbreak(export->base);
+}
+
+static bool is_endpoint_host(const struct settings *settings, const char *host, bool *ret_tls)
+{
+    struct address address;
+
+    for (size_t i = 0; i < settings->endpoint.count; i++)
+        if (address_parse_url(&address, ret_tls, settings->endpoint.items[i]) == OK &&
+            strcmp(address.host, host) == 0)
+            return true;
+    *ret_tls = client_access_any_tls(&settings->endpoint);
+    return false;
+}
+
+/* The stream does not say how far the network is: the members' HTTP ports do. The highest answer counts, since one that is too
+ * high only fails the export. */
+static void ask_for_end(struct export *export)
+{
+    const struct committee_file *file = &export->network->newest;
+    struct error_line ignored;
+
+    if (export->knows_end || export->questions_open > 0) return;
+    (void)network_refresh(export->network, &ignored);
+    for (uint32_t i = 0; i < file->committee.count; i++) {
+        bool tls;
+        const bool is_endpoint =
+            is_endpoint_host(export->settings, file->entries[i].http.host, &tls);
+        const struct http_call_options options = {
+            .address = file->entries[i].http,
+            .tls = tls ? export->access->roots : NULL,
+            .token = is_endpoint ? export->access->token : NULL, /* it is not for other hosts */
+            .method = "GET",
+            .path = "/status",
+            .timeout_ms = STATUS_MS_MAX,
+            .response_bytes_max = STATUS_BYTES_MAX,
+            .on_done = on_status,
+            .context = &export->questions[i],
+        };
+        export->questions[i] = (struct question){export, http_call_start(export->base, &options)};
+        export->questions_open++;
+    }
+}
+
+/* Silence only ever ends an export with an error. */
 static void on_idle(evutil_socket_t fd, short what, void *context)
 {
     struct export *export = context;
     const bool is_up = members_is_up(export->members);
+    const uint64_t received = members_received(export->stream), last = last_written(export);
+    const bool expects_more = export->knows_end || received > last;
 
     (void)fd;
     (void)what;
-    const uint64_t received = members_received(export->stream);
-    const bool is_waiting = export->tally.first == 0 || received > export->tally.last;
-
     /* Pre-blocks are still arriving, but their certificate has not yet. */
     if (received > export->received) export->idles = 0;
     export->received = received;
-    if (++export->idles < (!is_up ? IDLES_DOWN : is_waiting ? IDLES_FIRST : 1)) return;
-    if (!is_up) (void)error_line_set(&export->error, ERR_IO, "--endpoint: nobody gives pre-blocks");
+    ask_for_end(export);
+    if (++export->idles < (is_up && expects_more ? IDLES_EXPECTING : IDLES_MAX)) return;
+    if (!is_up)
+        (void)error_line_set(&export->error, ERR_IO, "--endpoint: nobody gives pre-blocks");
+    else if (expects_more)
+        (void)error_line_set(&export->error, ERR_MISSING, "pre-block %" PRIu64 " did not come",
+                             last + 1);
+    else
+        (void)error_line_set(&export->error, ERR_MISSING,
+                             "nothing came after pre-block %" PRIu64
+                             ", and no ready member answers GET /status to confirm that it is the "
+                             "newest: name the last pre-block with --to-id",
+                             last);
     event_base_loopbreak(export->base);
 }
+
+/* ---- export: the file ------------------------------------------------------------------------ */
 
 static enum status create_output(struct export *export)
 {
     const char *path = export->settings->output;
     struct stat there;
 
-    if (strcmp(path, "-") != 0 && (lstat(path, &there) != 0 || S_ISREG(there.st_mode))) {
-        (void)snprintf(export->part, sizeof export->part, "%s.part", path);
-        path = export->part;
-    }
-    return saved_create(&export->saved, path, &export->error);
+    if (strcmp(path, "-") == 0 || (stat(path, &there) == 0 && !S_ISREG(there.st_mode)))
+        return saved_create(&export->saved, path, &export->error);
+    if (realpath(path, export->target) == NULL)
+        (void)snprintf(export->target, sizeof export->target, "%s", path);
+    (void)snprintf(export->part, sizeof export->part, "%s.part", export->target);
+    enum status status = saved_check_replaceable(path, &export->error);
+    if (status == OK) status = saved_check_replaceable(export->part, &export->error);
+    return status == OK ? saved_create(&export->saved, export->part, &export->error) : status;
 }
 
 /* Only what is whole takes the place of what was there. */
 static void place_output(struct export *export)
 {
-    const char *path = export->settings->output;
-
     if (export->part[0] == '\0') return;
-    if (export->error.text[0] == '\0' && rename(export->part, path) != 0)
-        (void)error_line_set(&export->error, ERR_IO, "%s: %s", path, strerror(errno));
+    if (export->error.text[0] == '\0' && rename(export->part, export->target) != 0)
+        (void)error_line_set(&export->error, ERR_IO, "%s: %s", export->target, strerror(errno));
     (void)unlink(export->part);
 }
 
@@ -244,13 +362,18 @@ static void run_export(struct export *export)
     CHECK(export->idle != NULL);
     event_add(export->idle, &idle);
     export->started_ms = now_ms();
+    export->end = settings->to_id;
+    export->knows_end = settings->to_id > 0;
+    ask_for_end(export);
     export->stream = members_follow(export->members, &follow);
-    event_base_dispatch(export->base);
+    if (!is_complete(export)) event_base_dispatch(export->base);
     members_leave(export->stream);
     event_free(export->idle);
-    if (export->error.text[0] == '\0' && export->tally.last < settings->to_id)
-        (void)error_line_set(&export->error, ERR_MISSING, "pre-block %" PRIu64 " did not come",
-                             export->tally.last + 1);
+    for (uint32_t i = 0; i < AUTHORITIES_MAX; i++)
+        http_call_cancel(export->questions[i].call);
+    if (export->error.text[0] == '\0' && export->tally.first == 0)
+        (void)error_line_set(&export->error, ERR_MISSING, "no pre-block after %" PRIu64 " to write",
+                             settings->from_id);
     if (export->error.text[0] == '\0' && saved_seal(export->saved) != OK)
         (void)error_line_set(&export->error, ERR_IO, "%s: cannot be written", settings->output);
 }
@@ -279,7 +402,7 @@ int dsn_snapshot_export(int argc, char **argv)
     static struct network network; /* large */
     struct client_access access = {0};
     struct settings settings;
-    struct export export = {.settings = &settings};
+    struct export export = {.settings = &settings, .network = &network, .access = &access};
     int code = config_start(&settings, NULL, &export_program, argc, argv);
 
     if (code != CONFIG_RUN) return code;
@@ -312,7 +435,8 @@ struct import {
     struct tally tally;
     uint64_t before; /* last pre-block that was there */
     uint64_t last;   /* of the file, when it is beyond that */
-    bool has_older;  /* the file begins before the archive */
+    bool has_items;
+    bool has_older; /* the file begins before the archive */
 };
 
 static bool on_import_item(void *context, const struct verify_item *item, struct bytes subdag)
@@ -335,6 +459,7 @@ static enum status import_item(struct import *import,
 
     if (subdag_open(&opened, subdag) != OK)
         return error_line_set(error, ERR_CORRUPT, "an item is no pre-block");
+    import->has_items = true;
     if (opened.id < archive_first(import->archive)) import->has_older = true;
     if (opened.id <= import->before) return OK;
     import->last = opened.id;
@@ -373,6 +498,8 @@ static enum status run_import(struct import *import,
         if ((status = import_item(import, lineage, subdag, error)) != OK) return status;
     if (status == ERR_CORRUPT)
         return error_line_set(error, status, "the snapshot is damaged or cut");
+    if (!import->has_items)
+        return error_line_set(error, ERR_MISSING, "the snapshot holds no pre-block");
     if (import->has_older && import->last == 0)
         return error_line_set(
             error, ERR_CONFLICT,
@@ -447,6 +574,8 @@ int dsn_snapshot_info(int argc, char **argv)
     if (status == OK && read_info(&tally, saved) != OK)
         status = error_line_set(&error, ERR_IO, "%s: damaged or cut after pre-block %" PRIu64,
                                 file_of(&arguments), tally.last);
+    if (status == OK && tally.first == 0)
+        status = error_line_set(&error, ERR_IO, "%s: holds no pre-block", file_of(&arguments));
     if (status == OK)
         printf("{\"first\": %" PRIu64 ", \"last\": %" PRIu64 ", \"transactions\": %" PRIu64
                ", \"bytes\": %" PRIu64 ", \"first_ms\": %" PRIu64 ", \"last_ms\": %" PRIu64

@@ -3,8 +3,13 @@
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/stat.h>
+#include <unistd.h>
 
 #include "common/format/format.h"
+
+/* The first byte of an encoded SubDag: the tag of its id. */
+#define SUBDAG_ID_TAG 0x08u
 
 struct saved {
     FILE *file;
@@ -34,6 +39,26 @@ static enum status open_file(struct saved **ret_saved,
 enum status saved_open(struct saved **ret_saved, const char *path, struct error_line *error)
 {
     return open_file(ret_saved, path, "rb", error);
+}
+
+enum status saved_check_replaceable(const char *path, struct error_line *error)
+{
+    static const uint8_t empty_seal[4 + sizeof(struct digest)];
+    uint8_t begin[sizeof empty_seal + 1];
+    struct stat there;
+
+    if (stat(path, &there) != 0 || !S_ISREG(there.st_mode) || there.st_size == 0) return OK;
+    FILE *file = fopen(path, "rb");
+    if (file == NULL) return error_line_set(error, ERR_IO, "%s: %s", path, strerror(errno));
+    const size_t got = fread(begin, 1, sizeof begin, file);
+    fclose(file);
+    struct reader reader = reader_make(begin, got);
+    const uint32_t len = reader_u32(&reader);
+    if (len > 0 && len <= SAVED_ITEM_BYTES_MAX && reader_u8(&reader) == SUBDAG_ID_TAG) return OK;
+    if (got == sizeof empty_seal && memcmp(begin, empty_seal, got) == 0) return OK;
+    return error_line_set(
+        error, ERR_CONFIG,
+        "%s: exists and is not a snapshot, so it is not replaced; name another file", path);
 }
 
 enum status saved_create(struct saved **ret_saved, const char *path, struct error_line *error)
@@ -117,5 +142,6 @@ enum status saved_seal(struct saved *saved)
     if (fwrite(saved->digest.bytes, 1, sizeof saved->digest.bytes, saved->file) !=
         sizeof saved->digest.bytes)
         return ERR_IO;
-    return fflush(saved->file) == 0 ? OK : ERR_IO;
+    if (fflush(saved->file) != 0) return ERR_IO;
+    return fsync(fileno(saved->file)) == 0 || errno == EINVAL ? OK : ERR_IO; /* EINVAL: a pipe */
 }

@@ -17,6 +17,10 @@ struct saved;
 /* For reading; "-": stdin. ERR_IO with a line. */
 enum status saved_open(struct saved **ret_saved, const char *path, struct error_line *error);
 
+/* ERR_CONFIG with a line when `path` is a regular file that is not empty and does not begin like a saved stream. ERR_IO when
+ * such a file cannot be read. */
+enum status saved_check_replaceable(const char *path, struct error_line *error);
+
 /* For writing, from the beginning; "-": stdout. ERR_IO with a line. */
 enum status saved_create(struct saved **ret_saved, const char *path, struct error_line *error);
 
@@ -32,7 +36,7 @@ bool saved_is_sealed(const struct saved *saved);
 /* ERR_IO when it cannot be written whole. */
 enum status saved_write(struct saved *saved, struct bytes subdag);
 
-/* The last thing to write. ERR_IO. */
+/* The last thing to write; the file is durable then. ERR_IO. */
 enum status saved_seal(struct saved *saved);
 
 #endif

@@ -124,8 +124,9 @@ def test(args, directory, clusters):
     clusters.append(cluster)
     cluster.make_committee()
     snapshot = directory / "snapshot"
-    snapshot.write_text("of yesterday")
-    export = cluster.spawn([cluster.tool("dsn"), "snapshot", "export", "--endpoint", "http://127.0.0.1:1", "--committee",
+    yesterday = b"\x02\0\0\0\x08\x01"  # one item, with id 1
+    snapshot.write_bytes(yesterday)
+    export = cluster.spawn([cluster.tool("dsn"), "snapshot", "export", "--endpoint", f"http://127.0.0.1:{cluster.base + 9}", "--committee",
                             cluster.committee, "--output", snapshot], "export")
     cluster.start_all("--init")
     observer = Observer(cluster, "observer", cluster.base)
@@ -136,7 +137,7 @@ def test(args, directory, clusters):
     known = observer.last()
     a_silent_member_gets_nothing_executed_twice(cluster, observer)
     a_liar_moves_neither_tip_nor_dag(cluster, known)
-    check(export.wait(60) == 1 and snapshot.read_text() == "of yesterday", f"a snapshot from nobody: {export.tail()}")
+    check(export.wait(60) == 1 and snapshot.read_bytes() == yesterday, f"a snapshot from nobody: {export.tail()}")
     observer.process.signal(signal.SIGTERM)
     check(observer.process.wait(20) == 0, f"the observer ends: {observer.process.tail()}")
 

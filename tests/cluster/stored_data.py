@@ -1,0 +1,174 @@
+#!/usr/bin/env python3
+"""Stored data says whose it is and whether it is whole. Two networks of one node each:
+
+an archive and a page index are refused by the other network; a damaged archive answers 500, never 404; an observer
+ignores the sequencer of another network; a snapshot is complete or is not written."""
+
+import argparse
+import hashlib
+import json
+import pathlib
+import shutil
+import signal
+
+from harness import EXPORT, HTTP, ROOT, Cluster, Process, check, main, step, until
+from observer import Observer, is_listening
+
+PREBLOCKS = 5
+
+
+def stop(process: Process) -> None:
+    process.signal(signal.SIGTERM)
+    check(process.wait(30) == 0, process.tail())
+
+
+def network_of(cluster: Cluster) -> str:
+    return str(json.loads(cluster.committee.read_text())["network"])[:16]
+
+
+def refusal(cluster: Cluster, *arguments: object) -> str:
+    return str(cluster.run(*arguments, "--committee", cluster.committee, seconds=20, code=2).stderr)
+
+
+def observer_refusal(cluster: Cluster, archive: pathlib.Path) -> str:
+    return refusal(cluster, cluster.build / "observer/dsn-observer", "--data-dir", archive, "--http-port", 0,
+                   "--export-listen", "127.0.0.1:0")
+
+
+def archive_of_another_network(own: Cluster, other: Cluster, observer: Observer) -> None:
+    archive = own.directory / observer.name
+    text = observer_refusal(other, archive)
+    check(network_of(own) in text and network_of(other) in text, f"both networks are named: {text}")
+    label = archive / "label.json"
+    written = label.read_text()
+    golden = (ROOT / "tests/golden/label_v1.json").read_text()
+    golden = golden.replace("a" * 64, json.loads(own.committee.read_text())["network"])
+    check(written == golden.replace("b" * 64, own.value(1, "committee")), f"the format of the label: {written}")
+    label.write_text(json.dumps(dict(json.loads(written), version=2)))
+    check("format version 2" in observer_refusal(own, archive), "a newer format is named")
+
+    label.unlink()  # as in earlier releases
+    check(network_of(other) in observer_refusal(other, archive) and not label.exists(), "its content is checked")
+    observer.start()
+    check(observer.last() >= PREBLOCKS and label.read_text() == written, "its own network opens and labels it")
+    stop(observer.process)
+    step("an archive is refused by another network, with or without its label")
+
+
+def page_index_of_another_network(own: Cluster, other: Cluster, _: Observer) -> None:
+    feeder = [own.build / "sequencer/dsn-feeder", "--rollup-node-url", "", "--primary-node-url", own.url(1, EXPORT),
+              "--pages-dir", own.directory / "pages", "--data-dir", own.directory / "feeder",
+              "--rpc-port", own.base + 4]
+    process = own.spawn([*feeder, "--committee", own.committee], "feeder")
+    until(lambda: "pages on port" in process.tail(), 30, process.tail)
+    stop(process)
+    text = refusal(other, *feeder)
+    check(network_of(own) in text and network_of(other) in text, f"both networks are named: {text}")
+    check('"page index"' in observer_refusal(own, own.directory / "feeder"), "a page index is no archive")
+    step("a page index is refused by another network")
+
+
+def damaged_archive(own: Cluster, _: Cluster, observer: Observer) -> None:
+    digest = hashlib.blake2b(b"transaction 1", digest_size=32).digest()
+    for name, pattern, content in ("index", "*.sst", digest[2:12]), ("content", "*.blob", b"transaction 1"):
+        shutil.copytree(own.directory / observer.name, own.directory / name)
+        (path,) = [path for path in (own.directory / name).glob(pattern) if content in path.read_bytes()]
+        data = bytearray(path.read_bytes())
+        data[data.index(content)] ^= 1
+        path.write_bytes(data)
+        damaged = Observer(own, name, own.base + 2)
+        for suffix in "", "/proof", "/events":
+            code, answer = damaged.ask(f"/v1/transactions/{digest.hex()}{suffix}")
+            check(code == 500, f"damaged {name}, {suffix}: {code} {answer}")
+        if name == "content":
+            for suffix in "", "/transactions":
+                check(damaged.ask(f"/v1/preblocks/2{suffix}")[0] == 500, f"pre-block 2{suffix}")
+        check(damaged.ask(f"/v1/preblocks/{PREBLOCKS}")[0] == 200, "what is intact is served")
+        check(damaged.ask("/readyz")[0] == 503 and "Corruption" in damaged.process.log.read_text(), "it is reported")
+        stop(damaged.process)
+    step("a damaged archive answers 500")
+
+
+def sequencer_of_another_network(own: Cluster, other: Cluster, _: Observer) -> None:
+    port = own.base + 5
+    sequencer = own.spawn([own.build / "sequencer/dsn-sequencer", "--mock-consensus", "--mock-rollup", "--data-dir",
+                           own.directory / "mock", "--rpc-addr", "127.0.0.1", "--rpc-port", port,
+                           "--mock-rollup-port", own.base + 6], "sequencer")
+    until(lambda: is_listening(port), 60, sequencer.tail)
+    flags = ("--sequencer-url", f"http://127.0.0.1:{port}", "--primary-node-url", other.url(1, EXPORT))
+    misled = Observer(other, "misled", other.base, *flags)
+    until(lambda: "belongs to another network" in misled.process.log.read_text(), 30, misled.process.tail)
+    check(misled.get("/v1/status")["rollup"] is None, "the other network's rollup is shown")
+    stop(misled.process)
+    mock = own.directory / "mock.json"  # with the members at a port of this test
+    mock.write_text((own.directory / "mock/committee.json").read_text().replace(':1"', f':{own.base + 9}"'))
+    right = Observer(own, "right", own.base + 2, *flags, "--committee", mock)
+    until(lambda: right.get("/v1/status")["rollup"], 60, lambda: f"its own rollup is shown: {right.process.tail()}")
+    stop(right.process)
+    sequencer.kill()
+    step("the sequencer of another network is ignored")
+
+
+def snapshots(own: Cluster, _: Cluster, __: Observer) -> None:
+    dsn, backup = own.tool("dsn"), own.directory / "backup"
+    export = [dsn, "snapshot", "export", "--endpoint", own.url(1, EXPORT), "--committee", own.committee, "--output"]
+    own.run_until(lambda done: done.returncode == 0, *export, backup)
+    whole = backup.read_bytes()
+    check(json.loads(own.run(dsn, "snapshot", "info", backup).stdout)["last"] == PREBLOCKS, "all are written")
+    own.run(*export, backup, "--from-id", PREBLOCKS, code=1)
+
+    link, key = own.directory / "link", own.home(1) / "offline-key"
+    link.symlink_to(key)
+    for path in own.committee, key, link:
+        before = path.read_bytes()
+        check(str(path) in own.run(*export, path, code=2).stderr and path.read_bytes() == before, f"{path} stays")
+
+    empty = own.directory / "empty"
+    for content in b"", bytes(36):  # nothing, and a seal alone
+        empty.write_bytes(content)
+        own.run(dsn, "snapshot", "info", empty, code=1)
+        own.run(dsn, "snapshot", "import", "--committee", own.committee, "--data-dir", own.directory / "none", empty,
+                code=1)
+    check(backup.read_bytes() == whole, "the snapshot stays")
+    step("a snapshot replaces no other file, and an empty one is an error")
+
+
+def silence(own: Cluster, _: Cluster, observer: Observer) -> None:
+    """An observer that has lost its member is up and silent, while the network goes on."""
+    dsn, backup = own.tool("dsn"), own.directory / "backup"
+    whole = backup.read_bytes()
+    own.submit([1], "later", "--count", 1).finish()
+    stale = Observer(own, observer.name, own.base, "--primary-node-url", f"http://127.0.0.1:{own.base + 9}")
+    export = [dsn, "snapshot", "export", "--endpoint", f"http://127.0.0.1:{stale.port + 1}",
+              "--committee", own.committee, "--from-id", 1, "--output"]
+    behind = own.spawn([*export, backup], "behind")
+    until(lambda: (own.directory / "backup.part").exists(), 30, behind.tail)
+    # The same members, at HTTP ports where nobody listens.
+    unreachable = own.directory / "unreachable.json"
+    unreachable.write_text(own.committee.read_text().replace(f":{own.port(1, HTTP)}", f":{own.base + 9}"))
+    unsure = own.run(*export, own.directory / "unsure", "--committee", unreachable, code=1)
+    check("--to-id" in unsure.stderr and not (own.directory / "unsure").exists(), unsure.stderr)
+    check(behind.wait(120) == 1 and backup.read_bytes() == whole, f"silence is not the end: {behind.tail()}")
+    step("an export that does not reach the newest pre-block fails, and the old file stays")
+
+
+def test(args: argparse.Namespace, directory: pathlib.Path, clusters: list[Cluster]) -> None:
+    for name in "own", "other":
+        (directory / name).mkdir()
+        clusters.append(Cluster(directory / name, args.build, 1))
+        clusters[-1].make_committee()
+        clusters[-1].start_all("--init")
+    own, other = clusters
+    observer = Observer(own, "observer", own.base)
+    for number in range(PREBLOCKS):
+        code, answer = observer.ask("/v1/transactions", f"transaction {number}".encode())
+        check(code == 200 and answer["preblock"] == number + 1, f"submitted: {code} {answer}")
+    until(lambda: observer.last() == PREBLOCKS, 30, observer.process.tail)
+    stop(observer.process)
+    for part in (archive_of_another_network, page_index_of_another_network, damaged_archive,
+                 sequencer_of_another_network, snapshots, silence):
+        part(own, other, observer)
+
+
+if __name__ == "__main__":
+    main(__doc__, test)
