@@ -102,6 +102,7 @@ static void store_apply(struct store *store, const struct store_change *change)
 
 enum status store_commit(struct store *store, struct store_batch *const *batches, size_t count)
 {
+    if (!store->failed && !store_mark_write(store)) store->failed = true;
     if (store->failed) return ERR_IO;
 
     rocksdb_writebatch_clear(store->write_batch);

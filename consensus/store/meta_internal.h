@@ -16,6 +16,7 @@
 struct store {
     bool keeps_identity; /* store_options.of_anybody: what was stale stays so */
     int lock_fd;         /* flock on directory/lock: one process per data directory */
+    int mark_fd;         /* meta_mark.c; -1: no mark is written */
     enum sync_mode sync;
     struct store_identity identity;
     char *path; /* directory/meta */
@@ -58,6 +59,11 @@ enum status store_identity_check(const struct store *store,
                                  const struct store_options *options,
                                  const char *boot_id);
 enum status store_identity_renew(struct store *store, char *ret_error, const char *boot_id);
+
+/* The commit mark (meta_mark.c). The check is ERR_CORRUPT when the open database has lost commits; a write that fails is logged. */
+enum status store_mark_check(const struct store *store, char *ret_error);
+enum status store_mark_open(struct store *store, char *ret_error);
+bool store_mark_write(const struct store *store);
 
 /* True when the text tells of bad content or of a file that is gone, not of one that the system does not give us. */
 bool store_is_damage(const char *error);

@@ -365,6 +365,7 @@ enum status store_open(struct store **ret_store,
     CHECK(store != NULL);
     CHECK(options->self < options->committee->count);
     store->lock_fd = -1;
+    store->mark_fd = -1;
     store->sync = options->sync;
     store->path = path_join(options->directory, "meta");
     enum status status = store_read_boot_id(boot_id, ret_error, options);
@@ -390,7 +391,9 @@ enum status store_open(struct store **ret_store,
                                   store->path, family_names[i]);
         }
     }
+    if (status == OK) status = store_mark_check(store, ret_error);
     store->keeps_identity = options->of_anybody;
+    if (status == OK && !store->keeps_identity) status = store_mark_open(store, ret_error);
     if (status == OK && !store->keeps_identity)
         status = store_identity_renew(store, ret_error, boot_id);
     if (status != OK) {
@@ -420,6 +423,7 @@ void store_close(struct store *store)
     if (store->table_options != NULL) rocksdb_block_based_options_destroy(store->table_options);
     if (store->options != NULL) rocksdb_options_destroy(store->options);
     if (store->cache != NULL) rocksdb_cache_destroy(store->cache);
+    if (store->mark_fd >= 0) (void)close(store->mark_fd);
     if (store->lock_fd >= 0) (void)close(store->lock_fd);
     free(store->path);
     free(store);

@@ -261,12 +261,51 @@ static void a_broken_end_of_the_manifest_is_refused(void **state)
     end_written(&written);
 }
 
+static void a_log_that_lost_more_than_its_last_record_is_refused(void **state)
+{
+    (void)state;
+    for (size_t kept = 0; kept < RECORDS - 1; kept++) { /* 0: emptied */
+        struct written written = write_log(700);
+        struct store *store = NULL;
+
+        assert_int_equal(truncate(written.log, (off_t)written.ends[kept]), 0);
+        for (int attempt = 0; attempt < 2; attempt++) {
+            assert_int_equal(try_open(written.world, &store), ERR_CORRUPT);
+            assert_non_null(strstr(written.world->error, "(*.log) is truncated"));
+        }
+        end_written(&written);
+    }
+}
+
+static void the_commit_mark_has_its_format_and_may_be_torn(void **state)
+{
+    (void)state;
+    /* Version 1, write 8: the identity row thrice, and all records but the last. */
+    static const uint8_t golden[20] = {1, 0, 0,    0,    8,    0,    0,    0,    0,    0,
+                                       0, 0, 0xf7, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff};
+    struct written written = write_log(700);
+    struct store *store = NULL;
+    size_t len = 0;
+
+    uint8_t *mark = world_read_file(world_path(written.world, "meta/COMMITTED"), &len);
+    assert_int_equal(len, sizeof golden);
+    assert_memory_equal(mark, golden, len);
+    free(mark);
+    world_flip(world_path(written.world, "meta/COMMITTED"), 6);
+    assert_int_equal(try_open(written.world, &store), OK);
+    check_records(store, RECORDS, 700);
+    store_close(store);
+    end_written(&written);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(any_hole_in_the_last_record_costs_that_record),
         cmocka_unit_test(a_hole_before_the_last_record_is_refused_and_nothing_changed),
         cmocka_unit_test(a_broken_length_with_a_record_behind_it_is_refused),
+        cmocka_unit_test(a_log_that_lost_more_than_its_last_record_is_refused),
+        cmocka_unit_test(the_commit_mark_has_its_format_and_may_be_torn),
         cmocka_unit_test(rot_is_refused_wherever_it_is),
         cmocka_unit_test(a_broken_end_of_the_manifest_is_refused),
     };
