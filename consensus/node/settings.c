@@ -81,7 +81,7 @@ static const struct config_field fields[] = {
     {"retain_bytes", CONFIG_SIZE, FIELD(retain_bytes), "0", 0, 0, NULL,
      "bound on stored batches; 0: none", 0},
     {"retain_for", CONFIG_LIST, FIELD(retain_for), "", 0, 0, NULL,
-     "rollup nodes, http://host:port: what their rollup has not applied for good is kept, whatever "
+     "URLs of rollup nodes: what their rollup has not applied for good is kept, whatever "
      "the "
      "two above say",
      0},
@@ -350,20 +350,29 @@ static const char *http_text(const struct settings *settings, const struct autho
     return address_text(&settings->http_listen, &address);
 }
 
+/* Of a rollup node. With https, its certificate is verified against the system's roots. */
+static enum status read_url(struct address *ret, const char *flag, const char *url, char *ret_error)
+{
+    struct error_line error;
+    bool tls;
+
+    if (address_read_flag(ret, &tls, flag, url, &error) == OK) return OK;
+    snprintf(ret_error, NODE_ERROR_BYTES, "%.*s", (int)NODE_ERROR_BYTES - 1, error.text);
+    return ERR_CONFIG;
+}
+
 static enum status apply_retain_for(struct node_options *ret_options,
                                     const struct config_list *urls,
                                     char *ret_error)
 {
+    if (urls->count > HOLD_ROLLUPS_MAX) {
+        snprintf(ret_error, NODE_ERROR_BYTES, "--retain-for: expected at most %u URLs",
+                 HOLD_ROLLUPS_MAX);
+        return ERR_CONFIG;
+    }
     for (size_t i = 0; i < urls->count; i++) {
-        struct address *address = &ret_options->retain_for[i];
-        bool tls;
-        if (i == HOLD_ROLLUPS_MAX || address_parse_url(address, &tls, urls->items[i]) != OK ||
-            tls || address->port == 0) {
-            snprintf(ret_error, NODE_ERROR_BYTES,
-                     "--retain-for: %.100s: expected http://host:port, at most %u of them",
-                     urls->items[i], HOLD_ROLLUPS_MAX);
+        if (read_url(&ret_options->retain_for[i], "--retain-for", urls->items[i], ret_error) != OK)
             return ERR_CONFIG;
-        }
     }
     ret_options->retain_for_count = urls->count;
     return OK;
@@ -375,7 +384,6 @@ static enum status apply_bridge(struct node_options *options,
 {
     const char *censored = settings->test_censor;
     const char *problem = NULL;
-    bool tls;
 
     options->api.censors = censored[0] != '\0';
     if (options->api.censors) {
@@ -384,9 +392,8 @@ static enum status apply_bridge(struct node_options *options,
             problem = "--test-censor: expected a key, 64 hex digits";
     } else if (settings->bridge_node_url[0] != '\0') {
         options->bridge_log = settings->bridge_log;
-        if (address_parse_url(&options->bridge_node, &tls, settings->bridge_node_url) != OK ||
-            tls || options->bridge_node.port == 0)
-            problem = "--bridge-node-url: expected http://host:port";
+        return read_url(&options->bridge_node, "--bridge-node-url", settings->bridge_node_url,
+                        ret_error);
     }
     if (problem != NULL) snprintf(ret_error, NODE_ERROR_BYTES, "%s", problem);
     return problem == NULL ? OK : ERR_CONFIG;
@@ -399,7 +406,6 @@ static enum status apply_pressure(struct node_options *options,
 {
     const char *url = settings->rollup_node_url, *log = settings->bridge_log;
     const char *slash = strrchr(log, '/'), *problem = NULL;
-    bool tls;
 
     options->pressure = settings->pressure;
     options->rollup_prefix =
@@ -409,9 +415,8 @@ static enum status apply_pressure(struct node_options *options,
     if (url[0] == '\0') {
         if (settings->pressure.budget_tez > 0)
             problem = "--daily-fee-budget needs --rollup-node-url";
-    } else if (address_parse_url(&options->rollup_node, &tls, url) != OK || tls ||
-               options->rollup_node.port == 0) {
-        problem = "--rollup-node-url: expected http://host:port";
+    } else {
+        return read_url(&options->rollup_node, "--rollup-node-url", url, ret_error);
     }
     if (problem != NULL) snprintf(ret_error, NODE_ERROR_BYTES, "%s", problem);
     return problem == NULL ? OK : ERR_CONFIG;

@@ -65,8 +65,11 @@ enum status petition_read(struct petition *petition, const char *path, struct er
     text_file_free(&file);
     motion_decode(&petition->motion, &reader);
     if (!reader_done(&reader))
-        return error_line_set(error, ERR_MALFORMED, "%s: expected a file of dsn committee next",
-                              path);
+        return error_line_set(
+            error, ERR_MALFORMED,
+            "%s: expected a file of dsn committee next; that file is binary, and an editor or a "
+            "transfer as text changes it: copy it again byte for byte",
+            path);
     if (!change_follows(&petition->motion.change, now) ||
         committee_verify_signers(now, signatures) == ERR_UNKNOWN_AUTHORITY)
         return error_line_set(error, ERR_EPOCH,

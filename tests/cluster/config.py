@@ -283,6 +283,31 @@ def unknown_variables(cluster: Cluster) -> None:
     check("unknown variable" not in text, text)
 
 
+def rollup_nodes_with_https(cluster: Cluster) -> None:
+    """Each flag that names a rollup node takes an https URL, and the node then begins a TLS handshake."""
+    for flag in ("--retain-for", "--bridge-node-url", "--rollup-node-url"):
+        with socket.create_server(("127.0.0.1", 0)) as server:
+            server.settimeout(60)
+            url = f"https://127.0.0.1:{server.getsockname()[1]}/mainnet"
+            node = cluster.spawn(cluster.node_arguments(1, "--init", "--data-dir", cluster.directory / flag[2:], flag, url),
+                                 flag[2:] + "-node")
+            with server.accept()[0] as connection:
+                check(connection.recv(1) == b"\x16", f"{flag}: no TLS handshake")
+        node.signal(signal.SIGTERM)
+        check(node.wait(20) == 0, f"{flag}: {node.tail()}")
+
+
+def changed_motion(cluster: Cluster) -> None:
+    """With running members."""
+    committee, motion = [cluster.tool("dsn"), "committee"], cluster.directory / "motion"
+    cluster.run_until(lambda done: done.returncode == 0, *committee, "next", "--committee", cluster.committee,
+                      "--commit-rule", "shoal", "--output", motion)
+    motion.write_bytes(motion.read_bytes() + b"\n")
+    done = cluster.run(*committee, "sign", "--committee", cluster.committee, "--offline-key",
+                       cluster.home(1) / "offline-key", motion, code=2)
+    check("binary" in done.stderr and "copy it again" in done.stderr, f"a motion with a newline: {done.stderr}")
+
+
 def test(args, directory, clusters):
     cluster = Cluster(directory / "ours", args.build)
     other = Cluster(directory / "other", args.build)
@@ -292,6 +317,7 @@ def test(args, directory, clusters):
         each.make_committee()
     refusals = Refusals(cluster)
     unknown_variables(cluster)
+    rollup_nodes_with_https(other)
     wrong_keys(cluster, refusals)
     wrong_access(cluster, refusals)
     wrong_committees(cluster, refusals)
@@ -302,6 +328,7 @@ def test(args, directory, clusters):
     step(f"{refusals.count} refusals, each in one line")
     one_key_twice(cluster)
     clients_of_another(cluster)
+    changed_motion(cluster)
 
 
 if __name__ == "__main__":
