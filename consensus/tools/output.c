@@ -26,7 +26,8 @@ static bool is_motion(struct bytes head)
 
 static bool is_proposal(struct bytes head)
 {
-    json_t *json = json_loadb((const char *)head.data, head.len, 0, NULL);
+    const size_t mark = starts_with(head, "\xef\xbb\xbf", 3) ? 3 : 0; /* byte order mark */
+    json_t *json = json_loadb((const char *)head.data + mark, head.len - mark, 0, NULL);
     const bool is = json_is_string(json_object_get(json, "body")) &&
                     json_is_object(json_object_get(json, "signatures"));
 

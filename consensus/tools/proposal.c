@@ -1,5 +1,6 @@
 #include "consensus/tools/proposal.h"
 
+#include <errno.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -7,14 +8,20 @@
 
 #include "consensus/tools/output.h"
 
+/* Far above a body and a hundred signatures. */
+#define FILE_BYTES_MAX (1u << 20)
+
 static enum status proposal_load(struct proposal *ret, const char *path, struct error_line *error)
 {
-    json_error_t where;
-    json_t *json = json_load_file(path, 0, &where);
+    FILE *file = fopen(path, "re");
+    json_t *json = NULL;
     const char *rollup, *body;
 
     ret->path = path;
-    if (json == NULL) return error_line_set(error, ERR_CONFIG, "%s: %.100s", path, where.text);
+    if (file == NULL) return error_line_set(error, ERR_CONFIG, "%s: %s", path, strerror(errno));
+    const enum status status = text_json_read(&json, path, file, FILE_BYTES_MAX, error);
+    (void)fclose(file);
+    if (status != OK) return ERR_CONFIG;
     bool good = json_unpack(json, "{s:s, s:s, s:O}", "rollup", &rollup, "body", &body, "signatures",
                             &ret->signatures) == 0 &&
                 json_is_object(ret->signatures) && strlen(rollup) < sizeof ret->rollup &&

@@ -51,6 +51,15 @@ def other_kinds_stay(cluster):
     step("no command replaced a file of another kind")
 
 
+def edited_proposal_is_signed(cluster):
+    """As a Windows editor saves it."""
+    path = cluster.directory / "settings"
+    path.write_bytes(b"\xef\xbb\xbf" + path.read_bytes().replace(b"\n", b"\r\n"))
+    said = cluster.run(cluster.tool("dsn"), "settings", "sign", "--committee", cluster.committee, "--key",
+                       cluster.home(1) / "key", path).stdout
+    check("signed by member 1, 1 in all" in said, said)
+
+
 def kernels_can_start(cluster):
     output = cluster.directory / "packed.wasm"
     pack = cluster.tool("dsn"), "pack-kernel", "--committee", cluster.committee, "--output", output, "--kernel"
@@ -71,6 +80,7 @@ def test(args, directory, clusters):
     clusters.append(cluster)
     cluster.make_committee()
     other_kinds_stay(cluster)
+    edited_proposal_is_signed(cluster)
     kernels_can_start(cluster)
 
 
