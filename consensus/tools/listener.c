@@ -395,7 +395,8 @@ static int open_files(struct listener *listener)
         if (settings->header)
             fprintf(listener->csv, "sent_ms,received_ms,tx_len,num_rounds,num_blocks\n");
     }
-    if (settings->save[0] != 0 && saved_create(&listener->saved, settings->save, &error) != OK)
+    if (settings->save[0] != 0 && (saved_check_replaceable(settings->save, &error) != OK ||
+                                   saved_create(&listener->saved, settings->save, &error) != OK))
         return fail("--save: %s", error.text);
     return CONFIG_RUN;
 }

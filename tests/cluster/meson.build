@@ -28,7 +28,7 @@ foreach mode : cluster_modes
     suite: 'cluster', timeout: 400)
 endforeach
 cluster_long = get_option('b_sanitize') == 'none' ? ['netns', 'power', 'openapi', 'doctor', 'contract', 'upgrade', 'epochs', 'versions'] : []
-foreach name : ['happy', 'faults', 'config', 'strangers', 'rollup', 'retain', 'stores', 'checkpoint', 'access', 'repeats', 'proxy', 'observer', 'observer_api', 'monitoring', 'bridge', 'bridge_tool', 'bridge_operator', 'handovers', 'backfill', 'long_links'] + cluster_long
+foreach name : ['happy', 'faults', 'config', 'strangers', 'rollup', 'retain', 'stores', 'stored_data', 'checkpoint', 'access', 'repeats', 'proxy', 'observer', 'observer_api', 'monitoring', 'bridge', 'bridge_tool', 'bridge_operator', 'handovers', 'backfill', 'long_links'] + cluster_long
   test('cluster_' + name, find_program(name + '.py'),
     args: ['--build', meson.project_build_root(), '--slow', cluster_slow] + (name == 'netns' ? ['--short'] : []),
     depends: [dsn_node, dsn_listener, dsn_spammer, dsn_tool, cluster_submit, newer_schema, slow_disk, volatile_disk, make_certificate, dsn_rollup, dsn_sequencer, dsn_feeder, dsn_observer, liar, kernel_bank], suite: 'cluster', timeout: 800,
@@ -38,7 +38,7 @@ test('cluster_signer', find_program('signer.py'), args: ['--build', meson.projec
   depends: [dsn_node, dsn_signer, dsn_listener, dsn_tool, cluster_submit], suite: 'cluster', timeout: 400)
 drop_certificates = executable('drop_certificates', 'drop_certificates.c',
   include_directories: root, dependencies: [consensus_store_dep, common_dep])
-foreach name : ['outputs', 'moves', 'failover']
+foreach name : ['outputs', 'moves', 'failover', 'receipts']
   test('cluster_' + name, find_program(name + '.py'), args: ['--build', meson.project_build_root(), '--slow', cluster_slow],
     depends: [dsn_node, dsn_listener, dsn_tool, dsn_sequencer, cluster_submit, kernel_bank], suite: 'cluster', timeout: 400)
 endforeach

@@ -28,6 +28,7 @@ def other_kinds_stay(cluster):
         "next": (dsn, "committee", "next", "--committee", cluster.committee, "--commit-rule", "shoal", "--output"),
         "compile": (dsn, "kernel-compile", kernel, "--output"),
         "times": (*listener, "--tx-output"),
+        "save": (*listener, "--save"),
     }
     keys = sorted(home.iterdir())
     for name, command in commands.items():
