@@ -1,7 +1,8 @@
 # What needs a person. Each alert has its heading in docs/runbook.md: what it means, what to look at, what to do.
 #
-# For one network, with the jobs of monitoring/prometheus.yml: some of these rules compare all that is scraped. A member's
-# operator who sees his own node alone needs no others: what is said of the network, each node knows.
+# For the jobs of monitoring/prometheus.yml. Rules compare only targets with the same `network` label: to watch several
+# networks, give that label to every target. Targets without it count as one network. One node is enough for the
+# alerts about its network.
 #
 # severity: `page`, somebody has to get up; `ticket`, somebody has to look on the next working day.
 groups:
@@ -18,8 +19,8 @@ groups:
       # Each epoch numbers its members anew.
       - alert: MemberAway
         expr: >-
-          max by (peer) (dsn_peer_up and ignoring (peer) dsn_epoch == scalar(max(dsn_epoch))) == 0
-          and on () max(dsn_spare_members) >= 0
+          max by (network, peer) (dsn_peer_up and ignoring (peer) dsn_epoch == on (network) group_left () max by (network) (dsn_epoch)) == 0
+          and on (network) max by (network) (dsn_spare_members) >= 0
         for: 10m
         labels: {severity: ticket}
         annotations:
@@ -27,7 +28,7 @@ groups:
           runbook: docs/runbook.md#memberaway
 
       - alert: MemberNotReady
-        expr: dsn_ready == 0 and dsn_member == 1 and on () max(dsn_spare_members) >= 0
+        expr: dsn_ready == 0 and dsn_member == 1 and on (network) max by (network) (dsn_spare_members) >= 0
         for: 10m
         labels: {severity: ticket}
         annotations:
@@ -36,7 +37,7 @@ groups:
 
       # A network that never could lose a member says nothing.
       - alert: NoSpareMember
-        expr: max(dsn_spare_members) == 0 and on () min(max by (peer) (dsn_peer_up)) == 0
+        expr: max by (network) (dsn_spare_members) == 0 and on (network) min by (network) (max by (network, peer) (dsn_peer_up)) == 0
         for: 5m
         labels: {severity: page}
         annotations:
@@ -44,7 +45,7 @@ groups:
           runbook: docs/runbook.md#nosparemember
 
       - alert: NoQuorum
-        expr: max(dsn_spare_members) < 0
+        expr: max by (network) (dsn_spare_members) < 0
         for: 1m
         labels: {severity: page}
         annotations:
@@ -53,8 +54,8 @@ groups:
 
       - alert: NothingOrdered
         expr: >-
-          max(min_over_time(dsn_bytes_in_flight[2m]) + min_over_time(dsn_unordered_bytes[2m]) and dsn_member == 1) > 0
-          and max(changes(dsn_preblock_index[2m])) == 0 and max(dsn_spare_members) >= 0
+          max by (network) (min_over_time(dsn_bytes_in_flight[2m]) + min_over_time(dsn_unordered_bytes[2m]) and dsn_member == 1) > 0
+          and max by (network) (changes(dsn_preblock_index[2m])) == 0 and max by (network) (dsn_spare_members) >= 0
         for: 1m
         labels: {severity: page}
         annotations:
@@ -63,8 +64,8 @@ groups:
 
       - alert: NothingCertified
         expr: >-
-          max(dsn_preblock_index) > max(dsn_preblock_certified_index)
-          and max(changes(dsn_preblock_certified_index[2m])) == 0 and max(dsn_spare_members) >= 0
+          max by (network) (dsn_preblock_index) > max by (network) (dsn_preblock_certified_index)
+          and max by (network) (changes(dsn_preblock_certified_index[2m])) == 0 and max by (network) (dsn_spare_members) >= 0
         for: 1m
         labels: {severity: page}
         annotations:
@@ -79,7 +80,7 @@ groups:
           runbook: docs/runbook.md#membermisbehaves
 
       - alert: HandoverHangs
-        expr: max(dsn_epoch_closing and dsn_epoch == scalar(max(dsn_epoch))) == 1
+        expr: max by (network) (dsn_epoch_closing and dsn_epoch == on (network) group_left () max by (network) (dsn_epoch)) == 1
         for: 10m
         labels: {severity: page}
         annotations:
@@ -87,7 +88,7 @@ groups:
           runbook: docs/runbook.md#handoverhangs
 
       - alert: EpochBehind
-        expr: dsn_epoch < scalar(max(dsn_epoch))
+        expr: dsn_epoch < on (network) group_left () max by (network) (dsn_epoch)
         for: 5m
         labels: {severity: ticket}
         annotations:
@@ -199,7 +200,7 @@ groups:
       - alert: RollupStands
         expr: >-
           (min_over_time(dsn_sequencer_lag_preblocks[10m]) > 0
-          or scalar(max(dsn_preblock_certified_index offset 10m)) - dsn_sequencer_applied_index > 0)
+          or max by (network) (dsn_preblock_certified_index offset 10m) - on (network) group_right () dsn_sequencer_applied_index > 0)
           and changes(dsn_sequencer_applied_index[10m]) == 0
         for: 2m
         labels: {severity: page}
@@ -215,7 +216,7 @@ groups:
           runbook: docs/runbook.md#rollupdiverges
 
       - alert: BridgeNotOrdered
-        expr: max(dsn_bridge_items_seen offset 5m) > max(dsn_bridge_items_ordered)
+        expr: max by (network) (dsn_bridge_items_seen offset 5m) > max by (network) (dsn_bridge_items_ordered)
         for: 2m
         labels: {severity: page}
         annotations:
@@ -241,7 +242,7 @@ groups:
       - alert: ObserverBehind
         expr: >-
           dsn_observer_members_up == 0
-          or dsn_observer_last_index + 100 < on () group_left () max(dsn_preblock_certified_index)
+          or dsn_observer_last_index + 100 < on (network) group_left () max by (network) (dsn_preblock_certified_index)
         for: 5m
         labels: {severity: ticket}
         annotations:
@@ -292,7 +293,7 @@ groups:
       - alert: CommitmentNotPublished
         expr: >-
           dsn_sequencer_published_age_levels > 600
-          or (max(dsn_sequencer_published_age_levels) < 0 and max(dsn_sequencer_rollup_up) == 1)
+          or (max by (network) (dsn_sequencer_published_age_levels) < 0 and max by (network) (dsn_sequencer_rollup_up) == 1)
         for: 30m
         labels: {severity: page}
         annotations:

@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 """Goal: each alert of monitoring/alerts.yml fires for its fault and no other, and none in a network that is well. Method:
-promtool runs the rules over made-up series: half an hour of good ones, then more than one of a fault."""
+promtool runs the rules over made-up series: half an hour of good ones, then more than one of a fault. A second network that is
+well hides no fault of the first, and raises no alert."""
 
 import json
 import pathlib
@@ -103,6 +104,9 @@ HARMLESS = {
 }
 # One alert is enough, but a network that is about to stand says which member it lacks.
 BESIDE = {"NoSpareMember": ["MemberAway"]}
+# Alerts whose rules compare several targets.
+AGGREGATING = ["MemberAway", "MemberNotReady", "NoSpareMember", "NoQuorum", "NothingOrdered", "NothingCertified", "HandoverHangs",
+               "EpochBehind", "RollupStands", "BridgeNotOrdered", "ObserverBehind", "CommitmentNotPublished"]
 
 
 def samples(good, fault):
@@ -126,6 +130,23 @@ def case(alert, changed):
                                  {"expr": firing, "eval_time": f"{WELL + FAULT - 2}m", "exp_samples": expected}]}
 
 
+def in_network(series: str, network: str) -> str:
+    name, _, labels = series.rstrip("}").partition("{")
+    return f'{name}{{network="{network}",{labels}}}'
+
+
+def two_network_case(alert: str) -> dict[str, object]:
+    """The second network is in a later epoch, and orders ten times as much."""
+    alone = case(alert, (FAULTS | OTHER_CAUSES | HARMLESS)[alert])
+    faster = {"+60": "+600", "+2": "+20"}
+    second = {name: 9 if name.startswith("dsn_epoch{") else faster.get(str(good), good) for name, good in GOOD.items()}
+    series = [item | {"series": in_network(item["series"], "first")} for item in alone["input_series"]]
+    series += [{"series": in_network(name, "second"), "values": samples(good, good)} for name, good in second.items()]
+    elsewhere = {"expr": 'ALERTS{network!="first"}', "eval_time": f"{WELL + FAULT - 2}m", "exp_samples": []}
+    return {"name": f"{alert}, with a second network", "interval": "1m", "input_series": series,
+            "promql_expr_test": [*alone["promql_expr_test"], elsewhere]}
+
+
 def main():
     if not shutil.which("promtool"):
         print("skipped: prometheus is not installed (scripts/setup.sh)")
@@ -136,7 +157,8 @@ def main():
         return 1
     with tempfile.NamedTemporaryFile("w", suffix=".json") as file:
         json.dump({"rule_files": [str(RULES)], "evaluation_interval": "2m",
-                   "tests": [case(*f) for f in [*(FAULTS | HARMLESS).items(), *OTHER_CAUSES.items()]]}, file)
+                   "tests": [case(*f) for f in [*(FAULTS | HARMLESS).items(), *OTHER_CAUSES.items()]]
+                   + [two_network_case(alert) for alert in AGGREGATING]}, file)
         file.flush()
         done = subprocess.run(["promtool", "test", "rules", file.name], capture_output=True, text=True, check=False)
     print(done.stdout + done.stderr + f"{len(FAULTS)} alerts")
