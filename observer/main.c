@@ -25,6 +25,7 @@ struct settings {
     char *tls_key;
     char *token_file;
     uint64_t limit_address_tps;
+    char *trusted_proxy;
     char *tls_ca;
     bool members_tls;
     char *node_token_file;
@@ -66,6 +67,10 @@ static const struct config_field fields[] = {
      "bearer tokens of both ports, mode 0600, one per line: NAME TOKEN read|submit|admin...", 0},
     {"limit_address_tps", CONFIG_U64, FIELD(limit_address_tps), "0", 0, RATE_MAX, NULL,
      "transactions per second of one client address; 0: no limit", 0},
+    {"trusted_proxy", CONFIG_STRING, FIELD(trusted_proxy), "", 0, 0, NULL,
+     "IP address of a reverse proxy for the HTTP port; limits then apply to the last address in "
+     "its X-Forwarded-For header; empty: none",
+     0},
     {"tls_ca", CONFIG_STRING, FIELD(tls_ca), "", 0, 0, NULL,
      "PEM file of what to trust for https endpoints; empty: the system's", 0},
     {"members_tls", CONFIG_BOOL, FIELD(members_tls), "false", 0, 0, NULL,
@@ -128,6 +133,12 @@ static enum status open_access(struct program *program,
 
     if (status == OK) status = server_access_open(&program->access, &files, &rates, error);
     if (status != OK) return status;
+    if (settings->trusted_proxy[0] != '\0' &&
+        !access_guard_trust_proxy(program->access.guard, settings->trusted_proxy))
+        return error_line_set(
+            error, ERR_CONFIG,
+            "--trusted-proxy: %s: expected an IP address, such as 127.0.0.1 or ::1",
+            settings->trusted_proxy);
     server_access_warn(&program->access, settings->export_listen);
     status = client_access_load(&program->sequencer_access, sequencer_tls, settings->tls_ca,
                                 "--sequencer-token-file", settings->sequencer_token_file, error);

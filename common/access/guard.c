@@ -1,5 +1,6 @@
 #include "common/access/guard.h"
 
+#include <arpa/inet.h>
 #include <netdb.h>
 #include <pthread.h>
 #include <stdio.h>
@@ -11,6 +12,8 @@ struct access_guard {
     struct token_table *tokens;
     struct rate_table *limits; /* NULL: none */
     struct access_refusals refusals;
+    bool has_proxy;
+    struct in6_addr proxy;
 };
 
 struct access_guard *access_guard_new(const struct rates *rates)
@@ -38,6 +41,59 @@ void access_guard_set_tokens(struct access_guard *guard, struct token_table *tok
     token_table_free(guard->tokens);
     guard->tokens = tokens;
     pthread_mutex_unlock(&guard->lock);
+}
+
+static struct in6_addr map_ip4(struct in_addr ip4)
+{
+    struct in6_addr mapped = {.s6_addr = {[10] = 0xff, 0xff}};
+
+    memcpy(&mapped.s6_addr[12], &ip4, sizeof ip4);
+    return mapped;
+}
+
+static bool parse_ip(struct in6_addr *ret, const char *text)
+{
+    struct in_addr ip4;
+
+    if (inet_pton(AF_INET, text, &ip4) != 1) return inet_pton(AF_INET6, text, ret) == 1;
+    *ret = map_ip4(ip4);
+    return true;
+}
+
+bool access_guard_trust_proxy(struct access_guard *guard, const char *address)
+{
+    struct in6_addr proxy;
+
+    if (!parse_ip(&proxy, address)) return false;
+    pthread_mutex_lock(&guard->lock);
+    guard->has_proxy = true;
+    guard->proxy = proxy;
+    pthread_mutex_unlock(&guard->lock);
+    return true;
+}
+
+bool access_guard_is_proxy(struct access_guard *guard, const struct sockaddr *peer)
+{
+    const void *any = peer;
+
+    if (guard == NULL) return false;
+    const struct in6_addr address = peer->sa_family == AF_INET6
+                                        ? ((const struct sockaddr_in6 *)any)->sin6_addr
+                                        : map_ip4(((const struct sockaddr_in *)any)->sin_addr);
+    pthread_mutex_lock(&guard->lock);
+    const bool is_proxy = guard->has_proxy && IN6_ARE_ADDR_EQUAL(&address, &guard->proxy);
+    pthread_mutex_unlock(&guard->lock);
+    return is_proxy;
+}
+
+bool access_forwarded_client(struct sockaddr_in6 *ret, const char *forwarded_for)
+{
+    if (forwarded_for == NULL) return false;
+    const char *comma = strrchr(forwarded_for, ',');
+    const char *last = comma == NULL ? forwarded_for : comma + 1;
+
+    *ret = (struct sockaddr_in6){.sin6_family = AF_INET6};
+    return parse_ip(&ret->sin6_addr, last + strspn(last, " \t"));
 }
 
 static struct access_refusal judge_token(struct access_guard *guard,

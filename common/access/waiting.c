@@ -19,6 +19,7 @@ struct waiting {
     size_t bytes;   /* for it to take */
     bool is_served; /* or cut already */
     bool is_stream;
+    const char *refusal; /* NULL: within the limits */
 };
 
 /* Invariant: `bytes` is the sum over the ring. */
@@ -102,6 +103,7 @@ static struct waiting *first(struct waiting_room *room,
 
     *ret_count = 0;
     for (struct waiting *one = room->ring.next; one != &room->ring; one = one->next) {
+        if (one->refusal != NULL) continue;
         if (address != NULL && memcmp(&one->address, address, sizeof *address) != 0) continue;
         (*ret_count)++;
         if (found == NULL && !one->is_served) found = one;
@@ -109,17 +111,33 @@ static struct waiting *first(struct waiting_room *room,
     return found;
 }
 
-/* Cuts the longest waiting, or the new one when all others are being served. */
-static void make_place(struct waiting_room *room, struct waiting *waiting)
+static void limit_refused(struct waiting_room *room)
+{
+    uint32_t count = 0;
+
+    for (struct waiting *one = room->ring.previous; one != &room->ring; one = one->previous) {
+        if (one->refusal != NULL && ++count > room->most / 8 + 1) cut(room, one);
+    }
+}
+
+/* Cuts the longest waiting, or refuses the new one when all others are being served. */
+static void make_place(struct waiting_room *room, struct waiting *waiting, bool is_proxy)
 {
     uint32_t count;
     struct waiting *longest = first(room, &waiting->address, &count);
+    const char *refusal = "too many connections from this address";
 
-    if (count <= (room->most + 1) / 2) {
+    if (is_proxy || count <= (room->most + 1) / 2) {
         longest = first(room, NULL, &count);
         if (count <= room->most) return;
+        refusal = "too many connections to this server";
     }
-    cut(room, longest);
+    if (longest == waiting) {
+        waiting->refusal = refusal;
+        limit_refused(room);
+    } else {
+        cut(room, longest);
+    }
 }
 
 struct waiting *waiting_enter(struct waiting_room *room, int fd, const struct sockaddr *peer)
@@ -128,13 +146,20 @@ struct waiting *waiting_enter(struct waiting_room *room, int fd, const struct so
 
     CHECK(waiting != NULL);
     waiting->room = room;
-    waiting->address = rate_address_of(peer);
+    if (peer != NULL) waiting->address = rate_address_of(peer);
     waiting->fd = fd;
     pthread_mutex_lock(&room->lock);
     append(room, waiting, 0);
-    make_place(room, waiting);
+    make_place(room, waiting, peer == NULL);
     pthread_mutex_unlock(&room->lock);
     return waiting;
+}
+
+void waiting_set_client(struct waiting *waiting, const struct sockaddr *client)
+{
+    pthread_mutex_lock(&waiting->room->lock);
+    waiting->address = rate_address_of(client);
+    pthread_mutex_unlock(&waiting->room->lock);
 }
 
 void waiting_leave(struct waiting *waiting)
@@ -145,6 +170,11 @@ void waiting_leave(struct waiting *waiting)
     leave(room, waiting);
     pthread_mutex_unlock(&room->lock);
     free(waiting);
+}
+
+const char *waiting_refusal(const struct waiting *waiting)
+{
+    return waiting->refusal;
 }
 
 void waiting_serve(struct waiting *waiting)
@@ -170,8 +200,8 @@ void waiting_again(struct waiting *waiting, size_t bytes)
     pthread_mutex_unlock(&room->lock);
 }
 
-static bool has_place_for_stream(const struct waiting_room *room,
-                                 const struct rate_address *address)
+static const char *stream_refusal(const struct waiting_room *room,
+                                  const struct rate_address *address)
 {
     const uint32_t most = room->most * WAITING_STREAMS_MAX / CONNECTIONS_MAX;
     uint32_t all = 0, own = 0;
@@ -180,18 +210,19 @@ static bool has_place_for_stream(const struct waiting_room *room,
         all += one->is_stream;
         own += one->is_stream && memcmp(&one->address, address, sizeof *address) == 0;
     }
-    return all < most && own < most / 2;
+    if (own >= most / 2) return "too many streams from this address";
+    return all >= most ? "too many streams on this server" : NULL;
 }
 
-bool waiting_stream(struct waiting *waiting)
+const char *waiting_stream(struct waiting *waiting)
 {
     struct waiting_room *room = waiting->room;
 
     pthread_mutex_lock(&room->lock);
-    const bool has_place = has_place_for_stream(room, &waiting->address);
-    waiting->is_stream = has_place;
+    const char *refusal = stream_refusal(room, &waiting->address);
+    waiting->is_stream = refusal == NULL;
     pthread_mutex_unlock(&room->lock);
-    return has_place;
+    return refusal;
 }
 
 void *waiting_owner(const struct waiting *waiting)

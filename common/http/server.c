@@ -2,6 +2,7 @@
 #include <fnmatch.h>
 #include <gnutls/abstract.h>
 #include <microhttpd.h>
+#include <netinet/in.h>
 #include <signal.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -13,6 +14,9 @@
 
 #define SILENCE_S_DEFAULT 30u
 #define DISCARDED_MAX     (1u << 20)
+
+/* GnuTLS's defaults include TLS 1.0 and 1.1. */
+#define TLS_PRIORITIES "NORMAL:-VERS-ALL:+VERS-TLS1.3:+VERS-TLS1.2"
 
 struct http_server {
     struct http_server_options options;
@@ -186,23 +190,84 @@ static void take_body(struct exchange *exchange, const char *data, uint64_t len)
     }
 }
 
+/* Replies 429 and closes the connection. Replaces the reply that a handler made, if any. */
+static void refuse_at_limit(struct exchange *exchange, const char *reason)
+{
+    char *text;
+
+    if (exchange->response != NULL) MHD_destroy_response(exchange->response);
+    exchange->code = 429;
+    exchange->len =
+        asprintf(&text, "{\"code\":\"busy\",\"message\":\"%s\",\"retry_after_ms\":1000}\n", reason);
+    CHECK(exchange->len >= 0);
+    exchange->response =
+        MHD_create_response_from_buffer((size_t)exchange->len, text, MHD_RESPMEM_MUST_FREE);
+    CHECK(exchange->response != NULL);
+    exchange->request.tag[0] = '\0';
+    add_header(exchange, "Content-Type", "application/json");
+    add_header(exchange, "Connection", "close");
+    add_header(exchange, "Retry-After", "1");
+}
+
+static void admit_stream(struct exchange *exchange)
+{
+    const char *refusal = waiting_stream(client_of(exchange->connection));
+
+    if (refusal != NULL)
+        refuse_at_limit(exchange, refusal);
+    else
+        add_header(exchange, "X-Accel-Buffering", "no"); /* nginx buffers replies by default */
+}
+
+static enum MHD_Result keep_forwarded_for(void *last,
+                                          enum MHD_ValueKind kind,
+                                          const char *name,
+                                          const char *value)
+{
+    (void)kind;
+    if (strcasecmp(name, "X-Forwarded-For") == 0) *(const char **)last = value;
+    return MHD_YES;
+}
+
+/* True if the request came through the trusted proxy, and that names its client. */
+static bool find_forwarded_client(struct sockaddr_in6 *ret, const struct exchange *exchange)
+{
+    const struct sockaddr *peer = INFO(exchange->connection, CLIENT_ADDRESS)->client_addr;
+    const char *last = NULL;
+
+    if (!access_guard_is_proxy(exchange->server->options.guard, peer)) return false;
+    (void)MHD_get_connection_values(exchange->connection, MHD_HEADER_KIND, keep_forwarded_for,
+                                    &last);
+    return access_forwarded_client(ret, last);
+}
+
 /* Looks at the head alone. What is refused has a reply then. */
 static void judge(struct exchange *exchange, const struct http_server_options *options)
 {
     struct http_request *request = &exchange->request;
+    const char *over_limit = waiting_refusal(client_of(exchange->connection));
+
+    if (over_limit != NULL) {
+        refuse_at_limit(exchange, over_limit);
+        return;
+    }
+    struct sockaddr_in6 client;
+    const bool is_forwarded = find_forwarded_client(&client, exchange);
     const char *length = http_header(request, "Content-Length");
     const struct access_request access = {
         .right = options->guard == NULL ? 0 : options->right_of(request->method, request->path),
         .authorization = http_header(request, "Authorization"),
         .host = http_header(request, "Host"),
         .origin = http_header(request, "Origin"),
-        .peer = INFO(exchange->connection, CLIENT_ADDRESS)->client_addr,
+        .peer = is_forwarded ? (const struct sockaddr *)&client
+                             : INFO(exchange->connection, CLIENT_ADDRESS)->client_addr,
         .bytes = length == NULL ? 0 : strtoull(length, NULL, 10),
     };
     const struct access_refusal refusal =
-        access_guard_judge(options->guard, &access, exchange->server->is_loopback);
+        access_guard_judge(options->guard, &access, exchange->server->is_loopback && !is_forwarded);
 
-    request->is_local = access_is_local(&access);
+    waiting_set_client(client_of(exchange->connection), access.peer);
+    request->is_local = !is_forwarded && access_is_local(&access);
     if (refusal.code != 0) {
         http_fail(request, refusal.code, refusal.name, "%s", refusal.text);
         if (refusal.header != NULL) add_header(exchange, refusal.header, refusal.value);
@@ -214,13 +279,13 @@ static void judge(struct exchange *exchange, const struct http_server_options *o
 
 static enum MHD_Result send_reply(struct exchange *exchange)
 {
+    if (exchange->len < 0) admit_stream(exchange);
     if (exchange->server->options.cors) add_header(exchange, "Access-Control-Allow-Origin", "*");
     if (exchange->server->options.cors && exchange->code == 429)
         add_header(exchange, "Access-Control-Expose-Headers", "Retry-After");
     if (exchange->retry_after[0] != 0) add_header(exchange, "Retry-After", exchange->retry_after);
     if (exchange->request.tag[0] != 0) add_header(exchange, "ETag", exchange->request.tag);
     if (exchange->len >= 0) waiting_again(client_of(exchange->connection), (size_t)exchange->len);
-    if (exchange->len < 0 && !waiting_stream(client_of(exchange->connection))) return MHD_NO;
     return MHD_queue_response(exchange->connection, (unsigned)exchange->code, exchange->response);
 }
 
@@ -288,8 +353,9 @@ static void on_connection(void *context,
 
     if (what == MHD_CONNECTION_NOTIFY_CLOSED) waiting_leave(*state);
     if (what != MHD_CONNECTION_NOTIFY_STARTED) return;
+    const struct sockaddr *peer = INFO(connection, CLIENT_ADDRESS)->client_addr;
     *state = waiting_enter(server->clients, INFO(connection, CONNECTION_FD)->connect_fd,
-                           INFO(connection, CLIENT_ADDRESS)->client_addr);
+                           access_guard_is_proxy(server->options.guard, peer) ? NULL : peer);
     if (server->options.yields) (void)setpriority(PRIO_PROCESS, 0, PRIO_MAX);
 }
 
@@ -334,7 +400,7 @@ enum status http_server_open(struct http_server **ret,
         on_completed, server, MHD_OPTION_CONNECTION_TIMEOUT,
         options->silence_s == 0 ? SILENCE_S_DEFAULT : options->silence_s,
         options->tls == NULL ? MHD_OPTION_END : MHD_OPTION_HTTPS_CERT_CALLBACK2, on_handshake,
-        MHD_OPTION_END);
+        MHD_OPTION_HTTPS_PRIORITIES, TLS_PRIORITIES, MHD_OPTION_END);
     CHECK(server->daemon != NULL);
     *ret = server;
     return OK;

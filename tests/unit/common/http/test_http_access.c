@@ -1,6 +1,7 @@
 /* Goal: a guarded HTTP server answers 401, 403 and 429 with the header that goes with them; with TLS it speaks nothing
  * else, and a client tells a wrong certificate from an unreachable server. Method: a real server, our own client. */
 #include <event2/event.h>
+#include <gnutls/gnutls.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <unistd.h>
@@ -124,6 +125,38 @@ static void a_guard_limits_an_address(void **state)
     close_server();
 }
 
+static int submit_for(const char *headers)
+{
+    char head[256];
+
+    snprintf(head, sizeof head, "POST /submit HTTP/1.1\r\nContent-Length: 1000\r\n%s", headers);
+    static char body[1001];
+    return ask(head, memset(body, 'x', sizeof body - 1));
+}
+
+static void only_a_trusted_proxy_names_the_client(void **state)
+{
+    (void)state;
+    const struct rates rates = {0, 1};
+    open_server(NULL, &rates, "");
+    assert_false(access_guard_trust_proxy(guard, "proxy.example"));
+    assert_true(access_guard_trust_proxy(guard, "127.0.0.2"));
+    assert_int_equal(submit_for("X-Forwarded-For: 192.0.2.1"), 200);
+    assert_int_equal(submit_for("X-Forwarded-For: 192.0.2.2"), 429);
+
+    assert_true(access_guard_trust_proxy(guard, "127.0.0.1"));
+    assert_int_equal(submit_for("X-Forwarded-For: 192.0.2.1"), 200);
+    assert_int_equal(submit_for("X-Forwarded-For: 2001:db8::1\r\nOrigin: https://dsn.example"),
+                     200);
+    /* The proxy appends the last address; the client wrote the others. */
+    assert_int_equal(submit_for("X-Forwarded-For: 192.0.2.3, 192.0.2.1"), 429);
+    assert_int_equal(submit_for("X-Forwarded-For: 192.0.2.3\r\nx-forwarded-for: 192.0.2.1"), 429);
+    /* Without a usable address the request counts as the proxy's. */
+    assert_int_equal(submit_for("X-Forwarded-For: unknown"), 429);
+    assert_int_equal(submit_for("X-Forwarded-For: 192.0.2.1,192.0.2.3"), 200);
+    close_server();
+}
+
 /* ---- TLS ------------------------------------------------------------------------------------- */
 
 static struct {
@@ -224,6 +257,48 @@ static void tls_carries_requests_and_nothing_else_does(void **state)
     }
 }
 
+/* True if a client that offers only this version completes a handshake. */
+static bool shakes_hands(const char *version)
+{
+    const int fd = loopback_connect(http_server_port(server));
+    gnutls_certificate_credentials_t credentials;
+    gnutls_session_t session;
+    char priorities[64];
+    int status;
+
+    snprintf(priorities, sizeof priorities, "NORMAL:-VERS-ALL:+VERS-TLS%s", version);
+    assert_int_equal(gnutls_certificate_allocate_credentials(&credentials), 0);
+    assert_int_equal(gnutls_init(&session, GNUTLS_CLIENT), 0);
+    assert_int_equal(gnutls_priority_set_direct(session, priorities, NULL), 0);
+    assert_int_equal(gnutls_credentials_set(session, GNUTLS_CRD_CERTIFICATE, credentials), 0);
+    gnutls_transport_set_int(session, fd);
+    do {
+        status = gnutls_handshake(session);
+    } while (status < 0 && !gnutls_error_is_fatal(status));
+    gnutls_deinit(session);
+    gnutls_certificate_free_credentials(credentials);
+    (void)close(fd);
+    return status == 0;
+}
+
+static void tls_below_1_2_is_refused(void **state)
+{
+    (void)state;
+    struct tls_identity *identity;
+    struct error_line error;
+
+    assert_int_equal(tls_identity_load(&identity, pki.certificate[0], pki.key[0], &error), OK);
+    struct tls_holder *holder = tls_holder_new(identity);
+    open_server(holder, &(struct rates){0, 0}, "");
+    assert_true(shakes_hands("1.3"));
+    assert_true(shakes_hands("1.2"));
+    assert_false(shakes_hands("1.1"));
+    assert_false(shakes_hands("1.0"));
+    close_server();
+    tls_holder_free(holder);
+    tls_identity_free(identity);
+}
+
 static int set_up(void **state)
 {
     (void)state;
@@ -241,7 +316,9 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_guard_asks_for_the_right_token),
         cmocka_unit_test(a_guard_limits_an_address),
+        cmocka_unit_test(only_a_trusted_proxy_names_the_client),
         cmocka_unit_test(tls_carries_requests_and_nothing_else_does),
+        cmocka_unit_test(tls_below_1_2_is_refused),
     };
     return cmocka_run_group_tests(tests, set_up, tear_down);
 }

@@ -6,6 +6,7 @@
 #include <pthread.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/resource.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
@@ -385,6 +386,93 @@ static void a_stream_goes_on_until_its_client_leaves(void **state)
     http_server_close(server);
 }
 
+static int open_stream(int *ret_stream, const char *headers)
+{
+    const int fd = loopback_connect(http_server_port(server));
+
+    dprintf(fd, "GET /stream HTTP/1.1\r\n" HOST "%s\r\n", headers);
+    hear(fd, "[1]\n");
+    *ret_stream = stream;
+    return fd;
+}
+
+static void streams_are_unbuffered_and_refused_with_a_reason(void **state)
+{
+    int clients[WAITING_STREAMS_MAX / 2 + 1], streams[WAITING_STREAMS_MAX / 2 + 1];
+
+    (void)state;
+    open_server((struct http_server_options){.silence_s = 0});
+    for (size_t i = 0; i <= WAITING_STREAMS_MAX / 2; i++) {
+        clients[i] = open_stream(&streams[i], "");
+        if (i < WAITING_STREAMS_MAX / 2) assert_non_null(strstr(reply, "X-Accel-Buffering: no"));
+    }
+    assert_non_null(strstr(reply, "HTTP/1.1 429 "));
+    assert_non_null(strstr(reply, "Retry-After: 1\r\n"));
+    assert_non_null(strstr(reply, "\"message\":\"too many streams from this address\""));
+    for (size_t i = 0; i <= WAITING_STREAMS_MAX / 2; i++) {
+        (void)close(clients[i]);
+        (void)close(streams[i]);
+    }
+    http_server_close(server);
+}
+
+static void a_connection_above_the_limit_is_told_why(void **state)
+{
+    int clients[128];
+    struct http_request *requests[128];
+
+    (void)state;
+    base = event_base_new();
+    open_server((struct http_server_options){.silence_s = 0});
+    for (size_t i = 0; i < 128; i++) {
+        held = NULL;
+        clients[i] = loopback_connect(http_server_port(server));
+        say(clients[i], "GET /later HTTP/1.1\r\n" HOST "\r\n");
+        turn_until((void *)&held);
+        requests[i] = held;
+    }
+    assert_int_equal(ask("GET /hello HTTP/1.1\r\n" HOST "\r\n"), 429);
+    assert_non_null(strstr(reply, "too many connections from this address"));
+    for (size_t i = 0; i < 128; i++) {
+        http_reply(requests[i], 200, "text/plain", "late");
+        hear(clients[i], "late\n");
+        assert_non_null(strstr(reply, " 200 "));
+        (void)close(clients[i]);
+    }
+    http_server_close(server);
+    event_base_free(base);
+    base = NULL;
+}
+
+static enum token_right right_of(const char *method, const char *path)
+{
+    (void)method;
+    (void)path;
+    return TOKEN_OPEN;
+}
+
+static void clients_of_a_trusted_proxy_count_separately(void **state)
+{
+    int clients[150], streams[150];
+    char header[64];
+    struct access_guard *guard = access_guard_new(&(struct rates){0, 0});
+
+    (void)state;
+    assert_true(access_guard_trust_proxy(guard, "127.0.0.1"));
+    open_server((struct http_server_options){.guard = guard, .right_of = right_of});
+    for (size_t i = 0; i < 150; i++) {
+        snprintf(header, sizeof header, "X-Forwarded-For: 192.0.2.%zu\r\n", i);
+        clients[i] = open_stream(&streams[i], header);
+        assert_non_null(strstr(reply, " 200 "));
+    }
+    for (size_t i = 0; i < 150; i++) {
+        (void)close(clients[i]);
+        (void)close(streams[i]);
+    }
+    http_server_close(server);
+    access_guard_free(guard);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -397,6 +485,15 @@ int main(void)
         cmocka_unit_test(one_reply_above_the_bound_survives_small_ones),
         cmocka_unit_test(a_handler_elsewhere_may_take_its_time),
         cmocka_unit_test(a_stream_goes_on_until_its_client_leaves),
+        cmocka_unit_test(streams_are_unbuffered_and_refused_with_a_reason),
+        cmocka_unit_test(a_connection_above_the_limit_is_told_why),
+        cmocka_unit_test(clients_of_a_trusted_proxy_count_separately),
     };
+    struct rlimit files;
+
+    /* The limits shrink with the descriptor limit, and these tests hold both ends. */
+    if (getrlimit(RLIMIT_NOFILE, &files) != 0) return 1;
+    files.rlim_cur = files.rlim_max;
+    (void)setrlimit(RLIMIT_NOFILE, &files);
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
