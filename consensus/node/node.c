@@ -1,7 +1,6 @@
 #include "consensus/node/node.h"
 
 #include <errno.h>
-#include <sched.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -14,6 +13,7 @@
 #include "common/supervisor.h"
 #include "consensus/core/core.h"
 #include "consensus/node/internal.h"
+#include "consensus/node/processors.h"
 
 uint64_t node_now_us(void)
 {
@@ -189,14 +189,6 @@ static void open_events(struct node *node)
     node->publishing = evtimer_new(node->base, on_publishing, node);
 }
 
-static bool has_second_processor(void)
-{
-    cpu_set_t set;
-
-    /* It fails where there are more than a set holds. */
-    return sched_getaffinity(0, sizeof set, &set) != 0 || CPU_COUNT(&set) > 1;
-}
-
 static void open_parts(struct node *node)
 {
     const struct exports_options exports = {
@@ -211,7 +203,7 @@ static void open_parts(struct node *node)
     backlog_open(node);
     node->hold = hold_open(node->base, node->options.retain_for, node->options.retain_for_count);
     if (node->options.precheck == PRECHECK_ALWAYS ||
-        (node->options.precheck == PRECHECK_AUTO && has_second_processor()))
+        (node->options.precheck == PRECHECK_AUTO && processors_has_second()))
         node->precheck = precheck_open();
 }
 

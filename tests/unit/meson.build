@@ -23,7 +23,7 @@ unit_tests = {
     'intake'], api_world_dep, 120],
   'consensus/signer': [['guard'], [consensus_signer_dep, declare_dependency(link_args: '-Wl,--wrap=fdatasync')], 120],
   'consensus/node': [['backfill', 'company', 'hush', 'latency', 'outbox', 'precheck', 'readiness', 'recertify', 'repairs', 'sealing', 'tempo', 'tickets',
-    'wanted'],
+    'processors', 'wanted'],
     consensus_node_dep, 30],
   'observer/archive': [['archive'], [observer_archive_dep, verify_world_dep], 30],
   'sequencer': [['da_batch', 'da_poster', 'dal_poster', 'dal_slot', 'slots'],
