@@ -32,7 +32,7 @@ OSSL_LIB_CTX *mesh_cipher_library(void)
 enum stage { STAGE_NO_NONCE, STAGE_NONCE, STAGE_TEXT, STAGE_SEALED };
 
 struct cipher {
-    struct gcm_key_data key; /* aligned to 64 */
+    _Alignas(64) struct gcm_key_data key; /* the header aligns this type only with -DLINUX */
     struct gcm_context_data message;
     uint8_t iv[IV_BYTES];
     uint8_t tag[TAG_BYTES]; /* expected; in STAGE_SEALED: made */
@@ -41,6 +41,8 @@ struct cipher {
     bool has_key;
     bool expects_tag;
 };
+
+_Static_assert(_Alignof(struct cipher) == 64, "intel-ipsec-mb expects aligned round keys");
 
 static IMB_MGR *manager; /* a table of functions: only read once it is made */
 static OSSL_LIB_CTX *library;
