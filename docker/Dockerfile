@@ -26,11 +26,11 @@ RUN apt-get update \
     && install -d -o dsn /data /keys /network
 COPY --from=build /out/kernel.wasm /usr/local/share/dsn/
 COPY --from=build /out/dsn /out/dsn-* /usr/local/bin/
-COPY docker/make-network.sh docker/run-node.sh /usr/local/bin/
+COPY docker/healthcheck.sh docker/make-network.sh docker/run-node.sh /usr/local/bin/
 COPY docker/grpc-proxy.cfg /usr/local/share/dsn/
 USER dsn
 WORKDIR /data
 # The node of this container says where its HTTP is; compose.yml sets both for each.
 ENV READY_URL=http://127.0.0.1:64014/readyz
-HEALTHCHECK --interval=5s --timeout=3s --start-period=30s --retries=3 CMD curl -fsS -o /dev/null "$READY_URL"
+HEALTHCHECK --interval=5s --timeout=3s --start-period=30s --retries=3 CMD healthcheck.sh
 CMD ["run-node.sh"]

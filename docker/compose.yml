@@ -16,6 +16,8 @@ x-node: &node
       condition: service_completed_successfully
   restart: on-failure
   stop_grace_period: 10s
+  # Node and proxy together.
+  mem_limit: 4g
   ulimits:
     nofile: 16384
 

@@ -5,4 +5,6 @@ if get_option('b_sanitize') == 'none'
     suite: 'cluster', timeout: 300)
   test('chart', find_program('chart.py'), args: ['--build', meson.project_build_root()],
     depends: [dsn_node, dsn_tool], suite: 'cluster', timeout: 400)
+  test('image', find_program('image.py'), args: ['--build', meson.project_build_root()],
+    depends: [dsn_node, dsn_tool], suite: 'cluster', timeout: 400)
 endif

@@ -1,0 +1,81 @@
+#!/usr/bin/env python3
+"""Flow control does not throttle a distant client of the proxy: a gRPC stream carries more than a small window per
+round trip. A relay on loopback adds the delay. The default round trip is long and the rate low, so that a slow machine
+keeps up; `--round-trip 100 --rate 10000` measures throughput."""
+
+import argparse
+import asyncio
+import contextlib
+import json
+import os
+import pathlib
+import shutil
+import sys
+import threading
+import time
+
+from harness import Cluster, check, free_port_base, main, step
+from proxy import MEMORY_KB_MAX, memory_kb, start_proxy
+
+SIZE = 1000
+SECONDS = 8
+SMALL_WINDOW = 192 * 1024  # above the 128 KiB that a stream starts with
+
+
+async def forward(reader: asyncio.StreamReader, writer: asyncio.StreamWriter, delay: float) -> None:
+    queue: asyncio.Queue[tuple[float, bytes]] = asyncio.Queue()
+
+    async def receive() -> None:
+        with contextlib.suppress(OSError):
+            while data := await reader.read(1 << 20):
+                queue.put_nowait((time.monotonic() + delay, data))
+        queue.put_nowait((0, b""))
+
+    receiving = asyncio.create_task(receive())
+    while (item := await queue.get())[1] and not writer.is_closing():
+        await asyncio.sleep(item[0] - time.monotonic())
+        writer.write(item[1])
+    writer.close()
+    await receiving
+
+
+def start_relay(target: int, round_trip: float) -> int:
+    """Returns its port. It runs until the test ends."""
+
+    async def connect(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
+        far_reader, far_writer = await asyncio.open_connection("127.0.0.1", target)
+        await asyncio.gather(forward(reader, far_writer, round_trip / 2), forward(far_reader, writer, round_trip / 2))
+
+    loop = asyncio.new_event_loop()
+    server = loop.run_until_complete(asyncio.start_server(connect, "127.0.0.1", 0))
+    threading.Thread(target=loop.run_forever, daemon=True).start()
+    return int(server.sockets[0].getsockname()[1])
+
+
+def test(args: argparse.Namespace, directory: pathlib.Path, clusters: list[Cluster]) -> None:
+    if not shutil.which("haproxy", path=os.environ["PATH"] + ":/usr/sbin"):
+        print("skipped: haproxy is not installed (scripts/setup.sh)")
+        sys.exit(77)
+    cluster = Cluster(directory, args.build, count=1)
+    clusters.append(cluster)
+    cluster.make_committee()
+    cluster.start_all("--init")
+    base = free_port_base(2)
+    start_proxy(cluster, base)
+    round_trip = args.round_trip / 1000
+    relay = f"127.0.0.1:{start_relay(base + 1, round_trip)}"
+    done = cluster.run(cluster.tool("dsn-spammer"), "--endpoint", relay, "--rate", args.rate, "--size", SIZE,
+                       "--window", "1MiB", "--duration", f"{SECONDS}s", "--json")
+    rate = json.loads(done.stdout)["sent"] / SECONDS
+    step(f"{rate:.0f} tx/s; the node has {memory_kb(cluster.nodes[1]) // 1024} MB")
+    check(rate * SIZE * round_trip > SMALL_WINDOW, f"only {rate:.0f} tx/s")
+    check(memory_kb(cluster.nodes[1]) < MEMORY_KB_MAX, "the node has more than 512 MB")
+
+
+def options(parser: argparse.ArgumentParser) -> None:
+    parser.add_argument("--round-trip", type=int, default=400, help="milliseconds")
+    parser.add_argument("--rate", type=int, default=2000, help="transactions offered per second")
+
+
+if __name__ == "__main__":
+    main(__doc__, test, options)
