@@ -14,10 +14,8 @@ import sys
 import time
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "cluster"))
-from bridge import ask
 from harness import ROOT, check, main, step, until
 from living import LivingCluster
-from proxy import is_open
 
 try:
     import yaml
@@ -70,11 +68,15 @@ def objects_fit(cluster):
         check(spec["selector"].items() <= labels and all(ports_of(pod)[p["targetPort"]] == p["port"] for p in spec["ports"]),
               f"{name} misses the pod")
         check(spec["publishNotReadyAddresses"] == (name != "acme-clients"), f"{name} and a pod that is not ready")
+    check(all("memory" in container["resources"].get("limits", {}) for container in pod["containers"]), "no memory limit")
+    dual = json.dumps(render(cluster, ipv6=True))
+    check("0.0.0.0" not in dual and dual.count("[::]:") == 5 and "PreferDualStack" in dual, f"ipv6: {dual}")
     check("subPath" not in json.dumps(pod), "new keys would not appear")
     check(f"--uid {pod['securityContext']['runAsUser']} " in (ROOT / "docker/Dockerfile").read_text(), "not the image's user")
     check("dsn-members" not in render(cluster, disruptionBudget={"create": False}, storage={"className": "fast"},
                                       services={"mesh": {"type": "LoadBalancer"}}), "a second budget")
-    for name, value in [*((name, "") for name in REQUIRED), ("extraArgs", ["--init"]), ("extraArgs", ["--rejoin=true"])]:
+    for name, value in [*((name, "") for name in REQUIRED), ("extraArgs", ["--init"]), ("extraArgs", ["--rejoin=true"]),
+                        ("extraArgs", ["--tls-certificate", "/keys/tls.crt"])]:
         check(f"{name}: " in helm(cluster, "template acme", {name: value}, code=1).stderr, f"{name}={value} is refused by name")
     step("it lints and templates")
 
@@ -133,15 +135,26 @@ class Pod:
 
     def probe(self, kind, code=200):
         get = self.spec["containers"][0][f"{kind}Probe"]["httpGet"]
-        until(lambda: ask(f"http://127.0.0.1:{ports_of(self.spec)[get['port']]}{get['path']}")[0] == code, 20,
+        url = f"{get['scheme'].lower()}://127.0.0.1:{ports_of(self.spec)[get['port']]}{get['path']}"
+        curl = ["curl", "-sk", "-m", "10", "-o", "/dev/null", "-w", "%{http_code}", url]
+        until(lambda: int(subprocess.run(curl, capture_output=True, check=False).stdout) == code, 20,
               lambda: f"the {kind} probe gets {code}: {self.running[0].tail()}")
+
+    def proxy_is_ready(self) -> bool:
+        command = self.spec["containers"][1]["readinessProbe"]["exec"]["command"]
+        return subprocess.run(command, capture_output=True, check=False, timeout=60).returncode == 0
 
     def serves(self, when):
         self.probe("readiness")
-        until(lambda: is_open(ports_of(self.spec)["transactions"]), 20, lambda: f"the proxy listens: {self.running[1].tail()}")
+        until(self.proxy_is_ready, 20, lambda: f"the proxy is ready: {self.running[1].tail()}")
         self.cluster.run(self.cluster.tool("dsn"), "submit", "--endpoint", f"https://localhost:{ports_of(self.spec)['transactions']}",
                          "--tls-ca", self.sources["tls"][0], "--text", when)
         step(f"it serves: {when}")
+
+
+def pod_spec(cluster: LivingCluster, *flags: object) -> dict[str, object]:
+    objects = render(cluster, member="member.json", portBase=cluster.port(NEW, 0), proxy={"tlsSecret": "tls"}, extraArgs=flags)
+    return dict(objects["acme"]["spec"]["template"]["spec"])
 
 
 def install(cluster):
@@ -149,9 +162,7 @@ def install(cluster):
     home = cluster.home(NEW)
     cluster.run("openssl", "req", "-x509", "-newkey", "rsa:2048", "-nodes", "-subj", "/CN=localhost", "-keyout", home / "tls.key",
                 "-out", home / "tls.crt")
-    objects = render(cluster, member="member.json", portBase=cluster.port(NEW, 0), proxy={"tlsSecret": "tls"},
-                     extraArgs=["--retain", 10000000])
-    return Pod(cluster, objects["acme"]["spec"]["template"]["spec"],
+    return Pod(cluster, pod_spec(cluster, "--retain", 10000000),
                {"keys": [home / "key", home / "network-key"], "committee": [cluster.committee, cluster.member_file(NEW)],
                 "tls": [home / "tls.crt", home / "tls.key"]})
 
@@ -187,6 +198,13 @@ def test(args, directory, clusters):
     pod.start("rejoin")
     pod.serves("rejoined on a new volume")
     pod.stop()
+
+    pod.sources["keys"] += pod.sources["tls"]
+    pod.spec = pod_spec(cluster, "--tls-certificate", "/keys/tls.crt", "--tls-key=/keys/tls.key")
+    pod.start()
+    pod.serves("with TLS at the node")
+    pod.running[0].kill()
+    check(not pod.proxy_is_ready(), "the proxy is ready without its node")
 
 
 if __name__ == "__main__":

@@ -13,11 +13,15 @@ member: ""
 
 # As given to `dsn committee join`: this port and the four after it. Behind the proxy the node has the next two.
 portBase: 64010
+# For an IPv6 or dual-stack cluster: listen on both address families.
+ipv6: false
 # More flags of dsn-node, as in ["--retain-bytes", "80GiB", "--token-file", "/keys/tokens"].
 # With a rollup, add "--rollup-node-url", "http://HOST:8932" for backpressure.
+# With "--tls-certificate" the HTTP port and its probes use TLS; set proxy.tlsSecret as well.
 extraArgs: []
 resources:
   requests: {cpu: "1", memory: 1Gi}
+  limits: {memory: 4Gi}
 
 # In front of the two gRPC ports.
 proxy:
@@ -25,6 +29,8 @@ proxy:
   tlsSecret: ""
   resources:
     requests: {cpu: 100m, memory: 128Mi}
+    # HAProxy keeps itself below 512 MiB; the rest is for socket buffers.
+    limits: {memory: 1Gi}
 
 storage:
   size: 100Gi

@@ -10,6 +10,9 @@ metadata:
   annotations: {{ toJson $service.annotations }}
 spec:
   type: {{ $service.type }}
+  {{- if $.Values.ipv6 }}
+  ipFamilyPolicy: PreferDualStack
+  {{- end }}
   {{- if ne $service.type "ClusterIP" }}
   # Limits are by the address of who connects.
   externalTrafficPolicy: Local

@@ -1,5 +1,13 @@
 {{- $ports := include "dsn.ports" . | fromYaml }}
+{{- $any := ternary "[::]" "0.0.0.0" .Values.ipv6 }}
+{{- $scheme := "HTTP" }}
 {{- range .Values.extraArgs }}
+{{- if regexMatch "^--tls[-_]certificate(=.|$)" (toString .) }}
+{{- $scheme = "HTTPS" }}
+{{- if not $.Values.proxy.tlsSecret }}
+{{- fail "extraArgs: --tls-certificate needs proxy.tlsSecret, because gRPC clients connect to the proxy" }}
+{{- end }}
+{{- end }}
 {{- if regexMatch "^--(init|rejoin|config)(=|$)" (toString .) }}
 {{- fail (printf "extraArgs: %s could make a store at any start; see docs/operations.md, Kubernetes" .) }}
 {{- end }}
@@ -79,9 +87,9 @@ spec:
             - --key=/keys/key
             - --network-key=/keys/network-key
             - --data-dir=/data/store
-            - --primary-listen=0.0.0.0:{{ $ports.primary }}
-            - --worker-listen=0.0.0.0:{{ $ports.worker }}
-            - --http-listen=0.0.0.0:{{ $ports.http }}
+            - --primary-listen={{ $any }}:{{ $ports.primary }}
+            - --worker-listen={{ $any }}:{{ $ports.worker }}
+            - --http-listen={{ $any }}:{{ $ports.http }}
             - --export-listen=127.0.0.1:{{ $ports.exportNode }}
             - --transactions-listen=127.0.0.1:{{ $ports.transactionsNode }}
             {{- range .Values.extraArgs }}
@@ -93,16 +101,16 @@ spec:
             - {name: http, containerPort: {{ $ports.http }}}
           # Ten minutes to open a large store.
           startupProbe:
-            httpGet: {path: /healthz, port: http}
+            httpGet: {path: /healthz, port: http, scheme: {{ $scheme }} }
             periodSeconds: 5
             timeoutSeconds: 5
             failureThreshold: 120
           livenessProbe:
-            httpGet: {path: /healthz, port: http}
+            httpGet: {path: /healthz, port: http, scheme: {{ $scheme }} }
             timeoutSeconds: 5
             failureThreshold: 6
           readinessProbe:
-            httpGet: {path: /readyz, port: http}
+            httpGet: {path: /readyz, port: http, scheme: {{ $scheme }} }
             periodSeconds: 5
             timeoutSeconds: 5
           resources: {{ toJson .Values.resources }}
@@ -115,10 +123,13 @@ spec:
           {{- include "dsn.container" . | nindent 10 }}
           command: [haproxy, -W, -db, -m, "512", -f, /usr/local/share/dsn/grpc-proxy.cfg]
           env:
-            - {name: EXPORT, value: "0.0.0.0:{{ $ports.export }}"}
+            - {name: EXPORT, value: "{{ $any }}:{{ $ports.export }}"}
             - {name: EXPORT_NODE, value: "127.0.0.1:{{ $ports.exportNode }}"}
-            - {name: TRANSACTIONS, value: "0.0.0.0:{{ $ports.transactions }}"}
+            - {name: TRANSACTIONS, value: "{{ $any }}:{{ $ports.transactions }}"}
             - {name: TRANSACTIONS_NODE, value: "127.0.0.1:{{ $ports.transactionsNode }}"}
+          {{- if eq $scheme "HTTPS" }}
+            - {name: NODE_TLS, value: "1"}
+          {{- end }}
           {{- if .Values.proxy.tlsSecret }}
             - {name: TLS_PEM, value: /tls/proxy.pem}
           volumeMounts:
@@ -127,6 +138,17 @@ spec:
           ports:
             - {name: export, containerPort: {{ $ports.export }}}
             - {name: transactions, containerPort: {{ $ports.transactions }}}
+          # A call through the proxy to the node. Kubernetes' own gRPC probe has no TLS.
+          readinessProbe:
+            exec:
+              command: [curl, -fsSk, -o, /dev/null, --http2-prior-knowledge, -H, "content-type: application/grpc", -H, "te: trailers", -d, "",
+                "http{{ if .Values.proxy.tlsSecret }}s{{ end }}://127.0.0.1:{{ $ports.transactions }}/grpc.health.v1.Health/Check"]
+            periodSeconds: 5
+            timeoutSeconds: 5
+          livenessProbe:
+            tcpSocket: {port: transactions}
+            timeoutSeconds: 5
+            failureThreshold: 6
           resources: {{ toJson .Values.proxy.resources }}
       volumes:
         - name: keys
