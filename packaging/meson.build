@@ -35,14 +35,23 @@ reload = 'ExecReload=kill -HUP $MAINPID'
 tcp = 'RestrictAddressFamilies=AF_INET AF_INET6 AF_UNIX AF_NETLINK'
 socket = '\n'.join(['RestrictAddressFamilies=AF_UNIX', 'PrivateNetwork=yes', 'IPAddressDeny=any', 'Group=dsn',
   'RuntimeDirectory=dsn-signer/%i', 'RuntimeDirectoryMode=0750', 'Environment=DSN_SOCKET=/run/dsn-signer/%i/socket'])
+# The node's launcher turns the file `init` or `rejoin` in its data directory into that flag, for one start.
+launchers = {'dsn-node': 'sh -ec \'for word in init rejoin; do if rm "$$STATE_DIRECTORY/$$word" 2>/dev/null; then '
+  + 'set -- "$$@" --$$word; fi; done; exec "$$0" "$$@"\' '}
+memory = '\n'.join(['# gRPC clients can make it grow without limit; dsn-proxy@.service prevents that for a node.',
+  'MemoryMax=4G', 'MemorySwapMax=0'])
+extras = {'dsn-observer': memory, 'dsn-node': '\n'.join([memory,
+  '# A variable would apply to every start of every instance, and put healthy stores aside.', 'UnsetEnvironment=DSN_REJOIN'])}
+install_data('dsn-proxy@.service', install_dir: 'lib/systemd/system')
 foreach program, rest : {
   'dsn-node': ['node', 'dsn', reload],
   'dsn-signer': ['signer', 'dsn-signer', '# It reads a key when it is asked for it.', socket],
   'dsn-sequencer': ['sequencer', 'dsn-sequencer', reload],
   'dsn-feeder': ['feeder', 'dsn-feeder', '# It reads its files when it starts.'],
-  'dsn-observer': ['observer', 'dsn-observer', '# It reads its files when it starts.'],
+  'dsn-observer': ['observer', 'dsn-observer', reload],
 }
   configure_file(input: 'service.in', output: program + '@.service',
-    configuration: {'PROGRAM': program, 'NAME': rest[0], 'USER': rest[1], 'RELOAD': rest[2], 'REACH': rest.get(3, tcp)},
+    configuration: {'PROGRAM': program, 'NAME': rest[0], 'USER': rest[1], 'RELOAD': rest[2], 'REACH': rest.get(3, tcp),
+      'LAUNCHER': launchers.get(program, ''), 'EXTRA': extras.get(program, '')},
     install_dir: 'lib/systemd/system')
 endforeach

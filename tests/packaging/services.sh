@@ -25,6 +25,7 @@ doctor_sees_node() {
     setpriv --reuid dsn --regid dsn --clear-groups dsn doctor --config /etc/dsn/one.json --data-dir /var/lib/dsn/one |
         grep -q '^ok *ports *the node runs'
 }
+keeps_restarting() { [ "$(systemctl show --property NRestarts --value "$1")" -gt 6 ]; }
 hang_node() { hung=$(pid dsn-node@one) && [ "$hung" != 0 ] && kill -STOP "$hung"; }
 first_digest() { timeout "$PATIENCE" dsn-listener --json --complete --count 1 2>/dev/null | grep -o '"digest": *"[0-9a-f]*"'; }
 
@@ -48,9 +49,9 @@ echo "{$committee, \"rollup_node_url\": \"\", \"pages_dir\": \"/var/lib/dsn/page
 echo '{"mock_consensus": true, "mock_rollup": true}' >/etc/dsn/post.json
 services=(dsn-node@one dsn-observer@show dsn-feeder@pages dsn-sequencer@post)
 
-systemctl set-environment DSN_INIT=true
+install -D /dev/null /var/lib/dsn/one/init
 systemctl start dsn-node@one || { journalctl --no-pager --lines 30; exit 1; }
-systemctl unset-environment DSN_INIT
+[ ! -e /var/lib/dsn/one/init ]
 : <>/dev/tcp/127.0.0.1/64014 # it had begun to serve when the start was over
 node_answers healthz
 node_answers readyz
@@ -70,6 +71,23 @@ until_true dsn submit --text signed
 if setpriv --reuid dsn --regid dsn --clear-groups test -r /etc/dsn/signer/key; then exit 1; fi
 step "the node goes on with a signer, whose key it cannot read"
 
+if command -v haproxy >/dev/null; then
+    printf '%s=127.0.0.1:%s\n' EXPORT 65011 EXPORT_NODE 64011 TRANSACTIONS 65012 TRANSACTIONS_NODE 64012 >/etc/dsn/one.proxy
+    services+=(dsn-proxy@one)
+    systemctl start dsn-proxy@one || { journalctl --no-pager --lines 30; exit 1; }
+    until_true dsn submit --endpoint 127.0.0.1:65012 --text proxied
+    step "the proxy passes a transaction on"
+fi
+for service in dsn-node@one dsn-observer@show; do
+    [ "$(systemctl show --property MemoryMax --value "$service")" != infinity ]
+done
+
+echo '{"mock_consensus": true, "mock_rollup": true, "rpc_port": 64014}' >/etc/dsn/busy.json
+systemctl start dsn-sequencer@busy 2>/dev/null || true
+until_true keeps_restarting dsn-sequencer@busy
+systemctl stop dsn-sequencer@busy
+step "a service whose port is busy keeps trying"
+
 systemd-analyze verify --man=no "${services[@]/%/.service}"
 for service in "${services[@]}"; do
     quietly systemd-analyze security --threshold=19 "$service" # tenths, at the most
@@ -77,7 +95,7 @@ for service in "${services[@]}"; do
 done
 
 before=$(pid dsn-node@one)
-systemctl reload dsn-node@one dsn-sequencer@post
+systemctl reload dsn-node@one dsn-sequencer@post dsn-observer@show
 until_true sh -c 'journalctl --unit dsn-node@one | grep -q "read again"'
 [ "$(pid dsn-node@one)" = "$before" ]
 
@@ -108,6 +126,16 @@ node_answers readyz
 until_true dsn submit --text upgraded
 [ "$(first_digest)" = "$first" ]
 step "an upgrade restarts nothing, and what is restarted then has its pre-blocks and orders more"
+
+systemctl set-environment DSN_REJOIN=true
+systemctl restart dsn-node@one
+systemctl unset-environment DSN_REJOIN
+[ ! -e /var/lib/dsn/one/lost ]
+touch /var/lib/dsn/one/rejoin
+systemctl restart --no-block dsn-node@one
+until_true sh -c 'journalctl --unit dsn-node@one | grep -q -e --rejoin'
+[ ! -e /var/lib/dsn/one/rejoin ]
+step "only the file in its data directory makes a node rejoin, once"
 
 quietly dpkg --purge dsn
 for service in "${services[@]}"; do
