@@ -237,7 +237,8 @@ static void on_status(void *context, const struct http_response *response)
     json_t *json = response->code != 200
                        ? NULL
                        : json_loadb((const char *)response->body.data, response->body.len, 0, NULL);
-    const json_int_t index = json_integer_value(json_object_get(json, "certified_index"));
+    /* Not certified_index: a client may hold a receipt for a pre-block that awaits its certificate. */
+    const json_int_t index = json_integer_value(json_object_get(json, "preblock_index"));
     const char *committee = json_string_value(json_object_get(json, "committee"));
 
     question->call = NULL;
@@ -335,8 +336,7 @@ static enum status create_output(struct export *export)
     if (realpath(path, export->target) == NULL)
         (void)snprintf(export->target, sizeof export->target, "%s", path);
     (void)snprintf(export->part, sizeof export->part, "%s.part", export->target);
-    enum status status = saved_check_replaceable(path, &export->error);
-    if (status == OK) status = saved_check_replaceable(export->part, &export->error);
+    const enum status status = saved_check_replaceable(path, &export->error);
     return status == OK ? saved_create(&export->saved, export->part, &export->error) : status;
 }
 

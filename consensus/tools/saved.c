@@ -63,7 +63,9 @@ enum status saved_check_replaceable(const char *path, struct error_line *error)
 
 enum status saved_create(struct saved **ret_saved, const char *path, struct error_line *error)
 {
-    return open_file(ret_saved, path, "wb", error);
+    const enum status status = strcmp(path, "-") == 0 ? OK : saved_check_replaceable(path, error);
+
+    return status == OK ? open_file(ret_saved, path, "wb", error) : status;
 }
 
 void saved_close(struct saved *saved)

@@ -21,7 +21,7 @@ enum status saved_open(struct saved **ret_saved, const char *path, struct error_
  * such a file cannot be read. */
 enum status saved_check_replaceable(const char *path, struct error_line *error);
 
-/* For writing, from the beginning; "-": stdout. ERR_IO with a line. */
+/* For writing, from the beginning; "-": stdout. ERR_IO, or the error of saved_check_replaceable, with a line. */
 enum status saved_create(struct saved **ret_saved, const char *path, struct error_line *error);
 
 void saved_close(struct saved *saved); /* NULL is fine */

@@ -122,6 +122,8 @@ def snapshots(own: Cluster, _: Cluster, __: Observer) -> None:
     for path in own.committee, key, link:
         before = path.read_bytes()
         check(str(path) in own.run(*export, path, code=2).stderr and path.read_bytes() == before, f"{path} stays")
+        own.run(own.tool("dsn-listener"), "--endpoint", own.url(1, EXPORT), "--save", path, code=None, seconds=20)
+        check(path.read_bytes() == before, f"the listener replaces {path}")
 
     empty = own.directory / "empty"
     for content in b"", bytes(36):  # nothing, and a seal alone
@@ -138,6 +140,7 @@ def silence(own: Cluster, _: Cluster, observer: Observer) -> None:
     dsn, backup = own.tool("dsn"), own.directory / "backup"
     whole = backup.read_bytes()
     own.submit([1], "later", "--count", 1).finish()
+    until(lambda: own.value(1, "preblock_index") > PREBLOCKS, 30, "the member names the new pre-block")
     stale = Observer(own, observer.name, own.base, "--primary-node-url", f"http://127.0.0.1:{own.base + 9}")
     export = [dsn, "snapshot", "export", "--endpoint", f"http://127.0.0.1:{stale.port + 1}",
               "--committee", own.committee, "--from-id", 1, "--output"]
@@ -150,6 +153,27 @@ def silence(own: Cluster, _: Cluster, observer: Observer) -> None:
     check("--to-id" in unsure.stderr and not (own.directory / "unsure").exists(), unsure.stderr)
     check(behind.wait(120) == 1 and backup.read_bytes() == whole, f"silence is not the end: {behind.tail()}")
     step("an export that does not reach the newest pre-block fails, and the old file stays")
+
+
+def unlabelled_archive_after_a_handover(_: Cluster, other: Cluster, __: Observer) -> None:
+    """Its last pre-block is the handover, and then one of the next epoch. Only the archive has the handover."""
+    first = other.directory / "first.json"
+    shutil.copy(other.committee, first)
+    observer = Observer(other, "epochs", other.base, "--committee", first)
+    other.run(other.tool("dsn"), "committee", "rekey", "--committee", other.committee, "--offline-key",
+              other.home(1) / "offline-key", "--dir", other.home(1))
+    for number in range(2):
+        if number == 0:
+            last = until(lambda: other.value(1, "certified_index"), 30, "the handover is certified")
+        else:
+            other.wait_ready()
+            last = other.submit([1], "next", "--count", 1).finish()[-1].index
+        until(lambda last=last: observer.last() >= last, 60, observer.process.tail)
+        stop(observer.process)
+        (other.directory / "epochs/label.json").unlink()
+        observer.start()
+        check(observer.last() >= last, "it opens with all its pre-blocks")
+        step(f"an archive without a label opens; handover last: {observer.get(f'/v1/preblocks/{last}')['handover']}")
 
 
 def test(args: argparse.Namespace, directory: pathlib.Path, clusters: list[Cluster]) -> None:
@@ -166,7 +190,7 @@ def test(args: argparse.Namespace, directory: pathlib.Path, clusters: list[Clust
     until(lambda: observer.last() == PREBLOCKS, 30, observer.process.tail)
     stop(observer.process)
     for part in (archive_of_another_network, page_index_of_another_network, damaged_archive,
-                 sequencer_of_another_network, snapshots, silence):
+                 sequencer_of_another_network, snapshots, silence, unlabelled_archive_after_a_handover):
         part(own, other, observer)
 
 
