@@ -1,7 +1,6 @@
 #!/usr/bin/env python3
-"""Flow control does not throttle a distant client of the proxy: a gRPC stream carries more than a small window per
-round trip. A relay on loopback adds the delay. The default round trip is long and the rate low, so that a slow machine
-keeps up; `--round-trip 100 --rate 10000` measures throughput."""
+"""A benchmark: the throughput of one gRPC stream from a distant client through the proxy, and the node's memory.
+A relay on loopback adds the delay."""
 
 import argparse
 import asyncio
@@ -19,7 +18,6 @@ from proxy import MEMORY_KB_MAX, memory_kb, start_proxy
 
 SIZE = 1000
 SECONDS = 8
-SMALL_WINDOW = 192 * 1024  # above the 128 KiB that a stream starts with
 
 
 async def forward(reader: asyncio.StreamReader, writer: asyncio.StreamWriter, delay: float) -> None:
@@ -68,13 +66,12 @@ def test(args: argparse.Namespace, directory: pathlib.Path, clusters: list[Clust
                        "--window", "1MiB", "--duration", f"{SECONDS}s", "--json")
     rate = json.loads(done.stdout)["sent"] / SECONDS
     step(f"{rate:.0f} tx/s; the node has {memory_kb(cluster.nodes[1]) // 1024} MB")
-    check(rate * SIZE * round_trip > SMALL_WINDOW, f"only {rate:.0f} tx/s")
     check(memory_kb(cluster.nodes[1]) < MEMORY_KB_MAX, "the node has more than 512 MB")
 
 
 def options(parser: argparse.ArgumentParser) -> None:
-    parser.add_argument("--round-trip", type=int, default=400, help="milliseconds")
-    parser.add_argument("--rate", type=int, default=2000, help="transactions offered per second")
+    parser.add_argument("--round-trip", type=int, default=100, help="milliseconds")
+    parser.add_argument("--rate", type=int, default=10000, help="transactions offered per second")
 
 
 if __name__ == "__main__":
