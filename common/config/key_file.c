@@ -53,6 +53,7 @@ enum status key_file_create(const char *path,
 /* What the first word of a file is, if not a key. The word itself may be a secret and is not shown. */
 static const char *describe(struct bytes word)
 {
+    CHECK(word.data != NULL);
     /* A blank, a line end, a comment or the file's final 0 follows the word and ends each span. */
     const char *text = (const char *)word.data;
     const size_t prefix = strncasecmp(text, "0x", 2) == 0 ? 2 : 0;
