@@ -25,7 +25,7 @@ setup: ## install missing Debian packages (root or sudo)
 build: setup ## build every program into build/release
 	@./scripts/build.sh $(BUILD)
 
-test: setup ## every test, plain and under ASan + UBSan; ends with "N passed, N failed"
+test: setup ## every test, and most again under ASan + UBSan; ends with "N passed, N failed"
 	@./scripts/setup.sh lint
 	@./scripts/test.sh
 
