@@ -179,12 +179,23 @@ static void one_checkpoint_of_a_round(void **state)
 static void no_other_scope_and_no_other_key(void **state)
 {
     (void)state;
-    for (unsigned scope = 1; scope <= UINT8_MAX; scope++) {
+    for (unsigned scope = REQUEST_HAS_KEY + 1; scope <= UINT8_MAX; scope++) {
         (void)begin((uint8_t)scope);
         EXPECT(ERR_MALFORMED, ask());
     }
     key.bytes[31] ^= 1;
     EXPECT(ERR_NOT_FOUND, preblock(0, 1, 1));
+}
+
+static void asking_for_a_key_signs_nothing(void **state)
+{
+    (void)state;
+    (void)begin(REQUEST_HAS_KEY);
+    EXPECT(OK, ask());
+    assert_memory_equal(&answer.signature, (uint8_t[64]){0}, 64);
+    key.bytes[31] ^= 1;
+    (void)begin(REQUEST_HAS_KEY);
+    EXPECT(ERR_NOT_FOUND, ask());
 }
 
 static void no_answer_without_a_sync(void **state)
@@ -220,6 +231,7 @@ int main(void)
         TEST(one_preblock_of_an_index_whatever_the_epoch),
         TEST(one_checkpoint_of_a_round),
         TEST(no_other_scope_and_no_other_key),
+        TEST(asking_for_a_key_signs_nothing),
         TEST(no_answer_without_a_sync),
         TEST(no_answer_from_a_damaged_guard),
     };
