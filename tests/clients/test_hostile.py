@@ -33,7 +33,7 @@ HASH = proofs.formats.digest(b"hello").hex()
 
 def answer(value):
     body = json.dumps(value).encode()
-    return OK + b"Content-Length: %d\r\n\r\n" % len(body) + body
+    return OK + b"Connection: close\r\nContent-Length: %d\r\n\r\n" % len(body) + body
 
 
 def flood(head, piece):
@@ -146,7 +146,7 @@ CASES = {
     "speaks no JSON": Case("find", lambda *_: [b"HTTP/1.1 502 Bad Gateway\r\n\r\n<html>"], text="502 Bad Gateway"),
     "says null": Case("find", lambda *_: [answer(None)]),
     "makes no sense": Case("find", lambda *_: [answer({"hash": 1, "size": [], "data": "zz", "places": {}})]),
-    "sends elsewhere": Case("find", lambda *_: [b"HTTP/1.1 302 Found\r\nLocation: /\r\nContent-Length: 0\r\n\r\n"]),
+    "sends elsewhere": Case("find", lambda *_: [b"HTTP/1.1 302 Found\r\nLocation: /\r\nConnection: close\r\n\r\n"]),
     "leaves a gap": Case("follow", lambda *_: [event(2, 0)], text="sent pre-block 2, expected 1"),
     "floods a line": Case("follow", lambda *_: flood(OK + b"\r\ndata: ", b"x" * 60000), text="an event is too long"),
     "drips a line": Case("follow", lambda *_: drip(OK + b"\r\ndata: "), text="time"),
