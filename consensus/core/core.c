@@ -298,6 +298,7 @@ static void begin(struct core *core, const struct core_event *event)
     core->wall_ms = event->wall_ms;
     core->report = event->report;
     core->wish = event->wish;
+    core->approved = event->approved;
     core->batch_due_us = event->batch_due_us;
     beat_set_length(&core->beat, core->options.parameters.beat_us, event->slower);
     proposer_set_slower(&core->proposer, event->slower);

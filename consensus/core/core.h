@@ -21,7 +21,7 @@
  * number of transactions; the driver stores them, sends them in bulk, and fetches them when told
  * to.
  *
- * Rules: CONSENSUS (docs/protocol.md, consensus). */
+ * The rules are in docs/protocol/. */
 #ifndef CONSENSUS_CORE_CORE_H
 #define CONSENSUS_CORE_CORE_H
 
@@ -61,7 +61,7 @@ struct core_options {
     bool has_signer; /* the secret half of `key` is any secret, and signs nothing */
     struct core_parameters parameters;
     struct preblock after; /* the handover that began this epoch; index 0: it is the first */
-    bool rejoin; /* the store was lost: sign nothing until the floor is known (CONSENSUS 3) */
+    bool rejoin;         /* the store was lost: sign nothing until the floor is known (rejoin.c) */
     core_tracer *tracer; /* may be NULL */
     void *tracer_context;
 };
@@ -89,7 +89,9 @@ struct core_event {
     uint64_t report;       /* items of the bridge's log that are known to be final on L1 */
     struct digest
         wish; /* root of the change that this member would end the epoch with; zeros: none */
-    authority_t peer;                  /* MESSAGE, PEER_UP, PEER_DOWN: who */
+    struct digest
+        approved;     /* root of the decided change, if this member holds a valid motion for it */
+    authority_t peer; /* MESSAGE, PEER_UP, PEER_DOWN: who */
     struct bytes message;              /* MESSAGE; alive until the step returns */
     const struct signature *signature; /* SIGNED; NULL: refused, which costs that one alone */
     struct {                           /* BATCH_STORED; BATCH_LOST: the digest */

@@ -173,10 +173,11 @@ struct core {
     struct certifier certifier;
     struct voter voter;
     struct proposer proposer;
-    uint64_t report;       /* of the last event */
-    struct digest wish;    /* likewise */
-    bool knows_debts;      /* batch_table_mark_debts was called */
-    uint64_t batch_due_us; /* of the event */
+    uint64_t report;        /* of the last event */
+    struct digest wish;     /* likewise */
+    struct digest approved; /* likewise */
+    bool knows_debts;       /* batch_table_mark_debts was called */
+    uint64_t batch_due_us;  /* of the event */
     struct beat beat;
     struct synchronizer synchronizer;
     struct attestor attestor;

@@ -88,6 +88,7 @@ void epoch_feed(struct epoch *epoch, struct core_event *event)
     event->batch_due_us = in_time_batch_due_us(epoch, event->now_us);
     event->slower = epoch->node->tempo.doublings;
     if (epoch->end == NULL) event->wish = motions_wish(epoch);
+    event->approved = motions_approved(epoch);
     actions = core_step(epoch->core, event);
     epoch->node->steps++;
     pass_round(epoch);

@@ -106,6 +106,8 @@ struct epoch {
     uint64_t progress_us; /* and when it did */
     char versions[AUTHORITIES_MAX][SNAPSHOT_VERSION_BYTES];
 
+    struct authority_set refused_motions; /* peers that sent one before the decision (motions.c) */
+
     struct batch_record *own; /* the newest own batches of the log: a ring */
     size_t own_count;
     size_t own_next;
@@ -329,6 +331,9 @@ void motions_turn(struct epoch *epoch);
 
 /* core_event.wish, for the present epoch. */
 struct digest motions_wish(const struct epoch *epoch);
+
+/* core_event.approved. */
+struct digest motions_approved(const struct epoch *epoch);
 
 /* NULL: it is not held here. */
 const struct change *motions_change(const struct node *node, const struct digest *root);

@@ -235,3 +235,12 @@ struct digest motions_wish(const struct epoch *epoch)
     }
     return wish;
 }
+
+/* A handover that is certified needs no motion any more, and the old store still needs its certificate. */
+struct digest motions_approved(const struct epoch *epoch)
+{
+    const struct digest *root = &core_closing(epoch->core)->change;
+
+    if (epoch->end != NULL) return epoch->end->last.payload;
+    return find(epoch->node, root) != NULL ? *root : (struct digest){{0}};
+}

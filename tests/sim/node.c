@@ -232,6 +232,8 @@ static void node_step(struct sim_node *node, struct core_event *event)
     event->wall_ms = node_wall_ms(node);
     event->report = world_log_items(node->world, node->index * 90000u);
     event->wish = world_wish(node->world, node->index);
+    event->approved = core_closing(node->core)->change;
+    if (node->world->edit_event != NULL) node->world->edit_event(node, event);
     /* With slow nodes, each changes its tempo every second, and a sixth of the time its header waits for a batch. */
     if (sim_options_has(&node->world->options, FAULT_SLOW_NODE)) {
         event->slower = (uint32_t)((node->world->now_us / 1000000 + node->index) % 4);

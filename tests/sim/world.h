@@ -41,6 +41,9 @@ typedef uint64_t world_route(struct world *world,
  * lists that the voter would have signed with these votes so much later; no real network has as much power. */
 typedef uint64_t world_route_vote(authority_t to, round_t round, authority_t author);
 
+/* And about what a member's driver tells its core with each event. */
+typedef void world_edit_event(const struct sim_node *node, struct core_event *event);
+
 struct world {
     struct sim_options options;
     struct random random; /* network and disks */
@@ -64,6 +67,7 @@ struct world {
     bool healed;                  /* the liveness phase has begun */
     world_route *route;           /* may be NULL */
     world_route_vote *route_vote; /* may be NULL */
+    world_edit_event *edit_event; /* may be NULL */
     void *route_context;
 };
 
