@@ -5,6 +5,7 @@ import pathlib
 import re
 import subprocess
 import sys
+import textwrap
 
 
 def run(*command):
@@ -18,17 +19,22 @@ def roff(text):
 
 def flags(text):
     """Each flag in bold with its value, and below it what it does."""
-    for flag, value, meaning in re.findall(r"^  (-[\w-]+(?:, --[\w-]+)*)( VALUE)?\n        (.*)", text, re.MULTILINE):
+    for flag, value, meaning in re.findall(r"^  (-[\w-]+(?:, --[\w-]+)*)( VALUE)?((?:\n        .*)+)", text, re.MULTILINE):
         yield f".TP\n\\fB{roff(flag)}\\fR" + (f" \\fI{value.strip().lower()}\\fR" if value else "")
-        yield roff(meaning)
+        yield re.sub(r"^(one of .*)", r"\1;", roff(textwrap.dedent(meaning).strip()))
 
 
 def describe(help_text):
-    """What goes before the flags, and the flags; then what is said of all of them."""
-    usage, _, rest = help_text.partition("\n\n")
-    about, _, rest = rest.partition("\n\nflags:\n")
-    listed, _, end = rest.partition("\n\n")
-    return usage.removeprefix("usage: "), about, list(flags(listed)), end
+    """The usage line, the description with its examples, the flags under their headings, and the closing paragraph."""
+    usage, *paragraphs, end = help_text.split("\n\n")
+    about, options = [], []
+    for paragraph in paragraphs:
+        heading, _, body = paragraph.partition("\n")
+        if body.startswith("  -"):
+            options += [".PP", roff(heading), *flags(body)]
+        else:
+            about += [".PP", *((".nf", roff(paragraph), ".fi") if "\n " in paragraph else (roff(paragraph),))]
+    return usage.removeprefix("usage: "), "\n".join(about[1:]), options, end
 
 
 def page(program, about):
@@ -42,10 +48,10 @@ def page(program, about):
         lines += [roff(text.splitlines()[0].removeprefix("usage: ")), ".SH COMMANDS"]
         for command, _ in commands:
             usage, what, options, end = describe(run(program, *command.split(), "--help"))
-            lines += [f'.SS "{roff(usage)}"', roff(what), *options]
+            lines += [f'.SS "{roff(usage)}"', what, *options]
     else:
         usage, what, options, end = describe(text)
-        lines += [roff(usage), ".SH DESCRIPTION", roff(what), ".SH OPTIONS", *options]
+        lines += [roff(usage), ".SH DESCRIPTION", what, ".SH OPTIONS", *options]
     settings, _, codes = end.partition("Exit codes: ")
     return "\n".join([*lines, ".SH SETTINGS", roff(settings.strip()), ".SH EXIT STATUS", roff(codes.strip()), ".SH SEE ALSO",
                       "The manual, /usr/share/doc/dsn/docs: operations.md, runbook.md", ""])

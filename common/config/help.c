@@ -1,4 +1,15 @@
+#include <fnmatch.h>
+#include <string.h>
+
+#include "common/config/help_tables.h"
 #include "common/config/value.h"
+
+#define HELP_COLUMNS 100u
+#define HELP_INDENT  8u
+#define HELP_GROUPS  (sizeof help_groups / sizeof help_groups[0])
+
+/* A program with at most so many flags lists them under one heading. */
+#define UNGROUPED_FIELDS_MAX 12u
 
 static void format_unit(char *ret,
                         uint64_t value,
@@ -128,45 +139,175 @@ void config_variable_name(char *ret, const struct config_field *field)
     }
 }
 
+/* Output that wraps at HELP_COLUMNS. */
+struct paragraph {
+    FILE *stream;
+    size_t indent;
+    size_t column; /* 0 at the start of a line */
+};
+
+static void end_line(struct paragraph *paragraph)
+{
+    fputc('\n', paragraph->stream);
+    paragraph->column = 0;
+}
+
+/* The bytes stay on one line. */
+static void put_unbroken(struct paragraph *paragraph, const char *text, size_t len)
+{
+    if (paragraph->column > 0 && paragraph->column + 1 + len > HELP_COLUMNS) end_line(paragraph);
+    const size_t spaces = paragraph->column == 0 ? paragraph->indent : 1;
+    fprintf(paragraph->stream, "%*s%.*s", (int)spaces, "", (int)len, text);
+    paragraph->column += spaces + len;
+}
+
+/* Keeps the text's line breaks. A line that begins with a space is printed as it is. */
+static void put_text(struct paragraph *paragraph, const char *text)
+{
+    while (*text != '\0') {
+        const bool is_verbatim = *text == ' ' && paragraph->column == 0;
+        const size_t len = strcspn(text, is_verbatim ? "\n" : " \n");
+
+        if (len > 0) put_unbroken(paragraph, text, len);
+        text += len;
+        if (*text == '\n') end_line(paragraph);
+        if (*text != '\0') text++;
+    }
+}
+
+/* The values that a field takes; "" where its description says enough. */
+static void describe_values(char *ret, const struct config_field *field)
+{
+    config_expected(ret, field);
+    char *example = strstr(ret, " (such as");
+
+    if (example != NULL) *example = '\0';
+    if (field->kind == CONFIG_BOOL || field->kind == CONFIG_STRING || strcmp(ret, "a number") == 0)
+        ret[0] = '\0';
+    if (field->kind == CONFIG_LIST) snprintf(ret, CONFIG_EXPECTED_BYTES_MAX, "comma-separated");
+}
+
+/* "[a number from 1 to 10; default 7]", or nothing. */
+static void put_values(struct paragraph *paragraph, const struct config_field *field)
+{
+    char values[CONFIG_EXPECTED_BYTES_MAX];
+    char text[2 * CONFIG_EXPECTED_BYTES_MAX];
+    const char *initial = field->initial == NULL ? "" : field->initial;
+
+    if (field->kind == CONFIG_BOOL && strcmp(initial, "false") == 0) return;
+    const char *label = field->initial == NULL ? "required" : initial[0] != '\0' ? "default " : "";
+    describe_values(values, field);
+    if (values[0] == '\0' && label[0] == '\0') return;
+    if (field->kind == CONFIG_CHOICE)
+        snprintf(text, sizeof text, "%s (%s%s)", values, label, initial);
+    else
+        snprintf(text, sizeof text, "[%s%s%s%s]", values,
+                 values[0] != '\0' && label[0] != '\0' ? "; " : "", label, initial);
+    if (paragraph->indent + strlen(text) <= HELP_COLUMNS)
+        put_unbroken(paragraph, text, strlen(text));
+    else
+        put_text(paragraph, text);
+}
+
 static void print_field(FILE *stream, const struct config_field *field)
 {
+    struct paragraph paragraph = {.stream = stream, .indent = HELP_INDENT};
     char name[CONFIG_NAME_BYTES_MAX];
-    char expected[CONFIG_EXPECTED_BYTES_MAX];
 
     config_flag_name(name, field);
-    config_expected(expected, field);
     fprintf(stream, "  ");
     if (field->short_name != 0) fprintf(stream, "-%c, ", field->short_name);
-    fprintf(stream, "--%s%s\n        %s", name, field->kind == CONFIG_BOOL ? "" : " VALUE",
-            field->help);
-    if (field->kind != CONFIG_BOOL && field->kind != CONFIG_STRING) {
-        fprintf(stream, "; %s", expected);
+    fprintf(stream, "--%s%s\n", name, field->kind == CONFIG_BOOL ? "" : " VALUE");
+    if (field->kind == CONFIG_CHOICE) { /* packaging/completion.bash reads the first line */
+        put_values(&paragraph, field);
+        end_line(&paragraph);
     }
-    if (field->initial == NULL) {
-        fprintf(stream, " (required)");
-    } else if (field->initial[0] != '\0') {
-        fprintf(stream, " (default %s)", field->initial);
+    put_text(&paragraph, field->help);
+    if (field->kind != CONFIG_CHOICE) put_values(&paragraph, field);
+    end_line(&paragraph);
+}
+
+/* NULL for the program's main flags. */
+static const struct help_group *group_of(const struct config_program *program,
+                                         const struct config_field *field)
+{
+    if (program->fields_count <= UNGROUPED_FIELDS_MAX) return NULL;
+    for (size_t i = 0; i < HELP_GROUPS; i++) {
+        for (size_t j = 0; j < HELP_PATTERNS_MAX && help_groups[i].patterns[j] != NULL; j++) {
+            if (fnmatch(help_groups[i].patterns[j], field->name, 0) == 0) return &help_groups[i];
+        }
+    }
+    return NULL;
+}
+
+static void print_group(FILE *stream,
+                        const struct config_program *program,
+                        const struct help_group *group)
+{
+    size_t printed = 0;
+
+    for (size_t i = 0; i < program->fields_count; i++) {
+        if (group_of(program, &program->fields[i]) != group) continue;
+        if (printed++ == 0) fprintf(stream, "\n%s:\n", group == NULL ? "flags" : group->heading);
+        print_field(stream, &program->fields[i]);
+    }
+}
+
+/* Breaks the line before a flag, with a backslash, so that it can be pasted into a shell. */
+static void print_example(FILE *stream, const struct help_example *example)
+{
+    size_t column = (size_t)fprintf(stream, "    %s", example->program);
+
+    for (const char *text = example->arguments; *text != '\0';) {
+        const char *next = strstr(text, " --");
+        const size_t len = next == NULL ? strlen(text) : (size_t)(next - text);
+
+        if (column + 1 + len + 2 > HELP_COLUMNS) {
+            column = HELP_INDENT - 1;
+            fprintf(stream, " \\\n%*s", (int)column, "");
+        }
+        fprintf(stream, " %.*s", (int)len, text);
+        column += 1 + len;
+        text += next == NULL ? len : len + 1;
     }
     fputc('\n', stream);
 }
 
+static void print_examples(FILE *stream, const struct config_program *program)
+{
+    size_t printed = 0;
+
+    for (size_t i = 0; i < sizeof help_examples / sizeof help_examples[0]; i++) {
+        if (strcmp(help_examples[i].program, program->name) != 0) continue;
+        if (printed++ == 0) fprintf(stream, "\nexamples:\n");
+        print_example(stream, &help_examples[i]);
+    }
+}
+
 void config_print_help(FILE *stream, const struct config_program *program)
 {
-    fprintf(stream, "usage: %s [flags]%s%s\n\n%s\n\nflags:\n", program->name,
+    struct paragraph about = {.stream = stream};
+
+    fprintf(stream, "usage: %s [flags]%s%s\n\n", program->name,
             program->arguments == NULL ? "" : " ",
-            program->arguments == NULL ? "" : program->arguments, program->about);
-    for (size_t i = 0; i < program->fields_count; i++) {
-        print_field(stream, &program->fields[i]);
+            program->arguments == NULL ? "" : program->arguments);
+    put_text(&about, program->about);
+    end_line(&about);
+    print_examples(stream, program);
+    print_group(stream, program, NULL);
+    for (size_t i = 0; i < HELP_GROUPS; i++) {
+        print_group(stream, program, &help_groups[i]);
     }
+    fprintf(stream, "\nflags of every program:\n");
     for (size_t i = 0; i < CONFIG_COMMON_FIELDS; i++) {
         print_field(stream, &config_common_fields[i]);
     }
-    fprintf(
-        stream,
-        "  --help, --version\n\n"
-        "A flag --some-name can also be set as \"some_name\" in the configuration file and as\n"
-        "DSN_SOME_NAME in the environment; flags win over the environment, that over the file.\n"
-        "Exit codes: 0 done, 1 failed while running, 2 wrong flags, files or values.\n");
+    fprintf(stream,
+            "  --help, --version\n\n"
+            "You can also set --some-name as DSN_SOME_NAME in the environment, or as \"some_name\" "
+            "in the\nconfiguration file. A flag overrides the environment, which overrides the "
+            "file.\nDurations look like 100ms or 1m30s, and sizes like 4096 or 64KiB.\n"
+            "Exit codes: 0 success, 1 failure while running, 2 invalid flags, files or values.\n");
 }
 
 static void print_markdown_field(FILE *stream, const struct config_field *field)
@@ -176,17 +317,23 @@ static void print_markdown_field(FILE *stream, const struct config_field *field)
 
     config_flag_name(name, field);
     config_expected(expected, field);
-    fprintf(stream, "| `%s` | `--%s` | %s | %s | %s |\n", field->name, name,
-            field->initial == NULL ? "required" : field->initial, expected, field->help);
+    fprintf(stream, "| `%s` | `--%s` | %s | %s | ", field->name, name,
+            field->initial == NULL ? "required" : field->initial, expected);
+    for (const char *c = field->help; *c != '\0'; c++) {
+        if (*c == '|') fputc('\\', stream);
+        fputc(*c, stream);
+    }
+    fprintf(stream, " |\n");
 }
 
+/* The manual lists the common fields once. They appear here only if the table would be empty. */
 void config_print_markdown(FILE *stream, const struct config_program *program)
 {
     fprintf(stream, "| field | flag | default | value | meaning |\n|---|---|---|---|---|\n");
     for (size_t i = 0; i < program->fields_count; i++) {
         print_markdown_field(stream, &program->fields[i]);
     }
-    for (size_t i = 0; i < CONFIG_COMMON_FIELDS; i++) {
+    for (size_t i = 0; program->fields_count == 0 && i < CONFIG_COMMON_FIELDS; i++) {
         print_markdown_field(stream, &config_common_fields[i]);
     }
 }

@@ -27,17 +27,18 @@ struct settings {
 
 static const struct config_field fields[] = {
     {"key", CONFIG_STRING, FIELD(key), NULL, 0, 0, NULL,
-     "file with the signing key's seed; those of dsn committee rekey lie beside it", 0},
+     "file with the signing key; keys from dsn committee rekey are read from the same directory",
+     0},
     {"data_dir", CONFIG_STRING, FIELD(data_dir), NULL, 0, 0, NULL,
-     "directory of what was signed; never put a copy back", 0},
+     "directory that records what was signed; never restore it from a backup", 0},
     {"socket", CONFIG_STRING, FIELD(socket), NULL, 0, 0, NULL,
-     "UNIX socket to make, for this user and group", 0},
+     "UNIX socket to create, accessible to this user and group", 0},
 };
 
 static const struct config_program program = {
     .name = "dsn-signer",
-    .about = "Holds a member's signing key for dsn-node --signer, and signs nothing that "
-             "contradicts what it has signed.",
+    .about = "Holds a member's signing key for dsn-node --signer, and refuses to sign conflicting "
+             "messages.",
     .fields = fields,
     .fields_count = sizeof fields / sizeof fields[0],
 };

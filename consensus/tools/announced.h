@@ -19,10 +19,11 @@ struct announced_source {
 #name, CONFIG_STRING, offsetof(struct announced_source, name), initial, 0, 0, NULL, help, \
             0                                                                                     \
     }
-#define ANNOUNCED_FIELDS                                                 \
-    ANNOUNCED_FIELD(rollup_node_url, "http://127.0.0.1:8932",            \
-                    "a node of the rollup whose kernel changes"),        \
-        ANNOUNCED_FIELD(prefix, "", "of a kernel with libdsn_kernel.a"), \
+#define ANNOUNCED_FIELDS                                                                 \
+    ANNOUNCED_FIELD(rollup_node_url, "http://127.0.0.1:8932",                            \
+                    "rollup node of the rollup to upgrade"),                             \
+        ANNOUNCED_FIELD(prefix, "",                                                      \
+                        "storage prefix of a custom kernel that links libdsn_kernel.a"), \
         CLIENT_ACCESS_FIELDS(struct announced_source)
 
 /* Prints it, and writes it to the file `output` unless that is "". OK when it is ripe and complete; else ERR_MISSING or ERR_IO. */

@@ -12,72 +12,94 @@ struct command {
     const char *help;
 };
 
+/* A row without words is a heading of the usage text. */
 static const struct command commands[] = {
-    {{"keygen", NULL}, dsn_keygen, "make one key file"},
-    {{"committee", "new"}, dsn_committee_new, "make a network that is in one hand"},
+    {{NULL, NULL}, NULL, "creating a network"},
+    {{"keygen", NULL}, dsn_keygen, "create a key file"},
+    {{"committee", "new"},
+     dsn_committee_new,
+     "generate all keys and the committee file, for a single operator"},
     {{"committee", "join"},
      dsn_committee_join,
-     "make one member's keys, and what it sends to the others"},
+     "generate one member's keys and its public member.json"},
     {{"committee", "propose"},
      dsn_committee_propose,
-     "make committee.json out of what the members sent"},
+     "combine the members' files into committee.json"},
     {{"committee", "check"},
      dsn_committee_check,
-     "check that committee.json has a member as it joined"},
+     "check that committee.json lists your member unchanged"},
     {{"committee", "show"},
      dsn_committee_show,
-     "show committee.json, what is odd in it, and its digest"},
-    {{"committee", "update"}, dsn_committee_update, "learn who the members are by now"},
-    {{"committee", "next"}, dsn_committee_next, "write down the next committee"},
-    {{"committee", "sign"}, dsn_committee_sign, "agree to it, as a member"},
-    {{"committee", "submit"}, dsn_committee_submit, "have the members hand over to it"},
-    {{"committee", "rekey"}, dsn_committee_rekey, "replace a member's keys, by its offline key"},
-    {{"committee", "move"},
-     dsn_committee_move,
-     "give a member other addresses, or another machine"},
-    {{"status", NULL}, dsn_status, "show every node of a committee"},
-    {{"doctor", NULL}, dsn_doctor, "check a node's machine, keys, ports and members"},
-    {{"submit", NULL}, dsn_submit, "send one transaction and print its receipt"},
-    {{"sign", NULL}, dsn_sign, "put one transaction into a signed envelope"},
-    {{"verify", NULL}, dsn_verify, "check an exported stream from the committee file alone"},
-    {{"verify-proof", NULL},
-     dsn_verify_proof,
-     "check that a transaction was ordered, from the committee file alone"},
+     "show the members, quorum and digest of committee.json"},
+    {{NULL, NULL}, NULL, "operating a network"},
+    {{"status", NULL}, dsn_status, "show the state of every node"},
+    {{"doctor", NULL}, dsn_doctor, "check a node's machine, keys, ports and peers"},
+    {{"committee", "update"},
+     dsn_committee_update,
+     "fetch the handovers and show the current members"},
+    {{"committee", "next"}, dsn_committee_next, "write a proposal for the next committee"},
+    {{"committee", "sign"}, dsn_committee_sign, "sign a proposal with a member's offline key"},
+    {{"committee", "submit"},
+     dsn_committee_submit,
+     "send a signed proposal and wait for the handover"},
+    {{"committee", "rekey"}, dsn_committee_rekey, "replace a member's signing key and network key"},
+    {{"committee", "move"}, dsn_committee_move, "move a member to another address or machine"},
+    {{"snapshot", "export"}, dsn_snapshot_export, "write certified pre-blocks to a file"},
+    {{"snapshot", "import"}, dsn_snapshot_import, "load a snapshot into an observer's archive"},
+    {{"snapshot", "info"}, dsn_snapshot_info, "show what a snapshot contains"},
+    {{NULL, NULL}, NULL, "submitting and verifying"},
+    {{"submit", NULL}, dsn_submit, "submit one transaction and print its receipt"},
+    {{"sign", NULL}, dsn_sign, "wrap one transaction in a signed envelope"},
+    {{"verify", NULL}, dsn_verify, "verify a saved stream of pre-blocks"},
+    {{"verify-proof", NULL}, dsn_verify_proof, "verify a proof that a transaction was ordered"},
     {{"verify-receipt", NULL},
      dsn_verify_receipt,
-     "check what a member promised, and that it broke its word"},
-    {{"snapshot", "export"}, dsn_snapshot_export, "write certified pre-blocks into a file"},
-    {{"snapshot", "import"}, dsn_snapshot_import, "put such a file into an observer's archive"},
-    {{"snapshot", "info"}, dsn_snapshot_info, "show what is in it"},
-    {{"pack-kernel", NULL}, dsn_pack_kernel, "append committee and mode to kernel.wasm"},
-    {{"settings", "propose"}, dsn_settings_propose, "write down other settings for a rollup"},
-    {{"settings", "sign"}, dsn_settings_sign, "agree to them, as a member"},
-    {{"settings", "message"}, dsn_settings_message, "print the inbox message that a quorum signed"},
-    {{"upgrade", "propose"}, dsn_upgrade_propose, "write down another kernel for a rollup"},
-    {{"upgrade", "sign"}, dsn_upgrade_sign, "agree to it, as a member"},
-    {{"upgrade", "post"}, dsn_upgrade_post, "announce it on L1, with its pages"},
-    {{"upgrade", "status"}, dsn_upgrade_status, "whether a handover may name it"},
-    {{"kernel-compile", NULL},
-     dsn_kernel_compile,
-     "compile a kernel.wasm for dsn-rollup and dsn-sequencer"},
-    {{"new-app", NULL}, dsn_new_app, "make a folder to write a rollup's application in"},
-    {{"call", NULL}, dsn_call, "say something to a rollup's application, signed"},
+     "verify a receipt, or that two receipts contradict each other"},
+    {{NULL, NULL}, NULL, "building and using a rollup"},
+    {{"new-app", NULL}, dsn_new_app, "create a folder for a new rollup application"},
+    {{"pack-kernel", NULL}, dsn_pack_kernel, "append the committee and settings to a kernel"},
+    {{"kernel-compile", NULL}, dsn_kernel_compile, "compile a kernel to native code"},
+    {{"call", NULL}, dsn_call, "send a signed call to a rollup's application"},
     {{"bridge", NULL}, dsn_bridge, "deposit, force a transaction, list and execute withdrawals"},
+    {{NULL, NULL}, NULL, "changing a rollup"},
+    {{"settings", "propose"}, dsn_settings_propose, "write a proposal for new rollup settings"},
+    {{"settings", "sign"}, dsn_settings_sign, "sign that proposal as a member"},
+    {{"settings", "message"},
+     dsn_settings_message,
+     "print the signed settings as an inbox message"},
+    {{"upgrade", "propose"}, dsn_upgrade_propose, "write the announcement of a new kernel"},
+    {{"upgrade", "sign"}, dsn_upgrade_sign, "sign that announcement as a member"},
+    {{"upgrade", "post"}, dsn_upgrade_post, "post the announcement and the kernel to L1"},
+    {{"upgrade", "status"}, dsn_upgrade_status, "show whether the upgrade can be activated"},
 };
 
 #define COMMANDS (sizeof commands / sizeof commands[0])
 
-static void print_usage(FILE *stream)
+static bool begins_with(const struct command *command, const char *word)
 {
-    fprintf(stream, "usage: dsn COMMAND [flags]\n\n");
+    return command->words[0] != NULL && strcmp(command->words[0], word) == 0;
+}
+
+/* Lists the commands that begin with `group`, or all for NULL. */
+static void print_usage(FILE *stream, const char *group)
+{
+    const char *heading = NULL;
+    char prefix[32];
+
+    snprintf(prefix, sizeof prefix, "dsn%s%s", group ? " " : "", group ? group : "");
+    fprintf(stream, "usage: %s COMMAND [flags]\n", prefix);
     for (size_t i = 0; i < COMMANDS; i++) {
+        const char *first = commands[i].words[0], *second = commands[i].words[1];
         char name[32];
-        const char *second = commands[i].words[1];
-        snprintf(name, sizeof name, "%s%s%s", commands[i].words[0], second ? " " : "",
-                 second ? second : "");
-        fprintf(stream, "  %-18s %s\n", name, commands[i].help);
+
+        if (first == NULL) heading = commands[i].help;
+        if (first == NULL || (group != NULL && !begins_with(&commands[i], group))) continue;
+        if (heading != NULL) fprintf(stream, "\n%s:\n", heading);
+        heading = NULL;
+        snprintf(name, sizeof name, "%s%s%s", first, second ? " " : "", second ? second : "");
+        fprintf(stream, "  %-18s %s\n", group == NULL ? name : second, commands[i].help);
     }
-    fprintf(stream, "\ndsn COMMAND --help shows the flags of one command.\n");
+    fprintf(stream, "\n%s COMMAND --help shows a command's flags and an example.\n", prefix);
 }
 
 static const struct command *find_command(int argc, char **argv, int *ret_words)
@@ -85,7 +107,7 @@ static const struct command *find_command(int argc, char **argv, int *ret_words)
     for (size_t i = 0; i < COMMANDS; i++) {
         const struct command *command = &commands[i];
         int words = command->words[1] == NULL ? 1 : 2;
-        if (argc <= words || strcmp(argv[1], command->words[0]) != 0) continue;
+        if (argc <= words || !begins_with(command, argv[1])) continue;
         if (words == 2 && strcmp(argv[2], command->words[1]) != 0) continue;
         *ret_words = words;
         return command;
@@ -93,13 +115,13 @@ static const struct command *find_command(int argc, char **argv, int *ret_words)
     return NULL;
 }
 
-/* What may follow the word; NULL: nothing. */
-static const char *second_words(const char *word)
+/* Whether a second word must follow. */
+static bool is_group(const char *word)
 {
-    if (strcmp(word, "committee") == 0)
-        return "join|propose|check|show|new|update|next|sign|submit|rekey|move";
-    if (strcmp(word, "snapshot") == 0) return "export|import|info";
-    return strcmp(word, "settings") == 0 ? "propose|sign|message" : NULL;
+    for (size_t i = 0; i < COMMANDS; i++) {
+        if (begins_with(&commands[i], word)) return commands[i].words[1] != NULL;
+    }
+    return false;
 }
 
 static bool asks_for_help(const char *word)
@@ -113,27 +135,27 @@ int main(int argc, char **argv)
     const struct command *command;
 
     if (argc >= 2 && asks_for_help(argv[1])) {
-        print_usage(stdout);
+        print_usage(stdout, NULL);
         return 0;
     }
     if (argc >= 2 && strcmp(argv[1], "--version") == 0) {
         printf("dsn %s\n", DSN_VERSION);
         return 0;
     }
-    const char *const second = argc >= 2 ? second_words(argv[1]) : NULL;
-    if (second != NULL && (argc == 2 || asks_for_help(argv[2]))) {
-        printf("usage: dsn %s %s; each has --help\n", argv[1], second);
+    const bool has_group = argc >= 2 && is_group(argv[1]);
+    if (has_group && (argc == 2 || asks_for_help(argv[2]))) {
+        print_usage(argc == 2 ? stderr : stdout, argv[1]);
         return argc == 2 ? EXIT_USAGE : 0;
     }
     command = find_command(argc, argv, &words);
     if (command == NULL) {
-        if (second != NULL)
+        if (has_group)
             fprintf(stderr, "dsn %s: %s: no such command; see dsn %s --help\n", argv[1], argv[2],
                     argv[1]);
         else if (argc >= 2)
             fprintf(stderr, "dsn: %s: no such command; see dsn --help\n", argv[1]);
         else
-            print_usage(stderr);
+            print_usage(stderr, NULL);
         return EXIT_USAGE;
     }
     return command->run(argc - words, argv + words);

@@ -32,18 +32,21 @@ struct bridge_settings {
 #define FIELD(name) offsetof(struct bridge_settings, name)
 static const struct config_field fields[] = {
     {"rollup_node_url", CONFIG_STRING, FIELD(rollup_node_url), "http://127.0.0.1:8932", 0, 0, NULL,
-     "a node of the rollup", 0},
+     "URL of a rollup node", 0},
     {"source", CONFIG_STRING, FIELD(source), "", 0, 0, NULL,
-     "account on L1 that pays; execute takes several, separated by commas, and each sends one "
-     "message a block",
+     "L1 account that pays; execute accepts several, separated by commas, and sends one message a "
+     "block from each",
      0},
     {"octez_client", CONFIG_STRING, FIELD(octez_client), "", 0, 0, NULL,
-     "program that sends operations to Tezos; empty: the node is a dsn-rollup, and takes them", 0},
+     "octez-client program that sends the operations; empty: send them to a dsn-rollup at "
+     "--rollup-node-url",
+     0},
     {"sign_key", CONFIG_STRING, FIELD(sign_key), "", 0, 0, NULL,
-     "force: key file that makes a signed call of DATA; empty: DATA is the transaction", 0},
-    {"prefix", CONFIG_STRING, FIELD(prefix), "", 0, 0, NULL, "of a kernel with libdsn_kernel.a", 0},
+     "force: key file that signs DATA as a call; empty: DATA is the whole transaction", 0},
+    {"prefix", CONFIG_STRING, FIELD(prefix), "", 0, 0, NULL,
+     "storage prefix of a custom kernel that links libdsn_kernel.a", 0},
     {"outbox_levels", CONFIG_U32, FIELD(outbox_levels), "151200", 1, 0, NULL,
-     "levels for which L1 executes a message that is cemented", 0},
+     "levels for which a cemented outbox message stays executable", 0},
     CLIENT_ACCESS_FIELDS(struct bridge_settings),
 };
 
@@ -51,12 +54,16 @@ static const struct config_program program = {
     .name = "dsn bridge",
     .arguments = "COMMAND",
     .arguments_max = 3,
-    .about = "Into a rollup and out of it, without the committee. COMMAND is one of: deposit TEZ "
-             "RECEIVER (hex); force DATA (hex), for 1 tez; withdrawals [FIRST], which lists them; "
-             "execute [LEVEL], the cemented outbox messages, of one level or all; claim [ADDRESS], "
-             "which is paid the credit "
-             "that this gave it (default: --source); resend NUMBER, a withdrawal whose message has "
-             "expired; address ADDRESS, which prints its bytes.",
+    .about =
+        "Moves tez and transactions between L1 and a rollup, without the committee. COMMAND is one "
+        "of:\n\n"
+        "    deposit TEZ RECEIVER   deposit tez for an account of the application (hex)\n"
+        "    force DATA             send a transaction (hex) through L1, for a fee of 1 tez\n"
+        "    withdrawals [FIRST]    list the withdrawals, from number FIRST\n"
+        "    execute [LEVEL]        execute the cemented outbox messages, of one level or all\n"
+        "    claim [ADDRESS]        pay out an address's executed withdrawals (default: --source)\n"
+        "    resend NUMBER          send a withdrawal again after its message has expired\n"
+        "    address ADDRESS        print a Tezos address in hex, for use in a call",
     .fields = fields,
     .fields_count = sizeof fields / sizeof fields[0],
 };

@@ -25,7 +25,7 @@ static const struct config_field fields[] = {
     {"sequencer_url", CONFIG_STRING, offsetof(struct call_settings, sequencer_url),
      "http://127.0.0.1:8080", 0, 0, NULL, "sequencer of the rollup", 0},
     {"timeout", CONFIG_DURATION, offsetof(struct call_settings, timeout), "30s", 1000, 600000000,
-     NULL, "give up after so long", 0},
+     NULL, "give up after this time", 0},
     CLIENT_ACCESS_FIELDS(struct call_settings),
 };
 
@@ -33,8 +33,9 @@ static const struct config_program program = {
     .name = "dsn call",
     .arguments = "DATA",
     .arguments_max = 1,
-    .about = "Signs a call of a rollup's application, whose data is given as hex, sends it, and "
-             "prints the pre-block that it is in.",
+    .about =
+        "Signs DATA (hex) as a call to a rollup's application, sends it, and prints its pre-block. "
+        "Success means that the call was ordered; the application may still reject it.",
     .fields = fields,
     .fields_count = sizeof fields / sizeof fields[0],
 };

@@ -22,23 +22,22 @@ struct join {
 };
 
 static const struct config_field join_fields[] = {
-    {"name", CONFIG_STRING, offsetof(struct join, name), NULL, 0, 0, NULL,
-     "how the others' logs call this member", 'n'},
+    {"name", CONFIG_STRING, offsetof(struct join, name), NULL, 0, 0, NULL, "name of the member",
+     'n'},
     {"host", CONFIG_STRING, offsetof(struct join, host), NULL, 0, 0, NULL,
-     "where the others reach it", 0},
+     "host name or IP address at which the other members reach this node", 0},
     {"dir", CONFIG_STRING, offsetof(struct join, dir), NULL, 0, 0, NULL,
      "directory for key, network-key, offline-key and member.json; nothing is overwritten", 0},
     {"port_base", CONFIG_U32, offsetof(struct join, port_base), "64010", 1, 65531, NULL,
-     "it uses this port and the four after it", 0},
+     "first of the node's five consecutive ports", 0},
     {"stake", CONFIG_U32, offsetof(struct join, stake), "1", 1, 0, NULL,
-     "as agreed with the others", 0},
+     "the member's stake, as agreed with the others", 0},
 };
 
 static const struct config_program join_program = {
     .name = "dsn committee join",
-    .about = "Makes one member's keys, and member.json to send to whoever runs dsn committee "
-             "propose. It\n"
-             "holds nothing secret.",
+    .about = "Generates one member's keys, and member.json. That file is public: send it to the "
+             "member who runs dsn committee propose.",
     .fields = join_fields,
     .fields_count = sizeof join_fields / sizeof join_fields[0],
 };
@@ -157,7 +156,7 @@ struct committee_new {
 
 static const struct config_field new_fields[] = {
     {"nodes", CONFIG_U32, offsetof(struct committee_new, nodes), "7", 1, AUTHORITIES_MAX, NULL,
-     "members", 'n'},
+     "number of members", 'n'},
     {"dir", CONFIG_STRING, offsetof(struct committee_new, dir), NULL, 0, 0, NULL,
      "directory for committee.json and each member's node-N; nothing is overwritten", 0},
     {"host", CONFIG_STRING, offsetof(struct committee_new, host), "127.0.0.1", 0, 0, NULL,
@@ -165,14 +164,13 @@ static const struct config_field new_fields[] = {
     {"port_base", CONFIG_U32, offsetof(struct committee_new, port_base), "64000", 1, 64535, NULL,
      "node N uses the ports base + 10 N + 0 .. 4", 0},
     {"stakes", CONFIG_LIST, offsetof(struct committee_new, stakes), "", 0, 0, NULL,
-     "stake of each member, as many as there are; default: 1 each", 0},
+     "one stake for each member; default: 1 each", 0},
 };
 
 static const struct config_program new_program = {
     .name = "dsn committee new",
-    .about = "Makes a network that is in one hand: what dsn committee join makes for each member, "
-             "and\n"
-             "committee.json out of it.",
+    .about = "Generates every member's keys, and committee.json, for a network with a single "
+             "operator. Independent members use dsn committee join instead.",
     .fields = new_fields,
     .fields_count = sizeof new_fields / sizeof new_fields[0],
 };

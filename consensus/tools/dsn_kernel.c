@@ -76,41 +76,41 @@ static const char *const applications[] = {"log", "counter", "own", NULL}; /* fr
 
 static const struct config_field pack_fields[] = {
     {"kernel", CONFIG_STRING, offsetof(struct pack_settings, kernel), "", 0, 0, NULL,
-     "kernel.wasm as it was built; empty: the one installed with this program", 0},
+     "unpacked kernel.wasm; empty: the one installed with this program", 0},
     {"committee", CONFIG_STRING, offsetof(struct pack_settings, committee), NULL, 0, 0, NULL,
      "committee.json of the network", 0},
     {"output", CONFIG_STRING, offsetof(struct pack_settings, output), NULL, 0, 0, NULL,
      "file to write", 'o'},
     {"installer", CONFIG_STRING, offsetof(struct pack_settings, installer), "", 0, 0, NULL,
-     "folder to write installer.wasm to, which is originated when the kernel is too large for it, "
-     "and "
-     "the kernel's pages, which rollup nodes need",
+     "folder for installer.wasm and the kernel's pages; originate the installer if the kernel is "
+     "too large, and give the pages to every rollup node",
      0},
     {"mode", CONFIG_CHOICE, offsetof(struct pack_settings, mode), "inbox", 0, 0, dsn_modes,
-     "where payload comes from", 0},
+     "how transactions reach the rollup", 0},
     {"publishers", CONFIG_LIST, offsetof(struct pack_settings, publishers), "", 0, 0, NULL,
-     "mode dal: tz addresses of those who may publish slots, one for each sequencer, in their "
-     "order",
-     0},
+     "mode dal: tz addresses that may publish slots, one for each sequencer, in their order", 0},
     {"slots", CONFIG_LIST, offsetof(struct pack_settings, slots), "", 0, 0, NULL,
-     "mode dal: the slot indexes that they use, as in 8-42 or 8,9,15; DAL nodes follow these", 0},
+     "mode dal: the publishers' slot indexes, such as 8-42 or 8,9,15; DAL nodes must follow them",
+     0},
     {"notice", CONFIG_U32, offsetof(struct pack_settings, notice), "14400", 1, 1000000, NULL,
-     "levels that a change of these waits when rollup nodes need more for it (dsn settings)", 0},
+     "L1 levels of notice before a kernel upgrade, or a settings change that rollup nodes must "
+     "prepare for",
+     0},
     {"application", CONFIG_CHOICE, offsetof(struct pack_settings, application), "log", 0, 0,
      applications,
-     "what the kernel does with transactions; own: the kernel was built for an application of "
-     "yours",
-     0},
+     "application that executes the transactions; own: the one that --kernel was built with", 0},
     {"keep", CONFIG_U32, offsetof(struct pack_settings, keep), "1000", 0, 0, NULL,
      "blocks that application log keeps; 0: all", 0},
     {"parameters", CONFIG_STRING, offsetof(struct pack_settings, parameters), "", 0, 0, NULL,
-     "what application own is started with, as hex, at most 63 bytes", 0},
+     "parameters for application own, in hex, at most 63 bytes", 0},
     {"bridge", CONFIG_STRING, offsetof(struct pack_settings, bridge), "", 0, 0, NULL,
      "KT1 address of the bridge contract, for deposits, withdrawals and forced transactions; "
      "empty: none",
      0},
     {"bridge_timeout", CONFIG_U32, offsetof(struct pack_settings, bridge_timeout), "7200", 1, 25200,
-     NULL, "levels that the committee has to order what comes through it; below 600 for tests only",
+     NULL,
+     "L1 levels within which the committee must order a deposit or forced transaction; below 600 "
+     "for tests only",
      0},
 };
 
@@ -379,8 +379,8 @@ static const struct config_program compile_program = {
     .name = "dsn kernel-compile",
     .arguments = "KERNEL.wasm",
     .arguments_max = 1,
-    .about =
-        "Compiles a kernel for dsn-rollup and dsn-sequencer; refuses what a rollup would refuse.",
+    .about = "Compiles a kernel to native code for dsn-rollup and dsn-sequencer. Refuses a kernel "
+             "that a rollup would refuse.",
     .fields = compile_fields,
     .fields_count = 1,
 };

@@ -18,12 +18,12 @@ struct keygen {
 
 static const struct config_field keygen_fields[] = {
     {"output", CONFIG_STRING, offsetof(struct keygen, output), NULL, 0, 0, NULL,
-     "file to make; never overwritten", 'o'},
+     "file to create; never overwritten", 'o'},
 };
 
 static const struct config_program keygen_program = {
     .name = "dsn keygen",
-    .about = "Makes a key file (mode 0600) and prints its public key.",
+    .about = "Creates a key file (mode 0600) and prints its public key.",
     .fields = keygen_fields,
     .fields_count = 1,
 };

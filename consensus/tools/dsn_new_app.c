@@ -32,16 +32,15 @@ static const struct config_field fields[] = {
     {"language", CONFIG_CHOICE, offsetof(struct app_settings, language), "c", 0, 0, languages,
      "language of the application", 0},
     {"source", CONFIG_STRING, offsetof(struct app_settings, source), "", 0, 0, NULL,
-     "clone of DSN to build with; empty: the one that this program was built in", 0},
+     "clone of DSN to build with; empty: the clone in which this program was built", 0},
 };
 
 static const struct config_program program = {
     .name = "dsn new-app",
     .arguments = "NAME",
     .arguments_max = 1,
-    .about =
-        "Makes the folder NAME with a small application for a rollup, its test and a Makefile: "
-        "make, make test, make run.",
+    .about = "Creates the folder NAME with a small rollup application, its test and a Makefile for "
+             "make, make test and make run.",
     .fields = fields,
     .fields_count = sizeof fields / sizeof fields[0],
 };

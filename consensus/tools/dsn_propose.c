@@ -114,16 +114,15 @@ struct propose {
 
 static const struct config_field propose_fields[] = {
     {"output", CONFIG_STRING, offsetof(struct propose, output), "committee.json", 0, 0, NULL,
-     "file to make; never overwritten", 'o'},
+     "file to create; never overwritten", 'o'},
 };
 
 static const struct config_program propose_program = {
     .name = "dsn committee propose",
     .arguments = "FILE...",
     .arguments_max = CONFIG_LIST_MAX,
-    .about = "Makes the committee file of a new network out of those that its members made with "
-             "dsn committee\n"
-             "join, in this order. All members get the result and compare its digest.",
+    .about = "Combines the member.json files from dsn committee join, in the given order, into the "
+             "committee file of a new network. All members must then compare its digest.",
     .fields = propose_fields,
     .fields_count = 1,
 };
@@ -156,9 +155,8 @@ static const struct config_program show_program = {
     .name = "dsn committee show",
     .arguments = "FILE",
     .arguments_max = 1,
-    .about = "Shows a committee file: members, quorum, what is odd, and the digest that all "
-             "members must\n"
-             "see the same before they start.",
+    .about = "Shows a committee file's members, quorum and digest, and warns of a weak setup. All "
+             "members must see the same digest before they start.",
 };
 
 static enum status load_argument(struct committee_file *file,
@@ -189,16 +187,14 @@ struct check {
 
 static const struct config_field check_fields[] = {
     {"dir", CONFIG_STRING, offsetof(struct check, dir), NULL, 0, 0, NULL,
-     "what dsn committee join made: key and member.json", 0},
+     "directory that dsn committee join created", 0},
 };
 
 static const struct config_program check_program = {
     .name = "dsn committee check",
     .arguments = "FILE",
     .arguments_max = 1,
-    .about = "Shows a committee file as dsn committee show does, and fails when it does not have a "
-             "member as it\n"
-             "joined.",
+    .about = "Shows a committee file, and fails unless it lists your member exactly as it joined.",
     .fields = check_fields,
     .fields_count = 1,
 };

@@ -25,20 +25,22 @@ struct flags {
 static const struct config_field propose_fields[] = {
     {"rollup", CONFIG_STRING, FIELD(rollup), NULL, 0, 0, NULL, "address of the rollup, sr1...", 0},
     {"number", CONFIG_U64, FIELD(number), "1", 1, 0, NULL,
-     "of this change: one more than that of the last one", 0},
+     "sequence number: one more than that of the last change", 0},
     {"until", CONFIG_U32, FIELD(until), "0", 0, 0, NULL,
-     "L1 level after which the kernel does not take it any more; required", 0},
-    {"mode", CONFIG_CHOICE, FIELD(mode), "inbox", 0, 0, dsn_modes, "where payload comes from", 0},
+     "last L1 level at which the kernel accepts the message; required", 0},
+    {"mode", CONFIG_CHOICE, FIELD(mode), "inbox", 0, 0, dsn_modes,
+     "how transactions reach the rollup", 0},
     {"publishers", CONFIG_LIST, FIELD(publishers), "", 0, 0, NULL,
-     "mode dal: tz addresses of those who may publish slots, in the order of the sequencers", 0},
+     "mode dal: tz addresses that may publish slots, one for each sequencer, in their order", 0},
     {"slots", CONFIG_LIST, FIELD(slots), "", 0, 0, NULL,
-     "mode dal: the slot indexes that they use, as in 8-42 or 8,9,15", 0},
+     "mode dal: the publishers' slot indexes, such as 8-42 or 8,9,15", 0},
     {"from", CONFIG_U64, FIELD(from), "0", 0, 0, NULL,
-     "mode reveal: first pre-block whose pages may be asked for; above all that feeders do not "
-     "have",
+     "mode reveal: first pre-block whose pages the kernel may request; feeders must have all from "
+     "there on",
      0},
     {"notice", CONFIG_U32, FIELD(notice), "14400", 1, 1000000, NULL,
-     "levels that later changes wait when rollup nodes need more for them; a bridge sets a minimum",
+     "L1 levels of notice for later changes that rollup nodes must prepare for; a bridge sets a "
+     "minimum",
      0},
     {"output", CONFIG_STRING, FIELD(output), NULL, 0, 0, NULL, "file to write", 'o'},
 };
@@ -63,15 +65,15 @@ static const struct config_field message_fields[] = {
 
 static const struct config_program propose_program =
     PROGRAM("propose",
-            "Writes down other settings for a rollup, for members to sign.",
+            "Writes a proposal for new rollup settings, which a quorum of members must sign.",
             propose_fields,
             0);
-static const struct config_program sign_program = PROGRAM(
-    "sign",
-    "Shows the change and adds a member's signature to the file. Sign one change of a number, "
-    "no other.",
-    sign_fields,
-    1);
+static const struct config_program sign_program =
+    PROGRAM("sign",
+            "Shows the change and adds a member's signature to the file. Never sign two changes "
+            "with the same number.",
+            sign_fields,
+            1);
 static const struct config_program message_program =
     PROGRAM("message",
             "Prints the message that a quorum has signed, as hex for the inbox: POST [\"HEX\"] to "

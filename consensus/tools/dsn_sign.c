@@ -16,17 +16,17 @@ struct sign_settings {
 
 static const struct config_field fields[] = {
     {"sign_key", CONFIG_STRING, offsetof(struct sign_settings, sign_key), NULL, 0, 0, NULL,
-     "key file (dsn keygen)", 0},
+     "key file from dsn keygen", 0},
     {"committee", CONFIG_STRING, offsetof(struct sign_settings, committee), NULL, 0, 0, NULL,
-     "committee.json of the network that it is for", 0},
+     "committee.json of the network", 0},
     {"text", CONFIG_STRING, offsetof(struct sign_settings, text), NULL, 0, 0, NULL,
      "the transaction's bytes", 't'},
 };
 
 static const struct config_program program = {
     .name = "dsn sign",
-    .about =
-        "Puts a transaction into an envelope, good for 30 s and one use, and prints it as hex.",
+    .about = "Wraps a transaction in a signed envelope, valid for 30 s and one use, and prints it "
+             "as hex.",
     .fields = fields,
     .fields_count = sizeof fields / sizeof fields[0],
 };

@@ -21,11 +21,11 @@ static const struct config_field fields[] = {
     {"committee", CONFIG_STRING, offsetof(struct status_settings, committee), NULL, 0, 0, NULL,
      "committee.json of the network", 0},
     {"json", CONFIG_BOOL, offsetof(struct status_settings, json), "false", 0, 0, NULL,
-     "each node's answer as one JSON object per line", 0},
+     "print each node's answer as one JSON object per line", 0},
     {"timeout", CONFIG_DURATION, offsetof(struct status_settings, timeout), "2s", 1000, 60000000,
      NULL, "how long to wait for a node", 0},
     {"tls", CONFIG_BOOL, offsetof(struct status_settings, tls), "false", 0, 0, NULL,
-     "the nodes' ports speak TLS; --tls-ca says so, too", 0},
+     "connect with TLS; implied by --tls-ca", 0},
     CLIENT_ACCESS_FIELDS(struct status_settings),
 };
 

@@ -36,24 +36,24 @@ static const struct config_field fields[] = {
     {"text", CONFIG_STRING, offsetof(struct submit_settings, text), NULL, 0, 0, NULL,
      "the transaction's bytes", 't'},
     {"level", CONFIG_CHOICE, offsetof(struct submit_settings, level), "committed", 0, 0, levels,
-     "what to wait for", 'l'},
+     "acknowledgement level to wait for; default: the node's setting", 'l'},
     {"timeout", CONFIG_DURATION, offsetof(struct submit_settings, timeout), "30s", 1000, 600000000,
-     NULL, "give up after so long", 0},
+     NULL, "give up after this time", 0},
     {"probes", CONFIG_BOOL, offsetof(struct submit_settings, probes), "false", 0, 0, NULL,
-     "also tell when its batch was accepted and certified: sends up to two more transactions, "
+     "also report when its batch was accepted and certified; sends up to two more transactions, "
      "probe1 and probe2",
      0},
     CLIENT_ACCESS_FIELDS(struct submit_settings),
     {"sign_key", CONFIG_STRING, offsetof(struct submit_settings, sign_key), "", 0, 0, NULL,
-     "key file (dsn keygen): submit in an envelope signed with it; needs --committee", 0},
+     "key file from dsn keygen that signs the transaction's envelope; needs --committee", 0},
     {"committee", CONFIG_STRING, offsetof(struct submit_settings, committee), "", 0, 0, NULL,
      "committee.json, for --sign-key", 0},
 };
 
 static const struct config_program program = {
     .name = "dsn submit",
-    .about = "Submits one transaction and prints its receipt as one JSON object. Exit code 1 when "
-             "it was not taken.",
+    .about = "Submits one transaction and prints its receipt as one JSON object. Exits with code 1 "
+             "if it was not acknowledged.",
     .fields = fields,
     .fields_count = sizeof fields / sizeof fields[0],
 };

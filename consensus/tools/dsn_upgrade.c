@@ -28,11 +28,11 @@ struct flags {
 static const struct config_field propose_fields[] = {
     {"rollup", CONFIG_STRING, FIELD(rollup), NULL, 0, 0, NULL, "address of the rollup, sr1...", 0},
     {"number", CONFIG_U64, FIELD(number), "1", 1, 0, NULL,
-     "of this announcement: one more than that of the last one", 0},
+     "sequence number: one more than that of the last announcement", 0},
     {"until", CONFIG_U32, FIELD(until), "0", 0, 0, NULL,
-     "L1 level after which the kernel does not take it any more; required", 0},
+     "last L1 level at which the kernel accepts the message; required", 0},
     {"kernel", CONFIG_STRING, FIELD(kernel), NULL, 0, 0, NULL,
-     "the next kernel.wasm; none: takes the last announcement back", 0},
+     "the new kernel.wasm; none: cancel the last announcement", 0},
     {"output", CONFIG_STRING, FIELD(output), NULL, 0, 0, NULL, "file to write", 'o'},
 };
 
@@ -40,10 +40,10 @@ static const struct config_field sign_fields[] = {
     {"committee", CONFIG_STRING, FIELD(committee), NULL, 0, 0, NULL,
      "committee.json of the network", 0},
     {"epoch", CONFIG_STRING, FIELD(epoch), "", 0, 0, NULL,
-     "the rollup's, when a handover waits there; empty: the newest", 0},
+     "the rollup's epoch, if a handover is waiting there; empty: the newest epoch", 0},
     {"key", CONFIG_STRING, FIELD(key), NULL, 0, 0, NULL, "key file of the member", 0},
     {"kernel", CONFIG_STRING, FIELD(kernel), NULL, 0, 0, NULL,
-     "the kernel.wasm that this member has built and tried, or none", 0},
+     "the kernel.wasm that this member has built and tested, or none", 0},
 };
 
 static const struct config_field post_fields[] = {
@@ -51,9 +51,9 @@ static const struct config_field post_fields[] = {
      "committee.json of the network", 0},
     {"kernel", CONFIG_STRING, FIELD(kernel), NULL, 0, 0, NULL, "the next kernel.wasm, or none", 0},
     {"epoch", CONFIG_STRING, FIELD(epoch), "", 0, 0, NULL,
-     "the rollup's, when a handover waits there; empty: the newest", 0},
+     "the rollup's epoch, if a handover is waiting there; empty: the newest epoch", 0},
     {"rollup_node_url", CONFIG_STRING, FIELD(rollup_node_url), "http://127.0.0.1:8932", 0, 0, NULL,
-     "a node of the rollup, with a batcher", 0},
+     "rollup node with a batcher", 0},
     CLIENT_ACCESS_FIELDS(struct flags),
 };
 
@@ -66,21 +66,20 @@ static const struct config_field post_fields[] = {
 
 static const struct config_program propose_program =
     PROGRAM("propose",
-            "Writes down another kernel for a rollup, for members to sign.",
+            "Writes the announcement of a new kernel, which a quorum of members must sign.",
             propose_fields,
             0);
 static const struct config_program sign_program =
     PROGRAM("sign",
-            "Adds a member's signature to the file, if it names this kernel. Sign one announcement "
-            "of a number, no other.",
+            "Adds a member's signature to the announcement, if it names the given kernel. Never "
+            "sign two announcements with the same number.",
             sign_fields,
             1);
-static const struct config_program post_program =
-    PROGRAM("post",
-            "Posts what a quorum has signed, and the kernel's pages. Doing it again costs fees and "
-            "nothing else.",
-            post_fields,
-            1);
+static const struct config_program post_program = PROGRAM(
+    "post",
+    "Posts a signed announcement and the kernel's pages to L1. Repeating it only costs fees.",
+    post_fields,
+    1);
 
 /* ---- the body -------------------------------------------------------------------------------- */
 

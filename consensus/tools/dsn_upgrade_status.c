@@ -18,8 +18,8 @@ static const struct config_field fields[] = {
 
 static const struct config_program program = {
     .name = "dsn upgrade status",
-    .about = "Shows the kernel that is announced in the rollup's finalized block. Exit code 0: it "
-             "is ripe and complete, and a handover may name it.",
+    .about = "Shows the announced kernel, as of the rollup's finalized block. Exits with code 0 if "
+             "the upgrade can be activated: its notice has passed and all its pages are stored.",
     .fields = fields,
     .fields_count = sizeof fields / sizeof fields[0],
 };

@@ -54,24 +54,24 @@ static const struct config_field fields[] = {
      AT(rpc_port),
      .initial = "8932",
      .max = 65535,
-     .help = "port of the RPC; 0 takes a free one and prints it"},
+     .help = "port of the RPC; 0 picks a free one and prints it"},
     {.name = "data_dir",
      .kind = CONFIG_STRING,
      AT(data_dir),
      .initial = "local/rollup",
-     .help = "directory of the blocks, made when missing",
+     .help = "directory of the blocks; created if missing",
      .short_name = 'd'},
     {.name = "kernel",
      .kind = CONFIG_STRING,
      AT(kernel),
      .initial = "",
-     .help = "packed kernel.wasm that a new data directory is originated with",
+     .help = "packed kernel.wasm to originate in a new data directory",
      .short_name = 'k'},
     {.name = "rollup_address",
      .kind = CONFIG_STRING,
      AT(rollup_address),
      .initial = "",
-     .help = "sr1 address of the rollup; made from the kernel when not given"},
+     .help = "sr1 address of the rollup; default: derived from the kernel"},
     {.name = "preimages",
      .kind = CONFIG_STRING,
      AT(preimages),
@@ -82,7 +82,7 @@ static const struct config_field fields[] = {
      .kind = CONFIG_STRING,
      AT(preimages_endpoint),
      .initial = "",
-     .help = "URL that is asked for URL/<hash> when the directory has no such page"},
+     .help = "fetch missing pages from URL/<hash>"},
     {.name = "log_kernel_debug",
      .kind = CONFIG_STRING,
      AT(log_kernel_debug),
@@ -94,7 +94,8 @@ static const struct config_field fields[] = {
      .initial = "1",
      .min = 1,
      .max = 16,
-     .help = "keys of the batcher: each puts one 32 KiB operation into a block"},
+     .help =
+         "number of the rollup node's batching keys; each posts one 32 KiB operation per L1 level"},
     {.name = "injection_ttl",
      .kind = CONFIG_U32,
      AT(injection_ttl),
@@ -121,7 +122,7 @@ static const struct config_field fields[] = {
      AT(outbox_levels),
      .initial = "151200",
      .min = 1,
-     .help = "levels from then on until it cannot any more"},
+     .help = "levels for which a cemented outbox message stays executable"},
     {.name = "bridge_version",
      .kind = CONFIG_U32,
      AT(bridge_version),
@@ -138,43 +139,40 @@ static const struct config_field fields[] = {
      .kind = CONFIG_DURATION,
      AT(reveal_time),
      .initial = "300us",
-     .help = "time that each page takes which the kernel reveals, or reads out of a slot, as octez "
-             "needs "
-             "it; levels come late when they take longer than the block time"},
+     .help = "simulated time for each page that the kernel reveals or reads from a DAL slot; "
+             "levels are late if this exceeds the block time"},
     {.name = "slot_time",
      .kind = CONFIG_DURATION,
      AT(slot_time),
      .initial = "0us",
-     .help = "time that a slot takes beyond its pages, whenever the kernel begins to read it"},
+     .help = "additional simulated time whenever the kernel begins to read a DAL slot"},
     {.name = "slow_vm_fallback",
      .kind = CONFIG_BOOL,
      AT(slow_vm_fallback),
      .initial = "false",
-     .help = "go on where octez' fast engine fails (a broken upgrade, calls without end), as a "
-             "node with "
-             "this flag does; without, both end"},
+     .help = "continue where Octez' fast engine fails (a broken upgrade, endless calls), like the "
+             "Octez flag; without it the node exits"},
     {.name = "exit_on_missing_page",
      .kind = CONFIG_BOOL,
      AT(exit_on_missing_page),
      .initial = "false",
-     .help = "end when a page that the kernel reveals is refused, as octez 25 does; without, the "
-             "level waits for it"},
+     .help = "exit when a page to reveal is refused, as Octez 25 does; without it the level waits "
+             "for the page"},
     {.name = "faults",
      .kind = CONFIG_STRING,
      AT(faults),
      .initial = "",
-     .help = "misbehave on purpose: a list of drop=P%, delay=P%:LEVELS, duplicate=P%, reorder=P%, "
-             "error=P%, hang=P%:MILLISECONDS, reorg=P%:BLOCKS (1 or 2), slot_stolen=P%, "
-             "slot_late=P%:LEVELS, slot_lost=P%, slot_garbage=P%, dal_down=P%:REQUESTS, "
-             "slot_early=P%, page_late=P%:MILLISECONDS, page_lost=P%:REQUESTS, "
-             "degraded=P%:LEVELS, no_commitment=P%, seed=N; empty: none"},
+     .help = "faults to inject: drop=P%, delay=P%:LEVELS, duplicate=P%, reorder=P%, error=P%, "
+             "hang=P%:MILLISECONDS, reorg=P%:BLOCKS (1 or 2), slot_stolen=P%, slot_late=P%:LEVELS, "
+             "slot_lost=P%, slot_garbage=P%, dal_down=P%:REQUESTS, slot_early=P%, "
+             "page_late=P%:MILLISECONDS, page_lost=P%:REQUESTS, degraded=P%:LEVELS, "
+             "no_commitment=P%, seed=N; empty: none"},
 };
 
 static const struct config_program program = {
     .name = "dsn-rollup",
-    .about =
-        "A local rollup node: makes a block each block time, runs the rollup's kernel on its inbox "
-        "under the real limits, and serves octez-smart-rollup-node's RPC.",
+    .about = "Runs a local rollup node for development. It produces blocks, runs the kernel on "
+             "their inbox under Tezos' limits, and serves the RPC of octez-smart-rollup-node.",
     .fields = fields,
     .fields_count = sizeof fields / sizeof fields[0],
 };

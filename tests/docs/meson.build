@@ -38,6 +38,10 @@ test('docs_build', docs_blocks, suite: 'golden', timeout: 120, args: docs_build)
 test('docs_second_reading', find_program('second_reading.py'), suite: 'golden', timeout: 120,
   args: [meson.project_source_root() / 'docs'])
 
+# The --help of every program and command.
+test('docs_help', find_program('check_help.py'), suite: 'golden', timeout: 120,
+  args: [dsn_tool, dsn_node, dsn_signer, dsn_sequencer, dsn_feeder, dsn_observer, dsn_rollup, dsn_listener, dsn_spammer])
+
 # Names that the manual lists: metrics, make targets, files that pages point to.
 test('docs_names', find_program('check_names.py'), suite: 'lint')
 

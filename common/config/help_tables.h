@@ -1,0 +1,95 @@
+/* The headings and examples of --help. Only help.c includes this file. tests/docs/check_help.py
+ * checks that every program and command has an example, and that each example fits its flags. */
+#ifndef COMMON_CONFIG_HELP_TABLES_H
+#define COMMON_CONFIG_HELP_TABLES_H
+
+#define HELP_PATTERNS_MAX 8u
+
+/* A flag belongs to the first group with a matching fnmatch pattern, in every program. */
+static const struct help_group {
+    const char *heading;
+    const char *patterns[HELP_PATTERNS_MAX];
+} help_groups[] = {
+    {"listening addresses", {"*_listen", "*_addr", "rpc_port", "http_port"}},
+    {"connections to other programs", {"*_url", "bridge_log"}},
+    {"retention", {"retain*", "keep*"}},
+    {"L1 capacity and fees", {"backlog_*", "*fee_*", "batching_keys"}},
+    {"access control",
+     {"*tls*", "*token_file", "allow_file", "envelope_life", "limit_*", "trusted_proxy"}},
+    {"consensus tuning",
+     {"commit_rule", "*_delay_m??", "anchor_*", "idle_delay", "retry_delay", "batch_*",
+      "congestion", "precheck"}},
+    {"development and tests", {"test_*", "mock_*", "link_delay", "faults"}},
+};
+
+/* A command line that follows the program's name. A program may have several rows. */
+static const struct help_example {
+    const char *program;
+    const char *arguments;
+} help_examples[] = {
+    {"dsn-node", "--committee committee.json --key acme/key --network-key acme/network-key "
+                 "--data-dir acme/data --init"},
+    {"dsn-signer", "--key signer/key --data-dir signer/data --socket signer/socket"},
+    {"dsn-sequencer", "--mock-consensus --mock-rollup"},
+    {"dsn-sequencer", "--committee committee.json --kernel packed.wasm --data-dir sequencer "
+                      "--rollup-node-url http://127.0.0.1:8932"},
+    {"dsn-feeder", "--committee committee.json --pages-dir rollup/preimages --data-dir feeder"},
+    {"dsn-observer", "--committee committee.json --data-dir archive"},
+    {"dsn-rollup", "--kernel packed.wasm --data-dir rollup --block-time 6s"},
+    {"dsn-listener", "--from-id tip --json"},
+    {"dsn-listener", "--verify --committee committee.json --count 100 --save stream"},
+    {"dsn-spammer", "--rate 2000 --size 512 --duration 10s"},
+    {"dsn keygen", "--output alice.key"},
+    {"dsn committee new", "--nodes 4 --dir net"},
+    {"dsn committee join", "--name acme --host dsn.acme.example --dir acme"},
+    {"dsn committee propose", "acme.json bolt.json corp.json dyna.json"},
+    {"dsn committee check", "--dir acme committee.json"},
+    {"dsn committee show", "committee.json"},
+    {"dsn committee update", "--committee committee.json"},
+    {"dsn committee next",
+     "--committee committee.json --add cato/member.json --remove bolt --output motion"},
+    {"dsn committee sign", "--committee committee.json --offline-key acme/offline-key motion"},
+    {"dsn committee submit", "--committee committee.json motion"},
+    {"dsn committee rekey", "--committee committee.json --offline-key offline-key --dir acme"},
+    {"dsn committee move",
+     "--committee committee.json --offline-key offline-key --host new.acme.example"},
+    {"dsn committee move",
+     "--committee committee.json --offline-key offline-key --member new/member.json"},
+    {"dsn status", "--committee committee.json"},
+    {"dsn doctor", "--config /etc/dsn/acme.json --data-dir /var/lib/dsn/acme"},
+    {"dsn submit", "--endpoint 127.0.0.1:64012 --text hello"},
+    {"dsn sign", "--committee committee.json --sign-key alice.key --text hello"},
+    {"dsn verify", "--committee committee.json stream"},
+    {"dsn verify-proof", "--committee committee.json proof.json"},
+    {"dsn verify-receipt", "--committee committee.json receipt.json"},
+    {"dsn snapshot export",
+     "--committee committee.json --endpoint 127.0.0.1:64001 --output snapshot"},
+    {"dsn snapshot import", "--committee committee.json --data-dir archive snapshot"},
+    {"dsn snapshot info", "snapshot"},
+    {"dsn pack-kernel", "--committee committee.json --output packed.wasm"},
+    {"dsn pack-kernel", "--committee committee.json --kernel build/kernel.wasm --application own "
+                        "--bridge KT1... --output packed.wasm --installer pages"},
+    {"dsn settings propose",
+     "--rollup sr1... --number 1 --until 9000000 --mode inbox --output change.json"},
+    {"dsn settings sign", "--committee committee.json --key acme/key change.json"},
+    {"dsn settings message", "--committee committee.json change.json"},
+    {"dsn upgrade propose",
+     "--rollup sr1... --number 1 --until 9000000 --kernel next.wasm --output upgrade.json"},
+    {"dsn upgrade sign",
+     "--committee committee.json --key acme/key --kernel next.wasm upgrade.json"},
+    {"dsn upgrade post", "--committee committee.json --kernel next.wasm upgrade.json"},
+    {"dsn upgrade status", "--output announced.wasm"},
+    {"dsn kernel-compile", "--output kernel.so packed.wasm"},
+    {"dsn new-app", "token"},
+    {"dsn new-app", "--language rust token"},
+    {"dsn call", "--sign-key alice.key 68656c6c6f"},
+    {"dsn bridge", "deposit 5 $PUBLIC_KEY --source tz1..."},
+    {"dsn bridge", "force 68656c6c6f --sign-key alice.key --source tz1..."},
+    {"dsn bridge", "withdrawals"},
+    {"dsn bridge", "execute --source tz1..."},
+    {"dsn bridge", "claim --source tz1..."},
+    {"dsn bridge", "resend 7 --source tz1..."},
+    {"dsn bridge", "address tz1..."},
+};
+
+#endif
