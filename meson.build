@@ -33,7 +33,7 @@ cmocka = dependency('cmocka')
 threads = dependency('threads')
 libm = cc.find_library('m')
 
-foreach folder : ['common', 'proto', 'consensus/order', 'consensus/core', 'consensus/mesh', 'consensus/store', 'consensus/api',
-    'consensus/signer', 'consensus/node', 'rollup-kernel', 'sequencer', 'observer', 'consensus/tools', 'clients/c', 'packaging', 'tests']
+foreach folder : ['common', 'proto', 'consensus/order', 'consensus/core', 'consensus/succession', 'consensus/mesh', 'consensus/store',
+    'consensus/api', 'consensus/signer', 'consensus/node', 'rollup-kernel', 'sequencer', 'observer', 'consensus/tools', 'clients/c', 'packaging', 'tests']
   subdir(folder)
 endforeach

@@ -34,6 +34,7 @@ ROOMS = [
     ("shared", "proto", "proto.h", "agreed common common/crypto"),
     ("decisions", "consensus/order", "orderer.h", "agreed"),
     ("decisions", "consensus/core", "core.h", "agreed consensus/order"),
+    ("decisions", "consensus/succession", "succession.h", "agreed consensus/order"),
     ("adapters", "consensus/mesh", "mesh.h", "agreed shared consensus/core"),
     ("adapters", "consensus/store", "storage.h", "agreed shared decisions"),
     ("adapters", "consensus/api", "api.h", "agreed shared"),
@@ -41,7 +42,7 @@ ROOMS = [
     ("adapters", "proto/client", "client.h", "agreed shared"),
     ("adapters", "proto/members", "members.h", "agreed shared proto/client"),
     ("adapters", "observer/archive", "archive.h", "agreed shared"),
-    ("driver", "consensus/node", "node.h", "agreed shared consensus/core consensus/mesh consensus/store consensus/api consensus/signer"),
+    ("driver", "consensus/node", "node.h", "agreed shared consensus/core consensus/succession consensus/mesh consensus/store consensus/api consensus/signer"),
     ("programs", "rollup-kernel/application", "application.h", "agreed"),
     ("programs", "rollup-kernel/kernel", "config.h", "agreed rollup-kernel/application"),
     ("programs", "rollup-kernel/host", "host.h", "agreed shared rollup-kernel/kernel"),
@@ -50,8 +51,8 @@ ROOMS = [
     ("programs", "clients/c", "dsn.h", "agreed shared proto/client"),
     ("programs", "sequencer", "-", "agreed shared proto/members rollup-kernel/host"),
 ]
-FREESTANDING_ROOMS = ("common/format", "consensus/order", "consensus/core", "rollup-kernel/application",
-                      "rollup-kernel/kernel")
+FREESTANDING_ROOMS = ("common/format", "consensus/order", "consensus/core", "consensus/succession",
+                      "rollup-kernel/application", "rollup-kernel/kernel")
 FREESTANDING_HEADERS = ("stdint.h", "stddef.h", "stdbool.h", "string.h")
 
 BANNED = {

@@ -391,6 +391,11 @@ bool core_is_open(const struct core *core, const struct batch_id *id)
     return orderer_is_open(core->orderer, id);
 }
 
+const struct executed *core_executed(const struct core *core)
+{
+    return orderer_executed(core->orderer);
+}
+
 bool core_is_useless(const struct core *core, const struct batch_info *batch)
 {
     const uint32_t number = batch_table_find(&core->batches, &batch->digest);

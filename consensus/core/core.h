@@ -272,6 +272,9 @@ bool core_is_pressed(const struct core *core);
 /* True when the batch would be executed if it were ordered now; false for ever after. */
 bool core_is_open(const struct core *core, const struct batch_id *id);
 
+/* The executed numbers of all members, by index. */
+const struct executed *core_executed(const struct core *core);
+
 /* True when the batch is held already, or will never be executed any more and no pre-block waits for it. */
 bool core_is_useless(const struct core *core, const struct batch_info *batch);
 

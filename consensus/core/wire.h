@@ -32,6 +32,8 @@
  *   24 GAP             after u64 | before u64 | vec<index u64, quorum>
  *   25 WANT_ATTESTATIONS  vec<index u64>           of stored pre-blocks. For the driver, as is
  *   26 LATE_ATTESTATION   index u64 | signature 64
+ *   30 WANT_EXECUTED   epoch u64 | member u16       of an epoch that has ended. For the driver, as is
+ *   31 EXECUTED        epoch u64 | member u16 | its executed numbers (consensus/order/executed.h)
  *   bulk
  *   32 BATCH           fetched u8 | batch bytes
  *   33 WANT_BATCH      digest 32
@@ -73,6 +75,8 @@ enum wire_kind {
     WIRE_GAP = 24,
     WIRE_WANT_ATTESTATIONS = 25,
     WIRE_LATE_ATTESTATION = 26,
+    WIRE_WANT_EXECUTED = 30,
+    WIRE_EXECUTED = 31,
     WIRE_BATCH = 32,
     WIRE_WANT_BATCH = 33,
     WIRE_NO_BATCH = 34,

@@ -1,79 +1,229 @@
-/* Own batches that their epoch did not execute are sealed again in the next, before anything else.
+/* Carry-over: own batches that their epoch did not execute are sealed again in the next epoch that runs here, before
+ * anything else. consensus/succession decides; this file reads, seals and asks peers.
  *
- * Which ones they are follows from the old log and the old order, and neither changes any more. The k-th of them gets the
- * number k, or none: when the new log has that number already, it was carried before a crash. So none is executed twice. */
+ *   WANT_EXECUTED   epoch u64 | member u16
+ *   EXECUTED        epoch u64 | member u16 | struct executed */
 #include <inttypes.h>
+#include <stdlib.h>
 
 #include "common/log.h"
+#include "consensus/node/executed_file.h"
 #include "consensus/node/internal.h"
+
+#define ASK_EVERY_US 500000u
+
+/* Of a link's budget: for reading a file, and for a frame that no honest member sends. */
+#define ANSWER_US      5000u
+#define MALFORMED_US   200000u
+
+#define QUESTION_BYTES (1u + 8u + 2u)
 
 void carry_give_up(struct epoch *epoch)
 {
     uint64_t open = 0;
 
-    if (epoch->carry.is_done) return;
-    for (size_t i = epoch->carry.place; i < epoch->own_count; i++) {
+    for (size_t i = 0; i < epoch->own_count; i++) {
         const struct batch_record *record = epoch_own_batch(epoch, i);
 
-        open += core_is_open(epoch->core, &record->id);
+        open += i >= epoch->carry.place && core_is_open(epoch->core, &record->id);
         tickets_failed(epoch->node->tickets, &record->digest, "its epoch has ended");
     }
-    if (open > 0)
+    if (open > 0 && !epoch->carry.is_done)
         log_warn("node: %" PRIu64 " own batches of epoch %" PRIu64 " are given up", open,
                  epoch->number);
     epoch->carry.is_done = true;
 }
 
-/* A store that replaces a lost one does not know what was carried into that. */
-static bool has_heir(const struct epoch *epoch)
+bool carry_has_successor(const struct epoch *epoch)
 {
     const struct epoch *next = epoch->next;
 
-    return next != NULL && next->number == epoch->number + 1 && next->core != NULL &&
-           !store_is_rejoined(storage_store(next->storage));
+    return next != NULL && next->core != NULL &&
+           marks_is_successor(&epoch->node->marks, epoch->number, next->number,
+                              store_is_rejoined(storage_store(next->storage)));
+}
+
+static bool is_appending(const struct epoch *epoch)
+{
+    struct worker_counters counters;
+
+    worker_get_counters(epoch->worker, &counters);
+    return counters.own_appending > 0;
+}
+
+/* ---- what an ended epoch executed ------------------------------------------------------------ */
+
+static void write_question(struct writer *writer, uint8_t kind, uint64_t number, authority_t member)
+{
+    writer_u8(writer, kind);
+    writer_u64(writer, number);
+    writer_u16(writer, member);
+}
+
+/* The first call only starts the timer: in an ordinary handover, the own core knows the answer a moment later. */
+static void ask_peers(struct epoch *epoch)
+{
+    const struct epoch *present = epochs_present(epoch->node);
+    const bool is_first = epoch->asked_us == 0;
+    uint8_t body[QUESTION_BYTES];
+    struct writer writer = writer_make(body, sizeof body);
+
+    if (present == NULL || (!is_first && node_now_us() - epoch->asked_us < ASK_EVERY_US)) return;
+    epoch->asked_us = node_now_us();
+    if (is_first) return;
+    if (epoch->outcome == NULL) epoch->outcome = calloc(1, sizeof *epoch->outcome);
+    CHECK(epoch->outcome != NULL);
+    write_question(&writer, WIRE_WANT_EXECUTED, epoch->number, epoch->seat.self);
+    struct buffer *frame = buffer_frame(writer_view(&writer));
+    mesh_broadcast(present->mesh, MESH_CONTROL, frame);
+    buffer_unref(frame);
+}
+
+static void answer(const struct epoch *link, authority_t peer, uint64_t number, authority_t member)
+{
+    static struct committee_file file; /* large */
+    uint8_t body[QUESTION_BYTES + EXECUTED_BYTES_MAX];
+    struct writer writer = writer_make(body, sizeof body);
+    struct error_line error;
+
+    mesh_charge(link->mesh, peer, MESH_CONTROL, ANSWER_US);
+    if (lineage_end(link->node->network->lineage, number) == NULL ||
+        network_file(&file, link->node->network, number, &error) != OK)
+        return;
+    write_question(&writer, WIRE_EXECUTED, number, member);
+    const enum status status = executed_file_read(&writer, link->node->options.data_directory,
+                                                  &file.committee, member, &error);
+    if (status != OK && status != ERR_NOT_FOUND) log_warn("node: %s", error.text);
+    if (status != OK) return;
+    struct buffer *frame = buffer_frame(writer_view(&writer));
+    (void)mesh_send(link->mesh, peer, MESH_CONTROL, frame);
+    buffer_unref(frame);
+}
+
+/* False when the answer is malformed. */
+static bool take_answer(const struct epoch *link,
+                        authority_t peer,
+                        uint64_t number,
+                        authority_t member,
+                        struct bytes executed)
+{
+    struct epoch *epoch = link->node->oldest;
+
+    while (epoch != NULL && epoch->number != number)
+        epoch = epoch->next;
+    /* Only the present committee is trusted: the keys of an earlier one may be retired. */
+    if (epoch == NULL || epoch->outcome == NULL || member != epoch->seat.self ||
+        link != epochs_present(link->node))
+        return true;
+    epochs_wake(link->node);
+    return outcome_add(epoch->outcome, &link->file.committee, peer, executed) == OK;
+}
+
+void carry_receive(struct epoch *link, authority_t peer, struct bytes body)
+{
+    struct reader reader = reader_make(body.data + 1, body.len - 1);
+    const uint64_t number = reader_u64(&reader);
+    const authority_t member = reader_u16(&reader);
+
+    if (body.data[0] == WIRE_WANT_EXECUTED && reader_done(&reader))
+        answer(link, peer, number, member);
+    else if (body.data[0] == WIRE_WANT_EXECUTED || reader.failed ||
+             !take_answer(link, peer, number, member, reader_view(&reader, reader.left)))
+        mesh_charge(link->mesh, peer, MESH_CONTROL, MALFORMED_US);
+}
+
+/* NULL: not known yet. */
+static const struct executed *own_executed(const struct epoch *epoch)
+{
+    if (epoch->last > 0) return &core_executed(epoch->core)[epoch->seat.self];
+    return epoch->outcome != NULL && epoch->outcome->is_known ? &epoch->outcome->executed : NULL;
+}
+
+/* ---- carrying -------------------------------------------------------------------------------- */
+
+static uint64_t own_number_at(const void *epoch, size_t place)
+{
+    return epoch_own_batch(epoch, place)->id.number;
 }
 
 bool carry_on(struct epoch *epoch)
 {
     struct carry *carry = &epoch->carry;
-    struct worker_counters counters;
 
     if (carry->is_done || epoch->core == NULL) return true;
-    worker_get_counters(epoch->worker, &counters);
-    if (carry->is_reading || counters.own_appending > 0 ||
-        (epoch->own_count > 0 && epoch->last == 0))
-        return false;
-    if (!has_heir(epoch)) carry_give_up(epoch);
-    for (; !carry->is_done && carry->place < epoch->own_count; carry->place++) {
-        const struct batch_record *record = epoch_own_batch(epoch, carry->place);
+    const bool has_successor = carry_has_successor(epoch);
+    const struct carry_source source = {
+        .count = epoch->own_count,
+        .number_at = own_number_at,
+        .log = epoch,
+        .is_appending = is_appending(epoch),
+        .executed = own_executed(epoch),
+        .has_successor = has_successor,
+        .successor_number = has_successor ? epoch_last_number(epoch->next) : 0,
+    };
 
-        if (!core_is_open(epoch->core, &record->id)) continue;
-        if (carry->number >= epoch_last_number(epoch->next)) {
-            carry->is_reading = storage_submit_read(epoch->client, &record->digest, carry);
-            return false;
-        }
-        carry->number++;
+    switch (carry_next(carry, &source)) {
+    case CARRY_WAIT:
+        break;
+    case CARRY_ASK:
+        ask_peers(epoch);
+        break;
+    case CARRY_READ:
+        carry->is_reading = storage_submit_read(
+            epoch->client, &epoch_own_batch(epoch, carry->place)->digest, carry);
+        break;
+    case CARRY_GIVE_UP:
+        carry_give_up(epoch);
+        break;
+    case CARRY_DONE:
+        if (carry->number > 0)
+            log_info("node: %" PRIu64 " own batches of epoch %" PRIu64 " go on in the next",
+                     carry->number, epoch->number);
+        break;
     }
-    if (carry->number > 0)
-        log_info("node: %" PRIu64 " own batches of epoch %" PRIu64 " go on in the next",
-                 carry->number, epoch->number);
-    carry->is_done = true;
-    return true;
+    return carry->is_done;
 }
 
 enum status carry_completed(struct epoch *epoch, struct storage_request *request)
 {
     const enum status status = request->status;
-    struct carry *carry = &epoch->carry;
+    const uint64_t number = carry_advance(&epoch->carry);
 
-    carry->is_reading = false;
-    carry->place++;
-    carry->number++;
-    if (status == OK && !carry->is_done && has_heir(epoch))
-        worker_carry(epoch->next->worker, request->buffer, &request->record, carry->number);
+    if (status == OK && !epoch->carry.is_done && carry_has_successor(epoch))
+        worker_carry(epoch->next->worker, request->buffer, &request->record, number);
     else
         tickets_failed(epoch->node->tickets, &request->record.digest, "the batch was given up");
     storage_request_free(request);
     epochs_wake(epoch->node);
     return status == ERR_IO ? status : OK;
+}
+
+/* ---- durable state --------------------------------------------------------------------------- */
+
+/* True when nothing of this epoch is left to carry, and what was carried is durable. */
+static bool is_settled(const struct node *node, uint64_t number)
+{
+    for (const struct epoch *epoch = node->oldest; epoch != NULL; epoch = epoch->next) {
+        if (epoch->core == NULL || epoch->number < number) continue;
+        if (epoch->number > number) return !is_appending(epoch);
+        if (!epoch->carry.is_done) return false;
+    }
+    return true;
+}
+
+enum status carry_save(struct node *node, struct error_line *error)
+{
+    const char *directory = node->options.data_directory;
+    const uint32_t before = node->marks.open_count;
+
+    for (struct epoch *epoch = node->oldest; epoch != NULL; epoch = epoch->next) {
+        if (epoch->core == NULL || epoch->last == 0 || epoch->is_executed_saved) continue;
+        const enum status status = executed_file_write(directory, &epoch->file.committee,
+                                                       core_executed(epoch->core), error);
+        if (status != OK) return status;
+        epoch->is_executed_saved = true;
+    }
+    while (is_settled(node, node->marks.open[0]) && marks_close_oldest(&node->marks)) {
+    }
+    return node->marks.open_count < before ? marks_write(&node->marks, directory, error) : OK;
 }

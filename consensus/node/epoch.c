@@ -283,6 +283,8 @@ static void on_frame(void *context,
         serve_gap(epoch->serve, peer, (struct bytes){body, len});
     } else if (body[0] == WIRE_WANT_ATTESTATIONS || body[0] == WIRE_LATE_ATTESTATION) {
         gaps_receive(epoch, peer, (struct bytes){body, len});
+    } else if (body[0] == WIRE_WANT_EXECUTED || body[0] == WIRE_EXECUTED) {
+        carry_receive(epoch, peer, (struct bytes){body, len});
     } else if (body[0] == WIRE_GAP) {
         backfill_receive(epoch->backfill, peer, (struct bytes){body, len});
     } else {
@@ -536,6 +538,8 @@ void epoch_stop(struct epoch *epoch)
     backfill_close(epoch->backfill);
     epoch->backfill = NULL;
     outbox_close(epoch->outbox);
+    free(epoch->outcome);
+    epoch->outcome = NULL;
     signer_line_close(epoch->signer);
     epoch->signer = NULL;
     (void)munmap(epoch->core_memory, epoch->core_bytes);

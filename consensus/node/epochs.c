@@ -15,12 +15,6 @@
 #include "common/log.h"
 #include "consensus/node/internal.h"
 
-/* Before the newest one. */
-#define EPOCHS_RUNNING 2u
-
-/* An ended epoch that comes no nearer to its end for so long, while the present one is well, is given up. */
-#define STUCK_US 20000000u
-
 /* Between two questions of the scout: when a handover is awaited; when the node is not well; else. */
 #define SCOUT_US_EAGER  100000u
 #define SCOUT_US_UNWELL 900000u
@@ -74,7 +68,7 @@ static bool may_run(const struct node *node, struct seat *ret_seat, uint64_t num
     static struct committee_file file; /* large */
     struct error_line unused;
 
-    return number + EPOCHS_RUNNING >= newest_number(node) &&
+    return marks_runs(&node->marks, number, newest_number(node)) &&
            network_file(&file, node->network, number, &unused) == OK &&
            keyring_find(&node->options.keyring, ret_seat, &file, node->options.entry.name);
 }
@@ -91,6 +85,7 @@ static enum status add_epoch(struct node *node,
     epoch->node = node;
     epoch->number = number;
     epoch->begin = lineage_end(node->network->lineage, number - 1);
+    epoch->carry.is_done = number < node->marks.next && !marks_is_open(&node->marks, number);
     directory_of(epoch->directory, node, number, "");
     const bool runs = may_run(node, &epoch->seat, number);
     enum status status = network_file(&epoch->file, node->network, number, error);
@@ -150,7 +145,10 @@ static enum status open_anew(struct node *node, bool is_marked, struct error_lin
     if (mkdir(directory, 0700) != 0 && errno != EEXIST)
         return error_line_set(error, ERR_IO, "%s: %s", directory, strerror(errno));
     node->marks = (struct marks){.from = number, .next = number, .forgot = mode == STORE_REJOIN};
-    if (may_run(node, NULL, number)) status = add_epoch(node, node->marks.next++, mode, error);
+    if (may_run(node, NULL, number)) {
+        marks_begin(&node->marks, number);
+        status = add_epoch(node, number, mode, error);
+    }
     if (status == OK) status = write_handovers(node, error);
     return status == OK ? marks_write(&node->marks, directory, error) : status;
 }
@@ -167,10 +165,10 @@ static enum status open_stores(struct node *node, struct error_line *error)
     if (mode != STORE_EXISTING &&
         (is_marked || newest_number(node) > first || !may_run(node, NULL, first)))
         return open_anew(node, is_marked, error);
+    node->marks = (struct marks){.from = first};
+    marks_begin(&node->marks, first);
     status = add_epoch(node, first, mode, error);
-    if (status == OK)
-        node->marks = (struct marks){first, first + 1,
-                                     store_is_rejoined(storage_store(node->newest->storage))};
+    if (status == OK) node->marks.forgot = store_is_rejoined(storage_store(node->newest->storage));
     return status;
 }
 
@@ -213,15 +211,13 @@ static void take_own_handover(struct node *node)
         CHECK(lineage_add_parts(node->network->lineage, &last, &quorum, change->bytes) == OK);
 }
 
-/* Who rejoined an epoch before its end cannot have signed in a later one. */
 static void note_end(struct epoch *epoch)
 {
     epoch->end = lineage_end(epoch->node->network->lineage, epoch->number);
-    epoch->progress_us = node_now_us();
-    if (epoch->end == NULL) return;
-
-    const round_t floor = store_number(storage_store(epoch->storage), META_FLOOR);
-    if (floor > 0 && floor < epoch->end->last.round) epoch->node->marks.forgot = false;
+    epoch->retirement.progress_us = node_now_us();
+    if (epoch->end != NULL)
+        marks_note_end(&epoch->node->marks, store_number(storage_store(epoch->storage), META_FLOOR),
+                       epoch->end->last.round);
 }
 
 /* A member that has only moved listens at its new address for all epochs, and may be late for this one. */
@@ -282,7 +278,7 @@ static enum status begin_epochs(struct node *node, struct error_line *error)
                                                                  : STORE_INIT,
                                        error);
 
-        node->marks.next = number + 1;
+        marks_begin(&node->marks, number);
         if (status == OK) status = marks_write(&node->marks, node->options.data_directory, error);
         if (status == OK) status = start_epoch(node->newest, error);
         if (status != OK) return status;
@@ -293,17 +289,23 @@ static enum status begin_epochs(struct node *node, struct error_line *error)
     return OK;
 }
 
-static bool is_stuck(struct epoch *epoch)
+/* `carried`: how far the carry-over of this epoch and of all before it has come. */
+static bool is_to_retire(struct epoch *epoch, uint64_t carried)
 {
     const struct epoch *present = epochs_present(epoch->node);
     struct core_status status;
 
     core_get_status(epoch->core, &status);
-    const uint64_t progress = status.quorum_round + status.preblock_index;
-    if (progress != epoch->progress || present == NULL || !present->ready)
-        epoch->progress_us = node_now_us();
-    epoch->progress = progress;
-    return !epoch_is_whole(epoch) && node_now_us() - epoch->progress_us > STUCK_US;
+    const struct ended_epoch ended = {
+        .number = epoch->number,
+        .newest = newest_number(epoch->node),
+        .progress = status.quorum_round + status.preblock_index + carried,
+        .is_whole = epoch_is_whole(epoch),
+        .can_carry = !epoch->carry.is_done && carry_has_successor(epoch),
+        .has_alarm = epoch->alarm != NULL,
+        .is_present_ready = present != NULL && present->ready,
+    };
+    return retirement_is_due(&epoch->retirement, &ended, node_now_us());
 }
 
 static enum status retire(struct epoch *epoch, struct error_line *error)
@@ -375,6 +377,7 @@ static void on_succession(evutil_socket_t fd, short what, void *context)
 {
     struct node *node = context;
     struct error_line error;
+    uint64_t carried = 0;
     (void)fd, (void)what;
 
     take_own_handover(node);
@@ -382,12 +385,12 @@ static void on_succession(evutil_socket_t fd, short what, void *context)
     enum status status = take_handovers(node, &error);
     if (status == OK) history_post_tip(node);
     if (status == OK) status = begin_epochs(node, &error);
+    if (status == OK) status = carry_save(node, &error);
     for (struct epoch *epoch = node->oldest; status == OK && epoch != NULL; epoch = epoch->next) {
         if (epoch->core == NULL) continue;
         note_closing(epoch);
-        if (epoch->end != NULL &&
-            (epoch->alarm != NULL || epoch->number + EPOCHS_RUNNING < newest_number(node) ||
-             is_stuck(epoch)))
+        carried += epoch->carry.place;
+        if (epoch->end != NULL && is_to_retire(epoch, carried))
             status = retire(epoch, &error);
         else
             status = old_keys_turn(epoch, &error);

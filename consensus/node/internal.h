@@ -34,14 +34,6 @@ struct clock_watch {
 /* Storage answers and API requests taken per wake-up, so that the mesh is not kept waiting. */
 #define TAKE_MAX 256
 
-/* Of an epoch whose own batches go on into the next (carry.c). */
-struct carry {
-    size_t place;    /* of the next one to look at */
-    uint64_t number; /* open ones before it */
-    bool is_reading;
-    bool is_done;
-};
-
 /* What a member has of one epoch. It runs while it has a core, then serves history while it has a storage; the rest stays
  * as long as the node, for other threads. */
 struct epoch {
@@ -102,8 +94,7 @@ struct epoch {
     bool is_closing; /* and that was noted */
     bool is_leaving; /* the next committee is without us */
     const char *alarm;
-    uint64_t progress;    /* a sum that rises while it catches up, */
-    uint64_t progress_us; /* and when it did */
+    struct retirement retirement;
     char versions[AUTHORITIES_MAX][SNAPSHOT_VERSION_BYTES];
 
     struct authority_set refused_motions; /* peers that sent one before the decision (motions.c) */
@@ -113,6 +104,9 @@ struct epoch {
     size_t own_next;
     uint64_t own_number; /* the greatest of them */
     struct carry carry;
+    struct outcome *outcome; /* NULL: no peer was asked for it */
+    uint64_t asked_us;
+    bool is_executed_saved;
 };
 
 struct node {
@@ -312,8 +306,17 @@ void submissions_refuse(struct node *node);
 bool carry_on(struct epoch *epoch);
 enum status carry_completed(struct epoch *epoch, struct storage_request *request);
 
-/* What is not carried yet never will be. */
+/* True when the next epoch that is here runs, and may take this one's batches. */
+bool carry_has_successor(const struct epoch *epoch);
+
+/* What is not carried yet never will be. Clients that still wait for a batch of this epoch are told. */
 void carry_give_up(struct epoch *epoch);
+
+/* A WANT_EXECUTED or an EXECUTED, with its kind, from the mesh of `link`. */
+void carry_receive(struct epoch *link, authority_t peer, struct bytes body);
+
+/* Writes what ended epochs have executed, and which ones have nothing left to carry. Before one is retired. ERR_IO. */
+enum status carry_save(struct node *node, struct error_line *error);
 
 /* ---- motions.c ------------------------------------------------------------------------------- */
 

@@ -1,17 +1,12 @@
-/* What a data directory knows about its stores, in its file `epochs`, once it has more than that of the first epoch. A node
- * makes the store of a new epoch by itself, and must never take an empty one for the truth where its key may have signed. */
+/* The file `epochs` of a data directory, which exists once that has more than the store of the first epoch. A node makes
+ * the store of a new epoch by itself, and must never take an empty one for the truth where its key may have signed. */
 #ifndef CONSENSUS_NODE_MARKS_H
 #define CONSENSUS_NODE_MARKS_H
 
 #include "common/config/config.h"
+#include "consensus/succession/succession.h"
 
-struct marks {
-    uint64_t from; /* stores of earlier epochs are given up */
-    uint64_t next; /* none of this epoch or a later one has run here */
-    bool forgot;   /* but may have in a directory that was lost: they begin as with --rejoin */
-};
-
-/* ERR_NOT_FOUND: there is no such file. Else ERR_IO or ERR_CORRUPT with a line. */
+/* ERR_NOT_FOUND: there is no such file. Else ERR_IO, ERR_CORRUPT or ERR_CONFIG with a line. */
 enum status marks_read(struct marks *ret, const char *directory, struct error_line *error);
 
 /* ERR_IO. */

@@ -370,6 +370,11 @@ uint64_t orderer_last_number(const struct orderer *orderer, authority_t member)
     return executed_top(&orderer->executed[member]);
 }
 
+const struct executed *orderer_executed(const struct orderer *orderer)
+{
+    return orderer->executed;
+}
+
 void orderer_check(const struct orderer *orderer)
 {
     CHECK(orderer->schedule.records == orderer->round);

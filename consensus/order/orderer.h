@@ -98,6 +98,9 @@ bool orderer_is_open(const struct orderer *orderer, const struct batch_id *id);
 /* The highest number of the member that was executed, 0: none. */
 uint64_t orderer_last_number(const struct orderer *orderer, authority_t member);
 
+/* The executed numbers of all members, by index. */
+const struct executed *orderer_executed(const struct orderer *orderer);
+
 void orderer_check(const struct orderer *orderer);
 
 #endif

@@ -38,7 +38,7 @@ test('cluster_signer', find_program('signer.py'), args: ['--build', meson.projec
   depends: [dsn_node, dsn_signer, dsn_listener, dsn_tool, cluster_submit], suite: 'cluster', timeout: 400)
 drop_certificates = executable('drop_certificates', 'drop_certificates.c',
   include_directories: root, dependencies: [consensus_store_dep, common_dep])
-foreach name : ['outputs', 'moves', 'failover', 'receipts']
+foreach name : ['absence', 'outputs', 'moves', 'failover', 'receipts']
   test('cluster_' + name, find_program(name + '.py'), args: ['--build', meson.project_build_root(), '--slow', cluster_slow],
     depends: [dsn_node, dsn_listener, dsn_tool, dsn_sequencer, cluster_submit, kernel_bank], suite: 'cluster', timeout: 400)
 endforeach

@@ -1,0 +1,52 @@
+#!/usr/bin/env python3
+"""A member is down through more handovers than its peers keep running. What it accepted is executed exactly once."""
+
+import signal
+
+from harness import check, check_delivered, main, step
+from living import LivingCluster
+
+ALL = (1, 2, 3, 4)
+
+
+def accept_alone(cluster):
+    """Node 4 accepts what no peer receives, and stays down."""
+    for n in ALL[:3]:
+        cluster.nodes[n].signal(signal.SIGSTOP)
+    promises = cluster.submit([4], "alone", "--count", 20, "--window", 1, level="accepted").finish()
+    check(len(promises) == 20, f"{len(promises)} of 20 are accepted")
+    cluster.kill9(*ALL)
+    for n in ALL[:3]:
+        cluster.start(n)
+    cluster.wait_ready(ALL[:3])
+    return promises
+
+
+def test(args, directory, clusters):
+    cluster = LivingCluster(directory, args.build, count=4, flags=("--header-delay-min", "2ms"))
+    clusters.append(cluster)
+    cluster.make_committee()
+    cluster.start_all("--init")
+    promises = cluster.submit([4], "executed", "--count", 30, "--window", 1).finish()
+    promises += accept_alone(cluster)
+    for _ in range(4):
+        cluster.rekey(1)
+    cluster.kill9(2)  # its answer must come from its disk
+    cluster.start(2)
+    (cluster.data(3) / "executed-0").write_bytes(b"damaged")
+    step("four handovers without node 4")
+
+    for _ in range(2):
+        cluster.start(4)
+        cluster.handed_over(0)
+        promises += cluster.submit([4], f"back-{len(promises)}", "--count", 1).finish()
+        cluster.kill9(4)
+    listener = cluster.verify(2, flags=("--certified", "--complete"))
+    listener.reach(cluster.last_index(), 60)
+    check_delivered(listener.stop(), promises)
+    check("executed-0: expected an intact file" in cluster.nodes[3].log.read_text(), "node 3 hides the damage")
+    step(f"{len(promises)} receipts, each found once")
+
+
+if __name__ == "__main__":
+    main(__doc__, test)
