@@ -36,12 +36,14 @@ tcp = 'RestrictAddressFamilies=AF_INET AF_INET6 AF_UNIX AF_NETLINK'
 socket = '\n'.join(['RestrictAddressFamilies=AF_UNIX', 'PrivateNetwork=yes', 'IPAddressDeny=any', 'Group=dsn',
   'RuntimeDirectory=dsn-signer/%i', 'RuntimeDirectoryMode=0750', 'Environment=DSN_SOCKET=/run/dsn-signer/%i/socket'])
 # The node's launcher turns the file `init` or `rejoin` in its data directory into that flag, for one start.
-launchers = {'dsn-node': 'sh -ec \'for word in init rejoin; do if rm "$$STATE_DIRECTORY/$$word" 2>/dev/null; then '
+# DSN_REJOIN reaches every instance, so it counts only where there is no store to put aside.
+launchers = {'dsn-node': 'sh -ec \'if [ -n "$$DSN_REJOIN" ] && [ -e "$$STATE_DIRECTORY/meta" ]; then unset DSN_REJOIN; '
+  + 'echo "DSN_REJOIN is ignored because a store exists; to replace it, create the file $$STATE_DIRECTORY/rejoin" >&2; fi; '
+  + 'for word in init rejoin; do if rm "$$STATE_DIRECTORY/$$word" 2>/dev/null; then '
   + 'set -- "$$@" --$$word; fi; done; exec "$$0" "$$@"\' '}
 memory = '\n'.join(['# gRPC clients can make it grow without limit; dsn-proxy@.service prevents that for a node.',
   'MemoryMax=4G', 'MemorySwapMax=0'])
-extras = {'dsn-observer': memory, 'dsn-node': '\n'.join([memory,
-  '# A variable would apply to every start of every instance, and put healthy stores aside.', 'UnsetEnvironment=DSN_REJOIN'])}
+extras = {'dsn-observer': memory, 'dsn-node': memory}
 install_data('dsn-proxy@.service', install_dir: 'lib/systemd/system')
 foreach program, rest : {
   'dsn-node': ['node', 'dsn', reload],

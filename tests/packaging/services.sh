@@ -131,11 +131,12 @@ systemctl set-environment DSN_REJOIN=true
 systemctl restart dsn-node@one
 systemctl unset-environment DSN_REJOIN
 [ ! -e /var/lib/dsn/one/lost ]
+until_true sh -c 'journalctl --unit dsn-node@one | grep -q "DSN_REJOIN is ignored"'
 touch /var/lib/dsn/one/rejoin
 systemctl restart --no-block dsn-node@one
 until_true sh -c 'journalctl --unit dsn-node@one | grep -q -e --rejoin'
 [ ! -e /var/lib/dsn/one/rejoin ]
-step "only the file in its data directory makes a node rejoin, once"
+step "only the file in its data directory makes a node put its store aside, once"
 
 quietly dpkg --purge dsn
 for service in "${services[@]}"; do
