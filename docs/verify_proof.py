@@ -12,7 +12,8 @@ Anybody may hand you the proof. The committee's file must come from somebody you
     batch         each digest is the root of a tree of pages: the batch's transactions, one after the other
 
 Handovers in committee.json.handovers, if that is there, count too: a committee proves nothing behind its known end,
-by index or by timestamp. Before that end its old keys can still sign, so the result says when it is retired.
+by index or by timestamp. Before that end its old keys can still sign, so the result says when it is retired,
+unless the headers reach the handover. --strict refuses such a proof.
 
 Formats: protocol/formats.md. Exit code 0: one line says what is proven; 1: what does not hold; 2: wrong usage.
 """
@@ -24,7 +25,7 @@ import pathlib
 import sys
 import time
 from binascii import unhexlify
-from typing import Any, Dict, Iterator, List, NamedTuple, Tuple
+from typing import Any, Callable, Dict, Iterator, List, NamedTuple, Optional, Tuple
 
 
 class ProofError(ValueError):
@@ -218,12 +219,26 @@ class ProvenFields(NamedTuple):
 class Proven(ProvenFields):
     """Unpacks to the six fields above."""
 
-    retired: bool = False  # the epoch of the committee that signed has ended: the proof is as good as its old keys are safe
+    retired: bool = False  # its epoch has ended and nothing links it to the handover: retired keys could have forged it
 
 
-def verify_proof(proof: Dict[str, Any], committee: Dict[str, Any], known: bytes = b"") -> Proven:
+def check_link(header: bytes, end: bytes, fetch: Callable[[int], List[bytes]]) -> None:
+    """Follows the hash chain from `header` to the handover `end`, one page at a time."""
+    index, last = number(header[9:17]), number(end[9:17])
+    while index < last:
+        page = fetch(index)[: last - index]
+        need(len(page) > 0, f"link: no headers after pre-block {index}, expected them up to the handover at {last}")
+        for later in page:
+            need(len(later) == 153 and later[17:49] == digest_of(header), f"link: pre-block {index + 1} does not follow {index}")
+            header, index = later, index + 1
+    need(header == end, "link: the headers do not lead to the known handover")
+
+
+def verify_proof(proof: Dict[str, Any], committee: Dict[str, Any], known: bytes = b"", *, strict: bool = False,
+                 fetch: Optional[Callable[[int], List[bytes]]] = None) -> Proven:  # fmt: skip
     """`proof` as an observer gives it, `committee` as in the first committee.json, `known` as in
-    committee.json.handovers. A ProofError says what does not hold."""
+    committee.json.handovers. A ProofError says what does not hold. With `strict`, a proof of an ended epoch must be
+    linked to the handover: by its own headers, or by those that `fetch` returns after a given index."""
     try:
         batch, offset, transaction = proof["batch"], proof["offset"], unhexlify(proof["transaction"])
         headers, certificate = [unhexlify(header) for header in proof["headers"]], unhexlify(proof["certificate"])
@@ -250,13 +265,19 @@ def verify_proof(proof: Dict[str, Any], committee: Dict[str, Any], known: bytes 
     need(found == transaction, "another transaction is at this batch and offset")
     index, timestamp = number(headers[0][9:17]), number(headers[0][89:97])
     proven = Proven(transaction, digest_of(transaction).hex(), index, batch, offset, timestamp)
-    proven.retired = signers is not lineage.committees[-1]
+    proven.retired = signers is not lineage.committees[-1] and headers[-1] not in lineage.ends
+    if strict and proven.retired:
+        if fetch is None:
+            raise ProofError("headers: they do not reach the handover that ended their epoch; get the proof with ?linked=1")
+        check_link(headers[-1], lineage.ends[number(headers[-1][1:9]) - committee["epoch"]], fetch)
+        proven.retired = False
     return proven
 
 
 def main() -> int:
     parser = argparse.ArgumentParser(description="Checks that a DSN network ordered a transaction.")
     parser.add_argument("--committee", required=True, metavar="committee.json", help="from somebody you trust")
+    parser.add_argument("--strict", action="store_true", help="refuse a proof that retired keys could have forged")
     parser.add_argument("proof", nargs="?", default="-", metavar="PROOF.json", help="-: standard input")
     arguments = parser.parse_args()
     try:
@@ -267,7 +288,7 @@ def main() -> int:
     except (OSError, ValueError) as error:
         parser.error(str(error))
     try:
-        proven = verify_proof(json.loads(proof), committee, known)
+        proven = verify_proof(json.loads(proof), committee, known, strict=arguments.strict)
     except (ValueError, RecursionError) as error:  # of JSON, too
         print(f"not proven: {error}", file=sys.stderr)
         return 1

@@ -20,6 +20,8 @@ static const struct parameter {
     {"limit", "items of a page", NULL, 100},
     {"position", "from this place in the pre-block on", NULL, INT32_MAX},
     {"data", "1: with the bytes", NULL, 1},
+    {"linked", "1: with the headers up to the handover, if at most 10,000", NULL, 1},
+    {"link_after", "adds `link`, a page of the headers after this pre-block", NULL, INT64_MAX},
     {"dag", "1: with news of the DAG, before it is ordered", NULL, 1},
 };
 

@@ -7,6 +7,9 @@
 /* Bounds the reply, at 31 MB of headers. Verifiers have no such limit. */
 #define PROOF_HEADERS_MAX 100000u
 
+/* Bounds the headers that a client can ask for with `linked` or `link_after`, at 3 MB. */
+#define LINK_HEADERS_MAX 10000u
+
 static void add_page(void *context,
                      enum page_kind kind,
                      const struct digest *digest,
@@ -27,8 +30,12 @@ static void add_header(json_t *headers, const struct preblock *preblock)
     json_array_append_new(headers, json_hex(memory, sizeof memory));
 }
 
-/* The header of pre-block `index` and those behind it, up to one with a certificate; that, or NULL. */
-static json_t *make_headers(struct archive *archive, json_t *headers, uint64_t index)
+/* The header of pre-block `index` and those behind it, up to one from `until` on with a certificate; that, or
+ * NULL. */
+static json_t *make_headers(struct archive *archive,
+                            json_t *headers,
+                            uint64_t index,
+                            uint64_t until)
 {
     for (uint32_t i = 0; i < PROOF_HEADERS_MAX; i++) {
         struct archive_block block;
@@ -37,7 +44,7 @@ static json_t *make_headers(struct archive *archive, json_t *headers, uint64_t i
 
         if (!archive_block(archive, &block, index + i)) return NULL;
         add_header(headers, &block.header);
-        if (!archive_may_have_certificate(archive, index + i)) continue;
+        if (index + i < until || !archive_may_have_certificate(archive, index + i)) continue;
         struct buffer *bytes = archive_get(archive, index + i);
         if (bytes == NULL) return NULL;
         if (subdag_open(&subdag, (struct bytes){bytes->data, bytes->len}) == OK) {
@@ -65,12 +72,38 @@ static json_t *make_handovers(const struct lineage *lineage, uint64_t index)
     return json;
 }
 
+/* The index of the handover that ended the epoch of pre-block `index`; 0: none is in the archive. */
+static uint64_t epoch_end(struct archive *archive, const struct lineage *lineage, uint64_t index)
+{
+    struct archive_block block;
+
+    if (!archive_block(archive, &block, index)) return 0;
+    const struct handover *end = lineage_end(lineage, block.header.epoch);
+    return end != NULL && end->last.index <= archive_last(archive) ? end->last.index : 0;
+}
+
+/* One page of the headers after pre-block `after`, up to the handover that ended their epoch. */
+static json_t *make_link(struct archive *archive, const struct lineage *lineage, uint64_t after)
+{
+    const uint64_t last = u64_min(epoch_end(archive, lineage, after + 1), after + LINK_HEADERS_MAX);
+    json_t *headers = json_array();
+    struct archive_block block;
+
+    for (uint64_t index = after + 1; index <= last && archive_block(archive, &block, index);
+         index++)
+        add_header(headers, &block.header);
+    return headers;
+}
+
 /* NULL: another transaction is there, or nothing certified is behind it yet. */
 static json_t *make_proof(struct archive *archive,
                           const struct lineage *lineage,
                           const struct archive_place *at,
-                          const struct digest *hash)
+                          const struct digest *hash,
+                          bool is_linked)
 {
+    const uint64_t end = is_linked ? epoch_end(archive, lineage, at->index) : 0;
+    const uint64_t until = end < at->index + LINK_HEADERS_MAX ? end : 0;
     json_t *headers = json_array(), *pages = json_array(), *proof = NULL;
     struct buffer *subdag = archive_get(archive, at->index);
     struct proof_place place;
@@ -80,7 +113,7 @@ static json_t *make_proof(struct archive *archive,
                                      at->position, add_page, pages) == OK) {
         crypto_hash_one(&found, place.transaction.data, place.transaction.len);
         json_t *certificate =
-            digest_equal(&found, hash) ? make_headers(archive, headers, at->index) : NULL;
+            digest_equal(&found, hash) ? make_headers(archive, headers, at->index, until) : NULL;
         if (certificate != NULL)
             proof = json_pack("{s:o, s:i, s:i, s:O, s:o, s:O, s:o}", "transaction",
                               json_hex(place.transaction.data, place.transaction.len), "batch",
@@ -101,18 +134,23 @@ void web_get_proof(void *context, struct http_request *request)
     struct archive_place places[LIST_MAX];
     struct digest hash;
     json_t *proof = NULL;
-    uint64_t after;
+    const struct lineage *lineage = observer_parts(web->observer)->network->lineage;
+    uint64_t after, linked, link_after;
 
     if (!web_path_digest(&hash, request, "/v1/transactions/")) {
         http_fail(request, 400, "bad_request", "expected a BLAKE2b-256 as 64 hex digits");
         return;
     }
-    if (!web_query_number(&after, request, "after", 0, INT64_MAX)) return;
+    if (!web_query_number(&after, request, "after", 0, INT64_MAX) ||
+        !web_query_number(&linked, request, "linked", 0, 1) ||
+        !web_query_number(&link_after, request, "link_after", 0, INT64_MAX))
+        return;
     const uint32_t count =
         archive_find(web->archive, places, LIST_MAX, &hash, (struct archive_place){after + 1, 0});
     for (uint32_t i = 0; i < count && proof == NULL; i++)
-        proof = make_proof(web->archive, observer_parts(web->observer)->network->lineage,
-                           &places[i], &hash);
+        proof = make_proof(web->archive, lineage, &places[i], &hash, linked != 0);
+    if (proof != NULL && link_after > 0)
+        json_object_set_new(proof, "link", make_link(web->archive, lineage, link_after));
     if (web_fail_on_read_error(web, request, proof)) return;
     if (proof == NULL)
         http_fail(request, 404, "not_found", "it is in no certified pre-block that is here");

@@ -162,7 +162,7 @@ enum status proof_check(struct preblock *ret_preblock,
     if (status == OK)
         status = check_certificate(ret_text, proof, &last, lineage_signers(lineage, &last));
     if (status != OK) return status;
-    *ret_retired = lineage_end(lineage, last.epoch) != NULL;
+    *ret_retired = lineage_end(lineage, last.epoch) != NULL && !preblock_is_handover(&last);
     if (proof->pages_count > PROOF_PAGES_MAX)
         return wrong(ret_text, ERR_MALFORMED, "pages: more than 1000");
     struct tree tree = {.proof = proof,

@@ -30,7 +30,8 @@ struct proof {
 
 /* Whether it holds; then the pre-block is the transaction's. Else `ret_text` (PROOF_TEXT_BYTES) says what is wrong.
  * Its handovers are added to the lineage; a committee whose end is known there proves nothing behind it.
- * `ret_retired`: the epoch of the committee that signed has ended, so the proof is only as good as its old keys are safe.
+ * `ret_retired`: the epoch of the committee that signed has ended and the headers do not reach its handover, so
+ * retired keys could have forged the proof.
  * ERR_MALFORMED, ERR_EPOCH, ERR_CHAIN, ERR_MISSING, ERR_CONFLICT, or what committee_verify_quorum says. */
 enum status proof_check(struct preblock *ret_preblock,
                         bool *ret_retired,

@@ -17,8 +17,9 @@ export class Network {
   /** Of its first place after pre-block `after`. To hand on, or to keep: what `verifyProof` checks. */
   proof(hash: string, options?: { waitMs?: number; after?: number }): Promise<Proof>;
 
-  /** That a transaction was ordered after pre-block `after`, without trust in any observer. */
-  verify(hash: string, committee: Committee, options?: { waitMs?: number; known?: Uint8Array; after?: number }): Promise<Proven>;
+  /** That a transaction was ordered after pre-block `after`, without trust in any observer. Unless `strict` is false, it
+   * fetches the headers that link a proof of an ended epoch to the known handover. */
+  verify(hash: string, committee: Committee, options?: { waitMs?: number; known?: Uint8Array; after?: number; strict?: boolean }): Promise<Proven>;
 
   /** Every pre-block behind the one with index `after` (0: all), each once, and then the new ones as they come; it does not end
    * by itself. While observers fail it goes on with others: an error when all did for `patienceMs`. */
@@ -93,13 +94,13 @@ export interface Proven {
   batch: number;
   offset: number;
   timestamp: number;
-  /** The epoch of the committee that signed has ended: the proof is as good as its old keys are safe. */
+  /** Its epoch has ended and nothing links it to the handover: retired keys could have forged it. */
   retired: boolean;
 }
 
 /** Throws a `ProofError` that says what does not hold. `known`: committee.json.handovers; a committee proves nothing behind
- * its known end. */
-export function verifyProof(proof: Proof, committee: Committee, known?: Uint8Array): Proven;
+ * its known end. `strict` refuses a proof that would be `retired`. */
+export function verifyProof(proof: Proof, committee: Committee, known?: Uint8Array, options?: { strict?: boolean }): Proven;
 
 export class ProofError extends Error {}
 

@@ -3,7 +3,7 @@
 import { bytesToHex, hexToBytes, utf8ToBytes } from "@noble/hashes/utils.js";
 import { Refused, Unreachable, Unsure, sumUp } from "./errors.js";
 import { follow, pause } from "./follow.js";
-import { ProofError, digestOf, verifyProof } from "./proof.js";
+import { ProofError, digestOf, verifyLinked, verifyProof } from "./proof.js";
 import { Server } from "./server.js";
 
 const PLACES_MAX = 10_000; // find() asks for no further page once it has this many
@@ -33,6 +33,13 @@ function checkArguments(values) {
     if (isValid(value)) continue;
     throw new TypeError(`${name}: expected ${expected}, got ${typeof value === "number" ? value : typeof value}`);
   }
+}
+
+const bare = (hash) => hash.replace(/^0x/i, "");
+
+function readLink({ link }) {
+  if (!link?.length) throw new Error("no headers that link the proof to the handover of its epoch");
+  return link.map(hexToBytes);
 }
 
 function readTransaction({ size, data, places, next }) {
@@ -81,21 +88,24 @@ export class Network {
   async find(hash, options = {}) {
     const { waitMs = 0, after = 0, position = 0 } = options;
     checkArguments({ hash, options, waitMs, after, position });
-    return this.first((server) => findAt(server, hash, { after, position }, this.timeoutMs), waitMs);
+    return this.first((server) => findAt(server, bare(hash), { after, position }, this.timeoutMs), waitMs);
   }
 
   async proof(hash, options = {}) {
     const { waitMs = 0, after = 0 } = options;
     checkArguments({ hash, options, waitMs, after });
-    const path = `/v1/transactions/${hash}/proof?after=${after}`;
+    const path = `/v1/transactions/${bare(hash)}/proof?after=${after}`;
     return this.first((server) => server.call(path, (proof) => proof, this.timeoutMs), waitMs);
   }
 
   async verify(hash, committee, options = {}) {
-    const { known = new Uint8Array(), after = 0 } = options;
+    const { known = new Uint8Array(), after = 0, waitMs = 0, strict = true } = options;
     checkArguments({ committee, known });
-    const proven = verifyProof(await this.proof(hash, options), committee, known);
-    if (proven.hash !== hash.toLowerCase()) throw new ProofError(`a proof of ${proven.hash}, expected one of ${hash}`);
+    const proof = await this.proof(hash, options);
+    const path = `/v1/transactions/${bare(hash)}/proof?after=${after}&link_after=`;
+    const fetchPage = (index) => this.first((server) => server.call(path + index, readLink, this.timeoutMs), waitMs);
+    const proven = strict ? await verifyLinked(proof, committee, known, fetchPage) : verifyProof(proof, committee, known);
+    if (proven.hash !== bare(hash).toLowerCase()) throw new ProofError(`a proof of ${proven.hash}, expected one of ${hash}`);
     if (proven.preblock <= after) throw new ProofError(`a proof for pre-block ${proven.preblock}, expected one after ${after}`);
     return proven;
   }

@@ -210,7 +210,31 @@ function checkHeaders(headers) {
   need(hasBatches(headers[0]), "headers: the first has no batches");
 }
 
-export function verifyProof(proof, committee, known = new Uint8Array()) {
+export function verifyProof(proof, committee, known = new Uint8Array(), { strict = false } = {}) {
+  const { proven } = checkProof(proof, committee, known);
+  need(!strict || !proven.retired, "headers: they do not reach the handover that ended their epoch; get the proof with ?linked=1");
+  return proven;
+}
+
+/** Follows the hash chain from a proof of an ended epoch to the handover. `fetchPage` gives the headers after an index. */
+export async function verifyLinked(proof, committee, known, fetchPage) {
+  const { proven, last, end } = checkProof(proof, committee, known);
+  if (!proven.retired) return proven;
+  let [header, index] = [last, indexOf(last)];
+  while (index < indexOf(end)) {
+    const page = (await fetchPage(index)).slice(0, Number(indexOf(end) - index));
+    need(page.length > 0, `link: no headers after pre-block ${index}, expected them up to the handover at ${indexOf(end)}`);
+    for (const later of page) {
+      need(later.length === HEADER_BYTES && isEqual(later.slice(17, 49), digestOf(header)),
+        `link: pre-block ${index + 1n} does not follow ${index}`);
+      [header, index] = [later, index + 1n];
+    }
+  }
+  need(isEqual(header, end), "link: the headers do not lead to the known handover");
+  return { ...proven, retired: false };
+}
+
+function checkProof(proof, committee, known) {
   const { transaction, headers, certificate, handovers, pages } = read(proof);
   const { batch, offset } = proof;
   need(isIndex(batch) && isIndex(offset), "batch, offset: expected numbers from 0");
@@ -226,13 +250,16 @@ export function verifyProof(proof, committee, known = new Uint8Array()) {
   const transactions = new Content(walk(pages, manifest.take(32)));
   for (let i = 0; i < offset; i++) transactions.takeTransaction();
   need(isEqual(transactions.takeTransaction(), transaction), "another transaction is at this batch and offset");
-  return {
+  const last = headers.at(-1);
+  const end = lineage.ends[epochOf(last) - committee.epoch];
+  const proven = {
     transaction,
     hash: bytesToHex(digestOf(transaction)),
     preblock: Number(number(headers[0].slice(9, 17))),
     batch,
     offset,
     timestamp: Number(timestampOf(headers[0])),
-    retired: signers !== lineage.committees.at(-1),
+    retired: end !== undefined && !isEqual(last, end),
   };
+  return { proven, last, end };
 }

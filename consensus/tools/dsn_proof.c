@@ -17,11 +17,14 @@
 
 struct proof_settings {
     char *committee;
+    bool strict;
 };
 
 static const struct config_field fields[] = {
     {"committee", CONFIG_STRING, offsetof(struct proof_settings, committee), NULL, 0, 0, NULL,
      "committee.json of the network", 0},
+    {"strict", CONFIG_BOOL, offsetof(struct proof_settings, strict), "false", 0, 0, NULL,
+     "refuse a proof of an ended epoch unless its headers reach the handover", 0},
 };
 
 static const struct config_program program = {
@@ -128,7 +131,11 @@ static void print_proven(const struct proof *proof,
 }
 
 /* Exit codes: 0 it holds, 1 it does not, 2 it is no proof. */
-static int check(const char *path, FILE *file, struct lineage *lineage, struct error_line *error)
+static int check(const char *path,
+                 FILE *file,
+                 struct lineage *lineage,
+                 bool is_strict,
+                 struct error_line *error)
 {
     struct document document = {0};
     char text[PROOF_TEXT_BYTES];
@@ -136,7 +143,13 @@ static int check(const char *path, FILE *file, struct lineage *lineage, struct e
     bool is_retired = false;
 
     if (read_document(&document, path, file, error) != OK) return EXIT_USAGE;
-    const enum status status = proof_check(&preblock, &is_retired, text, &document.proof, lineage);
+    enum status status = proof_check(&preblock, &is_retired, text, &document.proof, lineage);
+    if (status == OK && is_strict && is_retired) {
+        status = ERR_CHAIN;
+        snprintf(text, sizeof text,
+                 "headers: they do not reach the handover that ended their epoch; get the proof "
+                 "with ?linked=1");
+    }
     if (status == OK)
         print_proven(&document.proof, &preblock, is_retired);
     else
@@ -160,7 +173,7 @@ int dsn_verify_proof(int argc, char **argv)
     if (file == NULL) (void)error_line_set(&error, ERR_IO, "%s: %s", path, strerror(errno));
     code = EXIT_USAGE;
     if (file != NULL && network_load(&network, settings.committee, &error) == OK)
-        code = check(path, file, network.lineage, &error);
+        code = check(path, file, network.lineage, settings.strict, &error);
     if (code != EXIT_SUCCESS) fprintf(stderr, "dsn verify-proof: %s\n", error.text);
     if (file != NULL && file != stdin) fclose(file);
     network_close(&network);

@@ -77,21 +77,28 @@ class Network:
     def find(self, name: str, wait: float = 0.0, *, after: int = 0, position: int = 0) -> Transaction:
         """By its hash, with its places in the pre-blocks after index `after`; in the first of those, from `position` on. Refused
         (404) when no observer has one: with `wait`, only after so many seconds."""
-        check_query(name, wait, after)
+        name = check_query(name, wait, after)
         check_index("position", position)
         return self.first(lambda server: find_at(server, name, {"after": after, "position": position}, self.timeout), wait)
 
     def proof(self, name: str, wait: float = 0.0, *, after: int = 0) -> Dict[str, Any]:
         """Of its first place after pre-block `after`. To hand on, or to keep: what verify_proof() checks."""
-        check_query(name, wait, after)
+        name = check_query(name, wait, after)
         return self.first(lambda server: server.call(f"/v1/transactions/{name}/proof?after={after}", dict, self.timeout), wait)
 
-    def verify(self, name: str, committee: Dict[str, Any], wait: float = 0.0, known: bytes = b"", *, after: int = 0) -> Proven:
+    def verify(self, name: str, committee: Dict[str, Any], wait: float = 0.0, known: bytes = b"", *, after: int = 0,
+               strict: bool = True) -> Proven:  # fmt: skip
         """That it was ordered after pre-block `after`, without trust in any observer. `committee` and `known` as for
-        verify_proof()."""
+        verify_proof(). With `strict`, it fetches the headers that link a proof of an ended epoch to the known handover."""
+        name = check_query(name, wait, after)
         check_type("committee", committee, Mapping)
         check_type("known", known, bytes, bytearray, memoryview)
-        proven = verify_proof(self.proof(name, wait, after=after), committee, known)
+
+        def fetch(index: int) -> List[bytes]:
+            path = f"/v1/transactions/{name}/proof?after={after}&link_after={index}"
+            return self.first(lambda server: server.call(path, read_link, self.timeout), wait)
+
+        proven = verify_proof(self.proof(name, wait, after=after), committee, known, strict=strict, fetch=fetch)
         if proven.hash != name.lower():
             raise ProofError(f"a proof of {proven.hash}, expected one of {name}")
         if proven.preblock <= after:
@@ -152,10 +159,18 @@ def check_index(name: str, value: int) -> None:
         raise ValueError(f"{name}: expected an integer from 0, got {value}")
 
 
-def check_query(name: str, wait: float, after: int) -> None:
+def check_query(name: str, wait: float, after: int) -> str:
+    """Returns the hash without `0x`."""
     check_type("name", name, str)
     check_seconds("wait", wait)
     check_index("after", after)
+    return name[2:] if name[:2] in ("0x", "0X") else name
+
+
+def read_link(answer: Any) -> List[bytes]:
+    if "link" not in answer or not answer["link"]:
+        raise ValueError("no headers that link the proof to the handover of its epoch")
+    return [unhexlify(header) for header in answer["link"]]
 
 
 def find_at(server: Server, name: str, cursor: Dict[str, int], timeout: float) -> Transaction:
