@@ -4,6 +4,7 @@ subdir('kernel')
 subdir('unit')
 subdir('golden')
 subdir('sim')
+subdir('sim/succession')
 subdir('interop')
 subdir('fuzz')
 subdir('cluster')
@@ -24,7 +25,7 @@ test('lint_shell', lint, args: 'shell', suite: 'lint')
 test('lint_python', lint, args: 'python', suite: 'lint', timeout: 120)
 test('lint_tidy', lint, args: 'tidy', env: {'BUILD': meson.project_build_root()}, suite: 'lint', timeout: 120)
 test('core_symbols', find_program('../scripts/check_core_symbols.sh'),
-  args: [common_format, consensus_order, consensus_core], suite: 'lint')
+  args: [common_format, consensus_order, consensus_core, consensus_succession], suite: 'lint')
 
 # The manual: what it shows is what the programs print.
 subdir('docs')

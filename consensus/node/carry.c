@@ -34,13 +34,26 @@ void carry_give_up(struct epoch *epoch)
     epoch->carry.is_done = true;
 }
 
+/* NULL: it does not run. */
+static struct epoch *running(const struct node *node, uint64_t number)
+{
+    struct epoch *epoch = node->oldest;
+
+    while (epoch != NULL && epoch->number != number)
+        epoch = epoch->next;
+    return epoch != NULL && epoch->core != NULL ? epoch : NULL;
+}
+
+static struct epoch *successor_of(const struct node *node, uint64_t number)
+{
+    const uint64_t successor = marks_successor(&node->marks, number);
+
+    return successor > 0 ? running(node, successor) : NULL;
+}
+
 bool carry_has_successor(const struct epoch *epoch)
 {
-    const struct epoch *next = epoch->next;
-
-    return next != NULL && next->core != NULL &&
-           marks_is_successor(&epoch->node->marks, epoch->number, next->number,
-                              store_is_rejoined(storage_store(next->storage)));
+    return successor_of(epoch->node, epoch->number) != NULL;
 }
 
 static bool is_appending(const struct epoch *epoch)
@@ -107,10 +120,8 @@ static bool take_answer(const struct epoch *link,
                         authority_t member,
                         struct bytes executed)
 {
-    struct epoch *epoch = link->node->oldest;
+    const struct epoch *epoch = running(link->node, number);
 
-    while (epoch != NULL && epoch->number != number)
-        epoch = epoch->next;
     /* Only the present committee is trusted: the keys of an earlier one may be retired. */
     if (epoch == NULL || epoch->outcome == NULL || member != epoch->seat.self ||
         link != epochs_present(link->node))
@@ -151,15 +162,16 @@ bool carry_on(struct epoch *epoch)
     struct carry *carry = &epoch->carry;
 
     if (carry->is_done || epoch->core == NULL) return true;
-    const bool has_successor = carry_has_successor(epoch);
+    const struct epoch *next = successor_of(epoch->node, epoch->number);
     const struct carry_source source = {
         .count = epoch->own_count,
         .number_at = own_number_at,
         .log = epoch,
         .is_appending = is_appending(epoch),
         .executed = own_executed(epoch),
-        .has_successor = has_successor,
-        .successor_number = has_successor ? epoch_last_number(epoch->next) : 0,
+        .has_successor = next != NULL,
+        .is_successor_rejoined = next != NULL && store_is_rejoined(storage_store(next->storage)),
+        .successor_number = next != NULL ? epoch_last_number(next) : 0,
     };
 
     switch (carry_next(carry, &source)) {
@@ -188,9 +200,10 @@ enum status carry_completed(struct epoch *epoch, struct storage_request *request
 {
     const enum status status = request->status;
     const uint64_t number = carry_advance(&epoch->carry);
+    const struct epoch *next = successor_of(epoch->node, epoch->number);
 
-    if (status == OK && !epoch->carry.is_done && carry_has_successor(epoch))
-        worker_carry(epoch->next->worker, request->buffer, &request->record, number);
+    if (status == OK && !epoch->carry.is_done && next != NULL)
+        worker_carry(next->worker, request->buffer, &request->record, number);
     else
         tickets_failed(epoch->node->tickets, &request->record.digest, "the batch was given up");
     storage_request_free(request);
@@ -203,12 +216,9 @@ enum status carry_completed(struct epoch *epoch, struct storage_request *request
 /* True when nothing of this epoch is left to carry, and what was carried is durable. */
 static bool is_settled(const struct node *node, uint64_t number)
 {
-    for (const struct epoch *epoch = node->oldest; epoch != NULL; epoch = epoch->next) {
-        if (epoch->core == NULL || epoch->number < number) continue;
-        if (epoch->number > number) return !is_appending(epoch);
-        if (!epoch->carry.is_done) return false;
-    }
-    return true;
+    const struct epoch *epoch = running(node, number), *next = successor_of(node, number);
+
+    return (epoch == NULL || epoch->carry.is_done) && (next == NULL || !is_appending(next));
 }
 
 enum status carry_save(struct node *node, struct error_line *error)

@@ -306,7 +306,7 @@ void submissions_refuse(struct node *node);
 bool carry_on(struct epoch *epoch);
 enum status carry_completed(struct epoch *epoch, struct storage_request *request);
 
-/* True when the next epoch that is here runs, and may take this one's batches. */
+/* True when the epoch that takes this one's batches runs. */
 bool carry_has_successor(const struct epoch *epoch);
 
 /* What is not carried yet never will be. Clients that still wait for a batch of this epoch are told. */

@@ -7,7 +7,8 @@ enum carry_step carry_next(struct carry *carry, const struct carry_source *sourc
     if (carry->is_done) return CARRY_DONE;
     if (carry->is_reading || source->is_appending) return CARRY_WAIT;
     if (source->count > 0 && source->executed == NULL) return CARRY_ASK;
-    if (!source->has_successor) return CARRY_GIVE_UP;
+    /* A store that replaces a lost one does not know what was carried into that. */
+    if (!source->has_successor || source->is_successor_rejoined) return CARRY_GIVE_UP;
     for (; carry->place < source->count; carry->place++) {
         if (!executed_is_open(source->executed, source->number_at(source->log, carry->place)))
             continue;

@@ -42,13 +42,9 @@ void marks_note_end(struct marks *marks, round_t floor, round_t end_round)
     if (floor > 0 && floor < end_round) marks->forgot = false;
 }
 
-/* A store that replaces a lost one does not know what was carried into that. */
-bool marks_is_successor(const struct marks *marks,
-                        uint64_t source,
-                        uint64_t successor,
-                        bool is_rejoined)
+uint64_t marks_successor(const struct marks *marks, uint64_t number)
 {
-    const uint32_t place = place_of(marks, source) + 1;
+    const uint32_t place = place_of(marks, number) + 1;
 
-    return !is_rejoined && place < marks->open_count && marks->open[place] == successor;
+    return place < marks->open_count ? marks->open[place] : 0;
 }

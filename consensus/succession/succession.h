@@ -38,11 +38,8 @@ void marks_begin(struct marks *marks, uint64_t number);
 /* An epoch has ended in `end_round`. `floor` is the signing watermark that its store got by rejoining, or 0. */
 void marks_note_end(struct marks *marks, round_t floor, round_t end_round);
 
-/* True when the own batches of epoch `source` may be carried into the store of epoch `successor`. */
-bool marks_is_successor(const struct marks *marks,
-                        uint64_t source,
-                        uint64_t successor,
-                        bool is_rejoined);
+/* The epoch into which this one carries its own batches; 0: none. */
+uint64_t marks_successor(const struct marks *marks, uint64_t number);
 
 /* Closes the oldest open epoch, once its batches are durable in its successor or given up. False when it is the only one. */
 bool marks_close_oldest(struct marks *marks);
@@ -64,7 +61,8 @@ struct carry_source {
     const void *log;
     bool is_appending;               /* more are on their way into it */
     const struct executed *executed; /* the member's numbers at the end; NULL: not known yet */
-    bool has_successor;
+    bool has_successor;              /* that runs */
+    bool is_successor_rejoined;
     uint64_t successor_number; /* the highest own number that the successor's log or order knows */
 };
 

@@ -59,6 +59,12 @@ foreach name : ['optimistic', 'rollup_copy', 'state_store']
     suite: 'unit', timeout: 120)
 endforeach
 
+test('epoch_files',
+  executable('test_epoch_files', 'consensus/node/test_epoch_files.c',
+    c_args: '-DGOLDEN="' + meson.project_source_root() / 'tests/golden' + '"',
+    include_directories: root, dependencies: [consensus_node_dep, cmocka]),
+  suite: 'unit')
+
 test('posting',
   executable('test_posting', 'sequencer/test_posting.c', 'sequencer/posting_world.c',
     c_args: '-DGOLDEN="' + meson.project_source_root() / 'tests/golden' + '"',

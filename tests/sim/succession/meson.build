@@ -1,0 +1,5 @@
+# A member's decisions between epochs, under crashes and lost stores (model.h).
+succession_sim_sources = files('main.c', 'member.c')
+succession_sim = executable('succession_sim', succession_sim_sources, include_directories: root,
+  link_with: [sim_parts, sim_crypto_fast], dependencies: consensus_succession_dep)
+test('sim_succession', succession_sim, args: ['--count', '3000'], suite: 'sim', timeout: 300)
