@@ -274,6 +274,7 @@ static uint64_t advance(struct core *core, bool is_message)
     core_cast_lists(core);
     core_order(core);
     core_make_preblocks(core);
+    core_attest_newest(core);
     core_order(core);
     core_sweep_batches(core);
     deadline = batch_table_rename_due(&core->batches, core->now_us);

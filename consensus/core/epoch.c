@@ -10,6 +10,17 @@
 /* Rounds ordered behind the handover: who comes late decides it from their certificates alone. */
 #define ROUNDS_BEHIND_END 20u
 
+/* Rounds after the decision by which the members that keep up have usually reported `drained`. */
+#define OVERDUE_ROUNDS (2u * GC_DEPTH + 16u)
+
+/* From then on, the first two of so many rounds wait for the other members, at most so many doublings long. */
+#define STRAGGLER_PERIOD    16u
+#define STRAGGLER_DOUBLINGS 6u
+
+/* After so many more, each round makes the pause between idle rounds longer by a step. */
+#define FULL_SPEED_ROUNDS 256u
+#define PAUSE_STEP_US     1000u
+
 void core_begin_epoch(struct core *core)
 {
     const struct preblock *after = &core->options.after;
@@ -43,17 +54,55 @@ static bool is_drained(struct core *core)
     return !batch_table_has_debts(&core->batches, core->orderer);
 }
 
+bool core_approves(const struct core *core)
+{
+    return core_closing(core)->decided > 0 &&
+           digest_equal(&core->approved, &core_closing(core)->change);
+}
+
 void core_speak_of_end(struct core *core, struct header *header)
 {
     const bool is_open = core_closing(core)->decided == 0;
 
     header->wish = is_open ? core->wish : (struct digest){{0}};
-    header->drained = !is_open && is_drained(core);
+    header->drained = !is_open && is_drained(core) && core_approves(core);
 }
 
-bool core_is_ending(const struct core *core)
+/* 0 unless the epoch still lacks reports of `drained`. */
+static round_t overdue_rounds(const struct core *core)
 {
-    return core_closing(core)->decided > 0 || !digest_is_zero(&core->wish);
+    const struct closing *closing = core_closing(core);
+
+    if (closing->decided == 0 || closing_is_drained(closing, core->committee)) return 0;
+    return u64_minus(core_quorum_round(core), closing->decided + OVERDUE_ROUNDS);
+}
+
+uint64_t core_ending_due_us(const struct core *core)
+{
+    if (core_closing(core)->decided == 0 && digest_is_zero(&core->wish)) return UINT64_MAX;
+    const uint64_t pause_us = u64_minus(overdue_rounds(core), FULL_SPEED_ROUNDS) * PAUSE_STEP_US;
+
+    return core->proposer.proposed_us + u64_min(pause_us, core->options.parameters.idle_delay_us);
+}
+
+/* A member that is not counted itself must not wait: the others would pass it by again. The first of the two rounds
+ * lets it catch up. Period p doubles the timeout once for each factor 2 of p, so long ones recur but are rare. */
+uint64_t core_straggler_wait_us(const struct core *core)
+{
+    const struct authority_set *drained = &core_closing(core)->drained;
+    const round_t overdue = overdue_rounds(core);
+    const uint64_t period = overdue / STRAGGLER_PERIOD;
+
+    if (period == 0 || overdue % STRAGGLER_PERIOD > 1 || !authority_set_has(drained, core->self))
+        return 0;
+    const int doublings = __builtin_ctzll(period | 1u << STRAGGLER_DOUBLINGS);
+    for (authority_t a = 0; a < core->committee->count; a++) {
+        if (core->synchronizer.peers[a].up && !authority_set_has(drained, a) &&
+            dag_get(core->dag, core_quorum_round(core), a) == NULL)
+            return u64_min(core->options.parameters.header_delay_us_max << doublings,
+                           PROPOSER_DELAY_US_MAX);
+    }
+    return 0;
 }
 
 bool core_is_over(const struct core *core)

@@ -329,10 +329,24 @@ void core_preblock_signed(struct core *core, const struct wire_attestation *atte
         try_certify_preblock(core, attestation->index);
 }
 
+/* Every step tries, because no later pre-block may come to cover one that could not be signed when it was made. What a
+ * kept certificate of a later index covers needs no signature of ours. */
+void core_attest_newest(struct core *core)
+{
+    const struct attestor *attestor = &core->attestor;
+    const uint64_t index = attestor->made;
+
+    if (index <= attestor->certified || index <= core->attested) return;
+    if (attestor->ahead.index != 0 || core->rejoin.active || core->halted) return;
+    if (preblock_is_handover(&attestor->headers[index % ATTESTOR_RING]) && !core_approves(core))
+        return;
+    core->attested = index;
+    attest(core, index, &attestor->digests[index % ATTESTOR_RING]);
+    try_certify_preblock(core, index);
+}
+
 /* A new own pre-block: settle what peers already proved, else sign it, unless the next one follows at once. */
-static void settle_preblock(struct core *core,
-                            const struct preblock_cut *cut,
-                            const struct digest *digest)
+static void settle_preblock(struct core *core, const struct preblock_cut *cut)
 {
     const struct preblock *header = &cut->header;
     enum status status;
@@ -347,11 +361,7 @@ static void settle_preblock(struct core *core,
         certified_now(core);
         return;
     }
-    /* What a kept certificate of a later index covers needs no signature of ours. */
-    if (core->attestor.ahead.index != 0 || core->rejoin.active || core->halted) return;
-    if (!cut->last && header->index % CORE_ATTEST_EVERY != 0) return;
-    attest(core, header->index, digest);
-    try_certify_preblock(core, header->index);
+    if (cut->last || header->index % CORE_ATTEST_EVERY == 0) core_attest_newest(core);
 }
 
 static void make_one(struct core *core,
@@ -371,7 +381,7 @@ static void make_one(struct core *core,
     action->preblock = header;
     action->record = record;
     action->digest = digest;
-    settle_preblock(core, cut, &digest);
+    settle_preblock(core, cut);
     core->meta_preblock_dirty = true;
 }
 

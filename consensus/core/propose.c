@@ -196,7 +196,7 @@ static bool has_report(const struct core *core)
 static bool has_work(const struct core *core)
 {
     if (dag_unordered_payload(core->dag) > 0 || has_report(core)) return true;
-    if (core_is_ending(core)) return true;
+    if (core_ending_due_us(core) <= core->now_us) return true;
     if (batch_table_passed_by(&core->batches, core_quorum_round(core), 0) != BATCH_NONE)
         return true;
     return beat_payload_wait_us(&core->beat, core->wall_ms) == 0 && has_payload(core);
@@ -286,11 +286,14 @@ uint64_t core_propose(struct core *core)
         core->more_work = true;
         return UINT64_MAX;
     }
+    deadline = core->proposer.wait_since_us + core_straggler_wait_us(core);
+    if (core->now_us < deadline) return deadline;
     gather_facts(core, &facts);
     if (!proposer_is_due(&core->proposer, &deadline, &facts,
                          &orderer_schedule(core->orderer)->excluded)) {
         const uint64_t wait_us = beat_payload_wait_us(&core->beat, core->wall_ms);
 
+        if (!facts.work) deadline = u64_min(deadline, core_ending_due_us(core));
         return wait_us > 0 && has_payload(core) ? u64_min(deadline, core->now_us + wait_us)
                                                 : deadline;
     }

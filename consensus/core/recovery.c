@@ -199,6 +199,9 @@ static enum status recover_attestation(struct core *core, struct bytes key, stru
         return ERR_CORRUPT;
     }
     if (core->options.has_signer) return OK; /* core_ask_again */
+    if (preblock_is_handover(&core->attestor.headers[attestation.index % ATTESTOR_RING]))
+        return OK; /* core_attest_newest */
+    core->attested = attestation.index;
     crypto_sign(&attestation.signature, SCOPE_PREBLOCK, &attestation.digest, &core->options.key);
     status = attestor_add(&core->attestor, &attestation, true);
     return status == OK || status == ERR_STALE ? OK : ERR_CORRUPT;

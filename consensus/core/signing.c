@@ -83,8 +83,12 @@ void core_ask_again(struct core *core)
     if (!core->options.has_signer || core->rejoin.active || core->halted) return;
     if (core->proposal.round > 0) core_ask_for_proposal(core);
     while (++index <= attestor->made) {
-        if (attestor->headers[index % ATTESTOR_RING].index == index)
-            core_ask_for_preblock(core, index);
+        const struct preblock *header = &attestor->headers[index % ATTESTOR_RING];
+
+        /* core_attest_newest decides about a handover. */
+        if (header->index != index || preblock_is_handover(header)) continue;
+        core->attested = index;
+        core_ask_for_preblock(core, index);
     }
 }
 

@@ -181,6 +181,7 @@ struct core {
     struct beat beat;
     struct synchronizer synchronizer;
     struct attestor attestor;
+    uint64_t attested; /* last pre-block signed, or given to the signer, since the start */
     struct checkpointer checkpointer;
     struct preblock_chain chain;
     struct core_rejoin rejoin;
@@ -399,6 +400,7 @@ void core_collect(struct core *core, round_t old_gc_round);
 
 void core_order(struct core *core);
 void core_make_preblocks(struct core *core);
+void core_attest_newest(struct core *core);
 void core_recv_attestation(struct core *core, authority_t peer, struct reader *reader);
 void core_recv_preblock_certificate(struct core *core, authority_t peer, struct reader *reader);
 void core_send_attestations(struct core *core, authority_t peer);
@@ -469,8 +471,16 @@ bool core_may_promise(const struct core *core, round_t round);
 /* Fills in wish and drained of an own header. */
 void core_speak_of_end(struct core *core, struct header *header);
 
-/* True while the epoch needs rounds to end; and from when on it needs none any more. */
-bool core_is_ending(const struct core *core);
+/* True when a change is decided, and this member holds a valid motion for it. */
+bool core_approves(const struct core *core);
+
+/* When the end of the epoch needs our next header; UINT64_MAX: it is not ending. */
+uint64_t core_ending_due_us(const struct core *core);
+
+/* How long the quorum round waits for members whose `drained` is not ordered. Mostly 0. */
+uint64_t core_straggler_wait_us(const struct core *core);
+
+/* True when the epoch needs no more rounds. */
 bool core_is_over(const struct core *core);
 
 /* ---- batches.c ------------------------------------------------------------------------------- */

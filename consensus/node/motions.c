@@ -1,6 +1,8 @@
 /* Motions to end the present epoch (common/config/motion.h). A valid one is made durable and then shown to all members. It
  * becomes our wish when stake Q has shown it: so its bytes cannot be lost, a quorum runs a version that knows of epochs,
- * and a member that gives everybody another motion gets none through. */
+ * and a member that gives everybody another motion gets none through.
+ *
+ * The core helps to end the epoch only while the decided motion is held here, so no local limit may keep that one out. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -11,7 +13,7 @@
 /* Of one member, or of quorums, in one epoch. */
 #define MOVER_MOTIONS_MAX 4u
 
-#define FILE_BYTES_MAX    ((AUTHORITIES_MAX + 1u) * MOVER_MOTIONS_MAX * MOTION_BYTES_MAX)
+#define FILE_BYTES_MAX    (((AUTHORITIES_MAX + 1u) * MOVER_MOTIONS_MAX + 1u) * MOTION_BYTES_MAX)
 
 /* Of several, everybody prefers the same one for so many rounds, and then another. */
 #define WISH_ROUNDS 16u
@@ -49,17 +51,23 @@ const struct change *motions_change(const struct node *node, const struct digest
     return held != NULL ? &held->motion.change : NULL;
 }
 
-static enum status hold(struct node *node, const struct motion *motion, struct error_line *error)
+/* Two limits differ between nodes: the number of motions held, and a member's own changes in the last 30 days. They do
+ * not apply to a motion that `is_exempt`. No handover lies in the 30 days before UINT64_MAX. */
+static enum status hold(struct node *node,
+                        const struct motion *motion,
+                        bool is_exempt,
+                        struct error_line *error)
 {
     const size_t capacity = 1 + motion->change.bytes.len + QUORUM_BYTES_MAX;
     struct held_motion *held;
     uint32_t mover, count = 0;
-    const enum status status = motion_judge(&mover, motion, node->network, node_wall_ms(), error);
+    const uint64_t now_ms = is_exempt ? UINT64_MAX : node_wall_ms();
+    const enum status status = motion_judge(&mover, motion, node->network, now_ms, error);
 
     if (status != OK) return status;
     for (held = node->motions; held != NULL; held = held->next)
         count += held->mover == mover;
-    if (count == MOVER_MOTIONS_MAX)
+    if (!is_exempt && count >= MOVER_MOTIONS_MAX)
         return error_line_set(error, ERR_FULL, "%u motions of the same kind wait already", count);
 
     held = calloc(1, sizeof *held + capacity);
@@ -119,7 +127,7 @@ void motions_load(struct node *node)
     for (struct reader reader = reader_make(file.text, file.len);
          reader.left > 0 && !reader.failed;) {
         motion_decode(&motion, &reader);
-        if (!reader.failed) (void)hold(node, &motion, &error);
+        if (!reader.failed) (void)hold(node, &motion, true, &error);
     }
     text_file_free(&file);
 }
@@ -139,10 +147,23 @@ static void show(const struct epoch *epoch, authority_t peer)
     }
 }
 
+/* A peer sends each motion once on a link. If we refused the decided one before we knew that, a new link brings it. */
+static void fetch_decided(struct epoch *epoch, authority_t peer)
+{
+    const struct closing *closing = core_closing(epoch->core);
+
+    if (closing->decided == 0 || !authority_set_has(&epoch->refused_motions, peer)) return;
+    authority_set_remove(&epoch->refused_motions, peer);
+    if (find(epoch->node, &closing->change) == NULL)
+        mesh_cut(epoch->mesh, peer, MESH_CONTROL, "reconnecting to get the decided motion");
+}
+
 void motions_turn(struct epoch *epoch)
 {
-    for (authority_t peer = 0; epoch->end == NULL && peer < epoch->file.committee.count; peer++)
+    for (authority_t peer = 0; epoch->end == NULL && peer < epoch->file.committee.count; peer++) {
         show(epoch, peer);
+        fetch_decided(epoch, peer);
+    }
 }
 
 void motions_tell(struct epoch *epoch, authority_t peer)
@@ -158,7 +179,8 @@ static enum status take_new(struct epoch *epoch,
                             struct error_line *error)
 {
     struct node *node = epoch->node;
-    const enum status status = hold(node, motion, error);
+    const bool is_decided = digest_equal(&motion->change.root, &core_closing(epoch->core)->change);
+    const enum status status = hold(node, motion, is_decided, error);
     char hex[17];
 
     if (status != OK) return status;
@@ -208,6 +230,7 @@ void motions_receive(struct epoch *epoch, authority_t peer, struct bytes bytes)
     const enum status status = epoch->end == NULL ? take(epoch, peer, bytes, &error) : OK;
 
     if (status == OK) return;
+    if (core_closing(epoch->core)->decided == 0) authority_set_add(&epoch->refused_motions, peer);
     log_debug("node: a motion from %s is refused: %s", epoch->file.entries[peer].name, error.text);
     mesh_charge(epoch->mesh, peer, MESH_CONTROL, status == ERR_FULL ? SURPLUS_US : REFUSED_US);
 }

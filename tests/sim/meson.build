@@ -64,6 +64,8 @@ scenario_return = executable('scenario_return', 'scenario_return.c',
   include_directories: root, dependencies: sim_link)
 scenario_handover = executable('scenario_handover', 'scenario_handover.c',
   include_directories: root, dependencies: sim_link)
+scenario_closing = executable('scenario_closing', 'scenario_closing.c',
+  include_directories: root, dependencies: sim_link)
 scenario_orphan = executable('scenario_orphan', 'scenario_orphan.c',
   include_directories: root, dependencies: sim_link)
 scenario_withheld = executable('scenario_withheld', 'scenario_withheld.c',
@@ -117,7 +119,7 @@ mutated_sources = custom_target('mutated_sources', output: mutated_outputs, depe
 sim_mutated_parts = static_library('sim_mutated_parts', 'mutation.c', mutated_sources, include_directories: root,
   override_options: ['werror=false', 'warning_level=0'])
 foreach program : ['sim', 'scenario_fast_commit', 'scenario_heal', 'scenario_hole', 'scenario_orphan', 'scenario_return',
-    'scenario_handover', 'scenario_idle', 'scenario_shunned', 'scenario_slow', 'scenario_withheld']
+    'scenario_handover', 'scenario_idle', 'scenario_shunned', 'scenario_slow', 'scenario_withheld', 'scenario_closing']
   executable(program + '_mutated', program == 'sim' ? 'main.c' : program + '.c',
     objects: sim_mutated_parts.extract_all_objects(recursive: false), dependencies: sim_link)
 endforeach
@@ -151,6 +153,7 @@ test('sim_one_member_keeps_a_returning_one_out', scenario_return, args: 'small-a
 test('sim_what_a_dead_member_promised', scenario_orphan, suite: 'sim', timeout: 240)
 test('sim_a_network_that_keeps_anchors_back_for_hours', scenario_withheld, suite: 'sim', timeout: 240)
 test('sim_one_member_attests_sparsely', scenario_sparse, suite: 'sim', timeout: 240)
+test('sim_closing_with_faulty_members', scenario_closing, suite: 'sim', timeout: 240)
 test('sim_phantom', scenario_phantom, suite: 'sim', timeout: 120)
 test('sim_a_hole_below_the_quorum_round', scenario_hole, suite: 'sim', timeout: 120)
 test('sim_an_idle_network_costs_nothing', scenario_idle, suite: 'sim', timeout: 120)
