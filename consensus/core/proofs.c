@@ -12,7 +12,10 @@
  * always that is the certificate; the signature of a header that we voted for is checked when none came in time.
  *
  * History stays from the oldest such row on. So a proof of a collected round is filed under the round at which it came:
- * under its own, a bad member could keep all history with ever new proofs of round 1. */
+ * under its own, a bad member could keep all history with ever new proofs of round 1.
+ *
+ * A header that is only shown as a proof may lie about its other batches. It goes to TABLE_PROOFS, which is recovered
+ * last, so that the identity of a batch comes from the header that we checked against its bytes when we voted. */
 
 /* The entry that the header proves at this place of its payload, or BATCH_NONE. */
 static uint32_t proven_at(const struct core *core,
@@ -165,8 +168,9 @@ static bool holds(const struct core *core,
 
 static void file_late(struct core *core, const struct wire_proof *proof, struct bytes value)
 {
-    struct vertex_ref row = {.round = dag_gc_round(core->dag),
-                             .author = proof->certificate.header.author};
+    const struct header *header = &proof->certificate.header;
+    struct vertex_ref row = {.round = u64_max(header->round, dag_gc_round(core->dag)),
+                             .author = header->author};
     uint8_t *key = core_take(core, CORE_KEY_BYTES_MAX);
     struct writer writer = core_writer(core, value.len);
 
@@ -177,17 +181,6 @@ static void file_late(struct core *core, const struct wire_proof *proof, struct 
     core_prove_late(core, proof, &row);
 }
 
-static void take_header(struct core *core,
-                        const struct header *header,
-                        const struct digest *digest,
-                        const struct signature *signature)
-{
-    struct vertex_ref ref = {.round = header->round, .author = header->author, .digest = *digest};
-
-    if (header->author != core->self) core_persist_header(core, &ref, header, signature);
-    core_prove_batches(core, header, digest, false);
-}
-
 /* A certificate of a live round takes the usual way, which ends in core_prove_batches. */
 static void take(struct core *core,
                  const struct wire_proof *proof,
@@ -196,12 +189,10 @@ static void take(struct core *core,
 {
     const struct header *header = &proof->certificate.header;
 
-    if (header->round <= dag_gc_round(core->dag))
-        file_late(core, proof, value);
-    else if (proof->is_certificate)
+    if (proof->is_certificate && header->round > dag_gc_round(core->dag))
         (void)core_accept_certificate(core, &proof->certificate, digest, true);
     else
-        take_header(core, header, digest, &proof->signature);
+        file_late(core, proof, value);
     core->candidates_dirty = true;
 }
 
@@ -222,7 +213,7 @@ void core_recv_proof(struct core *core, authority_t peer, struct reader *reader)
         return;
     }
     core->proofs_due[peer]--;
-    /* A stored header takes the place of its round at the next start. */
+    /* Its row would stay until that round is collected. */
     if (!proof->is_certificate && header->round > core_quorum_round(core) + 2) {
         core_refuse(core, REFUSED_AHEAD, peer);
         return;

@@ -45,7 +45,7 @@ enum core_table {
     TABLE_VOTES,                 /* round u64 | author u16 -> header digest */
     TABLE_EVIDENCE, /* round u64 | author u16 -> two conflicting signed headers; with a digest
  behind: a second certificate, or two vote lists */
-    TABLE_PROOFS,   /* gc_round u64 when it came | author u16 | digest of the row -> proof row */
+    TABLE_PROOFS,   /* max(its round, gc_round) u64 | author u16 | digest of the row -> proof row */
     CORE_TABLES
 };
 

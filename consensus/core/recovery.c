@@ -312,6 +312,8 @@ static enum status recover_header(struct core *core, struct bytes value, bool ow
             recover_collected(core, &header, &digest, false);
         return OK;
     }
+    /* We checked these identities when we voted. The first name of a missing batch counts, and later ones may lie. */
+    if (!own) name_collected(core, &header, false);
     (void)certifier_add_header(&core->certifier, &header, &digest, &signature, own);
     return OK;
 }

@@ -348,11 +348,6 @@ void core_add_candidate(struct core *core, const struct header *header);
 /* Judges the candidates again and votes for those that are ready. */
 void core_vote_candidates(struct core *core);
 
-void core_persist_header(struct core *core,
-                         const struct vertex_ref *ref,
-                         const struct header *header,
-                         const struct signature *signature);
-
 /* ---- lists.c --------------------------------------------------------------------------------- */
 
 /* A vote or header of ours in this round is recorded: it leaves with the next list. */

@@ -1,10 +1,10 @@
 #include "common/format/format.h"
 #include "consensus/core/state.h"
 
-void core_persist_header(struct core *core,
-                         const struct vertex_ref *ref,
-                         const struct header *header,
-                         const struct signature *signature)
+static void persist_header(struct core *core,
+                           const struct vertex_ref *ref,
+                           const struct header *header,
+                           const struct signature *signature)
 {
     uint8_t *key = core_take(core, CORE_KEY_BYTES_MAX);
     struct writer writer = core_writer(core, HEADER_ROW_BYTES_MAX);
@@ -26,7 +26,7 @@ static void give_vote(struct core *core, struct certifier_slot *slot)
     CHECK(slot->author != core->self);
     if (core_is_proof(core, known) && !core_is_signed(core, known)) return;
     voter_record(&core->voter, &ref);
-    core_persist_header(core, &ref, known->header, &known->signature);
+    persist_header(core, &ref, known->header, &known->signature);
     if (known->state == SIGNATURE_VALID)
         core_prove_batches(core, known->header, &known->digest, false);
     memcpy(value, known->digest.bytes, sizeof known->digest.bytes);

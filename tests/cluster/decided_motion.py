@@ -57,7 +57,7 @@ def test(args: argparse.Namespace, directory: pathlib.Path, clusters: list[Livin
 
     cluster.start(4)
     cluster.handed_over()
-    check(motions_held(cluster, 4) > 0, "node 4 has signed the handover without its motion")
+    check(motions_held(cluster, 4) > MOTIONS_MAX, "node 4 has signed the handover without its motion")
     step("the member got the decided motion, and the epoch ended")
 
 

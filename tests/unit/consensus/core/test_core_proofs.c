@@ -55,6 +55,75 @@ static void a_proof_from_the_far_future_stops_nobody_at_his_next_start(void **st
     world_close(world);
 }
 
+static void run_rounds(struct world *world, round_t until)
+{
+    while (quorum_round(world, 0) < until) {
+        (void)world_submit(world, 1, 500);
+        world_run(world, 10000);
+    }
+}
+
+/* Here the stopped member is honest, and node 0 alone has voted for its batch. A header of round 1, signed by member 2,
+ * proves a batch of that member and also names the honest batch under another number. */
+static void lie_and_restart(round_t rounds_before_vote, round_t rounds_before_restart)
+{
+    struct world *world = open_world();
+    struct batch_info honest = world_batch(world, HOSTILE), own = world_batch(world, 2);
+    struct header lie = header_make(world, 1);
+    uint8_t memory[2 + HEADER_ROW_BYTES_MAX] = {WIRE_PROOF, 0};
+    struct writer writer = writer_make(memory + 2, HEADER_ROW_BYTES_MAX);
+    struct seen seen = {.cuts = 0};
+    struct signature signature;
+    struct digest digest;
+
+    run_rounds(world, rounds_before_vote);
+    struct header header = header_in_time(world, &seen, &honest);
+    const round_t round = header.round;
+    world_store(world, 0, &honest);
+    seen.header = send_header(world, 0, &header, HOSTILE);
+    run_rounds(world, round + 4);
+    assert_true(seen.voted[0]);
+
+    own.id.number += 1000;
+    world_store(world, 0, &own);
+    header = seen.newest;
+    header.author = HOSTILE;
+    header.payload_count = 0;
+    header_name(&header, &own);
+    (void)send_header(world, 0, &header, HOSTILE);
+    world_run(world, 100000); /* it asks for the proof */
+    lie.author = 2;
+    header_name(&lie, &own);
+    header_name(&lie, &(struct batch_info){honest.digest, {own.id.author, own.id.number + 1}});
+    header_digest(&digest, &lie);
+    crypto_sign(&signature, SCOPE_HEADER, &digest, world_key(world, 2));
+    header_row_write(&writer, &lie, &signature);
+    world_inject(world, 0, HOSTILE, (struct bytes){memory, 2 + writer.len});
+
+    run_rounds(world, round + rounds_before_restart);
+    assert_int_equal(world_executed(world, 0, &honest.digest), 0);
+    world_stop(world, 0);
+    world_start(world, 0, false);
+    for (uint32_t i = 0; i < 200; i++) {
+        (void)world_submit(world, 1, 500);
+        world_run(world, 50000);
+    }
+    assert_everywhere(world, &honest.digest);
+    world_close(world);
+}
+
+static void a_lie_in_a_proof_of_a_live_round_cancels_no_debt(void **state)
+{
+    (void)state;
+    lie_and_restart(0, GC_DEPTH + 5);
+}
+
+static void a_lie_in_a_proof_of_a_collected_round_cancels_no_debt(void **state)
+{
+    (void)state;
+    lie_and_restart(GC_DEPTH + 5, 0);
+}
+
 /* What node 0 asks of others. */
 struct questions {
     uint32_t proofs;
@@ -182,6 +251,8 @@ int main(void)
         cmocka_unit_test(a_batch_under_an_executed_number_is_not_stored),
         cmocka_unit_test(a_header_proves_its_batches_only_with_its_signature),
         cmocka_unit_test(a_proof_from_the_far_future_stops_nobody_at_his_next_start),
+        cmocka_unit_test(a_lie_in_a_proof_of_a_live_round_cancels_no_debt),
+        cmocka_unit_test(a_lie_in_a_proof_of_a_collected_round_cancels_no_debt),
         cmocka_unit_test(a_proof_is_asked_for_again_soon_after_its_batch_came),
         cmocka_unit_test(parents_without_a_certificate_are_asked_for_by_their_digests_alone),
         cmocka_unit_test(lost_attestations_leave_no_preblock_without_its_certificate),
