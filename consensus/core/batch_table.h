@@ -13,7 +13,7 @@
  *   that stream has stood still as long; BATCH_PATIENCE_US after `due_us` even while it moves. One
  *   peer is asked, then another after BATCH_FETCH_RETRY_US, doubled each time, and from the third
  *   time on two: on a machine that is late every answer is, and to ask everybody for everything makes
- *   it later still (CONSENSUS 4; measured in docs/protocol.md, batches).
+ *   it later still (docs/protocol/batches.md).
  * - An ordered batch holds up pre-blocks, and is waited for less. The one that the next pre-block needs is *urgent*, and
  *   asked for after BATCH_URGENT_US; when an answer has brought one, its author's stream is *lacking*, and all
  *   its ordered ones are asked for at once. Neither while that stream is *late*, that is, brings what is ordered
@@ -35,7 +35,7 @@
  * - Acknowledgements tell who else has an own batch. What was made and is not acknowledged by a
  *   peer is that peer's bulk lag; the proposer reads the lag of the fastest quorum.
  *
- * Theory: CONSENSUS 4 (docs/protocol.md, batches). */
+ * Theory: docs/protocol/batches.md. */
 #ifndef CONSENSUS_CORE_BATCH_TABLE_H
 #define CONSENSUS_CORE_BATCH_TABLE_H
 

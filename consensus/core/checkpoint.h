@@ -15,7 +15,7 @@
  * one's own store.
  *
  * Equal at all honest nodes, as ordering records and pre-blocks are: a final one is a prefix of the one
- * history. Sources: CONSENSUS 10; docs/protocol.md, checkpoints. */
+ * history. See docs/protocol/recovery.md. */
 #ifndef CONSENSUS_CORE_CHECKPOINT_H
 #define CONSENSUS_CORE_CHECKPOINT_H
 

@@ -41,7 +41,7 @@
  *   both
  *   64 PING            time u64   65 PONG  time u64   answered by the mesh itself
  *
- * Kinds are never reused. An unknown kind is counted and dropped. docs/protocol.md, mesh. */
+ * Kinds are never reused. An unknown kind is counted and dropped. docs/protocol/network.md. */
 #ifndef CONSENSUS_CORE_WIRE_H
 #define CONSENSUS_CORE_WIRE_H
 

@@ -20,8 +20,8 @@
  * vertices, then of the header; the first one of a number is executed, whatever else bears it.
  *
  * All state (round, schedule, executed numbers, chain digest) is a function of the records, and the last W of them
- * rebuild everything: one of any W that follow each other holds all numbers executed before. Sources: CONSENSUS 8, 9
- * and 10. */
+ * rebuild everything: one of any W that follow each other holds all numbers executed before. See
+ * docs/protocol/ordering.md. */
 #ifndef CONSENSUS_ORDER_ORDERER_H
 #define CONSENSUS_ORDER_ORDERER_H
 
