@@ -123,7 +123,7 @@ static void play_attested(int signer)
 static void play_distant(uint32_t nodes, uint32_t faulty, uint32_t delay_ms)
 {
     open_world(nodes, UINT32_MAX << faulty, 0);
-    for (authority_t i = 0; i < nodes; i++)
+    for (uint32_t i = 0; i < nodes; i++)
         world.network.links[nodes - 1][i].slow = world.network.links[i][nodes - 1].slow = delay_ms;
     world.wish_us = 1500000;
     run_until_made((authority_t)faulty);
