@@ -3,6 +3,7 @@
  *
  * A trial can block the loop for a name lookup or a call to the signer, and it shows which ports
  * are free. So the node runs it only for a motion with valid signatures. */
+#include <stdio.h>
 #include <stdlib.h>
 #include <unistd.h>
 
@@ -39,6 +40,59 @@ static enum status try_address(const struct node *node,
     return status;
 }
 
+/* True for a port that this node holds now and gives up by its next start. */
+static bool is_own_port(const struct node *node, uint16_t port)
+{
+    const struct authority_entry *started = &node->options.entry;
+
+    return port == node->entry.primary.port || port == node->entry.worker.port ||
+           port == started->exporter.port || port == started->transactions.port ||
+           port == started->http.port;
+}
+
+/* A client port moves from the address that the committee had for it at the start, `from`, to `to` at the next start.
+ * It stays if a flag has made it listen elsewhere. */
+static enum status try_client_port(const struct node *node,
+                                   const char *listening,
+                                   struct address from,
+                                   struct address to,
+                                   struct error_line *error)
+{
+    char text[ADDRESS_TEXT_BYTES_MAX];
+    int fd;
+
+    address_format(text, &from);
+    if (listening == NULL || strcmp(listening, text) != 0) return OK;
+    if (is_own_port(node, to.port)) to.port = 0; /* only the host can be tried */
+    const enum status status = address_listen(&fd, &to, error);
+    if (status == OK) (void)close(fd);
+    return status;
+}
+
+/* Where the HTTP port listens without --http-listen. */
+static struct address on_loopback(struct address address)
+{
+    if (!address_is_loopback(&address)) snprintf(address.host, sizeof address.host, "127.0.0.1");
+    return address;
+}
+
+static enum status try_client_ports(const struct node *node,
+                                    const struct authority_entry *next,
+                                    struct error_line *error)
+{
+    const struct node_options *options = &node->options;
+    enum status status = try_client_port(node, options->api.export_address, options->entry.exporter,
+                                         next->exporter, error);
+
+    if (status == OK)
+        status = try_client_port(node, options->api.transactions_address,
+                                 options->entry.transactions, next->transactions, error);
+    if (status == OK)
+        status = try_client_port(node, options->http_address, on_loopback(options->entry.http),
+                                 on_loopback(next->http), error);
+    return status;
+}
+
 static enum status try_entry(const struct node *node,
                              const struct committee_file *next,
                              bool is_reached,
@@ -57,7 +111,7 @@ static enum status try_entry(const struct node *node,
         status = try_address(node, MESH_CONTROL, &next->entries[self], is_reached, error);
     if (status == OK)
         status = try_address(node, MESH_BULK, &next->entries[self], is_reached, error);
-    return status;
+    return status == OK ? try_client_ports(node, &next->entries[self], error) : status;
 }
 
 enum status trial_run(const struct node *node, struct bytes body, struct error_line *error)

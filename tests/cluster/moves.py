@@ -1,9 +1,9 @@
 #!/usr/bin/env python3
-"""A move that the node could not carry out is refused with the cause. The only member of a network can move."""
+"""A change that the nodes could not carry out is refused with the cause. The only member of a network can move."""
 
 import socket
 
-from harness import PRIMARY, WORKER, check, main, step
+from harness import EXPORT, HTTP, PRIMARY, TRANSACTIONS, WORKER, check, main, step
 from living import LivingCluster
 
 
@@ -14,6 +14,21 @@ def refused(cluster, line, *flags):
         return line in done.stderr
 
     cluster.run_until(is_refused, *cluster.command("move", *cluster.alone(1), "--wait", "0us", *flags))
+
+
+def needs_a_running_quorum(cluster):
+    """A second member is needed for every quorum. It can neither be added nor be relied on while its node is down."""
+    cluster.join(3)
+    adding = cluster.motion("--add", cluster.member_file(3))
+    cluster.run_until(lambda done: done.returncode == 1 and "node-3: no node" in done.stderr,
+                      *cluster.command("submit", adding, "--wait", "0us"))
+    cluster.start_waiting(3)
+    cluster.change(add=[3])
+    unchanged = cluster.motion()
+    cluster.terminate(3)
+    cluster.run_until(lambda done: done.returncode == 1 and "stake 1 could begin the next epoch, and 2" in done.stderr,
+                      *cluster.command("submit", unchanged, "--wait", "0us"))
+    step("a next committee without a running quorum is refused")
 
 
 def test(args, directory, clusters):
@@ -28,7 +43,7 @@ def test(args, directory, clusters):
 
     # A label of more than 63 characters fails in the resolver, before any query is sent.
     refused(cluster, "does not resolve", "--host", "x" * 64 + ".invalid")
-    for service in (PRIMARY, WORKER):
+    for service in (PRIMARY, WORKER, EXPORT, TRANSACTIONS, HTTP):
         with socket.socket() as taken:
             taken.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
             taken.bind(("127.0.0.1", cluster.port(2, service)))
@@ -44,6 +59,7 @@ def test(args, directory, clusters):
     cluster.operate("update")
     check(cluster.submit([1], "moved", "--count", 1).finish(), "nothing is ordered after the move")
     step("the only member moved, and the command saw it")
+    needs_a_running_quorum(cluster)
 
 
 if __name__ == "__main__":
