@@ -85,6 +85,8 @@ class VolatileCluster(Cluster):
             if not record.exists():
                 continue
             undo = record.read_bytes()
+            if not undo:
+                continue  # the process was killed while it opened the file
             named, durable, _ = RECORD.unpack_from(undo)
             if not named and (not part or self.random.random() < 0.5):
                 path.unlink()
