@@ -10,7 +10,6 @@
 #include "consensus/api/call.h"
 #include "consensus/api/door.h"
 #include "consensus/api/intake.h"
-#include "consensus/api/quota.h"
 #include "consensus/api/tls.h"
 #include "proto/proto.h"
 
@@ -33,7 +32,6 @@ struct accept {
 struct port {
     struct api *api;
     grpc_server *server;
-    struct quota quota;
     uint16_t number;
     const struct method *const *services; /* tables of methods, NULL-terminated */
     const char *const *service_names;     /* for health and reflection, NULL-terminated */

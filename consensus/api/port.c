@@ -97,9 +97,8 @@ static grpc_arg argument(const char *key, int value)
     return arg;
 }
 
-static grpc_server *make_server(const struct quota *quota)
+static grpc_server *make_server(void)
 {
-    const bool has_quota = quota->grpc != NULL;
     grpc_arg args[] = {
         /* Two nodes on one port is a mistake, not a feature. */
         argument(GRPC_ARG_ALLOW_REUSEPORT, 0),
@@ -109,9 +108,9 @@ static grpc_server *make_server(const struct quota *quota)
         /* A megabyte of gzip inflates to a thousand, before any limit of ours sees it. */
         argument(GRPC_COMPRESSION_CHANNEL_ENABLED_ALGORITHMS_BITSET, 1 << GRPC_COMPRESS_NONE),
         argument(GRPC_ARG_ENABLE_PER_MESSAGE_DECOMPRESSION, 0),
-        /* Only the quota bounds what the probe grants. */
-        has_quota ? quota_argument(quota) : argument(GRPC_ARG_HTTP2_BDP_PROBE, 0),
-        /* A stream's window without the probe. */
+        /* Measured: half the memory at equal speed. */
+        argument(GRPC_ARG_HTTP2_BDP_PROBE, 0),
+        /* What a stream sends ahead only grows old here while it is not read. */
         argument(GRPC_ARG_HTTP2_STREAM_LOOKAHEAD_BYTES, 128 << 10),
         argument(GRPC_ARG_HTTP2_MAX_FRAME_SIZE, 1 << 20),
         argument(GRPC_ARG_TCP_READ_CHUNK_SIZE, 256 << 10),
@@ -145,8 +144,7 @@ enum status port_open(struct port *port,
     *port = (struct port){.api = api, .services = services, .service_names = service_names};
     port->shutdown_tag.run = on_shutdown;
     link_init(&port->calls);
-    if (port == &api->transactions_port) port->quota = quota_open(queue_completions(api->queue));
-    port->server = make_server(&port->quota);
+    port->server = make_server();
     CHECK(port->server != NULL);
     grpc_server_register_completion_queue(port->server, queue_completions(api->queue), NULL);
     grpc_server_credentials *credentials = api->tls != NULL
@@ -157,7 +155,6 @@ enum status port_open(struct port *port,
     if (number <= 0) {
         grpc_server_destroy(port->server);
         port->server = NULL;
-        quota_close(&port->quota);
         return ERR_IO;
     }
     port->number = (uint16_t)number;
@@ -212,5 +209,4 @@ void port_close(struct port *port)
     CHECK(port->accepting == 0);
     grpc_server_destroy(port->server);
     port->server = NULL;
-    quota_close(&port->quota);
 }
