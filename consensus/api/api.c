@@ -109,6 +109,7 @@ static void turn(struct api *api, uint64_t deadline_us)
     exports_tick(api);
     submit_tick(api);
     submit_resume(api);
+    window_report(&api->window_meter, api->now_us, api->streams, !link_is_alone(&api->blocked));
     publish_counters(api);
 }
 

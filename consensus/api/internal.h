@@ -11,6 +11,7 @@
 #include "consensus/api/door.h"
 #include "consensus/api/intake.h"
 #include "consensus/api/tls.h"
+#include "consensus/api/window.h"
 #include "proto/proto.h"
 
 /* Calls accepted ahead on each port, so that a burst does not wait for a turn of the queue each. */
@@ -137,6 +138,8 @@ struct api {
     uint64_t waiting_bytes; /* of their messages */
     struct link slowed;     /* struct submit: calls that a limit holds back */
     size_t held_bytes;      /* of slowed messages, and of streams' blocked ones */
+    uint32_t streams;       /* open streams of submissions */
+    struct window_meter window_meter;
     /* export.c */
     struct link exports;
     unsigned exports_count;

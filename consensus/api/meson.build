@@ -18,6 +18,7 @@ consensus_api = static_library('consensus_api',
   'submit.c',
   'take.c',
   'tls.c',
+  'window.c',
   include_directories: root, dependencies: [grpc, proto_messages, common_dep])
 consensus_api_dep = declare_dependency(link_with: consensus_api, include_directories: root,
   dependencies: [proto_queue, proto_verify, proto_wire, proto_messages, common_dep, threads])

@@ -97,7 +97,7 @@ static grpc_arg argument(const char *key, int value)
     return arg;
 }
 
-static grpc_server *make_server(void)
+static grpc_server *make_server(bool grows_windows)
 {
     grpc_arg args[] = {
         /* Two nodes on one port is a mistake, not a feature. */
@@ -108,10 +108,8 @@ static grpc_server *make_server(void)
         /* A megabyte of gzip inflates to a thousand, before any limit of ours sees it. */
         argument(GRPC_COMPRESSION_CHANNEL_ENABLED_ALGORITHMS_BITSET, 1 << GRPC_COMPRESS_NONE),
         argument(GRPC_ARG_ENABLE_PER_MESSAGE_DECOMPRESSION, 0),
-        /* Measured: half the memory at equal speed. */
-        argument(GRPC_ARG_HTTP2_BDP_PROBE, 0),
-        /* What a stream sends ahead only grows old here while it is not read. */
-        argument(GRPC_ARG_HTTP2_STREAM_LOOKAHEAD_BYTES, 128 << 10),
+        argument(GRPC_ARG_HTTP2_BDP_PROBE, grows_windows),
+        argument(GRPC_ARG_HTTP2_STREAM_LOOKAHEAD_BYTES, WINDOW_BYTES_MIN),
         argument(GRPC_ARG_HTTP2_MAX_FRAME_SIZE, 1 << 20),
         argument(GRPC_ARG_TCP_READ_CHUNK_SIZE, 256 << 10),
         argument(GRPC_ARG_TCP_MAX_READ_CHUNK_SIZE, 1 << 20),
@@ -144,7 +142,7 @@ enum status port_open(struct port *port,
     *port = (struct port){.api = api, .services = services, .service_names = service_names};
     port->shutdown_tag.run = on_shutdown;
     link_init(&port->calls);
-    port->server = make_server();
+    port->server = make_server(port == &api->transactions_port && window_install());
     CHECK(port->server != NULL);
     grpc_server_register_completion_queue(port->server, queue_completions(api->queue), NULL);
     grpc_server_credentials *credentials = api->tls != NULL

@@ -184,6 +184,7 @@ static void on_end(struct call *call)
     unblock(submit);
     grpc_byte_buffer_destroy(release(submit));
     submit_unwait(submit);
+    if (!submit_is_unary(submit)) call->api->streams--;
     free(submit);
 }
 
@@ -200,6 +201,7 @@ static struct submit *submit_start(struct call *call, enum submit_kind kind)
     link_init(&submit->waits);
     call->state = submit;
     call->end = on_end;
+    if (!submit_is_unary(submit)) call->api->streams++;
     guard_submit(submit);
     call->received = submit_is_unary(submit) ? on_unary_message : on_stream_message;
     return submit;

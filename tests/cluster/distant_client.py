@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
-"""A benchmark: the throughput of one gRPC stream from a distant client through the proxy, and the node's memory.
-A relay on loopback adds the delay."""
+"""A benchmark: the throughput of one gRPC stream from a distant client, directly or through the proxy, and the
+node's memory. A relay on loopback adds the delay."""
 
 import argparse
 import asyncio
@@ -13,11 +13,10 @@ import sys
 import threading
 import time
 
-from harness import Cluster, check, free_port_base, main, step
-from proxy import MEMORY_KB_MAX, memory_kb, start_proxy
+from harness import TRANSACTIONS, Cluster, Process, check, free_port_base, main, step
+from proxy import MEMORY_KB_MAX, start_proxy
 
 SIZE = 1000
-SECONDS = 8
 
 
 async def forward(reader: asyncio.StreamReader, writer: asyncio.StreamWriter, delay: float) -> None:
@@ -50,28 +49,41 @@ def start_relay(target: int, round_trip: float) -> int:
     return int(server.sockets[0].getsockname()[1])
 
 
+def peak_kb(process: Process) -> int:
+    status = pathlib.Path(f"/proc/{process.child.pid}/status").read_text(encoding="ascii")
+    return next(int(line.split()[1]) for line in status.splitlines() if line.startswith("VmHWM"))
+
+
 def test(args: argparse.Namespace, directory: pathlib.Path, clusters: list[Cluster]) -> None:
-    if not shutil.which("haproxy", path=os.environ["PATH"] + ":/usr/sbin"):
+    if args.proxy and not shutil.which("haproxy", path=os.environ["PATH"] + ":/usr/sbin"):
         print("skipped: haproxy is not installed (scripts/setup.sh)")
         sys.exit(77)
     cluster = Cluster(directory, args.build, count=1)
     clusters.append(cluster)
     cluster.make_committee()
     cluster.start_all("--init")
-    base = free_port_base(2)
-    start_proxy(cluster, base)
-    round_trip = args.round_trip / 1000
-    relay = f"127.0.0.1:{start_relay(base + 1, round_trip)}"
-    done = cluster.run(cluster.tool("dsn-spammer"), "--endpoint", relay, "--rate", args.rate, "--size", SIZE,
-                       "--window", "1MiB", "--duration", f"{SECONDS}s", "--json")
-    rate = json.loads(done.stdout)["sent"] / SECONDS
-    step(f"{rate:.0f} tx/s; the node has {memory_kb(cluster.nodes[1]) // 1024} MB")
-    check(memory_kb(cluster.nodes[1]) < MEMORY_KB_MAX, "the node has more than 512 MB")
+    port = cluster.port(1, TRANSACTIONS)
+    if args.proxy:
+        base = free_port_base(2)
+        start_proxy(cluster, base)
+        port = base + 1
+    if args.round_trip:
+        port = start_relay(port, args.round_trip / 1000)
+    rate = ["--rate", args.rate] if args.rate else ["--max-rate"]
+    done = cluster.run(cluster.tool("dsn-spammer"), "--endpoint", f"127.0.0.1:{port}", *rate, "--size", SIZE,
+                       "--connections", args.streams, "--duration", f"{args.seconds}s", "--json")
+    step(f"submitted {json.loads(done.stdout)['sent'] / args.seconds:.0f} tx/s")
+    check(json.loads(done.stdout)["stream_errors"] == 0, "the node ended a stream")
+    step(f"the node had at most {peak_kb(cluster.nodes[1]) // 1024} MB")
+    check(peak_kb(cluster.nodes[1]) < MEMORY_KB_MAX, "the node had more than 512 MB")
 
 
 def options(parser: argparse.ArgumentParser) -> None:
-    parser.add_argument("--round-trip", type=int, default=100, help="milliseconds")
-    parser.add_argument("--rate", type=int, default=10000, help="transactions offered per second")
+    parser.add_argument("--round-trip", type=int, default=100, help="milliseconds; 0: no relay")
+    parser.add_argument("--rate", type=int, default=10000, help="transactions per second; 0: all that the node takes")
+    parser.add_argument("--streams", type=int, default=1)
+    parser.add_argument("--seconds", type=int, default=8)
+    parser.add_argument("--proxy", action="store_true", help="through HAProxy")
 
 
 if __name__ == "__main__":

@@ -20,7 +20,7 @@ unit_tests = {
     'store_unreadable'],
     [storage_world_dep, proto_messages], 240],
   'consensus/api': [['allowance', 'api', 'api_accept', 'api_access', 'api_backpressure', 'api_compressed', 'api_export', 'api_health', 'batch_maker',
-    'intake'], api_world_dep, 120],
+    'intake', 'window'], api_world_dep, 120],
   'consensus/signer': [['guard'], [consensus_signer_dep, declare_dependency(link_args: '-Wl,--wrap=fdatasync')], 120],
   'consensus/node': [['backfill', 'company', 'hush', 'latency', 'outbox', 'precheck', 'readiness', 'recertify', 'repairs', 'sealing', 'tempo', 'tickets',
     'processors', 'wanted'],

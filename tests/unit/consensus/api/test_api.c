@@ -387,6 +387,11 @@ static void api_stops_reading_while_too_much_is_in_flight(void **unused)
     run_until(&world, refuses);
     for (uint32_t i = 0; i < 10; i++) {
         struct client_event *event = next_event(&world);
+        /* A larger window that was granted before the intake filled may arrive only now. */
+        if (event->kind == CLIENT_EVENT_WRITABLE) {
+            client_event_free(world.client, event);
+            event = next_event(&world);
+        }
         assert_int_equal(event->code, CLIENT_RESOURCE_EXHAUSTED);
         assert_non_null(strstr(event->text, "in flight"));
         assert_true(event->retry_ms > 0);
