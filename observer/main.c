@@ -18,6 +18,7 @@ struct settings {
     uint64_t keep_bytes;
     uint64_t keep;
     char *export_listen;
+    bool grpc_proxy;
     uint32_t readers;
     char *http_addr;
     uint32_t http_port;
@@ -55,6 +56,8 @@ static const struct config_field fields[] = {
      0},
     {"export_listen", CONFIG_STRING, FIELD(export_listen), "127.0.0.1:64001", 0, 0, NULL,
      "address of exporter.Exporter, as members have it", 0},
+    {"grpc_proxy", CONFIG_BOOL, FIELD(grpc_proxy), "false", 0, 0, NULL,
+     "run HAProxy in front of --export-listen, unless that is on loopback", 0},
     {"readers", CONFIG_U32, FIELD(readers), "1000", 1, 100000, NULL, "streams of it at once", 0},
     {"http_addr", CONFIG_STRING, FIELD(http_addr), "127.0.0.1", 0, 0, NULL,
      "address that the page and its API listen on", 0},
@@ -161,7 +164,7 @@ static enum status open_archive(struct program *program, struct error_line *erro
     const enum status status = archive_open(&program->archive, &archive, error);
     if (status != OK) return status;
     return relay_open(&program->relay, program->base, program->archive, settings->export_listen,
-                      settings->readers, &access, error);
+                      settings->grpc_proxy, settings->readers, &access, error);
 }
 
 static enum status read_from(uint64_t *ret, const char *text, struct error_line *error)

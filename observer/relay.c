@@ -39,16 +39,20 @@ enum status relay_open(struct relay **ret,
                        struct event_base *base,
                        struct archive *archive,
                        const char *address,
+                       bool wants_proxy,
                        uint32_t readers_max,
                        const struct api_access *access,
                        struct error_line *error)
 {
     struct relay *relay = calloc(1, sizeof *relay);
     struct api_options options = api_options_default();
+    struct address parsed;
 
     CHECK(relay != NULL);
     relay->archive = archive;
     options.export_address = address;
+    options.has_proxy =
+        wants_proxy && address_parse(&parsed, address) == OK && !address_is_loopback(&parsed);
     options.exports_max = readers_max;
     options.access = *access;
     const enum status status = api_open(&relay->api, &options);

@@ -13,6 +13,7 @@ enum status relay_open(struct relay **ret,
                        struct event_base *base,
                        struct archive *archive,
                        const char *address,
+                       bool wants_proxy,
                        uint32_t readers_max,
                        const struct api_access *access,
                        struct error_line *error);

@@ -41,8 +41,8 @@ launchers = {'dsn-node': 'sh -ec \'if [ -n "$$DSN_REJOIN" ] && [ -e "$$STATE_DIR
   + 'echo "DSN_REJOIN is ignored because a store exists; to replace it, create the file $$STATE_DIRECTORY/rejoin" >&2; fi; '
   + 'for word in init rejoin; do if rm "$$STATE_DIRECTORY/$$word" 2>/dev/null; then '
   + 'set -- "$$@" --$$word; fi; done; exec "$$0" "$$@"\' '}
-memory = '\n'.join(['# gRPC clients can make it grow without limit; dsn-proxy@.service prevents that for a node.',
-  'MemoryMax=4G', 'MemorySwapMax=0'])
+memory = '\n'.join(['# HAProxy, a child process, bounds the memory that gRPC clients can take. It must outlive the last answer.',
+  'Environment=DSN_GRPC_PROXY=true', 'KillMode=mixed', 'MemoryMax=4G', 'MemorySwapMax=0'])
 extras = {'dsn-observer': memory, 'dsn-node': memory}
 install_data('dsn-proxy@.service', install_dir: 'lib/systemd/system')
 foreach program, rest : {

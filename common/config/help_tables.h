@@ -10,7 +10,7 @@ static const struct help_group {
     const char *heading;
     const char *patterns[HELP_PATTERNS_MAX];
 } help_groups[] = {
-    {"listening addresses", {"*_listen", "*_addr", "rpc_port", "http_port"}},
+    {"listening addresses", {"*_listen", "grpc_proxy", "*_addr", "rpc_port", "http_port"}},
     {"connections to other programs", {"*_url", "bridge_log"}},
     {"retention", {"retain*", "keep*"}},
     {"L1 capacity and fees", {"backlog_*", "*fee_*", "batching_keys"}},

@@ -94,6 +94,7 @@ static void publish_counters(struct api *api)
 static uint64_t next_deadline_us(const struct api *api)
 {
     uint64_t deadline_us = u64_min(intake_deadline_us(api->intake), api->exports_due_us);
+    deadline_us = u64_min(deadline_us, proxy_deadline_us(api->proxy));
     return u64_min(deadline_us, submit_deadline_us(api));
 }
 
@@ -106,6 +107,7 @@ static void turn(struct api *api, uint64_t deadline_us)
     api->now_us = queue_now_us();
     intake_tick(api->intake, api->now_us,
                 (uint64_t)wall.tv_sec * 1000000u + (uint64_t)wall.tv_nsec / 1000u);
+    proxy_tick(api->proxy, api->now_us);
     exports_tick(api);
     submit_tick(api);
     submit_resume(api);
@@ -134,6 +136,8 @@ static void *run(void *context)
         port_cancel(&api->transactions_port);
         cancel_us = api->now_us + CLOSE_GRACE_US;
     }
+    proxy_close(api->proxy); /* a child that this thread started would be killed at its exit */
+    api->proxy = NULL;
     return NULL;
 }
 
@@ -174,6 +178,7 @@ static enum status prepare(struct api *api, const struct api_options *options)
     link_init(&api->watchers);
     api->door = api_door_new(&options->access);
     if (options->access.tls != NULL) api->tls = api_tls_open(options->access.tls);
+    if (options->has_proxy) api->proxy = proxy_new(api->tls);
     api->options.access =
         (struct api_access){.network = options->access.network}; /* the rest was borrowed */
     exports_init(api);
@@ -198,6 +203,7 @@ static void drop_port(struct api *api, struct port *port)
 
 static void destroy(struct api *api)
 {
+    proxy_close(api->proxy);
     port_close(&api->export_port);
     port_close(&api->transactions_port);
     queue_close(api->queue);
@@ -241,6 +247,7 @@ enum status api_open(struct api **ret_api, const struct api_options *options)
         status = port_open(&api->transactions_port, api, options->transactions_address,
                            transactions_services, transactions_names);
     }
+    if (status == OK && api->proxy != NULL) status = proxy_start(api->proxy);
     if (status == OK) status = start_thread(api);
     if (status != OK) {
         drop_port(api, &api->export_port);

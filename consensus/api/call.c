@@ -248,7 +248,10 @@ void call_cut(struct call *call, grpc_status_code code, const char *text)
     release(call);
 }
 
-void call_start(struct port *port, grpc_call *grpc, const struct method *method)
+void call_start(struct port *port,
+                grpc_call *grpc,
+                const struct method *method,
+                const struct rate_address *forwarded_for)
 {
     struct call *call = calloc(1, sizeof *call);
     CHECK(call != NULL);
@@ -256,6 +259,7 @@ void call_start(struct port *port, grpc_call *grpc, const struct method *method)
     call->port = port;
     call->grpc = grpc;
     call->method = method;
+    call->forwarded_for = *forwarded_for;
     call->references = 1; /* unfinished */
     call->receive_tag.run = on_received;
     call->send_tag.run = on_sent;

@@ -40,6 +40,7 @@ struct call {
     struct port *port;
     const struct method *method;
     grpc_call *grpc;
+    struct rate_address forwarded_for; /* the client, if the API has a proxy */
     unsigned references;
     bool finished; /* a status was sent or the call was cut */
     bool ended;
@@ -68,7 +69,10 @@ struct call {
 };
 
 /* Takes over a grpc_call that was accepted on `port`. */
-void call_start(struct port *port, grpc_call *grpc, const struct method *method);
+void call_start(struct port *port,
+                grpc_call *grpc,
+                const struct method *method,
+                const struct rate_address *forwarded_for);
 
 /* Asks for the next message; `received` is called with it, owned by the service, or with NULL once
  * the client has closed its side. One at a time. */

@@ -61,6 +61,10 @@ static bool limits_addresses(const struct submit *submit)
 void guard_submit(struct submit *submit)
 {
     if (!limits_addresses(submit)) return;
+    if (submit->call->api->proxy != NULL) {
+        submit->address = submit->call->forwarded_for;
+        return;
+    }
     char *peer = grpc_call_get_peer(submit->call->grpc);
     submit->address = rate_address_parse(peer);
     gpr_free(peer);

@@ -10,6 +10,7 @@
 #include "consensus/api/call.h"
 #include "consensus/api/door.h"
 #include "consensus/api/intake.h"
+#include "consensus/api/proxy.h"
 #include "consensus/api/tls.h"
 #include "consensus/api/window.h"
 #include "proto/proto.h"
@@ -126,6 +127,7 @@ struct api {
     struct port transactions_port;
     struct api_door *door; /* NULL: open to everybody */
     struct api_tls *tls;   /* NULL: plain */
+    struct proxy *proxy;   /* NULL: clients connect to gRPC itself */
     uint64_t now_us;       /* of this turn */
     bool ready;
     bool serving;

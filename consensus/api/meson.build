@@ -1,4 +1,6 @@
 # The gRPC server: transactions in, pre-blocks out.
+proxy_rules = custom_target('proxy_rules', input: '../../docker/grpc-proxy.cfg', output: 'proxy_rules.c',
+  command: [find_program('../../scripts/embed.py'), '@OUTPUT@', 'consensus/api/proxy.h', 'proxy_rules=@INPUT@'])
 consensus_api = static_library('consensus_api',
   'accept.c',
   'allowance.c',
@@ -14,6 +16,7 @@ consensus_api = static_library('consensus_api',
   'intake.c',
   'port.c',
   'post.c',
+  'proxy.c', proxy_rules,
   'reflection.c',
   'submit.c',
   'take.c',

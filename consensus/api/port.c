@@ -64,6 +64,8 @@ static void on_accepted(struct queue_tag *tag, bool ok)
     if (ok && port->api->door != NULL)
         method = guard_method(port->api->door, method, &accept->metadata);
     grpc_call *call = accept->call;
+    struct rate_address forwarded_for = {0};
+    if (ok && port->api->proxy != NULL) forwarded_for = proxy_client_address(&accept->metadata);
     grpc_call_details_destroy(&accept->details);
     grpc_metadata_array_destroy(&accept->metadata);
     if (!ok) return; /* the server is shutting down */
@@ -71,7 +73,7 @@ static void on_accepted(struct queue_tag *tag, bool ok)
     if (!port->api->closing) request_call(accept);
     if (port->api->closing) method = &method_closing;
     if (port->calls_count >= API_CALLS_MAX) method = &method_full;
-    call_start(port, call, method);
+    call_start(port, call, method, &forwarded_for);
 }
 
 /* ---- life ------------------------------------------------------------------------------------ */
@@ -148,7 +150,8 @@ enum status port_open(struct port *port,
     grpc_server_credentials *credentials = api->tls != NULL
                                                ? api_tls_credentials(api->tls)
                                                : grpc_insecure_server_credentials_create();
-    int number = grpc_server_add_http2_port(port->server, address, credentials);
+    int number = grpc_server_add_http2_port(
+        port->server, api->proxy != NULL ? PROXY_BACKEND_ADDRESS : address, credentials);
     grpc_server_credentials_release(credentials);
     if (number <= 0) {
         grpc_server_destroy(port->server);
@@ -163,7 +166,9 @@ enum status port_open(struct port *port,
         port->accepts[i].port = port;
         request_call(&port->accepts[i]);
     }
-    return OK;
+    if (api->proxy == NULL) return OK;
+    return proxy_listen(api->proxy, port == &api->export_port ? PROXY_EXPORT : PROXY_TRANSACTIONS,
+                        address, &port->number);
 }
 
 void port_leave_out(struct port *port, struct api *api)

@@ -2,6 +2,7 @@
 
 #include <pthread.h>
 #include <sodium/utils.h>
+#include <stdio.h>
 #include <stdlib.h>
 
 /* Credentials of one port. */
@@ -47,11 +48,29 @@ struct api_tls *api_tls_open(const struct tls_identity *identity)
 void api_tls_set(struct api_tls *tls, const struct tls_identity *identity)
 {
     CHECK(pthread_mutex_lock(&tls->lock) == 0);
+    if (tls->certificate == NULL || strcmp(tls->certificate, identity->certificate) != 0)
+        tls->version++;
     drop(tls);
     tls->certificate = copy(identity->certificate);
     tls->key = copy(identity->key);
-    tls->version++;
     CHECK(pthread_mutex_unlock(&tls->lock) == 0);
+}
+
+uint64_t api_tls_version(struct api_tls *tls)
+{
+    CHECK(pthread_mutex_lock(&tls->lock) == 0);
+    const uint64_t version = tls->version;
+    CHECK(pthread_mutex_unlock(&tls->lock) == 0);
+    return version;
+}
+
+bool api_tls_write(struct api_tls *tls, int fd, uint64_t *ret_version)
+{
+    CHECK(pthread_mutex_lock(&tls->lock) == 0);
+    const bool is_written = dprintf(fd, "%s\n%s\n", tls->certificate, tls->key) > 0;
+    *ret_version = tls->version;
+    CHECK(pthread_mutex_unlock(&tls->lock) == 0);
+    return is_written;
 }
 
 /* Called before each handshake; gRPC keeps a copy of what it gets. No client is asked for a

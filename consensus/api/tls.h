@@ -22,4 +22,10 @@ void api_tls_set(struct api_tls *tls, const struct tls_identity *identity); /* f
 grpc_server_credentials *api_tls_credentials(struct api_tls *tls);
 void api_tls_close(struct api_tls *tls); /* NULL is fine */
 
+/* Changes when the certificate does. Any thread. */
+uint64_t api_tls_version(struct api_tls *tls);
+
+/* Writes chain and key as one PEM file. Any thread. */
+bool api_tls_write(struct api_tls *tls, int fd, uint64_t *ret_version);
+
 #endif

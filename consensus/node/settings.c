@@ -47,6 +47,8 @@ static const struct config_field fields[] = {
      "gRPC, pre-blocks; default: export_address", 0},
     {"transactions_listen", CONFIG_ADDRESS, FIELD(transactions_listen), "", 0, 0, NULL,
      "gRPC, transactions; default: transactions_address", 0},
+    {"grpc_proxy", CONFIG_BOOL, FIELD(grpc_proxy), "false", 0, 0, NULL,
+     "run HAProxy in front of the gRPC ports, unless flags put both on loopback", 0},
     {"http_listen", CONFIG_ADDRESS, FIELD(http_listen), "", 0, 0, NULL,
      "metrics, health, status; default: the port of http_address, on loopback", 0},
     {"commit_rule", CONFIG_CHOICE, FIELD(commit_rule), "all-anchors", 0, 0, commit_rule_names,
@@ -330,6 +332,8 @@ static void apply_api(struct api_options *ret,
     *ret = base;
     ret->export_address = address_text(&settings->export_listen, &self->exporter);
     ret->transactions_address = address_text(&settings->transactions_listen, &self->transactions);
+    ret->has_proxy = settings->grpc_proxy && !(address_is_loopback(&settings->export_listen) &&
+                                               address_is_loopback(&settings->transactions_listen));
     ret->level = (enum api_level)settings->acknowledge;
     ret->batch_bytes = (size_t)or_default(settings->batch_size, base.batch_bytes);
     ret->batch_delay_us_min = or_default(settings->batch_delay_min, base.batch_delay_us_min);

@@ -13,8 +13,8 @@ import sys
 import threading
 import time
 
-from harness import TRANSACTIONS, Cluster, Process, check, free_port_base, main, step
-from proxy import MEMORY_KB_MAX, start_proxy
+from harness import EXPORT, TRANSACTIONS, Cluster, Listener, Process, check, main, step, until
+from proxy import MEMORY_KB_MAX
 
 SIZE = 1000
 
@@ -58,22 +58,25 @@ def test(args: argparse.Namespace, directory: pathlib.Path, clusters: list[Clust
     if args.proxy and not shutil.which("haproxy", path=os.environ["PATH"] + ":/usr/sbin"):
         print("skipped: haproxy is not installed (scripts/setup.sh)")
         sys.exit(77)
-    cluster = Cluster(directory, args.build, count=1)
+    cluster = Cluster(directory, args.build, count=args.nodes)
     clusters.append(cluster)
     cluster.make_committee()
-    cluster.start_all("--init")
+    cluster.start_all("--init", *(["--grpc-proxy"] if args.proxy else []))
     port = cluster.port(1, TRANSACTIONS)
-    if args.proxy:
-        base = free_port_base(2)
-        start_proxy(cluster, base)
-        port = base + 1
     if args.round_trip:
         port = start_relay(port, args.round_trip / 1000)
     rate = ["--rate", args.rate] if args.rate else ["--max-rate"]
     done = cluster.run(cluster.tool("dsn-spammer"), "--endpoint", f"127.0.0.1:{port}", *rate, "--size", SIZE,
-                       "--connections", args.streams, "--duration", f"{args.seconds}s", "--json")
+                       "--connections", args.streams, "--duration", f"{args.seconds}s", "--group", args.group, "--json")
     step(f"submitted {json.loads(done.stdout)['sent'] / args.seconds:.0f} tx/s")
     check(json.loads(done.stdout)["stream_errors"] == 0, "the node ended a stream")
+    if args.export:
+        sent = json.loads(done.stdout)["sent"]
+        relay = start_relay(cluster.port(1, EXPORT), args.round_trip / 1000)
+        begun = time.monotonic()
+        listener = Listener(cluster, [f"127.0.0.1:{relay}"])
+        until(lambda: listener.transactions >= sent, 60, "the listener has every transaction")
+        step(f"exported {sent / (time.monotonic() - begun):.0f} tx/s")
     step(f"the node had at most {peak_kb(cluster.nodes[1]) // 1024} MB")
     check(peak_kb(cluster.nodes[1]) < MEMORY_KB_MAX, "the node had more than 512 MB")
 
@@ -82,6 +85,9 @@ def options(parser: argparse.ArgumentParser) -> None:
     parser.add_argument("--round-trip", type=int, default=100, help="milliseconds; 0: no relay")
     parser.add_argument("--rate", type=int, default=10000, help="transactions per second; 0: all that the node takes")
     parser.add_argument("--streams", type=int, default=1)
+    parser.add_argument("--nodes", type=int, default=1)
+    parser.add_argument("--group", type=int, default=100, help="transactions per message")
+    parser.add_argument("--export", action="store_true", help="then read everything back over the same link")
     parser.add_argument("--seconds", type=int, default=8)
     parser.add_argument("--proxy", action="store_true", help="through HAProxy")
 

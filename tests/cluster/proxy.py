@@ -12,7 +12,7 @@ import sys
 import threading
 import time
 
-from harness import EXPORT, TRANSACTIONS, Cluster, Process, check, free_port_base, main, step, until
+from harness import EXPORT, TRANSACTIONS, Cluster, check, main, step, until
 
 SKIPPED = 77
 MEMORY_KB_MAX = 512 * 1024
@@ -127,16 +127,6 @@ def is_open(port):
         return sock.connect_ex(("127.0.0.1", port)) == 0
 
 
-def start_proxy(cluster, base):
-    places = {"EXPORT": base, "TRANSACTIONS": base + 1, "EXPORT_NODE": cluster.port(1, EXPORT),
-              "TRANSACTIONS_NODE": cluster.port(1, TRANSACTIONS)}
-    environment = dict(os.environ, **{name: f"127.0.0.1:{port}" for name, port in places.items()})
-    proxy = Process([shutil.which("haproxy", path=os.environ["PATH"] + ":/usr/sbin"), "-db", "-m", 512, "-f",
-                     "docker/grpc-proxy.cfg"], cluster.directory / "proxy.log", environment=environment)
-    cluster.processes.append(proxy)
-    until(lambda: all(is_open(port) for port in (base, base + 1)), 10, lambda: f"the proxy listens: {proxy.tail()}")
-
-
 ATTACKS = {"resets": reset_streams, "unfinished": begin_messages, "aborted": abort_calls,
            "headers": endless_headers}
 
@@ -172,13 +162,8 @@ def test(args, directory, clusters):
     cluster = Cluster(directory, args.build, count=1)
     clusters.append(cluster)
     cluster.make_committee()
-    cluster.start_all("--init")
+    cluster.start_all("--init", *([] if args.bare else ["--grpc-proxy"]))
     ports = [cluster.port(1, EXPORT), cluster.port(1, TRANSACTIONS)]
-    if not args.bare:
-        base = free_port_base(2)
-        start_proxy(cluster, base)
-        ports = [base, base + 1]
-        cluster.url = lambda n, service: f"http://127.0.0.1:{ports[service - EXPORT]}"
     listener = cluster.listen(1)
     for name, attack in ATTACKS.items():
         if args.only not in (None, name):

@@ -44,7 +44,7 @@ cp net/committee.json /etc/dsn/
 install --owner dsn --mode 600 net/node-1/key net/node-1/network-key /etc/dsn/
 committee='"committee": "/etc/dsn/committee.json"'
 echo "{$committee, \"key\": \"/etc/dsn/key\", \"network_key\": \"/etc/dsn/network-key\"}" >/etc/dsn/one.json
-echo "{$committee}" >/etc/dsn/show.json
+echo "{$committee, \"export_listen\": \"0.0.0.0:64001\"}" >/etc/dsn/show.json
 echo "{$committee, \"rollup_node_url\": \"\", \"pages_dir\": \"/var/lib/dsn/pages/pages\"}" >/etc/dsn/pages.json
 echo '{"mock_consensus": true, "mock_rollup": true}' >/etc/dsn/post.json
 services=(dsn-node@one dsn-observer@show dsn-feeder@pages dsn-sequencer@post)
@@ -80,7 +80,10 @@ if command -v haproxy >/dev/null; then
 fi
 for service in dsn-node@one dsn-observer@show; do
     [ "$(systemctl show --property MemoryMax --value "$service")" != infinity ]
+    systemctl status "$service" | grep -q 'haproxy -db'
 done
+quietly timeout "$PATIENCE" dsn-listener --endpoint 127.0.0.1:64001 --count 1
+step "node and observer serve gRPC through their own proxies"
 
 echo '{"mock_consensus": true, "mock_rollup": true, "rpc_port": 64014}' >/etc/dsn/busy.json
 systemctl start dsn-sequencer@busy 2>/dev/null || true

@@ -1,0 +1,92 @@
+#!/usr/bin/env python3
+"""A node with the environment of its systemd unit runs HAProxy itself. TLS, tokens, reloading and limits by address
+work through it, and the proxy lives as long as the node."""
+
+import argparse
+import os
+import pathlib
+import re
+import shutil
+import signal
+import ssl
+import sys
+
+from access import OPERATOR, Files
+from harness import EXPORT, TRANSACTIONS, Cluster, check, is_over, main, step, until
+
+
+def proxies(cluster: Cluster) -> list[int]:
+    found = cluster.run("pgrep", "--parent", cluster.nodes[1].child.pid, code=None)
+    return [int(pid) for pid in found.stdout.split()]
+
+
+def submit_from(cluster: Cluster, files: Files, source: str, claimed: str = "127.0.0.9") -> int:
+    """Submits 100 kB from the address `source`, and returns the gRPC status."""
+    message = b"\x0a\xa0\x8d\x06" + bytes(100_000)
+    files.path("message").write_bytes(b"\0" + len(message).to_bytes(4, "big") + message)
+    done = cluster.run("curl", "-sk", "--http2", "--interface", source, "-D", "-", "-o", os.devnull,
+                       "-H", "content-type: application/grpc", "-H", "te: trailers",
+                       "-H", f"authorization: Bearer {OPERATOR}", "-H", f"dsn-client-address: {claimed}",
+                       "--data-binary", f"@{files.path('message')}",
+                       cluster.url(1, TRANSACTIONS) + "/narwhal.Transactions/SubmitTransaction")
+    return int(re.findall(r"grpc-status: (\d+)", done.stdout)[0])
+
+
+def reloading_keeps_streams(cluster: Cluster, files: Files) -> None:
+    listener = cluster.listen(1, flags=files.client_flags("reader"))
+    until(lambda: listener.transactions == 2, 30, "the listener has both transactions")
+    files.copy(2)
+    cluster.nodes[1].signal(signal.SIGHUP)
+    until(lambda: ssl.get_server_certificate(("127.0.0.1", cluster.port(1, EXPORT))) == files.path("2.pem").read_text(),
+          30, "the proxy shows the new certificate")
+    check(submit_from(cluster, files, "127.0.0.4") == 0, "a submission after the reload")
+    until(lambda: listener.transactions == 3, 30, "the stream under the old certificate continues")
+    listener.stop()
+    until(lambda: len(proxies(cluster)) == 1, 30, "the old proxy exits after its last call")
+    step("a new certificate applies to new connections")
+
+
+def a_failing_proxy_stops_the_start(cluster: Cluster, files: Files) -> None:
+    files.write("haproxy", "#!/bin/sh\nexit 3\n", 0o700)
+    done = cluster.run("env", f"PATH={cluster.directory}", *cluster.node_arguments(1), code=1)
+    check("haproxy exited with code 3" in done.stderr, done.stderr)
+    step("a node does not start without its proxy")
+
+
+def test(args: argparse.Namespace, directory: pathlib.Path, clusters: list[Cluster]) -> None:
+    if not shutil.which("haproxy", path=os.environ["PATH"] + ":/usr/sbin"):
+        print("skipped: haproxy is not installed (scripts/setup.sh)")
+        sys.exit(77)
+    cluster = Cluster(directory, args.build, count=1)
+    clusters.append(cluster)
+    cluster.make_committee()
+    files = Files(cluster)
+    unit = (cluster.build / "packaging/dsn-node@.service").read_text()
+    os.environ.update(re.findall(r"^Environment=(\w+)=(.*)$", unit, re.MULTILINE))
+    cluster.tls, cluster.token = ssl.create_default_context(cafile=files.path("1.pem")), OPERATOR
+    cluster.start_all("--init", *files.server_flags(), "--limit-address-bytes", 100)
+    check(len(proxies(cluster)) == 1, "the node runs no proxy")
+
+    check(submit_from(cluster, files, "127.0.0.2") == 0, "the first submission of an address")
+    check(submit_from(cluster, files, "127.0.0.2", claimed="127.0.0.8") == 8, "a forged header avoids the limit")
+    check(submit_from(cluster, files, "127.0.0.3") == 0, "two addresses share a limit")
+    step("limits apply to the client's address")
+    reloading_keeps_streams(cluster, files)
+
+    killed = proxies(cluster)[0]
+    os.kill(killed, signal.SIGKILL)
+    until(lambda: is_over(killed), 30, "the proxy is dead")
+    check(submit_from(cluster, files, "127.0.0.5") == 0, "a submission after the proxy was killed")
+    last = proxies(cluster)[0]
+    cluster.kill9(1)
+    until(lambda: is_over(last), 30, "the proxy dies with the node")
+    step("the proxy is restarted, and dies with the node")
+    a_failing_proxy_stops_the_start(cluster, files)
+
+    cluster.tls = None
+    cluster.start_all("--export-listen", "127.0.0.1:0", "--transactions-listen", "127.0.0.1:0")
+    check(not proxies(cluster), "a node behind its operator's proxy runs a second one")
+
+
+if __name__ == "__main__":
+    main(__doc__, test)
