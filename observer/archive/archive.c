@@ -200,7 +200,7 @@ static void make_options(struct archive *archive)
         rocksdb_options_set_atomic_flush(options, 1);
         rocksdb_options_set_write_buffer_size(options, MEMTABLE_BYTES);
         rocksdb_options_set_compression(options, rocksdb_no_compression);
-        rocksdb_options_set_max_background_jobs(options, 2);
+        rocksdb_options_set_max_background_jobs(options, 2); /* one of them flushes */
         rocksdb_options_set_max_open_files(options, 256);
         rocksdb_options_set_keep_log_file_num(options, 2);
     }
@@ -345,12 +345,14 @@ enum status archive_open(struct archive **ret,
     return OK;
 }
 
-/* Sub-DAGs last: what they say is there has its rows, and rows without a sub-DAG are written again. */
-static void flush(struct archive *archive)
+/* Sub-DAGs last: what they say is there has its rows, and rows without a sub-DAG are written again. One thread
+ * flushes, in the order of the requests, so this holds without waiting too. */
+static void flush(struct archive *archive, bool waits)
 {
     static const enum family order[FAMILIES] = {TRANSACTIONS, BLOCKS, SUBDAGS};
     rocksdb_flushoptions_t *options = rocksdb_flushoptions_create();
 
+    rocksdb_flushoptions_set_wait(options, waits);
     for (uint32_t i = 0; i < FAMILIES; i++) {
         char *error = NULL;
         rocksdb_flush_cf(archive->db, options, archive->families[order[i]], &error);
@@ -360,11 +362,29 @@ static void flush(struct archive *archive)
     archive->is_dirty = false;
 }
 
+/* A request for another flush would wait for this one. */
+static bool is_flushing(const struct archive *archive)
+{
+    uint64_t count = 0;
+
+    for (uint32_t i = 0; i < FAMILIES && count == 0; i++)
+        (void)rocksdb_property_int_cf(archive->db, archive->families[i],
+                                      "rocksdb.num-immutable-mem-table", &count);
+    return count > 0;
+}
+
+static void join_compactor(struct archive *archive)
+{
+    if (archive->has_compactor) CHECK(pthread_join(archive->compactor, NULL) == 0);
+    archive->has_compactor = false;
+}
+
 void archive_close(struct archive *archive)
 {
     if (archive == NULL) return;
     if (archive->db != NULL) {
-        if (archive->is_dirty) flush(archive);
+        join_compactor(archive);
+        if (archive->is_dirty || is_flushing(archive)) flush(archive, true);
         for (uint32_t i = 0; i < FAMILIES; i++)
             rocksdb_column_family_handle_destroy(archive->families[i]);
         rocksdb_close(archive->db);
@@ -422,14 +442,25 @@ static void drop_before(struct archive *archive, uint64_t index)
     if (rows_commit(archive)) archive->has_dropped = true;
 }
 
-/* Files whose sub-DAGs are all gone are deleted when the few rows that name them are merged. That takes a flush. */
-static void free_files(struct archive *archive)
+/* Files whose sub-DAGs are all gone are deleted when the few rows that name them are merged. RocksDB first flushes all
+ * families together, if the range is in memory. */
+static void *compact(void *context)
 {
+    struct archive *archive = context;
     const struct key from = rows_number_key(0, 0), to = rows_number_key(0, archive->first);
 
-    log_info("archive: pre-blocks before %llu are gone", (unsigned long long)archive->first);
     rocksdb_compact_range_cf(archive->db, archive->families[SUBDAGS], (const char *)from.bytes,
                              from.len, (const char *)to.bytes, to.len);
+    atomic_store(&archive->is_compacted, true);
+    return NULL;
+}
+
+static void free_files(struct archive *archive)
+{
+    log_info("archive: pre-blocks before %llu are gone", (unsigned long long)archive->first);
+    atomic_store(&archive->is_compacted, false);
+    CHECK(pthread_create(&archive->compactor, NULL, compact, archive) == 0);
+    archive->has_compactor = true;
     archive->has_dropped = false;
 }
 
@@ -437,8 +468,10 @@ void archive_tend(struct archive *archive, uint64_t now_ms)
 {
     uint64_t first = archive->first;
 
-    if (archive->is_dirty && now_ms >= archive->flushed_ms + FLUSH_MS) {
-        flush(archive);
+    if (atomic_load(&archive->is_compacted)) join_compactor(archive);
+    if (archive->is_dirty && now_ms >= archive->flushed_ms + FLUSH_MS && !archive->has_compactor &&
+        !is_flushing(archive)) {
+        flush(archive, false);
         if (archive->has_dropped) free_files(archive);
         archive->flushed_ms = now_ms;
     }

@@ -59,7 +59,7 @@ bool archive_add(struct archive *archive,
                  struct bytes subdag,
                  uint64_t now_ms);
 
-/* Once in a while: what is new reaches the disk, and the oldest go. */
+/* Once in a while: what is new begins to reach the disk, and the oldest go. Waits for no flush or compaction. */
 void archive_tend(struct archive *archive, uint64_t now_ms);
 
 /* ---- reading --------------------------------------------------------------------------------- */

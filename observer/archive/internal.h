@@ -3,6 +3,7 @@
 #define OBSERVER_ARCHIVE_INTERNAL_H
 
 #include <limits.h>
+#include <pthread.h>
 #include <rocksdb/c.h>
 #include <stdatomic.h>
 
@@ -32,6 +33,9 @@ struct archive {
     uint64_t flushed_ms;
     bool has_dropped; /* pre-blocks whose files are still there */
     bool is_dirty;
+    bool has_compactor; /* a thread that is not joined yet */
+    pthread_t compactor;
+    atomic_bool is_compacted;
     bool read_failed; /* since archive_clear_read_error */
     bool is_damaged;
     uint64_t read_errors;

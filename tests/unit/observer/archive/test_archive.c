@@ -3,8 +3,13 @@
 #include "tests/unit/proto/verify_world.h"
 #include "tests/unit/unit.h"
 
+#include <pthread.h>
+#include <spawn.h>
+#include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/wait.h>
+#include <unistd.h>
 
 #include "observer/archive/archive.h"
 
@@ -211,6 +216,99 @@ static void levels_of_a_rollup_are_told_by_preblock(void **state)
     assert_int_equal(archive_level(archive, ARCHIVE_APPLIED, 5).level, 10);
 }
 
+/* ---- a disk that stands still ---------------------------------------------------------------- */
+
+static pthread_mutex_t disk = PTHREAD_MUTEX_INITIALIZER;
+static atomic_uint syncs_begun;
+static bool takes_images;
+static unsigned images;
+
+static void take_image(void)
+{
+    char program[] = "cp", recursive[] = "-r", image[80];
+    char *const words[] = {program, recursive, directory, image, NULL};
+    pid_t child;
+    int status;
+
+    (void)snprintf(image, sizeof image, "%s.%u", directory, images++);
+    CHECK(posix_spawnp(&child, program, NULL, NULL, words, environ) == 0);
+    CHECK(waitpid(child, &status, 0) == child && status == 0);
+}
+
+/* Replaces the C library's for RocksDB. An image is what a crash at this sync would leave. */
+__attribute__((visibility("default"))) int fdatasync(int fd)
+{
+    (void)fd;
+    syncs_begun++;
+    pthread_mutex_lock(&disk);
+    if (takes_images) take_image();
+    pthread_mutex_unlock(&disk);
+    return 0;
+}
+
+/* Never returns if archive_tend waits for the disk. */
+static void tend_on_a_stopped_disk(uint64_t now_ms)
+{
+    const unsigned before = syncs_begun;
+
+    pthread_mutex_lock(&disk);
+    archive_tend(archive, now_ms);
+    while (syncs_begun == before)
+        usleep(1000);
+}
+
+static void check_image(unsigned number)
+{
+    char path[80];
+    struct error_line error;
+
+    (void)snprintf(path, sizeof path, "%s.%u", directory, number);
+    if (archive_open(&archive, &(struct archive_options){.directory = path}, &error) != OK)
+        fail_msg("%s", error.text);
+    for (uint32_t item = 1; item <= archive_last(archive); item++)
+        check_item(item);
+    archive_close(archive);
+    unit_remove_tree(path);
+}
+
+static void a_flush_holds_nothing_up_and_a_crash_in_it_leaves_whole_preblocks(void **state)
+{
+    (void)state;
+    add(1);
+    add(2);
+    tend_on_a_stopped_disk(100000);
+    add(3);
+    archive_tend(archive, 200000);
+    check_item(3);
+    takes_images = true;
+    pthread_mutex_unlock(&disk);
+    archive_close(archive);
+    takes_images = false;
+    assert_true(images >= 3);
+    for (unsigned i = 0; i < images; i++)
+        check_image(i);
+    open_archive();
+    assert_int_equal(archive_last(archive), 3);
+}
+
+static void a_compaction_holds_nothing_up(void **state)
+{
+    (void)state;
+    add(1);
+    add(2);
+    archive_close(archive);
+    options.bytes_max = 1;
+    open_archive();
+    archive_tend(archive, 1);
+    tend_on_a_stopped_disk(100000);
+    add(3);
+    archive_tend(archive, 200000);
+    pthread_mutex_unlock(&disk);
+    archive_close(archive);
+    open_archive();
+    assert_int_equal(archive_first(archive), 3);
+}
+
 int main(void)
 {
 #define ARCHIVE_TEST(name) cmocka_unit_test_setup_teardown(name, begin, finish)
@@ -218,6 +316,8 @@ int main(void)
         ARCHIVE_TEST(what_was_added_is_found_also_after_a_restart),
         ARCHIVE_TEST(a_transaction_has_as_many_places_as_it_was_executed_times),
         ARCHIVE_TEST(the_oldest_go_by_bytes_and_by_age),
+        ARCHIVE_TEST(a_flush_holds_nothing_up_and_a_crash_in_it_leaves_whole_preblocks),
+        ARCHIVE_TEST(a_compaction_holds_nothing_up),
         ARCHIVE_TEST(levels_of_a_rollup_are_told_by_preblock),
     };
 
