@@ -33,6 +33,7 @@
 #include "common/config/knock.h"
 #include "common/config/motion.h"
 #include "common/config/network.h"
+#include "common/config/network_name.h"
 #include "common/config/quantity.h"
 #include "common/config/scout.h"
 #include "common/config/text_file.h"

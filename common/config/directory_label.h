@@ -7,8 +7,7 @@
 #ifndef COMMON_CONFIG_DIRECTORY_LABEL_H
 #define COMMON_CONFIG_DIRECTORY_LABEL_H
 
-#include "common/config/error_line.h"
-#include "common/lineage.h"
+#include "common/config/network_name.h"
 
 #define DIRECTORY_LABEL_FILE "label.json"
 
@@ -25,6 +24,21 @@ enum status directory_label_check(const struct directory_label *expected, struct
 
 /* Durably, into a directory that exists. ERR_IO with a line. */
 enum status directory_label_write(const struct directory_label *label, struct error_line *error);
+
+/* The same format, for the label of one file among others. */
+struct label_file {
+    const char *path;
+    const char *kind;
+    uint32_t version;
+};
+
+/* As the two above, but the caller compares the network. */
+enum status label_file_read(struct network_name *ret,
+                            const struct label_file *label,
+                            struct error_line *error);
+enum status label_file_write(const struct label_file *label,
+                             const struct network_name *name,
+                             struct error_line *error);
 
 /* For the digest, in hex, by which another program names its first committee: true when it is of no epoch of this lineage.
  * False when that cannot be told: `hex` is NULL, or the lineage does not begin with epoch 0. */
