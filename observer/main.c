@@ -163,7 +163,8 @@ static enum status open_archive(struct program *program, struct error_line *erro
 
     const enum status status = archive_open(&program->archive, &archive, error);
     if (status != OK) return status;
-    return relay_open(&program->relay, program->base, program->archive, settings->export_listen,
+    return relay_open(&program->relay, program->base, program->archive,
+                      &program->network.first.committee, settings->export_listen,
                       settings->grpc_proxy, settings->readers, &access, error);
 }
 

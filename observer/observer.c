@@ -12,6 +12,10 @@
 /* A stream that has ended is tried again after this. */
 static const struct timeval retry = {.tv_sec = 10};
 
+/* Seconds between two questions for the tip, and that a claimed tip may take to arrive. */
+#define TIP_ASK_S  3u
+#define TIP_WAIT_S 30u
+
 struct observer {
     struct observer_options options;
     struct observer_listener listener;
@@ -22,6 +26,10 @@ struct observer {
     uint64_t epoch; /* that relay and watch know of */
     uint64_t transactions;
     uint64_t certified;
+    bool has_tip; /* false again when the stream is down */
+    uint64_t tip; /* certified, as the pre-block ports claimed */
+    uint32_t ask_in_s;
+    uint32_t waited_s; /* for the first pre-block of --from-id tip */
     struct observer_second now;
     struct stats delays; /* of the transactions of this second */
     struct observer_second seconds[OBSERVER_SECONDS];
@@ -118,16 +126,6 @@ static void follow(struct observer *observer)
     observer->stream = members_follow(observer->options.members, &options);
 }
 
-static void begin_at_tip(struct observer *observer)
-{
-    const uint64_t tip = watch_certified(observer->watch);
-
-    members_scout(observer->options.members);
-    if (tip == 0) return;
-    observer->from = tip - 1;
-    follow(observer);
-}
-
 static void on_again(evutil_socket_t fd, short what, void *context)
 {
     (void)fd;
@@ -154,6 +152,57 @@ static void on_ended(void *context, const char *reason, uint64_t oldest)
     event_add(observer->again, &retry);
 }
 
+/* ---- the tip --------------------------------------------------------------------------------- */
+
+static void on_tip(void *context, const struct members_tip *tip)
+{
+    struct observer *observer = context;
+
+    observer->has_tip = tip != NULL;
+    observer->tip = tip != NULL ? tip->certified : 0;
+}
+
+/* The HTTP ports come first: stake F + 1 backs their answer. */
+static void begin_at_tip(struct observer *observer)
+{
+    const uint64_t backed = watch_certified(observer->watch);
+
+    members_scout(observer->options.members);
+    if (backed == 0 && !observer->has_tip) return;
+    observer->from = u64_minus(backed > 0 ? backed : observer->tip, 1);
+    observer->waited_s = 0;
+    follow(observer);
+}
+
+static bool waits_for_claimed_tip(const struct observer *observer)
+{
+    return observer->options.from == OBSERVER_TIP && observer->certified == 0 &&
+           observer->from > 0 && observer->stream != NULL &&
+           members_received(observer->stream) == 0;
+}
+
+static void track_tip(struct observer *observer)
+{
+    struct members *members = observer->options.members;
+
+    if (observer->from == OBSERVER_TIP) {
+        begin_at_tip(observer);
+    } else if (waits_for_claimed_tip(observer) && ++observer->waited_s > TIP_WAIT_S) {
+        log_warn("observer: pre-block %" PRIu64
+                 " was named as the tip and did not come; asking again",
+                 observer->from + 1);
+        members_leave(observer->stream);
+        observer->stream = NULL;
+        observer->from = OBSERVER_TIP;
+    }
+    if (!members_is_up(members)) observer->has_tip = false;
+    const bool is_current = observer->has_tip && observer->certified >= observer->tip;
+    relay_set_current(observer->options.relay, is_current);
+    if (observer->ask_in_s > 0) observer->ask_in_s--;
+    if (!is_current && observer->ask_in_s == 0 && members_ask_tip(members, on_tip, observer))
+        observer->ask_in_s = TIP_ASK_S;
+}
+
 /* ---- each second ----------------------------------------------------------------------------- */
 
 static void on_second(void *context)
@@ -173,7 +222,7 @@ static void on_second(void *context)
     observer->seconds[OBSERVER_SECONDS - 1] = observer->now;
     observer->now = (struct observer_second){0};
     observer->delays = (struct stats){0};
-    if (observer->from == OBSERVER_TIP) begin_at_tip(observer);
+    track_tip(observer);
     take_handovers(observer);
     if (rollup->is_up) archive_note_head(options->archive, &head, now_ms());
     archive_tend(options->archive, now_ms());
@@ -208,7 +257,7 @@ struct observer *observer_open(struct event_base *base, const struct observer_op
     if (observer->certified > 0) relay_tip(options->relay, observer->certified);
     observer->from = observer->certified > 0 ? 0 : options->from;
     if (observer->from == OBSERVER_TIP)
-        log_info("observer: begins when members' HTTP ports name a certified pre-block");
+        log_info("observer: begins when a ready server of this network names the tip");
     else
         follow(observer);
     return observer;

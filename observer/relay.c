@@ -38,6 +38,7 @@ static void on_readable(evutil_socket_t fd, short what, void *context)
 enum status relay_open(struct relay **ret,
                        struct event_base *base,
                        struct archive *archive,
+                       const struct committee *committee,
                        const char *address,
                        bool wants_proxy,
                        uint32_t readers_max,
@@ -55,6 +56,7 @@ enum status relay_open(struct relay **ret,
         wants_proxy && address_parse(&parsed, address) == OK && !address_is_loopback(&parsed);
     options.exports_max = readers_max;
     options.access = *access;
+    options.network = network_name_of(committee);
     const enum status status = api_open(&relay->api, &options);
     if (status != OK) {
         free(relay);
@@ -92,6 +94,11 @@ void relay_tip(struct relay *relay, uint64_t certified)
 
     api_post_tip(relay->api, first == 0 ? 1 : first, certified, certified);
     api_set_serving(relay->api, certified > 0);
+}
+
+void relay_set_current(struct relay *relay, bool is_current)
+{
+    api_set_ready(relay->api, is_current);
 }
 
 struct api_counters relay_counters(const struct relay *relay)

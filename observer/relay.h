@@ -12,6 +12,7 @@ struct relay;
 enum status relay_open(struct relay **ret,
                        struct event_base *base,
                        struct archive *archive,
+                       const struct committee *committee,
                        const char *address,
                        bool wants_proxy,
                        uint32_t readers_max,
@@ -26,6 +27,9 @@ void relay_handover(struct relay *relay, const struct handover *handover);
 
 /* The archive has more, up to `certified` under a certificate, or less. */
 void relay_tip(struct relay *relay, uint64_t certified);
+
+/* Whether the archive has caught up with the network. Only then do readers get its end as the tip. */
+void relay_set_current(struct relay *relay, bool is_current);
 
 struct api_counters relay_counters(const struct relay *relay);
 

@@ -31,7 +31,8 @@ bool web_path_digest(struct digest *ret, const struct http_request *request, con
 {
     const char *text = request->path + strlen(prefix);
 
-    return hex_decode(ret->bytes, sizeof ret->bytes, text, strcspn(text, "/"));
+    return text_hex_decode(ret->bytes, sizeof ret->bytes,
+                           (struct bytes){(const uint8_t *)text, strcspn(text, "/")});
 }
 
 json_t *web_page(json_t *items, bool has_more, uint64_t next)

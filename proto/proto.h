@@ -19,4 +19,9 @@
 #include "proto/subdag.h"
 #include "proto/verify.h"
 
+/* Keys of gRPC metadata: docs/reference/grpc.md. */
+#define METADATA_NETWORK   "dsn-network"
+#define METADATA_NEWEST    "dsn-newest-id"
+#define METADATA_CERTIFIED "dsn-certified-id"
+
 #endif

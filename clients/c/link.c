@@ -54,6 +54,7 @@ enum dsn_result link_open(struct link *ret_link,
     if (client_open(&link.client, 0) != OK)
         return fail(error, DSN_INVALID, "no thread or descriptor is to be had");
     client_secure(link.client, dsn->roots, dsn->token);
+    client_expect(link.client, &dsn->network.first.committee);
     link.lineage = lineage_new(&dsn->network.first.committee);
     link_share(&link, dsn);
     const struct roster_options options = {

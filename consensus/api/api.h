@@ -44,6 +44,7 @@
 
 #include "common/access/access.h"
 #include "common/buffer.h"
+#include "common/config/config.h"
 #include "common/format/format.h"
 #include "common/lineage.h"
 #include "common/pressure.h"
@@ -148,8 +149,9 @@ struct api_options {
     const struct secret_key *key; /* which outlives the API; NULL: they are not signed */
     api_sign *sign;               /* may be NULL */
     void *sign_context;
-    bool censors;               /* tests: calls (common/format/signed_call.h) */
-    struct public_key censored; /* of this key are refused */
+    struct network_name network; /* calls for another one are refused; zero: none is */
+    bool censors;                /* tests: calls (common/format/signed_call.h) */
+    struct public_key censored;  /* of this key are refused */
 };
 
 /* Defaults for everything but the addresses. */
@@ -233,7 +235,7 @@ void api_post_pieces(struct api *api, uint64_t index, bool certified, struct rop
  * index). */
 void api_post_gone(struct api *api, uint64_t index, bool certified, uint64_t oldest);
 
-/* Whether submissions are taken. */
+/* Whether submissions are taken. Export names the tip only while the server is both ready and serving. */
 void api_set_ready(struct api *api, bool ready);
 
 /* Health of the node and of its submissions: SERVING or NOT_SERVING (the latter at the start). */

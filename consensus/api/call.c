@@ -8,7 +8,7 @@
 #include "consensus/api/internal.h"
 
 /* Entries of metadata with a status. */
-#define TRAILING_MAX 3u
+#define TRAILING_MAX 4u
 
 static void release(struct call *call)
 {
@@ -137,13 +137,6 @@ static void on_greeted(struct queue_tag *tag, bool ok)
     release(QUEUE_ITEM(tag, struct call, greet_tag));
 }
 
-void call_greet(struct call *call)
-{
-    if (call->finished || call->greeted) return;
-    grpc_op op = initial_metadata(call);
-    start(call, &op, 1, &call->greet_tag);
-}
-
 static void on_sent(struct queue_tag *tag, bool ok)
 {
     struct call *call = QUEUE_ITEM(tag, struct call, send_tag);
@@ -185,6 +178,36 @@ static grpc_metadata number_metadata(const char *key, uint64_t number)
                            .value = grpc_slice_from_copied_string(text)};
 }
 
+static grpc_metadata network_metadata(const struct api *api)
+{
+    char text[NETWORK_NAME_TEXT_BYTES];
+
+    network_name_format(text, &api->options.network);
+    return (grpc_metadata){.key = grpc_slice_from_static_string(METADATA_NETWORK),
+                           .value = grpc_slice_from_copied_string(text)};
+}
+
+void call_greet(struct call *call)
+{
+    const struct api *api = call->api;
+    grpc_metadata metadata[3];
+    size_t count = 0;
+
+    if (call->finished || call->greeted) return;
+    if (!digest_is_zero(&api->options.network.id)) metadata[count++] = network_metadata(api);
+    /* Any other server may be far behind. */
+    if (api->ready && api->serving) {
+        metadata[count++] = number_metadata(METADATA_NEWEST, api->made);
+        metadata[count++] = number_metadata(METADATA_CERTIFIED, api->certified);
+    }
+    grpc_op op = initial_metadata(call);
+    op.data.send_initial_metadata.metadata = metadata;
+    op.data.send_initial_metadata.count = count;
+    start(call, &op, 1, &call->greet_tag);
+    for (size_t i = 0; i < count; i++)
+        grpc_slice_unref(metadata[i].value);
+}
+
 /* What a program wants to know beside the status: how many entries. When to try again is said in our
  * words, and in those that gRPC's own retries understand. */
 static size_t trailing_metadata(const struct call *call, grpc_metadata ret_metadata[TRAILING_MAX])
@@ -197,6 +220,7 @@ static size_t trailing_metadata(const struct call *call, grpc_metadata ret_metad
     }
     if (call->oldest_id > 0)
         ret_metadata[count++] = number_metadata("dsn-oldest-id", call->oldest_id);
+    if (call->is_foreign) ret_metadata[count++] = network_metadata(call->api);
     CHECK(count <= TRAILING_MAX);
     return count;
 }

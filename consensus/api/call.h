@@ -49,6 +49,7 @@ struct call {
     bool greeted;       /* initial metadata went out */
     uint32_t retry_ms;  /* told with the status: when to try again; 0: nothing is said */
     uint64_t oldest_id; /* the same: of the pre-blocks kept; 0: nothing is said */
+    bool is_foreign;    /* the same: it was meant for another network */
 
     /* The service's own. */
     void *state;
@@ -86,7 +87,7 @@ struct reader call_read_small(uint8_t *memory, size_t capacity, grpc_byte_buffer
  * it is finished. */
 void call_watch(struct call *call);
 
-/* Lets the client see that the call was accepted, before any message. */
+/* Lets the client see that the call was accepted, before any message, with the network and the tip as metadata. */
 void call_greet(struct call *call);
 
 /* Sends a message in slices; `sent` is called when gRPC takes the next one. One at a time. The

@@ -1,4 +1,4 @@
-/* What the door asks of calls and messages, in gRPC's terms. Nothing of this runs when the door is
+/* What the door asks of calls and messages, in gRPC's terms. Only guard_network runs when the door is
  * open to everybody (api->door is NULL). */
 #include <grpc/support/alloc.h>
 #include <stdlib.h>
@@ -26,11 +26,11 @@ static void refuse_right(struct call *call)
 static const struct method method_unauthenticated = {"", refuse_unknown_token, TOKEN_OPEN};
 static const struct method method_forbidden = {"", refuse_right, TOKEN_OPEN};
 
-static struct bytes find_authorization(const grpc_metadata_array *metadata)
+static struct bytes find_metadata(const grpc_metadata_array *metadata, const char *key)
 {
     for (size_t i = 0; i < metadata->count; i++) {
         const grpc_metadata *entry = &metadata->metadata[i];
-        if (grpc_slice_str_cmp(entry->key, "authorization") != 0) continue;
+        if (grpc_slice_str_cmp(entry->key, key) != 0) continue;
         return (struct bytes){GRPC_SLICE_START_PTR(entry->value), GRPC_SLICE_LENGTH(entry->value)};
     }
     return (struct bytes){NULL, 0};
@@ -40,7 +40,7 @@ const struct method *guard_method(const struct api_door *door,
                                   const struct method *method,
                                   const grpc_metadata_array *metadata)
 {
-    switch (api_door_judge_token(door, method->right, find_authorization(metadata))) {
+    switch (api_door_judge_token(door, method->right, find_metadata(metadata, "authorization"))) {
     case TOKEN_GOOD:
         break;
     case TOKEN_UNKNOWN:
@@ -49,6 +49,37 @@ const struct method *guard_method(const struct api_door *door,
         return &method_forbidden;
     }
     return method;
+}
+
+/* Clients take this code as a reason to try another server. */
+static void refuse_foreign(struct call *call)
+{
+    call->api->counters.refused_access[API_REFUSED_NETWORK]++;
+    call->is_foreign = true;
+    call_finish(call, GRPC_STATUS_PERMISSION_DENIED, call->api->foreign.text, NULL);
+}
+
+static void refuse_unreadable_network(struct call *call)
+{
+    call_finish(call, GRPC_STATUS_INVALID_ARGUMENT,
+                METADATA_NETWORK ": expected the 64 hex digits of \"network\" in committee.json",
+                NULL);
+}
+
+const struct method *guard_network(struct api *api,
+                                   const struct method *method,
+                                   const grpc_metadata_array *metadata)
+{
+    static const struct method foreign = {"", refuse_foreign, TOKEN_OPEN};
+    static const struct method unreadable = {"", refuse_unreadable_network, TOKEN_OPEN};
+    const struct bytes text = find_metadata(metadata, METADATA_NETWORK);
+    const struct network_name *own = &api->options.network;
+    struct network_name wanted;
+
+    /* Open methods, and the refusals above, tell a client without a token nothing. */
+    if (text.len == 0 || method->right == TOKEN_OPEN || digest_is_zero(&own->id)) return method;
+    if (!network_name_parse(&wanted, text)) return &unreadable;
+    return network_name_check(own, &wanted, "the server", &api->foreign) == OK ? method : &foreign;
 }
 
 static bool limits_addresses(const struct submit *submit)

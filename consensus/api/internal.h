@@ -98,6 +98,11 @@ const struct method *guard_method(const struct api_door *door,
                                   const struct method *method,
                                   const grpc_metadata_array *metadata);
 
+/* The method, or one that refuses a call for another network. Start it before the next call is judged. */
+const struct method *guard_network(struct api *api,
+                                   const struct method *method,
+                                   const grpc_metadata_array *metadata);
+
 /* ---- the whole ------------------------------------------------------------------------------- */
 
 /* A pre-block asked of the loop and not answered yet. */
@@ -154,6 +159,8 @@ struct api {
     uint64_t last; /* api_post_last */
     const struct handover *handovers[LINEAGE_HANDOVERS_MAX];
     uint32_t handovers_count;
+    /* guard.c */
+    struct error_line foreign; /* why guard_network refused its last call */
     /* health.c */
     struct link watchers;
     struct api_counters counters;

@@ -444,6 +444,10 @@ enum status settings_apply(struct node_options *ret_options,
     if (status == OK) status = apply_signer(&ret_options->keyring, &error, settings);
     if (status == OK && apply_files(ret_options, &error, settings) != OK)
         status = ERR_CONFIG; /* also a file that is named wrongly */
+    if (status == OK && ret_options->keyring.signer != NULL)
+        status =
+            signer_check_network(settings->signer, &ret_options->keyring.signing.key,
+                                 &ret_network->first.committee, settings->signer_timeout, &error);
     if (status == OK) status = apply_mesh(ret_options, &error, settings);
     if (status == OK)
         status = apply_link_delays(ret_options->delays_us, &error,
@@ -463,6 +467,7 @@ enum status settings_apply(struct node_options *ret_options,
     apply_core(&ret_options->parameters, settings);
     apply_api(&ret_options->api, settings, self);
     ret_options->api.access.network = ret_network->first.committee.digest;
+    ret_options->api.network = network_name_of(&ret_network->first.committee);
     ret_options->access_files = (struct access_files){settings->tls_certificate, settings->tls_key,
                                                       settings->token_file, settings->allow_file};
     ret_options->http_address = http_text(settings, self);

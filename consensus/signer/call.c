@@ -71,27 +71,61 @@ static bool call(struct signer_caller *caller,
     return false;
 }
 
-enum status signer_first_key(struct public_key *ret_key,
-                             const char *path,
-                             uint64_t timeout_us,
-                             struct error_line *error)
+/* On a connection of its own, again and again for so long. */
+static enum status call_at_start(struct request_answer *ret_answer,
+                                 const char *path,
+                                 struct bytes request,
+                                 uint64_t timeout_us,
+                                 struct error_line *error)
 {
     const uint64_t end_us = call_now_us() + timeout_us;
     struct signer_caller caller = {.path = path, .fd = -1};
-    uint8_t memory[REQUEST_HEAD_BYTES];
-    struct writer writer = writer_make(memory, sizeof memory);
-    struct request_answer answer;
 
-    request_begin(&writer, REQUEST_FIRST_KEY, &(struct public_key){{0}});
-    while (!call(&caller, &answer, request_end(&writer))) {
+    while (!call(&caller, ret_answer, request)) {
         if (call_now_us() >= end_us)
             return error_line_set(error, ERR_IO, "--signer: %s: no dsn-signer answers: %s", path,
                                   strerror(errno));
         (void)usleep(CALL_AGAIN_US);
     }
     signer_caller_close(&caller);
-    memcpy(ret_key, &answer.signature, sizeof *ret_key);
     return OK;
+}
+
+enum status signer_first_key(struct public_key *ret_key,
+                             const char *path,
+                             uint64_t timeout_us,
+                             struct error_line *error)
+{
+    uint8_t memory[REQUEST_HEAD_BYTES];
+    struct writer writer = writer_make(memory, sizeof memory);
+    struct request_answer answer = {0};
+
+    request_begin(&writer, REQUEST_FIRST_KEY, &(struct public_key){{0}});
+    const enum status status =
+        call_at_start(&answer, path, request_end(&writer), timeout_us, error);
+    memcpy(ret_key, &answer.signature, sizeof *ret_key);
+    return status;
+}
+
+enum status signer_check_network(const char *path,
+                                 const struct public_key *key,
+                                 const struct committee *committee,
+                                 uint64_t timeout_us,
+                                 struct error_line *error)
+{
+    const struct network_name own = network_name_of(committee);
+    uint8_t memory[REQUEST_HEAD_BYTES + NETWORK_NAME_BYTES];
+    struct writer writer = writer_make(memory, sizeof memory);
+    struct request_answer answer = {0};
+    struct network_name found = {.epoch = 0};
+
+    request_begin(&writer, REQUEST_NETWORK, key);
+    network_name_encode(&writer, &own);
+    const enum status status =
+        call_at_start(&answer, path, request_end(&writer), timeout_us, error);
+    if (status != OK || -answer.refusal != ERR_CONFIG) return status;
+    memcpy(&found.id, &answer.signature, sizeof found.id);
+    return network_name_check(&found, &own, "--signer: its record of signatures", error);
 }
 
 enum status signer_check_key(const char *path,

@@ -17,6 +17,9 @@
 
 #include "common/config/config.h"
 
+/* Named, with the network, by the label beside the guard. */
+#define GUARD_VERSION   1u
+
 #define GUARD_EPOCHS    4u  /* a node runs three at once */
 #define GUARD_ROUNDS    64u /* a core votes in so many */
 #define GUARD_PREBLOCKS 4096u

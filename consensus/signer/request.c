@@ -104,12 +104,17 @@ static void read_receipt(struct request *request, struct reader *reader)
         reader_fail(reader);
 }
 
+static void read_network(struct request *request, struct reader *reader)
+{
+    network_name_decode(&request->network, reader);
+}
+
 enum status request_read(struct request *ret_request, struct bytes bytes)
 {
     static void (*const readers[UINT8_MAX + 1])(struct request *, struct reader *) = {
         [SCOPE_HEADER] = read_header,     [SCOPE_VOTES] = read_votes,
         [SCOPE_PREBLOCK] = read_preblock, [SCOPE_CHECKPOINT] = read_checkpoint,
-        [SCOPE_RECEIPT] = read_receipt,
+        [SCOPE_RECEIPT] = read_receipt,   [REQUEST_NETWORK] = read_network,
     };
     struct reader reader = reader_make(bytes.data, bytes.len);
 

@@ -6,6 +6,7 @@
  *   scope               body
  *   REQUEST_FIRST_KEY   none; the answer has that key in place of a signature
  *   REQUEST_HAS_KEY     none; the answer is ERR_NOT_FOUND when the signer cannot read that key
+ *   REQUEST_NETWORK     network name; the answer is ERR_CONFIG, with the id of the key's network, when that is another
  *   SCOPE_HEADER        header
  *   SCOPE_VOTES         depth of the tree u8 | the headers voted for, of one epoch and round, authors ascending
  *   SCOPE_PREBLOCK      pre-block header
@@ -22,14 +23,16 @@
 
 #define REQUEST_FIRST_KEY  0u
 #define REQUEST_HAS_KEY    1u
+#define REQUEST_NETWORK    2u
 #define REQUEST_HEAD_BYTES (4u + 1u + 32u)
 #define REQUEST_BYTES_MAX  (REQUEST_HEAD_BYTES + 1u + AUTHORITIES_MAX * HEADER_BYTES_MAX)
 
 struct request {
     uint8_t scope;
     struct public_key key;
-    struct digest digest; /* to be signed, */
-    size_t claims_count;  /* and what that would say */
+    struct network_name network; /* of REQUEST_NETWORK */
+    struct digest digest;        /* to be signed, */
+    size_t claims_count;         /* and what that would say */
     struct claim claims[AUTHORITIES_MAX];
 };
 

@@ -20,6 +20,7 @@ struct held_key {
     struct secret_key secret;
     int guard; /* -1: none is held */
     char guard_path[PATH_MAX];
+    char label_path[PATH_MAX];
 };
 
 struct session {
@@ -47,14 +48,25 @@ static enum status read_key(struct held_key *held, const char *path, struct erro
     return status;
 }
 
+static struct label_file label_of(const struct held_key *held)
+{
+    return (struct label_file){held->label_path, "signer guard", GUARD_VERSION};
+}
+
 static enum status open_guard(struct held_key *held, struct vault *vault, struct error_line *error)
 {
+    const struct label_file label = label_of(held);
+    struct network_name network;
     char stem[PATH_MAX];
 
+    snprintf(stem, sizeof stem, "%s/label", vault->directory);
+    key_file_beside(held->label_path, sizeof held->label_path, stem, &held->key);
     snprintf(stem, sizeof stem, "%s/guard", vault->directory);
     key_file_beside(held->guard_path, sizeof held->guard_path, stem, &held->key);
     pthread_mutex_lock(&vault->lock);
-    const enum status status = guard_open(&held->guard, held->guard_path, error);
+    enum status status = label_file_read(&network, &label, error);
+    if (status == OK || status == ERR_NOT_FOUND)
+        status = guard_open(&held->guard, held->guard_path, error);
     pthread_mutex_unlock(&vault->lock);
     return status;
 }
@@ -133,6 +145,28 @@ static enum status pass_guard(struct session *session, const struct request *req
                           request->claims[request->claims_count - 1].number, status_text(status));
 }
 
+/* The first node that names a network labels the guard. Only the id counts, so that a mistyped committee file can be mended. */
+static enum status check_network(struct session *session,
+                                 struct signature *ret_id,
+                                 const struct network_name *wanted)
+{
+    const struct label_file label = label_of(&session->held);
+    struct network_name found;
+
+    pthread_mutex_lock(&session->vault->lock);
+    enum status status = label_file_read(&found, &label, session->error);
+    if (status == ERR_NOT_FOUND) {
+        found = *wanted;
+        status = label_file_write(&label, wanted, session->error);
+    }
+    pthread_mutex_unlock(&session->vault->lock);
+    session->failure = status;
+    if (status != OK) return status;
+    memcpy(ret_id, &found.id, sizeof found.id);
+    return network_name_check(&(struct network_name){.id = found.id}, wanted,
+                              session->held.guard_path, session->error);
+}
+
 static enum status sign(struct session *session,
                         struct signature *ret_signature,
                         struct bytes bytes)
@@ -147,6 +181,8 @@ static enum status sign(struct session *session,
     }
     enum status status = hold_key(session, &request.key);
     if (request.scope == REQUEST_HAS_KEY) return status;
+    if (status == OK && request.scope == REQUEST_NETWORK)
+        return check_network(session, ret_signature, &request.network);
     if (status == OK) status = pass_guard(session, &request);
     if (status == OK)
         crypto_sign(ret_signature, request.scope, &request.digest, &session->held.secret);

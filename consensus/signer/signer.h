@@ -56,6 +56,14 @@ enum status signer_check_key(const char *path,
                              const struct public_key *key,
                              struct error_line *error);
 
+/* ERR_CONFIG if the signer uses that key for another network; ERR_IO if it does not answer in time. A signer that does not know
+ * the request passes. */
+enum status signer_check_network(const char *path,
+                                 const struct public_key *key,
+                                 const struct committee *committee,
+                                 uint64_t timeout_us,
+                                 struct error_line *error);
+
 /* A connection of one thread, made when it is needed. Begins with a path and an fd of -1. */
 struct signer_caller {
     const char *path;

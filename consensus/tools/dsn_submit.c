@@ -47,7 +47,7 @@ static const struct config_field fields[] = {
     {"sign_key", CONFIG_STRING, offsetof(struct submit_settings, sign_key), "", 0, 0, NULL,
      "key file from dsn keygen that signs the transaction's envelope; needs --committee", 0},
     {"committee", CONFIG_STRING, offsetof(struct submit_settings, committee), "", 0, 0, NULL,
-     "committee.json, for --sign-key", 0},
+     "committee.json; a node of another network then refuses the call", 0},
 };
 
 static const struct config_program program = {
@@ -165,6 +165,7 @@ static enum status open_client(struct submit *submit, struct error_line *error)
     }
     if (status == OK) status = client_open(&submit->client, 0);
     if (status == OK) client_secure(submit->client, access.roots, access.token);
+    if (status == OK) status = client_expect_file(submit->client, settings->committee, error);
     client_access_clear(&access);
     if (status != OK) return status;
     if (client_channel_open(&submit->channel, submit->client, settings->endpoint) == OK) return OK;

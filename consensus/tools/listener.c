@@ -66,8 +66,8 @@ static const struct config_field fields[] = {
     {"verify", CONFIG_BOOL, FIELD(verify), "false", 0, 0, NULL,
      "check everything against the committee file; stop with exit code 1 at the first wrong item",
      0},
-    {"committee", CONFIG_STRING, FIELD(committee), "", 0, 0, NULL, "committee.json, for --verify",
-     0},
+    {"committee", CONFIG_STRING, FIELD(committee), "", 0, 0, NULL,
+     "committee.json, for --verify; a server of another network then refuses the call", 0},
     {"save", CONFIG_STRING, FIELD(save), "", 0, 0, NULL, "keep the stream in a file for dsn verify",
      0},
     {"count", CONFIG_U64, FIELD(count), "0", 0, 0, NULL, "stop after so many sub-DAGs; 0: never",
@@ -422,6 +422,8 @@ static int open_stream(struct listener *listener)
         return fail("%s", error.text);
     client_secure(listener->client, access.roots, access.token);
     client_access_clear(&access);
+    if (client_expect_file(listener->client, settings->committee, &error) != OK)
+        return fail("%s", error.text);
     for (size_t i = 0; i < count; i++) {
         log_info("Connecting to %s...", settings->endpoint.items[i]);
         if (client_channel_open(&listener->channels[i], listener->client,

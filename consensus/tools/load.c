@@ -5,6 +5,7 @@
 #include <time.h>
 
 #include "common/format/format.h"
+#include "common/log.h"
 #include "consensus/tools/stamp.h"
 
 #define MESSAGE_BYTES_MAX (4u * 1024u * 1024u - 4096u)
@@ -88,6 +89,7 @@ enum status load_open(struct load **ret_load,
     }
     status = client_open(&load->client, 0);
     if (status == OK) client_secure(load->client, options->access->roots, options->access->token);
+    if (status == OK && options->committee != NULL) client_expect(load->client, options->committee);
     if (status == OK) status = open_channels(load, ret_bad);
     if (status != OK) {
         load_close(load);
@@ -138,6 +140,7 @@ static void stream_done(struct load *load, const struct client_event *event)
         load->counters.stream_errors++;
         snprintf(load->error, sizeof load->error, "%s: %s", client_code_text(event->code),
                  event->text);
+        if (load->counters.stream_errors == 1) log_warn("spammer: first error: %s", load->error);
     }
     stream->stream = NULL;
     stream->writable = false;

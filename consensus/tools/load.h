@@ -24,6 +24,7 @@ struct load_options {
     uint64_t window_bytes; /* in flight per stream */
     uint64_t seed;
     const struct client_access *access; /* used by load_open */
+    const struct committee *committee;  /* of the network; NULL: any */
     struct signer *signer;              /* NULL: bare transactions; else sizes are of payloads */
 };
 

@@ -76,8 +76,8 @@ static const struct config_field fields[] = {
     CLIENT_ACCESS_FIELDS(struct settings),
     {"sign_key", CONFIG_STRING, FIELD(sign_key), "", 0, 0, NULL,
      "key file from dsn keygen that signs each transaction's envelope; needs --committee", 0},
-    {"committee", CONFIG_STRING, FIELD(committee), "", 0, 0, NULL, "committee.json, for --sign-key",
-     0},
+    {"committee", CONFIG_STRING, FIELD(committee), "", 0, 0, NULL,
+     "committee.json; a node of another network then refuses the calls", 0},
 };
 
 static const struct config_program program = {
@@ -92,6 +92,7 @@ static const struct config_program program = {
 struct presence {
     struct client_access access;
     struct signer signer;
+    const struct committee *committee; /* NULL: any network */
     bool signs;
 };
 
@@ -159,6 +160,7 @@ static int run_load(const struct settings *settings, struct presence *presence)
         .group = settings->group,
         .window_bytes = settings->window,
         .access = &presence->access,
+        .committee = presence->committee,
         .signer = presence->signs ? &presence->signer : NULL,
     };
 
@@ -358,6 +360,7 @@ static int run_single(const struct settings *settings, struct presence *presence
     single.presence = presence;
     if (client_open(&single.client, 0) != OK) return fail("cannot start the client%s", "");
     client_secure(single.client, presence->access.roots, presence->access.token);
+    if (presence->committee != NULL) client_expect(single.client, presence->committee);
     int code = open_channels(&single, &settings->endpoint);
     if (code == CONFIG_RUN) {
         const uint64_t started_us = report_now_us();
@@ -375,12 +378,17 @@ static int run_single(const struct settings *settings, struct presence *presence
 /* Reads the files that say who we are; EXIT_USAGE with the line printed when they do not. */
 static int open_presence(struct presence *presence, const struct settings *settings)
 {
+    static struct committee_file file; /* large */
     struct error_line error;
     uint64_t largest = settings->size > 0 ? settings->size : settings->max_size;
 
     if (client_access_load(&presence->access, client_access_any_tls(&settings->endpoint),
                            settings->tls_ca, "--token-file", settings->token_file, &error) != OK)
         return fail("%s", error.text);
+    presence->committee = settings->committee[0] != '\0' ? &file.committee : NULL;
+    if (presence->committee != NULL &&
+        committee_file_load(&file, settings->committee, &error) != OK)
+        return fail("--committee: %s", error.text);
     presence->signs = settings->sign_key[0] != '\0';
     if (!presence->signs) return CONFIG_RUN;
     if (largest > SIGNER_PAYLOAD_BYTES_MAX)

@@ -91,6 +91,20 @@ static uint64_t number_of(const grpc_metadata_array *trailing, const char *key, 
     return 0;
 }
 
+static bool has_key(const grpc_metadata_array *metadata, const char *key)
+{
+    for (size_t i = 0; i < metadata->count; i++)
+        if (grpc_slice_str_cmp(metadata->metadata[i].key, key) == 0) return true;
+    return false;
+}
+
+void client_read_tip(struct client_event *event, const grpc_metadata_array *initial)
+{
+    event->has_tip = has_key(initial, METADATA_NEWEST);
+    event->tip.newest = number_of(initial, METADATA_NEWEST, 19);
+    event->tip.certified = number_of(initial, METADATA_CERTIFIED, 19);
+}
+
 /* gRPC tells of TLS on one side only in its own words. */
 static const char *explain(const char *details)
 {
@@ -110,6 +124,8 @@ void ending_take(struct client_event *event, struct ending *ending)
     gpr_free(details);
     event->retry_ms = (uint32_t)number_of(&ending->trailing, "retry-after-ms", 9);
     event->oldest_id = number_of(&ending->trailing, "dsn-oldest-id", 19);
+    event->is_foreign =
+        event->code == CLIENT_PERMISSION_DENIED && has_key(&ending->trailing, METADATA_NETWORK);
     grpc_slice_unref(ending->details);
     grpc_metadata_array_destroy(&ending->trailing);
     ending->details = grpc_empty_slice();
@@ -140,15 +156,24 @@ grpc_slice client_read_message(grpc_byte_buffer *message)
     return slice;
 }
 
-grpc_op client_greeting(const struct client *client, grpc_metadata *metadata)
+/* Of texts that live as long as the client. */
+static grpc_metadata static_metadata(const char *key, const char *value)
+{
+    return (grpc_metadata){.key = grpc_slice_from_static_string(key),
+                           .value = grpc_slice_from_static_string(value)};
+}
+
+grpc_op client_greeting(const struct client *client, grpc_metadata metadata[GREETING_ENTRIES])
 {
     grpc_op op = {.op = GRPC_OP_SEND_INITIAL_METADATA};
-    if (client->authorization == NULL) return op;
-    /* A static slice of a text that lives as long as the client. */
-    *metadata = (grpc_metadata){.key = grpc_slice_from_static_string("authorization"),
-                                .value = grpc_slice_from_static_string(client->authorization)};
+    size_t count = 0;
+
+    if (client->authorization != NULL)
+        metadata[count++] = static_metadata("authorization", client->authorization);
+    if (client->network[0] != '\0')
+        metadata[count++] = static_metadata(METADATA_NETWORK, client->network);
     op.data.send_initial_metadata.metadata = metadata;
-    op.data.send_initial_metadata.count = 1;
+    op.data.send_initial_metadata.count = count;
     return op;
 }
 
@@ -291,6 +316,27 @@ void client_secure(struct client *client, const struct tls_roots *roots, const c
     client->authorization = malloc(capacity);
     CHECK(client->authorization != NULL);
     (void)snprintf(client->authorization, capacity, "%s%s", scheme, token);
+}
+
+void client_expect(struct client *client, const struct committee *committee)
+{
+    const struct network_name name = network_name_of(committee);
+
+    CHECK(client->channels == 0);
+    network_name_format(client->network, &name);
+}
+
+enum status client_expect_file(struct client *client, const char *path, struct error_line *error)
+{
+    struct error_line line;
+
+    if (path[0] == '\0') return OK;
+    struct committee_file *file = malloc(sizeof *file);
+    CHECK(file != NULL);
+    const enum status status = committee_file_load(file, path, &line);
+    if (status == OK) client_expect(client, &file->committee);
+    free(file);
+    return status == OK ? OK : error_line_set(error, ERR_CONFIG, "--committee: %s", line.text);
 }
 
 enum status client_channel_open(struct client_channel **ret_channel,

@@ -97,6 +97,12 @@ enum client_event_kind {
 
 #define CLIENT_TEXT_BYTES 160u
 
+/* How far a server says that the network is. Nothing proves it. */
+struct client_tip {
+    uint64_t newest;
+    uint64_t certified;
+};
+
 struct client_event {
     enum client_event_kind kind;
     void *user;
@@ -118,6 +124,9 @@ struct client_event {
     struct bytes subdag;
     /* EXPORT_UP, EXPORT_DOWN, SUBDAG: which channel, in the order they were given */
     uint32_t channel;
+    bool is_foreign; /* with PERMISSION_DENIED: the server belongs to another network */
+    bool has_tip;    /* EXPORT_UP; false if the server is not ready, or of an earlier release */
+    struct client_tip tip;
 };
 
 /* ---- life ------------------------------------------------------------------------------------ */
@@ -144,6 +153,12 @@ struct client_event *client_wait(struct client *client, int timeout_ms);
 /* What the channels opened afterwards use: `roots` for URLs with https (NULL: such are refused) and
  * a bearer token (NULL or "": none). Both are copied. Once, before the first channel. */
 void client_secure(struct client *client, const struct tls_roots *roots, const char *token);
+
+/* Servers of other networks then refuse all calls, with PERMISSION_DENIED. Before the first channel. */
+void client_expect(struct client *client, const struct committee *committee);
+
+/* The same for the value of --committee, which may be empty. ERR_CONFIG with a line. */
+enum status client_expect_file(struct client *client, const char *path, struct error_line *error);
 
 /* A connection to one server, made when it is first needed and again whenever it broke. `url` is
  * "http://host:port", "https://host:port", "host:port" or "http://[::1]:port". ERR_CONFIG: not such

@@ -136,6 +136,7 @@ static void finish_connection(struct client_export *export)
     struct event *event =
         export_make_event(export, final ? CLIENT_EVENT_EXPORT_DONE : CLIENT_EVENT_EXPORT_DOWN);
     event->event.code = result.code;
+    event->event.is_foreign = result.is_foreign;
     if (final) event->event.oldest_id = export->oldest_id;
     memcpy(event->event.text, result.text, sizeof result.text);
     if (export->cut_text[0] != '\0') {
@@ -223,8 +224,11 @@ static void on_greeted(struct queue_tag *tag, bool ok)
 {
     struct client_export *export = QUEUE_ITEM(tag, struct client_export, greet_tag);
     /* A call that fails at once has no metadata from a server. */
-    if (ok && !export->status_came)
-        client_event_post(export->client, export_make_event(export, CLIENT_EVENT_EXPORT_UP));
+    if (ok && !export->status_came) {
+        struct event *event = export_make_event(export, CLIENT_EVENT_EXPORT_UP);
+        client_read_tip(&event->event, &export->initial);
+        client_event_post(export->client, event);
+    }
     ended(export);
 }
 
@@ -268,8 +272,8 @@ void export_connect(struct client_export *export)
     export->request = make_request(export);
     grpc_metadata_array_init(&export->initial);
     ending_init(&export->ending_data);
-    grpc_metadata metadata;
-    grpc_op sends[3] = {client_greeting(export->client, &metadata),
+    grpc_metadata metadata[GREETING_ENTRIES];
+    grpc_op sends[3] = {client_greeting(export->client, metadata),
                         {.op = GRPC_OP_SEND_MESSAGE},
                         {.op = GRPC_OP_SEND_CLOSE_FROM_CLIENT}};
     sends[1].data.send_message.send_message = export->request;

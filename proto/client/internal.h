@@ -37,7 +37,8 @@ struct client {
     bool has_roots;
     char *roots; /* PEM; NULL: gRPC's own */
     /* both, unchanged once there are channels */
-    char *authorization; /* "Bearer TOKEN"; NULL: none */
+    char *authorization;                   /* "Bearer TOKEN"; NULL: none */
+    char network[NETWORK_NAME_TEXT_BYTES]; /* "": any */
     /* client */
     bool closing;
     uint64_t operations;                 /* in gRPC's hands */
@@ -93,9 +94,13 @@ void client_operation_ended(struct client *client);
 /* The one slice a message is read into. */
 grpc_slice client_read_message(grpc_byte_buffer *message);
 
-/* The first operation of a call, with the token when there is one; `metadata` lives until the
+/* The first operation of a call, with the token and the network if there are any; `metadata` lives until the
  * operations were started. */
-grpc_op client_greeting(const struct client *client, grpc_metadata *metadata);
+#define GREETING_ENTRIES 2u
+grpc_op client_greeting(const struct client *client, grpc_metadata metadata[GREETING_ENTRIES]);
+
+/* From the initial metadata of an export. */
+void client_read_tip(struct client_event *event, const grpc_metadata_array *initial);
 
 grpc_call *client_make_call(struct client_channel *channel,
                             const char *method,

@@ -106,8 +106,8 @@ static void on_start(struct queue_tag *tag, bool unused)
     grpc_metadata_array_init(&submission->initial);
     ending_init(&submission->ending);
     list_add(submission);
-    grpc_metadata metadata;
-    grpc_op sends[3] = {client_greeting(submission->client, &metadata),
+    grpc_metadata metadata[GREETING_ENTRIES];
+    grpc_op sends[3] = {client_greeting(submission->client, metadata),
                         {.op = GRPC_OP_SEND_MESSAGE},
                         {.op = GRPC_OP_SEND_CLOSE_FROM_CLIENT}};
     sends[1].data.send_message.send_message = submission->request;

@@ -8,6 +8,7 @@
 #include "common/format/format.h"
 #include "common/log.h"
 #include "proto/client/client.h"
+#include "proto/members/tips.h"
 
 /* Transactions on their way to the nodes. */
 #define SUBMISSIONS_MAX 1024u
@@ -41,6 +42,7 @@ struct members {
     bool contents_only;
     struct members_stream *streams;
     struct pending *pendings;
+    struct tips *tips;
 };
 
 struct pending;
@@ -339,6 +341,11 @@ void members_leave(struct members_stream *stream)
     }
 }
 
+bool members_ask_tip(struct members *members, members_on_tip *done, void *context)
+{
+    return tips_ask(members->tips, members->client, members->primaries, done, context);
+}
+
 void members_scout(struct members *members)
 {
     (void)roster_hear(members->primaries);
@@ -429,7 +436,7 @@ static void on_submitted(struct pending *pending, const struct client_event *eve
     if (pending->busy[0] != '\0')
         pending_end(pending, SUBMITTED_BUSY, NULL, pending->busy);
     else if ((event->code == CLIENT_PERMISSION_DENIED || event->code == CLIENT_UNAUTHENTICATED) &&
-             !roster_is_extra(members->workers, pending->worker))
+             !event->is_foreign && !roster_is_extra(members->workers, pending->worker))
         pending_end(pending, SUBMITTED_REFUSED, NULL, text);
     else
         pending_end(pending, SUBMITTED_DOWN, NULL, text);
@@ -474,7 +481,7 @@ static void on_readable(evutil_socket_t fd, short what, void *context)
     event_add(members->more, &(struct timeval){0, 0});
     if (event->kind == CLIENT_EVENT_SUBMITTED)
         on_submitted(event->user, event);
-    else if (stream_event(event->user, event))
+    else if (!tips_take(members->tips, event) && stream_event(event->user, event))
         return;
     client_event_free(members->client, event);
 }
@@ -503,6 +510,7 @@ void members_close(struct members *members)
         stream_free(members->streams);
     while (members->pendings != NULL)
         pending_end(members->pendings, SUBMITTED_UNCERTAIN, NULL, "stopping");
+    tips_free(members->tips);
     lineage_free(members->own);
     free(members);
 }
@@ -554,6 +562,8 @@ enum status members_open(struct members **ret,
     client_secure(members->client, options->access->roots, options->access->token);
     if (options->network == NULL) members->own = lineage_new(options->committee);
     members->lineage = options->network != NULL ? options->network->lineage : members->own;
+    client_expect(members->client, lineage_first(members->lineage));
+    members->tips = tips_new(base);
     status = open_rosters(members, options, error);
     if (status != OK) {
         members_close(members);

@@ -82,6 +82,18 @@ void members_scout(struct members *members);
 /* Some stream is connected. */
 bool members_is_up(const struct members *members);
 
+/* What the ready servers claim. Nothing proves it. */
+struct members_tip {
+    uint64_t highest;   /* the newest pre-block of any, certified or not */
+    uint64_t certified; /* the median, which a minority cannot move beyond the others' claims */
+};
+
+/* `tip` is NULL if no server named one, as those of earlier releases do not. */
+typedef void members_on_tip(void *context, const struct members_tip *tip);
+
+/* Asks the pre-block ports, and calls `done` from the loop within 3 s. False, and no call, while another question is open. */
+bool members_ask_tip(struct members *members, members_on_tip *done, void *context);
+
 /* ---- transactions ---------------------------------------------------------------------------- */
 
 /* How a submission ended. */

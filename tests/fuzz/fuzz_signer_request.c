@@ -28,7 +28,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 
     if (request_read(&request, (struct bytes){data, size}) != OK) return 0;
     if (request.scope == REQUEST_FIRST_KEY || request.scope == REQUEST_HAS_KEY ||
-        request.scope == SCOPE_RECEIPT)
+        request.scope == REQUEST_NETWORK || request.scope == SCOPE_RECEIPT)
         return 0;
     CHECK(request.claims_count > 0);
     if (request.scope == SCOPE_VOTES) {

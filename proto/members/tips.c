@@ -1,0 +1,106 @@
+#include "proto/members/tips.h"
+
+#include <event2/event.h>
+#include <stdlib.h>
+
+/* The other half is for streams. */
+#define QUESTIONS_MAX (CLIENT_EXPORTS_MAX / 2)
+
+static const struct timeval timeout = {.tv_sec = 3};
+
+struct tips {
+    struct event *timer;
+    members_on_tip *done;
+    void *context;
+    struct client_export *questions[QUESTIONS_MAX]; /* NULL: ended */
+    uint32_t open;
+    uint32_t answers;
+    uint64_t highest;
+    uint64_t certified[QUESTIONS_MAX];
+};
+
+static void on_timeout(evutil_socket_t fd, short what, void *context)
+{
+    struct tips *tips = context;
+
+    (void)fd;
+    (void)what;
+    for (uint32_t i = 0; i < QUESTIONS_MAX; i++)
+        client_export_close(tips->questions[i]);
+}
+
+struct tips *tips_new(struct event_base *base)
+{
+    struct tips *tips = calloc(1, sizeof *tips);
+
+    CHECK(tips != NULL);
+    tips->timer = event_new(base, -1, 0, on_timeout, tips);
+    CHECK(tips->timer != NULL);
+    return tips;
+}
+
+void tips_free(struct tips *tips)
+{
+    if (tips == NULL) return;
+    event_free(tips->timer);
+    free(tips);
+}
+
+bool tips_ask(struct tips *tips,
+              struct client *client,
+              struct roster *roster,
+              members_on_tip *done,
+              void *context)
+{
+    if (tips->open > 0) return false;
+    *tips = (struct tips){.timer = tips->timer, .done = done, .context = context};
+    const uint64_t count = u64_min(roster_count(roster), QUESTIONS_MAX);
+    for (uint32_t i = 0, place = 0; i < count; i++, place++) {
+        struct client_channel *channel = roster_channel(roster, &place);
+        struct client_export **question = &tips->questions[i];
+        tips->open +=
+            client_export_open(question, client, &channel, 1, INT64_MAX, true, question) == OK;
+    }
+    event_add(tips->timer, &timeout);
+    return tips->open > 0;
+}
+
+static int compare(const void *a, const void *b)
+{
+    const uint64_t left = *(const uint64_t *)a, right = *(const uint64_t *)b;
+
+    return (left > right) - (left < right);
+}
+
+static void finish(struct tips *tips)
+{
+    event_del(tips->timer);
+    if (tips->answers == 0) {
+        tips->done(tips->context, NULL);
+        return;
+    }
+    qsort(tips->certified, tips->answers, sizeof tips->certified[0], compare);
+    const struct members_tip tip = {tips->highest, tips->certified[(tips->answers - 1) / 2]};
+    tips->done(tips->context, &tip);
+}
+
+bool tips_take(struct tips *tips, const struct client_event *event)
+{
+    struct client_export **question = NULL;
+
+    for (uint32_t i = 0; tips->open > 0 && i < QUESTIONS_MAX; i++)
+        if (event->user == &tips->questions[i]) question = &tips->questions[i];
+    if (question == NULL) return false;
+    if (event->has_tip) {
+        CHECK(tips->answers < QUESTIONS_MAX); /* a closed export does not connect again */
+        tips->highest = u64_max(tips->highest, event->tip.newest);
+        tips->certified[tips->answers++] = event->tip.certified;
+    }
+    if (event->kind != CLIENT_EVENT_EXPORT_DONE) {
+        client_export_close(*question);
+        return true;
+    }
+    *question = NULL;
+    if (--tips->open == 0) finish(tips);
+    return true;
+}

@@ -1,0 +1,23 @@
+/* Asks all servers of a roster for their tips: an export from beyond any pre-block, closed after its initial metadata. */
+#ifndef PROTO_MEMBERS_TIPS_H
+#define PROTO_MEMBERS_TIPS_H
+
+#include "proto/client/client.h"
+#include "proto/members/members.h"
+
+struct tips;
+
+struct tips *tips_new(struct event_base *base); /* never NULL */
+void tips_free(struct tips *tips);              /* NULL is fine */
+
+/* members_ask_tip. */
+bool tips_ask(struct tips *tips,
+              struct client *client,
+              struct roster *roster,
+              members_on_tip *done,
+              void *context);
+
+/* False if the event is not about one of these questions. */
+bool tips_take(struct tips *tips, const struct client_event *event);
+
+#endif
