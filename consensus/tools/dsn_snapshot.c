@@ -202,7 +202,9 @@ static bool on_export_item(void *context, const struct verify_item *item, struct
     add_up(&export->tally, &item->preblock, subdag.len);
     export->idles = 0;
     event_add(export->idle, &idle);
-    if (saved_write(export->saved, subdag) != OK)
+    const bool is_first = export->tally.first == export->tally.last;
+    if ((is_first && saved_write_header(export->saved, &export->network->first.committee) != OK) ||
+        saved_write(export->saved, subdag) != OK)
         (void)error_line_set(&export->error, ERR_IO, "%s: cannot be written",
                              export->settings->output);
     if (export->error.text[0] != '\0' || is_complete(export) ||
@@ -230,6 +232,24 @@ static void on_export_ended(void *context, const char *reason, uint64_t oldest)
 
 /* ---- export: where it ends ------------------------------------------------------------------- */
 
+static void end_question(struct export *export)
+{
+    if (--export->questions_open > 0 || !export->has_answer) return;
+    export->knows_end = true;
+    if (is_complete(export)) event_base_loopbreak(export->base);
+}
+
+static void on_tip(void *context, const struct members_tip *tip)
+{
+    struct export *export = context;
+
+    if (tip != NULL) {
+        export->end = u64_max(export->end, tip->highest);
+        export->has_answer = true;
+    }
+    end_question(export);
+}
+
 static void on_status(void *context, const struct http_response *response)
 {
     struct question *question = context;
@@ -249,9 +269,7 @@ static void on_status(void *context, const struct http_response *response)
         export->has_answer = true;
     }
     json_decref(json);
-    if (--export->questions_open > 0 || !export->has_answer) return;
-    export->knows_end = true;
-    if (is_complete(export)) event_base_loopbreak(export->base);
+    end_question(export);
 }
 
 static bool is_endpoint_host(const struct settings *settings, const char *host, bool *ret_tls)
@@ -266,8 +284,8 @@ static bool is_endpoint_host(const struct settings *settings, const char *host, 
     return false;
 }
 
-/* The stream does not say how far the network is: the members' HTTP ports do. The highest answer counts, since one that is too
- * high only fails the export. */
+/* Asks the endpoints and the members' HTTP ports. The highest answer counts, since one that is too high only fails the
+ * export. */
 static void ask_for_end(struct export *export)
 {
     const struct committee_file *file = &export->network->newest;
@@ -275,6 +293,7 @@ static void ask_for_end(struct export *export)
 
     if (export->knows_end || export->questions_open > 0) return;
     (void)network_refresh(export->network, &ignored);
+    export->questions_open = members_ask_tip(export->members, on_tip, export);
     for (uint32_t i = 0; i < file->committee.count; i++) {
         bool tls;
         const bool is_endpoint =
@@ -318,7 +337,7 @@ static void on_idle(evutil_socket_t fd, short what, void *context)
     else
         (void)error_line_set(&export->error, ERR_MISSING,
                              "nothing came after pre-block %" PRIu64
-                             ", and no ready member answers GET /status to confirm that it is the "
+                             ", and no ready endpoint or member confirms that it is the "
                              "newest: name the last pre-block with --to-id",
                              last);
     event_base_loopbreak(export->base);
@@ -529,6 +548,7 @@ int dsn_snapshot_import(int argc, char **argv)
     const struct archive_options options = {.directory = settings.data_dir, .network = &network};
     enum status status = network_load(&network, settings.committee, &error);
     if (status == OK) status = saved_open(&saved, file_of(&arguments), &error);
+    if (status == OK) status = saved_check_network(saved, network.lineage, &error);
     if (status == OK) status = archive_open(&import.archive, &options, &error);
     if (status == OK) {
         status = run_import(&import, saved, network.lineage, &error);
@@ -560,6 +580,26 @@ static enum status read_info(struct tally *ret, struct saved *saved)
     return status == ERR_NOT_FOUND ? OK : status;
 }
 
+static void print_info(const struct tally *tally, const struct saved *saved)
+{
+    const struct network_name *network = saved_network(saved);
+    char id[2 * sizeof network->id + 1], committee[sizeof id];
+
+    printf("{\"first\": %" PRIu64 ", \"last\": %" PRIu64 ", \"transactions\": %" PRIu64
+           ", \"bytes\": %" PRIu64 ", \"first_ms\": %" PRIu64 ", \"last_ms\": %" PRIu64
+           ", \"sealed\": %s, ",
+           tally->first, tally->last, tally->transactions, tally->bytes, tally->first_ms,
+           tally->last_ms, saved_is_sealed(saved) ? "true" : "false");
+    if (network == NULL) {
+        printf("\"version\": 1, \"network\": null, \"committee\": null}\n");
+        return;
+    }
+    hex_encode(id, network->id.bytes, sizeof network->id);
+    hex_encode(committee, network->committee.bytes, sizeof network->committee);
+    printf("\"version\": %u, \"network\": \"%s\", \"committee\": \"%s\"}\n", SAVED_VERSION, id,
+           committee);
+}
+
 int dsn_snapshot_info(int argc, char **argv)
 {
     struct config_arguments arguments;
@@ -576,12 +616,7 @@ int dsn_snapshot_info(int argc, char **argv)
                                 file_of(&arguments), tally.last);
     if (status == OK && tally.first == 0)
         status = error_line_set(&error, ERR_IO, "%s: holds no pre-block", file_of(&arguments));
-    if (status == OK)
-        printf("{\"first\": %" PRIu64 ", \"last\": %" PRIu64 ", \"transactions\": %" PRIu64
-               ", \"bytes\": %" PRIu64 ", \"first_ms\": %" PRIu64 ", \"last_ms\": %" PRIu64
-               ", \"sealed\": %s}\n",
-               tally.first, tally.last, tally.transactions, tally.bytes, tally.first_ms,
-               tally.last_ms, saved_is_sealed(saved) ? "true" : "false");
+    if (status == OK) print_info(&tally, saved);
     saved_close(saved);
     return status == OK ? EXIT_SUCCESS : dsn_fail("dsn snapshot info", &error, status);
 }

@@ -92,6 +92,7 @@ int dsn_verify(int argc, char **argv)
     if (status == OK && arguments.count != 1)
         status = error_line_set(&error, ERR_CONFIG, "expected one FILE; see --help");
     if (status == OK) status = saved_open(&saved, arguments.items[0], &error);
+    if (status == OK) status = saved_check_network(saved, network.lineage, &error);
     if (status == OK) {
         code = check_stream(saved, network.lineage, settings.require_certificate);
     } else {

@@ -11,12 +11,20 @@
 /* The first byte of an encoded SubDag: the tag of its id. */
 #define SUBDAG_ID_TAG 0x08u
 
+/* As the length of an item, its first four bytes are above SAVED_ITEM_BYTES_MAX. */
+#define MAGIC       "DSNSAVED"
+#define MAGIC_BYTES (sizeof MAGIC - 1)
+
 struct saved {
     FILE *file;
     uint8_t *item;
     size_t capacity;
     struct digest digest; /* of all items so far */
     bool is_sealed;
+    bool has_header;
+    struct network_name network;
+    uint8_t prefix[4]; /* of the next item */
+    size_t prefix_len; /* read already */
 };
 
 static enum status open_file(struct saved **ret_saved,
@@ -36,9 +44,68 @@ static enum status open_file(struct saved **ret_saved,
     return OK;
 }
 
+static void add_digest(struct saved *saved, struct bytes subdag)
+{
+    const struct bytes parts[2] = {{saved->digest.bytes, sizeof saved->digest.bytes}, subdag};
+    struct digest digest;
+
+    crypto_hash(&digest, parts, 2);
+    saved->digest = digest;
+}
+
+static enum status read_header(struct saved *saved, const char *path, struct error_line *error)
+{
+    uint8_t header[SAVED_HEADER_BYTES];
+    size_t len = fread(saved->prefix, 1, sizeof saved->prefix, saved->file);
+
+    if (ferror(saved->file)) return error_line_set(error, ERR_IO, "%s: %s", path, strerror(errno));
+    if (memcmp(saved->prefix, MAGIC, sizeof saved->prefix) != 0) {
+        saved->prefix_len = len;
+        return OK;
+    }
+    memcpy(header, saved->prefix, len);
+    len += fread(header + len, 1, sizeof header - len, saved->file);
+    if (len < sizeof header || memcmp(header, MAGIC, MAGIC_BYTES) != 0)
+        return error_line_set(error, ERR_IO, "%s: not a snapshot, or cut within its header", path);
+    struct reader reader = reader_make(header + MAGIC_BYTES, len - MAGIC_BYTES);
+    const uint32_t version = reader_u32(&reader);
+    if (version != SAVED_VERSION)
+        return error_line_set(
+            error, ERR_CONFIG,
+            "%s: the snapshot has format version %u, and this program reads up to %u", path,
+            version, SAVED_VERSION);
+    network_name_decode(&saved->network, &reader);
+    saved->has_header = true;
+    add_digest(saved, (struct bytes){header, len});
+    return OK;
+}
+
 enum status saved_open(struct saved **ret_saved, const char *path, struct error_line *error)
 {
-    return open_file(ret_saved, path, "rb", error);
+    struct saved *saved = NULL;
+    enum status status = open_file(&saved, path, "rb", error);
+
+    if (saved != NULL) status = read_header(saved, path, error);
+    if (status == OK)
+        *ret_saved = saved;
+    else
+        saved_close(saved);
+    return status;
+}
+
+const struct network_name *saved_network(const struct saved *saved)
+{
+    return saved->has_header ? &saved->network : NULL;
+}
+
+enum status saved_check_network(const struct saved *saved,
+                                const struct lineage *lineage,
+                                struct error_line *error)
+{
+    const struct network_name own = network_name_at(lineage, saved->network.epoch);
+
+    return saved->has_header ? network_name_check(&saved->network, &own, "the snapshot", error)
+                             : OK;
 }
 
 enum status saved_check_replaceable(const char *path, struct error_line *error)
@@ -52,6 +119,7 @@ enum status saved_check_replaceable(const char *path, struct error_line *error)
     if (file == NULL) return error_line_set(error, ERR_IO, "%s: %s", path, strerror(errno));
     const size_t got = fread(begin, 1, sizeof begin, file);
     fclose(file);
+    if (got >= MAGIC_BYTES && memcmp(begin, MAGIC, MAGIC_BYTES) == 0) return OK;
     struct reader reader = reader_make(begin, got);
     const uint32_t len = reader_u32(&reader);
     if (len > 0 && len <= SAVED_ITEM_BYTES_MAX && reader_u8(&reader) == SUBDAG_ID_TAG) return OK;
@@ -76,15 +144,6 @@ void saved_close(struct saved *saved)
     free(saved);
 }
 
-static void add_digest(struct saved *saved, struct bytes subdag)
-{
-    const struct bytes parts[2] = {{saved->digest.bytes, sizeof saved->digest.bytes}, subdag};
-    struct digest digest;
-
-    crypto_hash(&digest, parts, 2);
-    saved->digest = digest;
-}
-
 static enum status read_seal(struct saved *saved)
 {
     struct digest digest;
@@ -92,6 +151,7 @@ static enum status read_seal(struct saved *saved)
     if (fread(digest.bytes, 1, sizeof digest.bytes, saved->file) != sizeof digest.bytes ||
         !digest_equal(&digest, &saved->digest))
         return ERR_CORRUPT;
+    if (saved->has_header && fgetc(saved->file) != EOF) return ERR_CORRUPT;
     saved->is_sealed = true;
     return ERR_NOT_FOUND;
 }
@@ -103,13 +163,15 @@ bool saved_is_sealed(const struct saved *saved)
 
 enum status saved_read(struct saved *saved, struct bytes *ret_subdag)
 {
-    uint8_t prefix[4];
-    size_t got = fread(prefix, 1, sizeof prefix, saved->file);
-    struct reader reader = reader_make(prefix, sizeof prefix);
+    const size_t got = saved->prefix_len > 0
+                           ? saved->prefix_len
+                           : fread(saved->prefix, 1, sizeof saved->prefix, saved->file);
+    struct reader reader = reader_make(saved->prefix, sizeof saved->prefix);
     uint32_t len = reader_u32(&reader);
 
-    if (got == 0 && !ferror(saved->file)) return ERR_NOT_FOUND;
-    if (got < sizeof prefix || len > SAVED_ITEM_BYTES_MAX) return ERR_CORRUPT;
+    saved->prefix_len = 0;
+    if (got == 0 && !ferror(saved->file) && !saved->has_header) return ERR_NOT_FOUND;
+    if (got < sizeof saved->prefix || len > SAVED_ITEM_BYTES_MAX) return ERR_CORRUPT;
     if (len == 0) return read_seal(saved);
     if (len > saved->capacity) {
         free(saved->item);
@@ -121,6 +183,19 @@ enum status saved_read(struct saved *saved, struct bytes *ret_subdag)
     *ret_subdag = (struct bytes){saved->item, len};
     add_digest(saved, *ret_subdag);
     return OK;
+}
+
+enum status saved_write_header(struct saved *saved, const struct committee *committee)
+{
+    const struct network_name name = network_name_of(committee);
+    uint8_t header[SAVED_HEADER_BYTES];
+    struct writer writer = writer_make(header, sizeof header);
+
+    writer_copy(&writer, (const uint8_t *)MAGIC, MAGIC_BYTES);
+    writer_u32(&writer, SAVED_VERSION);
+    network_name_encode(&writer, &name);
+    add_digest(saved, writer_view(&writer));
+    return fwrite(header, 1, writer.len, saved->file) == writer.len ? OK : ERR_IO;
 }
 
 enum status saved_write(struct saved *saved, struct bytes subdag)

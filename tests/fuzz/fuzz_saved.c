@@ -33,7 +33,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     size_t at = 0;
     enum status status;
 
-    CHECK(saved_open(&from, memory_file(0, data, size), &error) == OK);
+    if (saved_open(&from, memory_file(0, data, size), &error) != OK) return 0;
+    if (saved_network(from) != NULL) at = SAVED_HEADER_BYTES;
     while ((status = saved_read(from, &subdag)) == OK) {
         CHECK(subdag.len <= SAVED_ITEM_BYTES_MAX);
         CHECK(subdag.len <= size - at - sizeof(uint32_t));
@@ -44,7 +45,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     if (saved_is_sealed(from))
         CHECK(status == ERR_NOT_FOUND && size - at >= sizeof(uint32_t) + sizeof(struct digest));
     else
-        CHECK(status == (at == size ? ERR_NOT_FOUND : ERR_CORRUPT));
+        CHECK(status == (at == size && saved_network(from) == NULL ? ERR_NOT_FOUND : ERR_CORRUPT));
     saved_close(from);
     return 0;
 }
