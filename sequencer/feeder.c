@@ -73,6 +73,7 @@ struct feeder {
     atomic_bool is_made;
     uint64_t applied;
     bool knows_applied;
+    bool rollup_is_foreign;
     bool paused;
     uint64_t pages_count;
     uint64_t swept; /* pre-block whose pages were looked at last */
@@ -212,13 +213,34 @@ static void on_applied(void *context, const json_t *json, const char *failure)
     follow(feeder);
 }
 
+/* The progress of another network's rollup must neither skip nor remove pages. */
+static void on_committee(void *context, const json_t *json, const char *failure)
+{
+    struct feeder *feeder = context;
+    struct error_line error;
+
+    if (failure != NULL) return;
+    const enum status status = network_check_rollup(json_string_value(json),
+                                                    lineage_first(feeder->options.lineage), &error);
+    if (status == ERR_CONFIG && !feeder->rollup_is_foreign)
+        log_error("feeder: --rollup-node-url: %s; its progress is ignored", error.text);
+    feeder->rollup_is_foreign = status == ERR_CONFIG;
+    if (status == OK)
+        rollup_get_value(feeder->rollup, on_applied, feeder, "finalized", "/index");
+    else
+        on_applied(feeder, json_null(), NULL);
+}
+
 static void on_head(void *context, int32_t level, const char *hash)
 {
     struct feeder *feeder = context;
+    char key[40];
 
     (void)level;
     (void)hash;
-    rollup_get_value(feeder->rollup, on_applied, feeder, "finalized", "/index");
+    (void)snprintf(key, sizeof key, ROLLUP_COMMITTEE_KEY,
+                   (unsigned long long)lineage_first(feeder->options.lineage)->epoch);
+    rollup_get_value(feeder->rollup, on_committee, feeder, "finalized", key);
 }
 
 /* ---- pages out --------------------------------------------------------------------------------- */
@@ -622,6 +644,7 @@ struct feeder_status feeder_get_status(const struct feeder *feeder)
         .waiting = feeder->waits_count,
         .consensus_up = consensus_is_up(feeder->options.consensus),
         .rollup_up = feeder->rollup == NULL || rollup_client_is_up(feeder->rollup),
+        .rollup_is_foreign = feeder->rollup_is_foreign,
         .full = feeder->paused,
         .write_error = feeder->write_error,
     };

@@ -26,7 +26,7 @@ struct tls_roots;
 
 struct feeder_options {
     struct consensus *consensus;   /* outlives the feeder */
-    const struct lineage *lineage; /* of the network, for page_index_open */
+    const struct lineage *lineage; /* of the network; outlives the feeder */
     const char *pages_directory;   /* of the rollup node */
     const char *data_directory;    /* of the feeder */
     const struct address *node;    /* the rollup node; NULL: none, pages go by age alone */
@@ -67,7 +67,8 @@ struct feeder_status {
     int write_error;     /* errno, while pages cannot be written; else 0 */
     bool consensus_up;
     bool rollup_up;
-    bool full; /* nothing is written until the rollup has applied more */
+    bool rollup_is_foreign; /* of another network */
+    bool full;              /* nothing is written until the rollup has applied more */
 };
 struct feeder_status feeder_get_status(const struct feeder *feeder);
 

@@ -101,6 +101,8 @@ static const char *unready(const struct feeder_status *status)
     if (!status->consensus_up)
         return "no consensus node gives pre-blocks of this committee; the log says why";
     if (!status->rollup_up) return "the rollup node does not answer";
+    if (status->rollup_is_foreign)
+        return "the rollup belongs to another network; the log names both";
     return status->full ? "no room for more pages until the rollup has applied some" : NULL;
 }
 

@@ -55,6 +55,8 @@ struct sequencer {
     /* heads */
     int32_t head_level; /* newest seen */
     char head_hash[ROLLUP_HASH_BYTES];
+    int32_t read_level; /* of the head that is being read */
+    char read_hash[ROLLUP_HASH_BYTES];
     int32_t l1_level; /* of L1's head, as the rollup node knows it; 0: not known */
     bool head_waits;  /* to be read */
     bool reading;

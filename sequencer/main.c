@@ -109,10 +109,12 @@ static enum status check_kernel(const char *path,
         return error_line_set(error, ERR_CONFIG, "--kernel: %s: %s", path,
                               status == ERR_NOT_FOUND ? "not packed (dsn pack-kernel)"
                                                       : status_text(status));
-    if (!digest_equal(&config.committee.digest, &committee->digest))
-        return error_line_set(error, ERR_CONFIG, "--kernel: %s: packed for another committee",
-                              path);
-    return OK;
+    const struct network_name found = network_name_of(&config.committee),
+                              own = network_name_of(committee);
+    struct error_line line = {"it is of another epoch"};
+    if (network_name_check(&found, &own, "it", &line) == OK && found.epoch == own.epoch) return OK;
+    return error_line_set(error, ERR_CONFIG, "--kernel: %s: packed for another committee: %s", path,
+                          line.text);
 }
 
 /* The directory of the mocks: the one asked for, or a temporary one. */

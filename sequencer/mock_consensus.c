@@ -3,6 +3,7 @@
 #include <errno.h>
 #include <event2/event.h>
 #include <fcntl.h>
+#include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/file.h>
@@ -439,9 +440,32 @@ static bool read_record(struct record *ret_record, FILE *stream)
     return true;
 }
 
+/* An empty log gets this network's label. So does one without a label, once its chain is verified. */
+static struct label_file label_of(char path[PATH_MAX], const char *directory)
+{
+    (void)snprintf(path, PATH_MAX, "%s/preblocks.label.json", directory);
+    return (struct label_file){path, "mock history", MOCK_RECORD_VERSION};
+}
+
+static enum status check_label(const struct mock *mock,
+                               const struct label_file *label,
+                               const char *log,
+                               struct error_line *error)
+{
+    const struct network_name own = network_name_of(mock->committee);
+    struct network_name found;
+
+    if (lseek(mock->file, 0, SEEK_END) == 0) return OK;
+    const enum status status = label_file_read(&found, label, error);
+    if (status != OK) return status == ERR_NOT_FOUND ? OK : status;
+    return network_name_check(&found, &own, log, error);
+}
+
 static enum status load_records(struct mock *mock, const char *directory, struct error_line *error)
 {
-    char path[4096];
+    char path[4096], label_path[PATH_MAX];
+    const struct label_file label = label_of(label_path, directory);
+    const struct network_name own = network_name_of(mock->committee);
     struct record record;
     off_t good = 0;
 
@@ -451,7 +475,7 @@ static enum status load_records(struct mock *mock, const char *directory, struct
         return error_line_set(error, ERR_IO, "%s: %s", path, strerror(errno));
     FILE *stream = fopen(path, "rbe");
     if (stream == NULL) return error_line_set(error, ERR_IO, "%s: %s", path, strerror(errno));
-    enum status status = OK;
+    enum status status = check_label(mock, &label, path, error);
     while (status == OK && read_record(&record, stream)) {
         struct da_preblock *preblock;
         struct preblock header;
@@ -469,7 +493,10 @@ static enum status load_records(struct mock *mock, const char *directory, struct
         take_record(mock, &header, record);
         good = (off_t)ftell(stream);
     }
+    if (status == OK && ferror(stream))
+        status = error_line_set(error, ERR_IO, "%s: %s", path, strerror(errno));
     fclose(stream);
+    if (status == OK) status = label_file_write(&label, &own, error);
     /* What was being written at a crash was never answered. */
     if (status == OK && ftruncate(mock->file, good) != 0)
         status = error_line_set(error, ERR_IO, "%s: %s", path, strerror(errno));

@@ -8,6 +8,8 @@
 
 #include "sequencer/da_batch.h"
 
+#define MOCK_RECORD_VERSION 1u
+
 /* Batches of one pre-block. */
 #define MOCK_BATCHES_MAX 8u
 

@@ -190,33 +190,18 @@ static void use_state(struct sequencer *sequencer)
     rollup_get_subkeys(sequencer->rollup, on_unconnected, sequencer, sequencer->state.hash, path);
 }
 
-static void on_committee(void *context, const json_t *json, const char *failure)
+static void ask_committee(struct sequencer *sequencer, rollup_done *done, const char *block)
 {
-    struct sequencer *sequencer = context;
-    static uint8_t record[COMMITTEE_RECORD_BYTES_MAX];
-    static struct committee committee;
-    size_t len = 0;
+    char path[ROLLUP_PATH_BYTES];
 
-    if (sequencer->stopped) return;
-    if (failure != NULL) {
-        give_up_head(sequencer);
-        return;
-    }
-    bool known = rollup_read_hex(record, &len, sizeof record, json);
-    struct reader reader = reader_make(record, len);
-    if (!known || committee_decode(&committee, &reader) != OK ||
-        !digest_equal(&committee.digest, &sequencer->options.committee->digest)) {
-        sequencer_alarm(sequencer, "the rollup's kernel was packed for another committee");
-        return;
-    }
-    sequencer->knows_committee = true;
-    use_state(sequencer);
+    (void)snprintf(path, sizeof path, "%s" ROLLUP_COMMITTEE_KEY, sequencer->prefix,
+                   (unsigned long long)sequencer->options.committee->epoch);
+    rollup_get_value(sequencer->rollup, done, sequencer, block, path);
 }
 
 static void on_state(void *context, const struct rollup_state *state, const char *failure)
 {
     struct sequencer *sequencer = context;
-    char path[ROLLUP_PATH_BYTES];
 
     if (log_changed(&sequencer->read_logged, failure != NULL) && failure != NULL)
         log_warn("rollup: state cannot be read: %s; trying again at each level", failure);
@@ -229,15 +214,33 @@ static void on_state(void *context, const struct rollup_state *state, const char
         log_debug("rollup: level %" PRId32 ": accepted %" PRIu64 ", applied %" PRIu64, state->level,
                   state->accepted, state->applied);
     sequencer->state = *state;
-    if (sequencer->knows_committee) {
+    if (sequencer->knows_committee)
         use_state(sequencer);
-    } else if (!state->installed) {
+    else if (!state->installed)
         give_up_head(sequencer); /* the kernel's first run is in the next level */
-    } else {
-        snprintf(path, sizeof path, "%s/authorities/%" PRIu64, sequencer->prefix,
-                 sequencer->options.committee->epoch);
-        rollup_get_value(sequencer->rollup, on_committee, sequencer, state->hash, path);
+    else
+        sequencer_alarm(sequencer, "the rollup's kernel was packed for another committee");
+}
+
+/* At every head: another rollup node may have taken over the address. */
+static void on_committee(void *context, const json_t *json, const char *failure)
+{
+    struct sequencer *sequencer = context;
+    struct error_line error;
+
+    if (sequencer->stopped) return;
+    if (failure != NULL) {
+        on_state(sequencer, NULL, failure);
+        return;
     }
+    const enum status status =
+        network_check_rollup(json_string_value(json), sequencer->options.committee, &error);
+    sequencer->knows_committee |= status == OK;
+    if (status == ERR_CONFIG)
+        sequencer_alarm(sequencer, error.text);
+    else
+        rollup_state_read(sequencer->rollup, on_state, sequencer, sequencer->read_level,
+                          sequencer->read_hash, sequencer->prefix);
 }
 
 /* Without an answer the previous one holds. */
@@ -257,8 +260,9 @@ static void on_health(void *context, const json_t *json, const char *failure)
                  "; nothing is posted until it has caught up",
                  sequencer->head_level, sequencer->l1_level);
     if (was_behind && !behind) log_info("rollup: the node has caught up with L1");
-    rollup_state_read(sequencer->rollup, on_state, sequencer, sequencer->head_level,
-                      sequencer->head_hash, sequencer->prefix);
+    sequencer->read_level = sequencer->head_level;
+    memcpy(sequencer->read_hash, sequencer->head_hash, sizeof sequencer->read_hash);
+    ask_committee(sequencer, on_committee, sequencer->read_hash);
 }
 
 static void read_next_head(struct sequencer *sequencer)

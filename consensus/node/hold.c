@@ -15,9 +15,12 @@ static const struct timeval period = {.tv_sec = 5};
 /* First byte of a rollup's /settings when payload is revealed (docs/rollup.md, 4). */
 #define MODE_REVEAL 1u
 
+enum { LOGGED_GOOD, LOGGED_SILENT, LOGGED_FOREIGN };
+
 struct rollup {
     struct address address;
     struct event_base *base;
+    const struct committee *committee;
     struct http_call *call; /* NULL: none under way */
     void (*next)(struct rollup *rollup, const json_t *json);
     long long cemented; /* level of the last cemented commitment; 0: there is none */
@@ -52,7 +55,7 @@ static void on_done(void *context, const struct http_response *response)
                                                       response->body.len, JSON_DECODE_ANY, NULL);
 
     rollup->call = NULL;
-    /* Only the first question has a fallback. Nothing is concluded from a part of the answers. */
+    /* Only on_cemented has a fallback. Nothing is concluded from a part of the answers. */
     (json != NULL || rollup->next == on_cemented ? rollup->next : on_index)(rollup, json);
     json_decref(json);
 }
@@ -83,6 +86,29 @@ static void ask_value(struct rollup *rollup, on_answer *next, bool cemented, con
 }
 
 /* ---- the answers ----------------------------------------------------------------------------- */
+
+/* In every poll: another rollup node may have taken over the address. */
+static void on_committee(struct rollup *rollup, const json_t *json)
+{
+    struct error_line error;
+    const enum status status =
+        network_check_rollup(json_string_value(json), rollup->committee, &error);
+
+    if (status == OK)
+        ask(rollup, on_cemented, "/global/last_cemented_commitment");
+    else if (log_changed(&rollup->logged, status == ERR_CONFIG ? LOGGED_FOREIGN : LOGGED_SILENT))
+        log_warn("retention: %s:%u: %s; nothing more is forgotten", rollup->address.host,
+                 rollup->address.port, error.text);
+}
+
+static void ask_committee(struct rollup *rollup)
+{
+    char key[40];
+
+    (void)snprintf(key, sizeof key, ROLLUP_COMMITTEE_KEY,
+                   (unsigned long long)rollup->committee->epoch);
+    ask_value(rollup, on_committee, false, key);
+}
 
 /* Without this level, nobody knows whether payload was revealed since then. */
 static void on_cemented_level(struct rollup *rollup, const json_t *json)
@@ -155,7 +181,7 @@ static void take_index(struct rollup *rollup, const char *hex)
     struct reader reader = reader_make(bytes, sizeof bytes);
     const bool good = hex != NULL && hex_decode(bytes, sizeof bytes, hex, strlen(hex));
 
-    if (log_changed(&rollup->logged, !good) && !good)
+    if (log_changed(&rollup->logged, good ? LOGGED_GOOD : LOGGED_SILENT) && !good)
         log_warn("retention: the rollup node at %s:%u does not say what is %s; nothing more is "
                  "forgotten",
                  rollup->address.host, rollup->address.port,
@@ -174,8 +200,7 @@ static void on_timer(evutil_socket_t fd, short what, void *context)
     (void)fd;
     (void)what;
     for (size_t i = 0; i < hold->count; i++)
-        if (hold->rollups[i].call == NULL)
-            ask(&hold->rollups[i], on_cemented, "/global/last_cemented_commitment");
+        if (hold->rollups[i].call == NULL) ask_committee(&hold->rollups[i]);
 }
 
 struct hold *hold_open(struct event_base *base, const struct address *rollups, size_t count)
@@ -189,8 +214,14 @@ struct hold *hold_open(struct event_base *base, const struct address *rollups, s
         hold->rollups[i] = (struct rollup){.address = rollups[i], .base = base};
     hold->timer = event_new(base, -1, EV_PERSIST, on_timer, hold);
     CHECK(hold->timer != NULL);
-    if (count > 0) event_add(hold->timer, &period);
     return hold;
+}
+
+void hold_expect(struct hold *hold, const struct committee *committee)
+{
+    for (size_t i = 0; i < hold->count; i++)
+        hold->rollups[i].committee = committee;
+    if (hold->count > 0) event_add(hold->timer, &period);
 }
 
 void hold_close(struct hold *hold)

@@ -6,7 +6,8 @@
  *   mode reveal       /index at its last cemented commitment: until then somebody may have to execute it again; also when
  *                     the mode has changed since then
  *
- * While one has not answered yet, everything is kept. docs/operations.md, 7. */
+ * While one has not answered yet, everything is kept. The node of another network's rollup counts as not answering.
+ * docs/operations.md, 7. */
 #ifndef CONSENSUS_NODE_HOLD_H
 #define CONSENSUS_NODE_HOLD_H
 
@@ -17,9 +18,12 @@
 struct event_base;
 struct hold;
 
-/* Begins to ask. `count` may be 0. */
+/* `count` may be 0. */
 struct hold *hold_open(struct event_base *base, const struct address *rollups, size_t count);
 void hold_close(struct hold *hold); /* NULL is fine */
+
+/* Begins to ask. The committee is the network's first, and outlives the hold. */
+void hold_expect(struct hold *hold, const struct committee *committee);
 
 /* The last pre-block that no rollup needs any more; UINT64_MAX: there are none. */
 uint64_t hold_last_free(const struct hold *hold);

@@ -198,10 +198,13 @@ static void open_parts(struct node *node)
     node->exports = exports_open(&exports);
     node->bridge = (struct bridge_watch){.node = node->options.bridge_node,
                                          .path = node->options.bridge_log,
+                                         .prefix = node->options.rollup_prefix,
+                                         .committee = &node->network->first.committee,
                                          .on_more = on_bridge,
                                          .context = node};
     backlog_open(node);
     node->hold = hold_open(node->base, node->options.retain_for, node->options.retain_for_count);
+    hold_expect(node->hold, &node->network->first.committee);
     if (node->options.precheck == PRECHECK_ALWAYS ||
         (node->options.precheck == PRECHECK_AUTO && processors_has_second()))
         node->precheck = precheck_open();

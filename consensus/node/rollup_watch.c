@@ -29,16 +29,21 @@ struct rollup_watch {
     bool is_up;                /* the last poll succeeded */
     bool was_up;
     struct log_change logged;
+    struct log_change foreign_logged;
 };
 
 static void ask(struct rollup_watch *watch, enum step step);
 
-static bool is_our_committee(const struct rollup_watch *watch, struct reader *reader)
+static bool is_our_rollup(struct rollup_watch *watch, const json_t *json)
 {
-    struct committee committee;
+    const struct address *node = &watch->options.node;
+    struct error_line error;
+    const enum status status =
+        network_check_rollup(json_string_value(json), watch->options.committee, &error);
 
-    return committee_decode(&committee, reader) == OK &&
-           digest_equal(&committee.digest, &watch->options.committee->digest);
+    if (log_changed(&watch->foreign_logged, status == ERR_CONFIG) && status == ERR_CONFIG)
+        log_warn("backpressure: %s:%u: %s", node->host, node->port, error.text);
+    return status == OK;
 }
 
 /* False if the answer is not what the step expects. */
@@ -59,7 +64,7 @@ static bool read_answer(struct rollup_watch *watch, const json_t *json)
         watch->head.level = (int32_t)(json_integer_value(json) & INT32_MAX);
         return json_is_integer(json) && json_integer_value(json) == watch->head.level;
     case COMMITTEE:
-        return is_our_committee(watch, &reader);
+        return is_our_rollup(watch, json);
     case SETTINGS:
         return pressure_read_settings(&watch->head, (struct bytes){bytes, len});
     case FORMAT:
@@ -108,10 +113,8 @@ static void on_answer(void *context, const struct http_response *response)
         finish(watch, NULL, "shows no rollup of this committee");
     else if (watch->step == INDEX)
         finish(watch, &watch->head, NULL);
-    else if (watch->step != LEVEL || !watch->is_up)
+    else if (watch->step != LEVEL || !watch->is_up || watch->head.level != watch->level)
         ask(watch, watch->step + 1);
-    else if (watch->head.level != watch->level)
-        ask(watch, SETTINGS); /* the committee is checked again only after a failure */
     else
         finish(watch, NULL, NULL);
     json_decref(json);
@@ -136,8 +139,8 @@ static void ask(struct rollup_watch *watch, enum step step)
         .context = watch,
     };
 
-    (void)snprintf(committee, sizeof committee, "/authorities/%" PRIu64,
-                   watch->options.committee->epoch);
+    (void)snprintf(committee, sizeof committee, ROLLUP_COMMITTEE_KEY,
+                   (unsigned long long)watch->options.committee->epoch);
     (void)snprintf(value, sizeof value,
                    "/global/block/%" PRId32 "/durable/wasm_2_0_0/value?key=%.*s%s",
                    watch->head.level, (int)prefix.len, (const char *)prefix.data, paths[step]);

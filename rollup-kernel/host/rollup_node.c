@@ -182,6 +182,31 @@ static enum status originate(struct rollup_node *node,
     return status;
 }
 
+/* Passes a kernel whose committee cannot be read, and a state that has none yet. */
+static enum status check_network(const struct rollup_node *node,
+                                 struct bytes kernel,
+                                 const char *directory,
+                                 struct error_line *error)
+{
+    static struct config config; /* large */
+    struct committee stored;
+    struct bytes value;
+    char key[40];
+
+    if (pack_read_config(&config, kernel) != OK) return OK;
+    (void)snprintf(key, sizeof key, ROLLUP_COMMITTEE_KEY,
+                   (unsigned long long)config.committee.epoch);
+    if (!durable_value(&value, rollup_node_head(node)->state, durable_path(key))) return OK;
+    struct reader reader = reader_make(value.data, value.len);
+    if (committee_decode(&stored, &reader) != OK) return OK;
+    const struct network_name found = network_name_of(&stored),
+                              own = network_name_of(&config.committee);
+    struct error_line line;
+    if (network_name_check(&found, &own, "it", &line) == OK) return OK;
+    return error_line_set(error, ERR_CONFIG, "%s: was originated with another kernel: %s",
+                          directory, line.text);
+}
+
 static enum status check_identity(const struct rollup_node *node,
                                   const struct rollup_node_options *options,
                                   struct error_line *error)
@@ -206,7 +231,9 @@ static enum status check_identity(const struct rollup_node *node,
     enum status status = read_kernel(&kernel, options->kernel, error);
     if (status != OK) return status;
     hash_of(&digest, "rollup", kernel.data, kernel.len);
+    status = check_network(node, kernel, options->data_directory, error);
     free((uint8_t *)(uintptr_t)kernel.data);
+    if (status != OK) return status;
     if (options->rollup_address == NULL &&
         memcmp(digest.bytes, node->identity.address, sizeof node->identity.address) != 0) {
         return error_line_set(error, ERR_CONFIG, "%s: was originated with another kernel than %s",

@@ -34,6 +34,9 @@ foreach name : ['happy', 'faults', 'config', 'strangers', 'rollup', 'retain', 's
     depends: [dsn_node, dsn_listener, dsn_spammer, dsn_tool, cluster_submit, newer_schema, slow_disk, volatile_disk, make_certificate, dsn_rollup, dsn_sequencer, dsn_feeder, dsn_observer, liar, kernel_bank], suite: 'cluster', timeout: 800,
     is_parallel: name not in cluster_alone, priority: name in cluster_alone ? -1 : 0)
 endforeach
+test('cluster_networks', find_program('networks.py'), args: ['--build', meson.project_build_root(), '--slow', cluster_slow],
+  depends: [dsn_node, dsn_signer, dsn_listener, dsn_spammer, dsn_tool, dsn_rollup, dsn_sequencer, dsn_feeder, dsn_observer],
+  suite: 'cluster', timeout: 400)
 test('cluster_signer', find_program('signer.py'), args: ['--build', meson.project_build_root(), '--slow', cluster_slow],
   depends: [dsn_node, dsn_signer, dsn_listener, dsn_tool, cluster_submit], suite: 'cluster', timeout: 400)
 drop_certificates = executable('drop_certificates', 'drop_certificates.c',

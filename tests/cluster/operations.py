@@ -25,6 +25,7 @@ from typing import Any
 
 import harness
 from epochs import state_from
+from committee_record import committee_record
 from harness import (EXPORT, TRANSACTIONS, Failure, Process, Submitter, check, check_delivered, check_dense,
                      free_port_base, main, step, until)
 from living import LivingCluster
@@ -107,12 +108,13 @@ class Observer:
               lambda: f"the observer has pre-block {index} (it is at {self.last()}): {self.process.tail()}")
 
 
-def serve_as_rollup(applied: Callable[[], int]) -> int:
+def serve_as_rollup(record: str, applied: Callable[[], int]) -> int:
     """Answers --retain-for as a rollup in mode inbox that has applied so many pre-blocks. Returns the port."""
 
     class Handler(http.server.BaseHTTPRequestHandler):
         def do_GET(self) -> None:
             answer = (None if "commitment" in self.path else 1 if self.path.endswith("/level")
+                      else record if "/authorities/" in self.path
                       else "0000" if "settings" in self.path else f"{applied():016x}")
             body = json.dumps(answer).encode()
             self.wfile.write(b"HTTP/1.0 200 OK\r\nContent-Length: %d\r\n\r\n%s" % (len(body), body))
@@ -149,7 +151,7 @@ class Operator:
         self.start_rollup()
         self.observer = Observer(site, [], [])
         # Members also keep what the observer lacks, so that a slow observer cannot leave a gap in the record.
-        holds = site.rollup_port, serve_as_rollup(self.observer_progress)
+        holds = site.rollup_port, serve_as_rollup(committee_record(site.committee), self.observer_progress)
         site.flags += ["--retain-for", ",".join(f"http://127.0.0.1:{port}" for port in holds)]
         for n in site.members:
             site.copy_committee(site.home(n))

@@ -12,6 +12,7 @@ import json
 import threading
 import time
 
+from committee_record import committee_record
 from harness import Cluster, check, check_dense, main, step, until
 
 COUNT = 4
@@ -35,6 +36,7 @@ class Rollup(http.server.BaseHTTPRequestHandler):
     """A rollup that has applied so many pre-blocks for good; in mode reveal, so many are cemented."""
 
     applied, cemented, modes = 0, 0, (0, 0)  # modes: then and now
+    record = ""  # of its committee
     failures = None  # of the question for what is cemented; None: it is answered
     commitment = {"inbox_level": 7}  # or None, or 404
 
@@ -51,6 +53,7 @@ class Rollup(http.server.BaseHTTPRequestHandler):
             return
         then = "/block/7/" in self.path
         answer = (Rollup.commitment if "commitment" in self.path else 7 if "cemented/level" in self.path
+                  else Rollup.record if "/authorities/" in self.path
                   else f"{self.modes[not then]:02x}00" if "settings" in self.path
                   else f"{self.cemented if then else self.applied:016x}")
         body = json.dumps(answer).encode()
@@ -68,8 +71,10 @@ def rollup_needs_it(cluster, load):
     def oldest():
         return cluster.status(4).get("oldest_index", 0)
     load.reach(len(load.acknowledged) + KEPT)
-    check(oldest() <= 1, f"forgotten before the rollup had it: {oldest()}")
+    until(lambda: oldest() > 1 or "nothing more is forgotten" in cluster.nodes[4].log.read_text(), 30, "it was asked")
+    check(oldest() <= 1, f"forgotten for the rollup of another network: {oldest()}")
     Rollup.applied = 40
+    Rollup.record = committee_record(cluster.committee)
     until(lambda: oldest() == 41, 30, lambda: f"41 is the oldest: {oldest()}")
     Rollup.commitment = 404  # an Octez without the route
     Rollup.modes, Rollup.cemented, Rollup.applied = (0, 1), 60, 100
@@ -91,6 +96,7 @@ def test(args, directory, clusters):
     cluster = Cluster(directory, args.build, COUNT, flags=("--retain", KEPT))
     clusters.append(cluster)
     cluster.make_committee()
+    Rollup.record, Rollup.applied = "ff" * 32 + committee_record(cluster.committee)[64:], 1 << 60  # of another network
     for n in range(1, COUNT):
         cluster.start(n, "--init")
     cluster.start(4, "--init", "--retain-for", f"http://127.0.0.1:{server.server_port}/mainnet/")
