@@ -13,8 +13,41 @@ env_file=${ENV_FILE:-docker/operator/operator.env}
 kernel=${KERNEL:-build/local/kernel.wasm}
 [ -f "$env_file" ] || { echo "run-operator: $env_file: missing; see docker/operator/operator.env.example" >&2; exit 2; }
 
+refuse() { echo "run-operator: $env_file$1" >&2 && exit 2; }
+
+# An engine's --env-file keeps quotes and trailing spaces in a value, so the file is read here, into `settings`.
+read_settings() {
+    local LC_ALL=C number=0 text line name value
+    local setting='^(export +)?([A-Za-z_][A-Za-z0-9_]*) *(= *(.*))?$' quoted="^(\"([^\"]*)\"|'([^']*)') *(#.*)?\$"
+    ! IFS= read -r -d '' text <"$env_file" || refuse ": the file is UTF-16 or binary; save it as UTF-8"
+    text=${text//$'\xef\xbb\xbf'/}
+    text=${text//$'\xc2\xa0'/ }
+    text=${text//$'\t'/ }
+    text=${text//$'\r\n'/$'\n'}
+    while read -r line; do
+        number=$((number + 1))
+        [[ -n $line && $line != '#'* ]] || continue
+        [[ $line =~ $setting ]] || refuse ":$number: expected NAME=VALUE, or a comment that begins with #"
+        name=${BASH_REMATCH[2]} value=${BASH_REMATCH[4]}
+        if [[ $line != *=* ]]; then
+            value=$(printenv "$name") || continue
+        elif [[ $value =~ $quoted ]]; then
+            value=${BASH_REMATCH[2]}${BASH_REMATCH[3]}
+        elif [[ $value == [\"\']* ]]; then
+            refuse ":$number: the value does not end with the quote that it begins with"
+        else
+            line=${line%% # *}
+            read -r value <<<"${line#*=}"
+        fi
+        settings+=("$name=$value")
+    done <<<"${text//$'\r'/$'\n'}"
+}
+
+settings=()
+read_settings
+[ ${#settings[@]} -gt 0 ] || refuse ": holds no setting"
 "$engine" build -q -t dsn-operator docker/operator >/dev/null
-arguments=(run --rm --init --env-file "$env_file" -v dsn-operator:/operator)
+arguments=(run --rm --init -v dsn-operator:/operator)
 [ -t 0 ] && arguments+=(-it)
 [ -f "$kernel" ] && arguments+=(-v "$(realpath "$kernel"):/kernel/kernel.wasm:ro")
 for file in rollup-kernel/contracts/*.tz "$(dirname "$kernel")"/00*; do # an installer's pages
@@ -22,4 +55,7 @@ for file in rollup-kernel/contracts/*.tz "$(dirname "$kernel")"/00*; do # an ins
 done
 [ "$1" = run_node ] && arguments+=(-p 127.0.0.1:8932:8932)
 [ "$1" = run_publisher ] && arguments+=(-p 127.0.0.1:8933:8933)
-exec "$engine" "${arguments[@]}" dsn-operator "$@"
+for setting in "${settings[@]}"; do arguments+=(--env "${setting%%=*}"); done
+set -- "$engine" "${arguments[@]}" dsn-operator "$@"
+export "${settings[@]}" # not as arguments, which other users can read
+exec "$@"

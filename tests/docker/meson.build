@@ -3,3 +3,4 @@ check_docker = find_program('../../scripts/check_docker.sh')
 foreach part : ['scripts', 'compose']
   test('docker_' + part, check_docker, args: part, suite: 'lint')
 endforeach
+test('docker_run_operator', find_program('test_run_operator.sh'), suite: 'lint')

@@ -1,0 +1,37 @@
+#!/usr/bin/env bash
+# docker/run-operator.sh: the settings that reach the container. The engine is a stub that prints them.
+set -euo pipefail
+cd "$(dirname "$0")/../.."
+work=$(mktemp -d)
+trap 'rm -rf "$work"' EXIT
+failed=0
+
+cat >"$work/engine" <<'STUB'
+#!/bin/sh
+while [ $# -gt 0 ]; do
+    case $1 in
+    --env) echo "$2=$(printenv "$2")" ;;
+    --env-file) cat "$2" ;;
+    esac
+    shift
+done
+STUB
+chmod +x "$work/engine"
+
+expect() { # PATTERN CONTENT
+    printf '%b' "$2" >"$work/operator.env"
+    output=$(ENGINE=$work/engine ENV_FILE=$work/operator.env docker/run-operator.sh account_info 2>&1) || true
+    # shellcheck disable=SC2053 # a pattern
+    [[ $output == $1 ]] || { echo "FAILED: $2: $output" && failed=1; }
+}
+
+clean=$'NETWORK=test\nLOG_CONFIG=a -> #b=$c'
+expect "$clean" 'NETWORK=test\nLOG_CONFIG=a -> #b=$c\n'
+expect "$clean" '\xef\xbb\xbfNETWORK=test\r\n# Z\xfcrich\r\n \r\nLOG_CONFIG=a -> #b=$c'
+expect "$clean" 'NETWORK=test\rLOG_CONFIG=a -> #b=$c\r'
+expect "$clean" '  NETWORK = test\xc2\xa0 # ours\nexport LOG_CONFIG="a -> #b=$c"\t\n'
+NETWORK="test" expect "$clean" "NETWORK\nLOG_CONFIG='a -> #b=\$c' # verbose\n"
+expect '*operator.env:2: expected NAME=VALUE*' 'A=1\r\nNETWORK: test\r\n'
+expect '*operator.env:1: *quote*' 'NETWORK="test\n'
+expect '*UTF-16*' '\xff\xfeN\x00=\x001\x00'
+exit "$failed"
