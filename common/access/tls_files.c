@@ -95,6 +95,8 @@ enum status tls_identity_load(struct tls_identity **ret_identity,
 
     CHECK(context != NULL);
     if (status == OK) status = text_file_read(&key, key_file, TLS_FILE_BYTES_MAX, true, error);
+    if (status == OK) status = text_file_normalize(&certificate, certificate_file, error);
+    if (status == OK) status = text_file_normalize(&key, key_file, error);
     if (status == OK) status = use_certificates(context, &certificate, certificate_file, error);
     if (status == OK) status = use_key(context, &key, key_file, error);
     SSL_CTX_free(context);
@@ -182,21 +184,33 @@ bool tls_holder_give(struct tls_holder *holder,
 
 /* ---- the client ------------------------------------------------------------------------------ */
 
+static bool has_certificate(const struct text_file *file)
+{
+    BIO *bio = BIO_new_mem_buf(file->text, (int)file->len);
+    CHECK(bio != NULL);
+    STACK_OF(X509_INFO) *blocks = PEM_X509_INFO_read_bio(bio, NULL, no_passphrase, NULL);
+    bool found = false;
+
+    for (int i = 0; i < sk_X509_INFO_num(blocks); i++)
+        found |= sk_X509_INFO_value(blocks, i)->x509 != NULL;
+    sk_X509_INFO_pop_free(blocks, X509_INFO_free);
+    BIO_free(bio);
+    return found;
+}
+
 enum status tls_roots_load(struct tls_roots **ret_roots, const char *file, struct error_line *error)
 {
     struct text_file text = {NULL, 0};
 
     if (file != NULL && file[0] != '\0') {
         enum status status = text_file_read(&text, file, TLS_FILE_BYTES_MAX, false, error);
-        if (status != OK) return status;
-        X509_STORE *store = X509_STORE_new();
-        CHECK(store != NULL);
-        bool good = X509_STORE_load_file(store, file) == 1;
-        X509_STORE_free(store);
-        if (!good) {
+        if (status == OK) status = text_file_normalize(&text, file, error);
+        if (status == OK && !has_certificate(&text))
+            status = error_line_set(error, ERR_MALFORMED, "%s: holds no PEM certificate: %s", file,
+                                    reason());
+        if (status != OK) {
             text_file_free(&text);
-            return error_line_set(error, ERR_MALFORMED, "%s: holds no PEM certificate: %s", file,
-                                  reason());
+            return status;
         }
     }
     struct tls_roots *roots = malloc(sizeof *roots);

@@ -79,7 +79,9 @@ static enum status read_hex(const struct place *place,
 {
     const json_t *value = json_object_get(object, field);
     if (!json_is_string(value) ||
-        !hex_decode(ret, 32, json_string_value(value), json_string_length(value))) {
+        !text_hex_decode(
+            ret, 32,
+            (struct bytes){(const uint8_t *)json_string_value(value), json_string_length(value)})) {
         return fail(place, field, "expected 64 hex digits");
     }
     return OK;

@@ -142,6 +142,10 @@ static const char *json_problem(struct bytes text, const json_error_t *where)
     if (last == '\'') return "JSON strings take double quotes";
     if (last == '`') return "remove the Markdown code fence";
     if (last > 0x7f) return "a typographic quote, no-break space or similar character; use ASCII";
+    if (strstr(where->text, "invalid escape") == where->text) return "write a backslash twice";
+    if (strstr(where->text, "invalid token") == where->text)
+        return "text takes double quotes; true, false and null are in lower case; JSON has no NaN, "
+               "Infinity or leading zeros";
     while (before > 0 && text.data[before - 1] <= ' ')
         before--;
     if ((last == '}' || last == ']') && before > 0 && text.data[before - 1] == ',')
@@ -212,6 +216,37 @@ static struct bytes cut_line(struct bytes *rest)
     return line;
 }
 
+static struct bytes trim(struct bytes line)
+{
+    size_t begin = 0, end = 0;
+
+    for (size_t at = 0; at < line.len;) {
+        const size_t blank = blank_len(line, at);
+        if (blank == 0 && end == 0) begin = at;
+        at += blank > 0 ? blank : 1;
+        if (blank == 0) end = at;
+    }
+    return (struct bytes){line.data + begin, end - begin};
+}
+
+enum status text_file_normalize(struct text_file *file, const char *path, struct error_line *error)
+{
+    struct bytes rest = {(const uint8_t *)file->text, file->len};
+    const char *problem = encoding_problem(rest);
+    size_t len = 0;
+
+    if (problem != NULL) return error_line_set(error, ERR_MALFORMED, "%s: %s", path, problem);
+    while (rest.len > 0) {
+        const struct bytes line = trim(cut_line(&rest));
+        memmove(file->text + len, line.data, line.len);
+        len += line.len;
+        if (line.len > 0 && len < file->len) file->text[len++] = '\n';
+    }
+    sodium_memzero(file->text + len, file->len - len);
+    file->len = len;
+    return len > 0 ? OK : error_line_set(error, ERR_MALFORMED, "%s: the file is empty", path);
+}
+
 /* Words up to a comment. NULL, or what is wrong with the line. */
 static const char *split(struct text_line *ret_line, struct bytes line)
 {
@@ -252,6 +287,11 @@ bool text_hex_decode(void *ret, size_t len, struct bytes word)
     const size_t prefix = match(word, 0, "0x") + match(word, 0, "0X");
 
     return hex_decode(ret, len, (const char *)word.data + prefix, word.len - prefix);
+}
+
+const char *text_hex_digits(const char *text)
+{
+    return text[0] == '0' && (text[1] == 'x' || text[1] == 'X') ? text + 2 : text;
 }
 
 enum status text_lines_error(struct error_line *error,

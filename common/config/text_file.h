@@ -36,6 +36,10 @@ enum status text_file_read(struct text_file *ret_file,
                            bool secret,
                            struct error_line *error);
 
+/* For a file that a library parses: lines end with LF, and lose the blanks and byte order marks around them; empty ones go.
+ * ERR_MALFORMED with a line for UTF-16, or if nothing is left. */
+enum status text_file_normalize(struct text_file *file, const char *path, struct error_line *error);
+
 /* Wipes and frees. */
 void text_file_free(struct text_file *file);
 
@@ -79,6 +83,9 @@ enum status text_lines_error(struct error_line *error,
 
 /* Exactly `len` bytes in hex, with or without 0x. */
 bool text_hex_decode(void *ret, size_t len, struct bytes word);
+
+/* What follows 0x, or else the whole text. */
+const char *text_hex_digits(const char *text);
 
 /* A name of 1 to `bytes_max` letters, digits, dots, dashes and underscores. */
 bool text_is_name(struct bytes word, size_t bytes_max);

@@ -142,6 +142,9 @@ const char *config_json_cause(const struct config_field *field, const json_t *js
 {
     if (field->kind == CONFIG_DURATION && json_is_number(json))
         return "write a string with a unit: us, ms, s, m, h, d or w";
+    if (json_is_real(json) &&
+        (field->kind == CONFIG_U32 || field->kind == CONFIG_U64 || field->kind == CONFIG_SIZE))
+        return "write it without a decimal point or exponent";
     if (!json_is_string(json)) return "";
     if (field->kind == CONFIG_BOOL || field->kind == CONFIG_U32 || field->kind == CONFIG_U64)
         return "write it without quotes";

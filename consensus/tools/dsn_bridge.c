@@ -255,8 +255,9 @@ static void call_contract(struct session *session,
 static void send_in(struct session *session,
                     const char *entrypoint,
                     uint64_t mutez,
-                    const char *hex)
+                    const char *text)
 {
+    const char *hex = text_hex_digits(text);
     uint8_t data[LEDGER_TRANSACTION_BYTES_MAX];
 
     require(session,

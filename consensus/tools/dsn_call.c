@@ -80,13 +80,14 @@ enum status dsn_sign_call(const char **ret_hex,
 {
     static uint8_t data[DATA_BYTES_MAX], transaction[TRANSACTION_BYTES_MAX];
     static char hex[2 * TRANSACTION_BYTES_MAX + 1];
-    struct signed_call call = {.nonce = wall_us(), .data = {data, strlen(text) / 2}};
+    const char *digits = text_hex_digits(text);
+    struct signed_call call = {.nonce = wall_us(), .data = {data, strlen(digits) / 2}};
     struct writer writer = writer_make(transaction, sizeof transaction);
     uint8_t seed[KEY_SEED_BYTES];
     struct secret_key secret;
     struct digest digest;
 
-    if (call.data.len > sizeof data || !hex_decode(data, call.data.len, text, strlen(text)))
+    if (call.data.len > sizeof data || !hex_decode(data, call.data.len, digits, strlen(digits)))
         return error_line_set(error, ERR_CONFIG, "DATA: expected hex of at most %u bytes",
                               DATA_BYTES_MAX);
     const enum status status = key_file_read(seed, key_file, error);

@@ -171,10 +171,11 @@ static enum status remove_member(struct committee_file *file,
 static enum status next(const struct flags *flags, struct error_line *error)
 {
     struct upgrade upgrade = {0};
+    const char *kernel = text_hex_digits(flags->kernel);
 
     if ((flags->rollup[0] != '\0' || flags->kernel[0] != '\0') &&
         (base58_decode(upgrade.rollup, BASE58_ROLLUP, flags->rollup) != OK ||
-         !hex_decode(&upgrade.kernel, sizeof upgrade.kernel, flags->kernel, strlen(flags->kernel))))
+         !hex_decode(&upgrade.kernel, sizeof upgrade.kernel, kernel, strlen(kernel))))
         return error_line_set(error, ERR_CONFIG,
                               "--rollup, --kernel: expected sr1... and 64 hex digits");
     const char *rule = commit_rule_named(flags->commit_rule);

@@ -118,7 +118,7 @@ def an_honest_committee_orders(world):
     rollup.dsn("deposit", "10", world.user)
     until(lambda: world.cluster.metric(1, "dsn_bridge_items_ordered") == 1, 60, "the idle committee orders the deposit")
     world.call(rollup.withdrawal(1_000_000))
-    rollup.dsn("force", "--sign-key", world.key, rollup.withdrawal(2_000_000))
+    rollup.dsn("force", "--sign-key", world.key, "0x" + rollup.withdrawal(2_000_000))
     until(lambda: world.cluster.metric(1, "dsn_bridge_items_ordered") == 2, 60, "and a forced transaction")
     world.agree("ordered", 2)
     read = ask(world.url + "/", {"jsonrpc": "2.0", "id": 1, "method": "sequencer_read", "params": [1, 1]})[1]

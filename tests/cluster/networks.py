@@ -103,7 +103,13 @@ def snapshot(site: Site) -> None:
 
 
 def prefixed_hash(site: Site) -> None:
-    """The observer takes 0x before a hash."""
+    """Hashes and keys may begin with 0x."""
+    prefixed = site.directory / "prefixed.json"
+    prefixed.write_text(site.committee.read_text().replace('key": "', 'key": "0x'))
+    shown = [site.run(site.dsn, "committee", "show", path).stdout for path in (prefixed, site.committee)]
+    check(shown[0] == shown[1], f"another committee: {shown}")
+    site.run(site.dsn, "committee", "next", "--committee", site.committee, "--rollup", ADDRESS,
+             "--kernel", f"0x{OTHER_ID}", "--output", site.directory / "motion")
     observer = Observer(site, "whole", site.base)
     until(lambda: observer.last() == PREBLOCKS, 10, observer.process.tail)
     digest = hashlib.blake2b(b"transaction 0", digest_size=32).hexdigest()
@@ -116,10 +122,10 @@ def prefixed_hash(site: Site) -> None:
 def rollup(site: Site) -> None:
     """Feeder, sequencer and dsn-rollup notice the rollup of another network."""
     for name, committee in ("own", site.committee), ("other", site.other):
-        site.run(site.dsn, "pack-kernel", "--kernel", site.build / "rollup-kernel/kernel.wasm", "--committee", committee,
-                 "--output", site.directory / f"{name}.wasm")
-    node = [site.build / "rollup-kernel/dsn-rollup", "--data-dir", site.directory / "rollup", "--rollup-address", ADDRESS,
-            "--rpc-port", site.base + 4, "--block-time", "100ms", "--kernel"]
+        site.run(site.dsn, "pack-kernel", "--kernel", site.build / "rollup-kernel/kernel.wasm",
+                 "--committee", committee, "--output", site.directory / f"{name}.wasm")
+    node = [site.build / "rollup-kernel/dsn-rollup", "--data-dir", site.directory / "rollup",
+            "--rollup-address", ADDRESS, "--rpc-port", site.base + 4, "--block-time", "100ms", "--kernel"]
     foreign = site.spawn([*node, site.directory / "other.wasm"], "rollup")
     until(lambda: is_listening(site.base + 4), 60, foreign.tail)
     links = ("--committee", site.committee, "--rollup-node-url", f"http://127.0.0.1:{site.base + 4}",

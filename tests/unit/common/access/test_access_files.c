@@ -277,6 +277,48 @@ static int tear_down(void **state)
     return rmdir(directory);
 }
 
+static void write_lines(const char *path, const char *text, const char *begin, const char *end)
+{
+    FILE *file = fopen(path, "w");
+
+    assert_non_null(file);
+    for (; *text != '\0'; text += strcspn(text, "\n") + 1)
+        fprintf(file, "%s%.*s%s", begin, (int)strcspn(text, "\n"), text, end);
+    fclose(file);
+}
+
+static void pem_files_may_have_any_line_ends_marks_and_indentation(void **state)
+{
+    (void)state;
+    const char *const forms[][2] = {
+        {"", "\r"}, {"", "\r\r\n"}, {"    ", " \n"}, {"\xef\xbb\xbf", "\r\n"}};
+    const char *certificate = path_of("a.pem"), *key = path_of("a.key");
+    struct tls_identity *clean, *identity;
+    struct tls_roots *roots;
+    struct error_line error;
+
+    pki_make(certificate, key, "IP:127.0.0.1");
+    assert_int_equal(tls_identity_load(&clean, certificate, key, &error), OK);
+    for (size_t i = 0; i < sizeof forms / sizeof forms[0]; i++) {
+        write_lines(certificate, clean->certificate, forms[i][0], forms[i][1]);
+        write_lines(key, clean->key, forms[i][0], forms[i][1]);
+        assert_int_equal(tls_identity_load(&identity, certificate, key, &error), OK);
+        assert_int_equal(tls_roots_load(&roots, certificate, &error), OK);
+        assert_string_equal(identity->certificate, clean->certificate);
+        assert_string_equal(identity->key, clean->key);
+        assert_string_equal(roots->text, clean->certificate);
+        tls_identity_free(identity);
+        tls_roots_free(roots);
+    }
+    assert_int_equal(tls_roots_load(&roots, key, &error), ERR_MALFORMED);
+    write_file(certificate, "\xff\xfe----", 0644);
+    assert_int_equal(tls_roots_load(&roots, certificate, &error), ERR_MALFORMED);
+    assert_non_null(strstr(error.text, "UTF-16"));
+    tls_identity_free(clean);
+    unlink(certificate);
+    unlink(key);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -286,6 +328,7 @@ int main(void)
         cmocka_unit_test(an_allow_list_is_sorted_and_has_its_own_limits),
         cmocka_unit_test(files_are_read_as_editors_save_them),
         cmocka_unit_test(bad_allow_files_are_refused_with_the_line),
+        cmocka_unit_test(pem_files_may_have_any_line_ends_marks_and_indentation),
         cmocka_unit_test(certificate_and_key_must_belong_together),
     };
     return cmocka_run_group_tests(tests, set_up, tear_down);
