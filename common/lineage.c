@@ -76,6 +76,23 @@ const struct committee *lineage_signers(const struct lineage *lineage,
     return lineage_committee(lineage, preblock->epoch);
 }
 
+bool lineage_is_forgeable(const struct lineage *lineage,
+                          const struct preblock *preblock,
+                          const struct quorum *quorum)
+{
+    const struct committee *then = lineage_committee(lineage, preblock->epoch);
+    const struct committee *now = lineage_newest(lineage);
+    struct authority_set current = {0};
+
+    if (then == now || preblock_is_handover(preblock)) return false;
+    for (uint32_t i = 0; i < quorum->count; i++)
+        for (authority_t member = 0; member < now->count; member++)
+            if (memcmp(&then->members[quorum->signers[i]].key, &now->members[member].key,
+                       sizeof(struct public_key)) == 0)
+                authority_set_add(&current, member);
+    return committee_stake(now, &current) < now->validity;
+}
+
 void lineage_encode(struct writer *writer, const struct lineage *lineage, uint64_t epoch)
 {
     const struct handover *next;

@@ -52,6 +52,12 @@ const struct handover *lineage_end(const struct lineage *lineage, uint64_t epoch
 const struct committee *lineage_signers(const struct lineage *lineage,
                                         const struct preblock *preblock);
 
+/* Whether retired keys could have made this valid certificate of the pre-block: its epoch has ended, it is not the
+ * handover, and the signers whose keys are in the newest committee are too few there to include an honest member. */
+bool lineage_is_forgeable(const struct lineage *lineage,
+                          const struct preblock *preblock,
+                          const struct quorum *quorum);
+
 /* Writes the handovers that end `epoch` and those after it, as many as fit. */
 void lineage_encode(struct writer *writer, const struct lineage *lineage, uint64_t epoch);
 

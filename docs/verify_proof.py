@@ -12,20 +12,25 @@ Anybody may hand you the proof. The committee's file must come from somebody you
     batch         each digest is the root of a tree of pages: the batch's transactions, one after the other
 
 Handovers in committee.json.handovers, if that is there, count too: a committee proves nothing behind its known end,
-by index or by timestamp. Before that end its old keys can still sign, so the result says when it is retired,
-unless the headers reach the handover. --strict refuses such a proof.
+by index or by timestamp. Before that end its old keys can still sign. So either enough of the signers' keys are still
+in use, or headers must link the proof to the handover: its own, or those that --observer-url serves.
 
 Formats: protocol/formats.md. Exit code 0: one line says what is proven; 1: what does not hold; 2: wrong usage.
 """
 import argparse
+import functools
 import hashlib
+import http.client
 import itertools
 import json
 import pathlib
+import re
+import struct
 import sys
 import time
+import urllib.request
 from binascii import unhexlify
-from typing import Any, Callable, Dict, Iterator, List, NamedTuple, Optional, Tuple
+from typing import Any, Callable, Dict, Iterator, List, NamedTuple, Optional, Tuple, Union
 
 
 class ProofError(ValueError):
@@ -189,6 +194,13 @@ class Lineage:
             need(is_empty or timestamp < number(self.ends[at][89:97]), "headers: dated after the end of their epoch")
         return self.committees[at]
 
+    def is_forgeable(self, certificate: bytes, committee: Dict[str, Any]) -> bool:
+        """Its signers whose keys are in the newest committee are too few there to include an honest member."""
+        keys = {committee["authorities"][signer]["key"].lower() for signer in certificate[1 : 1 + certificate[0]]}
+        members = self.committees[-1]["authorities"]
+        current = sum(member["stake"] for member in members if member["key"].lower() in keys)
+        return bool(current <= (sum(member["stake"] for member in members) - 1) // 3)
+
     def add(self, handovers: bytes) -> None:
         """(header | certificate | length | body | length | file)..."""
         stream, cut = iter(handovers), "handovers: one is cut"
@@ -219,7 +231,7 @@ class ProvenFields(NamedTuple):
 class Proven(ProvenFields):
     """Unpacks to the six fields above."""
 
-    retired: bool = False  # its epoch has ended and nothing links it to the handover: retired keys could have forged it
+    retired: bool = False  # its epoch has ended and nothing links it to the handover
 
 
 def check_link(header: bytes, end: bytes, fetch: Callable[[int], List[bytes]]) -> None:
@@ -234,16 +246,59 @@ def check_link(header: bytes, end: bytes, fetch: Callable[[int], List[bytes]]) -
     need(header == end, "link: the headers do not lead to the known handover")
 
 
-def verify_proof(proof: Dict[str, Any], committee: Dict[str, Any], known: bytes = b"", *, strict: bool = False,
-                 fetch: Optional[Callable[[int], List[bytes]]] = None) -> Proven:  # fmt: skip
-    """`proof` as an observer gives it, `committee` as in the first committee.json, `known` as in
-    committee.json.handovers. A ProofError says what does not hold. With `strict`, a proof of an ended epoch must be
-    linked to the handover: by its own headers, or by those that `fetch` returns after a given index."""
+def read_headers(page: Any) -> List[bytes]:
+    """Of an answer to GET /v1/preblocks."""
     try:
-        batch, offset, transaction = proof["batch"], proof["offset"], unhexlify(proof["transaction"])
-        headers, certificate = [unhexlify(header) for header in proof["headers"]], unhexlify(proof["certificate"])
-        pages = {digest_of(page): page for page in map(unhexlify, proof["pages"])}
-        handovers = unhexlify(proof.get("handovers", ""))
+        return [struct.pack("<BQQ32s32sQQ32sIIQQ", 1, item["epoch"], item["index"], unhexlify(item["previous"]),
+                            unhexlify(item["leader"]), item["round"], item["timestamp"], unhexlify(item["payload"]),
+                            item["batches"], item["transactions"], item["bytes"], item["delayed"])
+                for item in page["items"]]  # fmt: skip
+    except (KeyError, TypeError, struct.error) as error:
+        raise ValueError(f"no headers that link the proof to the handover of its epoch: {error!r}") from error
+
+
+# ---- files -----------------------------------------------------------------------------------------------------------
+Document = Union[Dict[str, Any], bytes]  # parsed, or the bytes of its file
+
+
+def parse(document: Document, name: str) -> Any:
+    """A file may be UTF-8 or UTF-16, and have a byte order mark."""
+    try:
+        return json.loads(document) if isinstance(document, (bytes, bytearray)) else document
+    except (ValueError, RecursionError) as error:
+        raise ProofError(f"{name}: not JSON: {error}") from error
+
+
+def read_committee(document: Document) -> Dict[str, Any]:
+    committee = parse(document, "committee")
+    try:
+        numbers = [("epoch", committee["epoch"])] + [("stake", member["stake"]) for member in committee["authorities"]]
+        keys = [member["key"] for member in committee["authorities"]]
+    except (KeyError, TypeError) as error:
+        raise ProofError(f"committee: expected the content of committee.json: {error!r}") from error
+    for name, value in numbers:
+        is_count = type(value) in (int, float) and value >= 0 and value % 1 == 0
+        need(is_count, f"committee: {name}: expected an integer from 0, got {value!r}")
+    for key in keys:
+        is_hex = isinstance(key, str) and re.fullmatch("[0-9a-fA-F]{64}", key) is not None
+        need(is_hex, f"committee: key: expected 64 hex digits, got {key!r}")
+    return dict(committee, epoch=int(committee["epoch"]))
+
+
+# ---- the proof -------------------------------------------------------------------------------------------------------
+def verify_proof(proof: Document, committee: Document, known: bytes = b"", *, strict: bool = False,
+                 trust_retired_keys: bool = False, fetch: Optional[Callable[[int], List[bytes]]] = None) -> Proven:  # fmt: skip
+    """`proof` as an observer gives it, `committee` as in the first committee.json, `known` as in
+    committee.json.handovers. A ProofError says what does not hold.
+
+    A proof that retired keys could have forged must be linked to the handover: by its own headers, or by those that
+    `fetch` returns after a given index. `trust_retired_keys` waives that; `strict` asks it for every ended epoch."""
+    committee, fields = read_committee(committee), parse(proof, "proof")
+    try:
+        batch, offset, transaction = fields["batch"], fields["offset"], unhexlify(fields["transaction"])
+        headers, certificate = [unhexlify(header) for header in fields["headers"]], unhexlify(fields["certificate"])
+        pages = {digest_of(page): page for page in map(unhexlify, fields["pages"])}
+        handovers = unhexlify(fields.get("handovers", ""))
     except (KeyError, TypeError, ValueError) as error:
         raise ProofError(f"not a proof: {error!r}") from error
     need(type(batch) is type(offset) is int and min(batch, offset) >= 0, "batch, offset: expected numbers from 0")
@@ -266,30 +321,45 @@ def verify_proof(proof: Dict[str, Any], committee: Dict[str, Any], known: bytes 
     index, timestamp = number(headers[0][9:17]), number(headers[0][89:97])
     proven = Proven(transaction, digest_of(transaction).hex(), index, batch, offset, timestamp)
     proven.retired = signers is not lineage.committees[-1] and headers[-1] not in lineage.ends
-    if strict and proven.retired:
+    if proven.retired and (strict or not trust_retired_keys and lineage.is_forgeable(certificate, signers)):
         if fetch is None:
-            raise ProofError("headers: they do not reach the handover that ended their epoch; get the proof with ?linked=1")
+            waiver = "" if strict else "; if you saved it before the handover, set trust_retired_keys (--trust-retired-keys)"
+            raise ProofError("a retired committee signed it, and its headers do not reach the handover; "
+                             f"use Network.verify (--observer-url), or get the proof with ?linked=1{waiver}")  # fmt: skip
         check_link(headers[-1], lineage.ends[number(headers[-1][1:9]) - committee["epoch"]], fetch)
         proven.retired = False
     return proven
 
 
+def fetch_headers(url: str, after: int) -> List[bytes]:
+    try:
+        with urllib.request.urlopen(f"{url.rstrip('/')}/v1/preblocks?limit=100&after={after}", timeout=30) as answer:
+            return read_headers(json.loads(answer.read(1 << 20)))
+    except (OSError, ValueError, http.client.HTTPException) as error:
+        raise ProofError(f"link: {url}: {error}") from error
+
+
 def main() -> int:
-    parser = argparse.ArgumentParser(description="Checks that a DSN network ordered a transaction.")
+    parser = argparse.ArgumentParser(description="Checks that a DSN network ordered a transaction.",
+                                     usage="%(prog)s --committee committee.json [OPTIONS] [PROOF.json]")  # fmt: skip
     parser.add_argument("--committee", required=True, metavar="committee.json", help="from somebody you trust")
-    parser.add_argument("--strict", action="store_true", help="refuse a proof that retired keys could have forged")
+    parser.add_argument("--strict", action="store_true", help="every proof of an ended epoch must be linked to the handover")
+    parser.add_argument("--trust-retired-keys", action="store_true", help="for a proof that you saved before they were retired")
+    parser.add_argument("--observer-url", metavar="URL", help="where to fetch the headers that link a proof to the handover")
     parser.add_argument("proof", nargs="?", default="-", metavar="PROOF.json", help="-: standard input")
     arguments = parser.parse_args()
     try:
-        committee = json.loads(pathlib.Path(arguments.committee).read_bytes())
+        committee = read_committee(pathlib.Path(arguments.committee).read_bytes())
         beside = pathlib.Path(arguments.committee + ".handovers")
         known = beside.read_bytes() if beside.exists() else b""
         proof = sys.stdin.buffer.read() if arguments.proof == "-" else pathlib.Path(arguments.proof).read_bytes()
     except (OSError, ValueError) as error:
         parser.error(str(error))
+    fetch = functools.partial(fetch_headers, arguments.observer_url) if arguments.observer_url else None
     try:
-        proven = verify_proof(json.loads(proof), committee, known, strict=arguments.strict)
-    except (ValueError, RecursionError) as error:  # of JSON, too
+        proven = verify_proof(proof, committee, known, strict=arguments.strict,
+                              trust_retired_keys=arguments.trust_retired_keys, fetch=fetch)  # fmt: skip
+    except (ValueError, RecursionError) as error:
         print(f"not proven: {error}", file=sys.stderr)
         return 1
     except (KeyError, TypeError) as error:

@@ -23,6 +23,8 @@ struct certified {
     struct spool spool;
     uint64_t waiting_count;
     bool is_covered; /* the spool's last item has a certificate */
+    bool distrusts_retired;
+    bool awaits_handover;
     uint64_t waiting_since_ms;
     uint64_t timeout_ms;
 };
@@ -51,6 +53,7 @@ static void drop_waiting(struct certified *certified)
     spool_clear(&certified->spool);
     certified->waiting_count = 0;
     certified->is_covered = false;
+    certified->awaits_handover = false;
 }
 
 void certified_close(struct certified *certified)
@@ -84,6 +87,21 @@ bool certified_has_next(const struct certified *certified)
 bool certified_is_waiting(const struct certified *certified)
 {
     return certified->waiting_count > 0 && !certified->is_covered;
+}
+
+void certified_distrust_retired(struct certified *certified, bool distrusts)
+{
+    certified->distrusts_retired = distrusts;
+}
+
+bool certified_awaits_handover(const struct certified *certified)
+{
+    return certified->awaits_handover && !certified->is_covered;
+}
+
+static bool covers(const struct certified *certified, const struct verify_item *item)
+{
+    return item->certified && !(item->is_forgeable && certified->distrusts_retired);
 }
 
 static enum status refuse(char *ret_text, const char *text)
@@ -161,7 +179,10 @@ static enum status enqueue(struct certified *certified,
         !spool_write(&certified->spool, subdag.data, subdag.len))
         return spool_failed(ret_text);
     certified->waiting_count++;
-    if (!item->certified) return check_timeout(certified, ret_text);
+    if (!covers(certified, item)) {
+        certified->awaits_handover |= item->certified;
+        return check_timeout(certified, ret_text);
+    }
     certified->is_covered = true;
     do {
         status = certified_step(certified, ret_text);
@@ -188,7 +209,7 @@ enum status certified_take(struct certified *certified,
         return refuse(ret_text, "does not chain to the pre-block before");
     if (!item.certified && item.handover != NULL)
         return refuse(ret_text, "a handover without its certificate");
-    if (item.certified && certified->waiting_count == 0)
+    if (covers(certified, &item) && certified->waiting_count == 0)
         return hand_on(certified, ret_text, &item, subdag);
     return enqueue(certified, ret_text, &item, subdag);
 }

@@ -37,6 +37,13 @@ struct certified_options {
 struct certified *certified_open(const struct certified_options *options); /* never NULL */
 void certified_close(struct certified *certified); /* NULL is fine; not from on_item */
 
+/* While this is on, a certificate that retired keys could have made (lineage_is_forgeable) covers nothing: its items wait
+ * for a better one, at the latest for that of their epoch's handover. Off at first. */
+void certified_distrust_retired(struct certified *certified, bool distrusts);
+
+/* Some items wait because of that. */
+bool certified_awaits_handover(const struct certified *certified);
+
 /* Takes an item of index `id` and hands on what it certifies. What does not follow is passed over with OK: it was sent before
  * the node was left. Any other status: the node is at fault, as `ret_text` (VERIFY_TEXT_BYTES) says; call
  * certified_restart and go to another one. */

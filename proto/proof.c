@@ -62,11 +62,13 @@ static enum status check_epochs(char *ret_text, const struct proof *proof, struc
     return OK;
 }
 
-static enum status check_certificate(char *ret_text,
+static enum status check_certificate(struct proven *proven,
+                                     char *ret_text,
                                      const struct proof *proof,
-                                     const struct preblock *last,
-                                     const struct committee *committee)
+                                     const struct lineage *lineage)
 {
+    const struct preblock *last = &proven->last;
+    const struct committee *committee = lineage_signers(lineage, last);
     static _Thread_local struct quorum quorum; /* large */
     struct reader reader = reader_make(proof->certificate.data, proof->certificate.len);
     struct digest digest;
@@ -78,6 +80,8 @@ static enum status check_certificate(char *ret_text,
     if (status != OK)
         snprintf(ret_text, PROOF_TEXT_BYTES, "certificate: not of a quorum of this committee: %s",
                  status_text(status));
+    else
+        proven->is_forgeable = lineage_is_forgeable(lineage, last, &quorum);
     return status;
 }
 
@@ -149,20 +153,18 @@ static enum status check_content(char *ret_text, struct tree *tree, const struct
     return OK;
 }
 
-enum status proof_check(struct preblock *ret_preblock,
-                        bool *ret_retired,
+enum status proof_check(struct proven *ret,
                         char *ret_text,
                         const struct proof *proof,
                         struct lineage *lineage)
 {
-    struct preblock last;
-    enum status status = check_headers(ret_preblock, &last, ret_text, proof);
+    enum status status = check_headers(&ret->preblock, &ret->last, ret_text, proof);
 
     if (status == OK) status = check_epochs(ret_text, proof, lineage);
-    if (status == OK)
-        status = check_certificate(ret_text, proof, &last, lineage_signers(lineage, &last));
+    if (status == OK) status = check_certificate(ret, ret_text, proof, lineage);
     if (status != OK) return status;
-    *ret_retired = lineage_end(lineage, last.epoch) != NULL && !preblock_is_handover(&last);
+    ret->is_retired =
+        lineage_end(lineage, ret->last.epoch) != NULL && !preblock_is_handover(&ret->last);
     if (proof->pages_count > PROOF_PAGES_MAX)
         return wrong(ret_text, ERR_MALFORMED, "pages: more than 1000");
     struct tree tree = {.proof = proof,
@@ -171,8 +173,22 @@ enum status proof_check(struct preblock *ret_preblock,
     CHECK(tree.digests != NULL && tree.content != NULL);
     for (uint32_t i = 0; i < proof->pages_count; i++)
         crypto_hash_one(&tree.digests[i], proof->pages[i].data, proof->pages[i].len);
-    status = check_content(ret_text, &tree, &ret_preblock->payload);
+    status = check_content(ret_text, &tree, &ret->preblock.payload);
     free(tree.digests);
     free(tree.content);
     return status;
+}
+
+bool proof_link(struct proven *proven, const struct preblock *next, const struct lineage *lineage)
+{
+    struct digest before;
+
+    CHECK(proven->is_retired);
+    preblock_digest(&before, &proven->last);
+    if (!digest_equal(&next->previous, &before) || next->index != proven->last.index + 1 ||
+        next->epoch != proven->last.epoch || lineage_signers(lineage, next) == NULL)
+        return false;
+    proven->last = *next;
+    if (preblock_is_handover(next)) proven->is_retired = proven->is_forgeable = false;
+    return true;
 }

@@ -28,16 +28,24 @@ struct proof {
     struct bytes handovers; /* of the epochs before the last header's */
 };
 
-/* Whether it holds; then the pre-block is the transaction's. Else `ret_text` (PROOF_TEXT_BYTES) says what is wrong.
+struct proven {
+    struct preblock preblock; /* the transaction's */
+    struct preblock last;     /* of the headers */
+    bool is_retired;          /* the epoch of `last` has ended, and `last` is not its handover */
+    bool is_forgeable;        /* lineage_is_forgeable: not to be believed before it is linked */
+};
+
+/* Whether it holds. Else `ret_text` (PROOF_TEXT_BYTES) says what is wrong.
  * Its handovers are added to the lineage; a committee whose end is known there proves nothing behind it.
- * `ret_retired`: the epoch of the committee that signed has ended and the headers do not reach its handover, so
- * retired keys could have forged the proof.
  * ERR_MALFORMED, ERR_EPOCH, ERR_CHAIN, ERR_MISSING, ERR_CONFLICT, or what committee_verify_quorum says. */
-enum status proof_check(struct preblock *ret_preblock,
-                        bool *ret_retired,
+enum status proof_check(struct proven *ret,
                         char *ret_text,
                         const struct proof *proof,
                         struct lineage *lineage);
+
+/* Extends a retired proof by the header after `last`. With the handover it is neither retired nor forgeable any more.
+ * False: the header does not follow, or is not of this epoch. */
+bool proof_link(struct proven *proven, const struct preblock *next, const struct lineage *lineage);
 
 /* Where in its pre-block a transaction is. */
 struct proof_place {

@@ -391,6 +391,7 @@ static enum status check_preblock(struct verify *verify,
         return wrong(verify, ERR_CONFLICT, "id: %llu, but the pre-block's index is %llu",
                      (unsigned long long)subdag->id, (unsigned long long)item->preblock.index);
     if ((status = check_epoch(verify, item)) != OK) return status;
+    item->is_forgeable = false;
     item->certified = subdag->preblock_certificate.len > 0;
     if (!item->certified)
         return require_certificate ? wrong(verify, ERR_QUORUM, "pre-block certificate: missing")
@@ -401,6 +402,7 @@ static enum status check_preblock(struct verify *verify,
     status = committee_verify_quorum(verify->committee, SCOPE_PREBLOCK, &item->digest, quorum);
     if (status != OK)
         return wrong(verify, status, "pre-block certificate: %s", status_text(status));
+    item->is_forgeable = lineage_is_forgeable(verify->lineage, &item->preblock, quorum);
     return OK;
 }
 

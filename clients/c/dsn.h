@@ -136,6 +136,11 @@ enum dsn_result dsn_follow(struct dsn_stream **ret_stream,
                            uint64_t after,
                            struct dsn_error *error);
 
+/* Retired keys can forge pre-blocks of their epoch. A stream holds back those that too few current keys signed, in memory
+ * and then in TMPDIR (64 GiB at most), until the chain reaches the handover that ended the epoch. With this call before
+ * the first dsn_next, it delivers them at once. Use it only with servers that you trust. */
+void dsn_trust_retired_keys(struct dsn_stream *stream);
+
 /* Waits for the next pre-block: each one once, in order, whatever becomes of the servers. 0 ms takes what is there.
  * DSN_TIMEOUT: none came; call again. The line tells what was last wrong with a server, if anything was.
  * DSN_REFUSED, DSN_INVALID: all servers in a row do not serve this client. DSN_GONE: see dsn_oldest. After these

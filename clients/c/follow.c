@@ -12,6 +12,9 @@
 /* How long dsn_next goes on past its timeout while pre-blocks without a certificate keep arriving. */
 #define OVERTIME_US 100000u
 
+#define AWAITS_HANDOVER \
+    "; retired keys signed it, so it waits for the end of its epoch (see dsn_trust_retired_keys)"
+
 /* Verified, and not asked for yet. */
 struct ready {
     struct dsn_preblock preblock;
@@ -186,8 +189,10 @@ enum dsn_result dsn_next(struct dsn_stream *stream,
         struct client_event *event = is_late ? NULL : wait_for_event(stream, deadline_us);
         if (event == NULL && queue_now_us() < deadline_us) continue;
         if (event == NULL)
-            return fail(error, DSN_TIMEOUT, "no pre-block %llu within %u ms%s",
-                        (unsigned long long)index, (unsigned)timeout_ms, stream->fault);
+            return fail(error, DSN_TIMEOUT, "no pre-block %llu within %u ms%s%s",
+                        (unsigned long long)index, (unsigned)timeout_ms,
+                        certified_awaits_handover(stream->certified) ? AWAITS_HANDOVER : "",
+                        stream->fault);
         take(stream, event);
         client_event_free(stream->link.client, event);
         is_late = certified_is_waiting(stream->certified) &&
@@ -243,9 +248,15 @@ enum dsn_result dsn_follow(struct dsn_stream **ret_stream,
                                               .on_item = on_item,
                                               .context = stream};
     stream->certified = certified_open(&options);
+    certified_distrust_retired(stream->certified, true);
     stream->export = roster_follow(stream->link.roster, after, 0, stream);
     *ret_stream = stream;
     return DSN_OK;
+}
+
+void dsn_trust_retired_keys(struct dsn_stream *stream)
+{
+    certified_distrust_retired(stream->certified, false);
 }
 
 void dsn_stream_close(struct dsn_stream *stream)

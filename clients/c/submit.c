@@ -110,6 +110,14 @@ static bool fill_receipt(struct dsn_receipt *ret,
     return true;
 }
 
+/* A key promises nothing if it was retired before `epoch`, the newest at the submission, or before the pre-block. */
+static bool is_retired(const struct receipt *receipt, const struct lineage *lineage, uint64_t epoch)
+{
+    const struct handover *end = receipt_key_retirement(receipt, lineage);
+
+    return end != NULL && (end->last.epoch < epoch || receipt->index >= end->last.index);
+}
+
 /* Asks one server. `ret_final`: it is the last to be asked. */
 static enum dsn_result try_server(struct dsn *client,
                                   struct dsn_receipt *ret_receipt,
@@ -122,6 +130,7 @@ static enum dsn_result try_server(struct dsn *client,
     const uint64_t deadline_us = link_deadline_us((uint32_t)left_ms);
     struct client_channel *channel = roster_channel(client->link.roster, &client->current);
     const char *url = roster_url(client->link.roster, client->current);
+    const uint64_t epoch = lineage_newest(client->link.lineage)->epoch;
     enum dsn_result result = DSN_OK;
 
     CHECK(client_submit(channel, (enum client_level)level, transaction.data, transaction.len,
@@ -130,7 +139,9 @@ static enum dsn_result try_server(struct dsn *client,
     if (answer->code == CLIENT_OK) {
         *ret_final = true;
         learn_epoch(client, &answer->receipt, deadline_us);
-        if (!fill_receipt(ret_receipt, client, &answer->receipt, transaction))
+        if (is_retired(&answer->receipt, client->link.lineage, epoch))
+            result = fail(error, DSN_UNCERTAIN, "%s: the receipt is of a retired key", url);
+        else if (!fill_receipt(ret_receipt, client, &answer->receipt, transaction))
             result = fail(error, DSN_UNCERTAIN, "%s: the receipt is %s", url,
                           lineage_committee(client->link.lineage, answer->receipt.epoch) == NULL
                               ? "of an epoch that nobody tells of"

@@ -17,9 +17,9 @@ export class Network {
   /** Of its first place after pre-block `after`. To hand on, or to keep: what `verifyProof` checks. */
   proof(hash: string, options?: { waitMs?: number; after?: number }): Promise<Proof>;
 
-  /** That a transaction was ordered after pre-block `after`, without trust in any observer. Unless `strict` is false, it
-   * fetches the headers that link a proof of an ended epoch to the known handover. */
-  verify(hash: string, committee: Committee, options?: { waitMs?: number; known?: Uint8Array; after?: number; strict?: boolean }): Promise<Proven>;
+  /** That a transaction was ordered after pre-block `after`, without trust in any observer. It fetches the headers that
+   * link a proof of an ended epoch to the known handover; with `strict` false, only if retired keys could have forged it. */
+  verify(hash: string, committee: Committee | Uint8Array, options?: { waitMs?: number; known?: Uint8Array; after?: number; strict?: boolean }): Promise<Proven>;
 
   /** Every pre-block behind the one with index `after` (0: all), each once, and then the new ones as they come; it does not end
    * by itself. While observers fail it goes on with others: an error when all did for `patienceMs`. */
@@ -94,13 +94,15 @@ export interface Proven {
   batch: number;
   offset: number;
   timestamp: number;
-  /** Its epoch has ended and nothing links it to the handover: retired keys could have forged it. */
+  /** Its epoch has ended and nothing links it to the handover. */
   retired: boolean;
 }
 
 /** Throws a `ProofError` that says what does not hold. `known`: committee.json.handovers; a committee proves nothing behind
- * its known end. `strict` refuses a proof that would be `retired`. */
-export function verifyProof(proof: Proof, committee: Committee, known?: Uint8Array, options?: { strict?: boolean }): Proven;
+ * its known end. A proof that retired keys could have forged is refused, unless `trustRetiredKeys` is set. `strict` refuses
+ * every proof that would be `retired`. `proof` and `committee` may be the bytes of their files. */
+export function verifyProof(proof: Proof | Uint8Array, committee: Committee | Uint8Array, known?: Uint8Array,
+  options?: { strict?: boolean; trustRetiredKeys?: boolean }): Proven;
 
 export class ProofError extends Error {}
 

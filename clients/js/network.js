@@ -3,7 +3,7 @@
 import { bytesToHex, hexToBytes, utf8ToBytes } from "@noble/hashes/utils.js";
 import { Refused, Unreachable, Unsure, sumUp } from "./errors.js";
 import { follow, pause } from "./follow.js";
-import { ProofError, digestOf, verifyLinked, verifyProof } from "./proof.js";
+import { ProofError, digestOf, headerOf, verifyLinked } from "./proof.js";
 import { Server } from "./server.js";
 
 const PLACES_MAX = 10_000; // find() asks for no further page once it has this many
@@ -37,9 +37,11 @@ function checkArguments(values) {
 
 const bare = (hash) => hash.replace(/^0x/i, "");
 
-function readLink({ link }) {
-  if (!link?.length) throw new Error("no headers that link the proof to the handover of its epoch");
-  return link.map(hexToBytes);
+const readLink = ({ link = [] }) => link.map(hexToBytes);
+
+function readListed({ items }) {
+  if (!items?.length) throw new Error("no headers that link the proof to the handover of its epoch");
+  return items.map(headerOf);
 }
 
 function readTransaction({ size, data, places, next }) {
@@ -94,7 +96,7 @@ export class Network {
   async proof(hash, options = {}) {
     const { waitMs = 0, after = 0 } = options;
     checkArguments({ hash, options, waitMs, after });
-    const path = `/v1/transactions/${bare(hash)}/proof?after=${after}`;
+    const path = `/v1/transactions/${bare(hash)}/proof?after=${after}&linked=1`;
     return this.first((server) => server.call(path, (proof) => proof, this.timeoutMs), waitMs);
   }
 
@@ -103,8 +105,15 @@ export class Network {
     checkArguments({ committee, known });
     const proof = await this.proof(hash, options);
     const path = `/v1/transactions/${bare(hash)}/proof?after=${after}&link_after=`;
-    const fetchPage = (index) => this.first((server) => server.call(path + index, readLink, this.timeoutMs), waitMs);
-    const proven = strict ? await verifyLinked(proof, committee, known, fetchPage) : verifyProof(proof, committee, known);
+    const listing = new Set(); // their proof route gives no link, so their list of pre-blocks has to
+    const fetchAt = async (server, index) => {
+      const link = listing.has(server) ? [] : await server.call(path + index, readLink, this.timeoutMs);
+      if (link.length > 0) return link;
+      listing.add(server);
+      return server.call(`/v1/preblocks?limit=100&after=${index}`, readListed, this.timeoutMs);
+    };
+    const fetchPage = (index) => this.first((server) => fetchAt(server, index), waitMs);
+    const proven = await verifyLinked(proof, committee, known, strict, fetchPage);
     if (proven.hash !== bare(hash).toLowerCase()) throw new ProofError(`a proof of ${proven.hash}, expected one of ${hash}`);
     if (proven.preblock <= after) throw new ProofError(`a proof for pre-block ${proven.preblock}, expected one after ${after}`);
     return proven;

@@ -48,6 +48,8 @@ function isSigned(message, signature, key) {
 
 // ---- who signed it? -----------------------------------------------------------------------------
 
+const stakeOf = (members) => members.reduce((sum, member) => sum + member.stake, 0);
+
 function checkCertificate(data, digest, { authorities }) {
   const count = Math.floor(data.length / 65);
   need(data.length === 2 + 65 * count && data[0] === count && data[1 + count] === count, "certificate: not of its format");
@@ -55,7 +57,6 @@ function checkCertificate(data, digest, { authorities }) {
   need(signers.every((signer, i) => i === 0 || signers[i - 1] < signer),
     "certificate: signers must ascend, so that each counts once");
   need(signers.every((signer) => signer < authorities.length), "certificate: a signer is not in the committee");
-  const stakeOf = (members) => members.reduce((sum, member) => sum + member.stake, 0);
   const total = stakeOf(authorities);
   const stake = stakeOf(signers.map((signer) => authorities[signer]));
   const quorum = total - Math.floor((total - 1) / 3);
@@ -158,6 +159,13 @@ class Lineage {
     return this.committees[at];
   }
 
+  /** Its signers whose keys are in the newest committee are too few there to include an honest member. */
+  isForgeable(certificate, { authorities }) {
+    const keys = new Set([...certificate.slice(1, 1 + certificate[0])].map((signer) => authorities[signer].key.toLowerCase()));
+    const members = this.committees.at(-1).authorities;
+    return stakeOf(members.filter(({ key }) => keys.has(key.toLowerCase()))) <= Math.floor((stakeOf(members) - 1) / 3);
+  }
+
   add(handovers) {
     const stream = new Content([handovers].values(), "handovers: one is cut");
     for (let left = handovers.length; left > 0; left = stream.piece.length) {
@@ -183,6 +191,36 @@ class Lineage {
 // ---- the proof ----------------------------------------------------------------------------------
 
 const isIndex = (value) => Number.isSafeInteger(value) && value >= 0;
+
+/** Takes a parsed document, or the bytes of its file: UTF-8 or UTF-16, with or without a byte order mark. */
+function parse(document, name) {
+  if (!ArrayBuffer.isView(document)) return document;
+  const [first, second] = document;
+  const encoding = first === 0xff || second === 0 ? "utf-16le" : first === 0xfe || first === 0 ? "utf-16be" : "utf-8";
+  try {
+    return JSON.parse(new TextDecoder(encoding).decode(document));
+  } catch (error) {
+    throw new ProofError(`${name}: not JSON: ${error.message}`);
+  }
+}
+
+function readCommittee(document) {
+  const committee = parse(document, "committee");
+  need(Array.isArray(committee?.authorities), "committee: expected the content of committee.json, with authorities");
+  for (const [name, value] of [["epoch", committee.epoch], ...committee.authorities.map((member) => ["stake", member?.stake])])
+    need(isIndex(value), `committee: ${name}: expected an integer from 0, got ${JSON.stringify(value)}`);
+  for (const { key } of committee.authorities)
+    need(typeof key === "string" && /^[0-9a-f]{64}$/i.test(key), `committee: key: expected 64 hex digits, got ${JSON.stringify(key)}`);
+  return committee;
+}
+
+/** The header of an item of GET /v1/preblocks. */
+export function headerOf(item) {
+  const uint = (value, size) => hexToBytes(BigInt(value).toString(16).padStart(2 * size, "0")).reverse();
+  return concatBytes(uint(1, 1), uint(item.epoch, 8), uint(item.index, 8), hexToBytes(item.previous), hexToBytes(item.leader),
+    uint(item.round, 8), uint(item.timestamp, 8), hexToBytes(item.payload), uint(item.batches, 4), uint(item.transactions, 4),
+    uint(item.bytes, 8), uint(item.delayed, 8));
+}
 
 /** The proof's fields, decoded. */
 function read(proof) {
@@ -210,16 +248,18 @@ function checkHeaders(headers) {
   need(hasBatches(headers[0]), "headers: the first has no batches");
 }
 
-export function verifyProof(proof, committee, known = new Uint8Array(), { strict = false } = {}) {
-  const { proven } = checkProof(proof, committee, known);
-  need(!strict || !proven.retired, "headers: they do not reach the handover that ended their epoch; get the proof with ?linked=1");
+export function verifyProof(proof, committee, known = new Uint8Array(), { strict = false, trustRetiredKeys = false } = {}) {
+  const { proven, isForgeable } = checkProof(parse(proof, "proof"), readCommittee(committee), known);
+  const waiver = strict ? "" : "; if you saved it before the handover, set trustRetiredKeys";
+  need(strict ? !proven.retired : !isForgeable || trustRetiredKeys,
+    `a retired committee signed it, and its headers do not reach the handover; use Network.verify, or get the proof with ?linked=1${waiver}`);
   return proven;
 }
 
 /** Follows the hash chain from a proof of an ended epoch to the handover. `fetchPage` gives the headers after an index. */
-export async function verifyLinked(proof, committee, known, fetchPage) {
-  const { proven, last, end } = checkProof(proof, committee, known);
-  if (!proven.retired) return proven;
+export async function verifyLinked(proof, committee, known, strict, fetchPage) {
+  const { proven, last, end, isForgeable } = checkProof(proof, readCommittee(committee), known);
+  if (!(strict ? proven.retired : isForgeable)) return proven;
   let [header, index] = [last, indexOf(last)];
   while (index < indexOf(end)) {
     const page = (await fetchPage(index)).slice(0, Number(indexOf(end) - index));
@@ -261,5 +301,5 @@ function checkProof(proof, committee, known) {
     timestamp: Number(timestampOf(headers[0])),
     retired: end !== undefined && !isEqual(last, end),
   };
-  return { proven, last, end };
+  return { proven, last, end, isForgeable: proven.retired && lineage.isForgeable(certificate, signers) };
 }

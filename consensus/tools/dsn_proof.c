@@ -1,6 +1,5 @@
 /* dsn verify-proof: an observer's answer to GET /v1/transactions/HASH/proof, checked with the committee's file alone
  * (proto/proof.h). */
-#include <errno.h>
 #include <inttypes.h>
 #include <jansson.h>
 #include <stdio.h>
@@ -9,22 +8,38 @@
 #include <time.h>
 
 #include "common/config/config.h"
+#include "consensus/tools/ask.h"
 #include "consensus/tools/dsn.h"
+#include "consensus/tools/proof_file.h"
 #include "proto/proto.h"
 
-/* An observer's longest proof has 31 MB of headers. */
-#define FILE_BYTES_MAX (64u << 20)
+#define OBSERVER_TIMEOUT_US 30000000u
 
 struct proof_settings {
     char *committee;
     bool strict;
+    bool trust_retired_keys;
+    struct server observer;
 };
 
 static const struct config_field fields[] = {
     {"committee", CONFIG_STRING, offsetof(struct proof_settings, committee), NULL, 0, 0, NULL,
      "committee.json of the network", 0},
     {"strict", CONFIG_BOOL, offsetof(struct proof_settings, strict), "false", 0, 0, NULL,
-     "refuse a proof of an ended epoch unless its headers reach the handover", 0},
+     "refuse a proof of an ended epoch unless it is linked to the handover, even if current keys "
+     "signed it",
+     0},
+    {"trust_retired_keys", CONFIG_BOOL, offsetof(struct proof_settings, trust_retired_keys),
+     "false", 0, 0, NULL,
+     "accept a proof that retired keys could have forged; only for one that you saved before they "
+     "were retired",
+     0},
+    {"observer_url", CONFIG_STRING, offsetof(struct proof_settings, observer.url), "", 0, 0, NULL,
+     "observer to ask for the headers that link the proof to the handover of its epoch", 0},
+    {"tls_ca", CONFIG_STRING, offsetof(struct proof_settings, observer.tls_ca), "", 0, 0, NULL,
+     "PEM certificates to trust for https; empty: the system's", 0},
+    {"token_file", CONFIG_STRING, offsetof(struct proof_settings, observer.token_file), "", 0, 0,
+     NULL, "file with a bearer token for the observer", 0},
 };
 
 static const struct config_program program = {
@@ -38,78 +53,89 @@ static const struct config_program program = {
     .fields_count = sizeof fields / sizeof fields[0],
 };
 
-/* A proof as it was read, and the memory behind it. */
-struct document {
-    struct proof proof;
-    struct bytes *lists; /* headers, then pages */
-    uint8_t *memory;
-    size_t len;
-};
-
-/* Text that is no hex is no bytes: the check refuses what is empty. */
-static struct bytes read_hex(struct document *document, const json_t *json)
+static uint64_t number_of(const json_t *item, const char *name)
 {
-    const size_t text_len = json_string_length(json);
-    const struct bytes bytes = {document->memory + document->len, text_len / 2};
-
-    if (text_len == 0 || !hex_decode(document->memory + document->len, text_len / 2,
-                                     json_string_value(json), text_len))
-        return (struct bytes){NULL, 0};
-    document->len += bytes.len;
-    return bytes;
+    return (uint64_t)json_integer_value(json_object_get(item, name));
 }
 
-static uint32_t read_list(struct document *document,
-                          struct bytes *ret,
-                          const json_t *list,
-                          uint32_t max)
+static struct digest digest_of(const json_t *item, const char *name)
 {
-    const size_t count = json_array_size(list);
+    const json_t *text = json_object_get(item, name);
+    struct digest digest = {{0}};
 
-    for (size_t i = 0; i < count && i < max; i++)
-        ret[i] = read_hex(document, json_array_get(list, i));
-    return (uint32_t)(count > max ? max + 1 : count);
+    if (json_is_string(text))
+        (void)hex_decode(digest.bytes, sizeof digest.bytes, json_string_value(text),
+                         json_string_length(text));
+    return digest;
 }
 
-static enum status read_document(struct document *ret,
-                                 const char *path,
-                                 FILE *file,
-                                 struct error_line *error)
+/* Of an item of GET /v1/preblocks. A wrong field needs no check here: it breaks the hash chain. */
+static struct preblock header_of(const json_t *item)
 {
-    json_t *json = NULL;
-    json_int_t batch, offset;
-    const enum status status = text_json_read(&json, path, file, FILE_BYTES_MAX, error);
-
-    if (status != OK) return status;
-    if (json_unpack(json, "{s:I, s:I}", "batch", &batch, "offset", &offset) != 0 || batch < 0 ||
-        batch > UINT32_MAX || offset < 0 || offset > UINT32_MAX) {
-        json_decref(json);
-        return error_line_set(error, ERR_MALFORMED, "batch and offset: expected numbers");
-    }
-    /* No string of it is longer than the whole. */
-    char *text = json_dumps(json, JSON_COMPACT);
-    CHECK(text != NULL);
-    ret->memory = malloc(strlen(text));
-    CHECK(ret->memory != NULL);
-    free(text);
-    const uint32_t headers =
-        (uint32_t)u64_min(json_array_size(json_object_get(json, "headers")), UINT32_MAX);
-    ret->lists = calloc((size_t)headers + PROOF_PAGES_MAX, sizeof *ret->lists);
-    CHECK(ret->lists != NULL);
-    struct bytes *pages = ret->lists + headers;
-    ret->proof = (struct proof){
-        .transaction = read_hex(ret, json_object_get(json, "transaction")),
-        .batch = (uint32_t)batch,
-        .offset = (uint32_t)offset,
-        .headers = ret->lists,
-        .headers_count = read_list(ret, ret->lists, json_object_get(json, "headers"), headers),
-        .certificate = read_hex(ret, json_object_get(json, "certificate")),
-        .handovers = read_hex(ret, json_object_get(json, "handovers")),
-        .pages = pages,
-        .pages_count = read_list(ret, pages, json_object_get(json, "pages"), PROOF_PAGES_MAX),
+    return (struct preblock){
+        .epoch = number_of(item, "epoch"),
+        .index = number_of(item, "index"),
+        .previous = digest_of(item, "previous"),
+        .leader = digest_of(item, "leader"),
+        .round = number_of(item, "round"),
+        .timestamp = number_of(item, "timestamp"),
+        .payload = digest_of(item, "payload"),
+        .batches = (uint32_t)number_of(item, "batches"),
+        .transactions = (uint32_t)number_of(item, "transactions"),
+        .bytes = number_of(item, "bytes"),
+        .delayed = number_of(item, "delayed"),
     };
-    json_decref(json);
+}
+
+static enum status fetch_link(struct proven *proven,
+                              const struct server *observer,
+                              const struct lineage *lineage,
+                              struct error_line *error)
+{
+    while (proven->is_retired) {
+        char path[64];
+
+        snprintf(path, sizeof path, "/v1/preblocks?limit=100&after=%" PRIu64, proven->last.index);
+        json_t *page = ask(observer, path, NULL, error);
+        if (page == NULL) return ERR_IO;
+        const json_t *items = json_object_get(page, "items");
+        bool follows = json_array_size(items) > 0;
+        for (size_t i = 0; follows && proven->is_retired && i < json_array_size(items); i++) {
+            const struct preblock next = header_of(json_array_get(items, i));
+
+            follows = proof_link(proven, &next, lineage);
+        }
+        json_decref(page);
+        if (!follows)
+            return error_line_set(
+                error, ERR_CHAIN,
+                "not proven: link: the observer has no header that leads from pre-block %" PRIu64
+                " to the known handover",
+                proven->last.index);
+    }
     return OK;
+}
+
+static enum status check_proof(struct proven *ret,
+                               const struct proof *proof,
+                               const struct proof_settings *settings,
+                               struct lineage *lineage,
+                               struct error_line *error)
+{
+    char text[PROOF_TEXT_BYTES];
+    const enum status status = proof_check(ret, text, proof, lineage);
+
+    if (status != OK) return error_line_set(error, status, "not proven: %s", text);
+    const bool needs_link =
+        settings->strict ? ret->is_retired : ret->is_forgeable && !settings->trust_retired_keys;
+    if (!needs_link) return OK;
+    if (settings->observer.url[0] != '\0')
+        return fetch_link(ret, &settings->observer, lineage, error);
+    return error_line_set(
+        error, ERR_CHAIN,
+        "not proven: a retired committee signed it, and its headers do not reach the handover; add "
+        "--observer-url, or get the proof with ?linked=1%s",
+        settings->strict ? "" : "; if you saved it before the handover, add --trust-retired-keys");
 }
 
 static void print_proven(const struct proof *proof,
@@ -132,30 +158,17 @@ static void print_proven(const struct proof *proof,
 
 /* Exit codes: 0 it holds, 1 it does not, 2 it is no proof. */
 static int check(const char *path,
-                 FILE *file,
+                 const struct proof_settings *settings,
                  struct lineage *lineage,
-                 bool is_strict,
                  struct error_line *error)
 {
-    struct document document = {0};
-    char text[PROOF_TEXT_BYTES];
-    struct preblock preblock;
-    bool is_retired = false;
+    struct proof_file file;
+    struct proven proven;
 
-    if (read_document(&document, path, file, error) != OK) return EXIT_USAGE;
-    enum status status = proof_check(&preblock, &is_retired, text, &document.proof, lineage);
-    if (status == OK && is_strict && is_retired) {
-        status = ERR_CHAIN;
-        snprintf(text, sizeof text,
-                 "headers: they do not reach the handover that ended their epoch; get the proof "
-                 "with ?linked=1");
-    }
-    if (status == OK)
-        print_proven(&document.proof, &preblock, is_retired);
-    else
-        (void)error_line_set(error, status, "not proven: %s", text);
-    free(document.lists);
-    free(document.memory);
+    if (proof_file_read(&file, path, error) != OK) return EXIT_USAGE;
+    const enum status status = check_proof(&proven, &file.proof, settings, lineage, error);
+    if (status == OK) print_proven(&file.proof, &proven.preblock, proven.is_retired);
+    proof_file_free(&file);
     return status == OK ? EXIT_SUCCESS : EXIT_FAILURE;
 }
 
@@ -169,13 +182,12 @@ int dsn_verify_proof(int argc, char **argv)
 
     if (code != CONFIG_RUN) return code;
     const char *path = arguments.count == 0 ? "-" : arguments.items[0];
-    FILE *file = strcmp(path, "-") == 0 ? stdin : fopen(path, "r");
-    if (file == NULL) (void)error_line_set(&error, ERR_IO, "%s: %s", path, strerror(errno));
+    settings.observer.flag = "--observer-url";
+    settings.observer.timeout_us = OBSERVER_TIMEOUT_US;
     code = EXIT_USAGE;
-    if (file != NULL && network_load(&network, settings.committee, &error) == OK)
-        code = check(path, file, network.lineage, settings.strict, &error);
+    if (network_load(&network, settings.committee, &error) == OK)
+        code = check(path, &settings, network.lineage, &error);
     if (code != EXIT_SUCCESS) fprintf(stderr, "dsn verify-proof: %s\n", error.text);
-    if (file != NULL && file != stdin) fclose(file);
     network_close(&network);
     config_free(&settings, &program);
     return code;

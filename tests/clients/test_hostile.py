@@ -106,7 +106,7 @@ def first_is_down(path: str, _count: int) -> Iterable[bytes]:
 
 def proof_after(after: int) -> Callable[[str, int], Iterable[bytes]]:
     """The proof of pre-block 7, for a client that asks with this `after`."""
-    return lambda path, _: [answer(PROOF) if path.endswith(f"/proof?after={after}") else refusal(404)]
+    return lambda path, _: [answer(PROOF) if path.endswith(f"/proof?after={after}&linked=1") else refusal(404)]
 
 
 class Case(NamedTuple):
@@ -125,7 +125,7 @@ class Case(NamedTuple):
 
     def urls(self, url):
         """Of the case, and if it needs another observer, of that."""
-        return [url, f"{url}/other"] if self.call.endswith(" either") else [url]
+        return [url, f"{url}/other"] if self.call.endswith(" either") else [f"\ufeff{url} \r\n"]  # as read from a file
 
 
 def submissions(*answers):

@@ -9,6 +9,7 @@ import ctypes
 import json
 import subprocess
 import sys
+from collections.abc import Iterator
 
 import proofs
 from package import ROOT, SKIPPED, javascript
@@ -80,7 +81,37 @@ def epochs():
             ("a change for a manifest", first.prove([[b"hello"]], 0, 0, [0, 1, 2], is_handover=True), "", "", False),
             ("a handover is cut", middle, one[:-2], "", False),
             *((f"handover: byte {at}", middle, proofs.flipped(one, at), "", False) for at in range(-1, len(one) // 2, 11))):
-        yield name, dict(proof, handovers=handovers), dict(first.committee, known=known), holds
+        yield name, dict(proof, handovers=handovers), dict(first.committee, known=known, trust=True), holds
+
+
+def retired_keys() -> Iterator[tuple[str, dict, dict, bool]]:
+    """Members 0 to 2 sign. `kept`: the members that have the same key in the next committee."""
+    first = proofs.Network(1, 1, 1, 1)
+    proof = first.prove([[b"hello"]], 0, 0, [0, 1, 2])
+    for kept, stakes, holds in (((), (1, 1, 1, 1), False), ((0, 3), (1, 1, 1, 1), False), ((0, 1), (1, 1, 1, 1), True),
+                                ((0, 1), (1, 1, 2, 3), False), ((0,), (3, 1, 1, 2), True)):
+        second = proofs.Network(*stakes, epoch=1)
+        for member in kept:
+            second.committee["authorities"][member]["key"] = first.committee["authorities"][member]["key"]
+        name, committee = f"keys {kept} kept, stakes {stakes}", dict(first.committee, known=first.hand_over(second, 20))
+        yield ("retired: " if holds else "") + name, proof, committee, holds
+        yield f"retired: {name}, trusted", proof, dict(committee, trust=True), True
+        yield f"{name}, strict", proof, dict(committee, strict=True), False
+        later = committee["known"] + second.hand_over(proofs.Network(1, 1, 1, epoch=2), 30)
+        if not kept:
+            yield f"{name}, two handovers", proof, dict(committee, known=later), False
+
+
+def files() -> Iterator[tuple[str, dict, dict, bool]]:
+    """"files" of a committee: the bytes that the verifier gets for the proof and the committee."""
+    network = proofs.Network(1, 1, 1, 1)
+    proof = network.prove([[b"hello"]], 0, 0, [0, 1, 2])
+    for encoding in "utf-8", "utf-8-sig", "utf-16", "utf-16-le", "utf-16-be":
+        texts = [json.dumps(document, indent="\t").replace("\n", " \r\n") + "\r\n" for document in (proof, network.committee)]
+        yield encoding, proof, {"files": [text.encode(encoding).hex() for text in texts]}, True
+    for field, value in ("stake", "1"), ("stake", None), ("stake", -1), ("key", "no hex"):
+        members = [dict(member, **{field: value}) for member in network.committee["authorities"]]
+        yield f"{field} {value!r}", proof, dict(network.committee, authorities=members), False
 
 
 def example():
@@ -97,7 +128,9 @@ def example():
 
 def by_python(proof, committee):
     try:
-        proven = verifier.verify_proof(proof, committee, bytes.fromhex(committee.get("known", "")))
+        given = map(bytes.fromhex, committee["files"]) if "files" in committee else (proof, committee)
+        proven = verifier.verify_proof(*given, bytes.fromhex(committee.get("known", "")), strict="strict" in committee,
+                                       trust_retired_keys="trust" in committee)
         return f"ok {proven.hash} {proven.preblock} {'retired' if proven.retired else 'current'}"
     except verifier.ProofError as error:
         return f"no {error}"
@@ -145,7 +178,7 @@ def check_signatures():
 
 def main():
     check_signatures()
-    asked = [example(), *cases(), *epochs()]
+    asked = [example(), *cases(), *epochs(), *retired_keys(), *files()]
     answers = {"python": [by_python(proof, committee) for _, proof, committee, _ in asked]}
     package = javascript(sys.argv[1])
     if package:

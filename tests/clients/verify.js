@@ -9,8 +9,10 @@ const { verifyProof, ProofError } = await import(pathToFileURL(`${process.argv[2
 
 for await (const line of createInterface({ input: process.stdin })) {
   const { proof, committee } = JSON.parse(line);
+  const [known, options] = [Buffer.from(committee.known ?? "", "hex"), { trustRetiredKeys: committee.trust, strict: committee.strict }];
+  const given = committee.files?.map((hex) => Buffer.from(hex, "hex")) ?? [proof, committee];
   try {
-    const { hash, preblock, retired } = verifyProof(proof, committee, Buffer.from(committee.known ?? "", "hex"));
+    const { hash, preblock, retired } = verifyProof(...given, known, options);
     console.log(`ok ${hash} ${preblock} ${retired ? "retired" : "current"}`);
   } catch (error) {
     if (!(error instanceof ProofError)) throw error;

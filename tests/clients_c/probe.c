@@ -1,7 +1,8 @@
 /* A program of somebody else's, as far as libdsn goes, for the tests of it:
  *
  *   libdsn_probe COMMITTEE follow AFTER URLS       every pre-block: "INDEX DIGEST", then " HEX" of each transaction;
- *                                                  in a second without one: "- RESULT TEXT"
+ *                                                  in a second without one: "- RESULT TEXT". With one more word,
+ *                                                  it trusts retired keys
  *   libdsn_probe COMMITTEE submit PREFIX URLS MS   PREFIX-0, PREFIX-1, .. one after the other: "TEXT RESULT PREBLOCK
  *                                                  POSITION HASH LINE"; URLs of pre-blocks may follow
  *
@@ -19,7 +20,7 @@ static void print_hex(const uint8_t *data, size_t len)
         printf("%02x", data[i]);
 }
 
-static int follow(struct dsn *dsn, uint64_t after)
+static int follow(struct dsn *dsn, uint64_t after, bool trusts)
 {
     struct dsn_stream *stream;
     struct dsn_preblock preblock;
@@ -27,6 +28,7 @@ static int follow(struct dsn *dsn, uint64_t after)
     struct dsn_error error;
     enum dsn_result result = dsn_follow(&stream, dsn, after, &error);
 
+    if (result == DSN_OK && trusts) dsn_trust_retired_keys(stream);
     while (result == DSN_OK || result == DSN_TIMEOUT) {
         result = dsn_next(stream, &preblock, 1000, &error);
         if (result == DSN_OK) {
@@ -80,7 +82,7 @@ int main(int argc, char **argv)
         fprintf(stderr, "%s\n", error.text);
         return 1;
     }
-    const int code = follows ? follow(dsn, strtoull(argv[3], NULL, 10))
+    const int code = follows ? follow(dsn, strtoull(argv[3], NULL, 10), argc > 5)
                              : submit(dsn, argv[3], (uint32_t)strtoul(argv[5], NULL, 10));
     dsn_close(dsn);
     return code;

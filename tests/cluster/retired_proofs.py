@@ -1,21 +1,25 @@
 #!/usr/bin/env python3
-"""A true and a forged proof of an ended epoch, given to the verifiers in C, Python and JavaScript."""
+"""A true and a forged proof of an ended epoch, given to the verifiers in C, Python and JavaScript. Streams and
+receipts of retired keys, given to libdsn."""
 
 import argparse
 import http.server
 import json
 import pathlib
+import shutil
 import sys
 import threading
 from typing import Any
 
-from harness import ROOT, check, main, step, until
+from followers import Probe
+from harness import EXPORT, ROOT, TRANSACTIONS, check, main, step, until
 from living import LivingCluster
 from observer import Observer
 
 sys.path.append(str(ROOT / "tests/clients"))
 import package  # noqa: E402  pylint: disable=wrong-import-position
 import proofs  # noqa: E402  pylint: disable=wrong-import-position
+from dsn import proof as verifier  # noqa: E402  pylint: disable=wrong-import-position
 
 ONLINE = {
     "python": """import dsn, json, sys
@@ -48,23 +52,60 @@ def online(cluster: LivingCluster, port: int, name: str, code: int, text: str) -
 
 
 def lying_observer(cluster: LivingCluster, answer: dict[str, Any], text: str) -> None:
+    """It gives this answer to every request. With `items` and no `link`, it is like an observer of release 74df9e1."""
+
     class Handler(http.server.BaseHTTPRequestHandler):
         def do_GET(self) -> None:
             self.wfile.write(b"HTTP/1.1 200 OK\r\nConnection: close\r\n\r\n" + json.dumps(answer).encode())
 
     with http.server.HTTPServer(("127.0.0.1", 0), Handler) as server:
         threading.Thread(target=server.serve_forever, args=(0.05,), daemon=True).start()
-        online(cluster, server.server_port, proofs.formats.digest(b"forged").hex(), 1, text)
+        code = int(text != "false")
+        online(cluster, server.server_port, proofs.formats.digest(bytes.fromhex(answer["transaction"])).hex(), code, text)
+        if "link" not in answer:
+            offline(cluster, answer, code, "link" if code else "", "--observer-url", f"http://127.0.0.1:{server.server_port}")
         server.shutdown()
 
 
-def offline(cluster: LivingCluster, proof: dict[str, Any], is_linked: bool) -> None:
+def offline(cluster: LivingCluster, proof: dict[str, Any], code: int, text: str, *flags: str) -> None:
     path = cluster.new_file("proof", ".json")
     path.write_text(json.dumps(proof))
     for command in [cluster.tool("dsn"), "verify-proof"], [sys.executable, ROOT / "docs/verify_proof.py"]:
-        done = cluster.run(*command, "--committee", cluster.committee, path)
-        check(("retired" in done.stdout) != is_linked, done.stdout)
-        cluster.run(*command, "--committee", cluster.committee, "--strict", path, code=0 if is_linked else 1)
+        done = cluster.run(*command, "--committee", cluster.committee, *flags, path, code=code)
+        check(text in done.stdout + done.stderr if text else "retired" not in done.stdout, done.stdout + done.stderr)
+
+
+def update(cluster: LivingCluster) -> None:
+    shutil.copy(cluster.data(4) / "handovers", f"{cluster.committee}.handovers")
+
+
+def expect_of_libdsn(cluster: LivingCluster, text: str, *words: object) -> str:
+    process = Probe(cluster, *words).process
+    until(lambda: text in process.log.read_text(), 60, lambda: f"libdsn says {text!r}: {process.tail()}")
+    process.kill()
+    return process.log.read_text()
+
+
+def forged_stream(cluster: LivingCluster) -> None:
+    """To a reader who knows of a later handover to other keys, the running network is a forger that cannot reach it."""
+    first = proofs.Network(1, 1, 1, 1)
+    first.seeds = [bytes.fromhex((cluster.home(n) / "key").read_text()) for n in (1, 2, 3)]
+    text = json.loads(cluster.committee.read_text())
+    for n in 5, 6, 7, 8:
+        cluster.join(n)
+    motion = cluster.new_file("motion", "")
+    cluster.operate("next", "--output", motion, "--add", ",".join(str(cluster.member_file(n)) for n in (5, 6, 7, 8)),
+                    "--remove", ",".join(member["name"] for member in text["authorities"]))
+    change = motion.read_bytes()[:-2]  # without the empty quorum
+    header = first.header(10**6, bytes(32), verifier.root_of(verifier.take_vector(iter(change))), 0, 2**50)
+    known = pathlib.Path(f"{cluster.committee}.handovers")
+    known.write_bytes(header + first.certify(header, [0, 1, 2]) + change)
+    said = expect_of_libdsn(cluster, "dsn_trust_retired_keys", "follow", 0, cluster.url(1, EXPORT))
+    check(all(line.startswith("- ") for line in said.splitlines()), f"libdsn delivered a pre-block: {said}")
+    expect_of_libdsn(cluster, b"true".hex(), "follow", 0, cluster.url(1, EXPORT), "trust")
+    expect_of_libdsn(cluster, "the receipt is of a retired key", "submit", "late", cluster.url(1, TRANSACTIONS), 60000)
+    known.unlink()
+    step("libdsn takes neither pre-blocks nor receipts from retired keys")
 
 
 def test(args: argparse.Namespace, directory: pathlib.Path, clusters: list[LivingCluster]) -> None:
@@ -79,11 +120,17 @@ def test(args: argparse.Namespace, directory: pathlib.Path, clusters: list[Livin
     path = f"/v1/transactions/{receipt['hash']}/proof"
     true = observer.get(path)
     forged = forge(cluster, true)
+    forged_stream(cluster)
     cluster.rekey(1)
+    update(cluster)
+    offline(cluster, true, 0, "signed by a retired committee")
+    offline(cluster, true, 1, "?linked=1", "--strict")
+    step("a saved proof holds while enough of its keys are current")
+    cluster.rekey(2)
+    cluster.rekey(3)
     last = json.loads(cluster.receipt(2, "next epoch"))["index"]
     until(lambda: observer.last() >= last, 60, "the observer has the handover")
-    cluster.run_until(lambda done: done.returncode == 0, cluster.tool("dsn"), "committee", "update",
-                      "--committee", cluster.committee)
+    update(cluster)
 
     lying_observer(cluster, forged, "no headers that link")
     link = observer.get(f"{path}?link_after={receipt['index']}")["link"]
@@ -94,11 +141,19 @@ def test(args: argparse.Namespace, directory: pathlib.Path, clusters: list[Livin
         previous = proofs.formats.digest(bytes.fromhex(link[at]))
     lying_observer(cluster, dict(forged, link=link), "do not lead to the known handover")
     online(cluster, observer.port, "0x" + receipt["hash"], 0, "false")
+    end = receipt["index"] + len(link)
+    items = [observer.get(f"/v1/preblocks/{index + 1}") for index in range(receipt["index"], end + 1)]
+    lying_observer(cluster, dict(true, items=items[len(true["headers"]) - 1:]), "false")
+    lying_observer(cluster, dict(forged, items=items), "does not follow")
+    items = [dict(item, previous=header[34:98]) for item, header in zip(items, link, strict=False)]
+    lying_observer(cluster, dict(forged, items=items), "do not lead to the known handover")
     step("the clients accept the true proof and refuse the forged one")
-    offline(cluster, true, False)
-    offline(cluster, forged, False)
-    offline(cluster, observer.get(f"{path}?linked=1"), True)
-    step("--strict accepts only the linked proof")
+    offline(cluster, forged, 1, "--trust-retired-keys")
+    offline(cluster, true, 0, "signed by a retired committee", "--trust-retired-keys")
+    offline(cluster, true, 0, "", "--observer-url", f"http://127.0.0.1:{observer.port}")
+    offline(cluster, observer.get(f"{path}?linked=1"), 0, "", "--strict")
+    expect_of_libdsn(cluster, b"next epoch".hex(), "follow", 0, cluster.url(4, EXPORT))
+    step("a proof of retired keys needs its link, or the option")
 
 
 if __name__ == "__main__":

@@ -5,11 +5,11 @@ import time
 from binascii import unhexlify
 from collections.abc import Mapping
 from dataclasses import dataclass, replace
-from typing import Any, Callable, Dict, Iterator, List, Optional, TypeVar, Union
+from typing import Any, Callable, Dict, Iterator, List, Optional, Set, TypeVar, Union
 
 from dsn.errors import Error, Refused, Unreachable, Unsure, sum_up
 from dsn.follow import PAUSE_SECONDS, PreBlock, follow
-from dsn.proof import ProofError, Proven, verify_proof
+from dsn.proof import Document, ProofError, Proven, read_headers, verify_proof
 from dsn.server import Server
 
 T = TypeVar("T")
@@ -84,19 +84,28 @@ class Network:
     def proof(self, name: str, wait: float = 0.0, *, after: int = 0) -> Dict[str, Any]:
         """Of its first place after pre-block `after`. To hand on, or to keep: what verify_proof() checks."""
         name = check_query(name, wait, after)
-        return self.first(lambda server: server.call(f"/v1/transactions/{name}/proof?after={after}", dict, self.timeout), wait)
+        path = f"/v1/transactions/{name}/proof?after={after}&linked=1"
+        return self.first(lambda server: server.call(path, dict, self.timeout), wait)
 
-    def verify(self, name: str, committee: Dict[str, Any], wait: float = 0.0, known: bytes = b"", *, after: int = 0,
+    def verify(self, name: str, committee: Document, wait: float = 0.0, known: bytes = b"", *, after: int = 0,
                strict: bool = True) -> Proven:  # fmt: skip
         """That it was ordered after pre-block `after`, without trust in any observer. `committee` and `known` as for
-        verify_proof(). With `strict`, it fetches the headers that link a proof of an ended epoch to the known handover."""
+        verify_proof(). It fetches the headers that link a proof of an ended epoch to the known handover; without `strict`,
+        only if retired keys could have forged the proof."""
         name = check_query(name, wait, after)
-        check_type("committee", committee, Mapping)
+        check_type("committee", committee, Mapping, bytes, bytearray)
         check_type("known", known, bytes, bytearray, memoryview)
+        listing: Set[Server] = set()  # their proof route gives no link, so their list of pre-blocks has to
+
+        def fetch_at(server: Server, index: int) -> List[bytes]:
+            path = f"/v1/transactions/{name}/proof?after={after}&link_after={index}"
+            if server not in listing and (link := server.call(path, read_link, self.timeout)):
+                return link
+            listing.add(server)
+            return server.call(f"/v1/preblocks?limit=100&after={index}", read_listed, self.timeout)
 
         def fetch(index: int) -> List[bytes]:
-            path = f"/v1/transactions/{name}/proof?after={after}&link_after={index}"
-            return self.first(lambda server: server.call(path, read_link, self.timeout), wait)
+            return self.first(lambda server: fetch_at(server, index), wait)
 
         proven = verify_proof(self.proof(name, wait, after=after), committee, known, strict=strict, fetch=fetch)
         if proven.hash != name.lower():
@@ -168,9 +177,13 @@ def check_query(name: str, wait: float, after: int) -> str:
 
 
 def read_link(answer: Any) -> List[bytes]:
-    if "link" not in answer or not answer["link"]:
-        raise ValueError("no headers that link the proof to the handover of its epoch")
-    return [unhexlify(header) for header in answer["link"]]
+    return [unhexlify(header) for header in dict(answer).get("link", [])]
+
+
+def read_listed(answer: Any) -> List[bytes]:
+    if headers := read_headers(answer):
+        return headers
+    raise ValueError("no headers that link the proof to the handover of its epoch")
 
 
 def find_at(server: Server, name: str, cursor: Dict[str, int], timeout: float) -> Transaction:

@@ -17,6 +17,7 @@ T = TypeVar("T")
 ANSWER_BYTES_MAX = 1 << 22
 PROOF_BYTES_MAX = 36 << 20  # a proof has up to 100,000 headers
 EVENT_BYTES_MAX = 1 << 20
+BLANKS = " \t\r\n\xa0\ufeff"  # around a value that was read from a file
 
 
 class TimedSocket(io.RawIOBase):
@@ -66,6 +67,7 @@ def blame(where: str) -> Iterator[None]:
 
 class Server:
     def __init__(self, url: str, token: Optional[str] = None):
+        url, token = url.strip(BLANKS), token and token.strip(BLANKS)
         self.parts = urllib.parse.urlsplit(url)
         if self.parts.scheme not in ("http", "https") or not self.parts.hostname:
             raise ValueError(f"{url!r}: expected http://HOST:PORT or https://HOST:PORT")

@@ -70,8 +70,11 @@ static bool make(uint32_t number, uint32_t position, bool later)
 /* Frees the lineage. */
 static enum status check_with(struct lineage *lineage)
 {
-    const enum status status = proof_check(&proven, &is_retired, text, &proof, lineage);
+    struct proven result = {0};
+    const enum status status = proof_check(&result, text, &proof, lineage);
 
+    proven = result.preblock;
+    is_retired = result.is_retired;
     lineage_free(lineage);
     return status;
 }
