@@ -6,14 +6,14 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/stat.h>
 
 #include "common/log.h"
 #include "consensus/node/internal.h"
 
-/* Of one member, or of quorums, in one epoch. */
+/* Of one member in one epoch. Those of quorums have no limit: members that filled it with different ones could decide
+ * none. Each of them needs the offline keys of honest members, so faulty ones cannot multiply them. */
 #define MOVER_MOTIONS_MAX 4u
-
-#define FILE_BYTES_MAX    (((AUTHORITIES_MAX + 1u) * MOVER_MOTIONS_MAX + 1u) * MOTION_BYTES_MAX)
 
 /* Of several, everybody prefers the same one for so many rounds, and then another. */
 #define WISH_ROUNDS 16u
@@ -51,7 +51,21 @@ const struct change *motions_change(const struct node *node, const struct digest
     return held != NULL ? &held->motion.change : NULL;
 }
 
-/* Two limits differ between nodes: the number of motions held, and a member's own changes in the last 30 days. They do
+/* The newest motion replaces an older one for the same change, and inherits its holders. */
+static void drop_replaced(struct held_motion *newest)
+{
+    for (struct held_motion **link = &newest->next; *link != NULL; link = &(*link)->next) {
+        struct held_motion *older = *link;
+
+        if (!digest_equal(&older->motion.change.root, &newest->motion.change.root)) continue;
+        newest->holders = older->holders;
+        *link = older->next;
+        free(older);
+        return;
+    }
+}
+
+/* Two limits differ between nodes: the number of a member's motions held, and its changes in the last 30 days. They do
  * not apply to a motion that `is_exempt`. No handover lies in the 30 days before UINT64_MAX. */
 static enum status hold(struct node *node,
                         const struct motion *motion,
@@ -67,7 +81,7 @@ static enum status hold(struct node *node,
     if (status != OK) return status;
     for (held = node->motions; held != NULL; held = held->next)
         count += held->mover == mover;
-    if (!is_exempt && count >= MOVER_MOTIONS_MAX)
+    if (!is_exempt && mover != MOTION_OF_QUORUM && count >= MOVER_MOTIONS_MAX)
         return error_line_set(error, ERR_FULL, "%u motions of the same kind wait already", count);
 
     held = calloc(1, sizeof *held + capacity);
@@ -81,6 +95,7 @@ static enum status hold(struct node *node,
     held->mover = mover;
     held->next = node->motions;
     node->motions = held;
+    drop_replaced(held);
     return OK;
 }
 
@@ -122,8 +137,11 @@ void motions_load(struct node *node)
     struct text_file file;
     struct motion motion;
     char path[PATH_MAX];
+    struct stat about;
 
-    if (text_file_read(&file, path_of(path, node), FILE_BYTES_MAX, false, &error) != OK) return;
+    if (stat(path_of(path, node), &about) != 0 ||
+        text_file_read(&file, path, (size_t)about.st_size, false, &error) != OK)
+        return;
     for (struct reader reader = reader_make(file.text, file.len);
          reader.left > 0 && !reader.failed;) {
         motion_decode(&motion, &reader);
@@ -198,6 +216,16 @@ static enum status take_new(struct epoch *epoch,
     return OK;
 }
 
+/* A quorum's signatures replace one member's: other nodes may have refused the member's motion by their limits. */
+static bool is_news(const struct epoch *epoch, const struct motion *motion)
+{
+    const struct held_motion *held = find(epoch->node, &motion->change.root);
+
+    return held == NULL ||
+           (held->mover != MOTION_OF_QUORUM &&
+            committee_verify_signers(&epoch->file.committee, &motion->signatures) == OK);
+}
+
 static enum status take(struct epoch *epoch,
                         authority_t holder,
                         struct bytes bytes,
@@ -209,7 +237,7 @@ static enum status take(struct epoch *epoch,
 
     motion_decode(&motion, &reader);
     if (!reader_done(&reader)) return error_line_set(error, ERR_MALFORMED, "it is no motion");
-    if (find(epoch->node, &motion.change.root) == NULL) status = take_new(epoch, &motion, error);
+    if (is_news(epoch, &motion)) status = take_new(epoch, &motion, error);
     if (status != OK) return status;
     authority_set_add(&find(epoch->node, &motion.change.root)->holders, holder);
     epoch_feed(epoch, &(struct core_event){.kind = CORE_EVENT_TIMER});
