@@ -114,6 +114,7 @@ struct node {
     struct event_base *base;
     struct api *api;
     struct signer_caller receipts; /* the gRPC thread's */
+    const struct epoch *promiser;  /* whose key signs them */
     struct gate *gate;
     struct tickets *tickets;
     struct exports *exports;
@@ -272,6 +273,9 @@ struct epoch *epochs_present(const struct node *node);
 
 /* Before the API opens. */
 void signing_open(struct node *node);
+
+/* Receipts get the key of the newest epoch that runs. Before a batch is carried into it: its client may still wait. */
+void signing_turn(struct node *node);
 
 /* Performs a SIGN. */
 void signing_ask(struct epoch *epoch, struct bytes message);

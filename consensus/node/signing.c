@@ -1,4 +1,4 @@
-/* A node whose signing key is with dsn-signer. */
+/* Which key signs receipts, and a node whose signing key is with dsn-signer. */
 #include "consensus/node/internal.h"
 
 static void on_answer(void *epoch, struct core_event *event)
@@ -49,4 +49,13 @@ void signing_open(struct node *node)
     if (node->receipts.path == NULL) return;
     node->options.api.sign = sign_receipt;
     node->options.api.sign_context = &node->receipts;
+}
+
+void signing_turn(struct node *node)
+{
+    const struct epoch *epoch = node->newest;
+
+    if (epoch == NULL || epoch->core == NULL || epoch == node->promiser) return;
+    node->promiser = epoch;
+    api_set_signer(node->api, epoch->number, epoch->seat.self, &epoch->seat.key);
 }

@@ -45,13 +45,14 @@ static bool is_all_carried(const struct node *node)
 void submissions_turn(struct node *node)
 {
     struct epoch *present = epochs_present(node);
+
+    signing_turn(node);
     const bool begins =
         is_all_carried(node) && present != NULL && present->ready && node->taker != present;
 
     if (begins) {
         node->taker = present;
         worker_number_after(present->worker, epoch_last_number(present));
-        api_set_signer(node->api, present->number, present->seat.self, &present->seat.key);
     }
     if (node->takes != (present != NULL && !present->is_leaving && node->taker != NULL)) {
         node->takes = !node->takes;

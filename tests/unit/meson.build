@@ -65,6 +65,11 @@ test('epoch_files',
     include_directories: root, dependencies: [consensus_node_dep, cmocka]),
   suite: 'unit')
 
+test('signing',
+  executable('test_signing', 'consensus/node/test_signing.c', link_args: '-Wl,--wrap=api_set_signer,--wrap=carry_on',
+    include_directories: root, dependencies: [consensus_node_dep, cmocka]),
+  suite: 'unit')
+
 test('posting',
   executable('test_posting', 'sequencer/test_posting.c', 'sequencer/posting_world.c',
     c_args: '-DGOLDEN="' + meson.project_source_root() / 'tests/golden' + '"',
