@@ -70,13 +70,13 @@ const struct handover *receipt_key_retirement(const struct receipt *receipt,
                                               const struct lineage *lineage)
 {
     const struct public_key *key = key_of(receipt, lineage);
-    uint64_t epoch = lineage_newest(lineage)->epoch;
+    const struct handover *end;
 
     if (key == NULL) return NULL;
-    /* The receipt's epoch is not signed, so the last one with this key counts. */
-    while (!has_key(lineage_committee(lineage, epoch), key))
-        epoch--;
-    return lineage_end(lineage, epoch);
+    /* A later return of the key does not count: any member can name a retired key as its own. */
+    for (uint64_t epoch = receipt->epoch; (end = lineage_end(lineage, epoch)) != NULL; epoch++)
+        if (!has_key(&end->change.next, key)) return end;
+    return NULL;
 }
 
 const char *receipt_contradiction(const struct receipt *a,

@@ -53,7 +53,7 @@ void receipt_sign(struct receipt *receipt,
 /* Whether the member that it names has signed it; false, too, while its epoch is not known. */
 bool receipt_is_signed(const struct receipt *receipt, const struct lineage *lineage);
 
-/* The handover that ended the last epoch of the receipt's key. NULL: the key is in the newest committee, or not known.
+/* The first handover since the receipt's epoch to a committee without its key. NULL: none, or the key is not known.
  * Whoever has a retired key can sign receipts at any time, so those are no evidence against its member. */
 const struct handover *receipt_key_retirement(const struct receipt *receipt,
                                               const struct lineage *lineage);

@@ -8,17 +8,23 @@
 
 #include "common/config/config.h"
 #include "consensus/tools/dsn.h"
+#include "consensus/tools/proof_file.h"
 #include "proto/proto.h"
 
 #define FILE_BYTES_MAX (1u << 20)
 
 struct receipt_settings {
     char *committee;
+    char *proof;
 };
 
 static const struct config_field fields[] = {
     {"committee", CONFIG_STRING, offsetof(struct receipt_settings, committee), NULL, 0, 0, NULL,
      "committee.json of the network", 0},
+    {"proof", CONFIG_STRING, offsetof(struct receipt_settings, proof), "", 0, 0, NULL,
+     "proof of a transaction that contains both receipts; keeps them evidence after their key is "
+     "retired",
+     0},
 };
 
 static const struct config_program program = {
@@ -159,9 +165,10 @@ static enum status learn_epoch(struct network *network, uint64_t epoch, struct e
         "epoch %" PRIu64 ": no member tells of it, and no committee.json" HANDOVERS_SUFFIX, epoch);
 }
 
-/* Says what was promised, if a member's key signed it and could know it. */
+/* Says what was promised, if a member's key signed it and could know it. A lie that `is_dated` may name any index. */
 static enum status check_promise(const struct receipt *receipt,
                                  const char *path,
+                                 bool is_dated,
                                  struct network *network,
                                  struct error_line *error)
 {
@@ -172,7 +179,7 @@ static enum status check_promise(const struct receipt *receipt,
         return error_line_set(error, ERR_SIGNATURE, "%s: no member of this committee signed it",
                               path);
     const struct handover *retirement = receipt_key_retirement(receipt, network->lineage);
-    if (retirement != NULL && receipt->index >= retirement->last.index)
+    if (!is_dated && retirement != NULL && receipt->index >= retirement->last.index)
         return error_line_set(error, ERR_EPOCH,
                               "%s: its key was retired at pre-block %" PRIu64
                               ", so it promises nothing about pre-block %" PRIu64,
@@ -181,33 +188,87 @@ static enum status check_promise(const struct receipt *receipt,
     return OK;
 }
 
+static bool contains(struct bytes transaction, const struct signature *signature)
+{
+    struct signature found;
+
+    for (size_t at = 0; at + 2 * sizeof found <= transaction.len; at++)
+        if (hex_decode(found.bytes, sizeof found, (const char *)transaction.data + at,
+                       2 * sizeof found) &&
+            memcmp(&found, signature, sizeof found) == 0)
+            return true;
+    return false;
+}
+
+/* The index of a pre-block that has both signatures, in hex: they were made before it. */
+static enum status read_date(uint64_t *ret_index,
+                             const struct receipt *receipts,
+                             const char *path,
+                             struct lineage *lineage,
+                             struct error_line *error)
+{
+    char text[PROOF_TEXT_BYTES];
+    struct proof_file file;
+    struct proven proven;
+    const char *fault = NULL;
+    const enum status status = proof_file_read(&file, path, error);
+
+    if (status != OK) return status;
+    if (proof_check(&proven, text, &file.proof, lineage) != OK)
+        fault = text;
+    else if (proven.is_forgeable)
+        fault = "retired keys could have forged it; get the proof with ?linked=1";
+    else if (!contains(file.proof.transaction, &receipts[0].signature) ||
+             !contains(file.proof.transaction, &receipts[1].signature))
+        fault = "its transaction does not contain both receipts";
+    proof_file_free(&file);
+    if (fault != NULL) return error_line_set(error, ERR_CHAIN, "no evidence: %s: %s", path, fault);
+    *ret_index = proven.preblock.index;
+    return OK;
+}
+
 /* OK: the two signed receipts are evidence against a member. */
 static enum status check_evidence(const struct receipt *receipts,
-                                  const struct lineage *lineage,
+                                  const char *proof,
+                                  struct lineage *lineage,
                                   struct error_line *error)
 {
     const char *why = receipt_contradiction(&receipts[0], &receipts[1], lineage);
-    const struct handover *retirement = receipt_key_retirement(&receipts[0], lineage);
+    uint64_t signed_before = UINT64_MAX;
 
     if (why == NULL) return error_line_set(error, ERR_NOT_FOUND, "no evidence: both can be true");
-    if (retirement != NULL)
-        return error_line_set(error, ERR_EPOCH,
-                              "no evidence: %s, but the key was retired at pre-block %" PRIu64
-                              " and may have signed since",
-                              why, retirement->last.index);
+    const enum status status =
+        proof[0] == '\0' ? OK : read_date(&signed_before, receipts, proof, lineage, error);
+    if (status != OK) return status;
+    for (size_t i = 0; i < 2; i++) {
+        const struct handover *retirement = receipt_key_retirement(&receipts[i], lineage);
+
+        if (retirement != NULL && signed_before >= retirement->last.index)
+            return error_line_set(
+                error, ERR_EPOCH,
+                "no evidence: %s, but the key was retired at pre-block %" PRIu64
+                " and may have signed since; that takes a --proof of an earlier pre-block",
+                why, retirement->last.index);
+    }
     printf("both cannot be true: %s\n", why);
     return OK;
 }
 
 /* Exit codes: 0 as promised by `about`, 1 not, 2 no receipts. */
 static int check(const struct config_arguments *files,
+                 const char *proof,
                  struct network *network,
                  struct error_line *error)
 {
+    const bool is_dated = proof[0] != '\0';
     struct receipt receipts[2];
 
     if (files->count == 0) {
         (void)error_line_set(error, ERR_CONFIG, "expected one FILE or two; see --help");
+        return EXIT_USAGE;
+    }
+    if (files->count == 1 && is_dated) {
+        (void)error_line_set(error, ERR_CONFIG, "--proof: expected two receipts");
         return EXIT_USAGE;
     }
     for (size_t i = 0; i < files->count; i++)
@@ -215,9 +276,10 @@ static int check(const struct config_arguments *files,
     /* Before anybody is accused: the key may have been retired by a handover that is not known here. */
     const bool is_stale = files->count == 2 && network_ask(network, error) != OK;
     for (size_t i = 0; i < files->count; i++)
-        if (check_promise(&receipts[i], files->items[i], network, error) != OK) return EXIT_FAILURE;
+        if (check_promise(&receipts[i], files->items[i], is_dated, network, error) != OK)
+            return EXIT_FAILURE;
     if (files->count == 1) return EXIT_SUCCESS;
-    if (check_evidence(receipts, network->lineage, error) != OK) return EXIT_FAILURE;
+    if (check_evidence(receipts, proof, network->lineage, error) != OK) return EXIT_FAILURE;
     if (is_stale)
         fprintf(stderr,
                 "dsn verify-receipt: no member answers, so the key may have been retired after "
@@ -237,7 +299,7 @@ int dsn_verify_receipt(int argc, char **argv)
     if (code != CONFIG_RUN) return code;
     code = EXIT_USAGE;
     if (network_load(&network, settings.committee, &error) == OK)
-        code = check(&arguments, &network, &error);
+        code = check(&arguments, settings.proof, &network, &error);
     if (code != EXIT_SUCCESS) fprintf(stderr, "dsn verify-receipt: %s\n", error.text);
     network_close(&network);
     config_free(&settings, &program);

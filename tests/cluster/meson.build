@@ -43,7 +43,7 @@ drop_certificates = executable('drop_certificates', 'drop_certificates.c',
   include_directories: root, dependencies: [consensus_store_dep, common_dep])
 foreach name : ['absence', 'outputs', 'moves', 'failover', 'receipts']
   test('cluster_' + name, find_program(name + '.py'), args: ['--build', meson.project_build_root(), '--slow', cluster_slow],
-    depends: [dsn_node, dsn_listener, dsn_tool, dsn_sequencer, cluster_submit, kernel_bank], suite: 'cluster', timeout: 400)
+    depends: [dsn_node, dsn_listener, dsn_tool, dsn_sequencer, dsn_observer, cluster_submit, kernel_bank], suite: 'cluster', timeout: 400)
 endforeach
 test('cluster_own_proxy', find_program('own_proxy.py'), args: ['--build', meson.project_build_root(), '--slow', cluster_slow],
   depends: [dsn_node, dsn_listener, dsn_tool, make_certificate], suite: 'cluster', timeout: 400)

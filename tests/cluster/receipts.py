@@ -8,8 +8,9 @@ import struct
 import sys
 from typing import Any
 
-from harness import ROOT, check, main, step
+from harness import ROOT, check, main, step, until
 from living import LivingCluster
+from observer import Observer
 
 sys.path.append(str(ROOT / "tests/docs"))
 import second_reading as formats  # noqa: E402  pylint: disable=wrong-import-position
@@ -17,10 +18,13 @@ import second_reading as formats  # noqa: E402  pylint: disable=wrong-import-pos
 SCOPE_RECEIPT = 16
 
 
-def expect(cluster: LivingCluster, code: int, text: str, *documents: Any) -> str:
+def expect(cluster: LivingCluster, code: int, text: str, *documents: Any, proof: Any = None) -> str:
     paths = [cluster.new_file("receipt", ".json") for _ in documents]
     for path, document in zip(paths, documents, strict=True):
         path.write_text(json.dumps(document))
+    if proof is not None:
+        paths += ["--proof", cluster.new_file("proof", ".json")]
+        paths[-1].write_text(json.dumps(proof))
     done = cluster.run(cluster.tool("dsn"), "verify-receipt", "--committee", cluster.committee, *paths, code=code)
     check(text in done.stdout + done.stderr, f"expected {text!r}: {done.stdout}{done.stderr}")
     return done.stdout
@@ -64,7 +68,14 @@ def retired_keys(cluster: LivingCluster) -> None:
     def conflict(signer: int, index: int) -> list[dict[str, Any]]:
         return [signed(signer, text, index) for text in (b"a", b"b")]
 
+    def publish(receipts: list[dict[str, Any]]) -> Any:
+        path = f"/v1/transactions/{json.loads(cluster.receipt(2, json.dumps(receipts)))['hash']}/proof"
+        until(lambda: observer.ask(path)[0] == 200, 60, "the observer proves the transaction")
+        return observer.get(path)
+
     expect(cluster, 0, "both cannot be true", *conflict(0, 1))
+    observer = Observer(cluster, "observer", cluster.base)
+    early = publish(conflict(0, 1) + conflict(0, 10**6))
     cluster.rekey(1)
     # The committee's file has no handovers beside it, and the receipts name epoch 0: the tool must ask.
     check(expect(cluster, 1, "its key was retired at pre-block", *conflict(0, 10**6)) == "", "a promise was printed")
@@ -76,6 +87,27 @@ def retired_keys(cluster: LivingCluster) -> None:
     expect(cluster, 0, "a retired key of node-1 promised", signed(0, b"a", 1))
     expect(cluster, 0, "node-1 promised", json.loads(cluster.receipt(1, "with the new key")))
     step("a retired key accuses nobody; one that was kept still does")
+
+    for index in 1, 10**6:
+        expect(cluster, 0, "both cannot be true", *conflict(0, index), proof=early)
+    later = [signed(0, text, 1) for text in (b"a", b"c")]
+    expect(cluster, 1, "does not contain both", *later, proof=early)
+    expect(cluster, 1, "another one is at this place", *later, proof=dict(early, transaction=json.dumps(later).encode().hex()))
+    expect(cluster, 1, "may have signed since", *later, proof=publish(later))
+    step("receipts that were ordered before the rekey stay evidence")
+
+    cluster.join(5, member=2)
+    entry = json.loads(cluster.member_file(5).read_text())
+    entry["authorities"][0]["key"] = formats.public_key(seeds[0]).hex()
+    cluster.member_file(5).write_text(json.dumps(entry))
+    cluster.operate("move", *cluster.alone(2), "--member", cluster.member_file(5), "--force")
+    cluster.kill9(2)
+    cluster.handed_over()
+    cluster.run_until(lambda done: done.returncode == 0, cluster.tool("dsn"), "committee", "update",
+                      "--committee", cluster.committee)
+    expect(cluster, 1, "the key was retired", *later)
+    expect(cluster, 1, "the key was retired", dict(later[0], epoch=2, signer=1), later[1])
+    step("a member that adopts a retired key cannot accuse its former owner")
 
 
 def test(args: argparse.Namespace, directory: pathlib.Path, clusters: list[LivingCluster]) -> None:
