@@ -68,6 +68,32 @@ static void save_gaps(void)
     corpus_save_writer("backfill_frame", "answer", &writer);
 }
 
+static void save_executed(void)
+{
+    static const struct digest unset; /* the driver fills in owner and checksum */
+    struct writer writer = writer_make(memory, sizeof memory);
+    struct executed executed = {0};
+
+    executed_add(&executed, 2);
+    writer_u8(&writer, WIRE_WANT_EXECUTED);
+    writer_u64(&writer, 0);
+    writer_u16(&writer, 0);
+    corpus_save_writer("executed", "question", &writer);
+    memory[0] = WIRE_EXECUTED;
+    executed_encode(&writer, &executed);
+    corpus_save_writer("executed", "answer", &writer);
+
+    writer = writer_make(memory, sizeof memory);
+    writer_u8(&writer, 1);
+    writer_copy(&writer, &unset, sizeof unset);
+    writer_copy(&writer, (uint8_t[]){4, 1, 0, 1, 0, 1, 0},
+                7); /* of four members, three have nothing */
+    bcs_write_length(&writer, 1 + EXECUTED_RUN_BYTES);
+    executed_encode(&writer, &executed);
+    writer_copy(&writer, &unset, sizeof unset);
+    corpus_save_writer("executed", "file", &writer);
+}
+
 static void save_checkpoints(void)
 {
     static struct checkpoint_proof proof;
@@ -301,6 +327,7 @@ void make_corpus_node(void)
     save_frames();
     save_wire();
     save_gaps();
+    save_executed();
     save_checkpoints();
     save_receipts();
     save_calls();

@@ -19,6 +19,7 @@ fuzz_drivers = {
   'config': common_dep,
   'core': [consensus_core_dep, common_dep],
   'envelope': common_dep,
+  'executed': [consensus_node_dep, verify_world_dep],
   'export': sequencer_dep,
   'grpc_message': consensus_api_dep,
   'handover': verify_world_dep,
@@ -63,6 +64,7 @@ fuzz_sources = {
   'access_files': 'key_cache.c',
   'committee_json': 'key_cache.c',
   'config': 'memory_file.c',
+  'executed': 'memory_file.c',
   'export': ['../unit/proto/verify_world.c', crypto_fast_source],
   'key_file': 'memory_file.c',
   'recovery': ['../unit/consensus/core/core_world.c', '../unit/consensus/core/core_world_store.c', crypto_fast_source],
@@ -74,6 +76,7 @@ fuzz_sources = {
 fuzz_link_args = {
   'access_files': '-Wl,--wrap=crypto_key_is_valid',
   'committee_json': '-Wl,--wrap=crypto_key_is_valid',
+  'executed': '-Wl,--wrap=mesh_charge,--wrap=mesh_send,--wrap=epochs_wake',
 }
 
 # Changes of each file in the tests; fewer where one costs more than some microseconds.

@@ -107,6 +107,8 @@ mutated_files = [
   'consensus/order/reports.c', 'consensus/order/schedule.c', 'consensus/core/voter.c',
   'consensus/order/closing.c', 'consensus/order/preblock_cutter.c', 'consensus/core/epoch.c',
   'consensus/core/batch_table.c', 'consensus/core/batch_fetch.c',
+  'consensus/succession/carry.c', 'consensus/succession/marks.c', 'consensus/succession/outcome.c',
+  'consensus/succession/retirement.c',
 ]
 mutated_outputs = ['mutation_names.h']
 mutated_inputs = [files('mutations.ini', 'mutate.py')]
