@@ -3,7 +3,7 @@
 #define CONSENSUS_TOOLS_PROOF_FILE_H
 
 #include "common/config/config.h"
-#include "proto/proof.h"
+#include "proto/proto.h"
 
 struct proof_file {
     struct proof proof;

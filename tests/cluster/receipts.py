@@ -92,7 +92,8 @@ def retired_keys(cluster: LivingCluster) -> None:
         expect(cluster, 0, "both cannot be true", *conflict(0, index), proof=early)
     later = [signed(0, text, 1) for text in (b"a", b"c")]
     expect(cluster, 1, "does not contain both", *later, proof=early)
-    expect(cluster, 1, "another one is at this place", *later, proof=dict(early, transaction=json.dumps(later).encode().hex()))
+    expect(cluster, 1, "another one is at this place", *later,
+           proof=dict(early, transaction=json.dumps(later).encode().hex()))
     expect(cluster, 1, "may have signed since", *later, proof=publish(later))
     step("receipts that were ordered before the rekey stay evidence")
 

@@ -61,7 +61,8 @@ def lying_observer(cluster: LivingCluster, answer: dict[str, Any], text: str) ->
     with http.server.HTTPServer(("127.0.0.1", 0), Handler) as server:
         threading.Thread(target=server.serve_forever, args=(0.05,), daemon=True).start()
         code = int(text != "false")
-        online(cluster, server.server_port, proofs.formats.digest(bytes.fromhex(answer["transaction"])).hex(), code, text)
+        online(cluster, server.server_port, proofs.formats.digest(bytes.fromhex(answer["transaction"])).hex(),
+               code, text)
         if "link" not in answer:
             offline(cluster, answer, code, "link" if code else "", "--observer-url", f"http://127.0.0.1:{server.server_port}")
         server.shutdown()
