@@ -202,13 +202,29 @@ static void on_resume_poll(evutil_socket_t fd, short what, void *context)
         event_add(start->poll, &resume_poll);
 }
 
+/* The store names its network by the committee's digest alone. */
+static void reject_foreign(struct sequencer *sequencer,
+                           const struct digest *found,
+                           const struct digest *own)
+{
+    char theirs[2 * sizeof *found + 1], ours[sizeof theirs], reason[128];
+
+    hex_encode(theirs, found->bytes, sizeof found->bytes);
+    hex_encode(ours, own->bytes, sizeof own->bytes);
+    (void)snprintf(reason, sizeof reason,
+                   "it belongs to another network: committee %.16s; expected committee %.16s",
+                   theirs, ours);
+    sequencer_reject_saved(sequencer, reason);
+}
+
 static void begin_resume(struct sequencer *sequencer, const struct saved_state *saved)
 {
     const struct state_identity identity = own_identity(sequencer);
 
-    if (memcmp(&saved->identity, &identity, sizeof identity) != 0) {
-        sequencer_reject_saved(sequencer,
-                               "it belongs to another network, rollup or --kernel-state");
+    if (!digest_equal(&saved->identity.network, &identity.network)) {
+        reject_foreign(sequencer, &saved->identity.network, &identity.network);
+    } else if (memcmp(&saved->identity, &identity, sizeof identity) != 0) {
+        sequencer_reject_saved(sequencer, "it belongs to another rollup or --kernel-state");
     } else if (!sequencer_has_kernel(sequencer, saved->view) ||
                (saved->base != NULL && !sequencer_has_kernel(sequencer, saved->base))) {
         log_warn("optimistic: the saved state is not used: --kernel does not name its kernel");

@@ -92,11 +92,22 @@ def created_again(world, early):
     world.pack("--application", "counter")
     world.new_rollup("--rollup-address", address)
     restart(world, "the same chain and address, another application", "/application", "02", "another kernel")
+
+    restore(world, same_chain)
+    committee, digest = world.committee.read_text(), world.value(1, "committee")
+    world.committee.write_text(json.dumps(json.loads(committee) | {"network": "ab" * 32}))
+    world.new_members()
+    world.pack("--application", "counter")
+    world.new_rollup("--rollup-address", address)
+    both = f"committee {digest[:16]}; expected committee {world.value(1, 'committee')[:16]}"
+    restart(world, "another network", "/application", "02", both)
+    world.committee.write_text(committee)
+
     restore(world, same_chain)
     world.new_members()
     world.pack_table()
     world.new_rollup()
-    restart(world, "another address", ROOT, None, "another network, rollup", post=True)
+    restart(world, "another address", ROOT, None, "another rollup", post=True)
 
 
 def with_a_bridge(world):
