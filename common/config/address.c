@@ -92,46 +92,78 @@ void address_format(char *ret, const struct address *address)
              address->port);
 }
 
-static enum status resolve(struct sockaddr_storage *ret,
-                           socklen_t *ret_len,
-                           const struct address *address,
-                           int flags)
+socklen_t address_socket_len(const struct sockaddr_storage *address)
+{
+    return address->ss_family == AF_INET6 ? sizeof(struct sockaddr_in6)
+                                          : sizeof(struct sockaddr_in);
+}
+
+static void add_family(struct address_list *list, const struct addrinfo *found, int family)
+{
+    const size_t end = list->count + ADDRESS_FAMILY_RESULTS_MAX;
+
+    for (; found != NULL && list->count < end; found = found->ai_next) {
+        if (found->ai_family != family) continue;
+        CHECK(found->ai_addrlen <= sizeof list->items[0]);
+        memcpy(&list->items[list->count++], found->ai_addr, found->ai_addrlen);
+    }
+}
+
+static enum status resolve(struct address_list *ret, const struct address *address, int flags)
 {
     struct addrinfo hints = {.ai_family = AF_UNSPEC, .ai_socktype = SOCK_STREAM, .ai_flags = flags};
     struct addrinfo *found;
     char port[8];
 
+    memset(ret, 0, sizeof *ret);
     snprintf(port, sizeof port, "%u", address->port);
     if (getaddrinfo(address->host, port, &hints, &found) != 0) return ERR_NOT_FOUND;
 
     /* IPv4 first: a local cluster listens on 127.0.0.1, and "localhost" may name ::1 too. */
-    const struct addrinfo *chosen = found;
-    for (const struct addrinfo *one = found; one != NULL; one = one->ai_next) {
-        if (one->ai_family == AF_INET) {
-            chosen = one;
-            break;
-        }
-    }
-    CHECK(chosen->ai_addrlen <= sizeof *ret);
-    memset(ret, 0, sizeof *ret);
-    memcpy(ret, chosen->ai_addr, chosen->ai_addrlen);
-    *ret_len = chosen->ai_addrlen;
+    add_family(ret, found, AF_INET);
+    add_family(ret, found, AF_INET6);
     freeaddrinfo(found);
-    return OK;
+    return ret->count > 0 ? OK : ERR_NOT_FOUND;
+}
+
+enum status address_resolve_all(struct address_list *ret, const struct address *address)
+{
+    return resolve(ret, address, 0);
+}
+
+static bool is_of_this_machine(struct sockaddr_storage address)
+{
+    const int fd = socket(address.ss_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
+
+    if (fd < 0) return false;
+    ((struct sockaddr_in *)&address)->sin_port = 0; /* the same place in both families */
+    const bool is_bound = bind(fd, (struct sockaddr *)&address, address_socket_len(&address)) == 0;
+    (void)close(fd);
+    return is_bound;
 }
 
 enum status address_resolve(struct sockaddr_storage *ret,
                             socklen_t *ret_len,
                             const struct address *address)
 {
-    return resolve(ret, ret_len, address, 0);
+    struct address_list list;
+    size_t at = 0;
+
+    if (resolve(&list, address, 0) != OK) return ERR_NOT_FOUND;
+    while (list.count > 1 && at < list.count && !is_of_this_machine(list.items[at]))
+        at++;
+    *ret = list.items[at < list.count ? at : 0];
+    *ret_len = address_socket_len(ret);
+    return OK;
 }
 
 enum status address_of_number(struct sockaddr_storage *ret, const struct address *address)
 {
-    socklen_t len;
+    struct address_list list;
+    const enum status status = resolve(&list, address, AI_NUMERICHOST);
 
-    return resolve(ret, &len, address, AI_NUMERICHOST);
+    if (status == OK) *ret = list.items[0];
+    return status;
 }
 
 enum status address_listen(int *ret_fd, const struct address *address, struct error_line *error)
@@ -146,6 +178,9 @@ enum status address_listen(int *ret_fd, const struct address *address, struct er
         return error_line_set(error, ERR_IO, "%s: the host is not known", text);
     int fd = socket(resolved.ss_family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
     if (fd >= 0) (void)setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &one, sizeof one);
+    if (fd >= 0 &&
+        resolved.ss_family == AF_INET6) /* [::] also takes IPv4, whatever the sysctl says */
+        (void)setsockopt(fd, IPPROTO_IPV6, IPV6_V6ONLY, &(int){0}, sizeof(int));
     if (fd < 0 || bind(fd, (struct sockaddr *)&resolved, len) != 0 || listen(fd, 256) != 0) {
         enum status status =
             error_line_set(error, ERR_IO, "%s: cannot listen: %s", text, strerrordesc_np(errno));

@@ -41,8 +41,21 @@ bool address_is_loopback(const struct address *address);
 /* "host:port"; `ret` takes ADDRESS_TEXT_BYTES_MAX bytes. */
 void address_format(char *ret, const struct address *address);
 
-/* A socket address to connect to or to listen on. Asks the resolver when the host is a name, so not
- * for the event loop's busy hours. ERR_NOT_FOUND when the name does not resolve. */
+#define ADDRESS_FAMILY_RESULTS_MAX 8u
+#define ADDRESS_RESULTS_MAX        (2 * ADDRESS_FAMILY_RESULTS_MAX)
+
+struct address_list {
+    size_t count;
+    struct sockaddr_storage items[ADDRESS_RESULTS_MAX]; /* IPv4 first; unused bytes are 0 */
+};
+
+socklen_t address_socket_len(const struct sockaddr_storage *address);
+
+/* The socket addresses to try when connecting. Asks the resolver when the host is a name, so not
+ * for the event loop's busy hours. ERR_NOT_FOUND, and an empty list, when the name does not resolve. */
+enum status address_resolve_all(struct address_list *ret, const struct address *address);
+
+/* The one to listen on: the first of them that this machine has, else the first. */
 enum status address_resolve(struct sockaddr_storage *ret,
                             socklen_t *ret_len,
                             const struct address *address);

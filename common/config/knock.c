@@ -73,23 +73,49 @@ static bool exchange(struct text_file *ret_answer,
     return false;
 }
 
+/* A socket whose connection attempt has ended within `timeout_ms`, or -1. */
+static int dial(const struct sockaddr_storage *to, int timeout_ms)
+{
+    const int fd = socket(to->ss_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+    struct pollfd writable = {.fd = fd, .events = POLLOUT};
+
+    if (fd < 0) return -1;
+    if ((connect(fd, (const struct sockaddr *)to, address_socket_len(to)) == 0 ||
+         errno == EINPROGRESS) &&
+        poll(&writable, 1, timeout_ms) != 0)
+        return fd;
+    (void)close(fd);
+    return -1;
+}
+
+static int left_ms(int timer)
+{
+    struct itimerspec left;
+
+    CHECK(timerfd_gettime(timer, &left) == 0);
+    return (int)(left.it_value.tv_sec * 1000 + left.it_value.tv_nsec / 1000000);
+}
+
 enum status knock_ask(struct text_file *ret_answer,
                       const struct address *address,
                       const struct knock *knock)
 {
     const struct itimerspec time = {.it_value.tv_sec = KNOCK_MS_MAX / 1000};
-    struct sockaddr_storage to;
-    socklen_t len;
+    struct address_list list;
+    bool answered = false;
 
-    if (address_resolve(&to, &len, address) != OK) return ERR_IO;
-    const struct line line = {socket(to.ss_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0),
-                              timerfd_create(CLOCK_MONOTONIC, TFD_CLOEXEC)};
-    const bool answered =
-        line.socket >= 0 && timerfd_settime(line.timer, 0, &time, NULL) == 0 &&
-        (connect(line.socket, (struct sockaddr *)&to, len) == 0 || errno == EINPROGRESS) &&
-        exchange(ret_answer, &line, knock);
-
-    if (line.socket >= 0) (void)close(line.socket);
-    if (line.timer >= 0) (void)close(line.timer);
+    if (address_resolve_all(&list, address) != OK) return ERR_IO;
+    const int timer = timerfd_create(CLOCK_MONOTONIC, TFD_CLOEXEC);
+    if (timer < 0) return ERR_IO;
+    CHECK(timerfd_settime(timer, 0, &time, NULL) == 0);
+    for (size_t i = 0; i < list.count && !answered && left_ms(timer) > 0; i++) {
+        /* An address that drops packets leaves time for the others. */
+        const int share_ms = left_ms(timer) / (int)u64_min(list.count - i, 3);
+        const struct line line = {dial(&list.items[i], share_ms), timer};
+        if (line.socket < 0) continue;
+        answered = exchange(ret_answer, &line, knock);
+        (void)close(line.socket);
+    }
+    (void)close(timer);
     return answered ? OK : ERR_IO;
 }

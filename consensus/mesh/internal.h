@@ -117,6 +117,8 @@ struct mesh_slot {
     struct address place;  /* by name; host "": `address` is all there is */
     struct lookup *lookup; /* of `place`, on its way */
     struct event *lookup_event;
+    size_t address_turn; /* which of its addresses is dialled */
+    bool is_unproven;    /* that one was dialled, and no link has come up since */
     uint32_t delay_us;
     bool paused;
     uint64_t spent_us;                /* until when its budget is used up */

@@ -12,7 +12,7 @@ struct lookup {
     int fd;
     atomic_int holders; /* the thread, and whoever asked */
     enum status status;
-    struct sockaddr_storage found;
+    struct address_list found;
 };
 
 static void let_go(struct lookup *lookup)
@@ -25,9 +25,8 @@ static void let_go(struct lookup *lookup)
 static void *run(void *context)
 {
     struct lookup *lookup = context;
-    socklen_t len;
 
-    lookup->status = address_resolve(&lookup->found, &len, &lookup->address);
+    lookup->status = address_resolve_all(&lookup->found, &lookup->address);
     CHECK(eventfd_write(lookup->fd, 1) == 0);
     let_go(lookup);
     return NULL;
@@ -64,13 +63,13 @@ int lookup_fd(const struct lookup *lookup)
     return lookup->fd;
 }
 
-enum status lookup_take(struct lookup *lookup, struct sockaddr_storage *ret_address)
+enum status lookup_take(struct lookup *lookup, struct address_list *ret_found)
 {
     eventfd_t count;
 
     CHECK(eventfd_read(lookup->fd, &count) == 0);
     const enum status status = lookup->status;
-    if (status == OK) *ret_address = lookup->found;
+    if (status == OK) *ret_found = lookup->found;
     let_go(lookup);
     return status;
 }

@@ -15,7 +15,7 @@ struct lookup *lookup_start(const struct address *address);
 int lookup_fd(const struct lookup *lookup);
 
 /* The answer, and the end of the lookup. ERR_NOT_FOUND: the name does not resolve. */
-enum status lookup_take(struct lookup *lookup, struct sockaddr_storage *ret_address);
+enum status lookup_take(struct lookup *lookup, struct address_list *ret_found);
 
 /* Nobody waits for the answer any more. NULL is fine. */
 void lookup_leave(struct lookup *lookup);

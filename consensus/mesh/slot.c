@@ -3,6 +3,7 @@
 #include <errno.h>
 #include <netinet/in.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <sys/random.h>
 #include <unistd.h>
 
@@ -50,12 +51,6 @@ static void plan_retry(struct mesh_slot *slot, uint64_t max_us)
     (void)event_add(slot->retry_event, &wait);
 }
 
-static socklen_t address_len(const struct sockaddr_storage *address)
-{
-    return address->ss_family == AF_INET6 ? sizeof(struct sockaddr_in6)
-                                          : sizeof(struct sockaddr_in);
-}
-
 static void connect_to(struct mesh_slot *slot)
 {
     const struct sockaddr *address = (const struct sockaddr *)&slot->address;
@@ -70,7 +65,7 @@ static void connect_to(struct mesh_slot *slot)
     if (fd >= 0) {
         congestion_begin(fd);
         mesh_tune_socket(slot->mesh, fd);
-        if (connect(fd, address, address_len(&slot->address)) == 0 || errno == EINPROGRESS) {
+        if (connect(fd, address, address_socket_len(&slot->address)) == 0 || errno == EINPROGRESS) {
             slot->dialling = mesh_connection_new(slot->mesh, slot, slot->kind, fd, &slot->address);
             if (slot->dialling != NULL) return;
             errno = ENOMEM;
@@ -91,17 +86,34 @@ void mesh_slot_leave_lookup(struct mesh_slot *slot)
     slot->lookup = NULL;
 }
 
+static int compare_addresses(const void *a, const void *b)
+{
+    return memcmp(a, b, sizeof(struct sockaddr_storage));
+}
+
+/* Keeps to an address that worked, and otherwise takes the next. Name servers rotate their answers, hence the sorting. */
+static void choose_address(struct mesh_slot *slot, struct address_list *found)
+{
+    qsort(found->items, found->count, sizeof found->items[0], compare_addresses);
+    if (slot->is_unproven) slot->address_turn++;
+    slot->is_unproven = true;
+    slot->address = found->items[slot->address_turn % found->count];
+}
+
 static void on_found(evutil_socket_t fd, short what, void *context)
 {
     struct mesh_slot *slot = context;
     struct lookup *lookup = slot->lookup;
+    struct address_list found;
     char reason[MESH_REASON_BYTES];
 
     (void)fd, (void)what;
     event_free(slot->lookup_event);
     slot->lookup = NULL;
-    if (lookup_take(lookup, &slot->address) == OK) {
-        if (slot->current == NULL) connect_to(slot);
+    if (lookup_take(lookup, &found) == OK) {
+        if (slot->current != NULL) return;
+        choose_address(slot, &found);
+        connect_to(slot);
         return;
     }
     snprintf(reason, sizeof reason, "cannot resolve %.140s", slot->place.host);
@@ -188,6 +200,7 @@ void mesh_slot_adopt(struct mesh_slot *slot, struct mesh_connection *connection)
     /* What died before, the connection just replaced included, is told before what came up. */
     mesh_sweep(mesh);
 
+    slot->is_unproven = false;
     slot->status.connections++;
     slot->up_since_us = mesh_now_us();
     slot->next_ping_us = slot->up_since_us;

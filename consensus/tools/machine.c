@@ -79,46 +79,72 @@ bool machine_keeps_clock(void)
 
 /* ---- connections ----------------------------------------------------------------------------- */
 
-/* A socket that connects; -1 with the reason. */
-static int begin(int *ret_error, const struct address *address)
+/* The connections to the addresses of one name. */
+struct attempts {
+    size_t first; /* among all sockets */
+    size_t count;
+};
+
+/* Starts a connection to each address of the name, and returns how many are under way. */
+static size_t begin(struct pollfd *ret_sockets, int *ret_error, const struct address *address)
 {
-    struct sockaddr_storage to;
-    socklen_t len;
+    struct address_list list;
+    size_t count = 0;
 
     *ret_error = ENOENT;
-    if (address_resolve(&to, &len, address) != OK) return -1;
-    const int fd = socket(to.ss_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
-    const bool is_begun =
-        fd >= 0 && (connect(fd, (struct sockaddr *)&to, len) == 0 || errno == EINPROGRESS);
-    *ret_error = is_begun ? ETIMEDOUT : errno;
-    if (is_begun || fd < 0) return fd;
-    (void)close(fd);
-    return -1;
+    if (address_resolve_all(&list, address) != OK) return 0;
+    for (const struct sockaddr_storage *to = list.items; to < list.items + list.count; to++) {
+        const int fd = socket(to->ss_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+        if (fd >= 0 && (connect(fd, (const struct sockaddr *)to, address_socket_len(to)) == 0 ||
+                        errno == EINPROGRESS)) {
+            ret_sockets[count++] = (struct pollfd){.fd = fd, .events = POLLOUT};
+            continue;
+        }
+        *ret_error = errno;
+        if (fd >= 0) (void)close(fd);
+    }
+    if (count > 0) *ret_error = ETIMEDOUT;
+    return count;
+}
+
+/* Takes the results of one name's sockets. True while none has connected and one still may. */
+static bool is_pending(int *error, struct pollfd *sockets, size_t count)
+{
+    bool has_open = false;
+
+    for (size_t i = 0; i < count; i++) {
+        socklen_t len = sizeof *error;
+        if (sockets[i].fd >= 0 && sockets[i].revents != 0) {
+            if (*error != 0)
+                CHECK(getsockopt(sockets[i].fd, SOL_SOCKET, SO_ERROR, error, &len) == 0);
+            (void)close(sockets[i].fd);
+            sockets[i].fd = -1;
+        }
+        has_open |= sockets[i].fd >= 0;
+    }
+    return has_open && *error != 0;
 }
 
 void machine_knock(int *ret, const struct address *addresses, size_t count, uint64_t timeout_us)
 {
-    struct pollfd *sockets = calloc(count, sizeof *sockets);
-    size_t waiting = 0;
+    struct pollfd *sockets = calloc(count * ADDRESS_RESULTS_MAX, sizeof *sockets);
+    struct attempts *attempts = calloc(count, sizeof *attempts);
+    size_t total = 0;
 
-    CHECK(sockets != NULL);
+    CHECK(sockets != NULL && attempts != NULL);
     for (size_t i = 0; i < count; i++) {
-        sockets[i] = (struct pollfd){.fd = begin(&ret[i], &addresses[i]), .events = POLLOUT};
-        waiting += sockets[i].fd >= 0;
+        attempts[i] = (struct attempts){total, begin(sockets + total, &ret[i], &addresses[i])};
+        total += attempts[i].count;
     }
     const uint64_t deadline_us = now_us() + timeout_us;
-    while (waiting > 0 && now_us() < deadline_us) {
-        if (poll(sockets, count, (int)(u64_minus(deadline_us, now_us()) / 1000) + 1) <= 0) continue;
-        for (size_t i = 0; i < count; i++) {
-            socklen_t len = sizeof ret[i];
-            if (sockets[i].fd < 0 || sockets[i].revents == 0) continue;
-            CHECK(getsockopt(sockets[i].fd, SOL_SOCKET, SO_ERROR, &ret[i], &len) == 0);
-            (void)close(sockets[i].fd);
-            sockets[i].fd = -1;
-            waiting--;
-        }
+    for (bool waits = total > 0; waits && now_us() < deadline_us;) {
+        if (poll(sockets, total, (int)(u64_minus(deadline_us, now_us()) / 1000) + 1) <= 0) continue;
+        waits = false;
+        for (size_t i = 0; i < count; i++)
+            waits |= is_pending(&ret[i], sockets + attempts[i].first, attempts[i].count);
     }
-    for (size_t i = 0; i < count; i++)
+    for (size_t i = 0; i < total; i++)
         if (sockets[i].fd >= 0) (void)close(sockets[i].fd);
+    free(attempts);
     free(sockets);
 }

@@ -15,7 +15,7 @@ unit_tests = {
     'schedule'], dag_testing_dep, 120],
   'consensus/core': [['batch_table', 'batch_table_owed', 'certifier', 'checkpoint', 'core_hostile', 'core_owed', 'core_proofs', 'proposer'],
     core_world_dep, 120],
-  'consensus/mesh': [['mesh', 'mesh_cipher', 'mesh_hello', 'mesh_hostile', 'mesh_queue', 'mesh_stream'], mesh_world_dep, 30],
+  'consensus/mesh': [['mesh', 'mesh_cipher', 'mesh_hello', 'mesh_hostile', 'mesh_queue', 'mesh_stream'], mesh_world_dep, 90],
   'consensus/store': [['batch_index', 'batch_log', 'batch_recover', 'disk_faults', 'history', 'storage', 'store', 'store_tail',
     'store_unreadable'],
     [storage_world_dep, proto_messages], 240],
@@ -82,3 +82,6 @@ test('dag_property',
 
 # Two threads and a mailbox, with a race if asked: `make tsan` must see it.
 executable('race', 'common/race.c', include_directories: root, dependencies: [common_dep, threads])
+
+test('resolve', executable('test_resolve', 'common/config/test_resolve.c', '../../consensus/tools/machine.c',
+  dependencies: [common_dep, cmocka]), suite: 'unit', timeout: 60)

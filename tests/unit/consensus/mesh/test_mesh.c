@@ -2,6 +2,7 @@
  * back after every kind of loss, and never hold more than their bounds. Method: whole meshes on
  * loopback in one process (tests/unit/consensus/mesh/mesh_world.h); each wait is for a condition, with a deadline.
  */
+#include "tests/unit/addresses.h"
 #include "tests/unit/consensus/mesh/mesh_world.h"
 
 #include <arpa/inet.h>
@@ -535,6 +536,9 @@ int getaddrinfo(const char *node,
             continue;
         return EAI_AGAIN;
     }
+    if (strcmp(node, "several.test") == 0)
+        return addresses_join((const char *[]){"127.0.0.2", "::1", "127.0.0.1", NULL}, service,
+                              hints, ret);
     if (strcmp(node, "node.test") == 0) {
         node = atomic_load(&node_test);
         atomic_fetch_add(&questions, 1);
@@ -585,6 +589,19 @@ static void a_member_is_found_by_name_once_it_is_known_and_again_after_it_moved(
     world.inboxes[1] = (struct inbox){.world = &world, .self = 1};
     assert_int_equal(mesh_open(&world.meshes[1], &world.options[1], error, sizeof error), OK);
     atomic_store(&node_test, "127.0.0.2");
+    world_run(&world, world_is_up, NULL, DEADLINE_S);
+    world_close(&world);
+}
+
+static void every_address_of_a_name_is_tried(void **state)
+{
+    struct world world;
+
+    (void)state;
+    world_init(&world, 2);
+    world_start(&world, 1);
+    know_by_name(&world, 1, "several.test");
+    world_start(&world, 0);
     world_run(&world, world_is_up, NULL, DEADLINE_S);
     world_close(&world);
 }
@@ -656,6 +673,7 @@ int main(void)
         cmocka_unit_test(a_near_link_is_not_paced_unless_that_is_asked_for),
         cmocka_unit_test(the_congestion_control_asked_for_is_used_and_an_unknown_one_is_not_fatal),
         cmocka_unit_test(a_member_is_found_by_name_once_it_is_known_and_again_after_it_moved),
+        cmocka_unit_test(every_address_of_a_name_is_tried),
         cmocka_unit_test(a_silent_name_server_of_one_member_stops_nobody),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
