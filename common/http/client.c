@@ -1,10 +1,14 @@
 #include <curl/curl.h>
 #include <event2/buffer.h>
 #include <event2/event.h>
+#include <pthread.h>
 #include <stdio.h>
 #include <stdlib.h>
 
 #include "common/http/http.h"
+
+#define IDLE_MAX         8u
+#define IDLE_SECONDS_MAX 20L /* our servers close a connection after 30 s of silence */
 
 struct http_call {
     struct http_call_options options; /* after the start: limits and callbacks only */
@@ -14,6 +18,7 @@ struct http_call {
     struct evbuffer *body;
     bool busy;      /* inside on_chunk or on_done */
     bool cancelled; /* while busy: freed when they have returned */
+    bool shares_connection;
     char failure[CURL_ERROR_SIZE];
 };
 
@@ -23,11 +28,72 @@ static bool uses_tls(const struct http_call_options *options)
     return options->tls != NULL || address_is_https(&options->address);
 }
 
+/* The multi handles of answered calls, oldest first. Each holds its connection, for a later call on any thread. */
+static struct {
+    pthread_mutex_t lock;
+    size_t count;
+    struct {
+        struct address address;
+        CURLM *multi;
+    } items[IDLE_MAX];
+} idle = {.lock = PTHREAD_MUTEX_INITIALIZER};
+
+/* libcurl repeats a request when a reused connection breaks. A POST must not be repeated, so it gets a new one. */
+static bool shares_connection(const struct http_call_options *options)
+{
+    return strcmp(options->method, "GET") == 0 && options->on_chunk == NULL;
+}
+
+static CURLM *idle_remove(size_t at)
+{
+    CURLM *multi = idle.items[at].multi;
+
+    idle.count--;
+    memmove(idle.items + at, idle.items + at + 1, (idle.count - at) * sizeof idle.items[0]);
+    return multi;
+}
+
+/* libcurl itself checks that the connection has the call's TLS settings. */
+static CURLM *idle_take_or_new(const struct address *address)
+{
+    CURLM *multi = NULL;
+
+    CHECK(pthread_mutex_lock(&idle.lock) == 0);
+    for (size_t i = idle.count; i > 0 && multi == NULL; i--) {
+        const struct address *kept = &idle.items[i - 1].address;
+        if (kept->port == address->port && strcmp(kept->host, address->host) == 0)
+            multi = idle_remove(i - 1);
+    }
+    CHECK(pthread_mutex_unlock(&idle.lock) == 0);
+    return multi != NULL ? multi : curl_multi_init();
+}
+
+static void idle_keep(const struct address *address, CURLM *multi)
+{
+    curl_multi_setopt(multi, CURLMOPT_SOCKETFUNCTION, NULL);
+    CHECK(pthread_mutex_lock(&idle.lock) == 0);
+    CURLM *oldest = idle.count == IDLE_MAX ? idle_remove(0) : NULL;
+    idle.items[idle.count].address = *address;
+    idle.items[idle.count++].multi = multi;
+    CHECK(pthread_mutex_unlock(&idle.lock) == 0);
+    if (oldest != NULL) curl_multi_cleanup(oldest);
+}
+
+static void end_transfer(struct http_call *call, bool is_answered)
+{
+    curl_multi_remove_handle(call->multi,
+                             call->easy); /* on_socket frees the events of its sockets */
+    curl_easy_cleanup(call->easy);
+    if (is_answered && call->shares_connection)
+        idle_keep(&call->options.address, call->multi);
+    else
+        curl_multi_cleanup(call->multi);
+    call->multi = NULL;
+}
+
 static void call_free(struct http_call *call)
 {
-    curl_multi_remove_handle(call->multi, call->easy);
-    curl_easy_cleanup(call->easy);
-    curl_multi_cleanup(call->multi); /* on_socket frees the events of its sockets */
+    if (call->multi != NULL) end_transfer(call, false);
     event_free(call->turn);
     evbuffer_free(call->body);
     free(call);
@@ -60,6 +126,7 @@ static void on_turn(evutil_socket_t fd, short what, void *context)
         response.code = (int)code;
         response.body.len = evbuffer_get_length(call->body);
         response.body.data = evbuffer_pullup(call->body, -1);
+        end_transfer(call, true); /* before on_done, which often starts the next call */
     }
     call->busy = true;
     if (!call->cancelled) call->options.on_done(call->options.context, &response);
@@ -115,7 +182,8 @@ struct http_call *http_call_start(struct event_base *base, const struct http_cal
     CHECK(call != NULL);
     call->options = *options;
     call->easy = curl_easy_init();
-    call->multi = curl_multi_init();
+    call->shares_connection = shares_connection(options);
+    call->multi = call->shares_connection ? idle_take_or_new(&options->address) : curl_multi_init();
     call->turn = event_new(base, -1, 0, on_turn, call);
     call->body = evbuffer_new();
     CHECK(call->easy != NULL && call->multi != NULL && call->turn != NULL && call->body != NULL);
@@ -127,7 +195,9 @@ struct http_call *http_call_start(struct event_base *base, const struct http_cal
     free(url);
     SET(CURLOPT_PROXY, ""); /* nor one of the environment */
     SET(CURLOPT_NOSIGNAL, 1L);
-    SET(CURLOPT_QUICK_EXIT, 1L); /* the call's end does not wait for its name */
+    /* Without it, a timeout blocks the loop until the resolver answers. The lookup's thread is detached instead. */
+    SET(CURLOPT_QUICK_EXIT, 1L);
+    SET(CURLOPT_MAXAGE_CONN, IDLE_SECONDS_MAX);
     SET(CURLOPT_WRITEFUNCTION, on_body);
     SET(CURLOPT_WRITEDATA, call);
     SET(CURLOPT_ERRORBUFFER, call->failure);

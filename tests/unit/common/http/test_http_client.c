@@ -34,6 +34,7 @@ static void run_until(const bool *done)
 static struct {
     struct evconnlistener *listener;
     uint16_t port;
+    unsigned connections;
     const char *reply; /* to every request; NULL: none */
     bool stays;        /* after the reply */
     struct bufferevent *bev;
@@ -94,6 +95,7 @@ static void on_accept(struct evconnlistener *listener,
     (void)context;
     close_connection();
     server.bev = bufferevent_socket_new(base, fd, BEV_OPT_CLOSE_ON_FREE);
+    server.connections++;
     server.asked = server.left = false;
     server.len = 0;
     bufferevent_setcb(server.bev, on_request, on_written, on_gone, NULL);
@@ -299,6 +301,26 @@ static void a_call_that_cannot_succeed_says_why(void **state)
     assert_non_null(strstr(call(&options)->failure, "Couldn't connect to server"));
 }
 
+static void only_gets_reuse_a_connection(void **state)
+{
+    (void)state;
+    const char *reply = "HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\nok";
+
+    server.stays = true;
+    for (int i = 0; i < 3; i++)
+        assert_string_equal(ask(reply)->body, "ok");
+    assert_int_equal(server.connections, 1);
+
+    struct http_call_options options = options_of(&result);
+    options.method = "POST";
+    assert_int_equal(call(&options)->code, 200);
+    assert_int_equal(server.connections, 2);
+
+    /* The server has closed the first connection meanwhile. */
+    assert_string_equal(ask(reply)->body, "ok");
+    assert_int_equal(server.connections, 3);
+}
+
 /* Whatever the environment says. */
 static void no_proxy_is_asked(void **state)
 {
@@ -442,6 +464,7 @@ int main(void)
         CLIENT_TEST(a_reply_comes_whole),
         CLIENT_TEST(a_call_that_cannot_succeed_says_why),
         CLIENT_TEST(the_path_and_scheme_of_a_url_apply_to_each_call),
+        CLIENT_TEST(only_gets_reuse_a_connection),
         CLIENT_TEST(no_proxy_is_asked),
         CLIENT_TEST(a_call_can_be_cancelled_at_any_time),
         CLIENT_TEST(a_stream_delivers_what_comes_until_it_is_silent),
