@@ -27,6 +27,8 @@ libcurl = dependency('libcurl', version: '>= 7.87')
 libevent = dependency('libevent')
 rocksdb = dependency('rocksdb')
 protobuf_c = dependency('libprotobuf-c')
+# Core version 29 is gRPC 1.51. docs/dependencies.md lists the private interfaces to check before raising the bound.
+dependency('gpr', version: ['>= 29', '< 30'])
 grpc = declare_dependency(dependencies: [cc.find_library('grpc'), cc.find_library('gpr')])
 jansson = dependency('jansson')
 cmocka = dependency('cmocka')

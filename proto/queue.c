@@ -32,8 +32,9 @@ static void log_grpc(gpr_log_func_args *line)
 static void stop_deadlock_detection(void)
 {
     enum { ON_DEADLOCK_CYCLE_IGNORE };
-    const void *found = dlsym(
-        RTLD_DEFAULT, "_ZN4absl7debian329SetMutexDeadlockDetectionModeENS0_15OnDeadlockCycleE");
+    const void *found =
+        dlsym(RTLD_DEFAULT,
+              "_ZN4absl" ABSEIL_NAMESPACE "29SetMutexDeadlockDetectionModeENS0_15OnDeadlockCycleE");
     void (*set_mode)(int);
 
     memcpy(&set_mode, &found, sizeof set_mode);

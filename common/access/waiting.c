@@ -24,14 +24,13 @@ struct waiting {
 
 /* Invariant: `bytes` is the sum over the ring. */
 struct waiting_room {
-    void *owner;
     pthread_mutex_t lock;
     struct waiting ring; /* its head */
     uint32_t most;
     size_t bytes;
 };
 
-struct waiting_room *waiting_room_new(void *owner)
+struct waiting_room *waiting_room_new(void)
 {
     struct waiting_room *room = calloc(1, sizeof *room);
     struct rlimit limit;
@@ -41,7 +40,6 @@ struct waiting_room *waiting_room_new(void *owner)
     /* At least half of the descriptors are for everything else; who is cut is not gone at once. */
     CHECK(getrlimit(RLIMIT_NOFILE, &limit) == 0);
     room->most = (uint32_t)u64_min(CONNECTIONS_MAX, limit.rlim_cur / 4 + 1);
-    room->owner = owner;
     return room;
 }
 
@@ -223,9 +221,4 @@ const char *waiting_stream(struct waiting *waiting)
     waiting->is_stream = refusal == NULL;
     pthread_mutex_unlock(&room->lock);
     return refusal;
-}
-
-void *waiting_owner(const struct waiting *waiting)
-{
-    return waiting->room->owner;
 }

@@ -18,7 +18,7 @@ struct waiting_room;
 
 /* For 256 connections, fewer where the process may have few descriptors, half of them of one address; and 64 MiB for them
  * to take. */
-struct waiting_room *waiting_room_new(void *owner);
+struct waiting_room *waiting_room_new(void);
 
 /* Descriptors below which no server begins: libraries under it abort when they get none. */
 #define WAITING_DESCRIPTORS_MIN 256u
@@ -45,8 +45,5 @@ void waiting_again(struct waiting *waiting, size_t bytes);
  * of its address (half of this) or of all; so streams leave place for requests. */
 #define WAITING_STREAMS_MAX 192u
 const char *waiting_stream(struct waiting *waiting);
-
-/* The owner of its room. */
-void *waiting_owner(const struct waiting *waiting);
 
 #endif

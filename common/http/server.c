@@ -356,6 +356,9 @@ static void on_connection(void *context,
     const struct sockaddr *peer = INFO(connection, CLIENT_ADDRESS)->client_addr;
     *state = waiting_enter(server->clients, INFO(connection, CONNECTION_FD)->connect_fd,
                            access_guard_is_proxy(server->options.guard, peer) ? NULL : peer);
+    /* For on_handshake, which has no context. There is no session database, so its pointer is free. */
+    if (server->options.tls != NULL)
+        gnutls_db_set_ptr(INFO(connection, GNUTLS_SESSION)->tls_session, server);
     if (server->options.yields) (void)setpriority(PRIO_PROCESS, 0, PRIO_MAX);
 }
 
@@ -368,7 +371,7 @@ static int on_handshake(gnutls_session_t session,
                         gnutls_privkey_t *key,
                         unsigned *flags)
 {
-    const struct http_server *server = waiting_owner(client_of(gnutls_session_get_ptr(session)));
+    const struct http_server *server = gnutls_db_get_ptr(session);
 
     (void)wanted;
     *ocsp = NULL;
@@ -388,8 +391,8 @@ enum status http_server_open(struct http_server **ret,
     if (status != OK) return status;
     struct http_server *server = calloc(1, sizeof *server);
     CHECK(server != NULL);
-    *server = (struct http_server){*options, address_is_loopback(address),
-                                   .clients = waiting_room_new(server)};
+    *server =
+        (struct http_server){*options, address_is_loopback(address), .clients = waiting_room_new()};
     if (options->base != NULL) CHECK(errand_desk_open(&server->desk, options->base) == OK);
     (void)signal(SIGPIPE, SIG_IGN); /* who leaves a stream is an error of the next write to it */
     server->daemon = MHD_start_daemon(
