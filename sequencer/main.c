@@ -63,22 +63,15 @@ static void on_hangup(evutil_socket_t fd, short what, void *context)
     (void)server_access_reload(&program->access);
 }
 
-/* Also "http://host:port/path", without a last slash: the path is a view. */
 static enum status parse_publisher(struct sequencer_options *options,
                                    const char *url,
                                    const struct tls_roots *roots,
                                    struct error_line *error)
 {
-    const char *host = strstr(url, "://");
-    const size_t len =
-        host == NULL ? strlen(url) : strcspn(host + 3, "/") + (size_t)(host + 3 - url);
-    char text[ADDRESS_TEXT_BYTES_MAX + 16];
     bool tls;
-
-    (void)snprintf(text, sizeof text, "%.*s", (int)len, url);
     enum status status =
-        address_read_flag(&options->publisher, &tls, "--publisher-url", text, error);
-    options->publisher_path = url + len;
+        address_read_flag(&options->publisher, &tls, "--publisher-url", url, error);
+    options->publisher_path = ""; /* the address carries the path */
     options->publisher_tls = tls ? roots : NULL;
     return status;
 }

@@ -43,7 +43,9 @@ struct dal_poster_figures sequencer_slots(const struct sequencer *sequencer)
 
 static bool publishes_through_batcher(const struct sequencer_options *options)
 {
-    return options->publisher_path[0] == '\0' && options->publisher.port == options->batcher.port &&
+    return options->publisher_path[0] == '\0' &&
+           strcmp(address_path(&options->publisher), address_path(&options->batcher)) == 0 &&
+           options->publisher.port == options->batcher.port &&
            strcmp(options->publisher.host, options->batcher.host) == 0;
 }
 

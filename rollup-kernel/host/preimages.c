@@ -22,7 +22,6 @@ static const struct timeval patience = {.tv_usec = 50000};
 struct preimages {
     char *directory;
     struct address address;
-    char *path;              /* of the endpoint, without a last slash */
     struct event_base *base; /* for calls alone; NULL: no endpoint */
     struct event *enough;    /* of patience */
     struct http_call *call;  /* NULL: none */
@@ -45,29 +44,11 @@ static enum status parse_endpoint(struct preimages *preimages,
                                   const char *endpoint,
                                   struct error_line *error)
 {
-    static const char scheme[] = "http://";
-    const size_t scheme_len = sizeof scheme - 1;
-    char authority[ADDRESS_TEXT_BYTES_MAX];
+    bool tls;
+    const enum status status =
+        address_read_flag(&preimages->address, &tls, "--preimages-endpoint", endpoint, error);
 
-    if (strncmp(endpoint, scheme, scheme_len) != 0) {
-        return error_line_set(error, ERR_CONFIG, "--preimages-endpoint: expected http://host:port");
-    }
-    const char *start = endpoint + scheme_len;
-    size_t len = strcspn(start, "/");
-    if (len >= sizeof authority) {
-        return error_line_set(error, ERR_CONFIG, "--preimages-endpoint: address too long");
-    }
-    memcpy(authority, start, len);
-    authority[len] = '\0';
-    if (address_parse(&preimages->address, authority) != OK) {
-        return error_line_set(error, ERR_CONFIG, "--preimages-endpoint: expected http://host:port");
-    }
-    preimages->path = strdup(start + len);
-    CHECK(preimages->path != NULL);
-    size_t path_len = strlen(preimages->path);
-    while (path_len > 0 && preimages->path[path_len - 1] == '/') {
-        preimages->path[--path_len] = '\0';
-    }
+    if (status != OK) return status;
     preimages->base = event_base_new();
     CHECK(preimages->base != NULL);
     preimages->enough = event_new(preimages->base, -1, 0, on_enough, preimages);
@@ -105,7 +86,6 @@ void preimages_close(struct preimages *preimages)
     if (preimages->enough != NULL) event_free(preimages->enough);
     if (preimages->base != NULL) event_base_free(preimages->base);
     free(preimages->directory);
-    free(preimages->path);
     free(preimages);
 }
 
@@ -200,7 +180,7 @@ static void start_call(struct preimages *preimages, const struct digest *digest)
     };
 
     page_name(name, digest);
-    snprintf(path, sizeof path, "%s/%s", preimages->path, name);
+    snprintf(path, sizeof path, "/%s", name);
     http_call_cancel(preimages->call);
     preimages->wanted = *digest;
     preimages->len = 0;

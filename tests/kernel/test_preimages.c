@@ -64,6 +64,8 @@ static void a_missing_page_is_fetched_and_kept(void **state)
     if (endpoint == 0) be_endpoint(listener, text, pipes[0]);
     close(listener);
 
+    assert_int_equal(preimages_open(&preimages, directory, "https://localhost/pages", &error), OK);
+    preimages_close(preimages);
     snprintf(text, sizeof text, "http://127.0.0.1:%u/reveal/", ntohs(address.sin_port));
     assert_int_equal(preimages_open(&preimages, directory, text, &error), OK);
     assert_int_equal(preimages_get(preimages, page, &digest), 0);
