@@ -57,6 +57,9 @@ def monitoring():
         for name in sorted(set(METRIC.findall(read(ROOT / "monitoring" / page)))):
             if re.sub("_(bucket|sum|count)$", "", name) not in made:
                 findings.append(f"monitoring/{page}: there is no metric {name}")
+    for name in re.findall(r'\b((?:dsn_|narwhal_|process_|ALERTS)\w*)\b(?!\{network=\\"\$network\\")',
+                           " ".join(re.findall(r'"expr": "(.*?)", "', read(ROOT / "monitoring/dashboard.json")))):
+        findings.append(f"monitoring/dashboard.json: {name} is not limited to the chosen network")
     alerts = re.findall(r"alert: (\w+)", rules)
     sections = re.findall(r"^### (\w+)$", read(ROOT / "docs/runbook.md"), re.MULTILINE)
     if alerts != sections:
