@@ -119,6 +119,23 @@ uint64_t log_now_ms(void)
     return (uint64_t)now.tv_sec * 1000 + (uint64_t)now.tv_nsec / 1000000;
 }
 
+void log_hide_passwords(char *text)
+{
+    for (char *word = text; *word != '\0'; word += strspn(word, " ")) {
+        const size_t len = strcspn(word, " ");
+        char *at = memrchr(word, '@', len);
+        char *colon = at == NULL ? NULL : memchr(word, ':', (size_t)(at - word));
+
+        if (colon != NULL && strncmp(colon, "://", 3) == 0)
+            colon = memchr(colon + 1, ':', (size_t)(at - colon));
+        if (colon != NULL && colon + 1 < at) {
+            colon[1] = '*';
+            memmove(colon + 2, at, strlen(at) + 1);
+        }
+        word += strcspn(word, " ");
+    }
+}
+
 void log_write(enum log_level level, const char *format, ...)
 {
     char text[LOG_LINE_BYTES_MAX];
@@ -128,6 +145,7 @@ void log_write(enum log_level level, const char *format, ...)
     va_start(arguments, format);
     vsnprintf(text, sizeof text, format, arguments);
     va_end(arguments);
+    log_hide_passwords(text);
     log_output_write(line, log_format(line, log_now_ms(), level, text));
 }
 
@@ -140,6 +158,7 @@ void log_plain(const char *format, ...)
     va_start(arguments, format);
     vsnprintf(text, sizeof text, format, arguments);
     va_end(arguments);
+    log_hide_passwords(text);
     if (atomic_load(&in_json)) {
         log_output_write(line, log_format(line, log_now_ms(), LOG_LEVEL_ERROR, text));
         return;

@@ -34,6 +34,9 @@ void log_take_signals(void);
 /* Reads "error", "warn", "info", "debug" or "trace"; false for anything else. */
 bool log_level_parse(enum log_level *ret_level, const char *name);
 
+/* Replaces the password in each "[scheme://]user:password@host" by a star. Log lines and error lines pass through it. */
+void log_hide_passwords(char *text);
+
 /* Writes a line, whatever the level: use the names below. */
 void log_write(enum log_level level, const char *format, ...) __attribute__((format(printf, 2, 3)));
 

@@ -17,7 +17,8 @@ static enum dsn_result read_urls(struct config_list *ret, const char *list, stru
 
     for (list += strspn(list, between); *list != '\0'; list += strspn(list, between)) {
         const size_t len = strcspn(list, between);
-        if (len >= URL_BYTES_MAX) return fail(error, DSN_INVALID, "%.40s..: too long", list);
+        if (len >= URL_BYTES_MAX)
+            return fail(error, DSN_INVALID, "address %zu: too long", (size_t)ret->count + 1);
         if (ret->count == CLIENT_EXPORT_CHANNELS_MAX)
             return fail(error, DSN_INVALID, "more than %u addresses", CLIENT_EXPORT_CHANNELS_MAX);
         char *url = ret->items[ret->count++] = strndup(list, len);

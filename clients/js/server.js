@@ -88,6 +88,7 @@ async function* readLines(pieces) {
 export class Server {
   constructor(url, token) {
     [url, token] = [url, token].map((value) => (typeof value === "string" ? value.trim() : value)); // as read from a file
+    if (/^([^/@]*\/\/)?[^/]*@/.test(url)) throw new TypeError("a URL with a user name or password is not supported");
     if (!/^https?:$/.test(new URL(url).protocol)) throw new TypeError(`${url}: expected http://HOST:PORT or https://HOST:PORT`);
     this.url = url.replace(/\/+$/, "");
     this.headers = token ? { Authorization: `Bearer ${token}` } : {};

@@ -1,5 +1,6 @@
 /* dsn: keys, committees, status, submitting, signing, verifying, kernels. */
 #include "consensus/tools/dsn.h"
+#include "common/log.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -149,6 +150,8 @@ int main(int argc, char **argv)
     }
     command = find_command(argc, argv, &words);
     if (command == NULL) {
+        for (int i = 1; i < argc; i++)
+            log_hide_passwords(argv[i]);
         if (has_group)
             fprintf(stderr, "dsn %s: %s: no such command; see dsn %s --help\n", argv[1], argv[2],
                     argv[1]);

@@ -128,9 +128,10 @@ static void on_signal(int number)
 
 static int fail(const char *format, const char *what)
 {
-    fprintf(stderr, "dsn-listener: ");
-    fprintf(stderr, format, what);
-    fprintf(stderr, "\n");
+    struct error_line error;
+
+    (void)error_line_set(&error, ERR_CONFIG, format, what);
+    fprintf(stderr, "dsn-listener: %s\n", error.text);
     return EXIT_USAGE;
 }
 

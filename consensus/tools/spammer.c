@@ -112,9 +112,10 @@ static bool is_over(const struct settings *settings, uint64_t started_us)
 
 static int fail(const char *format, const char *what)
 {
-    fprintf(stderr, "dsn-spammer: ");
-    fprintf(stderr, format, what);
-    fprintf(stderr, "\n");
+    struct error_line error;
+
+    (void)error_line_set(&error, ERR_CONFIG, format, what);
+    fprintf(stderr, "dsn-spammer: %s\n", error.text);
     return EXIT_USAGE;
 }
 

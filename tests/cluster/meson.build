@@ -47,3 +47,5 @@ foreach name : ['absence', 'outputs', 'moves', 'failover', 'receipts']
 endforeach
 test('cluster_own_proxy', find_program('own_proxy.py'), args: ['--build', meson.project_build_root(), '--slow', cluster_slow],
   depends: [dsn_node, dsn_listener, dsn_tool, make_certificate], suite: 'cluster', timeout: 400)
+test('cluster_passwords', find_program('passwords.py'), args: ['--build', meson.project_build_root(), '--slow', cluster_slow],
+  depends: [dsn_node, dsn_listener, dsn_spammer, dsn_tool, dsn_sequencer, dsn_observer], suite: 'cluster', timeout: 400)

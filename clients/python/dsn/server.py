@@ -4,6 +4,7 @@ import contextlib
 import http.client
 import io
 import json
+import re
 import socket
 import time
 import urllib.parse
@@ -69,6 +70,7 @@ class Server:
     def __init__(self, url: str, token: Optional[str] = None):
         url, token = url.strip(BLANKS), token and token.strip(BLANKS)
         self.parts = urllib.parse.urlsplit(url)
+        url = re.sub(r"^([^/@]*//)?[^/]*@", r"\1", url)  # errors quote it, and credentials are never sent
         if self.parts.scheme not in ("http", "https") or not self.parts.hostname:
             raise ValueError(f"{url!r}: expected http://HOST:PORT or https://HOST:PORT")
         self.url = url.rstrip("/")
