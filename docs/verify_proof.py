@@ -196,9 +196,9 @@ class Lineage:
 
     def is_forgeable(self, certificate: bytes, committee: Dict[str, Any]) -> bool:
         """Its signers whose keys are in the newest committee are too few there to include an honest member."""
-        keys = {committee["authorities"][signer]["key"].lower() for signer in certificate[1 : 1 + certificate[0]]}
+        keys = {committee["authorities"][signer]["key"] for signer in certificate[1 : 1 + certificate[0]]}
         members = self.committees[-1]["authorities"]
-        current = sum(member["stake"] for member in members if member["key"].lower() in keys)
+        current = sum(member["stake"] for member in members if member["key"] in keys)
         return bool(current <= (sum(member["stake"] for member in members) - 1) // 3)
 
     def add(self, handovers: bytes) -> None:
@@ -213,7 +213,7 @@ class Lineage:
                 continue
             old, new = self.signers(header), committee_of(body)
             need(old is self.committees[-1], "handovers: two ends of one epoch")
-            need((new["network"], new["epoch"]) == (old["network"].lower(), old["epoch"] + 1), "handovers: one does not follow")
+            need((new["network"], new["epoch"]) == (old["network"], old["epoch"] + 1), "handovers: one does not follow")
             check_certificate(certificate, digest_of(header), old)
             self.committees.append(new)
             self.ends.append(header)
@@ -269,6 +269,10 @@ def parse(document: Document, name: str) -> Any:
         raise ProofError(f"{name}: not JSON: {error}") from error
 
 
+def unhex(text: str) -> bytes:
+    return unhexlify(text[2:] if text[:2] in ("0x", "0X") else text)
+
+
 def read_committee(document: Document) -> Dict[str, Any]:
     committee = parse(document, "committee")
     try:
@@ -280,9 +284,11 @@ def read_committee(document: Document) -> Dict[str, Any]:
         is_count = type(value) in (int, float) and value >= 0 and value % 1 == 0
         need(is_count, f"committee: {name}: expected an integer from 0, got {value!r}")
     for key in keys:
-        is_hex = isinstance(key, str) and re.fullmatch("[0-9a-fA-F]{64}", key) is not None
+        is_hex = isinstance(key, str) and re.fullmatch("(0[xX])?[0-9a-fA-F]{64}", key) is not None
         need(is_hex, f"committee: key: expected 64 hex digits, got {key!r}")
-    return dict(committee, epoch=int(committee["epoch"]))
+    members = [dict(member, key=unhex(member["key"]).hex()) for member in committee["authorities"]]
+    network = str(committee.get("network")).lower().removeprefix("0x")
+    return dict(committee, network=network, epoch=int(committee["epoch"]), authorities=members)
 
 
 # ---- the proof -------------------------------------------------------------------------------------------------------
@@ -295,13 +301,13 @@ def verify_proof(proof: Document, committee: Document, known: bytes = b"", *, st
     `fetch` returns after a given index. `trust_retired_keys` waives that; `strict` asks it for every ended epoch."""
     committee, fields = read_committee(committee), parse(proof, "proof")
     try:
-        batch, offset, transaction = fields["batch"], fields["offset"], unhexlify(fields["transaction"])
-        headers, certificate = [unhexlify(header) for header in fields["headers"]], unhexlify(fields["certificate"])
-        pages = {digest_of(page): page for page in map(unhexlify, fields["pages"])}
-        handovers = unhexlify(fields.get("handovers", ""))
+        batch, offset, transaction = fields["batch"], fields["offset"], unhex(fields["transaction"])
+        headers, certificate = [unhex(header) for header in fields["headers"]], unhex(fields["certificate"])
+        pages = {digest_of(page): page for page in map(unhex, fields["pages"])}
+        handovers = unhex(fields.get("handovers", ""))
     except (KeyError, TypeError, ValueError) as error:
         raise ProofError(f"not a proof: {error!r}") from error
-    need(type(batch) is type(offset) is int and min(batch, offset) >= 0, "batch, offset: expected numbers from 0")
+    need(type(batch) is type(offset) is int and min(batch, offset) >= 0, "batch, offset: expected integers from 0, without quotes or a point")
     need(len(headers) > 0 and all(len(header) == 153 for header in headers), "headers: expected 153 bytes each")
 
     for before, header in zip(headers, headers[1:]):

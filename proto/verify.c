@@ -391,7 +391,6 @@ static enum status check_preblock(struct verify *verify,
         return wrong(verify, ERR_CONFLICT, "id: %llu, but the pre-block's index is %llu",
                      (unsigned long long)subdag->id, (unsigned long long)item->preblock.index);
     if ((status = check_epoch(verify, item)) != OK) return status;
-    item->is_forgeable = false;
     item->certified = subdag->preblock_certificate.len > 0;
     if (!item->certified)
         return require_certificate ? wrong(verify, ERR_QUORUM, "pre-block certificate: missing")
@@ -449,6 +448,10 @@ static enum status check_item(struct verify *verify,
     if (status == OK) status = check_vertices(verify, &subdag, item->preblock.round);
     if (status == OK) status = check_contents(verify, &item->preblock);
     if (status == OK) status = check_leader(verify, &subdag, &item->preblock, ret_is_last);
+    if (status == OK && !item->certified)
+        item->is_forgeable =
+            verify->contents_only ||
+            lineage_is_forgeable(verify->lineage, &item->preblock, &verify->leader.quorum);
     return status;
 }
 

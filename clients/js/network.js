@@ -3,7 +3,7 @@
 import { bytesToHex, hexToBytes, utf8ToBytes } from "@noble/hashes/utils.js";
 import { Refused, Unreachable, Unsure, sumUp } from "./errors.js";
 import { follow, pause } from "./follow.js";
-import { ProofError, digestOf, headerOf, verifyLinked } from "./proof.js";
+import { ProofError, bare, digestOf, headerOf, verifyLinked } from "./proof.js";
 import { Server } from "./server.js";
 
 const PLACES_MAX = 10_000; // find() asks for no further page once it has this many
@@ -34,8 +34,6 @@ function checkArguments(values) {
     throw new TypeError(`${name}: expected ${expected}, got ${typeof value === "number" ? value : typeof value}`);
   }
 }
-
-const bare = (hash) => hash.replace(/^0x/i, "");
 
 const readLink = ({ link = [] }) => link.map(hexToBytes);
 

@@ -161,9 +161,9 @@ class Lineage {
 
   /** Its signers whose keys are in the newest committee are too few there to include an honest member. */
   isForgeable(certificate, { authorities }) {
-    const keys = new Set([...certificate.slice(1, 1 + certificate[0])].map((signer) => authorities[signer].key.toLowerCase()));
+    const keys = new Set([...certificate.slice(1, 1 + certificate[0])].map((signer) => authorities[signer].key));
     const members = this.committees.at(-1).authorities;
-    return stakeOf(members.filter(({ key }) => keys.has(key.toLowerCase()))) <= Math.floor((stakeOf(members) - 1) / 3);
+    return stakeOf(members.filter(({ key }) => keys.has(key))) <= Math.floor((stakeOf(members) - 1) / 3);
   }
 
   add(handovers) {
@@ -182,7 +182,7 @@ class Lineage {
     need(old === this.committees.at(-1), "handovers: two ends of one epoch");
     checkCertificate(certificate, digestOf(header), old);
     const next = committeeOf(body);
-    need(next.network === old.network.toLowerCase() && next.epoch === old.epoch + 1, "handovers: one does not follow");
+    need(next.network === old.network && next.epoch === old.epoch + 1, "handovers: one does not follow");
     this.committees.push(next);
     this.ends.push(header);
   }
@@ -192,6 +192,9 @@ class Lineage {
 
 const isIndex = (value) => Number.isSafeInteger(value) && value >= 0;
 
+export const bare = (hex) => hex.replace(/^0x/i, "");
+const unhex = (hex) => hexToBytes(bare(hex));
+
 /** Takes a parsed document, or the bytes of its file: UTF-8 or UTF-16, with or without a byte order mark. */
 function parse(document, name) {
   if (!ArrayBuffer.isView(document)) return document;
@@ -200,7 +203,7 @@ function parse(document, name) {
   try {
     return JSON.parse(new TextDecoder(encoding).decode(document));
   } catch (error) {
-    throw new ProofError(`${name}: not JSON: ${error.message}`);
+    throw new ProofError(`${name}: not JSON: ${error.message.replace(/\s+/g, " ")}`);
   }
 }
 
@@ -210,8 +213,9 @@ function readCommittee(document) {
   for (const [name, value] of [["epoch", committee.epoch], ...committee.authorities.map((member) => ["stake", member?.stake])])
     need(isIndex(value), `committee: ${name}: expected an integer from 0, got ${JSON.stringify(value)}`);
   for (const { key } of committee.authorities)
-    need(typeof key === "string" && /^[0-9a-f]{64}$/i.test(key), `committee: key: expected 64 hex digits, got ${JSON.stringify(key)}`);
-  return committee;
+    need(typeof key === "string" && /^(0x)?[0-9a-f]{64}$/i.test(key), `committee: key: expected 64 hex digits, got ${JSON.stringify(key)}`);
+  const authorities = committee.authorities.map((member) => ({ ...member, key: bare(member.key).toLowerCase() }));
+  return { network: bare(String(committee.network)).toLowerCase(), epoch: committee.epoch, authorities };
 }
 
 /** The header of an item of GET /v1/preblocks. */
@@ -225,12 +229,12 @@ export function headerOf(item) {
 /** The proof's fields, decoded. */
 function read(proof) {
   try {
-    const pages = proof.pages.map(hexToBytes);
+    const pages = proof.pages.map(unhex);
     return {
-      transaction: hexToBytes(proof.transaction),
-      headers: proof.headers.map(hexToBytes),
-      certificate: hexToBytes(proof.certificate),
-      handovers: hexToBytes(proof.handovers ?? ""),
+      transaction: unhex(proof.transaction),
+      headers: proof.headers.map(unhex),
+      certificate: unhex(proof.certificate),
+      handovers: unhex(proof.handovers ?? ""),
       pages: new Map(pages.map((page) => [bytesToHex(digestOf(page)), page])),
     };
   } catch (error) {
@@ -277,7 +281,7 @@ export async function verifyLinked(proof, committee, known, strict, fetchPage) {
 function checkProof(proof, committee, known) {
   const { transaction, headers, certificate, handovers, pages } = read(proof);
   const { batch, offset } = proof;
-  need(isIndex(batch) && isIndex(offset), "batch, offset: expected numbers from 0");
+  need(isIndex(batch) && isIndex(offset), "batch, offset: expected integers from 0, without quotes or a point");
   checkHeaders(headers);
   const lineage = new Lineage(committee);
   lineage.add(known);

@@ -51,7 +51,9 @@ static bool read_hex(void *ret, size_t len, const struct source *source, const c
     const json_t *text = json_object_get(source->json, name);
 
     if (json_is_string(text) &&
-        hex_decode(ret, len, json_string_value(text), json_string_length(text)))
+        text_hex_decode(
+            ret, len,
+            (struct bytes){(const uint8_t *)json_string_value(text), json_string_length(text)}))
         return true;
     (void)error_line_set(source->error, ERR_CONFIG, "%s: %s: expected a string of %zu hex digits",
                          source->path, name, 2 * len);

@@ -9,6 +9,7 @@
 struct verify_settings {
     char *committee;
     bool require_certificate;
+    bool trust_retired_keys;
 };
 
 static const struct config_field fields[] = {
@@ -16,6 +17,11 @@ static const struct config_field fields[] = {
      "committee.json of the network", 0},
     {"require_certificate", CONFIG_BOOL, offsetof(struct verify_settings, require_certificate),
      "false", 0, 0, NULL, "a pre-block without its certificate is wrong", 0},
+    {"trust_retired_keys", CONFIG_BOOL, offsetof(struct verify_settings, trust_retired_keys),
+     "false", 0, 0, NULL,
+     "accept a stream that retired keys could have forged; only for one that you saved before they "
+     "were retired",
+     0},
 };
 
 static const struct config_program program = {
@@ -42,7 +48,9 @@ static bool skips(struct verify *verify, uint64_t last, struct bytes bytes, uint
     return true;
 }
 
-static int check_stream(struct saved *saved, struct lineage *lineage, bool require)
+static int check_stream(struct saved *saved,
+                        struct lineage *lineage,
+                        const struct verify_settings *settings)
 {
     struct verify *verify = verify_open(lineage_first(lineage));
     struct verify_item item;
@@ -51,20 +59,28 @@ static int check_stream(struct saved *saved, struct lineage *lineage, bool requi
     uint64_t count = 0;
     uint64_t last = 0;
     uint64_t gaps = 0;
+    uint64_t forgeable = 0; /* the first pre-block that rests on retired keys alone */
     enum status status;
 
     verify_use_lineage(verify, lineage);
     while ((status = saved_read(saved, &subdag)) == OK) {
         if (skips(verify, last, subdag, count + 1)) gaps++;
-        status = verify_next(verify, &item, text, subdag, require);
+        status = verify_next(verify, &item, text, subdag, settings->require_certificate);
         if (status != OK) {
             printf("item %llu: wrong: %s\n", (unsigned long long)count + 1, text);
             break;
         }
         count++;
         last = item.preblock.index;
+        if (item.is_forgeable && forgeable == 0) forgeable = last;
+        if (!item.is_forgeable && (item.certified || item.handover != NULL)) forgeable = 0;
     }
-    if (status == ERR_NOT_FOUND) {
+    if (status == ERR_NOT_FOUND && forgeable > 0 && !settings->trust_retired_keys) {
+        printf("not verified from pre-block %llu on: retired keys signed it, and the stream ends "
+               "before their handover; if you saved it before the handover, add "
+               "--trust-retired-keys\n",
+               (unsigned long long)forgeable);
+    } else if (status == ERR_NOT_FOUND) {
         printf("%llu pre-blocks verified", (unsigned long long)count);
         if (gaps > 0) printf(", but the stream has %llu gaps", (unsigned long long)gaps);
         printf("\n");
@@ -94,7 +110,7 @@ int dsn_verify(int argc, char **argv)
     if (status == OK) status = saved_open(&saved, arguments.items[0], &error);
     if (status == OK) status = saved_check_network(saved, network.lineage, &error);
     if (status == OK) {
-        code = check_stream(saved, network.lineage, settings.require_certificate);
+        code = check_stream(saved, network.lineage, &settings);
     } else {
         fprintf(stderr, "dsn verify: %s\n", error.text);
         code = EXIT_USAGE;

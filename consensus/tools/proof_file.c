@@ -12,11 +12,12 @@
 /* Text that is no hex is no bytes: the check refuses what is empty. */
 static struct bytes read_hex(struct proof_file *document, const json_t *json)
 {
-    const size_t text_len = json_string_length(json);
+    const char *text = json_is_string(json) ? text_hex_digits(json_string_value(json)) : "";
+    const size_t text_len = strlen(text);
     const struct bytes bytes = {document->memory + document->len, text_len / 2};
 
-    if (text_len == 0 || !hex_decode(document->memory + document->len, text_len / 2,
-                                     json_string_value(json), text_len))
+    if (text_len == 0 ||
+        !hex_decode(document->memory + document->len, text_len / 2, text, text_len))
         return (struct bytes){NULL, 0};
     document->len += bytes.len;
     return bytes;

@@ -7,6 +7,7 @@ usage: test_proofs.py FOLDER      which takes the JavaScript package; exit 77 wh
 
 import ctypes
 import json
+import re
 import subprocess
 import sys
 from collections.abc import Iterator
@@ -109,6 +110,9 @@ def files() -> Iterator[tuple[str, dict, dict, bool]]:
     for encoding in "utf-8", "utf-8-sig", "utf-16", "utf-16-le", "utf-16-be":
         texts = [json.dumps(document, indent="\t").replace("\n", " \r\n") + "\r\n" for document in (proof, network.committee)]
         yield encoding, proof, {"files": [text.encode(encoding).hex() for text in texts]}, True
+    texts = [re.sub(r'"([0-9a-f]{10,})"', lambda match: f'"0x{match[1].upper()}"', text) for text in texts]
+    known = network.hand_over(proofs.Network(1, epoch=1), 20)
+    yield "retired: 0x and capitals", proof, {"files": [text.encode().hex() for text in texts], "known": known, "trust": True}, True
     for field, value in ("stake", "1"), ("stake", None), ("stake", -1), ("key", "no hex"):
         members = [dict(member, **{field: value}) for member in network.committee["authorities"]]
         yield f"{field} {value!r}", proof, dict(network.committee, authorities=members), False

@@ -35,6 +35,7 @@ def files(cluster: LivingCluster) -> None:
     promise = expect(cluster, 0, "node-1 promised", receipt)
     expect(cluster, 0, promise, {"hash": receipt["hash"], "preblock": receipt["index"], "receipt": receipt})
     expect(cluster, 0, promise, {name: value for name, value in receipt.items() if name != "epoch"})
+    expect(cluster, 0, promise, receipt | {name: "0x" + receipt[name] for name in ("hash", "batch", "signature")})
     marked = cluster.new_file("receipt", ".json")
     marked.write_text(json.dumps(receipt) + "\r\n", encoding="utf-8-sig")
     cluster.run(cluster.tool("dsn"), "verify-receipt", "--committee", cluster.committee, marked)

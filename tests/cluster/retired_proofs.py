@@ -109,6 +109,17 @@ def forged_stream(cluster: LivingCluster) -> None:
     step("libdsn takes neither pre-blocks nor receipts from retired keys")
 
 
+def saved_streams(cluster: LivingCluster, count: int, code: int) -> None:
+    """The first `count` pre-blocks, with and without their certificates."""
+    for flag in "--certified", "--no-certified":
+        path = cluster.new_file("stream", "")
+        cluster.run(cluster.tool("dsn-listener"), "--endpoint", cluster.url(4, EXPORT), "--complete", flag,
+                    "--from-id", 0, "--count", count, "--save", path)
+        verify = cluster.tool("dsn"), "verify", "--committee", cluster.committee, path
+        check(("--trust-retired-keys" in cluster.run(*verify, code=code).stdout) == bool(code), "the option is named")
+        cluster.run(*verify, "--trust-retired-keys")
+
+
 def test(args: argparse.Namespace, directory: pathlib.Path, clusters: list[LivingCluster]) -> None:
     cluster = LivingCluster(directory, args.build, count=4)
     clusters.append(cluster)
@@ -125,7 +136,9 @@ def test(args: argparse.Namespace, directory: pathlib.Path, clusters: list[Livin
     cluster.rekey(1)
     update(cluster)
     offline(cluster, true, 0, "signed by a retired committee")
+    offline(cluster, dict(true, certificate="0x" + true["certificate"]), 0, "signed by a retired committee")
     offline(cluster, true, 1, "?linked=1", "--strict")
+    saved_streams(cluster, 1, 0)
     step("a saved proof holds while enough of its keys are current")
     cluster.rekey(2)
     cluster.rekey(3)
@@ -154,6 +167,8 @@ def test(args: argparse.Namespace, directory: pathlib.Path, clusters: list[Livin
     offline(cluster, true, 0, "", "--observer-url", f"http://127.0.0.1:{observer.port}")
     offline(cluster, observer.get(f"{path}?linked=1"), 0, "", "--strict")
     expect_of_libdsn(cluster, b"next epoch".hex(), "follow", 0, cluster.url(4, EXPORT))
+    saved_streams(cluster, 1, 1)
+    saved_streams(cluster, end, 0)
     step("a proof of retired keys needs its link, or the option")
 
 
