@@ -8,11 +8,16 @@ import pathlib
 import re
 import shutil
 import signal
+import socket
 import ssl
+import struct
 import sys
 
 from access import OPERATOR, Files
 from harness import EXPORT, TRANSACTIONS, Cluster, check, is_over, main, step, until
+from proxy import SETTINGS, frame
+
+MAX_CONCURRENT_STREAMS, INITIAL_WINDOW_SIZE = 3, 4
 
 
 def proxies(cluster: Cluster) -> list[int]:
@@ -30,6 +35,17 @@ def submit_from(cluster: Cluster, files: Files, source: str, claimed: str = "127
                        "--data-binary", f"@{files.path('message')}",
                        cluster.url(1, TRANSACTIONS) + "/narwhal.Transactions/SubmitTransaction")
     return int(re.findall(r"grpc-status: (\d+)", done.stdout)[0])
+
+
+def limits_suit_a_distant_client(cluster: Cluster, files: Files) -> None:
+    context = ssl.create_default_context(cafile=files.path("1.pem"))
+    context.set_alpn_protocols(["h2"])
+    plain = socket.create_connection(("127.0.0.1", cluster.port(1, TRANSACTIONS)))
+    with context.wrap_socket(plain, server_hostname="127.0.0.1") as secure, secure.makefile("rb") as frames:
+        secure.sendall(b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n" + frame(SETTINGS, 0, 0))
+        settings = dict(struct.iter_unpack(">HI", frames.read(int.from_bytes(frames.read(9)[:3], "big"))))
+    check(settings[MAX_CONCURRENT_STREAMS] >= 500, f"too few calls for 2,000 a second of 250 ms each: {settings}")
+    check(settings[INITIAL_WINDOW_SIZE] >= 2_000_000, f"too small a window: {settings}")
 
 
 def reloading_keeps_streams(cluster: Cluster, files: Files) -> None:
@@ -66,6 +82,7 @@ def test(args: argparse.Namespace, directory: pathlib.Path, clusters: list[Clust
     cluster.tls, cluster.token = ssl.create_default_context(cafile=files.path("1.pem")), OPERATOR
     cluster.start_all("--init", *files.server_flags(), "--limit-address-bytes", 100)
     check(len(proxies(cluster)) == 1, "the node runs no proxy")
+    limits_suit_a_distant_client(cluster, files)
 
     check(submit_from(cluster, files, "127.0.0.2") == 0, "the first submission of an address")
     check(submit_from(cluster, files, "127.0.0.2", claimed="127.0.0.8") == 8, "a forged header avoids the limit")
