@@ -27,6 +27,7 @@ struct settings {
     char *token_file;
     uint64_t limit_address_tps;
     char *trusted_proxy;
+    bool trust_retired_keys;
     char *tls_ca;
     bool members_tls;
     char *node_token_file;
@@ -50,6 +51,8 @@ static const struct config_field fields[] = {
      "directory of the archive, made when missing", 0},
     {"from_id", CONFIG_STRING, FIELD(from_id), "0", 0, 0, NULL,
      "an empty archive begins after this pre-block; tip: with the newest", 0},
+    {"trust_retired_keys", CONFIG_BOOL, FIELD(trust_retired_keys), "false", 0, 0, NULL,
+     "accept pre-blocks that retired keys could have forged; only with servers that you trust", 0},
     {"keep_bytes", CONFIG_SIZE, FIELD(keep_bytes), "64GiB", 0, 0, NULL,
      "pre-blocks that are kept, in bytes; then the oldest go; 0: all", 0},
     {"keep", CONFIG_DURATION, FIELD(keep), "0s", 0, 0, NULL, "how long they are kept; 0: no end",
@@ -117,6 +120,7 @@ static enum status open_members(struct program *program, struct error_line *erro
     const struct members_options options = {
         .primaries = &settings->primary_node_url,
         .workers = &settings->worker_node_url,
+        .trusts_retired = settings->trust_retired_keys,
         .network = &program->network,
         .tls = program->members_tls,
         .access = &program->client_access,

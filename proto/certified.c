@@ -25,7 +25,7 @@ struct certified {
     bool is_covered; /* the spool's last item has a certificate */
     bool distrusts_retired;
     bool awaits_handover;
-    uint64_t waiting_since_ms;
+    uint64_t waiting_since_ms; /* of the items after the last certificate; 0: none */
     uint64_t timeout_ms;
 };
 
@@ -54,6 +54,7 @@ static void drop_waiting(struct certified *certified)
     certified->waiting_count = 0;
     certified->is_covered = false;
     certified->awaits_handover = false;
+    certified->waiting_since_ms = 0;
 }
 
 void certified_close(struct certified *certified)
@@ -72,6 +73,19 @@ void certified_restart(struct certified *certified)
     certified->verify = verify_open(certified->options.committee);
     verify_use_lineage(certified->verify, certified->options.lineage);
     if (certified->options.contents_only) verify_contents_only(certified->verify);
+}
+
+void certified_skip(struct certified *certified, uint64_t from)
+{
+    if (certified->waiting_count > 0) certified_restart(certified);
+    verify_skip(certified->verify);
+    certified->last = from;
+    certified->has_digest = false;
+}
+
+uint64_t certified_taken(const struct certified *certified)
+{
+    return certified->last + certified->waiting_count;
 }
 
 uint64_t certified_last(const struct certified *certified)
@@ -101,7 +115,11 @@ bool certified_awaits_handover(const struct certified *certified)
 
 static bool covers(const struct certified *certified, const struct verify_item *item)
 {
-    return item->certified && !(item->is_forgeable && certified->distrusts_retired);
+    if (item->is_forgeable && certified->distrusts_retired) return false;
+    if (item->certified) return true;
+    /* Nobody has signed the `previous` of an item without a certificate, unless it is a handover. */
+    return certified->options.takes_uncertified &&
+           (certified->waiting_count == 0 || item->handover != NULL);
 }
 
 static enum status refuse(char *ret_text, const char *text)
@@ -158,7 +176,7 @@ static enum status check_timeout(struct certified *certified, char *ret_text)
 
     clock_gettime(CLOCK_MONOTONIC, &now);
     const uint64_t now_ms = (uint64_t)now.tv_sec * 1000u + (uint64_t)now.tv_nsec / 1000000u;
-    if (certified->waiting_count == 1) certified->waiting_since_ms = now_ms;
+    if (certified->waiting_since_ms == 0) certified->waiting_since_ms = now_ms;
     if (certified->timeout_ms == 0 || now_ms - certified->waiting_since_ms <= certified->timeout_ms)
         return OK;
     (void)snprintf(ret_text, VERIFY_TEXT_BYTES, "no certificate within %llu ms",
@@ -180,8 +198,11 @@ static enum status enqueue(struct certified *certified,
         return spool_failed(ret_text);
     certified->waiting_count++;
     if (!covers(certified, item)) {
-        certified->awaits_handover |= item->certified;
-        return check_timeout(certified, ret_text);
+        certified->awaits_handover |= item->certified || certified->options.takes_uncertified;
+        if (!item->certified) return check_timeout(certified, ret_text);
+        /* The known handover bounds the number of these, and a true epoch may take hours to read. */
+        certified->waiting_since_ms = 0;
+        return OK;
     }
     certified->is_covered = true;
     do {
@@ -198,7 +219,7 @@ enum status certified_take(struct certified *certified,
     struct verify_item item;
 
     CHECK(!certified->is_covered);
-    if (id != certified->last + certified->waiting_count + 1) {
+    if (id != certified_taken(certified) + 1) {
         (void)verify_learn(certified->options.lineage, subdag);
         return OK;
     }
@@ -207,7 +228,7 @@ enum status certified_take(struct certified *certified,
     if (certified->waiting_count == 0 && certified->has_digest &&
         !digest_equal(&item.preblock.previous, &certified->last_digest))
         return refuse(ret_text, "does not chain to the pre-block before");
-    if (!item.certified && item.handover != NULL)
+    if (!item.certified && item.handover != NULL && !certified->options.takes_uncertified)
         return refuse(ret_text, "a handover without its certificate");
     if (covers(certified, &item) && certified->waiting_count == 0)
         return hand_on(certified, ret_text, &item, subdag);

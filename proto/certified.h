@@ -14,6 +14,10 @@
 /* `timeout_ms` for readers that can go to another node. */
 #define CERTIFIED_TIMEOUT_MS 30000u
 
+/* For the log of a program with that flag, when certified_awaits_handover. */
+#define CERTIFIED_RETIRED_TEXT \
+    "retired keys signed it, so it waits for the end of its epoch (see --trust-retired-keys)"
+
 struct certified;
 
 struct certified_options {
@@ -22,6 +26,7 @@ struct certified_options {
     uint64_t from;                     /* the last index that the reader has; 0: none */
     const struct digest *previous;     /* of that one, copied; NULL: not known */
     bool contents_only;                /* verify_contents_only */
+    bool takes_uncertified;            /* items wait only because of certified_distrust_retired */
     bool is_stepped; /* certified_take delivers one item at most, certified_step each further one */
     size_t memory_bytes; /* 0: CERTIFIED_MEMORY_BYTES */
 
@@ -63,6 +68,12 @@ bool certified_is_waiting(const struct certified *certified);
 
 /* Another node goes on, or the same one anew, after certified_last. */
 void certified_restart(struct certified *certified);
+
+/* Goes on after `from`, behind a gap (verify_skip). Items that wait are dropped. */
+void certified_skip(struct certified *certified, uint64_t from);
+
+/* The last index taken, whether it waits or not. */
+uint64_t certified_taken(const struct certified *certified);
 
 /* The last index handed on. */
 uint64_t certified_last(const struct certified *certified);

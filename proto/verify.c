@@ -218,7 +218,18 @@ static enum status check_payload(struct verify *verify, struct bytes payload, ui
     return OK;
 }
 
-static enum status check_vertices(struct verify *verify, const struct subdag *subdag, round_t round)
+/* Without a pre-block certificate each vertex counts: the leader does not reach those of other groups. */
+static void judge_signers(const struct verify *verify,
+                          struct verify_item *item,
+                          const struct certificate *vertex)
+{
+    item->is_forgeable |= verify->contents_only ||
+                          lineage_is_forgeable(verify->lineage, &item->preblock, &vertex->quorum);
+}
+
+static enum status check_vertices(struct verify *verify,
+                                  struct verify_item *item,
+                                  const struct subdag *subdag)
 {
     struct reader certificates = reader_make(subdag->bytes.data, subdag->bytes.len);
     struct reader payloads = certificates;
@@ -237,8 +248,9 @@ static enum status check_vertices(struct verify *verify, const struct subdag *su
         struct digest digest;
         enum status status =
             check_certificate(verify, &verify->certificate, &digest, bytes, "certificate", number);
-        if (status == OK) status = open_vertex(verify, &digest, round, number);
+        if (status == OK) status = open_vertex(verify, &digest, item->preblock.round, number);
         if (status != OK) return status;
+        if (!item->certified) judge_signers(verify, item, &verify->certificate);
         if (!subdag_next_payload(&payload, &payloads))
             return wrong(verify, ERR_MALFORMED, "payload %u: malformed", number);
         status = check_payload(verify, payload, number);
@@ -445,13 +457,10 @@ static enum status check_item(struct verify *verify,
     status = check_preblock(verify, item, &subdag, require_certificate);
     if (status == OK) status = check_chain(verify, &item->preblock);
     if (status == OK) status = check_continues(verify, &item->preblock);
-    if (status == OK) status = check_vertices(verify, &subdag, item->preblock.round);
+    if (status == OK) status = check_vertices(verify, item, &subdag);
     if (status == OK) status = check_contents(verify, &item->preblock);
     if (status == OK) status = check_leader(verify, &subdag, &item->preblock, ret_is_last);
-    if (status == OK && !item->certified)
-        item->is_forgeable =
-            verify->contents_only ||
-            lineage_is_forgeable(verify->lineage, &item->preblock, &verify->leader.quorum);
+    if (status == OK && !item->certified) judge_signers(verify, item, &verify->leader);
     return status;
 }
 
@@ -461,7 +470,7 @@ enum status verify_next(struct verify *verify,
                         struct bytes subdag,
                         bool require_certificate)
 {
-    struct verify_item item;
+    struct verify_item item = {0};
     bool is_last = false;
     enum status status;
 

@@ -48,7 +48,7 @@ struct verify_item {
     const struct committee *committee; /* of its epoch; the lineage's */
     const struct handover *handover;   /* when it is one, else NULL; the lineage's */
     bool certified;                    /* it carried its certificate, and that is valid */
-    bool is_forgeable; /* lineage_is_forgeable, of that certificate or else of the leader's */
+    bool is_forgeable; /* lineage_is_forgeable, of that certificate or else of any vertex's */
 };
 
 /* Checks the next item (an encoded exporter.SubDag). `require_certificate`: an item without a

@@ -21,6 +21,9 @@ struct consensus_follow {
      * known. */
     void (*on_ended)(void *context, const char *reason, uint64_t oldest);
     void *context;
+
+    /* No kernel will judge these pre-blocks, so those of retired keys wait for their handover. */
+    bool is_for_client;
 };
 
 struct consensus;

@@ -35,8 +35,11 @@ static struct consensus_stream *remote_open_stream(struct consensus *consensus,
                                                    const struct consensus_follow *follow)
 {
     struct consensus_stream *stream = calloc(1, sizeof *stream);
-    const struct members_follow members = {
-        .from = follow->from, .on_item = on_item, .on_ended = on_ended, .context = stream};
+    const struct members_follow members = {.from = follow->from,
+                                           .trusts_retired = !follow->is_for_client,
+                                           .on_item = on_item,
+                                           .on_ended = on_ended,
+                                           .context = stream};
 
     CHECK(stream != NULL);
     stream->follow = *follow;

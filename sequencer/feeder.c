@@ -184,7 +184,8 @@ static void on_ended(void *context, const char *reason, uint64_t oldest)
 
 static void follow(struct feeder *feeder)
 {
-    const struct consensus_follow follow = {feeder->last, on_preblock, on_ended, feeder};
+    const struct consensus_follow follow = {
+        .from = feeder->last, .on_preblock = on_preblock, .on_ended = on_ended, .context = feeder};
 
     if (feeder->stream != NULL) return;
     feeder->paused = false;
@@ -316,7 +317,8 @@ static void read_again(struct feeder *feeder, uint64_t preblock)
     /* The kernel asks for headers from the last one down, and for pages from the first one up. */
     const uint64_t before =
         u64_minus(preblock, preblock + 1 == feeder->again_first ? READ_AGAIN : 1);
-    const struct consensus_follow follow = {before, on_again, on_again_ended, feeder};
+    const struct consensus_follow follow = {
+        .from = before, .on_preblock = on_again, .on_ended = on_again_ended, .context = feeder};
 
     if (feeder->again != NULL) return;
     feeder->again_first = before + 1;
@@ -352,7 +354,10 @@ static void on_ahead_ended(void *context, const char *reason, uint64_t oldest)
  * it, and applies nothing that would make room until it has them. */
 static void read_headers_ahead(struct feeder *feeder)
 {
-    const struct consensus_follow follow = {feeder->last, on_ahead, on_ahead_ended, feeder};
+    const struct consensus_follow follow = {.from = feeder->last,
+                                            .on_preblock = on_ahead,
+                                            .on_ended = on_ahead_ended,
+                                            .context = feeder};
 
     if (feeder->ahead == NULL)
         feeder->ahead = consensus_open_stream(feeder->options.consensus, &follow);

@@ -268,7 +268,9 @@ static void on_read_timer(evutil_socket_t fd, short what, void *context)
 
     (void)fd;
     (void)what;
-    if (!read->ended) call_fail(read->call, RPC_DOWN, "no consensus node answered in time");
+    if (!read->ended)
+        call_fail(read->call, RPC_DOWN,
+                  "no consensus node answered in time, or retired keys signed these pre-blocks");
     read_free(read);
 }
 
@@ -296,6 +298,7 @@ static void read_start(struct json_rpc *rpc, struct call *call, uint64_t from, u
         .on_preblock = on_read_preblock,
         .on_ended = on_read_ended,
         .context = read,
+        .is_for_client = true,
     };
     read->stream = consensus_open_stream(sequencer_consensus(rpc->sequencer), &follow);
 }

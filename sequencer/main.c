@@ -149,6 +149,7 @@ static enum status open_consensus(struct program *program, struct error_line *er
     const struct members_options options = {
         .primaries = &settings->primary_node_url,
         .workers = &settings->worker_node_url,
+        .trusts_retired = settings->trust_retired_keys,
         .network = &program->network,
         .contents_only = true,
         .access = &program->client_access,

@@ -50,6 +50,10 @@ static const struct config_field fields[] = {
      "port of its RPC; 0 takes a free one", 0},
     {"committee", CONFIG_STRING, FIELD(committee), "", 0, 0, NULL,
      "committee.json of the network; required without --mock-consensus", 0},
+    {"trust_retired_keys", CONFIG_BOOL, FIELD(trust_retired_keys), "false", 0, 0, NULL,
+     "let sequencer_read serve pre-blocks that retired keys could have forged; only with servers "
+     "that you trust",
+     0},
     {"kernel", CONFIG_STRING, FIELD(kernel), "", 0, 0, NULL,
      "packed kernel.wasm: checked against --committee, and what --mock-rollup originates; that one "
      "also "

@@ -34,6 +34,7 @@ struct settings {
     char *token_file;
     uint64_t limit_address_tps;
     uint64_t limit_address_bytes;
+    bool trust_retired_keys;
     char *tls_ca;
     char *node_token_file;
 };

@@ -39,6 +39,7 @@ struct settings {
     char *data_dir;
     uint64_t from_id;
     uint64_t to_id;
+    bool trust_retired_keys;
     char *tls_ca;
     char *token_file;
 };
@@ -55,6 +56,8 @@ static const struct config_field export_fields[] = {
     {"to_id", CONFIG_U64, FIELD(to_id), "0", 0, 0, NULL,
      "last pre-block that is wanted; 0: all that there are now", 0},
     {"output", CONFIG_STRING, FIELD(output), "-", 0, 0, NULL, "file to write; -: stdout", 'o'},
+    {"trust_retired_keys", CONFIG_BOOL, FIELD(trust_retired_keys), "false", 0, 0, NULL,
+     "accept pre-blocks that retired keys could have forged; only with servers that you trust", 0},
     CLIENT_ACCESS_FIELDS(struct settings),
 };
 
@@ -63,6 +66,8 @@ static const struct config_field import_fields[] = {
      "committee.json of the network", 0},
     {"data_dir", CONFIG_STRING, FIELD(data_dir), NULL, 0, 0, NULL,
      "archive of an observer that does not run; made when missing", 0},
+    {"trust_retired_keys", CONFIG_BOOL, FIELD(trust_retired_keys), "false", 0, 0, NULL,
+     "do not warn of pre-blocks that retired keys could have forged", 0},
 };
 
 #define PROGRAM(word, text, table, words)                                   \
@@ -329,7 +334,13 @@ static void on_idle(evutil_socket_t fd, short what, void *context)
     export->received = received;
     ask_for_end(export);
     if (++export->idles < (is_up && expects_more ? IDLES_EXPECTING : IDLES_MAX)) return;
-    if (!is_up)
+    if (members_awaits_handover(export->stream))
+        (void)error_line_set(&export->error, ERR_QUORUM,
+                             "retired keys signed pre-block %" PRIu64
+                             ", and no server has the rest of its epoch; if you trust the "
+                             "endpoints, add --trust-retired-keys",
+                             last + 1);
+    else if (!is_up)
         (void)error_line_set(&export->error, ERR_IO, "--endpoint: nobody gives pre-blocks");
     else if (expects_more)
         (void)error_line_set(&export->error, ERR_MISSING, "pre-block %" PRIu64 " did not come",
@@ -402,8 +413,10 @@ static enum status open_export(struct export *export,
                                struct client_access *access)
 {
     const struct settings *settings = export->settings;
-    const struct members_options options = {
-        .primaries = &settings->endpoint, .network = network, .access = access};
+    const struct members_options options = {.primaries = &settings->endpoint,
+                                            .trusts_retired = settings->trust_retired_keys,
+                                            .network = network,
+                                            .access = access};
     enum status status = network_load(network, settings->committee, &export->error);
 
     if (status == OK)
@@ -454,6 +467,7 @@ struct import {
     struct tally tally;
     uint64_t before; /* last pre-block that was there */
     uint64_t last;   /* of the file, when it is beyond that */
+    uint64_t proven; /* last pre-block with a certificate that retired keys could not have made */
     bool has_items;
     bool has_older; /* the file begins before the archive */
 };
@@ -464,6 +478,7 @@ static bool on_import_item(void *context, const struct verify_item *item, struct
 
     if (!archive_add(import->archive, item, subdag, now_ms())) return false;
     archive_tend(import->archive, now_ms());
+    if (item->certified && !item->is_forgeable) import->proven = item->preblock.index;
     add_up(&import->tally, &item->preblock, subdag.len);
     return true;
 }
@@ -553,6 +568,12 @@ int dsn_snapshot_import(int argc, char **argv)
     if (status == OK) {
         status = run_import(&import, saved, network.lineage, &error);
         print_tally(stdout, &import.tally, "imported");
+        if (import.proven < import.tally.last && !settings.trust_retired_keys)
+            fprintf(stderr,
+                    "dsn snapshot import: warning: retired keys could have forged the pre-blocks "
+                    "from %" PRIu64 " on; import the rest of their epoch, or add "
+                    "--trust-retired-keys if you made this snapshot\n",
+                    u64_max(import.proven + 1, import.tally.first));
         if (status != OK) status = ERR_IO; /* exit code 1: it began, and what was good is there */
     }
     certified_close(import.certified);

@@ -37,6 +37,7 @@ struct settings {
     uint64_t duration;
     uint64_t warm_up;
     uint64_t idle;
+    bool trust_retired_keys;
     char *tls_ca;
     char *token_file;
 };
@@ -68,6 +69,10 @@ static const struct config_field fields[] = {
      0},
     {"committee", CONFIG_STRING, FIELD(committee), "", 0, 0, NULL,
      "committee.json, for --verify; a server of another network then refuses the call", 0},
+    {"trust_retired_keys", CONFIG_BOOL, FIELD(trust_retired_keys), "false", 0, 0, NULL,
+     "with --verify, accept pre-blocks that retired keys could have forged; only with servers that "
+     "you trust",
+     0},
     {"save", CONFIG_STRING, FIELD(save), "", 0, 0, NULL, "keep the stream in a file for dsn verify",
      0},
     {"count", CONFIG_U64, FIELD(count), "0", 0, 0, NULL, "stop after so many sub-DAGs; 0: never",
@@ -100,8 +105,7 @@ struct listener {
     struct client_channel *channels[CLIENT_EXPORT_CHANNELS_MAX];
     struct client_export *stream;
     struct network *network;
-    struct verify *verify;
-    struct certified *certified; /* in its place with --certified; NULL before the first item */
+    struct certified *certified; /* with --verify; NULL before the first item */
     struct saved *saved;
     struct writer passed; /* handovers of items that were not saved, as fields for the next one */
     FILE *csv;
@@ -115,6 +119,7 @@ struct listener {
     bool reached;      /* somebody exported to us */
     bool is_rotating;  /* the stream was left because it was silent; no item has come since */
     bool expects_down; /* the end of that stream is no failure */
+    bool has_logged_retired;
     int code;
 };
 
@@ -187,7 +192,7 @@ static void pass_over(struct listener *listener, struct bytes subdag)
     struct reader cursor = reader_make(subdag.data, subdag.len);
     struct bytes handover;
 
-    if (listener->verify != NULL) (void)verify_learn(listener->network->lineage, subdag);
+    if (listener->settings.verify) (void)verify_learn(listener->network->lineage, subdag);
     while (listener->saved != NULL && listener->passed.len < PREBLOCK_BYTES_MAX &&
            subdag_next_handover(&handover, &cursor)) {
         grow(&listener->passed, pb_bytes_bytes(handover.len));
@@ -244,28 +249,45 @@ static enum status take_certified(struct listener *listener,
     const struct certified_options options = {.committee = &listener->network->first.committee,
                                               .lineage = listener->network->lineage,
                                               .from = event->id - 1,
+                                              .takes_uncertified = !listener->settings.certified,
                                               .memory_bytes = 4 * CERTIFIED_MEMORY_BYTES,
                                               .on_item = on_verified,
                                               .context = listener};
 
     if (listener->certified == NULL) listener->certified = certified_open(&options);
+    certified_distrust_retired(listener->certified, !listener->settings.trust_retired_keys);
     return certified_take(listener->certified, ret_text, event->id, event->subdag);
+}
+
+static bool awaits_handover(const struct listener *listener)
+{
+    return listener->certified != NULL && certified_awaits_handover(listener->certified);
+}
+
+/* Before the stream ends or skips. */
+static void report_unproven(struct listener *listener)
+{
+    if (!awaits_handover(listener)) return;
+    log_error("listener: pre-blocks #%" PRIu64 " to #%" PRIu64
+              " are left out: retired keys signed them, and their handover did not come",
+              certified_last(listener->certified) + 1, certified_taken(listener->certified));
+    listener->code = EXIT_FAILURE;
 }
 
 static void take_subdag(struct listener *listener, const struct client_event *event)
 {
-    struct verify_item item;
     char text[VERIFY_TEXT_BYTES];
     enum status status = OK;
 
     listener->now_ms = stamp_now_ms();
-    if (listener->verify == NULL) {
+    if (!listener->settings.verify) {
         show(listener, event->id, event->subdag);
-    } else if (listener->settings.certified) {
-        status = take_certified(listener, text, event);
     } else {
-        status = verify_next(listener->verify, &item, text, event->subdag, false);
-        if (status == OK) (void)on_verified(listener, &item, event->subdag);
+        status = take_certified(listener, text, event);
+    }
+    if (awaits_handover(listener) && !listener->has_logged_retired) {
+        log_info("pre-block #%" PRIu64 ": " CERTIFIED_RETIRED_TEXT, event->id);
+        listener->has_logged_retired = true;
     }
     if (status == OK) return;
     printf("wrong: %s\n", text);
@@ -316,10 +338,9 @@ static bool goes_on(struct listener *listener, const struct client_event *event)
         log_warn("pre-blocks #%" PRIu64 " to #%" PRIu64
                  " are not kept any more: going on from #%" PRIu64 "%s",
                  listener->next_id, event->oldest_id - 1, event->oldest_id,
-                 listener->verify != NULL ? ", whose link to them cannot be verified" : "");
-    if (listener->verify != NULL) verify_skip(listener->verify);
-    certified_close(listener->certified);
-    listener->certified = NULL;
+                 listener->settings.verify ? ", whose link to them cannot be verified" : "");
+    report_unproven(listener);
+    if (listener->certified != NULL) certified_skip(listener->certified, event->oldest_id - 1);
     return follow_after(listener, event->oldest_id - 1) == OK;
 }
 
@@ -377,8 +398,6 @@ static int open_verify(struct listener *listener)
     CHECK(listener->network != NULL);
     if (network_load(listener->network, listener->settings.committee, &error) != OK)
         return fail("%s", error.text);
-    listener->verify = verify_open(&listener->network->first.committee);
-    verify_use_lineage(listener->verify, listener->network->lineage);
     return CONFIG_RUN;
 }
 
@@ -442,7 +461,6 @@ static void listener_close(struct listener *listener)
     for (size_t i = 0; i < listener->settings.endpoint.count && i < CLIENT_EXPORT_CHANNELS_MAX; i++)
         client_channel_close(listener->channels[i]);
     client_close(listener->client);
-    verify_close(listener->verify);
     certified_close(listener->certified);
     saved_close(listener->saved);
     if (listener->csv != NULL) fclose(listener->csv);
@@ -510,6 +528,7 @@ int main(int argc, char **argv)
     }
     if (code == CONFIG_RUN) {
         listener_run(&listener);
+        report_unproven(&listener);
         report_summary(&listener.report, listener.settings.summary_json);
         code = listener.reached ? listener.code : EXIT_FAILURE;
     }

@@ -40,6 +40,7 @@ struct members {
     struct lineage *lineage;
     struct lineage *own; /* the same, unless it is a network's */
     bool contents_only;
+    bool trusts_retired;
     struct members_stream *streams;
     struct pending *pendings;
     struct tips *tips;
@@ -56,6 +57,8 @@ struct members_stream {
     struct client_event *held[CLIENT_EXPORT_AHEAD]; /* not yet verified */
     uint32_t held_count;
     uint64_t received;
+    uint32_t fresh_starts; /* changes of node that must drop what waits: keeps_waiting */
+    bool has_logged_retired;
     struct client_event end; /* EXPORT_DONE, reported after the last item */
     bool has_end;
     struct event *resume;
@@ -127,6 +130,16 @@ static void read_again(struct members_stream *stream)
         client_export_next_channel(stream->export, certified_last(stream->certified));
 }
 
+/* At a change of node. It may have had only a part of an ended epoch, so the next one continues what waits for the handover.
+ * If that part is forged, an honest node gets the blame. So after a failure each node gets a turn from the start. */
+static bool keeps_waiting(struct members_stream *stream)
+{
+    if (!certified_awaits_handover(stream->certified)) return false;
+    if (stream->fresh_starts == 0) return true;
+    stream->fresh_starts--;
+    return false;
+}
+
 static bool has_backlog(const struct members_stream *stream)
 {
     return stream->held_count > 0 || certified_has_next(stream->certified);
@@ -152,6 +165,12 @@ static void step(struct members_stream *stream)
         client_event_free(stream->members->client, event);
     }
     steer(stream);
+    if (certified_awaits_handover(stream->certified)) {
+        if (!stream->has_logged_retired)
+            log_info("consensus: pre-block %llu: " CERTIFIED_RETIRED_TEXT, (unsigned long long)id);
+        stream->has_logged_retired = true;
+        if (status != OK) stream->fresh_starts = roster_count(stream->members->primaries);
+    }
     if (status == OK) return;
     log_warn("consensus: %s: pre-block %llu: %s; going to the next node",
              roster_url(stream->members->primaries, channel), (unsigned long long)id, text);
@@ -189,7 +208,10 @@ static void on_silent(evutil_socket_t fd, short what, void *context)
         stream->channel = stream->following;
     }
     stream->is_asking = true;
-    read_again(stream);
+    if (keeps_waiting(stream))
+        client_export_next_channel(stream->export, certified_taken(stream->certified));
+    else
+        read_again(stream);
 }
 
 /* ---- streams --------------------------------------------------------------------------------- */
@@ -238,7 +260,9 @@ static bool stream_event(struct members_stream *stream, struct client_event *eve
             break;
         }
         stream->up = false;
-        if (stream->held_count == 0 && certified_is_waiting(stream->certified)) read_again(stream);
+        if (stream->held_count == 0 && certified_is_waiting(stream->certified) &&
+            !keeps_waiting(stream))
+            read_again(stream);
         stream->has_failed = true;
         members_scout(stream->members);
         steer(stream);
@@ -301,6 +325,11 @@ uint64_t members_received(const struct members_stream *stream)
     return stream->received;
 }
 
+bool members_awaits_handover(const struct members_stream *stream)
+{
+    return certified_awaits_handover(stream->certified);
+}
+
 struct members_stream *members_follow(struct members *members, const struct members_follow *follow)
 {
     struct members_stream *stream = calloc(1, sizeof *stream);
@@ -320,6 +349,8 @@ struct members_stream *members_follow(struct members *members, const struct memb
     stream->members = members;
     stream->follow = *follow;
     stream->certified = certified_open(&options);
+    certified_distrust_retired(stream->certified,
+                               !members->trusts_retired && !follow->trusts_retired);
     stream->resume = event_new(event_get_base(members->readable), -1, 0, on_resume, stream);
     stream->silent = event_new(event_get_base(members->readable), -1, 0, on_silent, stream);
     CHECK(stream->resume != NULL && stream->silent != NULL);
@@ -554,6 +585,7 @@ enum status members_open(struct members **ret,
 
     CHECK(members != NULL);
     members->contents_only = options->contents_only;
+    members->trusts_retired = options->trusts_retired;
     enum status status = client_open(&members->client, SUBMISSIONS_MAX);
     if (status != OK) {
         free(members);

@@ -27,6 +27,7 @@ struct members_options {
     const struct config_list *workers;   /* URLs of transaction ports; NULL: nothing is submitted */
     const struct committee *committee;   /* outlives the members */
     bool contents_only;                  /* verify_contents_only */
+    bool trusts_retired;                 /* else certified_distrust_retired */
     const struct client_access *access;  /* used while opening */
 
     /* In place of `committee`, and it outlives the members: its handovers are known from the start, those that come are added
@@ -49,6 +50,7 @@ void members_close(struct members *members);
 struct members_follow {
     uint64_t from;                 /* exclusive */
     const struct digest *previous; /* of that pre-block, copied; NULL: not known */
+    bool trusts_retired;           /* as in members_options, for this stream alone */
 
     /* The next pre-block, an encoded exporter.SubDag. A verified certificate covers it: its own, or that of a later one at any
      * distance. The callee may pause or leave after any item. False: it cannot be used, and the node is left for the next. */
@@ -69,6 +71,9 @@ void members_rotate(struct members *members);
 
 /* The highest index that a node has sent, covered by a certificate or not; 0: none. */
 uint64_t members_received(const struct members_stream *stream);
+
+/* certified_awaits_handover */
+bool members_awaits_handover(const struct members_stream *stream);
 
 /* Takes effect at once: while paused nothing is delivered. What waits is bounded (proto/certified.h). */
 void members_pause(struct members_stream *stream, bool pause);

@@ -15,7 +15,7 @@ test('cluster_backpressure', find_program('../cluster/backpressure.py'),
   depends: [libdsn_probe, dsn_node, dsn_tool, dsn_observer, dsn_spammer, dsn_sequencer, dsn_rollup, kernel_bank], suite: 'cluster', timeout: 600)
 if get_option('b_sanitize') == 'none'
   test('cluster_retired_proofs', find_program('../cluster/retired_proofs.py'), args: ['--build', meson.project_build_root()],
-    depends: [libdsn_probe, dsn_node, dsn_listener, dsn_tool, dsn_observer], suite: 'cluster', timeout: 400)
+    depends: [libdsn_probe, dsn_node, dsn_listener, dsn_tool, dsn_observer, dsn_sequencer], suite: 'cluster', timeout: 400)
   test('cluster_decided_motion', find_program('../cluster/decided_motion.py'), args: ['--build', meson.project_build_root()],
     depends: [dsn_node, dsn_tool], suite: 'cluster', timeout: 400)
   test('cluster_gaps', find_program('../cluster/gaps.py'), args: ['--build', meson.project_build_root()],

@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 """A true and a forged proof of an ended epoch, given to the verifiers in C, Python and JavaScript. Streams and
-receipts of retired keys, given to libdsn."""
+receipts of retired keys, given to libdsn and to the programs that follow a network."""
 
 import argparse
 import http.server
@@ -9,10 +9,11 @@ import pathlib
 import shutil
 import sys
 import threading
+import urllib.request
 from typing import Any
 
 from followers import Probe
-from harness import EXPORT, ROOT, TRANSACTIONS, check, main, step, until
+from harness import EXPORT, ROOT, TRANSACTIONS, Process, check, free_port_base, main, step, until
 from living import LivingCluster
 from observer import Observer
 
@@ -21,6 +22,7 @@ import package  # noqa: E402  pylint: disable=wrong-import-position
 import proofs  # noqa: E402  pylint: disable=wrong-import-position
 from dsn import proof as verifier  # noqa: E402  pylint: disable=wrong-import-position
 
+TRUST = "--trust-retired-keys"
 ONLINE = {
     "python": """import dsn, json, sys
 url, name, path = sys.argv[1:]
@@ -87,6 +89,104 @@ def expect_of_libdsn(cluster: LivingCluster, text: str, *words: object) -> str:
     return process.log.read_text()
 
 
+def holds_back(process: Process) -> None:
+    until(lambda: TRUST in process.log.read_text() or not process.is_alive(), 60,
+          lambda: f"{process.name} holds back: {process.tail()}")
+    check(process.is_alive(), f"{process.name} did not wait: {process.tail()}")
+
+
+def listen(cluster: LivingCluster, *flags: object) -> list[object]:
+    return [cluster.tool("dsn-listener"), "--endpoint", cluster.url(4, EXPORT), "--verify",
+            "--committee", cluster.committee, "--count", 1, *flags]
+
+
+def snapshot(cluster: LivingCluster, word: str, *flags: object) -> list[object]:
+    return [cluster.tool("dsn"), "snapshot", word, "--committee", cluster.committee, *flags]
+
+
+def forged_for_listener(cluster: LivingCluster) -> None:
+    for flag in "--certified", "--no-certified":
+        process = cluster.spawn(listen(cluster, flag), f"listener{flag}")
+        holds_back(process)
+        process.child.terminate()
+        check(process.wait(60) == 1, "a listener that ends with unproven pre-blocks fails")
+        cluster.run(*listen(cluster, flag, TRUST))
+
+
+def forged_for_export(cluster: LivingCluster) -> None:
+    path = cluster.directory / "forged"
+    export = snapshot(cluster, "export", "--endpoint", cluster.url(4, EXPORT), "--to-id", 1, "--output", path)
+    process = cluster.spawn(export, "export")
+    holds_back(process)
+    process.kill()
+    check(not path.exists(), "a forged snapshot was written")
+    cluster.run(*export, TRUST)
+
+
+def forged_for_observer(cluster: LivingCluster) -> None:
+    observer = Observer(cluster, "misled", free_port_base(2))
+    until(lambda: observer.last() or TRUST in observer.process.log.read_text(), 60, "the observer gets a pre-block")
+    check(not observer.last(), "the observer archived a forged pre-block")
+    observer.process.kill()
+    observer.flags = (TRUST,)
+    observer.start()
+    until(observer.last, 60, "the observer trusts retired keys")
+    observer.process.kill()
+
+
+def read_of_sequencer(cluster: LivingCluster, *flags: str) -> bool:
+    """Whether a new sequencer serves pre-block 1. Its rollup must apply that in any case."""
+    port = free_port_base(2)
+    process = cluster.spawn([cluster.build / "sequencer/dsn-sequencer", "--committee", cluster.committee,
+                             "--primary-node-url", cluster.url(4, EXPORT),
+                             "--worker-node-url", cluster.url(4, TRANSACTIONS), "--mock-rollup",
+                             "--mock-rollup-port", port + 1, "--rpc-port", port, *flags], f"sequencer-{port}")
+    call = json.dumps({"jsonrpc": "2.0", "id": 1, "method": "sequencer_read", "params": [1, 1]}).encode()
+
+    def ask(place: str, data: bytes | None = None) -> Any:
+        try:
+            with urllib.request.urlopen(f"http://127.0.0.1:{place}", data, timeout=60) as reply:
+                return json.load(reply)
+        except OSError:
+            return {}
+
+    def outcome() -> str:
+        return "served" if ask(f"{port}/", call).get("result") else "held" if TRUST in process.log.read_text() else ""
+
+    until(lambda: int(ask(f"{port + 1}/global/block/head/durable/wasm_2_0_0/value?key=/index") or "0", 16),
+          60, process.tail)
+    is_served: bool = until(outcome, 60, process.tail) == "served"
+    process.kill()
+    return is_served
+
+
+def forged_for_sequencer(cluster: LivingCluster) -> None:
+    check(not read_of_sequencer(cluster), "the sequencer served a forged pre-block")
+    check(read_of_sequencer(cluster, TRUST), "the sequencer trusts retired keys")
+
+
+def parts_of_an_epoch(cluster: LivingCluster, last: int) -> None:
+    """Cuts the true history inside its first epoch. Stops the members, so that no server has all of it."""
+    head, tail = cluster.directory / "head", cluster.directory / "tail"
+    export = snapshot(cluster, "export", "--endpoint", cluster.url(4, EXPORT))
+    cluster.run(*export, "--to-id", 1, "--output", head)
+    cut = json.loads(cluster.run(cluster.tool("dsn"), "snapshot", "info", head).stdout)["last"]
+    cluster.run(*export, "--from-id", cut, "--to-id", last, "--output", tail)
+    for process in cluster.processes:
+        process.kill()
+
+    def warns(name: str, *words: object) -> bool:
+        return TRUST in cluster.run(*snapshot(cluster, "import", "--data-dir", cluster.directory / name, *words)).stderr
+
+    check(warns("series", head), "no warning of a snapshot that ends before the handover")
+    check(not (warns("series", tail) or warns("early", TRUST, head) or warns("late", tail)), "a needless warning")
+    urls = [f"http://127.0.0.1:{Observer(cluster, name, free_port_base(2)).port + 1}" for name in ("early", "late")]
+    whole = Observer(cluster, "whole", free_port_base(2), "--primary-node-url", ",".join(urls))
+    until(lambda: whole.last() >= last, 120, whole.process.tail)
+    check(whole.get("/v1/status")["archive"]["first"] == 1, "the observer has skipped the first part")
+    step("snapshots and servers may each have a part of an ended epoch")
+
+
 def forged_stream(cluster: LivingCluster) -> None:
     """To a reader who knows of a later handover to other keys, the running network is a forger that cannot reach it."""
     first = proofs.Network(1, 1, 1, 1)
@@ -105,8 +205,13 @@ def forged_stream(cluster: LivingCluster) -> None:
     check(all(line.startswith("- ") for line in said.splitlines()), f"libdsn delivered a pre-block: {said}")
     expect_of_libdsn(cluster, b"true".hex(), "follow", 0, cluster.url(1, EXPORT), "trust")
     expect_of_libdsn(cluster, "the receipt is of a retired key", "submit", "late", cluster.url(1, TRANSACTIONS), 60000)
-    known.unlink()
     step("libdsn takes neither pre-blocks nor receipts from retired keys")
+    forged_for_listener(cluster)
+    forged_for_export(cluster)
+    forged_for_observer(cluster)
+    forged_for_sequencer(cluster)
+    known.unlink()
+    step("the listener, an export, the observer and sequencer_read hold back what retired keys signed")
 
 
 def saved_streams(cluster: LivingCluster, count: int, code: int) -> None:
@@ -170,6 +275,9 @@ def test(args: argparse.Namespace, directory: pathlib.Path, clusters: list[Livin
     saved_streams(cluster, 1, 1)
     saved_streams(cluster, end, 0)
     step("a proof of retired keys needs its link, or the option")
+    for flag in "--certified", "--no-certified":
+        cluster.run(*listen(cluster, flag))
+    parts_of_an_epoch(cluster, last)
 
 
 if __name__ == "__main__":
