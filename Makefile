@@ -13,7 +13,7 @@ ARGS ?=
 .PHONY: help setup build test test-quick test-octez demo demo-octez run-dsn kill-dsn run-listener run-spammer run-sequencer \
 	run-rollup run-feeder run-observer run-operator bench bench-sweep bench-observer bench-rollup kernel-cost kernel-flood rollup-faults fuzz fuzz-seeded tsan power-loss under-fire epochs fire-drill mutations soak deb lint format clean
 
-.PHONY: bench-state
+.PHONY: bench-state bench-epochs operations
 
 help: ## this list
 	@grep -hE '^[a-z-]+:.*##' $(MAKEFILE_LIST) | sed -E 's/^([a-z-]+):.*## /\1\t/' | \
@@ -119,6 +119,12 @@ under-fire: build ## seven nodes in network namespaces: 200 kills, partitions, b
 
 epochs: build ## at 5,000 tx/s 7 -> 8 -> 6 members, then all keys, then all machines (ARGS="--down 2")
 	@./tests/cluster/epochs.py --build $(BUILD) --whole $(ARGS)
+
+operations: build ## 200 random operations from the manual, under load and with a rollup (ARGS="--seed 7")
+	@./tests/cluster/operations.py --build $(BUILD) --operations 200 $(ARGS)
+
+bench-epochs: build ## a node's descriptors, threads and memory after 20 and after 200 epochs (ARGS)
+	@./tests/cluster/many_epochs.py --build $(BUILD) $(ARGS)
 
 fire-drill: build ## every alert is caused with real processes, under a real Prometheus (ARGS="--only DiskSlow")
 	@./tests/cluster/drill.py --build $(BUILD) $(ARGS)

@@ -36,6 +36,6 @@ threads = dependency('threads')
 libm = cc.find_library('m')
 
 foreach folder : ['common', 'proto', 'consensus/order', 'consensus/core', 'consensus/succession', 'consensus/mesh', 'consensus/store',
-    'consensus/api', 'consensus/signer', 'consensus/node', 'rollup-kernel', 'sequencer', 'observer', 'consensus/tools', 'clients/c', 'packaging', 'tests']
+    'consensus/history', 'consensus/api', 'consensus/signer', 'consensus/node', 'rollup-kernel', 'sequencer', 'observer', 'consensus/tools', 'clients/c', 'packaging', 'tests']
   subdir(folder)
 endforeach

@@ -47,6 +47,12 @@ void rope_add(struct rope *rope, struct buffer *buffer, size_t begin, size_t len
     rope->len += len;
 }
 
+void rope_write(struct writer *writer, const struct rope *rope)
+{
+    for (const struct rope_piece *piece = rope->pieces; piece < rope->pieces + rope->count; piece++)
+        writer_copy(writer, piece->buffer->data + piece->begin, piece->len);
+}
+
 struct rope *rope_ref(struct rope *rope)
 {
     CHECK(atomic_fetch_add_explicit(&((struct block *)rope)->count, 1, memory_order_relaxed) >= 1);

@@ -30,6 +30,9 @@ struct rope *rope_of(struct buffer *buffer);
 /* Appends `len` bytes from `begin` of the buffer's data, and takes a reference. There must be room, checked. */
 void rope_add(struct rope *rope, struct buffer *buffer, size_t begin, size_t len);
 
+/* Copies all pieces. */
+void rope_write(struct writer *writer, const struct rope *rope);
+
 struct rope *rope_ref(struct rope *rope);
 void rope_unref(struct rope *rope); /* NULL is fine */
 

@@ -170,14 +170,23 @@ void subdag_write_handover(struct writer *writer, struct bytes handover)
     pb_write_bytes(writer, SUBDAG_HANDOVERS, handover);
 }
 
-void subdag_write_bare(struct writer *writer, struct bytes subdag)
+static void write_without(struct writer *writer, struct bytes subdag, uint32_t number)
 {
     struct reader reader = reader_make(subdag.data, subdag.len);
     struct pb_field field;
 
     for (struct reader before = reader; pb_next(&field, &reader); before = reader)
-        if (field.number != SUBDAG_HANDOVERS)
-            writer_copy(writer, before.next, before.left - reader.left);
+        if (field.number != number) writer_copy(writer, before.next, before.left - reader.left);
+}
+
+void subdag_write_bare(struct writer *writer, struct bytes subdag)
+{
+    write_without(writer, subdag, SUBDAG_HANDOVERS);
+}
+
+void subdag_write_uncertified(struct writer *writer, struct bytes subdag)
+{
+    write_without(writer, subdag, SUBDAG_PREBLOCK_CERTIFICATE);
 }
 
 /* ---- reading --------------------------------------------------------------------------------- */

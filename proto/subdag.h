@@ -45,6 +45,9 @@ void subdag_write_handover(struct writer *writer, struct bytes handover);
 /* A whole SubDag without its handovers: which of them it has is a matter of the stream that it came in. */
 void subdag_write_bare(struct writer *writer, struct bytes subdag);
 
+/* A whole SubDag without its pre-block certificate. */
+void subdag_write_uncertified(struct writer *writer, struct bytes subdag);
+
 /* ---- reading --------------------------------------------------------------------------------- */
 
 /* A SubDag, opened in place: all views are into the bytes it was opened over. */

@@ -27,6 +27,7 @@ struct verify {
     struct lineage *own;               /* the same, unless it is borrowed */
     const struct committee *committee; /* of the item being checked */
     bool contents_only;
+    bool items_apart;
     bool begun;
     bool skipped; /* the next item need not follow the last one */
     struct preblock last;
@@ -75,7 +76,12 @@ void verify_use_lineage(struct verify *verify, struct lineage *lineage)
 
 void verify_contents_only(struct verify *verify)
 {
-    verify->contents_only = true;
+    verify->contents_only = verify->items_apart = true;
+}
+
+void verify_items_apart(struct verify *verify)
+{
+    verify->items_apart = true;
 }
 
 /* Forgets the open vertices behind the first `keep`. */
@@ -476,12 +482,12 @@ enum status verify_next(struct verify *verify,
 
     verify->text = ret_text;
     status = check_item(verify, &item, &is_last, subdag, require_certificate);
-    if (status != OK) {
+    if (status != OK || verify->items_apart) {
         for (size_t i = verify->open_kept; i < verify->open_count; i++)
             (void)digest_index_remove(verify->seen, &verify->open[i].digest);
         forget_open(verify, verify->open_kept);
-        return status;
     }
+    if (status != OK) return status;
     for (size_t i = verify->open_kept; i < verify->open_count; i++)
         remember(verify, &verify->open[i].digest);
     verify->open_kept = verify->open_count;

@@ -38,8 +38,12 @@ enum status verify_learn(struct lineage *lineage, struct bytes subdag);
 
 /* From now on for who uses batches alone: signatures on vertices, most of all, are not checked. A
  * quorum signed the pre-block, and so which batches it has: with that nothing else is needed to believe them. Who hands the
- * sub-DAG on, or shows its vertices, must not call this. */
+ * sub-DAG on, or shows its vertices, must not call this. Implies verify_items_apart. */
 void verify_contents_only(struct verify *verify);
+
+/* From now on the vertices of one item are not compared with those of another. No quorum signs their list, so a source can
+ * make two true pre-blocks contradict each other. */
+void verify_items_apart(struct verify *verify);
 
 /* What was found right about one item. */
 struct verify_item {

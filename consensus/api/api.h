@@ -211,7 +211,7 @@ void api_post_committed(struct api *api,
 void api_post_failed(struct api *api, uint64_t ticket, const char *reason);
 
 /* Oldest pre-block kept (1 when nothing was pruned), newest durable one (0: none), and the highest
- * that a certificate covers (0: none). */
+ * that a certificate covers (0: none). Only the first may fall. */
 void api_post_tip(struct api *api, uint64_t oldest, uint64_t made, uint64_t certified);
 
 /* The next handover of the network, from the first on, before a tip reaches it. It outlives the API. Each stream gets it
@@ -221,7 +221,7 @@ void api_post_handover(struct api *api, const struct handover *handover);
 /* No pre-block after this one is to be expected here: who waits for one is sent away. At first UINT64_MAX. */
 void api_post_last(struct api *api, uint64_t index);
 
-/* Who signs receipts from now on: a member of this epoch. The key outlives the API. */
+/* Who signs receipts from now on: a member of this epoch. The key is copied. */
 void api_set_signer(struct api *api, uint64_t epoch, uint32_t signer, const struct secret_key *key);
 
 /* The encoded exporter.SubDag of a wanted pre-block. The API takes a count of its own, and shares
@@ -234,6 +234,9 @@ void api_post_pieces(struct api *api, uint64_t index, bool certified, struct rop
 /* A wanted pre-block is not kept any more (`oldest` > index), or cannot be read (`oldest` <=
  * index). */
 void api_post_gone(struct api *api, uint64_t index, bool certified, uint64_t oldest);
+
+/* A wanted pre-block is not here, though earlier ones may be. `next` is the first one after it that is. */
+void api_post_hole(struct api *api, uint64_t index, bool certified, uint64_t next);
 
 /* Whether submissions are taken. Export names the tip only while the server is both ready and serving. */
 void api_set_ready(struct api *api, bool ready);

@@ -35,6 +35,8 @@ struct exported {
     bool opened; /* the request was read */
     uint64_t next_send;
     uint64_t next_want;
+    uint64_t hole;       /* the lowest wanted index that is not here; 0: none */
+    uint64_t after_hole; /* the next one that is */
     uint32_t unanswered;
     uint32_t handovers;    /* sent */
     size_t held_bytes;     /* in places */
@@ -133,13 +135,13 @@ static bool has_room(const struct exported *export)
     return is_below_share(export);
 }
 
-static void refuse_below(struct exported *export)
+static void refuse_below(struct exported *export, uint64_t oldest)
 {
     char text[TEXT_BYTES];
     (void)snprintf(text, sizeof text,
                    "pre-block %" PRIu64 " is not kept any more: the oldest id is %" PRIu64,
-                   export->next_send, export->call->api->oldest);
-    export->call->oldest_id = export->call->api->oldest;
+                   export->next_send, oldest);
+    export->call->oldest_id = oldest;
     call_finish(export->call, GRPC_STATUS_OUT_OF_RANGE, text, NULL);
 }
 
@@ -244,7 +246,10 @@ static void send_next(struct exported *export)
         if (export->next_send < export->next_want && *place != NULL) {
             send_subdag(export, place);
         } else if (export->next_send < export->call->api->oldest) {
-            refuse_below(export);
+            refuse_below(export, export->call->api->oldest);
+            return;
+        } else if (export->next_send == export->hole) {
+            refuse_below(export, export->after_hole);
             return;
         } else if (export->next_send > export->call->api->last) {
             call_finish(export->call, GRPC_STATUS_UNAVAILABLE,
@@ -357,6 +362,7 @@ struct answer {
     uint64_t index;
     bool certified;
     struct rope *subdag; /* NULL: gone */
+    uint64_t after_hole; /* above `index` when that is not kept */
 };
 
 static void give(struct exported *export, const void *argument)
@@ -364,9 +370,14 @@ static void give(struct exported *export, const void *argument)
     const struct answer *answer = argument;
     if (export->certified != answer->certified) return;
     if (answer->index < export->next_send || answer->index >= export->next_want) return;
+    if (export->hole > 0 && answer->index >= export->hole) return;
     if (*place_of(export, answer->index) != NULL) return;
+    if (answer->after_hole > answer->index) { /* send_next ends it in its turn */
+        export->hole = answer->index;
+        export->after_hole = answer->after_hole;
+        return;
+    }
     if (answer->subdag == NULL) {
-        if (answer->index < export->call->api->oldest) return; /* send_next ends it in its turn */
         char text[TEXT_BYTES];
         (void)snprintf(text, sizeof text, "pre-block %" PRIu64 " cannot be read", answer->index);
         call_finish(export->call, GRPC_STATUS_INTERNAL, text, NULL);
@@ -379,17 +390,17 @@ static void give(struct exported *export, const void *argument)
 void exports_on_item(struct api *api, uint64_t index, bool certified, struct rope *subdag)
 {
     want_answered(api, index, certified);
-    struct answer answer = {index, certified, subdag};
+    struct answer answer = {index, certified, subdag, 0};
     for_each(api, give, &answer);
     if (!api->wants_missed) return;
     api->wants_missed = false;
     for_each(api, wake, NULL);
 }
 
-void exports_on_gone(struct api *api, uint64_t index, bool certified)
+void exports_on_gone(struct api *api, uint64_t index, bool certified, uint64_t next)
 {
     want_answered(api, index, certified);
-    struct answer answer = {index, certified, NULL};
+    struct answer answer = {index, certified, NULL, next};
     for_each(api, give, &answer);
     for_each(api, wake, NULL);
 }

@@ -85,7 +85,7 @@ void submit_stop(struct api *api);
 void exports_init(struct api *api);
 void exports_on_tip(struct api *api);
 void exports_on_item(struct api *api, uint64_t index, bool certified, struct rope *subdag);
-void exports_on_gone(struct api *api, uint64_t index, bool certified);
+void exports_on_gone(struct api *api, uint64_t index, bool certified, uint64_t next);
 
 /* Cuts the subscribers that have stalled. */
 void exports_tick(struct api *api);
@@ -124,6 +124,7 @@ struct api {
     struct command **corked_end;
 
     struct api_options options;
+    struct secret_key signer_key; /* options.key after api_set_signer */
     struct queue *queue;
     struct mailbox *requests; /* to the loop thread */
     pthread_t thread;

@@ -35,6 +35,7 @@ struct command {
     struct intake_result result;
     uint64_t index;
     uint64_t oldest;
+    uint64_t after_hole;
     uint64_t made;
     uint64_t certified_tip;
     bool certified;
@@ -48,14 +49,14 @@ struct command {
     const struct handover *handover;
     uint64_t epoch;
     uint32_t signer;
-    const struct secret_key *key;
+    struct secret_key key;
 };
 
 /* ---- on the gRPC thread ---------------------------------------------------------------------- */
 
 static void move_tip(struct api *api, const struct command *command)
 {
-    api->oldest = u64_max(api->oldest, command->oldest);
+    api->oldest = u64_max(command->oldest, 1);
     api->made = u64_max(api->made, command->made);
     api->certified = u64_max(api->certified, command->certified_tip);
     exports_on_tip(api);
@@ -83,7 +84,8 @@ static void run_command(struct command *command)
     case COMMAND_SIGNER:
         api->options.epoch = command->epoch;
         api->options.signer = command->signer;
-        api->options.key = command->key;
+        api->signer_key = command->key;
+        api->options.key = &api->signer_key;
         break;
     case COMMAND_ITEM:
         exports_on_item(api, command->index, command->certified, command->subdag);
@@ -91,7 +93,8 @@ static void run_command(struct command *command)
         break;
     case COMMAND_GONE:
         api->oldest = u64_max(api->oldest, command->oldest);
-        exports_on_gone(api, command->index, command->certified);
+        exports_on_gone(api, command->index, command->certified,
+                        u64_max(command->after_hole, api->oldest));
         break;
     case COMMAND_READY:
         api->ready = command->on;
@@ -254,7 +257,7 @@ void api_set_signer(struct api *api, uint64_t epoch, uint32_t signer, const stru
     struct command *command = make_command(api, COMMAND_SIGNER);
     command->epoch = epoch;
     command->signer = signer;
-    command->key = key;
+    command->key = *key;
     post(command);
 }
 
@@ -281,6 +284,15 @@ void api_post_gone(struct api *api, uint64_t index, bool certified, uint64_t old
     command->index = index;
     command->certified = certified;
     command->oldest = oldest;
+    post(command);
+}
+
+void api_post_hole(struct api *api, uint64_t index, bool certified, uint64_t next)
+{
+    struct command *command = make_command(api, COMMAND_GONE);
+    command->index = index;
+    command->certified = certified;
+    command->after_hole = next;
     post(command);
 }
 

@@ -392,6 +392,11 @@ bool core_is_open(const struct core *core, const struct batch_id *id)
     return orderer_is_open(core->orderer, id);
 }
 
+const struct preblock_chain *core_chain(const struct core *core)
+{
+    return &core->chain;
+}
+
 const struct executed *core_executed(const struct core *core)
 {
     return orderer_executed(core->orderer);

@@ -275,6 +275,9 @@ bool core_is_open(const struct core *core, const struct batch_id *id);
 /* The executed numbers of all members, by index. */
 const struct executed *core_executed(const struct core *core);
 
+/* The last pre-block that was made, or from which the core started. */
+const struct preblock_chain *core_chain(const struct core *core);
+
 /* True when the batch is held already, or will never be executed any more and no pre-block waits for it. */
 bool core_is_useless(const struct core *core, const struct batch_info *batch);
 

@@ -32,12 +32,14 @@
  *   24 GAP             after u64 | before u64 | vec<index u64, quorum>
  *   25 WANT_ATTESTATIONS  vec<index u64>           of stored pre-blocks. For the driver, as is
  *   26 LATE_ATTESTATION   index u64 | signature 64
+ *   27 WANT_HISTORY    consensus/history/run.h. For the driver, as are 35 and 36
  *   30 WANT_EXECUTED   epoch u64 | member u16       of an epoch that has ended. For the driver, as is
  *   31 EXECUTED        epoch u64 | member u16 | its executed numbers (consensus/order/executed.h)
  *   bulk
  *   32 BATCH           fetched u8 | batch bytes
  *   33 WANT_BATCH      digest 32
  *   34 NO_BATCH        digest 32                      answer when the batch is not held
+ *   35 HISTORY, 36 NO_HISTORY                         answers to 27
  *   both
  *   64 PING            time u64   65 PONG  time u64   answered by the mesh itself
  *
@@ -75,11 +77,14 @@ enum wire_kind {
     WIRE_GAP = 24,
     WIRE_WANT_ATTESTATIONS = 25,
     WIRE_LATE_ATTESTATION = 26,
+    WIRE_WANT_HISTORY = 27,
     WIRE_WANT_EXECUTED = 30,
     WIRE_EXECUTED = 31,
     WIRE_BATCH = 32,
     WIRE_WANT_BATCH = 33,
     WIRE_NO_BATCH = 34,
+    WIRE_HISTORY = 35,
+    WIRE_NO_HISTORY = 36,
     WIRE_PING = 64,
     WIRE_PONG = 65,
 };

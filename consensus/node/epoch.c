@@ -221,7 +221,7 @@ static enum status take_answer(struct epoch *epoch, struct storage_request *requ
         return serve_completed(epoch->serve, request);
     case STORAGE_EXPORT:
         epoch->reads--;
-        return exports_completed(epoch->node->exports, request);
+        return history_completed(epoch->node, request);
     case STORAGE_COMMIT:
         if (status == OK) committed(epoch, request->token);
         break;
@@ -273,7 +273,9 @@ static void on_frame(void *context,
     if (epoch->node->stopping) return;
     if (link == MESH_BULK && body[0] == WIRE_NO_BATCH)
         worker_no_batch(epoch->worker, peer, body, len);
-    if (link == MESH_BULK && body[0] != WIRE_NO_BATCH) {
+    if (body[0] == WIRE_WANT_HISTORY || body[0] == WIRE_HISTORY || body[0] == WIRE_NO_HISTORY) {
+        transfer_receive(epoch, peer, link, (struct bytes){body, len});
+    } else if (link == MESH_BULK && body[0] != WIRE_NO_BATCH) {
         worker_frame(epoch->worker, peer, frame, body, len);
     } else if (body[0] == WIRE_MOTION) {
         motions_receive(epoch, peer, (struct bytes){body + 1, len - 1});

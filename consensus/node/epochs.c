@@ -98,7 +98,7 @@ static enum status add_epoch(struct node *node,
     if (node->newest != NULL)
         node->newest->next = epoch;
     else
-        node->all = node->oldest = epoch;
+        node->oldest = epoch;
     node->newest = epoch;
     return OK;
 }
@@ -111,6 +111,24 @@ static enum status write_handovers(const struct node *node, struct error_line *e
     return network_write(node->network, path, error);
 }
 
+/* The store of an epoch that has ended, if there is one. Only ERR_IO is an error: peers can replace what is left out. */
+static enum status open_ended(struct node *node, uint64_t number, struct error_line *error)
+{
+    const bool is_rejoining = node->options.mode == STORE_REJOIN;
+    const bool stays_open = number >= node->marks.from &&
+                            (number + 1 == node->marks.next || may_run(node, NULL, number));
+    char directory[PATH_MAX];
+
+    if (!has_store(node, number)) return OK;
+    directory_of(directory, node, number, "");
+    const enum status status =
+        stays_open ? add_epoch(node, number, STORE_EXISTING, error)
+                   : past_find_store(node->past, directory, number, is_rejoining, error);
+    if (status == ERR_IO && number >= node->marks.from) return status;
+    if (status != OK) log_warn("node: epoch %" PRIu64 " is left out: %s", number, error->text);
+    return OK;
+}
+
 static enum status open_marked(struct node *node, struct error_line *error)
 {
     if (node->marks.next > newest_number(node) + 1)
@@ -118,16 +136,11 @@ static enum status open_marked(struct node *node, struct error_line *error)
                               "%s/" HANDOVERS_FILE ": ends before epoch %" PRIu64
                               ", which ran here; dsn committee update gets them again",
                               node->options.data_directory, node->marks.next - 1);
-    for (uint64_t number = u64_max(node->marks.from, first_number(node)); number < node->marks.next;
-         number++) {
-        const bool is_needed = number == newest_number(node);
-
-        if (!is_needed && !has_store(node, number)) continue;
-        const enum status status = add_epoch(node, number, STORE_EXISTING, error);
-        if (status != OK && (is_needed || status == ERR_IO)) return status;
-        if (status != OK) log_warn("node: epoch %" PRIu64 " is left out: %s", number, error->text);
-    }
-    return OK;
+    enum status status = OK;
+    for (uint64_t number = first_number(node); status == OK && number < node->marks.next; number++)
+        status = number == newest_number(node) ? add_epoch(node, number, STORE_EXISTING, error)
+                                               : open_ended(node, number, error);
+    return status;
 }
 
 /* --init or --rejoin, later than at the beginning of the network. */
@@ -149,6 +162,9 @@ static enum status open_anew(struct node *node, bool is_marked, struct error_lin
         marks_begin(&node->marks, number);
         status = add_epoch(node, number, mode, error);
     }
+    for (uint64_t ended = first_number(node); status == OK && ended < number; ended++)
+        status = open_ended(node, ended, error);
+    if (status == OK) status = past_ensure_floor(node->past, 1, error);
     if (status == OK) status = write_handovers(node, error);
     return status == OK ? marks_write(&node->marks, directory, error) : status;
 }
@@ -316,9 +332,10 @@ static enum status retire(struct epoch *epoch, struct error_line *error)
         log_error("node: epoch %" PRIu64 ", which has ended: %s", epoch->number, epoch->alarm);
     carry_give_up(epoch);
     epoch_stop(epoch);
+    exports_retry(node->exports);
     if (epoch_is_whole(epoch) || epoch->next == NULL) return OK;
     log_warn("node: epoch %" PRIu64 " is given up at pre-block %" PRIu64
-             ": history begins anew behind its end, %" PRIu64,
+             ", before its end at %" PRIu64,
              epoch->number, epoch->made, epoch->end->last.index);
     node->marks.from = u64_max(node->marks.from, epoch->number + 1);
     return marks_write(&node->marks, node->options.data_directory, error);
@@ -398,7 +415,9 @@ static void on_succession(evutil_socket_t fd, short what, void *context)
     if (status != OK) node_stop(node, status, error.text);
     if (node->stopping) return;
     submissions_turn(node);
+    retention_close_stopped(node);
     history_post_tip(node);
+    transfer_turn(node->transfer);
     leave(node);
     look_ahead(node);
 }
@@ -425,7 +444,10 @@ enum status epochs_open(struct node *node, char *ret_error)
     node->told = first_number(node);
     node->last = UINT64_MAX;
     node->scout.turn = (uint32_t)node_now_us();
-    return tell(open_stores(node, &error), ret_error, &error);
+    enum status status = history_open(node, &error);
+    if (status == OK) status = open_stores(node, &error);
+    if (status == OK) status = history_start(node, &error);
+    return tell(status, ret_error, &error);
 }
 
 enum status epochs_start(struct node *node, char *ret_error)
@@ -446,10 +468,11 @@ enum status epochs_start(struct node *node, char *ret_error)
 
 void epochs_close(struct node *node)
 {
-    for (struct epoch *epoch; (epoch = node->all) != NULL; free(epoch)) {
-        node->all = epoch->next;
+    for (struct epoch *epoch; (epoch = node->oldest) != NULL; free(epoch)) {
+        node->oldest = epoch->next;
         epoch_close(epoch);
     }
+    past_close(node->past);
     motions_clear(node);
     scout_close(&node->scout);
     node_free_event(node->succession);

@@ -87,6 +87,11 @@ void exports_want(struct exports *exports, uint64_t index, bool certified)
 {
     for (size_t i = 0; i < exports->wants_count; i++)
         if (exports->wants[i].index == index && exports->wants[i].certified == certified) return;
+    const uint64_t next = exports->options.next(exports->options.context, index);
+    if (next > index) {
+        api_post_hole(exports->options.api, index, certified, next);
+        return;
+    }
     if (exports->wants_count == API_WANTS_MAX) {
         api_post_gone(exports->options.api, index, certified, exports->oldest);
         return;
@@ -168,5 +173,12 @@ void exports_repaired(struct exports *exports, const struct digest *digest, bool
         want->lacks_batch = false;
         if (!back) give_up(exports, want, "a batch of it is rotten here and gone elsewhere");
     }
+    begin_reads(exports);
+}
+
+void exports_retry(struct exports *exports)
+{
+    for (size_t i = 0; i < exports->wants_count; i++)
+        exports->wants[i].lacks_batch = false;
     begin_reads(exports);
 }

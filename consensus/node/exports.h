@@ -16,6 +16,8 @@ struct exports;
 
 struct exports_options {
     struct api *api;
+    /* The first pre-block from `index` on that is here, or will be. */
+    uint64_t (*next)(void *context, uint64_t index);
     /* storage_submit_export at the store that has this index, or that had it. */
     bool (*read)(void *context, uint64_t index, bool certified, void *request_context);
     /* Fetch this batch again and say how that ended (exports_repaired). False: no room, or no peers. */
@@ -44,5 +46,8 @@ enum status exports_completed(struct exports *exports, struct storage_request *r
 
 /* A batch is in the log again (`back`), or nobody has it. */
 void exports_repaired(struct exports *exports, const struct digest *digest, bool back);
+
+/* Repairs may have ended without an answer, with their epoch. Reads what waits for one again. */
+void exports_retry(struct exports *exports);
 
 #endif

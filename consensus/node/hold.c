@@ -241,3 +241,12 @@ uint64_t hold_last_free(const struct hold *hold)
         last = u64_min(last, hold->rollups[i].is_known ? hold->rollups[i].applied : 0);
     return last;
 }
+
+uint64_t hold_first_reported(const struct hold *hold)
+{
+    uint64_t last_free = UINT64_MAX - 1;
+
+    for (size_t i = 0; i < hold->count; i++)
+        if (hold->rollups[i].is_known) last_free = u64_min(last_free, hold->rollups[i].applied);
+    return last_free + 1;
+}

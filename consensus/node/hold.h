@@ -28,4 +28,7 @@ void hold_expect(struct hold *hold, const struct committee *committee);
 /* The last pre-block that no rollup needs any more; UINT64_MAX: there are none. */
 uint64_t hold_last_free(const struct hold *hold);
 
+/* The first pre-block that a rollup is known to need. UINT64_MAX: none has answered. */
+uint64_t hold_first_reported(const struct hold *hold);
+
 #endif

@@ -120,9 +120,12 @@ static void get_status(void *context, struct http_request *request)
     char hex[2 * sizeof(struct digest) + 1];
     json_t *json = json_object();
 
+    pthread_mutex_lock(&node->stores_lock);
     snapshot_read(&snapshot, node->board);
-    hex_encode(hex, &node->network->first.committee.digest, sizeof(struct digest));
     put(json, "id", snapshot.epoch != NULL ? snapshot.epoch->seat.self + 1u : 0);
+    json_t *peers = peers_json(&snapshot);
+    pthread_mutex_unlock(&node->stores_lock);
+    hex_encode(hex, &node->network->first.committee.digest, sizeof(struct digest));
     json_object_set_new(json, "name", json_string(node->options.entry.name));
     put(json, "epoch", snapshot.newest_epoch);
     json_object_set_new(json, "closing", json_boolean(snapshot.is_closing));
@@ -146,6 +149,7 @@ static void get_status(void *context, struct http_request *request)
     put(json, "lag", readiness_lag_rounds(status));
     put(json, "lag_preblocks", readiness_lag_preblocks(status));
     put(json, "missing_batches", status->missing_batches);
+    put(json, "missing_preblocks", snapshot.missing_preblocks);
     put(json, "clock_behind_ms", snapshot.clock_behind_ms);
     put(json, "clock_ahead_ms", status->clock_fast_ms);
     put(json, "uptime_s", (node_now_us() - node->started_us) / 1000000u);
@@ -156,7 +160,7 @@ static void get_status(void *context, struct http_request *request)
     json_object_set_new(json, "sync",
                         json_string(node->options.sync == SYNC_ALWAYS ? "always" : "process"));
     json_object_set_new(json, "submissions", submissions_json(&snapshot.api));
-    json_object_set_new(json, "peers", peers_json(&snapshot));
+    json_object_set_new(json, "peers", peers);
     http_reply_json(request, 200, json);
 }
 
@@ -283,9 +287,9 @@ static void get_dag(void *context, struct http_request *request)
         return;
     }
     pthread_mutex_lock(&node->stores_lock);
+    snapshot_read(&snapshot, node->board);
     const struct epoch *epoch = snapshot.epoch;
-    struct store *store =
-        epoch != NULL && epoch->storage != NULL ? storage_store(epoch->storage) : NULL;
+    struct store *store = epoch != NULL ? storage_store(epoch->storage) : NULL;
     json_t *json = store == NULL
                        ? NULL
                        : json_pack("{s:o, s:o, s:o, s:o, s:o, s:o}", "epoch",

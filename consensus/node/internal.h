@@ -7,6 +7,7 @@
 #include <pthread.h>
 
 #include "common/http/http.h"
+#include "consensus/history/history.h"
 #include "consensus/node/backfill.h"
 #include "consensus/node/backlog.h"
 #include "consensus/node/bridge_watch.h"
@@ -34,8 +35,7 @@ struct clock_watch {
 /* Storage answers and API requests taken per wake-up, so that the mesh is not kept waiting. */
 #define TAKE_MAX 256
 
-/* What a member has of one epoch. It runs while it has a core, then serves history while it has a storage; the rest stays
- * as long as the node, for other threads. */
+/* What a member has of one epoch. It runs while it has a core, and is freed when its store has passed to `past`. */
 struct epoch {
     struct node *node;
     struct epoch *next; /* that is here */
@@ -96,6 +96,7 @@ struct epoch {
     const char *alarm;
     struct retirement retirement;
     char versions[AUTHORITIES_MAX][SNAPSHOT_VERSION_BYTES];
+    struct authority_set suppliers; /* peers that answer WANT_HISTORY */
 
     struct authority_set refused_motions; /* peers that sent one before the decision (motions.c) */
 
@@ -118,22 +119,24 @@ struct node {
     struct gate *gate;
     struct tickets *tickets;
     struct exports *exports;
+    struct past *past;
+    struct transfer *transfer;
     struct hold *hold;
     struct precheck *precheck; /* NULL: never */
     struct bridge_watch bridge;
     struct backlog backlog;
     struct http_server *http;
-    pthread_mutex_t dag_lock;    /* of the next line */
-    uint64_t dag_turn_us;        /* when the next answer to /dag may be made */
-    pthread_mutex_t stores_lock; /* to close a store, and to read one from another thread */
+    pthread_mutex_t dag_lock; /* of the next line */
+    uint64_t dag_turn_us;     /* when the next answer to /dag may be made */
+    pthread_mutex_t
+        stores_lock; /* other threads hold it from snapshot_read to their last use of its epoch */
     struct server_access access; /* api has copies, or borrows */
     struct snapshot_board *board;
 
     struct network *network;
     struct authority_entry entry;
     struct marks marks;
-    struct epoch *all;    /* oldest first */
-    struct epoch *oldest; /* that has its storage */
+    struct epoch *oldest; /* the first of a list */
     struct epoch *newest;
     uint64_t told;    /* the API has the handovers before this epoch */
     uint64_t left_us; /* since when we are no member any more; 0: we are, or never were */
@@ -244,6 +247,13 @@ static inline bool epoch_is_whole(const struct epoch *epoch)
     return epoch->end != NULL && epoch->certified == epoch->end->last.index;
 }
 
+/* The pre-blocks that its store serves. */
+static inline struct range epoch_held(const struct epoch *epoch)
+{
+    return (struct range){epoch->oldest,
+                          (epoch->core != NULL ? epoch->made : epoch->certified) + 1};
+}
+
 /* ---- in_time.c ------------------------------------------------------------------------------- */
 
 void in_time_open(struct epoch *epoch);
@@ -282,18 +292,70 @@ void signing_ask(struct epoch *epoch, struct bytes message);
 
 /* ---- history.c ------------------------------------------------------------------------------- */
 
+/* Opens node->past, before the epochs; starts it, after them. */
+enum status history_open(struct node *node, struct error_line *error);
+enum status history_start(struct node *node, struct error_line *error);
+
+/* In all stores and run files. */
+struct ranges history_held(const struct node *node);
+
+/* The first pre-block from which on there is no hole. */
+uint64_t history_oldest(const struct node *node);
+
+/* True while the epoch that has this pre-block may still get a certificate for it. */
+bool history_awaits_certificate(const struct node *node, uint64_t index);
+
 /* Tells subscribers what all epochs together have for them. */
 void history_post_tip(struct node *node);
 
 /* exports_options, for a node. */
+uint64_t history_next(void *node, uint64_t index);
 bool history_read(void *node, uint64_t index, bool certified, void *request_context);
 bool history_repair(void *node, uint64_t index, const struct digest *digest);
+
+/* Takes the answer to a history_read over. ERR_IO and ERR_CORRUPT stop the process. */
+enum status history_completed(struct node *node, struct storage_request *request);
 
 /* Of an epoch that runs, once its tip is known. Its requests have `&epoch->backfill` for their context. */
 void history_open_backfill(struct epoch *epoch);
 
+/* ---- retention.c ----------------------------------------------------------------------------- */
+
 /* Once a second: retention by count of pre-blocks and by bytes of the batch logs. */
-void history_retain(struct node *node);
+void retention_turn(struct node *node);
+
+/* The oldest pre-block that this node should have. */
+uint64_t retention_first_wanted(const struct node *node);
+
+/* Frees the epochs that no longer run, and gives their stores to node->past. */
+void retention_close_stopped(struct node *node);
+
+/* ---- transfer.c ------------------------------------------------------------------------------ */
+
+struct transfer *transfer_open(struct node *node);
+void transfer_close(struct transfer *transfer); /* NULL is fine */
+
+/* After a handover, and about once a second. */
+void transfer_turn(struct transfer *transfer);
+
+/* A WANT_HISTORY, HISTORY or NO_HISTORY, with its kind. */
+void transfer_receive(const struct epoch *epoch,
+                      authority_t peer,
+                      enum mesh_link link,
+                      struct bytes body);
+
+/* False when this answer to a history_read is for somebody else. It stays the caller's. */
+bool transfer_take_read(struct transfer *transfer, const struct storage_request *request);
+
+/* As past_options.on_run. */
+void transfer_run_done(struct transfer *transfer, const char *refusal);
+
+/* Counts of earlier pre-blocks that this node should have and lacks. */
+struct transfer_status {
+    uint64_t missing;
+    uint64_t under_way; /* of those: the ones whose fetch has not stalled */
+};
+struct transfer_status transfer_status(const struct transfer *transfer);
 
 /* ---- submissions.c, carry.c ------------------------------------------------------------------ */
 

@@ -36,6 +36,7 @@ consensus_node = static_library('consensus_node',
   'recertify.c',
   'recover.c',
   'repairs.c',
+  'retention.c',
   'rollup_watch.c',
   'rules.c',
   'sealing.c',
@@ -47,12 +48,13 @@ consensus_node = static_library('consensus_node',
   'submissions.c',
   'tempo.c',
   'tickets.c',
+  'transfer.c',
   'trial.c',
   'wanted.c',
   'worker.c',
   'worker_frame.c',
   c_args: '-DDSN_VERSION="' + meson.project_version() + '"', include_directories: root,
-  dependencies: [consensus_api_dep, consensus_mesh_dep, consensus_signer_dep, consensus_store_dep, consensus_succession_dep, common_dep, libevent, jansson])
+  dependencies: [consensus_api_dep, consensus_history_dep, consensus_mesh_dep, consensus_signer_dep, consensus_store_dep, consensus_succession_dep, common_dep, libevent, jansson])
 consensus_node_dep = declare_dependency(link_with: consensus_node, include_directories: root,
-  dependencies: [consensus_api_dep, consensus_mesh_dep, consensus_signer_dep, consensus_store_dep, consensus_succession_dep, common_dep, libevent, jansson])
+  dependencies: [consensus_api_dep, consensus_history_dep, consensus_mesh_dep, consensus_signer_dep, consensus_store_dep, consensus_succession_dep, common_dep, libevent, jansson])
 dsn_node = executable('dsn-node', 'main.c', include_directories: root, dependencies: consensus_node_dep, install: true)

@@ -219,6 +219,8 @@ static void write_machine(FILE *out, const struct snapshot *snapshot)
 
     gauge(out, "dsn_disk_bytes", (double)(storage->store_bytes + storage->log.bytes),
           "Store and batch log.");
+    gauge(out, "dsn_missing_preblocks", (double)snapshot->missing_preblocks,
+          "Earlier pre-blocks that this node should keep and lacks.");
     counter(out, "dsn_commits_total", storage->commits, "Synced writes of metadata.");
     counter(out, "dsn_appends_total", storage->log.groups, "Synced writes of batches.");
     counter(out, "dsn_batch_memory_reads_total", storage->log.ring_hits,
@@ -292,8 +294,9 @@ char *node_metrics(struct node *node)
     FILE *out = open_memstream(&text, &len);
 
     CHECK(out != NULL);
-    snapshot_read(&snapshot, node->board);
     metrics_write_process(out, node->options.data_directory);
+    pthread_mutex_lock(&node->stores_lock);
+    snapshot_read(&snapshot, node->board);
     write_rounds(out, &snapshot.core);
     write_core(out, &snapshot);
     write_batches(out, &snapshot.worker);
@@ -312,6 +315,7 @@ char *node_metrics(struct node *node)
         snapshot.epoch != NULL && snapshot.epoch->number == snapshot.newest_epoch;
     gauge(out, "dsn_member", is_member, "1 when the committee of that epoch has this node's keys.");
     if (is_member) write_peers(out, &snapshot, snapshot.epoch);
+    pthread_mutex_unlock(&node->stores_lock);
     counter(out, "dsn_http_refused_total", access_guard_refusals(node->access.guard).tokens,
             "HTTP requests without the right token.");
     CHECK(fclose(out) == 0);

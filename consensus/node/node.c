@@ -110,7 +110,7 @@ static void on_housekeeping(evutil_socket_t fd, short what, void *context)
     bridge_watch_ask(&node->bridge, node->base);
     for (struct epoch *epoch = node->oldest; epoch != NULL; epoch = epoch->next)
         if (epoch->core != NULL) epoch_turn(epoch);
-    history_retain(node);
+    retention_turn(node);
     epochs_wake(node);
     node_publish(node);
 }
@@ -191,11 +191,15 @@ static void open_events(struct node *node)
 
 static void open_parts(struct node *node)
 {
-    const struct exports_options exports = {
-        .api = node->api, .read = history_read, .repair = history_repair, .context = node};
+    const struct exports_options exports = {.api = node->api,
+                                            .next = history_next,
+                                            .read = history_read,
+                                            .repair = history_repair,
+                                            .context = node};
 
     node->tickets = tickets_open(node->api);
     node->exports = exports_open(&exports);
+    node->transfer = transfer_open(node);
     node->bridge = (struct bridge_watch){.node = node->options.bridge_node,
                                          .path = node->options.bridge_log,
                                          .prefix = node->options.rollup_prefix,
@@ -312,6 +316,7 @@ void node_close(struct node *node)
     epochs_close(node);
     tickets_close(node->tickets);
     exports_close(node->exports);
+    transfer_close(node->transfer);
     bridge_watch_close(&node->bridge);
     backlog_close(node);
     hold_close(node->hold);

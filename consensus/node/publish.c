@@ -42,14 +42,17 @@ void node_announce(const struct node *node)
 /* Is it ready now? A node that lost its peers must not look well. The gRPC health service is told when that changed. */
 static struct readiness judge(struct node *node,
                               const struct core_status *status,
-                              int spare_members)
+                              int spare_members,
+                              uint64_t fetching)
 {
-    const struct readiness readiness =
+    struct readiness readiness =
         epochs_present(node) == NULL || node->newest->is_leaving
             ? (struct readiness){READINESS_NO_MEMBER, 0}
         : signer_line_is_stalled(node->newest->signer)
             ? (struct readiness){READINESS_NO_SIGNER, 0}
             : readiness_judge(status, node->taker == node->newest, spare_members >= 0);
+    if (readiness.kind == READINESS_READY && fetching > 0)
+        readiness = (struct readiness){READINESS_FETCHING_HISTORY, fetching};
     const bool serving = readiness.kind == READINESS_READY;
 
     if (serving != node->serving) api_set_serving(node->api, serving);
@@ -114,6 +117,7 @@ static void look_at_epoch(struct snapshot *snapshot, struct epoch *epoch)
 
 void node_publish(struct node *node)
 {
+    const struct transfer_status transfer = transfer_status(node->transfer);
     struct snapshot snapshot = {
         .taken_us = node_now_us(),
         .newest_epoch = node->network->newest.committee.epoch,
@@ -122,7 +126,8 @@ void node_publish(struct node *node)
         .handed_out = exports_handed_out(node->exports),
         .backfilled = node->backfilled,
         .recertified = node->recertified,
-        .oldest_index = exports_oldest(node->exports),
+        .oldest_index = history_oldest(node),
+        .missing_preblocks = transfer.missing,
         .mesh_refused = gate_refused(node->gate),
         .pressure = node->backlog.view,
         .steps = node->steps,
@@ -135,7 +140,9 @@ void node_publish(struct node *node)
         snapshot.storage.store_bytes += stats.store_bytes;
         snapshot.storage.log.bytes += stats.log.bytes;
     }
-    snapshot.readiness = judge(node, &snapshot.core, snapshot.spare_members);
+    snapshot.storage.store_bytes += past_view(node->past)->bytes.meta;
+    snapshot.storage.log.bytes += past_view(node->past)->bytes.log;
+    snapshot.readiness = judge(node, &snapshot.core, snapshot.spare_members, transfer.under_way);
     if (node->precheck != NULL) snapshot.prechecked = precheck_get_counters(node->precheck);
     api_get_counters(node->api, &snapshot.api);
     snapshot_publish(node->board, &snapshot);

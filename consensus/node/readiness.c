@@ -63,6 +63,7 @@ const char *readiness_code(const struct readiness *readiness)
     case READINESS_CATCHING_UP:
     case READINESS_NO_MEMBER:
     case READINESS_NO_SIGNER:
+    case READINESS_FETCHING_HISTORY:
     case READINESS_NO_QUORUM:
         return "not_ready";
     case READINESS_ROUNDS_BEHIND:
@@ -90,6 +91,10 @@ void readiness_text(char *ret, const struct readiness *readiness)
         break;
     case READINESS_NO_SIGNER:
         (void)snprintf(ret, READINESS_TEXT_BYTES, "the signer does not answer");
+        break;
+    case READINESS_FETCHING_HISTORY:
+        (void)snprintf(ret, READINESS_TEXT_BYTES, "fetching %" PRIu64 " earlier pre-blocks",
+                       readiness->behind);
         break;
     case READINESS_ROUNDS_BEHIND:
         (void)snprintf(ret, READINESS_TEXT_BYTES, "%" PRIu64 " rounds behind", readiness->behind);

@@ -7,6 +7,7 @@
  *   pre-blocks behind  rounds are in step, but the pre-blocks they order are not made yet: after a rejoin
  *                      there can be thousands, each with batches to fetch
  *   no signer          its dsn-signer has left a request unanswered for seconds
+ *   fetching history   it lacks earlier pre-blocks that it should keep, and is getting them
  *
  * Only the first of these refuses submissions: the others can pass within a second, and what was
  * taken in meanwhile waits. */
@@ -32,6 +33,7 @@ enum readiness_kind {
     READINESS_PREBLOCKS_BEHIND,
     READINESS_NO_MEMBER, /* not yet, or no more */
     READINESS_NO_SIGNER,
+    READINESS_FETCHING_HISTORY,
 };
 
 struct readiness {

@@ -61,11 +61,12 @@ enum status rules_keep(struct epoch *epoch, char *ret_error)
 
 static size_t write_about(char ret[ABOUT_BYTES_MAX], const struct epoch *epoch)
 {
-    return (size_t)snprintf(ret, ABOUT_BYTES_MAX,
-                            "version %s\ncommit_rule %s\ngc_depth %u\nschedule_window "
-                            "%u\nexecuted_window %u\npreblock_batches %u\npreblock_bytes %u\n",
-                            DSN_VERSION, commit_rule_names[epoch->rule], GC_DEPTH, SCHEDULE_WINDOW,
-                            EXECUTED_WINDOW, PREBLOCK_BATCHES_MAX, PREBLOCK_BYTES_MAX);
+    return (size_t)snprintf(
+        ret, ABOUT_BYTES_MAX,
+        "version %s\ncommit_rule %s\ngc_depth %u\nschedule_window "
+        "%u\nexecuted_window %u\npreblock_batches %u\npreblock_bytes %u\nhistory 1\n",
+        DSN_VERSION, commit_rule_names[epoch->rule], GC_DEPTH, SCHEDULE_WINDOW, EXECUTED_WINDOW,
+        PREBLOCK_BATCHES_MAX, PREBLOCK_BYTES_MAX);
 }
 
 void rules_tell(struct epoch *epoch, authority_t peer)
@@ -103,6 +104,10 @@ void rules_compare(struct epoch *epoch, authority_t peer, struct bytes about)
     struct text_lines lines = {.rest = {(uint8_t *)own, write_about(own, epoch)}};
     struct text_line line;
 
+    if (value_of(about, META_KEY("history")).len > 0)
+        authority_set_add(&epoch->suppliers, peer);
+    else
+        authority_set_remove(&epoch->suppliers, peer);
     while (text_lines_next(&line, &lines) == OK) {
         const struct bytes its = value_of(about, line.words[0]);
 

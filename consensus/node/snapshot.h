@@ -42,6 +42,7 @@ struct snapshot {
     struct pressure_view pressure;
     struct storage_stats storage;
     uint64_t oldest_index;
+    uint64_t missing_preblocks;
     uint64_t outbox_actions;
     uint64_t mesh_refused;
     uint64_t steps;

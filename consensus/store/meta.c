@@ -1,6 +1,8 @@
 #include "consensus/store/meta.h"
 
+#include <dirent.h>
 #include <stdlib.h>
+#include <sys/stat.h>
 
 #include "common/log.h"
 #include "consensus/store/meta_internal.h"
@@ -31,21 +33,24 @@ bool store_is_rejoined(const struct store *store)
     return store->identity.rejoined;
 }
 
-uint64_t store_bytes(const struct store *store)
+uint64_t store_directory_bytes(const char *path)
 {
-    static const char *const properties[] = {"rocksdb.live-sst-files-size",
-                                             "rocksdb.cur-size-all-mem-tables"};
+    DIR *directory = opendir(path);
+    const struct dirent *entry;
+    struct stat found;
     uint64_t sum = 0;
 
-    for (size_t i = 0; i < store->handles_count; i++) {
-        for (size_t j = 0; j < sizeof properties / sizeof properties[0]; j++) {
-            uint64_t value = 0;
-            if (rocksdb_property_int_cf(store->db, store->handles[i], properties[j], &value) == 0) {
-                sum += value;
-            }
-        }
-    }
+    if (directory == NULL) return 0;
+    while ((entry = readdir(directory)) != NULL)
+        if (fstatat(dirfd(directory), entry->d_name, &found, 0) == 0 && S_ISREG(found.st_mode))
+            sum += (uint64_t)found.st_blocks * S_BLKSIZE;
+    (void)closedir(directory);
     return sum;
+}
+
+uint64_t store_bytes(const struct store *store)
+{
+    return store_directory_bytes(store->path);
 }
 
 /* ---- writing --------------------------------------------------------------------------------- */

@@ -72,8 +72,9 @@ bool store_is_rejoined(const struct store *store);
 /* True when no table has a row: nothing rests on this store yet. */
 bool store_is_empty(struct store *store);
 
-/* Bytes on disk, estimated. */
+/* Bytes allocated on disk: by the store, and by the files of any directory. */
 uint64_t store_bytes(const struct store *store);
+uint64_t store_directory_bytes(const char *path);
 
 /* ---- writing --------------------------------------------------------------------------------- */
 

@@ -21,6 +21,7 @@
     (32u * 1024u * 1024u)                   /* then families that hold old log files are flushed \
                                              */
 #define SYNC_STEP_BYTES     (1024u * 1024u) /* write-back in small steps instead of bursts */
+#define MANIFEST_STEP_BYTES (64u * 1024u)   /* preallocated, and kept by each past epoch */
 #define OPEN_FILES_MAX      128
 #define BACKGROUND_JOBS     2
 #define CHECKSUM_XXH3       4 /* rocksdb::ChecksumType::kXXH3 */
@@ -90,6 +91,7 @@ static void store_make_options(struct store *store, bool direct)
     rocksdb_options_set_stats_persist_period_sec(options, 0);
     rocksdb_options_set_info_log_level(options, INFO_LOG_LEVEL_WARN);
     rocksdb_options_set_keep_log_file_num(options, 2);
+    rocksdb_options_set_manifest_preallocation_size(options, MANIFEST_STEP_BYTES);
     rocksdb_options_set_max_manifest_file_size(options, 4u * 1024u * 1024u);
 
     store->cache = rocksdb_cache_create_lru(BLOCK_CACHE_BYTES);

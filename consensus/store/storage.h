@@ -199,7 +199,7 @@ bool storage_submit_retain(struct storage_client *client, uint64_t index);
 /* Figures for /metrics and /status, as of the last turns of the threads: who was answered finds it in them. From any thread. */
 struct storage_stats {
     struct batch_log_stats log;
-    uint64_t store_bytes;    /* estimated, refreshed about once a second */
+    uint64_t store_bytes;    /* allocated, refreshed about once a second */
     uint64_t commits;        /* synced metadata writes */
     uint64_t commits_merged; /* requests in them */
     uint64_t exports;

@@ -17,7 +17,7 @@
 
 /* The caller makes a change durable before it acts on it. */
 struct marks {
-    uint64_t from; /* stores of earlier epochs are given up */
+    uint64_t from; /* earlier epochs never run again */
     uint64_t next; /* none of this epoch or a later one has run here */
     bool forgot;   /* but may have in a directory that was lost: they begin as with --rejoin */
 

@@ -1,25 +1,8 @@
 #!/usr/bin/env python3
 """A member is down through more handovers than its peers keep running. What it accepted is executed exactly once."""
 
-import signal
-
 from harness import check, check_delivered, main, step
 from living import LivingCluster
-
-ALL = (1, 2, 3, 4)
-
-
-def accept_alone(cluster):
-    """Node 4 accepts what no peer receives, and stays down."""
-    for n in ALL[:3]:
-        cluster.nodes[n].signal(signal.SIGSTOP)
-    promises = cluster.submit([4], "alone", "--count", 20, "--window", 1, level="accepted").finish()
-    check(len(promises) == 20, f"{len(promises)} of 20 are accepted")
-    cluster.kill9(*ALL)
-    for n in ALL[:3]:
-        cluster.start(n)
-    cluster.wait_ready(ALL[:3])
-    return promises
 
 
 def test(args, directory, clusters):
@@ -28,7 +11,7 @@ def test(args, directory, clusters):
     cluster.make_committee()
     cluster.start_all("--init")
     promises = cluster.submit([4], "executed", "--count", 30, "--window", 1).finish()
-    promises += accept_alone(cluster)
+    promises += cluster.accept_alone(4)
     for _ in range(4):
         cluster.rekey(1)
     cluster.kill9(2)  # its answer must come from its disk
@@ -41,11 +24,13 @@ def test(args, directory, clusters):
         cluster.handed_over(0)
         promises += cluster.submit([4], f"back-{len(promises)}", "--count", 1).finish()
         cluster.kill9(4)
-    listener = cluster.verify(2, flags=("--certified", "--complete"))
+    cluster.start(4)
+    cluster.wait_complete(4)
+    listener = cluster.verify(4, flags=("--certified", "--complete"))
     listener.reach(cluster.last_index(), 60)
     check_delivered(listener.stop(), promises)
     check("executed-0: expected an intact file" in cluster.nodes[3].log.read_text(), "node 3 hides the damage")
-    step(f"{len(promises)} receipts, each found once")
+    step(f"{len(promises)} receipts, each found once in the history of node 4")
 
 
 if __name__ == "__main__":

@@ -41,14 +41,7 @@ def everybody_is_killed(cluster, times):
 
 def two_ask_while_one_sleeps(cluster):
     """Node 4 accepts what nobody else sees, and comes back two epochs later; once more when it has carried that over."""
-    for n in ALL[:3]:
-        cluster.nodes[n].signal(signal.SIGSTOP)
-    promises = cluster.submit([4], "alone", "--count", 20, "--window", 1, level="accepted").finish()
-    check(len(promises) == 20, f"{len(promises)} of 20 are accepted")
-    cluster.kill9(*ALL)
-    for n in ALL[:3]:
-        cluster.start(n)
-    cluster.wait_ready(ALL[:3])
+    promises = cluster.accept_alone(4)
     for tool in [cluster.spawn(cluster.command("rekey", *cluster.alone(n), "--dir", cluster.home(n), "--force"),
                                f"rekey-{n}") for n in (1, 2)]:
         check(tool.wait(120) == 0, tool.tail())
@@ -171,12 +164,13 @@ def one_sleeps_too_long(cluster):
     cluster.kill9(3)
     for flags in ((), (), ("--commit-rule", "shoal")):
         cluster.change(*flags)
-    behind = cluster.submit([1], "behind", "--count", 1).finish()[0].index
+    cluster.submit([1], "behind", "--count", 1).finish()
     cluster.start(3)
     cluster.handed_over(0)
     until(lambda: f"epoch {cluster.epoch - 3} is given up" in log_of(cluster, 3), 30, "the hole in its history is told")
-    cluster.verify(3, from_id=behind).reach(cluster.submit([3], "woken", "--count", 1).finish()[0].index)
-    step("who slept through three epochs goes on behind a hole")
+    cluster.wait_complete(3)
+    cluster.verify(3, flags=("--complete",)).reach(cluster.submit([3], "woken", "--count", 1).finish()[0].index)
+    step("who slept through three epochs fetches what it missed")
 
 
 def a_flag_follows_the_rule(cluster):

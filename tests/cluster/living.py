@@ -2,6 +2,7 @@
 
 import json
 import re
+import signal
 
 from harness import TRANSACTIONS, Cluster, check, free_port_base, until
 
@@ -64,6 +65,25 @@ class LivingCluster(Cluster):
         """A machine that no committee names yet. The first members may all be gone."""
         self.start(n, "--init", "--committee", self.directory / "operator.json", *flags)
         self.wait_epoch([n])
+
+    def wait_complete(self, n):
+        """What the manual says to wait for before the next member loses its data."""
+        until(lambda: (status := self.status(n)).get("ready") and status["missing_preblocks"] == 0
+              and status["missing_batches"] == status["lag_preblocks"] == 0, 60,
+              lambda: f"node {n} has recovered: {self.status(n)}")
+
+    def accept_alone(self, n):
+        """Node n accepts 20 transactions that no peer receives, and stays down. Returns their receipts."""
+        others = [other for other in self.running() if other != n]
+        for other in others:
+            self.nodes[other].signal(signal.SIGSTOP)
+        promises = self.submit([n], "alone", "--count", 20, "--window", 1, level="accepted").finish()
+        check(len(promises) == 20, f"{len(promises)} of 20 are accepted")
+        self.kill9(*others, n)
+        for other in others:
+            self.start(other)
+        self.wait_ready(others)
+        return promises
 
     def running(self):
         return [n for n in self.members.values() if self.nodes[n].is_alive()]

@@ -27,8 +27,8 @@ foreach mode : cluster_modes
     depends: [dsn_node, dsn_listener, dsn_spammer, dsn_tool, cluster_submit, dsn_rollup, dsn_sequencer, dsn_feeder, withhold],
     suite: 'cluster', timeout: 400)
 endforeach
-cluster_long = get_option('b_sanitize') == 'none' ? ['netns', 'power', 'openapi', 'doctor', 'contract', 'upgrade', 'epochs', 'versions'] : []
-foreach name : ['happy', 'faults', 'config', 'strangers', 'rollup', 'retain', 'stores', 'stored_data', 'checkpoint', 'access', 'repeats', 'proxy', 'observer', 'observer_api', 'monitoring', 'bridge', 'bridge_tool', 'bridge_operator', 'handovers', 'backfill', 'long_links'] + cluster_long
+cluster_long = get_option('b_sanitize') == 'none' ? ['netns', 'power', 'openapi', 'doctor', 'contract', 'upgrade', 'epochs', 'versions', 'operations', 'power_handovers'] : []
+foreach name : ['happy', 'faults', 'config', 'strangers', 'rollup', 'retain', 'stores', 'stored_data', 'checkpoint', 'access', 'repeats', 'proxy', 'observer', 'observer_api', 'monitoring', 'bridge', 'bridge_tool', 'bridge_operator', 'handovers', 'history', 'backfill', 'long_links'] + cluster_long
   test('cluster_' + name, find_program(name + '.py'),
     args: ['--build', meson.project_build_root(), '--slow', cluster_slow] + (name == 'netns' ? ['--short'] : []),
     depends: [dsn_node, dsn_listener, dsn_spammer, dsn_tool, cluster_submit, newer_schema, slow_disk, volatile_disk, make_certificate, dsn_rollup, dsn_sequencer, dsn_feeder, dsn_observer, liar, kernel_bank], suite: 'cluster', timeout: 800,

@@ -11,16 +11,13 @@ The seed fixes the operations and their targets, but not the timing.
 
 import argparse
 import collections
-import http.server
 import json
 import pathlib
 import random
 import re
 import shutil
 import signal
-import threading
 import urllib.request
-from collections.abc import Callable
 from typing import Any
 
 import harness
@@ -30,6 +27,7 @@ from harness import (EXPORT, TRANSACTIONS, Failure, Process, Submitter, check, c
                      free_port_base, main, step, until)
 from living import LivingCluster
 from rollup import Rollup, check_history
+from rollup_double import serve_as_rollup
 
 MEMBERS_MIN = 4
 OWN_CHANGES_MAX = 4  # that a member may make without a quorum
@@ -108,26 +106,6 @@ class Observer:
               lambda: f"the observer has pre-block {index} (it is at {self.last()}): {self.process.tail()}")
 
 
-def serve_as_rollup(record: str, applied: Callable[[], int]) -> int:
-    """Answers --retain-for as a rollup in mode inbox that has applied so many pre-blocks. Returns the port."""
-
-    class Handler(http.server.BaseHTTPRequestHandler):
-        def do_GET(self) -> None:
-            answer = (None if "commitment" in self.path else 1 if self.path.endswith("/level")
-                      else record if "/authorities/" in self.path
-                      else "0000" if "settings" in self.path else f"{applied():016x}")
-            body = json.dumps(answer).encode()
-            self.wfile.write(b"HTTP/1.0 200 OK\r\nContent-Length: %d\r\n\r\n%s" % (len(body), body))
-
-    class Server(http.server.ThreadingHTTPServer):
-        def handle_error(self, *_: object) -> None:
-            """A node was killed in the middle of a request."""
-
-    server = Server(("127.0.0.1", 0), Handler)
-    threading.Thread(target=server.serve_forever, daemon=True).start()
-    return server.server_port
-
-
 class Operator:
     """Carries out the operations. Each random choice depends only on the seed and on earlier choices."""
 
@@ -137,7 +115,6 @@ class Operator:
         self.rollup = Rollup(site)
         self.history: list[str] = []
         self.own_changes: collections.Counter[int] = collections.Counter()
-        self.first_index = dict.fromkeys(site.members, 1)  # of each machine's first epoch
         self.epoch_begins = 1
         self.departed: list[int] = []  # machines that no member uses, while their nodes run
         self.new_keys: dict[int, tuple[int, list[str]]] = {}  # machine: the first pre-block under them, and their files
@@ -237,7 +214,7 @@ class Operator:
             self.departed.append(self.site.members.pop(member))
         if n is not None:
             self.site.members[member] = n
-            self.first_index[n] = self.epoch_begins
+            self.site.wait_complete(n)
         self.direct_load()
 
     def rekey(self) -> None:
@@ -313,8 +290,7 @@ class Operator:
         shutil.rmtree(site.data(n))
         site.copy_committee(site.home(n))
         self.start_and_wait(n, "--rejoin")
-        until(lambda: (status := site.status(n)) and status["missing_batches"] == status["lag_preblocks"] == 0, 60,
-              lambda: f"machine {n} has recovered: {site.status(n)}")
+        site.wait_complete(n)
 
     def snapshot(self) -> None:
         """Exports what the observer has archived since the last snapshot."""
@@ -363,13 +339,13 @@ class Operator:
                 check(process.is_alive(), f"{process.log.name}: the program ended: {process.tail()}")
 
     def check_retention(self) -> None:
-        """Each member serves what the rollup has not applied, from its machine's first epoch on."""
-        oldest = {n: self.site.status(n).get("oldest_index", 0) for n in self.site.members.values()}
+        """Each member serves what the rollup has not applied, or reports what it lacks."""
+        statuses = {n: self.site.status(n) for n in self.site.members.values()}
         needed = until(lambda: self.rollup.level() and self.rollup.applied() + 1, 60, "the rollup answers")
-        for n, index in oldest.items():
-            check(index <= max(needed, self.first_index[n]),
-                  f"machine {n} serves from pre-block {index}; it joined at {self.first_index[n]}, "
-                  f"and the rollup needs {needed}")
+        for n, status in statuses.items():
+            index = status.get("oldest_index", 0)
+            check(index <= needed or status["missing_preblocks"] > 0,
+                  f"machine {n} serves from pre-block {index} without saying so, and the rollup needs {needed}")
 
     def check_applied(self) -> None:
         site = self.site

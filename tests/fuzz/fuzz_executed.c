@@ -70,7 +70,7 @@ static void set_up(void)
     network.lineage = epoch_lineage(1);
     node.network = &network;
     node.options.data_directory = directory;
-    node.all = node.oldest = &ended;
+    node.oldest = &ended;
     node.newest = ended.next = &present;
     ended.node = present.node = &node;
     ended.core = present.core = (struct core *)&node; /* only compared with NULL */

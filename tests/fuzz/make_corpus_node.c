@@ -8,6 +8,7 @@
 #include "proto/pb.h"
 #include "proto/receipt.h"
 #include "tests/fuzz/corpus_file.h"
+#include "tests/unit/proto/epoch_world.h"
 #include "tests/unit/proto/verify_world.h"
 
 static uint8_t memory[20000];
@@ -66,6 +67,32 @@ static void save_gaps(void)
         quorum_encode(&writer, &quorum);
     }
     corpus_save_writer("backfill_frame", "answer", &writer);
+}
+
+static void save_history(void)
+{
+    const struct bytes item = epoch_item(epoch_preblock(2), 0, 0);
+    struct writer writer = writer_make(memory, sizeof memory);
+
+    writer_u8(&writer, WIRE_WANT_HISTORY);
+    writer_u64(&writer, 1);
+    writer_u64(&writer, 3);
+    corpus_save_writer("history", "question", &writer);
+
+    writer = writer_make(memory, sizeof memory);
+    writer_u8(&writer, WIRE_NO_HISTORY);
+    writer_u64(&writer, 3);
+    writer_u8(&writer, 0);
+    corpus_save_writer("history", "none", &writer);
+
+    writer = writer_make(memory, sizeof memory);
+    writer_u8(&writer, WIRE_HISTORY);
+    writer_u64(&writer, 3);
+    writer_u32(&writer, 0);
+    writer_u32(&writer, 4 + (uint32_t)item.len);
+    writer_u32(&writer, (uint32_t)item.len);
+    writer_copy(&writer, item.data, item.len);
+    corpus_save_writer("history", "run", &writer);
 }
 
 static void save_executed(void)
@@ -328,6 +355,7 @@ void make_corpus_node(void)
     save_wire();
     save_gaps();
     save_executed();
+    save_history();
     save_checkpoints();
     save_receipts();
     save_calls();

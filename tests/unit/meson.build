@@ -59,6 +59,14 @@ foreach name : ['optimistic', 'rollup_copy', 'state_store']
     suite: 'unit', timeout: 120)
 endforeach
 
+foreach name : ['catalog', 'fetch']
+  test(name,
+    executable('test_' + name, 'consensus/history/test_' + name + '.c',
+      c_args: '-DGOLDEN="' + meson.project_source_root() / 'tests/golden' + '"',
+      include_directories: root, dependencies: [consensus_history_dep, verify_world_dep, cmocka]),
+    suite: 'unit', timeout: 120)
+endforeach
+
 test('epoch_files',
   executable('test_epoch_files', 'consensus/node/test_epoch_files.c',
     c_args: '-DGOLDEN="' + meson.project_source_root() / 'tests/golden' + '"',

@@ -499,6 +499,21 @@ static void skip_last_piece(struct world_item *item)
     signed_again(item);
 }
 
+static void a_repeated_vertex_does_not_stop_a_reader_of_contents(void **state)
+{
+    (void)state;
+    struct verify *verify = verify_open(verify_world_committee());
+    struct world_item item = *verify_world_item(2);
+
+    verify_contents_only(verify);
+    accept(verify, 1);
+    insert_exported_vertex(&item);
+    assert_int_equal(next(verify, verify_world_encode(&item), true), OK);
+    for (uint32_t number = 3; number <= WORLD_ITEMS; number++)
+        accept(verify, number);
+    verify_close(verify);
+}
+
 static const struct lie {
     const char *expected; /* in the text */
     uint32_t item;
@@ -573,6 +588,7 @@ int main(void)
         cmocka_unit_test(the_stream_is_accepted_from_every_item_on),
         cmocka_unit_test(what_was_found_is_told),
         cmocka_unit_test(every_changed_byte_is_refused_by_name),
+        cmocka_unit_test(a_repeated_vertex_does_not_stop_a_reader_of_contents),
         cmocka_unit_test(who_uses_contents_alone_gets_no_wrong_ones),
         cmocka_unit_test(every_truncation_is_refused),
         cmocka_unit_test(items_dropped_repeated_or_reordered_are_refused),

@@ -34,12 +34,8 @@ static void the_new_key_signs_before_a_batch_is_carried(void **state)
     static struct handover handover;
     static struct epoch present = {.number = 1, .seat.self = 2, .ready = true};
     static struct epoch ended = {.next = &present, .end = &handover};
-    static struct node node = {.network = &network,
-                               .all = &ended,
-                               .oldest = &ended,
-                               .newest = &present,
-                               .taker = &ended,
-                               .takes = true};
+    static struct node node = {
+        .network = &network, .oldest = &ended, .newest = &present, .taker = &ended, .takes = true};
 
     present.core = (struct core *)state; /* only compared with NULL */
     api_key = &ended.seat.key;

@@ -1,0 +1,297 @@
+#include "consensus/history/catalog.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <inttypes.h>
+#include <stdlib.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "common/log.h"
+
+struct catalog {
+    const char *data_directory;
+    char *directory; /* of the run files */
+    struct directory_label label;
+    bool is_labelled;
+    const struct digest *network;
+
+    /* By descending `begin`, which is the order in which they are fetched. They overlap after a repair. */
+    struct range *runs;
+    size_t runs_count;
+    size_t runs_capacity;
+    uint64_t runs_bytes;
+
+    struct closed_store *stores;
+    uint64_t uses;
+    uint64_t pruned; /* the mark that was applied last */
+};
+
+/* ---- run files ------------------------------------------------------------------------------- */
+
+/* The place of the first run that begins at or below `index`. */
+static size_t find_run(const struct catalog *catalog, uint64_t index)
+{
+    size_t low = 0, high = catalog->runs_count;
+
+    while (low < high) {
+        const size_t middle = low + (high - low) / 2;
+
+        if (catalog->runs[middle].begin > index)
+            low = middle + 1;
+        else
+            high = middle;
+    }
+    return low;
+}
+
+static void insert_run(struct catalog *catalog, size_t place, struct range range)
+{
+    if (catalog->runs_count == catalog->runs_capacity) {
+        catalog->runs_capacity = 2 * catalog->runs_capacity + 16;
+        catalog->runs = reallocarray(catalog->runs, catalog->runs_capacity, sizeof range);
+        CHECK(catalog->runs != NULL);
+    }
+    memmove(&catalog->runs[place + 1], &catalog->runs[place],
+            (catalog->runs_count++ - place) * sizeof range);
+    catalog->runs[place] = range;
+    catalog->runs_bytes += run_file_bytes(catalog->directory, range);
+}
+
+static int descending(const void *left, const void *right)
+{
+    const struct range *a = left, *b = right;
+
+    return (a->begin < b->begin) - (a->begin > b->begin);
+}
+
+static enum status scan_runs(struct catalog *catalog, struct error_line *error)
+{
+    DIR *directory = opendir(catalog->directory);
+    const struct dirent *entry;
+    struct range range;
+
+    if (directory == NULL && (errno == ENOENT || errno == ENOTDIR)) return OK;
+    if (directory == NULL)
+        return error_line_set(error, ERR_IO, "%s: %s", catalog->directory, strerror(errno));
+    while ((entry = readdir(directory)) != NULL)
+        if (run_file_range(&range, entry->d_name)) insert_run(catalog, catalog->runs_count, range);
+    (void)closedir(directory);
+    if (catalog->runs_count > 0)
+        qsort(catalog->runs, catalog->runs_count, sizeof range, descending);
+    const enum status status = directory_label_check(&catalog->label, error);
+    return status == ERR_NOT_FOUND ? OK : status;
+}
+
+void catalog_list_runs(const struct catalog *catalog, struct ranges *held)
+{
+    for (size_t i = 0; i < catalog->runs_count; i++)
+        ranges_add(held, catalog->runs[i]);
+}
+
+static enum status make_directory(struct catalog *catalog, struct error_line *error)
+{
+    const bool exists = mkdir(catalog->directory, 0700) != 0 && errno == EEXIST;
+
+    if (exists && catalog->is_labelled) return OK;
+    enum status status = directory_label_write(&catalog->label, error);
+    if (status != OK) return status;
+    const int parent = open(catalog->data_directory, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    if (parent < 0 || fsync(parent) != 0)
+        status = error_line_set(error, ERR_IO, "%s: %s", catalog->data_directory, strerror(errno));
+    if (parent >= 0) (void)close(parent);
+    catalog->is_labelled = status == OK;
+    return status;
+}
+
+enum status catalog_add_run(struct catalog *catalog,
+                            const struct run *run,
+                            struct error_line *error)
+{
+    const size_t place = find_run(catalog, run->range.begin);
+    enum status status = make_directory(catalog, error);
+
+    if (status == OK) status = run_file_write(catalog->directory, catalog->network, run, error);
+    if (status != OK) return status;
+    for (size_t i = place; i < catalog->runs_count && catalog->runs[i].begin == run->range.begin;
+         i++)
+        if (catalog->runs[i].end == run->range.end) return OK; /* it replaces a damaged file */
+    insert_run(catalog, place, run->range);
+    return OK;
+}
+
+static void prune_runs(struct catalog *catalog, uint64_t mark)
+{
+    size_t kept = find_run(catalog, mark);
+
+    for (size_t i = kept; i < catalog->runs_count; i++) {
+        const struct range range = catalog->runs[i];
+
+        if (range.end > mark) {
+            catalog->runs[kept++] = range;
+            continue;
+        }
+        catalog->runs_bytes =
+            u64_minus(catalog->runs_bytes, run_file_bytes(catalog->directory, range));
+        run_file_remove(catalog->directory, range);
+    }
+    catalog->runs_count = kept;
+}
+
+/* ---- closed stores --------------------------------------------------------------------------- */
+
+void catalog_take_store(struct catalog *catalog, struct closed_store *store)
+{
+    closed_store_measure(store);
+    store->next = catalog->stores;
+    catalog->stores = store;
+}
+
+static enum status use_store(struct catalog *catalog,
+                             struct closed_store *store,
+                             struct error_line *error)
+{
+    struct closed_store *least_recent = NULL;
+    uint32_t open = 0;
+
+    store->used = ++catalog->uses;
+    store->idle_turns = 0;
+    if (store->storage != NULL) return OK;
+    for (struct closed_store *other = catalog->stores; other != NULL; other = other->next) {
+        if (other->storage == NULL) continue;
+        if (open++ == 0 || other->used < least_recent->used) least_recent = other;
+    }
+    if (open == CATALOG_OPEN_MAX) closed_store_close(least_recent);
+    return closed_store_open(store, error);
+}
+
+enum status catalog_drop_fork(struct catalog *catalog,
+                              const struct run *run,
+                              struct range *ret_lost,
+                              struct error_line *error)
+{
+    const uint64_t below = run->range.begin - 1;
+    struct closed_store **link = &catalog->stores, *store;
+
+    while ((store = *link) != NULL && !range_has(store->range, below))
+        link = &store->next;
+    if (store == NULL || use_store(catalog, store, error) != OK ||
+        !closed_store_contradicts(store, below, &run->previous))
+        return OK;
+    log_error("history: %s: pre-block %" PRIu64
+              " is not on the certified chain; the store is kept as meta.forked",
+              store->directory, below);
+    const enum status status = closed_store_set_aside(store, error);
+    *ret_lost = store->range;
+    *link = store->next;
+    closed_store_free(store);
+    return status;
+}
+
+static void prune_store(struct catalog *catalog, struct closed_store *store, uint64_t mark)
+{
+    struct error_line error = {"a write failed"};
+
+    if (use_store(catalog, store, &error) != OK || closed_store_prune(store, mark) != OK)
+        log_warn("retention: the store of epoch %" PRIu64 " cannot be pruned: %s",
+                 store->committee->epoch, error.text);
+}
+
+void catalog_turn(struct catalog *catalog, uint64_t mark)
+{
+    prune_runs(catalog, mark);
+    for (struct closed_store **link = &catalog->stores, *store; (store = *link) != NULL;) {
+        if (mark > 1 && store->range.end <= mark) {
+            *link = store->next;
+            closed_store_remove(store);
+            log_info("retention: the store of epoch %" PRIu64 " is deleted",
+                     store->committee->epoch);
+            closed_store_free(store);
+            continue;
+        }
+        if (mark > u64_max(store->range.begin, catalog->pruned)) prune_store(catalog, store, mark);
+        if (store->storage != NULL) closed_store_measure(store);
+        if (++store->idle_turns > CATALOG_IDLE_TURNS) closed_store_close(store);
+        link = &store->next;
+    }
+    catalog->pruned = mark;
+}
+
+/* ---- both ------------------------------------------------------------------------------------ */
+
+struct rope *catalog_read(struct catalog *catalog,
+                          uint64_t index,
+                          bool certified,
+                          struct range *ret_damaged,
+                          struct error_line *error)
+{
+    struct rope *subdag = NULL;
+
+    *ret_damaged = (struct range){index, index + 1};
+    (void)error_line_set(error, ERR_MISSING, "no store has it");
+    for (size_t i = find_run(catalog, index);
+         i < catalog->runs_count && catalog->runs[i].begin + RUN_ITEMS_MAX > index; i++) {
+        if (!range_has(catalog->runs[i], index)) continue;
+        const enum status status = run_file_read(&subdag, catalog->directory, catalog->network,
+                                                 catalog->runs[i], index, certified, error);
+        if (status == OK) return subdag;
+        if (status == ERR_NOT_FOUND) *ret_damaged = catalog->runs[i];
+    }
+    for (struct closed_store *store = catalog->stores; store != NULL; store = store->next) {
+        if (!range_has(store->range, index)) continue;
+        enum status status = use_store(catalog, store, error);
+
+        /* ERR_IO may pass, as a lack of descriptors does. It is no reason to fetch a whole epoch. */
+        if (status != OK && status != ERR_IO) *ret_damaged = store->range;
+        if (status != OK) continue;
+        status = closed_store_read(&subdag, store, index, certified);
+        if (status == OK) return subdag;
+        (void)error_line_set(error, status, "%s: %s", store->directory, status_text(status));
+    }
+    return NULL;
+}
+
+struct catalog_bytes catalog_bytes(const struct catalog *catalog)
+{
+    struct catalog_bytes bytes = {.log = catalog->runs_bytes};
+
+    for (const struct closed_store *store = catalog->stores; store != NULL; store = store->next) {
+        bytes.meta += store->meta_bytes;
+        bytes.log += store->log_bytes;
+    }
+    return bytes;
+}
+
+enum status catalog_open(struct catalog **ret,
+                         const char *data_directory,
+                         const struct lineage *lineage,
+                         struct error_line *error)
+{
+    struct catalog *catalog = calloc(1, sizeof *catalog);
+
+    CHECK(catalog != NULL);
+    catalog->data_directory = data_directory;
+    CHECK(asprintf(&catalog->directory, "%s/history", data_directory) > 0);
+    catalog->label = (struct directory_label){.directory = catalog->directory,
+                                              .kind = "history",
+                                              .version = RUN_FILE_VERSION,
+                                              .lineage = lineage};
+    catalog->network = &lineage_first(lineage)->digest;
+    const enum status status = scan_runs(catalog, error);
+    if (status == OK)
+        *ret = catalog;
+    else
+        catalog_close(catalog);
+    return status;
+}
+
+void catalog_close(struct catalog *catalog)
+{
+    if (catalog == NULL) return;
+    for (struct closed_store *store; (store = catalog->stores) != NULL; closed_store_free(store))
+        catalog->stores = store->next;
+    free(catalog->runs);
+    free(catalog->directory);
+    free(catalog);
+}

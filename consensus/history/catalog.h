@@ -1,0 +1,57 @@
+/* The closed stores and run files of a data directory. One thread at a time; every call may block. */
+#ifndef CONSENSUS_HISTORY_CATALOG_H
+#define CONSENSUS_HISTORY_CATALOG_H
+
+#include "consensus/history/closed_store.h"
+#include "consensus/history/run_file.h"
+
+/* Stores that are open at once, and calls of catalog_turn after which an unused one is closed. */
+#define CATALOG_OPEN_MAX   4u
+#define CATALOG_IDLE_TURNS 3u
+
+struct catalog;
+
+/* Lists the run files in `data_directory`/history, which need not exist, and writes nothing. `lineage` outlives it.
+ * ERR_IO, or an error of the directory's label, with a line. */
+enum status catalog_open(struct catalog **ret,
+                         const char *data_directory,
+                         const struct lineage *lineage,
+                         struct error_line *error);
+void catalog_close(struct catalog *catalog); /* NULL is fine */
+
+/* Adds the pre-blocks of the run files to `held`. */
+void catalog_list_runs(const struct catalog *catalog, struct ranges *held);
+
+void catalog_take_store(struct catalog *catalog, struct closed_store *store);
+
+/* Before catalog_add_run. Retired keys can show a late member another history of an ended epoch. If the store just below
+ * the run is not on the run's chain, it is set aside, and `ret_lost` gets its range. ERR_IO with a line. */
+enum status catalog_drop_fork(struct catalog *catalog,
+                              const struct run *run,
+                              struct range *ret_lost,
+                              struct error_line *error);
+
+/* Durably. ERR_IO with a line. */
+enum status catalog_add_run(struct catalog *catalog,
+                            const struct run *run,
+                            struct error_line *error);
+
+/* Tries every copy of the pre-block. NULL when none can be read: then there is a line, and `ret_damaged` has the
+ * pre-blocks that the failure affects. */
+struct rope *catalog_read(struct catalog *catalog,
+                          uint64_t index,
+                          bool certified,
+                          struct range *ret_damaged,
+                          struct error_line *error);
+
+/* Deletes what only pre-blocks below `mark` need, and closes unused stores. */
+void catalog_turn(struct catalog *catalog, uint64_t mark);
+
+/* Allocated on disk. Run files count as batch log. */
+struct catalog_bytes {
+    uint64_t meta;
+    uint64_t log;
+};
+struct catalog_bytes catalog_bytes(const struct catalog *catalog);
+
+#endif

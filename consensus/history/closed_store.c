@@ -1,0 +1,224 @@
+#include "consensus/history/closed_store.h"
+
+#include <errno.h>
+#include <ftw.h>
+#include <limits.h>
+#include <poll.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+#include "common/log.h"
+
+#define RANGE_VERSION    1u
+#define RANGE_HEAD_BYTES (1u + 32u)
+#define RANGE_BYTES      (RANGE_HEAD_BYTES + 8u + 8u + 32u)
+
+/* Readers of old pre-blocks seldom want the same one. */
+#define CACHE_BYTES (1u << 20)
+
+static const char *path_of(char ret[PATH_MAX], const struct closed_store *store, const char *name)
+{
+    snprintf(ret, PATH_MAX, "%s/%s", store->directory, name);
+    return ret;
+}
+
+struct closed_store *closed_store_new(const char *directory, const struct committee *committee)
+{
+    struct closed_store *store = calloc(1, sizeof *store);
+
+    CHECK(store != NULL);
+    store->directory = strdup(directory);
+    CHECK(store->directory != NULL);
+    store->committee = committee;
+    return store;
+}
+
+void closed_store_free(struct closed_store *store)
+{
+    closed_store_close(store);
+    free(store->directory);
+    free(store);
+}
+
+static void encode_range(uint8_t ret[RANGE_BYTES], const struct closed_store *store)
+{
+    struct writer writer = writer_make(ret, RANGE_BYTES);
+    struct digest checksum;
+
+    writer_u8(&writer, RANGE_VERSION);
+    writer_copy(&writer, &store->committee->digest, sizeof(struct digest));
+    writer_u64(&writer, store->range.begin);
+    writer_u64(&writer, store->range.end);
+    crypto_hash(&checksum, (struct bytes[]){writer_view(&writer)}, 1);
+    writer_copy(&writer, &checksum, sizeof checksum);
+}
+
+bool closed_store_load_range(struct closed_store *store)
+{
+    uint8_t expected[RANGE_BYTES];
+    struct error_line unused;
+    struct text_file file;
+    char path[PATH_MAX];
+
+    if (text_file_read(&file, path_of(path, store, "meta/RANGE"), RANGE_BYTES, false, &unused) !=
+        OK)
+        return false;
+    struct reader reader = reader_make(file.text, file.len);
+    (void)reader_view(&reader, RANGE_HEAD_BYTES);
+    store->range.begin = reader_u64(&reader);
+    store->range.end = reader_u64(&reader);
+    encode_range(expected, store);
+    const bool is_intact = file.len == RANGE_BYTES && memcmp(file.text, expected, RANGE_BYTES) == 0;
+    text_file_free(&file);
+    if (!is_intact) store->range = (struct range){0};
+    return is_intact;
+}
+
+void closed_store_save_range(const struct closed_store *store)
+{
+    uint8_t content[RANGE_BYTES];
+    struct error_line error;
+    char path[PATH_MAX];
+
+    encode_range(content, store);
+    if (file_replace(path_of(path, store, "meta/RANGE"), (struct bytes){content, sizeof content},
+                     &error) != OK)
+        log_warn("history: %s", error.text);
+}
+
+/* So that the next start does not count on the store. */
+static void forget_range(const struct closed_store *store)
+{
+    char path[PATH_MAX];
+
+    (void)unlink(path_of(path, store, "meta/RANGE"));
+}
+
+void closed_store_measure(struct closed_store *store)
+{
+    char path[PATH_MAX];
+
+    store->meta_bytes = store_directory_bytes(path_of(path, store, "meta"));
+    store->log_bytes = store_directory_bytes(path_of(path, store, "batches"));
+}
+
+static void refresh_range(struct closed_store *store)
+{
+    const uint64_t certified = store_number(storage_store(store->storage), META_CERTIFIED);
+    struct storage_stats stats;
+
+    storage_get_stats(store->storage, &stats);
+    const struct range range = {u64_max(stats.oldest_index, 1),
+                                u64_min(stats.newest_index, certified) + 1};
+    if (range.begin == store->range.begin && range.end == store->range.end) return;
+    store->range = range;
+    closed_store_save_range(store);
+}
+
+enum status closed_store_open(struct closed_store *store, struct error_line *error)
+{
+    const struct storage_options options = {
+        .store = {.directory = store->directory, .committee = store->committee, .of_anybody = true},
+        .cache_bytes = CACHE_BYTES,
+    };
+
+    _Static_assert(sizeof error->text >= STORE_ERROR_BYTES, "it takes the store's line");
+    CHECK(store->storage == NULL);
+    const enum status status = storage_open(&store->storage, error->text, &options);
+    if (status != OK && status != ERR_IO) forget_range(store);
+    if (status != OK) return status;
+    if (storage_client_open(&store->client, store->storage, 1) != OK) {
+        closed_store_close(store);
+        return error_line_set(error, ERR_IO, "%s: no file descriptor left", store->directory);
+    }
+    refresh_range(store);
+    return OK;
+}
+
+void closed_store_close(struct closed_store *store)
+{
+    if (store->storage == NULL) return;
+    storage_close(store->storage);
+    storage_client_close(store->client);
+    store->storage = NULL;
+    store->client = NULL;
+    closed_store_measure(store);
+}
+
+static enum status wait_for_answer(struct rope **ret_subdag, struct storage_client *client)
+{
+    struct pollfd readable = {.fd = storage_client_fd(client), .events = POLLIN};
+    struct storage_request *request;
+
+    while ((request = storage_client_take(client)) == NULL) {
+        (void)poll(&readable, 1, -1);
+        storage_client_drain_fd(client);
+    }
+    const enum status status = request->status;
+    if (status == OK && ret_subdag != NULL) *ret_subdag = rope_ref(request->subdag);
+    storage_request_free(request);
+    return status;
+}
+
+enum status closed_store_read(struct rope **ret,
+                              struct closed_store *store,
+                              uint64_t index,
+                              bool certified)
+{
+    CHECK(storage_submit_export(store->client, index, certified, NULL));
+    return wait_for_answer(ret, store->client);
+}
+
+enum status closed_store_prune(struct closed_store *store, uint64_t mark)
+{
+    CHECK(storage_submit_retain(store->client, mark));
+    const enum status status = wait_for_answer(NULL, store->client);
+
+    if (status == OK) refresh_range(store);
+    return status;
+}
+
+bool closed_store_contradicts(struct closed_store *store,
+                              uint64_t index,
+                              const struct digest *digest)
+{
+    uint8_t memory[CORE_KEY_BYTES_MAX], *row = NULL;
+    const struct bytes key = {memory, key_of_number(memory, index)};
+    struct preblock_record record;
+    struct digest stored = *digest;
+    size_t len;
+
+    if (store_get(storage_store(store->storage), &row, &len, TABLE_PREBLOCKS, key) == OK &&
+        preblock_record_open(&record, (struct bytes){row, len}) == OK)
+        preblock_digest(&stored, &record.header);
+    free(row);
+    return !digest_equal(&stored, digest);
+}
+
+enum status closed_store_set_aside(struct closed_store *store, struct error_line *error)
+{
+    char from[PATH_MAX], to[PATH_MAX];
+
+    closed_store_close(store);
+    if (rename(path_of(from, store, "meta"), path_of(to, store, "meta.forked")) == 0) return OK;
+    return error_line_set(error, ERR_IO, "%s: %s", to, strerror(errno));
+}
+
+static int remove_one(const char *path, const struct stat *found, int kind, struct FTW *place)
+{
+    (void)found, (void)kind, (void)place;
+    return remove(path);
+}
+
+/* The first epoch's directory is that of the node, and stays. */
+void closed_store_remove(struct closed_store *store)
+{
+    static const char *const names[] = {"batches", "meta", "lock"};
+    char path[PATH_MAX];
+
+    closed_store_close(store);
+    forget_range(store);
+    for (size_t i = 0; i < sizeof names / sizeof names[0]; i++)
+        (void)nftw(path_of(path, store, names[i]), remove_one, 4, FTW_DEPTH | FTW_PHYS);
+    (void)rmdir(store->directory);
+}

@@ -1,0 +1,59 @@
+/* The store of an epoch that no longer runs. It is open only while it is read or pruned. Every call may block.
+ *
+ * The file meta/RANGE says which pre-blocks it has, so that a start need not open it:
+ *
+ *     version u8 (1) | committee digest 32 | begin u64 | end u64 | BLAKE2b-256 of all that
+ *
+ * That file is a cache. If it is missing or damaged, it is written again. */
+#ifndef CONSENSUS_HISTORY_CLOSED_STORE_H
+#define CONSENSUS_HISTORY_CLOSED_STORE_H
+
+#include "common/config/config.h"
+#include "consensus/history/ranges.h"
+#include "consensus/store/storage.h"
+
+struct closed_store {
+    char *directory;                   /* owned */
+    const struct committee *committee; /* outlives it */
+    struct range range;
+    uint64_t meta_bytes; /* allocated on disk */
+    uint64_t log_bytes;
+    struct storage *storage; /* NULL: not open */
+    struct storage_client *client;
+    uint64_t used; /* the catalog's count of uses at the last one of this store */
+    uint32_t idle_turns;
+    struct closed_store *next;
+};
+
+struct closed_store *closed_store_new(const char *directory, const struct committee *committee);
+void closed_store_free(struct closed_store *store);
+
+/* Sets the range from meta/RANGE; false when that is not possible. */
+bool closed_store_load_range(struct closed_store *store);
+void closed_store_save_range(const struct closed_store *store);
+
+void closed_store_measure(struct closed_store *store);
+
+/* Also sets the range. The errors of storage_open, with a line. */
+enum status closed_store_open(struct closed_store *store, struct error_line *error);
+void closed_store_close(struct closed_store *store); /* also of one that is not open */
+
+/* Of an open one: STORAGE_EXPORT and STORAGE_RETAIN. */
+enum status closed_store_read(struct rope **ret,
+                              struct closed_store *store,
+                              uint64_t index,
+                              bool certified);
+enum status closed_store_prune(struct closed_store *store, uint64_t mark);
+
+/* Of an open one: true when it has this pre-block with another digest. */
+bool closed_store_contradicts(struct closed_store *store,
+                              uint64_t index,
+                              const struct digest *digest);
+
+/* Renames meta to meta.forked, where no start looks. ERR_IO with a line. */
+enum status closed_store_set_aside(struct closed_store *store, struct error_line *error);
+
+/* Deletes its files. */
+void closed_store_remove(struct closed_store *store);
+
+#endif

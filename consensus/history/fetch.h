@@ -1,0 +1,86 @@
+/* Fetches the pre-blocks that a member lacks, from the top of each hole downwards. No I/O and no clock.
+ *
+ *     choose a hole -> learn the digest of its last pre-block -> ask a peer for a run -> verify and store it
+ *
+ * It asks the peer that has taken the least time so far, so a faulty peer wastes no more than its share. */
+#ifndef CONSENSUS_HISTORY_FETCH_H
+#define CONSENSUS_HISTORY_FETCH_H
+
+#include "common/buffer.h"
+#include "consensus/history/run.h"
+
+/* For a whole answer. It doubles each time that a hole stalls after a timeout. */
+#define FETCH_TIMEOUT_US    10000000u
+#define FETCH_DOUBLINGS_MAX 6u
+
+/* How long an attempt waits for peers that are out of reach, and the pause before stalled holes are tried again. */
+#define FETCH_RETRY_US 5000000u
+
+/* A hole that gets only short runs for so long counts as stalled, though its fetch goes on. */
+#define FETCH_TRICKLE_US 60000000u
+
+struct fetch_options {
+    /* Finds the trusted digest of this pre-block, and calls fetch_set_anchor, at once or later. */
+    void (*find_anchor)(void *context, uint64_t index);
+    /* On the control link. */
+    void (*send)(void *context, authority_t peer, struct bytes body);
+    /* As past_take_run. Call fetch_stored later. */
+    void (*take_run)(void *context,
+                     struct buffer *run,
+                     struct range asked,
+                     const struct digest *anchor);
+    void *context;
+};
+
+enum fetch_phase { FETCH_IDLE, FETCH_ANCHORING, FETCH_CHOOSING, FETCH_WAITING, FETCH_STORING };
+
+/* Zero-filled but for the options. */
+struct fetch {
+    struct fetch_options options;
+    enum fetch_phase phase;
+    struct ranges stalled; /* the last attempt brought nothing */
+    struct ranges denied;  /* of those: every peer answered that it lacks them */
+    struct ranges resting; /* of those: not to be tried before retry_us */
+    uint64_t retry_us;
+    uint64_t full_run_us; /* when this hole was new, or last got a full run */
+    uint32_t doublings;
+    uint64_t spent_us[AUTHORITIES_MAX];
+
+    /* The attempt at one hole. */
+    struct range hole;
+    struct digest anchor;
+    uint64_t begun_us;
+    struct authority_set tried;
+    uint32_t denials;
+    bool timed_out;
+
+    /* The question to one peer. */
+    authority_t peer;
+    uint64_t asked_us;
+    struct buffer *run; /* NULL: no part has come */
+    uint32_t total;
+};
+
+struct fetch_peers {
+    uint32_t count;                 /* of the committee, without this member */
+    struct authority_set reachable; /* can be asked now */
+};
+
+/* Call it after each function below, and about once a second. */
+void fetch_step(struct fetch *fetch,
+                const struct ranges *lacking,
+                const struct fetch_peers *peers,
+                uint64_t now_us);
+
+/* NULL: it cannot be found now. */
+void fetch_set_anchor(struct fetch *fetch, const struct digest *anchor, uint64_t now_us);
+
+/* A HISTORY or NO_HISTORY with its kind. False when it is malformed, or answers no open question. */
+bool fetch_receive(struct fetch *fetch, authority_t peer, struct bytes body, uint64_t now_us);
+
+void fetch_stored(struct fetch *fetch, bool is_valid, uint64_t now_us);
+
+/* Forgets the peers and frees a partial run: when the committee changes, and at the end. */
+void fetch_reset(struct fetch *fetch);
+
+#endif

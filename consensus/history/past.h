@@ -1,0 +1,74 @@
+/* The catalog (catalog.h) for an event loop. Opening a large store and verifying a run take long, so one thread does that
+ * work, in the order of the calls. All calls and callbacks are on the loop's thread.
+ *
+ * The file DATA/retained records how far retention has come, so that a node does not fetch what it has pruned. Its two
+ * lines are "version 1" and "from N". */
+#ifndef CONSENSUS_HISTORY_PAST_H
+#define CONSENSUS_HISTORY_PAST_H
+
+#include "consensus/history/catalog.h"
+
+struct event_base;
+struct past;
+
+struct past_options {
+    struct event_base *base;
+    const char *data_directory;    /* outlives it */
+    const struct lineage *lineage; /* outlives it, and may grow */
+
+    /* Takes a STORAGE_EXPORT over, with the status OK or ERR_MISSING. */
+    void (*on_read)(void *context, struct storage_request *request);
+    /* Ends past_take_run. `refusal` is NULL when the run is durable. */
+    void (*on_run)(void *context, const char *refusal);
+    /* A write failed: stop the process. */
+    void (*on_failure)(void *context, const char *why);
+    void *context;
+};
+
+struct past_view {
+    struct ranges held;
+    struct ranges damaged; /* held, but a read has failed */
+    uint64_t floor;        /* N of DATA/retained; 0: there is no such file */
+    struct catalog_bytes bytes;
+};
+
+/* Writes nothing. With a line: ERR_IO, ERR_CORRUPT, ERR_CONFIG. */
+enum status past_open(struct past **ret,
+                      const struct past_options *options,
+                      struct error_line *error);
+
+/* Drops unfinished reads and runs without a callback. NULL is fine. */
+void past_close(struct past *past);
+
+const struct past_view *past_view(const struct past *past);
+
+/* Before past_start, and blocking: adds a store that is on disk. `checks`: open it even if its range is cached. The errors
+ * of storage_open. */
+enum status past_find_store(struct past *past,
+                            const char *directory,
+                            uint64_t epoch,
+                            bool checks,
+                            struct error_line *error);
+
+/* Before past_start: writes DATA/retained with `floor` if there is none. ERR_IO with a line. */
+enum status past_ensure_floor(struct past *past, uint64_t floor, struct error_line *error);
+
+/* Starts the thread. ERR_IO with a line. */
+enum status past_start(struct past *past, struct error_line *error);
+
+/* Adds a store that the caller has just closed. */
+void past_add_store(struct past *past, const char *directory, uint64_t epoch, struct range range);
+
+/* As storage_submit_export. False: no room until the next on_read. */
+bool past_read(struct past *past, uint64_t index, bool certified, void *request_context);
+
+/* Verifies and stores a peer's answer (run_check), and takes the caller's reference. One at a time. */
+void past_take_run(struct past *past,
+                   struct buffer *run,
+                   struct range asked,
+                   const struct digest *anchor);
+
+/* Once a second. Pre-blocks below `mark` are no longer held. */
+void past_turn(struct past *past, uint64_t mark);
+
+#endif

@@ -1,0 +1,59 @@
+#include "consensus/history/ranges.h"
+
+/* `range` lies above all members. */
+static void append(struct ranges *set, struct range range)
+{
+    if (range_size(range) == 0) return;
+    if (set->count > 0 && set->items[set->count - 1].end == range.begin) {
+        set->items[set->count - 1].end = range.end;
+        return;
+    }
+    if (set->count == RANGES_MAX)
+        memmove(&set->items[0], &set->items[1], --set->count * sizeof set->items[0]);
+    set->items[set->count++] = range;
+}
+
+static void assign(struct ranges *set, struct range range, bool is_member)
+{
+    if (range_size(range) == 0) return;
+    const struct ranges old = *set;
+
+    set->count = 0;
+    for (const struct range *item = old.items; item < old.items + old.count; item++)
+        append(set, (struct range){item->begin, u64_min(item->end, range.begin)});
+    if (is_member) append(set, range);
+    for (const struct range *item = old.items; item < old.items + old.count; item++)
+        append(set, (struct range){u64_max(item->begin, range.end), item->end});
+}
+
+void ranges_add(struct ranges *set, struct range range)
+{
+    assign(set, range, true);
+}
+
+void ranges_remove(struct ranges *set, struct range range)
+{
+    assign(set, range, false);
+}
+
+void ranges_subtract(struct ranges *set, const struct ranges *other)
+{
+    for (uint32_t i = 0; i < other->count; i++)
+        ranges_remove(set, other->items[i]);
+}
+
+uint64_t ranges_size(const struct ranges *set)
+{
+    uint64_t size = 0;
+
+    for (uint32_t i = 0; i < set->count; i++)
+        size += range_size(set->items[i]);
+    return size;
+}
+
+uint64_t ranges_next(const struct ranges *set, uint64_t index)
+{
+    for (uint32_t i = 0; i < set->count; i++)
+        if (index < set->items[i].end) return u64_max(index, set->items[i].begin);
+    return 0;
+}

@@ -1,0 +1,46 @@
+/* Sets of pre-block indexes. */
+#ifndef CONSENSUS_HISTORY_RANGES_H
+#define CONSENSUS_HISTORY_RANGES_H
+
+#include "common/format/format.h"
+
+/* From `begin` up to, but without, `end`. Empty unless begin < end. */
+struct range {
+    uint64_t begin;
+    uint64_t end;
+};
+
+static inline bool range_has(struct range range, uint64_t index)
+{
+    return index >= range.begin && index < range.end;
+}
+
+static inline uint64_t range_size(struct range range)
+{
+    return u64_minus(range.end, range.begin);
+}
+
+/* A set that would need more ranges loses its lowest one. */
+#define RANGES_MAX 64u
+
+/* Ascending; no item is empty or touches another. Zero-filled: the empty set. */
+struct ranges {
+    uint32_t count;
+    struct range items[RANGES_MAX];
+};
+
+void ranges_add(struct ranges *set, struct range range);
+void ranges_remove(struct ranges *set, struct range range);
+void ranges_subtract(struct ranges *set, const struct ranges *other);
+
+uint64_t ranges_size(const struct ranges *set);
+
+/* The lowest member that is at least `index`; 0: none. */
+uint64_t ranges_next(const struct ranges *set, uint64_t index);
+
+static inline bool ranges_have(const struct ranges *set, uint64_t index)
+{
+    return index > 0 && ranges_next(set, index) == index;
+}
+
+#endif

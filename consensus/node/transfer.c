@@ -1,0 +1,334 @@
+/* Connects consensus/history to the present epoch's mesh and to the node's stores. */
+#include <inttypes.h>
+#include <stdlib.h>
+
+#include "common/log.h"
+#include "consensus/node/internal.h"
+#include "proto/proto.h"
+
+/* Of a link's budget: for a frame that is malformed or was not asked for, and for a run that fails verification. */
+#define USELESS_BYTES_PER_US 16u
+#define FALSE_RUN_US         1000000u
+
+struct transfer {
+    struct node *node;
+    uint64_t epoch; /* by whose committee the two below number the peers */
+    struct fetch fetch;
+    struct supply supply;
+    struct event *supply_timer;
+    uint64_t run_epoch; /* in which the run came that is being verified */
+    struct log_change logged;
+};
+
+/* NULL while there are no links that `fetch` and `supply` could use. */
+static const struct epoch *linked_epoch(const struct transfer *transfer)
+{
+    const struct epoch *present = epochs_present(transfer->node);
+
+    return present != NULL && present->mesh != NULL && present->number == transfer->epoch ? present
+                                                                                          : NULL;
+}
+
+static void send_on(const struct transfer *transfer,
+                    authority_t peer,
+                    enum mesh_link link,
+                    struct bytes body)
+{
+    const struct epoch *epoch = linked_epoch(transfer);
+    struct buffer *frame = buffer_frame(body);
+
+    if (epoch != NULL) (void)mesh_send(epoch->mesh, peer, link, frame);
+    buffer_unref(frame);
+}
+
+/* ---- what is missing ------------------------------------------------------------------------- */
+
+/* What the epochs that have ended, but still run, have yet to order and certify here. */
+static struct ranges catching_up(const struct node *node)
+{
+    struct ranges ranges = {0};
+
+    for (const struct epoch *epoch = node->oldest; epoch != NULL; epoch = epoch->next)
+        if (epoch->core != NULL && epoch->end != NULL)
+            ranges_add(&ranges, (struct range){epoch->certified + 1, epoch->end->last.index + 1});
+    return ranges;
+}
+
+/* What retention says to keep, and only a fetch can bring. */
+static struct ranges lacking(const struct node *node)
+{
+    const struct epoch *present = epochs_present(node);
+    const struct ranges coming = catching_up(node);
+    struct ranges readable = history_held(node), ranges = {0};
+
+    if (present == NULL) return ranges;
+    ranges_subtract(&readable, &past_view(node->past)->damaged);
+    ranges_add(&ranges, (struct range){retention_first_wanted(node), present->oldest});
+    ranges_subtract(&ranges, &readable);
+    ranges_subtract(&ranges, &coming);
+    return ranges;
+}
+
+/* Without those that no peer has and no rollup needs. */
+static struct ranges missing(const struct transfer *transfer)
+{
+    const uint64_t last_free = hold_last_free(transfer->node->hold);
+    struct ranges ranges = lacking(transfer->node), needless = transfer->fetch.denied;
+
+    if (last_free < UINT64_MAX) ranges_remove(&needless, (struct range){last_free + 1, UINT64_MAX});
+    ranges_subtract(&ranges, &needless);
+    return ranges;
+}
+
+struct transfer_status transfer_status(const struct transfer *transfer)
+{
+    const struct ranges coming = catching_up(transfer->node);
+    struct ranges ranges = missing(transfer);
+    struct transfer_status status = {.missing = ranges_size(&ranges) + ranges_size(&coming)};
+
+    ranges_subtract(&ranges, &transfer->fetch.stalled);
+    status.under_way = ranges_size(&ranges) + ranges_size(&coming);
+    return status;
+}
+
+static void log_state(struct transfer *transfer)
+{
+    enum { COMPLETE, FETCHING, UNANSWERED, PRUNED, LOST } state = COMPLETE;
+    const struct ranges all = lacking(transfer->node), needed = missing(transfer);
+    const struct ranges *shown = needed.count > 0 ? &needed : &all;
+    const struct range hole = shown->items[u64_minus(shown->count, 1)];
+    static const char *const texts[] = {
+        [FETCHING] = "fetching them from peers",
+        [UNANSWERED] = "no peer in reach supplies them; do not wipe another member",
+        [PRUNED] = "no peer keeps them either",
+        [LOST] = "a rollup may need them, and no peer has them",
+    };
+
+    if (all.count > 0)
+        state = needed.count == 0                                     ? PRUNED
+                : ranges_have(&transfer->fetch.denied, hole.end - 1)  ? LOST
+                : ranges_have(&transfer->fetch.stalled, hole.end - 1) ? UNANSWERED
+                                                                      : FETCHING;
+    if (!log_changed(&transfer->logged, state)) return;
+    if (state == COMPLETE)
+        log_info("history: no pre-block is missing any more");
+    else
+        log_at(state == UNANSWERED || state == LOST ? LOG_LEVEL_WARN : LOG_LEVEL_INFO,
+               "history: pre-blocks %" PRIu64 " to %" PRIu64 " are missing here: %s", hole.begin,
+               hole.end - 1, texts[state]);
+}
+
+/* ---- fetching -------------------------------------------------------------------------------- */
+
+static void step_fetch(struct transfer *transfer)
+{
+    const struct epoch *epoch = linked_epoch(transfer);
+
+    if (epoch == NULL || !epoch->ready || transfer->node->stopping) return;
+    const struct ranges ranges = lacking(transfer->node);
+    struct fetch_peers peers = {.count = epoch->file.committee.count - 1};
+
+    for (authority_t peer = 0; peer < epoch->file.committee.count; peer++)
+        if (authority_set_has(&epoch->suppliers, peer) &&
+            mesh_is_up(epoch->mesh, peer, MESH_CONTROL) && mesh_is_up(epoch->mesh, peer, MESH_BULK))
+            authority_set_add(&peers.reachable, peer);
+    fetch_step(&transfer->fetch, &ranges, &peers, node_now_us());
+    log_state(transfer);
+}
+
+/* The one that ends the epoch of this pre-block; NULL: it is of the newest epoch. */
+static const struct handover *next_handover(const struct node *node, uint64_t index)
+{
+    uint64_t number = lineage_first(node->network->lineage)->epoch;
+    const struct handover *end;
+
+    while ((end = lineage_end(node->network->lineage, number)) != NULL && end->last.index < index)
+        number++;
+    return end;
+}
+
+/* Of a handover, or of the checkpoint from which a core has started and not yet gone on. NULL: neither. */
+static const struct digest *known_digest(const struct node *node, uint64_t index)
+{
+    const struct handover *end = next_handover(node, index);
+
+    if (end != NULL && end->last.index == index) return &end->digest;
+    for (const struct epoch *epoch = node->oldest; epoch != NULL; epoch = epoch->next)
+        if (epoch->core != NULL && core_chain(epoch->core)->index == index)
+            return &core_chain(epoch->core)->digest;
+    return NULL;
+}
+
+/* True inside an ended epoch whose pre-blocks here do not reach its handover yet: retired keys could have made them. */
+static bool is_unlinked(const struct node *node, uint64_t index)
+{
+    const struct ranges held = history_held(node);
+    const struct handover *end = next_handover(node, index);
+    struct ranges rest = {0};
+
+    if (end != NULL) ranges_add(&rest, (struct range){index + 1, end->last.index + 1});
+    ranges_subtract(&rest, &held);
+    return rest.count > 0;
+}
+
+static void find_anchor(void *context, uint64_t index)
+{
+    struct transfer *transfer = context;
+    const struct digest *known = known_digest(transfer->node, index);
+
+    if (is_unlinked(transfer->node, index))
+        fetch_set_anchor(&transfer->fetch, NULL, node_now_us());
+    else if (known != NULL || !history_read(transfer->node, index + 1, false, &transfer->fetch))
+        fetch_set_anchor(&transfer->fetch, known, node_now_us());
+}
+
+/* `successor`: the pre-block above the hole; NULL: it could not be read. */
+static void take_anchor(struct transfer *transfer, const struct rope *successor)
+{
+    struct preblock header;
+    struct subdag subdag;
+
+    if (successor != NULL) {
+        struct writer whole = writer_make(malloc(successor->len), successor->len);
+
+        CHECK(whole.data != NULL);
+        rope_write(&whole, successor);
+        CHECK(subdag_open(&subdag, writer_view(&whole)) == OK);
+        struct reader reader = reader_make(subdag.preblock_header.data, subdag.preblock_header.len);
+        preblock_decode(&header, &reader);
+        CHECK(reader_done(&reader));
+        free(whole.data);
+    }
+    fetch_set_anchor(&transfer->fetch, successor != NULL ? &header.previous : NULL, node_now_us());
+}
+
+static void send_question(void *transfer, authority_t peer, struct bytes body)
+{
+    send_on(transfer, peer, MESH_CONTROL, body);
+}
+
+static void take_run(void *context,
+                     struct buffer *run,
+                     struct range asked,
+                     const struct digest *anchor)
+{
+    struct transfer *transfer = context;
+
+    transfer->run_epoch = transfer->epoch;
+    past_take_run(transfer->node->past, run, asked, anchor);
+}
+
+void transfer_run_done(struct transfer *transfer, const char *refusal)
+{
+    const struct epoch *epoch = linked_epoch(transfer);
+    const authority_t peer = transfer->fetch.peer;
+
+    if (refusal != NULL && epoch != NULL && epoch->number == transfer->run_epoch) {
+        log_warn("history: the answer of %s is refused: %s", epoch->file.entries[peer].name,
+                 refusal);
+        mesh_charge(epoch->mesh, peer, MESH_BULK, FALSE_RUN_US);
+    }
+    fetch_stored(&transfer->fetch, refusal == NULL, node_now_us());
+    step_fetch(transfer);
+}
+
+/* ---- supplying ------------------------------------------------------------------------------- */
+
+static void step_supply(struct transfer *transfer)
+{
+    node_arm(transfer->supply_timer, supply_step(&transfer->supply, node_now_us()));
+}
+
+static void on_supply_timer(evutil_socket_t fd, short what, void *transfer)
+{
+    (void)fd, (void)what;
+    step_supply(transfer);
+}
+
+static enum supply_read read_for_peer(void *context, uint64_t index)
+{
+    struct transfer *transfer = context;
+    const struct ranges held = history_held(transfer->node), coming = catching_up(transfer->node);
+
+    if (ranges_have(&coming, index) || history_awaits_certificate(transfer->node, index))
+        return SUPPLY_UNREADABLE;
+    if (!ranges_have(&held, index)) return SUPPLY_NOT_HELD;
+    return history_read(transfer->node, index, true, &transfer->supply) ? SUPPLY_READING
+                                                                        : SUPPLY_UNREADABLE;
+}
+
+static void send_answer(void *transfer, authority_t peer, struct bytes body)
+{
+    send_on(transfer, peer, MESH_BULK, body);
+}
+
+/* ---- both ------------------------------------------------------------------------------------ */
+
+void transfer_turn(struct transfer *transfer)
+{
+    const uint64_t newest = transfer->node->network->newest.committee.epoch;
+
+    if (transfer->epoch != newest) {
+        transfer->epoch = newest;
+        fetch_reset(&transfer->fetch);
+        supply_reset(&transfer->supply);
+    }
+    step_fetch(transfer);
+}
+
+void transfer_receive(const struct epoch *epoch,
+                      authority_t peer,
+                      enum mesh_link link,
+                      struct bytes body)
+{
+    struct transfer *transfer = epoch->node->transfer;
+    const bool is_question = body.data[0] == WIRE_WANT_HISTORY;
+    const bool is_useful =
+        epoch == linked_epoch(transfer) &&
+        (is_question ? supply_receive(&transfer->supply, peer, body)
+                     : fetch_receive(&transfer->fetch, peer, body, node_now_us()));
+
+    if (!is_useful) mesh_charge(epoch->mesh, peer, link, body.len / USELESS_BYTES_PER_US);
+    if (is_question)
+        step_supply(transfer);
+    else
+        step_fetch(transfer);
+}
+
+bool transfer_take_read(struct transfer *transfer, const struct storage_request *request)
+{
+    const struct rope *subdag = request->status == OK ? request->subdag : NULL;
+
+    if (request->context == &transfer->fetch) {
+        take_anchor(transfer, subdag);
+        step_fetch(transfer);
+        return true;
+    }
+    if (request->context != &transfer->supply) return false;
+    supply_add(&transfer->supply, subdag, node_now_us());
+    step_supply(transfer);
+    return true;
+}
+
+struct transfer *transfer_open(struct node *node)
+{
+    struct transfer *transfer = calloc(1, sizeof *transfer);
+
+    CHECK(transfer != NULL);
+    transfer->node = node;
+    transfer->fetch.options =
+        (struct fetch_options){find_anchor, send_question, take_run, transfer};
+    transfer->supply.options = (struct supply_options){read_for_peer, send_answer, transfer};
+    transfer->supply_timer = evtimer_new(node->base, on_supply_timer, transfer);
+    transfer->logged.any = true; /* a complete history at the start is no news */
+    return transfer;
+}
+
+void transfer_close(struct transfer *transfer)
+{
+    if (transfer == NULL) return;
+    fetch_reset(&transfer->fetch);
+    supply_reset(&transfer->supply);
+    event_free(transfer->supply_timer);
+    free(transfer);
+}

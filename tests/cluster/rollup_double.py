@@ -1,0 +1,26 @@
+"""A stand-in for the routes of a rollup node that --retain-for reads."""
+
+import http.server
+import json
+import threading
+from collections.abc import Callable
+
+
+def serve_as_rollup(record: str, applied: Callable[[], int]) -> int:
+    """Answers --retain-for as a rollup in mode inbox that has applied so many pre-blocks. Returns the port."""
+
+    class Handler(http.server.BaseHTTPRequestHandler):
+        def do_GET(self) -> None:
+            answer = (None if "commitment" in self.path else 1 if self.path.endswith("/level")
+                      else record if "/authorities/" in self.path
+                      else "0000" if "settings" in self.path else f"{applied():016x}")
+            body = json.dumps(answer).encode()
+            self.wfile.write(b"HTTP/1.0 200 OK\r\nContent-Length: %d\r\n\r\n%s" % (len(body), body))
+
+    class Server(http.server.ThreadingHTTPServer):
+        def handle_error(self, *_: object) -> None:
+            """A node was killed in the middle of a request."""
+
+    server = Server(("127.0.0.1", 0), Handler)
+    threading.Thread(target=server.serve_forever, daemon=True).start()
+    return server.server_port

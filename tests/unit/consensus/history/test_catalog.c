@@ -1,0 +1,242 @@
+/* Run files and the range of a closed store: their golden files, damage, repair and retention. */
+#include <limits.h>
+#include <stdlib.h>
+#include <sys/stat.h>
+
+#include "consensus/history/catalog.h"
+#include "tests/unit/proto/epoch_world.h"
+#include "tests/unit/proto/verify_world.h"
+#include "tests/unit/unit.h"
+
+static char directory[64];
+static struct lineage *lineage;
+static struct catalog *catalog;
+static struct error_line error;
+static struct range damaged;
+
+static const char *path_of(const char *name)
+{
+    static char path[PATH_MAX];
+
+    snprintf(path, sizeof path, "%s/%s", directory, name);
+    return path;
+}
+
+static void add_run(uint64_t begin, uint64_t end)
+{
+    static uint8_t memory[16384];
+    static struct run run;
+    struct writer writer = writer_make(memory, sizeof memory);
+
+    run.range = (struct range){begin, end};
+    for (uint64_t index = begin; index < end; index++) {
+        const struct bytes item = epoch_run_item(index, true);
+
+        run.items[end - 1 - index] = (struct bytes){memory + writer.len, item.len};
+        writer_copy(&writer, item.data, item.len);
+    }
+    assert_false(writer.failed);
+    assert_int_equal(catalog_add_run(catalog, &run, &error), OK);
+}
+
+/* What is read must be right. */
+static bool reads(uint64_t index, bool certified)
+{
+    struct rope *rope = catalog_read(catalog, index, certified, &damaged, &error);
+
+    if (rope == NULL) return false;
+    const struct bytes expected = epoch_run_item(index, certified);
+    assert_int_equal(rope->len, expected.len);
+    assert_memory_equal(rope->pieces[0].buffer->data, expected.data, expected.len);
+    rope_unref(rope);
+    return true;
+}
+
+static void assert_golden(const char *path, const char *golden)
+{
+    struct text_file found, expected;
+
+    assert_int_equal(text_file_read(&found, path, 1 << 16, false, &error), OK);
+    assert_int_equal(text_file_read(&expected, golden, 1 << 16, false, &error), OK);
+    assert_int_equal(found.len, expected.len);
+    assert_memory_equal(found.text, expected.text, expected.len);
+    text_file_free(&found);
+    text_file_free(&expected);
+}
+
+/* False behind the end of the file. */
+static bool flip(const char *path, long offset)
+{
+    FILE *file = fopen(path, "r+");
+
+    assert_int_equal(fseek(file, offset, SEEK_SET), 0);
+    const int byte = fgetc(file);
+    assert_int_equal(fseek(file, offset, SEEK_SET), 0);
+    if (byte != EOF) fputc(byte ^ 1, file);
+    fclose(file);
+    return byte != EOF;
+}
+
+static int set_up(void **state)
+{
+    (void)state;
+    snprintf(directory, sizeof directory, "/tmp/dsn-catalog-XXXXXX");
+    assert_non_null(mkdtemp(directory));
+    lineage = epoch_lineage(0);
+    assert_int_equal(catalog_open(&catalog, directory, lineage, &error), OK);
+    add_run(3, 5);
+    return 0;
+}
+
+static int tear_down(void **state)
+{
+    (void)state;
+    catalog_close(catalog);
+    lineage_free(lineage);
+    unit_remove_tree(directory);
+    return 0;
+}
+
+static void runs_survive_a_restart_until_they_are_pruned(void **state)
+{
+    struct ranges held = {0};
+
+    (void)state;
+    assert_golden(path_of("history/3-4.run"), GOLDEN "/history_v1.run");
+    add_run(7, 9);
+    add_run(1, 3);
+    assert_int_equal(file_replace(path_of("history/5-6.run.new"), epoch_handover(0), &error), OK);
+    catalog_close(catalog);
+    assert_int_equal(catalog_open(&catalog, directory, lineage, &error), OK);
+    catalog_list_runs(catalog, &held);
+    assert_int_equal(ranges_size(&held), 6);
+    for (uint64_t index = 1; index < 10; index++)
+        assert_int_equal(reads(index, index % 2), ranges_have(&held, index));
+    catalog_turn(catalog, 4);
+    assert_false(reads(2, true));
+    assert_true(reads(4, true));
+    catalog_turn(catalog, 9);
+    assert_int_equal(catalog_bytes(catalog).log, 0);
+    assert_int_equal(run_file_bytes(path_of("history"), (struct range){7, 9}), 0);
+}
+
+static void damage_costs_one_preblock_and_can_be_repaired(void **state)
+{
+    const char *path = path_of("history/3-4.run");
+
+    (void)state;
+    for (long offset = 0; flip(path, offset); flip(path, offset), offset += offset < 80 ? 1 : 37)
+        assert_int_equal(reads(3, true) + reads(4, true), 1);
+    assert_true(flip(path, 100));
+    assert_false(reads(4, true));
+    assert_int_equal(range_size(damaged), 1);
+    add_run(4, 5);
+    assert_true(reads(3, true) && reads(4, true));
+    assert_int_equal(remove(path), 0);
+    assert_false(reads(3, true));
+    assert_int_equal(range_size(damaged), 2);
+}
+
+static void another_network_refuses_the_runs(void **state)
+{
+    struct lineage *other = lineage_new(verify_world_committee());
+    struct catalog *refused = NULL;
+
+    (void)state;
+    assert_int_equal(catalog_open(&refused, directory, other, &error), ERR_CONFIG);
+    lineage_free(other);
+}
+
+static void a_cached_range_is_used_only_when_intact(void **state)
+{
+    struct closed_store *store = closed_store_new(directory, epoch_committee(1));
+
+    (void)state;
+    assert_int_equal(mkdir(path_of("meta"), 0700), 0);
+    store->range = (struct range){3, 500};
+    closed_store_save_range(store);
+    const char *path = path_of("meta/RANGE");
+    assert_golden(path, GOLDEN "/range_v1.bin");
+    for (long offset = 0; flip(path, offset); flip(path, offset++))
+        assert_false(closed_store_load_range(store));
+    assert_true(closed_store_load_range(store));
+    assert_int_equal(store->range.end, 500);
+    store->committee = epoch_committee(2);
+    assert_false(closed_store_load_range(store));
+    closed_store_free(store);
+}
+
+/* A store of epoch 0 with the record of pre-block 1, in the catalog. */
+static struct closed_store *add_store(void)
+{
+    const struct storage_options options = {
+        .store = {.directory = directory, .mode = STORE_INIT, .committee = epoch_committee(0)}};
+    struct closed_store *closed = closed_store_new(directory, epoch_committee(0));
+    const struct preblock header = epoch_preblock(1);
+    struct store_batch *batch = store_batch_new();
+    uint8_t key[CORE_KEY_BYTES_MAX], memory[512];
+    struct writer writer = writer_make(memory, sizeof memory);
+    const struct vertex_ref anchor = {0};
+    struct storage *storage;
+
+    preblock_record_write_begin(&writer, &header, &anchor, 1);
+    preblock_record_write_vertex(&writer, &anchor, header.batches);
+    preblock_record_write_batches_count(&writer, header.batches);
+    for (uint32_t i = 0; i < header.batches; i++)
+        preblock_record_write_batch(&writer, &(struct preblock_batch){0});
+    store_batch_put(batch, TABLE_PREBLOCKS, (struct bytes){key, key_of_number(key, 1)},
+                    writer_view(&writer));
+    store_batch_put(batch, TABLE_META, META_CERTIFIED, (struct bytes){(uint8_t[8]){1}, 8});
+    assert_int_equal(storage_open(&storage, error.text, &options), OK);
+    assert_int_equal(store_commit(storage_store(storage), &batch, 1), OK);
+    storage_close(storage);
+    store_batch_free(batch);
+    assert_int_equal(closed_store_open(closed, &error), OK);
+    closed_store_close(closed);
+    catalog_take_store(catalog, closed);
+    return closed;
+}
+
+static void a_store_of_another_history_is_set_aside(void **state)
+{
+    static struct run run = {.range = {2, 3}};
+    struct range lost = {0};
+    struct stat found;
+
+    (void)state;
+    (void)add_store();
+    run.previous = epoch_preblock(2).previous;
+    assert_int_equal(catalog_drop_fork(catalog, &run, &lost, &error), OK);
+    assert_int_equal(range_size(lost), 0);
+    run.previous.bytes[0] ^= 1;
+    assert_int_equal(catalog_drop_fork(catalog, &run, &lost, &error), OK);
+    assert_true(range_has(lost, 1));
+    assert_int_equal(stat(path_of("meta.forked"), &found), 0);
+}
+
+static void a_broken_store_loses_its_cached_range(void **state)
+{
+    struct closed_store *store = add_store();
+
+    (void)state;
+    assert_true(closed_store_load_range(store));
+    unit_remove_tree(path_of("batches"));
+    assert_false(reads(1, true));
+    assert_false(closed_store_load_range(store));
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup_teardown(runs_survive_a_restart_until_they_are_pruned, set_up,
+                                        tear_down),
+        cmocka_unit_test_setup_teardown(damage_costs_one_preblock_and_can_be_repaired, set_up,
+                                        tear_down),
+        cmocka_unit_test_setup_teardown(a_store_of_another_history_is_set_aside, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(a_broken_store_loses_its_cached_range, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(another_network_refuses_the_runs, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(a_cached_range_is_used_only_when_intact, set_up, tear_down),
+    };
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
