@@ -30,16 +30,16 @@ def read(cluster, n, first, last, *flags):
 
 
 def refusal(cluster, n, from_id):
-    return cluster.run(cluster.tool("dsn-listener"), "--endpoint", cluster.url(n, EXPORT), "--complete", "--from-id", from_id,
-                       code=1).stderr
+    return cluster.run(cluster.tool("dsn-listener"), "--endpoint", cluster.url(n, EXPORT), "--complete",
+                       "--from-id", from_id, code=1).stderr
 
 
 def rejoin(cluster, n):
     cluster.kill9(n)
     shutil.rmtree(cluster.data(n))
     cluster.start(n, "--rejoin", "--committee", cluster.directory / "operator.json")
-    until(lambda: (status := cluster.status(n)).get("ready") and status["missing_batches"] == status["lag_preblocks"] == 0
-          and status["oldest_index"] == 1, 60, lambda: f"node {n} serves from pre-block 1: {cluster.status(n)}")
+    until(lambda: cluster.status(n).get("oldest_index") == 1 and cluster.is_ready(n), 60,
+          lambda: f"node {n} serves from pre-block 1: {cluster.status(n)}")
 
 
 def all_rejoin_after_a_handover(cluster):
@@ -94,7 +94,8 @@ def damage_is_repaired(cluster, last):
     run.write_bytes(run.read_bytes()[:-1])
     shutil.rmtree(cluster.data(2) / "epoch-2")
     read(cluster, 2, 1, last)
-    check("corrupt or truncated" in log_of(cluster, 2) and "epoch-2: no store here" in log_of(cluster, 2), "no log line")
+    for cause in ("corrupt or truncated", "epoch-2: no store here"):
+        check(cause in log_of(cluster, 2), f"the log lacks {cause!r}")
     step("a truncated file and a deleted store are fetched again")
 
 
@@ -136,7 +137,8 @@ def a_checkpoint_skips_nothing(cluster, rollup):
     last = commit_rounds(400)
     rollup["applied"] = needed - 1
     for n in cluster.running():
-        until(lambda n=n: cluster.value(n, "oldest_index") == needed and not list(cluster.data(n).glob("history/*.run")), 60,
+        until(lambda n=n: cluster.value(n, "oldest_index") == needed
+              and not list(cluster.data(n).glob("history/*.run")), 60,
               lambda n=n: f"node {n} prunes up to {needed}: {cluster.status(n)}")
     cluster.kill9(3)
     shutil.rmtree(cluster.data(3))

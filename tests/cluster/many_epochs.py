@@ -25,7 +25,8 @@ def measure(cluster, when):
     process = pathlib.Path(f"/proc/{cluster.nodes[1].child.pid}")
     status = dict(line.split()[:2] for line in (process / "status").read_text().splitlines() if len(line.split()) > 1)
     step(f"{when}: {len(list((process / 'fd').iterdir()))} descriptors, {status['Threads:']} threads, "
-         f"{int(status['VmRSS:']) / 1024:.1f} MiB resident, {cluster.metric(1, 'dsn_disk_bytes') / 2**20:.1f} MiB on disk")
+         f"{int(status['VmRSS:']) / 1024:.1f} MiB resident, "
+         f"{cluster.metric(1, 'dsn_disk_bytes') / 2**20:.1f} MiB on disk")
 
 
 def test(args, directory, clusters):
