@@ -222,6 +222,7 @@ void hold_expect(struct hold *hold, const struct committee *committee)
     for (size_t i = 0; i < hold->count; i++)
         hold->rollups[i].committee = committee;
     if (hold->count > 0) event_add(hold->timer, &period);
+    event_active(hold->timer, EV_TIMEOUT, 0);
 }
 
 void hold_close(struct hold *hold)
