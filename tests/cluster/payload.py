@@ -167,17 +167,18 @@ def slots_by_name(cluster, rollup):
         return json.loads(rollup.get(cluster.rollup_port, path) or "null")
 
     def attested():
-        """One of the sequencer's; some were lost to the faults."""
+        """One of the sequencer's; some were lost to the faults, and the oldest may expire between two requests."""
         for item in get("/publisher/1/local/dal/injected/operations/statuses"):
             if item["status"]["status"] == "included":
                 found = f"/levels/{item['status']['layer1']['level']}/slots/{item['status']['operation']['slot_index']}"
                 if get(found + "/status") == {"kind": "attested", "attestation_lag": 2}:
-                    return found
+                    answers = get(found + "/pages"), get(found + "/content")
+                    if all(answers):
+                        return answers
         return None
 
-    slot = until(attested, 60, "a slot was published and attested")
-    pages = get(slot + "/pages")
-    check(len(pages) == 96 and "".join(pages) == get(slot + "/content"), "the pages are the slot's")
+    pages, content = until(attested, 60, "a slot was published and attested")
+    check(len(pages) == 96 and "".join(pages) == content, "the pages are the slot's")
     check(bytes.fromhex(pages[0]).startswith(b"DSN2"), f"another content: {pages[0][:80]}")
 
     def publish():
