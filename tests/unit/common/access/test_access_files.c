@@ -282,8 +282,11 @@ static void write_lines(const char *path, const char *text, const char *begin, c
     FILE *file = fopen(path, "w");
 
     assert_non_null(file);
-    for (; *text != '\0'; text += strcspn(text, "\n") + 1)
-        fprintf(file, "%s%.*s%s", begin, (int)strcspn(text, "\n"), text, end);
+    for (; *text != '\0'; text += strcspn(text, "\n") + 1) {
+        fputs(begin, file);
+        fwrite(text, 1, strcspn(text, "\n"), file);
+        fputs(end, file);
+    }
     fclose(file);
 }
 
