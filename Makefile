@@ -13,7 +13,7 @@ ARGS ?=
 .PHONY: help setup build test test-quick test-octez demo demo-octez run-dsn kill-dsn run-listener run-spammer run-sequencer \
 	run-rollup run-feeder run-observer run-operator bench bench-sweep bench-observer bench-rollup kernel-cost kernel-flood rollup-faults fuzz fuzz-seeded tsan power-loss under-fire epochs fire-drill mutations soak deb lint format clean
 
-.PHONY: bench-state bench-epochs operations
+.PHONY: bench-state bench-epochs operations programs
 
 help: ## this list
 	@grep -hE '^[a-z-]+:.*##' $(MAKEFILE_LIST) | sed -E 's/^([a-z-]+):.*## /\1\t/' | \
@@ -22,7 +22,11 @@ help: ## this list
 setup: ## install missing Debian packages (root or sudo)
 	@./scripts/setup.sh
 
-build: setup ## build every program into build/release
+programs: ## build only the programs, without installing test tools
+	@./scripts/setup.sh build
+	@./scripts/build.sh $(BUILD) -Dtests=false
+
+build: setup ## build every program and test into build/release
 	@./scripts/build.sh $(BUILD)
 
 test: setup ## every test, and most again under ASan + UBSan; ends with "N passed, N failed"
@@ -33,7 +37,13 @@ test-quick: build ## unit, golden and lint tests only
 	@./scripts/setup.sh lint
 	@meson test -C $(BUILD) --suite unit --suite golden --suite lint --print-errorlogs
 
-demo: build ## the main job end to end: one transaction from client to kernel (KEEP=1 leaves it running)
+DEMO_TARGETS := consensus/node/dsn-node consensus/tools/dsn consensus/tools/dsn-spammer observer/dsn-observer \
+	rollup-kernel/dsn-rollup rollup-kernel/kernel.wasm sequencer/dsn-sequencer \
+	$(if $(filter reveal,$(MODE)),sequencer/dsn-feeder)
+
+demo: ## the main job end to end: one transaction from client to kernel (KEEP=1 leaves it running)
+	@./scripts/setup.sh build
+	@TARGETS="$(DEMO_TARGETS)" ./scripts/build.sh $(BUILD) -Dtests=false
 	@./scripts/demo.sh
 
 # These two look for Octez before they build anything.
@@ -49,29 +59,29 @@ test-octez: ## every mode, the bridge, an upgrade and a refutation game on that 
 	@$(MAKE) --no-print-directory build
 	@$(OCTEZ_PYTHON) tests/octez/run.py --build $(BUILD) $(ARGS)
 
-run-dsn: build ## a fresh local committee of 7 nodes in the foreground; Ctrl-C stops them
+run-dsn: programs ## a fresh local committee of 7 nodes in the foreground; Ctrl-C stops them
 	@./scripts/cluster.sh run
 
 kill-dsn: ## stop exactly what run-dsn, run-rollup, run-sequencer and demo started
 	@./scripts/cluster.sh kill
 
-run-listener: build ## print pre-blocks (ENDPOINT=http://127.0.0.1:64011 FROM_ID=0 ARGS=...)
+run-listener: programs ## print pre-blocks (ENDPOINT=http://127.0.0.1:64011 FROM_ID=0 ARGS=...)
 	@$(BUILD)/consensus/tools/dsn-listener --endpoint $(ENDPOINT) --from-id $(FROM_ID) $(ARGS)
 
-run-spammer: build ## send transactions (ENDPOINT=http://127.0.0.1:64012 SLEEP=1000 ARGS=...)
+run-spammer: programs ## send transactions (ENDPOINT=http://127.0.0.1:64012 SLEEP=1000 ARGS=...)
 	@$(BUILD)/consensus/tools/dsn-spammer --endpoint $(if $(filter command environment,$(origin ENDPOINT)),$(ENDPOINT),$(TX_ENDPOINT)) \
 		--sleep $(SLEEP) $(ARGS)
 
-run-rollup: build ## a local rollup node with the packed kernel of the local committee
+run-rollup: programs ## a local rollup node with the packed kernel of the local committee
 	@./scripts/cluster.sh rollup $(ARGS)
 
-run-feeder: build ## pages for the local rollup node, with MODE=reveal
+run-feeder: programs ## pages for the local rollup node, with MODE=reveal
 	@./scripts/cluster.sh feeder $(ARGS)
 
-run-observer: build ## the page of the local network: http://127.0.0.1:64000
+run-observer: programs ## the page of the local network: http://127.0.0.1:64000
 	@./scripts/cluster.sh observer $(ARGS)
 
-run-sequencer: build ## a sequencer between the local cluster and the local rollup node
+run-sequencer: programs ## a sequencer between the local cluster and the local rollup node
 	@./scripts/cluster.sh sequencer $(ARGS)
 
 run-operator: ## the operator container on today's octez images (docker/operator)

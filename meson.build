@@ -31,11 +31,15 @@ protobuf_c = dependency('libprotobuf-c')
 dependency('gpr', version: ['>= 29', '< 30'])
 grpc = declare_dependency(dependencies: [cc.find_library('grpc'), cc.find_library('gpr')])
 jansson = dependency('jansson')
-cmocka = dependency('cmocka')
 threads = dependency('threads')
 libm = cc.find_library('m')
 
 foreach folder : ['common', 'proto', 'consensus/order', 'consensus/core', 'consensus/succession', 'consensus/mesh', 'consensus/store',
-    'consensus/history', 'consensus/api', 'consensus/signer', 'consensus/node', 'rollup-kernel', 'sequencer', 'observer', 'consensus/tools', 'clients/c', 'packaging', 'tests']
+    'consensus/history', 'consensus/api', 'consensus/signer', 'consensus/node', 'rollup-kernel', 'sequencer', 'observer', 'consensus/tools', 'clients/c', 'packaging']
   subdir(folder)
 endforeach
+
+if get_option('tests')
+  cmocka = dependency('cmocka')
+  subdir('tests')
+endif

@@ -1,7 +1,9 @@
 #!/usr/bin/env bash
-# Installs what the build and the tests need from Debian's packages. Does nothing when a stamp says that
-# this list was installed before and the tools still answer. Runs as root or with sudo.
-# `setup.sh lint` also installs ruff and mypy from PyPI into build/lint-tools.
+# Installs the Debian packages that are missing. Runs as root or with sudo.
+#
+#   setup.sh build   what is needed to build the programs and run the demo
+#   setup.sh         also the test tools
+#   setup.sh lint    also ruff and mypy, from PyPI into build/lint-tools
 set -euo pipefail
 cd "$(dirname "$0")/.."
 
@@ -17,46 +19,80 @@ if [ "${1:-}" = lint ]; then
     exit 0
 fi
 
-packages=(
-    gcc libc6-dev make ninja-build meson pkg-config ccache
-    clang lld llvm libclang-rt-14-dev clang-format clang-tidy wabt binaryen
-    rustc cargo libstd-rust-dev-wasm32
+# These names must exist in every release of Debian and Ubuntu, so none may name a compiler's or library's release.
+build_packages=(
+    gcc libc6-dev make ninja-build meson pkgconf ccache python3 ca-certificates curl
+    clang lld llvm wabt binaryen
     libsodium-dev libssl-dev libgnutls28-dev libmicrohttpd-dev libcurl4-openssl-dev libevent-dev
-    librocksdb-dev libjansson-dev libgrpc-dev libprotobuf-c-dev protobuf-c-compiler libcmocka-dev
-    dpkg-dev xz-utils ca-certificates openssl curl iproute2 procps shellcheck python3 python3-yaml haproxy prometheus
-    python3-venv chromium chromium-driver
+    librocksdb-dev libjansson-dev libgrpc-dev libprotobuf-c-dev protobuf-c-compiler
 )
-[ "$(uname -m)" != x86_64 ] || packages+=(libipsec-mb-dev)
+[ "$(uname -m)" != x86_64 ] || build_packages+=(libipsec-mb-dev)
+
+test_packages=(
+    libcmocka-dev libclang-rt-dev
+    clang-format clang-tidy shellcheck
+    rustc cargo libstd-rust-dev-wasm32
+    git dpkg-dev xz-utils openssl iproute2 procps python3-yaml python3-venv
+    haproxy prometheus chromium chromium-driver
+)
 # The interop and kernel tests run JavaScript; any Node.js from 18 on will do.
-command -v node >/dev/null 2>&1 || packages+=(nodejs)
-command -v npm >/dev/null 2>&1 || packages+=(npm)
+command -v node >/dev/null 2>&1 || test_packages+=(nodejs)
+command -v npm >/dev/null 2>&1 || test_packages+=(npm)
 
-stamp=build/.setup-stamp
-want=$(printf '%s\n' "${packages[@]}" | sha256sum | cut -d' ' -f1)
-if [ -f "$stamp" ] && [ "$(cat "$stamp")" = "$want" ]; then exit 0; fi
+case "$*" in
+build) packages=("${build_packages[@]}") ;;
+"") packages=("${build_packages[@]}" "${test_packages[@]}") ;;
+*)
+    echo "setup: unknown argument '$*': expected build, lint or none" >&2
+    exit 2
+    ;;
+esac
 
+if ! command -v dpkg-query >/dev/null 2>&1; then
+    echo "setup: this system has no dpkg, so nothing is installed; you need its equivalents of: ${packages[*]}" >&2
+    exit 0
+fi
+installed=$(dpkg-query -W -f='[${db:Status-Status} ${Package}]')
 missing=()
 for package in "${packages[@]}"; do
-    dpkg-query -W -f='${Status}' "$package" 2>/dev/null | grep -q 'install ok installed' ||
-        missing+=("$package")
+    [[ $installed == *"[installed $package]"* ]] || missing+=("$package")
 done
-if [ "${#missing[@]}" -gt 0 ]; then
-    as_root=()
-    if [ "$(id -u)" -ne 0 ]; then
-        command -v sudo >/dev/null 2>&1 || {
-            echo "setup: not root and no sudo; install by hand: ${missing[*]}" >&2
-            exit 1
-        }
-        as_root=(sudo)
-    fi
-    echo "setup: installing ${#missing[@]} Debian packages" >&2
-    "${as_root[@]}" apt-get update -qq
-    "${as_root[@]}" env DEBIAN_FRONTEND=noninteractive apt-get install -y -qq \
-        --no-install-recommends "${missing[@]}" >/dev/null
-    # Of Prometheus tests want the programs alone.
-    if [ -d /run/systemd/system ] && [[ " ${missing[*]} " == *" prometheus "* ]]; then
-        "${as_root[@]}" systemctl --quiet disable --now prometheus
-    fi
+[ "${#missing[@]}" -gt 0 ] || exit 0
+
+as_root=()
+if [ "$(id -u)" -ne 0 ]; then
+    command -v sudo >/dev/null 2>&1 || {
+        echo "setup: not root and no sudo; install by hand: ${missing[*]}" >&2
+        exit 1
+    }
+    as_root=(sudo)
 fi
+
+# Reduces apt's output to the sizes and the latest step every five seconds.
+show_progress() {
+    local line shown=$SECONDS
+    while read -r line; do
+        case $line in
+        *"newly installed"* | "Need to get"* | "After this operation"*) ;;
+        Get:* | Unpacking* | "Setting up"*) [ $((SECONDS - shown)) -ge 5 ] || continue ;;
+        *) continue ;;
+        esac
+        echo "setup: $line" >&2
+        shown=$SECONDS
+    done
+}
+
+echo "setup: installing ${missing[*]}" >&2
+apt=("${as_root[@]}" env LC_ALL=C DEBIAN_FRONTEND=noninteractive apt-get
+    -o DPkg::Lock::Timeout=600 -o DPkg::Use-Pty=false -o Acquire::Retries=3)
+"${apt[@]}" update -qq
 mkdir -p build
-echo "$want" >"$stamp"
+"${apt[@]}" install -y -q --no-install-recommends "${missing[@]}" 2>&1 | tee build/setup.log | show_progress || {
+    tail -n 20 build/setup.log >&2
+    echo "setup: apt-get failed; its whole output is in build/setup.log" >&2
+    exit 1
+}
+# Of Prometheus tests want the programs alone.
+if [ -d /run/systemd/system ] && [[ " ${missing[*]} " == *" prometheus "* ]]; then
+    "${as_root[@]}" systemctl --quiet disable --now prometheus
+fi
