@@ -133,6 +133,10 @@ epochs: build ## at 5,000 tx/s 7 -> 8 -> 6 members, then all keys, then all mach
 operations: build ## 200 random operations from the manual, under load and with a rollup (ARGS="--seed 7")
 	@./tests/cluster/operations.py --build $(BUILD) --operations 200 $(ARGS)
 
+.PHONY: bench-recovery
+bench-recovery: build ## how soon seven nodes recover from kill -9 and exit on SIGTERM; fails above the promised times
+	@./tests/cluster/faults.py --build $(BUILD) --timed $(ARGS)
+
 bench-epochs: build ## a node's descriptors, threads and memory after 20 and after 200 epochs (ARGS)
 	@./tests/cluster/many_epochs.py --build $(BUILD) $(ARGS)
 

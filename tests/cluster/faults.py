@@ -5,6 +5,7 @@ kill -9 of two nodes: the stream goes on within 2 s. Restarted with their data: 
 within 10 s. A wiped node: refused without a flag, comes back with --rejoin, never signs twice. kill -9 of
 all seven at once: every acknowledged transaction is in the stream afterwards. SIGTERM of all: exit code 0
 within 5 s, and the chain goes on after a restart. All of it is followed by one listener that verifies.
+The times are enforced only with --timed (make bench-recovery).
 """
 
 import shutil

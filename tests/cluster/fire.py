@@ -97,6 +97,8 @@ class Fire:
     def stream_goes_on(self, nodes, seconds):
         """Every one of them certifies pre-blocks that it had not when this was called."""
         before = {n: self.index(n) for n in nodes}
+        begun = time.monotonic()
+        until(lambda: self.load.rate(nodes, begun, time.monotonic()) > 0, seconds, "one of their clients is served")
         for n in nodes:
             within(lambda n=n: self.index(n) > before[n], seconds,
                    lambda n=n: f"node {n} certifies beyond {before[n]}: {self.cluster.status(n)}")

@@ -44,8 +44,7 @@ def check(condition, text):
 
 SLOW = 1.0  # how much slower the programs are in this build (sanitizers)
 PATIENCE = 6  # how much longer than on a good machine with nothing else to do we wait before we call it a hang
-YARDSTICK = b"y" * (1 << 24)
-YARDSTICK_SECONDS = 0.02  # to hash it, on such a machine
+TIMED = False  # --timed: a missed time bound fails the run
 
 
 def until(condition, seconds, what):
@@ -64,19 +63,12 @@ def until(condition, seconds, what):
         time.sleep(0.02)
 
 
-def pressure():
-    """How many times slower than a good machine with nothing else to do this one is now, at least 1: it may be slow,
-    and it may be busy."""
-    begun = time.monotonic()
-    hashlib.blake2b(YARDSTICK).digest()
-    slower = (time.monotonic() - begun) / YARDSTICK_SECONDS
-    return max(1.0, slower, os.getloadavg()[0] / (os.cpu_count() or 1))
-
-
 def check_bound(took, seconds, what):
-    """For what is promised: `took` is at most so many seconds, on a good machine with nothing else to do."""
-    times = pressure()
-    check(took <= seconds * SLOW * times, f"{what}: {took:.2f} s, not {seconds} s (machine {times:.1f} times slower)")
+    """A promised time. Only a benchmark run (--timed) enforces it, because a test must pass on a busy machine."""
+    if took > seconds:
+        text = f"{what}: {took:.2f} s, expected at most {seconds} s"
+        check(not TIMED, text)
+        step(f"slow: {text}")
 
 
 def within(condition, seconds, what):
@@ -645,6 +637,7 @@ def arguments(description):
     parser = argparse.ArgumentParser(description=description)
     parser.add_argument("--build", default="build/release", help="build directory")
     parser.add_argument("--slow", type=float, default=1.0, help="factor of the deadlines")
+    parser.add_argument("--timed", action="store_true", help="enforce the promised times; needs an idle machine")
     parser.add_argument("--keep", action="store_true", help="keep the directory with the logs")
     return parser
 
@@ -652,12 +645,12 @@ def arguments(description):
 def main(description, test, options=None):
     """Runs `test(args, directory, clusters)`; clusters it adds to the list are stopped at the end.
     `options(parser)` adds options of the test's own."""
-    global SLOW  # pylint: disable=global-statement
+    global SLOW, TIMED  # pylint: disable=global-statement
     parser = arguments(description)
     if options:
         options(parser)
     args = parser.parse_args()
-    SLOW = args.slow
+    SLOW, TIMED = args.slow, args.timed
     args.build = (ROOT / args.build).resolve()
     parent = args.build / "cluster-logs"
     parent.mkdir(exist_ok=True)
