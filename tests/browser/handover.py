@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """A page that is open while four members become five: it shows the new ones, their rounds and the handover, without an error.
 
-A picture of it is in BUILD/browser. Ends with 77 (skipped) where there is no Chromium."""
+A picture of it is in BUILD/browser."""
 
 import pathlib
 import sys
@@ -48,5 +48,5 @@ def test(args, directory, clusters):
 
 if __name__ == "__main__":
     if not all(find_programs()):
-        sys.exit(77)
+        sys.exit("FAILED  chromium and chromium-driver are not installed (scripts/setup.sh)")
     main(__doc__, test)

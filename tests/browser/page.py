@@ -3,7 +3,7 @@
 pre-block and in the rollup, copies its proof, which holds; finds things by index and by hash; stops the time, steps back and goes on,
 by keyboard. Then a member is killed, and the observer, and the page heals by itself. It never writes an error to its console.
 
-Pictures of it are in BUILD/browser. Ends with 77 (skipped) where there is no Chromium."""
+Pictures of it are in BUILD/browser."""
 
 import hashlib
 import json
@@ -227,6 +227,5 @@ def test(args, directory, clusters):
 
 if __name__ == "__main__":
     if None in find_programs():
-        print("chromium and chromium-driver are not installed")
-        sys.exit(1 if os.environ.get("CI") == "true" else 77)
+        sys.exit("FAILED  chromium and chromium-driver are not installed (scripts/setup.sh)")
     main(__doc__, test)

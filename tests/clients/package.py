@@ -7,18 +7,16 @@ import sys
 
 ROOT = pathlib.Path(__file__).resolve().parent.parent.parent
 PYTHON = ROOT / "clients/python"
-SKIPPED = 77  # exit code of a test that did not do all it is for
 
 sys.path.append(str(PYTHON))
 sys.dont_write_bytecode = True
 
 
 def javascript(folder):
-    """The package in `folder`, ready to be imported from there by its own name; None, with a line, when that cannot be had."""
+    """The package in `folder`, ready to be imported from there by its own name."""
     folder, lock = pathlib.Path(folder), "package-lock.json"
     if not shutil.which("node") or not shutil.which("npm"):
-        print("no node and npm: JavaScript is skipped")
-        return None
+        sys.exit("FAILED  node or npm is not installed (scripts/setup.sh)")
     source = ROOT / "clients/js"
     is_new = not (folder / "done").exists() or (folder / lock).read_bytes() != (source / lock).read_bytes()
     shutil.copytree(source, folder, dirs_exist_ok=True, ignore=shutil.ignore_patterns("node_modules"))
@@ -26,7 +24,6 @@ def javascript(folder):
         (folder / "done").unlink(missing_ok=True)
         done = subprocess.run(["timeout", "120", "npm", "ci"], cwd=folder, capture_output=True, text=True, check=False)
         if done.returncode != 0:
-            print(f"npm cannot fetch the packages: JavaScript is skipped: {done.stderr[-500:]}")
-            return None
+            sys.exit(f"FAILED  npm ci: {done.stderr[-500:]}")
         (folder / "done").touch()
     return folder

@@ -13,7 +13,7 @@ import re
 import subprocess
 import sys
 
-from package import PYTHON, ROOT, SKIPPED, javascript
+from package import PYTHON, ROOT, javascript
 from proofs import entry, hidden, spoilt
 from test_proofs import by_javascript, by_python
 
@@ -118,8 +118,7 @@ def check_proofs(network, committee, hashes, outer, inner, package):
     asked += spoilt(asked[-1][1], committee)
     asked += hidden(network.proof(outer, wait=60), committee, inner)
     answers = {"python": [by_python(proof, committee) for _, proof, committee in asked]}
-    if package:
-        answers["javascript"] = by_javascript(package, asked)
+    answers["javascript"] = by_javascript(package, asked)
     for language, said in answers.items():
         for name, answer in zip(hashes, said):
             check(answer.startswith(f"ok {name} "), f"{language}: {name}: {answer}")
@@ -178,8 +177,7 @@ def start(args, directory, clusters):
 
 def test(args, directory, clusters):
     package = javascript(args.packages)
-    test.skipped = package is None
-    examples = [(language, code) for language, code in page_examples() if package or language == "python"]
+    examples = list(page_examples())
     half = len(examples) // 2
     cluster = start(args, directory, clusters)
     listener = cluster.verify(1)
@@ -218,7 +216,4 @@ def options(parser):
 
 
 if __name__ == "__main__":
-    try:
-        main(__doc__, test, options)
-    except SystemExit as end:
-        sys.exit(end.code or (SKIPPED if test.skipped else 0))
+    main(__doc__, test, options)

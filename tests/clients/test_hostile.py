@@ -2,7 +2,7 @@
 """Observers that lie, drip, flood and fall silent. Each call of either client ends as it must, with a text that says why, and
 takes no more than a few MB of what never ends. A transaction is sent again only when it was not taken.
 
-usage: test_hostile.py FOLDER      which takes the JavaScript package; exit 77 when that is skipped
+usage: test_hostile.py FOLDER      which takes the JavaScript package
 """
 
 import collections
@@ -17,7 +17,7 @@ from concurrent.futures import ThreadPoolExecutor
 from typing import Callable, Iterable, NamedTuple
 
 import proofs
-from package import ROOT, SKIPPED, javascript
+from package import ROOT, javascript
 
 import dsn
 
@@ -269,8 +269,7 @@ def main():
     url = f"http://127.0.0.1:{server.server_address[1]}"
     with ThreadPoolExecutor() as both:
         said = {"python": both.submit(lambda: list(by_python(f"{url}/python")))}
-        if package:
-            said["javascript"] = both.submit(by_javascript, package, f"{url}/javascript")
+        said["javascript"] = both.submit(by_javascript, package, f"{url}/javascript")
     wrong = 0
     for language, done in said.items():
         answers = done.result()
@@ -281,7 +280,7 @@ def main():
             is_right = is_right and taken < TAKEN_BYTES_MAX and sent == case.submissions
             wrong += not is_right
             print(f"{'' if is_right else 'WRONG '}{language}: who {name}: {taken} bytes, {text[:300]}")
-    return 1 if wrong else 0 if package else SKIPPED
+    return 1 if wrong else 0
 
 
 if __name__ == "__main__":

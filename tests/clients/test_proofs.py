@@ -2,7 +2,7 @@
 """What proves is taken and what does not is refused, by Python and JavaScript alike: proofs made here, each spoilt in every way
 that proofs.py knows; the protocol's own example; and signatures about which verifiers disagree, with libsodium as the judge.
 
-usage: test_proofs.py FOLDER      which takes the JavaScript package; exit 77 when that is skipped
+usage: test_proofs.py FOLDER      which takes the JavaScript package
 """
 
 import ctypes
@@ -13,7 +13,7 @@ import sys
 from collections.abc import Iterator
 
 import proofs
-from package import ROOT, SKIPPED, javascript
+from package import ROOT, javascript
 from proofs import formats
 
 from dsn import proof as verifier
@@ -185,8 +185,7 @@ def main():
     asked = [example(), *cases(), *epochs(), *retired_keys(), *files()]
     answers = {"python": [by_python(proof, committee) for _, proof, committee, _ in asked]}
     package = javascript(sys.argv[1])
-    if package:
-        answers["javascript"] = by_javascript(package, asked)
+    answers["javascript"] = by_javascript(package, asked)
     wrong = 0
     for language, said in answers.items():
         for (name, proof, _, holds), answer in zip(asked, said):
@@ -195,7 +194,7 @@ def main():
                 wrong += 1
                 print(f"{language}: {name}: {answer}")
         print(f"{language}: {len(said)} proofs, {sum(case[3] for case in asked)} of them right")
-    return 1 if wrong else 0 if package else SKIPPED
+    return 1 if wrong else 0
 
 
 if __name__ == "__main__":

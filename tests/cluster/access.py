@@ -94,9 +94,6 @@ def http_ports(cluster):
 
 
 def curl(cluster, files):
-    if shutil.which("curl") is None:
-        step("curl: not installed, skipped")
-        return
     done = subprocess.run(["curl", "-sS", "-o", "/dev/null", "-w", "%{http_code} %{ssl_verify_result} %{http_version}",
                            "--cacert", files.path("1.pem"), "-H", f"Authorization: Bearer {READER}",
                            cluster.url(1, HTTP) + "/status"], capture_output=True, text=True, timeout=60, check=False)

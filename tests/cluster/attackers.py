@@ -96,7 +96,7 @@ def descriptors(fire, n):
 def idle_connections(fire, count, seconds):
     """TCP connections that say nothing: half of them over all ports of all nodes, half at one node's gRPC ports."""
     if not raise_descriptors(count + 500):
-        step(f"idle connections: skipped, this process may not open {count} descriptors (ulimit -Hn)")
+        print(f"SKIPPED: idle connections need {count + 500} descriptors (ulimit -Hn)", flush=True)
         return
     victim = fire.random.choice(sorted(ALL))
     places = [fire.cluster.place(n, service) for n in sorted(ALL) for service in PORTS]

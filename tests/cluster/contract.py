@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """rollup-kernel/contracts/bridge.tz and bridge_v2.tz in PyTezos' interpreter, around dsn-rollup: what the contract sends is what the kernel gets,
 what the kernel sends is what the contract pays, and dsn-rollup's own bridge does and refuses the same. Messages expire, and are
-sent again. Skipped (77) when the package cannot be had."""
+sent again."""
 
 import os
 import sys

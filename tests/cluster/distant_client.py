@@ -56,8 +56,7 @@ def peak_kb(process: Process) -> int:
 
 def test(args: argparse.Namespace, directory: pathlib.Path, clusters: list[Cluster]) -> None:
     if args.proxy and not shutil.which("haproxy", path=os.environ["PATH"] + ":/usr/sbin"):
-        print("skipped: haproxy is not installed (scripts/setup.sh)")
-        sys.exit(77)
+        sys.exit("FAILED  haproxy is not installed (scripts/setup.sh)")
     cluster = Cluster(directory, args.build, count=args.nodes)
     clusters.append(cluster)
     cluster.make_committee()

@@ -10,13 +10,10 @@ also of `cluster.sh run`, and nobody starts a second network over one that runs.
 import itertools
 import random
 import re
-import shutil
 import subprocess
 
 from harness import (EXPORT, ROOT, TRANSACTIONS, Process, ScriptCluster, check, check_delivered, check_dense,
                      check_one_vertex_per_slot, check_same, main, step, until)
-
-SKIPPED = 77
 
 
 def longest_certified(items):
@@ -51,9 +48,6 @@ def client_of_another_ecosystem(cluster):
     process = Process(command, cluster.new_file("interop", ".log"))
     cluster.processes.append(process)
     code = process.wait(300)
-    if code == SKIPPED:
-        step("@grpc/grpc-js: skipped, npm cannot fetch it")
-        return
     check(code == 0, f"interop: {code}: {process.log.read_text()}")
     step(f"@grpc/grpc-js: {process.log.read_text().splitlines()[-1]}")
 
@@ -67,9 +61,8 @@ def metrics_are_as_monitoring_wants_them(cluster, batches):
         check((kind == "counter") == name.endswith("_total"), f"{name} is a {kind}")
     buckets = [int(n) for n in re.findall(r"^dsn_batch_commit_seconds_bucket{.*} (\d+)$", text, re.MULTILINE)]
     check(buckets == sorted(buckets) and buckets[-1] >= batches, f"histogram of commits: {buckets}")
-    if shutil.which("promtool"):
-        done = subprocess.run(["promtool", "check", "metrics"], input=text, capture_output=True, text=True, check=False)
-        check(done.returncode == 0, f"promtool: {done.stdout}{done.stderr}")
+    done = subprocess.run(["promtool", "check", "metrics"], input=text, capture_output=True, text=True, check=False)
+    check(done.returncode == 0, f"promtool: {done.stdout}{done.stderr}")
 
 
 def status_of_another_network(cluster):

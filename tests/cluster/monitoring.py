@@ -144,10 +144,11 @@ def test(args, directory, clusters):
     metrics_are_good(cluster)
     if harness.SLOW == 1:
         alerts_fire_for_faults_alone(cluster)
+    else:
+        print("SKIPPED: alerts are not checked with --slow", flush=True)
 
 
 if __name__ == "__main__":
     if not shutil.which("promtool"):
-        print("skipped: prometheus is not installed (scripts/setup.sh)")
-        sys.exit(77)
+        sys.exit("FAILED  prometheus is not installed (scripts/setup.sh)")
     main(__doc__, test)

@@ -70,6 +70,6 @@ if __name__ == "__main__":
     try:
         test.net = Net(8)
     except NotPermitted as reason:
-        print(f"netns: skipped, network namespaces cannot be made here: {reason}")
+        print(f"SKIPPED: network namespaces cannot be made here: {reason}")
         sys.exit(SKIPPED)
     harness.main(__doc__, test, extend)

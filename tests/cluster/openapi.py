@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 """The observer's description of its API, tried by schemathesis: requests made out of /openapi.json, good and bad ones, get the
-answers that it says. Skipped (77) when the package cannot be had."""
+answers that it says."""
 
 import os
 import subprocess

@@ -71,8 +71,7 @@ def a_failing_proxy_stops_the_start(cluster: Cluster, files: Files) -> None:
 
 def test(args: argparse.Namespace, directory: pathlib.Path, clusters: list[Cluster]) -> None:
     if not shutil.which("haproxy", path=os.environ["PATH"] + ":/usr/sbin"):
-        print("skipped: haproxy is not installed (scripts/setup.sh)")
-        sys.exit(77)
+        sys.exit("FAILED  haproxy is not installed (scripts/setup.sh)")
     cluster = Cluster(directory, args.build, count=1)
     clusters.append(cluster)
     cluster.make_committee()

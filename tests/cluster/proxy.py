@@ -14,7 +14,6 @@ import time
 
 from harness import EXPORT, TRANSACTIONS, Cluster, check, main, step, until
 
-SKIPPED = 77
 MEMORY_KB_MAX = 512 * 1024
 SECONDS = 8
 STRANGER = "127.0.0.2"  # the proxy bounds what an address may do
@@ -157,8 +156,7 @@ def under(cluster, ports, name, attack):
 
 def test(args, directory, clusters):
     if not args.bare and not shutil.which("haproxy", path=os.environ["PATH"] + ":/usr/sbin"):
-        print("skipped: haproxy is not installed (scripts/setup.sh)")
-        sys.exit(SKIPPED)
+        sys.exit("FAILED  haproxy is not installed (scripts/setup.sh)")
     cluster = Cluster(directory, args.build, count=1)
     clusters.append(cluster)
     cluster.make_committee()

@@ -46,8 +46,8 @@ def forge(cluster: LivingCluster, true: dict[str, Any]) -> dict[str, Any]:
 
 def online(cluster: LivingCluster, port: int, name: str, code: int, text: str) -> None:
     commands = [["env", f"PYTHONPATH={package.PYTHON}", sys.executable, "-B", "-c", ONLINE["python"]]]
-    if folder := package.javascript(cluster.build.resolve() / "tests/clients/retired"):
-        commands.append(["node", "--input-type=module", "-e", ONLINE["js"], folder])
+    folder = package.javascript(cluster.build.resolve() / "tests/clients/retired")
+    commands.append(["node", "--input-type=module", "-e", ONLINE["js"], folder])
     for command in commands:
         done = cluster.run(*command, f"http://127.0.0.1:{port}", name, cluster.committee, code=code)
         check(text in (done.stdout + done.stderr).lower(), f"expected {text!r}: {done.stdout}{done.stderr}")

@@ -2,17 +2,17 @@
 # Runs interop.js: against a node that is up, or against the real gRPC server over memory.
 #   run.sh WORK_FOLDER API_SERVER MAKE_CERTIFICATE       starts API_SERVER, four times
 #   run.sh WORK_FOLDER --export HOST:PORT --transactions HOST:PORT [..]   options of interop.js
-# WORK_FOLDER takes the npm packages. Exit 77 (skipped) when npm or the packages cannot be had.
+# WORK_FOLDER takes the npm packages.
 set -eu
 here=$(cd "$(dirname "$0")" && pwd)
 [ $# -ge 2 ] || { sed -n '2,5s/^# //p' "$0" >&2; exit 2; }
 work=$1; shift
 
-command -v npm >/dev/null && command -v node >/dev/null || { echo "interop: no node and npm: skipped"; exit 77; }
+command -v npm >/dev/null && command -v node >/dev/null || { echo "interop: node or npm is not installed"; exit 1; }
 mkdir -p "$work"
 cp "$here/package.json" "$here/package-lock.json" "$here/.npmrc" "$work/"
 if [ ! -d "$work/node_modules/@grpc/proto-loader" ]; then
-    (cd "$work" && timeout 120 npm ci >npm.log 2>&1) || { echo "interop: npm cannot fetch the packages: skipped"; exit 77; }
+    (cd "$work" && timeout 120 npm ci >npm.log 2>&1) || { cat "$work/npm.log"; echo "interop: npm ci failed"; exit 1; }
 fi
 
 case $1 in

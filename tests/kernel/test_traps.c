@@ -250,17 +250,15 @@ static void one_trap_anywhere_changes_nothing(void **state)
     one_trap_at_every_point(MODEL_LOG, 1, NULL);
 }
 
+#ifndef RIG_NATIVE
 /* Transactions that always trap, and at each point one more trap. */
 static void a_trap_beside_transactions_that_trap_costs_only_them(void **state)
 {
     (void)state;
-#ifndef RIG_NATIVE
     one_trap_at_every_point(MODEL_LOG, 0, &test_kernel);
     one_trap_at_every_point(MODEL_COUNTER, 0, &test_kernel);
-#else
-    skip();
-#endif
 }
+#endif
 
 /* At each point, and again at points of the run that follows: all of them, or every `stride`-th. */
 static void two_traps_in_a_row(enum model_application application, uint64_t stride)
@@ -354,10 +352,10 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(one_trap_anywhere_changes_nothing),
-        cmocka_unit_test(a_trap_beside_transactions_that_trap_costs_only_them),
         cmocka_unit_test(a_second_trap_costs_at_most_the_transaction_it_hits),
         cmocka_unit_test(traps_in_many_runs_in_a_row_cost_only_what_they_hit),
 #ifndef RIG_NATIVE
+        cmocka_unit_test(a_trap_beside_transactions_that_trap_costs_only_them),
         cmocka_unit_test(runs_may_end_behind_every_item),
 #endif
     };

@@ -149,8 +149,7 @@ def two_network_case(alert: str) -> dict[str, object]:
 
 def main():
     if not shutil.which("promtool"):
-        print("skipped: prometheus is not installed (scripts/setup.sh)")
-        return 77
+        sys.exit("FAILED  prometheus is not installed (scripts/setup.sh)")
     alerts = re.findall(r"alert: (\w+)", RULES.read_text(encoding="utf-8"))
     if sorted(alerts) != sorted(FAULTS):
         print(f"alerts without a fault here, or faults without an alert: {set(alerts) ^ set(FAULTS)}")

@@ -19,11 +19,22 @@ static bool has(int fd, const char *expected)
     return strcmp(name, expected) == 0;
 }
 
+/* With any other default, sockets must keep that default. */
+static bool has_if_default_is_bbr(int fd, const char *expected)
+{
+    const int fresh = socket(AF_INET, SOCK_STREAM, 0);
+    char usual[17] = "";
+    socklen_t len = sizeof usual - 1;
+
+    assert_int_equal(getsockopt(fresh, IPPROTO_TCP, TCP_CONGESTION, usual, &len), 0);
+    close(fresh);
+    return has(fd, strcmp(usual, "bbr") == 0 ? expected : usual);
+}
+
 static int begun_socket(void)
 {
     const int fd = socket(AF_INET, SOCK_STREAM, 0);
 
-    if (!has(fd, "bbr")) skip();
     congestion_begin(fd);
     return fd;
 }
@@ -40,8 +51,8 @@ static void both_ends_begin_without_timers(void **state)
     assert_int_equal(getsockname(listener, (struct sockaddr *)&address, &len), 0);
     assert_int_equal(connect(dialling, (struct sockaddr *)&address, len), 0);
     const int accepted = accept(listener, NULL, NULL);
-    assert_true(has(dialling, "reno"));
-    assert_true(has(accepted, "reno"));
+    assert_true(has_if_default_is_bbr(dialling, "reno"));
+    assert_true(has_if_default_is_bbr(accepted, "reno"));
     close(accepted);
     close(dialling);
     close(listener);
@@ -53,7 +64,7 @@ static void a_link_that_is_not_known_to_be_near_gets_bbr(void **state)
 
     (void)state;
     congestion_settle(fd);
-    assert_true(has(fd, "bbr"));
+    assert_true(has_if_default_is_bbr(fd, "bbr"));
     close(fd);
 }
 

@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "common/config/key_file.h"
+#include "common/config/text_file.h"
 
 #define SOMEBODY 65534 /* a user who is not root */
 
@@ -92,22 +93,17 @@ static void a_key_of_root_that_the_group_can_read_is_taken(void **state)
 {
     const mode_t good[] = {0440, 0640, 0600};
     const mode_t bad[] = {0644, 0444, 0660, 0641, 0650};
-    const char *text = "00112233445566778899aabbccddeeff00112233445566778899aabbccddeeff\n";
-    uint8_t seed[KEY_SEED_BYTES];
     struct error_line error;
 
     (void)state;
-    if (geteuid() != 0) skip(); /* nobody else makes files of root */
     for (size_t i = 0; i < sizeof good / sizeof good[0]; i++) {
-        write_file(text, good[i]);
-        assert_int_equal(key_file_read(seed, path, &error), OK);
-        unlink(path);
+        const struct stat of_root = {.st_uid = 0, .st_mode = good[i]};
+        assert_int_equal(secret_file_check(&error, path, &of_root), OK);
     }
     for (size_t i = 0; i < sizeof bad / sizeof bad[0]; i++) {
-        write_file(text, bad[i]);
-        assert_int_equal(key_file_read(seed, path, &error), ERR_CONFIG);
+        const struct stat of_root = {.st_uid = 0, .st_mode = bad[i]};
+        assert_int_equal(secret_file_check(&error, path, &of_root), ERR_CONFIG);
         assert_non_null(strstr(error.text, "others"));
-        unlink(path);
     }
 }
 

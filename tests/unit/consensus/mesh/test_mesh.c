@@ -488,15 +488,16 @@ static const char *congestion_at(const struct world *world, int member)
 static void a_near_link_is_not_paced_unless_that_is_asked_for(void **state)
 {
     struct world world;
+    char usual[MESH_CONGESTION_BYTES];
 
     (void)state;
-    if (strcmp(congestion_at(NULL, -1), "bbr") != 0) skip();
+    snprintf(usual, sizeof usual, "%.15s", congestion_at(NULL, -1));
     world_init(&world, 2);
-    snprintf(world.options[0].congestion, MESH_CONGESTION_BYTES, "bbr");
+    snprintf(world.options[0].congestion, MESH_CONGESTION_BYTES, "%s", usual);
     world_start_all(&world);
     world_run(&world, world_is_up, NULL, DEADLINE_S);
-    assert_string_equal(congestion_at(&world, 0), "bbr");
-    assert_string_equal(congestion_at(&world, 1), "reno");
+    assert_string_equal(congestion_at(&world, 0), usual);
+    assert_string_equal(congestion_at(&world, 1), strcmp(usual, "bbr") == 0 ? "reno" : usual);
     world_close(&world);
 }
 

@@ -20,7 +20,10 @@ static uint8_t key[16];
 
 static EVP_CIPHER_CTX *open_cipher(const char *provider, bool encrypts)
 {
-    if (mesh_cipher_library() == NULL) skip();
+    if (mesh_cipher_library() == NULL) {
+        print_message("SKIPPED: this build or CPU does not use intel-ipsec-mb\n");
+        skip();
+    }
     const bool is_ours = strcmp(provider, MESH_CIPHER_PROVIDER) == 0;
     EVP_CIPHER *cipher =
         is_ours ? EVP_CIPHER_fetch(mesh_cipher_library(), "id-aes128-GCM", MESH_CIPHER_QUERY)

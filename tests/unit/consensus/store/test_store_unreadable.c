@@ -1,7 +1,8 @@
 /* Goal: a good store that the system does not let us read is called neither corrupt nor missing: that
- * advice would cost it. Method: files of root opened as another user; a store opened with ever more
+ * advice would cost it. Method: files without permissions; a store opened with ever more
  * descriptors until they are enough. */
 #include <dirent.h>
+#include <fcntl.h>
 #include <stdio.h>
 #include <sys/resource.h>
 #include <sys/stat.h>
@@ -52,9 +53,9 @@ static void refused_for(struct world *world, const char *reason)
 static void a_store_that_may_not_be_read_is_neither_corrupt_nor_missing(void **state)
 {
     static const char *const names[] = {"meta/CURRENT", "meta", "batches", "lock", "."};
-    const uid_t other = 65534;
+    const uid_t self = geteuid();
+    const uid_t other = self == 0 ? 65534 : self; /* root ignores permissions */
     (void)state;
-    if (geteuid() != 0) skip(); /* nobody else can give files away */
     struct world *world = world_open();
     const struct store_options options = world_store_options(world, STORE_EXISTING);
     struct store *store = NULL;
@@ -68,9 +69,9 @@ static void a_store_that_may_not_be_read_is_neither_corrupt_nor_missing(void **s
         const char *path = world_path(world, names[i]);
         const bool of_log = strcmp(names[i], "batches") == 0;
         struct stat before;
-        assert_int_equal(stat(path, &before), 0);
-        assert_int_equal(chown(path, 0, 0), 0);
-        assert_int_equal(chmod(path, before.st_mode & 0700), 0);
+        const int fd = open(path, O_RDONLY);
+        assert_int_equal(fstat(fd, &before), 0);
+        assert_int_equal(chmod(path, 0), 0);
         assert_int_equal(seteuid(other), 0);
         if (of_log) {
             assert_int_equal(batch_log_open(&log, world->error, &batches), ERR_IO);
@@ -79,14 +80,15 @@ static void a_store_that_may_not_be_read_is_neither_corrupt_nor_missing(void **s
         } else {
             refused_for(world, "Permission denied");
         }
-        assert_int_equal(seteuid(0), 0);
-        assert_int_equal(chown(path, other, (gid_t)-1), 0);
+        assert_int_equal(seteuid(self), 0);
+        assert_int_equal(fchmod(fd, before.st_mode & 0777), 0);
+        close(fd);
     }
     assert_int_equal(seteuid(other), 0);
     assert_int_equal(store_open(&store, world->error, &options),
                      OK); /* nothing was wrong with it */
     store_close(store);
-    assert_int_equal(seteuid(0), 0);
+    assert_int_equal(seteuid(self), 0);
     world_close(world);
 }
 
