@@ -72,6 +72,12 @@ static void take_settings(struct rollup_state *state, struct reader *reader)
     config_settings_decode(&state->settings, reader);
 }
 
+static void take_mode(struct rollup_state *state, struct reader *reader)
+{
+    state->settings.mode = reader_u8(reader);
+    if (state->settings.mode > CONFIG_MODE_REVEAL) reader_fail(reader);
+}
+
 static void take_cursor(struct rollup_state *state, struct reader *reader)
 {
     struct reader fields = *reader;
@@ -98,6 +104,9 @@ static const struct field fields[] = {
 };
 #define FIELDS (sizeof fields / sizeof fields[0])
 
+/* A kernel of release 5b4c319 has this instead of /settings. It never has a prefix. */
+static const struct field mode_field = {"/mode", 1, take_mode, false};
+
 struct slot {
     struct read *read;
     const struct field *field;
@@ -105,6 +114,8 @@ struct slot {
 
 struct read {
     struct rollup_state state;
+    struct rollup_client *client;
+    bool has_prefix;
     rollup_state_done *done;
     void *context;
     size_t left;
@@ -147,6 +158,10 @@ static void on_field(void *context, const json_t *json, const char *failure)
         if (!reader_done(&reader))
             snprintf(read->failure, sizeof read->failure, "%s: not what a kernel writes there",
                      slot->field->path);
+    } else if (slot->field->take == take_settings && !read->has_prefix) {
+        slot->field = &mode_field;
+        rollup_get_value(read->client, on_field, slot, read->state.hash, mode_field.path);
+        return;
     }
     if (--read->left == 0) read_end(read);
 }
@@ -165,6 +180,8 @@ void rollup_state_read(struct rollup_client *client,
     CHECK(strlen(hash) < sizeof read->state.hash);
     read->state.level = level;
     memcpy(read->state.hash, hash, strlen(hash) + 1);
+    read->client = client;
+    read->has_prefix = prefix[0] != '\0';
     read->done = done;
     read->context = context;
     read->left = FIELDS;

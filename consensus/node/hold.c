@@ -152,7 +152,9 @@ static bool is_reveal(const json_t *json)
 static void on_now(struct rollup *rollup, const json_t *json)
 {
     rollup->reveals = is_reveal(json);
-    if (rollup->cemented > 0)
+    if (json_is_null(json)) /* a kernel of release 5b4c319, whose mode never changes */
+        ask_value(rollup, on_then, false, "/mode");
+    else if (rollup->cemented > 0)
         ask_value(rollup, on_then, true, "/settings");
     else
         on_then(rollup, NULL);

@@ -14,8 +14,8 @@ static const struct timeval period = {.tv_sec = 1};
 #define TIMEOUT_MS         10000u
 #define RESPONSE_BYTES_MAX 65536u
 
-/* The requests of one poll, in order. */
-enum step { HEALTH, LEVEL, COMMITTEE, SETTINGS, FORMAT, INDEX };
+/* The requests of one poll, in order. MODE is only for a kernel of release 5b4c319, which has no /settings. */
+enum step { HEALTH, LEVEL, COMMITTEE, SETTINGS, MODE, FORMAT, INDEX };
 
 struct rollup_watch {
     struct rollup_watch_options options;
@@ -66,7 +66,13 @@ static bool read_answer(struct rollup_watch *watch, const json_t *json)
     case COMMITTEE:
         return is_our_rollup(watch, json);
     case SETTINGS:
-        return pressure_read_settings(&watch->head, (struct bytes){bytes, len});
+        return json_is_null(json) ||
+               pressure_read_settings(&watch->head, (struct bytes){bytes, len});
+    case MODE:
+        if (len != 1 || bytes[0] > PRESSURE_REVEAL) return false;
+        watch->head.mode = bytes[0];
+        watch->head.dal_slots = 0;
+        return true;
     case FORMAT:
         watch->head.format = len > 0 ? bytes[0] : 0;
         return true;
@@ -113,6 +119,8 @@ static void on_answer(void *context, const struct http_response *response)
         finish(watch, NULL, "shows no rollup of this committee");
     else if (watch->step == INDEX)
         finish(watch, &watch->head, NULL);
+    else if (watch->step == SETTINGS && !json_is_null(json))
+        ask(watch, FORMAT);
     else if (watch->step != LEVEL || !watch->is_up || watch->head.level != watch->level)
         ask(watch, watch->step + 1);
     else
@@ -127,7 +135,8 @@ static void ask(struct rollup_watch *watch, enum step step)
     const char *const paths[] = {
         [HEALTH] = "/health",    [LEVEL] = "/global/block/head/level",
         [COMMITTEE] = committee, [SETTINGS] = "/settings",
-        [FORMAT] = "/format",    [INDEX] = "/index",
+        [MODE] = "/mode",        [FORMAT] = "/format",
+        [INDEX] = "/index",
     };
     const struct http_call_options options = {
         .address = watch->options.node,

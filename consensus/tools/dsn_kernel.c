@@ -327,7 +327,12 @@ static enum status pack(const struct pack_settings *settings,
     if (status != OK) return status;
     config.committee = file.committee;
     status = pack_kernel(&packed, ret_len, (struct bytes){wasm, len}, &config);
-    if (status != OK)
+    if (status == ERR_CONFIG && pack_takes_first_layout((struct bytes){wasm, len}))
+        (void)error_line_set(error, ERR_CONFIG,
+                             "%s: is built from release 5b4c319; expected --mode inbox or reveal, "
+                             "and --application log or counter",
+                             path);
+    else if (status != OK)
         (void)error_line_set(error, ERR_CONFIG, "%s: cannot be packed: %s", path,
                              status == ERR_CONFLICT ? "it is packed already" : status_text(status));
     if (status == OK) status = check_application((struct bytes){wasm, len}, path, &config, error);

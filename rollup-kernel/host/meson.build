@@ -6,7 +6,7 @@ rollup_host_sources = files(
   'durable_node.c',
   'engine.c',
   'kernel_compile.c',
-  'pack.c',
+  'pack.c', 'first_layout.c',
   'pvm.c',
 )
 rollup_glue = files('kernel_glue.c') # compiled with the C that wasm2c makes of a kernel

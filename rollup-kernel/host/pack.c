@@ -4,8 +4,10 @@
 
 #include "common/format/format.h"
 #include "rollup-kernel/host/embedded.h"
+#include "rollup-kernel/host/first_layout.h"
 
 #define SECTION_CUSTOM 0u
+#define SECTION_DATA   11u
 #define SECTION_CONFIG "config"
 #define SECTION_ROOT   "root"
 
@@ -35,6 +37,42 @@ static enum status find_section(struct bytes *ret_body, bool *ret_found, struct 
         if (*ret_found) *ret_body = (struct bytes){custom.next, custom.left};
     }
     return reader.failed ? ERR_MALFORMED : OK;
+}
+
+/* Whether the module's data section contains `text`. */
+static bool has_text(struct bytes wasm, const char *text)
+{
+    struct reader reader = reader_make(wasm.data, wasm.len);
+
+    (void)reader_view(&reader, sizeof module_magic);
+    while (!reader.failed && reader.left > 0) {
+        const uint8_t kind = reader_u8(&reader);
+        const struct bytes content = reader_view(&reader, bcs_read_length(&reader, UINT32_MAX));
+        if (kind == SECTION_DATA && content.len > 0)
+            return memmem(content.data, content.len, text, strlen(text)) != NULL;
+    }
+    return false;
+}
+
+/* Every DSN kernel has this debug line. The installer does not. */
+static bool reads_config(struct bytes wasm)
+{
+    return has_text(wasm, "no config");
+}
+
+/* The layout changed when the path /settings took the place of /mode. */
+bool pack_takes_first_layout(struct bytes wasm)
+{
+    return reads_config(wasm) && has_text(wasm, "/mode") && !has_text(wasm, "/settings/next");
+}
+
+/* An installer carries a copy of its kernel's configuration, in either layout. */
+static enum status decode_body(struct config *ret_config, struct bytes body, struct bytes wasm)
+{
+    if (pack_takes_first_layout(wasm)) return first_layout_decode(ret_config, body);
+    const enum status status = config_decode(ret_config, body);
+    if (status == OK || reads_config(wasm)) return status;
+    return first_layout_decode(ret_config, body) == OK ? OK : status;
 }
 
 static void write_section(struct writer *writer, const char *name, struct bytes body)
@@ -72,9 +110,12 @@ enum status pack_kernel(uint8_t **ret_packed,
     enum status status = find_section(&section, &found, wasm);
     if (status != OK) return status;
     if (found) return ERR_CONFLICT;
-    config_encode(&encoded, config);
+    if (pack_takes_first_layout(wasm))
+        first_layout_encode(&encoded, config);
+    else
+        config_encode(&encoded, config);
     if (encoded.failed) return ERR_CONFIG;
-    status = config_decode(&decoded, writer_view(&encoded));
+    status = decode_body(&decoded, writer_view(&encoded), wasm);
     if (status != OK) return status;
 
     writer_u32(&encoded, (uint32_t)encoded.len); /* for who reads from the end */
@@ -166,5 +207,5 @@ enum status pack_read_config(struct config *ret_config, struct bytes packed)
         reader_make(section.data + section.len - sizeof(uint32_t), sizeof(uint32_t));
     size_t len = section.len - sizeof(uint32_t);
     if (reader_u32(&reader) != len) return ERR_MALFORMED;
-    return config_decode(ret_config, (struct bytes){section.data, len});
+    return decode_body(ret_config, (struct bytes){section.data, len}, packed);
 }

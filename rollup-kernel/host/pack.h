@@ -9,6 +9,9 @@
 /* A kernel up to this size can be originated without an installer: one operation carries it. */
 #define PACK_BYTES_MAX 32000u
 
+/* True for a kernel built from release 5b4c319, packed or not (first_layout.h). */
+bool pack_takes_first_layout(struct bytes wasm);
+
 /* The kernel with the section behind it, from malloc. ERR_CONFLICT when it is packed already,
  * ERR_MALFORMED when it is not a module, ERR_CONFIG when the configuration is not one a kernel
  * takes. */

@@ -4,19 +4,25 @@
     old / release.NODE          # a program
     release.source(args.build)  # the release's source tree
 
-DSN_RELEASE_BUILD may name an existing build directory of the release LAST. Nothing is built then.
+Only tests of the suite `full` call `build`. Others may call `kernel`. In a shallow clone, both skip the test.
+DSN_RELEASE_BUILD may name an existing build directory of the release LAST. With "{}" in place of the commit, it names
+one for each release.
 """
 
 import contextlib
 import fcntl
 import os
 import pathlib
+import shutil
 import subprocess
+import sys
 import tempfile
 
 from harness import ROOT, check
 
+FIRST = "5b4c319"
 LAST = "74df9e1"
+ALL = (FIRST, LAST)
 
 NODE = "consensus/node/dsn-node"
 SIGNER = "consensus/signer/dsn-signer"
@@ -38,24 +44,66 @@ def locked(tree):
         yield
 
 
+def skip(reason):
+    print(f"SKIPPED: {reason}", flush=True)
+    sys.exit(77)
+
+
+def has_history():
+    if not (ROOT / ".git").exists():
+        return False
+    return subprocess.check_output(["git", "rev-parse", "--is-shallow-repository"], cwd=ROOT).strip() == b"false"
+
+
 def source(current, commit=LAST):
     """Unpacks `commit` below the build directory `current` and returns its root."""
     tree = current / "tests" / f"release-{commit}"
     with locked(tree):
         if not tree.exists():
             archive = subprocess.run(["git", "archive", commit], cwd=ROOT, capture_output=True, check=False)
-            check(archive.returncode == 0, f"release {commit} is not in the git history of {ROOT}: "
-                                           "use a full clone, or run `git fetch --unshallow`")
+            if archive.returncode != 0 and not has_history():
+                skip(f"release {commit} needs the git history, and this is a shallow clone or a source archive")
+            check(archive.returncode == 0, f"git archive {commit}: {archive.stderr.decode()}")
             partial = tempfile.mkdtemp(dir=tree.parent)
             subprocess.run(["tar", "-x", "-C", partial], input=archive.stdout, check=True)
             os.rename(partial, tree)
     return tree
 
 
+def kernel_environment(tree):
+    """LLVM 16 and later emit sign extensions at link time, which the releases' call of wasm-opt refuses."""
+    real = shutil.which("wasm-opt")
+    if b"--signext-lowering" not in subprocess.check_output([real, "--help"]):
+        return dict(os.environ)
+    wrapper = tree / "wrappers/wasm-opt"
+    wrapper.parent.mkdir(exist_ok=True)
+    wrapper.write_text(f"""#!/bin/sh -e
+for file; do
+    case $file in */linked.wasm) {real} --mvp-features --enable-sign-ext --signext-lowering "$file" -o "$file" ;; esac
+done
+exec {real} "$@"
+""")
+    wrapper.chmod(0o755)
+    return dict(os.environ, PATH=f"{wrapper.parent}:{os.environ['PATH']}")
+
+
+def kernel(current, commit=LAST):
+    """Builds only the release's kernel.wasm, and returns its path."""
+    tree = source(current, commit)
+    wasm = tree / "kernel.wasm"
+    with locked(tree):
+        if not wasm.exists():
+            command = [tree / "scripts/build_kernel.sh", wasm, current / "rollup-kernel/libsodium", "-Wno-error"]
+            done = subprocess.run(command, env=kernel_environment(tree), check=False)
+            check(done.returncode == 0, f"the kernel of {commit} does not build in {tree}")
+    return wasm
+
+
 def build(current, *targets, commit=LAST):
     """Builds only `targets`, unoptimized, and returns the release's build directory."""
-    if commit == LAST and (named := os.environ.get("DSN_RELEASE_BUILD")):
-        directory = pathlib.Path(named).resolve()
+    named = os.environ.get("DSN_RELEASE_BUILD", "")
+    if named and commit in (ALL if "{}" in named else [LAST]):
+        directory = pathlib.Path(named.format(commit)).resolve()
         missing = [target for target in targets if not (directory / target).exists()]
         check(not missing, f"DSN_RELEASE_BUILD={named} lacks {', '.join(missing)}")
         return directory

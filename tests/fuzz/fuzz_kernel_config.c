@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "common/format/crypto.h"
+#include "rollup-kernel/host/first_layout.h"
 #include "rollup-kernel/host/pack.h"
 
 /* What a kernel is originated with: the body by itself, and behind the code of a module. A body has one form; a
@@ -74,6 +75,11 @@ static void check_module(const uint8_t *data, size_t size)
         struct writer writer = writer_make(body, sizeof body);
         config_encode(&writer, &config);
         CHECK(!writer.failed);
+        if (memmem(data, size, body, writer.len) == NULL) {
+            writer = writer_make(body, sizeof body);
+            first_layout_encode(&writer, &config);
+            CHECK(!writer.failed);
+        }
         CHECK(memmem(data, size, body, writer.len) != NULL);
         CHECK(pack_kernel(&packed, &packed_len, wasm, one_member()) == ERR_CONFLICT);
     }

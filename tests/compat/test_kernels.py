@@ -1,0 +1,65 @@
+#!/usr/bin/env python3
+"""Today's programs pack and serve the kernel of a release in each of its modes. Only that kernel is built."""
+
+import mixed  # noqa: F401
+import release
+from bridge import BRIDGE
+from harness import check, main, step, until
+from living import LivingCluster
+from payload import FLAGS
+from rollup import check_history
+from served_rollup import Deployment
+
+MODES = {release.FIRST: ("inbox", "reveal"), release.LAST: ("inbox", "reveal", "dal")}
+
+
+def check_served(cluster, rollups):
+    """The shortest transaction stands next to the batch's author and number. The longest takes several pages."""
+    cluster.receipt(1, "x")
+    cluster.receipt(2, cluster.new_file("long", "").name * 2000)
+    listener = cluster.verify(1, flags=["--certified"])
+    listener.reach(cluster.last_index())
+    items = listener.stop()
+    for number, rollup in enumerate(rollups):
+        rollup.reach(items[-1].id)
+        check_history(rollup, items)
+        check(rollup.status()["payload_mode"] == number, f"{rollup.name}: {rollup.status()}")
+        for path in "/state/app/root", "/mode":
+            check(rollup.optimistic(path) == rollup.value(path), f"{rollup.name}: the sequencer has another {path}")
+
+
+def check_refusals(cluster, kernel):
+    for flags in FLAGS["dal"], ["--application", "own"], ["--application", "own", "--bridge", BRIDGE]:
+        said = cluster.run(cluster.tool("dsn"), "pack-kernel", "--kernel", kernel, "--committee", cluster.committee,
+                           "--output", cluster.directory / "refused.wasm", *flags, code=2).stderr
+        check(f"is built from release {release.FIRST}; expected" in said, said)
+
+
+def test(args, directory, clusters):
+    kernels = release.kernel(args.build, args.release), args.build / release.KERNEL
+    cluster = LivingCluster(directory, args.build, count=4)
+    clusters.append(cluster)
+    cluster.make_committee()
+    (directory / "kernels").mkdir()
+    rollups = [Deployment(cluster, mode, kernels, FLAGS.get(mode, [])) for mode in MODES[args.release]]
+    inbox = rollups[0]
+    cluster.start_all("--init", "--rollup-node-url", inbox.url)
+    for rollup in rollups:
+        rollup.start_node(args.build)
+        rollup.start_sequencer(args.build, "--next-kernel", rollup.new_kernel)
+    until(lambda: "backpressure: following" in cluster.nodes[1].log.read_text(), 30, "a member reads the rollup's mode")
+    check_served(cluster, rollups)
+
+    if args.release == release.FIRST:
+        check_refusals(cluster, inbox.old_kernel)
+        inbox.start_node(args.build)
+        step("the rollup node is restarted")
+    else:
+        inbox.activate(inbox.announce())
+        inbox.wait(inbox.is_upgraded, "today's kernel is installed")
+        step("upgraded to today's kernel")
+    check_served(cluster, [inbox])
+
+
+if __name__ == "__main__":
+    main(__doc__, test, lambda parser: parser.add_argument("--release", choices=release.ALL, required=True))
