@@ -10,6 +10,7 @@
 
 #include "common/access/access.h"
 #include "common/config/config.h"
+#include "common/directory.h"
 #include "common/log.h"
 #include "common/supervisor.h"
 #include "rollup-kernel/host/host.h"
@@ -119,7 +120,7 @@ static enum status open_directory(struct program *program, struct error_line *er
         if (strlen(settings->data_dir) >= sizeof program->directory)
             return error_line_set(error, ERR_CONFIG, "--data-dir: too long");
         memcpy(program->directory, settings->data_dir, strlen(settings->data_dir) + 1);
-        if (mkdir(program->directory, 0755) == 0 || errno == EEXIST) return OK;
+        if (directory_make(program->directory, 0755)) return OK;
         return error_line_set(error, ERR_CONFIG, "--data-dir: %s: %s", program->directory,
                               strerror(errno));
     }

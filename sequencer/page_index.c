@@ -3,6 +3,7 @@
 #include <rocksdb/c.h>
 #include <stdlib.h>
 
+#include "common/directory.h"
 #include "common/log.h"
 
 #define PAGE_KEY      'P'
@@ -65,6 +66,7 @@ static enum status open_database(struct page_index **ret,
     rocksdb_block_based_options_destroy(table);
     index->reads = rocksdb_readoptions_create();
     index->writes = rocksdb_writeoptions_create();
+    (void)directory_make(directory, 0755); /* RocksDB reports a failure */
     index->db =
         rocksdb_open_with_ttl(index->options, directory, PAGE_INDEX_DAYS * 24 * 3600, &reason);
     if (reason != NULL) {

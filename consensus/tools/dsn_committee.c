@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "common/config/config.h"
+#include "common/directory.h"
 #include "common/format/format.h"
 #include "consensus/tools/dsn.h"
 
@@ -44,7 +45,7 @@ static const struct config_program join_program = {
 
 static enum status make_directory(const char *path, struct error_line *error)
 {
-    if (mkdir(path, 0700) == 0 || errno == EEXIST) return OK;
+    if (directory_make(path, 0700)) return OK;
     return error_line_set(error, ERR_IO, "%s: cannot be made: %s", path, strerror(errno));
 }
 

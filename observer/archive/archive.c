@@ -2,6 +2,7 @@
 
 #include <stdlib.h>
 
+#include "common/directory.h"
 #include "observer/archive/internal.h"
 
 #define BLOB_FILE      (256u * 1024u * 1024u)
@@ -299,6 +300,7 @@ static enum status open_database(struct archive **ret,
     CHECK(archive != NULL);
     archive->options = *options;
     make_options(archive);
+    (void)directory_make(options->directory, 0755); /* RocksDB reports a failure */
     archive->db = rocksdb_open_column_families(
         archive->family_options[0], options->directory, FAMILIES, names,
         (const rocksdb_options_t *const *)archive->family_options, archive->families, &reason);

@@ -8,6 +8,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "common/directory.h"
 #include "common/format/format.h"
 #include "common/http/http.h"
 
@@ -67,7 +68,7 @@ enum status preimages_open(struct preimages **ret_preimages,
     preimages->directory = strdup(directory);
     CHECK(preimages->directory != NULL);
     enum status status = OK;
-    if (mkdir(directory, 0755) != 0 && errno != EEXIST) {
+    if (!directory_make(directory, 0755)) {
         status = error_line_set(error, ERR_IO, "%s: %s", directory, strerror(errno));
     }
     if (status == OK && endpoint != NULL) status = parse_endpoint(preimages, endpoint, error);

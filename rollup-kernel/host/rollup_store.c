@@ -8,6 +8,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "common/directory.h"
 #include "rollup-kernel/host/rollup_record.h"
 
 /* Changes below this are never compacted: reading them back takes a fraction of a second. */
@@ -129,7 +130,7 @@ static enum status take_lock(struct rollup_store *store, struct error_line *erro
 {
     char path[4096];
 
-    if (mkdir(store->directory, 0755) != 0 && errno != EEXIST) {
+    if (!directory_make(store->directory, 0755)) {
         return error_line_set(error, ERR_IO, "%s: %s", store->directory, strerror(errno));
     }
     snprintf(path, sizeof path, "%s/lock", store->directory);
