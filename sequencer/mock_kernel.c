@@ -60,11 +60,9 @@ static enum status write_packed(const char *packed,
     if (status != OK)
         return error_line_set(error, ERR_CONFIG, "--kernel: cannot be packed: %s",
                               status_text(status));
-    FILE *file = fopen(packed, "wbe");
-    bool written = file != NULL && fwrite(data, 1, len, file) == len;
-    if (file != NULL) written = fclose(file) == 0 && written;
+    const enum status written = file_replace(packed, (struct bytes){data, len}, error);
     free(data);
-    return written ? OK : error_line_set(error, ERR_IO, "%s: cannot be written", packed);
+    return written;
 }
 
 enum status mock_kernel_pack(const char *packed,
@@ -87,6 +85,11 @@ enum status mock_kernel_pack(const char *packed,
     config.has_bridge = true; /* any address will do: the mock is its own L1 */
     config.bridge.timeout = BRIDGE_TIMEOUT;
     const struct bytes wasm = read_kernel(kernel);
+    if (pack_is_stock_kernel(wasm)) {
+        config.has_bridge = false;
+        config.application[0] = CONFIG_APPLICATION_LOG;
+        config.application_len = 1;
+    }
     const enum status status = write_packed(packed, wasm, &config, error);
     free_kernel(wasm);
     return status;

@@ -39,6 +39,8 @@ static const struct help_example {
     {"dsn-listener", "--from-id tip --json"},
     {"dsn-listener", "--verify --committee committee.json --count 100 --save stream"},
     {"dsn-spammer", "--rate 2000 --size 512 --duration 10s"},
+    {"dsn dev", "--data-dir net"},
+    {"dsn dev", "--kernel build/kernel.wasm --block-time 200ms"},
     {"dsn keygen", "--output alice.key"},
     {"dsn committee new", "--nodes 4 --dir net"},
     {"dsn committee join", "--name acme --host dsn.acme.example --dir acme"},

@@ -16,6 +16,7 @@ struct command {
 /* A row without words is a heading of the usage text. */
 static const struct command commands[] = {
     {{NULL, NULL}, NULL, "creating a network"},
+    {{"dev", NULL}, dsn_dev, "run a whole development network on this machine"},
     {{"keygen", NULL}, dsn_keygen, "create a key file"},
     {{"committee", "new"},
      dsn_committee_new,

@@ -7,6 +7,7 @@
 #include "common/format/format.h"
 #include "rollup-kernel/host/host.h"
 
+int dsn_dev(int argc, char **argv);
 int dsn_keygen(int argc, char **argv);
 int dsn_committee_new(int argc, char **argv);
 int dsn_committee_join(int argc, char **argv);

@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "common/config/config.h"
+#include "common/directory.h"
 #include "consensus/tools/dsn.h"
 #include "consensus/tools/output.h"
 #include "rollup-kernel/host/host.h"
@@ -268,7 +269,7 @@ static enum status write_installer(const char *folder,
     uint8_t *installer;
     size_t len;
 
-    if (mkdir(folder, 0755) != 0 && errno != EEXIST)
+    if (!directory_make(folder, 0755))
         return error_line_set(error, ERR_IO, "%s: %s", folder, strerror(errno));
     pack_installer(&installer, &len, packed, write_page, &pages);
     (void)snprintf(path, sizeof path, "%s/installer.wasm", folder);
@@ -285,14 +286,13 @@ static bool contains(struct bytes wasm, const char *text)
 }
 
 /* A kernel starts only with the kind of application that it was built for (has_application in
- * rollup-kernel/kernel/dsn_kernel.c). Every DSN kernel holds the debug line for that failure, and
- * only one built for an own application links the bridge, with its storage path. */
+ * rollup-kernel/kernel/dsn_kernel.c). Every DSN kernel holds the debug line for that failure. */
 static enum status check_application(struct bytes wasm,
                                      const char *path,
                                      const struct config *config,
                                      struct error_line *error)
 {
-    const bool is_own = contains(wasm, "/state/bridge");
+    const bool is_own = !pack_is_stock_kernel(wasm);
 
     if (!contains(wasm, "no config") ||
         is_own == (config->application[0] == CONFIG_APPLICATION_OWN))

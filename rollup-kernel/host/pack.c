@@ -86,6 +86,14 @@ static void write_section(struct writer *writer, const char *name, struct bytes 
     writer_copy(writer, body.data, body.len);
 }
 
+bool pack_is_stock_kernel(struct bytes wasm)
+{
+    static const char any[] = "no config", own[] = "/state/bridge";
+
+    return memmem(wasm.data, wasm.len, any, sizeof any - 1) != NULL &&
+           memmem(wasm.data, wasm.len, own, sizeof own - 1) == NULL;
+}
+
 bool pack_own_application(struct config *config, const char *parameters)
 {
     const size_t digits = strlen(parameters);

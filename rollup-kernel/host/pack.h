@@ -32,6 +32,10 @@ void pack_installer(uint8_t **ret_installer,
 /* The application that the kernel was built for, with its parameters in hex; false when they are no hex or too many. */
 bool pack_own_application(struct config *config, const char *parameters);
 
+/* True for a DSN kernel that has the applications log and counter, and none of its own. Every DSN kernel holds the debug
+ * line "no config", and only one with its own application links the bridge, with its storage path. */
+bool pack_is_stock_kernel(struct bytes wasm);
+
 /* Who may publish slots: tz1 to tz5 addresses as L1 writes them. ERR_MALFORMED. */
 enum status pack_read_publisher(uint8_t ret_publisher[PUBLISHER_BYTES], const char *text);
 void pack_write_publisher(char ret_text[BASE58_TEXT_MAX], const uint8_t publisher[PUBLISHER_BYTES]);

@@ -37,6 +37,8 @@ endforeach
 test('cluster_networks', find_program('networks.py'), args: ['--build', meson.project_build_root(), '--slow', cluster_slow],
   depends: [dsn_node, dsn_signer, dsn_listener, dsn_spammer, dsn_tool, dsn_rollup, dsn_sequencer, dsn_feeder, dsn_observer],
   suite: 'cluster', timeout: 400)
+test('cluster_dev', find_program('dev.py'), args: ['--build', meson.project_build_root(), '--slow', cluster_slow],
+  depends: [dsn_node, dsn_tool, dsn_rollup, dsn_sequencer, dsn_observer, kernel_wasm], suite: 'cluster', timeout: 400)
 test('cluster_signer', find_program('signer.py'), args: ['--build', meson.project_build_root(), '--slow', cluster_slow],
   depends: [dsn_node, dsn_signer, dsn_listener, dsn_tool, cluster_submit], suite: 'cluster', timeout: 400)
 drop_certificates = executable('drop_certificates', 'drop_certificates.c',

@@ -1,0 +1,217 @@
+/* dsn dev: starts the programs of plan.h in order, and stops all of them when one ends. */
+#include <signal.h>
+#include <stdlib.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "common/log.h"
+#include "consensus/tools/ask.h"
+#include "consensus/tools/dev/plan.h"
+#include "consensus/tools/dsn.h"
+
+#define POLL_US          50000u
+#define PROBE_TIMEOUT_US 2000000u
+#define STOP_TIMEOUT_US  10000000u /* from SIGTERM to SIGKILL */
+#define NOTICE_AFTER_US  15000000u /* a start that takes longer says what it waits for */
+
+struct service {
+    struct child child;
+    struct address http;
+};
+
+struct dev {
+    struct plan plan;
+    struct workspace workspace;
+    struct service services[WORKSPACE_NODES_MAX + 2]; /* nodes, sequencer, observer */
+    size_t count;
+    uint64_t deadline_us; /* of the start */
+};
+
+static volatile sig_atomic_t is_stopping;
+
+static void on_signal(int number)
+{
+    (void)number;
+    is_stopping = 1;
+}
+
+static void take_signals(void)
+{
+    (void)signal(SIGINT, on_signal);
+    (void)signal(SIGTERM, on_signal);
+    if (signal(SIGHUP, on_signal) == SIG_IGN) (void)signal(SIGHUP, SIG_IGN); /* nohup */
+    (void)signal(SIGPIPE, SIG_IGN);
+    (void)signal(SIGCHLD, SIG_DFL);
+}
+
+static uint64_t now_us(void)
+{
+    struct timespec now;
+
+    clock_gettime(CLOCK_MONOTONIC, &now);
+    return (uint64_t)now.tv_sec * 1000000u + (uint64_t)now.tv_nsec / 1000u;
+}
+
+/* One step of every wait. Fails after a signal, or when a service has ended. */
+static enum status pause_and_check(struct dev *dev, struct error_line *error)
+{
+    (void)usleep(POLL_US);
+    if (is_stopping) return error_line_set(error, ERR_IO, "interrupted");
+    for (size_t i = 0; i < dev->count; i++)
+        if (!child_is_running(&dev->services[i].child))
+            return child_explain(&dev->services[i].child, error);
+    return OK;
+}
+
+static bool is_ready(const struct service *service, struct error_line *reason)
+{
+    char url[ADDRESS_TEXT_BYTES_MAX];
+    const struct server server = {service->child.name, url, "", "", PROBE_TIMEOUT_US};
+    int code;
+
+    address_format(url, &service->http);
+    json_decref(ask_with_code(&code, &server, "/readyz", NULL, reason));
+    return code == 200;
+}
+
+static enum status wait_ready(struct dev *dev,
+                              const struct service *service,
+                              struct error_line *error)
+{
+    uint64_t notice_us = now_us() + NOTICE_AFTER_US;
+    struct error_line reason = {""};
+
+    while (!is_ready(service, &reason)) {
+        const enum status status = pause_and_check(dev, error);
+
+        if (status != OK) return status;
+        if (now_us() >= dev->deadline_us)
+            return error_line_set(error, ERR_IO, "not ready within --timeout: %s (log: %s)",
+                                  reason.text, service->child.log_path);
+        if (now_us() < notice_us) continue;
+        log_info("dev: waiting for %s (log: %s)", reason.text, service->child.log_path);
+        notice_us = UINT64_MAX;
+    }
+    return OK;
+}
+
+/* Starts the services from `first` on, and waits until they are ready. */
+static enum status start_services(struct dev *dev, size_t first, struct error_line *error)
+{
+    enum status status = OK;
+
+    for (size_t i = first; status == OK && i < dev->count; i++)
+        status = child_start(&dev->services[i].child, error);
+    for (size_t i = first; status == OK && i < dev->count; i++)
+        status = wait_ready(dev, &dev->services[i], error);
+    return status;
+}
+
+/* Stops the services from `first` on. */
+static void stop_services(struct dev *dev, size_t first)
+{
+    const uint64_t deadline_us = now_us() + STOP_TIMEOUT_US;
+
+    for (size_t i = first; i < dev->count; i++)
+        child_signal(&dev->services[i].child, SIGTERM);
+    while (dev->count > first) {
+        struct child *child = &dev->services[--dev->count].child;
+
+        while (child_is_running(child) && now_us() < deadline_us)
+            (void)usleep(POLL_US);
+        child_close(child);
+    }
+}
+
+static enum status create_committee(struct dev *dev, struct error_line *error)
+{
+    struct child child;
+
+    plan_committee(&child, &dev->plan, &dev->workspace);
+    enum status status = child_start(&child, error);
+    while (status == OK && child_is_running(&child))
+        status = pause_and_check(dev, error);
+    if (status == OK && child.wait_status != 0) status = child_explain(&child, error);
+    child_close(&child);
+    return status;
+}
+
+static enum status start_committee(struct dev *dev, struct error_line *error)
+{
+    struct workspace *workspace = &dev->workspace;
+    enum status status = workspace->is_new
+                             ? create_committee(dev, error)
+                             : workspace_set_ports(workspace, dev->plan.port_base, error);
+
+    if (status != OK) return status;
+    for (uint32_t node = 1; node <= workspace->nodes; node++) {
+        struct service *service = &dev->services[dev->count++];
+
+        service->http = plan_node(&service->child, &dev->plan, workspace, node);
+    }
+    status = start_services(dev, 0, error);
+    return status == OK ? workspace_complete(workspace, error) : status;
+}
+
+/* Only the URL goes to stdout, so that a script can wait for that line. */
+static void announce(const struct dev *dev, const struct address *observer)
+{
+    char text[ADDRESS_TEXT_BYTES_MAX];
+
+    log_info("dev: %s a committee of %u in %s; sequencer on port %u, rollup node on port %u; "
+             "Ctrl-C stops them",
+             dev->workspace.is_new ? "created" : "resumed", dev->workspace.nodes,
+             dev->workspace.path, dev->plan.sequencer_port, dev->plan.rollup_port);
+    address_format(text, observer);
+    printf("http://%s\n", text);
+    (void)fflush(stdout);
+}
+
+/* Returns only on a failure or a signal. */
+static enum status serve(struct dev *dev, struct error_line *error)
+{
+    struct service *sequencer = &dev->services[dev->count++];
+    struct service *observer = &dev->services[dev->count++];
+
+    sequencer->http = plan_sequencer(&sequencer->child, &dev->plan, &dev->workspace);
+    observer->http = plan_observer(&observer->child, &dev->plan, &dev->workspace);
+    enum status status = start_services(dev, dev->workspace.nodes, error);
+    if (status != OK) return status;
+    child_forward_log(&sequencer->child, NULL);
+    announce(dev, &observer->http);
+    /* The sequencer's log tells an author whether a changed kernel was loaded. */
+    while ((status = pause_and_check(dev, error)) == OK)
+        child_forward_log(&sequencer->child, dev->plan.kernel[0] != '\0' ? stderr : NULL);
+    return status;
+}
+
+static enum status run(struct dev *dev, struct error_line *error)
+{
+    enum status status = plan_check_flags(&dev->plan, error);
+
+    if (status == OK)
+        status = workspace_open(&dev->workspace, dev->plan.data_dir, dev->plan.nodes, error);
+    if (status != OK) return status;
+    take_signals();
+    dev->deadline_us = now_us() + dev->plan.timeout;
+    status = plan_check_ports(&dev->plan, dev->workspace.nodes, error);
+    if (status == OK) status = start_committee(dev, error);
+    if (status == OK) status = serve(dev, error);
+    if (is_stopping) status = OK;
+    stop_services(dev, dev->workspace.nodes);
+    stop_services(dev, 0);
+    workspace_close(&dev->workspace);
+    return status;
+}
+
+int dsn_dev(int argc, char **argv)
+{
+    static struct dev dev; /* large */
+    struct error_line error = {""};
+    const int code = config_start(&dev.plan, NULL, &plan_program, argc, argv);
+
+    if (code != CONFIG_RUN) return code;
+    const enum status status = run(&dev, &error);
+    config_free(&dev.plan, &plan_program);
+    return status == OK ? EXIT_SUCCESS : dsn_fail(plan_program.name, &error, status);
+}

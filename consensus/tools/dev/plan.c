@@ -1,0 +1,193 @@
+#include "consensus/tools/dev/plan.h"
+
+#include <errno.h>
+#include <inttypes.h>
+#include <unistd.h>
+
+#define LOOPBACK "127.0.0.1"
+
+/* As `dsn committee new` assigns them. */
+enum node_port { PORT_PRIMARY, PORT_EXPORT, PORT_TRANSACTIONS, PORT_WORKER, PORT_HTTP, NODE_PORTS };
+
+#define AT(field) offsetof(struct plan, field)
+static const struct config_field fields[] = {
+    {"data_dir", CONFIG_STRING, AT(data_dir), "dsn-dev", 0, 0, NULL,
+     "directory for keys, data and logs; created if missing, else resumed", 'd'},
+    {"kernel", CONFIG_STRING, AT(kernel), "", 0, 0, NULL,
+     "your unpacked kernel.wasm, which gets all transactions again at each start and whenever the "
+     "file changes; empty: the built-in kernel",
+     'k'},
+    {"parameters", CONFIG_STRING, AT(parameters), "", 0, 0, NULL,
+     "parameters for the application in --kernel, in hex, at most 63 bytes", 0},
+    {"kernel_state", CONFIG_LIST, AT(kernel_state), "", 0, 0, NULL,
+     "storage paths of a --kernel that links libdsn_kernel.a, the library's prefix first", 0},
+    {"nodes", CONFIG_U32, AT(nodes), "0", 0, WORKSPACE_NODES_MAX, NULL,
+     "number of members; 0: as many as the directory has, or four in a new one", 'n'},
+    {"block_time", CONFIG_DURATION, AT(block_time), "1s", 10000, 60000000, NULL,
+     "time between the blocks of the simulated L1", 0},
+    {"timeout", CONFIG_DURATION, AT(timeout), "5m", 1000, 86400000000, NULL,
+     "give up if the network is not ready after this time", 0},
+    {"port_base", CONFIG_U32, AT(port_base), "64000", 1, 64535, NULL,
+     "port of the printed URL; the observer also uses the next one, and node N uses base + 10 N + "
+     "0 .. 4",
+     0},
+    {"sequencer_port", CONFIG_U32, AT(sequencer_port), "8080", 1, 65535, NULL,
+     "port of the sequencer's API, which serves the rollup's state", 0},
+    {"rollup_port", CONFIG_U32, AT(rollup_port), "8932", 1, 65535, NULL,
+     "port of the local rollup node", 0},
+    {"http_addr", CONFIG_STRING, AT(http_addr), LOOPBACK, 0, 0, NULL,
+     "address that the observer's and the sequencer's HTTP APIs listen on", 0},
+};
+
+const struct config_program plan_program = {
+    .name = "dsn dev",
+    .about = "Runs a development network on this machine: a committee, a local rollup node, a "
+             "sequencer and an observer. Prints the URL of its web page and API when it is ready, "
+             "and runs until Ctrl-C.",
+    .fields = fields,
+    .fields_count = sizeof fields / sizeof fields[0],
+};
+
+enum status plan_check_flags(const struct plan *plan, struct error_line *error)
+{
+    if (plan->kernel[0] != '\0' && access(plan->kernel, R_OK) != 0)
+        return error_line_set(error, ERR_CONFIG, "--kernel: %s: %s", plan->kernel, strerror(errno));
+    if (plan->kernel[0] == '\0' && (plan->parameters[0] != '\0' || plan->kernel_state.count > 0))
+        return error_line_set(error, ERR_CONFIG, "%s: only with --kernel",
+                              plan->parameters[0] != '\0' ? "--parameters" : "--kernel-state");
+    return OK;
+}
+
+static uint32_t node_port(const struct plan *plan, uint32_t node, enum node_port port)
+{
+    return plan->port_base + 10 * node + port;
+}
+
+static struct address make_address(const char *host, uint32_t port)
+{
+    struct address address = {.port = (uint16_t)port};
+
+    (void)snprintf(address.host, sizeof address.host, "%s", host);
+    return address;
+}
+
+/* Where a client on this machine reaches a server that listens on --http-addr. */
+static struct address client_address(const struct plan *plan, uint32_t port)
+{
+    const bool is_any =
+        strcmp(plan->http_addr, "0.0.0.0") == 0 || strcmp(plan->http_addr, "::") == 0;
+
+    return make_address(is_any ? LOOPBACK : plan->http_addr, port);
+}
+
+enum status plan_check_ports(const struct plan *plan, uint32_t nodes, struct error_line *error)
+{
+    struct listener {
+        const char *flag;
+        const char *host;
+        uint32_t port;
+        int fd;
+    } listeners[5 + NODE_PORTS * WORKSPACE_NODES_MAX] = {
+        {"--http-addr", plan->http_addr, 0, -1},
+        {"--port-base", plan->http_addr, plan->port_base, -1},
+        {"--port-base", LOOPBACK, plan->port_base + 1, -1},
+        {"--sequencer-port", plan->http_addr, plan->sequencer_port, -1},
+        {"--rollup-port", LOOPBACK, plan->rollup_port, -1},
+    };
+    size_t count = 5;
+    enum status status = OK;
+
+    CHECK(nodes <= WORKSPACE_NODES_MAX);
+    for (uint32_t node = 1; node <= nodes; node++)
+        for (enum node_port port = 0; port < NODE_PORTS; port++)
+            listeners[count++] =
+                (struct listener){"--port-base", LOOPBACK, node_port(plan, node, port), -1};
+    /* All are open at once, so that two flags with the same port are noticed too. */
+    for (size_t i = 0; status == OK && i < count; i++) {
+        const struct address address = make_address(listeners[i].host, listeners[i].port);
+        struct error_line reason;
+
+        if (address_listen(&listeners[i].fd, &address, &reason) != OK)
+            status = error_line_set(error, ERR_IO, "%s; choose another %s", reason.text,
+                                    listeners[i].flag);
+    }
+    for (size_t i = 0; i < count; i++)
+        if (listeners[i].fd >= 0) (void)close(listeners[i].fd);
+    return status;
+}
+
+void plan_committee(struct child *ret, const struct plan *plan, const struct workspace *workspace)
+{
+    child_init(ret, "committee", "consensus/tools/dsn", workspace->path);
+    child_add(ret, "committee");
+    child_add(ret, "new");
+    child_add(ret, "--dir=%s", workspace->path);
+    child_add(ret, "--nodes=%u", workspace->nodes);
+    child_add(ret, "--port-base=%u", plan->port_base);
+}
+
+struct address plan_node(struct child *ret,
+                         const struct plan *plan,
+                         const struct workspace *workspace,
+                         uint32_t node)
+{
+    char name[sizeof ret->name], data[PATH_MAX];
+
+    (void)snprintf(name, sizeof name, "node-%u", node);
+    (void)snprintf(data, sizeof data, "%s/%s/data", workspace->path, name);
+    child_init(ret, name, "consensus/node/dsn-node", workspace->path);
+    child_add(ret, "--committee=%s", workspace->committee_path);
+    child_add(ret, "--key=%s/%s/key", workspace->path, name);
+    child_add(ret, "--network-key=%s/%s/network-key", workspace->path, name);
+    child_add(ret, "--data-dir=%s", data);
+    child_add(ret, "--bridge-node-url=http://" LOOPBACK ":%u", plan->rollup_port);
+    if (plan->kernel_state.count > 0)
+        child_add(ret, "--bridge-log=%s/log", plan->kernel_state.items[0]);
+    if (workspace->is_new)
+        child_add(ret, "--init");
+    else if (access(data, F_OK) != 0)
+        child_add(ret, "--rejoin");
+    return make_address(LOOPBACK, node_port(plan, node, PORT_HTTP));
+}
+
+struct address plan_sequencer(struct child *ret,
+                              const struct plan *plan,
+                              const struct workspace *workspace)
+{
+    child_init(ret, "sequencer", "sequencer/dsn-sequencer", workspace->path);
+    child_add(ret, "--committee=%s", workspace->committee_path);
+    /* A user's kernel leaves the built-in kernel's rollup as it is. */
+    child_add(ret, "--data-dir=%s/sequencer%s", workspace->path,
+              plan->kernel[0] != '\0' ? "-own" : "");
+    child_add(ret, "--primary-node-url=http://" LOOPBACK ":%u", node_port(plan, 1, PORT_EXPORT));
+    child_add(ret, "--worker-node-url=http://" LOOPBACK ":%u",
+              node_port(plan, 1, PORT_TRANSACTIONS));
+    child_add(ret, "--rpc-addr=%s", plan->http_addr);
+    child_add(ret, "--rpc-port=%u", plan->sequencer_port);
+    child_add(ret, "--mock-rollup");
+    child_add(ret, "--mock-rollup-port=%u", plan->rollup_port);
+    child_add(ret, "--block-time=%" PRIu64 "us", plan->block_time);
+    child_add(ret, "--kernel=%s", plan->kernel);
+    child_add(ret, "--parameters=%s", plan->parameters);
+    for (size_t i = 0; i < plan->kernel_state.count; i++)
+        child_add(ret, "--kernel-state=%s", plan->kernel_state.items[i]);
+    return client_address(plan, plan->sequencer_port);
+}
+
+struct address plan_observer(struct child *ret,
+                             const struct plan *plan,
+                             const struct workspace *workspace)
+{
+    const struct address sequencer = client_address(plan, plan->sequencer_port);
+    char text[ADDRESS_TEXT_BYTES_MAX];
+
+    address_format(text, &sequencer);
+    child_init(ret, "observer", "observer/dsn-observer", workspace->path);
+    child_add(ret, "--committee=%s", workspace->committee_path);
+    child_add(ret, "--data-dir=%s/observer", workspace->path);
+    child_add(ret, "--http-addr=%s", plan->http_addr);
+    child_add(ret, "--http-port=%u", plan->port_base);
+    child_add(ret, "--export-listen=" LOOPBACK ":%u", plan->port_base + 1);
+    child_add(ret, "--sequencer-url=http://%s", text);
+    return client_address(plan, plan->port_base);
+}

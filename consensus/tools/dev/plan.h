@@ -1,0 +1,47 @@
+/* The network that `dsn dev` runs: its flags, its ports and each program's command line.
+ *
+ * The local rollup node runs inside the sequencer (--mock-rollup), which packs the kernel and
+ * replays the history when the kernel's file changes. */
+#ifndef CONSENSUS_TOOLS_DEV_PLAN_H
+#define CONSENSUS_TOOLS_DEV_PLAN_H
+
+#include "consensus/tools/dev/child.h"
+#include "consensus/tools/dev/workspace.h"
+
+struct plan {
+    char *data_dir;
+    char *kernel;
+    char *parameters;
+    struct config_list kernel_state;
+    uint32_t nodes;
+    uint64_t block_time; /* microseconds */
+    uint64_t timeout;    /* microseconds */
+    uint32_t port_base;
+    uint32_t sequencer_port;
+    uint32_t rollup_port;
+    char *http_addr;
+};
+
+extern const struct config_program plan_program;
+
+/* ERR_CONFIG with a line. */
+enum status plan_check_flags(const struct plan *plan, struct error_line *error);
+
+/* ERR_IO with a line that names a busy port and the flag that moves it. */
+enum status plan_check_ports(const struct plan *plan, uint32_t nodes, struct error_line *error);
+
+/* Each initializes `ret`, ready for child_start. Servers return the address of their /readyz.
+ * Nodes count from 1. */
+void plan_committee(struct child *ret, const struct plan *plan, const struct workspace *workspace);
+struct address plan_node(struct child *ret,
+                         const struct plan *plan,
+                         const struct workspace *workspace,
+                         uint32_t node);
+struct address plan_sequencer(struct child *ret,
+                              const struct plan *plan,
+                              const struct workspace *workspace);
+struct address plan_observer(struct child *ret,
+                             const struct plan *plan,
+                             const struct workspace *workspace);
+
+#endif

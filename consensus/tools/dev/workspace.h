@@ -1,0 +1,41 @@
+/* The data directory of `dsn dev`. An empty file names its format version and its state:
+ *
+ *   dsn-dev-1.incomplete   keys and stores are being created; the next start deletes them
+ *   dsn-dev-1              every node has a store; the next start resumes
+ *
+ * So a start can be killed at any point, and no key gets a second first store. A directory with
+ * other files and without a marker is never changed. */
+#ifndef CONSENSUS_TOOLS_DEV_WORKSPACE_H
+#define CONSENSUS_TOOLS_DEV_WORKSPACE_H
+
+#include "common/config/config.h"
+
+#define WORKSPACE_PATH_BYTES_MAX 900u /* the sequencer's limit, less its folder's name */
+#define WORKSPACE_NODES_MAX      32u
+
+struct workspace {
+    const char *path;
+    int fd; /* holds the lock; children inherit it, so the lock lasts until the last one has ended */
+    bool is_new;
+    uint32_t nodes;
+    char committee_path[WORKSPACE_PATH_BYTES_MAX + 32];
+    struct committee_file committee; /* unless it is new */
+};
+
+/* Creates and locks it. `nodes` 0: as many as it has, or four. ERR_CONFIG or ERR_IO with a line. */
+enum status workspace_open(struct workspace *workspace,
+                           const char *path,
+                           uint32_t nodes,
+                           struct error_line *error);
+
+/* Gives node N of an existing committee the ports from `port_base` + 10 N. */
+enum status workspace_set_ports(struct workspace *workspace,
+                                uint32_t port_base,
+                                struct error_line *error);
+
+/* Call it when every node has a store. */
+enum status workspace_complete(struct workspace *workspace, struct error_line *error);
+
+void workspace_close(struct workspace *workspace);
+
+#endif

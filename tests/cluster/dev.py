@@ -1,0 +1,96 @@
+#!/usr/bin/env python3
+"""`dsn dev`: finality through its URL, resuming after SIGKILL, and one line for each failure."""
+
+import functools
+import os
+import shutil
+import signal
+import socket
+
+from dev_network import Dev, finalize, finalized_place
+from harness import Process, check, free_port_base, main, step, until
+
+
+def fails(dev, code, *words):
+    lines = dev.ended(code)
+    check(len(lines) == 1 and all(word in lines[0] for word in words), f"expected one line with {words}: {lines}")
+
+
+def refusals(start, data):
+    base = free_port_base(50)
+    for offset, flag in (0, "--port-base"), (43, "--port-base"), (2, "--sequencer-port"), (3, "--rollup-port"):
+        with socket.create_server(("127.0.0.1", base + offset)):
+            fails(start(base=base), 1, f"127.0.0.1:{base + offset}", "in use", flag)
+    fails(start("--kernel", data / "absent.wasm"), 2, "--kernel", "No such file")
+    fails(start("--parameters", "00"), 2, "only with --kernel")
+
+    foreign = data.parent / "foreign"
+    (foreign / "node-1").mkdir(parents=True)
+    fails(start("--data-dir", foreign), 2, "has other files")
+    check(os.listdir(foreign) == ["node-1"], "another program's directory was changed")
+    step("busy ports, wrong flags and a foreign directory are refused")
+
+
+def resumes(start, data, build):
+    # What a first start leaves when it is killed while it makes the keys.
+    check(os.listdir(data) == ["dsn-dev-1.incomplete"], f"{os.listdir(data)}")
+    (data / "node-1").mkdir()
+    (data / "node-1/key").touch()
+    dev = start().ready()
+    check(len(dev.children) == 6 and (data / "dsn-dev-1").exists(), f"{dev.children} in {os.listdir(data)}")
+    second = start()
+    digest, place = finalize(dev.url, b"hello")
+    fails(second, 1, "another dsn dev")
+    dev.process.kill()
+    until(lambda: not dev.survivors(), 5, lambda: f"they end with dsn dev: {dev.survivors()}")
+    step("a transaction is finalized, and SIGKILL leaves no process")
+
+    fails(start("--nodes", 3), 2, "--nodes: 3", "has 4")
+    fails(start("--kernel", data / "committee.json"), 2, "sequencer exited", "--kernel")
+    dev = start().ready()
+    check(finalized_place(dev.url, digest) == place, "the transaction has moved")
+    check(finalize(dev.url, b"again")[1] > place, "the chain began again")
+    dev.stop()
+    step("it resumes on other ports")
+
+    shutil.rmtree(data / "node-4/data")
+    dev = start("--kernel", build / "rollup-kernel/kernel.wasm").ready()
+    dev.expect_final_state(f"/blocks/{place[0]}", "01" + digest)
+    os.kill(dev.children["node-2"], signal.SIGKILL)
+    last = dev.ended(1)[-1]
+    check(last == f"dsn dev: node-2 was killed by signal 9 (log: {data}/node-2.log)", last)
+    step("a node without a store rejoins, another kernel gets the history, and a dead node stops the rest")
+
+
+def programs_create_parents(build, directory, data):
+    port = free_port_base(2)
+    for program, created, flags in (
+            ("rollup-kernel/dsn-rollup", "rollup.log", ["--kernel", data / "sequencer/kernel.wasm", "--rpc-port", 0]),
+            ("sequencer/dsn-sequencer", "kernel.wasm", ["--mock-consensus", "--mock-rollup", "--rpc-port", 0]),
+            ("observer/dsn-observer", "label.json", ["--committee", data / "committee.json", "--http-port", 0,
+                                                     "--export-listen", f"127.0.0.1:{port}"])):
+        file = directory / program / created
+        process = Process([build / program, "--data-dir", file.parent, *flags], directory / "parents.log")
+        until(lambda file=file, process=process: file.exists() or not process.is_alive(), 20, f"{file} exists")
+        process.kill()
+        check(file.exists(), process.tail())
+    step("programs create the parents of their data directories")
+
+
+def start_dev(build, directory, started, *flags, base=None):
+    # A setting that is meant for another network must not reach the children.
+    command = ["env", "DSN_TOKEN_FILE=absent", f"DSN_DATA_DIR={directory}/a b/net", build / "consensus/tools/dsn"]
+    started.append(Dev(command, directory / f"dev-{len(started)}.log", "--block-time", "200ms", *flags, base=base))
+    return started[-1]
+
+
+def test(args, directory, started):
+    start = functools.partial(start_dev, args.build, directory, started)
+    data = directory / "a b/net"
+    refusals(start, data)
+    resumes(start, data, args.build)
+    programs_create_parents(args.build, directory, data)
+
+
+if __name__ == "__main__":
+    main(__doc__, test)

@@ -1,0 +1,78 @@
+"""`dsn dev` as a user runs it: started, followed through the URL that it prints, and stopped."""
+
+import json
+import pathlib
+import signal
+import urllib.error
+import urllib.request
+
+from harness import Process, check, free_port_base, is_over, until
+
+
+def fetch(url, body=None):
+    """The body of an answer with status 200; else None."""
+    try:
+        with urllib.request.urlopen(url, body, timeout=60) as answer:
+            return answer.read().decode().strip()
+    except (urllib.error.URLError, ConnectionError):
+        return None
+
+
+def finalized_place(url, digest):
+    """(pre-block, position), once the observer reports the transaction as finalized."""
+    def place():
+        places = json.loads(fetch(f"{url}/v1/transactions/{digest}") or "{}").get("places")
+        return places and places[0]["finalized"] and (places[0]["preblock"], places[0]["position"])
+    return until(place, 20, f"transaction {digest} is finalized")
+
+
+def finalize(url, transaction):
+    """Submits it once; its hash and its place."""
+    with urllib.request.urlopen(f"{url}/v1/transactions", transaction, timeout=60) as answer:
+        digest = json.load(answer)["hash"]
+    return digest, finalized_place(url, digest)
+
+
+class Dev:
+    """`command` ends with the program dsn. `base` is the first of 50 free ports."""
+
+    def __init__(self, command, log, *flags, base=None):
+        self.base = base or free_port_base(50)
+        self.url = f"http://127.0.0.1:{self.base}"
+        self.children = {}
+        log.unlink(missing_ok=True)
+        self.process = Process([*command, "dev", "--port-base", self.base, "--sequencer-port", self.base + 2,
+                                "--rollup-port", self.base + 3, *flags], log, pipe=True)
+
+    def ready(self):
+        line = self.process.child.stdout.readline().decode()
+        check(line == self.url + "\n", f"dsn dev printed {line!r}: {self.process.tail()}")
+        for process in pathlib.Path("/proc").glob("[0-9]*"):
+            try:
+                if int((process / "stat").read_text().rpartition(")")[2].split()[1]) == self.process.child.pid:
+                    self.children[(process / "fd/2").readlink().stem] = int(process.name)
+            except OSError:
+                continue
+        check({"node-1", "sequencer", "observer"} <= set(self.children), f"its children: {self.children}")
+        return self
+
+    def expect_final_state(self, path, wanted):
+        url = f"http://127.0.0.1:{self.base + 2}/state/final?path={path}"
+        until(lambda: fetch(url) == wanted, 20, lambda: f"{path} is {fetch(url)}; expected {wanted}")
+
+    def survivors(self):
+        return [name for name, pid in self.children.items() if not is_over(pid)]
+
+    def ended(self, code):
+        """Its lines on stderr, without those that report progress."""
+        check(self.process.wait(30) == code, f"exit code {self.process.child.returncode}: {self.process.tail()}")
+        check(not self.survivors(), f"still running: {self.survivors()}")
+        check(self.process.child.stdout.read() == b"", "stdout has more than the URL")
+        return [line for line in self.process.log.read_text().splitlines() if " INFO dev: " not in line]
+
+    def stop(self):
+        self.process.signal(signal.SIGINT)
+        self.ended(0)
+
+    def close(self):
+        self.process.kill()
