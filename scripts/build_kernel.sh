@@ -10,7 +10,7 @@
 # With KERNEL_WRAPPER=FILE.c that file stands between kernel and applications: it defines application_log and
 # application_counter, and the real ones are inner_application_log and inner_application_counter (tests).
 #
-# The same sources give the same bytes: no paths, dates or host names get in. The result is checked with
+# The same sources and tools give the same bytes: no paths, dates or host names get in. The result is checked with
 # every WebAssembly feature after the MVP switched off. docs/rollup.md tells what each option is for.
 set -eu
 
@@ -118,19 +118,67 @@ theirs=$objects objects=
 compile "$kernel/memory.c" kernel_memory.o $warnings "$@"
 objects="$objects $theirs $ours"
 
+is_mvp() {
+    wasm-validate --disable-mutable-globals --disable-saturating-float-to-int --disable-sign-extension \
+        --disable-simd --disable-multi-value --disable-bulk-memory --disable-reference-types "$1"
+}
+
+# LLVM 19 links in sign extension despite -mcpu=mvp. Current rustc also uses memory.copy, memory.fill and a longer encoding
+# of call_indirect. Debian's binaryen cannot lower all of these, so they are replaced in the text format.
+lower_to_mvp() {
+    wasm2wat "$1" -o "$work/linked.wat"
+    {
+        awk '
+            $1 ~ /^i(32|64)\.extend(8|16|32)_s/ {
+                type = substr($1, 1, 3)
+                bits = type ".const " (substr(type, 2) - substr($1, 11))
+                sub(/i[^)]*/, bits " " type ".shl " bits " " type ".shr_s")
+            }
+            $1 ~ /^memory\.(copy|fill)/ { sub(/memory\./, "call $lowered_") }
+            { print }' "$work/linked.wat" | sed '$s/)$//'
+        cat <<'WAT'
+(func $lowered_copy (param $to i32) (param $from i32) (param $len i32)
+  (if (i32.lt_u (i32.sub (local.get $to) (local.get $from)) (local.get $len)) (then
+    (loop $backwards
+      (local.set $len (i32.sub (local.get $len) (i32.const 1)))
+      (i32.store8 (i32.add (local.get $to) (local.get $len)) (i32.load8_u (i32.add (local.get $from) (local.get $len))))
+      (br_if $backwards (local.get $len)))))
+  (loop $words (if (i32.ge_u (local.get $len) (i32.const 8)) (then
+    (i64.store align=1 (local.get $to) (i64.load align=1 (local.get $from)))
+    (local.set $to (i32.add (local.get $to) (i32.const 8)))
+    (local.set $from (i32.add (local.get $from) (i32.const 8)))
+    (local.set $len (i32.sub (local.get $len) (i32.const 8)))
+    (br $words))))
+  (loop $bytes (if (local.get $len) (then
+    (i32.store8 (local.get $to) (i32.load8_u (local.get $from)))
+    (local.set $to (i32.add (local.get $to) (i32.const 1)))
+    (local.set $from (i32.add (local.get $from) (i32.const 1)))
+    (local.set $len (i32.sub (local.get $len) (i32.const 1)))
+    (br $bytes)))))
+(func $lowered_fill (param $to i32) (param $byte i32) (param $len i32)
+  (loop $bytes (if (local.get $len) (then
+    (local.set $len (i32.sub (local.get $len) (i32.const 1)))
+    (i32.store8 (i32.add (local.get $to) (local.get $len)) (local.get $byte))
+    (br $bytes))))))
+WAT
+    } >"$work/lowered.wat"
+    wat2wasm "$work/lowered.wat" -o "$1"
+}
+
 # The stack comes first, so that running out of it traps instead of eating data; so no object is in the lowest
 # KiB, which wasm-opt is told (it may then fold small offsets).
 wasm-ld --no-entry --gc-sections --stack-first --strip-all --lto-O2 -z stack-size=65536 $small_link \
     --initial-memory=1638400 --max-memory=1638400 $objects -o "$work/linked.wasm"
-wasm-opt -Oz --mvp-features --low-memory-unused --converge $small_passes "$work/linked.wasm" -o "$work/kernel.wasm"
-wasm-validate --disable-mutable-globals --disable-saturating-float-to-int --disable-sign-extension \
-    --disable-simd --disable-multi-value --disable-bulk-memory --disable-reference-types \
-    "$work/kernel.wasm"
+is_mvp "$work/linked.wasm" 2>/dev/null || lower_to_mvp "$work/linked.wasm"
+# Conversions of floats pass here, so that the check below can name the problem.
+wasm-opt -Oz --mvp-features --enable-nontrapping-float-to-int --low-memory-unused --converge $small_passes \
+    "$work/linked.wasm" -o "$work/kernel.wasm"
 # What an application may bring: engines refuse the one, and INT_MIN / -1 stops every node of the rollup.
 wasm-objdump -d "$work/kernel.wasm" | awk '
     /\| .*f(32|64)/ { problem = "floating point" }
     /div_s/ && last !~ /const/ { problem = "a signed division by a variable: divide unsigned numbers" }
     { last = $0 }
     END { if (problem) print "the kernel has " problem; exit problem != "" }' >&2
+is_mvp "$work/kernel.wasm"
 mv "$work/kernel.wasm" "$output"
 echo "kernel.wasm: $(wc -c <"$output") bytes"

@@ -117,7 +117,7 @@ pub struct Call<'a> {
 }
 
 /// None if the transaction is no call, is not signed by its sender for this rollup, or comes again.
-pub fn call_open(transaction: &[u8]) -> Option<Call> {
+pub fn call_open(transaction: &[u8]) -> Option<Call<'_>> {
     #[repr(C)]
     struct SignedCall {
         sender: [u8; 32],
