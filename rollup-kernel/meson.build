@@ -37,28 +37,24 @@ installer_wasm = custom_target('installer.wasm',
   env: {'KERNEL': meson.current_source_dir() / 'kernel/apps/installer.c'},
   command: [build_kernel, '@OUTPUT@', libsodium_directory])
 
-# The host library: everything around a kernel that runs natively. The kernel of this build is linked in.
-wasm2c = find_program('wasm2c')
-kernel_c = custom_target('kernel.c',
-  output: ['kernel.c', 'kernel.h'],
-  input: kernel_wasm,
-  command: [wasm2c, '--no-debug-names', '-n', 'kernel', '@INPUT@', '-o', '@OUTPUT0@'])
+# The WebAssembly engine, as a private library of the installed programs.
+wasmtime_files = custom_target('wasmtime',
+  output: ['libdsn-wasmtime.so', 'LICENSE.wasmtime'],
+  install: true, install_dir: ['lib/dsn', get_option('datadir') / 'doc/dsn'],
+  command: [find_program('../scripts/fetch_wasmtime.sh'), host_machine.cpu_family(), '@OUTPUT@'])
+wasmtime = declare_dependency(link_with: wasmtime_files[0], link_args: '-Wl,-rpath,$ORIGIN/../lib/dsn')
+
+# The host library: everything around a kernel that runs natively. It carries the kernel of this build.
 embedded_c = custom_target('embedded.c',
   output: 'embedded.c',
-  input: [kernel_wasm, installer_wasm, rollup_glue, 'host/engine_abi.h'],
+  input: [kernel_wasm, installer_wasm],
   command: [find_program('../scripts/embed.py'), '@OUTPUT@', 'rollup-kernel/host/embedded.h', 'kernel_wasm=@INPUT0@',
-            'installer_wasm=@INPUT1@', 'kernel_glue=@INPUT2@', 'engine_abi=@INPUT3@'])
-kernel_builtin = static_library('kernel_builtin', kernel_c, rollup_glue,
-  include_directories: include_directories('host'),
-  override_options: ['warning_level=0', 'werror=false', 'optimization=2', 'b_sanitize=none'],
-  c_args: ['-w', '-DKERNEL_ENTRY=engine_builtin_entry', '-DWASM_RT_MEMCHECK_SIGNAL_HANDLER=0',
-           '-DWASM_RT_USE_STACK_DEPTH_COUNT=1', '-DWASM_RT_MAX_CALL_STACK_DEPTH=2000'])
-dl = cc.find_library('dl')
+            'installer_wasm=@INPUT1@'])
 rollup_host = static_library('rollup_host', rollup_host_sources, 'kernel/config.c', 'kernel/module.c',
   embedded_c,
   include_directories: root, dependencies: sodium)
-rollup_host_dep = declare_dependency(link_with: [rollup_host, kernel_builtin], include_directories: root,
-  dependencies: [common_dep, dl, libm])
+rollup_host_dep = declare_dependency(link_with: rollup_host, include_directories: root,
+  dependencies: [common_dep, wasmtime, threads, libm])
 
 # The local rollup node.
 rollup_node = static_library('rollup_node', rollup_node_sources,

@@ -22,7 +22,7 @@ fi
 # These names must exist in every release of Debian and Ubuntu, so none may name a compiler's or library's release.
 build_packages=(
     gcc libc6-dev make ninja-build meson pkgconf ccache python3 ca-certificates curl
-    clang lld llvm wabt binaryen
+    clang lld llvm wabt binaryen python3-pip patchelf
     libsodium-dev libssl-dev libgnutls28-dev libmicrohttpd-dev libcurl4-openssl-dev libevent-dev
     librocksdb-dev libjansson-dev libgrpc-dev libprotobuf-c-dev protobuf-c-compiler
 )

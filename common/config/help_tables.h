@@ -81,7 +81,7 @@ static const struct help_example {
      "--committee committee.json --key acme/key --kernel next.wasm upgrade.json"},
     {"dsn upgrade post", "--committee committee.json --kernel next.wasm upgrade.json"},
     {"dsn upgrade status", "--output announced.wasm"},
-    {"dsn kernel-compile", "--output kernel.so packed.wasm"},
+    {"dsn kernel-compile", "--output kernel.cwasm packed.wasm"},
     {"dsn new-app", "token"},
     {"dsn new-app", "--language rust token"},
     {"dsn call", "--sign-key alice.key 68656c6c6f"},

@@ -377,7 +377,7 @@ struct compile_settings {
 
 static const struct config_field compile_fields[] = {
     {"output", CONFIG_STRING, offsetof(struct compile_settings, output), NULL, 0, 0, NULL,
-     "shared object to write", 'o'},
+     "file for the compiled kernel", 'o'},
 };
 
 static const struct config_program compile_program = {

@@ -67,7 +67,7 @@ static const struct {
     [OUTPUT_MOTION] = {"a motion", is_motion},
     [OUTPUT_PROPOSAL] = {"a settings or upgrade proposal", is_proposal},
     [OUTPUT_KERNEL] = {"a WebAssembly kernel", is_kernel},
-    [OUTPUT_LIBRARY] = {"a shared object", is_library},
+    [OUTPUT_LIBRARY] = {"a compiled kernel", is_library},
     [OUTPUT_TIMES] = {"a CSV file of dsn-listener", is_times},
 };
 

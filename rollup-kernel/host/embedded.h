@@ -6,7 +6,5 @@
 
 struct bytes embedded_kernel_wasm(void);
 struct bytes embedded_installer_wasm(void);
-struct bytes embedded_kernel_glue(void);
-struct bytes embedded_engine_abi(void);
 
 #endif

@@ -1,7 +1,7 @@
 #include "rollup-kernel/host/engine.h"
 
-#include <dlfcn.h>
 #include <errno.h>
+#include <pthread.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/stat.h>
@@ -12,9 +12,6 @@
 #include "rollup-kernel/host/embedded.h"
 #include "rollup-kernel/host/kernel_compile.h"
 
-/* The linked kernel's entry: kernel_glue.c, compiled with this name. */
-engine_entry engine_builtin_entry;
-
 /* Kernels loaded in one process: upgrades are rare, and tests load a few. */
 #define ENGINE_KERNELS_MAX 32u
 
@@ -22,8 +19,7 @@ engine_entry engine_builtin_entry;
 
 struct loaded {
     struct digest digest;
-    void *library;
-    engine_entry *entry;
+    struct kernel_module *module;
 };
 
 struct engine {
@@ -55,7 +51,7 @@ void engine_close(struct engine *engine)
 {
     if (engine == NULL) return;
     for (size_t i = 0; i < engine->count; i++) {
-        dlclose(engine->kernels[i].library);
+        kernel_module_close(engine->kernels[i].module);
     }
     free(engine->cache);
     free(engine);
@@ -74,23 +70,20 @@ static bool is_builtin(struct bytes wasm)
     return wasm.len == builtin.len || wasm.data[builtin.len] == CUSTOM_SECTION;
 }
 
-static enum status load(struct loaded *ret_loaded, struct engine *engine, const char *path)
+/* Compiled at its first use, and shared by all engines until the process ends. */
+static enum status find_builtin(engine_entry **ret_entry, struct engine *engine)
 {
-    void *library = dlopen(path, RTLD_NOW | RTLD_LOCAL);
+    static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
+    static struct kernel_module *module;
+    enum status status = OK;
 
-    if (library == NULL) {
-        snprintf(engine->error, sizeof engine->error, "%s", dlerror());
-        return ERR_IO;
-    }
-    void *symbol = dlsym(library, ENGINE_ENTRY_SYMBOL);
-    if (symbol == NULL) {
-        snprintf(engine->error, sizeof engine->error, "%s: no " ENGINE_ENTRY_SYMBOL, path);
-        dlclose(library);
-        return ERR_MALFORMED;
-    }
-    ret_loaded->library = library;
-    memcpy(&ret_loaded->entry, &symbol, sizeof symbol);
-    return OK;
+    pthread_mutex_lock(&lock);
+    if (module == NULL)
+        status =
+            kernel_module_new(&module, engine_builtin_wasm(), engine->error, sizeof engine->error);
+    if (status == OK) *ret_entry = kernel_module_entry(module);
+    pthread_mutex_unlock(&lock);
+    return status;
 }
 
 static enum status compile_and_load(struct loaded *ret_loaded,
@@ -109,19 +102,22 @@ static enum status compile_and_load(struct loaded *ret_loaded,
         return ERR_IO;
     }
     hex_encode(hex, ret_loaded->digest.bytes, sizeof ret_loaded->digest.bytes);
-    snprintf(path, sizeof path, "%s/%s.so", engine->cache, hex);
+    snprintf(path, sizeof path, "%s/%s.cwasm", engine->cache, hex);
     if (access(path, R_OK) != 0 && engine->only_cached) {
         snprintf(engine->error, sizeof engine->error,
                  "the rollup runs another kernel than this program was given");
         return ERR_MALFORMED;
     }
-    if (access(path, R_OK) != 0) {
-        log_info("kernel: compiling %.12s..., %zu bytes: once, and for up to a minute", hex,
-                 wasm.len);
-        enum status status = kernel_compile(path, wasm, engine->error, sizeof engine->error);
-        if (status != OK) return status;
-    }
-    return load(ret_loaded, engine, path);
+    ret_loaded->module = kernel_compile_load(path, wasm);
+    if (ret_loaded->module != NULL) return OK;
+
+    log_info("kernel: compiling %.12s..., %zu bytes", hex, wasm.len);
+    enum status status = kernel_compile(path, wasm, engine->error, sizeof engine->error);
+    if (status != OK) return status;
+    ret_loaded->module = kernel_compile_load(path, wasm);
+    if (ret_loaded->module != NULL) return OK;
+    snprintf(engine->error, sizeof engine->error, "cannot load %s", path);
+    return ERR_IO;
 }
 
 enum status engine_find(engine_entry **ret_entry,
@@ -132,16 +128,11 @@ enum status engine_find(engine_entry **ret_entry,
     struct loaded kernel;
 
     *ret_error = engine->error;
-    if (is_builtin(wasm)) {
-        *ret_entry = engine_builtin_entry;
-        return OK;
-    }
-    /* The glue is part of what is compiled: another build of it must not meet an old object. */
-    const struct bytes parts[3] = {wasm, embedded_kernel_glue(), embedded_engine_abi()};
-    crypto_hash(&kernel.digest, parts, 3);
+    if (is_builtin(wasm)) return find_builtin(ret_entry, engine);
+    crypto_hash(&kernel.digest, &wasm, 1);
     for (size_t i = 0; i < engine->count; i++) {
         if (digest_equal(&engine->kernels[i].digest, &kernel.digest)) {
-            *ret_entry = engine->kernels[i].entry;
+            *ret_entry = kernel_module_entry(engine->kernels[i].module);
             return OK;
         }
     }
@@ -152,6 +143,6 @@ enum status engine_find(engine_entry **ret_entry,
     enum status status = compile_and_load(&kernel, engine, wasm);
     if (status != OK) return status;
     engine->kernels[engine->count++] = kernel;
-    *ret_entry = kernel.entry;
+    *ret_entry = kernel_module_entry(kernel.module);
     return OK;
 }

@@ -1,4 +1,4 @@
-/* Which native code runs a kernel. The kernel of this build is linked in; any other is compiled
+/* Which native code runs a kernel. The kernel of this build is built in; any other is compiled
  * once with kernel_compile into a cache directory and loaded. A packed kernel is the same code with
  * a custom section behind it, so it is recognised whatever its configuration. */
 #ifndef HOST_ENGINE_H
@@ -9,11 +9,11 @@
 
 struct engine;
 
-/* `cache` is the directory of compiled kernels, made when missing; NULL: only the linked kernel
+/* `cache` is the directory of compiled kernels, made when missing; NULL: only the built-in kernel
  * runs. */
 struct engine *engine_new(const char *cache);
 
-/* From now on nothing is compiled, which takes up to a minute: kernels that are not in the cache are refused. */
+/* From now on a kernel is refused unless it is built in or has a file in the cache. */
 void engine_stop_compiling(struct engine *engine);
 void engine_close(struct engine *engine); /* NULL is fine */
 

@@ -1,6 +1,4 @@
-/* Between the host library and a compiled kernel: what is linked in, or loaded from a shared object
- * made by kernel_compile. Plain C so that it can be compiled anywhere with the code that wasm2c
- * generates.
+/* Between the host library and a compiled kernel (kernel_module.h).
  *
  * A kernel has one entry, `engine_entry`: it makes a fresh instance (memory and globals as the
  * module says), calls kernel_run and drops the instance. Host functions reach it through a table.
@@ -10,10 +8,6 @@
 
 #include <setjmp.h>
 #include <stdint.h>
-
-/* Deepest chain of calls in a kernel. A stack frame of generated code is below 1 KiB, so this stays
- * far from the end of an 8 MiB stack; our own kernel needs less than 30. */
-#define ENGINE_CALLS_MAX 2000u
 
 struct engine_call;
 
@@ -81,14 +75,15 @@ struct engine_call {
     void *context;
     uint8_t *memory;
     uint64_t memory_bytes;
-    uint32_t trap; /* code of wasm-rt.h when the run trapped */
+    const char *error; /* set when the engine itself ends a run with ENGINE_NODE_ENDS */
     jmp_buf end;
 };
 
-/* Runs kernel_run once. One run at a time per kernel and process. */
-typedef int engine_entry(struct engine_call *call);
+typedef const struct engine_entry engine_entry;
 
-/* Name of the entry in a shared object. */
-#define ENGINE_ENTRY_SYMBOL "dsn_kernel_entry"
+struct engine_entry {
+    /* Runs kernel_run once, and returns an enum engine_end. */
+    int (*run)(engine_entry *entry, struct engine_call *call);
+};
 
 #endif

@@ -1,18 +1,24 @@
-/* kernel.wasm -> C (wasm2c) -> shared object, so that any kernel that keeps to the ABI runs
- * natively here. Needs the packages that build our own kernel: wabt and a C compiler ($CC, or cc).
- */
+/* A compiled kernel in a file:
+ *
+ *     Wasmtime's code (ELF) | "DSNCODE1" | BLAKE2b-256 of the kernel's wasm and of all before
+ *
+ * The hash detects damage and another kernel's file. It is no protection against somebody who can
+ * write the file. */
 #ifndef HOST_KERNEL_COMPILE_H
 #define HOST_KERNEL_COMPILE_H
 
 #include "common/format/format.h"
+#include "rollup-kernel/host/kernel_module.h"
 
-/* Compiles `wasm` into the shared object `output`, which appears whole or not at all. Refuses what
- * the rollup's engines would refuse: no kernel_run, floats, features after the MVP beyond sign
- * extension, mutable globals and bulk memory, imports that are not host functions. ERR_MALFORMED or
- * ERR_IO, and one line about it in `ret_error`. */
+/* Compiles `wasm` into the file `output`, which appears whole or not at all. ERR_MALFORMED for a
+ * kernel that a rollup would refuse, or ERR_IO, and one line about it in `ret_error`. */
 enum status kernel_compile(const char *output,
                            struct bytes wasm,
                            char *ret_error,
                            size_t error_len);
+
+/* What kernel_compile made of `wasm`. NULL when the file is missing, damaged or not for this
+ * machine: compile it again. */
+struct kernel_module *kernel_compile_load(const char *path, struct bytes wasm);
 
 #endif

@@ -6,10 +6,12 @@ rollup_host_sources = files(
   'durable_node.c',
   'engine.c',
   'kernel_compile.c',
+  'kernel_imports.c',
+  'kernel_module.c',
+  'kernel_scan.c',
   'pack.c', 'first_layout.c',
   'pvm.c',
 )
-rollup_glue = files('kernel_glue.c') # compiled with the C that wasm2c makes of a kernel
 
 # The local rollup node.
 rollup_node_sources = files(

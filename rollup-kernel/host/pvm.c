@@ -190,7 +190,7 @@ static enum kernel prepare_kernel(struct pvm *pvm)
         durable_copy(pvm->durable, durable_path(KERNEL_PATH), durable_path(FALLBACK_PATH));
         return KERNEL_READY;
     }
-    /* A full disk or a missing compiler says nothing about the kernel: do not touch the state. */
+    /* A full disk says nothing about the kernel: do not touch the state. */
     return status == ERR_MALFORMED ? replace_kernel(pvm, &hash) : KERNEL_BROKEN;
 }
 
@@ -207,8 +207,9 @@ static void write_reboot_counter(struct pvm *pvm, uint32_t count)
 static bool run_kernel(enum pvm_result *ret, struct pvm *pvm)
 {
     struct engine_call call = {.host = &host_calls, .context = pvm};
-    const int end = pvm->entry(&call);
+    const int end = pvm->entry->run(pvm->entry, &call);
 
+    if (call.error != NULL) pvm->error = call.error;
     *ret = end == ENGINE_SUSPENDED ? PVM_WAITING : PVM_BROKEN;
     if (end == ENGINE_SUSPENDED || end == ENGINE_NODE_ENDS) return false;
     if (end == ENGINE_FAILED && !pvm->options.slow_vm_fallback) {

@@ -1,6 +1,6 @@
 # The kernel's tests: bytes and predictions of their own (chain, model), the host library, and a rig of both.
 kernel_rig_base = static_library('kernel_rig_base', 'chain.c', 'model.c', 'native_attach.c', 'rig.c', 'scenario.c', 'slots.c',
-  include_directories: root, dependencies: [rollup_host_dep, sodium, dl])
+  include_directories: root, dependencies: [rollup_host_dep, sodium])
 kernel_rig = static_library('kernel_rig', 'rig_wasm.c', include_directories: root)
 kernel_rig_dep = declare_dependency(link_with: [kernel_rig_base, kernel_rig],
   dependencies: [rollup_host_dep, sodium, cmocka])
@@ -256,8 +256,18 @@ test('kernel_host',
   env: {'TMPDIR': meson.current_build_dir()},
   suite: 'kernel', timeout: 120)
 
+# The engine: what it refuses, its limits and its cache.
+test_engine = executable('test_kernel_engine', 'test_engine.c', include_directories: root, dependencies: [rollup_host_dep, cmocka])
+test('kernel_engine', test_engine, suite: 'kernel', timeout: 120)
+test('kernel_engine_hardened', test_engine, args: '--no-generated-code', suite: 'kernel', timeout: 120)
+test('wasmtime_api', find_program('check_wasmtime_api.sh'), suite: 'full', timeout: 300)
+executable('bench_engine', 'bench_engine.c', include_directories: root, dependencies: kernel_rig_dep, build_by_default: false)
+
 executable('inbox_corpus', 'inbox_corpus.c', include_directories: root, dependencies: kernel_rig_dep,
   build_by_default: false)
+
+test('kernel_lowering', find_program('check_lowering.sh'), args: libsodium_directory, depends: libsodium_source,
+  suite: 'kernel', timeout: 300)
 
 # The same sources give the same bytes, wherever they are built.
 test('kernel_reproducible', find_program('check_reproducible.sh'),

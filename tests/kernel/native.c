@@ -121,8 +121,9 @@ _Noreturn void native_trap(const char *file, int line, const char *condition)
     longjmp(active->end, ENGINE_TRAPPED);
 }
 
-static int native_entry(struct engine_call *call)
+static int native_entry(engine_entry *entry, struct engine_call *call)
 {
+    (void)entry;
     call->memory = scratch;
     call->memory_bytes = sizeof scratch;
     active = call;
@@ -131,4 +132,4 @@ static int native_entry(struct engine_call *call)
     return end;
 }
 
-engine_entry *const rig_entry = native_entry;
+engine_entry *const rig_entry = &(engine_entry){native_entry};

@@ -1,10 +1,10 @@
 #include "tests/kernel/rig.h"
 
-#include <dlfcn.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "rollup-kernel/host/kernel_compile.h"
 #include "tests/kernel/native.h"
 
 static void must(bool condition, const char *what)
@@ -26,11 +26,10 @@ void rig_kernel_load(struct rig_kernel *ret_kernel, const char *wasm, const char
         blob_add(&ret_kernel->wasm, part, len);
     }
     fclose(file);
-    void *handle = dlopen(library, RTLD_NOW | RTLD_LOCAL); /* until the process ends */
-    must(handle != NULL, dlerror());
-    void *symbol = dlsym(handle, ENGINE_ENTRY_SYMBOL);
-    must(symbol != NULL, library);
-    memcpy(&ret_kernel->entry, &symbol, sizeof symbol);
+    const struct kernel_module *module = /* until the process ends */
+        kernel_compile_load(library, (struct bytes){ret_kernel->wasm.data, ret_kernel->wasm.len});
+    must(module != NULL, library);
+    ret_kernel->entry = kernel_module_entry(module);
 }
 
 static size_t reveal(void *context, uint8_t *ret_page, const struct digest *digest)

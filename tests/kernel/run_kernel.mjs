@@ -187,7 +187,7 @@ function main() {
   if (got.digest() !== expected.digest()) {
     for (const path of new Set([...got.values.keys(), ...expected.values.keys()])) {
       const hex = (tree) => Buffer.from(tree.values.get(path) ?? 'none').toString('hex').slice(0, 80);
-      if (hex(got) !== hex(expected)) console.error(`${path}: node ${hex(got)}, wasm2c ${hex(expected)}`);
+      if (hex(got) !== hex(expected)) console.error(`${path}: node ${hex(got)}, Wasmtime ${hex(expected)}`);
     }
     console.error('the final durable states differ');
     process.exit(1);

@@ -545,7 +545,7 @@ static void kernels_that_the_engines_refuse_are_refused(void **state)
         const char *path;
         const char *word;
     } refused[] = {{KERNEL_FLOAT, "floating point"},
-                   {KERNEL_IMPORT, "imports env.puts"},
+                   {KERNEL_IMPORT, "env::puts"},
                    {KERNEL_NO_RUN, "does not export kernel_run"}};
     char error[512];
 

@@ -207,10 +207,11 @@ static const struct engine_host watch_calls = {
     .reveal_metadata = watch_reveal_metadata,
 };
 
-static int watched_entry(struct engine_call *call)
+static int watched_entry(engine_entry *entry, struct engine_call *call)
 {
     const struct pvm *pvm = call->context;
 
+    (void)entry;
     call->host = &watch_calls;
     done.runs++;
     inbox = pvm->next < pvm->inbox.count;
@@ -219,7 +220,7 @@ static int watched_entry(struct engine_call *call)
     stepped = false;
     began = cursor_of(call);
     was_marked = is_marked(call);
-    int end = inner(call);
+    int end = inner->run(inner, call);
     if (end == ENGINE_RETURNED && point(call, false)) end = ENGINE_TRAPPED;
     if (!inbox) {
         may_redo = end == ENGINE_TRAPPED;
@@ -230,8 +231,10 @@ static int watched_entry(struct engine_call *call)
 
 void trap_attach(struct pvm *pvm, engine_entry *entry)
 {
+    static engine_entry watched = {watched_entry};
+
     inner = entry;
-    native_attach(pvm, watched_entry);
+    native_attach(pvm, &watched);
     trap_arm(0, NULL, 0);
 }
 

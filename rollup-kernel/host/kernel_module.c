@@ -1,0 +1,290 @@
+#include "rollup-kernel/host/kernel_module.h"
+
+#include <ctype.h>
+#include <pthread.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <sys/mman.h>
+
+#include "common/log.h"
+#include "rollup-kernel/host/kernel_imports.h"
+#include "rollup-kernel/host/kernel_scan.h"
+
+#define RUN_EXPORT "kernel_run"
+
+/* A call takes at least 16 bytes, so a kernel cannot reach the 60,000 nested calls at which Octez'
+ * interpreter stops. The calling thread must have this much stack to spare. */
+#define STACK_BYTES_MAX ((size_t)896 * 1024)
+_Static_assert(STACK_BYTES_MAX / 16 < 60000, "deeper than Octez");
+
+#define MEMORY_BYTES_MAX   ((int64_t)65535 * 65536)
+#define TABLE_ELEMENTS_MAX 10000000
+#define DEFAULT_LIMIT      (-1)
+
+/* Address space in which a memory grows without being copied. */
+#define RESERVED_BYTES ((uint64_t)256 << 20)
+
+struct kernel_module {
+    struct engine_entry entry; /* first: run() casts it back */
+    wasmtime_module_t *code;
+    wasmtime_instance_pre_t *linked;
+    wasm_exporttype_vec_t exports;
+    const wasm_byte_vec_t *memory_name; /* in `exports` */
+};
+
+/* Shared by all modules until the process ends. */
+static pthread_once_t started = PTHREAD_ONCE_INIT;
+static wasm_engine_t *wasmtime;
+static wasmtime_linker_t *linker;
+
+static bool may_generate_code(void)
+{
+    void *page = mmap(NULL, 1, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
+
+    CHECK(page != MAP_FAILED);
+    const bool allowed = mprotect(page, 1, PROT_READ | PROT_EXEC) == 0;
+    munmap(page, 1);
+    return allowed;
+}
+
+static void disable_features(wasm_config_t *config)
+{
+    wasmtime_config_wasm_exceptions_set(config, false);
+    wasmtime_config_wasm_function_references_set(config, false);
+    wasmtime_config_wasm_gc_set(config, false);
+    wasmtime_config_wasm_memory64_set(config, false);
+    wasmtime_config_wasm_multi_memory_set(config, false);
+    wasmtime_config_wasm_multi_value_set(config, false);
+    wasmtime_config_wasm_relaxed_simd_set(config, false);
+    wasmtime_config_wasm_simd_set(config, false);
+    wasmtime_config_wasm_tail_call_set(config, false);
+    wasmtime_config_wasm_threads_set(config, false);
+    wasmtime_config_wasm_wide_arithmetic_set(config, false);
+}
+
+static void start_wasmtime(void)
+{
+    wasm_config_t *config = wasm_config_new();
+
+    disable_features(config);
+    wasmtime_config_max_wasm_stack_set(config, STACK_BYTES_MAX);
+    /* Signal handlers and threads belong to the program. */
+    wasmtime_config_signals_based_traps_set(config, false);
+    wasmtime_config_parallel_compilation_set(config, false);
+    /* Without signals the code checks each access, and the default reservation of 4 GiB is of no use. */
+    wasmtime_config_memory_reservation_set(config, RESERVED_BYTES);
+    wasmtime_config_memory_reservation_for_growth_set(config, RESERVED_BYTES);
+    wasmtime_config_memory_guard_size_set(config, 0);
+    wasmtime_config_memory_init_cow_set(config, false);
+    if (!may_generate_code()) {
+        log_warn("kernel: this process may not generate code, so kernels are interpreted and run "
+                 "slowly; under systemd, set MemoryDenyWriteExecute=no");
+        const wasmtime_error_t *error = wasmtime_config_target_set(config, "pulley64");
+        CHECK(error == NULL);
+    }
+    wasmtime = wasm_engine_new_with_config(config);
+    linker = wasmtime_linker_new(wasmtime);
+    kernel_imports_define(linker);
+}
+
+/* Writes "WHAT: MESSAGE" as one printable line, and deletes the error. */
+static void take_error(char *ret_line, size_t len, const char *what, wasmtime_error_t *error)
+{
+    wasm_byte_vec_t message;
+    size_t kept = 0;
+
+    wasmtime_error_message(error, &message);
+    for (size_t i = 0; i < message.size; i++) {
+        if (isgraph((unsigned char)message.data[i]))
+            message.data[kept++] = message.data[i];
+        else if (kept > 0 && message.data[kept - 1] != ' ')
+            message.data[kept++] = ' ';
+    }
+    (void)snprintf(ret_line, len, "%s: %.*s", what, (int)kept, message.data);
+    wasm_byte_vec_delete(&message);
+    wasmtime_error_delete(error);
+}
+
+static enum engine_end classify(const wasm_trap_t *trap)
+{
+    uint8_t code;
+
+    if (!wasmtime_trap_code(trap, &code) || code == WASMTIME_TRAP_CODE_STACK_OVERFLOW ||
+        code == WASMTIME_TRAP_CODE_INTEGER_OVERFLOW)
+        return ENGINE_FAILED;
+    return ENGINE_TRAPPED;
+}
+
+static wasmtime_error_t *instantiate_and_call(wasm_trap_t **ret_trap,
+                                              const struct kernel_module *module,
+                                              wasmtime_context_t *context)
+{
+    wasmtime_instance_t instance;
+    wasmtime_extern_t function;
+    wasmtime_val_raw_t no_values;
+    wasmtime_error_t *error =
+        wasmtime_instance_pre_instantiate(module->linked, context, &instance, ret_trap);
+
+    if (error != NULL || *ret_trap != NULL) return error;
+    const bool found =
+        wasmtime_instance_export_get(context, &instance, RUN_EXPORT, strlen(RUN_EXPORT), &function);
+    CHECK(found);
+    return wasmtime_func_call_unchecked(context, &function.of.func, &no_values, 0, ret_trap);
+}
+
+static int run(engine_entry *entry, struct engine_call *call)
+{
+    static _Thread_local char failure[512];
+    const struct kernel_module *module = (const struct kernel_module *)entry;
+    struct kernel_imports imports = {.call = call, .memory_name = module->memory_name};
+    wasmtime_store_t *store = wasmtime_store_new(wasmtime, &imports, NULL);
+    wasm_trap_t *trap = NULL;
+
+    wasmtime_store_limiter(store, MEMORY_BYTES_MAX, TABLE_ELEMENTS_MAX, DEFAULT_LIMIT,
+                           DEFAULT_LIMIT, DEFAULT_LIMIT);
+    wasmtime_error_t *error = instantiate_and_call(&trap, module, wasmtime_store_context(store));
+    enum engine_end end = imports.end;
+
+    if (end == ENGINE_RETURNED && trap != NULL) end = classify(trap);
+    if (end == ENGINE_RETURNED && error != NULL) {
+        /* A lack of memory on this machine must not become a trap in the rollup's state. */
+        take_error(failure, sizeof failure, "cannot run the kernel", error);
+        call->error = failure;
+        end = ENGINE_NODE_ENDS;
+    } else if (error != NULL) {
+        wasmtime_error_delete(error);
+    }
+    if (trap != NULL) wasm_trap_delete(trap);
+    wasmtime_store_delete(store);
+    return (int)end;
+}
+
+static bool is_run_function(const wasm_exporttype_t *export)
+{
+    const wasm_byte_vec_t *name = wasm_exporttype_name(export);
+    const wasm_externtype_t *type = wasm_exporttype_type(export);
+
+    if (name->size != strlen(RUN_EXPORT) || memcmp(name->data, RUN_EXPORT, name->size) != 0 ||
+        wasm_externtype_kind(type) != WASM_EXTERN_FUNC)
+        return false;
+    const wasm_functype_t *function = wasm_externtype_as_functype_const(type);
+    return wasm_functype_params(function)->size == 0 && wasm_functype_results(function)->size == 0;
+}
+
+/* Returns the export that is missing, or NULL. */
+static const char *find_exports(struct kernel_module *module)
+{
+    bool has_run = false;
+
+    wasmtime_module_exports(module->code, &module->exports);
+    for (size_t i = 0; i < module->exports.size; i++) {
+        const wasm_exporttype_t *export = module->exports.data[i];
+
+        has_run = has_run || is_run_function(export);
+        if (wasm_externtype_kind(wasm_exporttype_type(export)) == WASM_EXTERN_MEMORY)
+            module->memory_name = wasm_exporttype_name(export);
+    }
+    if (!has_run) return RUN_EXPORT " as a function without parameters or results";
+    return module->memory_name == NULL ? "its memory" : NULL;
+}
+
+/* Takes `code`. NULL when its imports or exports are not those of a kernel. */
+static struct kernel_module *link_module(wasmtime_module_t *code, char *ret_error, size_t error_len)
+{
+    struct kernel_module *module = calloc(1, sizeof *module);
+
+    CHECK(module != NULL);
+    module->entry.run = run;
+    module->code = code;
+    const char *missing = find_exports(module);
+    wasmtime_error_t *error = wasmtime_linker_instantiate_pre(linker, code, &module->linked);
+
+    if (error == NULL && missing == NULL) return module;
+    if (error != NULL)
+        take_error(ret_error, error_len, "the kernel imports what a rollup does not have", error);
+    else
+        (void)snprintf(ret_error, error_len, "the kernel does not export %s", missing);
+    kernel_module_close(module);
+    return NULL;
+}
+
+static bool is_valid(struct bytes wasm, char *ret_error, size_t error_len)
+{
+    static const uint8_t header[] = {0, 'a', 's', 'm', 1, 0, 0, 0};
+    size_t offset;
+
+    if (wasm.len < sizeof header || memcmp(wasm.data, header, sizeof header) != 0) {
+        (void)snprintf(ret_error, error_len, "the kernel is not a WebAssembly module (.wasm)");
+        return false;
+    }
+    wasmtime_error_t *error = wasmtime_module_validate(wasmtime, wasm.data, wasm.len);
+    if (error != NULL) {
+        take_error(ret_error, error_len, "the kernel is not valid for a rollup", error);
+        return false;
+    }
+    const char *feature = kernel_scan(&offset, wasm);
+    if (feature != NULL)
+        (void)snprintf(ret_error, error_len, "the kernel uses %s (at offset 0x%zx)", feature,
+                       offset);
+    return feature == NULL;
+}
+
+enum status kernel_module_new(struct kernel_module **ret_module,
+                              struct bytes wasm,
+                              char *ret_error,
+                              size_t error_len)
+{
+    wasmtime_module_t *code;
+
+    pthread_once(&started, start_wasmtime);
+    if (!is_valid(wasm, ret_error, error_len)) return ERR_MALFORMED;
+    wasmtime_error_t *error = wasmtime_module_new(wasmtime, wasm.data, wasm.len, &code);
+    if (error != NULL) {
+        take_error(ret_error, error_len, "cannot compile the kernel", error);
+        return ERR_IO;
+    }
+    struct kernel_module *module = link_module(code, ret_error, error_len);
+    if (module == NULL) return ERR_MALFORMED;
+    *ret_module = module;
+    return OK;
+}
+
+uint8_t *kernel_module_serialize(size_t *ret_len, const struct kernel_module *module)
+{
+    wasm_byte_vec_t code;
+    const wasmtime_error_t *error = wasmtime_module_serialize(module->code, &code);
+
+    CHECK(error == NULL);
+    uint8_t *copy = malloc(code.size);
+    CHECK(copy != NULL);
+    memcpy(copy, code.data, code.size);
+    *ret_len = code.size;
+    wasm_byte_vec_delete(&code);
+    return copy;
+}
+
+struct kernel_module *kernel_module_deserialize(struct bytes code)
+{
+    wasmtime_module_t *loaded;
+    char unused[256];
+
+    pthread_once(&started, start_wasmtime);
+    wasmtime_error_t *error = wasmtime_module_deserialize(wasmtime, code.data, code.len, &loaded);
+    if (error == NULL) return link_module(loaded, unused, sizeof unused);
+    wasmtime_error_delete(error);
+    return NULL;
+}
+
+engine_entry *kernel_module_entry(const struct kernel_module *module)
+{
+    return &module->entry;
+}
+
+void kernel_module_close(struct kernel_module *module)
+{
+    if (module == NULL) return;
+    if (module->linked != NULL) wasmtime_instance_pre_delete(module->linked);
+    wasm_exporttype_vec_delete(&module->exports);
+    wasmtime_module_delete(module->code);
+    free(module);
+}

@@ -1,0 +1,42 @@
+#!/bin/sh
+# fetch_wasmtime.sh CPU LIBRARY LICENSE: writes Wasmtime's C library for CPU (x86_64 or aarch64) and its licence.
+#
+# Debian 12 has no Wasmtime, so pip fetches its makers' wheel. The SHA-256 is pinned below, and the wheel is kept in
+# $DSN_CACHE (default: ~/.cache/dsn), so later runs need no network. docs/dependencies.md says how to change the version.
+set -eu
+
+version=48.0.0
+
+fail() {
+    echo "fetch_wasmtime.sh: $1" >&2
+    exit 1
+}
+
+[ $# = 3 ] || { echo "usage: fetch_wasmtime.sh CPU LIBRARY LICENSE" >&2; exit 2; }
+cpu=$1 library=$2 license=$3
+case $cpu in
+x86_64) platform=manylinux1_x86_64 sha256=58544d539053dff7bd4cf30c40d7a540862d683013c0dfa6ba46a063f5b682f7 ;;
+aarch64) platform=manylinux2014_aarch64 sha256=26fce3613fefbe29a28e9d659dca3326e800593858e5758cad086eb802b3b766 ;;
+*) fail "no library for the CPU $cpu; expected x86_64 or aarch64" ;;
+esac
+wheel=wasmtime-$version-py3-none-$platform.whl
+cache=${DSN_CACHE:-${HOME:-$(dirname "$library")}/.cache/dsn}
+work=$(mktemp -d)
+trap 'rm -rf "$work"' EXIT
+
+matches() { [ -f "$1" ] && echo "$sha256  $1" | sha256sum --check --status; }
+
+if ! matches "$cache/$wheel"; then
+    python3 -m pip download --quiet --disable-pip-version-check --no-cache-dir --no-deps --only-binary :all: \
+        --platform "$platform" --dest "$work" "wasmtime==$version" ||
+        fail "pip cannot fetch $wheel; without access to PyPI, put that file into $cache"
+    matches "$work/$wheel" || fail "$wheel does not have the pinned SHA-256, $sha256"
+    mkdir -p "$cache"
+    cp "$work/$wheel" "$cache/$wheel.$$"
+    mv "$cache/$wheel.$$" "$cache/$wheel"
+fi
+
+python3 -m zipfile --extract "$cache/$wheel" "$work"
+cp "$work/wasmtime-$version.dist-info/licenses/LICENSE" "$license"
+# Without a soname, programs would refer to the library by its path in the build directory.
+patchelf --set-soname "$(basename "$library")" --output "$library" "$work/wasmtime/linux-$cpu/_libwasmtime.so"
