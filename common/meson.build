@@ -23,6 +23,7 @@ common_shelf = static_library('common_shelf',
   'stats.c',
   'supervisor.c',
   c_args: '-DDSN_VERSION="' + meson.project_version() + '"', include_directories: root,
+  implicit_include_directories: false, # limits.h here would hide the C library's
   dependencies: [threads, jansson, libevent])
 
 # What every hosted program links: all of the above.

@@ -19,6 +19,7 @@ struct http_api {
     struct http_server *server;
     struct json_rpc *rpc;
     struct access_guard *guard;
+    bool legacy_replies;
 };
 
 /* ---- transactions ---------------------------------------------------------------------------- */
@@ -43,7 +44,7 @@ static void on_operation(void *context,
 {
     (void)receipt;
     if (result == SUBMITTED_OK) {
-        http_reply(context, 200, "text/plain", "Operation submitted");
+        http_reply_value(context, "Operation submitted");
     } else {
         submission_fail(context, result, text);
     }
@@ -54,8 +55,9 @@ static void submit(struct http_api *api,
                    struct http_request *request,
                    void (*done)(void *, enum submitted, const struct receipt *, const char *))
 {
+    json_error_t error;
     json_t *body =
-        json_loadb((const char *)request->body.data, request->body.len, JSON_DECODE_ANY, NULL);
+        json_loadb((const char *)request->body.data, request->body.len, JSON_DECODE_ANY, &error);
     const struct submission submission = {
         .done = done, .context = request, .busy = submission_reply_busy};
     size_t count;
@@ -64,7 +66,10 @@ static void submit(struct http_api *api,
     uint8_t *transaction = malloc(len + 1);
 
     CHECK(transaction != NULL);
-    if (digits == NULL) {
+    if (body == NULL && !api->legacy_replies) {
+        http_fail(request, 400, "malformed", "the body is not JSON: line %d: %s", error.line,
+                  error.text);
+    } else if (digits == NULL) {
         http_fail(request, 400, "bad_request", "expected {\"data\": \"<hex>\"}");
     } else if (!hex_decode(transaction, len, digits, count)) {
         http_fail(request, 400, "bad_hex", "data: expected hex digits, two for each byte");
@@ -273,7 +278,7 @@ static void get_value(void *context, struct http_request *request)
     char *hex = malloc(2 * value.len + 1);
     CHECK(hex != NULL);
     hex_encode(hex, value.data, value.len);
-    http_reply(request, 200, "text/plain", hex);
+    http_reply_value(request, hex);
     free(hex);
 }
 
@@ -282,7 +287,7 @@ static void on_final(void *request, const json_t *json, const char *failure)
     size_t len;
     uint8_t *data = value_bytes(&len, request, json, failure, "value");
 
-    if (data != NULL) http_reply(request, 200, "text/plain", json_string_value(json));
+    if (data != NULL) http_reply_value(request, json_string_value(json));
     free(data);
 }
 
@@ -563,6 +568,7 @@ enum status http_api_open(struct http_api **ret_api,
                           const struct address *address,
                           struct sequencer *sequencer,
                           const struct server_access *access,
+                          struct http_api_options api_options,
                           struct error_line *error)
 {
     struct http_api *api = calloc(1, sizeof *api);
@@ -572,6 +578,8 @@ enum status http_api_open(struct http_api **ret_api,
         .context = api,
         .base = base,
         .cors = true,
+        .any_host = api_options.any_host,
+        .value_newline = api_options.legacy_replies,
         .tls = access->tls,
         .guard = access->guard,
         .right_of = right_of,
@@ -580,6 +588,7 @@ enum status http_api_open(struct http_api **ret_api,
     CHECK(api != NULL);
     api->sequencer = sequencer;
     api->guard = access->guard;
+    api->legacy_replies = api_options.legacy_replies;
     const enum status status = http_server_open(&api->server, address, &options, error);
     if (status != OK) {
         free(api);

@@ -19,12 +19,18 @@
 
 struct http_api;
 
+struct http_api_options {
+    bool any_host;       /* as in struct http_server_options */
+    bool legacy_replies; /* those of release 74df9e1 */
+};
+
 /* ERR_IO or ERR_NOT_FOUND with a line. `access` must outlive the API. */
 enum status http_api_open(struct http_api **ret_api,
                           struct event_base *base,
                           const struct address *address,
                           struct sequencer *sequencer,
                           const struct server_access *access,
+                          struct http_api_options api_options,
                           struct error_line *error);
 
 /* Before the sequencer is closed. NULL is fine. What waits for an answer still gets it, but nobody hears. */

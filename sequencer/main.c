@@ -357,8 +357,9 @@ static enum status open_program(struct program *program, struct error_line *erro
     if (is_set(settings->data_dir) && !program->is_built)
         options.state_directory = program->state_directory;
     program->sequencer = sequencer_open(program->base, &options);
+    const struct http_api_options api = {settings->allow_any_host, settings->legacy_replies};
     status = http_api_open(&program->api, program->base, &address, program->sequencer,
-                           &program->access, error);
+                           &program->access, api, error);
     return status == OK ? OK : ERR_IO;
 }
 

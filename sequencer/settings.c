@@ -1,6 +1,7 @@
 #include "sequencer/settings.h"
 
 #include "common/access/access.h"
+#include "common/http/http.h"
 #include "common/pressure.h"
 #include "proto/members/members.h"
 
@@ -77,6 +78,12 @@ static const struct config_field fields[] = {
      "PEM chain: TLS on the HTTP API; read again at SIGHUP", 0},
     {"tls_key", CONFIG_STRING, FIELD(tls_key), "", 0, 0, NULL,
      "PEM key of it, mode 0600; read again at SIGHUP", 0},
+    {"legacy_replies", CONFIG_BOOL, FIELD(legacy_replies), "false", 0, 0, NULL,
+     "reply as release 74df9e1: a newline after plain values, and code bad_request for a body that "
+     "is not JSON",
+     0},
+    {"allow_any_host", CONFIG_BOOL, FIELD(allow_any_host), "false", 0, 0, NULL, HTTP_ANY_HOST_HELP,
+     0},
     {"token_file", CONFIG_STRING, FIELD(token_file), "", 0, 0, NULL,
      "bearer tokens of the HTTP API, mode 0600, one per line: NAME TOKEN read|submit|admin...; "
      "read "

@@ -32,6 +32,8 @@ struct settings {
     char *tls_certificate;
     char *tls_key;
     char *token_file;
+    bool allow_any_host;
+    bool legacy_replies;
     uint64_t limit_address_tps;
     uint64_t limit_address_bytes;
     bool trust_retired_keys;

@@ -15,7 +15,7 @@ static const struct help_group {
     {"retention", {"retain*", "keep*"}},
     {"L1 capacity and fees", {"backlog_*", "*fee_*", "batching_keys"}},
     {"access control",
-     {"*tls*", "*token_file", "allow_file", "envelope_life", "limit_*", "trusted_proxy"}},
+     {"*tls*", "*token_file", "allow_*", "envelope_life", "limit_*", "trusted_proxy"}},
     {"consensus tuning",
      {"commit_rule", "*_delay_m??", "anchor_*", "idle_delay", "retry_delay", "batch_*",
       "congestion", "precheck"}},

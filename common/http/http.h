@@ -40,12 +40,19 @@ struct http_server_options {
     uint32_t silence_s;         /* after which a client is cut; 0: 30 */
     bool cors;                  /* pages of any origin may read the replies */
     bool yields;                /* its threads get what others leave of the processors */
+    bool any_host;              /* on loopback, Host and Origin may name other machines */
+    bool value_newline;         /* http_reply_value adds a newline too */
     struct tls_holder *tls;     /* NULL: plain */
     struct access_guard *guard; /* NULL: everybody may */
     enum token_right (*right_of)(const char *method, const char *path); /* needed; with `guard` */
     /* Sees every request before its handler. True: it took it, to reply or for http_handle later. */
     bool (*intercept)(void *context, struct http_request *request);
 };
+
+/* Help of the flag that sets `any_host`. */
+#define HTTP_ANY_HOST_HELP                                                                        \
+    "on loopback, also answer requests whose Host or Origin names another machine; any web page " \
+    "open on this machine can then use the port"
 
 /* Listens. ERR_NOT_FOUND or ERR_IO with a line that names the address. */
 enum status http_server_open(struct http_server **ret,
@@ -65,6 +72,9 @@ void http_handle(struct http_request *request); /* after an intercept */
 /* Every request is answered once, and gone then. Text gets a last newline; `json` is taken over. */
 void http_reply(struct http_request *request, int code, const char *type, const char *text);
 void http_reply_json(struct http_request *request, int code, json_t *json);
+
+/* Status 200 with exactly this plain text, for a value that clients compare. */
+void http_reply_value(struct http_request *request, const char *text);
 void http_fail(struct http_request *request, int code, const char *name, const char *format, ...)
     __attribute__((format(printf, 4, 5)));
 

@@ -72,17 +72,33 @@ static void reply(struct exchange *exchange, const char *type, struct MHD_Respon
     if (!errand_done(&exchange->errand)) exchange_free(exchange);
 }
 
-void http_reply(struct http_request *request, int code, const char *type, const char *text)
+static void reply_text(struct http_request *request,
+                       int code,
+                       const char *type,
+                       const char *text,
+                       const char *end)
 {
     struct exchange *exchange = request->exchange;
-    const size_t len = strlen(text);
     char *copy;
 
     exchange->code = code;
-    exchange->len = asprintf(&copy, len > 0 && text[len - 1] == '\n' ? "%s" : "%s\n", text);
+    exchange->len = asprintf(&copy, "%s%s", text, end);
     CHECK(exchange->len >= 0);
     reply(exchange, type,
           MHD_create_response_from_buffer((size_t)exchange->len, copy, MHD_RESPMEM_MUST_FREE));
+}
+
+void http_reply(struct http_request *request, int code, const char *type, const char *text)
+{
+    const size_t len = strlen(text);
+
+    reply_text(request, code, type, text, len > 0 && text[len - 1] == '\n' ? "" : "\n");
+}
+
+void http_reply_value(struct http_request *request, const char *text)
+{
+    reply_text(request, 200, "text/plain", text,
+               request->exchange->server->options.value_newline ? "\n" : "");
 }
 
 void http_reply_json(struct http_request *request, int code, json_t *json)
@@ -167,6 +183,7 @@ static void find_route(struct exchange *exchange, const struct http_server_optio
         http_fail(request, 404, "not_found", "there is nothing at this path");
     } else if (options->cors && strcmp(request->method, "OPTIONS") == 0) {
         http_reply(request, 204, "text/plain", "");
+        add_header(exchange, "Access-Control-Allow-Methods", "GET, POST");
         add_header(exchange, "Access-Control-Allow-Headers", "Content-Type, Authorization");
     } else {
         http_fail(request, 405, "method_not_allowed", "expected %s", exchange->route->method);
@@ -264,7 +281,8 @@ static void judge(struct exchange *exchange, const struct http_server_options *o
         .bytes = length == NULL ? 0 : strtoull(length, NULL, 10),
     };
     const struct access_refusal refusal =
-        access_guard_judge(options->guard, &access, exchange->server->is_loopback && !is_forwarded);
+        access_guard_judge(options->guard, &access,
+                           exchange->server->is_loopback && !is_forwarded && !options->any_host);
 
     waiting_set_client(client_of(exchange->connection), access.peer);
     request->is_local = !is_forwarded && access_is_local(&access);

@@ -137,6 +137,7 @@ struct api_options {
     const char *export_address;       /* "127.0.0.1:64011"; port 0 lets the system choose */
     const char *transactions_address; /* "127.0.0.1:64012"; NULL: nothing is taken in */
     bool has_proxy;                   /* HAProxy serves both addresses: proxy.h */
+    bool allows_compression;          /* of messages from clients */
     enum api_level level;             /* acknowledgement of the calls that do not name one */
     size_t batch_bytes;               /* a batch is sealed at this size; 1 .. BATCH_BYTES_MAX */
     uint64_t batch_delay_us_min;      /* idle: an open batch waits this long at the most */

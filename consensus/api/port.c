@@ -100,8 +100,10 @@ static grpc_arg argument(const char *key, int value)
     return arg;
 }
 
-static grpc_server *make_server(bool grows_windows)
+static grpc_server *make_server(bool grows_windows, bool decompresses)
 {
+    const int algorithms =
+        decompresses ? (1 << GRPC_COMPRESS_ALGORITHMS_COUNT) - 1 : 1 << GRPC_COMPRESS_NONE;
     grpc_arg args[] = {
         /* Two nodes on one port is a mistake, not a feature. */
         argument(GRPC_ARG_ALLOW_REUSEPORT, 0),
@@ -109,8 +111,8 @@ static grpc_server *make_server(bool grows_windows)
         argument(GRPC_ARG_MAX_SEND_MESSAGE_LENGTH, -1),
         argument(GRPC_ARG_MAX_CONCURRENT_STREAMS, API_CALLS_MAX),
         /* A megabyte of gzip inflates to a thousand, before any limit of ours sees it. */
-        argument(GRPC_COMPRESSION_CHANNEL_ENABLED_ALGORITHMS_BITSET, 1 << GRPC_COMPRESS_NONE),
-        argument(GRPC_ARG_ENABLE_PER_MESSAGE_DECOMPRESSION, 0),
+        argument(GRPC_COMPRESSION_CHANNEL_ENABLED_ALGORITHMS_BITSET, algorithms),
+        argument(GRPC_ARG_ENABLE_PER_MESSAGE_DECOMPRESSION, decompresses),
         argument(GRPC_ARG_HTTP2_BDP_PROBE, grows_windows),
         argument(GRPC_ARG_HTTP2_STREAM_LOOKAHEAD_BYTES, WINDOW_BYTES_MIN),
         argument(GRPC_ARG_HTTP2_MAX_FRAME_SIZE, 1 << 20),
@@ -145,7 +147,8 @@ enum status port_open(struct port *port,
     *port = (struct port){.api = api, .services = services, .service_names = service_names};
     port->shutdown_tag.run = on_shutdown;
     link_init(&port->calls);
-    port->server = make_server(port == &api->transactions_port && window_install());
+    port->server = make_server(port == &api->transactions_port && window_install(),
+                               api->options.allows_compression);
     CHECK(port->server != NULL);
     grpc_server_register_completion_queue(port->server, queue_completions(api->queue), NULL);
     grpc_server_credentials *credentials = api->tls != NULL

@@ -145,6 +145,8 @@ static void get_status(void *context, struct http_request *request)
     put(json, "preblock_index", status->preblock_index);
     put(json, "certified_index", status->certified_index);
     put(json, "checkpoint_round", status->checkpoint);
+    put(json, "ordering_sequence", status->anchor_round); /* a record's number is its round */
+    put(json, "checkpoint_sequence", status->checkpoint);
     put(json, "oldest_index", snapshot.oldest_index);
     put(json, "lag", readiness_lag_rounds(status));
     put(json, "lag_preblocks", readiness_lag_preblocks(status));
@@ -323,6 +325,7 @@ enum status node_http_open(struct node *node, char *ret_error)
         .routes_count = sizeof routes / sizeof routes[0],
         .context = node,
         .yields = true, /* to who orders transactions */
+        .any_host = node->options.http_any_host,
         .tls = node->access.tls,
         .guard = node->access.guard,
         .right_of = right_of,

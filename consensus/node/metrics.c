@@ -56,9 +56,9 @@ static void write_rounds(FILE *out, const struct core_status *status)
           "Last round that was ordered.");
     gauge(out, "narwhal_primary_gc_round", (double)status->gc_round,
           "Rounds up to here are forgotten.");
-    /* The predecessor's name, which no counter may have. */
-    gauge(out, "narwhal_primary_certificates_processed", (double)status->certificates,
-          "Certificates taken in since the start.");
+    /* The only counter without _total: dashboards know it by Narwhal's name. */
+    counter(out, "narwhal_primary_certificates_processed", status->certificates,
+            "Certificates taken in since the start.");
     gauge(out, "narwhal_primary_certificates_suspended", (double)status->suspended,
           "Certificates that wait for their parents.");
     counter(out, "dsn_vote_lists_total", status->vote_lists, "Own vote lists signed.");
@@ -91,6 +91,8 @@ static void write_core(FILE *out, const struct snapshot *snapshot)
           "Those that the committee has ordered.");
     gauge(out, "dsn_checkpoint_round", (double)status->checkpoint,
           "Round of the newest final checkpoint.");
+    gauge(out, "dsn_checkpoint_sequence", (double)status->checkpoint,
+          "The same as dsn_checkpoint_round.");
     gauge(out, "dsn_lag_rounds", (double)readiness_lag_rounds(status), "Rounds behind the peers.");
     gauge(out, "dsn_lag_preblocks", (double)readiness_lag_preblocks(status),
           "Pre-blocks that the network has made and this node has not.");

@@ -46,8 +46,9 @@ struct node_options {
     struct mesh_options mesh;       /* listen addresses and congestion; the node fills the rest */
     bool follows_entry[MESH_LINKS]; /* no flag says where to listen */
     uint64_t old_keys_us;           /* old_keys.c */
-    uint32_t delays_us[AUTHORITIES_MAX];         /* mesh_peer_options */
-    const char *http_address;                    /* "127.0.0.1:64014"; NULL: none */
+    uint32_t delays_us[AUTHORITIES_MAX]; /* mesh_peer_options */
+    const char *http_address;            /* "127.0.0.1:64014"; NULL: none */
+    bool http_any_host;
     uint64_t retain_preblocks;                   /* newest pre-blocks kept; 0: all */
     uint64_t retain_bytes;                       /* bound on the batch log's bytes; 0: none */
     struct address retain_for[HOLD_ROLLUPS_MAX]; /* rollup nodes that need pre-blocks (hold.h) */

@@ -6,6 +6,7 @@
 
 #include "common/config/config.h"
 #include "common/format/format.h"
+#include "common/http/http.h"
 #include "common/log.h"
 #include "consensus/signer/signer.h"
 
@@ -121,6 +122,12 @@ static const struct config_field fields[] = {
      "submitters, one per line: NAME KEY [transactions=N] [bytes=N]; transactions must come in "
      "their "
      "envelopes; read again at SIGHUP",
+     0},
+    {"allow_any_host", CONFIG_BOOL, FIELD(allow_any_host), "false", 0, 0, NULL, HTTP_ANY_HOST_HELP,
+     0},
+    {"allow_compression", CONFIG_BOOL, FIELD(allow_compression), "false", 0, 0, NULL,
+     "accept compressed gRPC messages; only for trusted clients, because one message can inflate "
+     "to a gigabyte",
      0},
     {"envelope_life", CONFIG_DURATION, FIELD(envelope_life), "1m", 1000000, 3600000000, NULL,
      "an envelope that expires later than this from now is refused", 0},
@@ -334,6 +341,7 @@ static void apply_api(struct api_options *ret,
     ret->transactions_address = address_text(&settings->transactions_listen, &self->transactions);
     ret->has_proxy = settings->grpc_proxy && !(address_is_loopback(&settings->export_listen) &&
                                                address_is_loopback(&settings->transactions_listen));
+    ret->allows_compression = settings->allow_compression;
     ret->level = (enum api_level)settings->acknowledge;
     ret->batch_bytes = (size_t)or_default(settings->batch_size, base.batch_bytes);
     ret->batch_delay_us_min = or_default(settings->batch_delay_min, base.batch_delay_us_min);
@@ -471,6 +479,7 @@ enum status settings_apply(struct node_options *ret_options,
     ret_options->access_files = (struct access_files){settings->tls_certificate, settings->tls_key,
                                                       settings->token_file, settings->allow_file};
     ret_options->http_address = http_text(settings, self);
+    ret_options->http_any_host = settings->allow_any_host;
     ret_options->old_keys_us = settings->test_old_keys;
     ret_options->retain_preblocks = settings->retain;
     ret_options->retain_bytes = settings->retain_bytes;

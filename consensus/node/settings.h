@@ -50,6 +50,8 @@ struct settings {
     char *tls_key;
     char *token_file;
     char *allow_file;
+    bool allow_any_host;
+    bool allow_compression;
     uint64_t envelope_life;
     uint64_t limit_address_tps;
     uint64_t limit_address_bytes;

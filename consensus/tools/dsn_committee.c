@@ -20,6 +20,7 @@ struct join {
     char *dir;
     uint32_t port_base;
     uint32_t stake;
+    bool no_offline_key;
 };
 
 static const struct config_field join_fields[] = {
@@ -89,7 +90,7 @@ enum status dsn_committee_place(struct authority_entry *entry,
 }
 
 static enum status make_keys(struct committee_file *file,
-                             const char *directory,
+                             const struct join *settings,
                              struct error_line *error)
 {
     static const char *const names[] = {"key", "network-key", "offline-key"};
@@ -98,9 +99,9 @@ static enum status make_keys(struct committee_file *file,
     enum status status = OK;
     char path[4096];
 
-    file->entries[0].has_offline_key = true;
-    for (size_t i = 0; status == OK && i < 3; i++) {
-        snprintf(path, sizeof path, "%s/%s", directory, names[i]);
+    file->entries[0].has_offline_key = !settings->no_offline_key;
+    for (size_t i = 0; status == OK && i < (settings->no_offline_key ? 2 : 3); i++) {
+        snprintf(path, sizeof path, "%s/%s", settings->dir, names[i]);
         status = dsn_make_key(keys[i], path, error);
     }
     return status;
@@ -124,14 +125,14 @@ static enum status make_member(struct committee_file *file,
     file->committee.count = 1;
     file->committee.members[0].stake = settings->stake;
     if (status == OK) status = make_directory(settings->dir, error);
-    if (status == OK) status = make_keys(file, settings->dir, error);
+    if (status == OK) status = make_keys(file, settings, error);
     return status == OK ? committee_file_save(file, path, error) : status;
 }
 
 int dsn_committee_join(int argc, char **argv)
 {
     static struct committee_file file; /* large */
-    struct join settings;
+    struct join settings = {.no_offline_key = false};
     struct error_line error;
     int code = config_start(&settings, NULL, &join_program, argc, argv);
 
@@ -153,6 +154,7 @@ struct committee_new {
     char *host;
     uint32_t port_base;
     struct config_list stakes;
+    bool no_offline_keys;
 };
 
 static const struct config_field new_fields[] = {
@@ -165,7 +167,12 @@ static const struct config_field new_fields[] = {
     {"port_base", CONFIG_U32, offsetof(struct committee_new, port_base), "64000", 1, 64535, NULL,
      "node N uses the ports base + 10 N + 0 .. 4", 0},
     {"stakes", CONFIG_LIST, offsetof(struct committee_new, stakes), "", 0, 0, NULL,
-     "one stake for each member; default: 1 each", 0},
+     "stakes of the members in their order; 1 for those without one", 0},
+    {"no_offline_keys", CONFIG_BOOL, offsetof(struct committee_new, no_offline_keys), "false", 0, 0,
+     NULL,
+     "write a committee.json that release 5b4c319 reads; the signing keys then also sign committee "
+     "changes",
+     0},
 };
 
 static const struct config_program new_program = {
@@ -204,7 +211,8 @@ static enum status make_node(struct committee_file *file,
                         .host = host,
                         .dir = directory,
                         .port_base = settings->port_base + 10 * node,
-                        .stake = 1};
+                        .stake = 1,
+                        .no_offline_key = settings->no_offline_keys};
 
     if (join.port_base + 4 > UINT16_MAX)
         return error_line_set(error, ERR_CONFIG, "--port-base: node %u would need port %u", node,
@@ -228,9 +236,12 @@ static enum status make_committee(struct committee_file *file,
 {
     char path[4096];
 
-    if (settings->stakes.count != 0 && settings->stakes.count != settings->nodes)
+    if (settings->stakes.count > settings->nodes)
         return error_line_set(error, ERR_CONFIG, "--stakes: %zu stakes for %u nodes",
                               settings->stakes.count, settings->nodes);
+    if (settings->stakes.count > 0 && settings->stakes.count < settings->nodes)
+        fprintf(stderr, "dsn committee new: --stakes: %zu stakes for %u nodes; the others get 1\n",
+                settings->stakes.count, settings->nodes);
     enum status status = make_directory(settings->dir, error);
 
     snprintf(path, sizeof path, "%s/committee.json", settings->dir);

@@ -130,7 +130,9 @@ enum status local_rollup_open(struct local_rollup **ret_rollup,
     CHECK(rollup != NULL);
     rollup->options = *options;
     enum status status = rollup_node_open(&rollup->node, &options->node, error);
-    if (status == OK) status = rpc_open(&rollup->rpc, base, &options->address, rollup->node, error);
+    if (status == OK)
+        status =
+            rpc_open(&rollup->rpc, base, &options->address, options->any_host, rollup->node, error);
     if (status != OK) {
         local_rollup_close(rollup);
         return status;

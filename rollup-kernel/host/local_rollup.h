@@ -11,6 +11,7 @@ struct local_rollup;
 struct local_rollup_options {
     struct rollup_node_options node;
     struct address address; /* of the RPC; port 0: a free one */
+    bool any_host;          /* as in struct http_server_options */
     uint64_t block_time_us;
     void (*on_failed)(
         void *context); /* after a line in the log: it makes no more levels; or NULL */

@@ -7,6 +7,7 @@
 #include "common/access/access.h"
 #include "common/config/config.h"
 #include "common/format/format.h"
+#include "common/http/http.h"
 #include "common/log.h"
 #include "rollup-kernel/host/base58.h"
 #include "rollup-kernel/host/local_rollup.h"
@@ -15,6 +16,7 @@ struct settings {
     uint64_t block_time; /* microseconds */
     char *rpc_addr;
     uint32_t rpc_port;
+    bool allow_any_host;
     char *data_dir;
     char *kernel;
     char *rollup_address;
@@ -44,6 +46,11 @@ static const struct config_field fields[] = {
      .min = 10000,
      .max = 3600000000,
      .help = "time between blocks (6s like mainnet)"},
+    {.name = "allow_any_host",
+     .kind = CONFIG_BOOL,
+     AT(allow_any_host),
+     .initial = "false",
+     .help = HTTP_ANY_HOST_HELP},
     {.name = "rpc_addr",
      .kind = CONFIG_STRING,
      AT(rpc_addr),
@@ -225,6 +232,7 @@ static int rollup_open(struct rollup *rollup, const struct settings *settings)
                  .slow_vm_fallback = settings->slow_vm_fallback,
                  .exit_on_missing_page = settings->exit_on_missing_page},
         .address.port = (uint16_t)settings->rpc_port,
+        .any_host = settings->allow_any_host,
         .block_time_us = settings->block_time,
         .on_failed = on_failed,
         .context = rollup,

@@ -60,7 +60,7 @@ static bool reads_config(struct bytes wasm)
     return has_text(wasm, "no config");
 }
 
-/* The layout changed when the path /settings took the place of /mode. */
+/* Every later kernel has settings. */
 bool pack_takes_first_layout(struct bytes wasm)
 {
     return reads_config(wasm) && has_text(wasm, "/mode") && !has_text(wasm, "/settings/next");

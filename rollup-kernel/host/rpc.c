@@ -370,6 +370,7 @@ static const struct http_route routes[] = {
 enum status rpc_open(struct rpc **ret_rpc,
                      struct event_base *base,
                      const struct address *address,
+                     bool any_host,
                      struct rollup_node *node,
                      struct error_line *error)
 {
@@ -378,6 +379,7 @@ enum status rpc_open(struct rpc **ret_rpc,
                                           .routes_count = sizeof routes / sizeof routes[0],
                                           .context = rpc,
                                           .base = base,
+                                          .any_host = any_host,
                                           .intercept = rpc_intercept};
 
     CHECK(rpc != NULL);

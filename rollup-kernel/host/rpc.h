@@ -31,6 +31,7 @@ struct rpc;
 enum status rpc_open(struct rpc **ret_rpc,
                      struct event_base *base,
                      const struct address *address,
+                     bool any_host,
                      struct rollup_node *node,
                      struct error_line *error);
 void rpc_close(struct rpc *rpc); /* NULL is fine */

@@ -117,8 +117,8 @@ static bool storage_request(const struct rollup_block **ret_block,
 
     *ret_block = rpc_block(rpc, request);
     if (*ret_block == NULL) return false;
-    *ret_path = durable_path(key == NULL ? "" : key);
-    /* The root is the empty key; "/" is none, here as in octez. */
+    *ret_path = durable_path(key == NULL || strcmp(key, "/") == 0 ? "" : key);
+    /* The root is the empty key. Octez refuses "/", which clients of release 5b4c319 send. */
     if (ret_path->len == 0 || durable_check_path(*ret_path) == 0) return true;
     rpc_fail(request, "rollup.node.invalid_key", "not a path of durable storage: %.80s", key);
     return false;

@@ -65,6 +65,7 @@ static bool install(void)
     storage_write_at(&path, 0, config.record.data, (uint32_t)config.record.len);
     storage_write_u64("/epoch", config.epoch);
     storage_write("/settings", config.settings.data, (uint32_t)config.settings.len);
+    storage_write("/mode", config.settings.data, 1);
     if (config.bridge.len > 0)
         storage_write("/bridge", config.bridge.data, (uint32_t)config.bridge.len);
     storage_write("/application", config.application.data, (uint32_t)config.application.len);

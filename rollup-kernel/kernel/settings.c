@@ -37,6 +37,7 @@ static void install(struct bytes settings)
 {
     replace("/settings", settings);
     storage_delete_at("/slots");
+    storage_write("/mode", settings.data, 1);
     debug_number("settings", settings.data[0]);
 }
 

@@ -215,8 +215,8 @@ def words_of_new_users(cluster, refusals):
     for words in (["--version"], ["-h"], ["committee", "--help"]):
         done = cluster.run(dsn, *words)
         check("dsn" in done.stdout and not done.stderr, f"dsn {words}: {done.stdout!r} {done.stderr!r}")
-    refusals.expect("two stakes for four", [dsn, "committee", "new", "--nodes", 4, "--stakes", "1,2", "--dir",
-                                            cluster.directory / "four"], ["--stakes", "2 stakes for 4 nodes"])
+    refusals.expect("five stakes for four", [dsn, "committee", "new", "--nodes", 4, "--stakes", "1,2,3,4,5", "--dir",
+                                            cluster.directory / "four"], ["--stakes", "5 stakes for 4 nodes"])
     refusals.expect("no such command of committee", [dsn, "committee", "mix"], ["dsn committee: mix"])
     refusals.expect("a host with a port", [dsn, "committee", "join", "--name", "x", "--host", "x.example:4000", "--dir",
                                            cluster.directory / "joins"], ["--host: x.example:4000", "without port"])

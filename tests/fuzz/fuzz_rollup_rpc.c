@@ -77,7 +77,7 @@ static void open_node(void)
     base = event_base_new();
     CHECK(base != NULL);
     CHECK(rollup_node_open(&node, &options, &error) == OK);
-    CHECK(rpc_open(&rpc, base, &any, node, &error) == OK);
+    CHECK(rpc_open(&rpc, base, &any, false, node, &error) == OK);
 }
 
 /* A block takes what waits, so that the queue never fills. */

@@ -456,6 +456,7 @@ static struct durable *predict(const struct model *model)
     chain_settings(&settings, model->mode);
     const struct blob *in_force = model->settings != NULL ? model->settings : &settings;
     put(tree, "/settings", in_force->data, in_force->len);
+    put(tree, "/mode", in_force->data, 1);
     if (model->next != NULL) put(tree, "/settings/next", model->next->data, model->next->len);
     blob_free(&settings);
     if (model->mode == 2) put_number(tree, "/slots", (uint64_t)model->level, 8);

@@ -76,7 +76,7 @@ async function testRefusals() {
   await get('/global/block/123456789/hash', 500);
   await get('/global/block/nonsense/hash', 500);
   await get('/global/block/head/durable/wasm_2_0_0/value?key=a//b', 500);
-  await get('/global/block/head/durable/wasm_2_0_0/subkeys?key=/', 500);
+  assert.ok((await get('/global/block/head/durable/wasm_2_0_0/subkeys?key=/')).includes('kernel'));
   assert.ok((await get('/global/block/head/durable/wasm_2_0_0/subkeys?key=')).includes('kernel'));
   await get('/nowhere', 404);
   assert.equal(await value('/nothing/here'), null);

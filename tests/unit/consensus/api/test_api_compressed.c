@@ -76,10 +76,27 @@ static void a_compressed_message_is_refused_as_it_is(void **state)
     close_world(&world);
 }
 
+static void allow_compression(struct api_options *options)
+{
+    options->allows_compression = true;
+}
+
+static void a_compressed_message_is_read_where_that_is_allowed(void **state)
+{
+    (void)state;
+    struct world world = open_world(allow_compression);
+    const grpc_status_code plain = send_with(world.transactions_port, GRPC_COMPRESS_NONE);
+
+    assert_int_equal(send_with(world.transactions_port, GRPC_COMPRESS_GZIP), plain);
+    assert_int_equal(send_with(world.transactions_port, GRPC_COMPRESS_DEFLATE), plain);
+    close_world(&world);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_compressed_message_is_refused_as_it_is),
+        cmocka_unit_test(a_compressed_message_is_read_where_that_is_allowed),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
