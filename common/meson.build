@@ -22,9 +22,14 @@ common_shelf = static_library('common_shelf',
   'rope.c',
   'stats.c',
   'supervisor.c',
+  'version.c',
   c_args: '-DDSN_VERSION="' + meson.project_version() + '"', include_directories: root,
   implicit_include_directories: false, # limits.h here would hide the C library's
   dependencies: [threads, jansson, libevent])
+
+# A source of every installed program: version.h.
+commit_source = custom_target('commit.c', input: '../scripts/commit.py', output: 'commit.c', depfile: 'commit.d',
+  command: [find_program('python3'), '@INPUT@', '@OUTPUT@', '@DEPFILE@'])
 
 # What every hosted program links: all of the above.
 common_dep = declare_dependency(

@@ -6,6 +6,8 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "common/version.h"
+
 static double started;
 
 /* Before main, and once: a start that moved with the clock would look like another start. */
@@ -76,8 +78,8 @@ void metrics_write_process(FILE *out, const char *directory)
         {"process_max_fds", "gauge", (double)files.rlim_cur, "How many may be."},
     };
 
-    metrics_head(out, "dsn_build_info", "gauge", "Always 1; the label says what runs here.");
-    fprintf(out, "dsn_build_info{version=\"%s\"} 1\n", DSN_VERSION);
+    metrics_head(out, "dsn_build_info", "gauge", "Always 1; the labels say what runs here.");
+    fprintf(out, "dsn_build_info{version=\"%s\",commit=\"%s\"} 1\n", DSN_VERSION, version_commit());
     metrics_write(out, "", metrics, sizeof metrics / sizeof metrics[0]);
     if (directory == NULL) return;
     const struct metric room = {"dsn_disk_free_bytes", "gauge",

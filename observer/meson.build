@@ -38,4 +38,4 @@ observer_lib = static_library('observer',
   include_directories: root, dependencies: [observer_archive_dep, proto_members, consensus_api_dep, common_dep, libevent, jansson])
 observer_dep = declare_dependency(link_with: observer_lib, include_directories: root,
   dependencies: [observer_archive_dep, proto_members, consensus_api_dep, common_dep, libevent, jansson])
-dsn_observer = executable('dsn-observer', 'main.c', include_directories: root, dependencies: observer_dep, install: true)
+dsn_observer = executable('dsn-observer', commit_source, 'main.c', include_directories: root, dependencies: observer_dep, install: true)

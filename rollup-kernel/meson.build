@@ -62,5 +62,5 @@ rollup_node = static_library('rollup_node', rollup_node_sources,
   include_directories: root, dependencies: [jansson, libevent])
 rollup_node_dep = declare_dependency(link_with: rollup_node, include_directories: root,
   dependencies: [rollup_host_dep, jansson, libevent])
-dsn_rollup = executable('dsn-rollup', rollup_main, include_directories: root,
+dsn_rollup = executable('dsn-rollup', commit_source, rollup_main, include_directories: root,
   dependencies: rollup_node_dep, install: true)

@@ -42,7 +42,7 @@ sequencer_lib = static_library('sequencer',
   dependencies: [proto_members, common_dep, libevent, jansson, rocksdb])
 sequencer_dep = declare_dependency(link_with: sequencer_lib, include_directories: root,
   dependencies: [sequencer_pure_dep, proto_members, rollup_node_dep, libevent, jansson, rocksdb])
-dsn_sequencer = executable('dsn-sequencer', 'main.c', include_directories: root,
+dsn_sequencer = executable('dsn-sequencer', commit_source, 'main.c', include_directories: root,
   dependencies: sequencer_dep, install: true)
-dsn_feeder = executable('dsn-feeder', 'feeder_main.c', include_directories: root,
+dsn_feeder = executable('dsn-feeder', commit_source, 'feeder_main.c', include_directories: root,
   dependencies: sequencer_dep, install: true)

@@ -8,6 +8,7 @@
 #include "common/config/value.h"
 #include "common/config/variables.h"
 #include "common/log.h"
+#include "common/version.h"
 
 #define FILE_BYTES_MAX (1u << 20)
 
@@ -371,7 +372,7 @@ int config_start(void *values,
         return EXIT_SUCCESS;
     }
     if (has_flag(argc, argv, "--version")) {
-        printf("%s %s\n", program->name, DSN_VERSION);
+        version_print(program->name);
         return EXIT_SUCCESS;
     }
     if (load(&loader, argc, argv) != OK) {

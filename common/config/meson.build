@@ -20,5 +20,4 @@ common_config = static_library('common_config',
   'url.c',
   'value.c',
   'variables.c', setting_names,
-  c_args: '-DDSN_VERSION="' + meson.project_version() + '"',
   include_directories: root, dependencies: [jansson, libcurl, libevent, sodium])

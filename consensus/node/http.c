@@ -7,6 +7,7 @@
 #include "common/crypto/hash_pages.h"
 #include "common/format/format.h"
 #include "common/metrics.h"
+#include "common/version.h"
 #include "consensus/api/api.h"
 #include "consensus/core/core.h"
 #include "consensus/node/internal.h"
@@ -131,6 +132,7 @@ static void get_status(void *context, struct http_request *request)
     json_object_set_new(json, "closing", json_boolean(snapshot.is_closing));
     json_object_set_new(json, "committee", json_string(hex));
     json_object_set_new(json, "version", json_string(DSN_VERSION));
+    json_object_set_new(json, "commit", json_string(version_commit()));
     json_object_set_new(json, "ready", json_boolean(snapshot.readiness.kind == READINESS_READY));
     if (snapshot.readiness.kind != READINESS_READY) {
         char text[READINESS_TEXT_BYTES];

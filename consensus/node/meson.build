@@ -57,4 +57,4 @@ consensus_node = static_library('consensus_node',
   dependencies: [consensus_api_dep, consensus_history_dep, consensus_mesh_dep, consensus_signer_dep, consensus_store_dep, consensus_succession_dep, common_dep, libevent, jansson])
 consensus_node_dep = declare_dependency(link_with: consensus_node, include_directories: root,
   dependencies: [consensus_api_dep, consensus_history_dep, consensus_mesh_dep, consensus_signer_dep, consensus_store_dep, consensus_succession_dep, common_dep, libevent, jansson])
-dsn_node = executable('dsn-node', 'main.c', include_directories: root, dependencies: consensus_node_dep, install: true)
+dsn_node = executable('dsn-node', commit_source, 'main.c', include_directories: root, dependencies: consensus_node_dep, install: true)

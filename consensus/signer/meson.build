@@ -4,4 +4,4 @@ consensus_signer = static_library('consensus_signer', 'call.c', 'guard.c', 'line
   include_directories: root, dependencies: consensus_signer_needs)
 consensus_signer_dep = declare_dependency(link_with: consensus_signer, include_directories: root,
   dependencies: consensus_signer_needs)
-dsn_signer = executable('dsn-signer', 'main.c', dependencies: consensus_signer_dep, install: true)
+dsn_signer = executable('dsn-signer', commit_source, 'main.c', dependencies: consensus_signer_dep, install: true)

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "common/config/config.h"
+#include "common/version.h"
 
 struct command {
     const char *words[2];
@@ -141,7 +142,7 @@ int main(int argc, char **argv)
         return 0;
     }
     if (argc >= 2 && strcmp(argv[1], "--version") == 0) {
-        printf("dsn %s\n", DSN_VERSION);
+        version_print("dsn");
         return 0;
     }
     const bool has_group = argc >= 2 && is_group(argv[1]);

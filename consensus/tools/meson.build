@@ -4,9 +4,9 @@ tools_common = static_library('tools_common', 'item.c', 'load.c', 'output.c', 'r
 tools_dep = declare_dependency(link_with: tools_common,
   dependencies: [proto_client, proto_verify, common_dep])
 
-dsn_listener = executable('dsn-listener', 'listener.c', include_directories: root, dependencies: tools_dep, install: true)
-dsn_spammer = executable('dsn-spammer', 'spammer.c', include_directories: root, dependencies: tools_dep, install: true)
-dsn_tool = executable('dsn', 
+dsn_listener = executable('dsn-listener', commit_source, 'listener.c', include_directories: root, dependencies: tools_dep, install: true)
+dsn_spammer = executable('dsn-spammer', commit_source, 'spammer.c', include_directories: root, dependencies: tools_dep, install: true)
+dsn_tool = executable('dsn', commit_source,
   'ask.c',
   'bridge_execute.c',
   'dev/child.c',

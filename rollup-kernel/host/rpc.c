@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include "common/format/format.h"
+#include "common/version.h"
 #include "rollup-kernel/host/rpc_state.h"
 
 /* A POST of 128 full messages is 1 MiB of hex; eight times that is far more than a block takes. */
@@ -307,8 +308,9 @@ static void get_version(void *context, struct http_request *request)
 {
     (void)context;
     http_reply_json(request, 200,
-                    json_pack("{s:s, s:s, s:s}", "version", "dsn-rollup " DSN_VERSION,
-                              "store_version", "1", "context_version", "1"));
+                    json_pack("{s:s, s:s, s:s, s:s}", "version", "dsn-rollup " DSN_VERSION,
+                              "commit", version_commit(), "store_version", "1", "context_version",
+                              "1"));
 }
 
 static void get_ping(void *context, struct http_request *request)

@@ -1,4 +1,5 @@
 apiVersion: v2
 name: dsn-node
 description: One member of a DSN committee
-version: 0.1.0
+version: 0.2.0
+appVersion: 0.2.0
