@@ -85,7 +85,7 @@ class Network:
         """Of its first place after pre-block `after`. To hand on, or to keep: what verify_proof() checks."""
         name = check_query(name, wait, after)
         path = f"/v1/transactions/{name}/proof?after={after}&linked=1"
-        return self.first(lambda server: server.call(path, dict, self.timeout), wait)
+        return self.ask(path, dict, wait)
 
     def verify(self, name: str, committee: Document, wait: float = 0.0, known: bytes = b"", *, after: int = 0,
                strict: bool = True) -> Proven:  # fmt: skip
@@ -120,6 +120,9 @@ class Network:
         check_index("after", after)
         check_seconds("patience", patience)
         return follow(self.servers, after, self.timeout, patience)
+
+    def ask(self, path: str, read: Callable[[Any], T], wait: float) -> T:
+        return self.first(lambda server: server.call(path, read, self.timeout), wait)
 
     def offer(self, server: Server, transaction: bytes, end: float) -> Union[Receipt, Refused]:
         """Submits to one observer. Raises Refused or Unreachable only where the next observer may be tried."""
