@@ -379,7 +379,7 @@ static void post(struct da_poster *poster)
                                                       .drop_duplicate = plan.drop_duplicate};
 
         assert_int_equal(batcher_add(&ids[i], world.batcher, &submission), OK);
-        keep_first(message, len);
+        if (world.config.settings.mode != CONFIG_MODE_DAL) keep_first(message, len);
         world.result.inbox_bytes += 4 + len;
         world.result.certificates += plan.messages[i].has_certificate;
     }

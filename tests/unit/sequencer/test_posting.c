@@ -192,7 +192,7 @@ static void expect_golden(const char *path, struct bytes posted)
     fclose(file);
 }
 
-/* Originated kernels read these bytes. Both have records with and without batches. */
+/* Originated kernels read these bytes. Those of format 2 have records with and without batches. */
 static void the_formats_are_those_of_the_golden_files(void **state)
 {
     (void)state;
@@ -200,6 +200,11 @@ static void the_formats_are_those_of_the_golden_files(void **state)
                   RUN(.levels = 1, .preblocks = 12, .mixed = true).first_posted);
     expect_golden(GOLDEN "/slot_dsn2.bin", RUN(.mode = CONFIG_MODE_DAL, .levels = 1, .preblocks = 4,
                                                .transactions = 400, .mixed = true)
+                                               .first_posted);
+    expect_golden(GOLDEN "/segment_message.bin",
+                  RUN(.segments = true, .levels = 1, .preblocks = 3).first_posted);
+    expect_golden(GOLDEN "/slot_dsn1.bin", RUN(.mode = CONFIG_MODE_DAL, .segments = true,
+                                               .levels = 1, .preblocks = 2, .transactions = 200)
                                                .first_posted);
 }
 
