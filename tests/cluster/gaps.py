@@ -1,7 +1,8 @@
 #!/usr/bin/env python3
-"""No member has a certificate for 100 pre-blocks, in stores that the last release wrote.
+"""No member has a certificate for 100 pre-blocks. Followers and the kernel cross the gap while only two members run.
+With a third one, the members close it.
 
-While the members run that release, the gap stays: today's followers and today's kernel cross it, and the release's
+With --live, the members run the last release, which keeps the gap, and that release's
 kernel stops at it. After a handover three members are upgraded, one of them with a signer. They close the gap in the
 ended epoch. The old kernel then applies everything, although its sequencer asks the member that was not upgraded first.
 """
@@ -26,7 +27,7 @@ SPAN = 20
 class MixedCluster(LivingCluster):
     def __init__(self, directory, build):
         super().__init__(directory, build, len(ALL))
-        self.old = release.build(build, release.NODE, release.DSN, release.KERNEL)
+        self.old = release.build(build, release.NODE)
         self.upgraded = set()
 
     def node_arguments(self, n, *flags):
@@ -41,7 +42,7 @@ class MixedCluster(LivingCluster):
 
 
 def make_gap(cluster):
-    """Returns a receipt from the start of the gap."""
+    """Returns a receipt from the start of the gap. The members are stopped."""
     cluster.start_all("--init")
     receipts = cluster.submit([1], "load", "--count", BEFORE + 10, "--window", 1).finish(180)
     for n in ALL:
@@ -50,7 +51,6 @@ def make_gap(cluster):
     drop = cluster.build / "tests/cluster/drop_certificates"
     for n in ALL:
         cluster.run(drop, cluster.committee, cluster.data(n), AFTER, BEFORE)
-    cluster.start_all()
     return next(receipt for receipt in receipts if receipt.index > AFTER)
 
 
@@ -62,11 +62,11 @@ def longest_run(listener, last):
     return max(after - before for before, after in zip(certified, certified[1:], strict=False))
 
 
-def start_rollup(cluster, name, build, port):
-    """The kernel of `build`, with today's rollup node and sequencer."""
+def start_rollup(cluster, name, wasm, port):
+    """This kernel, with today's rollup node and sequencer."""
     kernel = cluster.directory / f"{name}.wasm"
     rollup = Rollup(types.SimpleNamespace(rollup_port=port, sequencer_port=port + 1))
-    cluster.run(build / release.DSN, "pack-kernel", "--kernel", build / release.KERNEL,
+    cluster.run(cluster.tool("dsn"), "pack-kernel", "--kernel", wasm,
                 "--committee", cluster.committee, "--output", kernel)
     cluster.spawn([cluster.build / release.ROLLUP, "--kernel", kernel, "--data-dir", cluster.directory / name,
                    "--rpc-port", port, "--block-time", "300ms"], f"{name}-rollup")
@@ -104,11 +104,19 @@ def followers_cross(cluster, receipt, last):
     step("libdsn, observer, relay, listener, snapshot and proofs cross the gap")
 
 
+def start_signer(cluster, socket):
+    cluster.spawn([cluster.build / release.SIGNER, "--key", cluster.home(3) / "key",
+                   "--data-dir", cluster.directory / "guard", "--socket", socket], "signer")
+
+
+def wait_closed(cluster, n, last):
+    until(lambda: longest_run(cluster.verify(n, flags=("--certified",)), last) <= SPAN, 120, f"node {n} has no gap")
+
+
 def members_close_the_gap(cluster, socket):
     until(lambda: cluster.metric(1, "dsn_backfill_given_up_total") > 0, 60, "node 1 stops asking for certificates")
     cluster.rekey(2)
-    cluster.spawn([cluster.build / release.SIGNER, "--key", cluster.home(3) / "key",
-                   "--data-dir", cluster.directory / "guard", "--socket", socket], "signer")
+    start_signer(cluster, socket)
     cluster.upgrade(2)
     cluster.upgrade(3, "--key", "", "--signer", socket)
     until(lambda: cluster.metric(2, "dsn_recertify_failed_total") > 0, 60, "two members are no quorum")
@@ -117,21 +125,21 @@ def members_close_the_gap(cluster, socket):
     last = cluster.last_index()
     for n in sorted(cluster.upgraded):
         until(lambda n=n: cluster.metric(n, "dsn_recertify_made_total") > 0, 120, f"node {n} makes certificates")
-        until(lambda n=n: longest_run(cluster.verify(n, flags=("--certified",)), last) <= SPAN, 120,
-              f"node {n} has no gap")
+        wait_closed(cluster, n, last)
     check(longest_run(cluster.verify(1, flags=("--certified",)), last) > SPAN, "the old member goes on, with its gap")
     step("three upgraded members have closed the gap")
     return last
 
 
-def test(args, directory, clusters):
+def test_live(args, directory, clusters):
     cluster = MixedCluster(directory, args.build)
     clusters.append(cluster)
     cluster.make_committee()
     receipt = make_gap(cluster)
+    cluster.start_all()
     last = cluster.last_index()
-    new = start_rollup(cluster, "new", cluster.build, cluster.base + 4)
-    old, old_sequencer = start_rollup(cluster, "old", cluster.old, cluster.base + 6)
+    new = start_rollup(cluster, "new", cluster.build / release.KERNEL, cluster.base + 4)
+    old, old_sequencer = start_rollup(cluster, "old", release.kernel(args.build), cluster.base + 6)
     followers_cross(cluster, receipt, last)
     wait_applied(*new, last)
     until(lambda: "fits a segment" in old_sequencer.log.read_text(), 60, "the sequencer reports the gap")
@@ -145,5 +153,29 @@ def test(args, directory, clusters):
     step(f"both kernels have applied all {last} pre-blocks")
 
 
+def test(args, directory, clusters):
+    if args.live:
+        test_live(args, directory, clusters)
+        return
+    cluster = LivingCluster(directory, args.build, len(ALL))
+    clusters.append(cluster)
+    cluster.make_committee()
+    receipt, last = make_gap(cluster), BEFORE + 1
+    with tempfile.TemporaryDirectory() as sockets:
+        start_signer(cluster, f"{sockets}/signer")
+        cluster.start(2)
+        cluster.start(3, "--key", "", "--signer", f"{sockets}/signer")
+        rollup = start_rollup(cluster, "new", cluster.build / release.KERNEL, cluster.base + 4)
+        for n in 2, 3:
+            until(lambda n=n: cluster.metric(n, "dsn_recertify_failed_total") > 0, 60, "two members are no quorum")
+        followers_cross(cluster, receipt, last)
+        wait_applied(*rollup, last)
+        check(cluster.metric(2, "dsn_recertify_made_total") == 0, "a certificate of two members")
+        cluster.start(4)
+        for n in 2, 3, 4:
+            wait_closed(cluster, n, last)
+    step("three members have closed the gap")
+
+
 if __name__ == "__main__":
-    main(__doc__, test)
+    main(__doc__, test, lambda parser: parser.add_argument("--live", action="store_true"))

@@ -28,6 +28,7 @@ NODE = "consensus/node/dsn-node"
 SIGNER = "consensus/signer/dsn-signer"
 DSN = "consensus/tools/dsn"
 LISTENER = "consensus/tools/dsn-listener"
+SPAMMER = "consensus/tools/dsn-spammer"
 OBSERVER = "observer/dsn-observer"
 SEQUENCER = "sequencer/dsn-sequencer"
 FEEDER = "sequencer/dsn-feeder"
@@ -107,6 +108,9 @@ def build(current, *targets, commit=LAST):
         missing = [target for target in targets if not (directory / target).exists()]
         check(not missing, f"DSN_RELEASE_BUILD={named} lacks {', '.join(missing)}")
         return directory
+    wabt = subprocess.check_output(["wasm2c", "--version"], text=True).strip()
+    if wabt != "1.0.32" and {DSN, SEQUENCER, FEEDER, ROLLUP} & set(targets):
+        skip(f"the programs of release {commit} build only with wabt 1.0.32 (Debian 12), and this is {wabt}")
     tree = source(current, commit)
     with locked(tree):
         command = [tree / "scripts/build.sh", "build/release", "-Doptimization=0", "-Ddebug=false", "-Dwerror=false"]

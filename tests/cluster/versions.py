@@ -1,32 +1,21 @@
 #!/usr/bin/env python3
-"""Half of a committee runs the last release and half this build. Under load all go over to this one, one by one with their
-stores, and all back. Once a quorum is new again it changes the commit rule at an epoch, as no restart can."""
+"""Members tell each other their version and rules, and the commit rule changes only at an epoch.
 
-import subprocess
+With --live, half of the committee starts on the last release. Under load all go over to this build, one by one with
+their stores, and all back. Once a quorum is new again, it changes the rule."""
 
 import release
-from harness import ROOT, check, check_delivered, check_dense, check_same, main, step, until
+from harness import check, check_delivered, check_dense, check_same, main, step, until
 from living import LivingCluster
 
-# While there is no tag: the last version without epochs.
-BEFORE_RELEASES = "7a6c58c"
 ALL = (1, 2, 3, 4)
 
 
-def build_release(build):
-    tag = subprocess.run(["git", "describe", "--tags", "--abbrev=0", "--match", "v*", "HEAD^"], cwd=ROOT, capture_output=True, check=False)
-    commit = tag.stdout.decode().strip() or BEFORE_RELEASES
-    built = release.build(build, release.NODE, release.DSN, commit=commit)
-    step(f"{commit} is built")
-    return built
-
-
 def test(args, directory, clusters):
-    old, new = build_release(args.build), args.build
-    cluster = LivingCluster(directory, old, count=4)
+    old, new = release.build(args.build, release.NODE) if args.live else args.build, args.build
+    cluster = LivingCluster(directory, new, count=4)
     clusters.append(cluster)
     cluster.make_committee()
-    cluster.build = new
 
     def start(n, build, *flags):
         cluster.nodes[n] = cluster.spawn([build / "consensus/node/dsn-node", *cluster.node_arguments(n, *flags)[1:]], f"node-{n}")
@@ -49,19 +38,17 @@ def test(args, directory, clusters):
     listeners = [cluster.verify(n) for n in ALL]
     clients = {n: cluster.submit([n], f"load-{n}", "--interval", "10ms") for n in ALL}
     until(lambda: cluster.value(3, "peers")[2]["version"] == cluster.value(4, "version"), 30, "versions are told")
-    roll((1, 2), new)
-    roll(ALL, old)
-    roll((1, 2, 3), new)
-    step("over, back, and three over again")
+    if args.live:
+        roll((1, 2), new)
+        roll(ALL, old)
+        roll((1, 2, 3), new)
+        step("over, back, and three over again")
 
     cluster.terminate(1)
     said = cluster.run(*cluster.node_arguments(1, "--commit-rule", "shoal"), code=2).stderr
     check("has run under all-anchors, not shoal" in said, said)
     start(1, new)
     cluster.wait_ready()
-    for n in ALL:
-        if not (cluster.home(n) / "offline-key").exists():
-            (cluster.home(n) / "offline-key").hardlink_to(cluster.home(n) / "key")
     cluster.operate("submit", cluster.motion("--commit-rule", "shoal"))
     roll([4], new)
     cluster.handed_over()
@@ -78,4 +65,4 @@ def test(args, directory, clusters):
 
 
 if __name__ == "__main__":
-    main(__doc__, test)
+    main(__doc__, test, lambda parser: parser.add_argument("--live", action="store_true"))

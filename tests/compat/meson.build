@@ -1,12 +1,25 @@
-# Data, kernels, applications and clients of the last release, with today's programs: docs/development/compatibility.md.
+# Interfaces, data and kernels of the releases, with today's programs: docs/development/compatibility.md.
+compat_args = ['--build', meson.project_build_root(), '--slow', cluster_slow]
+compat_programs = [dsn_node, dsn_signer, dsn_listener, dsn_spammer, dsn_tool, dsn_observer, dsn_rollup, dsn_sequencer,
+  dsn_feeder, cluster_submit, libdsn, libdsn_kernel]
+foreach name : ['data', 'surface', 'version']
+  test('compat_' + name, find_program('test_' + name + '.py'), args: compat_args, depends: compat_programs,
+    suite: 'compat', timeout: 400)
+endforeach
+
+# These build programs of the last release.
 if get_option('b_sanitize') == 'none'
-  foreach name : ['data', 'rollups']
-    test('compat_' + name, find_program('test_' + name + '.py'), args: ['--build', meson.project_build_root()],
-      depends: [dsn_node, dsn_signer, dsn_listener, dsn_tool, dsn_observer, dsn_rollup, dsn_sequencer, dsn_feeder,
-        cluster_submit, libdsn, libdsn_kernel, application_testing],
-      suite: 'compat', timeout: 800)
+  foreach name, command : {
+    'data': ['test_data.py', ['--live']],
+    'rollups': ['test_rollups.py', []],
+    'gaps': ['../cluster/gaps.py', ['--live']],
+    'versions': ['../cluster/versions.py', ['--live']],
+  }
+    test('compat_live_' + name, find_program(command[0]), args: compat_args + command[1],
+      depends: [compat_programs, application_testing, libdsn_probe, drop_certificates], suite: 'full', timeout: 1200)
   endforeach
 endif
+
 foreach commit : ['5b4c319', '74df9e1']
   test('compat_kernel_' + commit, find_program('test_kernels.py'),
     args: ['--build', meson.project_build_root(), '--slow', cluster_slow, '--release', commit],

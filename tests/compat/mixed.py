@@ -2,21 +2,38 @@
 
 import pathlib
 import re
+import subprocess
 import sys
 
 sys.path.append(str(pathlib.Path(__file__).resolve().parent.parent / "cluster"))
 import release  # noqa: E402
-from harness import EXPORT, step  # noqa: E402
+from harness import EXPORT, ROOT, step  # noqa: E402
 
 LIBDSN = "clients/c/libdsn.so.0"
+LIBDSN_KERNEL = "rollup-kernel/libdsn_kernel.a"
+SUBMIT = "tests/cluster/cluster_submit"
 
 
-def build_release(current):
-    old = release.build(current, release.NODE, release.SIGNER, release.DSN, release.LISTENER, release.OBSERVER,
-                        release.SEQUENCER, release.FEEDER, release.ROLLUP, release.KERNEL, LIBDSN,
-                        "tests/cluster/cluster_submit")
-    step(f"{release.LAST} is built")
+def build_release(current, commit=release.LAST):
+    targets = [release.NODE, release.DSN, release.LISTENER, release.SPAMMER, release.SEQUENCER, release.ROLLUP,
+               release.KERNEL]
+    if commit != release.FIRST:
+        targets += release.SIGNER, release.OBSERVER, release.FEEDER, LIBDSN, LIBDSN_KERNEL, SUBMIT
+    old = release.build(current, *targets, commit=commit)
+    step(f"{commit} is built")
     return old
+
+
+def golden(commit):
+    return ROOT / "tests/golden" / commit
+
+
+def unpack(commit, name, directory):
+    """Data that record.py saved."""
+    directory.mkdir(exist_ok=True)
+    archive = golden(commit) / f"{name}.tar.xz"
+    subprocess.run(["tar", "--extract", "--no-same-owner", "--file", archive, "--directory", directory], check=True)
+    return directory
 
 
 def examples(current, page, language):

@@ -1,25 +1,23 @@
 #!/usr/bin/env python3
-"""The last release writes its data across a handover and is killed under load. Today's programs open all of it.
-The release's C, Python and JavaScript clients then use today's network."""
+"""Today's programs open the data that the releases wrote (record.py).
 
-import hashlib
+With --live, the last release is built and writes its data anew, and all members are killed under load. Its C, Python
+and JavaScript clients then use today's network."""
+
 import json
 import os
 import shutil
-import signal
 import sys
 import urllib.request
 
 import mixed
 import release
-from bridge import ask
-from harness import EXPORT, ROOT, check, check_delivered, check_dense, main, step, until
+import stored_network
+import stored_rollup
+from harness import ROOT, Acknowledged, Cluster, check, check_delivered, check_dense, main, read_saved, step, until
 from observer import Observer
-from signer import SignerCluster, wait_line
-
-
-def digest(data):
-    return hashlib.blake2b(data, digest_size=32).hexdigest()
+from signer import wait_line
+from stored_network import StoredCluster, digest
 
 
 def contains(new, old):
@@ -36,46 +34,11 @@ class Stored:
     """What the release wrote, and what it answered about it."""
 
     def __init__(self, cluster):
-        self.cluster, home = cluster, cluster.directory
-        self.feeder = f"http://127.0.0.1:{cluster.base + 7}"
-        cluster.make_committee()
-        cluster.start_all("--init")
+        answers = json.loads((cluster.directory / "answers.json").read_text())
+        self.cluster, self.answers, self.mock = cluster, answers["observer"], answers["mock"]
+        self.promises = [Acknowledged(text.encode(), *place) for text, *place in answers["promises"]]
+        self.items = read_saved(cluster.directory / "stream")
         self.observer = Observer(cluster, "observer", cluster.base)
-        feeder = mixed.start_feeder(cluster, cluster.build, home, cluster.base + 7, flags=("--keep", "1s"))
-        listener = cluster.verify(1, flags=["--certified"])
-        self.promises = cluster.submit([1, 2], "before", "--count", 20, "--window", 2, size=9000).finish()
-        cluster.change()
-        self.promises += cluster.submit([3, 4], "after", "--count", 20, "--window", 2).finish()
-        self.last = max(promise.index for promise in self.promises)
-        listener.reach(self.last)
-        self.items = listener.stop()
-        until(lambda: min(self.observer.last(), self.feeder_status().get("last", 0)) >= self.last, 60,
-              "the release's observer and feeder follow")
-
-        self.transactions = [f"/v1/transactions/{digest(promise.transaction)}" for promise in self.promises]
-        paths = self.transactions + [f"/v1/preblocks/{index}" for index in range(1, self.last + 1)]
-        self.answers = {path: self.observer.get(path) for path in paths}
-        (home / "proof").write_text(json.dumps(self.observer.get(self.transactions[-1] + "/proof")))
-        (home / "receipt").write_text(cluster.receipt(1, "receipt"))
-        self.dsn("snapshot", "export", "--endpoint", cluster.url(1, EXPORT), "--to-id", self.last,
-                 "--output", home / "snapshot")
-
-        until(lambda: self.feeder_status()["pages"] == 0, 60, "the page files expire")
-        for process in self.observer.process, feeder:  # after a crash, both would fetch their latest data again
-            process.signal(signal.SIGTERM)
-            check(process.wait(20) == 0, process.tail())
-        load = cluster.submit([1, 2, 3, 4], "interrupted", "--interval", "10ms")
-        load.reach(20)
-        for process in cluster.processes:
-            process.kill()
-        load.thread.join()
-        self.promises += load.acknowledged
-
-    def dsn(self, *words):
-        return self.cluster.run(self.cluster.tool("dsn"), *words, "--committee", self.cluster.committee)
-
-    def feeder_status(self):
-        return json.loads(ask(self.feeder + "/status")[1] or "{}")
 
     def check_answers(self, observer):
         for path, old in self.answers.items():
@@ -85,13 +48,12 @@ class Stored:
 
 def observer_archive(stored):
     """No member runs, so the answers come from disk."""
-    stored.observer.start()
     stored.check_answers(stored.observer)
 
 
 def snapshot(stored):
     home = stored.cluster.directory
-    stored.dsn("snapshot", "import", "--data-dir", home / "imported", home / "snapshot")
+    stored.cluster.dsn("snapshot", "import", "--data-dir", home / "imported", home / "snapshot")
     observer = Observer(stored.cluster, "imported", stored.cluster.base + 2)
     stored.check_answers(observer)
     observer.process.kill()
@@ -101,7 +63,7 @@ def signer_guard(stored):
     """A node without its store asks for a second header of round 1."""
     cluster = stored.cluster
     for n in cluster.members:
-        cluster.signers[n].log.unlink()
+        (cluster.directory / f"signer-{n}.log").unlink(missing_ok=True)
         cluster.start_signer(n)
     first = cluster.directory / "first-committee.json"
     shutil.copy(cluster.committee, first)
@@ -121,22 +83,40 @@ def node_stores(stored):
         check_dense(items)
         check_delivered(items, promises)
         check(all(items[old.id - 1].digest == old.digest for old in stored.items), f"node {n} has another history")
+        retained = (cluster.data(n) / "retained").read_text()
+        check(retained == (ROOT / "tests/golden/retained_v1.txt").read_text(), f"DATA/retained is {retained!r}")
+    until(lambda: stored.observer.last() >= items[-1].id, 60, "the observer extends the release's archive")
 
 
 def feeder_page_index(stored):
     """The page files have expired. Only the index knows which pre-block has a page."""
     cluster = stored.cluster
     mixed.start_feeder(cluster, cluster.build, cluster.directory, cluster.base + 7)
-    until(stored.feeder_status, 30, "today's feeder answers")
+    until(cluster.feeder_status, 30, "today's feeder answers")
     wanted = stored.items[0].payload.hex()
-    with urllib.request.urlopen(f"{stored.feeder}/00{wanted}", timeout=300) as reply:
+    with urllib.request.urlopen(f"{cluster.feeder_url}/00{wanted}", timeout=300) as reply:
         check(digest(reply.read()) == wanted, "the feeder serves another page")
-    check(stored.feeder_status()["read_again"] >= 1, f"the index was not used: {stored.feeder_status()}")
+    check(cluster.feeder_status()["read_again"] >= 1, f"the index was not used: {cluster.feeder_status()}")
 
 
-def proof_and_receipt(stored):
+def stream_proof_and_receipt(stored):
+    stored.cluster.dsn("verify", stored.cluster.directory / "stream")
     for kind in "proof", "receipt":
-        stored.dsn(f"verify-{kind}", stored.cluster.directory / kind)
+        stored.cluster.dsn(f"verify-{kind}", stored.cluster.directory / kind)
+
+
+def signed_proposal(stored):
+    cluster = stored.cluster
+    cluster.operate("submit", cluster.directory / "proposal")
+    cluster.epoch = 1
+    cluster.handed_over()
+
+
+def mock_sequencer(stored):
+    cluster, count = stored.cluster, len(stored.mock)
+    cluster.start_mock()
+    check(contains(cluster.call_mock("sequencer_read", 1, count), stored.mock), "the mock has another history")
+    check(cluster.call_mock("sequencer_append", "00") == count + 1, "the mock does not go on at the next index")
 
 
 def c_client(cluster, old):
@@ -178,16 +158,8 @@ def script_client(stored, language, interpreter):
     step(f"the {language} client")
 
 
-def test(args, directory, clusters):
-    old = mixed.build_release(args.build)
-    cluster = SignerCluster(directory, old)
-    clusters.append(cluster)
-    stored = Stored(cluster)
-    cluster.build = args.build
-    for part in observer_archive, snapshot, signer_guard, node_stores, feeder_page_index, proof_and_receipt:
-        part(stored)
-        step(part.__name__.replace("_", " "))
-
+def live_clients(stored, old):
+    cluster = stored.cluster
     c_client(cluster, old)
     last = cluster.last_index()
     until(lambda: stored.observer.last() >= last, 60, "the observer extends the release's archive")
@@ -200,5 +172,28 @@ def test(args, directory, clusters):
     step("the release's dsn-listener")
 
 
+def test(args, directory, clusters):
+    old = mixed.build_release(args.build) if args.live else None
+    cluster = StoredCluster(directory, old or args.build)
+    clusters.append(cluster)
+    if args.live:
+        stored_network.write(cluster, killed=cluster.members)
+        cluster.build = args.build
+    else:
+        mixed.unpack(release.LAST, "network", directory)
+    stored = Stored(cluster)
+    for part in (observer_archive, snapshot, signer_guard, node_stores, feeder_page_index, stream_proof_and_receipt,
+                 signed_proposal, mock_sequencer):
+        part(stored)
+        step(part.__name__.replace("_", " "))
+    if args.live:
+        live_clients(stored, old)
+        return
+    for commit in release.ALL:
+        clusters.append(Cluster(mixed.unpack(commit, "rollup", directory / commit), args.build, count=0))
+        stored_rollup.check_opens(clusters[-1])
+        step(f"packed kernel and rollup directory of {commit}")
+
+
 if __name__ == "__main__":
-    main(__doc__, test)
+    main(__doc__, test, lambda parser: parser.add_argument("--live", action="store_true"))

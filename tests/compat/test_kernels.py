@@ -35,6 +35,16 @@ def check_refusals(cluster, kernel):
         check(f"is built from release {release.FIRST}; expected" in said, said)
 
 
+def build_old_applications(cluster):
+    """Today's kernel with the unchanged sources of the first release's applications."""
+    apps = release.source(cluster.build, release.FIRST) / "rollup-kernel/kernel/apps"
+    source, kernel = cluster.directory / "applications.c", cluster.directory / "applications.wasm"
+    source.write_text((apps / "log.c").read_text() + (apps / "counter.c").read_text())
+    cluster.run("env", f"KERNEL_WRAPPER={source}", "scripts/build_kernel.sh", kernel,
+                cluster.build / "rollup-kernel/libsodium")
+    return kernel
+
+
 def test(args, directory, clusters):
     kernels = release.kernel(args.build, args.release), args.build / release.KERNEL
     cluster = LivingCluster(directory, args.build, count=4)
@@ -53,7 +63,11 @@ def test(args, directory, clusters):
     if args.release == release.FIRST:
         check_refusals(cluster, inbox.old_kernel)
         inbox.start_node(args.build)
-        step("the rollup node is restarted")
+        rebuilt = Deployment(cluster, "rebuilt", (build_old_applications(cluster), None), [])
+        rebuilt.start_node(args.build)
+        rebuilt.start_sequencer(args.build)
+        check_served(cluster, [rebuilt])
+        step("the release's applications run in today's kernel")
     else:
         inbox.activate(inbox.announce())
         inbox.wait(inbox.is_upgraded, "today's kernel is installed")

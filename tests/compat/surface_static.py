@@ -1,0 +1,136 @@
+"""The interfaces that a build and its sources show without a network: one line for each fact."""
+
+import ast
+import json
+import re
+import subprocess
+
+import mixed
+import release
+from harness import check
+
+PROGRAMS = (release.NODE, release.SIGNER, release.LISTENER, release.SPAMMER, release.OBSERVER, release.SEQUENCER,
+            release.FEEDER, release.ROLLUP)
+HEADERS = ("clients/c/dsn.h", "rollup-kernel/application/application.h", "rollup-kernel/kernel/dsn_kernel.h",
+           "tests/application/testing.h", "rollup-kernel/kernel/apps/application.h", "rollup-kernel/kernel/storage.h",
+           *(f"common/{name}.h" for name in ("base", "batch", "bcs", "bytes", "codec", "committee", "crypto", "limits",
+                                             "page", "preblock", "types")))
+
+
+def output(*command, given=""):
+    done = subprocess.run(command, input=given, capture_output=True, text=True, check=False)
+    check(done.returncode == 0, f"{command}: {done.stderr}")
+    return done.stdout
+
+
+def matches(pattern, text):
+    return re.findall(pattern, text, re.MULTILINE)
+
+
+def flags(build):
+    commands = [[build / program] for program in PROGRAMS if (build / program).exists()]
+    listed = matches(r"^  ([a-z-]+(?: [a-z-]+)?)  ", output(build / release.DSN, "--help"))
+    for command in commands + [[build / release.DSN, *words.split()] for words in listed]:
+        name = " ".join([command[0].name, *command[1:]])
+        for short, flag in matches(r"^  (?:(-\w), )?(--[\w-]+)", output(*command, "--help")):
+            yield f"flag {name} {flag}"
+            if short:
+                yield f"flag {name} {flag} {short}"
+        table = output(*command, "--help-markdown")
+        for key, default, value in matches(r"^\| `(\w+)` \| .*? \| (.*?) \| (.*?) \|", table):
+            if key in ("config", "log_level", "log_format"):  # common to all, and not in today's tables
+                continue
+            if default not in ("", "required"):
+                yield f"default {name} {key} {default}"
+            elif not default:
+                yield f"optional {name} {key}"
+            if value.startswith("one of "):
+                yield from (f"choice {name} {key} {choice}" for choice in value[7:].split(", "))
+
+
+def declarations(source, text):
+    """Macros, functions, variables, fields and enumerators, as clang sees them."""
+    clang = "clang", "-std=c17", "-xc", f"-I{source}", "-"
+    for name in matches(r"^#define (\w+)", output(*clang, "-E", "-dM", given=text)):
+        if not name.endswith("_H"):
+            yield f"macro {name}"
+    for node in json.loads(output(*clang, "-fsyntax-only", "-Xclang", "-ast-dump=json", given=text))["inner"]:
+        if node["kind"] in ("FunctionDecl", "VarDecl", "TypedefDecl") and not node.get("isImplicit"):
+            yield f"{node['name']}: {type_of(node)}"
+        for part in node.get("inner", []):
+            if part["kind"] == "FieldDecl" and "name" in part:
+                yield f"{node.get('name')}.{part['name']}: {type_of(part)}"
+            elif part["kind"] == "EnumConstantDecl":
+                yield f"enumerator {part['name']}"
+
+
+def type_of(node):
+    """Without what depends on the compiler's version or the file's place."""
+    text = node["type"]["qualType"].replace("_Bool", "bool")
+    return re.sub(r"\((unnamed|anonymous) .*?\)| __attribute__.*", "", text)
+
+
+def headers(source):
+    system = "".join(f"#include <{name}.h>\n" for name in ("stdbool", "stddef", "stdint", "string"))
+    known = set(declarations(source, system))
+    present = [header for header in HEADERS if (source / header).exists()]
+    yield from (f"header {header}" for header in present)
+    groups = {"libdsn": HEADERS[:1], "application": HEADERS[1:]}
+    for group, members in groups.items():
+        text = system + "".join(f"#include <{header}>\n" for header in members if header in present)
+        yield from (f"c {group} {line}" for line in set(declarations(source, text)) - known)
+
+
+def symbols(build):
+    for library, *tool in (mixed.LIBDSN, "nm", "--dynamic"), (mixed.LIBDSN_KERNEL, "llvm-nm"):
+        if (build / library).exists():
+            for name in matches(r" T (\S+)$", output(*tool, "--defined-only", build / library)):
+                yield f"symbol {library} {name}"
+
+
+def python_names(source):
+    package = source / "clients/python/dsn"
+    modules = [ast.parse(path.read_text()) for path in package.glob("*.py")]
+    public = [name for module in modules for node in module.body
+              if isinstance(node, ast.Assign) and ast.unparse(node.targets[0]) == "__all__"
+              for name in ast.literal_eval(node.value)]
+    defined = {node.name: node for module in modules for node in module.body if hasattr(node, "name")}
+
+    def walk(node, prefix):
+        if isinstance(node, ast.AnnAssign):
+            yield prefix + ast.unparse(node.target)
+        elif isinstance(node, ast.ClassDef):
+            yield prefix + node.name
+            bases = [defined[name] for name in map(ast.unparse, node.bases) if name in defined]
+            for member in [member for each in (*bases, node) for member in each.body]:
+                yield from walk(member, f"{prefix}{node.name}.")
+        elif isinstance(node, ast.FunctionDef) and not re.match("_[a-z]", node.name):
+            yield from (f"{prefix}{node.name} {i} {arg.arg}" for i, arg in enumerate(node.args.args))
+            yield from (f"{prefix}{node.name} {arg.arg}" for arg in node.args.kwonlyargs)
+
+    for name in defined.keys() & public:
+        yield from walk(defined[name], "python ")
+
+
+def scoped(paths, scope, member):
+    """Each line that matches `scope`, and each that matches `member` together with the scope above it."""
+    for path in paths:
+        current = ""
+        for line in path.read_text().splitlines():
+            if found := re.match(scope, line):
+                current = found[1]
+                yield f"{path.name} {current}"
+            for text in re.findall(member, line):
+                yield " ".join(f"{path.name} {current} {text}".split())
+
+
+def collect(build, source):
+    return {
+        *flags(build), *headers(source), *symbols(build), *python_names(source),
+        *scoped(source.glob("clients/js/index.d.ts"), r"export \w+ (\w+)", r"^  (?:readonly )?(\w+)\??[(:]"),
+        *scoped(source.glob("proto/*.proto"), r"(?:message|service|enum|package) ([\w.]+)",
+                r"(?:^|[{;])\s+(rpc .*\)|[\w. ]+ = \d+)"),
+        *(f"rust {path.name} {item}" for path in source.glob("rollup-kernel/rust/*.rs")
+          for item in matches(r"(?:pub (?:unsafe |const (?=fn))?|(?=macro_rules!))([a-z_!]+ \w+)", path.read_text())),
+        *(f"make {target}" for target in matches(r"^([a-z][a-z-]*):", (source / "Makefile").read_text())),
+    }
