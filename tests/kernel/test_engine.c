@@ -179,8 +179,8 @@ static void floats_are_found_behind_any_instruction(void **state)
 {
     static const char *const integers[] = {"i64.const 67",
                                            "i64.const 0x8000000000000000",
-                                           "i32.load offset=67",
-                                           "i64.store32 offset=67",
+                                           "i32.load offset=67 align=1",
+                                           "i64.store32 offset=67 align=1",
                                            "br_table 0 0 0",
                                            "call_indirect",
                                            "select (result i32)",
