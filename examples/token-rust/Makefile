@@ -1,0 +1,2 @@
+DSN := ../..
+include $(DSN)/rollup-kernel/application/application.mk
