@@ -149,7 +149,17 @@ mutations: build ## every bug of tests/sim/mutations.ini must be detected; print
 soak: build ## SEEDS=10000 more seeds of the simulator, committees of 4 to 13; a failure is made smaller; running totals
 	@python3 tests/sim/soak.py --seeds $(or $(SEEDS),10000) $(ARGS)
 
-deb: build ## Debian packages of programs and library, in build/release/deb
+.PHONY: install
+PREFIX ?= /usr/local
+
+install: ## install programs, library, SDK and manual (PREFIX=/usr/local, DESTDIR)
+	@./scripts/setup.sh build
+	@TARGETS=installable ./scripts/build.sh $(BUILD) -Dtests=false
+	@./scripts/install.sh $(BUILD) "$(PREFIX)"
+
+deb: ## Debian packages of programs, SDK and library, in build/release/deb
+	@./scripts/setup.sh deb
+	@TARGETS=installable ./scripts/build.sh $(BUILD) -Dtests=false
 	@./scripts/deb.sh $(BUILD)
 
 lint: build ## format, floors, banned calls, lengths; ruff, mypy, clang-tidy

@@ -1,12 +1,15 @@
 # What `meson install` puts beside programs and library: the manual with the .proto files, man pages, completion, the proxy's
 # configuration, what watches (monitoring/), and a service for each program that runs for long. Only dsn.pc knows the prefix:
-# scripts/deb.sh moves the rest as it is.
+# scripts/install.sh moves the rest as it is.
 install_data('../README.md', '../CHANGELOG.md', '../LICENSE', install_dir: get_option('datadir') / 'doc/dsn')
 install_subdir('../docs', install_dir: get_option('datadir') / 'doc/dsn')
 install_data(proto_files, install_dir: get_option('datadir') / 'doc/dsn/proto')
 install_data('../docker/grpc-proxy.cfg', install_dir: get_option('datadir') / 'dsn')
 install_subdir('../monitoring', install_dir: get_option('datadir') / 'dsn')
 install_data('dsn.conf', install_dir: 'lib/sysusers.d')
+
+installable = [libdsn, kernel_wasm, libdsn_kernel, application_testing]
+subdir('sdk')
 
 completions = get_option('datadir') / 'bash-completion/completions'
 install_data('completion.bash', rename: 'dsn', install_dir: completions)
@@ -23,12 +26,16 @@ foreach program : [
   [dsn_spammer, 'send transactions to a DSN committee'],
 ]
   name = program[0].name()
-  custom_target(name + '.1', command: [man, program[0], program[1]], capture: true, output: name + '.1',
+  installable += program[0]
+  installable += custom_target(name + '.1', command: [man, program[0], program[1]], capture: true, output: name + '.1',
     install: true, install_dir: get_option('mandir') / 'man1')
   if name != 'dsn'
     install_symlink(name, pointing_to: 'dsn', install_dir: completions)
   endif
 endforeach
+
+# What `make install` and `make deb` build. It has no tests, even where they are configured.
+alias_target('installable', installable)
 
 # Each has a user of its own. Who reads files again at a hangup can be told to.
 reload = 'ExecReload=kill -HUP $MAINPID'
@@ -54,6 +61,7 @@ foreach program, rest : {
 }
   configure_file(input: 'service.in', output: program + '@.service',
     configuration: {'PROGRAM': program, 'NAME': rest[0], 'USER': rest[1], 'RELOAD': rest[2], 'REACH': rest.get(3, tcp),
-      'LAUNCHER': launchers.get(program, ''), 'EXTRA': extras.get(program, '')},
+      'LAUNCHER': launchers.get(program, ''), 'EXTRA': extras.get(program, ''),
+      'DENY_JIT': program == 'dsn-sequencer' ? 'no' : 'yes'},
     install_dir: 'lib/systemd/system')
 endforeach

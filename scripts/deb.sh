@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # deb.sh [BUILD [DIR]]: Debian packages of what was built in BUILD (build/release), into DIR (BUILD/deb): dsn with the
-# programs, libdsn0 with the library, libdsn-dev with its header. Nothing is installed here, and nobody has to be root.
+# programs, dsn-sdk for `dsn new-app`, libdsn0 with the library, libdsn-dev with its header.
+# Nothing is installed here, and nobody has to be root.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 build=$(realpath "${1:-build/release}")
@@ -26,19 +27,15 @@ move() {
     done
 }
 
-DESTDIR=$PWD/root meson install -C "$build" --no-rebuild --quiet --strip
-mkdir dsn
-mv "root$(meson introspect "$build" --buildoptions | python3 -c '
-import json, sys
-print(next(option["value"] for option in json.load(sys.stdin) if option["name"] == "prefix"))')" dsn/usr
+DESTDIR=$PWD/dsn "$source/scripts/install.sh" "$build" /usr
 mkdir -p dsn/etc/dsn
 libraries=$(cd dsn && dirname usr/lib/*/libdsn.so)
 move libdsn0 "$libraries/libdsn.so.0"
-sed -i 's,^prefix=.*,prefix=/usr,' "dsn/$libraries/pkgconfig/dsn.pc"
+move dsn-sdk usr/lib/dsn/sdk
 move libdsn-dev "$libraries/libdsn.so" "$libraries/pkgconfig/dsn.pc" usr/include/dsn.h usr/share/doc/dsn/example.c
 rmdir "dsn/$libraries/pkgconfig" "dsn/$libraries" dsn/usr/include
 
-for package in dsn libdsn0 libdsn-dev; do
+for package in dsn dsn-sdk libdsn0 libdsn-dev; do
     mkdir -p "$package/DEBIAN" "$package/usr/share/doc/$package"
     cp "$source/LICENSE" "$package/usr/share/doc/$package/copyright"
 done
@@ -46,13 +43,13 @@ cp "$source/packaging/postinst" "$source/packaging/prerm" dsn/DEBIAN/
 gzip -9n dsn/usr/share/man/man1/*
 echo "libdsn 0 libdsn0 (>= $version)" >libdsn0/DEBIAN/shlibs
 
-for package in dsn libdsn0 libdsn-dev; do
+for package in dsn dsn-sdk libdsn0 libdsn-dev; do
     : >substvars
-    programs=$(find "$package" -type f \( -path '*/bin/*' -o -name '*.so.*' \))
+    programs=$(find "$package" -type f \( -path '*/bin/*' -o -name '*.so' -o -name '*.so.*' \))
     # shellcheck disable=SC2086 # a list
     [ -z "$programs" ] || dpkg-shlibdeps -Tsubstvars $programs
     dpkg-gencontrol -p"$package" -P"$package" -Tsubstvars -fdebian/files
-    dpkg-deb --root-owner-group --build "$package" ..
+    dpkg-deb -Zzstd -z9 --root-owner-group --build "$package" ..
 done
 cd .. && rm -r work
 ls "$PWD"/*"_${version}_$architecture.deb"

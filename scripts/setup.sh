@@ -2,6 +2,7 @@
 # Installs the Debian packages that are missing. Runs as root or with sudo.
 #
 #   setup.sh build   what is needed to build the programs and run the demo
+#   setup.sh deb     also what `make deb` needs
 #   setup.sh         also the test tools
 #   setup.sh lint    also ruff and mypy, from PyPI into build/lint-tools
 set -euo pipefail
@@ -33,6 +34,7 @@ test_packages=(
     clang-format clang-tidy shellcheck
     rustc cargo libstd-rust-dev-wasm32
     git dpkg-dev xz-utils openssl iproute2 procps python3-yaml python3-venv
+    docker-compose debootstrap
     haproxy prometheus chromium chromium-driver
 )
 # The interop and kernel tests run JavaScript; any Node.js from 18 on will do.
@@ -41,9 +43,10 @@ command -v npm >/dev/null 2>&1 || test_packages+=(npm)
 
 case "$*" in
 build) packages=("${build_packages[@]}") ;;
+deb) packages=("${build_packages[@]}" dpkg-dev) ;;
 "") packages=("${build_packages[@]}" "${test_packages[@]}") ;;
 *)
-    echo "setup: unknown argument '$*': expected build, lint or none" >&2
+    echo "setup: unknown argument '$*': expected build, deb, lint or none" >&2
     exit 2
     ;;
 esac

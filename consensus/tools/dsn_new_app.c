@@ -32,7 +32,9 @@ static const struct config_field fields[] = {
     {"language", CONFIG_CHOICE, offsetof(struct app_settings, language), "c", 0, 0, languages,
      "language of the application", 0},
     {"source", CONFIG_STRING, offsetof(struct app_settings, source), "", 0, 0, NULL,
-     "clone of DSN to build with; empty: the clone in which this program was built", 0},
+     "SDK or clone of DSN to build with; empty: the SDK installed with this program, or the clone "
+     "in which it was built",
+     0},
 };
 
 static const struct config_program program = {
@@ -45,22 +47,37 @@ static const struct config_program program = {
     .fields_count = sizeof fields / sizeof fields[0],
 };
 
-/* The clone around this program, or the one that was named. */
-static enum status find_source(char ret[PATH_MAX], const char *source, struct error_line *error)
+/* True if FOLDER/BELOW is an SDK or a clone; `ret` is then its absolute path. */
+static bool has_rules(char ret[PATH_MAX], const char *folder, const char *below)
 {
     char path[PATH_MAX + sizeof RULES + 1];
 
-    if (realpath(source[0] != '\0' ? source : "/proc/self/exe", ret) == NULL) ret[0] = '\0';
-    while (ret[0] != '\0') {
-        (void)snprintf(path, sizeof path, "%s/" RULES, ret);
-        if (access(path, R_OK) == 0) return OK;
-        char *last = strrchr(ret, '/');
-        if (source[0] != '\0' || last == NULL) break;
-        *last = '\0';
-    }
-    return error_line_set(error, ERR_CONFIG, "--source: %s",
-                          source[0] == '\0' ? "needed, a clone of DSN: this program is in none"
-                                            : "no clone of DSN");
+    (void)snprintf(path, sizeof path, "%s/%s", folder, below);
+    if (realpath(path, ret) == NULL) return false;
+    (void)snprintf(path, sizeof path, "%s/" RULES, ret);
+    return access(path, R_OK) == 0;
+}
+
+/* The one that was named, the SDK of this PREFIX/bin/dsn, or the clone around this program. */
+static enum status find_source(char ret[PATH_MAX], const char *source, struct error_line *error)
+{
+    char folder[PATH_MAX];
+
+    if (source[0] != '\0')
+        return has_rules(ret, source, "")
+                   ? OK
+                   : error_line_set(error, ERR_CONFIG, "--source: %s: no clone of DSN, and no SDK",
+                                    source);
+    if (realpath("/proc/self/exe", folder) == NULL)
+        return error_line_set(error, ERR_IO, "/proc/self/exe: %s; mount /proc, or pass --source",
+                              strerror(errno));
+    *strrchr(folder, '/') = '\0';
+    if (has_rules(ret, folder, "../lib/dsn/sdk")) return OK;
+    for (; folder[0] != '\0'; *strrchr(folder, '/') = '\0')
+        if (has_rules(ret, folder, "")) return OK;
+    return error_line_set(error, ERR_CONFIG,
+                          "the SDK is not installed; install the package dsn-sdk, or pass a clone "
+                          "of DSN as --source");
 }
 
 /* With `source` in the place of HERE. */
@@ -97,6 +114,10 @@ static enum status make_app(const char *name,
     char source[PATH_MAX];
 
     enum status status = find_source(source, settings->source, error);
+    if (status == OK && strpbrk(source, " \t\n#$:") != NULL)
+        status =
+            error_line_set(error, ERR_CONFIG,
+                           "%s: make needs the SDK at a path without blanks, #, $ or :", source);
     if (status == OK && mkdir(name, 0755) != 0)
         status = error_line_set(error, ERR_CONFIG, "%s: %s", name, strerror(errno));
     for (size_t i = 0; status == OK && files[i] != NULL; i++)

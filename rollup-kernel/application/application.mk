@@ -8,13 +8,25 @@
 #
 # Its node, which plays L1 and the bridge for `dsn bridge`, is on $(ROLLUP_PORT).
 # PARAMETERS are what the application is started with, as hex.
+# With PORT_BASE, `make run` is `dsn dev`, whose page and API are on that port. Without it, as in the Makefiles of release
+# 74df9e1, it is one sequencer with a simulated committee. Run `make clean` before you switch.
+#
+# DSN is a clone, built in BUILD, or the installed SDK, PREFIX/lib/dsn/sdk.
+ifneq ($(wildcard $(DSN)/meson.build),)
 BUILD ?= $(DSN)/build/release
+program = $(BUILD)/$(1)
+else
+override BUILD := $(DSN)
+program = $(DSN)/../../../bin/$(notdir $(1))
+# An upgraded package's files can be older than the objects, so compare contents.
+sdk_stamp := build/sdk-$(firstword $(shell find $(DSN)/ -type f | sort | xargs cat | cksum))
+endif
 PORT ?= 8080
 ROLLUP_PORT ?= 8932
 PARAMETERS ?=
-headers := $(wildcard *.h $(DSN)/common/format/*.h $(DSN)/rollup-kernel/application/*)
+headers := $(wildcard *.h $(DSN)/common/format/*.h $(DSN)/rollup-kernel/application/*) $(sdk_stamp)
 kernel := $(wildcard $(DSN)/rollup-kernel/kernel/* $(DSN)/rollup-kernel/kernel/apps/*)
-testing := $(BUILD)/tests/application/libapplication_testing.a
+testing := $(BUILD)/rollup-kernel/application/libapplication_testing.a
 build_kernel = OBJECTS=build/objects $(DSN)/scripts/build_kernel.sh $@ $(BUILD)/rollup-kernel/libsodium
 
 .PHONY: test run clean
@@ -23,31 +35,56 @@ build/kernel.wasm: application.c $(headers) $(kernel)
 	@mkdir -p build/objects
 	@APPLICATION=$< $(build_kernel)
 
-checked := clang -std=c17 -g -O1 -Wall -Wextra -fsanitize=address,undefined -fno-sanitize-recover -I$(DSN)
+sanitizers = $(shell echo 'int main(void) {}' | clang -x c -fsanitize=address - -o /dev/null 2>/dev/null && \
+	echo -fsanitize=address,undefined -fno-sanitize-recover)
+checked = clang -std=c17 -g -O1 -Wall -Wextra $(sanitizers) -I$(DSN)
 build/test: application.c test.c $(headers) $(testing)
 	@mkdir -p build
+	@[ -n "$(sanitizers)" ] || echo "testing without sanitizers; install libclang-rt-dev to get them" >&2
 	@$(checked) -include $(DSN)/tests/application/variables.h -c application.c -o build/application.o
 	@$(checked) test.c build/application.o $(testing) -lsodium -o $@
 
 test: build/test
 	@build/test && echo passed
 else
+# rustup installs no wasm32 target by default. The system's Rust, later on PATH, may have it.
+# Tests use the same one, because an old cargo cannot read a new one's Cargo.lock.
+has_wasm = $(wildcard $(shell $(1) --print target-libdir --target wasm32-unknown-unknown 2>/dev/null))
+cargo := cargo
+ifeq ($(call has_wasm,$(or $(RUSTC),rustc)),)
+ifneq ($(call has_wasm,/usr/bin/rustc),)
+cargo = $(info using /usr/bin/cargo: the Rust on PATH has no wasm32 target)PATH="/usr/bin:$$PATH" cargo
+else
+require_wasm = $(error no Rust with the wasm32 target; run `rustup target add wasm32-unknown-unknown`, or install \
+	the packages cargo and libstd-rust-dev-wasm32)
+endif
+endif
 built := build/cargo/wasm32-unknown-unknown/release/libapplication.a
 build/kernel.wasm: Cargo.toml $(shell find . -name build -prune -o -name '*.rs' -print) $(headers) $(kernel) \
 		$(wildcard $(DSN)/rollup-kernel/rust/*)
 	@mkdir -p build/objects
-	@cargo build --quiet --release --target wasm32-unknown-unknown --target-dir build/cargo
+	@$(require_wasm)$(cargo) build --quiet --release --target wasm32-unknown-unknown --target-dir build/cargo
 	@APPLICATION=$(built) $(build_kernel)
 
 # One rollup at a time.
-test:
+test: $(sdk_stamp)
 	@RUSTFLAGS="-C link-arg=$(abspath $(testing)) -C link-arg=-lsodium" RUST_TEST_THREADS=1 \
-		cargo test --quiet --target-dir build/cargo && echo passed
+		$(cargo) test --quiet --target-dir build/cargo && echo passed
 endif
 
 run: build/kernel.wasm
-	@$(BUILD)/sequencer/dsn-sequencer --mock-consensus --mock-rollup --kernel $< --parameters "$(PARAMETERS)" \
+ifdef PORT_BASE
+	@$(call program,consensus/tools/dsn) dev --kernel $< --parameters "$(PARAMETERS)" --data-dir build/run \
+		--port-base $(PORT_BASE) --sequencer-port $(PORT) --rollup-port $(ROLLUP_PORT)
+else
+	@$(call program,sequencer/dsn-sequencer) --mock-consensus --mock-rollup --kernel $< --parameters "$(PARAMETERS)" \
 		--data-dir build/run --rpc-port $(PORT) --mock-rollup-port $(ROLLUP_PORT)
+endif
+
+$(sdk_stamp):
+	@rm -rf build/sdk-* build/objects build/cargo
+	@mkdir -p build
+	@touch $@
 
 clean:
 	@rm -rf build

@@ -1,2 +1,13 @@
 # What applications are written against; ../kernel is below it, or is built for one: application.mk.
 application_headers = files('application.h')
+
+sdk_directory = 'lib/dsn/sdk'
+
+# Authors link this into their applications' tests, so it is built without DSN's own tests too.
+application_testing = static_library('application_testing', '../../tests/application/testing.c',
+  '../kernel/apps/calls.c', '../kernel/apps/outbox.c', '../kernel/apps/state.c', '../kernel/storage.c',
+  '../kernel/bridge.c', '../kernel/withdrawals.c', '../kernel/work.c',
+  '../host/durable.c', '../host/durable_node.c',
+  '../../common/crypto/sodium.c', common_format_sources,
+  include_directories: root, dependencies: sodium, override_options: 'b_sanitize=none',
+  install: true, install_dir: sdk_directory / 'rollup-kernel/application')

@@ -35,10 +35,11 @@ def follow(terminal, code):
 
 
 def test(args, directory, worlds):
-    terminal = Terminal(args.build, directory)
+    terminal = Terminal(args.build, directory, committee=True)
     worlds.append(terminal)
     for language, code, before in blocks():
         code = code.replace("~/dsn/build/release", str(args.build)).replace(":8080", f":{terminal.port}")
+        code = code.replace("http://127.0.0.1:64000", terminal.url)
         if language == "sh":
             follow(terminal, code)
         elif language == "c":

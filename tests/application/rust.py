@@ -9,9 +9,8 @@ from harness import check, main, until  # pylint: disable=wrong-import-order
 
 
 def test(args, directory, worlds):
-    terminal = Terminal(args.build, directory)
+    terminal = Terminal(args.build, directory, committee=True)
     worlds.append(terminal)
-    terminal.type("export PATH=/usr/bin:$PATH")  # Debian's cargo, which has wasm32
     terminal.type(f"{args.build}/consensus/tools/dsn new-app --language rust counter")
     terminal.type("cd counter")
     check(terminal.type("make test").endswith("passed"), "the tests fail")

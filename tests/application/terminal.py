@@ -15,10 +15,13 @@ END = "that was it"
 
 
 class Terminal:
-    """A shell, and in `folder` a rollup of its own port. `build` is where DSN was built."""
+    """A shell, and in `folder` a rollup of its own port. `build` is where DSN was built. With `committee`, `make run` is
+    `dsn dev` at `url`."""
 
-    def __init__(self, build, folder):
-        self.port = free_port_base(2)
+    def __init__(self, build, folder, committee=False):
+        base = free_port_base(50)
+        self.url = f"http://127.0.0.1:{base}" if committee else None
+        self.port = base + 2
         self.folder = folder
         self.log = folder / "run.log"
         self.rollup = None
@@ -26,6 +29,9 @@ class Terminal:
         outer = {name: value for name, value in os.environ.items() if not name.startswith("MAKE") and name != "MFLAGS"}
         self.environment = dict(outer, BUILD=str(build), PORT=str(self.port), DSN_SEQUENCER_URL=f"http://127.0.0.1:{self.port}",
                                 ROLLUP_PORT=str(self.port + 1), DSN_ROLLUP_NODE_URL=f"http://127.0.0.1:{self.port + 1}")
+        self.environment["DSN_BLOCK_TIME"] = "200ms"
+        if committee:
+            self.environment["PORT_BASE"] = str(base)
         self.shell = subprocess.Popen(["bash"], cwd=folder, env=self.environment, stdin=subprocess.PIPE,  # pylint: disable=consider-using-with
                                       stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
 
@@ -59,6 +65,8 @@ class Terminal:
     def ready(self):
         def answers():
             check(self.rollup.is_alive(), f"make run has ended: {self.rollup.tail()}")
+            if self.url and self.url not in self.log.read_text().splitlines():
+                return False
             try:
                 with urllib.request.urlopen(f"http://127.0.0.1:{self.port}/readyz", timeout=5):
                     return True

@@ -12,6 +12,7 @@ import subprocess
 import sys
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "cluster"))
+from first_use import new_application, own_kernel  # noqa: E402
 from harness import ROOT, Cluster, check, die_with_parent, main, step  # noqa: E402
 
 PROGRAMS = ["dsn", "dsn-feeder", "dsn-listener", "dsn-node", "dsn-observer", "dsn-rollup", "dsn-sequencer", "dsn-signer", "dsn-spammer"]
@@ -28,10 +29,10 @@ class Installed(Cluster):
     def unpack(self):
         self.run(ROOT / "scripts/deb.sh", self.build, self.directory / "deb", seconds=120)
         packages = sorted((self.directory / "deb").glob("*.deb"))
-        check([package.name.split("_")[0] for package in packages] == ["dsn", "libdsn-dev", "libdsn0"], f"{packages}")
+        check([package.name.split("_")[0] for package in packages] == ["dsn-sdk", "dsn", "libdsn-dev", "libdsn0"], f"{packages}")
         for package in packages:
             self.run("dpkg-deb", "--extract", package, self.directory / "root")
-        return packages
+        return packages[1:]
 
     def field(self, package, name):
         return self.run("dpkg-deb", "--field", package, name).stdout.strip()
@@ -68,6 +69,7 @@ def check_depends(cluster, package, files):
     """Each library that the files name belongs to a package that is asked for."""
     asked = {words.split()[0] for words in re.split("[,|]", cluster.field(package, "Depends"))}
     libraries = set(re.findall(r"NEEDED +(\S+)", cluster.run("objdump", "-p", *files).stdout))
+    libraries -= {path.name for path in files}
     owners = cluster.run("dpkg-query", "--search", *(f"*/{library}" for library in libraries)).stdout.splitlines()
     covered = {line.rpartition("/")[2] for line in owners if line.partition(":")[0] in asked}
     check(libraries and libraries <= covered, f"{package.name} does not ask for {libraries - covered}")
@@ -115,6 +117,23 @@ def check_completion(cluster):
         check(done.stdout.strip() == expected, f"{words}: {done.stdout} {done.stderr}")
 
 
+def check_sdk(cluster):
+    """The SDK alone builds applications, and notices when a package with older time stamps replaces it."""
+    home, sdk = cluster.directory / "home", cluster.usr / "lib/dsn/sdk"
+    home.mkdir()
+    enter = ["env", f"--chdir={home}", f"PATH={cluster.usr}/bin:{os.environ['PATH']}"]
+    own_kernel(cluster, enter, new_application(cluster, enter, "c"), "--block-time", "200ms")
+    commands = cluster.run(*enter, "make", "-sC", "c", "--dry-run", "run").stdout.split()
+    check(commands[:2] == [f"{sdk}/../../../bin/dsn", "dev"], f"make run: {commands}")
+    cluster.run(*enter, "dsn", "new-app", "--language", "rust", "rust")
+    cluster.run(*enter, "make", "-C", "rust", "test")
+
+    source = sdk / "common/format/batch.c"
+    source.write_text("#error upgraded\n")
+    os.utime(source, (0, 0))
+    check("upgraded" in cluster.run(*enter, "make", "-C", "c", code=2).stderr, "objects of the old SDK were used")
+
+
 def check_services(cluster, package):
     machine, here = cluster.directory / "machine", pathlib.Path(__file__).resolve().parent
     machine.mkdir()
@@ -137,7 +156,7 @@ def test(args, directory, clusters):
     clusters.append(cluster)
     packages = cluster.unpack()
     check_packages(cluster, packages)
-    check_depends(cluster, packages[0], [cluster.tool(name) for name in PROGRAMS])
+    check_depends(cluster, packages[0], [*map(cluster.tool, PROGRAMS), *cluster.usr.glob("lib/dsn/*.so")])
     check_depends(cluster, packages[2], [cluster.library])
     check_library(cluster)
     check_manual_pages(cluster)
@@ -150,6 +169,7 @@ def test(args, directory, clusters):
     done = cluster.run("env", f"LD_LIBRARY_PATH={cluster.library.parent}", example, cluster.committee, "a word")
     check(done.stdout.startswith("pre-block ") and done.stdout.endswith(": a word\n"), f"{done.stdout} {done.stderr}")
     step(f"example.c: {done.stdout.strip()}")
+    check_sdk(cluster)
     check_services(cluster, packages[0])
 
 

@@ -1,0 +1,40 @@
+# The SDK: the part of the source tree that builds and tests an application, at the same relative paths.
+# rollup-kernel/application/application.mk and `dsn new-app` know where it is installed.
+foreach folder : ['common/format', 'rollup-kernel/application', 'rollup-kernel/kernel', 'rollup-kernel/rust',
+    'examples/start', 'examples/start-rust', 'examples/token-rust', 'examples/epochs']
+  install_subdir('../..' / folder, install_dir: sdk_directory / folder, strip_directory: true,
+    exclude_files: ['meson.build', 'Cargo.lock'], exclude_directories: ['build', 'target'])
+endforeach
+install_data('../../scripts/build_kernel.sh', install_dir: sdk_directory / 'scripts')
+install_data('../../tests/application/testing.h', '../../tests/application/variables.h',
+  install_dir: sdk_directory / 'tests/application')
+# The include paths of release 5b4c319.
+foreach name : ['base', 'batch', 'bcs', 'bytes', 'codec', 'committee', 'crypto', 'limits', 'page', 'preblock', 'types']
+  install_data('../../common' / name + '.h', install_dir: sdk_directory / 'common')
+endforeach
+
+# Of libsodium's sources, a kernel needs only Ed25519.
+installable += custom_target('sdk_libsodium', output: 'libsodium', input: libsodium_source,
+  command: ['sh', '-ec', 'to=$PWD/$1; rm -rf "$to"; mkdir "$to"; cd "$2"; shift 2; cp -R --parents "$@" "$to"', 'sh',
+    '@OUTPUT@', libsodium_directory, 'LICENSE', 'src/libsodium/include', 'src/libsodium/crypto_core/ed25519/ref10',
+    'src/libsodium/crypto_sign/ed25519/ref10'],
+  install: true, install_dir: sdk_directory / 'rollup-kernel')
+
+# The clients, as archives that pip and npm install.
+client_archives = []
+foreach language, names : {
+  'python': ['pyproject.toml', 'dsn/__init__.py', 'dsn/errors.py', 'dsn/follow.py', 'dsn/network.py', 'dsn/proof.py',
+    'dsn/py.typed', 'dsn/server.py'],
+  'js': ['package.json', 'errors.js', 'follow.js', 'index.d.ts', 'index.js', 'network.js', 'proof.js', 'server.js'],
+}
+  client_folder = meson.project_source_root() / 'clients' / language
+  client_files = []
+  foreach name : names
+    client_files += client_folder / name
+  endforeach
+  client_archives += custom_target(output: 'client-' + language + '.tar.gz', input: client_files,
+    command: ['tar', '--create', '--gzip', '--dereference', '--owner=0', '--group=0', '--transform=s,^,package/,',
+      '--file=@OUTPUT@', '--directory=' + client_folder, names],
+    install: true, install_dir: get_option('datadir') / 'dsn')
+endforeach
+installable += client_archives

@@ -1,0 +1,32 @@
+#!/usr/bin/env bash
+# install.sh BUILD PREFIX: copies the programs, library, SDK and manual that BUILD holds to $DESTDIR/PREFIX.
+#
+# Only dsn.pc depends on the prefix, so BUILD is not configured again.
+set -euo pipefail
+if [ $# -ne 2 ] || [[ $2 != /* ]]; then
+    echo "install: PREFIX '${2:-}': expected an absolute path" >&2
+    exit 2
+fi
+build=$1 prefix=$2
+target=${DESTDIR:-}$prefix
+umask 022
+if ! mkdir -p "$target" 2>/dev/null || [ ! -w "$target" ]; then
+    echo "install: $target is not a writable directory; use sudo, or set PREFIX" >&2
+    exit 1
+fi
+
+stage=$(mktemp -d)
+trap 'rm -rf "$stage"' EXIT
+DESTDIR=$stage meson install -C "$build" --no-rebuild --quiet --strip
+pc=$(find "$stage" -name dsn.pc)
+staged=$stage$(sed -n 's/^prefix=//p' "$pc")
+rest=$(grep -v '^prefix=' "$pc")
+printf 'prefix=%s\n%s\n' "$prefix" "$rest" >"$pc"
+
+# tar replaces a program that is running, and can follow a linked directory such as /usr/local/lib.
+(cd "$staged" && find . ! -type d -print0 | tar --create --null --files-from=-) |
+    tar --extract --directory="$target" --no-same-owner
+if [ -z "${DESTDIR:-}" ]; then
+    [ "$(id -u)" -ne 0 ] || PATH=$PATH:/sbin ldconfig
+    echo "install: done; try $prefix/bin/dsn dev" >&2
+fi

@@ -1,0 +1,53 @@
+#!/usr/bin/env python3
+"""Every pip and npm line of docs/clients.md, in an empty project. Its first example then runs against `dsn dev`."""
+
+import pathlib
+import re
+import shutil
+import sys
+import venv
+
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "cluster"))
+from dev_network import Dev
+from harness import ROOT, Cluster, check, main, step
+
+PAGE = (ROOT / "docs/clients.md").read_text()
+RUNNERS = {"pip": ("python", "venv/bin/python", "example.py"), "npm": ("js", "node", "example.mjs")}
+
+
+def install_and_run(cluster, dev, tool, line):
+    language, interpreter, example = RUNNERS[tool]
+    project, clone = cluster.new_file("project", ""), cluster.directory / "clone"
+    project.mkdir()
+    (project / "package.json").write_text("{}")
+    shutil.copy(cluster.directory / "net/committee.json", project)
+    code = re.search(rf"^```{language}\n(.*?)^```$", PAGE, re.DOTALL | re.MULTILINE)[1]
+    (project / example).write_text(code.replace("http://127.0.0.1:64000", dev.url))
+    enter = ["env", f"--chdir={project}", "--unset=PYTHONPATH", "npm_config_audit=false",
+             f"PIP_PYTHON={project}/venv", "PIP_COMPILE=false"]
+    venv.create(project / "venv", symlinks=True)
+
+    for folder in "clients", "docs":
+        shutil.copytree(ROOT / folder, clone / folder, symlinks=True,
+                        ignore=shutil.ignore_patterns("node_modules", "build", "*.egg-info"))
+    command = line.replace("~/dsn", str(clone)).replace("/usr/share/dsn", str(cluster.build / "packaging/sdk"))
+    cluster.run(*enter, "sh", "-c", command)
+    shutil.rmtree(clone)
+    said = cluster.run(*enter, interpreter, example).stdout
+    check(re.search("^proven: .*hello from", said, re.MULTILINE), f"after {line}: {said}")
+    step(line)
+
+
+def test(args, directory, clusters):
+    lines = re.findall(r"^    ((pip|npm) install .*?) +#", PAGE, re.MULTILINE)
+    check(len(lines) == len(re.findall("(?:pip|npm) install", PAGE)) == 4, f"the page has other lines than {lines}")
+    cluster = Cluster(directory, args.build, count=1)
+    dev = Dev([cluster.tool("dsn")], directory / "dev.log", "--data-dir", directory / "net", "--nodes", 1)
+    clusters += [cluster, dev]
+    dev.ready()
+    for line, tool in lines:
+        install_and_run(cluster, dev, tool, line)
+
+
+if __name__ == "__main__":
+    main(__doc__, test)
