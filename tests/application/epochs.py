@@ -8,7 +8,7 @@ from terminal import Terminal
 
 from harness import ROOT, check, main, step, until  # pylint: disable=wrong-import-order
 
-SECONDS = 8
+SECONDS = 4
 SIGNERS = 5
 PROJECT = "0000000000000007"
 
@@ -28,11 +28,15 @@ def test(args, directory, worlds):
     signers = [terminal.type(f"{dsn} keygen --output {i}.key") for i in range(SIGNERS)]
     for signer in signers:
         terminal.type(f"{dsn} call --sign-key administrator.key {signer}01")
-    until(lambda: time.time() % SECONDS < 1, SECONDS, "an epoch begins")
-    epoch = int(time.time()) // SECONDS
     values = [f"{i % 2:064x}" for i in range(SIGNERS)]
-    for i, value in enumerate(values):
-        terminal.type(f"{dsn} call --sign-key {i}.key {epoch:016x}{PROJECT}{value}")
+
+    def submit_all():
+        """The epoch, unless it ended meanwhile."""
+        now = int(time.time()) // SECONDS
+        calls = (f"{dsn} call --sign-key {i}.key {now:016x}{PROJECT}{value} &" for i, value in enumerate(values))
+        terminal.type(" ".join(calls) + " wait")
+        return time.time() // SECONDS == now and now
+    epoch = until(submit_all, 30, "all signers submit within one epoch")
     step(f"{SIGNERS} signers have submitted")
 
     read = f"curl -s 'http://127.0.0.1:{terminal.port}/state/value?path=/state/app"

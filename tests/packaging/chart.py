@@ -11,7 +11,6 @@ import shutil
 import signal
 import subprocess
 import sys
-import time
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "cluster"))
 from harness import ROOT, check, main, step, until
@@ -120,7 +119,7 @@ class Pod:
         self.project()
         gate = self.spawn(self.spec["initContainers"][0])
         if word:
-            time.sleep(1.5)
+            until(lambda: "No store" in gate.tail(), 10, "the pod asks its operator")
             check(gate.is_alive() and not list(self.data.iterdir()), "an empty volume does not wait for its operator")
             (self.data / word).touch()
         check(gate.wait(10) == 0, gate.tail())

@@ -86,6 +86,9 @@ quietly timeout "$PATIENCE" dsn-listener --endpoint 127.0.0.1:64001 --count 1
 step "node and observer serve gRPC through their own proxies"
 
 echo '{"mock_consensus": true, "mock_rollup": true, "rpc_port": 64014}' >/etc/dsn/busy.json
+mkdir /etc/systemd/system/dsn-sequencer@busy.service.d
+printf '[Service]\nRestartSec=10ms\n' >/etc/systemd/system/dsn-sequencer@busy.service.d/soon.conf
+systemctl daemon-reload
 systemctl start dsn-sequencer@busy 2>/dev/null || true
 until_true keeps_restarting dsn-sequencer@busy
 systemctl stop dsn-sequencer@busy
