@@ -1,4 +1,4 @@
-# Seven nodes, a local rollup node and a sequencer.
+# Seven nodes, a local rollup node, a sequencer and an observer, whose page is http://127.0.0.1:64000.
 #
 #   docker compose -f docker/compose.yml up --build          (or docker-compose)
 #   docker compose -f docker/compose.yml down --volumes      forgets the network: its keys are gone as well
@@ -203,6 +203,25 @@ services:
       mesh:
         ipv4_address: 172.30.64.32
 
+  observer:
+    image: dsn
+    depends_on:
+      - sequencer
+    restart: on-failure
+    command: >-
+      dsn-observer --committee /network/committee.json --data-dir /data/observer --http-addr 0.0.0.0
+      --sequencer-url http://172.30.64.32:8080
+    environment:
+      READY_URL: http://127.0.0.1:64000/readyz
+    ports:
+      - "127.0.0.1:64000:64000"
+    volumes:
+      - network:/network:ro
+      - observer:/data
+    networks:
+      mesh:
+        ipv4_address: 172.30.64.33
+
   prometheus:
     image: prom/prometheus:v2.53.4
     profiles: [monitoring]
@@ -253,3 +272,4 @@ volumes:
   data-7:
   rollup:
   sequencer:
+  observer:

@@ -5,6 +5,8 @@
 # tests to DIR and keeps what was compiled.
 set -euo pipefail
 cd "$(dirname "$0")/.."
+# Copies of the tree, such as the image test's, share compiled objects.
+export CCACHE_NOHASHDIR=1
 dir=$1
 shift
 

@@ -5,7 +5,7 @@
 #   compose   the compose file's own validator (docker-compose config)
 #   image     the node image built with buildah over a debootstrap base, a one-node network made in it, the
 #             node started with podman until its health check says healthy, stopped, started again, and
-#             refused after its data was lost (as root; about ten minutes the first time)
+#             refused after its data was lost; `dsn dev` in it (as root; about ten minutes the first time)
 #
 #   cluster   after `image`: the whole compose file through podman's Docker API, in a network namespace of its own;
 #             one transaction from the sequencer to the kernel and back (as root)
@@ -72,13 +72,25 @@ wait_for() {
     done
 }
 
+# A transaction becomes final, as the observer on port 64000 reports it.
+finalizes() {
+    local url=http://127.0.0.1:64000/v1/transactions deadline=$((SECONDS + 180)) hash=""
+    while [ "$SECONDS" -lt "$deadline" ]; do
+        [ -n "$hash" ] || hash=$(curl -sf -m 30 -d final "$url" | sed -E 's/^\{"hash":"([0-9a-f]+)".*/\1/')
+        if [[ $(curl -sf -m 10 "$url/$hash") == *'"finalized":{'* ]]; then return 0; fi
+        sleep 0.5
+    done
+    echo "check_docker: no transaction was finalized" >&2
+    return 1
+}
+
 node() {
     pod run --name dsn-check --detach --network none --volume "$WORK/network:/network:ro" --volume "$WORK/keys/1:/keys" \
         --volume "$WORK/data:/data" --env ID=1 --env READY_URL=http://127.0.0.1:64014/readyz localhost/dsn >/dev/null
 }
 
 image() {
-    local code=0
+    local code=0 caches=() name
     need buildah podman runc debootstrap || return 77
     [ "$(id -u)" -eq 0 ] || {
         echo "check_docker: image: skipped, not root" >&2
@@ -88,9 +100,13 @@ image() {
     printf '[containers]\ndefault_ulimits = ["nofile=1024:16384", "nproc=1024:1024"]\n' >"$WORK/containers.conf"
     export CONTAINERS_CONF="$WORK/containers.conf"
     base || return 1
+    # This machine's downloads and compiled objects, if it has any.
+    for name in dsn ccache; do
+        [ ! -d "$HOME/.cache/$name" ] || caches+=(--volume "$HOME/.cache/$name:/root/.cache/$name:O")
+    done
     buildah --root "$WORK/store" --runroot "$WORK/run" bud --layers --format docker --isolation chroot \
         --build-arg BASE=localhost/debian:12 \
-        ${TARGETS:+--build-arg "TARGETS=$TARGETS"} -f docker/Dockerfile -t localhost/dsn . || return 1
+        "${caches[@]}" -f docker/Dockerfile -t localhost/dsn . || return 1
     pod rm --force --ignore dsn-check >/dev/null
     rm -rf "$WORK/network" "$WORK/keys" "$WORK/data"
     mkdir -p "$WORK/network" "$WORK/keys/1" "$WORK/data"
@@ -98,6 +114,7 @@ image() {
     run_in --user root --env NODES=1 --env HOST=127.0.0.1 localhost/dsn make-network.sh || return 1
     run_in --user root --env NODES=1 --env HOST=127.0.0.1 localhost/dsn make-network.sh || return 1 # does nothing
     [ "$(run_in localhost/dsn id -u)" = 10001 ] || return 1
+    run_in localhost/dsn bash -c "$(declare -f finalizes); dsn dev & finalizes" || return 1
 
     node || return 1
     wait_for || code=1
@@ -119,7 +136,7 @@ image() {
 cluster_override() {
     local service
     echo "services:"
-    for service in keys rollup sequencer node-{1..7}; do
+    for service in keys rollup sequencer observer node-{1..7}; do
         printf '  %s:\n    ulimits:\n      nofile: {soft: 1024, hard: 16384}\n      nproc: 1024\n' "$service"
     done
 }
@@ -146,6 +163,7 @@ cluster_inside() {
             [ "$state" != "[\"$hello\"]" ] || { code=0 && break; }
             sleep 1
         done
+        finalizes || code=1
         [ "$code" -eq 0 ] || "${project[@]}" logs --tail 5 >&2
     fi
     "${project[@]}" down --volumes >/dev/null 2>&1
@@ -154,7 +172,7 @@ cluster_inside() {
 }
 
 cluster() {
-    need podman runc docker-compose unshare || return 77
+    need podman runc iptables docker-compose unshare || return 77
     [ "$(id -u)" -eq 0 ] && unshare -n true 2>/dev/null || {
         echo "check_docker: cluster: skipped, not root or no namespaces" >&2
         return 77

@@ -1,31 +1,73 @@
 #!/usr/bin/env python3
-"""The image's parts, without a container engine: meson configures the files that .dockerignore leaves, the proxy serves
-on a machine of 128 CPUs, and the health check fails without the proxy."""
+"""The image's parts, without a container engine: the build stage runs on the files that .dockerignore leaves, its
+package has the programs of compose.yml, `make install` works from the same tree, the proxy serves on a machine of
+128 CPUs, and the health check fails without the proxy."""
 
 import argparse
 import fnmatch
 import os
 import pathlib
+import re
 import shutil
 import sys
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "cluster"))
+from first_use import builtin_kernel
 from harness import EXPORT, HTTP, ROOT, TRANSACTIONS, Cluster, check, free_port_base, main, step, until
 from proxy import is_open
 
 HAPROXY = shutil.which("haproxy", path=os.environ["PATH"] + ":/usr/sbin")
 
 
-def context_configures(cluster: Cluster) -> None:
+def copy_context(target: pathlib.Path) -> None:
     patterns = (ROOT / ".dockerignore").read_text().split()
     check(not any("/" in pattern or "!" in pattern for pattern in patterns), "this test reads only top-level patterns")
-    context = cluster.directory / "context"
-    context.mkdir()
-    for path in ROOT.iterdir():
-        if not any(fnmatch.fnmatch(path.name, pattern) for pattern in patterns):
-            (context / path.name).symlink_to(path)
-    cluster.run("meson", "setup", "--buildtype=release", cluster.directory / "configured", context, seconds=200)
-    step("meson configures the build context")
+    ignored = [name for pattern in patterns for name in fnmatch.filter(os.listdir(ROOT), pattern)]
+    shutil.copytree(ROOT, target, symlinks=True, ignore=lambda folder, _: ignored if ROOT.samefile(folder) else [])
+
+
+def build_stage(cluster: Cluster, context: pathlib.Path, source: pathlib.Path, stage: str) -> None:
+    source.mkdir()
+    for instruction, rest in re.findall(r"^([A-Z]+) (.*)", stage, re.MULTILINE):
+        if instruction == "COPY":
+            origin, folder = rest.split()
+            (source / folder).mkdir(exist_ok=True)
+            cluster.run("cp", "-a", f"{context}/{origin}", source / folder)
+        elif instruction == "RUN":
+            run_in(cluster, source, rest)
+        else:
+            check((instruction, rest) == ("WORKDIR", "/src"), f"this test cannot run {instruction} {rest}")
+    check(not (source / "build/release/tests").exists(), "the image builds tests")
+    step("the build stage runs on the build context")
+
+
+def run_in(cluster: Cluster, source: pathlib.Path, command: str) -> None:
+    """Without the git repository and the make around this test."""
+    cluster.run("env", f"--chdir={source}", "--unset=MAKEFLAGS", f"GIT_CEILING_DIRECTORIES={source.parent}",
+                "CCACHE_READONLY=1", "sh", "-c", command, seconds=200)
+
+
+def image_builds(cluster: Cluster) -> None:
+    context, source, image = (cluster.directory / name for name in ("context", "src", "image"))
+    _, first, second = re.split(r"(?m)^FROM .*", (ROOT / "docker/Dockerfile").read_text().replace("\\\n", " "))
+    copy_context(context)
+    build_stage(cluster, context, source, first)
+    for built, names in re.findall(r"^COPY (--from=build /src/)?(.*) \S+$", second, re.MULTILINE):
+        for name in names.split():
+            found = list((source if built else context).glob(name))
+            check(len(found) == 1, f"COPY {name}: {found}")
+            if built:
+                cluster.run("dpkg-deb", "--extract", found[0], image)
+    named = set(re.findall(r"\bdsn-[a-z]+", (ROOT / "docker/compose.yml").read_text()))
+    check("dsn-observer" in named, f"compose.yml runs {named}")
+    for program in named:
+        cluster.run(image / "usr/bin" / program, "--version")
+
+    run_in(cluster, source, "make install PREFIX=/opt/dsn DESTDIR=../staged")
+    shutil.rmtree(source)
+    prefix = cluster.directory / "staged/opt/dsn"
+    check("prefix=/opt/dsn\n" in next(prefix.rglob("dsn.pc")).read_text(), "dsn.pc has another prefix")
+    builtin_kernel(cluster, ["env", f"--chdir={cluster.directory}", f"PATH={prefix}/bin"], "--block-time", "200ms")
 
 
 def proxy_serves_on_a_large_machine(cluster: Cluster) -> None:
@@ -59,7 +101,7 @@ def test(args: argparse.Namespace, directory: pathlib.Path, clusters: list[Clust
     cluster.make_committee()
     cluster.start_all("--init")
     proxy_serves_on_a_large_machine(cluster)
-    context_configures(cluster)
+    image_builds(cluster)
 
 
 if __name__ == "__main__":
