@@ -31,7 +31,11 @@ static uint64_t secret_seed(const struct core_options *options)
 
 static struct orderer_options order_options(const struct core_options *options)
 {
-    return orderer_options_default(options->committee, &options->parameters.rule);
+    struct orderer_options order =
+        orderer_options_default(options->committee, &options->parameters.rule);
+
+    order.genesis_round = options->genesis_round;
+    return order;
 }
 
 static void place_modules(struct core *core,
@@ -53,6 +57,7 @@ static void place_modules(struct core *core,
     checkpointer_place(&core->checkpointer, region, committee, options->self);
     if (region->base == NULL) return;
     dag_init(&core->dag, dag, committee, DAG_ROUNDS);
+    dag_set_genesis_round(core->dag, options->genesis_round);
     orderer_init(&core->orderer, orderer, &order);
 }
 

@@ -61,6 +61,8 @@ struct core_options {
     bool has_signer; /* the secret half of `key` is any secret, and signs nothing */
     struct core_parameters parameters;
     struct preblock after; /* the handover that began this epoch; index 0: it is the first */
+    /* 0, except in a migrated epoch (docs/protocol/migration.md). `after` is its last old pre-block then. */
+    round_t genesis_round;
     bool rejoin;         /* the store was lost: sign nothing until the floor is known (rejoin.c) */
     core_tracer *tracer; /* may be NULL */
     void *tracer_context;

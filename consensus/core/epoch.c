@@ -26,9 +26,10 @@ void core_begin_epoch(struct core *core)
     const struct preblock *after = &core->options.after;
 
     core->chain = preblock_chain_start(core->committee);
+    core->cut = core->stored.ordering_last = core->options.genesis_round;
     if (after->index == 0) return;
-    CHECK(preblock_is_handover(after));
-    CHECK(after->epoch + 1 == core->committee->epoch);
+    CHECK(preblock_is_handover(after) == (core->options.genesis_round == 0));
+    CHECK(after->epoch + preblock_is_handover(after) == core->committee->epoch);
     core->chain = preblock_chain_after(after);
     core->chain.epoch = core->committee->epoch;
     core->attestor.made = core->attestor.certified = core->stored.preblock_last = after->index;

@@ -218,7 +218,7 @@ void core_recv_proof(struct core *core, authority_t peer, struct reader *reader)
         core_refuse(core, REFUSED_AHEAD, peer);
         return;
     }
-    if (!is_news(core, proof)) return;
+    if (header->round <= core->options.genesis_round || !is_news(core, proof)) return;
     header_digest(&digest, header);
     if (holds(core, proof, &digest))
         take(core, proof, &digest, reader_view(&whole, whole.left));

@@ -36,7 +36,7 @@ static void fill_parents(const struct core *core, struct header *header)
         const struct dag_vertex *parent = dag_get(core->dag, round, a);
         struct digest genesis;
 
-        if (round == 0) {
+        if (round == core->options.genesis_round) {
             committee_genesis(&genesis, core->committee, a);
             insert_parent(header, &genesis);
         } else if (authority_set_has(&authors, a)) {
@@ -225,11 +225,12 @@ static void gather_facts(const struct core *core, struct proposer_facts *ret_fac
     ret_facts->anchor_round = orderer_round(core->orderer);
     ret_facts->work = has_work(core);
     find_begun(core, round + 1, ret_facts);
-    ret_facts->leader_in = round == 0 || !decides ||
+    ret_facts->leader_in = round == core->options.genesis_round || !decides ||
                            dag_get(core->dag, round, schedule_leader(schedule, round)) != NULL;
     ret_facts->slot = decides && (round - ret_facts->anchor_round) % 2 == 1;
     ret_facts->all_in = ret_facts->leader_in;
-    for (authority_t a = 0; a < core->committee->count && round > 0; a++) {
+    for (authority_t a = 0; a < core->committee->count && round > core->options.genesis_round;
+         a++) {
         if (authority_set_has(&awaited, a) && dag_get(core->dag, round, a) == NULL)
             ret_facts->all_in = false;
     }
@@ -279,7 +280,8 @@ uint64_t core_propose(struct core *core)
     if (core->halted || !core_may_sign(core, round + 1)) return UINT64_MAX;
     if (core->proposal.round > 0) return UINT64_MAX;
     if (core->proposer.highest > round || core_is_over(core)) return UINT64_MAX;
-    if (round > 0 && committee_stake(core->committee, &parents) < core->committee->quorum) {
+    if (round > core->options.genesis_round &&
+        committee_stake(core->committee, &parents) < core->committee->quorum) {
         return UINT64_MAX;
     }
     if (!core_has_room(core)) {

@@ -25,7 +25,7 @@ void core_rejoin_start(struct core *core)
     core->rejoin.active = true;
     core->rejoin.nonce = reader_u64(&reader);
     core->rejoin.answered = (struct authority_set){{0, 0}};
-    core->rejoin.highest = 0;
+    core->rejoin.highest = core->options.genesis_round;
     core_persist_meta(core, META_REJOINING, 1);
 }
 

@@ -128,6 +128,7 @@ enum vote_verdict voter_judge(const struct voter *voter,
 {
     const struct vote_record *record = voter_find(voter, header->round, header->author);
     round_t gc_round = dag_gc_round(context->dag);
+    const round_t first = dag_genesis_round(context->dag) + 1;
     enum vote_verdict verdict;
     uint64_t latest = 0;
 
@@ -139,8 +140,8 @@ enum vote_verdict voter_judge(const struct voter *voter,
         return digest_equal(&record->header, digest) ? VOTE_REPEAT : VOTE_NEVER_OTHER;
     }
     if (round_is_forgotten(voter, header->round)) return VOTE_NEVER_STALE;
-    if (header->round > 1 && header->round < gc_round + 2) return VOTE_NEVER_STALE;
-    if (header->round == 1) {
+    if (header->round > first && header->round < gc_round + 2) return VOTE_NEVER_STALE;
+    if (header->round == first) {
         verdict = judge_genesis(voter, header);
     } else {
         verdict = judge_parents(voter, context, header, &latest);

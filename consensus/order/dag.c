@@ -87,6 +87,17 @@ void dag_init(struct dag **ret_dag,
     *ret_dag = dag;
 }
 
+void dag_set_genesis_round(struct dag *dag, round_t round)
+{
+    CHECK(dag->highest_round == 0);
+    dag->genesis_round = dag->gc_round = dag->quorum_round = dag->highest_round = round;
+}
+
+round_t dag_genesis_round(const struct dag *dag)
+{
+    return dag->genesis_round;
+}
+
 const struct dag_vertex *dag_get(const struct dag *dag, round_t round, authority_t author)
 {
     if (author >= dag->n || dag_admit(dag, round) != OK) return NULL;
@@ -121,7 +132,8 @@ static enum status dag_match_parents(const struct dag *dag,
 {
     struct authority_set parents = {{0}};
 
-    if (header->round == 1 && !dag_names_genesis(dag, header)) return ERR_MALFORMED;
+    if (header->round == dag->genesis_round + 1 && !dag_names_genesis(dag, header))
+        return ERR_MALFORMED;
     if (header->round - 1 > dag->gc_round) {
         for (uint32_t i = 0; i < header->parents_count; i++) {
             const struct dag_vertex *parent = dag_find(dag, header->round - 1, &header->parents[i]);

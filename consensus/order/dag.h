@@ -92,6 +92,10 @@ void dag_init(struct dag **ret_dag,
               const struct committee *committee,
               uint32_t rounds);
 
+/* Right after dag_init: this round takes the place of round 0, and all up to it count as collected. */
+void dag_set_genesis_round(struct dag *dag, round_t round);
+round_t dag_genesis_round(const struct dag *dag);
+
 /* ---- growing --------------------------------------------------------------------------------- */
 
 /* Puts a certified header in; the caller has verified its certificate. Errors, none of which

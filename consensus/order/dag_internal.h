@@ -33,6 +33,7 @@ struct dag {
     uint32_t n;
     uint32_t rounds; /* of the ring; a power of two */
     uint32_t unordered_payload;
+    round_t genesis_round;
     round_t gc_round;
     round_t quorum_round;
     round_t highest_round;

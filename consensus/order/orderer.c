@@ -61,6 +61,7 @@ void orderer_init(struct orderer **ret_orderer, void *memory, const struct order
     CHECK((uintptr_t)memory % ORDERER_ALIGN == 0);
     CHECK(options->gc_depth >= 2); /* the last two rounds are looked at */
     CHECK(options->window >= 2 * options->gc_depth);
+    CHECK(options->genesis_round % options->window == 0);
     CHECK(options->dag_rounds <= DAG_ROUNDS);
     CHECK(options->rule.stride == 1 || options->rule.stride == 2);
 
@@ -68,6 +69,7 @@ void orderer_init(struct orderer **ret_orderer, void *memory, const struct order
     struct orderer *orderer = memory;
     size_t at = orderer_round_up(sizeof *orderer);
     orderer->options = *options;
+    orderer->round = options->genesis_round;
     orderer->digest = options->committee->digest;
     orderer->executed = (void *)(base + at);
     orderer->knows_executed = true;
@@ -235,10 +237,10 @@ static void orderer_resume(struct orderer *orderer,
                            struct dag *dag,
                            const struct ordering_record *record)
 {
-    if (record->round == 1) return;
+    if (record->round <= orderer->options.genesis_round + 1) return;
     orderer->round = record->round - 1;
     orderer->digest = record->previous;
-    schedule_resume(&orderer->schedule, orderer->round);
+    schedule_resume(&orderer->schedule, orderer->round - orderer->options.genesis_round);
     orderer->knows_executed = false;
     dag_collect(dag, orderer_gc_round(orderer));
 }
@@ -297,7 +299,7 @@ enum status orderer_replay(struct orderer *orderer, struct dag *dag, struct byte
     enum status status = ordering_record_open(&record, bytes);
     if (status != OK) return status;
 
-    if (orderer->round == 0) orderer_resume(orderer, dag, &record);
+    if (orderer->round == orderer->options.genesis_round) orderer_resume(orderer, dag, &record);
     if (record.round != orderer->round + 1) return ERR_CORRUPT;
     if (!digest_equal(&record.previous, &orderer->digest)) return ERR_CORRUPT;
 
@@ -320,7 +322,7 @@ enum status orderer_replay_end(const struct orderer *orderer)
 {
     const struct authority_set *known = &orderer->schedule.excluded;
 
-    if (orderer->round == 0) return OK;
+    if (orderer->round == orderer->options.genesis_round) return OK;
     if (!schedule_is_complete(&orderer->schedule) || !orderer->knows_executed) return ERR_CORRUPT;
     if (memcmp(known, &orderer->recorded_exclusions, sizeof *known) != 0) return ERR_CORRUPT;
     return OK;
@@ -335,7 +337,8 @@ round_t orderer_round(const struct orderer *orderer)
 
 round_t orderer_gc_round(const struct orderer *orderer)
 {
-    return u64_minus(orderer->round, orderer->options.gc_depth);
+    return u64_max(orderer->options.genesis_round,
+                   u64_minus(orderer->round, orderer->options.gc_depth));
 }
 
 struct digest orderer_digest(const struct orderer *orderer)
@@ -377,7 +380,7 @@ const struct executed *orderer_executed(const struct orderer *orderer)
 
 void orderer_check(const struct orderer *orderer)
 {
-    CHECK(orderer->schedule.records == orderer->round);
+    CHECK(orderer->schedule.records == orderer->round - orderer->options.genesis_round);
     CHECK(orderer->record_capacity == orderer_record_capacity(&orderer->options));
     for (uint32_t i = 0; i < orderer->options.committee->count; i++)
         executed_check(&orderer->executed[i]);

@@ -36,9 +36,10 @@ struct orderer;
 struct orderer_options {
     const struct committee *committee; /* outlives the orderer */
     struct commit_parameters rule;
-    uint32_t gc_depth;   /* GC_DEPTH; smaller only in tests */
-    uint32_t window;     /* W: SCHEDULE_WINDOW; smaller only in tests; >= 2 gc_depth */
-    uint32_t dag_rounds; /* rounds of the DAG's ring: DAG_ROUNDS */
+    uint32_t gc_depth;     /* GC_DEPTH; smaller only in tests */
+    uint32_t window;       /* W: SCHEDULE_WINDOW; smaller only in tests; >= 2 gc_depth */
+    uint32_t dag_rounds;   /* rounds of the DAG's ring: DAG_ROUNDS */
+    round_t genesis_round; /* the DAG's; a multiple of `window` */
 };
 
 /* GC_DEPTH, SCHEDULE_WINDOW, DAG_ROUNDS. */

@@ -13,7 +13,7 @@ unit_tests = {
   'proto/members': [['members'], [proto_members, consensus_api_dep, verify_world_dep], 120],
   'consensus/order': [['commit_rule', 'dag', 'executed', 'orderer', 'ordering_record', 'preblock_cutter', 'reports',
     'schedule'], dag_testing_dep, 120],
-  'consensus/core': [['batch_table', 'batch_table_owed', 'certifier', 'checkpoint', 'core_hostile', 'core_owed', 'core_proofs', 'proposer'],
+  'consensus/core': [['batch_table', 'batch_table_owed', 'certifier', 'checkpoint', 'core_genesis', 'core_hostile', 'core_owed', 'core_proofs', 'proposer'],
     core_world_dep, 120],
   'consensus/mesh': [['mesh', 'mesh_cipher', 'mesh_hello', 'mesh_hostile', 'mesh_queue', 'mesh_stream'], mesh_world_dep, 90],
   'consensus/store': [['batch_index', 'batch_log', 'batch_recover', 'disk_faults', 'history', 'storage', 'store', 'store_tail',

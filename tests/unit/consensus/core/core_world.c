@@ -427,6 +427,7 @@ void world_start(struct world *world, uint32_t n, bool rejoin)
                                    .self = (authority_t)n,
                                    .key = world->keys[n],
                                    .parameters = world->options.parameters,
+                                   .genesis_round = world->options.genesis_round,
                                    .rejoin = rejoin};
     size_t bytes = core_bytes(&options);
 

@@ -17,6 +17,7 @@ struct world_options {
     uint64_t delay_us;            /* of every message */
     const uint64_t *batch_due_us; /* read for each event; NULL: 0 */
     struct core_parameters parameters;
+    round_t genesis_round;
 };
 
 struct world_options world_options_default(uint32_t nodes);
