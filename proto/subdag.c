@@ -61,7 +61,9 @@ static size_t certificate_bytes(const struct certificate *certificate)
 
     if (signers == 0) return bytes; /* proto3 leaves out what is empty */
     return bytes + pb_bytes_bytes(signers * sizeof(struct signature)) + pb_bytes_bytes(signers) +
-           pb_bytes_bytes(vote_paths_bytes(&certificate->paths, signers));
+           (certificate->paths.depth == SUBDAG_NO_PATHS
+                ? 0
+                : pb_bytes_bytes(vote_paths_bytes(&certificate->paths, signers)));
 }
 
 size_t subdag_certificate_bytes(const struct certificate *certificate)
@@ -118,6 +120,7 @@ static void write_certificate(struct writer *writer,
     pb_write_head(writer, CERTIFICATE_SIGNATURE, quorum->count * sizeof(struct signature));
     writer_copy(writer, quorum->signatures, quorum->count * sizeof(struct signature));
     pb_write_bytes(writer, CERTIFICATE_SIGNERS, (struct bytes){quorum->signers, quorum->count});
+    if (certificate->paths.depth == SUBDAG_NO_PATHS) return;
     pb_write_head(writer, CERTIFICATE_PATHS, vote_paths_bytes(&certificate->paths, quorum->count));
     vote_paths_encode(writer, &certificate->paths, quorum->count);
 }
@@ -157,7 +160,11 @@ void subdag_write_end(struct writer *writer,
 {
     pb_write_head(writer, SUBDAG_PREBLOCK_HEADER, PREBLOCK_HEADER_BYTES);
     preblock_encode(writer, preblock);
-    if (quorum == NULL) return;
+    if (quorum != NULL) subdag_write_quorum(writer, quorum);
+}
+
+void subdag_write_quorum(struct writer *writer, const struct quorum *quorum)
+{
     uint8_t memory[QUORUM_BYTES_MAX];
     struct writer encoded = writer_make(memory, sizeof memory);
     quorum_encode(&encoded, quorum);
@@ -240,6 +247,14 @@ bool subdag_next_handover(struct bytes *ret_handover, struct reader *cursor)
 bool subdag_next_batch(struct bytes *ret_batch, struct reader *cursor)
 {
     return next_bytes(ret_batch, cursor, PAYLOAD_BATCHES);
+}
+
+bool subdag_is_legacy(struct bytes certificate)
+{
+    struct reader cursor = reader_make(certificate.data, certificate.len);
+    struct bytes paths;
+
+    return !next_bytes(&paths, &cursor, CERTIFICATE_PATHS);
 }
 
 static bool read_digest(struct digest *ret_digest, struct bytes bytes)

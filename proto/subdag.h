@@ -22,6 +22,12 @@ size_t subdag_certificate_bytes(const struct certificate *certificate);
 #define SUBDAG_CERTIFICATE_BYTES_MAX \
     (121u + HEADER_BATCHES_MAX * 54u + AUTHORITIES_MAX * (34u + 65u) + VOTE_PATHS_BYTES_MAX)
 
+/* ExportRequest.format of this release. */
+#define SUBDAG_FORMAT 2u
+
+/* As `paths.depth` of a certificate to be written: it is one of release 5b4c319, which has no such field. */
+#define SUBDAG_NO_PATHS UINT8_MAX
+
 /* Upper bound for everything but the certificates: `vertices` payloads that hold `batches` batches
  * of `bytes` bytes together. */
 size_t subdag_bytes_max(uint32_t vertices, uint32_t batches, uint64_t bytes);
@@ -38,6 +44,9 @@ void subdag_begin_batch(struct writer *writer, uint32_t len);
 void subdag_write_end(struct writer *writer,
                       const struct preblock *preblock,
                       const struct quorum *quorum);
+
+/* Adds the pre-block certificate to a whole SubDag that has none. */
+void subdag_write_quorum(struct writer *writer, const struct quorum *quorum);
 
 /* Behind a whole SubDag: a handover (common/lineage.h) that this reader was not sent yet. */
 void subdag_write_handover(struct writer *writer, struct bytes handover);
@@ -79,5 +88,8 @@ bool subdag_next_batch(struct bytes *ret_batch, struct reader *cursor);
  * counts over the limits, digests that are not 32 bytes, signatures that do not match the signers,
  * or system messages; the output is then unspecified. What the certificate says is not verified. */
 enum status subdag_read_certificate(struct certificate *ret_certificate, struct bytes bytes);
+
+/* True for an exporter.Certificate without paths, as release 5b4c319 made them. */
+bool subdag_is_legacy(struct bytes certificate);
 
 #endif

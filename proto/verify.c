@@ -7,6 +7,7 @@
 #include "common/crypto/hash_pages.h"
 #include "common/digest_index.h"
 #include "common/format/format.h"
+#include "common/legacy/legacy.h"
 #include "proto/pb.h"
 #include "proto/subdag.h"
 
@@ -28,6 +29,8 @@ struct verify {
     const struct committee *committee; /* of the item being checked */
     bool contents_only;
     bool items_apart;
+    bool is_legacy;      /* the item being checked has the formats of release 5b4c319 */
+    bool is_past_legacy; /* an earlier one had today's */
     bool begun;
     bool skipped; /* the next item need not follow the last one */
     struct preblock last;
@@ -128,14 +131,18 @@ static enum status check_certificate(struct verify *verify,
 {
     enum status status = subdag_read_certificate(certificate, bytes);
 
+    if (status == OK && verify->is_legacy && !subdag_is_legacy(bytes)) status = ERR_MALFORMED;
     if (status != OK) return wrong(verify, status, "%s %u: malformed certificate", what, number);
-    status = header_validate(&certificate->header, verify->committee);
+    status = (verify->is_legacy ? legacy_header_validate : header_validate)(&certificate->header,
+                                                                            verify->committee);
     if (status != OK)
         return wrong(verify, status, "%s %u: header is not well-formed (%s)", what, number,
                      status_text(status));
     header_digest(ret_digest, &certificate->header);
     if (verify->contents_only) return OK;
-    status = certificate_verify(certificate, &verify->memo, ret_digest, verify->committee);
+    status = verify->is_legacy
+                 ? legacy_certificate_verify(certificate, ret_digest, verify->committee)
+                 : certificate_verify(certificate, &verify->memo, ret_digest, verify->committee);
     if (status != OK)
         return wrong(verify, status, "%s %u (member %u, round %llu): certificate: %s", what, number,
                      certificate->header.author + 1u, (unsigned long long)certificate->header.round,
@@ -201,7 +208,8 @@ static enum status check_payload(struct verify *verify, struct bytes payload, ui
 
         if (verify->batches_count == PREBLOCK_BATCHES_MAX)
             return wrong(verify, ERR_TOO_LARGE, "payload %u: too many batches", number);
-        if (batch_validate(&transactions, batch.data, batch.len) != OK)
+        if ((verify->is_legacy ? legacy_batch_validate : batch_validate)(&transactions, batch.data,
+                                                                         batch.len) != OK)
             return wrong(verify, ERR_MALFORMED, "payload %u: batch %u is not canonical", number,
                          verify->batches_count);
         hash_pages_root(&digest, batch.data, batch.len);
@@ -448,6 +456,19 @@ static enum status check_continues(struct verify *verify, const struct preblock 
     return OK;
 }
 
+/* That release had one epoch and no pre-block without batches. Its pre-blocks precede all others. */
+static bool is_legacy(const struct verify *verify,
+                      const struct preblock *preblock,
+                      const struct subdag *subdag)
+{
+    struct reader cursor = reader_make(subdag->bytes.data, subdag->bytes.len);
+    struct bytes first;
+
+    return !verify->is_past_legacy && preblock->epoch == lineage_first(verify->lineage)->epoch &&
+           preblock->batches > 0 && preblock->delayed == 0 && subdag_is_legacy(subdag->leader) &&
+           subdag_next_certificate(&first, &cursor) && subdag_is_legacy(first);
+}
+
 static enum status check_item(struct verify *verify,
                               struct verify_item *item,
                               bool *ret_is_last,
@@ -461,6 +482,7 @@ static enum status check_item(struct verify *verify,
     status = verify_learn(verify->lineage, bytes);
     if (status != OK) return wrong(verify, status, "handover: %s", status_text(status));
     status = check_preblock(verify, item, &subdag, require_certificate);
+    verify->is_legacy = is_legacy(verify, &item->preblock, &subdag);
     if (status == OK) status = check_chain(verify, &item->preblock);
     if (status == OK) status = check_continues(verify, &item->preblock);
     if (status == OK) status = check_vertices(verify, item, &subdag);
@@ -492,6 +514,7 @@ enum status verify_next(struct verify *verify,
         remember(verify, &verify->open[i].digest);
     verify->open_kept = verify->open_count;
     if (is_last) forget_open(verify, 0);
+    verify->is_past_legacy = !verify->is_legacy;
     verify->begun = true;
     verify->skipped = false;
     verify->last = item.preblock;

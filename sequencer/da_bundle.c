@@ -55,6 +55,16 @@ void da_bundle_add(struct writer *writer,
     }
 }
 
+bool da_bundle_takes_payload(const struct da_preblock *preblock)
+{
+    for (uint32_t i = 0; i < preblock->places_count; i++) {
+        const uint32_t bytes = preblock->places[i].batch_bytes;
+
+        if (bytes > 0 && bytes <= BATCH_ID_BYTES) return false;
+    }
+    return preblock->header.batches > 0;
+}
+
 size_t da_record_bytes(const struct preblock *before,
                        const struct da_preblock *preblock,
                        bool with_payload)

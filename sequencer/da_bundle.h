@@ -33,4 +33,7 @@ size_t da_record_bytes(const struct preblock *before,
 /* Drops the smallest stakes that a valid quorum does not need. */
 void da_quorum_trim(struct quorum *quorum, const struct committee *committee);
 
+/* False without batches, or with a batch of release 5b4c319 that is shorter than a kernel accepts in a bundle. */
+bool da_bundle_takes_payload(const struct da_preblock *preblock);
+
 #endif

@@ -42,7 +42,7 @@ static const struct da_preblock *preblock_at(const struct da_window *window, uin
 /* A small pre-block travels inside a bundle, and any other one as pages. */
 static bool is_small(const struct da_preblock *preblock)
 {
-    return preblock->header.batches > 0 &&
+    return da_bundle_takes_payload(preblock) &&
            da_record_bytes(NULL, preblock, true) <= RECORDS_BYTES_MAX;
 }
 

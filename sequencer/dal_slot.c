@@ -133,7 +133,7 @@ static void put_record(struct filler *filler, const struct da_preblock *preblock
 
 static bool goes_into_bundle(const struct filler *filler, const struct da_preblock *preblock)
 {
-    if (preblock->header.batches == 0) return false;
+    if (!da_bundle_takes_payload(preblock)) return false;
     const size_t record = da_record_bytes(filler->before, preblock, true);
     const size_t paged = da_record_bytes(filler->before, preblock, false) + GROUP_BYTES +
                          preblock->memory_len + 2u * preblock->pages_count;

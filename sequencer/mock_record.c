@@ -1,6 +1,7 @@
 #include "sequencer/mock_record.h"
 
 #include "common/format/format.h"
+#include "common/legacy/legacy.h"
 
 void mock_record_write(struct writer *writer,
                        const struct preblock *header,
@@ -33,7 +34,8 @@ enum status mock_record_open(struct da_preblock **ret_preblock,
         uint32_t transactions;
         uint32_t len = reader_u32(&reader);
         batches[i] = reader_view(&reader, len);
-        if (batch_validate(&transactions, batches[i].data, batches[i].len) != OK)
+        if (batch_validate(&transactions, batches[i].data, batches[i].len) != OK &&
+            legacy_batch_validate(&transactions, batches[i].data, batches[i].len) != OK)
             return ERR_CORRUPT;
     }
     if (!reader_done(&reader)) return ERR_CORRUPT;

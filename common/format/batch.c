@@ -53,8 +53,9 @@ static struct batch_id read_id(struct reader *reader)
 
 bool batch_next(struct bytes *ret_transaction, struct reader *reader)
 {
-    /* No transaction may reach into the identity: what is left then is too short for one. */
-    if (reader->left > BATCH_ID_BYTES) return batch_next_entry(ret_transaction, reader);
+    /* A batch of release 5b4c319 ends without an identity. Only batch_validate requires one. */
+    if (reader->left != BATCH_ID_BYTES || reader->next[0] != BATCH_AUTHOR_KEY)
+        return batch_next_entry(ret_transaction, reader);
     (void)read_id(reader);
     return false;
 }
@@ -66,9 +67,10 @@ enum status batch_validate(uint32_t *ret_transactions, const uint8_t *data, size
     struct reader reader = reader_make(data, len);
     struct bytes transaction;
     uint32_t count = 0;
-    while (batch_next(&transaction, &reader)) {
+    while (reader.left > BATCH_ID_BYTES && batch_next_entry(&transaction, &reader)) {
         count++;
     }
+    (void)read_id(&reader);
     if (reader.failed || count == 0) return ERR_MALFORMED;
     *ret_transactions = count;
     return OK;
