@@ -35,7 +35,7 @@ threads = dependency('threads')
 libm = cc.find_library('m')
 
 foreach folder : ['common', 'proto', 'consensus/order', 'consensus/core', 'consensus/succession', 'consensus/mesh', 'consensus/store',
-    'consensus/history', 'consensus/api', 'consensus/signer', 'consensus/node', 'rollup-kernel', 'sequencer', 'observer', 'consensus/tools', 'clients/c', 'packaging']
+    'consensus/history', 'consensus/migration', 'consensus/api', 'consensus/signer', 'consensus/node', 'rollup-kernel', 'sequencer', 'observer', 'consensus/tools', 'clients/c', 'packaging']
   subdir(folder)
 endforeach
 

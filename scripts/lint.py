@@ -44,6 +44,7 @@ ROOMS = [
     ("adapters", "proto/members", "members.h", "agreed shared proto/client"),
     ("adapters", "observer/archive", "archive.h", "agreed shared"),
     ("services", "consensus/history", "history.h", "agreed shared consensus/core consensus/store"),
+    ("services", "consensus/migration", "migration.h", "agreed shared consensus/history"),
     ("driver", "consensus/node", "node.h", "agreed shared services consensus/core consensus/succession consensus/mesh consensus/store consensus/api consensus/signer"),
     ("programs", "rollup-kernel/application", "application.h", "agreed"),
     ("programs", "rollup-kernel/kernel", "config.h", "agreed rollup-kernel/application"),

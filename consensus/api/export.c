@@ -23,7 +23,7 @@
 #include "proto/proto.h"
 
 /* Field numbers of exporter.proto. */
-enum { REQUEST_FROM_ID = 1, REQUEST_CERTIFIED = 2 };
+enum { REQUEST_FROM_ID = 1, REQUEST_CERTIFIED = 2, REQUEST_FORMAT = 3 };
 
 /* Invariants: begin <= next_want <= begin + API_EXPORT_AHEAD_MAX, where begin is `next_send`, the
  * lowest index not given to gRPC; places of [next_send, next_want) are at index % AHEAD, NULL where the
@@ -274,17 +274,21 @@ static void on_request(struct call *call, grpc_byte_buffer *message)
     }
     uint8_t memory[256];
     struct reader reader = call_read_small(memory, sizeof memory, message);
-    uint64_t from_id = 0;
+    uint64_t from_id = 0, format = 0;
     struct pb_field field;
     while (pb_next(&field, &reader)) {
         if (field.kind != PB_VARINT) continue;
         if (field.number == REQUEST_FROM_ID) from_id = field.value;
+        if (field.number == REQUEST_FORMAT) format = field.value;
         if (field.number == REQUEST_CERTIFIED) export->certified = field.value != 0;
     }
     if (!reader_done(&reader) || from_id == UINT64_MAX) {
         call_finish(call, GRPC_STATUS_INVALID_ARGUMENT, "the request is malformed", NULL);
         return;
     }
+    if (format < SUBDAG_FORMAT && call->method == &exporter_with_notice &&
+        notice_refuses(call, from_id))
+        return;
     export->opened = true;
     export->next_send = from_id + 1;
     export->next_want = from_id + 1;
@@ -429,6 +433,8 @@ void exports_tick(struct api *api)
     api->exports_due_us = UINT64_MAX;
     for_each(api, cut_stalled, NULL);
 }
+
+const struct method exporter_with_notice = {"/exporter.Exporter/Export", start_export, TOKEN_READ};
 
 const struct method exporter_methods[] = {
     {"/exporter.Exporter/Export", start_export, TOKEN_READ},

@@ -64,6 +64,7 @@ static void on_accepted(struct queue_tag *tag, bool ok)
     if (ok && port->api->door != NULL)
         method = guard_method(port->api->door, method, &accept->metadata);
     if (ok) method = guard_network(port->api, method, &accept->metadata);
+    if (ok) method = guard_release(port->api, method, &accept->metadata);
     grpc_call *call = accept->call;
     struct rate_address forwarded_for = {0};
     if (ok && port->api->proxy != NULL) forwarded_for = proxy_client_address(&accept->metadata);

@@ -33,6 +33,7 @@
  *   25 WANT_ATTESTATIONS  vec<index u64>           of stored pre-blocks. For the driver, as is
  *   26 LATE_ATTESTATION   index u64 | signature 64
  *   27 WANT_HISTORY    consensus/history/run.h. For the driver, as are 35 and 36
+ *   28 END_REPORT, 29 END_VOTES                     consensus/migration/ballot.h. For the driver
  *   30 WANT_EXECUTED   epoch u64 | member u16       of an epoch that has ended. For the driver, as is
  *   31 EXECUTED        epoch u64 | member u16 | its executed numbers (consensus/order/executed.h)
  *   bulk
@@ -78,6 +79,8 @@ enum wire_kind {
     WIRE_WANT_ATTESTATIONS = 25,
     WIRE_LATE_ATTESTATION = 26,
     WIRE_WANT_HISTORY = 27,
+    WIRE_END_REPORT = 28,
+    WIRE_END_VOTES = 29,
     WIRE_WANT_EXECUTED = 30,
     WIRE_EXECUTED = 31,
     WIRE_BATCH = 32,

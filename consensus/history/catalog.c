@@ -90,6 +90,14 @@ void catalog_list_runs(const struct catalog *catalog, struct ranges *held)
         ranges_add(held, catalog->runs[i]);
 }
 
+struct range catalog_run_of(const struct catalog *catalog, uint64_t index)
+{
+    for (size_t i = find_run(catalog, index);
+         i < catalog->runs_count && catalog->runs[i].begin + RUN_ITEMS_MAX > index; i++)
+        if (range_has(catalog->runs[i], index)) return catalog->runs[i];
+    return (struct range){0};
+}
+
 static enum status make_directory(struct catalog *catalog, struct error_line *error)
 {
     const bool exists = mkdir(catalog->directory, 0700) != 0 && errno == EEXIST;
@@ -121,14 +129,15 @@ enum status catalog_add_run(struct catalog *catalog,
     return OK;
 }
 
-static void prune_runs(struct catalog *catalog, uint64_t mark)
+/* Of the runs from the place `first` on, keeps those whose last pre-block is in `lasts`. */
+static void keep_runs(struct catalog *catalog, size_t first, struct range lasts)
 {
-    size_t kept = find_run(catalog, mark);
+    size_t kept = first;
 
     for (size_t i = kept; i < catalog->runs_count; i++) {
         const struct range range = catalog->runs[i];
 
-        if (range.end > mark) {
+        if (range_has(lasts, range.end - 1)) {
             catalog->runs[kept++] = range;
             continue;
         }
@@ -137,6 +146,11 @@ static void prune_runs(struct catalog *catalog, uint64_t mark)
         run_file_remove(catalog->directory, range);
     }
     catalog->runs_count = kept;
+}
+
+void catalog_remove_runs_above(struct catalog *catalog, uint64_t index)
+{
+    keep_runs(catalog, 0, (struct range){0, index + 1});
 }
 
 /* ---- closed stores --------------------------------------------------------------------------- */
@@ -200,7 +214,7 @@ static void prune_store(struct catalog *catalog, struct closed_store *store, uin
 
 void catalog_turn(struct catalog *catalog, uint64_t mark)
 {
-    prune_runs(catalog, mark);
+    keep_runs(catalog, find_run(catalog, mark), (struct range){mark, UINT64_MAX});
     for (struct closed_store **link = &catalog->stores, *store; (store = *link) != NULL;) {
         if (mark > 1 && store->range.end <= mark) {
             *link = store->next;

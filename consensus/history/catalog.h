@@ -22,6 +22,12 @@ void catalog_close(struct catalog *catalog); /* NULL is fine */
 /* Adds the pre-blocks of the run files to `held`. */
 void catalog_list_runs(const struct catalog *catalog, struct ranges *held);
 
+/* The run file that catalog_read tries first for this pre-block; empty: there is none. */
+struct range catalog_run_of(const struct catalog *catalog, uint64_t index);
+
+/* Deletes the run files that have a later pre-block. */
+void catalog_remove_runs_above(struct catalog *catalog, uint64_t index);
+
 void catalog_take_store(struct catalog *catalog, struct closed_store *store);
 
 /* Before catalog_add_run. Retired keys can show a late member another history of an ended epoch. If the store just below

@@ -3,6 +3,7 @@
 #include <errno.h>
 #include <event2/event.h>
 #include <inttypes.h>
+#include <limits.h>
 #include <poll.h>
 #include <pthread.h>
 #include <stdatomic.h>
@@ -16,6 +17,7 @@
 #define READS_MAX       1024u
 #define JOBS_MAX        (READS_MAX + LINEAGE_HANDOVERS_MAX + 3u)
 
+#define FLOOR_PATH      "%s/retained"
 #define FLOOR_HEAD      "version 1\nfrom "
 #define FLOOR_BYTES_MAX 64u
 
@@ -63,12 +65,13 @@ struct past {
 
 /* ---- DATA/retained --------------------------------------------------------------------------- */
 
-static enum status write_floor(const struct past *past, uint64_t floor, struct error_line *error)
+enum status past_write_floor(const char *data_directory, uint64_t floor, struct error_line *error)
 {
-    char text[FLOOR_BYTES_MAX];
+    char path[PATH_MAX], text[FLOOR_BYTES_MAX];
     const int len = snprintf(text, sizeof text, FLOOR_HEAD "%" PRIu64 "\n", floor);
 
-    return file_replace(past->floor_path, (struct bytes){(uint8_t *)text, (size_t)len}, error);
+    snprintf(path, sizeof path, FLOOR_PATH, data_directory);
+    return file_replace(path, (struct bytes){(uint8_t *)text, (size_t)len}, error);
 }
 
 /* A damaged file costs only a fetch of what was pruned. */
@@ -127,7 +130,7 @@ static void work(struct past *past, struct job *job)
         break;
     case JOB_TURN:
         if (job->floor > past->saved_floor)
-            job->status = write_floor(past, job->floor, &job->error);
+            job->status = past_write_floor(past->options.data_directory, job->floor, &job->error);
         past->saved_floor = job->floor;
         if (!past->is_closing) catalog_turn(past->catalog, job->mark);
         job->bytes = catalog_bytes(past->catalog);
@@ -303,7 +306,7 @@ enum status past_open(struct past **ret,
     CHECK(past != NULL);
     past->options = *options;
     past->lineage = lineage_new(lineage_first(options->lineage));
-    CHECK(asprintf(&past->floor_path, "%s/retained", options->data_directory) > 0);
+    CHECK(asprintf(&past->floor_path, FLOOR_PATH, options->data_directory) > 0);
     const enum status status =
         catalog_open(&past->catalog, options->data_directory, past->lineage, error);
     if (status != OK) {
@@ -341,7 +344,7 @@ enum status past_ensure_floor(struct past *past, uint64_t floor, struct error_li
 {
     if (past->view.floor > 0) return OK;
     past->view.floor = floor;
-    return write_floor(past, floor, error);
+    return past_write_floor(past->options.data_directory, floor, error);
 }
 
 enum status past_start(struct past *past, struct error_line *error)

@@ -53,6 +53,9 @@ enum status past_find_store(struct past *past,
 /* Before past_start: writes DATA/retained with `floor` if there is none. ERR_IO with a line. */
 enum status past_ensure_floor(struct past *past, uint64_t floor, struct error_line *error);
 
+/* Before past_open: writes DATA/retained. ERR_IO with a line. */
+enum status past_write_floor(const char *data_directory, uint64_t floor, struct error_line *error);
+
 /* Starts the thread. ERR_IO with a line. */
 enum status past_start(struct past *past, struct error_line *error);
 

@@ -81,7 +81,7 @@ void epoch_feed(struct epoch *epoch, struct core_event *event)
 {
     struct core_actions actions;
 
-    if (epoch->node->stopping) return;
+    if (epoch->node->stopping || migrator_is_waiting(epoch->node)) return;
     event->now_us = node_now_us();
     event->wall_ms = node_wall_ms();
     event->report = epoch->node->bridge.count;
@@ -271,6 +271,7 @@ static void on_frame(void *context,
     struct epoch *epoch = context;
 
     if (epoch->node->stopping) return;
+    if (migrator_take_frame(epoch, peer, link, (struct bytes){body, len})) return;
     if (link == MESH_BULK && body[0] == WIRE_NO_BATCH)
         worker_no_batch(epoch->worker, peer, body, len);
     if (body[0] == WIRE_WANT_HISTORY || body[0] == WIRE_HISTORY || body[0] == WIRE_NO_HISTORY) {
@@ -298,8 +299,9 @@ static void on_link(struct epoch *epoch, authority_t peer, enum mesh_link link, 
 {
     struct core_event event = {.kind = up ? CORE_EVENT_PEER_UP : CORE_EVENT_PEER_DOWN,
                                .peer = peer};
+    if (up && link == MESH_CONTROL) rules_tell(epoch, peer);
+    if (up) migrator_link_up(epoch, peer, link);
     if (link != MESH_CONTROL) return;
-    if (up) rules_tell(epoch, peer);
     if (up) motions_tell(epoch, peer);
     epoch_feed(epoch, &event);
 }
@@ -370,6 +372,7 @@ static enum status open_core(struct epoch *epoch, char *ret_error)
 
     options.parameters.rule = rules_commit_parameters(epoch);
     if (epoch->begin != NULL) options.after = epoch->begin->last;
+    if (epoch->begin == NULL) migrator_set_start(epoch->node, &options);
     size_t bytes = core_bytes(&options);
     enum status status;
 
@@ -461,7 +464,8 @@ static void read_tip(struct epoch *epoch)
     if (epoch->core != NULL) {
         core_get_status(epoch->core, &status);
     } else {
-        status.preblock_index = epoch->begin != NULL ? epoch->begin->last.index : 0;
+        status.preblock_index =
+            epoch->begin != NULL ? epoch->begin->last.index : migrator_target(epoch->node, NULL);
         status.certified_index = status.preblock_index = u64_max(
             status.preblock_index, store_number(storage_store(epoch->storage), META_CERTIFIED));
     }
@@ -514,6 +518,7 @@ enum status epoch_start(struct epoch *epoch, char *ret_error)
 
 void epoch_turn(struct epoch *epoch)
 {
+    if (migrator_is_waiting(epoch->node)) return;
     worker_set_tempo(epoch->worker, node_stretched_beat_us(epoch->node),
                      epoch->node->tempo.is_starved);
     worker_turn(epoch->worker);

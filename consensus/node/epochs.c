@@ -401,6 +401,7 @@ static void on_succession(evutil_socket_t fd, short what, void *context)
     scout_collect(&node->scout, node->network->lineage);
     enum status status = take_handovers(node, &error);
     if (status == OK) history_post_tip(node);
+    if (status == OK) status = migrator_turn(node, &error);
     if (status == OK) status = begin_epochs(node, &error);
     if (status == OK) status = carry_save(node, &error);
     for (struct epoch *epoch = node->oldest; status == OK && epoch != NULL; epoch = epoch->next) {
@@ -444,7 +445,8 @@ enum status epochs_open(struct node *node, char *ret_error)
     node->told = first_number(node);
     node->last = UINT64_MAX;
     node->scout.turn = (uint32_t)node_now_us();
-    enum status status = history_open(node, &error);
+    enum status status = migrator_open(node, &error);
+    if (status == OK) status = history_open(node, &error);
     if (status == OK) status = open_stores(node, &error);
     if (status == OK) status = history_start(node, &error);
     return tell(status, ret_error, &error);
@@ -472,6 +474,7 @@ void epochs_close(struct node *node)
         node->oldest = epoch->next;
         epoch_close(epoch);
     }
+    free(node->migrator);
     past_close(node->past);
     motions_clear(node);
     scout_close(&node->scout);

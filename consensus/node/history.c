@@ -46,7 +46,7 @@ uint64_t history_next(void *context, uint64_t index)
 void history_post_tip(struct node *node)
 {
     const struct epoch *tip = epoch_of_tip(node);
-    uint64_t made = 0, certified = 0, limit = UINT64_MAX;
+    uint64_t made = 0, certified = 0, limit = migrator_certified_limit(node);
 
     if (tip != NULL) {
         made = tip->last > 0 && !epoch_is_whole(tip) ? tip->last - 1 : tip->made;
@@ -121,6 +121,7 @@ static void on_past_run(void *context, const char *refusal)
 
     history_post_tip(node);
     transfer_run_done(node->transfer, refusal);
+    if (migrator_is_waiting(node)) epochs_wake(node);
     node_publish(node);
 }
 

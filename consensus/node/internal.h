@@ -121,6 +121,7 @@ struct node {
     struct exports *exports;
     struct past *past;
     struct transfer *transfer;
+    struct migrator *migrator;
     struct hold *hold;
     struct precheck *precheck; /* NULL: never */
     struct bridge_watch bridge;
@@ -350,12 +351,50 @@ bool transfer_take_read(struct transfer *transfer, const struct storage_request 
 /* As past_options.on_run. */
 void transfer_run_done(struct transfer *transfer, const char *refusal);
 
+/* A link is new: what no peer has supplied is asked for again. */
+void transfer_retry(struct transfer *transfer);
+
+/* True when each of these pre-blocks is here, or no peer has it. */
+bool transfer_has_all(const struct transfer *transfer, struct range range);
+
 /* Counts of earlier pre-blocks that this node should have and lacks. */
 struct transfer_status {
     uint64_t missing;
     uint64_t under_way; /* of those: the ones whose fetch has not stalled */
 };
 struct transfer_status transfer_status(const struct transfer *transfer);
+
+/* ---- migrator.c ------------------------------------------------------------------------------ */
+
+/* Before the stores are opened; may change options.mode. Free node->migrator in any case. */
+enum status migrator_open(struct node *node, struct error_line *error);
+
+/* True until the members have agreed on the last pre-block of release 5b4c319, and the node has restarted. */
+bool migrator_is_waiting(const struct node *node);
+
+/* True until the new DAG is 200 rounds old: a member that is behind needs the old pre-blocks to find its unexecuted batches. */
+bool migrator_holds_history(const struct node *node);
+
+/* For the core of the first epoch. */
+void migrator_set_start(const struct node *node, struct core_options *options);
+
+/* The last old pre-block, agreed or to be voted for; 0: none. `ret_digest` may be NULL. */
+uint64_t migrator_target(const struct node *node, const struct digest **ret_digest);
+
+/* No certificate here covers a later pre-block. */
+uint64_t migrator_certified_limit(const struct node *node);
+
+/* Before anything of the core is sent on that link. */
+void migrator_link_up(const struct epoch *epoch, authority_t peer, enum mesh_link link);
+
+/* False when the frame is for somebody else. */
+bool migrator_take_frame(const struct epoch *epoch,
+                         authority_t peer,
+                         enum mesh_link link,
+                         struct bytes body);
+
+/* With each epochs_wake. An error stops the node. */
+enum status migrator_turn(struct node *node, struct error_line *error);
 
 /* ---- submissions.c, carry.c ------------------------------------------------------------------ */
 

@@ -24,6 +24,7 @@ consensus_node = static_library('consensus_node',
   'latency.c',
   'marks.c',
   'metrics.c',
+  'migrator.c',
   'motions.c',
   'node.c',
   'old_keys.c',
@@ -54,7 +55,7 @@ consensus_node = static_library('consensus_node',
   'worker.c',
   'worker_frame.c',
   c_args: '-DDSN_VERSION="' + meson.project_version() + '"', include_directories: root,
-  dependencies: [consensus_api_dep, consensus_history_dep, consensus_mesh_dep, consensus_signer_dep, consensus_store_dep, consensus_succession_dep, common_dep, libevent, jansson])
+  dependencies: [consensus_api_dep, consensus_migration_dep, consensus_mesh_dep, consensus_signer_dep, consensus_store_dep, consensus_succession_dep, common_dep, libevent, jansson])
 consensus_node_dep = declare_dependency(link_with: consensus_node, include_directories: root,
-  dependencies: [consensus_api_dep, consensus_history_dep, consensus_mesh_dep, consensus_signer_dep, consensus_store_dep, consensus_succession_dep, common_dep, libevent, jansson])
+  dependencies: [consensus_api_dep, consensus_migration_dep, consensus_mesh_dep, consensus_signer_dep, consensus_store_dep, consensus_succession_dep, common_dep, libevent, jansson])
 dsn_node = executable('dsn-node', commit_source, 'main.c', include_directories: root, dependencies: consensus_node_dep, install: true)

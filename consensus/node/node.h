@@ -37,6 +37,7 @@ struct node_options {
         entry; /* this member's name and addresses, as they were last or are to be */
     const char *data_directory;
     enum store_mode mode;
+    struct authority_set migrate_without; /* other members of the first committee */
     enum sync_mode sync;
     enum precheck_mode precheck;
     struct core_parameters parameters; /* but the rule, */

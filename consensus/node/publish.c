@@ -53,6 +53,7 @@ static struct readiness judge(struct node *node,
             : readiness_judge(status, node->taker == node->newest, spare_members >= 0);
     if (readiness.kind == READINESS_READY && fetching > 0)
         readiness = (struct readiness){READINESS_FETCHING_HISTORY, fetching};
+    if (migrator_is_waiting(node)) readiness = (struct readiness){READINESS_MIGRATING, 0};
     const bool serving = readiness.kind == READINESS_READY;
 
     if (serving != node->serving) api_set_serving(node->api, serving);
@@ -100,6 +101,8 @@ static void look_at_epoch(struct snapshot *snapshot, struct epoch *epoch)
     snapshot->epoch = epoch;
     snapshot->is_closing = epoch->is_closing && epoch->end == NULL;
     core_get_status(epoch->core, &snapshot->core);
+    snapshot->core.certified_index =
+        u64_min(snapshot->core.certified_index, migrator_certified_limit(epoch->node));
     storage_get_stats(epoch->storage, &snapshot->storage);
     if (epoch->mesh == NULL) return; /* not started yet */
 

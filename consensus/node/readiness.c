@@ -64,6 +64,7 @@ const char *readiness_code(const struct readiness *readiness)
     case READINESS_NO_MEMBER:
     case READINESS_NO_SIGNER:
     case READINESS_FETCHING_HISTORY:
+    case READINESS_MIGRATING:
     case READINESS_NO_QUORUM:
         return "not_ready";
     case READINESS_ROUNDS_BEHIND:
@@ -95,6 +96,10 @@ void readiness_text(char *ret, const struct readiness *readiness)
     case READINESS_FETCHING_HISTORY:
         (void)snprintf(ret, READINESS_TEXT_BYTES, "fetching %" PRIu64 " earlier pre-blocks",
                        readiness->behind);
+        break;
+    case READINESS_MIGRATING:
+        (void)snprintf(ret, READINESS_TEXT_BYTES,
+                       "migrating: waiting for other members (migration: in the log)");
         break;
     case READINESS_ROUNDS_BEHIND:
         (void)snprintf(ret, READINESS_TEXT_BYTES, "%" PRIu64 " rounds behind", readiness->behind);

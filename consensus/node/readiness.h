@@ -34,6 +34,7 @@ enum readiness_kind {
     READINESS_NO_MEMBER, /* not yet, or no more */
     READINESS_NO_SIGNER,
     READINESS_FETCHING_HISTORY,
+    READINESS_MIGRATING,
 };
 
 struct readiness {

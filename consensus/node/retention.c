@@ -35,7 +35,7 @@ static uint64_t find_mark(const struct node *node)
 
 void retention_turn(struct node *node)
 {
-    if (node->newest == NULL) return;
+    if (node->newest == NULL || migrator_holds_history(node)) return;
     const uint64_t mark = find_mark(node);
 
     past_turn(node->past, mark);

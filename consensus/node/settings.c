@@ -38,6 +38,10 @@ static const struct config_field fields[] = {
      "create the store; once per key and network, ever", 0},
     {"rejoin", CONFIG_BOOL, FIELD(rejoin), "false", 0, 0, NULL,
      "the store was lost: create one and sign nothing until peers proved where they are", 0},
+    {"migrate_without", CONFIG_LIST, FIELD(migrate_without), "", 0, 0, NULL,
+     "names of lost members that a migration from release 5b4c319 does not wait for; pre-blocks "
+     "that only they have are dropped",
+     0},
     {"sync", CONFIG_CHOICE, FIELD(sync), "always", 0, 0, sync_choices,
      "always: on disk before anything leaves; process: survives a crash of the process only", 0},
     {"primary_listen", CONFIG_ADDRESS, FIELD(primary_listen), "", 0, 0, NULL,
@@ -390,6 +394,31 @@ static enum status apply_retain_for(struct node_options *ret_options,
     return OK;
 }
 
+static enum status apply_migration(struct node_options *options,
+                                   const struct config_list *names,
+                                   char *ret_error)
+{
+    const struct committee_file *file = &options->network->first;
+    authority_t member;
+
+    /* Release 5b4c319 had no offline keys. */
+    options->api.has_old_followers = !file->entries[0].has_offline_key;
+    for (size_t i = 0; i < names->count; i++) {
+        if (committee_file_named(&member, file, names->items[i]) != OK) {
+            snprintf(ret_error, NODE_ERROR_BYTES,
+                     "--migrate-without: expected names of members, not '%s'", names->items[i]);
+            return ERR_CONFIG;
+        }
+        if (strcmp(names->items[i], options->entry.name) != 0)
+            authority_set_add(&options->migrate_without, member);
+    }
+    if (committee_stake(&file->committee, &options->migrate_without) < file->committee.validity)
+        return OK;
+    snprintf(ret_error, NODE_ERROR_BYTES,
+             "--migrate-without: the other members must form a quorum");
+    return ERR_CONFIG;
+}
+
 static enum status apply_bridge(struct node_options *options,
                                 const struct settings *settings,
                                 char *ret_error)
@@ -483,6 +512,8 @@ enum status settings_apply(struct node_options *ret_options,
     ret_options->old_keys_us = settings->test_old_keys;
     ret_options->retain_preblocks = settings->retain;
     ret_options->retain_bytes = settings->retain_bytes;
+    if (apply_migration(ret_options, &settings->migrate_without, ret_error) != OK)
+        return ERR_CONFIG;
     if (apply_bridge(ret_options, settings, ret_error) != OK) return ERR_CONFIG;
     if (apply_retain_for(ret_options, &settings->retain_for, ret_error) != OK) return ERR_CONFIG;
     return apply_pressure(ret_options, settings, ret_error);

@@ -16,6 +16,7 @@ struct settings {
     char *data_dir;
     bool init;
     bool rejoin;
+    struct config_list migrate_without;
     uint32_t sync;
     struct address primary_listen;
     struct address worker_listen;

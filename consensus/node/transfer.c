@@ -63,7 +63,8 @@ static struct ranges lacking(const struct node *node)
 
     if (present == NULL) return ranges;
     ranges_subtract(&readable, &past_view(node->past)->damaged);
-    ranges_add(&ranges, (struct range){retention_first_wanted(node), present->oldest});
+    ranges_add(&ranges, (struct range){retention_first_wanted(node),
+                                       u64_max(present->oldest, migrator_target(node, NULL) + 1)});
     ranges_subtract(&ranges, &readable);
     ranges_subtract(&ranges, &coming);
     return ranges;
@@ -89,6 +90,16 @@ struct transfer_status transfer_status(const struct transfer *transfer)
     ranges_subtract(&ranges, &transfer->fetch.stalled);
     status.under_way = ranges_size(&ranges) + ranges_size(&coming);
     return status;
+}
+
+bool transfer_has_all(const struct transfer *transfer, struct range range)
+{
+    struct ranges rest = {0};
+
+    ranges_add(&rest, range);
+    ranges_subtract(&rest, &past_view(transfer->node->past)->held);
+    ranges_subtract(&rest, &transfer->fetch.denied);
+    return rest.count == 0 && transfer->fetch.phase != FETCH_STORING;
 }
 
 static void log_state(struct transfer *transfer)
@@ -123,14 +134,18 @@ static void log_state(struct transfer *transfer)
 static void step_fetch(struct transfer *transfer)
 {
     const struct epoch *epoch = linked_epoch(transfer);
+    const bool migrates = migrator_is_waiting(transfer->node);
 
-    if (epoch == NULL || !epoch->ready || transfer->node->stopping) return;
+    if (epoch == NULL || !(epoch->ready || migrates) || transfer->node->stopping) return;
     const struct ranges ranges = lacking(transfer->node);
     struct fetch_peers peers = {.count = epoch->file.committee.count - 1};
 
     for (authority_t peer = 0; peer < epoch->file.committee.count; peer++)
-        if (authority_set_has(&epoch->suppliers, peer) &&
-            mesh_is_up(epoch->mesh, peer, MESH_CONTROL) && mesh_is_up(epoch->mesh, peer, MESH_BULK))
+        if (migrates && authority_set_has(&transfer->node->options.migrate_without, peer))
+            peers.count--;
+        else if (authority_set_has(&epoch->suppliers, peer) &&
+                 mesh_is_up(epoch->mesh, peer, MESH_CONTROL) &&
+                 mesh_is_up(epoch->mesh, peer, MESH_BULK))
             authority_set_add(&peers.reachable, peer);
     fetch_step(&transfer->fetch, &ranges, &peers, node_now_us());
     log_state(transfer);
@@ -147,11 +162,13 @@ static const struct handover *next_handover(const struct node *node, uint64_t in
     return end;
 }
 
-/* Of a handover, or of the checkpoint from which a core has started and not yet gone on. NULL: neither. */
+/* Of a migration's end, a handover, or the checkpoint from which a core has started and not yet gone on. Else NULL. */
 static const struct digest *known_digest(const struct node *node, uint64_t index)
 {
     const struct handover *end = next_handover(node, index);
+    const struct digest *migrated;
 
+    if (end == NULL && migrator_target(node, &migrated) == index) return migrated;
     if (end != NULL && end->last.index == index) return &end->digest;
     for (const struct epoch *epoch = node->oldest; epoch != NULL; epoch = epoch->next)
         if (epoch->core != NULL && core_chain(epoch->core)->index == index)
@@ -263,6 +280,12 @@ static void send_answer(void *transfer, authority_t peer, struct bytes body)
 }
 
 /* ---- both ------------------------------------------------------------------------------------ */
+
+void transfer_retry(struct transfer *transfer)
+{
+    if (transfer->fetch.phase == FETCH_CHOOSING) fetch_reset(&transfer->fetch);
+    transfer->fetch.retry_us = 0;
+}
 
 void transfer_turn(struct transfer *transfer)
 {

@@ -51,7 +51,7 @@ enum status store_identity_read(struct store *store, char *ret_error)
 
     if (error != NULL) return store_refuse_rocksdb(ret_error, store->path, error);
     const struct bytes row = {(const uint8_t *)value, value == NULL ? 0 : len};
-    const enum status status = store_identity_decode(&store->identity, row);
+    const enum status status = store_identity_decode_as(&store->identity, row, store->schema);
     rocksdb_free(value);
 
     if (status == ERR_VERSION) {

@@ -21,10 +21,17 @@ static bool read_flag(struct reader *reader)
 
 enum status store_identity_decode(struct store_identity *ret_identity, struct bytes row)
 {
+    return store_identity_decode_as(ret_identity, row, STORE_SCHEMA);
+}
+
+enum status store_identity_decode_as(struct store_identity *ret_identity,
+                                     struct bytes row,
+                                     uint32_t schema)
+{
     struct reader reader = reader_make(row.data, row.len);
     struct store_identity identity = {.schema = reader_u32(&reader)};
 
-    if (!reader.failed && identity.schema != 0 && identity.schema != STORE_SCHEMA) {
+    if (!reader.failed && identity.schema != 0 && identity.schema != schema) {
         ret_identity->schema = identity.schema;
         return ERR_VERSION;
     }

@@ -26,4 +26,9 @@ void store_identity_encode(struct writer *writer, const struct store_identity *i
 /* ERR_VERSION: another schema, which may have another row: `schema` is set and nothing else. ERR_CORRUPT. */
 enum status store_identity_decode(struct store_identity *ret_identity, struct bytes row);
 
+/* The same where `schema` is expected. */
+enum status store_identity_decode_as(struct store_identity *ret_identity,
+                                     struct bytes row,
+                                     uint32_t schema);
+
 #endif

@@ -187,6 +187,11 @@ enum status store_cursor_close(struct store_cursor *cursor)
     return store_status_of(error);
 }
 
+authority_t store_member(const struct store *store)
+{
+    return store->identity.self;
+}
+
 bool store_is_empty(struct store *store)
 {
     bool empty = true;

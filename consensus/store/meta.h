@@ -61,6 +61,16 @@ enum status store_open(struct store **ret_store,
                        char *ret_error,
                        const struct store_options *options);
 
+/* Opens a store of an earlier `schema` that has today's identity row, and today's tables up to TABLE_VOTES. Takes no lock
+ * and changes no file. The errors of store_open. */
+enum status store_open_read_only(struct store **ret_store,
+                                 char *ret_error,
+                                 const struct store_options *options,
+                                 uint32_t schema);
+
+/* True when `directory`/meta has a column family of this name. Changes no file. */
+bool store_has_table(const char *directory, const char *name);
+
 /* Flushes what SYNC_PROCESS left unsynced (so that a clean stop needs no rejoin after a reboot) and
  * closes. NULL is fine. */
 void store_close(struct store *store);
@@ -68,6 +78,9 @@ void store_close(struct store *store);
 /* True when this store was created by STORE_REJOIN, now or in an earlier run: the core is to be
  * told (core_options.rejoin), and finds out itself whether it already has its floor. */
 bool store_is_rejoined(const struct store *store);
+
+/* Whose store it is. */
+authority_t store_member(const struct store *store);
 
 /* True when no table has a row: nothing rests on this store yet. */
 bool store_is_empty(struct store *store);

@@ -17,6 +17,7 @@ struct store {
     bool keeps_identity; /* store_options.of_anybody: what was stale stays so */
     int lock_fd;         /* flock on directory/lock: one process per data directory */
     int mark_fd;         /* meta_mark.c; -1: no mark is written */
+    uint32_t schema;     /* that is expected */
     enum sync_mode sync;
     struct store_identity identity;
     char *path; /* directory/meta */

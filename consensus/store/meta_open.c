@@ -356,12 +356,8 @@ static enum status store_check_logs(const struct store *store, char *ret_error)
                         store->path, name);
 }
 
-enum status store_open(struct store **ret_store,
-                       char *ret_error,
-                       const struct store_options *options)
+static struct store *store_new(const struct store_options *options, uint32_t schema)
 {
-    char boot_id[STORE_BOOT_ID_BYTES];
-    const bool create = options->mode != STORE_EXISTING;
     struct store *store = calloc(1, sizeof *store);
 
     CHECK(store != NULL);
@@ -369,7 +365,79 @@ enum status store_open(struct store **ret_store,
     store->lock_fd = -1;
     store->mark_fd = -1;
     store->sync = options->sync;
+    store->schema = schema;
     store->path = path_join(options->directory, "meta");
+    return store;
+}
+
+bool store_has_table(const char *directory, const char *name)
+{
+    rocksdb_options_t *options = rocksdb_options_create();
+    char *path = path_join(directory, "meta"), *error = NULL;
+    size_t count = 0;
+    char **names = rocksdb_list_column_families(options, path, &count, &error);
+    bool found = false;
+
+    for (size_t i = 0; i < count; i++)
+        found |= strcmp(names[i], name) == 0;
+    rocksdb_list_column_families_destroy(names, count);
+    rocksdb_free(error);
+    rocksdb_options_destroy(options);
+    free(path);
+    return found;
+}
+
+static enum status store_open_tables_read_only(struct store *store, char *ret_error)
+{
+    enum { TABLES = TABLE_VOTES + 1 };
+    const char *names[1 + TABLES] = {"default"};
+    const rocksdb_options_t *options[1 + TABLES];
+    char *error = NULL;
+
+    store_make_options(store, false);
+    /* A torn last record cannot be cut off here. store_check_logs has excluded any earlier damage. */
+    rocksdb_options_set_wal_recovery_mode(store->options, rocksdb_point_in_time_recovery);
+    memcpy(names + 1, family_names, TABLES * sizeof names[0]);
+    for (size_t i = 0; i <= TABLES; i++)
+        options[i] = store->options;
+    store->db = rocksdb_open_for_read_only_column_families(
+        store->options, store->path, 1 + TABLES, names, options, store->handles, 0, &error);
+    if (error != NULL) return store_refuse_rocksdb(ret_error, store->path, error);
+    store->handles_count = 1 + TABLES;
+    store->default_family = store->handles[0];
+    for (size_t i = 0; i < TABLES; i++)
+        store->families[i] = store->handles[1 + i];
+    return OK;
+}
+
+enum status store_open_read_only(struct store **ret_store,
+                                 char *ret_error,
+                                 const struct store_options *options,
+                                 uint32_t schema)
+{
+    char boot_id[STORE_BOOT_ID_BYTES];
+    struct store *store = store_new(options, schema);
+    enum status status = store_read_boot_id(boot_id, ret_error, options);
+
+    store->keeps_identity = true;
+    if (status == OK) status = store_check_logs(store, ret_error);
+    if (status == OK) status = store_open_tables_read_only(store, ret_error);
+    if (status == OK) status = store_identity_read(store, ret_error);
+    if (status == OK) status = store_identity_check(store, ret_error, options, boot_id);
+    if (status == OK)
+        *ret_store = store;
+    else
+        store_close(store);
+    return status;
+}
+
+enum status store_open(struct store **ret_store,
+                       char *ret_error,
+                       const struct store_options *options)
+{
+    char boot_id[STORE_BOOT_ID_BYTES];
+    const bool create = options->mode != STORE_EXISTING;
+    struct store *store = store_new(options, STORE_SCHEMA);
     enum status status = store_read_boot_id(boot_id, ret_error, options);
     if (status == OK) status = store_prepare(store, ret_error, options);
     if (status == OK) {

@@ -252,6 +252,7 @@ static grpc_byte_buffer *make_request(const struct client_export *export)
     struct writer writer = writer_make(memory, sizeof memory);
     pb_write_uint(&writer, 1, export->last_id);
     pb_write_uint(&writer, 2, export->certified ? 1 : 0);
+    pb_write_uint(&writer, 3, SUBDAG_FORMAT);
     CHECK(!writer.failed);
     grpc_slice slice = grpc_slice_from_copied_buffer((const char *)memory, writer.len);
     grpc_byte_buffer *request = grpc_raw_byte_buffer_create(&slice, 1);

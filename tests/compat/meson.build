@@ -26,3 +26,4 @@ foreach commit : ['5b4c319', '74df9e1']
     depends: [dsn_node, dsn_listener, dsn_tool, dsn_rollup, dsn_sequencer, dsn_feeder, cluster_submit],
     suite: 'compat', timeout: 400)
 endforeach
+subdir('migration')

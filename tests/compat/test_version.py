@@ -22,7 +22,7 @@ FORMATS = {
     "Snapshot": "consensus/tools/saved.h", "Sequencer state": "sequencer/state_store.h",
     "Mock sequencer log": "sequencer/mock_record.h", "Kernel configuration": "rollup-kernel/kernel/config.h",
     "Mesh": "consensus/mesh/mesh.h", "Pre-block header": "common/format/preblock.h",
-    "Envelope": "common/format/envelope.h",
+    "Envelope": "common/format/envelope.h", "`DATA/migration`": "consensus/migration/state_file.c",
 }
 
 

@@ -15,6 +15,7 @@ unit_tests = {
     'schedule'], dag_testing_dep, 120],
   'consensus/core': [['batch_table', 'batch_table_owed', 'certifier', 'checkpoint', 'core_genesis', 'core_hostile', 'core_owed', 'core_proofs', 'proposer'],
     core_world_dep, 120],
+  'consensus/migration': [['migration'], consensus_migration_dep, 60],
   'consensus/mesh': [['mesh', 'mesh_cipher', 'mesh_hello', 'mesh_hostile', 'mesh_queue', 'mesh_stream'], mesh_world_dep, 90],
   'consensus/store': [['batch_index', 'batch_log', 'batch_recover', 'disk_faults', 'history', 'storage', 'store', 'store_tail',
     'store_unreadable'],

@@ -1,0 +1,121 @@
+/* The old store and the end fix the list of batches, so a repetition appends the same ones, and the log skips those. */
+#include <inttypes.h>
+
+#include "common/crypto/hash_pages.h"
+#include "common/log.h"
+#include "consensus/migration/internal.h"
+
+static void note_executed(void *context, struct bytes bytes)
+{
+    const struct old_store *store = context;
+    struct digest digest;
+
+    hash_pages_root(&digest, bytes.data, bytes.len);
+    struct old_batch *batch = digest_index_get(store->log.batches, &digest);
+    if (batch != NULL) batch->executed = UINT64_MAX;
+}
+
+/* The log outlives the pre-blocks that executed its batches. Like the old node at a start, this takes own batches for
+ * executed if they precede the first one that a kept pre-block has, or the oldest kept pre-block. */
+static const struct old_batch *first_candidate(const struct old_store *store)
+{
+    const struct old_batch *batch = store->log.first_own;
+
+    if (!store->is_pruned) return batch;
+    while (batch != NULL && batch->executed == 0)
+        batch = batch->next_own;
+    if (batch == NULL) batch = store->log.first_own;
+    while (batch != NULL && batch->header.created_at <= store->oldest.timestamp)
+        batch = batch->next_own;
+    return batch;
+}
+
+static uint64_t count_unexecuted(const struct old_batch *batch)
+{
+    uint64_t count = 0;
+
+    for (; batch != NULL; batch = batch->next_own)
+        count += batch->executed == 0;
+    return count;
+}
+
+/* Takes as many transactions as fit: a full old batch has no room for an identity. */
+static enum status seal(struct batch_log *log, struct reader *transactions, struct batch_id id)
+{
+    struct batch_log_item item = {buffer_new(BUFFER_BATCH + BATCH_BYTES_MAX),
+                                  {.id = id, .own = true}};
+    struct writer writer = writer_make(item.buffer->data + BUFFER_BATCH, BATCH_BYTES_MAX);
+    struct reader ahead = *transactions;
+    struct bytes transaction;
+
+    while (batch_next_entry(&transaction, &ahead) &&
+           writer.len + batch_entry_bytes(transaction.len) <= BATCH_ENTRIES_BYTES_MAX) {
+        batch_append(&writer, transaction.data, transaction.len);
+        item.record.transactions++;
+        *transactions = ahead;
+    }
+    CHECK(item.record.transactions > 0);
+    batch_finish(&writer, &id);
+    item.record.bytes = (uint32_t)writer.len;
+    hash_pages_root(&item.record.digest, writer.data, writer.len);
+    const enum status status = batch_log_append(log, &item, 1);
+    buffer_unref(item.buffer);
+    return status;
+}
+
+static enum status seal_all(const struct migration *migration,
+                            struct old_store *store,
+                            const struct old_batch *batch,
+                            struct error_line *error)
+{
+    struct batch_id id = {.author = batch_author(migration->self, store->committee->epoch)};
+    struct batch_log *log = NULL;
+    char path[PATH_MAX];
+
+    snprintf(path, sizeof path, "%s/batches", migration->directory);
+    enum status status = batch_log_open(
+        &log, error->text, &(struct batch_log_options){.directory = path, .sync = SYNC_ALWAYS});
+    for (; status == OK && batch != NULL; batch = batch->next_own) {
+        struct reader transactions = reader_make(store->batch, batch->header.bytes);
+
+        if (batch->executed > 0) continue;
+        status = old_log_read(&store->log, store->batch, batch, error);
+        while (status == OK && transactions.left > 0) {
+            id.number++;
+            if (seal(log, &transactions, id) != OK)
+                status = error_line_set(error, ERR_IO, "%s: cannot be written", path);
+        }
+        if (status != ERR_MISSING) continue;
+        log_warn("migration: an own batch is torn or damaged, and is dropped");
+        status = OK;
+    }
+    batch_log_close(log);
+    if (status == OK) log_info("migration: %" PRIu64 " own batches are sealed again", id.number);
+    return status;
+}
+
+enum status carry_old_batches(const struct migration *migration,
+                              struct old_store *store,
+                              struct runs *runs,
+                              struct error_line *error)
+{
+    const struct old_batch *first = first_candidate(store);
+    bool has_hole = false;
+
+    if (count_unexecuted(first) == 0) return OK;
+    for (uint64_t index = migration->own.last.index + 1; index <= migration->votes.end.index;
+         index++) {
+        const enum status status = runs_read(runs, index, error);
+
+        if (status == ERR_IO) return status;
+        has_hole |= status != OK;
+        if (status == OK)
+            content_read(runs->subdag.bytes,
+                         &(struct content_reader){.on_batch = note_executed, .context = store});
+    }
+    if (!has_hole) return seal_all(migration, store, first, error);
+    log_warn("migration: %" PRIu64
+             " own batches are given up: pre-blocks that no member has kept may have executed them",
+             count_unexecuted(first));
+    return OK;
+}
