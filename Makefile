@@ -13,10 +13,10 @@ ARGS ?=
 .PHONY: help setup build test test-quick test-octez demo demo-octez run-dsn kill-dsn run-listener run-spammer run-sequencer \
 	run-rollup run-feeder run-observer run-operator bench bench-sweep bench-observer bench-rollup kernel-cost kernel-flood rollup-faults fuzz fuzz-seeded tsan power-loss under-fire epochs fire-drill mutations soak deb lint format clean
 
-.PHONY: bench-state bench-epochs operations programs
+.PHONY: bench-state bench-epochs operations programs test-arm64
 
 help: ## this list
-	@grep -hE '^[a-z-]+:.*##' $(MAKEFILE_LIST) | sed -E 's/^([a-z-]+):.*## /\1\t/' | \
+	@grep -hE '^[a-z0-9-]+:.*##' $(MAKEFILE_LIST) | sed -E 's/^([a-z0-9-]+):.*## /\1\t/' | \
 		awk -F'\t' '{ printf "  make %-15s %s\n", $$1, $$2 }'
 
 setup: ## install missing Debian packages (root or sudo)
@@ -111,6 +111,9 @@ fuzz: setup ## coverage-guided fuzzing of every decoder (SECONDS_EACH=60, DRIVER
 
 fuzz-seeded: build ## seeded changes of every decoder's corpus, in bulk (SECONDS_EACH=60); totals of both kinds
 	@FUZZ_DRIVERS="$(DRIVERS)" ./scripts/fuzz.sh seeded $(or $(SECONDS_EACH),60)
+
+test-arm64: ## cross-build the programs for arm64, and run the unit tests under qemu-user (Debian; ARGS="api": only this)
+	@./scripts/arm64.sh $(ARGS)
 
 tsan: setup ## the tests whose threads meet, and a cluster under load, under the thread sanitizer
 	@./scripts/tsan.sh

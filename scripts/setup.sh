@@ -5,6 +5,9 @@
 #   setup.sh deb     also what `make deb` needs
 #   setup.sh         also the test tools
 #   setup.sh lint    also ruff and mypy, from PyPI into build/lint-tools
+#   setup.sh arm64   the test tools, a cross compiler and qemu-user
+#
+# `setup.sh list-libraries` prints the libraries that a cross build needs for its target.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 
@@ -22,11 +25,14 @@ fi
 
 # These names must exist in every release of Debian and Ubuntu, so none may name a compiler's or library's release.
 build_packages=(
-    gcc libc6-dev make ninja-build meson pkgconf ccache python3 ca-certificates curl
+    gcc make ninja-build meson pkgconf ccache python3 ca-certificates curl protobuf-c-compiler
     clang lld llvm wabt binaryen python3-pip patchelf
-    libsodium-dev libssl-dev libgnutls28-dev libmicrohttpd-dev libcurl4-openssl-dev libevent-dev
-    librocksdb-dev libjansson-dev libgrpc-dev libprotobuf-c-dev protobuf-c-compiler
 )
+libraries=(
+    libc6-dev libsodium-dev libssl-dev libgnutls28-dev libmicrohttpd-dev libcurl4-openssl-dev libevent-dev
+    librocksdb-dev libjansson-dev libgrpc-dev libprotobuf-c-dev
+)
+build_packages+=("${libraries[@]}")
 [ "$(uname -m)" != x86_64 ] || build_packages+=(libipsec-mb-dev)
 
 test_packages=(
@@ -45,8 +51,10 @@ case "$*" in
 build) packages=("${build_packages[@]}") ;;
 deb) packages=("${build_packages[@]}" dpkg-dev) ;;
 "") packages=("${build_packages[@]}" "${test_packages[@]}") ;;
+arm64) packages=("${build_packages[@]}" "${test_packages[@]}" gcc-aarch64-linux-gnu qemu-user mmdebstrap) ;;
+list-libraries) exec echo "${libraries[@]}" libcmocka-dev ;;
 *)
-    echo "setup: unknown argument '$*': expected build, deb, lint or none" >&2
+    echo "setup: unknown argument '$*': expected build, deb, lint, arm64, list-libraries or none" >&2
     exit 2
     ;;
 esac
@@ -87,7 +95,7 @@ show_progress() {
 
 echo "setup: installing ${missing[*]}" >&2
 apt=("${as_root[@]}" env LC_ALL=C DEBIAN_FRONTEND=noninteractive apt-get
-    -o DPkg::Lock::Timeout=600 -o DPkg::Use-Pty=false -o Acquire::Retries=3)
+    -o DPkg::Lock::Timeout=600 -o DPkg::Use-Pty=false -o Acquire::Retries=3 -o APT::Keep-Downloaded-Packages=false)
 "${apt[@]}" update -qq
 mkdir -p build
 "${apt[@]}" install -y -q --no-install-recommends "${missing[@]}" 2>&1 | tee build/setup.log | show_progress || {

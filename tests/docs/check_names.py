@@ -69,12 +69,12 @@ def monitoring():
 
 
 def targets():
-    exist = set(re.findall(r"^([a-z-]+):.*## ", read(ROOT / "Makefile"), re.MULTILINE))
-    named = set(re.findall(r"`make ([a-z-]+)", read(ROOT / TARGETS)))
+    exist = set(re.findall(r"^([a-z0-9-]+):.*## ", read(ROOT / "Makefile"), re.MULTILINE))
+    named = set(re.findall(r"`make ([a-z0-9-]+)", read(ROOT / TARGETS)))
     for name in sorted(exist - named):
         findings.append(f"{TARGETS}: make {name} is not described")
     for page in PAGES:
-        for name in sorted(set(re.findall(r"(?:`|^    |&& |; )make ([a-z-]+)", read(page), re.MULTILINE)) - exist):
+        for name in sorted(set(re.findall(r"(?:`|^    |&& |; )make ([a-z0-9-]+)", read(page), re.MULTILINE)) - exist):
             findings.append(f"{page.relative_to(ROOT)}: there is no target make {name}")
 
 
