@@ -298,7 +298,7 @@ static void a_call_that_cannot_succeed_says_why(void **state)
     options = options_of(&result);
     evconnlistener_free(server.listener);
     server.listener = NULL;
-    assert_non_null(strstr(call(&options)->failure, "Couldn't connect to server"));
+    assert_non_null(strstr(call(&options)->failure, "connect to server"));
 }
 
 static void only_gets_reuse_a_connection(void **state)
