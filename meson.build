@@ -27,8 +27,8 @@ libcurl = dependency('libcurl', version: '>= 7.87')
 libevent = dependency('libevent')
 rocksdb = dependency('rocksdb')
 protobuf_c = dependency('libprotobuf-c')
-# Core version 29 is gRPC 1.51. docs/dependencies.md lists the private interfaces to check before raising the bound.
-dependency('gpr', version: ['>= 29', '< 30'])
+# Core version 29 is gRPC 1.51.
+dependency('gpr', version: '>= 29')
 grpc = declare_dependency(dependencies: [cc.find_library('grpc'), cc.find_library('gpr')])
 jansson = dependency('jansson')
 threads = dependency('threads')
@@ -38,6 +38,8 @@ foreach folder : ['common', 'proto', 'consensus/order', 'consensus/core', 'conse
     'consensus/history', 'consensus/migration', 'consensus/api', 'consensus/signer', 'consensus/node', 'rollup-kernel', 'sequencer', 'observer', 'consensus/tools', 'clients/c', 'packaging']
   subdir(folder)
 endforeach
+alias_target('programs', dsn_tool, dsn_node, dsn_signer, dsn_sequencer, dsn_feeder, dsn_observer, dsn_rollup, dsn_listener,
+  dsn_spammer, libdsn)
 
 if get_option('tests')
   cmocka = dependency('cmocka')

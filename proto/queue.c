@@ -3,7 +3,6 @@
 #include <grpc/grpc.h>
 
 #include <dlfcn.h>
-#include <grpc/support/log.h>
 #include <grpc/support/time.h>
 #include <pthread.h>
 #include <signal.h>
@@ -11,7 +10,6 @@
 #include <time.h>
 
 #include "common/handover.h"
-#include "common/log.h"
 
 /* gRPC documents that an empty batch on a call puts its tag into the call's queue at once, from any
  * thread. The call of a channel that leads nowhere serves for it. */
@@ -20,11 +18,6 @@ struct queue {
     grpc_channel *nowhere;
     grpc_call *post_call;
 };
-
-static void log_grpc(gpr_log_func_args *line)
-{
-    log_debug("grpc: %s", line->message);
-}
 
 /* Debian builds Abseil for debugging: then each lock that gRPC takes is entered into a graph of all locks, which is searched
  * for cycles. The switch is absl::SetMutexDeadlockDetectionMode (absl/synchronization/mutex.h) and has no name in C; an
@@ -49,7 +42,8 @@ struct queue *queue_open(void)
     sigset_t before;
     sigfillset(&all);
     CHECK(pthread_sigmask(SIG_SETMASK, &all, &before) == 0);
-    gpr_set_log_function(log_grpc);
+    /* gRPC writes to stderr in its own format, even for a client's failed handshake. */
+    CHECK(setenv("GRPC_VERBOSITY", "NONE", 0) == 0);
     /* Names are looked up as every other program of the machine does; c-ares, gRPC's own choice,
      * does not read all of that configuration, and leaks. Whoever set the variable means it. */
     CHECK(setenv("GRPC_DNS_RESOLVER", "native", 0) == 0);

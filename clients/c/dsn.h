@@ -18,8 +18,8 @@
  *
  * To build with it, give the compiler what `pkg-config --cflags --libs dsn` prints.
  *
- * The library runs on gRPC, which a process has once: gRPC's own log is switched off, and GRPC_DNS_RESOLVER is
- * set to "native" when the library is loaded, unless the environment has it. */
+ * The library runs on gRPC, which a process has once. When it is loaded, it sets GRPC_VERBOSITY to "NONE" and
+ * GRPC_DNS_RESOLVER to "native", unless the environment has them. */
 #ifndef CLIENTS_C_DSN_H
 #define CLIENTS_C_DSN_H
 

@@ -6,10 +6,11 @@
 #include "clients/c/internal.h"
 #include "proto/proto.h"
 
-/* gRPC's client would set it at the first dsn_open, when other threads may be reading the environment. */
-__attribute__((constructor)) static void choose_resolver(void)
+/* gRPC's client would set them at the first dsn_open, when other threads may be reading the environment. */
+__attribute__((constructor)) static void configure_grpc(void)
 {
     CHECK(setenv("GRPC_DNS_RESOLVER", "native", 0) == 0);
+    CHECK(setenv("GRPC_VERBOSITY", "NONE", 0) == 0);
 }
 
 enum dsn_result fail(struct dsn_error *error, enum dsn_result result, const char *format, ...)

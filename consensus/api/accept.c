@@ -38,6 +38,11 @@ uint32_t api_accept_bound(void)
     return (uint32_t)bound;
 }
 
+int api_accept_limit(void)
+{
+    return (int)u64_min((uint64_t)bound, API_DESCRIPTORS_MAX);
+}
+
 uint64_t api_accept_refused(void)
 {
     return atomic_load_explicit(&refused, memory_order_relaxed);

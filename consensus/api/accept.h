@@ -2,7 +2,7 @@
  *
  * gRPC accepts without a bound, and when the process has no descriptor left its listener fails for
  * good: whoever opens a thousand connections that say nothing would close the port until the next
- * restart, and leave none for the files of the store. gRPC has no setting for that, so accept4 is
+ * restart, and leave none for the files of the store. gRPC 1.51 has no setting for that, so accept4 is
  * defined here, which the dynamic linker prefers to the C library's: a connection that would take a
  * descriptor of the upper half is closed at once. Descriptors are given lowest first, so the number of
  * a new one says how many are open. Connections that do not speak are cut by the handshake timeout of
@@ -23,6 +23,9 @@
  * them from clients of the ports named below. To be called once, before any other thread runs. Returns
  * what clients may have. */
 uint32_t api_accept_bound(void);
+
+/* What api_accept_bound returned, or API_DESCRIPTORS_MAX if it was not called. */
+int api_accept_limit(void);
 
 /* A port that gRPC listens on; its connections get the congestion control of common/congestion.h. The
  * other servers (mesh, HTTP) bound their connections themselves. The newest API_PORTS_MAX ones count. */

@@ -101,11 +101,20 @@ static grpc_arg argument(const char *key, int value)
     return arg;
 }
 
-static grpc_server *make_server(bool grows_windows, bool decompresses)
+static grpc_server *make_server(const struct port *port)
 {
+    const bool decompresses = port->api->options.allows_compression;
     const int algorithms =
         decompresses ? (1 << GRPC_COMPRESS_ALGORITHMS_COUNT) - 1 : 1 << GRPC_COMPRESS_NONE;
+    const bool takes_transactions = port == &port->api->transactions_port;
+    /* The proxy is on loopback, and gives distant clients a large window itself. */
+    const bool grows_windows = takes_transactions && port->api->proxy == NULL && window_install();
     grpc_arg args[] = {
+#ifdef GRPC_ARG_MAX_ALLOWED_INCOMING_CONNECTIONS
+        /* Leaves a quarter of the descriptors free even if gRPC does not call our accept4. */
+        argument(GRPC_ARG_MAX_ALLOWED_INCOMING_CONNECTIONS,
+                 api_accept_limit() / (takes_transactions ? 1 : 2)),
+#endif
         /* Two nodes on one port is a mistake, not a feature. */
         argument(GRPC_ARG_ALLOW_REUSEPORT, 0),
         argument(GRPC_ARG_MAX_RECEIVE_MESSAGE_LENGTH, API_RECEIVE_BYTES_MAX),
@@ -148,8 +157,7 @@ enum status port_open(struct port *port,
     *port = (struct port){.api = api, .services = services, .service_names = service_names};
     port->shutdown_tag.run = on_shutdown;
     link_init(&port->calls);
-    port->server = make_server(port == &api->transactions_port && window_install(),
-                               api->options.allows_compression);
+    port->server = make_server(port);
     CHECK(port->server != NULL);
     grpc_server_register_completion_queue(port->server, queue_completions(api->queue), NULL);
     grpc_server_credentials *credentials = api->tls != NULL

@@ -7,6 +7,9 @@
 #define CONSENSUS_API_TLS_H
 
 #include <grpc/grpc_security.h>
+#if __has_include(<grpc/credentials.h>)
+#include <grpc/credentials.h>
+#endif
 
 #include "common/access/access.h"
 

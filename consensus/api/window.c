@@ -1,11 +1,15 @@
 #include "consensus/api/window.h"
 
 #include <dlfcn.h>
+#include <grpc/grpc.h>
 #include <stdatomic.h>
 
 #include "common/format/format.h"
 
 #define HOOK_SYMBOL "_ZN9grpc_core6chttp252g_test_only_transport_target_window_estimates_mockerE"
+
+/* The core version of gRPC 1.51. No header declares the hook, so its layout is unknown in any other release. */
+#define HOOK_CORE_VERSION "29.0.0"
 
 /* The intake is the bottleneck while calls wait for it, or waited for this share of the last period. */
 #define SATURATED_PERCENT 75u
@@ -58,8 +62,9 @@ bool window_install(void)
 {
     static const struct hook_methods methods = {.next_window = next_window};
     static struct hook hook = {&methods};
-    struct hook **installed = dlsym(RTLD_DEFAULT, HOOK_SYMBOL);
 
+    if (strcmp(grpc_version_string(), HOOK_CORE_VERSION) != 0) return false;
+    struct hook **installed = dlsym(RTLD_DEFAULT, HOOK_SYMBOL);
     if (installed != NULL && *installed == NULL) *installed = &hook;
     return installed != NULL;
 }

@@ -24,7 +24,7 @@ struct window_meter {
     bool was_saturated; /* in the last period */
 };
 
-/* False if this gRPC has no such hook. The probe must then stay off. */
+/* False unless this is gRPC 1.51 and has the hook. The probe must then stay off. */
 bool window_install(void);
 
 /* Reports the port's state from now until the next report. */

@@ -2,6 +2,9 @@
 
 #include <grpc/byte_buffer_reader.h>
 #include <grpc/grpc_security.h>
+#if __has_include(<grpc/credentials.h>)
+#include <grpc/credentials.h>
+#endif
 #include <grpc/support/alloc.h>
 #include <grpc/support/time.h>
 #include <poll.h>
@@ -110,6 +113,8 @@ static const char *explain(const char *details)
 {
     if (strstr(details, "wrong version number") != NULL)
         return "it speaks no TLS there (http:// in place of https://?)";
+    if (strstr(details, "certificate verify failed") != NULL)
+        return "its TLS certificate has expired, or no trusted authority signed it";
     if (strstr(details, "failed to connect") != NULL && strstr(details, "Socket closed") != NULL)
         return "it closes connections at once (https:// in place of http://?)";
     return details;
