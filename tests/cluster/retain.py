@@ -36,6 +36,7 @@ class Rollup(http.server.BaseHTTPRequestHandler):
     """A rollup that has applied so many pre-blocks for good; in mode reveal, so many are cemented."""
 
     applied, cemented, modes = 0, 0, (0, 0)  # modes: then and now
+    has_settings = True  # a kernel of release 5b4c319 has only /mode
     record = ""  # of its committee
     failures = None  # of the question for what is cemented; None: it is answered
     commitment = {"inbox_level": 7}  # or None, or 404
@@ -54,6 +55,8 @@ class Rollup(http.server.BaseHTTPRequestHandler):
         then = "/block/7/" in self.path
         answer = (Rollup.commitment if "commitment" in self.path else 7 if "cemented/level" in self.path
                   else Rollup.record if "/authorities/" in self.path
+                  else "01" if self.path.endswith("/mode")
+                  else None if "settings" in self.path and not Rollup.has_settings
                   else f"{self.modes[not then]:02x}00" if "settings" in self.path
                   else f"{self.cemented if then else self.applied:016x}")
         body = json.dumps(answer).encode()
@@ -84,8 +87,11 @@ def rollup_needs_it(cluster, load):
     until(lambda: oldest() == 71, 30, lambda: f"71 is the oldest: {oldest()}")
     Rollup.failures = 0
     until(lambda: Rollup.failures >= 4, 30, "it was asked, and had time to act on an error")
+    Rollup.has_settings = False  # while no poll gets that far
     Rollup.failures = None
     check(oldest() == 71, f"what is not cemented is forgotten: {oldest()}")
+    Rollup.cemented = 80
+    until(lambda: oldest() == 81, 30, lambda: f"81 is the oldest: {oldest()}")
     Rollup.applied = Rollup.cemented = 1 << 60
     step("what a rollup has not applied for good, or cemented, is kept")
 
