@@ -1,6 +1,6 @@
 # Nodes, sequencer, observer, local rollup node and tools in one image.
 #
-#   docker build -f docker/Dockerfile -t dsn .
+#   docker build -f docker/Dockerfile --build-arg SOURCE_COMMIT="$(git rev-parse HEAD)" -t dsn .
 #
 # The first stage builds the Debian package, and the second installs it with its run-time libraries.
 # tests/packaging/image.py runs the first stage's steps.
@@ -11,6 +11,8 @@ WORKDIR /src
 COPY scripts/setup.sh scripts/
 RUN ./scripts/setup.sh deb
 COPY . .
+# The context has no .git. Without this argument, --version says that the commit is unknown.
+ARG SOURCE_COMMIT
 RUN make deb
 
 FROM ${BASE}

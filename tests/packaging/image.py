@@ -35,7 +35,7 @@ def build_stage(cluster: Cluster, context: pathlib.Path, source: pathlib.Path, s
             cluster.run("cp", "-a", f"{context}/{origin}", source / folder)
         elif instruction == "RUN":
             run_in(cluster, source, rest)
-        else:
+        elif (instruction, rest) != ("ARG", "SOURCE_COMMIT"):
             check((instruction, rest) == ("WORKDIR", "/src"), f"this test cannot run {instruction} {rest}")
     check(not (source / "build/release/tests").exists(), "the image builds tests")
     step("the build stage runs on the build context")
