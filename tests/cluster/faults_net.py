@@ -161,6 +161,7 @@ def foreign_member(fire, seconds):
             for service in (PRIMARY, WORKER):
                 shut_out(fire, n, service, context)
         pause(seconds)
+        fire.stream_goes_on(ALL, 5)
         check(node.is_alive(), f"the stranger ended: {node.tail()}")
         log = node.log.read_text()
         check(": up" not in log, f"the stranger got in: {log}")
