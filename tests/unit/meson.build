@@ -85,9 +85,9 @@ test('posting',
     include_directories: root, dependencies: [sequencer_pure_dep, rollup_node_dep, cmocka]),
   suite: 'unit', timeout: 300)
 
-test('dag_property',
-  executable('test_dag_property', 'consensus/order/test_dag_property.c', dependencies: dag_testing_dep),
-  args: get_option('b_sanitize') == 'none' ? [] : ['2'], suite: 'unit', timeout: 120)
+dag_property = executable('test_dag_property', 'consensus/order/test_dag_property.c', dependencies: dag_testing_dep)
+test('dag_property', dag_property, suite: 'sim', timeout: 120)
+test('dag_property_full', dag_property, suite: ['unit', 'full'], timeout: 300)
 
 # Two threads and a mailbox, with a race if asked: `make tsan` must see it.
 executable('race', 'common/race.c', include_directories: root, dependencies: [common_dep, threads])

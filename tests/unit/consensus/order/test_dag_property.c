@@ -203,12 +203,12 @@ static void restarts_change_nothing(void **state)
 
 /* ---- sensitivity ----------------------------------------------------------------------------- */
 
-/* Worlds in which two views of an oracle with this bug disagree. */
-static uint32_t count_divergent_worlds(enum oracle_bug bug)
+/* Whether two views of an oracle with this bug disagree in some world. */
+static bool diverges(enum oracle_bug bug)
 {
-    uint32_t divergent = 0;
+    bool divergent = false;
 
-    for (uint32_t number = 0; number < worlds; number++) {
+    for (uint32_t number = 0; number < worlds && !divergent; number++) {
         struct setup setup;
         struct oracle *oracles = calloc(VIEWS, sizeof *oracles);
         bool agree = true;
@@ -222,7 +222,7 @@ static uint32_t count_divergent_worlds(enum oracle_bug bug)
             for (uint32_t other = 0; other < view; other++)
                 agree = agree && oracle_agrees(&oracles[other], &oracles[view]);
         }
-        divergent += !agree;
+        divergent = !agree;
         for (uint32_t view = 0; view < VIEWS; view++)
             oracle_free(&oracles[view]);
         free(oracles);
@@ -252,10 +252,10 @@ static void plausible_wrong_rules_are_caught(void **state)
     uint32_t undetected = 0;
 
     for (int bug = 0; bug < ORACLE_BUGS; bug++) {
-        uint32_t divergent = count_divergent_worlds((enum oracle_bug)bug);
-        print_message("%-40s %u of %u worlds diverge\n", names[bug], divergent, worlds);
-        undetected += bug != ORACLE_RIGHT && divergent == 0;
-        assert_true(bug != ORACLE_RIGHT || divergent == 0);
+        const bool divergent = diverges((enum oracle_bug)bug);
+        print_message("%-40s %s\n", names[bug], divergent ? "diverges" : "agrees");
+        undetected += bug != ORACLE_RIGHT && !divergent;
+        assert_true(bug != ORACLE_RIGHT || !divergent);
     }
     assert_int_equal(undetected, 0);
 }
