@@ -80,6 +80,12 @@ def find(text, wanted):
             return at, end
 
 
+def write(path, text):
+    """An unchanged file keeps its time, so that a new seed in the table compiles nothing."""
+    if not path.exists() or path.read_text(encoding="utf-8") != text:
+        path.write_text(text, encoding="utf-8")
+
+
 def main():
     table_path, root, out, *files = sys.argv[1:]
     table = read_table(table_path)
@@ -90,12 +96,12 @@ def main():
         text = mutate(text, [(name, number, edit) for name, number in numbers.items() for edit in edits(table[name])
                              if edit[0] == file])
         head = '#include "tests/sim/mutation.h"\n#line 1 "' + file + '"\n'
-        (out / file.replace("/", "_")).write_text(head + text, encoding="utf-8")
+        write(out / file.replace("/", "_"), head + text)
     used = {edit[0] for name in numbers for edit in edits(table[name])}
     if used != set(files):
         sys.exit(f"mutate.py: the build names {sorted(files)}, the table {sorted(used)}")
     names = "".join(f'    "{name}", \\\n' for name in numbers)
-    (out / "mutation_names.h").write_text(f"#define MUTATION_NAMES \\\n{names}\n", encoding="ascii")
+    write(out / "mutation_names.h", f"#define MUTATION_NAMES \\\n{names}\n")
 
 
 if __name__ == "__main__":

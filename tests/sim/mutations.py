@@ -1,78 +1,154 @@
 #!/usr/bin/env python3
-"""Shows that each bug of mutations.ini is detected, and by which seed. A run that fails with the switch on counts
-when the same seed passes with it off. Exit code 1 when a bug is not detected."""
+"""Checks that each bug in mutations.ini is detected: a run fails with the bug and passes without it.
+
+The recorded seed is tried first. If a change has made it miss the bug, the seeds after it are searched.
+"""
 
 import argparse
+import collections
 import concurrent.futures
 import os
 import pathlib
+import re
+import signal
 import subprocess
 import sys
+import threading
 
 from mutate import read_table
 
 FAILURES = {3: "crash", 4: "safety", 5: "liveness"}
+CRASH_SIGNALS = (signal.SIGSEGV, signal.SIGBUS, signal.SIGFPE, signal.SIGABRT)
+
+control_locks = collections.defaultdict(threading.Lock)
+control_results = {}
 
 
-def run(args, entry, seed, mutation):
-    """(exit code, first line of the reason) of one seed."""
-    program = pathlib.Path(args.programs) / (entry.get("program", "sim") + "_mutated")
-    command = [str(program), *entry.get("run", "").split(), "--seed", str(seed)]
-    environment = dict(os.environ)
-    environment.pop("SIM_MUTATION", None)
-    if entry.get("program", "sim").startswith("sim"):
+class NotDetected(Exception):
+    pass
+
+
+def command_of(args, entry, seed):
+    program = entry.get("program", "sim")
+    command = [str(args.programs / f"{program}_mutated"), *entry.get("run", "").split()]
+    if program.startswith("sim"):
         if "--seconds" not in command:
             command += ["--seconds", str(args.seconds)]
         command += ["--check", "16"]
-    if mutation and "bug" in entry:
-        command += ["--bug", entry["bug"]]
-    elif mutation:
-        environment["SIM_MUTATION"] = mutation
+    return (*command, "--seed", str(seed)) if seed is not None else tuple(command)
+
+
+def failure_of(args, command, mutation="none"):
+    """What the program found, or None if it passed. Any other ending proves nothing."""
     try:
-        done = subprocess.run(command, env=environment, stdin=subprocess.DEVNULL, capture_output=True,
-                              timeout=args.timeout, check=False)
-    except subprocess.TimeoutExpired:
-        return 5, "does not end"
-    lines = done.stderr.decode(errors="replace").splitlines()
-    reason = next((line.split(": ", 2)[-1] for line in lines if line.startswith("sim: ")), "")
-    return (3 if done.returncode < 0 else done.returncode), reason
+        done = subprocess.run(command, env={**os.environ, "SIM_MUTATION": mutation}, stdin=subprocess.DEVNULL,
+                              capture_output=True, text=True, errors="replace", timeout=args.timeout, check=False)
+    except (subprocess.TimeoutExpired, OSError) as error:
+        raise NotDetected(error) from error
+    if done.returncode == 0:
+        return None
+    if -done.returncode in CRASH_SIGNALS:
+        return f"crash: {signal.Signals(-done.returncode).name}"
+    if cmocka := re.search(r"^\[  FAILED  \] (\w+)$", done.stdout, re.MULTILINE):
+        return f"unit test: {cmocka[1]}"
+    if done.returncode not in FAILURES:
+        raise NotDetected(f"{' '.join(command)} exits with {done.returncode}: {done.stderr[-200:].strip()}")
+    reason = re.search(r"^sim: (?:[A-Z]+: )?(.*)", done.stderr, re.MULTILINE)
+    return FAILURES[done.returncode] + (f": {reason[1]}" if reason else "")
 
 
-def detect(args, name, entry):
-    """The line of the table, and whether it is good."""
-    seeds = int(entry.get("seeds", args.seeds))
-    begin = int(entry.get("begin", 1))
-    for seed in range(begin, begin + seeds):
-        code, reason = run(args, entry, seed, name)
-        if code == 0:
-            continue
-        if code not in FAILURES:
-            return f"{name:40} seed {seed} ends with {code}: {reason}", False
-        clean = run(args, entry, seed, None)[0] == 0
-        tried = seed - begin + 1
-        text = f"{name:40} {tried:3} seed{'s' if tried > 1 else ' '}  {FAILURES[code]:8}  {reason[:70]}"
-        return text + ("" if clean else "  BUT IT FAILS WITHOUT THE BUG TOO"), clean
-    return f"{name:40} NOT DETECTED in {seeds} seeds", False
+def check_control(args, command):
+    """Mutations with the same command share one run without a bug."""
+    with control_locks[command]:
+        if command not in control_results:
+            control_results[command] = failure_of(args, command)
+    if failure := control_results[command]:
+        raise NotDetected(f"{' '.join(command)} also fails without the bug: {failure}")
+
+
+def detect(args, entry):
+    """The detecting seed (None for a scripted test) and the failure."""
+    first = entry.getint("seed")
+    seeds = [None] if first is None else range(first, first + args.seeds)
+    for seed in seeds:
+        command = command_of(args, entry, seed)
+        if "bug" in entry:
+            failure = failure_of(args, (*command, "--bug", entry["bug"]))
+        else:
+            failure = failure_of(args, command, entry.name)
+        if failure:
+            check_control(args, command)
+            return seed, failure
+    if first is None:
+        raise NotDetected("its test passes with the bug")
+    advice = "raise --seeds, or script the schedule" if args.refresh else "run `make mutations ARGS=--refresh`"
+    raise NotDetected(f"{len(seeds)} seeds pass with the bug: {advice}")
+
+
+def record_seed(path, name, seed):
+    line = rf"(^\[{re.escape(name)}\]$.*?^seed = )\d+"
+    path.write_text(re.sub(line, rf"\g<1>{seed}", path.read_text(), count=1, flags=re.MULTILINE | re.DOTALL))
+
+
+def choose(args):
+    """This shard's entries. Those with the same command stay together."""
+    table = read_table(args.table)
+    groups = collections.defaultdict(list)
+    for name in table.sections():
+        if args.only in name:
+            groups[command_of(args, table[name], table[name].get("seed"))].append(table[name])
+    index, count = args.shard
+    return [entry for group in list(groups.values())[index - 1::count] for entry in group]
+
+
+def shard(text):
+    index, count = map(int, text.split("/"))
+    if not 1 <= index <= count:
+        raise ValueError
+    return index, count
+
+
+def arguments():
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("--programs", type=pathlib.Path, default="build/release/tests/sim",
+                        help="folder of the mutated programs")
+    parser.add_argument("--table", type=pathlib.Path, default=pathlib.Path(__file__).with_name("mutations.ini"))
+    parser.add_argument("--refresh", action="store_true", help="write the detecting seeds to the table")
+    parser.add_argument("--seeds", type=int, help="seeds to search (default: 60, or 1000 with --refresh)")
+    parser.add_argument("--seconds", type=int, default=20, help="simulated seconds of faults")
+    parser.add_argument("--timeout", type=float, default=900, help="seconds after which a run counts as an error")
+    parser.add_argument("--jobs", type=int, default=os.cpu_count())
+    parser.add_argument("--only", default="", help="names that contain this")
+    parser.add_argument("--shard", type=shard, default="1/1", metavar="K/N", help="run part K of N")
+    args = parser.parse_args()
+    if args.seeds is None:
+        args.seeds = 1000 if args.refresh else 60
+    return args
 
 
 def main():
-    parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("--programs", default="build/release/tests/sim", help="folder of the mutated programs")
-    parser.add_argument("--seeds", type=int, default=60, help="seeds tried for each that does not say otherwise")
-    parser.add_argument("--seconds", type=int, default=20, help="simulated seconds of faults")
-    parser.add_argument("--timeout", type=int, default=120, help="seconds of one run")
-    parser.add_argument("--jobs", type=int, default=os.cpu_count())
-    parser.add_argument("--only", help="names that contain this")
-    args = parser.parse_args()
-    table = read_table(pathlib.Path(__file__).with_name("mutations.ini"))
-    chosen = [(name, dict(table[name])) for name in table.sections() if not args.only or args.only in name]
+    args = arguments()
+    entries = choose(args)
+    if not entries:
+        sys.exit(f"{args.table}: no mutation matches --only and --shard")
+    detected = stale = 0
     with concurrent.futures.ThreadPoolExecutor(args.jobs) as pool:
-        good = 0
-        for line, detected in pool.map(lambda item: detect(args, *item), chosen):
-            print(line, flush=True)
-            good += detected
-    print(f"{good} of {len(chosen)} detected")
-    sys.exit(good != len(chosen))
+        for entry, future in [(entry, pool.submit(detect, args, entry)) for entry in entries]:
+            try:
+                seed, failure = future.result()
+            except NotDetected as reason:
+                print(f"{entry.name:48} NOT DETECTED: {reason}", flush=True)
+                continue
+            detected += 1
+            print(f"{entry.name:48} {'' if seed is None else f'seed {seed}':9} {failure[:90]}", flush=True)
+            if seed != entry.getint("seed"):
+                stale += 1
+                if args.refresh:
+                    record_seed(args.table, entry.name, seed)
+    if stale:
+        print(f"outdated seeds: {stale};", "recorded" if args.refresh else "run `make mutations ARGS=--refresh`")
+    print(f"{detected} of {len(entries)} detected")
+    sys.exit(detected != len(entries))
 
 
 if __name__ == "__main__":

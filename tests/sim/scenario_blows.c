@@ -298,9 +298,10 @@ static const char help[] =
     "Usage: scenario_blows WHAT [--every N] [--bug headers|votes|...] [--verbose]\n"
     "WHAT: power, crash, turns, absence, old-copies. --every N: one instant in N (1). SIM_SEEDS "
     "(percent) "
-    "scales it.\n";
+    "scales it.\n"
+    "--nodes N: the largest committee of absence and old-copies (7).\n";
 
-static int play(const char *what)
+static int play(const char *what, uint32_t nodes_max)
 {
     if (strcmp(what, "power") == 0) {
         at_every_instant("power", power, 7);
@@ -312,12 +313,12 @@ static int play(const char *what)
         in_turn("wipes", true, 4, 3);
     } else if (strcmp(what, "absence") == 0) {
         for (int forget = 0; forget < 2; forget++) {
-            absence(false, 7, forget);
-            absence(true, 7, forget);
-            absence(true, 4, forget);
+            absence(false, nodes_max, forget);
+            absence(true, nodes_max, forget);
+            if (nodes_max > 4) absence(true, 4, forget);
         }
     } else if (strcmp(what, "old-copies") == 0) {
-        for (uint32_t nodes = 4; nodes <= 7; nodes += 3) {
+        for (uint32_t nodes = 4; nodes <= nodes_max; nodes += 3) {
             old_copies(nodes, FEW_ROUNDS, FEW_ROUNDS, false);
             old_copies(nodes, MANY_ROUNDS, MANY_ROUNDS, true);
             old_copies(nodes, 1, MANY_ROUNDS, false);
@@ -336,12 +337,14 @@ int main(int count, char **arguments)
     struct sim_options options = sim_options_default();
 
     for (int i = 2; i < count;) {
-        int used = sim_options_parse(&options, count - i, arguments + i);
+        int used;
 
         if (strcmp(arguments[i], "--verbose") == 0) verbose = true;
         if (strcmp(arguments[i], "--every") == 0 && i + 1 < count) {
             every = (unsigned)atoi(arguments[i + 1]);
             used = 2;
+        } else {
+            used = sim_options_parse(&options, count - i, arguments + i);
         }
         if (used <= 0 || every == 0) return 2;
         i += used;
@@ -353,5 +356,5 @@ int main(int count, char **arguments)
     bug = options.bug;
     if (scale != NULL && atoi(scale) > 0 && atoi(scale) < 100)
         every *= 100u / (unsigned)atoi(scale);
-    return play(arguments[1]);
+    return play(arguments[1], options.nodes);
 }

@@ -70,12 +70,13 @@ static bool measure(uint32_t nodes, uint32_t down)
            each[MESSAGES] < 3.0 * nodes;
 }
 
-int main(void)
+int main(int count, char **words)
 {
     static const uint32_t committees[][2] = {{4, 0}, {7, 0}, {7, 2}, {13, 0}, {25, 0}, {50, 0}};
 
     printf("nodes,down,rounds_per_beat,checks,signatures,messages,bytes,rounds_per_mb\n");
     for (size_t i = 0; i < sizeof committees / sizeof committees[0]; i++) {
+        if (count > 1 && strcmp(words[1], "short") == 0 && committees[i][0] > 13) break;
         if (measure(committees[i][0], committees[i][1])) continue;
         fprintf(stderr, "scenario_cost: that is too much\n");
         return 1;

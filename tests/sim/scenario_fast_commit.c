@@ -288,7 +288,7 @@ int main(int count, char **arguments)
 {
     const struct commit_parameters all = {.stride = 1, .fast = true, .every = true};
     const char *scale = getenv("SIM_SEEDS");
-    uint64_t seeds = 30;
+    uint64_t seeds = count > 1 && strcmp(arguments[1], "short") == 0 ? 2 : 30;
 
     if (count > 2 && strcmp(arguments[1], "--trace") == 0) {
         traced = true;

@@ -94,14 +94,16 @@ static void play_checkpoint(void)
 
 int main(int count, char **words)
 {
+    const unsigned instants = count > 1 && strcmp(words[1], "short") == 0 ? 1 : INSTANTS;
+
     play_checkpoint();
     if (count > 1 && strcmp(words[1], "checkpoint") == 0) return 0;
     for (enum step step = WISHED; step < STEPS; step++) {
-        for (unsigned instant = 0; instant < INSTANTS; instant++) {
+        for (unsigned instant = 0; instant < instants; instant++) {
             play(step, instant, 0, instant % 2 == 0 ? DISK_KEEPS_NOTHING : DISK_KEEPS_SOME);
             play(step, instant, 2, instant % 2 == 0 ? DISK_KEEPS_SOME : DISK_KEEPS_NOTHING);
         }
     }
-    printf("%u losses of power, and as many handovers\n", 2 * STEPS * INSTANTS);
+    printf("%u losses of power, and as many handovers\n", 2 * STEPS * instants);
     return 0;
 }

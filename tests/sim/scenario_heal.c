@@ -131,9 +131,8 @@ int main(int count, char **words)
                                                      {.stride = 1, .fast = true, .every = true}};
     bool good = true;
 
-    (void)words;
-    if (count > 1)
-        return measure(4, &rules[4], false) ? 0 : FAILURE_LIVENESS; /* for mutations.py: one case */
+    if (count > 1 && strcmp(words[1], "short") == 0)
+        return measure(4, &rules[4], false) && measure(4, &rules[4], true) ? 0 : FAILURE_LIVENESS;
     for (uint32_t nodes = 4; nodes <= 7; nodes += 3)
         for (size_t i = 0; i < sizeof rules / sizeof rules[0]; i++)
             for (int breaks = 0; breaks < 2; breaks++)

@@ -122,8 +122,9 @@ static bool check_bounds(void)
     return good;
 }
 
-int main(void)
+int main(int count, char **words)
 {
+    if (count > 1 && strcmp(words[1], "short") == 0) return check_closed_forms() ? 0 : 1;
     const bool close = check_closed_forms();
 
     return check_bounds() && close ? 0 : 1;

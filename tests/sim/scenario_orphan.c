@@ -106,10 +106,12 @@ static void play(uint64_t seed, uint64_t wait_ms, unsigned blows, bool is_hidden
 
 int main(int count, char **words)
 {
+    const bool is_short = count == 2 && strcmp(words[1], "short") == 0;
     uint64_t seed = 1;
 
     if (count == 3 && strcmp(words[1], "--seed") == 0) seed = strtoull(words[2], NULL, 10);
     for (uint64_t wait_ms = 0; wait_ms <= LAST_MS; wait_ms += STEP_MS) {
+        if (is_short && wait_ms != STEP_MS) continue;
         for (unsigned way = 0; way < 4; way++) {
             hands_over = way >= 2;
             play(seed, wait_ms, 1, way % 2 == 1);

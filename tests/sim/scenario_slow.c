@@ -4,6 +4,7 @@
  * pre-block. For the others the worst is one that is a little slow: it is waited for (docs/protocol/batches.md).
  * Or its link from one other member is cut, and it has to ask for that one's batches; or they come late, and it must not. */
 #include <stdio.h>
+#include <stdlib.h>
 
 #include "tests/sim/world.h"
 
@@ -117,7 +118,8 @@ static struct latencies measure(uint64_t delay_us, struct trouble trouble)
     return mean;
 }
 
-int main(void)
+/* With a number, only that case runs, counted from 1. */
+int main(int count, char **words)
 {
     static const char *const streams[] = {[WHOLE] = "", [LATE] = ", one late", [CUT] = ", one cut"};
     static const struct {
@@ -132,8 +134,14 @@ int main(void)
         {50, {1, 10, WHOLE}, {1800, 235}}, {1, {1, 1, CUT}, {250, 13}},
         {50, {1, 1, CUT}, {1000, 235}},    {1, {1, 1, LATE}, {400, 13}},
     };
+    const size_t only = count > 1 ? strtoul(words[1], NULL, 10) : 0;
 
+    if (count > 1 && (only == 0 || only > sizeof cases / sizeof cases[0])) {
+        fprintf(stderr, "scenario_slow: %s: expected the number of a case\n", words[1]);
+        return 2;
+    }
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+        if (only != 0 && only != i + 1) continue;
         const struct latencies mean = measure(1000 * cases[i].delay_ms, cases[i].trouble);
 
         printf(

@@ -230,9 +230,9 @@ static void play(uint32_t nodes, uint64_t gaps)
     world_close(&world);
 }
 
-int main(void)
+int main(int count, char **words)
 {
     play(4, 40);
-    play(25, 2);
+    if (count < 2 || strcmp(words[1], "short") != 0) play(25, 2);
     return 0;
 }
