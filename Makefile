@@ -165,12 +165,13 @@ deb: ## Debian packages of programs, SDK and library, in build/release/deb
 	@TARGETS=installable ./scripts/build.sh $(BUILD) -Dtests=false
 	@./scripts/deb.sh $(BUILD)
 
-lint: build ## format, floors, banned calls, lengths; ruff, mypy, clang-tidy
+lint: build ## format, floors, banned calls, lengths; ruff, mypy, eslint, tsc, clippy, clang-tidy
 	@./scripts/setup.sh lint
 	@./scripts/lint.sh
 
 format: ## apply .clang-format
-	@git ls-files --cached --others --exclude-standard '*.c' '*.h' | xargs clang-format -i
+	@./scripts/setup.sh lint
+	@git ls-files --cached --others --exclude-standard '*.c' '*.h' | PATH="build/lint-tools/bin:$$PATH" xargs clang-format -i
 
 clean: ## remove everything that was built; local clusters too
 	@./scripts/cluster.sh kill

@@ -4,7 +4,7 @@
 #   setup.sh build   what is needed to build the programs and run the demo
 #   setup.sh deb     also what `make deb` needs
 #   setup.sh         also the test tools
-#   setup.sh lint    also ruff and mypy, from PyPI into build/lint-tools
+#   setup.sh lint    also the pinned linters, into build/lint-tools
 #   setup.sh arm64   the test tools, a cross compiler and qemu-user
 #
 # `setup.sh list-libraries` prints the libraries that a cross build needs for its target.
@@ -13,14 +13,7 @@ cd "$(dirname "$0")/.."
 
 if [ "${1:-}" = lint ]; then
     scripts/setup.sh
-    tools=(ruff==0.17.8 mypy==2.5.0)
-    venv=build/lint-tools
-    [ "$(cat "$venv/installed" 2>/dev/null)" != "${tools[*]}" ] || exit 0
-    echo "setup: installing ${tools[*]}" >&2
-    python3 -m venv "$venv"
-    "$venv/bin/pip" install --quiet --no-compile --disable-pip-version-check "${tools[@]}"
-    echo "${tools[*]}" >"$venv/installed"
-    exit 0
+    exec scripts/linters/install.sh
 fi
 
 # These names must exist in every release of Debian and Ubuntu, so none may name a compiler's or library's release.
@@ -37,7 +30,7 @@ build_packages+=("${libraries[@]}")
 
 test_packages=(
     libcmocka-dev libclang-rt-dev
-    clang-format clang-tidy shellcheck
+    clang-format clang-tidy shellcheck rust-clippy
     rustc cargo libstd-rust-dev-wasm32
     git dpkg-dev xz-utils openssl iproute2 procps python3-yaml python3-venv
     docker-compose debootstrap

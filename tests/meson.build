@@ -22,7 +22,11 @@ test('lint_rules', lint, args: 'rules', suite: 'lint')
 test('lint_format', lint, args: 'format', suite: 'lint', timeout: 120)
 test('lint_shell', lint, args: 'shell', suite: 'lint')
 test('lint_python', lint, args: 'python', suite: 'lint', timeout: 120)
-test('lint_tidy', lint, args: 'tidy', env: {'BUILD': meson.project_build_root()}, suite: 'lint', timeout: 120)
+test('lint_js', lint, args: 'js', suite: 'lint', timeout: 120)
+test('lint_rust', lint, args: 'rust', suite: 'lint', timeout: 120)
+test('lint_tidy', lint, args: 'tidy', env: {'BUILD': meson.project_build_root()},
+  depends: [proto_sources, setting_names], suite: 'lint', timeout: 300)
+test('lint_linters', find_program('lint/test_linters.py'), suite: 'lint', timeout: 120)
 test('core_symbols', find_program('../scripts/check_core_symbols.sh'),
   args: [common_format, consensus_order, consensus_core, consensus_succession], suite: 'lint')
 

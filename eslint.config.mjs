@@ -1,0 +1,11 @@
+// scripts/lint_new.py chooses the files.
+import {createRequire} from 'node:module';
+
+const require = createRequire(new URL('build/lint-tools/', import.meta.url));
+const globals = require('globals');
+
+export default [
+  require('@eslint/js').configs.recommended,
+  {files: ['observer/page/**'], languageOptions: {globals: globals.browser}},
+  {ignores: ['observer/page/**'], languageOptions: {globals: globals.node}},
+];
