@@ -44,15 +44,21 @@ struct rollup_copy *sequencer_fetch_kernel(struct sequencer *sequencer,
     return copy;
 }
 
-/* A kernel is compiled at the start, and only from a file of the operator's. */
-bool sequencer_has_kernel(struct sequencer *sequencer, const struct durable *durable)
+/* Loads the kernel of a state, which may compile it. Returns NULL, or why it cannot run. */
+static const char *load_kernel(struct sequencer *sequencer, const struct durable *durable)
 {
     engine_entry *entry;
     const char *reason;
     struct bytes wasm;
 
-    return durable_value(&wasm, durable, durable_path(OPTIMISTIC_KERNEL_PATH)) &&
-           engine_find(&entry, &reason, sequencer->engine, wasm) == OK;
+    if (!durable_value(&wasm, durable, durable_path(OPTIMISTIC_KERNEL_PATH)))
+        return "it is missing";
+    return engine_find(&entry, &reason, sequencer->engine, wasm) == OK ? NULL : reason;
+}
+
+bool sequencer_has_kernel(struct sequencer *sequencer, const struct durable *durable)
+{
+    return load_kernel(sequencer, durable) == NULL;
 }
 
 /* ---- from the rollup node -------------------------------------------------------------------- */
@@ -94,10 +100,14 @@ static void on_kernel(void *context, struct durable *durable, const char *failur
         end_copy(sequencer, failure);
     } else if (!optimistic_is_installed(durable, sequencer->prefix)) {
         end_copy(sequencer, "the rollup's first block is not final yet");
-    } else if (!sequencer_has_kernel(sequencer, durable)) {
-        end_copy(
-            sequencer,
-            "the rollup runs another kernel than this program was given: --kernel, --next-kernel");
+    } else if ((failure = load_kernel(sequencer, durable)) != NULL) {
+        char reason[sizeof sequencer->copy_reason];
+
+        if (sequencer->options.kernel_is_pinned)
+            snprintf(reason, sizeof reason, "%s: --kernel, --next-kernel", failure);
+        else
+            snprintf(reason, sizeof reason, "the rollup's kernel cannot run: %s", failure);
+        end_copy(sequencer, reason);
         log_warn("optimistic: %s", sequencer->copy_reason);
         sequencer->copy_retry_us = sequencer_now_us() + RETRY_US;
     } else {
@@ -227,7 +237,9 @@ static void begin_resume(struct sequencer *sequencer, const struct saved_state *
         sequencer_reject_saved(sequencer, "it belongs to another rollup or --kernel-state");
     } else if (!sequencer_has_kernel(sequencer, saved->view) ||
                (saved->base != NULL && !sequencer_has_kernel(sequencer, saved->base))) {
-        log_warn("optimistic: the saved state is not used: --kernel does not name its kernel");
+        log_warn("optimistic: the saved state is not used: %s",
+                 sequencer->options.kernel_is_pinned ? "--kernel does not name its kernel"
+                                                     : "its kernel cannot run");
     } else {
         sequencer_start_machine(sequencer, durable_snapshot(saved->view), saved->base);
         resume_begin(&sequencer->start.resume, sequencer->optimistic, sequencer->prefix,

@@ -21,9 +21,6 @@
 #include "sequencer/sequencer.h"
 #include "sequencer/settings.h"
 
-/* A packed kernel is at most PACK_BYTES_MAX to be originated; an upgrade may be larger. */
-#define KERNEL_BYTES_MAX (1024u * 1024u)
-
 struct program {
     struct settings settings;
     struct event_base *base;
@@ -88,15 +85,12 @@ static enum status check_kernel(const char *path,
                                 struct error_line *error)
 {
     static struct config config;
-    FILE *file = fopen(path, "rb");
+    struct error_line unread;
+    uint8_t *data;
+    size_t len;
 
-    if (file == NULL)
-        return error_line_set(error, ERR_CONFIG, "--kernel: %s: cannot be read: %s", path,
-                              strerror(errno));
-    uint8_t *data = malloc(KERNEL_BYTES_MAX);
-    CHECK(data != NULL);
-    size_t len = fread(data, 1, KERNEL_BYTES_MAX, file);
-    fclose(file);
+    if (kernel_file_read(&data, &len, path, &unread) != OK)
+        return error_line_set(error, ERR_CONFIG, "--kernel: %s", unread.text);
     enum status status = pack_read_config(&config, (struct bytes){data, len});
     free(data);
     if (status != OK)
@@ -172,16 +166,15 @@ static enum status compile_kernel(struct program *program,
                                   const char *kernel,
                                   struct error_line *error)
 {
-    FILE *file = fopen(kernel, "rb");
-    uint8_t *data = malloc(KERNEL_BYTES_MAX);
+    struct error_line unread;
+    uint8_t *data;
+    size_t len;
     struct engine *engine;
     engine_entry *entry;
     const char *reason;
 
-    CHECK(data != NULL);
-    const size_t len = file == NULL ? 0 : fread(data, 1, KERNEL_BYTES_MAX, file);
-    if (file != NULL) fclose(file);
-    snprintf(program->kernel_cache, sizeof program->kernel_cache, "%s/kernels", program->directory);
+    if (kernel_file_read(&data, &len, kernel, &unread) != OK)
+        return error_line_set(error, ERR_CONFIG, "%s: %s", flag, unread.text);
     engine = engine_new(program->kernel_cache);
     enum status status = engine_find(&entry, &reason, engine, (struct bytes){data, len});
     if (status != OK) (void)error_line_set(error, status, "%s: %s: %s", flag, kernel, reason);
@@ -197,6 +190,9 @@ static enum status open_kernel(struct program *program, struct error_line *error
     const struct committee *committee = &program->network.first.committee;
     enum status status = OK;
 
+    if (is_set(program->directory))
+        snprintf(program->kernel_cache, sizeof program->kernel_cache, "%s/kernels",
+                 program->directory);
     if (is_set(settings->next_kernel))
         status = compile_kernel(program, "--next-kernel", settings->next_kernel, error);
     if (status != OK) return status;
@@ -328,6 +324,7 @@ static enum status open_program(struct program *program, struct error_line *erro
         .batching_keys = settings->batching_keys,
         .pressure = {settings->backlog_levels, settings->budget_tez, settings->batching_keys},
         .kernel_state = settings->kernel_state,
+        .kernel_is_pinned = is_set(settings->kernel),
         .sequencers = settings->sequencers,
         .self = settings->node_id - 1,
         .publisher_path = "",

@@ -9,8 +9,6 @@
 #include "common/format/format.h"
 #include "rollup-kernel/host/host.h"
 
-#define KERNEL_BYTES_MAX (1024u * 1024u)
-
 static const struct timeval look_again = {.tv_usec = 200000};
 
 struct mock_kernel {
@@ -21,30 +19,17 @@ struct mock_kernel {
     void *context;
 };
 
-/* From malloc; empty when there is none. */
-static struct bytes read_kernel(const char *path)
-{
-    uint8_t *data = malloc(KERNEL_BYTES_MAX);
-    FILE *file = fopen(path, "rbe");
-
-    CHECK(data != NULL);
-    const size_t len = file == NULL ? 0 : fread(data, 1, KERNEL_BYTES_MAX, file);
-    if (file != NULL) fclose(file);
-    return (struct bytes){data, len};
-}
-
-static void free_kernel(struct bytes kernel)
-{
-    free((uint8_t *)(uintptr_t)kernel.data);
-}
-
 bool mock_kernel_is_built(const char *kernel)
 {
     static struct config config;
-    const struct bytes wasm = read_kernel(kernel);
-    const bool is_built = wasm.len > 0 && pack_read_config(&config, wasm) == ERR_NOT_FOUND;
+    struct error_line ignored; /* reported when the file is read as a packed kernel */
+    uint8_t *data;
+    size_t len;
 
-    free_kernel(wasm);
+    if (kernel_file_read(&data, &len, kernel, &ignored) != OK) return false;
+    const bool is_built =
+        len > 0 && pack_read_config(&config, (struct bytes){data, len}) == ERR_NOT_FOUND;
+    free(data);
     return is_built;
 }
 
@@ -84,14 +69,17 @@ enum status mock_kernel_pack(const char *packed,
                               sizeof config.application - 1);
     config.has_bridge = true; /* any address will do: the mock is its own L1 */
     config.bridge.timeout = BRIDGE_TIMEOUT;
-    const struct bytes wasm = read_kernel(kernel);
+    uint8_t *data;
+    size_t len;
+    if (kernel_file_read(&data, &len, kernel, error) != OK) return ERR_CONFIG;
+    const struct bytes wasm = {data, len};
     if (pack_is_stock_kernel(wasm)) {
         config.has_bridge = false;
         config.application[0] = CONFIG_APPLICATION_LOG;
         config.application_len = 1;
     }
     const enum status status = write_packed(packed, wasm, &config, error);
-    free_kernel(wasm);
+    free(data);
     return status;
 }
 

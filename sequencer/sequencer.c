@@ -343,7 +343,10 @@ struct sequencer *sequencer_open(struct event_base *base, const struct sequencer
     snprintf(sequencer->copy_reason, sizeof sequencer->copy_reason,
              "the rollup was not reached yet");
     sequencer->engine = engine_new(options->kernel_cache);
-    engine_stop_compiling(sequencer->engine);
+    if (options->kernel_is_pinned)
+        engine_stop_compiling(sequencer->engine);
+    else
+        engine_compile_in_memory(sequencer->engine);
     sequencer->post_timer = event_new(base, -1, 0, sequencer_on_post_timer, sequencer);
     sequencer->publish_timer = event_new(base, -1, 0, sequencer_on_publish_timer, sequencer);
     CHECK(sequencer->post_timer != NULL && sequencer->publish_timer != NULL);

@@ -43,8 +43,8 @@ struct sequencer_options {
     uint32_t sequencers; /* S, and which of them this is */
     uint32_t self;
     const struct balance *balance; /* for the status; NULL: not watched */
-    const char *
-        kernel_cache; /* directory of compiled kernels; NULL: only the linked one runs ahead of L1 */
+    const char *kernel_cache;      /* directory of compiled kernels, or NULL */
+    bool kernel_is_pinned;       /* only those and the built-in one run, whatever the rollup has */
     const char *state_directory; /* of the saved optimistic state; NULL: it is not saved */
 };
 

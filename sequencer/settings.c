@@ -56,13 +56,11 @@ static const struct config_field fields[] = {
      "that you trust",
      0},
     {"kernel", CONFIG_STRING, FIELD(kernel), "", 0, 0, NULL,
-     "packed kernel.wasm: checked against --committee, and what --mock-rollup originates; that one "
-     "also "
-     "takes one as it was built with an application of yours, and begins anew whenever the file "
-     "has changed",
+     "packed kernel.wasm to pin, checked against --committee; empty: run the rollup's kernel. "
+     "--mock-rollup originates it, or packs an unpacked one and restarts when that file changes",
      0},
     {"next_kernel", CONFIG_STRING, FIELD(next_kernel), "", 0, 0, NULL,
-     "kernel.wasm of an upgrade: the state ahead of L1 goes on with it when the rollup does", 0},
+     "kernel.wasm of an upgrade, compiled at the start; needed only with --kernel", 0},
     {"kernel_state", CONFIG_LIST, FIELD(kernel_state), "", 0, 0, NULL,
      "a kernel of yours with libdsn_kernel.a: paths that it keeps its state under, the library's "
      "prefix "

@@ -13,33 +13,6 @@
 #include "consensus/tools/output.h"
 #include "rollup-kernel/host/host.h"
 
-/* Kernels are at most 32 KB when originated directly; others may be larger. */
-#define KERNEL_BYTES_MAX (16u * 1024u * 1024u)
-
-static enum status read_file(uint8_t **ret_data,
-                             size_t *ret_len,
-                             const char *path,
-                             struct error_line *error)
-{
-    FILE *file = fopen(path, "rb");
-    uint8_t *data;
-    size_t len;
-
-    if (file == NULL) return error_line_set(error, ERR_IO, "%s: %s", path, strerror(errno));
-    data = malloc(KERNEL_BYTES_MAX);
-    CHECK(data != NULL);
-    len = fread(data, 1, KERNEL_BYTES_MAX, file);
-    if (ferror(file) || !feof(file)) {
-        fclose(file);
-        free(data);
-        return error_line_set(error, ERR_IO, "%s: cannot be read, or is over 16 MiB", path);
-    }
-    fclose(file);
-    *ret_data = data;
-    *ret_len = len;
-    return OK;
-}
-
 static enum status write_file(const char *path,
                               const uint8_t *data,
                               size_t len,
@@ -323,7 +296,7 @@ static enum status pack(const struct pack_settings *settings,
     if (path[0] == '\0') find_kernel(path, sizeof path);
     if (status == OK) status = set_application(&config, settings, error);
     if (status == OK) status = set_bridge(&config, settings, error);
-    if (status == OK) status = read_file(&wasm, &len, path, error);
+    if (status == OK) status = kernel_file_read(&wasm, &len, path, error);
     if (status != OK) return status;
     config.committee = file.committee;
     status = pack_kernel(&packed, ret_len, (struct bytes){wasm, len}, &config);
@@ -404,7 +377,7 @@ int dsn_kernel_compile(int argc, char **argv)
     if (arguments.count != 1)
         status = error_line_set(&error, ERR_CONFIG, "expected one KERNEL.wasm; see --help");
     if (status == OK) status = output_check("--output", settings.output, OUTPUT_LIBRARY, &error);
-    if (status == OK) status = read_file(&wasm, &len, arguments.items[0], &error);
+    if (status == OK) status = kernel_file_read(&wasm, &len, arguments.items[0], &error);
     if (status == OK)
         status = kernel_compile(settings.output, (struct bytes){wasm, len}, error.text,
                                 sizeof error.text);

@@ -22,9 +22,12 @@ struct loaded {
     struct kernel_module *module;
 };
 
+/* What happens to a kernel that is not built in and has no file in the cache. */
+enum unknown_kernel { UNKNOWN_REFUSED, UNKNOWN_IN_MEMORY, UNKNOWN_CACHED };
+
 struct engine {
     char *cache;
-    bool only_cached;
+    enum unknown_kernel unknown;
     struct loaded kernels[ENGINE_KERNELS_MAX];
     size_t count;
     char error[4096 + 128];
@@ -35,6 +38,7 @@ struct engine *engine_new(const char *cache)
     struct engine *engine = calloc(1, sizeof *engine);
 
     CHECK(engine != NULL);
+    engine->unknown = cache == NULL ? UNKNOWN_REFUSED : UNKNOWN_CACHED;
     if (cache != NULL) {
         engine->cache = strdup(cache);
         CHECK(engine->cache != NULL);
@@ -44,7 +48,12 @@ struct engine *engine_new(const char *cache)
 
 void engine_stop_compiling(struct engine *engine)
 {
-    engine->only_cached = true;
+    engine->unknown = UNKNOWN_REFUSED;
+}
+
+void engine_compile_in_memory(struct engine *engine)
+{
+    engine->unknown = UNKNOWN_IN_MEMORY;
 }
 
 void engine_close(struct engine *engine)
@@ -86,6 +95,20 @@ static enum status find_builtin(engine_entry **ret_entry, struct engine *engine)
     return status;
 }
 
+static enum status load_without_file(struct loaded *ret_loaded,
+                                     struct engine *engine,
+                                     struct bytes wasm,
+                                     const char *hex)
+{
+    if (engine->unknown == UNKNOWN_REFUSED) {
+        snprintf(engine->error, sizeof engine->error,
+                 "the rollup runs another kernel than this program was given");
+        return ERR_MALFORMED;
+    }
+    log_info("kernel: compiling %.12s... in memory, %zu bytes", hex, wasm.len);
+    return kernel_module_new(&ret_loaded->module, wasm, engine->error, sizeof engine->error);
+}
+
 static enum status compile_and_load(struct loaded *ret_loaded,
                                     struct engine *engine,
                                     struct bytes wasm)
@@ -93,20 +116,14 @@ static enum status compile_and_load(struct loaded *ret_loaded,
     char path[4096];
     char hex[2 * sizeof(struct digest) + 1];
 
-    if (engine->cache == NULL) {
-        snprintf(engine->error, sizeof engine->error, "only the kernel of this build can run here");
-        return ERR_MALFORMED;
-    }
+    hex_encode(hex, ret_loaded->digest.bytes, sizeof ret_loaded->digest.bytes);
+    if (engine->cache == NULL) return load_without_file(ret_loaded, engine, wasm, hex);
+    snprintf(path, sizeof path, "%s/%s.cwasm", engine->cache, hex);
+    if (engine->unknown != UNKNOWN_CACHED && access(path, R_OK) != 0)
+        return load_without_file(ret_loaded, engine, wasm, hex);
     if (mkdir(engine->cache, 0755) != 0 && errno != EEXIST) {
         snprintf(engine->error, sizeof engine->error, "cannot make %s", engine->cache);
         return ERR_IO;
-    }
-    hex_encode(hex, ret_loaded->digest.bytes, sizeof ret_loaded->digest.bytes);
-    snprintf(path, sizeof path, "%s/%s.cwasm", engine->cache, hex);
-    if (access(path, R_OK) != 0 && engine->only_cached) {
-        snprintf(engine->error, sizeof engine->error,
-                 "the rollup runs another kernel than this program was given");
-        return ERR_MALFORMED;
     }
     ret_loaded->module = kernel_compile_load(path, wasm);
     if (ret_loaded->module != NULL) return OK;

@@ -10,11 +10,15 @@
 struct engine;
 
 /* `cache` is the directory of compiled kernels, made when missing; NULL: only the built-in kernel
- * runs. */
+ * runs, until engine_compile_in_memory. */
 struct engine *engine_new(const char *cache);
 
 /* From now on a kernel is refused unless it is built in or has a file in the cache. */
 void engine_stop_compiling(struct engine *engine);
+
+/* From now on such a kernel is compiled in memory. It gets no file, so it cannot fill the disk, and
+ * a later engine that has stopped compiling still refuses it. */
+void engine_compile_in_memory(struct engine *engine);
 void engine_close(struct engine *engine); /* NULL is fine */
 
 /* The entry for `wasm`, from memory, the cache or the compiler. On failure a line in `ret_error`,

@@ -13,6 +13,7 @@
 #include "rollup-kernel/host/durable.h"
 #include "rollup-kernel/host/engine.h"
 #include "rollup-kernel/host/kernel_compile.h"
+#include "rollup-kernel/host/kernel_file.h"
 #include "rollup-kernel/host/local_rollup.h"
 #include "rollup-kernel/host/pack.h"
 #include "rollup-kernel/host/preimages.h"

@@ -6,6 +6,7 @@ rollup_host_sources = files(
   'durable_node.c',
   'engine.c',
   'kernel_compile.c',
+  'kernel_file.c',
   'kernel_imports.c',
   'kernel_module.c',
   'kernel_scan.c',

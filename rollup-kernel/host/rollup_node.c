@@ -7,13 +7,11 @@
 #include "common/format/format.h"
 #include "common/log.h"
 #include "rollup-kernel/host/base58.h"
+#include "rollup-kernel/host/kernel_file.h"
 #include "rollup-kernel/host/pack.h"
 #include "rollup-kernel/host/pvm.h"
 
 #define PROTOCOL "u025_025"
-
-/* A kernel file: what an upgrade may bring, far above what can be originated. */
-#define KERNEL_BYTES_MAX (64u * 1024u * 1024u)
 
 /* Invariants: blocks are of consecutive levels, oldest first, at least one once open; the machine's
  * tree is the head's when no level is open; finalized <= head, and it never falls. */
@@ -113,22 +111,17 @@ static void take_stored(void *context, struct rollup_block *block)
 
 static enum status read_kernel(struct bytes *ret_kernel, const char *path, struct error_line *error)
 {
-    FILE *file = fopen(path, "rb");
+    uint8_t *data;
+    size_t len;
 
-    if (file == NULL) return error_line_set(error, ERR_CONFIG, "%s: %s", path, strerror(errno));
-    uint8_t *data = malloc(KERNEL_BYTES_MAX);
-    CHECK(data != NULL);
-    size_t len = fread(data, 1, KERNEL_BYTES_MAX, file);
-    bool failed = ferror(file) != 0;
-    fclose(file);
+    if (kernel_file_read(&data, &len, path, error) != OK) return ERR_CONFIG;
     static struct config config;
     enum status status = pack_read_config(&config, (struct bytes){data, len});
     bool other = status == ERR_NOT_FOUND && len != engine_builtin_wasm().len;
-    if (failed || len == 0 || (status != OK && !other)) {
+    if (len == 0 || (status != OK && !other)) {
         free(data);
         return error_line_set(error, ERR_CONFIG, "%s: %s", path,
-                              failed ? "cannot be read"
-                              : status == ERR_NOT_FOUND
+                              status == ERR_NOT_FOUND
                                   ? "not packed: no config section (dsn pack-kernel)"
                                   : status_text(status));
     }

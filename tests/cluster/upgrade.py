@@ -122,20 +122,20 @@ def another_kernel(world):
     until(lambda: world.status()["saved_index"] > 0, 60, "the state is saved")
     world.sequencer.kill()
     shutil.copytree(world.home / "rollup/optimistic", world.home / "before/optimistic")
-    shutil.copytree(world.home / "rollup/kernels", world.home / "before/kernels")
-    flags = "--publisher-url", world.feeder, "--next-kernel", world.kernel, "--data-dir"
-    world.start_sequencer(*flags, world.home / "rollup")
+    flags = "--publisher-url", world.feeder, "--data-dir"
+    pinned = "--kernel", world.home / "kernel.wasm"
+    world.start_sequencer(*flags, world.home / "rollup", *pinned, "--next-kernel", world.kernel)
     world.cluster.change(*named, submitting=("--rollup-node-url", world.url))
     world.is_in_epoch("another kernel")
     until(lambda: world.value(NEW_PATH) and world.optimistic(NEW_PATH), 60, "it runs on both sides")
     until(lambda: world.status()["upgrade_pending_levels"] == -1, 60, "a kernel that runs is not pending")
     check(world.status()["state_copies_total"] == 0, f"the upgrade needs no copy: {world.sequencer.tail()}")
     world.start_sequencer(*flags, world.home / "before")
-    until(lambda: world.optimistic(NEW_PATH), 60, "a state saved before the upgrade catches up")
+    until(lambda: world.optimistic(NEW_PATH), 60, "a state saved before the upgrade catches up, with no kernel flag")
     check(world.status()["state_copies_total"] == 0, f"without a copy: {world.sequencer.tail()}")
 
-    world.start_sequencer("--publisher-url", world.feeder)
-    until(lambda: "--next-kernel" in world.sequencer.log.read_text(), 60, "a sequencer without the file says so")
+    world.start_sequencer("--publisher-url", world.feeder, *pinned)
+    until(lambda: "--next-kernel" in world.sequencer.log.read_text(), 60, "a pinned sequencer without the file says so")
     world.goes_on("and posts all the same")
     check(world.status()["divergences_total"] == 0, world.sequencer.tail())
 

@@ -51,15 +51,19 @@ class Deployment(Rollup):
         until(lambda: self.value("/accepted"), 120, lambda: f"{self.name}: the rollup runs: {self.node.tail()}")
         check(before in (None, self.get(self.rollup_port, block)), f"{self.name}: {block} has changed")
 
-    def start_sequencer(self, build, *flags):
+    def start_sequencer(self, build, *flags, pinned=True):
         """In mode dal it publishes through the batcher's node, which is the release's default."""
         if self.sequencer:
             self.sequencer.kill()
+        if pinned:
+            flags += "--kernel", self.packed
+        else:  # no compiled kernel either, as after a package update
+            (self.home / "sequencer/kernels").unlink(missing_ok=True)
         if self.feeder:
             flags += "--publisher-url", self.feeder_url
         members = self.members
         self.sequencer = members.spawn(
-            [build / release.SEQUENCER, "--committee", members.committee, "--kernel", self.packed,
+            [build / release.SEQUENCER, "--committee", members.committee,
              "--data-dir", self.home / "sequencer", "--rollup-node-url", self.url, "--rpc-port", self.sequencer_port,
              "--primary-node-url", members.url(1, EXPORT), "--worker-node-url", members.url(1, TRANSACTIONS), *flags],
             f"{self.name}/sequencer")

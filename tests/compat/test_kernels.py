@@ -56,7 +56,7 @@ def test(args, directory, clusters):
     cluster.start_all("--init", "--rollup-node-url", inbox.url)
     for rollup in rollups:
         rollup.start_node(args.build)
-        rollup.start_sequencer(args.build, "--next-kernel", rollup.new_kernel)
+        rollup.start_sequencer(args.build, pinned=rollup is not inbox)
     until(lambda: "backpressure: following" in cluster.nodes[1].log.read_text(), 30, "a member reads the rollup's mode")
     check_served(cluster, rollups)
 

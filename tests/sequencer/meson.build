@@ -2,7 +2,7 @@
 sequencer_slow = get_option('b_sanitize') == 'none' ? '1' : '3'
 # Long ones of which the unit tests and the other cluster tests have the C code: not in the sanitizer builds.
 sequencer_long = get_option('b_sanitize') == 'none' ? ['rollup_faults'] : []
-foreach name : ['api', 'restarts'] + sequencer_long
+foreach name : ['api', 'kernels', 'restarts'] + sequencer_long
   test('sequencer_' + name, find_program(name + '.py'),
     args: ['--build', meson.project_build_root(), '--slow', sequencer_slow],
     depends: [dsn_sequencer, dsn_rollup, dsn_node, dsn_listener, dsn_tool, cluster_submit], suite: 'cluster', timeout: 300)
