@@ -331,7 +331,6 @@ enum status migrator_open(struct node *node, struct error_line *error)
     CHECK(migrator != NULL);
     node->migrator = migrator;
     migrator->file = &node->network->first;
-    migrator->reminded_us = node_now_us();
     struct migration *migration = &migrator->migration;
     const bool has_key =
         options->keyring.signer == NULL &&
@@ -347,6 +346,7 @@ enum status migrator_open(struct node *node, struct error_line *error)
     if (!migrator_is_waiting(node)) return OK;
     if (lineage_newest(migration->lineage) != lineage_first(migration->lineage))
         return cannot_follow(error, "the committee has changed before this member migrated");
+    migrator->reminded_us = node_now_us();
     migrator->reports.of[migration->self] = migration->own;
     authority_set_add(&migrator->reports.known, migration->self);
     return OK;

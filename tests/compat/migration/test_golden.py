@@ -16,6 +16,7 @@ from harness import EXPORT, ROOT, TRANSACTIONS, Acknowledged, check, main, read_
 from observer import Observer
 
 KEPT = "release-5b4c319"
+SETTLED_AT = 3 + 153 + 8  # in DATA/migration
 
 
 def contents(directory):
@@ -106,6 +107,8 @@ def crashed(network):
         old = network.served[n]
         check([item.data for item in network.read(n, len(old))] == [item.data for item in old],
               f"node {n} serves other bytes")
+        check((network.data(n) / "migration").read_bytes()[SETTLED_AT] == 0,
+              f"node {n} reports that it is settled, but has voted for a batch that it has not executed")
     wait_line(network.nodes[2], "waiting for node-1 to start")
     check("migrating" in until(lambda: network.get(2, "/readyz")[1], 30, "an answer"),
           "node 2 does not say that it migrates")
