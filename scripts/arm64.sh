@@ -46,4 +46,11 @@ endian = 'little'
 EOF
 
 TARGETS=programs scripts/build.sh $build --cross-file $build.ini -Ddebug=false
-meson test -C $build --suite unit --timeout-multiplier 30 --print-errorlogs "$@"
+# meson 1.7 would build the tests of every suite.
+unit_tests=$(meson introspect $build --tests | python3 -c '
+import json, sys
+for test in json.load(sys.stdin):
+    if "dsn:unit" in test["suite"]:
+        print(*(word.partition(sys.argv[1])[2] for word in test["cmd"] if "/../" not in word))' "/$build/")
+TARGETS=$unit_tests scripts/build.sh $build
+meson test -C $build --no-rebuild --suite unit --timeout-multiplier 30 --print-errorlogs "$@"
