@@ -1,6 +1,6 @@
 # The services' messages: protobuf-c code, their descriptors for reflection, and what server and clients
 # share. Generated code is not ours to warn about.
-protoc_c = find_program('protoc-c')
+protoc_c = find_program('protoc', 'protoc-c') # protobuf-c 1.5 deprecates the second
 proto_files = files('narwhal.proto', 'exporter.proto', 'dsn.proto', 'health.proto', 'reflection.proto',
   'reflection_v1alpha.proto')
 

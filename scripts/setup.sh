@@ -18,7 +18,7 @@ fi
 
 # These names must exist in every release of Debian and Ubuntu, so none may name a compiler's or library's release.
 build_packages=(
-    gcc make ninja-build meson pkgconf ccache python3 ca-certificates curl protobuf-c-compiler
+    gcc make ninja-build meson pkgconf ccache python3 ca-certificates curl protobuf-compiler protobuf-c-compiler
     clang lld llvm wabt binaryen python3-pip patchelf
 )
 libraries=(
