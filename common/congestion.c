@@ -9,7 +9,8 @@
 
 static void use(int fd, const char *name)
 {
-    (void)setsockopt(fd, IPPROTO_TCP, TCP_CONGESTION, name, (socklen_t)strlen(name));
+    /* With the terminator, because qemu-user refuses fewer than four bytes. */
+    (void)setsockopt(fd, IPPROTO_TCP, TCP_CONGESTION, name, (socklen_t)strlen(name) + 1);
 }
 
 /* Asked of a fresh socket: a service may not see /proc/sys. */
