@@ -23,8 +23,9 @@ def post(url, value):
 
 
 def fetch_sdk(folder):
-    """By the first cargo of the path, as Debian's would read all of the registry's index. Skipped (77) when that fails."""
-    done = subprocess.run(["timeout", "120", "cargo", "vendor"], cwd=folder, stdout=subprocess.PIPE, text=True, check=False)
+    """Without these variables, Debian 12's cargo clones the registry's whole index. Skipped (77) when that fails."""
+    cargo = "env", "RUSTC_BOOTSTRAP=1", "CARGO_UNSTABLE_SPARSE_REGISTRY=true", "cargo"
+    done = subprocess.run(["timeout", "120", *cargo, "vendor"], cwd=folder, stdout=subprocess.PIPE, text=True, check=False)
     if done.returncode != 0:
         print("Tezos' SDK cannot be had: skipped")
         sys.exit(77)
