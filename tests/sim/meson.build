@@ -186,7 +186,7 @@ foreach name, search : sim_is_plain ? sim_searches : {}
   test(name + '_full', sim_programs[search[0]], args: ['--seeds', '1..@0@'.format(search[2]), search[3].split()],
     suite: ['sim', 'full'], timeout: 600)
 endforeach
-foreach seeds : ['1..30', '31..250', '251..500', '501..750', '751..1000']
+foreach seeds : not sim_is_plain ? [] : ['1..30', '31..250', '251..500', '501..750', '751..1000']
   test('sim_seeds_' + seeds.replace('..', '_'), sim_programs['sim'], args: ['--seeds', seeds, '--seconds', '30'],
     suite: seeds.startswith('1..') ? 'sim' : ['sim', 'full'], timeout: 600)
 endforeach
@@ -234,7 +234,10 @@ foreach name, options : {
   'handover': '--seeds 1..3 --nodes 4 --handover 1 --bridge 1 --signer 1',
   'checkpoints': '--seeds 1..2 --nodes 4 ' + forgetful + 'crash,wipe,rot',
 }
-  test('sim_sanitized_' + name, sim_programs['sim'], args: options.split(), suite: ['sim', 'sanitize'], timeout: 300)
+  test('sim_sanitized_' + name, sim_programs['sim'], args: options.split(), env: {'SIM_SEEDS': ''},
+    suite: ['sim', 'sanitize'], timeout: 300)
 endforeach
-test('sim_sanitized_full', sim_programs['sim'], args: ['--seeds', '1..100', '--seconds', '30'],
-  suite: ['sim', 'sanitize', 'full'], timeout: 900)
+if not sim_is_plain
+  test('sim_sanitized_full', sim_programs['sim'], args: ['--seeds', '1..100', '--seconds', '30'], env: {'SIM_SEEDS': ''},
+    suite: ['sim', 'sanitize', 'full'], timeout: 900)
+endif

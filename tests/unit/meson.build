@@ -13,7 +13,7 @@ unit_tests = {
   'proto/members': [['members'], [proto_members, consensus_api_dep, verify_world_dep], 120],
   'consensus/order': [['commit_rule', 'dag', 'executed', 'orderer', 'ordering_record', 'preblock_cutter', 'reports',
     'schedule'], dag_testing_dep, 120],
-  'consensus/core': [['batch_table', 'batch_table_owed', 'certifier', 'checkpoint', 'core_genesis', 'core_hostile', 'core_owed', 'core_proofs', 'proposer'],
+  'consensus/core': [['batch_table', 'batch_table_owed', 'certifier', 'checkpoint', 'core_genesis', 'core_hostile', 'core_proofs', 'proposer'],
     core_world_dep, 120],
   'consensus/migration': [['migration'], consensus_migration_dep, 60],
   'consensus/mesh': [['mesh', 'mesh_cipher', 'mesh_hello', 'mesh_hostile', 'mesh_queue', 'mesh_stream'], mesh_world_dep, 90],
@@ -40,10 +40,12 @@ foreach folder, tests : unit_tests
 endforeach
 
 # Whole clusters of up to 13 nodes: what they agree on is tested here, not libsodium.
-test('core',
-  executable('test_core', 'consensus/core/test_core.c', crypto_fast_source,
-    include_directories: root, dependencies: [core_world_dep, cmocka]),
-  suite: 'unit', timeout: 120)
+foreach name : ['core', 'core_owed']
+  test(name,
+    executable('test_' + name, 'consensus/core/test_' + name + '.c', crypto_fast_source,
+      include_directories: root, dependencies: [core_world_dep, cmocka]),
+    suite: 'unit', timeout: 120)
+endforeach
 
 foreach name : ['feeder', 'sequencer_status']
   test(name,
@@ -87,7 +89,6 @@ test('posting',
 
 dag_property = executable('test_dag_property', 'consensus/order/test_dag_property.c', dependencies: dag_testing_dep)
 test('dag_property', dag_property, suite: 'sim', timeout: 120)
-test('dag_property_full', dag_property, suite: ['unit', 'full'], timeout: 300)
 
 # Two threads and a mailbox, with a race if asked: `make tsan` must see it.
 executable('race', 'common/race.c', include_directories: root, dependencies: [common_dep, threads])

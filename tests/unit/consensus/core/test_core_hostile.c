@@ -545,8 +545,10 @@ static void a_checkpoint_that_was_not_made_is_refused_at_a_start(void **state)
 
     (void)state;
     world_watch(world, keep, &kept);
-    while (kept.tables[TABLE_CHECKPOINTS].count == 0)
+    while (kept.tables[TABLE_CHECKPOINTS].count == 0) {
+        (void)world_submit(world, 0, 100); /* idle rounds are very slow */
         world_run(world, 100000);
+    }
     world_run(world, 500000);
     assert_int_equal(try_recover(world, &kept), OK);
     const struct table *checkpoints = &kept.tables[TABLE_CHECKPOINTS];
