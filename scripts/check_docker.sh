@@ -43,7 +43,8 @@ compose() {
     fi
 }
 
-pod() { podman --root "$WORK/store" --runroot "$WORK/run" --runtime "$(command -v runc)" "$@"; }
+podman=(podman --root "$WORK/store" --runroot "$WORK/run" --runtime "$(command -v runc)")
+pod() { "${podman[@]}" "$@"; }
 
 # The base: Debian 12 with this machine's own package sources.
 base() {
@@ -147,7 +148,7 @@ cluster_inside() {
     local hello=324dcf027dd4a30a932c441f365a25e86b173defa4b8e58948253471b81b72cf # BLAKE2b-256 of "hello"
     ip link set lo up
     rm -f "$WORK/api.sock"
-    pod system service --time 0 "unix://$WORK/api.sock" >"$WORK/service.log" 2>&1 &
+    "${podman[@]}" system service --time 0 "unix://$WORK/api.sock" >"$WORK/service.log" 2>&1 &
     engine=$!
     deadline=$((SECONDS + 20))
     until [ -S "$WORK/api.sock" ] || [ "$SECONDS" -ge "$deadline" ]; do sleep 0.1; done
