@@ -33,7 +33,7 @@ class Root:
         policy.chmod(0o755)
         ccache = cluster.run("ccache", "--get-config", "cache_dir").stdout.strip()
         self.as_root = ["unshare", "--mount", "sh", "-c", ENTER, self.path, ccache, "env", "-i", PATH, "HOME=/root",
-                        "CCACHE_DIR=/mnt", "CCACHE_READONLY=1", "DEBIAN_FRONTEND=noninteractive"]
+                        "CCACHE_DIR=/mnt", "CCACHE_READONLY=1", "LANG=C.UTF-8", "DEBIAN_FRONTEND=noninteractive"]
         self.as_user = [*self.as_root, "setpriv", "--reuid=user", "--regid=user", "--clear-groups", "--pdeathsig=keep",
                         "env", "-i", "--chdir=/home/user", PATH, "HOME=/home/user"]
         self.shell("useradd --create-home user && apt-get update")
