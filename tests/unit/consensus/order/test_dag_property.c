@@ -40,8 +40,9 @@ static void setup_make(struct setup *ret_setup, uint32_t number)
     ret_setup->rule = rules[number / 4 % 4];
     ret_setup->gc_depth = 3 + prng_below(&prng, 6);
     ret_setup->window = 2 * ret_setup->gc_depth + prng_below(&prng, 8);
+    const uint64_t world_seed = prng_next(&prng);
     world_make(&ret_setup->world, committee_sizes[number % 4], ROUNDS, prng_chance(&prng, 50),
-               prng_next(&prng));
+               world_seed);
     ret_setup->events = calloc(2 * ret_setup->world.count, sizeof *ret_setup->events);
 }
 
