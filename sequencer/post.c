@@ -80,6 +80,7 @@ static void post(struct sequencer *sequencer)
     uint8_t message[INBOX_MESSAGE_BYTES_MAX];
     char hex[2 * INBOX_MESSAGE_BYTES_MAX + 1];
 
+    if (sequencer_is_behind(sequencer)) return;
     da_poster_plan(sequencer->poster, &sequencer->post);
     if (sequencer->post.count == 0) return;
     json_t *list = json_array();
@@ -122,7 +123,6 @@ void sequencer_on_post_timer(evutil_socket_t fd, short what, void *context)
     (void)fd;
     (void)what;
     if (sequencer->posting || sequencer->poster == NULL || !sequencer->has_state) return;
-    if (sequencer_is_behind(sequencer)) return;
     const uint64_t early = u64_minus(sequencer->post_at_us, sequencer_now_us());
     if (early > 0) { /* a new head came meanwhile */
         sequencer_schedule_post(sequencer, early);

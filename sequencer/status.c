@@ -57,14 +57,15 @@ const char *sequencer_unready(const struct sequencer *sequencer,
     if (!status->rollup_up) return "the rollup node does not answer";
     if (sequencer->health.is_degraded)
         return "the rollup node is in degraded mode; its log says why";
+    /* A rollup node that waits for a page falls behind: the feeder is the cause. */
+    if (status->mode == CONFIG_MODE_REVEAL && sequencer->publish_logged.any &&
+        sequencer->publish_logged.last != 0)
+        return "no feeder answers at --publisher-url";
     if (sequencer_is_behind(sequencer)) return "the rollup node is behind L1, and catches up";
     if (!sequencer->has_state) return "the rollup's state was not read yet";
     if (sequencer->post_reason[0] != '\0') return sequencer->post_reason;
     if (!status->consensus_up)
         return "no consensus node gives pre-blocks of this committee; the log says why";
-    if (status->mode == CONFIG_MODE_REVEAL && sequencer->publish_logged.any &&
-        sequencer->publish_logged.last != 0)
-        return "no feeder answers at --publisher-url";
     if (status->waits_for == SEQUENCER_WAIT_PUBLICATION && sequencer->publish_logged.any &&
         sequencer->publish_logged.last != 0)
         return "the rollup node takes no slots; the log says why";

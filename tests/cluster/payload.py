@@ -56,6 +56,7 @@ def pages_are_lost(cluster, rollup):
             cluster.script("start-feeder")
             rollup.goes_on("once more", count=1)
     at = rollup.applied()
+    until(lambda: rollup.status().get("rollup_blocks_late", 0) > 3, 60, "the rollup node falls behind L1")
     until(lambda: "feeder" in (rollup.status().get("unready") or ""), 60, lambda: f"the sequencer says so: {rollup.status()}")
     check(rollup.applied() == at, "the rollup went on without a page")
     step(f"every page lost: pre-block {at} is the last; {log.read_text().splitlines()[-1].split('WARN ')[1]}")

@@ -93,6 +93,22 @@ static void a_rollup_node_behind_l1_is_a_reason(void **state)
     free(sequencer);
 }
 
+static void a_missing_feeder_is_named_before_the_lag_that_it_causes(void **state)
+{
+    struct sequencer *sequencer = calloc(1, sizeof *sequencer);
+    const struct sequencer_status status = {
+        .rollup_up = true, .consensus_up = true, .mode = CONFIG_MODE_REVEAL};
+
+    (void)state;
+    assert_non_null(sequencer);
+    sequencer->has_state = true;
+    sequencer->health.blocks_late = ROLLUP_HEALTH_LATE_MAX + 1;
+    assert_true(log_changed(&sequencer->publish_logged, true));
+    assert_string_equal(sequencer_unready(sequencer, &status),
+                        "no feeder answers at --publisher-url");
+    free(sequencer);
+}
+
 /* The optimistic state resumes at 30, while posting begins after 10. */
 static void the_backlog_counts_each_pre_block_of_both_streams_once(void **state)
 {
@@ -117,6 +133,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_backlog_counts_each_pre_block_of_both_streams_once),
         cmocka_unit_test(a_rollup_node_behind_l1_is_a_reason),
+        cmocka_unit_test(a_missing_feeder_is_named_before_the_lag_that_it_causes),
         cmocka_unit_test(pre_blocks_that_are_pruned_are_not_called_a_consensus_that_is_down),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
