@@ -28,6 +28,7 @@ def test(args, directory, clusters):
     cluster.wait_complete(4)
     listener = cluster.verify(4, flags=("--certified", "--complete"))
     listener.reach(cluster.last_index(), 60)
+    listener.receive(promises)
     check_delivered(listener.stop(), promises)
     check("executed-0: expected an intact file" in cluster.nodes[3].log.read_text(), "node 3 hides the damage")
     step(f"{len(promises)} receipts, each found once in the history of node 4")

@@ -121,6 +121,7 @@ def test(args, directory, clusters):
 
     promises = load.stop() + cluster.submit([4], "last", "--count", 5).finish()
     listener.reach(promises[-1].index)
+    listener.receive(promises)
     check_left_behind(cluster, follower, listener)
     items = listener.stop()
     check_dense(items)

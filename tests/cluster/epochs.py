@@ -51,6 +51,7 @@ class Clients:
         promises = [promise for submitter in self.submitters.values() for promise in submitter.stop()]
         last = cluster.last_index()
         self.everywhere.reach(last, 60)
+        self.everywhere.receive(promises)
         items = self.everywhere.stop()
         check_dense(items)
         check_delivered(items, promises)

@@ -151,6 +151,7 @@ def test(args, directory, clusters):
     load.promises += cluster.submit([7], "last", "--count", 5).finish()
     last = load.promises[-1].index
     listener.reach(last)
+    listener.receive(load.promises)
     same_history(cluster, listener, 7)
     background.kill()  # on one core its rounds would come nearly as fast as the next check reads them
     slots = check_one_vertex_per_slot(cluster, (1, 7))

@@ -272,6 +272,7 @@ def test(args, directory, clusters):
     promises += [promise for client in clients for promise in client.stop()]
     listener = cluster.verify(2, flags=("--certified", "--complete"))
     listener.reach(cluster.last_index(), 60)
+    listener.receive(promises)
     items = listener.stop()
     check_dense(items)
     check_delivered(items, promises)

@@ -131,6 +131,8 @@ def test(args, directory, clusters):
     last = cluster.submit([3], "last", "--count", 1).finish()[0]
     one.reach(last.index)
     five.reach(last.index)
+    one.receive(promises)
+    five.receive(promises)
     saved_one, saved_five = one.stop(), five.stop()
     step(f"load is over at pre-block {last.index}")
 

@@ -280,6 +280,21 @@ class Listener:
         until(lambda: self.last_id >= index or self.wrong, seconds, what)
         check(not self.wrong, f"listener: {self.wrong}")
 
+    def receive(self, promises, seconds=30):
+        """Waits for these transactions. One that was only accepted or certified has no index to wait for, and may be
+        ordered after any later submission."""
+        missing = {promise.transaction for promise in promises}
+        with self.saved.open("rb") as file:
+            def has_all():
+                while missing and len(prefix := os.pread(file.fileno(), 4, file.tell())) == 4:
+                    length = 4 + int.from_bytes(prefix, "little")
+                    if file.tell() + length > self.saved.stat().st_size:
+                        break
+                    missing.difference_update(Item(file.read(length)[4:]).transactions)
+                return not missing
+
+            until(has_all, seconds, lambda: f"{len(missing)} acknowledged transactions arrive, such as {min(missing)[:24]}")
+
     def stop(self):
         """Ends it as Ctrl-C does; the items it saved."""
         self.process.signal(signal.SIGINT)

@@ -133,6 +133,7 @@ def test(args, directory, clusters):
     load.promises += cluster.submit([7], "last", "--count", 5).finish()
     last = load.promises[-1].index
     listener.reach(last)
+    listener.receive(load.promises)
     same_history(cluster, listener, *ALL[1:])
     slots = check_one_vertex_per_slot(cluster, ALL)
     items = listener.stop()

@@ -101,6 +101,7 @@ def test(args: argparse.Namespace, directory: pathlib.Path, clusters: list[Membe
     receipts += [receipt for load in loads for receipt in load.stop()]
     listener = cluster.verify(*ALL, flags=("--certified", "--complete"))
     listener.reach(cluster.last_index(), 60)
+    listener.receive(receipts)
     items = listener.stop()
     check_dense(items)
     check_delivered(items, receipts)
