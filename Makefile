@@ -10,7 +10,7 @@ FROM_ID ?= 0
 SLEEP ?= 1000
 ARGS ?=
 
-.PHONY: help setup build test test-quick test-octez demo demo-octez run-dsn kill-dsn run-listener run-spammer run-sequencer \
+.PHONY: help setup build test test-full test-quick test-octez demo demo-octez run-dsn kill-dsn run-listener run-spammer run-sequencer \
 	run-rollup run-feeder run-observer run-operator bench bench-sweep bench-observer bench-rollup kernel-cost kernel-flood rollup-faults fuzz fuzz-seeded tsan power-loss under-fire epochs fire-drill mutations soak deb lint format clean
 
 .PHONY: bench-state bench-epochs operations programs test-arm64
@@ -29,13 +29,17 @@ programs: ## build only the programs, without installing test tools
 build: setup ## build every program and test into build/release
 	@./scripts/build.sh $(BUILD)
 
-test: setup ## every test, and most again under ASan + UBSan; ends with "N passed, N failed"
+test: setup ## every test once, most under ASan + UBSan; ends with "N passed, N failed" (TESTS="unit cluster_dal": only these)
 	@./scripts/setup.sh lint
-	@./scripts/test.sh
+	@./scripts/test.sh $(TESTS)
+
+test-full: build ## also the long searches and live earlier releases, and each test with and without sanitizers (TESTS)
+	@./scripts/setup.sh lint
+	@./scripts/test.sh --full $(TESTS)
 
 test-quick: build ## unit, golden and lint tests only
 	@./scripts/setup.sh lint
-	@meson test -C $(BUILD) --suite unit --suite golden --suite lint --print-errorlogs
+	@meson test -C $(BUILD) --suite unit --suite golden --suite lint --no-suite full --print-errorlogs
 
 DEMO_TARGETS := consensus/node/dsn-node consensus/tools/dsn consensus/tools/dsn-spammer observer/dsn-observer \
 	rollup-kernel/dsn-rollup rollup-kernel/kernel.wasm sequencer/dsn-sequencer \

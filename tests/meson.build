@@ -16,6 +16,8 @@ subdir('compat')
 subdir('packaging')
 subdir('bench')
 
+test('runner', find_program('runner/test_runner.py'), suite: 'unit', timeout: 120)
+
 # What no compiler checks. Not in the sanitizer builds: nothing there would be different.
 lint = find_program('../scripts/lint.sh')
 test('lint_rules', lint, args: 'rules', suite: 'lint')

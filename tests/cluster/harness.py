@@ -53,6 +53,7 @@ def until(condition, seconds, what):
     at the end."""
     seconds *= SLOW * PATIENCE
     deadline = time.monotonic() + seconds
+    pause = 0.02
     while True:
         value = condition()
         if value:
@@ -60,7 +61,8 @@ def until(condition, seconds, what):
         if time.monotonic() > deadline:
             text = what() if callable(what) else what
             raise Failure(f"not within {seconds:.0f} s: {text}")
-        time.sleep(0.02)
+        time.sleep(pause)
+        pause = min(1.05 * pause, 0.1)  # polling costs CPU that the programs need
 
 
 def check_bound(took, seconds, what):

@@ -142,10 +142,7 @@ def test(args, directory, clusters):
     cluster.start_everything()
     every_stage_is_measured(cluster)
     metrics_are_good(cluster)
-    if harness.SLOW == 1:
-        alerts_fire_for_faults_alone(cluster)
-    else:
-        print("SKIPPED: alerts are not checked with --slow", flush=True)
+    alerts_fire_for_faults_alone(cluster)
 
 
 if __name__ == "__main__":

@@ -64,7 +64,8 @@ def add(a, b):
     x, y = a
     u, v = b
     t = D * x * u * y * v % P
-    return ((x * v + u * y) * pow(1 + t, P - 2, P) % P, (y * v + x * u) * pow(1 - t, P - 2, P) % P)
+    inverse = pow((1 + t) * (1 - t), -1, P)
+    return ((x * v + u * y) * (1 - t) * inverse % P, (y * v + x * u) * (1 + t) * inverse % P)
 
 
 def multiply(scalar, point):

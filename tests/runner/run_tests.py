@@ -1,0 +1,126 @@
+#!/usr/bin/env python3
+"""Builds and runs the tests of the plain and the sanitizer build in one queue. Ends with "N passed, N failed"."""
+
+import argparse
+import collections
+import dataclasses
+import fnmatch
+import os
+import pathlib
+import signal
+import subprocess
+import sys
+import time
+
+from execution import Outcome, execute
+from selection import Case, choose, read_cases, targets
+from verdicts import Verdict, judge, read_allowed
+
+ROOT = pathlib.Path(__file__).resolve().parents[2]
+PLAIN, SANITIZED = (ROOT / "build/release").resolve(), (ROOT / "build/sanitize").resolve()
+TIMES = ROOT / "build/test-times.tsv"
+
+# -g1 is enough for a sanitizer's stack traces, and compiles faster.
+OPTIONS = {PLAIN: [], SANITIZED: ["-Db_sanitize=address,undefined", "-Db_lundef=false", "-Dc_args=-g1"]}
+ENVIRONMENT = {
+    PLAIN: {"MALLOC_PERTURB_": "165"},
+    SANITIZED: {
+        "ASAN_OPTIONS": "detect_leaks=1:abort_on_error=0",
+        "UBSAN_OPTIONS": "halt_on_error=1:print_stacktrace=1",
+        "SIM_SEEDS": os.environ.get("SIM_SEEDS_SANITIZE", "10%"),
+    },
+}
+# Timeouts only end tests that hang, so they are far above what a busy machine needs.
+TIMEOUT_FACTOR = {PLAIN: 4, SANITIZED: 8}
+
+Results = list[tuple[Outcome, Verdict]]
+
+
+def build(directory: pathlib.Path, names: list[str]) -> None:
+    command = [str(ROOT / "scripts/build.sh"), os.path.relpath(directory, ROOT), *OPTIONS[directory]]
+    if subprocess.run(command, env=os.environ | {"TARGETS": " ".join(names)}, check=False).returncode != 0:
+        print(f"failed: the build in {directory}\n0 passed, 1 failed")
+        sys.exit(1)
+
+
+def prepare(patterns: list[str], is_full: bool) -> list[Case]:
+    for directory in OPTIONS:
+        build(directory, ["build.ninja"])
+    cases = [
+        dataclasses.replace(case, environment=ENVIRONMENT[case.build] | case.environment,
+                            timeout=case.timeout * TIMEOUT_FACTOR[case.build])
+        for case in choose(read_cases(PLAIN), read_cases(SANITIZED), is_full)
+        if any(matches(case, pattern) for pattern in patterns)
+    ]
+    for pattern in patterns:
+        if not any(matches(case, pattern) for case in cases):
+            sys.exit(f"test: no test or suite of this run matches {pattern}")
+    for directory in sorted({case.build for case in cases}):
+        build(directory, targets(directory, cases))
+    return cases
+
+
+def matches(case: Case, pattern: str) -> bool:
+    return pattern in case.suites or fnmatch.fnmatchcase(case.name, pattern)
+
+
+def print_output(outcome: Outcome, count: int) -> None:
+    """The lines from the harness's failure message on, or else the last ones."""
+    lines = outcome.log.read_text(errors="replace").splitlines()
+    first = next((i for i, line in enumerate(lines) if line.startswith("FAILED")), len(lines))
+    for line in lines[max(0, min(first, len(lines) - count)):][:count]:
+        print(f"{outcome.case.name}: {line[:2000]}")
+
+
+def run(cases: list[Case], jobs: int) -> Results:
+    allowed = read_allowed(ROOT / "tests/allowed_skips.txt")
+    results = []
+    for outcome in execute(cases, jobs):
+        verdict = judge(outcome, allowed)
+        results.append((outcome, verdict))
+        print(f"{len(results):3}/{len(cases)} {verdict.kind:7} {outcome.seconds:6.1f} s  {outcome.case.title}"
+              + (f": {verdict.reason}" if verdict.reason else ""), flush=True)
+        if verdict.kind == "failed":
+            print_output(outcome, 100)
+    return results
+
+
+def summarize(results: Results) -> int:
+    """Repeats failures and skips for those who see only the end of the output. Returns the exit code."""
+    longest = sorted((outcome for outcome, _ in results), key=lambda outcome: -outcome.seconds)
+    TIMES.write_text("test\tseconds\tCPU seconds\n" + "".join(
+        f"{outcome.case.title}\t{outcome.seconds:.1f}\t{outcome.cpu_seconds:.1f}\n" for outcome in longest))
+    print("longest:", ", ".join(f"{outcome.case.name} {outcome.seconds:.0f} s" for outcome in longest[:5]))
+    for outcome, verdict in results:
+        if verdict.kind == "failed":
+            print_output(outcome, 8)
+        if verdict.kind != "passed":
+            print(f"{verdict.kind}: {outcome.case.title}: {verdict.reason}; see {os.path.relpath(outcome.log)}")
+    counts = collections.Counter(verdict.kind for _, verdict in results)
+    skipped = f", {counts['skipped']} skipped" if counts["skipped"] else ""
+    print(f"{counts['passed']} passed, {counts['failed']} failed{skipped}")
+    return 1 if counts["failed"] else 0
+
+
+def main() -> int:
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("patterns", nargs="*", default=["*"], metavar="TEST",
+                        help="only these tests or suites; a test's name may have wildcards")
+    parser.add_argument("--full", action="store_true", help="add the suite full, and run each test in both builds")
+    parser.add_argument("--jobs", type=int, default=2 * len(os.sched_getaffinity(0)),
+                        help="tests that run at once (default: two for each CPU, because many tests wait)")
+    args = parser.parse_args()
+    if args.jobs < 1:
+        parser.error("--jobs: expected at least 1")
+    for number in (signal.SIGINT, signal.SIGTERM, signal.SIGHUP):
+        signal.signal(number, lambda *_: sys.exit("test: interrupted"))
+    begun = time.monotonic()
+    cases = prepare(args.patterns, args.full)
+    built = time.monotonic()
+    results = run(cases, args.jobs)
+    print(f"builds: {built - begun:.0f} s, tests: {time.monotonic() - built:.0f} s")
+    return summarize(results)
+
+
+if __name__ == "__main__":
+    sys.exit(main())

@@ -1,0 +1,64 @@
+"""Reads the tests of a meson build directory, and decides which build runs each one."""
+
+import dataclasses
+import json
+import pathlib
+from collections.abc import Iterable
+
+# Suites that `make test` runs without sanitizers, unless a test is also in the suite `sanitize`.
+PLAIN_SUITES = frozenset({"sim", "lint", "plain"})
+
+# Tests start these programs by path, so they are built whether or not a test declares them.
+SHARED_FOLDERS = ("tests/cluster/", "tests/bench/")
+
+
+@dataclasses.dataclass(frozen=True)
+class Case:
+    """One test in one build directory."""
+
+    name: str
+    build: pathlib.Path
+    command: list[str]
+    environment: dict[str, str]
+    suites: frozenset[str]
+    depends: list[str]
+    timeout: float
+    priority: int
+    is_parallel: bool
+
+    @property
+    def title(self) -> str:
+        return f"{self.name} ({self.build.name})"
+
+
+def read_cases(build: pathlib.Path) -> list[Case]:
+    return [
+        Case(name=test["name"], build=build, command=test["cmd"], environment=test["env"],
+             suites=frozenset(suite.rpartition(":")[2] for suite in test["suite"]), depends=test["depends"],
+             timeout=test["timeout"], priority=test["priority"], is_parallel=test["is_parallel"])
+        for test in json.loads((build / "meson-info/intro-tests.json").read_text())
+    ]
+
+
+def choose(plain: list[Case], sanitized: list[Case], is_full: bool) -> list[Case]:
+    """The tests of a run. Those that may take longest come first, so that short ones fill the end."""
+    if is_full:
+        cases = plain + [case for case in sanitized if "lint" not in case.suites]
+    else:
+        cases = [case for case in sanitized if "sanitize" in case.suites or not case.suites & PLAIN_SUITES]
+        taken = {case.name for case in cases if "full" not in case.suites}
+        cases += [case for case in plain if case.name not in taken]
+        cases = [case for case in cases if "full" not in case.suites]
+    return sorted(cases, key=lambda case: (-case.priority, -case.timeout))
+
+
+def targets(build: pathlib.Path, cases: Iterable[Case]) -> list[str]:
+    """The ninja targets of the programs, and of what these tests need in `build`."""
+    needed = {target for case in cases if case.build == build for target in case.depends}
+    found = []
+    for target in json.loads((build / "meson-info/intro-targets.json").read_text()):
+        path = str(pathlib.Path(target["filename"][0]).relative_to(build))
+        is_shared = not path.startswith("tests/") or path.startswith(SHARED_FOLDERS)
+        if target["id"] in needed or (target["build_by_default"] and is_shared):
+            found.append(path)
+    return found

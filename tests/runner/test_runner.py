@@ -1,0 +1,78 @@
+#!/usr/bin/env python3
+"""The runner leaves no test out, and reports no failure, hang or skip as a pass."""
+
+import pathlib
+import tempfile
+import unittest
+
+from execution import execute
+from selection import Case, choose
+from verdicts import judge, read_allowed
+
+
+def case(name, build, script="", suites="", timeout=600, is_parallel=True):
+    return Case(name, pathlib.Path(build), ["sh", "-c", script], {}, frozenset(suites.split()), [], timeout, 0,
+                is_parallel)
+
+
+class Selection(unittest.TestCase):
+    BOTH = {"a": "unit", "b": "sim", "c": "sim sanitize", "d": "cluster plain", "e": "sim full", "f": "lint"}
+
+    def chosen(self, is_full):
+        plain = [case(name, "p", suites=suites) for name, suites in (self.BOTH | {"g": "cluster"}).items()]
+        sanitized = [case(name, "s", suites=suites) for name, suites in self.BOTH.items()]
+        return sorted(f"{item.name}{item.build}" for item in choose(plain, sanitized, is_full))
+
+    def test_each_test_runs_once(self):
+        self.assertEqual(self.chosen(False), "as bp cs dp fp gp".split())
+
+    def test_a_full_run_uses_both_builds(self):
+        self.assertEqual(self.chosen(True), "ap as bp bs cp cs dp ds ep es fp gp".split())
+
+
+class Verdicts(unittest.TestCase):
+    def setUp(self):
+        self.folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+
+    def verdict(self, script, name="net_one", **options):
+        (outcome,) = execute([case(name, self.folder, script, **options)], 1)
+        return judge(outcome, [("net_*", "not root")]).kind
+
+    def test_exit_codes_and_skips(self):
+        for script, expected in {
+            "true": "passed",
+            "exit 1": "failed",
+            "kill -9 $$": "failed",
+            "exit 77": "failed",
+            "echo 'SKIPPED: no pip'; exit 77": "failed",
+            "echo 'SKIPPED: no pip'": "failed",
+            "echo '[  SKIPPED ] a_function' >&2": "failed",
+            "echo 'SKIPPED: not root'; echo 'SKIPPED: no pip'": "failed",
+            "echo 'SKIPPED: not root'; exit 1": "failed",
+            "echo 'SKIPPED: not root'; exit 77": "skipped",
+            "echo 'SKIPPED: one step, as the user is not root'": "skipped",
+        }.items():
+            self.assertEqual(self.verdict(script), expected, script)
+
+    def test_a_skip_is_allowed_only_for_its_test(self):
+        self.assertEqual(self.verdict("echo 'SKIPPED: not root'", name="other"), "failed")
+
+    def test_a_timeout_fails_even_if_the_test_then_exits_with_0(self):
+        self.assertEqual(self.verdict("trap 'exit 0' TERM; sleep 600 & wait", timeout=0.2), "failed")
+
+    def test_parallel_tests_overlap_and_an_exclusive_one_follows(self):
+        meet = "touch {0}; until [ -e {1} ]; do sleep 0.1; done; sleep 0.1; touch {0}.end"
+        cases = [case("alone", self.folder, "[ -e a.end ] && [ -e b.end ]", is_parallel=False),
+                 case("a", self.folder, meet.format("a", "b")), case("b", self.folder, meet.format("b", "a"))]
+        self.assertEqual([outcome.code for outcome in execute(cases, 3)], [0, 0, 0])
+
+    def test_an_entry_without_a_reason_is_refused(self):
+        path = self.folder / "list"
+        path.write_bytes(b"\xef\xbb\xbf# why\r\n\r\n a_* : not root \r\n")
+        self.assertEqual(read_allowed(path), [("a_*", "not root")])
+        path.write_text("a_*:\n")
+        self.assertRaisesRegex(SystemExit, "list:1: expected", read_allowed, path)
+
+
+if __name__ == "__main__":
+    unittest.main()
