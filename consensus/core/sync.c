@@ -14,6 +14,7 @@ static void send_position(struct core *core, authority_t peer)
                                      .rejoining = core->rejoin.active};
     struct writer writer = core_writer(core, 32);
 
+    core->synchronizer.asked_max = u64_max(core->synchronizer.asked_max, round);
     wire_write_position(&writer, &position);
     core_send_or_broadcast(core, peer, core_written(core, &writer));
     synchronizer_note_question(&core->synchronizer, peer);

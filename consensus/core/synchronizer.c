@@ -196,6 +196,14 @@ static void chunk_clear(struct chunk *chunk)
     chunk->state = CHUNK_EMPTY;
 }
 
+/* Answers do not name their request. This one may be for a higher range that was asked for as well. */
+static bool is_ambiguous(const struct synchronizer *synchronizer,
+                         const struct sync_request *request)
+{
+    return synchronizer->chunk.first <= synchronizer->asked_max &&
+           request->sent_us < synchronizer->range_since_us + SYNC_AMBIGUOUS_US;
+}
+
 /* Rounds have no gaps: an answer that begins above the round asked for comes from a peer that holds no more
  * below. Unless it is one round and no more: those are the parents of a header, which were asked for as well. */
 static void note_range(struct synchronizer *synchronizer, authority_t peer)
@@ -211,7 +219,8 @@ static void note_range(struct synchronizer *synchronizer, authority_t peer)
             chunk->ranged = false;
             return;
         }
-        synchronizer->peers[peer].beyond = is_above ? request->after + 1 : 0;
+        const bool has_pruned = is_above && !is_ambiguous(synchronizer, request);
+        synchronizer->peers[peer].beyond = has_pruned ? request->after + 1 : 0;
         chunk->beyond = is_above;
     }
 }
@@ -506,6 +515,10 @@ bool synchronizer_request(struct synchronizer *synchronizer,
     }
     if (free_request == NULL || !first_is_slow) return false;
     if (!peer_choose(synchronizer, ret_peer, quorum_round, now_us)) return false;
+    if (synchronizer->range_since_us == 0 || after != synchronizer->range_after)
+        synchronizer->range_since_us = now_us;
+    synchronizer->range_after = after;
+    synchronizer->asked_max = u64_max(synchronizer->asked_max, after + 1);
     *free_request =
         (struct sync_request){.active = true, .peer = *ret_peer, .after = after, .sent_us = now_us};
     return true;

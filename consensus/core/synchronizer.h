@@ -39,6 +39,9 @@
 #define SYNC_REQUESTS     2u
 #define SYNC_SECOND_US    1000000u /* the second peer is asked when the first takes this long */
 
+/* How long a range must stay missing before an ambiguous answer counts as "pruned". Peers are asked again meanwhile. */
+#define SYNC_AMBIGUOUS_US (SYNC_TIMEOUT_US + 2u * SYNC_MARK_US)
+
 /* Certificates of a chunk worked on in one step, and of them checked by their signatures afterwards. */
 #define SYNC_STEP_CERTIFICATES 128u
 #define SYNC_STEP_CHECKS       16u
@@ -120,7 +123,10 @@ struct synchronizer {
     struct authority_set *implied; /* DAG_ROUNDS: by round mod DAG_ROUNDS */
     struct sync_peer *peers;
     struct sync_request requests[SYNC_REQUESTS];
-    uint32_t range_turn; /* who is asked for a range next */
+    round_t asked_max;       /* highest first round that a POSITION or WANT_RANGE has asked for */
+    round_t range_after;     /* of the latest request */
+    uint64_t range_since_us; /* when that range was first requested */
+    uint32_t range_turn;     /* who is asked for a range next */
     struct chunk chunk;
     struct vote_memo memo;
     uint64_t want_at_us; /* when parents of the suspended are asked for next; UINT64_MAX: never */

@@ -79,7 +79,7 @@ mutated_files = [
   'consensus/order/closing.c', 'consensus/order/preblock_cutter.c', 'consensus/core/epoch.c',
   'consensus/core/batch_table.c', 'consensus/core/batch_fetch.c',
   'consensus/succession/carry.c', 'consensus/succession/marks.c', 'consensus/succession/outcome.c',
-  'consensus/succession/retirement.c', 'consensus/core/wire.c',
+  'consensus/succession/retirement.c', 'consensus/core/wire.c', 'consensus/core/synchronizer.c',
   'tests/sim/check_order.c', 'tests/sim/check_progress.c', 'tests/sim/check_signing.c', 'tests/sim/disk.c',
   'tests/sim/node.c', 'tests/sim/world.c',
 ]
@@ -203,6 +203,8 @@ sim_scenarios = {
   'sim_closing_with_faulty_members': ['closing', ''],
   'sim_phantom': ['phantom', ''],
   'sim_a_hole_below_the_quorum_round': ['hole', ''],
+  'sim_a_hole_and_slow_answers': ['hole', 'slow'],
+  'sim_a_hole_that_peers_have_pruned': ['hole', 'pruned'],
   'sim_an_idle_network_costs_nothing': ['idle', ''],
   'sim_latency': ['latency', 'short', ''],
   'sim_recovery': ['recovery', ''],

@@ -1,7 +1,11 @@
 /* A vertex is late for everybody but one member, who alone names it as a parent. Another member is cut off when it has a
  * quorum of the round above, without the vertex and without the one that names it, and comes back when the others have
  * collected both. All that it asks for from its quorum round on rests on the hole below, of which it knows a digest but no
- * author: nobody finds that by name any more. It must ask for the round, and be in step again. */
+ * author: nobody finds that by name any more. It must ask for the round, and be in step again.
+ *
+ * With an argument it restarts after a final checkpoint, and each peer's answer to its POSITION arrives while it waits
+ * for that peer's lower range. `slow`: the ranges follow, so it must keep its history. `pruned`: the peers have nothing
+ * below its quorum round, so it must start from the checkpoint. */
 #include <stdio.h>
 
 #include "common/format/codec.h"
@@ -19,6 +23,12 @@
 static struct world world;
 static round_t low; /* round of the vertex; 0: not chosen yet */
 static bool away;
+
+#define STAGGER_US 20000u
+#define SLOW_US    900000u
+
+static bool has_restarted, is_pruned;
+static uint32_t answers[SIM_NODES_MAX];
 
 /* Votes for the vertex, until the headers of the next round are out. */
 static struct {
@@ -63,6 +73,39 @@ static void release(void)
     }
 }
 
+static uint64_t route_after_restart(authority_t from, authority_t to, const struct packet *packet)
+{
+    struct reader reader = reader_make(packet->data + 1, packet->len - 1u);
+    uint8_t body[9];
+    struct writer writer = writer_make(body, sizeof body);
+
+    if (to == VICTIM && packet->data[0] == WIRE_CERTIFICATES && !released) {
+        if (answers[from]++ == 0) return from * STAGGER_US;
+        hold(from, to, packet); /* a slow disk: answers from memory overtake it */
+        return ROUTE_DROP;
+    }
+    if (!is_pruned || packet->data[0] != WIRE_WANT_RANGE || reader_u64(&reader) >= low)
+        return ROUTE_USUAL;
+    wire_write_want_range(&writer, low);
+    struct packet *higher = packet_new(body, sizeof body);
+    network_send(&world, from, to, higher, false);
+    packet_unref(higher);
+    return ROUTE_DROP;
+}
+
+static void restart_after_a_checkpoint(void)
+{
+    node_crash(&world.nodes[VICTIM]);
+    while (status_of(1).checkpoint <= low)
+        world_run(&world, world.now_us + 10000);
+    has_restarted = true;
+    released = false;
+    held_count = 0;
+    node_start(&world.nodes[VICTIM]);
+    world_run(&world, world.now_us + SLOW_US);
+    release();
+}
+
 static uint64_t route(struct world *unused,
                       authority_t from,
                       authority_t to,
@@ -71,6 +114,7 @@ static uint64_t route(struct world *unused,
     struct vote_list list;
 
     (void)unused;
+    if (has_restarted) return route_after_restart(from, to, packet);
     if (low == 0 && from == AUTHOR && world.now_us > WARM_US && packet->data[0] == WIRE_HEADER)
         choose_round(packet);
     if (away && (from == VICTIM || to == VICTIM)) return ROUTE_DROP;
@@ -94,11 +138,13 @@ static bool all_have_gone_on(void)
     return true;
 }
 
-int main(void)
+int main(int argc, char **argv)
 {
     struct sim_options options = sim_options_steady(1000);
     bool suspended = false;
 
+    is_pruned = argc > 1 && strcmp(argv[1], "pruned") == 0;
+    CHECK(argc == 1 || is_pruned || strcmp(argv[1], "slow") == 0);
     world_open(&world, &options, NULL);
     world.route = route;
     world.route_vote = route_vote;
@@ -113,11 +159,18 @@ int main(void)
     if (status_of(VICTIM).quorum_round != low + 1)
         world_fail(&world, FAILURE_LIVENESS, "the one that is cut off is not above the hole");
     away = false;
+    if (argc > 1) restart_after_a_checkpoint();
     for (uint32_t i = 0; i < 1000 && !suspended; i++) {
         world_run(&world, world.now_us + 500);
         suspended = status_of(VICTIM).suspended > 0;
     }
-    if (!suspended) world_fail(&world, FAILURE_LIVENESS, "there is no hole");
+    if (!suspended && world.faults.restores == 0)
+        world_fail(&world, FAILURE_LIVENESS, "there is no hole");
+    while (has_restarted && status_of(VICTIM).gc_round < low && world.now_us < 60000000)
+        world_run(&world, world.now_us + 10000);
+    if (world.faults.restores != is_pruned)
+        world_fail(&world, FAILURE_LIVENESS,
+                   "it needs a checkpoint exactly when peers have pruned");
     world_recover(&world, LOAD_US); /* fails when it stays behind */
     world_close(&world);
     printf("a hole below the quorum round is found\n");
