@@ -223,6 +223,9 @@ void api_post_handover(struct api *api, const struct handover *handover);
 /* No pre-block after this one is to be expected here: who waits for one is sent away. At first UINT64_MAX. */
 void api_post_last(struct api *api, uint64_t index);
 
+/* Pre-blocks below `end` are being fetched, so a reader of a missing one is told to retry. 0: none are. */
+void api_post_fetching(struct api *api, uint64_t end);
+
 /* Who signs receipts from now on: a member of this epoch. The key is copied. */
 void api_set_signer(struct api *api, uint64_t epoch, uint32_t signer, const struct secret_key *key);
 

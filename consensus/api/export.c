@@ -37,6 +37,7 @@ struct exported {
     uint64_t next_want;
     uint64_t hole;       /* the lowest wanted index that is not here; 0: none */
     uint64_t after_hole; /* the next one that is */
+    bool was_fetching;   /* when the hole was found: it may be filled by now */
     uint32_t unanswered;
     uint32_t handovers;    /* sent */
     size_t held_bytes;     /* in places */
@@ -138,6 +139,12 @@ static bool has_room(const struct exported *export)
 static void refuse_below(struct exported *export, uint64_t oldest)
 {
     char text[TEXT_BYTES];
+    if (export->was_fetching || export->next_send < export->call->api->fetching_end) {
+        (void)snprintf(text, sizeof text, "pre-block %" PRIu64 " is still being fetched from peers",
+                       export->next_send);
+        call_finish(export->call, GRPC_STATUS_UNAVAILABLE, text, NULL);
+        return;
+    }
     (void)snprintf(text, sizeof text,
                    "pre-block %" PRIu64 " is not kept any more: the oldest id is %" PRIu64,
                    export->next_send, oldest);
@@ -379,6 +386,7 @@ static void give(struct exported *export, const void *argument)
     if (answer->after_hole > answer->index) { /* send_next ends it in its turn */
         export->hole = answer->index;
         export->after_hole = answer->after_hole;
+        export->was_fetching = answer->index < export->call->api->fetching_end;
         return;
     }
     if (answer->subdag == NULL) {

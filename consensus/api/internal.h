@@ -178,7 +178,8 @@ struct api {
     uint64_t oldest;
     uint64_t made;
     uint64_t certified;
-    uint64_t last; /* api_post_last */
+    uint64_t last;         /* api_post_last */
+    uint64_t fetching_end; /* api_post_fetching */
     const struct handover *handovers[LINEAGE_HANDOVERS_MAX];
     uint32_t handovers_count;
     /* guard.c */

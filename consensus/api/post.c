@@ -10,6 +10,7 @@ enum command_kind {
     COMMAND_TIP,
     COMMAND_HANDOVER,
     COMMAND_LAST,
+    COMMAND_FETCHING,
     COMMAND_SIGNER,
     COMMAND_ITEM,
     COMMAND_GONE,
@@ -62,6 +63,14 @@ static void move_tip(struct api *api, const struct command *command)
     exports_on_tip(api);
 }
 
+static void set_signer(struct api *api, const struct command *command)
+{
+    api->options.epoch = command->epoch;
+    api->options.signer = command->signer;
+    api->signer_key = command->key;
+    api->options.key = &api->signer_key;
+}
+
 static void run_command(struct command *command)
 {
     struct api *api = command->api;
@@ -81,11 +90,11 @@ static void run_command(struct command *command)
         api->last = command->index;
         exports_on_tip(api);
         break;
+    case COMMAND_FETCHING:
+        api->fetching_end = command->index;
+        break;
     case COMMAND_SIGNER:
-        api->options.epoch = command->epoch;
-        api->options.signer = command->signer;
-        api->signer_key = command->key;
-        api->options.key = &api->signer_key;
+        set_signer(api, command);
         break;
     case COMMAND_ITEM:
         exports_on_item(api, command->index, command->certified, command->subdag);
@@ -249,6 +258,13 @@ void api_post_last(struct api *api, uint64_t index)
 {
     struct command *command = make_command(api, COMMAND_LAST);
     command->index = index;
+    post(command);
+}
+
+void api_post_fetching(struct api *api, uint64_t end)
+{
+    struct command *command = make_command(api, COMMAND_FETCHING);
+    command->index = end;
     post(command);
 }
 

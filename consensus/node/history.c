@@ -54,7 +54,12 @@ void history_post_tip(struct node *node)
         for (const struct epoch *epoch = node->oldest; epoch != tip->next; epoch = epoch->next)
             if (epoch->backfill != NULL) limit = u64_min(limit, backfill_limit(epoch->backfill));
     }
+    /* In this order, no reader sees a pre-block as neither held nor being fetched. */
+    const uint64_t fetching_end = transfer_status(node->transfer).fetching_end;
+    if (fetching_end > node->fetching_end) api_post_fetching(node->api, fetching_end);
     exports_set_tip(node->exports, history_next(node, 1), made, u64_min(certified, limit));
+    if (fetching_end < node->fetching_end) api_post_fetching(node->api, fetching_end);
+    node->fetching_end = fetching_end;
 
     const uint64_t last = node->newest == NULL || node->left_us > 0 ? certified : UINT64_MAX;
     if (last != node->last) api_post_last(node->api, last);

@@ -139,9 +139,10 @@ struct node {
     struct marks marks;
     struct epoch *oldest; /* the first of a list */
     struct epoch *newest;
-    uint64_t told;    /* the API has the handovers before this epoch */
-    uint64_t left_us; /* since when we are no member any more; 0: we are, or never were */
-    uint64_t last;    /* api_post_last */
+    uint64_t told;         /* the API has the handovers before this epoch */
+    uint64_t left_us;      /* since when we are no member any more; 0: we are, or never were */
+    uint64_t last;         /* api_post_last */
+    uint64_t fetching_end; /* api_post_fetching */
     struct held_motion *motions;
     struct scout scout;
 
@@ -360,7 +361,8 @@ bool transfer_has_all(const struct transfer *transfer, struct range range);
 /* Counts of earlier pre-blocks that this node should have and lacks. */
 struct transfer_status {
     uint64_t missing;
-    uint64_t under_way; /* of those: the ones whose fetch has not stalled */
+    uint64_t under_way;    /* of those: the ones whose fetch has not stalled */
+    uint64_t fetching_end; /* above the highest one that is being fetched; 0: none */
 };
 struct transfer_status transfer_status(const struct transfer *transfer);
 

@@ -89,6 +89,7 @@ struct transfer_status transfer_status(const struct transfer *transfer)
 
     ranges_subtract(&ranges, &transfer->fetch.stalled);
     status.under_way = ranges_size(&ranges) + ranges_size(&coming);
+    if (ranges.count > 0) status.fetching_end = ranges.items[ranges.count - 1].end;
     return status;
 }
 

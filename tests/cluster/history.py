@@ -3,6 +3,7 @@
 pre-blocks says so, and ended epochs hold no descriptors."""
 
 import shutil
+import signal
 
 from committee_record import committee_record
 from harness import EXPORT, check, check_delivered, check_dense, main, step, until
@@ -42,11 +43,29 @@ def rejoin(cluster, n):
           lambda: f"node {n} serves from pre-block 1: {cluster.status(n)}")
 
 
+def a_reader_waits_for_the_fetch(cluster, last):
+    """Node 1 rejoins while its peers are stopped. Without --complete, a listener would skip what is called pruned."""
+    cluster.kill9(1)
+    shutil.rmtree(cluster.data(1))
+    for n in ALL[1:]:
+        cluster.nodes[n].signal(signal.SIGSTOP)
+    cluster.start(1, "--rejoin", "--committee", cluster.directory / "operator.json")
+    cluster.fetch(1, "/status")
+    listener = cluster.listen(1)
+    until(lambda: "being fetched" in listener.process.tail(), 10, listener.process.tail)
+    listener.process.kill()
+    for n in ALL[1:]:
+        cluster.nodes[n].signal(signal.SIGCONT)
+    cluster.wait_complete(1)
+    read(cluster, 1, 1, last)
+
+
 def all_rejoin_after_a_handover(cluster):
     promises = commit(cluster, "small", 10) + commit(cluster, "large", 90, size=60_000, window=10)  # more than one run
     cluster.rekey(1)
     promises += commit(cluster, "later", 3)
-    for n in ALL:
+    a_reader_waits_for_the_fetch(cluster, promises[-1].index)
+    for n in ALL[1:]:
         rejoin(cluster, n)
         cluster.wait_complete(n)
     check_delivered(read(cluster, 1, 1, promises[-1].index), promises)
