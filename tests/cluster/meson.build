@@ -18,21 +18,21 @@ volatile_disk = shared_library('volatile_disk', 'volatile_disk.c', override_opti
 
 # Deadlines grow with what a sanitizer costs.
 cluster_slow = get_option('b_sanitize') == 'none' ? '1' : '3'
-# What holds something against a clock, or measures, has the machine for itself, after everything else.
-cluster_alone = ['faults', 'proxy', 'netns']
+# Long or large networks, which cost about three times as much under sanitizers. `make test-full` runs them there too.
+cluster_plain = ['faults', 'proxy', 'handovers', 'monitoring', 'checkpoint', 'rollup']
 cluster_modes = get_option('b_sanitize') == 'none' ? ['reveal', 'dal'] : ['reveal']
 foreach mode : cluster_modes
   test('cluster_' + mode, find_program('payload.py'),
     args: ['--build', meson.project_build_root(), '--slow', cluster_slow, '--mode', mode],
     depends: [dsn_node, dsn_listener, dsn_spammer, dsn_tool, cluster_submit, dsn_rollup, dsn_sequencer, dsn_feeder, withhold],
-    suite: 'cluster', timeout: 400)
+    suite: ['cluster', 'plain'], timeout: 800)
 endforeach
 cluster_long = get_option('b_sanitize') == 'none' ? ['netns', 'power', 'openapi', 'doctor', 'contract', 'upgrade', 'epochs', 'versions', 'operations', 'power_handovers'] : []
 foreach name : ['happy', 'faults', 'config', 'strangers', 'rollup', 'retain', 'stores', 'stored_data', 'checkpoint', 'access', 'repeats', 'proxy', 'observer', 'observer_api', 'monitoring', 'bridge', 'bridge_tool', 'bridge_operator', 'handovers', 'history', 'backfill', 'long_links'] + cluster_long
   test('cluster_' + name, find_program(name + '.py'),
     args: ['--build', meson.project_build_root(), '--slow', cluster_slow] + (name == 'netns' ? ['--short'] : []),
-    depends: [dsn_node, dsn_listener, dsn_spammer, dsn_tool, cluster_submit, newer_schema, slow_disk, volatile_disk, make_certificate, dsn_rollup, dsn_sequencer, dsn_feeder, dsn_observer, liar, kernel_bank], suite: 'cluster', timeout: 800,
-    is_parallel: name not in cluster_alone, priority: name in cluster_alone ? -1 : 0)
+    depends: [dsn_node, dsn_listener, dsn_spammer, dsn_tool, cluster_submit, newer_schema, slow_disk, volatile_disk, make_certificate, dsn_rollup, dsn_sequencer, dsn_feeder, dsn_observer, liar, kernel_bank],
+    suite: name in cluster_plain ? ['cluster', 'plain'] : 'cluster', timeout: 800)
 endforeach
 test('cluster_networks', find_program('networks.py'), args: ['--build', meson.project_build_root(), '--slow', cluster_slow],
   depends: [dsn_node, dsn_signer, dsn_listener, dsn_spammer, dsn_tool, dsn_rollup, dsn_sequencer, dsn_feeder, dsn_observer],

@@ -218,7 +218,8 @@ def check_answers_under_load(observer, cluster):
     """While members send more than it takes."""
     flood = cluster.spawn([cluster.tool("dsn-spammer"), "--endpoint", cluster.url(3, TRANSACTIONS), "--max-rate", "--group", "100",
                            "--size", "64"], "flood")
-    time.sleep(8)
+    begun = cluster.value(3, "preblock_index")
+    until(lambda: cluster.value(3, "preblock_index") > begun + 20, 60, "the flood is ordered")
     for _ in range(5):
         until(lambda: observer.get("/v1/status"), 60, "an answer in the middle of a flood")
     flood.kill()

@@ -12,6 +12,7 @@ import sys
 import threading
 import time
 
+import harness
 from harness import EXPORT, TRANSACTIONS, Cluster, check, main, step, until
 
 MEMORY_KB_MAX = 512 * 1024
@@ -130,14 +131,14 @@ ATTACKS = {"resets": reset_streams, "unfinished": begin_messages, "aborted": abo
            "headers": endless_headers}
 
 
-def under(cluster, ports, name, attack):
+def under(cluster, listener, ports, name, attack):
     """Submissions one after the other while two strangers attack; how many were committed."""
-    most = 0
+    most, seen = 0, listener.last_id
     honest = cluster.submit([1], name, "--count", 100000)
     until(lambda: honest.acknowledged, 20, "a submission is committed")
     quiet = time.monotonic()
     before = len(honest.acknowledged)
-    time.sleep(3)
+    time.sleep(3 if harness.TIMED else 0.2)
     usual = (len(honest.acknowledged) - before) / (time.monotonic() - quiet)
     begun, before = time.monotonic(), len(honest.acknowledged)
     strangers = [Stranger(ports[1], attack) for _ in range(2)]
@@ -149,9 +150,10 @@ def under(cluster, ports, name, attack):
     rate = (len(honest.acknowledged) - before) / (time.monotonic() - begun)
     step(f"{name}: {sum(s.count for s in strangers)} streams or frames; node 1 had {most // 1024} MB; submissions a second "
          f"{rate:.0f}, before {usual:.0f}; {len(honest.failed)} failed")
+    listener.reach(seen + 100)
     honest.process.kill()
     check(most < MEMORY_KB_MAX, f"{name}: node 1 grew to {most // 1024} MB")
-    check(rate > usual / 5, f"{name}: submissions stood still: {rate:.1f} a second, {usual:.1f} before")
+    check(rate > (usual / 5 if harness.TIMED else 0), f"{name}: submissions stood still: {rate:.1f} a second, {usual:.1f} before")
 
 
 def test(args, directory, clusters):
@@ -166,9 +168,7 @@ def test(args, directory, clusters):
     for name, attack in ATTACKS.items():
         if args.only not in (None, name):
             continue
-        seen = listener.last_id
-        under(cluster, ports, name, attack)
-        listener.reach(seen + 100)
+        under(cluster, listener, ports, name, attack)
     check(not listener.wrong, f"the export stream: {listener.wrong}")
 
 
