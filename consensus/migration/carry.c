@@ -15,15 +15,16 @@ static void note_executed(void *context, struct bytes bytes)
     if (batch != NULL) batch->executed = UINT64_MAX;
 }
 
-/* The log outlives the pre-blocks that executed its batches. Like the old node at a start, this takes own batches for
- * executed if they precede the first one that a kept pre-block has, or the oldest kept pre-block. */
-static const struct old_batch *first_candidate(const struct old_store *store)
+/* The log outlives the pre-blocks that executed its batches. Own batches count as executed if they precede the first one
+ * that a kept pre-block has. Their age decides if there is none, or if the node skipped pre-blocks for a checkpoint. */
+const struct old_batch *carry_first_candidate(const struct old_store *store)
 {
     const struct old_batch *batch = store->log.first_own;
 
     if (!store->is_pruned) return batch;
     while (batch != NULL && batch->executed == 0)
         batch = batch->next_own;
+    if (batch != NULL && !store->is_restored) return batch;
     if (batch == NULL) batch = store->log.first_own;
     while (batch != NULL && batch->header.created_at <= store->oldest.timestamp)
         batch = batch->next_own;
@@ -99,7 +100,7 @@ enum status carry_old_batches(const struct migration *migration,
                               struct runs *runs,
                               struct error_line *error)
 {
-    const struct old_batch *first = first_candidate(store);
+    const struct old_batch *first = carry_first_candidate(store);
     bool has_hole = false;
 
     if (count_unexecuted(first) == 0) return OK;

@@ -105,11 +105,39 @@ static enum status copy(struct migration *migration, struct runs *runs, struct e
     return status == OK ? move(migration, COPYING, KEPT, error) : status;
 }
 
+/* The old release may have run on the kept store since the report. Going on would then fork its chain. */
+static enum status open_kept(struct old_store **ret,
+                             char path[PATH_MAX],
+                             const struct migration *migration,
+                             struct error_line *error)
+{
+    if (!has(migration, KEPT))
+        return refuse(migration, error, KEPT " is missing, and the migration still needs it");
+    const enum status status =
+        old_store_open(ret, migration, path_of(path, migration, KEPT), error);
+
+    if (status != OK || (end_is_same(&(*ret)->report.last, &migration->own.last) &&
+                         (*ret)->report.is_settled == migration->own.is_settled))
+        return status;
+    return refuse(migration, error,
+                  KEPT " has changed since this migration began: use it as --data-dir");
+}
+
+static enum status check_kept(const struct migration *migration, struct error_line *error)
+{
+    struct old_store *store = NULL;
+    char path[PATH_MAX];
+    const enum status status = open_kept(&store, path, migration, error);
+
+    old_store_close(store);
+    return status;
+}
+
 static enum status finish(struct migration *migration, struct runs *runs, struct error_line *error)
 {
     struct old_store *store = NULL;
     char path[PATH_MAX];
-    enum status status = old_store_open(&store, migration, path_of(path, migration, KEPT), error);
+    enum status status = open_kept(&store, path, migration, error);
 
     if (status == OK) status = runs_certify(runs, migration, error);
     if (status == OK) status = carry_old_batches(migration, store, runs, error);
@@ -120,6 +148,7 @@ static enum status finish(struct migration *migration, struct runs *runs, struct
 
 static enum status advance(struct migration *migration, struct error_line *error)
 {
+    const bool was_waiting = migration->stage == MIGRATION_WAITING;
     struct runs runs;
     enum status status = runs_open(&runs, migration, error);
 
@@ -130,6 +159,7 @@ static enum status advance(struct migration *migration, struct error_line *error
         catalog_remove_runs_above(runs.catalog, migration->own.last.index);
         status = sync_directory(migration, "history", fsync, error);
     }
+    if (status == OK && was_waiting) status = check_kept(migration, error);
     if (status == OK && migration->stage == MIGRATION_AGREED)
         status = finish(migration, &runs, error);
     runs_close(&runs);

@@ -52,6 +52,7 @@ struct old_store {
     struct old_log log;
     struct preblock oldest; /* that it has kept; without any, report.last */
     bool is_pruned;
+    bool is_restored; /* it has started from a checkpoint */
     struct end_report report;
     round_t highest_round;          /* in which it signed */
     struct certificate certificate; /* scratch */
@@ -103,6 +104,9 @@ enum status runs_certify(struct runs *runs,
                          struct error_line *error);
 
 /* ---- carry.c --------------------------------------------------------------------------------- */
+
+/* The first own batch that may be unexecuted, or NULL. */
+const struct old_batch *carry_first_candidate(const struct old_store *store);
 
 /* Appends this member's unexecuted old batches to today's batch log, under the numbers from 1. */
 enum status carry_old_batches(const struct migration *migration,

@@ -84,6 +84,7 @@ static enum status make_report(struct old_store *store, struct error_line *error
     if (status != OK)
         return error_line_set(error, status, "%s/meta: %s; see " MIGRATION_MANUAL, store->directory,
                               status_text(status));
+    store->is_restored = store_number(meta, META_KEY("restored")) > 0;
     store->is_pruned = report->last.index > 0 && store->oldest.index != 1;
     if (store->oldest.index == 0) store->oldest = report->last;
     /* Other members may have been some rounds further. */

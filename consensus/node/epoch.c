@@ -480,7 +480,8 @@ enum status epoch_open(struct epoch *epoch, enum store_mode mode, bool runs, cha
     const struct storage_options options = {
         .store = {.directory = epoch->directory,
                   .mode = mode,
-                  .sync = epoch->node->options.sync,
+                  .sync =
+                      migrator_is_waiting(epoch->node) ? SYNC_ALWAYS : epoch->node->options.sync,
                   .committee = &epoch->file.committee,
                   .self = epoch->seat.self,
                   .of_anybody = !runs},

@@ -26,7 +26,7 @@ struct migrator {
     struct preblock target;
     struct digest target_digest;
     struct authority_set basis;
-    bool is_refused; /* this member does not vote for it */
+    enum status verdict; /* of check_target */
     struct error_line refusal;
 
     struct end_votes heard; /* each member's own vote, for its entry in `ends` */
@@ -138,6 +138,8 @@ static void take_votes(const struct epoch *epoch, authority_t peer, struct reade
 
     end_votes_decode(votes, reader);
     if (!reader_done(reader) || !end_votes_are_valid(votes, &epoch->file.committee)) return;
+    /* Of an abandoned attempt: the old release has certified more since. */
+    if (votes->end.index < epoch->node->migrator->migration.own.certified) return;
     if (end_votes_are_quorum(votes, &epoch->file.committee))
         decide(epoch, votes);
     else if (authority_set_has(&votes->voters, peer))
@@ -200,8 +202,10 @@ static enum status vote(const struct epoch *epoch, struct error_line *error)
 {
     struct migrator *migrator = epoch->node->migrator;
 
-    migrator->is_refused = migrator->is_refused || check_target(migrator) != OK;
-    if (migrator->is_refused) return OK;
+    /* A missing pre-block may still be fetched. */
+    if (migrator->verdict == OK || migrator->verdict == ERR_MISSING)
+        migrator->verdict = check_target(migrator);
+    if (migrator->verdict != OK) return OK;
     const enum status status =
         migration_vote(&migrator->migration, &migrator->target, &epoch->seat.key, error);
     if (status != OK) return status;
@@ -253,7 +257,7 @@ static void remind(const struct node *node, bool is_fetched)
                  names);
     else if (!is_fetched)
         log_info("migration: fetching pre-blocks up to %" PRIu64, migrator->target.index);
-    else if (migrator->is_refused)
+    else if (migrator->verdict != OK)
         log_error("migration: no vote for pre-block %" PRIu64 ": %s; see " MIGRATION_MANUAL,
                   migrator->target.index, migrator->refusal.text);
     else

@@ -94,6 +94,17 @@ def notices(network):
     check(answers == [True, False, True], f"notices to an old program: {answers}")
 
 
+def a_changed_original_is_refused(network, n):
+    """As after going back: the kept store no longer ends where the node has reported."""
+    kept = network.data(n) / KEPT
+    aside = kept.rename(network.directory / "aside")
+    kept.mkdir()
+    network.run("tar", "-xf", GOLDEN, "-C", kept, "--strip-components", 4, f"./idle/node-{n}/data")
+    network.refuses(n, "has changed since this migration began")
+    shutil.rmtree(kept)
+    aside.rename(kept)
+
+
 def crashed(network):
     """A quorum must wait for the member that has served one more pre-block."""
     network.unpack("crashed")
@@ -114,6 +125,7 @@ def crashed(network):
           "node 2 does not say that it migrates")
     network.terminate(2)
     network.refuses(2, "start without --init and --rejoin", "--rejoin")
+    a_changed_original_is_refused(network, 2)
     for n in 1, 2:
         network.start(n)
     items = network.check_whole()

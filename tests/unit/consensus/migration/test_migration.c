@@ -301,7 +301,9 @@ static void a_start_deletes_a_tail_that_was_not_voted_for(void **state)
                                : migration_save(&migration, &error),
                          OK);
         migration.votes.voters.words[0] = 0;
-        assert_int_equal(migration_open(&migration, &mode, &error), OK);
+        /* This directory has no old store, which the last step of a start looks for. */
+        assert_int_equal(migration_open(&migration, &mode, &error), ERR_CONFIG);
+        assert_non_null(strstr(error.text, "release-5b4c319 is missing"));
         assert_int_equal(migration.votes.voters.words[0], votes);
         assert_int_equal(runs_open(&runs, &migration, &error), OK);
         assert_true(runs_have(&runs, 1));
@@ -312,9 +314,24 @@ static void a_start_deletes_a_tail_that_was_not_voted_for(void **state)
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
+static void a_pending_batch_is_carried_whatever_its_clock_said(void **state)
+{
+    static struct old_store store = {.is_pruned = true, .oldest.timestamp = 1000};
+    static struct old_batch pending = {.header.created_at = 30};
+    static struct old_batch kept = {.header.created_at = 20, .executed = 5, .next_own = &pending};
+    static struct old_batch pruned = {.header.created_at = 10, .next_own = &kept};
+
+    (void)state;
+    store.log.first_own = &pruned;
+    assert_ptr_equal(carry_first_candidate(&store), &kept);
+    store.is_restored = true; /* a skipped pre-block may have executed it */
+    assert_null(carry_first_candidate(&store));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_pending_batch_is_carried_whatever_its_clock_said),
         TEST(old_formats_verify_only_unmixed_and_first),
         TEST(an_invented_tail_is_refused),
         TEST(a_longer_chain_does_not_replace_a_reported_preblock),
