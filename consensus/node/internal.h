@@ -377,6 +377,9 @@ bool migrator_is_waiting(const struct node *node);
 /* True until the new DAG is 200 rounds old: a member that is behind needs the old pre-blocks to find its unexecuted batches. */
 bool migrator_holds_history(const struct node *node);
 
+/* True until the first handover of a migrated network. */
+bool migrator_may_have_old_rollup(const struct node *node);
+
 /* For the core of the first epoch. */
 void migrator_set_start(const struct node *node, struct core_options *options);
 

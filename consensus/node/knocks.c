@@ -36,6 +36,10 @@ static bool answer_knock(void *context, struct writer *answer, const struct knoc
     if (committee == NULL) return false;
     if (knock->kind == KNOCK_HANDOVERS)
         lineage_encode(answer, lineage, committee->epoch);
+    else if (knock->kind == KNOCK_KEYS && migrator_may_have_old_rollup(node))
+        status = error_line_set(&error, ERR_CONFLICT,
+                                "a committee change permanently stops each rollup with a kernel "
+                                "of release 5b4c319; if this network has none, add --force");
     else if (knock->kind == KNOCK_KEYS)
         status = check_keys(node, knock->body, &error);
     else if (knock->kind == KNOCK_TRIAL)

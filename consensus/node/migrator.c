@@ -315,6 +315,12 @@ bool migrator_holds_history(const struct node *node)
            epoch->round < end_genesis_round(&migration->votes.end) + HOLD_ROUNDS;
 }
 
+bool migrator_may_have_old_rollup(const struct node *node)
+{
+    return node->migrator->migration.stage != MIGRATION_NONE &&
+           lineage_newest(node->network->lineage) == lineage_first(node->network->lineage);
+}
+
 uint64_t migrator_target(const struct node *node, const struct digest **ret_digest)
 {
     if (ret_digest != NULL) *ret_digest = &node->migrator->target_digest;

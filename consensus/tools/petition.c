@@ -221,6 +221,7 @@ static enum status refuse_unseating(struct error_line *error)
 {
     const struct error_line why = *error;
 
+    if (strstr(why.text, "--force") != NULL) return ERR_IO; /* the node has given its own advice */
     return error_line_set(error, ERR_IO,
                           "%.300s; the change would leave its running node without a seat "
                           "(--force, if that is meant)",

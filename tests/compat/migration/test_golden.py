@@ -105,6 +105,17 @@ def a_changed_original_is_refused(network, n):
     aside.rename(kept)
 
 
+def a_handover_needs_force(network):
+    motion, committee = network.directory / "motion", ("--committee", network.committee)
+    tool = network.tool("dsn"), "committee"
+    network.run_until(lambda done: done.returncode == 0, *tool, "next", *committee, "--output", motion)
+    for n in 1, 2, 3:
+        network.run(*tool, "sign", *committee, motion, "--offline-key", network.home(n) / "key")
+    done = network.run_until(lambda done: done.returncode == 0 or "permanently stops" in done.stdout,
+                             *tool, "submit", *committee, motion)
+    check(done.returncode == 1, f"a handover was submitted: {done.stdout}")
+
+
 def crashed(network):
     """A quorum must wait for the member that has served one more pre-block."""
     network.unpack("crashed")
@@ -133,6 +144,7 @@ def crashed(network):
     step("migrated")
     followers(network, items)
     notices(network)
+    a_handover_needs_force(network)
     network.terminate(*MEMBERS)
     network.check_originals()
 

@@ -95,7 +95,7 @@ def hand_over(network):
     network.dsn("committee", "next", *committee, "--output", motion)
     for n in 1, 2, 3:
         network.dsn("committee", "sign", *committee, motion, "--offline-key", network.home(n) / "key")
-    network.dsn("committee", "submit", *committee, motion)
+    network.dsn("committee", "submit", *committee, motion, "--force")
     until(lambda: all(network.value(n, "epoch") == 1 for n in MEMBERS), 60, "epoch 1")
     network.kill9(*MEMBERS)
     network.start_all()
