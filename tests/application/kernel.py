@@ -27,8 +27,7 @@ def fetch_sdk(folder):
     cargo = "env", "RUSTC_BOOTSTRAP=1", "CARGO_UNSTABLE_SPARSE_REGISTRY=true", "cargo"
     done = subprocess.run(["timeout", "120", *cargo, "vendor"], cwd=folder, stdout=subprocess.PIPE, text=True, check=False)
     if done.returncode != 0:
-        print("Tezos' SDK cannot be had: skipped")
-        sys.exit(77)
+        sys.exit("FAILED  cargo vendor cannot fetch Tezos' SDK")
     (folder / "Cargo.lock").unlink()
     (folder / ".cargo").mkdir()
     (folder / ".cargo/config.toml").write_text(done.stdout)

@@ -19,8 +19,7 @@ from living import LivingCluster
 try:
     import yaml
 except ImportError:
-    print("skipped: python3-yaml is not installed (scripts/setup.sh)")
-    sys.exit(77)
+    sys.exit("FAILED  python3-yaml is not installed (scripts/setup.sh)")
 
 CHART = ROOT / "packaging/helm/dsn-node"
 REQUIRED = {"image": "dsn:test", "keysSecret": "keys", "committeeConfigMap": "committee"}
@@ -35,7 +34,8 @@ def find_helm(build):
         subprocess.run(["timeout", "200", "micromamba", "create", "-q", "-y", "-p", folder, "--override-channels", "-c", "conda-forge",
                         "kubernetes-helm"], stdin=subprocess.DEVNULL, check=False)
     if not program.exists():
-        print("helm cannot be had: skipped")
+        check(not shutil.which("micromamba"), "micromamba cannot install helm")
+        print("SKIPPED: neither helm nor micromamba is installed")
         sys.exit(77)
     return program
 

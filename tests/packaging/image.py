@@ -96,8 +96,7 @@ def test(args: argparse.Namespace, directory: pathlib.Path, clusters: list[Clust
     cluster = Cluster(directory, args.build, count=1)
     clusters.append(cluster)
     if not HAPROXY:
-        print("skipped: haproxy is not installed (scripts/setup.sh)")
-        sys.exit(77)
+        sys.exit("FAILED  haproxy is not installed (scripts/setup.sh)")
     cluster.make_committee()
     cluster.start_all("--init")
     proxy_serves_on_a_large_machine(cluster)

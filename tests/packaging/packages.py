@@ -143,7 +143,7 @@ def check_services(cluster, package):
     done = subprocess.run([here / "machine.sh", machine], capture_output=True, text=True, check=False, timeout=600,
                           preexec_fn=die_with_parent)
     if done.returncode == 77:
-        step("skipped: no machine of its own can be had here, so the package is not installed")
+        print("SKIPPED: installing the package needs root, namespaces and systemd")
         sys.exit(77)
     output = (machine / "output").read_text() if (machine / "output").exists() else done.stderr
     check(done.returncode == 0, f"services.sh: {done.returncode}: {output}")

@@ -90,7 +90,7 @@ def test(args, directory, clusters):
     cluster = Cluster(directory, args.build, count=1)
     clusters.append(cluster)
     if cluster.run("unshare", "--mount", "true", code=None).returncode != 0:
-        print("skipped: a root file system needs root and a mount namespace")
+        print("SKIPPED: a root file system needs root and a mount namespace")
         sys.exit(77)
     base = args.base.resolve() if args.base else make_base(cluster)
     for part in packages, clone:
