@@ -33,7 +33,7 @@ test_packages=(
     clang-format clang-tidy shellcheck rust-clippy
     rustc cargo libstd-rust-dev-wasm32
     git dpkg-dev xz-utils openssl iproute2 procps python3-yaml python3-venv
-    docker-compose debootstrap
+    docker-compose debootstrap man-db
     haproxy prometheus chromium chromium-driver
 )
 # The interop and kernel tests run JavaScript; any Node.js from 18 on will do.

@@ -100,7 +100,7 @@ def build_example(cluster):
 
 def check_manual_pages(cluster):
     """The formatter has nothing to say against them, and finds the last flag."""
-    for name in PROGRAMS if shutil.which("man") else []:
+    for name in PROGRAMS:
         done = cluster.run("man", "--warnings", "--local-file", cluster.usr / f"share/man/man1/{name}.1.gz")
         check("--log-format" in done.stdout and not done.stderr, f"man {name}: {done.stderr} {done.stdout[-300:]}")
 

@@ -30,12 +30,13 @@ unit_tests = {
   'sequencer': [['da_batch', 'da_poster', 'dal_poster', 'dal_slot', 'slots'],
     [poster_world_dep, kernel_rig_dep, rollup_node_dep], 120],
 }
+unit_plain = ['disk_faults'] # under sanitizers it injects only a tenth of its faults
 foreach folder, tests : unit_tests
   foreach name : tests[0]
     test(name,
       executable('test_' + name, folder / 'test_' + name + '.c',
         include_directories: root, dependencies: [tests[1], cmocka]),
-      suite: 'unit', timeout: tests[2])
+      suite: name in unit_plain ? ['unit', 'plain'] : 'unit', timeout: tests[2])
   endforeach
 endforeach
 
