@@ -200,9 +200,10 @@ def test(args, directory, clusters):
     cluster = ScriptCluster(directory / "local", args.build)
     clusters.append(cluster)
     os.environ["ROLLUP_ARGS"] = "--block-time 1s"
+    os.environ["NODE_ARGS"] = "--header-delay-min 150ms"  # at the default pace, the nodes leave no CPU to the browser
     for part in ("start", "start-rollup", "start-sequencer", "start-observer"):
         cluster.script(part)
-    load = cluster.submit([1, 2, 3], "load", "--interval", "20ms", "--window", "1")
+    load = cluster.submit([1, 2, 3], "load", "--interval", "100ms", "--window", "1")
     load.reach(20)
     visit = Visit(cluster, pictures)
     try:

@@ -109,7 +109,7 @@ def check_dag(observer):
     for before, number in zip(told, told[1:]):
         # Only an observer that is 200 rounds behind leaps, to the last 100; the first round after that has no vertices.
         check(number == before + 1 or number > before + 60, f"the news leap from round {before} to {number}")
-        check(number > before + 1 or rounds.count(number) >= 5, f"round {number} has {rounds.count(number)} vertices")
+        check(number > before + 1 or rounds.count(number) >= 3, f"round {number} has {rounds.count(number)} vertices")
     step(f"{len(anchors)} anchors and {len(slots)} vertices of the DAG, as members have them")
 
 
@@ -167,7 +167,7 @@ def check_liars(observer, cluster):
                        str(5 + 10 * number)], f"liar-{lie}")
         until(lambda port=port: is_listening(port), 60, lambda: "a liar listens")  # else it is passed over
         urls.append(f"http://127.0.0.1:{port}")
-    misled = Observer(cluster, "misled", cluster.base + 8, "--primary-node-url", ",".join([*urls, cluster.url(5, EXPORT)]))
+    misled = Observer(cluster, "misled", cluster.base + 8, "--primary-node-url", ",".join([*urls, cluster.url(4, EXPORT)]))
     until(lambda: misled.last() >= observer.last(), 120, lambda: f"it has the true chain: {misled.last()} {misled.process.tail()}")
     log = (cluster.directory / "misled.log").read_text()
     for url, words in zip(urls, ("pre-block 5: .*going to the next", "sent sub-DAG 16 after 14", "kept pre-blocks from 25 on back")):
@@ -227,7 +227,7 @@ def check_answers_under_load(observer, cluster):
 
 
 def test(args, directory, clusters):
-    cluster = Cluster(directory, args.build)
+    cluster = Cluster(directory, args.build, count=4)
     clusters.append(cluster)
     cluster.make_committee()
     cluster.start_all("--init")
