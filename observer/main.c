@@ -6,6 +6,7 @@
 
 #include "common/log.h"
 #include "common/supervisor.h"
+#include "consensus/api/api.h"
 #include "observer/web.h"
 
 struct settings {
@@ -267,6 +268,7 @@ int main(int argc, char **argv)
 
     if (code != CONFIG_RUN) return code;
     signal(SIGPIPE, SIG_IGN);
+    (void)api_accept_bound();
     program.base = event_base_new();
     CHECK(program.base != NULL);
     const enum status status = open_program(&program, &error);

@@ -3,12 +3,14 @@
 than an answer holds, more streams than may be, a member that takes a transaction and says nothing, one that lies about its DAG."""
 
 import concurrent.futures
+import contextlib
 import hashlib
 import http.server
 import json
 import os
 import pathlib
 import re
+import resource
 import signal
 import socket
 import subprocess
@@ -120,6 +122,16 @@ def a_liar_moves_neither_tip_nor_dag(cluster, known):
     step("an observer begins at the tip, and shows the DAG, whatever one member says of them")
 
 
+def export_connections_leave_descriptors_free(cluster, observer):
+    """gRPC greets a connection that it keeps. It must not keep more than half of the descriptors."""
+    observer.process = cluster.spawn(observer.process.child.args, "limited",
+                                     before=lambda: resource.setrlimit(resource.RLIMIT_NOFILE, (1024, 1024)))
+    until(lambda: observer.get("/healthz") is not None, 30, observer.process.tail)
+    with contextlib.ExitStack() as stack:
+        links = [stack.enter_context(socket.create_connection(("127.0.0.1", observer.port + 1))) for _ in range(700)]
+        check(any(link.recv(1) == b"" for link in links), "700 idle connections were all kept")
+
+
 def test(args, directory, clusters):
     cluster = Cluster(directory, args.build.resolve(), count=4)
     clusters.append(cluster)
@@ -141,6 +153,7 @@ def test(args, directory, clusters):
     check(export.wait(60) == 1 and snapshot.read_bytes() == yesterday, f"a snapshot from nobody: {export.tail()}")
     observer.process.signal(signal.SIGTERM)
     check(observer.process.wait(20) == 0, f"the observer ends: {observer.process.tail()}")
+    export_connections_leave_descriptors_free(cluster, observer)
 
 
 if __name__ == "__main__":
