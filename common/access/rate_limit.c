@@ -83,8 +83,9 @@ struct rate_address rate_address_parse(const char *peer)
     void *any = &storage;
     struct sockaddr_in *ip4 = any;
     struct sockaddr_in6 *ip6 = any;
-    bool is_ip6 = strncmp(peer, "ipv6:", 5) == 0;
 
+    CHECK(peer != NULL);
+    bool is_ip6 = strncmp(peer, "ipv6:", 5) == 0;
     if (!is_ip6 && strncmp(peer, "ipv4:", 5) != 0) return rate_address_of(any);
     peer += 5;
     if (*peer == '[')
