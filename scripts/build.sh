@@ -13,6 +13,10 @@ shift
 configure() {
     echo "build: configuring $dir" >&2
     mkdir -p "$(dirname "$dir")"
+    # Meson finds Debian's library directory only with dpkg-dev, which `make deb` may install after this.
+    local triplet
+    triplet=$(gcc -print-multiarch 2>/dev/null) || true
+    if [[ -n $triplet && "$*" != *libdir* && "$*" != *--cross-file* ]]; then set -- "$@" "--libdir=lib/$triplet"; fi
     CC="${CC:-$(command -v ccache >/dev/null 2>&1 && echo 'ccache gcc' || echo gcc)}" \
         meson setup "$dir" "$@" >"$dir.log" 2>&1 || {
         tail -n 20 "$dir.log" >&2
