@@ -11,9 +11,9 @@
 #include "common/config/config.h"
 #include "common/log.h"
 #include "consensus/tools/output.h"
-#include "consensus/tools/report.h"
-#include "consensus/tools/saved.h"
-#include "consensus/tools/stamp.h"
+#include "consensus/tools/stream/report.h"
+#include "consensus/tools/stream/saved.h"
+#include "consensus/tools/stream/stamp.h"
 #include "proto/client/client.h"
 #include "proto/proto.h"
 

@@ -11,10 +11,10 @@
 #include "common/format/format.h"
 #include "common/log.h"
 #include "common/stats.h"
-#include "consensus/tools/load.h"
-#include "consensus/tools/report.h"
-#include "consensus/tools/signer.h"
-#include "consensus/tools/stamp.h"
+#include "consensus/tools/stream/load.h"
+#include "consensus/tools/stream/report.h"
+#include "consensus/tools/stream/signer.h"
+#include "consensus/tools/stream/stamp.h"
 
 struct settings {
     struct config_list endpoint;

@@ -19,7 +19,7 @@ FORMATS = {
     "`DATA/executed-N`": "consensus/node/executed_file.c", "`DATA/history`": "consensus/history/run_file.h",
     "Range of a closed store": "consensus/history/closed_store.c", "Observer archive": "observer/archive/archive.h",
     "Feeder page index": "sequencer/page_index.h", "Signer guard": "consensus/signer/guard.h",
-    "Snapshot": "consensus/tools/saved.h", "Sequencer state": "sequencer/state_store.h",
+    "Snapshot": "consensus/tools/stream/saved.h", "Sequencer state": "sequencer/state_store.h",
     "Mock sequencer log": "sequencer/mock_record.h", "Kernel configuration": "rollup-kernel/kernel/config.h",
     "Mesh": "consensus/mesh/mesh.h", "Pre-block header": "common/format/preblock.h",
     "Envelope": "common/format/envelope.h", "`DATA/migration`": "consensus/migration/state_file.c",

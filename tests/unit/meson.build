@@ -94,5 +94,5 @@ test('dag_property', dag_property, suite: 'sim', timeout: 120)
 # Two threads and a mailbox, with a race if asked: `make tsan` must see it.
 executable('race', 'common/race.c', include_directories: root, dependencies: [common_dep, threads])
 
-test('resolve', executable('test_resolve', 'common/config/test_resolve.c', '../../consensus/tools/machine.c',
+test('resolve', executable('test_resolve', 'common/config/test_resolve.c', '../../consensus/tools/committee/machine.c',
   dependencies: [common_dep, cmocka]), suite: 'unit', timeout: 60)

@@ -5,9 +5,9 @@
 #include <unistd.h>
 
 #include "common/log.h"
-#include "consensus/tools/ask.h"
 #include "consensus/tools/dev/plan.h"
 #include "consensus/tools/dsn.h"
+#include "consensus/tools/rollup/ask.h"
 
 #define POLL_US          50000u
 #define PROBE_TIMEOUT_US 2000000u

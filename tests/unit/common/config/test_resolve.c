@@ -7,7 +7,7 @@
 #include <unistd.h>
 
 #include "common/config/config.h"
-#include "consensus/tools/machine.h"
+#include "consensus/tools/committee/machine.h"
 #include "tests/unit/addresses.h"
 
 int getaddrinfo(const char *name,

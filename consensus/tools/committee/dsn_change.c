@@ -1,0 +1,441 @@
+/* dsn committee update, next, sign, submit, rekey, move: from one committee to the next. */
+#include <errno.h>
+#include <limits.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "common/log.h"
+#include "consensus/tools/committee/petition.h"
+#include "consensus/tools/dsn.h"
+#include "consensus/tools/output.h"
+#include "consensus/tools/rollup/announced.h"
+#include "rollup-kernel/host/host.h"
+
+struct flags {
+    struct announced_source source;
+    char *committee;
+    char *offline_key;
+    char *output;
+    uint64_t wait;
+    struct config_list add;
+    struct config_list remove;
+    char *commit_rule;
+    char *rollup;
+    char *kernel;
+    char *dir;
+    char *signer_dir;
+    char *member;
+    char *host;
+    uint32_t port_base;
+    bool force;
+    const char *file; /* the argument */
+};
+
+#define FLAG(name, kind, initial, help)                                         \
+    {                                                                           \
+#name, kind, offsetof(struct flags, name), initial, 0, 0, NULL, help, 0 \
+    }
+#define COMMITTEE \
+    FLAG(committee, CONFIG_STRING, NULL, "committee.json of the network's first epoch")
+#define SUBMITTING                                                                                 \
+    FLAG(wait, CONFIG_DURATION, "10m", "for the handover; 0us: not at all"),                       \
+        FLAG(force, CONFIG_BOOL, "false",                                                          \
+             "do not ask whether the next committee's nodes run (without them the network ends), " \
+             "and a named kernel is ripe")
+#define ALONE                                                                                 \
+    COMMITTEE, FLAG(offline_key, CONFIG_STRING, NULL, "file with this member's offline key"), \
+        FLAG(output, CONFIG_STRING, "",                                                       \
+             "ask nobody, and write the motion for dsn committee submit"),                    \
+        SUBMITTING
+#define PROGRAM(word, takes_file, text, ...)                          \
+    static const struct config_field word##_fields[] = {__VA_ARGS__}; \
+    static const struct config_program word##_program = {             \
+        .name = "dsn committee " #word,                               \
+        .arguments = takes_file ? "MOTION" : NULL,                    \
+        .arguments_max = takes_file,                                  \
+        .about = text,                                                \
+        .fields = word##_fields,                                      \
+        .fields_count = sizeof word##_fields / sizeof word##_fields[0]}
+
+PROGRAM(update,
+        0,
+        "Asks the members for the handovers since committee.json, checks them, keeps them beside "
+        "it, and\nshows the present committee.",
+        COMMITTEE);
+PROGRAM(next,
+        0,
+        "Writes down the next committee, as a motion for the present members to sign.",
+        COMMITTEE,
+        FLAG(add,
+             CONFIG_LIST,
+             "",
+             "files of dsn committee join; one with a member's name takes its place"),
+        FLAG(remove, CONFIG_LIST, "", "names of members"),
+        FLAG(commit_rule, CONFIG_STRING, "", "of all nodes from then on; empty: as it is"),
+        FLAG(rollup, CONFIG_STRING, "", "sr1... that changes its kernel with the handover"),
+        FLAG(kernel, CONFIG_STRING, "", "root of that kernel, which dsn upgrade has announced"),
+        FLAG(output, CONFIG_STRING, NULL, "file to write"));
+PROGRAM(sign,
+        1,
+        "Shows a motion, and adds a member's signature to the file. Needs no network.",
+        COMMITTEE,
+        FLAG(offline_key,
+             CONFIG_STRING,
+             "",
+             "file with the member's offline key, or its key if it has none; empty: only show"));
+PROGRAM(submit,
+        1,
+        "Gives a signed motion to the members, and waits for the handover.",
+        COMMITTEE,
+        SUBMITTING,
+        ANNOUNCED_FIELDS);
+PROGRAM(rekey,
+        0,
+        "Replaces a member's key and network key, while its node runs or not. The others need do "
+        "nothing.",
+        ALONE,
+        FLAG(signer_dir, CONFIG_STRING, "", "where `key` is, when a dsn-signer holds it"),
+        FLAG(dir,
+             CONFIG_STRING,
+             NULL,
+             "where its key and network-key are: the new ones go beside them"));
+PROGRAM(move,
+        0,
+        "Gives a member other addresses, or another machine with keys of its own. The others need "
+        "do nothing.",
+        ALONE,
+        FLAG(host, CONFIG_STRING, "", "where the others reach it from now on"),
+        FLAG(port_base, CONFIG_U32, "0", "the first of its five ports from now on"),
+        FLAG(member,
+             CONFIG_STRING,
+             "",
+             "in their place: what dsn committee join made on the new machine"));
+
+static struct petition petition;
+
+/* ---- by a quorum ----------------------------------------------------------------------------- */
+
+static enum status update(const struct flags *flags, struct error_line *error)
+{
+    const enum status status = petition_update(&petition, error);
+
+    (void)flags;
+    if (status == OK) dsn_committee_print(&petition.network.newest);
+    return status;
+}
+
+/* Alive until the next call. */
+static const struct committee_file *read_member(const char *path, struct error_line *error)
+{
+    static struct committee_file file; /* large */
+
+    if (committee_file_load(&file, path, error) != OK) return NULL;
+    if (file.committee.count == 1) return &file;
+    (void)error_line_set(error, ERR_CONFIG, "%s: expected a member.json of dsn committee join",
+                         path);
+    return NULL;
+}
+
+static enum status add_member(struct committee_file *file,
+                              const char *path,
+                              struct error_line *error)
+{
+    const struct committee_file *added = read_member(path, error);
+    authority_t at;
+
+    if (added == NULL) return ERR_CONFIG;
+    if (committee_file_named(&at, file, added->entries[0].name) != OK)
+        return dsn_committee_add(file, added, error);
+    file->entries[at] = added->entries[0];
+    file->committee.members[at] = added->committee.members[0];
+    return OK;
+}
+
+static enum status remove_member(struct committee_file *file,
+                                 const char *name,
+                                 struct error_line *error)
+{
+    authority_t at;
+
+    if (committee_file_named(&at, file, name) != OK)
+        return error_line_set(error, ERR_CONFIG, "--remove: %s: no member has this name", name);
+    for (file->committee.count--; at < file->committee.count; at++) {
+        file->entries[at] = file->entries[at + 1];
+        file->committee.members[at] = file->committee.members[at + 1];
+    }
+    return OK;
+}
+
+static enum status next(const struct flags *flags, struct error_line *error)
+{
+    struct upgrade upgrade = {0};
+    const char *kernel = text_hex_digits(flags->kernel);
+
+    if ((flags->rollup[0] != '\0' || flags->kernel[0] != '\0') &&
+        (base58_decode(upgrade.rollup, BASE58_ROLLUP, flags->rollup) != OK ||
+         !hex_decode(&upgrade.kernel, sizeof upgrade.kernel, kernel, strlen(kernel))))
+        return error_line_set(error, ERR_CONFIG,
+                              "--rollup, --kernel: expected sr1... and 64 hex digits");
+    const char *rule = commit_rule_named(flags->commit_rule);
+    if (flags->commit_rule[0] != '\0' && rule == NULL)
+        return error_line_set(error, ERR_CONFIG, "--commit-rule: expected " COMMIT_RULE_EXPECTED);
+
+    enum status status = petition_update(&petition, error);
+    petition.next = petition.network.newest;
+    if (rule != NULL) petition.next.commit_rule = rule;
+    for (size_t i = 0; status == OK && i < flags->remove.count; i++)
+        status = remove_member(&petition.next, flags->remove.items[i], error);
+    for (size_t i = 0; status == OK && i < flags->add.count; i++)
+        status = add_member(&petition.next, flags->add.items[i], error);
+    if (status == OK) status = petition_make(&petition, &upgrade, error);
+    if (status == OK) status = petition_write(&petition, flags->output, error);
+    if (status == OK) petition_print(&petition);
+    return status;
+}
+
+/* Whose key it is; with `signs` it signs the motion. */
+static enum status use_key(authority_t *ret_member,
+                           const char *path,
+                           bool signs,
+                           struct error_line *error)
+{
+    const struct committee_file *now = &petition.network.newest;
+    uint8_t seed[KEY_SEED_BYTES];
+    struct secret_key secret;
+    struct public_key key;
+    authority_t at = 0;
+
+    if (key_file_read(seed, path, error) != OK) return ERR_CONFIG;
+    crypto_key_pair(&key, &secret, seed);
+    while (at < now->committee.count && memcmp(motion_key(now, at), &key, sizeof key) != 0)
+        at++;
+    if (at < now->committee.count && signs) motion_sign(&petition.motion, at, &secret);
+    explicit_bzero(seed, sizeof seed);
+    explicit_bzero(&secret, sizeof secret);
+    *ret_member = at;
+    return at < now->committee.count
+               ? OK
+               : error_line_set(error, ERR_CONFIG,
+                                "--offline-key: %s: is that of no present member", path);
+}
+
+static enum status sign(const struct flags *flags, struct error_line *error)
+{
+    enum status status = petition_read(&petition, flags->file, error);
+    authority_t member;
+
+    if (status == OK && flags->offline_key[0] != '\0') {
+        status = use_key(&member, flags->offline_key, true, error);
+        if (status == OK) status = petition_write(&petition, flags->file, error);
+    }
+    if (status == OK) petition_print(&petition);
+    return status;
+}
+
+static enum status check_and_submit(const struct flags *flags, struct error_line *error)
+{
+    uint32_t mover;
+    enum status status =
+        motion_judge(&mover, &petition.motion, &petition.network, log_now_ms(), error);
+
+    if (status == OK && !flags->force)
+        status = announced_check(&flags->source, &petition.motion.change.upgrade, error);
+    if (status == OK && !flags->force) status = petition_check_nodes(&petition, error);
+    return status == OK ? petition_submit(&petition, flags->wait, error) : status;
+}
+
+static enum status submit(const struct flags *flags, struct error_line *error)
+{
+    enum status status = petition_update(&petition, error);
+
+    if (status == OK) status = petition_read(&petition, flags->file, error);
+    return status == OK ? check_and_submit(flags, error) : status;
+}
+
+/* ---- by one member --------------------------------------------------------------------------- */
+
+typedef enum status own_change(struct member *member,
+                               struct authority_entry *entry,
+                               const struct flags *flags,
+                               struct error_line *error);
+
+/* Again when somebody else's change came first. */
+static enum status ask_alone(own_change *change,
+                             const struct flags *flags,
+                             struct error_line *error)
+{
+    const bool writes = flags->output[0] != '\0';
+    enum status status = writes ? OK : petition_update(&petition, error);
+    authority_t self;
+
+    if (status != OK) return status;
+    do {
+        petition.next = petition.network.newest;
+        status = use_key(&self, flags->offline_key, false, error);
+        if (status == OK)
+            status = change(&petition.next.committee.members[self], &petition.next.entries[self],
+                            flags, error);
+        if (status == OK) status = petition_make(&petition, &(struct upgrade){0}, error);
+        if (status == OK) status = use_key(&self, flags->offline_key, true, error);
+        if (status != OK) return status;
+        petition_print(&petition);
+        status = writes ? petition_write(&petition, flags->output, error)
+                        : check_and_submit(flags, error);
+    } while (status == ERR_STALE);
+    return status;
+}
+
+/* The file of that name, or one that has replaced it. */
+static const char *find_key(char ret[PATH_MAX], const char *directory, const char *name)
+{
+    char path[PATH_MAX];
+
+    snprintf(path, sizeof path, "%s/%s", directory, name);
+    return key_file_or_heir(ret, PATH_MAX, path);
+}
+
+/* For whoever may read the one before. */
+static enum status make_key_beside(struct public_key *ret_key,
+                                   const char *directory,
+                                   const char *name,
+                                   struct error_line *error)
+{
+    char first[PATH_MAX], path[PATH_MAX];
+    uint8_t seed[KEY_SEED_BYTES];
+    struct secret_key secret;
+    struct stat found;
+
+    key_seed_random(seed);
+    crypto_key_pair(ret_key, &secret, seed);
+    key_file_beside(path, sizeof path, find_key(first, directory, name), ret_key);
+    const enum status status = key_file_create(path, seed, error);
+    explicit_bzero(seed, sizeof seed);
+    explicit_bzero(&secret, sizeof secret);
+    if (status != OK) return status;
+    printf("made %s\n", path);
+    if (stat(first, &found) != 0 ||
+        (chown(path, found.st_uid, found.st_gid) == 0 && chmod(path, found.st_mode & 0640) == 0))
+        return OK;
+    return error_line_set(error, ERR_IO, "%s: cannot get owner and mode of %s: %s", path, name,
+                          strerror(errno));
+}
+
+static bool has_key(const char *directory, const char *name)
+{
+    char path[PATH_MAX];
+
+    return access(find_key(path, directory, name), F_OK) == 0;
+}
+
+static enum status change_keys(struct member *member,
+                               struct authority_entry *entry,
+                               const struct flags *flags,
+                               struct error_line *error)
+{
+    const char *home = flags->signer_dir[0] != '\0' ? flags->signer_dir : flags->dir;
+
+    if (has_key(flags->dir, "network-key") && !has_key(home, "key"))
+        return error_line_set(error, ERR_CONFIG,
+                              "%s/key: not there; --signer-dir says where a signer has it", home);
+    const enum status status = make_key_beside(&member->key, home, "key", error);
+
+    (void)entry;
+    return status == OK ? make_key_beside(&member->network_key, flags->dir, "network-key", error)
+                        : status;
+}
+
+static enum status change_place(struct member *member,
+                                struct authority_entry *entry,
+                                const struct flags *flags,
+                                struct error_line *error)
+{
+    if ((flags->member[0] != '\0') == (flags->host[0] != '\0' || flags->port_base > 0) ||
+        flags->port_base > UINT16_MAX - 4)
+        return error_line_set(error, ERR_CONFIG,
+                              "expected --member, or else --host or --port-base up to 65531");
+    if (flags->member[0] == '\0')
+        return dsn_committee_place(entry, flags->host, flags->port_base, error);
+
+    const struct committee_file *moved = read_member(flags->member, error);
+    const struct public_key offline_key =
+        entry->offline_key; /* the one made on the machine is not offline */
+    if (moved == NULL) return ERR_CONFIG;
+    if (strcmp(moved->entries[0].name, entry->name) != 0)
+        return error_line_set(error, ERR_CONFIG, "%s: expected the name %s", flags->member,
+                              entry->name);
+    *entry = moved->entries[0];
+    entry->has_offline_key = true;
+    entry->offline_key = offline_key;
+    member->key = moved->committee.members[0].key;
+    member->network_key = moved->committee.members[0].network_key;
+    return OK;
+}
+
+static enum status rekey(const struct flags *flags, struct error_line *error)
+{
+    return ask_alone(change_keys, flags, error);
+}
+
+static enum status move(const struct flags *flags, struct error_line *error)
+{
+    return ask_alone(change_place, flags, error);
+}
+
+/* ---- commands -------------------------------------------------------------------------------- */
+
+static int run(const struct config_program *program,
+               enum status (*work)(const struct flags *, struct error_line *),
+               int argc,
+               char **argv)
+{
+    struct config_arguments arguments = {0};
+    struct flags flags = {0};
+    struct error_line error;
+    const int code = config_start(&flags, &arguments, program, argc, argv);
+
+    if (code != CONFIG_RUN) return code;
+    petition.path = flags.committee;
+    flags.file = arguments.items[0];
+    enum status status =
+        network_load(&petition.network, flags.committee, &error) == OK ? OK : ERR_CONFIG;
+    if (arguments.count != program->arguments_max)
+        status = error_line_set(&error, ERR_CONFIG, "expected the file of a motion");
+    if (status == OK && flags.output != NULL) /* before rekey makes keys */
+        status = output_check("--output", flags.output, OUTPUT_MOTION, &error);
+    if (status == OK) status = work(&flags, &error);
+    network_close(&petition.network);
+    config_free(&flags, program);
+    return status == OK ? EXIT_SUCCESS : dsn_fail(program->name, &error, status);
+}
+
+int dsn_committee_update(int argc, char **argv)
+{
+    return run(&update_program, update, argc, argv);
+}
+
+int dsn_committee_next(int argc, char **argv)
+{
+    return run(&next_program, next, argc, argv);
+}
+
+int dsn_committee_sign(int argc, char **argv)
+{
+    return run(&sign_program, sign, argc, argv);
+}
+
+int dsn_committee_submit(int argc, char **argv)
+{
+    return run(&submit_program, submit, argc, argv);
+}
+
+int dsn_committee_rekey(int argc, char **argv)
+{
+    return run(&rekey_program, rekey, argc, argv);
+}
+
+int dsn_committee_move(int argc, char **argv)
+{
+    return run(&move_program, move, argc, argv);
+}

@@ -1,0 +1,462 @@
+/* dsn doctor: what else an operator would check by hand, before a node's first start and when something is wrong. */
+#include <errno.h>
+#include <limits.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <strings.h>
+#include <sys/resource.h>
+#include <unistd.h>
+
+#include "common/crypto/hash_pages.h"
+#include "common/metrics.h"
+#include "consensus/signer/signer.h"
+#include "consensus/tools/committee/machine.h"
+#include "consensus/tools/committee/roll_call.h"
+#include "consensus/tools/dsn.h"
+
+/* Bounds of what is well. */
+#define WRITE_US_MAX   10000u
+#define FREE_BYTES_MIN 5000000000u
+#define FILES_MIN      8192u
+#define CLOCK_MS_MAX   500u
+
+struct doctor_settings {
+    char *committee;
+    char *key;
+    char *signer;
+    char *network_key;
+    char *data_dir;
+    struct address listen[5];
+    uint64_t timeout;
+    bool tls;
+    char *tls_ca;
+    char *node_token_file;
+};
+
+#define FIELD(member) offsetof(struct doctor_settings, member)
+
+/* The ports, in the order of `listen`. */
+#define HTTP_PORT 4u
+static const char *const port_flags[] = {"primary_listen", "worker_listen", "export_listen",
+                                         "transactions_listen", "http_listen"};
+
+static const struct config_field fields[] = {
+    {"committee", CONFIG_STRING, FIELD(committee), NULL, 0, 0, NULL,
+     "committee.json of the network", 0},
+    {"key", CONFIG_STRING, FIELD(key), "", 0, 0, NULL, "file with the signing key", 0},
+    {"signer", CONFIG_STRING, FIELD(signer), "", 0, 0, NULL,
+     "socket of a dsn-signer, instead of --key", 0},
+    {"network_key", CONFIG_STRING, FIELD(network_key), NULL, 0, 0, NULL,
+     "file with the network key, which authenticates links between members", 0},
+    {"data_dir", CONFIG_STRING, FIELD(data_dir), NULL, 0, 0, NULL, "directory of the store", 0},
+    {"primary_listen", CONFIG_ADDRESS, FIELD(listen[0]), "", 0, 0, NULL,
+     "same as the flag of dsn-node", 0},
+    {"worker_listen", CONFIG_ADDRESS, FIELD(listen[1]), "", 0, 0, NULL,
+     "same as the flag of dsn-node", 0},
+    {"export_listen", CONFIG_ADDRESS, FIELD(listen[2]), "", 0, 0, NULL,
+     "same as the flag of dsn-node", 0},
+    {"transactions_listen", CONFIG_ADDRESS, FIELD(listen[3]), "", 0, 0, NULL,
+     "same as the flag of dsn-node", 0},
+    {"http_listen", CONFIG_ADDRESS, FIELD(listen[4]), "", 0, 0, NULL,
+     "same as the flag of dsn-node", 0},
+    {"timeout", CONFIG_DURATION, FIELD(timeout), "3s", 1000, 60000000, NULL,
+     "how long to wait for a member", 0},
+    {"tls", CONFIG_BOOL, FIELD(tls), "false", 0, 0, NULL,
+     "connect to the members' HTTP ports with TLS; implied by --tls-ca", 0},
+    {"tls_ca", CONFIG_STRING, FIELD(tls_ca), "", 0, 0, NULL,
+     "PEM file of the certificate authorities to trust for https; empty: the system's", 0},
+    {"node_token_file", CONFIG_STRING, FIELD(node_token_file), "", 0, 0, NULL,
+     "file (mode 0600) with the bearer token to send to members; empty: none", 0},
+};
+
+static const struct config_program program = {
+    .name = "dsn doctor",
+    .about =
+        "Checks the machine, keys, ports and members of a node, whether it runs or not. Takes the "
+        "node's own --config; run it as the node's user. Exit code 1 when something is wrong.",
+    .fields = fields,
+    .fields_count = sizeof fields / sizeof fields[0],
+    .is_guest = true,
+};
+
+struct doctor {
+    struct doctor_settings settings;
+    struct network network;
+    struct client_access access;
+    struct answer answers[AUTHORITIES_MAX];
+    authority_t self; /* AUTHORITIES_MAX: not known */
+    bool has_findings;
+};
+
+/* ---- what is said ---------------------------------------------------------------------------- */
+
+/* Members' words, too: without what could drive a terminal. */
+static void say(const char *verdict, const char *what, const char *format, va_list arguments)
+{
+    char text[400];
+    struct error_line line;
+
+    vsnprintf(text, sizeof text, format, arguments);
+    (void)error_line_set(&line, OK, "%s", text);
+    printf("%-6s %-10s %s\n", verdict, what, line.text);
+}
+
+static void good(const char *what, const char *format, ...) __attribute__((format(printf, 2, 3)));
+static void good(const char *what, const char *format, ...)
+{
+    va_list arguments;
+
+    va_start(arguments, format);
+    say("ok", what, format, arguments);
+    va_end(arguments);
+}
+
+/* `remedy`: what to do. */
+static void wrong(struct doctor *doctor,
+                  const char *what,
+                  const char *remedy,
+                  const char *format,
+                  ...) __attribute__((format(printf, 4, 5)));
+static void wrong(struct doctor *doctor,
+                  const char *what,
+                  const char *remedy,
+                  const char *format,
+                  ...)
+{
+    va_list arguments;
+
+    va_start(arguments, format);
+    say("WRONG", what, format, arguments);
+    va_end(arguments);
+    printf("%-17s -> %s\n", "", remedy);
+    doctor->has_findings = true;
+}
+
+/* ---- files ----------------------------------------------------------------------------------- */
+
+static bool check_signer(struct doctor *doctor, struct public_key *ret)
+{
+    struct error_line error;
+
+    if (signer_first_key(ret, doctor->settings.signer, doctor->settings.timeout, &error) == OK)
+        return true;
+    wrong(doctor, "key", "start dsn-signer, in a group of the node's user", "%s", error.text);
+    return false;
+}
+
+static bool check_key(struct doctor *doctor,
+                      struct public_key *ret,
+                      const char *what,
+                      const char *path)
+{
+    uint8_t seed[KEY_SEED_BYTES];
+    struct secret_key secret;
+    struct error_line error;
+    char found[PATH_MAX];
+
+    if (key_file_read(seed, key_file_or_heir(found, sizeof found, path), &error) != OK) {
+        wrong(doctor, what,
+              "chmod 600, and chown to the node's user; doctor has to run as that one", "%s",
+              error.text);
+        return false;
+    }
+    crypto_key_pair(ret, &secret, seed);
+    explicit_bzero(seed, sizeof seed);
+    explicit_bzero(&secret, sizeof secret);
+    return true;
+}
+
+/* The present one, by what the node has kept and what members tell. Without a good file it has no members. */
+static void check_committee(struct doctor *doctor)
+{
+    struct network *network = &doctor->network;
+    struct committee *newest = &network->newest.committee;
+    struct error_line error;
+    char path[PATH_MAX];
+
+    snprintf(path, sizeof path, "%s/" HANDOVERS_FILE, doctor->settings.data_dir);
+    if (network_load(network, doctor->settings.committee, &error) != OK ||
+        network_read(network, path, &error) != OK) {
+        newest->count = 0;
+        wrong(doctor, "committee", "copy the file from another member", "%s", error.text);
+        return;
+    }
+    const bool is_told = network_ask(network, &error) == OK;
+    good("committee", "epoch %llu, %u members%s", (unsigned long long)newest->epoch, newest->count,
+         is_told ? "" : ", as far as is known here");
+}
+
+/* Whether `wanted` is the key that was read at `path`, or lies beside it. */
+static bool holds(struct doctor *doctor,
+                  const char *path,
+                  struct public_key key,
+                  const struct public_key *wanted)
+{
+    char beside[PATH_MAX];
+
+    key_file_beside(beside, sizeof beside, path, wanted);
+    if (access(beside, F_OK) == 0) (void)check_key(doctor, &key, "key", beside);
+    return memcmp(&key, wanted, sizeof key) == 0;
+}
+
+/* Whose keys they are. */
+static void check_keys(struct doctor *doctor)
+{
+    const struct doctor_settings *settings = &doctor->settings;
+    const struct committee_file *file = &doctor->network.newest;
+    struct public_key key, network_key;
+
+    doctor->self = AUTHORITIES_MAX;
+    const bool has_signer = settings->signer[0] != '\0';
+    const bool has_key =
+        has_signer ? check_signer(doctor, &key) : check_key(doctor, &key, "key", settings->key);
+    const bool has_network_key = check_key(doctor, &network_key, "key", settings->network_key);
+    if (file->committee.count == 0 || !has_key) return;
+    for (authority_t i = 0; i < file->committee.count; i++) {
+        const struct member *member = &file->committee.members[i];
+
+        /* A signer tells its first key alone. */
+        if (holds(doctor, settings->key, key, &member->key) ||
+            (has_signer && has_network_key && file->committee.epoch > 0 &&
+             holds(doctor, settings->network_key, network_key, &member->network_key)))
+            doctor->self = i;
+    }
+    if (doctor->self == AUTHORITIES_MAX) {
+        wrong(doctor, "key",
+              "compare committee.json with another member's (dsn committee show); a new member "
+              "waits for its motion",
+              "%s is no member's key in %s", has_signer ? settings->signer : settings->key,
+              settings->committee);
+        return;
+    }
+    const struct member *member = &file->committee.members[doctor->self];
+    if (has_network_key && !holds(doctor, settings->network_key, network_key, &member->network_key))
+        wrong(doctor, "key", "use the file that was made together with the signing key",
+              "%s is not this member's network key", settings->network_key);
+    else
+        good("key", "member %u, %s", doctor->self + 1u, file->entries[doctor->self].name);
+}
+
+/* ---- the machine ----------------------------------------------------------------------------- */
+
+/* Before the first start the directory may not be there yet: then what it will be in. */
+static void shorten_to_what_exists(char *path)
+{
+    for (char *end; access(path, F_OK) != 0 && (end = strrchr(path, '/')) != NULL && end != path;)
+        *end = '\0';
+}
+
+static void check_disk(struct doctor *doctor)
+{
+    char *directory = doctor->settings.data_dir;
+
+    shorten_to_what_exists(directory);
+    const uint64_t free_bytes = metrics_disk_free(directory);
+    struct disk_speed speed;
+    struct error_line error;
+
+    if (machine_measure_disk(&speed, directory, &error) != OK) {
+        wrong(doctor, "disk", "make the directory, and give it to the node's user", "%s",
+              error.text);
+        return;
+    }
+    if (speed.median_us > WRITE_US_MAX)
+        wrong(doctor, "disk", "give the store a local SSD that nobody else writes to",
+              "a synced write takes %.1f ms, and up to %.1f ms; below %u ms is good",
+              (double)speed.median_us / 1000, (double)speed.longest_us / 1000, WRITE_US_MAX / 1000);
+    else
+        good("disk", "a synced write takes %.1f ms, and up to %.1f ms",
+             (double)speed.median_us / 1000, (double)speed.longest_us / 1000);
+    if (free_bytes < FREE_BYTES_MIN)
+        wrong(doctor, "space", "make room, or bound what is kept: --retain, --retain-bytes",
+              "%.1f GB are free in %s", (double)free_bytes / 1e9, directory);
+    else
+        good("space", "%.0f GB are free", (double)free_bytes / 1e9);
+}
+
+static void check_files_limit(struct doctor *doctor)
+{
+    struct rlimit files;
+
+    CHECK(getrlimit(RLIMIT_NOFILE, &files) == 0);
+    if (files.rlim_max < FILES_MIN)
+        wrong(doctor, "files", "raise the hard limit: LimitNOFILE of the service, ulimit -Hn",
+              "a process may open %llu files, and a node wants %u",
+              (unsigned long long)files.rlim_max, FILES_MIN);
+    else
+        good("files", "a process may open %llu", (unsigned long long)files.rlim_max);
+}
+
+/* By how much the others are ahead, in the middle: one clock that is wrong says nothing about ours. */
+static bool compare_clocks(int64_t *ret_ms, const struct doctor *doctor)
+{
+    int64_t ahead_ms[AUTHORITIES_MAX];
+    size_t count = 0;
+
+    for (uint32_t i = 0; i < doctor->network.newest.committee.count; i++) {
+        const struct answer *answer = &doctor->answers[i];
+        const int64_t time_ms = json_integer_value(json_object_get(answer->json, "time_ms"));
+        size_t at = count;
+
+        if (i == doctor->self || time_ms == 0) continue;
+        const int64_t ahead = time_ms - (int64_t)((answer->asked_ms + answer->heard_ms) / 2);
+        for (; at > 0 && ahead_ms[at - 1] > ahead; at--)
+            ahead_ms[at] = ahead_ms[at - 1];
+        ahead_ms[at] = ahead;
+        count++;
+    }
+    if (count > 0) *ret_ms = ahead_ms[count / 2];
+    return count > 0;
+}
+
+static void check_clock(struct doctor *doctor)
+{
+    int64_t ahead_ms = 0;
+    const bool is_compared = compare_clocks(&ahead_ms, doctor);
+    const char *const remedy = "start NTP: systemctl enable --now systemd-timesyncd, or chrony";
+
+    if (llabs(ahead_ms) > CLOCK_MS_MAX)
+        wrong(doctor, "clock", remedy, "%.1f s %s the other members'",
+              (double)llabs(ahead_ms) / 1000, ahead_ms > 0 ? "behind" : "ahead of");
+    else if (is_compared)
+        good("clock", "%lld ms from the other members'", llabs(ahead_ms));
+    else if (machine_keeps_clock())
+        good("clock", "kept by NTP");
+    else
+        wrong(doctor, "clock", remedy, "nothing keeps it, and no member says what time it is");
+}
+
+/* ---- ports ----------------------------------------------------------------------------------- */
+
+/* Where this node listens, as dsn-node decides it. */
+static struct address own_address(const struct doctor *doctor, size_t port)
+{
+    const struct authority_entry *self = &doctor->network.newest.entries[doctor->self];
+    const struct address *const others[] = {&self->primary, &self->worker, &self->exporter,
+                                            &self->transactions, &self->http};
+    struct address address = *others[port];
+
+    if (doctor->settings.listen[port].host[0] != '\0') return doctor->settings.listen[port];
+    if (port == HTTP_PORT) snprintf(address.host, sizeof address.host, "127.0.0.1");
+    return address;
+}
+
+static void check_ports(struct doctor *doctor)
+{
+    const struct answer *own = &doctor->answers[doctor->self];
+    bool are_free = true;
+
+    if (own->json != NULL || own->code == 401 || own->code == 403) {
+        good("ports", "the node runs on them");
+        return;
+    }
+    for (size_t i = 0; i < sizeof port_flags / sizeof port_flags[0]; i++) {
+        const struct address address = own_address(doctor, i);
+        struct error_line error;
+        int fd;
+
+        if (address_listen(&fd, &address, &error) == OK) {
+            (void)close(fd);
+            continue;
+        }
+        wrong(doctor, "ports",
+              "ss -ltnp shows who has the port; an address of this machine has to be named",
+              "%s: %s", port_flags[i], error.text);
+        are_free = false;
+    }
+    if (are_free) good("ports", "the node does not run, and its ports are free");
+}
+
+/* ---- members --------------------------------------------------------------------------------- */
+
+/* As it says itself, or has told our node. NULL: neither. */
+static const char *version_of(const struct doctor *doctor, authority_t member)
+{
+    const json_t *own = doctor->self < AUTHORITIES_MAX ? doctor->answers[doctor->self].json : NULL;
+    const json_t *said = doctor->answers[member].json, *peer;
+    size_t index;
+
+    json_array_foreach(json_object_get(own, "peers"), index, peer)
+    {
+        const char *name = json_string_value(json_object_get(peer, "name"));
+        if (said == NULL && name != NULL &&
+            strcmp(name, doctor->network.newest.entries[member].name) == 0)
+            said = peer;
+    }
+    const json_t *version = json_object_get(said, "version");
+    return json_string_length(version) > 0 ? json_string_value(version) : NULL;
+}
+
+static void check_member(struct doctor *doctor, authority_t i, const int *knocks)
+{
+    const struct authority_entry *entry = &doctor->network.newest.entries[i];
+    const struct answer *answer = &doctor->answers[i];
+    const struct address *const ports[] = {&entry->primary, &entry->worker};
+    const char *version = version_of(doctor, i);
+
+    for (size_t port = 0; port < 2; port++) {
+        char text[ADDRESS_TEXT_BYTES_MAX];
+        if (knocks[port] == 0) continue;
+        address_format(text, ports[port]);
+        wrong(doctor, entry->name,
+              "does its node run? do firewalls let us through, there and here?", "%s: %s", text,
+              knocks[port] == ENOENT ? "the name does not resolve" : strerror(knocks[port]));
+        return;
+    }
+    if (version == NULL)
+        good(entry->name, "can be reached; its version is not shown to us (%s)", answer->failure);
+    else if (strcmp(version, DSN_VERSION) != 0)
+        wrong(doctor, entry->name, "bring all members to one version, one after the other",
+              "can be reached, and has version %s; this is %s", version, DSN_VERSION);
+    else
+        good(entry->name, "can be reached, version %s", version);
+}
+
+static void check_members(struct doctor *doctor)
+{
+    const uint32_t count = doctor->network.newest.committee.count;
+    struct address *addresses = calloc(2 * count, sizeof *addresses);
+    int *knocks = calloc(2 * count, sizeof *knocks);
+
+    CHECK(addresses != NULL && knocks != NULL);
+    for (uint32_t i = 0; i < count; i++) {
+        addresses[2 * i] = doctor->network.newest.entries[i].primary;
+        addresses[2 * i + 1] = doctor->network.newest.entries[i].worker;
+    }
+    machine_knock(knocks, addresses, 2 * count, doctor->settings.timeout);
+    for (uint32_t i = 0; i < count; i++)
+        if (i != doctor->self) check_member(doctor, (authority_t)i, &knocks[2 * i]);
+    free(addresses);
+    free(knocks);
+}
+
+int dsn_doctor(int argc, char **argv)
+{
+    static struct doctor doctor; /* large */
+    struct doctor_settings *settings = &doctor.settings;
+    struct error_line error;
+    const int code = config_start(settings, NULL, &program, argc, argv);
+
+    if (code != CONFIG_RUN) return code;
+    const enum status status =
+        client_access_load(&doctor.access, settings->tls, settings->tls_ca, "--node-token-file",
+                           settings->node_token_file, &error);
+    if (status != OK) return dsn_fail("dsn doctor", &error, status);
+    check_committee(&doctor);
+    check_keys(&doctor);
+    check_disk(&doctor);
+    check_files_limit(&doctor);
+    if (doctor.self < AUTHORITIES_MAX)
+        doctor.network.newest.entries[doctor.self].http = own_address(&doctor, HTTP_PORT);
+    if (doctor.network.newest.committee.count > 0)
+        roll_call(doctor.answers, &doctor.network, &doctor.access, settings->timeout);
+    check_clock(&doctor);
+    if (doctor.self < AUTHORITIES_MAX) check_ports(&doctor);
+    if (doctor.network.newest.committee.count > 0) check_members(&doctor);
+    roll_call_free(doctor.answers);
+    network_close(&doctor.network);
+    client_access_clear(&doctor.access);
+    config_free(settings, &program);
+    return doctor.has_findings ? EXIT_FAILURE : EXIT_SUCCESS;
+}

@@ -1,0 +1,320 @@
+#include "consensus/tools/committee/petition.h"
+
+#include <ctype.h>
+#include <inttypes.h>
+#include <limits.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+#include "common/log.h"
+#include "consensus/tools/dsn.h"
+#include "consensus/tools/output.h"
+#include "rollup-kernel/host/host.h"
+
+/* Between two questions whether the epoch has ended. */
+#define POLL_US 200000u
+
+enum status petition_update(struct petition *petition, struct error_line *error)
+{
+    const uint64_t before = petition->network.newest.committee.epoch;
+    const enum status status = network_ask(&petition->network, error);
+    struct error_line line;
+    char path[PATH_MAX];
+
+    snprintf(path, sizeof path, "%s" HANDOVERS_SUFFIX, petition->path);
+    if (petition->network.newest.committee.epoch > before &&
+        network_write(&petition->network, path, &line) != OK)
+        log_warn("the handovers are not kept: %s", line.text);
+    return status;
+}
+
+/* ---- the motion ------------------------------------------------------------------------------ */
+
+enum status petition_make(struct petition *petition,
+                          const struct upgrade *upgrade,
+                          struct error_line *error)
+{
+    struct writer writer = writer_make(petition->memory, sizeof petition->memory);
+
+    petition->next.committee.epoch = petition->network.newest.committee.epoch + 1;
+    char *text = committee_file_text(&petition->next);
+    const enum status status =
+        committee_file_parse(&petition->next, "the next committee", text, strlen(text), error);
+    if (status == OK) {
+        change_encode(&writer, &petition->next.committee, upgrade,
+                      (struct bytes){(uint8_t *)text, strlen(text)});
+        struct reader reader = reader_make(writer.data, writer.len);
+        change_decode(&petition->motion.change, &reader);
+        CHECK(reader_done(&reader));
+        petition->motion.signatures.count = 0;
+    }
+    free(text);
+    return status;
+}
+
+enum status petition_read(struct petition *petition, const char *path, struct error_line *error)
+{
+    const struct committee *now = &petition->network.newest.committee;
+    const struct quorum *signatures = &petition->motion.signatures;
+    struct text_file file;
+    const enum status status = text_file_read(&file, path, sizeof petition->memory, false, error);
+
+    if (status != OK) return status;
+    struct reader reader = reader_make(memcpy(petition->memory, file.text, file.len), file.len);
+    text_file_free(&file);
+    motion_decode(&petition->motion, &reader);
+    if (!reader_done(&reader))
+        return error_line_set(
+            error, ERR_MALFORMED,
+            "%s: expected a file of dsn committee next; that file is binary, and an editor or a "
+            "transfer as text changes it: copy it again byte for byte",
+            path);
+    if (!change_follows(&petition->motion.change, now) ||
+        committee_verify_signers(now, signatures) == ERR_UNKNOWN_AUTHORITY)
+        return error_line_set(error, ERR_EPOCH,
+                              "%s: leads to epoch %" PRIu64 ", and does not follow epoch %" PRIu64
+                              " of %s",
+                              path, petition->motion.change.next.epoch, now->epoch, petition->path);
+    return committee_file_of_change(&petition->next, &petition->motion.change, error);
+}
+
+/* Alive until the next call. */
+static struct bytes bytes_of(const struct motion *motion)
+{
+    static uint8_t memory[MOTION_BYTES_MAX];
+    struct writer writer = writer_make(memory, sizeof memory);
+
+    motion_encode(&writer, motion);
+    return writer_view(&writer);
+}
+
+enum status petition_write(const struct petition *petition,
+                           const char *path,
+                           struct error_line *error)
+{
+    return output_write(path, OUTPUT_MOTION, bytes_of(&petition->motion), error);
+}
+
+/* Every field, for nothing must be signed unseen. */
+static void print_member(const char *what, const struct committee_file *file, authority_t member)
+{
+    char *text = committee_file_member_text(file, member);
+
+    printf("%s %s\n", what, text);
+    free(text);
+}
+
+void petition_print(const struct petition *petition)
+{
+    const struct committee_file *now = &petition->network.newest, *next = &petition->next;
+    const struct motion *motion = &petition->motion;
+    char hex[2 * sizeof(struct digest) + 1], rollup[BASE58_TEXT_MAX];
+    authority_t other;
+
+    for (authority_t i = 0; i < now->committee.count; i++)
+        if (committee_file_named(&other, next, now->entries[i].name) != OK)
+            printf("leaves: %s\n", now->entries[i].name);
+    for (authority_t i = 0; i < next->committee.count; i++) {
+        if (committee_file_named(&other, now, next->entries[i].name) != OK)
+            print_member("joins:", next, i);
+        else if (!committee_file_same(now, other, next, i))
+            print_member("changes to:", next, i);
+    }
+    if (next->commit_rule != now->commit_rule)
+        printf("commit rule: %s\n",
+               next->commit_rule != NULL ? next->commit_rule : "as each node is told");
+    hex_encode(hex, &motion->change.upgrade.kernel, sizeof(struct digest));
+    base58_encode(rollup, BASE58_ROLLUP, motion->change.upgrade.rollup);
+    if (!digest_is_zero(&motion->change.upgrade.kernel))
+        printf("NEW KERNEL %s for %s\n", hex, rollup);
+    dsn_committee_print(next);
+    hex_encode(hex, &motion->change.root, sizeof(struct digest));
+    printf("change %s\nsigned by:", hex);
+    for (uint32_t i = 0; i < motion->signatures.count; i++)
+        printf(" %s", now->entries[motion->signatures.signers[i]].name);
+    printf("%s\n", motion->signatures.count == 0 ? " nobody yet"
+                   : committee_verify_signers(&now->committee, &motion->signatures) == OK
+                       ? ": a quorum"
+                       : "");
+    (void)fflush(stdout);
+}
+
+/* ---- the members ----------------------------------------------------------------------------- */
+
+/* OK when it answers, and has nothing against it; ERR_CONFLICT when it has. */
+static enum status ask_member(const struct authority_entry *entry,
+                              const struct knock *knock,
+                              struct error_line *error)
+{
+    struct text_file answer;
+
+    if (knock_ask(&answer, &entry->primary, knock) != OK)
+        return error_line_set(error, ERR_IO,
+                              "%s: no node that knows the present epoch answers at %s:%u",
+                              entry->name, entry->primary.host, entry->primary.port);
+    for (size_t i = 0; i < answer.len; i++)
+        if (!isprint((unsigned char)answer.text[i])) answer.text[i] = '?';
+    const enum status status = answer.len == 0 ? OK
+                                               : error_line_set(error, ERR_CONFLICT, "%s: %.300s",
+                                                                entry->name, answer.text);
+    text_file_free(&answer);
+    return status;
+}
+
+/* As ask_member, for a member of the next committee. ERR_CONFLICT: the change takes its seat from a node that runs.
+ * On success `ret_entry` has the address at which the node answered. */
+static enum status ask_for_keys(const struct authority_entry **ret_entry,
+                                const struct petition *petition,
+                                authority_t member,
+                                struct error_line *error)
+{
+    const struct committee_file *now = &petition->network.newest, *next = &petition->next;
+    const struct knock knock = {
+        KNOCK_KEYS,
+        now->committee.digest,
+        {(const uint8_t *)&next->committee.members[member], offsetof(struct member, stake)}};
+    const enum status status = ask_member(&next->entries[member], &knock, error);
+    struct error_line unused;
+    authority_t before;
+
+    *ret_entry = &next->entries[member];
+    if (status == OK) return OK;
+    if (committee_file_named(&before, now, next->entries[member].name) != OK ||
+        committee_file_same(now, before, next, member))
+        return ERR_IO;
+    /* A node that only changes its address is still at the old one. */
+    *ret_entry = &now->entries[before];
+    return status == ERR_IO ? ask_member(&now->entries[before], &knock, &unused) : status;
+}
+
+/* ERR_CONFLICT when the node at `running` could not sign or listen as that member of the next committee. A node that does
+ * not know KNOCK_TRIAL gives no answer, so for it only the names are checked. */
+static enum status try_change(const struct petition *petition,
+                              authority_t member,
+                              const struct authority_entry *running,
+                              struct error_line *error)
+{
+    static uint8_t body[1 + MOTION_BYTES_MAX];
+    const struct committee_file *now = &petition->network.newest, *next = &petition->next;
+    const struct authority_entry *entry = &next->entries[member];
+    const struct address *addresses[] = {&entry->primary, &entry->worker};
+    struct writer writer = writer_make(body, sizeof body);
+    struct sockaddr_storage resolved;
+    socklen_t len;
+    authority_t before;
+
+    if (committee_file_named(&before, now, entry->name) == OK &&
+        committee_file_same(now, before, next, member))
+        return OK;
+    for (size_t i = 0; running != entry && i < 2; i++)
+        if (address_resolve(&resolved, &len, addresses[i]) != OK)
+            return error_line_set(error, ERR_CONFLICT, "%s: the host %s does not resolve",
+                                  entry->name, addresses[i]->host);
+    writer_u8(&writer, running == entry);
+    motion_encode(&writer, &petition->motion);
+    const struct knock knock = {KNOCK_TRIAL, now->committee.digest, writer_view(&writer)};
+    return ask_member(running, &knock, error) == ERR_CONFLICT ? ERR_CONFLICT : OK;
+}
+
+static enum status refuse_unseating(struct error_line *error)
+{
+    const struct error_line why = *error;
+
+    if (strstr(why.text, "--force") != NULL) return ERR_IO; /* the node has given its own advice */
+    return error_line_set(error, ERR_IO,
+                          "%.300s; the change would leave its running node without a seat "
+                          "(--force, if that is meant)",
+                          why.text);
+}
+
+enum status petition_check_nodes(const struct petition *petition, struct error_line *error)
+{
+    const struct committee_file *now = &petition->network.newest, *next = &petition->next;
+    stake_t stake = 0;
+    authority_t before;
+
+    for (authority_t i = 0; i < next->committee.count; i++) {
+        const bool is_new = committee_file_named(&before, now, next->entries[i].name) != OK;
+        const struct authority_entry *running;
+        enum status status = ask_for_keys(&running, petition, i, error);
+
+        if (status == OK) status = try_change(petition, i, running, error);
+        if (status == ERR_CONFLICT) return refuse_unseating(error);
+        if (status != OK && is_new) return ERR_IO;
+        if (status == OK)
+            stake += next->committee.members[i].stake;
+        else
+            printf("note: %s\n", error->text);
+    }
+    if (stake >= next->committee.quorum) return OK;
+    return error_line_set(error, ERR_IO,
+                          "nodes of stake %" PRIu64 " could begin the next epoch, and %" PRIu64
+                          " must",
+                          stake, next->committee.quorum);
+}
+
+/* To stake V: one of them is honest, and shows it to all. Returns the stake that took it. */
+static stake_t hand_in(const struct petition *petition, struct error_line *error)
+{
+    const struct committee_file *now = &petition->network.newest;
+    const struct knock knock = {KNOCK_MOTION, now->committee.digest, bytes_of(&petition->motion)};
+    stake_t stake = 0;
+
+    for (authority_t i = 0; i < now->committee.count && stake < now->committee.validity; i++)
+        if (ask_member(&now->entries[i], &knock, error) == OK)
+            stake += now->committee.members[i].stake;
+    return stake;
+}
+
+/* After the handover a member that has moved answers only at its new address, and it may be the only member. */
+static void ask_moved_members(struct petition *petition)
+{
+    const struct committee_file *now = &petition->network.newest, *next = &petition->next;
+    const struct knock knock = {.kind = KNOCK_HANDOVERS, .committee = now->committee.digest};
+
+    for (authority_t i = 0; i < next->committee.count; i++) {
+        struct text_file answer;
+
+        if (knock_ask(&answer, &next->entries[i].primary, &knock) != OK) continue;
+        (void)lineage_add(petition->network.lineage,
+                          (struct bytes){(uint8_t *)answer.text, answer.len});
+        text_file_free(&answer);
+    }
+}
+
+enum status petition_submit(struct petition *petition, uint64_t wait_us, struct error_line *error)
+{
+    const uint64_t epoch = petition->network.newest.committee.epoch;
+    const uint64_t until_ms = log_now_ms() + wait_us / 1000;
+    const stake_t enough = petition->network.newest.committee.validity;
+    stake_t stake = hand_in(petition, error);
+    const bool is_in = stake > 0;
+    const struct handover *end;
+    struct error_line unused;
+
+    if (stake >= enough)
+        printf("handed in: epoch %" PRIu64 " goes on until all that it has promised is executed\n",
+               epoch);
+    (void)fflush(stdout);
+    if (is_in && wait_us == 0) return stake >= enough ? OK : ERR_IO;
+    do {
+        (void)usleep(POLL_US);
+        if (is_in && stake < enough) stake = hand_in(petition, &unused);
+        if (petition_update(petition, &unused) == ERR_IO) {
+            ask_moved_members(petition);
+            (void)petition_update(petition, &unused);
+        }
+        end = lineage_end(petition->network.lineage, epoch);
+    } while (end == NULL && is_in && log_now_ms() < until_ms);
+    if (end == NULL)
+        return is_in ? error_line_set(error, ERR_IO,
+                                      "the epoch has not ended yet; the members keep the motion")
+                     : ERR_IO;
+    if (!digest_equal(&end->change.root, &petition->motion.change.root))
+        return error_line_set(error, ERR_STALE,
+                              "another change came first; this one must be made anew");
+    printf("epoch %" PRIu64 " has begun, with pre-block %" PRIu64 "\n", epoch + 1,
+           end->last.index + 1);
+    return OK;
+}

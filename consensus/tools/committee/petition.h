@@ -1,0 +1,42 @@
+/* A motion (common/config/motion.h) on its way from an operator to the members. */
+#ifndef CONSENSUS_TOOLS_COMMITTEE_PETITION_H
+#define CONSENSUS_TOOLS_COMMITTEE_PETITION_H
+
+#include "common/config/config.h"
+
+/* Large: static. */
+struct petition {
+    const char *path; /* of committee.json */
+    struct network network;
+    struct committee_file next;
+    struct motion motion;
+    uint8_t memory[MOTION_BYTES_MAX]; /* that the motion views */
+};
+
+/* Asks the members for handovers, and keeps them beside committee.json if it may. Errors of network_ask. */
+enum status petition_update(struct petition *petition, struct error_line *error);
+
+/* The unsigned motion for `next` as the epoch after the newest. Errors of committee_file_parse. */
+enum status petition_make(struct petition *petition,
+                          const struct upgrade *upgrade,
+                          struct error_line *error);
+
+/* Sets `motion` and `next`. ERR_IO, ERR_MALFORMED, ERR_CONFIG, or ERR_EPOCH: it is not for the newest epoch. */
+enum status petition_read(struct petition *petition, const char *path, struct error_line *error);
+enum status petition_write(const struct petition *petition,
+                           const char *path,
+                           struct error_line *error);
+
+/* What it changes, and who has signed. */
+void petition_print(const struct petition *petition);
+
+/* ERR_IO unless every new member, and a quorum of all, runs a node that knows the present epoch and has its keys: else
+ * the network could hand over to nobody. Also when a member changes whose node runs, and none would after the change:
+ * its signer lacks the new key, or it could not listen on the new addresses. */
+enum status petition_check_nodes(const struct petition *petition, struct error_line *error);
+
+/* Gives it to the members, and waits so long for the handover. ERR_STALE: another change came first. ERR_IO: nobody took
+ * it, or the time is over. */
+enum status petition_submit(struct petition *petition, uint64_t wait_us, struct error_line *error);
+
+#endif

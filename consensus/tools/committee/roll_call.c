@@ -1,0 +1,91 @@
+#include "consensus/tools/committee/roll_call.h"
+
+#include <event2/event.h>
+#include <stdio.h>
+
+#include "common/http/http.h"
+#include "common/log.h"
+
+#define ANSWER_BYTES_MAX (1u << 20)
+
+/* One question under way. */
+struct question {
+    struct answer *answer;
+    struct event_base *base;
+    uint32_t *waiting;
+};
+
+static void on_done(void *context, const struct http_response *response)
+{
+    const struct question *question = context;
+    struct answer *answer = question->answer;
+
+    answer->heard_ms = log_now_ms();
+    answer->code = response->code;
+    if (response->failure != NULL)
+        snprintf(answer->failure, sizeof answer->failure, "%s", response->failure);
+    else
+        snprintf(answer->failure, sizeof answer->failure, "not a status, but HTTP code %d",
+                 response->code);
+    if (response->code == 200)
+        answer->json = json_loadb((const char *)response->body.data, response->body.len, 0, NULL);
+    if (--*question->waiting == 0) event_base_loopbreak(question->base);
+}
+
+/* Other nodes may answer at these addresses: what they say is nothing about this network. */
+static void drop_stranger(struct answer *answer, const struct committee *committee)
+{
+    const char *theirs = json_string_value(json_object_get(answer->json, "committee"));
+    char ours[2 * sizeof(struct digest) + 1];
+
+    hex_encode(ours, committee->digest.bytes, sizeof committee->digest.bytes);
+    if (answer->json == NULL || (theirs != NULL && strcmp(theirs, ours) == 0)) return;
+    if (theirs == NULL)
+        snprintf(answer->failure, sizeof answer->failure, "not the status of a node");
+    else
+        snprintf(answer->failure, sizeof answer->failure,
+                 "another committee: %.16s..., not %.16s...", theirs, ours);
+    json_decref(answer->json);
+    answer->json = NULL;
+}
+
+void roll_call(struct answer *ret_answers,
+               const struct network *network,
+               const struct client_access *access,
+               uint64_t timeout_us)
+{
+    static struct question questions[AUTHORITIES_MAX];
+    const struct committee_file *file = &network->newest;
+    uint32_t waiting = file->committee.count;
+    struct event_base *base = event_base_new();
+
+    CHECK(base != NULL);
+    for (uint32_t i = 0; i < file->committee.count; i++) {
+        const struct http_call_options options = {
+            .address = file->entries[i].http,
+            .tls = access->roots,
+            .token = access->token,
+            .method = "GET",
+            .path = "/status",
+            .timeout_ms = (uint32_t)(timeout_us / 1000),
+            .response_bytes_max = ANSWER_BYTES_MAX,
+            .on_done = on_done,
+            .context = &questions[i],
+        };
+        ret_answers[i] = (struct answer){.asked_ms = log_now_ms()};
+        questions[i] = (struct question){&ret_answers[i], base, &waiting};
+        (void)http_call_start(base, &options);
+    }
+    event_base_dispatch(base);
+    event_base_free(base);
+    for (uint32_t i = 0; i < file->committee.count; i++)
+        drop_stranger(&ret_answers[i], &network->first.committee);
+}
+
+void roll_call_free(struct answer *answers)
+{
+    for (uint32_t i = 0; i < AUTHORITIES_MAX; i++) {
+        json_decref(answers[i].json);
+        answers[i].json = NULL;
+    }
+}

@@ -1,0 +1,26 @@
+/* Every member of the newest committee is asked for its /status, all at once. */
+#ifndef CONSENSUS_TOOLS_COMMITTEE_ROLL_CALL_H
+#define CONSENSUS_TOOLS_COMMITTEE_ROLL_CALL_H
+
+#include <jansson.h>
+
+#include "common/access/access.h"
+#include "common/config/config.h"
+
+/* In the order of the committee. */
+struct answer {
+    json_t *json;      /* the status; NULL: none came */
+    char failure[160]; /* then why, */
+    int code;          /* and the HTTP code, 0 when there is none */
+    uint64_t asked_ms; /* by our clock */
+    uint64_t heard_ms;
+};
+
+/* Nodes of other networks count as no answer. `answers` takes AUTHORITIES_MAX. */
+void roll_call(struct answer *ret_answers,
+               const struct network *network,
+               const struct client_access *access,
+               uint64_t timeout_us);
+void roll_call_free(struct answer *answers);
+
+#endif

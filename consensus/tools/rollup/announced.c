@@ -1,0 +1,133 @@
+#include "consensus/tools/rollup/announced.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+
+#include "consensus/tools/output.h"
+#include "consensus/tools/rollup/ask.h"
+#include "rollup-kernel/host/host.h"
+
+static json_t *ask_node(const struct announced_source *source,
+                        const char *path,
+                        struct error_line *error)
+{
+    const struct server node = {"--rollup-node-url", source->rollup_node_url, source->tls_ca,
+                                source->token_file, 60000000};
+
+    return ask(&node, path, NULL, error);
+}
+
+/* Appends a value. ERR_IO with a line; ERR_MISSING or ERR_MALFORMED (too long) without. */
+static enum status read_value(struct writer *value,
+                              const struct announced_source *source,
+                              const char *key,
+                              struct error_line *error)
+{
+    uint8_t bytes[PAGE_BYTES_MAX];
+    char path[400];
+
+    snprintf(path, sizeof path, "/global/block/finalized/durable/wasm_2_0_0/value?key=%.100s%s",
+             source->prefix, key);
+    json_t *json = ask_node(source, path, error);
+    if (json == NULL) return ERR_IO;
+    const size_t len = json_string_length(json) / 2;
+    const bool good =
+        len <= sizeof bytes && hex_decode(bytes, len, json_string_value(json), 2 * len);
+    json_decref(json);
+    if (good) writer_copy(value, bytes, len);
+    return len == 0 ? ERR_MISSING : good && !value->failed ? OK : ERR_MALFORMED;
+}
+
+/* Appends the content below a page, which has `depth` levels with its own. Errors as above. */
+static enum status read_tree(struct writer *content,
+                             const struct announced_source *source,
+                             const uint8_t *digest,
+                             uint32_t depth,
+                             struct error_line *error)
+{
+    uint8_t bytes[PAGE_BYTES_MAX];
+    struct writer page = writer_make(bytes, sizeof bytes);
+    char hex[2 * sizeof(struct digest) + 1], key[100];
+    enum page_kind kind;
+    struct bytes payload;
+    struct digest found;
+
+    if (depth == 0) return ERR_MALFORMED;
+    hex_encode(hex, digest, sizeof found);
+    snprintf(key, sizeof key, "/pages/%" PRIu64 "/%s", UPGRADE_INDEX, hex);
+    enum status status = read_value(&page, source, key, error);
+    if (status == OK) status = page_parse(&kind, &payload, bytes, page.len);
+    if (status != OK) return status;
+    crypto_hash_one(&found, bytes, page.len);
+    if (memcmp(found.bytes, digest, sizeof found) != 0) return ERR_MISSING;
+    if (kind == PAGE_CONTENT) writer_copy(content, payload.data, payload.len);
+    for (size_t at = 0; kind == PAGE_HASHES && status == OK && at < payload.len;
+         at += PAGE_HASH_BYTES)
+        status = read_tree(content, source, payload.data + at + 1, depth - 1, error);
+    return content->failed ? ERR_MALFORMED : status;
+}
+
+static enum status read_kernel(const struct announced_source *source,
+                               const struct digest *root,
+                               const char *output,
+                               struct error_line *error)
+{
+    static uint8_t bytes[UPGRADE_BYTES_MAX];
+    struct writer wasm = writer_make(bytes, sizeof bytes);
+    const enum status status = read_tree(&wasm, source, root->bytes, 2, error);
+
+    if (status == ERR_IO) return status;
+    if (status == ERR_MISSING)
+        return error_line_set(error, status, "pages are missing: dsn upgrade post");
+    if (status != OK || !module_is_kernel(writer_view(&wasm)))
+        return error_line_set(error, ERR_MISSING, "that is no kernel, and will not be activated");
+    printf("complete, %zu bytes\n", wasm.len);
+    return output[0] == '\0' ? OK : output_write(output, OUTPUT_KERNEL, writer_view(&wasm), error);
+}
+
+enum status announced_show(struct digest *ret_root,
+                           const struct announced_source *source,
+                           const char *output,
+                           struct error_line *error)
+{
+    struct announcement announced = {0};
+    struct writer value = writer_make(&announced, sizeof announced);
+    char root[2 * sizeof announced.root + 1];
+
+    if (read_value(&value, source, "/upgrade", error) == ERR_IO) return ERR_IO;
+    *ret_root = announced.root;
+    printf("announcement %" PRIu64 "\n", announced.number);
+    if (digest_is_zero(&announced.root))
+        return error_line_set(error, ERR_MISSING, "no kernel is announced");
+    hex_encode(root, announced.root.bytes, sizeof announced.root);
+    printf("kernel %s\n", root);
+    if (announced.from == 0)
+        printf("ripe\n");
+    else
+        printf("notice until level %" PRIu64 "\n", announced.from);
+    const enum status status = read_kernel(source, &announced.root, output, error);
+    return status != OK || announced.from == 0 ? status
+                                               : error_line_set(error, ERR_MISSING, "not ripe yet");
+}
+
+enum status announced_check(const struct announced_source *source,
+                            const struct upgrade *named,
+                            struct error_line *error)
+{
+    char rollup[BASE58_TEXT_MAX];
+    struct digest root;
+
+    if (digest_is_zero(&named->kernel)) return OK;
+    json_t *json = ask_node(source, "/global/smart_rollup_address", error);
+    if (json == NULL) return ERR_IO;
+    base58_encode(rollup, BASE58_ROLLUP, named->rollup);
+    const bool is_its_node = json_is_string(json) && strcmp(json_string_value(json), rollup) == 0;
+    json_decref(json);
+    if (!is_its_node)
+        return error_line_set(error, ERR_CONFIG, "--rollup-node-url: expected a node of %s",
+                              rollup);
+
+    const enum status status = announced_show(&root, source, "", error);
+    if (status != OK || digest_equal(&root, &named->kernel)) return status;
+    return error_line_set(error, ERR_CONFIG, "the motion names another kernel than is announced");
+}

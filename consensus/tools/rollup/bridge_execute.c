@@ -1,0 +1,357 @@
+#include "consensus/tools/rollup/bridge_execute.h"
+
+#include <ctype.h>
+#include <fcntl.h>
+#include <inttypes.h>
+#include <spawn.h>
+#include <stdlib.h>
+#include <sys/mman.h>
+#include <sys/prctl.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "rollup-kernel/host/host.h"
+
+#define OUTPUT_BYTES 256u
+#define ATTEMPTS     3u
+
+enum outcome { FAILED, EXECUTED, PAID_ALREADY, OUTCOMES };
+
+struct job {
+    json_int_t level, index;
+    uint64_t first;  /* its first withdrawal; 0: it is not a message for the bridge */
+    size_t original; /* the earliest job with the same withdrawals */
+    enum outcome outcome;
+};
+
+/* In memory that the workers share. */
+struct queue {
+    uint64_t paid_map; /* id of the contract's big map `paid`; UINT64_MAX: unknown */
+    size_t count;
+    struct job jobs[];
+};
+
+static bool is_local(const struct bridge_execution *execution)
+{
+    return execution->octez_client[0] == '\0';
+}
+
+/* ---- the list -------------------------------------------------------------------------------- */
+
+json_t *bridge_list_executable(const struct server *node, uint64_t level, struct error_line *error)
+{
+    char path[96], query[40] = "";
+
+    if (level > 0) snprintf(query, sizeof query, "?outbox_level=%" PRIu64, level);
+    snprintf(path, sizeof path, "/local/outbox/pending/executable%s", query);
+    int code;
+    json_t *list = ask_with_code(&code, node, path, NULL, error);
+    if (code != 404) return list;
+
+    /* An older dsn-rollup has only the whole list. */
+    list = ask(node, "/local/outbox/pending", NULL, error);
+    for (size_t i = json_array_size(list); i-- > 0;) {
+        const char *status;
+        json_int_t found;
+
+        if (json_unpack(json_array_get(list, i), "{s:s, s:I}", "status", &status, "outbox_level",
+                        &found) != 0 ||
+            strcmp(status, "executable") != 0 || (level > 0 && (uint64_t)found != level))
+            json_array_remove(list, i);
+    }
+    return list;
+}
+
+/* FIRST of a single call `withdraw (Pair TICKET (Pair FIRST RECEIVERS))` to the contract; else NULL. */
+static const char *first_withdrawal(json_t *message, const char *contract)
+{
+    const char *destination, *entrypoint, *first;
+    json_t *ticket;
+
+    if (json_unpack(message, "{s:{s:[{s:s, s:s, s:{s:[o, {s:[{s:s}]}]}}!]}}", "message",
+                    "transactions", "destination", &destination, "entrypoint", &entrypoint,
+                    "parameters", "args", &ticket, "args", "int", &first) != 0)
+        return NULL;
+    return strcmp(destination, contract) == 0 && strcmp(entrypoint, "withdraw") == 0 ? first : NULL;
+}
+
+static void fill_queue(struct queue *queue, json_t *list, const char *contract)
+{
+    json_t *originals = json_object(), *outbox, *message;
+    size_t i, j;
+
+    json_array_foreach(list, i, outbox)
+    {
+        json_array_foreach(json_object_get(outbox, "messages"), j, message)
+        {
+            const char *first = first_withdrawal(message, contract);
+            struct job *job = &queue->jobs[queue->count];
+
+            job->level = json_integer_value(json_object_get(outbox, "outbox_level"));
+            job->index = json_integer_value(json_object_get(message, "message_index"));
+            job->original = queue->count++;
+            if (first == NULL) continue;
+            job->first = strtoull(first, NULL, 10);
+            if (json_object_get(originals, first) == NULL)
+                json_object_set_new(originals, first, json_integer((json_int_t)job->original));
+            job->original = (size_t)json_integer_value(json_object_get(originals, first));
+        }
+    }
+    json_decref(originals);
+}
+
+/* ---- L1 -------------------------------------------------------------------------------------- */
+
+/* `words` end with NULL. With `ret_output`, of OUTPUT_BYTES, the client prints there and not to the user. ERR_CONFIG: it did not
+ * start. ERR_IO: it failed. */
+static enum status run_client(char *ret_output, const char *const *words)
+{
+    const int output = memfd_create("client", MFD_CLOEXEC);
+    posix_spawn_file_actions_t actions;
+    enum status status = ERR_CONFIG;
+    pid_t child;
+    int end;
+
+    if (output < 0) return ERR_CONFIG;
+    posix_spawn_file_actions_init(&actions);
+    if (ret_output != NULL) {
+        posix_spawn_file_actions_adddup2(&actions, output, STDOUT_FILENO);
+        posix_spawn_file_actions_addopen(&actions, STDERR_FILENO, "/dev/null", O_WRONLY, 0);
+    }
+    if (posix_spawnp(&child, words[0], &actions, NULL, (char *const *)(uintptr_t)words, environ) ==
+        0)
+        status = waitpid(child, &end, 0) == child && end == 0 ? OK : ERR_IO;
+    if (ret_output != NULL) {
+        const ssize_t len = pread(output, ret_output, OUTPUT_BYTES - 1, 0);
+        ret_output[len > 0 ? len : 0] = '\0';
+    }
+    posix_spawn_file_actions_destroy(&actions);
+    close(output);
+    return status;
+}
+
+/* In both versions of the contract, the storage ends with this map. */
+static enum status find_paid_map(uint64_t *ret_id, const struct bridge_execution *execution)
+{
+    char storage[OUTPUT_BYTES];
+    const enum status status =
+        run_client(storage, (const char *[]){execution->octez_client, "get", "contract", "storage",
+                                             "for", execution->contract, NULL});
+    const char *last = status == OK ? strrchr(storage, ' ') : NULL;
+
+    *ret_id =
+        last == NULL || !isdigit((unsigned char)last[1]) ? UINT64_MAX : strtoull(last, NULL, 10);
+    return status;
+}
+
+/* The hash of the packed key `Pair ROLLUP FIRST`. */
+static void hash_paid_key(char ret[BASE58_TEXT_MAX], const char *rollup, uint64_t first)
+{
+    uint8_t address[L1_ADDRESS_BYTES] = {3}, memory[64];
+    struct writer packed = writer_make(memory, sizeof memory);
+    struct digest digest;
+
+    CHECK(base58_decode(address + 1, BASE58_ROLLUP, rollup) == OK);
+    writer_u8(&packed, 5);
+    writer_u16(&packed, MICHELINE_PAIR);
+    micheline_write_list(&packed, MICHELINE_BYTES, address, sizeof address);
+    micheline_write_nat(&packed, first);
+    crypto_hash_one(&digest, packed.data, packed.len);
+    base58_encode(ret, BASE58_EXPRESSION, digest.bytes);
+}
+
+/* False also when L1 does not answer: trying a paid message costs nothing, as the client simulates it first. */
+static bool is_paid(const struct bridge_execution *execution, uint64_t map, uint64_t first)
+{
+    char key[BASE58_TEXT_MAX], text[128], value[OUTPUT_BYTES];
+
+    if (first == 0 || map == UINT64_MAX) return false;
+    if (is_local(execution)) {
+        struct error_line ignored;
+
+        snprintf(text, sizeof text,
+                 "/global/block/head/durable/wasm_2_0_0/value?key=/readonly/l1/paid/%" PRIu64,
+                 first);
+        json_t *json = ask(&execution->node, text, NULL, &ignored);
+        const bool found = json_is_string(json);
+        json_decref(json);
+        return found;
+    }
+    hash_paid_key(key, execution->rollup, first);
+    snprintf(text, sizeof text, "%" PRIu64, map);
+    return run_client(value, (const char *[]){execution->octez_client, "get", "element", key, "of",
+                                              "big", "map", text, NULL}) == OK &&
+           strcmp(value, "Unit\n") == 0;
+}
+
+static enum status execute_locally(const struct server *node,
+                                   const struct job *job,
+                                   struct error_line *error)
+{
+    json_t *answer = ask(
+        node, "/l1/execute",
+        json_pack("{s:I, s:I}", "outbox_level", job->level, "message_index", job->index), error);
+
+    if (answer == NULL) return ERR_IO;
+    json_decref(answer);
+    return OK;
+}
+
+static enum status execute_job(const struct bridge_execution *execution,
+                               const char *payer,
+                               const struct job *job,
+                               struct error_line *error)
+{
+    const char *commitment, *hex;
+    char path[128];
+
+    if (is_local(execution)) return execute_locally(&execution->node, job, error);
+    snprintf(path, sizeof path, "/global/block/head/helpers/proofs/outbox/%lld/messages?index=%lld",
+             job->level, job->index);
+    json_t *found = ask(&execution->node, path, NULL, error);
+    if (found == NULL) return ERR_IO;
+    if (json_unpack(found, "{s:s, s:s}", "commitment", &commitment, "proof", &hex) != 0) {
+        json_decref(found);
+        return error_line_set(error, ERR_IO,
+                              "--rollup-node-url: expected a commitment and a proof");
+    }
+    json_t *proof = json_sprintf("0x%s", hex);
+    /* clang-format off */
+    const enum status status = run_client(NULL, (const char *[]){
+        execution->octez_client, "execute", "outbox", "message", "of", "smart", "rollup",
+        execution->rollup, "from", payer, "for", "commitment", "hash", commitment,
+        "and", "output", "proof", json_string_value(proof), "--burn-cap", "1", NULL});
+    /* clang-format on */
+    json_decref(proof);
+    json_decref(found);
+    return status == OK ? OK
+                        : error_line_set(error, ERR_IO, "--octez-client has failed for %s", payer);
+}
+
+/* ---- workers --------------------------------------------------------------------------------- */
+
+static enum outcome settle(const struct bridge_execution *execution,
+                           const char *payer,
+                           uint64_t map,
+                           const struct job *job)
+{
+    struct error_line error;
+    const bool can_confirm = !is_local(execution) && job->first > 0 && map != UINT64_MAX;
+
+    /* An attempt can fail because another executor was faster, because the mempool still holds the payer's previous operation,
+     * or because another execution in the block changed its cost. In the last case octez-client still exits with 0. */
+    for (unsigned attempt = 0; attempt < ATTEMPTS; attempt++) {
+        if (attempt > 0 && !is_local(execution)) sleep(attempt);
+        if (is_paid(execution, map, job->first)) return PAID_ALREADY;
+        if (execute_job(execution, payer, job, &error) != OK) continue;
+        if (!can_confirm || is_paid(execution, map, job->first)) return EXECUTED;
+        (void)error_line_set(&error, ERR_IO, "sent, but the contract has not recorded the payment");
+    }
+    fprintf(stderr, "message %lld of level %lld: %s\n", job->index, job->level, error.text);
+    return FAILED;
+}
+
+/* Each payer has a fixed share: one without tez fails quickly, and must not use up the others' jobs. */
+static void work(const struct bridge_execution *execution,
+                 const char *payer,
+                 struct queue *queue,
+                 size_t begin,
+                 size_t stride)
+{
+    for (size_t i = begin; i < queue->count; i += stride) {
+        struct job *job = &queue->jobs[i];
+
+        if (job->original == i) job->outcome = settle(execution, payer, queue->paid_map, job);
+    }
+}
+
+static enum status split_payers(const char **ret_payers,
+                                size_t *ret_count,
+                                char *text,
+                                struct error_line *error)
+{
+    if (text[0] == '\0') return error_line_set(error, ERR_CONFIG, "--source: required");
+    for (*ret_count = 0; text != NULL;) {
+        const char *payer = strsep(&text, ",");
+        bool is_good = payer[0] != '\0' && *ret_count < BRIDGE_PAYERS_MAX;
+
+        for (size_t i = 0; i < *ret_count; i++)
+            is_good = is_good && strcmp(ret_payers[i], payer) != 0;
+        if (!is_good)
+            return error_line_set(
+                error, ERR_CONFIG,
+                "--source: expected 1 to %u different accounts, separated by commas",
+                BRIDGE_PAYERS_MAX);
+        ret_payers[(*ret_count)++] = payer;
+    }
+    return OK;
+}
+
+static enum status run_workers(const struct bridge_execution *execution,
+                               struct queue *queue,
+                               struct error_line *error)
+{
+    const char *payers[BRIDGE_PAYERS_MAX];
+    char *text = strdup(execution->payers);
+    size_t count = 0;
+
+    CHECK(text != NULL);
+    enum status status = split_payers(payers, &count, text, error);
+    if (status == OK && find_paid_map(&queue->paid_map, execution) == ERR_CONFIG)
+        status = error_line_set(error, ERR_CONFIG, "--octez-client: cannot be run");
+    for (size_t i = 0; status == OK && i < count; i++) {
+        const pid_t worker = fork();
+
+        if (worker < 0) status = error_line_set(error, ERR_IO, "cannot start a worker process");
+        if (worker != 0) continue;
+        prctl(PR_SET_PDEATHSIG, SIGTERM);
+        work(execution, payers[i], queue, i, count);
+        _exit(EXIT_SUCCESS);
+    }
+    while (wait(NULL) > 0)
+        continue;
+    free(text);
+    return status;
+}
+
+static enum status report(const struct queue *queue, struct error_line *error)
+{
+    size_t counts[OUTCOMES] = {0};
+
+    for (size_t i = 0; i < queue->count; i++) {
+        const struct job *job = &queue->jobs[i];
+        enum outcome outcome = queue->jobs[job->original].outcome;
+
+        if (job->original != i && outcome == EXECUTED) outcome = PAID_ALREADY;
+        if (outcome == PAID_ALREADY)
+            fprintf(stderr, "message %lld of level %lld: paid already, skipped\n", job->index,
+                    job->level);
+        counts[outcome]++;
+    }
+    printf("%zu executed\n", counts[EXECUTED]);
+    return counts[FAILED] == 0 ? OK : error_line_set(error, ERR_IO, "not all could be executed");
+}
+
+enum status bridge_execute(const struct bridge_execution *execution, struct error_line *error)
+{
+    json_t *list = bridge_list_executable(&execution->node, execution->level, error);
+    size_t bytes = sizeof(struct queue);
+    enum status status = OK;
+
+    if (list == NULL) return ERR_IO;
+    for (size_t i = 0; i < json_array_size(list); i++)
+        bytes += sizeof(struct job) *
+                 json_array_size(json_object_get(json_array_get(list, i), "messages"));
+    struct queue *queue =
+        mmap(NULL, bytes, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+    CHECK(queue != MAP_FAILED);
+    fill_queue(queue, list, execution->contract);
+    json_decref(list);
+    if (is_local(execution))
+        work(execution, "", queue, 0, 1);
+    else if (queue->count > 0)
+        status = run_workers(execution, queue, error);
+    if (status == OK) status = report(queue, error);
+    munmap(queue, bytes);
+    return status;
+}

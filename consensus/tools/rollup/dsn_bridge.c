@@ -1,0 +1,585 @@
+/* dsn bridge: into a rollup and out of it, by L1 alone (docs/rollup/bridge.md). A rollup node is asked what there is;
+ * operations go to Tezos through octez-client, or to dsn-rollup, which is its own L1. */
+#include <inttypes.h>
+#include <spawn.h>
+#include <stdlib.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "common/access/access.h"
+#include "consensus/tools/dsn.h"
+#include "consensus/tools/rollup/ask.h"
+#include "consensus/tools/rollup/bridge_execute.h"
+
+/* Three days before a message expires. */
+#define WARNING_LEVELS 43200
+
+/* Withdrawals that are listed at once, and those of a message (rollup-kernel/kernel/withdrawals.h). */
+#define LISTED_MAX  100u
+#define MESSAGE_MAX 16u
+
+struct bridge_settings {
+    char *rollup_node_url;
+    char *source;
+    char *octez_client;
+    char *sign_key;
+    char *prefix;
+    uint32_t outbox_levels;
+    char *tls_ca;
+    char *token_file;
+};
+
+#define FIELD(name) offsetof(struct bridge_settings, name)
+static const struct config_field fields[] = {
+    {"rollup_node_url", CONFIG_STRING, FIELD(rollup_node_url), "http://127.0.0.1:8932", 0, 0, NULL,
+     "URL of a rollup node", 0},
+    {"source", CONFIG_STRING, FIELD(source), "", 0, 0, NULL,
+     "L1 account that pays; execute accepts several, separated by commas, and sends one message a "
+     "block from each",
+     0},
+    {"octez_client", CONFIG_STRING, FIELD(octez_client), "", 0, 0, NULL,
+     "octez-client program that sends the operations; empty: send them to a dsn-rollup at "
+     "--rollup-node-url",
+     0},
+    {"sign_key", CONFIG_STRING, FIELD(sign_key), "", 0, 0, NULL,
+     "force: key file that signs DATA as a call; empty: DATA is the whole transaction", 0},
+    {"prefix", CONFIG_STRING, FIELD(prefix), "", 0, 0, NULL,
+     "storage prefix of a custom kernel that links libdsn_kernel.a", 0},
+    {"outbox_levels", CONFIG_U32, FIELD(outbox_levels), "151200", 1, 0, NULL,
+     "levels for which a cemented outbox message stays executable", 0},
+    CLIENT_ACCESS_FIELDS(struct bridge_settings),
+};
+
+static const struct config_program program = {
+    .name = "dsn bridge",
+    .arguments = "COMMAND",
+    .arguments_max = 3,
+    .about =
+        "Moves tez and transactions between L1 and a rollup, without the committee. COMMAND is one "
+        "of:\n\n"
+        "    deposit TEZ RECEIVER   deposit tez for an account of the application (hex)\n"
+        "    force DATA             send a transaction (hex) through L1, for a fee of 1 tez\n"
+        "    withdrawals [FIRST]    list the withdrawals, from number FIRST\n"
+        "    execute [LEVEL]        execute the cemented outbox messages, of one level or all\n"
+        "    claim [ADDRESS]        pay out an address's executed withdrawals (default: --source)\n"
+        "    resend NUMBER          send a withdrawal again after its message has expired\n"
+        "    address ADDRESS        print a Tezos address in hex, for use in a call",
+    .fields = fields,
+    .fields_count = sizeof fields / sizeof fields[0],
+};
+
+/* After the first failure nothing more is asked or done, and what is read is empty. */
+struct session {
+    struct bridge_settings settings;
+    enum status status;
+    struct error_line error;
+    uint8_t address[L1_HASH_BYTES];
+    char rollup[BASE58_TEXT_MAX];
+    char contract[BASE58_TEXT_MAX];
+    struct config_bridge bridge;
+};
+
+static bool require(struct session *session, bool condition, enum status status, const char *text)
+{
+    if (session->status == OK && !condition)
+        session->status = error_line_set(&session->error, status, "%s", text);
+    return session->status == OK;
+}
+
+/* ---- the rollup node ------------------------------------------------------------------------- */
+
+static struct server node_of(const struct bridge_settings *settings)
+{
+    return (struct server){"--rollup-node-url", settings->rollup_node_url, settings->tls_ca,
+                           settings->token_file, 60000000};
+}
+
+static json_t *ask_node(struct session *session, const char *path, json_t *body)
+{
+    const struct server node = node_of(&session->settings);
+
+    if (session->status != OK) {
+        json_decref(body);
+        return NULL;
+    }
+    json_t *answer = ask(&node, path, body, &session->error);
+    if (answer == NULL) session->status = ERR_IO;
+    return answer;
+}
+
+static json_t *ask_value(struct session *session, const char *key)
+{
+    char path[400];
+
+    snprintf(path, sizeof path, "/global/block/head/durable/wasm_2_0_0/value?key=%.100s%s",
+             session->settings.prefix, key);
+    return ask_node(session, path, NULL);
+}
+
+/* False when the kernel has no value of this length there. */
+static bool read_value(struct session *session, void *ret, size_t len, const char *key)
+{
+    json_t *json = ask_value(session, key);
+    const bool found = hex_decode(ret, len, json_string_value(json), json_string_length(json));
+    json_decref(json);
+    return found;
+}
+
+static void find_bridge(struct session *session)
+{
+    json_t *name = ask_node(session, "/global/smart_rollup_address", NULL);
+
+    snprintf(session->rollup, sizeof session->rollup, "%s",
+             json_is_string(name) ? json_string_value(name) : "");
+    json_decref(name);
+    require(session, base58_decode(session->address, BASE58_ROLLUP, session->rollup) == OK, ERR_IO,
+            "--rollup-node-url: no rollup node");
+    require(session, read_value(session, &session->bridge, sizeof session->bridge, "/bridge"),
+            ERR_CONFIG,
+            "the rollup has no bridge (dsn pack-kernel --bridge), or has it under a --prefix");
+    base58_encode(session->contract, BASE58_CONTRACT, session->bridge.contract);
+}
+
+static json_int_t number_of(const json_t *object, const char *name)
+{
+    return json_integer_value(json_object_get(object, name));
+}
+
+static const char *text_of(const json_t *object, const char *name)
+{
+    const char *text = json_string_value(json_object_get(object, name));
+
+    return text == NULL ? "" : text;
+}
+
+/* The oldest outbox level that has not expired. */
+static json_int_t oldest_outbox(struct session *session)
+{
+    const struct server node = node_of(&session->settings);
+    struct error_line ignored;
+    json_t *json = ask(&node, "/global/last_cemented_commitment", NULL, &ignored);
+    const json_t *commitment = json_object_get(json, "commitment");
+    json_int_t level = number_of(commitment != NULL ? commitment : json, "inbox_level");
+
+    if (!json_is_object(json)) { /* Octez before 25.0, or after a snapshot import */
+        json_decref(json);
+        json = ask_node(session, "/global/block/cemented/level", NULL);
+        level = json_integer_value(json);
+    }
+    json_decref(json);
+    return level - session->settings.outbox_levels + 1;
+}
+
+/* ---- operations ------------------------------------------------------------------------------ */
+
+static bool is_local(const struct session *session)
+{
+    return session->settings.octez_client[0] == '\0';
+}
+
+static bool has_source(struct session *session)
+{
+    return require(session, session->settings.source[0] != '\0', ERR_CONFIG, "--source: required");
+}
+
+/* `words` begin with the program and end with NULL. It says for itself what it does. */
+static void run_client(struct session *session, const char *const *words)
+{
+    pid_t child;
+    int end = 0;
+
+    if (!has_source(session)) return;
+    fflush(stdout);
+    if (require(session,
+                posix_spawnp(&child, words[0], NULL, NULL, (char *const *)(uintptr_t)words,
+                             environ) == 0,
+                ERR_CONFIG, "--octez-client: cannot be run"))
+        require(session, waitpid(child, &end, 0) == child && end == 0, ERR_IO,
+                "--octez-client has failed");
+}
+
+struct tez {
+    char text[32];
+};
+
+static struct tez tez_of(uint64_t mutez)
+{
+    struct tez tez;
+    int len = snprintf(tez.text, sizeof tez.text, "%" PRIu64 ".%06" PRIu64, mutez / 1000000,
+                       mutez % 1000000);
+
+    while (tez.text[len - 1] == '0')
+        len--;
+    tez.text[len - (tez.text[len - 1] == '.')] = '\0';
+    return tez;
+}
+
+/* 0 for what is no amount. */
+static uint64_t mutez_of(const char *text)
+{
+    const size_t whole = strspn(text, "0123456789");
+    const char *fraction = text + whole + (text[whole] == '.');
+    const size_t places = strspn(fraction, "0123456789");
+    uint64_t mutez = strtoull(text, NULL, 10);
+
+    if (whole > 9 || places > 6 || fraction[places] != '\0') return 0;
+    for (size_t i = 0; i < 6; i++)
+        mutez = 10 * mutez + (i < places ? (uint64_t)(fraction[i] - '0') : 0);
+    return mutez;
+}
+
+/* `argument` is what Tezos is told, `body` what dsn-rollup is; it takes both. */
+static void call_contract(struct session *session,
+                          const char *entrypoint,
+                          uint64_t mutez,
+                          json_t *argument,
+                          json_t *body)
+{
+    const struct bridge_settings *settings = &session->settings;
+    char path[32];
+
+    snprintf(path, sizeof path, "/l1/%s", entrypoint);
+    json_t *answer = is_local(session) ? ask_node(session, path, json_incref(body)) : NULL;
+    if (!is_local(session))
+        run_client(session, (const char *[]){settings->octez_client, "transfer", tez_of(mutez).text,
+                                             "from", settings->source, "to", session->contract,
+                                             "--entrypoint", entrypoint, "--arg",
+                                             json_string_value(argument), "--burn-cap", "1", NULL});
+    if (number_of(answer, "received") > 0)
+        printf("%s tez claimed\n", tez_of((uint64_t)number_of(answer, "received")).text);
+    json_decref(answer);
+    json_decref(argument);
+    json_decref(body);
+}
+
+static void send_in(struct session *session,
+                    const char *entrypoint,
+                    uint64_t mutez,
+                    const char *text)
+{
+    const char *hex = text_hex_digits(text);
+    uint8_t data[LEDGER_TRANSACTION_BYTES_MAX];
+
+    require(session,
+            strlen(hex) <= 2 * sizeof data && hex_decode(data, strlen(hex) / 2, hex, strlen(hex)),
+            ERR_CONFIG, "expected hex of at most 4000 bytes");
+    if (has_source(session))
+        call_contract(session, entrypoint, mutez,
+                      json_sprintf("Pair \"%s\" 0x%s", session->rollup, hex),
+                      json_pack("{s:s, s:s, s:I}", "source", session->settings.source, "data", hex,
+                                "mutez", (json_int_t)mutez));
+}
+
+static bool read_address(struct session *session, uint8_t ret[L1_ADDRESS_BYTES], const char *text)
+{
+    return require(session, pack_read_address(ret, text) == OK, ERR_CONFIG,
+                   "ADDRESS: expected tz1 to tz5, or KT1");
+}
+
+/* An announcement stays after its kernel is activated. */
+static bool is_running(struct session *session, const struct digest *announced)
+{
+    static uint8_t kernel[UPGRADE_BYTES_MAX];
+    json_t *hex = ask_node(
+        session, "/global/block/head/durable/wasm_2_0_0/value?key=/kernel/boot.wasm", NULL);
+    const size_t len = json_string_length(hex) / 2;
+    struct digest root = {{0}};
+
+    if (len > 0 && len <= sizeof kernel && hex_decode(kernel, len, json_string_value(hex), 2 * len))
+        page_tree(&root, kernel, len, NULL, NULL);
+    json_decref(hex);
+    return digest_equal(&root, announced);
+}
+
+/* A depositor who comes during a notice has less time to exit than the notice promises. */
+static void warn_of_changes(struct session *session)
+{
+    struct announcement announced;
+    char root[2 * sizeof announced.root + 1], when[48] = "at any time";
+    json_t *settings = ask_value(session, "/settings/next");
+    uint32_t level;
+
+    if (json_string_length(settings) > 2 * sizeof level &&
+        hex_decode((uint8_t *)&level, sizeof level, json_string_value(settings), 2 * sizeof level))
+        fprintf(stderr,
+                "dsn bridge: warning: new settings take effect at level %u; a staker whose node "
+                "cannot follow them cannot defend deposits\n",
+                level);
+    json_decref(settings);
+    if (!read_value(session, &announced, sizeof announced, "/upgrade") ||
+        digest_is_zero(&announced.root) || is_running(session, &announced.root))
+        return;
+    hex_encode(root, announced.root.bytes, sizeof announced.root);
+    if (announced.from > 0) snprintf(when, sizeof when, "from level %" PRIu64, announced.from);
+    fprintf(stderr,
+            "dsn bridge: warning: the committee can activate kernel %s %s; a new kernel controls "
+            "all deposits (dsn upgrade status)\n",
+            root, when);
+}
+
+static void deposit(struct session *session, const char *const *arguments)
+{
+    const uint64_t mutez = mutez_of(arguments[0]);
+
+    require(session, mutez >= LEDGER_MUTEZ_MIN, ERR_CONFIG,
+            "TEZ: expected 1 or more, with at most six places, as in 2.5");
+    warn_of_changes(session);
+    send_in(session, "deposit", mutez, arguments[1]);
+    if (session->status == OK) printf("%s tez deposited\n", tez_of(mutez).text);
+}
+
+static void force(struct session *session, const char *const *arguments)
+{
+    const char *hex = arguments[0];
+
+    if (session->settings.sign_key[0] != '\0')
+        session->status =
+            dsn_sign_call(&hex, session->settings.sign_key, session->address, hex, &session->error);
+    send_in(session, "force", LEDGER_MUTEZ_MIN, hex);
+    if (session->status == OK)
+        printf("applied within %" PRIu64 " levels\n", 2 * (uint64_t)session->bridge.timeout + 1);
+}
+
+static void claim(struct session *session, const char *const *arguments)
+{
+    const char *owner = arguments[0] != NULL ? arguments[0] : session->settings.source;
+    uint8_t bytes[L1_ADDRESS_BYTES];
+
+    if (read_address(session, bytes, owner))
+        call_contract(session, "claim", 0, json_sprintf("\"%s\"", owner),
+                      json_pack("{s:s}", "source", owner));
+}
+
+static void execute(struct session *session, const char *const *arguments)
+{
+    const struct bridge_settings *settings = &session->settings;
+    char *end = NULL;
+    const uint64_t level = arguments[0] == NULL ? 0 : strtoull(arguments[0], &end, 10);
+    const struct bridge_execution execution = {node_of(settings), settings->octez_client,
+                                               settings->source,  session->rollup,
+                                               session->contract, level};
+
+    if (require(session, end == NULL || (*end == '\0' && level > 0 && level <= INT32_MAX),
+                ERR_CONFIG, "LEVEL: expected the level of an outbox, from 1 on"))
+        session->status = bridge_execute(&execution, &session->error);
+}
+
+/* ---- withdrawals ----------------------------------------------------------------------------- */
+
+struct message {
+    uint32_t count; /* these three as the kernel has them */
+    int32_t level;
+    uint32_t index;
+    uint64_t first;
+};
+
+/* The one that has this withdrawal, unless `message` is it already. False: it has not left. */
+static bool find_message(struct session *session, struct message *message, uint64_t number)
+{
+    char key[64];
+
+    for (uint64_t first = number; number - message->first >= message->count; first--) {
+        if (first == 0 || number - first == MESSAGE_MAX) return false;
+        snprintf(key, sizeof key, "/withdrawals/%" PRIu64 "/message", first);
+        if (read_value(session, message, 3 * sizeof(uint32_t), key)) message->first = first;
+    }
+    return true;
+}
+
+static const char *fate_of(const struct message *message, const json_t *pending, json_int_t oldest)
+{
+    const json_t *outbox, *waiting;
+    size_t i, j;
+
+    json_array_foreach(pending, i, outbox)
+    {
+        if (number_of(outbox, "outbox_level") != message->level) continue;
+        json_array_foreach(json_object_get(outbox, "messages"), j, waiting)
+        {
+            const char *status = text_of(outbox, "status");
+
+            if (number_of(waiting, "message_index") != message->index) continue;
+            if (strcmp(status, "pending") == 0) return "not cemented yet";
+            return strcmp(status, "lost") == 0 ? "expired: resend it" : "executable";
+        }
+    }
+    return message->level < oldest ? "executed, or expired: resending cannot pay twice"
+                                   : "executed";
+}
+
+/* Asks for one level: Octez checks out a state for each level that it lists. */
+static const char *ask_fate(struct session *session,
+                            const struct message *message,
+                            json_int_t oldest)
+{
+    char path[64];
+    int32_t paid_at;
+
+    snprintf(path, sizeof path, "/withdrawals/%" PRIu64 "/paid", message->first);
+    if (read_value(session, &paid_at, sizeof paid_at, path)) return "executed";
+    snprintf(path, sizeof path, "/local/outbox/pending?outbox_level=%d", message->level);
+    json_t *pending = ask_node(session, path, NULL);
+    const char *fate = fate_of(message, pending, oldest);
+    json_decref(pending);
+    return fate;
+}
+
+static void warn_of_expiry(struct session *session, json_int_t oldest)
+{
+    const struct server node = node_of(&session->settings);
+    json_t *pending = bridge_list_executable(&node, 0, &session->error);
+    const json_t *outbox;
+    size_t i;
+
+    json_array_foreach(pending, i, outbox)
+    {
+        const json_int_t level = number_of(outbox, "outbox_level");
+
+        if (level - oldest < WARNING_LEVELS)
+            fprintf(stderr,
+                    "dsn bridge: the messages of level %lld expire in about %lld levels: execute "
+                    "them\n",
+                    level, level - oldest);
+    }
+    if (pending == NULL) session->status = ERR_IO;
+    json_decref(pending);
+}
+
+static uint64_t read_number(struct session *session, const char *key)
+{
+    uint64_t number = 0;
+
+    (void)read_value(session, &number, sizeof number, key);
+    return __builtin_bswap64(number);
+}
+
+static uint64_t number_argument(struct session *session, const char *text)
+{
+    char *end;
+    const uint64_t number = strtoull(text, &end, 10);
+
+    require(session, number > 0 && *end == '\0', ERR_CONFIG,
+            "expected the number of a withdrawal, from 1 on");
+    return number;
+}
+
+static void withdrawals(struct session *session, const char *const *arguments)
+{
+    const uint64_t count = read_number(session, "/state/withdrawals");
+    const uint64_t first = arguments[0] != NULL ? number_argument(session, arguments[0])
+                                                : u64_minus(count, LISTED_MAX) + 1;
+    const json_int_t oldest = oldest_outbox(session);
+    json_t *head = ask_node(session, "/global/block/head/level",
+                            NULL); /* later messages may be missing in the list */
+    const char *fate = "";
+    uint64_t fate_first = 0;
+    struct message message = {0};
+    uint8_t value[L1_ADDRESS_BYTES + sizeof(uint64_t)];
+    char key[64], receiver[BASE58_TEXT_MAX];
+
+    for (uint64_t number = first; number <= count && number - first < LISTED_MAX; number++) {
+        struct reader mutez = reader_make(value + L1_ADDRESS_BYTES, sizeof(uint64_t));
+        const bool has_left =
+            find_message(session, &message, number) && message.level <= json_integer_value(head);
+
+        if (has_left && fate_first != message.first) {
+            fate = ask_fate(session, &message, oldest);
+            fate_first = message.first;
+        }
+        snprintf(key, sizeof key, "/withdrawals/%" PRIu64, number);
+        if (!read_value(session, value, sizeof value, key)) break;
+        if (!micheline_is_address(value) && !bridge_is_tz5(value)) break;
+        pack_write_address(receiver, value);
+        printf("%" PRIu64 ": %s tez to %s, %s\n", number, tez_of(reader_u64(&mutez)).text, receiver,
+               has_left ? fate : "waits for the outbox");
+    }
+    if (count == 0 && session->status == OK) printf("none so far\n");
+    if (session->status == OK) warn_of_expiry(session, oldest);
+    json_decref(head);
+}
+
+static void resend(struct session *session, const char *const *arguments)
+{
+    uint8_t bytes[INBOX_FRAME_BYTES + 9];
+    struct writer writer = writer_make(bytes, sizeof bytes);
+    struct message message = {0};
+    char hex[2 * sizeof bytes + 1], text[128];
+    json_t *head = ask_node(session, "/global/block/head/level", NULL);
+
+    require(session, find_message(session, &message, number_argument(session, arguments[0])),
+            ERR_IO, "no such withdrawal has left");
+    int32_t paid_at;
+    snprintf(text, sizeof text, "/withdrawals/%" PRIu64 "/paid", message.first);
+    require(session, !read_value(session, &paid_at, sizeof paid_at, text), ERR_IO,
+            "its message is paid already");
+    const json_int_t from = message.level + (json_int_t)config_again_levels(&session->bridge);
+    snprintf(text, sizeof text, "its message can be sent again from level %lld on", from);
+    require(session, json_integer_value(head) >= from, ERR_IO, text);
+    json_decref(head);
+    writer_u8(&writer, 0);
+    writer_copy(&writer, session->address, sizeof session->address);
+    writer_u8(&writer, BRIDGE_TAG_AGAIN);
+    writer_u64(&writer, message.first);
+    hex_encode(hex, bytes, sizeof bytes);
+    snprintf(text, sizeof text, "hex:[\"%s\"]", hex);
+    if (is_local(session))
+        json_decref(ask_node(session, "/local/batcher/injection", json_pack("[s]", hex)));
+    else
+        run_client(session,
+                   (const char *[]){session->settings.octez_client, "send", "smart", "rollup",
+                                    "message", text, "from", session->settings.source, NULL});
+    if (session->status == OK)
+        printf("asked for withdrawals %" PRIu64 " to %" PRIu64 " again\n", message.first,
+               message.first + message.count - 1);
+}
+
+static void address(struct session *session, const char *const *arguments)
+{
+    uint8_t bytes[L1_ADDRESS_BYTES];
+    char hex[2 * sizeof bytes + 1];
+
+    if (!read_address(session, bytes, arguments[0])) return;
+    hex_encode(hex, bytes, sizeof bytes);
+    puts(hex);
+}
+
+static const struct {
+    const char *name;
+    size_t arguments_min, arguments_max;
+    void (*run)(struct session *session, const char *const *arguments);
+} commands[] = {
+    {"deposit", 2, 2, deposit}, {"force", 1, 1, force}, {"withdrawals", 0, 1, withdrawals},
+    {"execute", 0, 1, execute}, {"claim", 0, 1, claim}, {"resend", 1, 1, resend},
+    {"address", 1, 1, address},
+};
+
+static void run(struct session *session, struct config_arguments *words)
+{
+    words->items[words->count] = NULL;
+    for (size_t i = 0; i < sizeof commands / sizeof commands[0]; i++) {
+        if (words->count <= commands[i].arguments_min ||
+            words->count > 1 + commands[i].arguments_max)
+            continue;
+        if (strcmp(words->items[0], commands[i].name) != 0) continue;
+        if (commands[i].run != address) find_bridge(session);
+        if (session->status == OK) commands[i].run(session, words->items + 1);
+        return;
+    }
+    require(
+        session, false, ERR_CONFIG,
+        "expected deposit TEZ RECEIVER, force DATA, withdrawals [FIRST], execute [LEVEL], claim "
+        "[ADDRESS], resend NUMBER or address ADDRESS");
+}
+
+int dsn_bridge(int argc, char **argv)
+{
+    struct session session = {.status = OK};
+    struct config_arguments words;
+    const int code = config_start(&session.settings, &words, &program, argc, argv);
+
+    if (code != CONFIG_RUN) return code;
+    run(&session, &words);
+    config_free(&session.settings, &program);
+    return session.status == OK ? EXIT_SUCCESS
+                                : dsn_fail(program.name, &session.error, session.status);
+}

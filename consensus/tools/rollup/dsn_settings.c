@@ -1,0 +1,188 @@
+/* dsn settings: how payload reaches a rollup (rollup-kernel/kernel/settings.h), changed by a quorum (proposal.h). */
+#include <inttypes.h>
+#include <stdio.h>
+
+#include "consensus/tools/rollup/proposal.h"
+
+#define TAG_SETTINGS 5u
+
+struct flags {
+    char *rollup;
+    char *output;
+    uint64_t number;
+    uint32_t until;
+    uint32_t mode;
+    struct config_list publishers;
+    struct config_list slots;
+    uint64_t from;
+    uint32_t notice;
+    char *committee;
+    char *key;
+};
+
+#define FIELD(member) offsetof(struct flags, member)
+
+static const struct config_field propose_fields[] = {
+    {"rollup", CONFIG_STRING, FIELD(rollup), NULL, 0, 0, NULL, "address of the rollup, sr1...", 0},
+    {"number", CONFIG_U64, FIELD(number), "1", 1, 0, NULL,
+     "sequence number: one more than that of the last change", 0},
+    {"until", CONFIG_U32, FIELD(until), "0", 0, 0, NULL,
+     "last L1 level at which the kernel accepts the message; required", 0},
+    {"mode", CONFIG_CHOICE, FIELD(mode), "inbox", 0, 0, dsn_modes,
+     "how transactions reach the rollup", 0},
+    {"publishers", CONFIG_LIST, FIELD(publishers), "", 0, 0, NULL,
+     "mode dal: tz addresses that may publish slots, one for each sequencer, in their order", 0},
+    {"slots", CONFIG_LIST, FIELD(slots), "", 0, 0, NULL,
+     "mode dal: the publishers' slot indexes, such as 8-42 or 8,9,15", 0},
+    {"from", CONFIG_U64, FIELD(from), "0", 0, 0, NULL,
+     "mode reveal: first pre-block whose pages the kernel may request; feeders must have all from "
+     "there on",
+     0},
+    {"notice", CONFIG_U32, FIELD(notice), "14400", 1, 1000000, NULL,
+     "L1 levels of notice for later changes that rollup nodes must prepare for; a bridge sets a "
+     "minimum",
+     0},
+    {"output", CONFIG_STRING, FIELD(output), NULL, 0, 0, NULL, "file to write", 'o'},
+};
+
+static const struct config_field sign_fields[] = {
+    {"committee", CONFIG_STRING, FIELD(committee), NULL, 0, 0, NULL,
+     "committee.json of the network", 0},
+    {"key", CONFIG_STRING, FIELD(key), NULL, 0, 0, NULL, "key file of the member", 0},
+};
+
+static const struct config_field message_fields[] = {
+    {"committee", CONFIG_STRING, FIELD(committee), NULL, 0, 0, NULL,
+     "committee.json of the network", 0},
+};
+
+#define PROGRAM(word, text, table, words)                                        \
+    {                                                                            \
+        .name = "dsn settings " word, .arguments = words ? "CHANGE.json" : NULL, \
+        .arguments_max = words, .about = text, .fields = table,                  \
+        .fields_count = sizeof table / sizeof table[0],                          \
+    }
+
+static const struct config_program propose_program =
+    PROGRAM("propose",
+            "Writes a proposal for new rollup settings, which a quorum of members must sign.",
+            propose_fields,
+            0);
+static const struct config_program sign_program =
+    PROGRAM("sign",
+            "Shows the change and adds a member's signature to the file. Never sign two changes "
+            "with the same number.",
+            sign_fields,
+            1);
+static const struct config_program message_program =
+    PROGRAM("message",
+            "Prints the message that a quorum has signed, as hex for the inbox: POST [\"HEX\"] to "
+            "/local/batcher/injection of a rollup node.",
+            message_fields,
+            1);
+
+/* ---- the body -------------------------------------------------------------------------------- */
+
+static bool is_valid(const struct proposal *proposal)
+{
+    struct reader reader = reader_make(proposal->body, proposal->body_len);
+    struct config_settings settings;
+
+    (void)reader_u32(&reader);
+    config_settings_decode(&settings, &reader);
+    for (uint32_t i = 0; i < settings.publishers_count; i++)
+        if (settings.publishers[i][0] > BASE58_ACCOUNT_4 - BASE58_ACCOUNT_1) return false;
+    return reader_done(&reader) && settings.mode <= CONFIG_MODE_DAL;
+}
+
+static void print(const struct proposal *proposal)
+{
+    struct reader reader = reader_make(proposal->body, proposal->body_len);
+    const uint32_t until = reader_u32(&reader);
+    struct config_settings settings;
+
+    config_settings_decode(&settings, &reader);
+    printf("rollup %s, change %" PRIu64 ", until level %u\n", proposal->rollup, settings.number,
+           until);
+    printf("payload by mode %s", dsn_modes[settings.mode]);
+    if (settings.mode == CONFIG_MODE_REVEAL)
+        printf(", from pre-block %" PRIu64 " on", settings.from);
+    printf("; later changes wait %u levels\n", settings.notice);
+    for (uint32_t i = 0; i < settings.publishers_count; i++) {
+        char text[BASE58_TEXT_MAX];
+        pack_write_publisher(text, settings.publishers[i]);
+        printf("publisher %u: %s\n", i + 1, text);
+    }
+    if (settings.mode != CONFIG_MODE_DAL) return;
+    printf("slots:");
+    for (uint32_t i = 0; i < SLOT_INDEXES_MAX; i++)
+        if (config_has_slot(&settings, (uint8_t)i)) printf(" %u", i);
+    printf("\n");
+}
+
+static const struct proposal_kind kind = {"dsn settings propose", TAG_SETTINGS, SCOPE_SETTINGS,
+                                          is_valid, print};
+
+/* ---- commands -------------------------------------------------------------------------------- */
+
+static enum status propose(struct proposal *proposal, const void *context, struct error_line *error)
+{
+    const struct flags *flags = context;
+    struct writer writer = writer_make(proposal->body, sizeof proposal->body);
+    struct config_settings settings = {0};
+
+    if (flags->until == 0)
+        return error_line_set(error, ERR_CONFIG, "--until: expected a level some days ahead");
+    const enum status status =
+        dsn_read_payload(&settings, flags->mode, &flags->publishers, &flags->slots, error);
+    if (status != OK) return status;
+    settings.number = flags->number;
+    settings.from = flags->from;
+    settings.notice = flags->notice;
+    writer_u32(&writer, flags->until);
+    config_settings_encode(&writer, &settings);
+    proposal->body_len = writer.len;
+    return proposal_create(proposal, flags->rollup, flags->output, error);
+}
+
+static enum status sign(struct proposal *proposal, const void *context, struct error_line *error)
+{
+    const struct flags *flags = context;
+
+    return proposal_sign(proposal, flags->committee, flags->key, error);
+}
+
+static enum status message(struct proposal *proposal, const void *context, struct error_line *error)
+{
+    const struct flags *flags = context;
+    uint8_t bytes[INBOX_MESSAGE_BYTES_MAX];
+    char hex[2 * sizeof bytes + 1];
+    struct writer writer = writer_make(bytes, sizeof bytes);
+    const enum status status = proposal_write(proposal, &writer, flags->committee, error);
+
+    if (status != OK) return status;
+    hex_encode(hex, bytes, writer.len);
+    printf("%s\n", hex);
+    return OK;
+}
+
+int dsn_settings_propose(int argc, char **argv)
+{
+    struct flags flags = {.number = 0};
+
+    return proposal_command(&flags, &kind, &propose_program, propose, argc, argv);
+}
+
+int dsn_settings_sign(int argc, char **argv)
+{
+    struct flags flags = {.number = 0};
+
+    return proposal_command(&flags, &kind, &sign_program, sign, argc, argv);
+}
+
+int dsn_settings_message(int argc, char **argv)
+{
+    struct flags flags = {.number = 0};
+
+    return proposal_command(&flags, &kind, &message_program, message, argc, argv);
+}

@@ -1,0 +1,217 @@
+#include "consensus/tools/rollup/proposal.h"
+
+#include <errno.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "consensus/tools/output.h"
+
+/* Far above a body and a hundred signatures. */
+#define FILE_BYTES_MAX (1u << 20)
+
+static enum status proposal_load(struct proposal *ret, const char *path, struct error_line *error)
+{
+    FILE *file = fopen(path, "re");
+    json_t *json = NULL;
+    const char *rollup, *body;
+
+    ret->path = path;
+    if (file == NULL) return error_line_set(error, ERR_CONFIG, "%s: %s", path, strerror(errno));
+    const enum status status = text_json_read(&json, path, file, FILE_BYTES_MAX, error);
+    (void)fclose(file);
+    if (status != OK) return ERR_CONFIG;
+    bool good = json_unpack(json, "{s:s, s:s, s:O}", "rollup", &rollup, "body", &body, "signatures",
+                            &ret->signatures) == 0 &&
+                json_is_object(ret->signatures) && strlen(rollup) < sizeof ret->rollup &&
+                base58_decode(ret->address, BASE58_ROLLUP, rollup) == OK &&
+                strlen(body) <= 2 * sizeof ret->body && strlen(body) % 2 == 0;
+    if (good) {
+        memcpy(ret->rollup, rollup, strlen(rollup) + 1);
+        ret->body_len = strlen(body) / 2;
+        good = hex_decode(ret->body, ret->body_len, body, strlen(body)) && ret->kind->is_valid(ret);
+    }
+    json_decref(json);
+    if (good) return OK;
+    return error_line_set(error, ERR_CONFIG, "%s: expected a file of %s", path, ret->kind->command);
+}
+
+static enum status proposal_save(const struct proposal *proposal,
+                                 const char *path,
+                                 struct error_line *error)
+{
+    char hex[2 * PROPOSAL_BODY_BYTES_MAX + 1];
+
+    hex_encode(hex, proposal->body, proposal->body_len);
+    json_t *json = json_pack("{s:s, s:s, s:O}", "rollup", proposal->rollup, "body", hex,
+                             "signatures", proposal->signatures);
+    char *text = json_dumps(json, JSON_INDENT(2));
+    CHECK(text != NULL);
+    const enum status status =
+        output_write(path, OUTPUT_PROPOSAL, (struct bytes){(uint8_t *)text, strlen(text)}, error);
+    free(text);
+    json_decref(json);
+    return status;
+}
+
+/* What members sign. */
+static void proposal_digest(struct digest *ret, const struct proposal *proposal)
+{
+    const struct bytes parts[3] = {{&proposal->kind->tag, 1},
+                                   {proposal->address, L1_HASH_BYTES},
+                                   {proposal->body, proposal->body_len}};
+
+    crypto_hash(ret, parts, 3);
+}
+
+/* The good signatures in the file, by ascending member; what they weigh. */
+static stake_t collect(struct quorum *ret_quorum,
+                       const struct proposal *proposal,
+                       const struct committee *committee)
+{
+    struct digest digest;
+    stake_t stake = 0;
+
+    proposal_digest(&digest, proposal);
+    ret_quorum->count = 0;
+    for (uint32_t i = 0; i < committee->count && stake < committee->quorum; i++) {
+        struct signature *signature = &ret_quorum->signatures[ret_quorum->count];
+        char number[16];
+        snprintf(number, sizeof number, "%u", i + 1);
+        const char *hex = json_string_value(json_object_get(proposal->signatures, number));
+        if (hex == NULL || !hex_decode(signature->bytes, sizeof signature->bytes, hex, strlen(hex)))
+            continue;
+        if (!crypto_verify(proposal->kind->scope, &digest, &committee->members[i].key, signature))
+            continue;
+        ret_quorum->signers[ret_quorum->count++] = (uint8_t)i;
+        stake += committee->members[i].stake;
+    }
+    return stake;
+}
+
+static const struct committee *find_committee(const struct lineage *lineage, const char *epoch)
+{
+    char *end;
+    const uint64_t number = strtoull(epoch, &end, 10);
+
+    if (*end != '\0') return NULL;
+    return end == epoch ? lineage_newest(lineage) : lineage_committee(lineage, number);
+}
+
+static enum status load_signers(struct committee *ret,
+                                const char *path,
+                                const char *epoch,
+                                struct error_line *error)
+{
+    static struct network network;
+    enum status status = network_load(&network, path, error);
+    const struct committee *found = status == OK ? find_committee(network.lineage, epoch) : NULL;
+
+    if (found != NULL)
+        *ret = *found;
+    else if (status == OK)
+        status = error_line_set(error, ERR_CONFIG, "--epoch: %s: no such one is known", epoch);
+    network_close(&network);
+    return status;
+}
+
+int proposal_command(void *flags,
+                     const struct proposal_kind *kind,
+                     const struct config_program *program,
+                     proposal_step *step,
+                     int argc,
+                     char **argv)
+{
+    struct proposal proposal = {.kind = kind, .epoch = ""};
+    struct config_arguments files;
+    struct error_line error = {""};
+    enum status status = OK;
+    const int code = config_start(flags, &files, program, argc, argv);
+
+    if (code != CONFIG_RUN) return code;
+    if (files.count == 1)
+        status = proposal_load(&proposal, files.items[0], &error);
+    else if (program->arguments != NULL)
+        status = error_line_set(&error, ERR_CONFIG, "expected %s", program->arguments);
+    if (status == OK) status = step(&proposal, flags, &error);
+    json_decref(proposal.signatures);
+    config_free(flags, program);
+    return status == OK ? EXIT_SUCCESS : dsn_fail(program->name, &error, status);
+}
+
+enum status proposal_create(struct proposal *proposal,
+                            const char *rollup,
+                            const char *path,
+                            struct error_line *error)
+{
+    if (base58_decode(proposal->address, BASE58_ROLLUP, rollup) != OK)
+        return error_line_set(error, ERR_CONFIG, "--rollup: expected sr1...");
+    base58_encode(proposal->rollup, BASE58_ROLLUP, proposal->address);
+    proposal->signatures = json_object();
+    const enum status status = proposal_save(proposal, path, error);
+    if (status == OK) proposal->kind->print(proposal);
+    return status;
+}
+
+enum status proposal_sign(struct proposal *proposal,
+                          const char *committee,
+                          const char *key_file,
+                          struct error_line *error)
+{
+    static struct committee signers;
+    uint8_t seed[KEY_SEED_BYTES];
+    struct public_key key;
+    struct secret_key secret;
+    struct signature signature;
+    struct digest digest;
+    char hex[2 * sizeof signature.bytes + 1], number[16];
+    uint32_t member = 0;
+
+    enum status status = load_signers(&signers, committee, proposal->epoch, error);
+    if (status == OK) status = key_file_read(seed, key_file, error);
+    if (status != OK) return status;
+    crypto_key_pair(&key, &secret, seed);
+    while (member < signers.count && memcmp(&signers.members[member].key, &key, sizeof key) != 0)
+        member++;
+    if (member == signers.count)
+        return error_line_set(error, ERR_CONFIG,
+                              "--key: %s: no member has this key in epoch %" PRIu64, key_file,
+                              signers.epoch);
+    proposal_digest(&digest, proposal);
+    crypto_sign(&signature, proposal->kind->scope, &digest, &secret);
+    hex_encode(hex, signature.bytes, sizeof signature.bytes);
+    snprintf(number, sizeof number, "%u", member + 1);
+    json_object_set_new(proposal->signatures, number, json_string(hex));
+    proposal->kind->print(proposal);
+    status = proposal_save(proposal, proposal->path, error);
+    if (status == OK)
+        printf("signed by member %s, %zu in all\n", number, json_object_size(proposal->signatures));
+    return status;
+}
+
+enum status proposal_write(const struct proposal *proposal,
+                           struct writer *writer,
+                           const char *committee,
+                           struct error_line *error)
+{
+    static struct committee signers;
+    static struct quorum quorum;
+    const enum status status = load_signers(&signers, committee, proposal->epoch, error);
+
+    if (status != OK) return status;
+    const stake_t stake = collect(&quorum, proposal, &signers);
+    if (stake < signers.quorum)
+        return error_line_set(error, ERR_MISSING,
+                              "%s: signed by a stake of %" PRIu64 ", and %" PRIu64 " are needed",
+                              proposal->path, (uint64_t)stake, (uint64_t)signers.quorum);
+    writer_u8(writer, 0);
+    writer_copy(writer, proposal->address, sizeof proposal->address);
+    writer_u8(writer, proposal->kind->tag);
+    writer_copy(writer, proposal->body, proposal->body_len);
+    quorum_encode(writer, &quorum);
+    if (!writer->failed) return OK;
+    return error_line_set(error, ERR_TOO_LARGE,
+                          "%s: too long for the inbox: remove signatures of small stakes",
+                          proposal->path);
+}

@@ -1,0 +1,643 @@
+/* dsn snapshot: certified pre-blocks in a file that anybody can check (saved.h), from any node that has them into an observer's
+ * archive. */
+#include <errno.h>
+#include <event2/event.h>
+#include <inttypes.h>
+#include <jansson.h>
+#include <limits.h>
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "common/http/http.h"
+#include "consensus/tools/dsn.h"
+#include "consensus/tools/stream/saved.h"
+#include "observer/archive/archive.h"
+#include "proto/members/members.h"
+
+/* Progress is checked this often. */
+#define IDLE_S 5
+
+/* Checks without progress that fail an export: while a node is connected and more must come, and otherwise. */
+#define IDLES_EXPECTING  10u
+#define IDLES_MAX        3u
+
+#define STATUS_MS_MAX    3000u
+#define STATUS_BYTES_MAX (256u * 1024u)
+
+/* A pre-block that is this much younger than the export ends it, whatever index a member has claimed. Allows for clock skew. */
+#define YOUNGER_MS 60000u
+
+struct settings {
+    struct config_list endpoint;
+    char *committee;
+    char *output;
+    char *data_dir;
+    uint64_t from_id;
+    uint64_t to_id;
+    bool trust_retired_keys;
+    char *tls_ca;
+    char *token_file;
+};
+
+#define FIELD(member) offsetof(struct settings, member)
+
+static const struct config_field export_fields[] = {
+    {"endpoint", CONFIG_LIST, FIELD(endpoint), "http://127.0.0.1:64011", 0, 0, NULL,
+     "export ports of members or observers; the next one is taken when one fails", 'e'},
+    {"committee", CONFIG_STRING, FIELD(committee), NULL, 0, 0, NULL,
+     "committee.json of the network", 0},
+    {"from_id", CONFIG_U64, FIELD(from_id), "0", 0, 0, NULL, "last pre-block that is not wanted",
+     'f'},
+    {"to_id", CONFIG_U64, FIELD(to_id), "0", 0, 0, NULL,
+     "last pre-block that is wanted; 0: all that there are now", 0},
+    {"output", CONFIG_STRING, FIELD(output), "-", 0, 0, NULL, "file to write; -: stdout", 'o'},
+    {"trust_retired_keys", CONFIG_BOOL, FIELD(trust_retired_keys), "false", 0, 0, NULL,
+     "accept pre-blocks that retired keys could have forged; only with servers that you trust", 0},
+    CLIENT_ACCESS_FIELDS(struct settings),
+};
+
+static const struct config_field import_fields[] = {
+    {"committee", CONFIG_STRING, FIELD(committee), NULL, 0, 0, NULL,
+     "committee.json of the network", 0},
+    {"data_dir", CONFIG_STRING, FIELD(data_dir), NULL, 0, 0, NULL,
+     "archive of an observer that does not run; made when missing", 0},
+    {"trust_retired_keys", CONFIG_BOOL, FIELD(trust_retired_keys), "false", 0, 0, NULL,
+     "do not warn of pre-blocks that retired keys could have forged", 0},
+};
+
+#define PROGRAM(word, text, table, words)                                   \
+    {                                                                       \
+        .name = "dsn snapshot " word, .arguments = words ? "[FILE]" : NULL, \
+        .arguments_max = words, .about = text, .fields = table,             \
+        .fields_count = sizeof table / sizeof table[0],                     \
+    }
+
+static const struct config_program export_program =
+    PROGRAM("export",
+            "Writes pre-blocks with their certificates, checked, into a file with a checksum.",
+            export_fields,
+            0);
+static const struct config_program import_program =
+    PROGRAM("import",
+            "Checks a snapshot (or stdin) and puts it into an observer's archive, where that ends.",
+            import_fields,
+            1);
+static const struct config_program info_program = {
+    .name = "dsn snapshot info",
+    .arguments = "[FILE]",
+    .arguments_max = 1,
+    .about = "Shows what is in a snapshot (or stdin) as one JSON object; exit code 1 when it is "
+             "damaged.",
+};
+
+static uint64_t now_ms(void)
+{
+    struct timespec now;
+
+    clock_gettime(CLOCK_REALTIME, &now);
+    return (uint64_t)now.tv_sec * 1000u + (uint64_t)now.tv_nsec / 1000000u;
+}
+
+/* ---- what went by ---------------------------------------------------------------------------- */
+
+struct tally {
+    uint64_t first;
+    uint64_t last;
+    uint64_t transactions;
+    uint64_t bytes;
+    uint64_t first_ms; /* times of the first and the last pre-block */
+    uint64_t last_ms;
+    time_t shown;
+};
+
+/* Counts, and on a terminal says how far it is, once a second. */
+static void add_up(struct tally *tally, const struct preblock *preblock, size_t len)
+{
+    const time_t now = time(NULL);
+
+    if (tally->first == 0) {
+        tally->first = preblock->index;
+        tally->first_ms = preblock->timestamp;
+    }
+    tally->last = preblock->index;
+    tally->last_ms = preblock->timestamp;
+    tally->transactions += preblock->transactions;
+    tally->bytes += len;
+    if (now == tally->shown || !isatty(STDERR_FILENO)) return;
+    tally->shown = now;
+    fprintf(stderr, "\r\033[Kpre-block %" PRIu64 ", %" PRIu64 " MB", tally->last,
+            tally->bytes / 1000000);
+}
+
+static void print_tally(FILE *stream, const struct tally *tally, const char *what)
+{
+    if (tally->shown != 0) fprintf(stderr, "\r\033[K");
+    if (tally->first == 0)
+        fprintf(stream, "no pre-block %s\n", what);
+    else
+        fprintf(stream,
+                "pre-blocks %" PRIu64 " to %" PRIu64 " %s: %" PRIu64 " transactions, %" PRIu64
+                " bytes\n",
+                tally->first, tally->last, what, tally->transactions, tally->bytes);
+}
+
+/* ---- export ---------------------------------------------------------------------------------- */
+
+struct question {
+    struct export *export;
+    struct http_call *call; /* NULL: none under way */
+};
+
+struct export
+{
+    const struct settings *settings;
+    struct network *network;
+    const struct client_access *access;
+    struct event_base *base;
+    struct event *idle;
+    struct members *members;
+    struct members_stream *stream;
+    struct saved *saved;
+    struct tally tally;
+    uint64_t started_ms;
+    uint32_t idles; /* in a row */
+    uint64_t end;   /* the pre-block to reach: --to-id, or the newest that a member names */
+    bool knows_end;
+    bool has_answer;
+    uint32_t questions_open;
+    struct question questions[AUTHORITIES_MAX];
+    char target[PATH_MAX]; /* the output, with links resolved */
+    char part[PATH_MAX +
+              sizeof ".part"]; /* name of the output until it is whole; "": it is no file */
+    uint64_t received;         /* members_received at the last idle check */
+    bool uncovered;            /* the last one written has its certificate in a later one */
+    struct error_line error;
+};
+
+static uint64_t last_written(const struct export *export)
+{
+    return u64_max(export->tally.last, export->settings->from_id);
+}
+
+static bool is_complete(const struct export *export)
+{
+    return export->knows_end && last_written(export) >= export->end && !export->uncovered;
+}
+
+/* Whether a pre-block's time proves that all which existed at the start are before it. */
+static bool is_after_start(const struct export *export, const struct preblock *preblock)
+{
+    const bool may_learn_end = export->knows_end || export->questions_open > 0;
+
+    return export->settings->to_id == 0 &&
+           preblock->timestamp >= export->started_ms + (may_learn_end ? YOUNGER_MS : 0);
+}
+
+static bool on_export_item(void *context, const struct verify_item *item, struct bytes subdag)
+{
+    const struct timeval idle = {.tv_sec = IDLE_S};
+    struct export *export = context;
+
+    export->uncovered = !item->certified;
+    add_up(&export->tally, &item->preblock, subdag.len);
+    export->idles = 0;
+    event_add(export->idle, &idle);
+    const bool is_first = export->tally.first == export->tally.last;
+    if ((is_first && saved_write_header(export->saved, &export->network->first.committee) != OK) ||
+        saved_write(export->saved, subdag) != OK)
+        (void)error_line_set(&export->error, ERR_IO, "%s: cannot be written",
+                             export->settings->output);
+    if (export->error.text[0] != '\0' || is_complete(export) ||
+        (item->certified && is_after_start(export, &item->preblock))) {
+        members_pause(export->stream, true);
+        event_base_loopbreak(export->base);
+    }
+    return export->error.text[0] == '\0';
+}
+
+static void on_export_ended(void *context, const char *reason, uint64_t oldest)
+{
+    struct export *export = context;
+
+    if (is_complete(export)) return;
+    (void)error_line_set(&export->error, ERR_MISSING, "%s%s", reason,
+                         oldest == 0 ? "" : ": begin at the oldest that is kept, with --from-id");
+    if (oldest > 0)
+        (void)error_line_set(&export->error, ERR_MISSING,
+                             "pre-blocks before %" PRIu64
+                             " are not kept any more: --from-id %" PRIu64,
+                             oldest, oldest - 1);
+    event_base_loopbreak(export->base);
+}
+
+/* ---- export: where it ends ------------------------------------------------------------------- */
+
+static void end_question(struct export *export)
+{
+    if (--export->questions_open > 0 || !export->has_answer) return;
+    export->knows_end = true;
+    if (is_complete(export)) event_base_loopbreak(export->base);
+}
+
+static void on_tip(void *context, const struct members_tip *tip)
+{
+    struct export *export = context;
+
+    if (tip != NULL) {
+        export->end = u64_max(export->end, tip->highest);
+        export->has_answer = true;
+    }
+    end_question(export);
+}
+
+static void on_status(void *context, const struct http_response *response)
+{
+    struct question *question = context;
+    struct export *export = question->export;
+    json_t *json = response->code != 200
+                       ? NULL
+                       : json_loadb((const char *)response->body.data, response->body.len, 0, NULL);
+    /* Not certified_index: a client may hold a receipt for a pre-block that awaits its certificate. */
+    const json_int_t index = json_integer_value(json_object_get(json, "preblock_index"));
+    const char *committee = json_string_value(json_object_get(json, "committee"));
+
+    question->call = NULL;
+    /* A member that is not ready may be far behind. */
+    if (index >= 0 && json_is_true(json_object_get(json, "ready")) &&
+        !committee_hex_is_foreign(export->network->lineage, committee)) {
+        export->end = u64_max(export->end, (uint64_t)index);
+        export->has_answer = true;
+    }
+    json_decref(json);
+    end_question(export);
+}
+
+static bool is_endpoint_host(const struct settings *settings, const char *host, bool *ret_tls)
+{
+    struct address address;
+
+    for (size_t i = 0; i < settings->endpoint.count; i++)
+        if (address_parse_url(&address, ret_tls, settings->endpoint.items[i]) == OK &&
+            strcmp(address.host, host) == 0)
+            return true;
+    *ret_tls = client_access_any_tls(&settings->endpoint);
+    return false;
+}
+
+/* Asks the endpoints and the members' HTTP ports. The highest answer counts, since one that is too high only fails the
+ * export. */
+static void ask_for_end(struct export *export)
+{
+    const struct committee_file *file = &export->network->newest;
+    struct error_line ignored;
+
+    if (export->knows_end || export->questions_open > 0) return;
+    (void)network_refresh(export->network, &ignored);
+    export->questions_open = members_ask_tip(export->members, on_tip, export);
+    for (uint32_t i = 0; i < file->committee.count; i++) {
+        bool tls;
+        const bool is_endpoint =
+            is_endpoint_host(export->settings, file->entries[i].http.host, &tls);
+        const struct http_call_options options = {
+            .address = file->entries[i].http,
+            .tls = tls ? export->access->roots : NULL,
+            .token = is_endpoint ? export->access->token : NULL, /* it is not for other hosts */
+            .method = "GET",
+            .path = "/status",
+            .timeout_ms = STATUS_MS_MAX,
+            .response_bytes_max = STATUS_BYTES_MAX,
+            .on_done = on_status,
+            .context = &export->questions[i],
+        };
+        export->questions[i] = (struct question){export, http_call_start(export->base, &options)};
+        export->questions_open++;
+    }
+}
+
+/* Silence only ever ends an export with an error. */
+static void on_idle(evutil_socket_t fd, short what, void *context)
+{
+    struct export *export = context;
+    const bool is_up = members_is_up(export->members);
+    const uint64_t received = members_received(export->stream), last = last_written(export);
+    const bool expects_more = export->knows_end || received > last;
+
+    (void)fd;
+    (void)what;
+    /* Pre-blocks are still arriving, but their certificate has not yet. */
+    if (received > export->received) export->idles = 0;
+    export->received = received;
+    ask_for_end(export);
+    if (++export->idles < (is_up && expects_more ? IDLES_EXPECTING : IDLES_MAX)) return;
+    if (members_awaits_handover(export->stream))
+        (void)error_line_set(&export->error, ERR_QUORUM,
+                             "retired keys signed pre-block %" PRIu64
+                             ", and no server has the rest of its epoch; if you trust the "
+                             "endpoints, add --trust-retired-keys",
+                             last + 1);
+    else if (!is_up)
+        (void)error_line_set(&export->error, ERR_IO, "--endpoint: nobody gives pre-blocks");
+    else if (expects_more)
+        (void)error_line_set(&export->error, ERR_MISSING, "pre-block %" PRIu64 " did not come",
+                             last + 1);
+    else
+        (void)error_line_set(&export->error, ERR_MISSING,
+                             "nothing came after pre-block %" PRIu64
+                             ", and no ready endpoint or member confirms that it is the "
+                             "newest: name the last pre-block with --to-id",
+                             last);
+    event_base_loopbreak(export->base);
+}
+
+/* ---- export: the file ------------------------------------------------------------------------ */
+
+static enum status create_output(struct export *export)
+{
+    const char *path = export->settings->output;
+    struct stat there;
+
+    if (strcmp(path, "-") == 0 || (stat(path, &there) == 0 && !S_ISREG(there.st_mode)))
+        return saved_create(&export->saved, path, &export->error);
+    if (realpath(path, export->target) == NULL)
+        (void)snprintf(export->target, sizeof export->target, "%s", path);
+    (void)snprintf(export->part, sizeof export->part, "%s.part", export->target);
+    const enum status status = saved_check_replaceable(path, &export->error);
+    return status == OK ? saved_create(&export->saved, export->part, &export->error) : status;
+}
+
+/* Only what is whole takes the place of what was there. */
+static void place_output(struct export *export)
+{
+    if (export->part[0] == '\0') return;
+    if (export->error.text[0] == '\0' && rename(export->part, export->target) != 0)
+        (void)error_line_set(&export->error, ERR_IO, "%s: %s", export->target, strerror(errno));
+    (void)unlink(export->part);
+}
+
+static void run_export(struct export *export)
+{
+    const struct settings *settings = export->settings;
+    const struct timeval idle = {.tv_sec = IDLE_S};
+    const struct members_follow follow = {.from = settings->from_id,
+                                          .on_item = on_export_item,
+                                          .on_ended = on_export_ended,
+                                          .context = export};
+
+    export->idle = event_new(export->base, -1, EV_PERSIST, on_idle, export);
+    CHECK(export->idle != NULL);
+    event_add(export->idle, &idle);
+    export->started_ms = now_ms();
+    export->end = settings->to_id;
+    export->knows_end = settings->to_id > 0;
+    ask_for_end(export);
+    export->stream = members_follow(export->members, &follow);
+    if (!is_complete(export)) event_base_dispatch(export->base);
+    members_leave(export->stream);
+    event_free(export->idle);
+    for (uint32_t i = 0; i < AUTHORITIES_MAX; i++)
+        http_call_cancel(export->questions[i].call);
+    if (export->error.text[0] == '\0' && export->tally.first == 0)
+        (void)error_line_set(&export->error, ERR_MISSING, "no pre-block after %" PRIu64 " to write",
+                             settings->from_id);
+    if (export->error.text[0] == '\0' && saved_seal(export->saved) != OK)
+        (void)error_line_set(&export->error, ERR_IO, "%s: cannot be written", settings->output);
+}
+
+static enum status open_export(struct export *export,
+                               struct network *network,
+                               struct client_access *access)
+{
+    const struct settings *settings = export->settings;
+    const struct members_options options = {.primaries = &settings->endpoint,
+                                            .trusts_retired = settings->trust_retired_keys,
+                                            .network = network,
+                                            .access = access};
+    enum status status = network_load(network, settings->committee, &export->error);
+
+    if (status == OK)
+        status =
+            client_access_load(access, client_access_any_tls(&settings->endpoint), settings->tls_ca,
+                               "--token-file", settings->token_file, &export->error);
+    if (status == OK)
+        status = members_open(&export->members, export->base, &options, &export->error);
+    if (status == OK) status = create_output(export);
+    return status;
+}
+
+int dsn_snapshot_export(int argc, char **argv)
+{
+    static struct network network; /* large */
+    struct client_access access = {0};
+    struct settings settings;
+    struct export export = {.settings = &settings, .network = &network, .access = &access};
+    int code = config_start(&settings, NULL, &export_program, argc, argv);
+
+    if (code != CONFIG_RUN) return code;
+    signal(SIGPIPE, SIG_IGN);
+    export.base = event_base_new();
+    CHECK(export.base != NULL);
+    const enum status status = open_export(&export, &network, &access);
+    if (status == OK) {
+        run_export(&export);
+        place_output(&export);
+        print_tally(stderr, &export.tally, export.error.text[0] == '\0' ? "written" : "read");
+    }
+    code = EXIT_SUCCESS;
+    if (export.error.text[0] != '\0')
+        code = dsn_fail("dsn snapshot export", &export.error, status == OK ? ERR_IO : status);
+    members_close(export.members);
+    saved_close(export.saved);
+    client_access_clear(&access);
+    event_base_free(export.base);
+    network_close(&network);
+    config_free(&settings, &export_program);
+    return code;
+}
+
+/* ---- import and info ------------------------------------------------------------------------- */
+
+struct import {
+    struct archive *archive;
+    struct certified *certified; /* NULL before the first item */
+    struct tally tally;
+    uint64_t before; /* last pre-block that was there */
+    uint64_t last;   /* of the file, when it is beyond that */
+    uint64_t proven; /* last pre-block with a certificate that retired keys could not have made */
+    bool has_items;
+    bool has_older; /* the file begins before the archive */
+};
+
+static bool on_import_item(void *context, const struct verify_item *item, struct bytes subdag)
+{
+    struct import *import = context;
+
+    if (!archive_add(import->archive, item, subdag, now_ms())) return false;
+    archive_tend(import->archive, now_ms());
+    if (item->certified && !item->is_forgeable) import->proven = item->preblock.index;
+    add_up(&import->tally, &item->preblock, subdag.len);
+    return true;
+}
+
+static enum status import_item(struct import *import,
+                               struct lineage *lineage,
+                               struct bytes subdag,
+                               struct error_line *error)
+{
+    char text[VERIFY_TEXT_BYTES];
+    struct subdag opened;
+
+    if (subdag_open(&opened, subdag) != OK)
+        return error_line_set(error, ERR_CORRUPT, "an item is no pre-block");
+    import->has_items = true;
+    if (opened.id < archive_first(import->archive)) import->has_older = true;
+    if (opened.id <= import->before) return OK;
+    import->last = opened.id;
+    if (import->certified == NULL) {
+        if (import->before > 0 && opened.id > import->before + 1)
+            return error_line_set(error, ERR_MISSING,
+                                  "the archive ends with pre-block %" PRIu64
+                                  ", and the snapshot begins with %" PRIu64,
+                                  import->before, opened.id);
+        struct archive_block last;
+        const struct certified_options options = {
+            .committee = lineage_first(lineage),
+            .lineage = lineage,
+            .previous = archive_block(import->archive, &last, import->before) ? &last.digest : NULL,
+            .from = opened.id - 1,
+            .on_item = on_import_item,
+            .context = import};
+        import->certified = certified_open(&options);
+    }
+    const enum status status = certified_take(import->certified, text, opened.id, subdag);
+    return status == OK
+               ? OK
+               : error_line_set(error, status, "pre-block %" PRIu64 ": %s", opened.id, text);
+}
+
+static enum status run_import(struct import *import,
+                              struct saved *saved,
+                              struct lineage *lineage,
+                              struct error_line *error)
+{
+    struct bytes subdag;
+    enum status status;
+
+    import->before = archive_last(import->archive);
+    while ((status = saved_read(saved, &subdag)) == OK)
+        if ((status = import_item(import, lineage, subdag, error)) != OK) return status;
+    if (status == ERR_CORRUPT)
+        return error_line_set(error, status, "the snapshot is damaged or cut");
+    if (!import->has_items)
+        return error_line_set(error, ERR_MISSING, "the snapshot holds no pre-block");
+    if (import->has_older && import->last == 0)
+        return error_line_set(
+            error, ERR_CONFLICT,
+            "an archive grows at its end: import what is older into an empty directory");
+    if (import->last > archive_last(import->archive))
+        return error_line_set(error, ERR_QUORUM, "no certificate in it covers pre-block %" PRIu64,
+                              import->last);
+    return OK;
+}
+
+static const char *file_of(const struct config_arguments *arguments)
+{
+    return arguments->count == 0 ? "-" : arguments->items[0];
+}
+
+int dsn_snapshot_import(int argc, char **argv)
+{
+    static struct network network; /* large */
+    struct settings settings;
+    struct config_arguments arguments;
+    struct error_line error = {""};
+    struct import import = {0};
+    struct saved *saved = NULL;
+    int code = config_start(&settings, &arguments, &import_program, argc, argv);
+
+    if (code != CONFIG_RUN) return code;
+    const struct archive_options options = {.directory = settings.data_dir, .network = &network};
+    enum status status = network_load(&network, settings.committee, &error);
+    if (status == OK) status = saved_open(&saved, file_of(&arguments), &error);
+    if (status == OK) status = saved_check_network(saved, network.lineage, &error);
+    if (status == OK) status = archive_open(&import.archive, &options, &error);
+    if (status == OK) {
+        status = run_import(&import, saved, network.lineage, &error);
+        print_tally(stdout, &import.tally, "imported");
+        if (import.proven < import.tally.last && !settings.trust_retired_keys)
+            fprintf(stderr,
+                    "dsn snapshot import: warning: retired keys could have forged the pre-blocks "
+                    "from %" PRIu64 " on; import the rest of their epoch, or add "
+                    "--trust-retired-keys if you made this snapshot\n",
+                    u64_max(import.proven + 1, import.tally.first));
+        if (status != OK) status = ERR_IO; /* exit code 1: it began, and what was good is there */
+    }
+    certified_close(import.certified);
+    archive_close(import.archive);
+    saved_close(saved);
+    network_close(&network);
+    config_free(&settings, &import_program);
+    return status == OK ? EXIT_SUCCESS : dsn_fail("dsn snapshot import", &error, status);
+}
+
+static enum status read_info(struct tally *ret, struct saved *saved)
+{
+    struct bytes bytes;
+    enum status status;
+
+    while ((status = saved_read(saved, &bytes)) == OK) {
+        struct subdag subdag;
+        struct preblock preblock;
+        if (subdag_open(&subdag, bytes) != OK) return ERR_CORRUPT;
+        struct reader reader = reader_make(subdag.preblock_header.data, subdag.preblock_header.len);
+        preblock_decode(&preblock, &reader);
+        if (!reader_done(&reader)) return ERR_CORRUPT;
+        add_up(ret, &preblock, bytes.len);
+    }
+    return status == ERR_NOT_FOUND ? OK : status;
+}
+
+static void print_info(const struct tally *tally, const struct saved *saved)
+{
+    const struct network_name *network = saved_network(saved);
+    char id[2 * sizeof network->id + 1], committee[sizeof id];
+
+    printf("{\"first\": %" PRIu64 ", \"last\": %" PRIu64 ", \"transactions\": %" PRIu64
+           ", \"bytes\": %" PRIu64 ", \"first_ms\": %" PRIu64 ", \"last_ms\": %" PRIu64
+           ", \"sealed\": %s, ",
+           tally->first, tally->last, tally->transactions, tally->bytes, tally->first_ms,
+           tally->last_ms, saved_is_sealed(saved) ? "true" : "false");
+    if (network == NULL) {
+        printf("\"version\": 1, \"network\": null, \"committee\": null}\n");
+        return;
+    }
+    hex_encode(id, network->id.bytes, sizeof network->id);
+    hex_encode(committee, network->committee.bytes, sizeof network->committee);
+    printf("\"version\": %u, \"network\": \"%s\", \"committee\": \"%s\"}\n", SAVED_VERSION, id,
+           committee);
+}
+
+int dsn_snapshot_info(int argc, char **argv)
+{
+    struct config_arguments arguments;
+    struct error_line error = {""};
+    struct tally tally = {0};
+    struct saved *saved = NULL;
+    struct settings settings;
+    const int code = config_start(&settings, &arguments, &info_program, argc, argv);
+
+    if (code != CONFIG_RUN) return code;
+    enum status status = saved_open(&saved, file_of(&arguments), &error);
+    if (status == OK && read_info(&tally, saved) != OK)
+        status = error_line_set(&error, ERR_IO, "%s: damaged or cut after pre-block %" PRIu64,
+                                file_of(&arguments), tally.last);
+    if (status == OK && tally.first == 0)
+        status = error_line_set(&error, ERR_IO, "%s: holds no pre-block", file_of(&arguments));
+    if (status == OK) print_info(&tally, saved);
+    saved_close(saved);
+    return status == OK ? EXIT_SUCCESS : dsn_fail("dsn snapshot info", &error, status);
+}

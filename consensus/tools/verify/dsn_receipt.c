@@ -1,0 +1,309 @@
+/* dsn verify-receipt: what a member promised, as `dsn submit` prints it, and whether it broke its word (proto/receipt.h). */
+#include <errno.h>
+#include <inttypes.h>
+#include <jansson.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "common/config/config.h"
+#include "consensus/tools/dsn.h"
+#include "consensus/tools/verify/proof_file.h"
+#include "proto/proto.h"
+
+#define FILE_BYTES_MAX (1u << 20)
+
+struct receipt_settings {
+    char *committee;
+    char *proof;
+};
+
+static const struct config_field fields[] = {
+    {"committee", CONFIG_STRING, offsetof(struct receipt_settings, committee), NULL, 0, 0, NULL,
+     "committee.json of the network", 0},
+    {"proof", CONFIG_STRING, offsetof(struct receipt_settings, proof), "", 0, 0, NULL,
+     "proof of a transaction that contains both receipts; keeps them evidence after their key is "
+     "retired",
+     0},
+};
+
+static const struct config_program program = {
+    .name = "dsn verify-receipt",
+    .arguments = "FILE [FILE]",
+    .arguments_max = 2,
+    .about = "Checks the signature of a receipt, as dsn submit prints it or POST /v1/transactions "
+             "answers it, and says what was promised. Two receipts are evidence against a member "
+             "when its current key signed both and they cannot both be true: exit code 0 then, "
+             "else 1.",
+    .fields = fields,
+    .fields_count = sizeof fields / sizeof fields[0],
+};
+
+/* A receipt's JSON object, and where to report a bad field of it. */
+struct source {
+    const json_t *json;
+    const char *path;
+    struct error_line *error;
+};
+
+static bool read_hex(void *ret, size_t len, const struct source *source, const char *name)
+{
+    const json_t *text = json_object_get(source->json, name);
+
+    if (json_is_string(text) &&
+        text_hex_decode(
+            ret, len,
+            (struct bytes){(const uint8_t *)json_string_value(text), json_string_length(text)}))
+        return true;
+    (void)error_line_set(source->error, ERR_CONFIG, "%s: %s: expected a string of %zu hex digits",
+                         source->path, name, 2 * len);
+    return false;
+}
+
+/* A field that is absent and not required is 0. */
+static bool read_number(uint64_t *ret,
+                        const struct source *source,
+                        const char *name,
+                        uint64_t max,
+                        bool is_required)
+{
+    const json_t *number = json_object_get(source->json, name);
+
+    *ret = (uint64_t)json_integer_value(number);
+    if (number == NULL ? !is_required : json_is_integer(number) && *ret <= max) return true;
+    (void)error_line_set(source->error, ERR_CONFIG,
+                         "%s: %s: expected an integer from 0 to %" PRIu64
+                         ", without quotes or a decimal point",
+                         source->path, name, max);
+    return false;
+}
+
+static bool read_level(uint32_t *ret, const struct source *source)
+{
+    static const char *const levels[] = {"accepted", "certified", "committed"};
+    const char *text = json_string_value(json_object_get(source->json, "level"));
+
+    for (uint32_t i = 0; text != NULL && i < 3; i++)
+        if (strcmp(text, levels[i]) == 0) *ret = i + 1;
+    if (*ret != 0) return true;
+    (void)error_line_set(source->error, ERR_CONFIG,
+                         "%s: level: expected accepted, certified or committed", source->path);
+    return false;
+}
+
+static bool read_receipt(struct receipt *ret, const struct source *source)
+{
+    uint64_t position, offset, signer;
+
+    *ret = (struct receipt){.level = 0};
+    if (!read_hex(ret->hash.bytes, sizeof ret->hash.bytes, source, "hash") ||
+        !read_hex(ret->digest.bytes, sizeof ret->digest.bytes, source, "batch") ||
+        !read_hex(ret->signature.bytes, sizeof ret->signature.bytes, source, "signature") ||
+        !read_level(&ret->level, source))
+        return false;
+    const bool is_committed = ret->level == 3;
+    if (!read_number(&ret->index, source, "index", INT64_MAX, is_committed) ||
+        !read_number(&position, source, "position", UINT32_MAX, is_committed) ||
+        !read_number(&offset, source, "offset", UINT32_MAX, true) ||
+        !read_number(&signer, source, "signer", UINT32_MAX, true) ||
+        !read_number(&ret->epoch, source, "epoch", INT64_MAX, false))
+        return false;
+    ret->position = (uint32_t)position;
+    ret->offset = (uint32_t)offset;
+    ret->signer = (uint32_t)signer;
+    return true;
+}
+
+static enum status load(struct receipt *ret, const char *path, struct error_line *error)
+{
+    FILE *file = strcmp(path, "-") == 0 ? stdin : fopen(path, "r");
+    json_t *json = NULL;
+
+    if (file == NULL) return error_line_set(error, ERR_IO, "%s: %s", path, strerror(errno));
+    enum status status = text_json_read(&json, path, file, FILE_BYTES_MAX, error);
+    if (file != stdin) fclose(file);
+    if (status != OK) return status;
+    /* The answer of POST /v1/transactions has it in a field. */
+    const json_t *inner = json_object_get(json, "receipt");
+    const struct source source = {inner != NULL ? inner : json, path, error};
+    if (json_object_get(source.json, "hash") == NULL)
+        status = error_line_set(error, ERR_CONFIG,
+                                "%s: holds no receipt; expected what dsn submit prints or POST "
+                                "/v1/transactions answers",
+                                path);
+    else if (!read_receipt(ret, &source))
+        status = ERR_CONFIG;
+    json_decref(json);
+    return status;
+}
+
+static void print_promise(const struct receipt *receipt,
+                          const struct network *network,
+                          const struct handover *retirement)
+{
+    static struct committee_file file; /* large */
+    static const char *const levels[] = {"accepted", "certified"};
+    char hex[2 * sizeof receipt->hash + 1];
+    struct error_line error;
+    const bool is_named = network_file(&file, network, receipt->epoch, &error) == OK;
+
+    hex_encode(hex, receipt->hash.bytes, sizeof receipt->hash.bytes);
+    printf("%s%s promised: transaction %s is ", retirement != NULL ? "a retired key of " : "",
+           is_named ? file.entries[receipt->signer].name : "a member", hex);
+    if (receipt->index > 0)
+        printf("in pre-block %" PRIu64 " at position %" PRIu32 "\n", receipt->index,
+               receipt->position);
+    else
+        printf("%s\n", levels[receipt->level == 2]);
+}
+
+/* Members are asked for an epoch that is not known here. */
+static enum status learn_epoch(struct network *network, uint64_t epoch, struct error_line *error)
+{
+    if (epoch > lineage_newest(network->lineage)->epoch) (void)network_ask(network, error);
+    if (lineage_committee(network->lineage, epoch) != NULL) return OK;
+    return error_line_set(
+        error, ERR_EPOCH,
+        "epoch %" PRIu64 ": no member tells of it, and no committee.json" HANDOVERS_SUFFIX, epoch);
+}
+
+/* Says what was promised, if a member's key signed it and could know it. A lie that `is_dated` may name any index. */
+static enum status check_promise(const struct receipt *receipt,
+                                 const char *path,
+                                 bool is_dated,
+                                 struct network *network,
+                                 struct error_line *error)
+{
+    const enum status status = learn_epoch(network, receipt->epoch, error);
+
+    if (status != OK) return status;
+    if (!receipt_is_signed(receipt, network->lineage))
+        return error_line_set(error, ERR_SIGNATURE, "%s: no member of this committee signed it",
+                              path);
+    const struct handover *retirement = receipt_key_retirement(receipt, network->lineage);
+    if (!is_dated && retirement != NULL && receipt->index >= retirement->last.index)
+        return error_line_set(error, ERR_EPOCH,
+                              "%s: its key was retired at pre-block %" PRIu64
+                              ", so it promises nothing about pre-block %" PRIu64,
+                              path, retirement->last.index, receipt->index);
+    print_promise(receipt, network, retirement);
+    return OK;
+}
+
+static bool contains(struct bytes transaction, const struct signature *signature)
+{
+    struct signature found;
+
+    for (size_t at = 0; at + 2 * sizeof found <= transaction.len; at++)
+        if (hex_decode(found.bytes, sizeof found, (const char *)transaction.data + at,
+                       2 * sizeof found) &&
+            memcmp(&found, signature, sizeof found) == 0)
+            return true;
+    return false;
+}
+
+/* The index of a pre-block that has both signatures, in hex: they were made before it. */
+static enum status read_date(uint64_t *ret_index,
+                             const struct receipt *receipts,
+                             const char *path,
+                             struct lineage *lineage,
+                             struct error_line *error)
+{
+    char text[PROOF_TEXT_BYTES];
+    struct proof_file file;
+    struct proven proven;
+    const char *fault = NULL;
+    const enum status status = proof_file_read(&file, path, error);
+
+    if (status != OK) return status;
+    if (proof_check(&proven, text, &file.proof, lineage) != OK)
+        fault = text;
+    else if (proven.is_forgeable)
+        fault = "retired keys could have forged it; get the proof with ?linked=1";
+    else if (!contains(file.proof.transaction, &receipts[0].signature) ||
+             !contains(file.proof.transaction, &receipts[1].signature))
+        fault = "its transaction does not contain both receipts";
+    proof_file_free(&file);
+    if (fault != NULL) return error_line_set(error, ERR_CHAIN, "no evidence: %s: %s", path, fault);
+    *ret_index = proven.preblock.index;
+    return OK;
+}
+
+/* OK: the two signed receipts are evidence against a member. */
+static enum status check_evidence(const struct receipt *receipts,
+                                  const char *proof,
+                                  struct lineage *lineage,
+                                  struct error_line *error)
+{
+    const char *why = receipt_contradiction(&receipts[0], &receipts[1], lineage);
+    uint64_t signed_before = UINT64_MAX;
+
+    if (why == NULL) return error_line_set(error, ERR_NOT_FOUND, "no evidence: both can be true");
+    const enum status status =
+        proof[0] == '\0' ? OK : read_date(&signed_before, receipts, proof, lineage, error);
+    if (status != OK) return status;
+    for (size_t i = 0; i < 2; i++) {
+        const struct handover *retirement = receipt_key_retirement(&receipts[i], lineage);
+
+        if (retirement != NULL && signed_before >= retirement->last.index)
+            return error_line_set(
+                error, ERR_EPOCH,
+                "no evidence: %s, but the key was retired at pre-block %" PRIu64
+                " and may have signed since; that takes a --proof of an earlier pre-block",
+                why, retirement->last.index);
+    }
+    printf("both cannot be true: %s\n", why);
+    return OK;
+}
+
+/* Exit codes: 0 as promised by `about`, 1 not, 2 no receipts. */
+static int check(const struct config_arguments *files,
+                 const char *proof,
+                 struct network *network,
+                 struct error_line *error)
+{
+    const bool is_dated = proof[0] != '\0';
+    struct receipt receipts[2];
+
+    if (files->count == 0) {
+        (void)error_line_set(error, ERR_CONFIG, "expected one FILE or two; see --help");
+        return EXIT_USAGE;
+    }
+    if (files->count == 1 && is_dated) {
+        (void)error_line_set(error, ERR_CONFIG, "--proof: expected two receipts");
+        return EXIT_USAGE;
+    }
+    for (size_t i = 0; i < files->count; i++)
+        if (load(&receipts[i], files->items[i], error) != OK) return EXIT_USAGE;
+    /* Before anybody is accused: the key may have been retired by a handover that is not known here. */
+    const bool is_stale = files->count == 2 && network_ask(network, error) != OK;
+    for (size_t i = 0; i < files->count; i++)
+        if (check_promise(&receipts[i], files->items[i], is_dated, network, error) != OK)
+            return EXIT_FAILURE;
+    if (files->count == 1) return EXIT_SUCCESS;
+    if (check_evidence(receipts, proof, network->lineage, error) != OK) return EXIT_FAILURE;
+    if (is_stale)
+        fprintf(stderr,
+                "dsn verify-receipt: no member answers, so the key may have been retired after "
+                "epoch %" PRIu64 "\n",
+                lineage_newest(network->lineage)->epoch);
+    return EXIT_SUCCESS;
+}
+
+int dsn_verify_receipt(int argc, char **argv)
+{
+    static struct network network; /* large */
+    struct receipt_settings settings;
+    struct config_arguments arguments;
+    struct error_line error = {""};
+    int code = config_start(&settings, &arguments, &program, argc, argv);
+
+    if (code != CONFIG_RUN) return code;
+    code = EXIT_USAGE;
+    if (network_load(&network, settings.committee, &error) == OK)
+        code = check(&arguments, settings.proof, &network, &error);
+    if (code != EXIT_SUCCESS) fprintf(stderr, "dsn verify-receipt: %s\n", error.text);
+    network_close(&network);
+    config_free(&settings, &program);
+    return code;
+}
