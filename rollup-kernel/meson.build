@@ -2,6 +2,7 @@
 subdir('application')
 subdir('kernel')
 subdir('host')
+subdir('node')
 
 libsodium_source = custom_target('libsodium_source',
   output: 'libsodium.path',

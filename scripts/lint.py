@@ -49,10 +49,11 @@ ROOMS = [
     ("programs", "rollup-kernel/application", "application.h", "agreed"),
     ("programs", "rollup-kernel/kernel", "config.h", "agreed rollup-kernel/application"),
     ("programs", "rollup-kernel/host", "host.h", "agreed shared rollup-kernel/kernel"),
-    ("programs", "consensus/tools", "-", "agreed shared proto/client proto/members consensus/signer observer/archive rollup-kernel/host"),
+    ("programs", "rollup-kernel/node", "local_rollup.h", "agreed shared rollup-kernel/kernel rollup-kernel/host"),
+    ("programs", "consensus/tools", "-", "agreed shared proto/client proto/members consensus/signer observer/archive rollup-kernel/host rollup-kernel/node"),
     ("programs", "observer", "-", "agreed shared proto/members consensus/api observer/archive"),
     ("programs", "clients/c", "dsn.h", "agreed shared proto/client"),
-    ("programs", "sequencer", "-", "agreed shared proto/members rollup-kernel/host"),
+    ("programs", "sequencer", "-", "agreed shared proto/members rollup-kernel/host rollup-kernel/node"),
 ]
 FREESTANDING_ROOMS = ("common/format", "consensus/order", "consensus/core", "consensus/succession",
                       "rollup-kernel/application", "rollup-kernel/kernel")

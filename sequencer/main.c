@@ -14,6 +14,7 @@
 #include "common/log.h"
 #include "common/supervisor.h"
 #include "rollup-kernel/host/host.h"
+#include "rollup-kernel/node/local_rollup.h"
 #include "sequencer/consensus_client.h"
 #include "sequencer/http_api.h"
 #include "sequencer/mock_consensus.h"

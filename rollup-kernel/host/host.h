@@ -1,11 +1,9 @@
-/* Around a kernel that runs natively: its machine and storage, how it is packed and compiled, and a local
- * rollup node.
+/* Around a kernel that runs natively: its machine and storage, and how it is packed and compiled.
  *
  *   pvm.h      levels, runs, inbox, outbox, reveals          durable.h         the storage that a kernel sees
  *   engine.h   which native code runs it                     kernel_compile.h  how that is made from its wasm
  *   pack.h     kernel.wasm and its configuration             base58.h          names as Tezos writes them
- *   preimages.h      pages by their hash, in a directory
- *   local_rollup.h   a whole node on an event loop, with the RPC of octez-smart-rollup-node */
+ *   preimages.h      pages by their hash, in a directory */
 #ifndef ROLLUP_KERNEL_HOST_HOST_H
 #define ROLLUP_KERNEL_HOST_HOST_H
 
@@ -14,7 +12,6 @@
 #include "rollup-kernel/host/engine.h"
 #include "rollup-kernel/host/kernel_compile.h"
 #include "rollup-kernel/host/kernel_file.h"
-#include "rollup-kernel/host/local_rollup.h"
 #include "rollup-kernel/host/pack.h"
 #include "rollup-kernel/host/preimages.h"
 #include "rollup-kernel/host/pvm.h"

@@ -1,5 +1,5 @@
 /* The Micheline that version 2 of the bridge contract and the `Ticket` constructor add to common/format/micheline.h. The kernel
- * and the local L1 (rollup-kernel/host/ledger.h) share it. docs/rollup/bridge.md, "Messages". */
+ * and the local L1 (rollup-kernel/node/ledger.h) share it. docs/rollup/bridge.md, "Messages". */
 #ifndef KERNEL_BRIDGE_FORMAT_H
 #define KERNEL_BRIDGE_FORMAT_H
 

@@ -10,7 +10,7 @@
 #include "common/http/http.h"
 #include "rollup-kernel/host/engine.h"
 #include "rollup-kernel/host/pack.h"
-#include "rollup-kernel/host/rpc.h"
+#include "rollup-kernel/node/rpc.h"
 #include "tests/fuzz/http_rig.h"
 
 /* Requests to a local rollup node of one block: targets of every GET, and bodies and options of an injection. Every

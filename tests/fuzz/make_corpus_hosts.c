@@ -5,7 +5,7 @@
 #include "common/format/crypto.h"
 #include "rollup-kernel/host/base58.h"
 #include "rollup-kernel/host/pack.h"
-#include "rollup-kernel/host/rollup_record.h"
+#include "rollup-kernel/node/rollup_record.h"
 #include "sequencer/mock_record.h"
 #include "tests/fuzz/corpus_file.h"
 

@@ -4,8 +4,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "rollup-kernel/host/dal.h"
 #include "rollup-kernel/host/pvm.h"
+#include "rollup-kernel/node/dal.h"
 
 static struct faults faults;
 static struct dal *dal;

@@ -12,7 +12,7 @@
 #include <cmocka.h>
 
 #include "common/format/bytes.h"
-#include "rollup-kernel/host/batcher.h"
+#include "rollup-kernel/node/batcher.h"
 
 static struct faults_spec parsed(const char *text)
 {

@@ -10,6 +10,7 @@
 #include "consensus/tools/dsn.h"
 #include "consensus/tools/rollup/ask.h"
 #include "consensus/tools/rollup/bridge_execute.h"
+#include "rollup-kernel/node/local_rollup.h"
 
 /* Three days before a message expires. */
 #define WARNING_LEVELS 43200

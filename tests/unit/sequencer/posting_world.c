@@ -3,8 +3,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "rollup-kernel/host/batcher.h"
-#include "rollup-kernel/host/dal.h"
+#include "rollup-kernel/node/batcher.h"
+#include "rollup-kernel/node/dal.h"
 #include "sequencer/da_bundle.h"
 #include "tests/unit/unit.h"
 

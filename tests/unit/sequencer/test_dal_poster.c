@@ -9,7 +9,7 @@
 
 #include "common/format/codec.h"
 #include "common/format/preblock.h"
-#include "rollup-kernel/host/dal.h"
+#include "rollup-kernel/node/dal.h"
 #include "sequencer/dal_poster.h"
 #include "tests/kernel/rig.h"
 

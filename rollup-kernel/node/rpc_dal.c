@@ -3,7 +3,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "rollup-kernel/host/rpc_state.h"
+#include "rollup-kernel/node/rpc_state.h"
 
 /* The publisher that the path names; false, with the reply made, when there is none. */
 static bool publisher_of(uint32_t *ret_publisher, struct http_request *request)

@@ -1,4 +1,4 @@
-#include "rollup-kernel/host/dal.h"
+#include "rollup-kernel/node/dal.h"
 
 #include <dirent.h>
 #include <errno.h>
@@ -9,7 +9,7 @@
 #include <unistd.h>
 
 #include "common/format/format.h"
-#include "rollup-kernel/host/pvm.h"
+#include "rollup-kernel/host/host.h"
 
 /* An account that is not in the kernel's settings: another user of the layer, or a further batching key. */
 #define STRANGER UINT32_MAX

@@ -1,4 +1,4 @@
-#include "rollup-kernel/host/faults.h"
+#include "rollup-kernel/node/faults.h"
 
 #include <stdio.h>
 #include <stdlib.h>

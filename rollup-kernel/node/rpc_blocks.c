@@ -1,4 +1,4 @@
-#include "rollup-kernel/host/rpc_state.h"
+#include "rollup-kernel/node/rpc_state.h"
 
 #include <stdlib.h>
 

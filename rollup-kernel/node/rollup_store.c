@@ -1,4 +1,4 @@
-#include "rollup-kernel/host/rollup_store.h"
+#include "rollup-kernel/node/rollup_store.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -9,7 +9,7 @@
 #include <unistd.h>
 
 #include "common/directory.h"
-#include "rollup-kernel/host/rollup_record.h"
+#include "rollup-kernel/node/rollup_record.h"
 
 /* Changes below this are never compacted: reading them back takes a fraction of a second. */
 #define COMPACT_BYTES_MIN (8u * 1024u * 1024u)

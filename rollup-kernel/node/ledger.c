@@ -1,12 +1,11 @@
-#include "rollup-kernel/host/ledger.h"
+#include "rollup-kernel/node/ledger.h"
 
 #include <errno.h>
 #include <inttypes.h>
 #include <stdarg.h>
 #include <stdlib.h>
 
-#include "rollup-kernel/host/pack.h"
-#include "rollup-kernel/host/pvm.h"
+#include "rollup-kernel/host/host.h"
 
 #define ROOT   "/readonly/l1"
 #define OUTBOX "/outbox/%010d.%02u"

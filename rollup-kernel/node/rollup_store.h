@@ -14,11 +14,11 @@
  *
  * Little-endian. A record cut short at the end is a crash while writing and is dropped; any other
  * damage is a corrupt store. */
-#ifndef HOST_ROLLUP_STORE_H
-#define HOST_ROLLUP_STORE_H
+#ifndef ROLLUP_KERNEL_NODE_ROLLUP_STORE_H
+#define ROLLUP_KERNEL_NODE_ROLLUP_STORE_H
 
 #include "common/config/config.h"
-#include "rollup-kernel/host/durable.h"
+#include "rollup-kernel/host/host.h"
 
 /* Blocks whose state is kept. `finalized` is two behind the head; an indexer may be much slower. */
 #define ROLLUP_BLOCKS_KEPT 100u

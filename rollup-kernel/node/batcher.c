@@ -1,4 +1,4 @@
-#include "rollup-kernel/host/batcher.h"
+#include "rollup-kernel/node/batcher.h"
 
 #include <stdlib.h>
 #include <sys/queue.h>

@@ -33,8 +33,8 @@
  * that come in another order, as requests do, changes no decision about another kind.
  *
  * Pure: no clock, no I/O. */
-#ifndef HOST_FAULTS_H
-#define HOST_FAULTS_H
+#ifndef ROLLUP_KERNEL_NODE_FAULTS_H
+#define ROLLUP_KERNEL_NODE_FAULTS_H
 
 #include "common/config/config.h"
 

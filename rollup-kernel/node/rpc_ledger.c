@@ -2,9 +2,8 @@
 #include <inttypes.h>
 #include <stdlib.h>
 
-#include "rollup-kernel/host/pack.h"
-#include "rollup-kernel/host/pvm.h"
-#include "rollup-kernel/host/rpc_state.h"
+#include "rollup-kernel/host/host.h"
+#include "rollup-kernel/node/rpc_state.h"
 
 static json_t *pair_json(json_t *left, json_t *right)
 {

@@ -1,4 +1,4 @@
-#include "rollup-kernel/host/rollup_record.h"
+#include "rollup-kernel/node/rollup_record.h"
 
 #include <stdlib.h>
 

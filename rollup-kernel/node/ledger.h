@@ -3,10 +3,10 @@
  *
  * Operations wait, are taken into the next block, and wait again when that is undone. What they change is in the block's own
  * tree, under /readonly/l1: so it is stored, and undone, with it. */
-#ifndef HOST_LEDGER_H
-#define HOST_LEDGER_H
+#ifndef ROLLUP_KERNEL_NODE_LEDGER_H
+#define ROLLUP_KERNEL_NODE_LEDGER_H
 
-#include "rollup-kernel/host/rollup_store.h"
+#include "rollup-kernel/node/rollup_store.h"
 
 /* The contract's. */
 #define LEDGER_MUTEZ_MIN             1000000u

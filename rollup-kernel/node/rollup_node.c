@@ -1,4 +1,4 @@
-#include "rollup-kernel/host/rollup_node.h"
+#include "rollup-kernel/node/rollup_node.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -6,10 +6,7 @@
 
 #include "common/format/format.h"
 #include "common/log.h"
-#include "rollup-kernel/host/base58.h"
-#include "rollup-kernel/host/kernel_file.h"
-#include "rollup-kernel/host/pack.h"
-#include "rollup-kernel/host/pvm.h"
+#include "rollup-kernel/host/host.h"
 
 #define PROTOCOL "u025_025"
 

@@ -1,11 +1,11 @@
-#include "rollup-kernel/host/local_rollup.h"
+#include "rollup-kernel/node/local_rollup.h"
 
 #include <event2/event.h>
 #include <stdlib.h>
 #include <time.h>
 
 #include "common/log.h"
-#include "rollup-kernel/host/rpc.h"
+#include "rollup-kernel/node/rpc.h"
 
 /* A run that waits for a preimage is redone after this. */
 static const struct timeval waiting_time = {.tv_usec = 500000};

@@ -1,0 +1,18 @@
+# The local rollup node. ../meson.build makes the library and the program.
+rollup_node_sources = files(
+  'batcher.c',
+  'dal.c',
+  'faults.c',
+  'ledger.c',
+  'local_rollup.c',
+  'rollup_node.c',
+  'rollup_record.c',
+  'rollup_store.c',
+  'rpc.c',
+  'rpc_blocks.c',
+  'rpc_commitments.c', 'rpc_dal.c',
+  'rpc_faults.c',
+  'rpc_health.c',
+  'rpc_ledger.c',
+)
+rollup_main = files('main.c')
