@@ -2,6 +2,7 @@ subdir('format')
 subdir('crypto')
 subdir('legacy')
 subdir('config')
+subdir('membership')
 subdir('access')
 subdir('http')
 
@@ -12,7 +13,6 @@ common_shelf = static_library('common_shelf',
   'congestion.c',
   'digest_index.c',
   'directory.c',
-  'errand.c',
   'lineage.c',
   'log.c',
   'log_output.c',
@@ -34,5 +34,5 @@ commit_source = custom_target('commit.c', input: '../scripts/commit.py', output:
 
 # What every hosted program links: all of the above.
 common_dep = declare_dependency(
-  link_with: [common_http, common_access, common_config, common_crypto, common_legacy, common_shelf], include_directories: root,
+  link_with: [common_http, common_access, common_membership, common_config, common_crypto, common_legacy, common_shelf], include_directories: root,
   dependencies: [common_format_dep, common_sodium_dep, threads, jansson, openssl, gnutls, microhttpd, libevent, libcurl])

@@ -10,6 +10,7 @@
 
 #include <jansson.h>
 
+#include "common/membership/membership.h"
 #include "observer/watch.h"
 
 struct graph;

@@ -8,6 +8,7 @@
 #include "common/access/access.h"
 #include "common/config/config.h"
 #include "common/http/http.h"
+#include "common/membership/membership.h"
 
 struct event_base;
 struct lineage;

@@ -30,6 +30,7 @@ ROOMS = [
     ("shared", "common/crypto", "hash_pages.h", "agreed"),
     ("shared", "common/legacy", "legacy.h", "agreed"),
     ("shared", "common/config", "config.h", "agreed common"),
+    ("shared", "common/membership", "membership.h", "agreed common common/config"),
     ("shared", "common/access", "access.h", "agreed common common/config"),
     ("shared", "common/http", "http.h", "agreed common common/config common/access"),
     ("shared", "proto", "proto.h", "agreed common common/crypto common/legacy"),

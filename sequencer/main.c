@@ -11,6 +11,7 @@
 #include "common/access/access.h"
 #include "common/config/config.h"
 #include "common/directory.h"
+#include "common/http/http.h"
 #include "common/log.h"
 #include "common/supervisor.h"
 #include "rollup-kernel/host/host.h"

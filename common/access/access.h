@@ -1,7 +1,6 @@
 /* Who may do what, on every port and from every program.
  *
  *   servers   guard.h          a request's token, and limits of its address
- *             waiting.h        how many connections there may be, and who makes place
  *             files.h          the files that say who may, read together at the start and at SIGHUP
  *             token_table.h    bearer tokens and their rights     allow_list.h      submitters by their keys
  *             rate_limit.h     limits per address and per key     replay_window.h   an envelope's nonce, once
@@ -18,6 +17,5 @@
 #include "common/access/replay_window.h"
 #include "common/access/tls_files.h"
 #include "common/access/token_table.h"
-#include "common/access/waiting.h"
 
 #endif

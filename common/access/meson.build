@@ -7,5 +7,4 @@ common_access = static_library('common_access',
   'replay_window.c',
   'tls_files.c',
   'token_table.c',
-  'waiting.c',
   include_directories: root, dependencies: [openssl, gnutls, sodium])

@@ -26,16 +26,11 @@
 #include <stdio.h>
 
 #include "common/config/address.h"
-#include "common/config/committee_file.h"
 #include "common/config/directory_label.h"
 #include "common/config/error_line.h"
 #include "common/config/key_file.h"
-#include "common/config/knock.h"
-#include "common/config/motion.h"
-#include "common/config/network.h"
 #include "common/config/network_name.h"
 #include "common/config/quantity.h"
-#include "common/config/scout.h"
 #include "common/config/text_file.h"
 
 /* Exit codes of every program: 0 done, 1 failed while running, 2 wrong flags, files or values. */

@@ -18,7 +18,7 @@ enum crypto_scope {
     SCOPE_VOTES = 7,       /* a vote list's digest (common/format/votes.h) */
     SCOPE_PREBLOCK = 10,   /* a pre-block header's digest: an attestation */
     SCOPE_CHECKPOINT = 11, /* a checkpoint's digest (consensus/core/checkpoint.h) */
-    SCOPE_MOTION = 12,     /* a change's root: who asks for it (common/config/motion.h) */
+    SCOPE_MOTION = 12,     /* a change's root: who asks for it (common/membership/motion.h) */
     SCOPE_UPGRADE = 13,    /* reserved */
     SCOPE_ENVELOPE = 14,   /* an envelope's digest: a submitter (common/format/envelope.h) */
     SCOPE_SETTINGS = 15,   /* other settings of a rollup (rollup-kernel/kernel/settings.h) */

@@ -4,13 +4,14 @@
  *                                                +--> errand --> handler on `base`'s thread --> back to reply
  *
  * Refusals are JSON {"code", "message"}, but of what is no HTTP: the library says that in its words. Bounds: connections
- * and what they have yet to take (common/access/waiting.h); silence; bytes of heads and bodies. */
+ * and what they have yet to take (common/http/waiting.h); silence; bytes of heads and bodies. */
 #ifndef COMMON_HTTP_HTTP_H
 #define COMMON_HTTP_HTTP_H
 
 #include <jansson.h>
 
 #include "common/access/access.h"
+#include "common/http/waiting.h"
 
 struct event_base;
 struct http_server;

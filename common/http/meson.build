@@ -1,4 +1,6 @@
 common_http = static_library('common_http',
   'client.c',
+  'errand.c',
   'server.c',
+  'waiting.c',
   include_directories: root, dependencies: [jansson, gnutls, microhttpd, libevent, openssl, libcurl])

@@ -9,7 +9,7 @@
 #include <stdlib.h>
 #include <sys/resource.h>
 
-#include "common/errand.h"
+#include "common/http/errand.h"
 #include "common/http/http.h"
 
 #define SILENCE_S_DEFAULT 30u

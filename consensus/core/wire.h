@@ -26,7 +26,7 @@
  *                      again for what is missing
  *   19 WANT_PROOF      digest 32                      of a batch: what shows that its author named it
  *   20 PROOF           1 u8 | certificate, or 0 u8 | header | signature 64
- *   21 MOTION          common/config/motion.h: the sender holds it. For the driver, as is
+ *   21 MOTION          common/membership/motion.h: the sender holds it. For the driver, as is
  *   22 ABOUT           lines of name and value: version and parameters, first on each link
  *   23 WANT_GAP        after u64 | before u64         certificates of the pre-blocks between. For the driver, as is
  *   24 GAP             after u64 | before u64 | vec<index u64, quorum>

@@ -43,6 +43,7 @@
 #include "common/buffer.h"
 #include "common/config/config.h"
 #include "common/format/format.h"
+#include "common/membership/membership.h"
 
 struct event_base;
 struct mesh;
@@ -214,7 +215,7 @@ void mesh_close(struct mesh *mesh);
 
 /* ---- the gate -------------------------------------------------------------------------------- */
 
-/* A member's two ports, which the meshes of its epochs share, and which answer knocks (common/config/knock.h). As many
+/* A member's two ports, which the meshes of its epochs share, and which answer knocks (common/membership/knock.h). As many
  * strangers wait here as in a mesh, and as long; answers get a tenth of the loop's time. */
 struct gate;
 

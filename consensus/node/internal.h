@@ -7,6 +7,7 @@
 #include <pthread.h>
 
 #include "common/http/http.h"
+#include "common/membership/membership.h"
 #include "consensus/history/history.h"
 #include "consensus/node/backfill.h"
 #include "consensus/node/backlog.h"

@@ -4,6 +4,7 @@
 #define CONSENSUS_NODE_KEYRING_H
 
 #include "common/config/config.h"
+#include "common/membership/membership.h"
 
 struct keyring_key {
     const char *path;

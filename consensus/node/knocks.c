@@ -1,5 +1,6 @@
-/* The node's side of its gate: whose link it is, and the answers to knocks (common/config/knock.h). */
+/* The node's side of its gate: whose link it is, and the answers to knocks (common/membership/knock.h). */
 #include "common/log.h"
+#include "common/membership/membership.h"
 #include "consensus/node/internal.h"
 
 static struct mesh *find_mesh(void *context, const struct digest *committee)

@@ -8,6 +8,7 @@
 #include "common/buffer.h"
 #include "common/config/config.h"
 #include "common/format/format.h"
+#include "common/http/http.h"
 #include "common/log.h"
 #include "consensus/api/api.h"
 #include "consensus/node/node.h"

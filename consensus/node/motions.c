@@ -1,4 +1,4 @@
-/* Motions to end the present epoch (common/config/motion.h). A valid one is made durable and then shown to all members. It
+/* Motions to end the present epoch (common/membership/motion.h). A valid one is made durable and then shown to all members. It
  * becomes our wish when stake Q has shown it: so its bytes cannot be lost, a quorum runs a version that knows of epochs,
  * and a member that gives everybody another motion gets none through.
  *
@@ -9,6 +9,7 @@
 #include <sys/stat.h>
 
 #include "common/log.h"
+#include "common/membership/membership.h"
 #include "consensus/node/internal.h"
 
 /* Of one member in one epoch. Those of quorums have no limit: members that filled it with different ones could decide

@@ -5,6 +5,7 @@
 
 #include "common/config/config.h"
 #include "common/format/format.h"
+#include "common/membership/membership.h"
 #include "rollup-kernel/host/host.h"
 
 int dsn_dev(int argc, char **argv);

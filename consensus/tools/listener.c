@@ -10,6 +10,7 @@
 #include "common/access/access.h"
 #include "common/config/config.h"
 #include "common/log.h"
+#include "common/membership/membership.h"
 #include "consensus/tools/output.h"
 #include "consensus/tools/stream/report.h"
 #include "consensus/tools/stream/saved.h"

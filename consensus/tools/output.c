@@ -7,6 +7,8 @@
 #include <string.h>
 #include <sys/stat.h>
 
+#include "common/membership/membership.h"
+
 /* What is read of an existing file. Motions and proposals fit whole. */
 #define HEAD_BYTES MOTION_BYTES_MAX
 

@@ -10,6 +10,7 @@
 #include "common/config/config.h"
 #include "common/format/format.h"
 #include "common/log.h"
+#include "common/membership/membership.h"
 #include "common/stats.h"
 #include "consensus/tools/stream/load.h"
 #include "consensus/tools/stream/report.h"

@@ -24,6 +24,7 @@
 
 #include "common/buffer.h"
 #include "common/config/config.h"
+#include "common/membership/membership.h"
 #include "proto/proto.h"
 
 #define ARCHIVE_VERSION 1u

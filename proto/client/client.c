@@ -14,6 +14,7 @@
 #include <stdlib.h>
 
 #include "common/access/access.h"
+#include "common/membership/membership.h"
 #include "proto/client/internal.h"
 #include "proto/proto.h"
 

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 
 #include "common/access/access.h"
+#include "common/membership/membership.h"
 #include "proto/client/export.h"
 
 /* Members that are used of one committee, and that have a channel at a time. */

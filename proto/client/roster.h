@@ -11,6 +11,7 @@
 #define PROTO_CLIENT_ROSTER_H
 
 #include "common/config/config.h"
+#include "common/membership/membership.h"
 
 struct client;
 struct client_channel;
@@ -62,7 +63,7 @@ void roster_steer(struct roster *roster, struct client_export *export, uint64_t 
 
 /* ---- when nobody serves ---------------------------------------------------------------------- */
 
-/* Members that were removed still tell who came after them (common/config/scout.h). Asks one, unless one was asked within
+/* Members that were removed still tell who came after them (common/membership/scout.h). Asks one, unless one was asked within
  * `period_us`; never waits. */
 void roster_ask(struct roster *roster, uint64_t period_us);
 

@@ -10,6 +10,7 @@
 #include "common/access/access.h"
 #include "common/config/config.h"
 #include "common/format/format.h"
+#include "common/membership/membership.h"
 #include "proto/proto.h"
 
 struct event_base;

@@ -8,6 +8,7 @@
 
 #include "clients/c/dsn.h"
 #include "common/config/config.h"
+#include "common/membership/membership.h"
 #include "tests/unit/proto/verify_world.h"
 #include "tests/unit/unit.h"
 

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "common/config/config.h"
+#include "common/membership/membership.h"
 #include "consensus/store/storage.h"
 
 int main(int argc, char **argv)

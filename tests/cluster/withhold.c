@@ -7,6 +7,7 @@
 
 #include "common/config/config.h"
 #include "common/format/format.h"
+#include "common/membership/membership.h"
 #include "rollup-kernel/host/base58.h"
 #include "sequencer/da_batch.h"
 

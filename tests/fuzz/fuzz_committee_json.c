@@ -2,7 +2,7 @@
 
 #include <stdlib.h>
 
-#include "common/config/committee_file.h"
+#include "common/membership/committee_file.h"
 
 static struct committee_file file;
 static struct committee_file again;

@@ -6,7 +6,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "common/config/committee_file.h"
 #include "common/format/batch.h"
 #include "common/format/codec.h"
 #include "common/format/crypto.h"
@@ -14,6 +13,7 @@
 #include "common/format/page.h"
 #include "common/format/preblock.h"
 #include "common/format/signed_call.h"
+#include "common/membership/committee_file.h"
 #include "consensus/core/records.h"
 #include "consensus/core/wire.h"
 #include "consensus/mesh/hello.h"

@@ -2,12 +2,13 @@
 #
 #   folder: [tests, what they link, seconds that one may take]
 unit_tests = {
-  'common': [['buffer', 'congestion', 'errand', 'lineage', 'log', 'mailbox', 'pressure', 'rope', 'stats', 'supervisor'], [common_dep, verify_world_dep], 30],
+  'common': [['buffer', 'congestion', 'lineage', 'log', 'mailbox', 'pressure', 'rope', 'stats', 'supervisor'], [common_dep, verify_world_dep], 30],
   'common/format': [['batch', 'bytes', 'codec', 'committee', 'envelope', 'page'], common_dep, 30],
   'common/crypto': [['crypto', 'hash_pages'], common_dep, 30],
-  'common/config': [['address', 'committee_file', 'config', 'key_file', 'motion', 'value'], common_dep, 30],
+  'common/config': [['address', 'config', 'key_file', 'value'], common_dep, 30],
+  'common/membership': [['committee_file', 'motion'], common_dep, 30],
   'common/access': [['access_files', 'rate_limit', 'replay_window'], [common_dep, pki_dep], 30],
-  'common/http': [['http_access', 'http_client', 'http_server'], [common_dep, pki_dep], 60],
+  'common/http': [['errand', 'http_access', 'http_client', 'http_server'], [common_dep, pki_dep], 60],
   'proto': [['certified', 'epochs', 'long_runs', 'proof', 'receipt', 'subdag', 'verify'], [proto_verify, proto_messages, verify_world_dep], 180],
   'proto/client': [['roster'], [proto_client, verify_world_dep], 60],
   'proto/members': [['members'], [proto_members, consensus_api_dep, verify_world_dep], 120],

@@ -1,8 +1,9 @@
-/* A motion (common/config/motion.h) on its way from an operator to the members. */
+/* A motion (common/membership/motion.h) on its way from an operator to the members. */
 #ifndef CONSENSUS_TOOLS_COMMITTEE_PETITION_H
 #define CONSENSUS_TOOLS_COMMITTEE_PETITION_H
 
 #include "common/config/config.h"
+#include "common/membership/membership.h"
 
 /* Large: static. */
 struct petition {

@@ -6,6 +6,7 @@
 
 #include "common/access/access.h"
 #include "common/config/config.h"
+#include "common/membership/membership.h"
 
 /* In the order of the committee. */
 struct answer {

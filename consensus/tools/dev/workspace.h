@@ -9,6 +9,7 @@
 #define CONSENSUS_TOOLS_DEV_WORKSPACE_H
 
 #include "common/config/config.h"
+#include "common/membership/membership.h"
 
 #define WORKSPACE_PATH_BYTES_MAX 900u /* the sequencer's limit, less its folder's name */
 #define WORKSPACE_NODES_MAX      32u

@@ -5,6 +5,7 @@
 
 #include "common/config/config.h"
 #include "common/format/format.h"
+#include "common/membership/membership.h"
 
 /* Long enough for a queue and a wrong clock, shorter than nodes allow by default (a minute). */
 #define LIFE_MS 30000u

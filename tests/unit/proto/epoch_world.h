@@ -5,6 +5,7 @@
 #define TESTS_UNIT_PROTO_EPOCH_WORLD_H
 
 #include "common/config/config.h"
+#include "common/membership/membership.h"
 
 #define WORLD_EPOCHS 16u
 

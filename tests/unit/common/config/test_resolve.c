@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "common/config/config.h"
+#include "common/membership/membership.h"
 #include "consensus/tools/committee/machine.h"
 #include "tests/unit/addresses.h"
 

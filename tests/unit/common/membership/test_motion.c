@@ -3,7 +3,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "common/config/config.h"
+#include "common/membership/membership.h"
 #include "tests/unit/unit.h"
 
 #define MEMBERS 4u

@@ -1,10 +1,10 @@
 /* Asks the newest members known, by turns, whether their epoch has ended: for who is not in their mesh, or was away. Each
  * question is a thread of its own, so neither a name nor a silent member holds up the loop. */
-#ifndef COMMON_CONFIG_SCOUT_H
-#define COMMON_CONFIG_SCOUT_H
+#ifndef COMMON_MEMBERSHIP_SCOUT_H
+#define COMMON_MEMBERSHIP_SCOUT_H
 
-#include "common/config/knock.h"
-#include "common/config/network.h"
+#include "common/membership/knock.h"
+#include "common/membership/network.h"
 
 #define SCOUT_QUESTIONS_MAX 8u
 

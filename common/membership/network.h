@@ -1,10 +1,10 @@
 /* A network as its users know it: committee.json of the first epoch, which never changes, and the handovers since
  * (common/lineage.h), which are kept beside it as committee.json.handovers and which any member tells. */
-#ifndef COMMON_CONFIG_NETWORK_H
-#define COMMON_CONFIG_NETWORK_H
+#ifndef COMMON_MEMBERSHIP_NETWORK_H
+#define COMMON_MEMBERSHIP_NETWORK_H
 
-#include "common/config/committee_file.h"
 #include "common/lineage.h"
+#include "common/membership/committee_file.h"
 
 #define HANDOVERS_SUFFIX ".handovers"
 

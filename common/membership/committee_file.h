@@ -12,11 +12,10 @@
  * Each of these is required. A member may have an "offline_key" (motion.h), the file a "commit_rule" for all its nodes.
  * The order of the list is the order of the
  * indexes. */
-#ifndef COMMON_CONFIG_COMMITTEE_FILE_H
-#define COMMON_CONFIG_COMMITTEE_FILE_H
+#ifndef COMMON_MEMBERSHIP_COMMITTEE_FILE_H
+#define COMMON_MEMBERSHIP_COMMITTEE_FILE_H
 
-#include "common/config/address.h"
-#include "common/config/error_line.h"
+#include "common/config/config.h"
 #include "common/format/format.h"
 
 #define AUTHORITY_NAME_BYTES_MAX 64u

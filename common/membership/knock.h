@@ -10,11 +10,10 @@
  *   KEYS       body: key 32 | network key 32. Answer: why the node could not begin the next epoch with them, or nothing
  *   TRIAL      body: reached u8 | signed motion. `reached`: the node answers at its next primary address already. Answer:
  *              why it could not sign or listen after that change, or nothing */
-#ifndef COMMON_CONFIG_KNOCK_H
-#define COMMON_CONFIG_KNOCK_H
+#ifndef COMMON_MEMBERSHIP_KNOCK_H
+#define COMMON_MEMBERSHIP_KNOCK_H
 
-#include "common/config/address.h"
-#include "common/config/text_file.h"
+#include "common/config/config.h"
 
 enum knock_kind { KNOCK_LINK, KNOCK_HANDOVERS, KNOCK_MOTION, KNOCK_KEYS, KNOCK_TRIAL };
 

@@ -1,4 +1,4 @@
-#include "common/errand.h"
+#include "common/http/errand.h"
 
 #include <event2/event.h>
 #include <pthread.h>

@@ -6,10 +6,10 @@
  * are. Who is being served is never cut. If all are being served, the new connection stays only to be told so.
  *
  * To cut is to shut the socket down: its owner sees the end. From any thread. */
-#ifndef COMMON_ACCESS_WAITING_H
-#define COMMON_ACCESS_WAITING_H
+#ifndef COMMON_HTTP_WAITING_H
+#define COMMON_HTTP_WAITING_H
 
-#include "common/access/rate_limit.h"
+#include "common/access/access.h"
 
 struct error_line;
 struct sockaddr;

@@ -1,4 +1,4 @@
-#include "common/config/motion.h"
+#include "common/membership/motion.h"
 
 #include <stdlib.h>
 

@@ -1,4 +1,4 @@
-#include "common/access/waiting.h"
+#include "common/http/waiting.h"
 
 #include <pthread.h>
 #include <stdlib.h>

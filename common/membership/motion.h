@@ -7,10 +7,10 @@
  *
  * They sign the change's root (scope 12), which names network and epoch, with their offline keys: so nothing that is on a
  * node's machine changes a committee. A member without one signs with its key, and cannot ask alone. */
-#ifndef COMMON_CONFIG_MOTION_H
-#define COMMON_CONFIG_MOTION_H
+#ifndef COMMON_MEMBERSHIP_MOTION_H
+#define COMMON_MEMBERSHIP_MOTION_H
 
-#include "common/config/network.h"
+#include "common/membership/network.h"
 
 #define MOTION_BYTES_MAX (CHANGE_BYTES_MAX + QUORUM_BYTES_MAX)
 

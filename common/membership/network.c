@@ -1,12 +1,12 @@
-#include "common/config/network.h"
+#include "common/membership/network.h"
 
 #include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/stat.h>
 
-#include "common/config/knock.h"
-#include "common/config/text_file.h"
+#include "common/config/config.h"
+#include "common/membership/knock.h"
 
 enum status network_load(struct network *ret, const char *path, struct error_line *error)
 {

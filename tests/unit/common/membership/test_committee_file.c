@@ -8,8 +8,8 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-#include "common/config/committee_file.h"
 #include "common/format/crypto.h"
+#include "common/membership/committee_file.h"
 
 static struct committee_file file;
 static struct committee_file back;

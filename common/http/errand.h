@@ -6,8 +6,8 @@
  *   OK <-------------------------- errand_done(errand)
  *
  * When the desk closes, an errand that was begun and is not done is left to whoever has it. */
-#ifndef COMMON_ERRAND_H
-#define COMMON_ERRAND_H
+#ifndef COMMON_HTTP_ERRAND_H
+#define COMMON_HTTP_ERRAND_H
 
 #include <semaphore.h>
 

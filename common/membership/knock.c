@@ -1,4 +1,4 @@
-#include "common/config/knock.h"
+#include "common/membership/knock.h"
 
 #include <errno.h>
 #include <poll.h>

@@ -1,4 +1,4 @@
-#include "common/config/committee_file.h"
+#include "common/membership/committee_file.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -7,7 +7,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-#include "common/config/text_file.h"
+#include "common/config/config.h"
 #include "common/format/format.h"
 
 /* A hundred authorities take about 60 KB. */

@@ -1,4 +1,4 @@
-#include "common/config/scout.h"
+#include "common/membership/scout.h"
 
 #include <pthread.h>
 #include <stdatomic.h>

@@ -3,7 +3,7 @@
 #include <event2/event.h>
 #include <pthread.h>
 
-#include "common/errand.h"
+#include "common/http/errand.h"
 #include "tests/unit/unit.h"
 
 #define SENDERS 8

@@ -1,0 +1,17 @@
+/* Who the members of a network are, and how a program learns of later committees.
+ *
+ *   committee_file.h   one committee with its addresses
+ *   network.h          the committees of all known epochs, and the handovers between them
+ *   motion.h           a signed reconfiguration proposal
+ *   knock.h            a pre-TLS request to a member's mesh port
+ *   scout.h            asks the members for later handovers */
+#ifndef COMMON_MEMBERSHIP_MEMBERSHIP_H
+#define COMMON_MEMBERSHIP_MEMBERSHIP_H
+
+#include "common/membership/committee_file.h"
+#include "common/membership/knock.h"
+#include "common/membership/motion.h"
+#include "common/membership/network.h"
+#include "common/membership/scout.h"
+
+#endif
