@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <time.h>
 
+#include "common/clock.h"
 #include "common/log_output.h"
 
 static const char *const names[] = {"error", "warn", "info", "debug", "trace"};
@@ -111,14 +112,6 @@ size_t log_format(char *ret, uint64_t unix_ms, enum log_level level, const char 
     return (size_t)(next - ret);
 }
 
-uint64_t log_now_ms(void)
-{
-    struct timespec now;
-
-    clock_gettime(CLOCK_REALTIME, &now);
-    return (uint64_t)now.tv_sec * 1000 + (uint64_t)now.tv_nsec / 1000000;
-}
-
 void log_hide_passwords(char *text)
 {
     for (char *word = text; *word != '\0'; word += strspn(word, " ")) {
@@ -146,7 +139,7 @@ void log_write(enum log_level level, const char *format, ...)
     vsnprintf(text, sizeof text, format, arguments);
     va_end(arguments);
     log_hide_passwords(text);
-    log_output_write(line, log_format(line, log_now_ms(), level, text));
+    log_output_write(line, log_format(line, clock_wall_ms(), level, text));
 }
 
 void log_plain(const char *format, ...)
@@ -160,7 +153,7 @@ void log_plain(const char *format, ...)
     va_end(arguments);
     log_hide_passwords(text);
     if (atomic_load(&in_json)) {
-        log_output_write(line, log_format(line, log_now_ms(), LOG_LEVEL_ERROR, text));
+        log_output_write(line, log_format(line, clock_wall_ms(), LOG_LEVEL_ERROR, text));
         return;
     }
     char *end = append_escaped(line, line + LOG_LINE_BYTES_MAX - 1, text, false);

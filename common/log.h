@@ -58,9 +58,6 @@ void log_plain(const char *format, ...) __attribute__((format(printf, 1, 2)));
  * tests and for other sinks. `ret` takes LOG_LINE_BYTES_MAX bytes. */
 size_t log_format(char *ret, uint64_t unix_ms, enum log_level level, const char *text);
 
-/* Of the wall clock, in ms since 1970. */
-uint64_t log_now_ms(void);
-
 /* For conditions that last: true when `value` is not what it was at the last call, so that a state
  * is logged when it changes and not each time it is looked at: if (log_changed(&node->ready_logged,
  * ready)) log_info("node: ready: %d", ready); Starts zeroed; the first call is a change. */

@@ -13,6 +13,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "common/clock.h"
 #include "common/log.h"
 
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
@@ -81,7 +82,7 @@ static bool tell_dropped(void)
     if (dropped == 0) return true;
     snprintf(text, sizeof text, "log: %" PRIu64 " lines are missing here: nobody read them",
              dropped);
-    if (!keep(line, log_format(line, log_now_ms(), LOG_LEVEL_WARN, text))) return false;
+    if (!keep(line, log_format(line, clock_wall_ms(), LOG_LEVEL_WARN, text))) return false;
     dropped = 0;
     return true;
 }

@@ -10,6 +10,7 @@ subdir('http')
 common_shelf = static_library('common_shelf',
   'buffer.c',
   'check.c',
+  'clock.c',
   'congestion.c',
   'digest_index.c',
   'directory.c',

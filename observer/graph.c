@@ -3,8 +3,8 @@
 #include <event2/event.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <time.h>
 
+#include "common/clock.h"
 #include "common/http/http.h"
 
 /* Who begins to watch is told of so many rounds. So is who has fallen behind further than members remember the order:
@@ -157,16 +157,13 @@ static bool tell(struct graph *graph, const json_t *answer)
 {
     const json_t *all = json_object_get(answer, "vertices");
     const uint64_t top = number(json_array_get(all, json_array_size(all) - 1), "round");
-    struct timespec now;
     json_t *vertices = new_vertices(graph, all);
     json_t *anchors = new_anchors(graph, json_object_get(answer, "anchors"));
     const bool is_news = json_array_size(vertices) + json_array_size(anchors) > 0;
     const bool is_full = top + 1 >= graph->from + ANSWER_ROUNDS;
 
-    clock_gettime(CLOCK_REALTIME, &now);
     json_t *news = json_pack("{s:I, s:I, s:o, s:o}", "epoch", (json_int_t)graph->epoch, "learnt",
-                             (json_int_t)now.tv_sec * 1000 + (json_int_t)now.tv_nsec / 1000000,
-                             "vertices", vertices, "anchors", anchors);
+                             (json_int_t)clock_wall_ms(), "vertices", vertices, "anchors", anchors);
     /* Up to the last anchor all is decided; a member whose anchors stand still does not hold us. */
     graph->from = u64_max(graph->from, u64_max(u64_minus(graph->anchor, LATE_ROUNDS),
                                                u64_minus(top, ANSWER_ROUNDS - LATE_ROUNDS)));

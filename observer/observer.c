@@ -4,8 +4,8 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <time.h>
 
+#include "common/clock.h"
 #include "common/log.h"
 #include "common/stats.h"
 
@@ -35,14 +35,6 @@ struct observer {
     struct observer_second seconds[OBSERVER_SECONDS];
 };
 
-static uint64_t now_ms(void)
-{
-    struct timespec now;
-
-    clock_gettime(CLOCK_REALTIME, &now);
-    return (uint64_t)now.tv_sec * 1000u + (uint64_t)now.tv_nsec / 1000000u;
-}
-
 /* After the lineage may have grown. */
 static void take_handovers(struct observer *observer)
 {
@@ -71,7 +63,7 @@ static void on_vertex(void *context,
                       uint64_t bytes)
 {
     struct observer *observer = context;
-    const uint64_t delay_ms = u64_minus(now_ms(), certificate->header.created_at);
+    const uint64_t delay_ms = u64_minus(clock_wall_ms(), certificate->header.created_at);
 
     (void)batches;
     (void)bytes;
@@ -92,7 +84,7 @@ static bool on_item(void *context, const struct verify_item *item, struct bytes 
     struct observer *observer = context;
 
     take_handovers(observer);
-    if (!archive_add(observer->options.archive, item, subdag, now_ms())) {
+    if (!archive_add(observer->options.archive, item, subdag, clock_wall_ms())) {
         log_error("observer: stopping: the archive cannot be written");
         exit(EXIT_FAILURE);
     }
@@ -224,8 +216,8 @@ static void on_second(void *context)
     observer->delays = (struct stats){0};
     track_tip(observer);
     take_handovers(observer);
-    if (rollup->is_up) archive_note_head(options->archive, &head, now_ms());
-    archive_tend(options->archive, now_ms());
+    if (rollup->is_up) archive_note_head(options->archive, &head, clock_wall_ms());
+    archive_tend(options->archive, clock_wall_ms());
     relay_tip(options->relay, observer->certified);
     if (observer->listener.on_second != NULL)
         observer->listener.on_second(observer->listener.context);

@@ -3,8 +3,8 @@
 #include <event2/event.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <time.h>
 
+#include "common/clock.h"
 #include "common/log.h"
 
 #define ANSWER_MS_MAX    3000u
@@ -36,14 +36,6 @@ struct watch {
     bool is_info_forbidden; /* by the sequencer, since it last failed to answer */
 };
 
-static uint64_t now_us(clockid_t clock)
-{
-    struct timespec now;
-
-    clock_gettime(clock, &now);
-    return (uint64_t)now.tv_sec * 1000000u + (uint64_t)now.tv_nsec / 1000u;
-}
-
 static uint64_t number(const json_t *json, const char *name)
 {
     return (uint64_t)json_integer_value(json_object_get(json, name));
@@ -72,8 +64,7 @@ static void read_member(struct watch_member *member,
 {
     const bool is_up = json != NULL;
 
-    if (is_up != member->is_up || member->since_ms == 0)
-        member->since_ms = now_us(CLOCK_REALTIME) / 1000;
+    if (is_up != member->is_up || member->since_ms == 0) member->since_ms = clock_wall_ms();
     member->is_up = is_up;
     member->is_ready = json_is_true(json_object_get(json, "ready"));
     if (!is_up) return;
@@ -146,7 +137,7 @@ static void on_answer(void *context, const struct http_response *response)
         read_rollup(&watch->rollup, json);
     else
         read_member(&watch->member[at], json, watch->options.committee->committee.epoch,
-                    now_us(CLOCK_MONOTONIC) - question->asked_us);
+                    clock_now_us() - question->asked_us);
     json_decref(json);
 }
 
@@ -167,7 +158,7 @@ static void ask(struct question *question,
     };
 
     if (question->call != NULL) return;
-    question->asked_us = now_us(CLOCK_MONOTONIC);
+    question->asked_us = clock_now_us();
     question->call = http_call_start(question->watch->base, &options);
 }
 

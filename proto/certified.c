@@ -3,8 +3,8 @@
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <time.h>
 
+#include "common/clock.h"
 #include "proto/spool.h"
 
 /* Precedes each sub-DAG in the spool. The item's pointers stay valid: only this process reads it. */
@@ -172,10 +172,7 @@ enum status certified_step(struct certified *certified, char *ret_text)
 
 static enum status check_timeout(struct certified *certified, char *ret_text)
 {
-    struct timespec now;
-
-    clock_gettime(CLOCK_MONOTONIC, &now);
-    const uint64_t now_ms = (uint64_t)now.tv_sec * 1000u + (uint64_t)now.tv_nsec / 1000000u;
+    const uint64_t now_ms = clock_now_us() / 1000u;
     if (certified->waiting_since_ms == 0) certified->waiting_since_ms = now_ms;
     if (certified->timeout_ms == 0 || now_ms - certified->waiting_since_ms <= certified->timeout_ms)
         return OK;

@@ -9,6 +9,7 @@
 #include <stdlib.h>
 #include <time.h>
 
+#include "common/clock.h"
 #include "common/handover.h"
 
 /* gRPC documents that an empty batch on a call puts its tag into the call's queue at once, from any
@@ -73,17 +74,10 @@ void queue_post(struct queue *queue, struct queue_tag *tag)
     CHECK(grpc_call_start_batch(queue->post_call, NULL, 0, tag, NULL) == GRPC_CALL_OK);
 }
 
-uint64_t queue_now_us(void)
-{
-    struct timespec now;
-    CHECK(clock_gettime(CLOCK_MONOTONIC, &now) == 0);
-    return (uint64_t)now.tv_sec * 1000000 + (uint64_t)now.tv_nsec / 1000;
-}
-
 static gpr_timespec to_deadline(uint64_t deadline_us)
 {
     if (deadline_us == UINT64_MAX) return gpr_inf_future(GPR_CLOCK_MONOTONIC);
-    uint64_t now_us = queue_now_us();
+    uint64_t now_us = clock_now_us();
     if (deadline_us <= now_us) return gpr_inf_past(GPR_CLOCK_MONOTONIC);
     /* gRPC's monotonic clock is the system's, but it does not say so: hand it a span. */
     int64_t span_us = (int64_t)u64_min(deadline_us - now_us, INT64_MAX / 2);

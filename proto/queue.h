@@ -26,12 +26,9 @@ grpc_completion_queue *queue_completions(const struct queue *queue);
 /* Any thread, until queue_close is called. */
 void queue_post(struct queue *queue, struct queue_tag *tag);
 
-/* Runs one completion, waiting for it until `deadline_us` (of queue_now_us; UINT64_MAX: for ever)
+/* Runs one completion, waiting for it until `deadline_us` (of clock_now_us; UINT64_MAX: for ever)
  * and no longer. False when there was none. */
 bool queue_run(struct queue *queue, uint64_t deadline_us);
-
-/* The monotonic clock that deadlines are on, microseconds. */
-uint64_t queue_now_us(void);
 
 /* Runs what is left and frees the queue. Everything that uses it must be destroyed first. Waits for
  * gRPC's own threads when this was its last user. NULL is fine. */

@@ -2,6 +2,7 @@
 
 #include <stdlib.h>
 
+#include "common/clock.h"
 #include "sequencer/internal.h"
 
 /* Reservations expire this long after the last one, in case a member lost a transaction. */
@@ -45,7 +46,7 @@ void admission_note_preblock(struct admission *admission, const struct preblock 
     if (admission == NULL || header->index != admission->counted + 1) return;
     admission->counted++;
     admission->reserved_bytes = u64_minus(admission->reserved_bytes, header->bytes);
-    pressure_note_ordered(admission->pressure, header->index, header->bytes, sequencer_now_us());
+    pressure_note_ordered(admission->pressure, header->index, header->bytes, clock_now_us());
 }
 
 void admission_note_state(struct admission *admission,
@@ -60,8 +61,8 @@ void admission_note_state(struct admission *admission,
     config_settings_encode(&writer, &state->settings);
     if (admission == NULL || !pressure_read_settings(&head, writer_view(&writer))) return;
     admission->counted = u64_max(admission->counted, state->applied);
-    pressure_note_head(admission->pressure, &head, sequencer_now_us());
-    pressure_note_posted(admission->pressure, (uint64_t)(fees_tez * 1e6), sequencer_now_us());
+    pressure_note_head(admission->pressure, &head, clock_now_us());
+    pressure_note_posted(admission->pressure, (uint64_t)(fees_tez * 1e6), clock_now_us());
 }
 
 /* Frees `forwarded`, and returns the client's submission. */
@@ -97,7 +98,7 @@ static void on_busy(void *context, const char *text, uint32_t retry_ms)
 /* Reserves the bytes if it admits them. */
 static struct pressure_verdict judge(struct admission *admission, size_t bytes, bool is_stale)
 {
-    const uint64_t now_us = sequencer_now_us();
+    const uint64_t now_us = clock_now_us();
     struct pressure_view view = pressure_view(admission->pressure, now_us);
 
     if (now_us - admission->reserved_us > RESERVED_US_MAX) admission->reserved_bytes = 0;
@@ -143,8 +144,8 @@ struct admission_figures admission_figures(const struct admission *admission)
 {
     if (admission == NULL) return (struct admission_figures){0};
     return (struct admission_figures){
-        .view = pressure_view(admission->pressure, sequencer_now_us()),
-        .unready = pressure_unready(admission->pressure, sequencer_now_us()),
+        .view = pressure_view(admission->pressure, clock_now_us()),
+        .unready = pressure_unready(admission->pressure, clock_now_us()),
         .refused_backlog = admission->refused_backlog,
         .refused_budget = admission->refused_budget,
     };

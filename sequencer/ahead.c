@@ -2,6 +2,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 
+#include "common/clock.h"
 #include "common/format/format.h"
 #include "rollup-kernel/host/host.h"
 #include "sequencer/internal.h"
@@ -55,7 +56,7 @@ static void on_optimistic_failed(void *context, const char *reason)
               RETRY_US / 1000000u);
     sequencer->divergences++;
     drop_optimistic(sequencer, reason);
-    sequencer->copy_retry_us = sequencer_now_us() + RETRY_US;
+    sequencer->copy_retry_us = clock_now_us() + RETRY_US;
 }
 
 static void on_follow_preblock(void *context, struct da_preblock *preblock)
@@ -86,7 +87,7 @@ static void on_follow_ended(void *context, const char *reason, uint64_t oldest)
     (void)oldest;
     if (reject_if_resuming(sequencer, reason)) return;
     drop_optimistic(sequencer, reason);
-    sequencer->copy_retry_us = sequencer_now_us() + RETRY_US;
+    sequencer->copy_retry_us = clock_now_us() + RETRY_US;
 }
 
 void sequencer_follow(struct sequencer *sequencer)

@@ -2,6 +2,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 
+#include "common/clock.h"
 #include "sequencer/internal.h"
 
 /* How often a resuming machine is asked whether it has caught up. */
@@ -73,12 +74,12 @@ static void end_copy(struct sequencer *sequencer, const char *reason)
 static void on_copied(void *context, struct durable *durable, const char *failure)
 {
     struct sequencer *sequencer = context;
-    const uint64_t took_us = sequencer_now_us() - sequencer->start.copy_us;
+    const uint64_t took_us = clock_now_us() - sequencer->start.copy_us;
 
     if (failure != NULL) {
         log_warn("optimistic: %s", failure);
         end_copy(sequencer, failure);
-        sequencer->copy_retry_us = sequencer_now_us() + took_us; /* a long copy loads the node */
+        sequencer->copy_retry_us = clock_now_us() + took_us; /* a long copy loads the node */
         return;
     }
     end_copy(sequencer, "");
@@ -109,10 +110,10 @@ static void on_kernel(void *context, struct durable *durable, const char *failur
             snprintf(reason, sizeof reason, "the rollup's kernel cannot run: %s", failure);
         end_copy(sequencer, reason);
         log_warn("optimistic: %s", sequencer->copy_reason);
-        sequencer->copy_retry_us = sequencer_now_us() + RETRY_US;
+        sequencer->copy_retry_us = clock_now_us() + RETRY_US;
     } else {
         set_reason(sequencer, "copying the state from the rollup node");
-        sequencer->start.copy_us = sequencer_now_us();
+        sequencer->start.copy_us = clock_now_us();
         sequencer->start.copy = start_copy(sequencer, on_copied, sequencer->start.block, NULL);
     }
     durable_close(durable);
@@ -135,7 +136,7 @@ static void begin_copy(struct sequencer *sequencer)
 {
     struct ahead_start *start = &sequencer->start;
 
-    if (sequencer->copying || sequencer_now_us() < sequencer->copy_retry_us) return;
+    if (sequencer->copying || clock_now_us() < sequencer->copy_retry_us) return;
     sequencer->copying = true;
     if (sequencer->state.items > 0) {
         rollup_get(sequencer->rollup, on_finalized, sequencer, "/global/block/finalized/hash");
@@ -243,7 +244,7 @@ static void begin_resume(struct sequencer *sequencer, const struct saved_state *
     } else {
         sequencer_start_machine(sequencer, durable_snapshot(saved->view), saved->base);
         resume_begin(&sequencer->start.resume, sequencer->optimistic, sequencer->prefix,
-                     sequencer_now_us());
+                     clock_now_us());
         set_reason(sequencer, "the saved state is catching up with the rollup");
         sequencer_follow(sequencer);
     }
@@ -256,7 +257,7 @@ static void keep_resuming(struct sequencer *sequencer)
     if (!sequencer_check_saved(sequencer, state->applied, &state->applied_digest)) return;
     event_add(sequencer->start.poll, &resume_poll);
     if (sequencer->copying ||
-        !resume_is_slow(&sequencer->start.resume, sequencer->optimistic, state, sequencer_now_us()))
+        !resume_is_slow(&sequencer->start.resume, sequencer->optimistic, state, clock_now_us()))
         return;
     log_warn("optimistic: the saved state is at pre-block %" PRIu64 " and the rollup at %" PRIu64
              "; the replay is stalled or slow, so a copy starts too",

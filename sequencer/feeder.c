@@ -9,6 +9,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
+#include "common/clock.h"
 #include "common/http/http.h"
 #include "common/log.h"
 #include "rollup-kernel/host/host.h"
@@ -123,7 +124,7 @@ static bool write_pages(struct feeder *feeder, const struct da_preblock *prebloc
     }
     const int error = written ? EIO : errno;
     written = written && page_index_add(feeder->index, &before, preblock->header.index, digests,
-                                        pages + 1, log_now_ms());
+                                        pages + 1, clock_wall_ms());
     free(digests);
     feeder->write_error = written ? 0 : error;
     if (log_changed(&feeder->write_logged, !written) && !written)
@@ -249,7 +250,7 @@ static void on_head(void *context, int32_t level, const char *hash)
 /* True when the pages of a pre-block are needed no longer where they are. */
 static bool may_go(const struct feeder *feeder, const struct page_list *list)
 {
-    const bool is_old = log_now_ms() >= list->written_ms + feeder->options.keep_ms;
+    const bool is_old = clock_wall_ms() >= list->written_ms + feeder->options.keep_ms;
 
     if (feeder->rollup != NULL && (!feeder->knows_applied || list->preblock > feeder->applied))
         return false;

@@ -131,8 +131,6 @@ struct sequencer {
     bool stopped; /* or closing: nothing new is begun */
 };
 
-uint64_t sequencer_now_us(void);
-
 /* Logs the alarm once and leaves the loop. */
 void sequencer_alarm(struct sequencer *sequencer, const char *text);
 

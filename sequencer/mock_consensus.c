@@ -8,9 +8,9 @@
 #include <stdlib.h>
 #include <sys/file.h>
 #include <sys/stat.h>
-#include <time.h>
 #include <unistd.h>
 
+#include "common/clock.h"
 #include "common/config/config.h"
 #include "common/crypto/hash_pages.h"
 #include "common/format/format.h"
@@ -148,10 +148,8 @@ static void take_record(struct mock *mock, const struct preblock *header, struct
 static void make_header(struct preblock *ret_header, const struct mock *mock)
 {
     struct digest manifest[MOCK_BATCHES_MAX];
-    struct timespec now;
 
-    clock_gettime(CLOCK_REALTIME, &now);
-    uint64_t ms = (uint64_t)now.tv_sec * 1000u + (uint64_t)now.tv_nsec / 1000000u;
+    uint64_t ms = clock_wall_ms();
     *ret_header = (struct preblock){
         .epoch = mock->committee->epoch,
         .index = mock->count + 1,

@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "common/clock.h"
 #include "common/format/format.h"
 #include "sequencer/da_bundle.h"
 #include "sequencer/internal.h"
@@ -123,7 +124,7 @@ void sequencer_on_post_timer(evutil_socket_t fd, short what, void *context)
     (void)fd;
     (void)what;
     if (sequencer->posting || sequencer->poster == NULL || !sequencer->has_state) return;
-    const uint64_t early = u64_minus(sequencer->post_at_us, sequencer_now_us());
+    const uint64_t early = u64_minus(sequencer->post_at_us, clock_now_us());
     if (early > 0) { /* a new head came meanwhile */
         sequencer_schedule_post(sequencer, early);
         return;
@@ -155,7 +156,7 @@ void sequencer_remember(struct sequencer *sequencer, const struct da_preblock *p
     if (sequencer->state.format >= POSTING_FORMAT_BUNDLES)
         bytes = da_record_bytes(NULL, preblock, preblock->header.batches > 0);
     sequencer->seen_bytes += bytes;
-    uint64_t now = sequencer_now_us();
+    uint64_t now = clock_now_us();
     double gap = (double)(now - sequencer->rate_us) / 1e6;
     double keep = gap < RATE_SECONDS ? 1.0 - gap / RATE_SECONDS : 0.0;
     sequencer->rate = sequencer->rate * keep + (double)bytes / RATE_SECONDS;
@@ -197,7 +198,7 @@ static void on_post_preblock(void *context, struct da_preblock *preblock)
         consensus_close_stream(sequencer->options.consensus, sequencer->post_stream);
         sequencer->post_stream = NULL;
     }
-    uint64_t now = sequencer_now_us();
+    uint64_t now = clock_now_us();
     sequencer_schedule_post(sequencer, now >= sequencer->post_at_us ? POST_GATHER_US
                                                                     : sequencer->post_at_us - now);
 }
@@ -209,7 +210,7 @@ static void on_post_ended(void *context, const char *reason, uint64_t oldest)
     (void)oldest;
     log_error("consensus: pre-blocks that the rollup needs cannot be had: %s; trying again in %u s",
               reason, RETRY_US / 1000000u);
-    sequencer->post_retry_us = sequencer_now_us() + RETRY_US;
+    sequencer->post_retry_us = clock_now_us() + RETRY_US;
     snprintf(sequencer->post_reason, sizeof sequencer->post_reason,
              "pre-blocks that the rollup needs cannot be had: %.150s", reason);
     consensus_close_stream(sequencer->options.consensus, sequencer->post_stream);
@@ -249,7 +250,7 @@ void sequencer_keep_posting(struct sequencer *sequencer)
         consensus_close_stream(sequencer->options.consensus, sequencer->post_stream);
         sequencer->post_stream = NULL;
     }
-    if (sequencer_now_us() < sequencer->post_retry_us) return;
+    if (clock_now_us() < sequencer->post_retry_us) return;
     if (sequencer->post_stream != NULL || !da_poster_wants_more(sequencer->poster)) return;
     const uint64_t next = da_poster_next(sequencer->poster);
     const struct consensus_follow follow = {

@@ -2,6 +2,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 
+#include "common/clock.h"
 #include "common/format/format.h"
 #include "sequencer/internal.h"
 
@@ -91,7 +92,7 @@ static void use_list(struct sequencer *sequencer, const struct dal_named *named,
 {
     const struct rollup_state *state = &sequencer->state;
     const struct dal_rollup rollup = {state->level, state->accepted, state->applied, named, count};
-    const uint64_t wait = u64_minus(sequencer->post_at_us, sequencer_now_us());
+    const uint64_t wait = u64_minus(sequencer->post_at_us, clock_now_us());
     const struct timeval delay = {(time_t)(wait / 1000000), (suseconds_t)(wait % 1000000)};
 
     dal_poster_head(sequencer->publisher, &rollup);

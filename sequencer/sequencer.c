@@ -3,8 +3,8 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <time.h>
 
+#include "common/clock.h"
 #include "common/format/format.h"
 #include "rollup-kernel/host/host.h"
 #include "sequencer/internal.h"
@@ -27,14 +27,6 @@ struct status_read {
     struct da_message message;
 };
 
-uint64_t sequencer_now_us(void)
-{
-    struct timespec now;
-
-    clock_gettime(CLOCK_MONOTONIC, &now);
-    return (uint64_t)now.tv_sec * 1000000u + (uint64_t)now.tv_nsec / 1000u;
-}
-
 void sequencer_alarm(struct sequencer *sequencer, const char *text)
 {
     if (sequencer->stopped) return;
@@ -51,7 +43,7 @@ static void head_read_done(struct sequencer *sequencer)
 {
     sequencer->reading = false;
     if (sequencer->stopped) return;
-    sequencer_schedule_post(sequencer, u64_minus(sequencer->post_at_us, sequencer_now_us()));
+    sequencer_schedule_post(sequencer, u64_minus(sequencer->post_at_us, clock_now_us()));
     if (sequencer->head_waits) read_next_head(sequencer);
 }
 
@@ -313,7 +305,7 @@ static void on_head(void *context, int32_t level, const char *hash)
 {
     struct sequencer *sequencer = context;
 
-    measure_level(sequencer, level, sequencer_now_us());
+    measure_level(sequencer, level, clock_now_us());
     sequencer->head_level = level;
     memcpy(sequencer->head_hash, hash, strlen(hash) + 1);
     sequencer->head_waits = true;
@@ -339,7 +331,7 @@ struct sequencer *sequencer_open(struct event_base *base, const struct sequencer
     sequencer->prefix = options->kernel_state.count > 0 ? options->kernel_state.items[0] : "";
     sequencer->epoch = options->committee->epoch;
     sequencer->level_us = LEVEL_US_INITIAL;
-    sequencer->rate_us = sequencer_now_us();
+    sequencer->rate_us = clock_now_us();
     snprintf(sequencer->copy_reason, sizeof sequencer->copy_reason,
              "the rollup was not reached yet");
     sequencer->engine = engine_new(options->kernel_cache);

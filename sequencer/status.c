@@ -1,4 +1,5 @@
 /* What the API asks of the sequencer. */
+#include "common/clock.h"
 #include "common/format/format.h"
 #include "sequencer/internal.h"
 
@@ -171,7 +172,7 @@ void sequencer_get_status(struct sequencer *sequencer, struct sequencer_status *
     sequencer_measure_ways(sequencer, &status);
     status.waits_for = find_wait(sequencer, &status);
     measure_backlog(sequencer, &status);
-    double gap = (double)(sequencer_now_us() - sequencer->rate_us) / 1e6;
+    double gap = (double)(clock_now_us() - sequencer->rate_us) / 1e6;
     status.consensus_bytes_per_second =
         sequencer->rate * (gap < RATE_SECONDS ? 1.0 - gap / RATE_SECONDS : 0.0);
     status.unready = sequencer_unready(sequencer, &status);

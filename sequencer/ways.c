@@ -1,6 +1,7 @@
 /* Where payload is on its way to the rollup, in bytes, and what the ways have cost. */
 #include <inttypes.h>
 
+#include "common/clock.h"
 #include "sequencer/internal.h"
 
 /* What L1 takes at the least, in tez: for a byte of inbox messages, and for the publication of a slot. */
@@ -109,7 +110,7 @@ static void log_way(struct sequencer *sequencer)
 void sequencer_count_ways(struct sequencer *sequencer)
 {
     const uint64_t last = u64_min(sequencer->state.applied, sequencer->tip);
-    const uint64_t now = sequencer_now_us();
+    const uint64_t now = clock_now_us();
 
     for (uint64_t index = first_after(sequencer, sequencer->counted); index <= last; index++) {
         sequencer->applied_bytes[way_of(sequencer, index)] += bytes_of(sequencer, index);

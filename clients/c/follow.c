@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "clients/c/internal.h"
+#include "common/clock.h"
 #include "proto/proto.h"
 
 /* A server may hold back what it has, or be cut off from the others: after so long without a pre-block the next one is
@@ -80,7 +81,7 @@ __attribute__((format(printf, 3, 4))) static void note_fault(struct dsn_stream *
 /* Leaves the server for the next one, which begins behind what was handed on. */
 static void turn(struct dsn_stream *stream)
 {
-    stream->silent_since_us = queue_now_us();
+    stream->silent_since_us = clock_now_us();
     stream->turning = true;
     certified_restart(stream->certified);
     client_export_next_channel(stream->export, certified_last(stream->certified));
@@ -90,7 +91,7 @@ static void take_subdag(struct dsn_stream *stream, const struct client_event *ev
 {
     char text[VERIFY_TEXT_BYTES];
 
-    stream->silent_since_us = queue_now_us();
+    stream->silent_since_us = clock_now_us();
     if (certified_take(stream->certified, text, event->id, event->subdag) == OK) return;
     note_fault(stream, event, "pre-block %llu: %s", (unsigned long long)event->id, text);
     turn(stream);
@@ -101,7 +102,7 @@ static void take_covered(struct dsn_stream *stream)
 {
     char text[VERIFY_TEXT_BYTES];
 
-    stream->silent_since_us = queue_now_us();
+    stream->silent_since_us = clock_now_us();
     if (certified_step(stream->certified, text) == OK) return;
     (void)snprintf(stream->fault, sizeof stream->fault, "; %.200s", text);
     turn(stream);
@@ -169,7 +170,7 @@ static struct client_event *wait_for_event(struct dsn_stream *stream, uint64_t d
     struct client_event *event =
         client_wait(stream->link.client, link_left_ms(u64_min(deadline_us, turn_us)));
 
-    if (event == NULL && queue_now_us() >= turn_us) turn(stream);
+    if (event == NULL && clock_now_us() >= turn_us) turn(stream);
     return event;
 }
 
@@ -187,7 +188,7 @@ enum dsn_result dsn_next(struct dsn_stream *stream,
             return fail(error, stream->ended, "the stream has ended before pre-block %llu%s",
                         (unsigned long long)index, stream->fault);
         struct client_event *event = is_late ? NULL : wait_for_event(stream, deadline_us);
-        if (event == NULL && queue_now_us() < deadline_us) continue;
+        if (event == NULL && clock_now_us() < deadline_us) continue;
         if (event == NULL)
             return fail(error, DSN_TIMEOUT, "no pre-block %llu within %u ms%s%s",
                         (unsigned long long)index, (unsigned)timeout_ms,
@@ -196,7 +197,7 @@ enum dsn_result dsn_next(struct dsn_stream *stream,
         take(stream, event);
         client_event_free(stream->link.client, event);
         is_late = certified_is_waiting(stream->certified) &&
-                  u64_minus(queue_now_us(), deadline_us) > OVERTIME_US;
+                  u64_minus(clock_now_us(), deadline_us) > OVERTIME_US;
     }
     hand_out(stream, ret_preblock);
     return DSN_OK;
@@ -234,7 +235,7 @@ enum dsn_result dsn_follow(struct dsn_stream **ret_stream,
 
     CHECK(stream != NULL);
     stream->dsn = client;
-    stream->silent_since_us = queue_now_us();
+    stream->silent_since_us = clock_now_us();
     const enum dsn_result result = link_open(&stream->link, client, ROSTER_PREBLOCKS, error);
     if (result != DSN_OK) {
         free(stream);

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "clients/c/internal.h"
+#include "common/clock.h"
 #include "proto/proto.h"
 
 /* gRPC's client would set them at the first dsn_open, when other threads may be reading the environment. */
@@ -83,10 +84,10 @@ void link_close(struct link *link)
 
 uint64_t link_deadline_us(uint32_t timeout_ms)
 {
-    return queue_now_us() + (uint64_t)timeout_ms * 1000;
+    return clock_now_us() + (uint64_t)timeout_ms * 1000;
 }
 
 int link_left_ms(uint64_t deadline_us)
 {
-    return (int)u64_min((u64_minus(deadline_us, queue_now_us()) + 999) / 1000, INT_MAX);
+    return (int)u64_min((u64_minus(deadline_us, clock_now_us()) + 999) / 1000, INT_MAX);
 }

@@ -5,7 +5,8 @@
 #include <pthread.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <time.h>
+
+#include "common/clock.h"
 
 struct access_guard {
     pthread_mutex_t lock; /* of all that follows */
@@ -128,10 +129,8 @@ static struct access_refusal judge_limit(struct access_guard *guard,
     struct access_refusal refusal = {429, "resource_exhausted",
                                      "over the rate limit of this address, try again later",
                                      "Retry-After", ""};
-    struct timespec now;
 
-    clock_gettime(CLOCK_MONOTONIC, &now);
-    const uint64_t now_ns = (uint64_t)now.tv_sec * 1000000000u + (uint64_t)now.tv_nsec;
+    const uint64_t now_ns = clock_now_ns();
     const uint64_t wait_ns = rate_table_wait_ns(guard->limits, &address, now_ns);
     if (wait_ns == 0) {
         rate_table_take(guard->limits, &address, &cost, now_ns);

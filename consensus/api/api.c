@@ -3,6 +3,7 @@
 #include <signal.h>
 #include <stdlib.h>
 
+#include "common/clock.h"
 #include "common/log.h"
 #include "consensus/api/internal.h"
 
@@ -100,13 +101,9 @@ static uint64_t next_deadline_us(const struct api *api)
 
 static void turn(struct api *api, uint64_t deadline_us)
 {
-    struct timespec wall;
-
     (void)queue_run(api->queue, deadline_us);
-    clock_gettime(CLOCK_REALTIME, &wall);
-    api->now_us = queue_now_us();
-    intake_tick(api->intake, api->now_us,
-                (uint64_t)wall.tv_sec * 1000000u + (uint64_t)wall.tv_nsec / 1000u);
+    api->now_us = clock_now_us();
+    intake_tick(api->intake, api->now_us, clock_wall_us());
     proxy_tick(api->proxy, api->now_us);
     exports_tick(api);
     submit_tick(api);
@@ -187,7 +184,7 @@ static enum status prepare(struct api *api, const struct api_options *options)
     status = mailbox_open(&api->requests, API_REQUESTS_MAX);
     if (status != OK) return status;
     api->queue = queue_open();
-    api->now_us = queue_now_us();
+    api->now_us = clock_now_us();
     return OK;
 }
 

@@ -1,17 +1,15 @@
 /* Applies the backpressure policy (common/pressure.h) to a received message. */
 #include <inttypes.h>
 #include <stdio.h>
-#include <time.h>
 
+#include "common/clock.h"
 #include "consensus/api/submit.h"
 
 bool backpressure_admit(struct submit *submit, struct refusal *refusal, size_t len)
 {
     struct api *api = submit->call->api;
-    struct timespec wall;
 
     if (api->pressure.members == 0) return true;
-    clock_gettime(CLOCK_REALTIME, &wall);
     if (submit->judged_us == 0) submit->judged_us = api->now_us;
     const struct pressure_request request = {
         /* A single transaction that is larger is refused later, as invalid. */
@@ -19,7 +17,7 @@ bool backpressure_admit(struct submit *submit, struct refusal *refusal, size_t l
         .unordered_bytes = intake_unordered_bytes(api->intake),
         .members = api->pressure.members,
         .self = api->pressure.self,
-        .wall_ms = (uint64_t)wall.tv_sec * 1000u + (uint64_t)wall.tv_nsec / 1000000u,
+        .wall_ms = clock_wall_ms(),
         .delayed_ms = (api->now_us - submit->judged_us) / 1000u,
     };
     const struct pressure_verdict verdict = pressure_judge(&api->pressure.view, &request);

@@ -2,8 +2,8 @@
  * open to everybody (api->door is NULL). */
 #include <grpc/support/alloc.h>
 #include <stdlib.h>
-#include <time.h>
 
+#include "common/clock.h"
 #include "common/format/format.h"
 #include "consensus/api/submit.h"
 
@@ -118,13 +118,6 @@ void guard_submit(struct submit *submit)
 
 /* ---- messages -------------------------------------------------------------------------------- */
 
-static uint64_t wall_ms(void)
-{
-    struct timespec now;
-    clock_gettime(CLOCK_REALTIME, &now);
-    return (uint64_t)now.tv_sec * 1000u + (uint64_t)now.tv_nsec / 1000000u;
-}
-
 static size_t count_entries(struct bytes canonical)
 {
     struct reader reader = reader_make(canonical.data, canonical.len);
@@ -164,8 +157,9 @@ bool guard_peel(struct writer *ret_payloads,
     struct door_item *items = calloc(count, sizeof *items);
 
     CHECK(items != NULL);
-    bool good = open_envelopes(items, refusal, canonical) &&
-                api_door_admit(api->door, refusal, items, count, api->now_us * 1000u, wall_ms());
+    bool good =
+        open_envelopes(items, refusal, canonical) &&
+        api_door_admit(api->door, refusal, items, count, api->now_us * 1000u, clock_wall_ms());
     for (size_t i = 0; good && i < count; i++)
         batch_append(ret_payloads, items[i].envelope.payload.data, items[i].envelope.payload.len);
     CHECK(!ret_payloads->failed);

@@ -2,6 +2,7 @@
  * run_command carries it out on the gRPC thread. */
 #include <stdlib.h>
 
+#include "common/clock.h"
 #include "consensus/api/internal.h"
 
 /* A message from the loop thread, posted to the queue. */
@@ -74,7 +75,7 @@ static void set_signer(struct api *api, const struct command *command)
 static void run_command(struct command *command)
 {
     struct api *api = command->api;
-    api->now_us = queue_now_us(); /* the thread may have slept long */
+    api->now_us = clock_now_us(); /* the thread may have slept long */
     switch (command->kind) {
     case COMMAND_EVENT:
         intake_event(api->intake, command->ticket, &command->result, api->now_us);

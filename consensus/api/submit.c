@@ -5,6 +5,8 @@
 
 #include <stdlib.h>
 
+#include "common/clock.h"
+
 static void block(struct submit *submit)
 {
     link_append(&submit->call->api->blocked, &submit->blocked);
@@ -77,7 +79,7 @@ static void take_unary(struct submit *submit, grpc_byte_buffer *message)
 static void on_unary_message(struct call *call, grpc_byte_buffer *message)
 {
     struct submit *submit = call->state;
-    call->api->now_us = queue_now_us();
+    call->api->now_us = clock_now_us();
     if (message == NULL) {
         submit_fail(submit, GRPC_STATUS_INVALID_ARGUMENT, "the call carries no message");
         return;
@@ -169,7 +171,7 @@ static void take_of_stream(struct submit *submit, grpc_byte_buffer *message)
 static void on_stream_message(struct call *call, grpc_byte_buffer *message)
 {
     struct submit *submit = call->state;
-    call->api->now_us = queue_now_us();
+    call->api->now_us = clock_now_us();
     if (message != NULL) {
         take_of_stream(submit, message);
         return;

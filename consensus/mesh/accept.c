@@ -10,6 +10,7 @@
 #include <event2/event.h>
 
 #include "common/access/access.h"
+#include "common/clock.h"
 #include "common/log.h"
 
 const char *mesh_address_text(char *ret, const struct sockaddr_storage *address)
@@ -34,7 +35,7 @@ void mesh_accept_refused(struct mesh *mesh,
                          const struct mesh_connection *connection,
                          const char *reason)
 {
-    uint64_t now_us = mesh_now_us();
+    uint64_t now_us = clock_now_us();
     char text[MESH_ADDRESS_BYTES];
 
     mesh->strangers++;

@@ -1,3 +1,4 @@
+#include "common/clock.h"
 #include "consensus/mesh/internal.h"
 
 #include <poll.h>
@@ -25,9 +26,9 @@ static bool is_flushed(struct mesh *mesh)
  * Closing earlier could reset a connection under what is still on its way. */
 static void say_goodbye(struct mesh *mesh)
 {
-    uint64_t until_us = mesh_now_us() + MESH_CLOSE_US_MAX;
+    uint64_t until_us = clock_now_us() + MESH_CLOSE_US_MAX;
 
-    while (!is_flushed(mesh) && !mesh->is_past && mesh_now_us() < until_us) {
+    while (!is_flushed(mesh) && !mesh->is_past && clock_now_us() < until_us) {
         (void)poll(NULL, 0, LOOK_MS);
     }
     for (uint32_t i = 0; i < mesh->options.committee->count * MESH_LINKS; i++) {

@@ -7,6 +7,7 @@
 
 #include <event2/event.h>
 
+#include "common/clock.h"
 #include "common/congestion.h"
 #include "common/log.h"
 
@@ -125,7 +126,7 @@ static void on_rested(evutil_socket_t fd, short what, void *context)
 /* True when the link is beyond its budget: it is read again when a little is back. */
 static bool rests(struct mesh_connection *connection)
 {
-    const uint64_t over_us = u64_minus(connection->slot->spent_us, mesh_now_us() + MESH_BUDGET_US);
+    const uint64_t over_us = u64_minus(connection->slot->spent_us, clock_now_us() + MESH_BUDGET_US);
     const uint64_t rest_us = over_us + 4 * MESH_WAKE_US;
     const struct timeval rest = {(time_t)(rest_us / 1000000), (suseconds_t)(rest_us % 1000000)};
 
@@ -225,7 +226,7 @@ struct mesh_connection *mesh_connection_new(struct mesh *mesh,
                                         .dialled = slot != NULL,
                                         .peer = slot == NULL ? 0 : slot->peer};
     connection->address = *address;
-    connection->deadline_us = mesh_now_us() + mesh->options.handshake_us_max;
+    connection->deadline_us = clock_now_us() + mesh->options.handshake_us_max;
     connection->nonce = random_u64();
     mesh_queue_init(&connection->queue, mesh->options.queue_bytes_max[kind]);
     if (mesh_stream_open(&connection->stream, &mesh->pool, fd, &connection->pin) != OK) {

@@ -9,6 +9,7 @@
 #include <event2/event.h>
 
 #include "common/access/access.h"
+#include "common/clock.h"
 #include "common/congestion.h"
 #include "common/log.h"
 
@@ -99,7 +100,7 @@ static uint64_t *reserve_of(const struct visit *visit)
 static bool begin_answer(struct visit *visit)
 {
     struct gate *gate = visit->gate;
-    const uint64_t begun_us = mesh_now_us();
+    const uint64_t begun_us = clock_now_us();
     const bool is_flood = gate->spent_us > begun_us + MESH_BUDGET_US;
     const uint64_t price = is_flood ? ANSWER_PRICE * RESERVES : ANSWER_PRICE;
     uint64_t *spent_us = is_flood ? reserve_of(visit) : &gate->spent_us;
@@ -121,7 +122,7 @@ static bool begin_answer(struct visit *visit)
     }
     free(answer.data);
     *spent_us = u64_max(*spent_us, begun_us) +
-                u64_min(price * (mesh_now_us() - begun_us), MESH_BUDGET_US / 2);
+                u64_min(price * (clock_now_us() - begun_us), MESH_BUDGET_US / 2);
     return answers;
 }
 
@@ -198,7 +199,7 @@ static void begin_visit(struct gate *gate,
     *visit = (struct visit){.gate = gate,
                             .kind = kind,
                             .address = *address,
-                            .deadline_us = mesh_now_us() + MESH_HANDSHAKE_US_MAX};
+                            .deadline_us = clock_now_us() + MESH_HANDSHAKE_US_MAX};
     visit->event = event_new(gate->options.base, fd, EV_READ | EV_PERSIST, on_visit, visit);
     CHECK(visit->event != NULL);
     (void)event_add(visit->event, NULL);
@@ -249,7 +250,7 @@ static void on_tick(evutil_socket_t fd, short what, void *context)
 
     for (uint32_t kind = 0; kind < MESH_LINKS; kind++)
         (void)event_add(gate->listeners[kind], NULL);
-    while (gate->visits_count > 0 && gate->visits[0]->deadline_us < mesh_now_us())
+    while (gate->visits_count > 0 && gate->visits[0]->deadline_us < clock_now_us())
         leave(gate->visits[0], NULL);
     if (gate->visits_count > 0) (void)evtimer_add(gate->tick, &tick);
 }

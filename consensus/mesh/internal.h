@@ -161,7 +161,6 @@ struct mesh {
 };
 
 /* mesh.c */
-uint64_t mesh_now_us(void);
 struct mesh_slot *mesh_slot_at(const struct mesh *mesh, authority_t peer, enum mesh_link kind);
 void mesh_sweep(struct mesh *mesh);
 void mesh_sweep_soon(struct mesh *mesh);

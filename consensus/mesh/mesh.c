@@ -5,23 +5,15 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/ioctl.h>
-#include <time.h>
 
 #include <event2/event.h>
 
+#include "common/clock.h"
 #include "common/log.h"
 #include "consensus/mesh/internal.h"
 
 /* A tick is an eighth of the shorter of the two time limits, so both are kept to 13 %. */
 #define TICKS_PER_LIMIT 8u
-
-uint64_t mesh_now_us(void)
-{
-    struct timespec now;
-
-    CHECK(clock_gettime(CLOCK_MONOTONIC, &now) == 0);
-    return (uint64_t)now.tv_sec * 1000000 + (uint64_t)now.tv_nsec / 1000;
-}
 
 const char *mesh_link_name(enum mesh_link kind)
 {
@@ -97,7 +89,7 @@ static void on_flush_bulk(evutil_socket_t fd, short what, void *context)
 static void on_tick(evutil_socket_t fd, short what, void *context)
 {
     struct mesh *mesh = context;
-    uint64_t now_us = mesh_now_us();
+    uint64_t now_us = clock_now_us();
     size_t count = (size_t)mesh->options.committee->count * MESH_LINKS;
 
     (void)fd, (void)what;
@@ -203,7 +195,7 @@ enum status mesh_open(struct mesh **ret_mesh,
 
     CHECK(mesh != NULL);
     mesh->options = *options;
-    mesh->opened_us = mesh_now_us();
+    mesh->opened_us = clock_now_us();
     TAILQ_INIT(&mesh->dirty[MESH_CONTROL]);
     TAILQ_INIT(&mesh->dirty[MESH_BULK]);
     TAILQ_INIT(&mesh->pending);
@@ -283,7 +275,7 @@ void mesh_cut(struct mesh *mesh, authority_t peer, enum mesh_link link, const ch
 {
     struct mesh_slot *slot = mesh_slot_at(mesh, peer, link);
 
-    slot->barred_until_us = mesh_now_us() + MESH_BAR_US;
+    slot->barred_until_us = clock_now_us() + MESH_BAR_US;
     if (slot->current != NULL) mesh_connection_kill(slot->current, reason);
 }
 
@@ -291,7 +283,7 @@ void mesh_charge(struct mesh *mesh, authority_t peer, enum mesh_link link, uint6
 {
     struct mesh_slot *slot = mesh_slot_at(mesh, peer, link);
 
-    slot->spent_us = u64_max(slot->spent_us, mesh_now_us()) + cost_us;
+    slot->spent_us = u64_max(slot->spent_us, clock_now_us()) + cost_us;
 }
 
 void mesh_pause(struct mesh *mesh, authority_t peer, enum mesh_link link, bool pause)

@@ -9,6 +9,7 @@
 
 #include <event2/event.h>
 
+#include "common/clock.h"
 #include "common/congestion.h"
 #include "common/log.h"
 
@@ -18,7 +19,7 @@
 /* Logs what is wrong with a link when it is not what was logged last. */
 static void note(struct mesh_slot *slot, const char *reason)
 {
-    if (mesh_now_us() < slot->mesh->opened_us + START_US &&
+    if (clock_now_us() < slot->mesh->opened_us + START_US &&
         strstr(reason, strerrordesc_np(ECONNREFUSED)) != NULL)
         return;
     if (slot->mesh->is_past) return;
@@ -142,7 +143,7 @@ void mesh_slot_dial(struct mesh_slot *slot)
 /* A paused link is not read, so nothing can be said of it. */
 bool mesh_slot_admits(struct mesh_slot *slot, struct mesh_connection *connection)
 {
-    if (!connection->pin.dialled && mesh_now_us() < slot->barred_until_us) {
+    if (!connection->pin.dialled && clock_now_us() < slot->barred_until_us) {
         mesh_connection_kill(connection, "it was cut a moment ago");
         return false;
     }
@@ -152,7 +153,7 @@ bool mesh_slot_admits(struct mesh_slot *slot, struct mesh_connection *connection
         return false;
     }
     slot->rival = connection;
-    slot->rival_us = mesh_now_us();
+    slot->rival_us = clock_now_us();
     mesh_transfer_ping(slot->current, slot->rival_us);
     return false;
 }
@@ -202,7 +203,7 @@ void mesh_slot_adopt(struct mesh_slot *slot, struct mesh_connection *connection)
 
     slot->is_unproven = false;
     slot->status.connections++;
-    slot->up_since_us = mesh_now_us();
+    slot->up_since_us = clock_now_us();
     slot->next_ping_us = slot->up_since_us;
     slot->ping_us = 0;
     slot->reason[0] = '\0';
@@ -219,7 +220,8 @@ void mesh_slot_lose(struct mesh_slot *slot,
 {
     if (slot->current == connection) {
         slot->current = NULL;
-        if (mesh_now_us() - slot->up_since_us >= MESH_STABLE_US) slot->retry_us = MESH_RETRY_US_MIN;
+        if (clock_now_us() - slot->up_since_us >= MESH_STABLE_US)
+            slot->retry_us = MESH_RETRY_US_MIN;
     }
     if (slot->dialling == connection) slot->dialling = NULL;
     if (slot->rival == connection) slot->rival = NULL;

@@ -4,6 +4,7 @@
 
 #include <event2/event.h>
 
+#include "common/clock.h"
 #include "consensus/core/core.h"
 
 #define PING_BYTES 9u
@@ -31,7 +32,7 @@ static void handle_ping(struct mesh_connection *connection, struct bytes body)
     struct reader reader = reader_make(body.data, body.len);
     uint8_t kind = reader_u8(&reader);
     uint64_t time = reader_u64(&reader);
-    uint64_t now_us = mesh_now_us();
+    uint64_t now_us = clock_now_us();
 
     if (!reader_done(&reader)) {
         mesh_connection_kill(connection, "its ping is malformed");
@@ -213,7 +214,7 @@ void mesh_transfer_send(struct mesh_connection *connection)
 {
     struct mesh_stream *stream = &connection->stream;
     bool may_encrypt = connection->state == MESH_GREETING || connection->state == MESH_UP;
-    uint64_t now_us = connection->mesh->is_closing ? UINT64_MAX : mesh_now_us();
+    uint64_t now_us = connection->mesh->is_closing ? UINT64_MAX : clock_now_us();
     size_t sent = 0;
 
     if (connection->state == MESH_CONNECTING || connection->state == MESH_DEAD) return;
@@ -243,7 +244,7 @@ void mesh_transfer_send(struct mesh_connection *connection)
 bool mesh_transfer_queue(struct mesh_connection *connection, struct buffer *frame)
 {
     const struct mesh_slot *slot = connection->slot;
-    uint64_t due_us = slot == NULL || slot->delay_us == 0 ? 0 : mesh_now_us() + slot->delay_us;
+    uint64_t due_us = slot == NULL || slot->delay_us == 0 ? 0 : clock_now_us() + slot->delay_us;
 
     if (!mesh_queue_push(&connection->queue, frame, due_us)) return false;
     if (!connection->write_armed) mesh_mark_dirty(connection);

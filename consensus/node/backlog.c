@@ -2,6 +2,7 @@
 
 #include <stdlib.h>
 
+#include "common/clock.h"
 #include "consensus/node/internal.h"
 #include "consensus/node/rollup_watch.h"
 
@@ -13,7 +14,7 @@ static void publish(struct node *node)
     struct backlog *backlog = &node->backlog;
     const struct epoch *epoch = epochs_present(node);
 
-    backlog->view = pressure_view(backlog->pressure, node_now_us());
+    backlog->view = pressure_view(backlog->pressure, clock_now_us());
     backlog->view.is_stale = !rollup_watch_is_current(backlog->watch);
     if (epoch != NULL && backlog->view.level_bytes > 0)
         api_set_pressure(node->api, &backlog->view, epoch->file.committee.count, epoch->seat.self);
@@ -23,14 +24,14 @@ static void on_poll(void *context, const struct pressure_head *head)
 {
     struct node *node = context;
 
-    if (head != NULL) pressure_note_head(node->backlog.pressure, head, node_now_us());
+    if (head != NULL) pressure_note_head(node->backlog.pressure, head, clock_now_us());
     publish(node);
 }
 
 void backlog_add(struct node *node, const struct preblock *header)
 {
     if (node->backlog.pressure == NULL) return;
-    pressure_note_ordered(node->backlog.pressure, header->index, header->bytes, node_now_us());
+    pressure_note_ordered(node->backlog.pressure, header->index, header->bytes, clock_now_us());
     publish(node);
 }
 
@@ -49,7 +50,7 @@ static void recover(struct node *node, const struct epoch *epoch)
             continue;
         if (preblock_record_open(&record, (struct bytes){row, len}) == OK)
             pressure_note_ordered(node->backlog.pressure, index, record.header.bytes,
-                                  node_now_us());
+                                  clock_now_us());
         free(row);
     }
 }

@@ -6,6 +6,7 @@
 #include <inttypes.h>
 #include <stdlib.h>
 
+#include "common/clock.h"
 #include "common/log.h"
 #include "consensus/node/executed_file.h"
 #include "consensus/node/internal.h"
@@ -81,8 +82,8 @@ static void ask_peers(struct epoch *epoch)
     uint8_t body[QUESTION_BYTES];
     struct writer writer = writer_make(body, sizeof body);
 
-    if (present == NULL || (!is_first && node_now_us() - epoch->asked_us < ASK_EVERY_US)) return;
-    epoch->asked_us = node_now_us();
+    if (present == NULL || (!is_first && clock_now_us() - epoch->asked_us < ASK_EVERY_US)) return;
+    epoch->asked_us = clock_now_us();
     if (is_first) return;
     if (epoch->outcome == NULL) epoch->outcome = calloc(1, sizeof *epoch->outcome);
     CHECK(epoch->outcome != NULL);

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <sys/mman.h>
 
+#include "common/clock.h"
 #include "common/log.h"
 #include "consensus/node/internal.h"
 
@@ -43,7 +44,7 @@ static bool is_urgent(const struct epoch *epoch, const struct core_action *actio
 static void take_action(struct epoch *epoch, const struct core_action *action)
 {
     if (is_record(action)) {
-        if (store_batch_count(epoch->batch) == 0) epoch->batch_since_us = node_now_us();
+        if (store_batch_count(epoch->batch) == 0) epoch->batch_since_us = clock_now_us();
         store_batch_add(epoch->batch, action);
     } else if (rests_on_no_record(action) && !epoch->batch_awaited) {
         epoch_perform(epoch, action);
@@ -82,8 +83,8 @@ void epoch_feed(struct epoch *epoch, struct core_event *event)
     struct core_actions actions;
 
     if (epoch->node->stopping || migrator_is_waiting(epoch->node)) return;
-    event->now_us = node_now_us();
-    event->wall_ms = node_wall_ms();
+    event->now_us = clock_now_us();
+    event->wall_ms = clock_wall_ms();
     event->report = epoch->node->bridge.count;
     event->batch_due_us = in_time_batch_due_us(epoch, event->now_us);
     event->slower = epoch->node->tempo.doublings;
@@ -110,7 +111,7 @@ void epoch_feed_message(struct epoch *epoch, authority_t peer, struct bytes mess
     if (outbox_is_full(epoch->outbox)) return;
     if (node_prechecks(epoch->node))
         precheck_message(epoch->node->precheck, &epoch->file.committee, epoch->seat.self, peer,
-                         message, node_now_us());
+                         message, clock_now_us());
     epoch_feed(epoch,
                &(struct core_event){.kind = CORE_EVENT_MESSAGE, .peer = peer, .message = message});
 }
@@ -119,7 +120,7 @@ void epoch_feed_message(struct epoch *epoch, authority_t peer, struct bytes mess
  * the next header lacks nothing but its batch: that would wait for two synced writes. */
 static bool batch_may_wait(struct epoch *epoch)
 {
-    const uint64_t now_us = node_now_us();
+    const uint64_t now_us = clock_now_us();
     uint64_t until_us = epoch->batch_since_us + LAZY_US;
 
     if (epoch->batch_awaited)
@@ -159,7 +160,7 @@ static bool is_hushed(struct epoch *epoch)
     const struct outbox_item *next = outbox_first(epoch->outbox);
 
     if (next == NULL || next->action.kind != CORE_ACTION_BROADCAST) return false;
-    if (epoch->hush.until_us <= node_now_us()) return false;
+    if (epoch->hush.until_us <= clock_now_us()) return false;
     node_arm(epoch->hush_timer, epoch->hush.until_us);
     return true;
 }

@@ -12,6 +12,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "common/clock.h"
 #include "common/log.h"
 #include "consensus/node/internal.h"
 
@@ -230,7 +231,7 @@ static void take_own_handover(struct node *node)
 static void note_end(struct epoch *epoch)
 {
     epoch->end = lineage_end(epoch->node->network->lineage, epoch->number);
-    epoch->retirement.progress_us = node_now_us();
+    epoch->retirement.progress_us = clock_now_us();
     if (epoch->end != NULL)
         marks_note_end(&epoch->node->marks, store_number(storage_store(epoch->storage), META_FLOOR),
                        epoch->end->last.round);
@@ -321,7 +322,7 @@ static bool is_to_retire(struct epoch *epoch, uint64_t carried)
         .has_alarm = epoch->alarm != NULL,
         .is_present_ready = present != NULL && present->ready,
     };
-    return retirement_is_due(&epoch->retirement, &ended, node_now_us());
+    return retirement_is_due(&epoch->retirement, &ended, clock_now_us());
 }
 
 static enum status retire(struct epoch *epoch, struct error_line *error)
@@ -361,7 +362,7 @@ static void leave(struct node *node)
     if (node->newest == NULL || node->newest->end == NULL) {
         node->left_us = 0;
     } else if (node->left_us == 0) {
-        node->left_us = node_now_us();
+        node->left_us = clock_now_us();
         log_warn("node: no member of epoch %" PRIu64
                  " has our keys; serving pre-blocks up to %" PRIu64 " until %s",
                  newest_number(node), node->newest->end->last.index,
@@ -369,7 +370,7 @@ static void leave(struct node *node)
                  : is_expected(node) ? "the new keys of this member are beside the old ones"
                                      : "it is stopped, as no --retain-for names a rollup");
     } else if (may_end && hold_last_free(node->hold) >= node->newest->end->last.index &&
-               node_now_us() - node->left_us >= LEAVING_US_MIN) {
+               clock_now_us() - node->left_us >= LEAVING_US_MIN) {
         node_stop(node, OK,
                   "it is no member any more, and the rollups have its last pre-block for good");
     }
@@ -385,7 +386,7 @@ static void look_ahead(struct node *node)
                                    ? SCOUT_US_UNWELL
                                    : SCOUT_US_CALM;
 
-    scout_ask(&node->scout, &node->network->newest, node_now_us(), period_us);
+    scout_ask(&node->scout, &node->network->newest, clock_now_us(), period_us);
     if (awaits || (present != NULL && present->ready && node->taker != present))
         evtimer_add(node->succession, &(struct timeval){.tv_usec = SCOUT_US_EAGER});
 }
@@ -444,7 +445,7 @@ enum status epochs_open(struct node *node, char *ret_error)
     node->succession = evtimer_new(node->base, on_succession, node);
     node->told = first_number(node);
     node->last = UINT64_MAX;
-    node->scout.turn = (uint32_t)node_now_us();
+    node->scout.turn = (uint32_t)clock_now_us();
     enum status status = migrator_open(node, &error);
     if (status == OK) status = history_open(node, &error);
     if (status == OK) status = open_stores(node, &error);

@@ -2,6 +2,7 @@
 
 #include <stdlib.h>
 
+#include "common/clock.h"
 #include "common/log.h"
 #include "consensus/node/internal.h"
 
@@ -97,7 +98,7 @@ void exports_want(struct exports *exports, uint64_t index, bool certified)
         return;
     }
     exports->wants[exports->wants_count++] =
-        (struct want){.index = index, .since_us = node_now_us(), .certified = certified};
+        (struct want){.index = index, .since_us = clock_now_us(), .certified = certified};
     begin_reads(exports);
 }
 
@@ -154,7 +155,7 @@ enum status exports_completed(struct exports *exports, struct storage_request *r
     CHECK(want != NULL);
     if (status == OK) {
         api_post_pieces(exports->options.api, want->index, want->certified, request->subdag);
-        latency_add(&exports->handed_out, node_now_us() - want->since_us);
+        latency_add(&exports->handed_out, clock_now_us() - want->since_us);
         drop_want(exports, want);
     } else if (!begin_repair(exports, want, request)) {
         give_up(exports, want, status_text(status));

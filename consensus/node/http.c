@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
+#include "common/clock.h"
 #include "common/crypto/hash_pages.h"
 #include "common/format/format.h"
 #include "common/metrics.h"
@@ -34,7 +35,7 @@ static void get_metrics(void *context, struct http_request *request)
 static bool is_alive(struct snapshot *ret, struct node *node, struct http_request *request)
 {
     snapshot_read(ret, node->board);
-    const uint64_t age_us = u64_minus(node_now_us(), ret->taken_us);
+    const uint64_t age_us = u64_minus(clock_now_us(), ret->taken_us);
     if (age_us <= SNAPSHOT_AGE_US_MAX) return true;
     http_fail(request, 503, "hangs", "the node has done nothing for %" PRIu64 " s",
               age_us / 1000000u);
@@ -156,11 +157,11 @@ static void get_status(void *context, struct http_request *request)
     put(json, "missing_preblocks", snapshot.missing_preblocks);
     put(json, "clock_behind_ms", snapshot.clock_behind_ms);
     put(json, "clock_ahead_ms", status->clock_fast_ms);
-    put(json, "uptime_s", (node_now_us() - node->started_us) / 1000000u);
+    put(json, "uptime_s", (clock_now_us() - node->started_us) / 1000000u);
     put(json, "store_bytes", snapshot.storage.store_bytes);
     put(json, "batch_log_bytes", snapshot.storage.log.bytes);
     put(json, "disk_free_bytes", metrics_disk_free(node->options.data_directory));
-    put(json, "time_ms", node_wall_ms());
+    put(json, "time_ms", clock_wall_ms());
     json_object_set_new(json, "sync",
                         json_string(node->options.sync == SYNC_ALWAYS ? "always" : "process"));
     json_object_set_new(json, "submissions", submissions_json(&snapshot.api));
@@ -258,7 +259,7 @@ static json_t *anchors_json(struct store *store, round_t from)
 /* Sleeps until it is the caller's turn. False when too many wait already. */
 static bool wait_for_turn(struct node *node)
 {
-    const uint64_t now_us = node_now_us();
+    const uint64_t now_us = clock_now_us();
 
     pthread_mutex_lock(&node->dag_lock);
     const uint64_t turn_us = u64_max(now_us, node->dag_turn_us);

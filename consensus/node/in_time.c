@@ -1,9 +1,10 @@
 /* What is timed by the next own header or votes: sealing where rounds are long (sealing.h), and the attestation that waits. */
+#include "common/clock.h"
 #include "consensus/node/internal.h"
 
 static void hold(struct epoch *epoch)
 {
-    api_post_hold(epoch->node->api, u64_minus(sealing_end_us(&epoch->sealing), node_now_us()));
+    api_post_hold(epoch->node->api, u64_minus(sealing_end_us(&epoch->sealing), clock_now_us()));
 }
 
 static void seal(struct epoch *epoch)
@@ -25,7 +26,7 @@ void in_time_plan(struct epoch *epoch)
     const uint64_t header_us =
         epoch == epoch->node->taker ? core_header_expected_us(epoch->core) : UINT64_MAX;
 
-    if (sealing_is_overtaken(&epoch->sealing, header_us, node_now_us())) {
+    if (sealing_is_overtaken(&epoch->sealing, header_us, clock_now_us())) {
         seal(epoch);
         hold(epoch);
     }
@@ -77,7 +78,7 @@ static void park(struct epoch *epoch, struct buffer *frame)
     if (wait_us == 0)
         send_parked(epoch);
     else
-        node_arm(epoch->park_timer, node_now_us() + wait_us);
+        node_arm(epoch->park_timer, clock_now_us() + wait_us);
 }
 
 void in_time_broadcast(struct epoch *epoch, struct buffer *frame)

@@ -173,11 +173,9 @@ struct node {
     uint64_t steps;
 };
 
-uint64_t node_now_us(void);
-uint64_t node_wall_ms(void);
 void node_free_event(struct event *event); /* NULL is fine */
 
-/* Sets the timer, on the clock of node_now_us; UINT64_MAX: never. */
+/* Sets the timer, on the clock of clock_now_us; UINT64_MAX: never. */
 void node_arm(struct event *timer, uint64_t deadline);
 
 /* The beat while the tempo stretches it; else 0. */

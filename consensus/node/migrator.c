@@ -2,6 +2,7 @@
 #include <inttypes.h>
 #include <stdlib.h>
 
+#include "common/clock.h"
 #include "common/log.h"
 #include "consensus/migration/migration.h"
 #include "consensus/node/internal.h"
@@ -245,8 +246,8 @@ static void remind(const struct node *node, bool is_fetched)
     char names[200] = "";
     size_t len = 0;
 
-    if (node_now_us() - migrator->reminded_us < REMINDER_US) return;
-    migrator->reminded_us = node_now_us();
+    if (clock_now_us() - migrator->reminded_us < REMINDER_US) return;
+    migrator->reminded_us = clock_now_us();
     for (authority_t i = 0; i < migrator->file->committee.count && len < sizeof names; i++)
         if (!authority_set_has(heard, i) && !authority_set_has(&node->options.migrate_without, i))
             len += (size_t)snprintf(names + len, sizeof names - len, " %s",
@@ -356,7 +357,7 @@ enum status migrator_open(struct node *node, struct error_line *error)
     if (!migrator_is_waiting(node)) return OK;
     if (lineage_newest(migration->lineage) != lineage_first(migration->lineage))
         return cannot_follow(error, "the committee has changed before this member migrated");
-    migrator->reminded_us = node_now_us();
+    migrator->reminded_us = clock_now_us();
     migrator->reports.of[migration->self] = migration->own;
     authority_set_add(&migrator->reports.known, migration->self);
     return OK;

@@ -8,6 +8,7 @@
 #include <stdlib.h>
 #include <sys/stat.h>
 
+#include "common/clock.h"
 #include "common/log.h"
 #include "common/membership/membership.h"
 #include "consensus/node/internal.h"
@@ -76,7 +77,7 @@ static enum status hold(struct node *node,
     const size_t capacity = 1 + motion->change.bytes.len + QUORUM_BYTES_MAX;
     struct held_motion *held;
     uint32_t mover, count = 0;
-    const uint64_t now_ms = is_exempt ? UINT64_MAX : node_wall_ms();
+    const uint64_t now_ms = is_exempt ? UINT64_MAX : clock_wall_ms();
     const enum status status = motion_judge(&mover, motion, node->network, now_ms, error);
 
     if (status != OK) return status;

@@ -9,25 +9,12 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "common/clock.h"
 #include "common/log.h"
 #include "common/supervisor.h"
 #include "consensus/core/core.h"
 #include "consensus/node/internal.h"
 #include "consensus/node/processors.h"
-
-uint64_t node_now_us(void)
-{
-    struct timespec now;
-    clock_gettime(CLOCK_MONOTONIC, &now);
-    return (uint64_t)now.tv_sec * 1000000u + (uint64_t)now.tv_nsec / 1000u;
-}
-
-uint64_t node_wall_ms(void)
-{
-    struct timespec now;
-    clock_gettime(CLOCK_REALTIME, &now);
-    return (uint64_t)now.tv_sec * 1000u + (uint64_t)now.tv_nsec / 1000000u;
-}
 
 void node_stop(struct node *node, enum status result, const char *why)
 {
@@ -95,7 +82,7 @@ bool node_prechecks(const struct node *node)
 static void keep_tempo(struct node *node)
 {
     api_set_share(node->api, node->tempo.share_bytes);
-    if (tempo_note(&node->tempo, node_now_us(), tempo_waited_us()))
+    if (tempo_note(&node->tempo, clock_now_us(), tempo_waited_us()))
         api_set_slower(node->api, node->tempo.doublings);
 }
 
@@ -238,7 +225,7 @@ enum status node_open(struct node **ret_node, char *ret_error, const struct node
     node->options = *options;
     node->network = options->network;
     node->entry = options->entry;
-    node->started_us = node_now_us();
+    node->started_us = clock_now_us();
     node->base = open_base();
     node->board = snapshot_board_new();
     CHECK(pthread_mutex_init(&node->dag_lock, NULL) == 0);
@@ -279,7 +266,7 @@ bool node_restarts(const struct node *node)
 
 void node_arm(struct event *timer, uint64_t deadline)
 {
-    uint64_t wait = u64_minus(deadline, node_now_us());
+    uint64_t wait = u64_minus(deadline, clock_now_us());
     struct timeval timeout = {(time_t)(wait / 1000000u), (suseconds_t)(wait % 1000000u)};
 
     if (deadline == UINT64_MAX)

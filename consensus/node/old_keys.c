@@ -3,12 +3,13 @@
  * At first those of that epoch: its members are finishing it, and a machine that has left has no others. A little after
  * a handover, those that it names for the same members. So who has stolen a key loses all links, and its owner, however
  * late, catches up with the new one. The time is the handover's own, the same for all and after each start. */
+#include "common/clock.h"
 #include "consensus/node/internal.h"
 
 /* The newest epoch that began long enough ago, but none before `number`. */
 static uint64_t settled_epoch(const struct node *node, uint64_t number)
 {
-    const uint64_t before_ms = u64_minus(node_wall_ms(), node->options.old_keys_us / 1000);
+    const uint64_t before_ms = u64_minus(clock_wall_ms(), node->options.old_keys_us / 1000);
     const struct handover *end;
 
     while ((end = lineage_end(node->network->lineage, number)) != NULL &&

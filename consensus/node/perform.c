@@ -1,3 +1,4 @@
+#include "common/clock.h"
 #include "common/log.h"
 #include "consensus/core/core.h"
 #include "consensus/node/internal.h"
@@ -41,12 +42,12 @@ static void perform_deliver(struct epoch *epoch, const struct core_action *actio
     backlog_add(epoch->node, &record.header);
     worker_delivered(epoch->worker, &record);
     if (epoch->next == NULL)
-        preblock_latency_made(&epoch->node->preblocks, action->index, node_now_us());
+        preblock_latency_made(&epoch->node->preblocks, action->index, clock_now_us());
     CHECK(action->index == epoch->made + 1);
     if (preblock_is_handover(&record.header)) epoch->last = action->index;
     epoch->made = action->index;
     hush_note_preblock(&epoch->hush, record.header.round, node_stretched_beat_us(epoch->node),
-                       node_now_us());
+                       clock_now_us());
     history_post_tip(epoch->node);
 }
 
@@ -95,7 +96,7 @@ void epoch_perform(struct epoch *epoch, const struct core_action *action)
         break;
     case CORE_ACTION_CERTIFY:
         if (epoch->next == NULL)
-            preblock_latency_certified(&epoch->node->preblocks, action->index, node_now_us());
+            preblock_latency_certified(&epoch->node->preblocks, action->index, clock_now_us());
         epoch->certified = u64_max(epoch->certified, action->index);
         backfill_note_certified(epoch->backfill, action->index);
         history_post_tip(epoch->node);

@@ -1,6 +1,7 @@
 #include <netinet/in.h>
 #include <stdio.h>
 
+#include "common/clock.h"
 #include "common/log.h"
 #include "consensus/node/internal.h"
 
@@ -76,7 +77,7 @@ static bool may_log_clock(struct clock_watch *watch, uint64_t now_us)
 static uint64_t watch_clock(struct node *node, const struct core_status *status)
 {
     struct clock_watch *watch = &node->clock;
-    const uint64_t now_us = node_now_us();
+    const uint64_t now_us = clock_now_us();
 
     if (status->clock_waits != watch->waits) watch->seen_us = now_us;
     watch->waits = status->clock_waits;
@@ -122,7 +123,7 @@ void node_publish(struct node *node)
 {
     const struct transfer_status transfer = transfer_status(node->transfer);
     struct snapshot snapshot = {
-        .taken_us = node_now_us(),
+        .taken_us = clock_now_us(),
         .newest_epoch = node->network->newest.committee.epoch,
         .spare_members = -1,
         .preblocks_certified = node->preblocks.latency,

@@ -1,6 +1,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "common/clock.h"
 #include "common/log.h"
 #include "consensus/core/core.h"
 #include "consensus/node/internal.h"
@@ -34,7 +35,7 @@ static enum status recover_table(struct epoch *epoch, enum core_table table, uin
 enum status epoch_recover(struct epoch *epoch, char *ret_error)
 {
     uint64_t records = 0;
-    uint64_t begun = node_now_us();
+    uint64_t begun = clock_now_us();
 
     for (int table = 0; table < CORE_TABLES; table++) {
         enum status status = recover_table(epoch, (enum core_table)table, &records);
@@ -49,7 +50,7 @@ enum status epoch_recover(struct epoch *epoch, char *ret_error)
     if (records > 1) /* more than its rule */
 
         log_info("node: recovered %llu records in %llu ms", (unsigned long long)records,
-                 (unsigned long long)(node_now_us() - begun) / 1000);
+                 (unsigned long long)(clock_now_us() - begun) / 1000);
     return OK;
 }
 

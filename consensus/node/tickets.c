@@ -2,6 +2,7 @@
 
 #include <stdlib.h>
 
+#include "common/clock.h"
 #include "common/digest_index.h"
 #include "consensus/node/internal.h"
 
@@ -46,7 +47,7 @@ void tickets_add(struct tickets *tickets, uint64_t ticket, const struct digest *
 {
     struct ticket *entry = malloc(sizeof *entry);
     CHECK(entry != NULL);
-    *entry = (struct ticket){.number = ticket, .sealed_us = node_now_us()};
+    *entry = (struct ticket){.number = ticket, .sealed_us = clock_now_us()};
     digest_index_add(tickets->all, digest, entry);
 }
 
@@ -62,7 +63,7 @@ void tickets_move(struct tickets *tickets, const struct digest *from, const stru
 static void note_step(struct latency *latency, uint64_t *at_us, uint64_t since_us)
 {
     if (*at_us != 0) return;
-    *at_us = node_now_us();
+    *at_us = clock_now_us();
     if (since_us != 0) latency_add(latency, *at_us - since_us);
 }
 

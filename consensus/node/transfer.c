@@ -2,6 +2,7 @@
 #include <inttypes.h>
 #include <stdlib.h>
 
+#include "common/clock.h"
 #include "common/log.h"
 #include "consensus/node/internal.h"
 #include "proto/proto.h"
@@ -148,7 +149,7 @@ static void step_fetch(struct transfer *transfer)
                  mesh_is_up(epoch->mesh, peer, MESH_CONTROL) &&
                  mesh_is_up(epoch->mesh, peer, MESH_BULK))
             authority_set_add(&peers.reachable, peer);
-    fetch_step(&transfer->fetch, &ranges, &peers, node_now_us());
+    fetch_step(&transfer->fetch, &ranges, &peers, clock_now_us());
     log_state(transfer);
 }
 
@@ -195,9 +196,9 @@ static void find_anchor(void *context, uint64_t index)
     const struct digest *known = known_digest(transfer->node, index);
 
     if (is_unlinked(transfer->node, index))
-        fetch_set_anchor(&transfer->fetch, NULL, node_now_us());
+        fetch_set_anchor(&transfer->fetch, NULL, clock_now_us());
     else if (known != NULL || !history_read(transfer->node, index + 1, false, &transfer->fetch))
-        fetch_set_anchor(&transfer->fetch, known, node_now_us());
+        fetch_set_anchor(&transfer->fetch, known, clock_now_us());
 }
 
 /* `successor`: the pre-block above the hole; NULL: it could not be read. */
@@ -217,7 +218,7 @@ static void take_anchor(struct transfer *transfer, const struct rope *successor)
         CHECK(reader_done(&reader));
         free(whole.data);
     }
-    fetch_set_anchor(&transfer->fetch, successor != NULL ? &header.previous : NULL, node_now_us());
+    fetch_set_anchor(&transfer->fetch, successor != NULL ? &header.previous : NULL, clock_now_us());
 }
 
 static void send_question(void *transfer, authority_t peer, struct bytes body)
@@ -246,7 +247,7 @@ void transfer_run_done(struct transfer *transfer, const char *refusal)
                  refusal);
         mesh_charge(epoch->mesh, peer, MESH_BULK, FALSE_RUN_US);
     }
-    fetch_stored(&transfer->fetch, refusal == NULL, node_now_us());
+    fetch_stored(&transfer->fetch, refusal == NULL, clock_now_us());
     step_fetch(transfer);
 }
 
@@ -254,7 +255,7 @@ void transfer_run_done(struct transfer *transfer, const char *refusal)
 
 static void step_supply(struct transfer *transfer)
 {
-    node_arm(transfer->supply_timer, supply_step(&transfer->supply, node_now_us()));
+    node_arm(transfer->supply_timer, supply_step(&transfer->supply, clock_now_us()));
 }
 
 static void on_supply_timer(evutil_socket_t fd, short what, void *transfer)
@@ -310,7 +311,7 @@ void transfer_receive(const struct epoch *epoch,
     const bool is_useful =
         epoch == linked_epoch(transfer) &&
         (is_question ? supply_receive(&transfer->supply, peer, body)
-                     : fetch_receive(&transfer->fetch, peer, body, node_now_us()));
+                     : fetch_receive(&transfer->fetch, peer, body, clock_now_us()));
 
     if (!is_useful) mesh_charge(epoch->mesh, peer, link, body.len / USELESS_BYTES_PER_US);
     if (is_question)
@@ -329,7 +330,7 @@ bool transfer_take_read(struct transfer *transfer, const struct storage_request 
         return true;
     }
     if (request->context != &transfer->supply) return false;
-    supply_add(&transfer->supply, subdag, node_now_us());
+    supply_add(&transfer->supply, subdag, clock_now_us());
     step_supply(transfer);
     return true;
 }

@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
+#include "common/clock.h"
 #include "common/log.h"
 #include "consensus/node/internal.h"
 
@@ -123,7 +124,7 @@ enum status trial_run(const struct node *node, struct bytes body, struct error_l
 
     motion_decode(&motion, &reader);
     if (!reader_done(&reader)) return error_line_set(error, ERR_MALFORMED, "it is no motion");
-    enum status status = motion_judge(&mover, &motion, node->network, log_now_ms(), error);
+    enum status status = motion_judge(&mover, &motion, node->network, clock_wall_ms(), error);
     if (status == ERR_EPOCH) return OK; /* another change came first, as the submission will say */
     if (status != OK) return status;
 

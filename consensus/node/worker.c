@@ -2,6 +2,7 @@
 
 #include <stdlib.h>
 
+#include "common/clock.h"
 #include "common/crypto/hash_pages.h"
 #include "common/log.h"
 #include "consensus/node/company.h"
@@ -142,7 +143,7 @@ void worker_set_tempo(struct worker *worker, uint64_t stretched_beat_us, bool is
 
 void worker_note_round(struct worker *worker, uint64_t end_us)
 {
-    company_note_round(&worker->company, end_us, node_now_us());
+    company_note_round(&worker->company, end_us, clock_now_us());
 }
 
 void worker_hurry(struct worker *worker)
@@ -159,7 +160,7 @@ static uint64_t company_us(struct worker *worker,
 
     if (is_hurried) worker->is_hurried = false;
     if (is_hurried && record->bytes < COMPANY_LARGE_BYTES) return 0; /* nor is it waited for */
-    return company_note_batch(&worker->company, from, record->bytes, node_now_us());
+    return company_note_batch(&worker->company, from, record->bytes, clock_now_us());
 }
 
 /* Appends that wait are written after `wait_us` at the latest. */
@@ -168,7 +169,7 @@ static void write_within(struct worker *worker, uint64_t wait_us)
     if (wait_us == 0)
         evtimer_del(worker->company_timer);
     else if (!evtimer_pending(worker->company_timer, NULL))
-        node_arm(worker->company_timer, node_now_us() + wait_us);
+        node_arm(worker->company_timer, clock_now_us() + wait_us);
     storage_cork(worker->options.storage, wait_us > 0);
 }
 

@@ -82,7 +82,7 @@ void worker_set_tempo(struct worker *worker, uint64_t stretched_beat_us, bool is
 /* The next own batch is sealed for a header that is about to be made (sealing.h): if it is small, it waits for no company. */
 void worker_hurry(struct worker *worker);
 
-/* A long round begins, and is expected to end at `end_us` (of node_now_us): its small batches share a write. */
+/* A long round begins, and is expected to end at `end_us` (of clock_now_us): its small batches share a write. */
 void worker_note_round(struct worker *worker, uint64_t end_us);
 
 /* An own batch found at start. Feeds on_stored. */

@@ -4,22 +4,14 @@
 #include <poll.h>
 #include <sys/socket.h>
 #include <sys/un.h>
-#include <time.h>
 #include <unistd.h>
 
+#include "common/clock.h"
 #include "consensus/signer/request.h"
 #include "proto/proto.h"
 
 #define WAIT_MS 1000
 #define REST_US 3000000u
-
-uint64_t call_now_us(void)
-{
-    struct timespec now;
-
-    clock_gettime(CLOCK_MONOTONIC, &now);
-    return (uint64_t)now.tv_sec * 1000000u + (uint64_t)now.tv_nsec / 1000u;
-}
 
 static int open_socket(const char *path, bool listens)
 {
@@ -78,11 +70,11 @@ static enum status call_at_start(struct request_answer *ret_answer,
                                  uint64_t timeout_us,
                                  struct error_line *error)
 {
-    const uint64_t end_us = call_now_us() + timeout_us;
+    const uint64_t end_us = clock_now_us() + timeout_us;
     struct signer_caller caller = {.path = path, .fd = -1};
 
     while (!call(&caller, ret_answer, request)) {
-        if (call_now_us() >= end_us)
+        if (clock_now_us() >= end_us)
             return error_line_set(error, ERR_IO, "--signer: %s: no dsn-signer answers: %s", path,
                                   strerror(errno));
         (void)usleep(CALL_AGAIN_US);
@@ -160,12 +152,12 @@ bool signer_sign_receipt(struct signer_caller *caller,
     writer_copy(&writer, network->bytes, sizeof network->bytes);
     receipt_write(&writer, receipt);
     /* Twice: the connection may be that to a signer which was restarted since. */
-    for (int i = 0; i < 2 && call_now_us() >= caller->rests_until_us; i++) {
+    for (int i = 0; i < 2 && clock_now_us() >= caller->rests_until_us; i++) {
         if (call(caller, &answer, request_end(&writer))) {
             receipt->signature = answer.signature;
             return answer.refusal == 0;
         }
-        if (errno == ETIMEDOUT) caller->rests_until_us = call_now_us() + REST_US;
+        if (errno == ETIMEDOUT) caller->rests_until_us = clock_now_us() + REST_US;
     }
     return false;
 }

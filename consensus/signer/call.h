@@ -11,6 +11,4 @@
 int call_connect(const char *path);
 int call_listen(const char *path);
 
-uint64_t call_now_us(void);
-
 #endif

@@ -3,6 +3,7 @@
 #include <poll.h>
 #include <stdlib.h>
 
+#include "common/clock.h"
 #include "common/log.h"
 #include "consensus/store/internal.h"
 
@@ -99,7 +100,7 @@ static void do_appends(struct storage *storage)
                       errno == 0 ? "a short write" : strerrordesc_np(errno));
     }
     if (status == ERR_IO) storage->failed = true;
-    const uint64_t now_us = storage_now_us();
+    const uint64_t now_us = clock_now_us();
     for (size_t i = 0; i < count; i++)
         storage_note_latency(&storage->now.append_us_max, requests[i], now_us);
     storage_publish_appends(storage);
@@ -125,7 +126,7 @@ static void retain_segments(struct storage *storage)
 
 void storage_publish_appends(struct storage *storage)
 {
-    const uint64_t now_us = storage_now_us();
+    const uint64_t now_us = clock_now_us();
     struct storage_stats *now = &storage->now;
     struct storage_stats *stats = &storage->stats;
 

@@ -3,6 +3,7 @@
 #include <poll.h>
 #include <stdlib.h>
 
+#include "common/clock.h"
 #include "consensus/store/internal.h"
 
 /* Commits merged into one write at the most, so that the write stays a small one. */
@@ -109,7 +110,7 @@ static void do_commits(struct storage *storage)
     if (!storage->failed) status = store_commit(storage->store, batches, count + retains);
     if (status != OK) storage->failed = true;
     store_batch_clear(storage->retain_batch);
-    const uint64_t now_us = storage_now_us();
+    const uint64_t now_us = clock_now_us();
     storage->now.commits++;
     storage->now.commits_merged += count;
     for (size_t i = 0; i < count; i++) {
@@ -126,7 +127,7 @@ static void do_commits(struct storage *storage)
 
 void storage_publish_commits(struct storage *storage)
 {
-    const uint64_t now_us = storage_now_us();
+    const uint64_t now_us = clock_now_us();
     struct storage_stats *now = &storage->now;
     struct storage_stats *stats = &storage->stats;
 

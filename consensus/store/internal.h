@@ -101,8 +101,6 @@ struct storage {
     struct storage_stats stats;
 };
 
-uint64_t storage_now_us(void);
-
 /* Answers a request. */
 void storage_complete(struct storage *storage, struct storage_request *request, enum status status);
 

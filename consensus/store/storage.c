@@ -4,18 +4,12 @@
 #include <stdlib.h>
 #include <time.h>
 
+#include "common/clock.h"
 #include "consensus/store/internal.h"
 
 /* Least time from one group to the next: what comes meanwhile shares a write and a sync. On a disk that
  * is slower than this it changes nothing. */
 #define GROUP_US_MIN 1000u
-
-uint64_t storage_now_us(void)
-{
-    struct timespec now;
-    (void)clock_gettime(CLOCK_MONOTONIC, &now);
-    return (uint64_t)now.tv_sec * 1000000u + (uint64_t)now.tv_nsec / 1000u;
-}
 
 void request_queue_push(struct request_queue *queue, struct storage_request *request)
 {
@@ -49,7 +43,7 @@ void storage_complete(struct storage *storage, struct storage_request *request, 
 
 bool storage_may_begin(struct storage_lane *lane)
 {
-    const uint64_t now_us = storage_now_us();
+    const uint64_t now_us = clock_now_us();
     const uint64_t left_us = u64_minus(lane->group_us + GROUP_US_MIN, now_us);
     const struct timespec pause = {.tv_nsec = (long)left_us * 1000};
 
@@ -120,7 +114,7 @@ bool storage_submit(struct storage_client *client, struct storage_request *reque
     CHECK(request->rows_max <= STORAGE_ROWS_MAX);
     if (client->in_flight == client->requests_max) return false;
     request->client = client;
-    request->submitted_us = storage_now_us();
+    request->submitted_us = clock_now_us();
     struct mailbox *mailbox = lane_of(client->storage, request->kind)->mailbox;
     const bool waits = client->is_corked && request->kind == STORAGE_APPEND;
     if (!(waits ? mailbox_leave : mailbox_post)(mailbox, request)) return false;

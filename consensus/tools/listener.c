@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "common/access/access.h"
+#include "common/clock.h"
 #include "common/config/config.h"
 #include "common/log.h"
 #include "common/membership/membership.h"
@@ -280,7 +281,7 @@ static void take_subdag(struct listener *listener, const struct client_event *ev
     char text[VERIFY_TEXT_BYTES];
     enum status status = OK;
 
-    listener->now_ms = stamp_now_ms();
+    listener->now_ms = clock_wall_ms();
     if (!listener->settings.verify) {
         show(listener, event->id, event->subdag);
     } else {
@@ -302,16 +303,16 @@ static bool is_history(struct listener *listener, const struct client_event *eve
     struct item item;
 
     if (!listener->tip || listener->live) return false;
-    if (item_read(&item, event->subdag, stamp_now_ms(), NULL, NULL) != OK) return false;
+    if (item_read(&item, event->subdag, clock_wall_ms(), NULL, NULL) != OK) return false;
     listener->live = item.timestamp >= listener->started_ms;
-    if (listener->live) listener->report.started_us = report_now_us();
+    if (listener->live) listener->report.started_us = clock_now_us();
     return !listener->live;
 }
 
 /* Still in the warm-up: the end of it restarts the clock that rates are measured with. */
 static bool is_warming_up(struct listener *listener)
 {
-    uint64_t now = report_now_us();
+    uint64_t now = clock_now_us();
 
     if (listener->warm) return false;
     if (now - listener->report.started_us < listener->settings.warm_up) return true;
@@ -429,7 +430,7 @@ static int open_stream(struct listener *listener)
     char *end;
     uint64_t from = strtoull(settings->from_id, &end, 10);
 
-    listener->started_ms = stamp_now_ms();
+    listener->started_ms = clock_wall_ms();
     listener->tip = strcmp(settings->from_id, "tip") == 0;
     if (!listener->tip && (end == settings->from_id || *end != 0))
         return fail("--from-id: %s: expected a number or tip", settings->from_id);
@@ -482,13 +483,13 @@ static void leave_silent_server(struct listener *listener)
 static void listener_run(struct listener *listener)
 {
     const struct settings *settings = &listener->settings;
-    uint64_t last_us = report_now_us();
+    uint64_t last_us = clock_now_us();
     uint64_t rotated_us = last_us;
     bool warned = false;
 
     while (!interrupted) {
         struct client_event *event = client_wait(listener->client, 50);
-        uint64_t now = report_now_us();
+        uint64_t now = clock_now_us();
         if (event != NULL) {
             take_event(listener, event);
             if (event->kind == CLIENT_EVENT_SUBDAG) last_us = now;
@@ -504,7 +505,7 @@ static void listener_run(struct listener *listener)
             warned = true;
         }
         if (settings->duration > 0 && !is_warming_up(listener) &&
-            report_now_us() - listener->report.started_us >= settings->duration)
+            clock_now_us() - listener->report.started_us >= settings->duration)
             interrupted = 1;
     }
 }

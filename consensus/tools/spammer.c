@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "common/access/access.h"
+#include "common/clock.h"
 #include "common/config/config.h"
 #include "common/format/format.h"
 #include "common/log.h"
@@ -108,7 +109,7 @@ static void on_signal(int number)
 static bool is_over(const struct settings *settings, uint64_t started_us)
 {
     return interrupted ||
-           (settings->duration > 0 && report_now_us() - started_us >= settings->duration);
+           (settings->duration > 0 && clock_now_us() - started_us >= settings->duration);
 }
 
 static int fail(const char *format, const char *what)
@@ -125,7 +126,7 @@ static int fail(const char *format, const char *what)
 static void print_load(const struct load *load, uint64_t started_us, bool json)
 {
     struct load_counters counters;
-    double seconds = (double)(report_now_us() - started_us) / 1e6;
+    double seconds = (double)(clock_now_us() - started_us) / 1e6;
 
     load_get_counters(load, &counters);
     if (json)
@@ -150,7 +151,7 @@ static int run_load(const struct settings *settings, struct presence *presence)
     const char *bad = "";
     struct load *load;
     struct load_counters counters;
-    uint64_t started_us = report_now_us();
+    uint64_t started_us = clock_now_us();
     uint64_t seen = 0;
     struct load_options options = {
         .endpoints = endpoints,
@@ -210,9 +211,9 @@ static bool is_talkative(const struct settings *settings)
 
 static void sleep_ms(const struct settings *settings, uint64_t started_us)
 {
-    uint64_t end = report_now_us() + settings->sleep * 1000;
-    while (report_now_us() < end && !is_over(settings, started_us))
-        usleep((useconds_t)u64_min(50000, end - report_now_us()));
+    uint64_t end = clock_now_us() + settings->sleep * 1000;
+    while (clock_now_us() < end && !is_over(settings, started_us))
+        usleep((useconds_t)u64_min(50000, end - clock_now_us()));
 }
 
 static uint32_t make_transaction(uint8_t *ret, const struct settings *settings, uint64_t now_ms)
@@ -240,8 +241,8 @@ static void submit(struct single *single,
     static uint8_t envelope[ENVELOPE_BYTES_MAX];
     static const enum client_level level_of[] = {CLIENT_LEVEL_PLAIN, CLIENT_LEVEL_ACCEPTED,
                                                  CLIENT_LEVEL_CERTIFIED, CLIENT_LEVEL_COMMITTED};
-    const uint64_t late_us = report_now_us() - due_us;
-    const uint64_t due_ms = stamp_now_ms() - late_us / 1000;
+    const uint64_t late_us = clock_now_us() - due_us;
+    const uint64_t due_ms = clock_wall_ms() - late_us / 1000;
     const uint32_t size = make_transaction(payload, settings, due_ms);
     struct bytes transaction = {payload, size};
 
@@ -297,7 +298,7 @@ static void send_in_turn(struct single *single,
 {
     if (is_talkative(settings)) printf("Connecting to %s...\n", settings->endpoint.items[0]);
     while (!is_over(settings, started_us)) {
-        submit(single, settings, single->channels[0], report_now_us());
+        submit(single, settings, single->channels[0], clock_now_us());
         await_answers(single, settings);
         if (settings->count > 0 && single->sent >= settings->count) break;
         sleep_ms(settings, started_us);
@@ -311,7 +312,7 @@ static void send_at_rate(struct single *single,
 {
     while (!is_over(settings, started_us)) {
         const uint64_t due_us = started_us + single->sent * 1000000 / settings->rate;
-        const uint64_t wait_us = u64_minus(due_us, report_now_us());
+        const uint64_t wait_us = u64_minus(due_us, clock_now_us());
 
         if (wait_us == 0)
             submit(single, settings, single->channels[single->sent % settings->endpoint.count],
@@ -323,7 +324,7 @@ static void send_at_rate(struct single *single,
 
 static void print_single(const struct single *single, uint64_t started_us, bool json)
 {
-    double seconds = (double)(report_now_us() - started_us) / 1e6;
+    double seconds = (double)(clock_now_us() - started_us) / 1e6;
     double p50 = (double)stats_percentile(&single->latency, 5000u) / 1000.0;
     double p95 = (double)stats_percentile(&single->latency, 9500u) / 1000.0;
     double p99 = (double)stats_percentile(&single->latency, 9900u) / 1000.0;
@@ -365,7 +366,7 @@ static int run_single(const struct settings *settings, struct presence *presence
     if (presence->committee != NULL) client_expect(single.client, presence->committee);
     int code = open_channels(&single, &settings->endpoint);
     if (code == CONFIG_RUN) {
-        const uint64_t started_us = report_now_us();
+        const uint64_t started_us = clock_now_us();
 
         (settings->rate > 0 ? send_at_rate : send_in_turn)(&single, settings, started_us);
         print_single(&single, started_us, settings->json);

@@ -14,6 +14,7 @@
 #include <stdlib.h>
 
 #include "common/access/access.h"
+#include "common/clock.h"
 #include "common/membership/membership.h"
 #include "proto/client/internal.h"
 #include "proto/proto.h"
@@ -202,7 +203,7 @@ static void *run(void *context)
     struct client *client = context;
     while (!client->closing || client->operations > 0) {
         (void)queue_run(client->queue, client_exports_deadline_us(client));
-        if (!client->closing) client_exports_tick(client, queue_now_us());
+        if (!client->closing) client_exports_tick(client, clock_now_us());
     }
     return NULL;
 }
@@ -265,12 +266,12 @@ void client_event_free(struct client *client, struct client_event *shown)
 
 struct client_event *client_wait(struct client *client, int timeout_ms)
 {
-    uint64_t deadline_us = queue_now_us() + (uint64_t)(timeout_ms < 0 ? 0 : timeout_ms) * 1000;
+    uint64_t deadline_us = clock_now_us() + (uint64_t)(timeout_ms < 0 ? 0 : timeout_ms) * 1000;
     for (;;) {
         struct client_event *event = client_take(client);
         if (event != NULL) return event;
         int left_ms = -1;
-        if (timeout_ms >= 0) left_ms = (int)(u64_minus(deadline_us, queue_now_us()) + 999) / 1000;
+        if (timeout_ms >= 0) left_ms = (int)(u64_minus(deadline_us, clock_now_us()) + 999) / 1000;
         struct pollfd poll_fd = {.fd = client_fd(client), .events = POLLIN};
         if (poll(&poll_fd, 1, left_ms) <= 0) return NULL;
         client_drain_fd(client);

@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "common/clock.h"
 #include "proto/proto.h"
 
 static void start(struct client_export *export,
@@ -111,7 +112,7 @@ void export_wait(struct client_export *export)
     const uint64_t count = u64_max(count_of(places_of(&export->route)), 1);
 
     export->state = EXPORT_WAITING;
-    export->retry_us = queue_now_us() + export->pause_us / count;
+    export->retry_us = clock_now_us() + export->pause_us / count;
     if (++export->failures < count) return;
     export->failures = 0;
     export->pause_us = u64_min(2 * export->pause_us, RETRY_US_MAX);

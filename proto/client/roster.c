@@ -5,6 +5,7 @@
 #include <stdlib.h>
 
 #include "common/access/access.h"
+#include "common/clock.h"
 #include "common/membership/membership.h"
 #include "proto/client/export.h"
 
@@ -197,7 +198,7 @@ void roster_ask(struct roster *roster, uint64_t period_us)
 {
     const struct committee_file *file = file_of(roster, lineage_newest(roster->options.lineage));
 
-    if (file != NULL) scout_ask(&roster->scout, file, queue_now_us(), period_us);
+    if (file != NULL) scout_ask(&roster->scout, file, clock_now_us(), period_us);
 }
 
 bool roster_hear(struct roster *roster)

@@ -1,5 +1,6 @@
 #include <stdlib.h>
 
+#include "common/clock.h"
 #include "proto/client/internal.h"
 #include "proto/proto.h"
 
@@ -58,7 +59,7 @@ static void finish(struct submission *submission)
     struct event *event = client_event_new(CLIENT_EVENT_SUBMITTED, submission->user);
     ending_take(&event->event, &submission->ending);
     event->event.sent = submission->sent;
-    event->event.elapsed_us = queue_now_us() - submission->started_us;
+    event->event.elapsed_us = clock_now_us() - submission->started_us;
     event->event.level = submission->level;
     if (event->event.code == CLIENT_OK && submission->level != CLIENT_LEVEL_PLAIN) {
         grpc_slice slice = grpc_empty_slice();
@@ -140,7 +141,7 @@ enum status client_submit(struct client_channel *channel,
     submission->level = level;
     submission->timeout_ms = timeout_ms;
     submission->user = user;
-    submission->started_us = queue_now_us();
+    submission->started_us = clock_now_us();
     /* Transaction { bytes transaction = 1; } and SubmitRequest { .., Level level = 2; } */
     size_t size = pb_bytes_bytes(len);
     if (level > CLIENT_LEVEL_DEFAULT) size += pb_uint_bytes((uint64_t)level);

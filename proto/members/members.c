@@ -3,8 +3,8 @@
 #include <event2/event.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <time.h>
 
+#include "common/clock.h"
 #include "common/format/format.h"
 #include "common/log.h"
 #include "proto/client/client.h"
@@ -88,14 +88,6 @@ struct pending {
 };
 
 /* ---- pre-blocks ------------------------------------------------------------------------------ */
-
-static uint64_t now_ms(void)
-{
-    struct timespec now;
-
-    clock_gettime(CLOCK_REALTIME, &now);
-    return (uint64_t)now.tv_sec * 1000u + (uint64_t)now.tv_nsec / 1000000u;
-}
 
 /* Who was silent had it all the time? */
 static void judge_silence(struct members_stream *stream, const struct preblock *preblock)
@@ -204,7 +196,7 @@ static void on_silent(evutil_socket_t fd, short what, void *context)
         roster_count(stream->members->primaries) < 2)
         return;
     if (stream->asked_ms == 0) {
-        stream->asked_ms = now_ms();
+        stream->asked_ms = clock_wall_ms();
         stream->channel = stream->following;
     }
     stream->is_asking = true;

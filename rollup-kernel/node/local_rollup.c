@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <time.h>
 
+#include "common/clock.h"
 #include "common/log.h"
 #include "rollup-kernel/node/rpc.h"
 
@@ -44,18 +45,10 @@ static void log_waiting(struct local_rollup *rollup)
         log_warn("rollup: waiting for preimage 00%s", hex);
 }
 
-static uint64_t now_us(void)
-{
-    struct timespec now;
-
-    clock_gettime(CLOCK_MONOTONIC, &now);
-    return (uint64_t)now.tv_sec * 1000000u + (uint64_t)now.tv_nsec / 1000u;
-}
-
 static void take_block(struct local_rollup *rollup)
 {
     const struct rollup_block *head = rollup_node_head(rollup->node);
-    const struct timeval half = time_of(u64_minus(rollup->next_tick_us, now_us()) / 2);
+    const struct timeval half = time_of(u64_minus(rollup->next_tick_us, clock_now_us()) / 2);
 
     event_add(rollup->inject, &half);
     rollup->is_waiting = false;
@@ -69,14 +62,14 @@ static void on_step(evutil_socket_t fd, short what, void *context)
 {
     struct local_rollup *rollup = context;
     struct error_line error;
-    const uint64_t begun = now_us();
+    const uint64_t begun = clock_now_us();
 
     (void)fd;
     (void)what;
     const enum rollup_step step = rollup_node_step(rollup->node, &error);
     const uint64_t pages_us = rollup_node_take_delay(rollup->node);
     const struct timeval delay = time_of(pages_us);
-    rollup->busy_us += now_us() - begun + pages_us;
+    rollup->busy_us += clock_now_us() - begun + pages_us;
     switch (step) {
     case ROLLUP_IDLE:
         break;
@@ -114,7 +107,7 @@ static void on_tick(evutil_socket_t fd, short what, void *context)
 
     (void)fd;
     (void)what;
-    rollup->next_tick_us = now_us() + rollup->options.block_time_us;
+    rollup->next_tick_us = clock_now_us() + rollup->options.block_time_us;
     rollup_node_tick(rollup->node, (int64_t)time(NULL));
     if (!event_pending(rollup->step, EV_TIMEOUT, NULL)) event_add(rollup->step, &no_time);
 }

@@ -13,6 +13,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "common/clock.h"
 #include "common/format/batch.h"
 #include "consensus/api/api.h"
 #include "proto/client/client.h"
@@ -84,8 +85,8 @@ struct load {
 static void run_unary(struct load *load, uint64_t end_us)
 {
     uint32_t in_flight = 0;
-    while (queue_now_us() < end_us || in_flight > 0) {
-        while (in_flight < UNARY_IN_FLIGHT && queue_now_us() < end_us) {
+    while (clock_now_us() < end_us || in_flight > 0) {
+        while (in_flight < UNARY_IN_FLIGHT && clock_now_us() < end_us) {
             struct client_channel *channel = load->channels[load->sent % load->connections];
             CHECK(client_submit(channel, CLIENT_LEVEL_PLAIN, load->message.data, load->bytes, 30000,
                                 NULL) == OK);
@@ -110,7 +111,7 @@ static void run_streams(struct load *load, uint64_t end_us)
         CHECK(client_stream_open(&load->streams[i], load->channels[i], kind, 1u << 20, 0, NULL) ==
               OK);
     size_t len = kind == CLIENT_STREAM_SINGLE ? load->bytes : load->message.len;
-    while (queue_now_us() < end_us) {
+    while (clock_now_us() < end_us) {
         bool any = false;
         for (uint32_t i = 0; i < load->connections; i++) {
             if (client_stream_send(load->streams[i], load->message.data, len) != OK) continue;
@@ -171,10 +172,10 @@ int main(int argc, char **argv)
     for (uint32_t i = 0; i < count; i++)
         batch_append(&load.message, transaction, load.bytes);
 
-    uint64_t start_us = queue_now_us();
+    uint64_t start_us = clock_now_us();
     if (load.per_message == 0) run_unary(&load, start_us + seconds * 1000000);
     if (load.per_message > 0) run_streams(&load, start_us + seconds * 1000000);
-    double elapsed = (double)(queue_now_us() - start_us) / 1e6;
+    double elapsed = (double)(clock_now_us() - start_us) / 1e6;
     for (uint32_t i = 0; i < load.connections; i++)
         client_channel_close(load.channels[i]);
     client_close(load.client);

@@ -6,6 +6,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "common/clock.h"
 #include "common/log.h"
 #include "consensus/tools/committee/petition.h"
 #include "consensus/tools/dsn.h"
@@ -238,7 +239,7 @@ static enum status check_and_submit(const struct flags *flags, struct error_line
 {
     uint32_t mover;
     enum status status =
-        motion_judge(&mover, &petition.motion, &petition.network, log_now_ms(), error);
+        motion_judge(&mover, &petition.motion, &petition.network, clock_wall_ms(), error);
 
     if (status == OK && !flags->force)
         status = announced_check(&flags->source, &petition.motion.change.upgrade, error);

@@ -6,21 +6,14 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/timex.h>
-#include <time.h>
 #include <unistd.h>
+
+#include "common/clock.h"
 
 /* Enough for a median, and short on a slow disk. */
 #define WRITES        100u
 #define WRITES_US_MAX 3000000u
 #define WRITE_BYTES   4096u
-
-static uint64_t now_us(void)
-{
-    struct timespec now;
-
-    clock_gettime(CLOCK_MONOTONIC, &now);
-    return (uint64_t)now.tv_sec * 1000000u + (uint64_t)now.tv_nsec / 1000u;
-}
 
 /* ---- disk ------------------------------------------------------------------------------------ */
 
@@ -35,14 +28,14 @@ static int compare(const void *a, const void *b)
 static size_t write_synced(uint64_t *ret_us, int fd)
 {
     static const uint8_t page[WRITE_BYTES];
-    const uint64_t begun_us = now_us();
+    const uint64_t begun_us = clock_now_us();
     size_t count = 0;
 
-    while (count < WRITES && (count == 0 || now_us() - begun_us < WRITES_US_MAX)) {
-        const uint64_t before_us = now_us();
+    while (count < WRITES && (count == 0 || clock_now_us() - begun_us < WRITES_US_MAX)) {
+        const uint64_t before_us = clock_now_us();
         const ssize_t written = pwrite(fd, page, sizeof page, (off_t)(count * sizeof page));
         if (written != (ssize_t)sizeof page || fdatasync(fd) != 0) return 0;
-        ret_us[count++] = now_us() - before_us;
+        ret_us[count++] = clock_now_us() - before_us;
     }
     return count;
 }
@@ -136,9 +129,10 @@ void machine_knock(int *ret, const struct address *addresses, size_t count, uint
         attempts[i] = (struct attempts){total, begin(sockets + total, &ret[i], &addresses[i])};
         total += attempts[i].count;
     }
-    const uint64_t deadline_us = now_us() + timeout_us;
-    for (bool waits = total > 0; waits && now_us() < deadline_us;) {
-        if (poll(sockets, total, (int)(u64_minus(deadline_us, now_us()) / 1000) + 1) <= 0) continue;
+    const uint64_t deadline_us = clock_now_us() + timeout_us;
+    for (bool waits = total > 0; waits && clock_now_us() < deadline_us;) {
+        if (poll(sockets, total, (int)(u64_minus(deadline_us, clock_now_us()) / 1000) + 1) <= 0)
+            continue;
         waits = false;
         for (size_t i = 0; i < count; i++)
             waits |= is_pending(&ret[i], sockets + attempts[i].first, attempts[i].count);

@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
+#include "common/clock.h"
 #include "common/log.h"
 #include "consensus/tools/dsn.h"
 #include "consensus/tools/output.h"
@@ -286,7 +287,7 @@ static void ask_moved_members(struct petition *petition)
 enum status petition_submit(struct petition *petition, uint64_t wait_us, struct error_line *error)
 {
     const uint64_t epoch = petition->network.newest.committee.epoch;
-    const uint64_t until_ms = log_now_ms() + wait_us / 1000;
+    const uint64_t until_ms = clock_wall_ms() + wait_us / 1000;
     const stake_t enough = petition->network.newest.committee.validity;
     stake_t stake = hand_in(petition, error);
     const bool is_in = stake > 0;
@@ -306,7 +307,7 @@ enum status petition_submit(struct petition *petition, uint64_t wait_us, struct 
             (void)petition_update(petition, &unused);
         }
         end = lineage_end(petition->network.lineage, epoch);
-    } while (end == NULL && is_in && log_now_ms() < until_ms);
+    } while (end == NULL && is_in && clock_wall_ms() < until_ms);
     if (end == NULL)
         return is_in ? error_line_set(error, ERR_IO,
                                       "the epoch has not ended yet; the members keep the motion")

@@ -3,6 +3,7 @@
 #include <event2/event.h>
 #include <stdio.h>
 
+#include "common/clock.h"
 #include "common/http/http.h"
 #include "common/log.h"
 
@@ -20,7 +21,7 @@ static void on_done(void *context, const struct http_response *response)
     const struct question *question = context;
     struct answer *answer = question->answer;
 
-    answer->heard_ms = log_now_ms();
+    answer->heard_ms = clock_wall_ms();
     answer->code = response->code;
     if (response->failure != NULL)
         snprintf(answer->failure, sizeof answer->failure, "%s", response->failure);
@@ -72,7 +73,7 @@ void roll_call(struct answer *ret_answers,
             .on_done = on_done,
             .context = &questions[i],
         };
-        ret_answers[i] = (struct answer){.asked_ms = log_now_ms()};
+        ret_answers[i] = (struct answer){.asked_ms = clock_wall_ms()};
         questions[i] = (struct question){&ret_answers[i], base, &waiting};
         (void)http_call_start(base, &options);
     }

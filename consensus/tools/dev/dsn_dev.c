@@ -1,9 +1,9 @@
 /* dsn dev: starts the programs of plan.h in order, and stops all of them when one ends. */
 #include <signal.h>
 #include <stdlib.h>
-#include <time.h>
 #include <unistd.h>
 
+#include "common/clock.h"
 #include "common/log.h"
 #include "consensus/tools/dev/plan.h"
 #include "consensus/tools/dsn.h"
@@ -44,14 +44,6 @@ static void take_signals(void)
     (void)signal(SIGCHLD, SIG_DFL);
 }
 
-static uint64_t now_us(void)
-{
-    struct timespec now;
-
-    clock_gettime(CLOCK_MONOTONIC, &now);
-    return (uint64_t)now.tv_sec * 1000000u + (uint64_t)now.tv_nsec / 1000u;
-}
-
 /* One step of every wait. Fails after a signal, or when a service has ended. */
 static enum status pause_and_check(struct dev *dev, struct error_line *error)
 {
@@ -78,17 +70,17 @@ static enum status wait_ready(struct dev *dev,
                               const struct service *service,
                               struct error_line *error)
 {
-    uint64_t notice_us = now_us() + NOTICE_AFTER_US;
+    uint64_t notice_us = clock_now_us() + NOTICE_AFTER_US;
     struct error_line reason = {""};
 
     while (!is_ready(service, &reason)) {
         const enum status status = pause_and_check(dev, error);
 
         if (status != OK) return status;
-        if (now_us() >= dev->deadline_us)
+        if (clock_now_us() >= dev->deadline_us)
             return error_line_set(error, ERR_IO, "not ready within --timeout: %s (log: %s)",
                                   reason.text, service->child.log_path);
-        if (now_us() < notice_us) continue;
+        if (clock_now_us() < notice_us) continue;
         log_info("dev: waiting for %s (log: %s)", reason.text, service->child.log_path);
         notice_us = UINT64_MAX;
     }
@@ -110,14 +102,14 @@ static enum status start_services(struct dev *dev, size_t first, struct error_li
 /* Stops the services from `first` on. */
 static void stop_services(struct dev *dev, size_t first)
 {
-    const uint64_t deadline_us = now_us() + STOP_TIMEOUT_US;
+    const uint64_t deadline_us = clock_now_us() + STOP_TIMEOUT_US;
 
     for (size_t i = first; i < dev->count; i++)
         child_signal(&dev->services[i].child, SIGTERM);
     while (dev->count > first) {
         struct child *child = &dev->services[--dev->count].child;
 
-        while (child_is_running(child) && now_us() < deadline_us)
+        while (child_is_running(child) && clock_now_us() < deadline_us)
             (void)usleep(POLL_US);
         child_close(child);
     }
@@ -193,7 +185,7 @@ static enum status run(struct dev *dev, struct error_line *error)
         status = workspace_open(&dev->workspace, dev->plan.data_dir, dev->plan.nodes, error);
     if (status != OK) return status;
     take_signals();
-    dev->deadline_us = now_us() + dev->plan.timeout;
+    dev->deadline_us = clock_now_us() + dev->plan.timeout;
     status = plan_check_ports(&dev->plan, dev->workspace.nodes, error);
     if (status == OK) status = start_committee(dev, error);
     if (status == OK) status = serve(dev, error);

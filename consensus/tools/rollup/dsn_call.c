@@ -3,9 +3,9 @@
 #include <jansson.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <time.h>
 
 #include "common/access/access.h"
+#include "common/clock.h"
 #include "consensus/tools/dsn.h"
 #include "consensus/tools/rollup/ask.h"
 
@@ -63,14 +63,6 @@ static json_t *request(const struct call_settings *settings,
     return result;
 }
 
-static uint64_t wall_us(void)
-{
-    struct timespec now;
-
-    clock_gettime(CLOCK_REALTIME, &now);
-    return (uint64_t)now.tv_sec * 1000000u + (uint64_t)now.tv_nsec / 1000u;
-}
-
 /* Its nonce is the time, which rises. */
 enum status dsn_sign_call(const char **ret_hex,
                           const char *key_file,
@@ -81,7 +73,7 @@ enum status dsn_sign_call(const char **ret_hex,
     static uint8_t data[DATA_BYTES_MAX], transaction[TRANSACTION_BYTES_MAX];
     static char hex[2 * TRANSACTION_BYTES_MAX + 1];
     const char *digits = text_hex_digits(text);
-    struct signed_call call = {.nonce = wall_us(), .data = {data, strlen(digits) / 2}};
+    struct signed_call call = {.nonce = clock_wall_us(), .data = {data, strlen(digits) / 2}};
     struct writer writer = writer_make(transaction, sizeof transaction);
     uint8_t seed[KEY_SEED_BYTES];
     struct secret_key secret;

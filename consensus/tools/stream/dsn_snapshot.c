@@ -13,6 +13,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "common/clock.h"
 #include "common/http/http.h"
 #include "consensus/tools/dsn.h"
 #include "consensus/tools/stream/saved.h"
@@ -94,14 +95,6 @@ static const struct config_program info_program = {
     .about = "Shows what is in a snapshot (or stdin) as one JSON object; exit code 1 when it is "
              "damaged.",
 };
-
-static uint64_t now_ms(void)
-{
-    struct timespec now;
-
-    clock_gettime(CLOCK_REALTIME, &now);
-    return (uint64_t)now.tv_sec * 1000u + (uint64_t)now.tv_nsec / 1000000u;
-}
 
 /* ---- what went by ---------------------------------------------------------------------------- */
 
@@ -391,7 +384,7 @@ static void run_export(struct export *export)
     export->idle = event_new(export->base, -1, EV_PERSIST, on_idle, export);
     CHECK(export->idle != NULL);
     event_add(export->idle, &idle);
-    export->started_ms = now_ms();
+    export->started_ms = clock_wall_ms();
     export->end = settings->to_id;
     export->knows_end = settings->to_id > 0;
     ask_for_end(export);
@@ -476,8 +469,8 @@ static bool on_import_item(void *context, const struct verify_item *item, struct
 {
     struct import *import = context;
 
-    if (!archive_add(import->archive, item, subdag, now_ms())) return false;
-    archive_tend(import->archive, now_ms());
+    if (!archive_add(import->archive, item, subdag, clock_wall_ms())) return false;
+    archive_tend(import->archive, clock_wall_ms());
     if (item->certified && !item->is_forgeable) import->proven = item->preblock.index;
     add_up(&import->tally, &item->preblock, subdag.len);
     return true;

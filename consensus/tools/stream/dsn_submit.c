@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "common/access/access.h"
+#include "common/clock.h"
 #include "common/config/config.h"
 #include "common/format/format.h"
 #include "consensus/tools/dsn.h"
@@ -90,7 +91,7 @@ static enum status submit_all(struct submit *submit)
 {
     uint32_t waiting = 0;
 
-    submit->sent_ms = stamp_now_ms();
+    submit->sent_ms = clock_wall_ms();
     for (uint32_t level = submit->first; level <= submit->settings->level; level++) {
         enum status status = submit_one(submit, level);
         if (status != OK) return status;

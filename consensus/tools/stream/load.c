@@ -2,8 +2,8 @@
 
 #include <stdio.h>
 #include <stdlib.h>
-#include <time.h>
 
+#include "common/clock.h"
 #include "common/format/format.h"
 #include "common/log.h"
 #include "consensus/tools/stream/stamp.h"
@@ -35,13 +35,6 @@ struct load {
     struct load_counters counters;
     char error[CLIENT_TEXT_BYTES + 32];
 };
-
-static uint64_t now_us(void)
-{
-    struct timespec now;
-    clock_gettime(CLOCK_MONOTONIC, &now);
-    return (uint64_t)now.tv_sec * 1000000u + (uint64_t)now.tv_nsec / 1000u;
-}
 
 /* xorshift64*: payload has to be incompressible and distinct, not secret. */
 static uint64_t next_random(struct load *load)
@@ -98,7 +91,7 @@ enum status load_open(struct load **ret_load,
     for (uint32_t i = 0; i < options->streams; i++)
         load->streams[i] =
             (struct load_stream){.load = load, .channel = i % options->endpoints_count};
-    load->started_us = now_us();
+    load->started_us = clock_now_us();
     *ret_load = load;
     return OK;
 }
@@ -144,7 +137,7 @@ static void stream_done(struct load *load, const struct client_event *event)
     }
     stream->stream = NULL;
     stream->writable = false;
-    stream->reopen_us = now_us() + u64_max(REOPEN_US, (uint64_t)event->retry_ms * 1000u);
+    stream->reopen_us = clock_now_us() + u64_max(REOPEN_US, (uint64_t)event->retry_ms * 1000u);
 }
 
 static void take_events(struct load *load, int timeout_ms)
@@ -182,9 +175,9 @@ static uint64_t intended_ms(const struct load *load)
 {
     const double rate = (double)load->options.rate;
 
-    if (load->options.rate == 0) return stamp_now_ms();
+    if (load->options.rate == 0) return clock_wall_ms();
     const uint64_t due_us = load->started_us + (uint64_t)((double)load->counters.sent * 1e6 / rate);
-    return stamp_now_ms() - u64_minus(now_us(), due_us) / 1000;
+    return clock_wall_ms() - u64_minus(clock_now_us(), due_us) / 1000;
 }
 
 /* Builds and sends one message of up to `count` transactions; false when the stream does not take
@@ -252,10 +245,10 @@ static void send_due(struct load *load, uint64_t now)
 
 void load_run(struct load *load, uint32_t ms)
 {
-    uint64_t end = now_us() + (uint64_t)ms * 1000u;
+    uint64_t end = clock_now_us() + (uint64_t)ms * 1000u;
     uint64_t now;
 
-    while ((now = now_us()) < end) {
+    while ((now = clock_now_us()) < end) {
         for (uint32_t i = 0; i < load->options.streams; i++)
             reopen(load, &load->streams[i], now);
         send_due(load, now);
@@ -272,17 +265,17 @@ static bool any_open(const struct load *load)
 
 void load_finish(struct load *load, uint32_t ms)
 {
-    uint64_t end = now_us() + (uint64_t)ms * 1000u;
+    uint64_t end = clock_now_us() + (uint64_t)ms * 1000u;
 
     load->finishing = true;
     for (uint32_t i = 0; i < load->options.streams; i++)
         if (load->streams[i].stream != NULL) client_stream_finish(load->streams[i].stream);
-    while (any_open(load) && now_us() < end)
+    while (any_open(load) && clock_now_us() < end)
         take_events(load, 50);
     for (uint32_t i = 0; i < load->options.streams; i++)
         if (load->streams[i].stream != NULL) client_stream_cancel(load->streams[i].stream);
-    end = now_us() + 1000000u;
-    while (any_open(load) && now_us() < end)
+    end = clock_now_us() + 1000000u;
+    while (any_open(load) && clock_now_us() < end)
         take_events(load, 50);
 }
 

@@ -2,17 +2,11 @@
 
 #include <inttypes.h>
 #include <stdio.h>
-#include <time.h>
 #include <unistd.h>
 
-#define REFRESH_US 200000u
+#include "common/clock.h"
 
-uint64_t report_now_us(void)
-{
-    struct timespec now;
-    clock_gettime(CLOCK_MONOTONIC, &now);
-    return (uint64_t)now.tv_sec * 1000000u + (uint64_t)now.tv_nsec / 1000u;
-}
+#define REFRESH_US 200000u
 
 void report_open(struct report *report, bool json, bool quiet)
 {
@@ -25,7 +19,7 @@ void report_open(struct report *report, bool json, bool quiet)
         report->form = REPORT_REFRESH;
     if (report->form == REPORT_LINES || report->form == REPORT_JSON)
         setvbuf(stdout, NULL, _IOLBF, 0);
-    report->started_us = report_now_us();
+    report->started_us = clock_now_us();
     report->last_us = report->started_us;
 }
 
@@ -78,7 +72,7 @@ static void print_json(const struct item *item)
 
 static void refresh(struct report *report)
 {
-    uint64_t now = report_now_us();
+    uint64_t now = clock_now_us();
     double seconds = (double)(now - report->last_us) / 1e6;
 
     if (now - report->last_us < REFRESH_US) return;
@@ -123,7 +117,7 @@ void report_item(struct report *report, const struct item *item)
 
 void report_summary(struct report *report, bool json)
 {
-    double seconds = (double)(report_now_us() - report->started_us) / 1e6;
+    double seconds = (double)(clock_now_us() - report->started_us) / 1e6;
     double tps = (double)report->transactions / seconds;
     double bps = (double)report->bytes / seconds;
     uint64_t mean_ms = stats_mean(&report->latency) / 1000;

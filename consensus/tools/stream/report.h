@@ -28,8 +28,6 @@ struct report {
     struct stats latency;    /* us, end to end */
 };
 
-uint64_t report_now_us(void);
-
 /* Never fails. `json`: one object per sub-DAG; `quiet`: nothing per sub-DAG. */
 void report_open(struct report *report, bool json, bool quiet);
 

@@ -1,21 +1,14 @@
 #include "consensus/tools/stream/signer.h"
 
 #include <stdlib.h>
-#include <time.h>
 
+#include "common/clock.h"
 #include "common/config/config.h"
 #include "common/format/format.h"
 #include "common/membership/membership.h"
 
 /* Long enough for a queue and a wrong clock, shorter than nodes allow by default (a minute). */
 #define LIFE_MS 30000u
-
-static uint64_t wall_us(void)
-{
-    struct timespec now;
-    clock_gettime(CLOCK_REALTIME, &now);
-    return (uint64_t)now.tv_sec * 1000000u + (uint64_t)now.tv_nsec / 1000u;
-}
 
 enum status signer_open(struct signer *ret_signer,
                         const char *key_file,
@@ -35,7 +28,7 @@ enum status signer_open(struct signer *ret_signer,
     enum status status = committee_file_load(committee, committee_file, &line);
     if (status == OK) {
         ret_signer->network = committee->committee.digest;
-        ret_signer->nonce = wall_us();
+        ret_signer->nonce = clock_wall_us();
         crypto_key_pair(&ret_signer->key, &ret_signer->secret, seed);
     }
     free(committee);
@@ -50,7 +43,7 @@ size_t signer_wrap(struct signer *signer, uint8_t *memory, struct bytes payload)
         .network = signer->network,
         .key = signer->key,
         .nonce = signer->nonce++,
-        .expiry_ms = wall_us() / 1000u + LIFE_MS,
+        .expiry_ms = clock_wall_us() / 1000u + LIFE_MS,
         .payload = payload,
     };
     struct digest digest;

@@ -1,15 +1,6 @@
 #include "consensus/tools/stream/stamp.h"
 
-#include <time.h>
-
 #define DAY_MS 86400000u
-
-uint64_t stamp_now_ms(void)
-{
-    struct timespec now;
-    clock_gettime(CLOCK_REALTIME, &now);
-    return (uint64_t)now.tv_sec * 1000u + (uint64_t)now.tv_nsec / 1000000u;
-}
 
 void stamp_write(uint8_t *ret, uint64_t unix_ms)
 {

@@ -8,8 +8,6 @@
 
 #define STAMP_BYTES 16u
 
-uint64_t stamp_now_ms(void);
-
 /* Writes STAMP_BYTES. */
 void stamp_write(uint8_t *ret, uint64_t unix_ms);
 

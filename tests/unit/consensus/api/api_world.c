@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "common/clock.h"
 #include "common/format/batch.h"
 
 static void open_client(struct world *world,
@@ -63,9 +64,9 @@ struct world open_world_as(void (*adjust)(struct api_options *options),
 void close_world(struct world *world)
 {
     close_client(world);
-    uint64_t start_us = queue_now_us();
+    uint64_t start_us = clock_now_us();
     api_close(world->api);
-    assert_true(queue_now_us() - start_us < CLOSE_US_MAX);
+    assert_true(clock_now_us() - start_us < CLOSE_US_MAX);
     memory_loop_free(world->loop);
 }
 
@@ -87,7 +88,7 @@ void reopen_api(struct world *world)
 
 struct client_event *next_event(struct world *world)
 {
-    uint64_t deadline_us = queue_now_us() + PATIENCE_US;
+    uint64_t deadline_us = clock_now_us() + PATIENCE_US;
     for (;;) {
         client_drain_fd(world->client);
         struct client_event *event = client_take(world->client);
@@ -96,7 +97,7 @@ struct client_event *next_event(struct world *world)
         struct pollfd fds[2] = {{.fd = client_fd(world->client), .events = POLLIN},
                                 {.fd = api_fd(world->api), .events = POLLIN}};
         (void)poll(fds, 2, 100);
-        if (queue_now_us() > deadline_us) fail_msg("no event came");
+        if (clock_now_us() > deadline_us) fail_msg("no event came");
     }
 }
 
@@ -130,13 +131,13 @@ struct api_counters api_counters_of(const struct world *world)
 
 void run_until(struct world *world, bool (*holds)(const struct api_counters *counters))
 {
-    uint64_t deadline_us = queue_now_us() + PATIENCE_US;
+    uint64_t deadline_us = clock_now_us() + PATIENCE_US;
     for (;;) {
         struct api_counters counters;
         api_get_counters(world->api, &counters);
         if (holds(&counters)) return;
         memory_loop_turn(world->loop, 1);
-        if (queue_now_us() > deadline_us) fail_msg("the condition did not come");
+        if (clock_now_us() > deadline_us) fail_msg("the condition did not come");
     }
 }
 

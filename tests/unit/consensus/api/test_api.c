@@ -7,6 +7,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "common/clock.h"
 #include "common/format/batch.h"
 #include "consensus/api/allowance.h"
 
@@ -287,10 +288,10 @@ static void api_reports_batches_that_were_given_up(void **unused)
     struct writer batch = make_batch(3, 10);
     send_raw(&world, CLIENT_STREAM_BATCHED, batch.data, batch.len);
     free(batch.data);
-    uint64_t deadline_us = queue_now_us() + PATIENCE_US;
+    uint64_t deadline_us = clock_now_us() + PATIENCE_US;
     while (world.loop->batches_count == 0 || api_counters_of(&world).transactions < 4) {
         memory_loop_turn(world.loop, 1);
-        assert_true(queue_now_us() < deadline_us);
+        assert_true(clock_now_us() < deadline_us);
     }
     /* What is still open is failed once it was sealed. */
     for (int i = 0; i < 2; i++) {
@@ -298,14 +299,14 @@ static void api_reports_batches_that_were_given_up(void **unused)
         while ((event = client_take(world.client)) == NULL) {
             memory_loop_turn(world.loop, 1);
             memory_loop_fail(world.loop, "its header was never certified");
-            assert_true(queue_now_us() < deadline_us);
+            assert_true(clock_now_us() < deadline_us);
         }
         assert_int_equal(event->code, CLIENT_UNAVAILABLE);
         assert_non_null(strstr(event->text, "never certified"));
         client_event_free(world.client, event);
     }
     while (api_counters_of(&world).bytes_in_flight > 0)
-        assert_true(queue_now_us() < deadline_us); /* counted after the answer */
+        assert_true(clock_now_us() < deadline_us); /* counted after the answer */
     close_world(&world);
 }
 
@@ -359,7 +360,7 @@ static void api_stops_reading_while_too_much_is_in_flight(void **unused)
         OK);
     struct writer batch = make_batch(3, 100000);
     uint64_t sent = 0;
-    uint64_t deadline_us = queue_now_us() + PATIENCE_US;
+    uint64_t deadline_us = clock_now_us() + PATIENCE_US;
     while (api_counters_of(&world).bytes_in_flight < ALLOWANCE_BYTES_MIN) {
         if (client_stream_send(stream, batch.data, batch.len) == OK) {
             sent++;
@@ -367,7 +368,7 @@ static void api_stops_reading_while_too_much_is_in_flight(void **unused)
             memory_loop_turn(world.loop, 1);
             client_event_free(world.client, client_take(world.client));
         }
-        assert_true(queue_now_us() < deadline_us);
+        assert_true(clock_now_us() < deadline_us);
     }
     /* Full: it takes what its windows hold, and then no more. */
     for (int quiet = 0; quiet < 20; quiet++) {
@@ -475,12 +476,12 @@ static void a_batch_is_sealed_for_a_header(void **unused)
     struct world world = open_world(slowest_batches);
     api_post_seal(world.api); /* none is open */
     submit(&world, CLIENT_LEVEL_COMMITTED, "just in time");
-    const uint64_t start_us = queue_now_us();
+    const uint64_t start_us = clock_now_us();
     while (api_counters_of(&world).transactions == 0)
-        assert_true(queue_now_us() < start_us + PATIENCE_US);
+        assert_true(clock_now_us() < start_us + PATIENCE_US);
     api_post_seal(world.api);
     expect_and_free(&world, CLIENT_EVENT_SUBMITTED, CLIENT_OK);
-    assert_true(queue_now_us() - start_us < 9000000); /* before its delay was over */
+    assert_true(clock_now_us() - start_us < 9000000); /* before its delay was over */
     assert_int_equal(api_counters_of(&world).batches, 1);
     close_world(&world);
 }
@@ -490,13 +491,13 @@ static void api_stop_seals_and_answers_what_it_took(void **unused)
     (void)unused;
     struct world world = open_world(slowest_batches);
     submit(&world, CLIENT_LEVEL_COMMITTED, "taken before the stop");
-    uint64_t deadline_us = queue_now_us() + PATIENCE_US;
+    uint64_t deadline_us = clock_now_us() + PATIENCE_US;
     while (api_counters_of(&world).transactions == 0)
-        assert_true(queue_now_us() < deadline_us);
+        assert_true(clock_now_us() < deadline_us);
     api_stop(world.api);
-    uint64_t start_us = queue_now_us();
+    uint64_t start_us = clock_now_us();
     expect_and_free(&world, CLIENT_EVENT_SUBMITTED, CLIENT_OK);
-    assert_true(queue_now_us() - start_us < 9000000); /* before its delay was over */
+    assert_true(clock_now_us() - start_us < 9000000); /* before its delay was over */
     submit(&world, CLIENT_LEVEL_PLAIN, "after the stop");
     expect_text(&world, CLIENT_EVENT_SUBMITTED, CLIENT_UNAVAILABLE, "stopping");
     close_world(&world);
@@ -518,14 +519,14 @@ static void api_closes_with_calls_of_every_kind_open(void **unused)
     memory_loop_make(world.loop, 10, 100);
     expect_and_free(&world, CLIENT_EVENT_EXPORT_UP, 0);
     expect_and_free(&world, CLIENT_EVENT_SUBDAG, 0);
-    uint64_t deadline_us = queue_now_us() + PATIENCE_US;
+    uint64_t deadline_us = clock_now_us() + PATIENCE_US;
     while (api_counters_of(&world).transactions < 2) {
         memory_loop_turn(world.loop, 1);
-        assert_true(queue_now_us() < deadline_us);
+        assert_true(clock_now_us() < deadline_us);
     }
-    uint64_t start_us = queue_now_us();
+    uint64_t start_us = clock_now_us();
     api_close(world.api);
-    assert_true(queue_now_us() - start_us < CLOSE_US_MAX);
+    assert_true(clock_now_us() - start_us < CLOSE_US_MAX);
     uint32_t unavailable = 0;
     for (int i = 0; i < 3; i++) {
         struct client_event *event = client_wait(world.client, PATIENCE_MS);

@@ -8,6 +8,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "common/clock.h"
 #include "consensus/api/accept.h"
 #include "tests/unit/consensus/api/api_world.h"
 #include "tests/unit/loopback.h"
@@ -77,8 +78,8 @@ static void hear(void)
 /* All that came was taken or refused: nothing waits in front of the port any more. */
 static void wait_refused(uint64_t count)
 {
-    for (uint64_t begun = queue_now_us(); api_accept_refused() < count;) {
-        assert_true(queue_now_us() - begun < PATIENCE_US);
+    for (uint64_t begun = clock_now_us(); api_accept_refused() < count;) {
+        assert_true(clock_now_us() - begun < PATIENCE_US);
         (void)poll(NULL, 0, 10);
     }
 }

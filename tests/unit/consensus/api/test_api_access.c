@@ -8,6 +8,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "common/clock.h"
 #include "common/format/batch.h"
 #include "common/format/crypto.h"
 #include "common/format/envelope.h"
@@ -63,8 +64,8 @@ static void close_access(void)
 /* Counters are published at the end of the turn in which a call was refused. */
 static void expect_refused(const struct world *world, enum api_refusal reason, uint64_t count)
 {
-    uint64_t deadline_us = queue_now_us() + PATIENCE_US;
-    while (api_counters_of(world).refused_access[reason] < count && queue_now_us() < deadline_us)
+    uint64_t deadline_us = clock_now_us() + PATIENCE_US;
+    while (api_counters_of(world).refused_access[reason] < count && clock_now_us() < deadline_us)
         continue;
     assert_int_equal(api_counters_of(world).refused_access[reason], count);
 }
@@ -455,7 +456,7 @@ static void a_stream_over_a_limit_is_slowed_and_loses_nothing(void **unused)
     struct world world = open_world(with_access);
     struct writer batch = make_batch(100, 20);
     struct client_stream *stream = open_stream(&world, CLIENT_STREAM_BATCHED);
-    uint64_t start_us = queue_now_us();
+    uint64_t start_us = clock_now_us();
     for (int i = 0; i < 4; i++)
         assert_int_equal(client_stream_send(stream, batch.data, batch.len), OK);
     client_stream_finish(stream);
@@ -463,7 +464,7 @@ static void a_stream_over_a_limit_is_slowed_and_loses_nothing(void **unused)
     assert_int_equal(event->accepted, 400);
     client_event_free(world.client, event);
     /* 200 at once; the third message waits for the first unit, the fourth for 100 more. */
-    assert_true(queue_now_us() - start_us >= 400000);
+    assert_true(clock_now_us() - start_us >= 400000);
     struct api_counters counters = api_counters_of(&world);
     assert_true(counters.slowed >= 1);
     assert_int_equal(counters.refused_exhausted, 0);
@@ -481,8 +482,8 @@ static void a_stream_that_waits_ends_with_the_server(void **unused)
     for (int i = 0; i < 2; i++)
         assert_int_equal(client_stream_send(stream, (const uint8_t *)"twenty bytes or more", 20),
                          OK);
-    uint64_t deadline_us = queue_now_us() + PATIENCE_US;
-    while (api_counters_of(&world).slowed == 0 && queue_now_us() < deadline_us)
+    uint64_t deadline_us = clock_now_us() + PATIENCE_US;
+    while (api_counters_of(&world).slowed == 0 && clock_now_us() < deadline_us)
         memory_loop_turn(world.loop, 1);
     assert_int_equal(api_counters_of(&world).slowed, 1);
     api_stop(world.api);

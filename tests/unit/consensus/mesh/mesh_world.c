@@ -2,15 +2,15 @@
 
 #include <arpa/inet.h>
 #include <netinet/in.h>
-#include <time.h>
 
+#include "common/clock.h"
 #include "common/format/crypto.h"
 #include "consensus/core/wire.h"
 #include "consensus/mesh/internal.h"
 
 uint64_t world_now_us(void)
 {
-    return mesh_now_us();
+    return clock_now_us();
 }
 
 /* The byte at `place` of the frame: changes with everything, costs little. */

@@ -1,0 +1,15 @@
+/* The system's clocks. Timeouts and intervals use the monotonic one, because wall time can jump. */
+#ifndef COMMON_CLOCK_H
+#define COMMON_CLOCK_H
+
+#include <stdint.h>
+
+/* Monotonic time, from an unspecified start. */
+uint64_t clock_now_ns(void);
+uint64_t clock_now_us(void);
+
+/* Wall time, since 1970. */
+uint64_t clock_wall_us(void);
+uint64_t clock_wall_ms(void);
+
+#endif
