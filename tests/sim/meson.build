@@ -40,7 +40,8 @@ sim_crypto_fast = static_library('sim_crypto_fast', crypto_fast_source, include_
 
 test('sim_parts',
   executable('test_sim_parts', 'test_sim_parts.c',
-    '../../common/check.c', '../../common/log.c', '../../common/log_output.c', crypto_fast_source, 'disk.c',
+    '../../common/check.c', '../../common/clock.c', '../../common/log.c', '../../common/log_output.c',
+    crypto_fast_source, 'disk.c',
     'queue.c', 'random.c', 'table.c', include_directories: root, dependencies: [cmocka, threads]),
   suite: 'unit')
 
