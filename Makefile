@@ -129,26 +129,26 @@ bench-state: build ## restart time and memory of a sequencer with 1,000,000 keys
 	@python3 scripts/bench_state.py $(ARGS)
 
 power-loss: build ## seven nodes on disks that forget what was not synced, killed under load (ROUNDS=20, ARGS)
-	@./tests/cluster/power.py --build $(BUILD) --rounds $(or $(ROUNDS),20) $(ARGS)
+	@./tests/cluster/chaos/power.py --build $(BUILD) --rounds $(or $(ROUNDS),20) $(ARGS)
 
 under-fire: build ## seven nodes in network namespaces: 200 kills, partitions, bad disks, hostile clients (ARGS; root)
-	@./tests/cluster/netns.py --build $(BUILD) $(ARGS)
+	@./tests/cluster/chaos/netns.py --build $(BUILD) $(ARGS)
 
 epochs: build ## at 5,000 tx/s 7 -> 8 -> 6 members, then all keys, then all machines (ARGS="--down 2")
-	@./tests/cluster/epochs.py --build $(BUILD) --whole $(ARGS)
+	@./tests/cluster/epochs/epochs.py --build $(BUILD) --whole $(ARGS)
 
 operations: build ## 200 random operations from the manual, under load and with a rollup (ARGS="--seed 7")
-	@./tests/cluster/operations.py --build $(BUILD) --operations 200 $(ARGS)
+	@./tests/cluster/epochs/operations.py --build $(BUILD) --operations 200 $(ARGS)
 
 .PHONY: bench-recovery
 bench-recovery: build ## how soon seven nodes recover from kill -9 and exit on SIGTERM; fails above the promised times
-	@./tests/cluster/faults.py --build $(BUILD) --timed $(ARGS)
+	@./tests/cluster/chaos/faults.py --build $(BUILD) --timed $(ARGS)
 
 bench-epochs: build ## a node's descriptors, threads and memory after 20 and after 200 epochs (ARGS)
-	@./tests/cluster/many_epochs.py --build $(BUILD) $(ARGS)
+	@./tests/cluster/epochs/many_epochs.py --build $(BUILD) $(ARGS)
 
 fire-drill: build ## every alert is caused with real processes, under a real Prometheus (ARGS="--only DiskSlow")
-	@./tests/cluster/drill.py --build $(BUILD) $(ARGS)
+	@./tests/cluster/chaos/drill.py --build $(BUILD) $(ARGS)
 
 mutations: build ## every bug of tests/sim/mutations.ini must be detected; prints the seeds needed
 	@python3 tests/sim/mutations.py --programs $(BUILD)/tests/sim $(ARGS)

@@ -1,18 +1,18 @@
 # Real processes on loopback: clusters with free ports and a directory of their own.
-cluster_submit = executable('cluster_submit', 'submit.c',
+cluster_submit = executable('cluster_submit', 'programs/submit.c',
   include_directories: root, dependencies: [proto_client, common_dep])
-newer_schema = executable('newer_schema', 'newer_schema.c',
+newer_schema = executable('newer_schema', 'programs/newer_schema.c',
   include_directories: root, dependencies: [common_dep, rocksdb])
 
-liar = executable('liar', 'liar.c', include_directories: root, dependencies: [consensus_api_dep, proto_client])
-withhold = executable('withhold', 'withhold.c', include_directories: root, dependencies: [sequencer_dep])
+liar = executable('liar', 'programs/liar.c', include_directories: root, dependencies: [consensus_api_dep, proto_client])
+withhold = executable('withhold', 'programs/withhold.c', include_directories: root, dependencies: [sequencer_dep])
 
-slow_disk = shared_library('slow_disk', 'slow_disk.c',
+slow_disk = shared_library('slow_disk', 'programs/slow_disk.c',
   include_directories: root, dependencies: [common_dep, meson.get_compiler('c').find_library('dl', required: false)])
-shared_library('bad_machine', 'bad_machine.c',
+shared_library('bad_machine', 'programs/bad_machine.c',
   include_directories: root, dependencies: [common_dep, meson.get_compiler('c').find_library('dl', required: false)])
 
-volatile_disk = shared_library('volatile_disk', 'volatile_disk.c', override_options: ['b_sanitize=none'],
+volatile_disk = shared_library('volatile_disk', 'programs/volatile_disk.c', override_options: ['b_sanitize=none'],
   include_directories: root,
   dependencies: [common_dep, threads, meson.get_compiler('c').find_library('dl', required: false)])
 
@@ -22,7 +22,7 @@ cluster_slow = get_option('b_sanitize') == 'none' ? '1' : '3'
 cluster_plain = ['faults', 'proxy', 'handovers', 'monitoring', 'checkpoint', 'rollup', 'bridge']
 cluster_modes = get_option('b_sanitize') == 'none' ? ['reveal', 'dal'] : ['reveal']
 foreach mode : cluster_modes
-  test('cluster_' + mode, find_program('payload.py'),
+  test('cluster_' + mode, find_program('rollup/payload.py'),
     args: ['--build', meson.project_build_root(), '--slow', cluster_slow, '--mode', mode],
     depends: [dsn_node, dsn_listener, dsn_spammer, dsn_tool, cluster_submit, dsn_rollup, dsn_sequencer, dsn_feeder, withhold],
     suite: ['cluster', 'plain'], timeout: 800)
@@ -34,20 +34,20 @@ foreach name : ['happy', 'faults', 'config', 'strangers', 'rollup', 'retain', 's
     depends: [dsn_node, dsn_listener, dsn_spammer, dsn_tool, cluster_submit, newer_schema, slow_disk, volatile_disk, make_certificate, dsn_rollup, dsn_sequencer, dsn_feeder, dsn_observer, liar, kernel_bank],
     suite: name in cluster_plain ? ['cluster', 'plain'] : 'cluster', timeout: 800)
 endforeach
-test('cluster_networks', find_program('networks.py'), args: ['--build', meson.project_build_root(), '--slow', cluster_slow],
+test('cluster_networks', find_program('node/networks.py'), args: ['--build', meson.project_build_root(), '--slow', cluster_slow],
   depends: [dsn_node, dsn_signer, dsn_listener, dsn_spammer, dsn_tool, dsn_rollup, dsn_sequencer, dsn_feeder, dsn_observer],
   suite: 'cluster', timeout: 400)
-test('cluster_dev', find_program('dev.py'), args: ['--build', meson.project_build_root(), '--slow', cluster_slow],
+test('cluster_dev', find_program('node/dev.py'), args: ['--build', meson.project_build_root(), '--slow', cluster_slow],
   depends: [dsn_node, dsn_tool, dsn_rollup, dsn_sequencer, dsn_observer, kernel_wasm], suite: 'cluster', timeout: 400)
-test('cluster_signer', find_program('signer.py'), args: ['--build', meson.project_build_root(), '--slow', cluster_slow],
+test('cluster_signer', find_program('node/signer.py'), args: ['--build', meson.project_build_root(), '--slow', cluster_slow],
   depends: [dsn_node, dsn_signer, dsn_listener, dsn_tool, cluster_submit], suite: 'cluster', timeout: 400)
-drop_certificates = executable('drop_certificates', 'drop_certificates.c',
+drop_certificates = executable('drop_certificates', 'programs/drop_certificates.c',
   include_directories: root, dependencies: [consensus_store_dep, common_dep])
 foreach name : ['absence', 'outputs', 'moves', 'failover', 'receipts']
   test('cluster_' + name, find_program(name + '.py'), args: ['--build', meson.project_build_root(), '--slow', cluster_slow],
     depends: [dsn_node, dsn_listener, dsn_tool, dsn_sequencer, dsn_observer, cluster_submit, kernel_bank], suite: 'cluster', timeout: 400)
 endforeach
-test('cluster_own_proxy', find_program('own_proxy.py'), args: ['--build', meson.project_build_root(), '--slow', cluster_slow],
+test('cluster_own_proxy', find_program('node/own_proxy.py'), args: ['--build', meson.project_build_root(), '--slow', cluster_slow],
   depends: [dsn_node, dsn_listener, dsn_tool, make_certificate], suite: 'cluster', timeout: 400)
-test('cluster_passwords', find_program('passwords.py'), args: ['--build', meson.project_build_root(), '--slow', cluster_slow],
+test('cluster_passwords', find_program('node/passwords.py'), args: ['--build', meson.project_build_root(), '--slow', cluster_slow],
   depends: [dsn_node, dsn_listener, dsn_spammer, dsn_tool, dsn_sequencer, dsn_observer], suite: 'cluster', timeout: 400)

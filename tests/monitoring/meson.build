@@ -1,2 +1,2 @@
-# The rules of monitoring/, over made-up figures. tests/cluster/monitoring.py has real ones.
+# The rules of monitoring/, over made-up figures. tests/cluster/node/monitoring.py has real ones.
 test('alerts', find_program('alerts.py'), suite: 'lint', timeout: 300)

@@ -1,4 +1,4 @@
-"""A dsn-sequencer under test, and a dsn-rollup, over tests/cluster/harness.py."""
+"""A dsn-sequencer under test, and a dsn-rollup, over tests/cluster/lib/harness.py."""
 
 import hashlib
 import json

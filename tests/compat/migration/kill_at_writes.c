@@ -5,7 +5,7 @@
 #include <stdio.h>
 #include <sys/stat.h>
 
-#include "tests/cluster/preload.h"
+#include "tests/cluster/programs/preload.h"
 
 /* A file's size and second byte tell its versions apart. */
 static void kill_once(const char *when, const char *path)

@@ -9,7 +9,7 @@
  * `named` is 1 once the file's directory was synced after the file was made, or it was renamed. The durable size
  * is that of the last sync; an entry holds what a write or a cut destroyed of what is durable. Entries before
  * `entries from` are of no use any more. A sync covers what was written before it began, and takes
- * SYNC_US. tests/cluster/power.py takes the power: it puts back what the records say.
+ * SYNC_US. tests/cluster/chaos/power.py takes the power: it puts back what the records say.
  *
  * What ends the process (kill -9) leaves the records as they are: written and not synced is still
  * there for the next life, and still volatile. */
@@ -23,7 +23,7 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "tests/cluster/preload.h"
+#include "tests/cluster/programs/preload.h"
 
 #define FILES_MAX       4096u
 #define DESCRIPTORS_MAX 65536u

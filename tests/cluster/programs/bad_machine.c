@@ -6,7 +6,7 @@
 #include <time.h>
 
 #include "common/format/format.h"
-#include "tests/cluster/preload.h"
+#include "tests/cluster/programs/preload.h"
 
 static const volatile struct {
     uint64_t free_bytes;

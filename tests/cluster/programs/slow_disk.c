@@ -6,7 +6,7 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "tests/cluster/preload.h"
+#include "tests/cluster/programs/preload.h"
 
 static const volatile uint64_t *delay_us;
 

@@ -1,6 +1,6 @@
 /* For libraries that are preloaded into a program, and that a test steers while it runs. */
-#ifndef TESTS_CLUSTER_PRELOAD_H
-#define TESTS_CLUSTER_PRELOAD_H
+#ifndef TESTS_CLUSTER_PROGRAMS_PRELOAD_H
+#define TESTS_CLUSTER_PROGRAMS_PRELOAD_H
 
 #include <dlfcn.h>
 #include <fcntl.h>
