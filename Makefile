@@ -51,7 +51,7 @@ demo: ## the main job end to end: one transaction from client to kernel (KEEP=1 
 	@./scripts/demo.sh
 
 # These two look for Octez before they build anything.
-OCTEZ_PYTHON := PYTHONPATH=tests/cluster python3
+OCTEZ_PYTHON := PYTHONPATH=. python3
 
 demo-octez: ## one transaction through a loopback sandbox of Octez, from PATH or OCTEZ_BIN (MODE=inbox|dal|reveal KEEP=1)
 	@$(OCTEZ_PYTHON) tests/octez/sandbox.py

@@ -13,7 +13,7 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "tests/s
 from state_world import StateWorld, account
 
 # isort: split
-from harness import check, main
+from tests.cluster.lib.harness import check, main
 
 KEYS_A_TRANSACTION = 5000
 SAMPLES = 300

@@ -5,7 +5,7 @@ import json
 
 from terminal import Terminal
 
-from harness import check, main, until  # pylint: disable=wrong-import-order
+from tests.cluster.lib.harness import check, main, until  # pylint: disable=wrong-import-order
 
 
 def test(args, directory, worlds):

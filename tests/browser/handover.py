@@ -6,11 +6,11 @@ A picture of it is in BUILD/browser."""
 import pathlib
 import sys
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "cluster"))
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2]))
 # pylint: disable=wrong-import-position
-from harness import check, main, until
-from living import LivingCluster
-from observer import Observer
+from tests.cluster.lib.harness import check, main, until
+from tests.cluster.lib.living import LivingCluster
+from tests.cluster.observer.observer import Observer
 from webdriver import Browser, find_programs
 
 

@@ -7,9 +7,9 @@ import shutil
 import sys
 import venv
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "cluster"))
-from dev_network import Dev
-from harness import ROOT, Cluster, check, main, step
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2]))
+from tests.cluster.lib.dev_network import Dev
+from tests.cluster.lib.harness import ROOT, Cluster, check, main, step
 
 PAGE = (ROOT / "docs/clients.md").read_text()
 RUNNERS = {"pip": ("python", "venv/bin/python", "example.py"), "npm": ("js", "node", "example.mjs")}

@@ -10,8 +10,8 @@ import socket
 import sys
 import threading
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "cluster"))
-from harness import EXPORT, TRANSACTIONS, Cluster, Process, check, main, step, until  # noqa: E402
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2]))
+from tests.cluster.lib.harness import EXPORT, TRANSACTIONS, Cluster, Process, check, main, step, until  # noqa: E402
 
 OK, UNCERTAIN, GONE = 0, -5, -7
 TRUTH, LIE = b"the truth", b"the trUth"

@@ -27,9 +27,10 @@ foreach mode : cluster_modes
     depends: [dsn_node, dsn_listener, dsn_spammer, dsn_tool, cluster_submit, dsn_rollup, dsn_sequencer, dsn_feeder, withhold],
     suite: ['cluster', 'plain'], timeout: 800)
 endforeach
-cluster_long = get_option('b_sanitize') == 'none' ? ['netns', 'power', 'openapi', 'doctor', 'contract', 'upgrade', 'epochs', 'versions', 'operations', 'power_handovers'] : []
-foreach name : ['happy', 'faults', 'config', 'strangers', 'rollup', 'retain', 'stores', 'stored_data', 'checkpoint', 'access', 'repeats', 'proxy', 'observer', 'observer_api', 'monitoring', 'bridge', 'bridge_tool', 'bridge_operator', 'handovers', 'history', 'backfill', 'long_links'] + cluster_long
-  test('cluster_' + name, find_program(name + '.py'),
+cluster_long = get_option('b_sanitize') == 'none' ? ['chaos/netns', 'chaos/power', 'observer/openapi', 'node/doctor', 'rollup/contract', 'rollup/upgrade', 'epochs/epochs', 'epochs/versions', 'epochs/operations', 'chaos/power_handovers'] : []
+foreach path : ['node/happy', 'chaos/faults', 'node/config', 'node/strangers', 'rollup/rollup', 'node/retain', 'node/stores', 'node/stored_data', 'node/checkpoint', 'node/access', 'rollup/repeats', 'node/proxy', 'observer/observer', 'observer/observer_api', 'node/monitoring', 'rollup/bridge', 'rollup/bridge_tool', 'rollup/bridge_operator', 'epochs/handovers', 'epochs/history', 'node/backfill', 'node/long_links'] + cluster_long
+  name = path.split('/')[1]
+  test('cluster_' + name, find_program(path + '.py'),
     args: ['--build', meson.project_build_root(), '--slow', cluster_slow] + (name == 'netns' ? ['--short'] : []),
     depends: [dsn_node, dsn_listener, dsn_spammer, dsn_tool, cluster_submit, newer_schema, slow_disk, volatile_disk, make_certificate, dsn_rollup, dsn_sequencer, dsn_feeder, dsn_observer, liar, kernel_bank],
     suite: name in cluster_plain ? ['cluster', 'plain'] : 'cluster', timeout: 800)
@@ -43,8 +44,9 @@ test('cluster_signer', find_program('node/signer.py'), args: ['--build', meson.p
   depends: [dsn_node, dsn_signer, dsn_listener, dsn_tool, cluster_submit], suite: 'cluster', timeout: 400)
 drop_certificates = executable('drop_certificates', 'programs/drop_certificates.c',
   include_directories: root, dependencies: [consensus_store_dep, common_dep])
-foreach name : ['absence', 'outputs', 'moves', 'failover', 'receipts']
-  test('cluster_' + name, find_program(name + '.py'), args: ['--build', meson.project_build_root(), '--slow', cluster_slow],
+foreach path : ['epochs/absence', 'node/outputs', 'epochs/moves', 'node/failover', 'epochs/receipts']
+  name = path.split('/')[1]
+  test('cluster_' + name, find_program(path + '.py'), args: ['--build', meson.project_build_root(), '--slow', cluster_slow],
     depends: [dsn_node, dsn_listener, dsn_tool, dsn_sequencer, dsn_observer, cluster_submit, kernel_bank], suite: 'cluster', timeout: 400)
 endforeach
 test('cluster_own_proxy', find_program('node/own_proxy.py'), args: ['--build', meson.project_build_root(), '--slow', cluster_slow],

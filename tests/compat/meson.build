@@ -12,8 +12,8 @@ if get_option('b_sanitize') == 'none'
   foreach name, command : {
     'data': ['test_data.py', ['--live']],
     'rollups': ['test_rollups.py', []],
-    'gaps': ['../cluster/gaps.py', ['--live']],
-    'versions': ['../cluster/versions.py', ['--live']],
+    'gaps': ['../cluster/epochs/gaps.py', ['--live']],
+    'versions': ['../cluster/epochs/versions.py', ['--live']],
   }
     test('compat_live_' + name, find_program(command[0]), args: compat_args + command[1],
       depends: [compat_programs, application_testing, libdsn_probe, drop_certificates], suite: 'full', timeout: 1200)

@@ -5,9 +5,9 @@ import re
 import subprocess
 import sys
 
-sys.path.append(str(pathlib.Path(__file__).resolve().parent.parent / "cluster"))
-import release  # noqa: E402
-from harness import EXPORT, ROOT, step  # noqa: E402
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2]))
+from tests.cluster.lib import release  # noqa: E402
+from tests.cluster.lib.harness import EXPORT, ROOT, step  # noqa: E402
 
 LIBDSN = "clients/c/libdsn.so.0"
 LIBDSN_KERNEL = "rollup-kernel/libdsn_kernel.a"

@@ -3,10 +3,10 @@
 import time
 
 import mixed
-import release
-from harness import EXPORT, TRANSACTIONS, check, free_port_base, until
-from rollup import Rollup
-from upgrade import Quorum
+from tests.cluster.lib import release
+from tests.cluster.lib.harness import EXPORT, TRANSACTIONS, check, free_port_base, until
+from tests.cluster.rollup.rollup import Rollup
+from tests.cluster.rollup.upgrade import Quorum
 
 
 class Deployment(Rollup):

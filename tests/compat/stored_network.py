@@ -6,11 +6,11 @@ import signal
 import socket
 
 import mixed
-import release
-from bridge import ask
-from harness import EXPORT, check, until
-from observer import Observer
-from signer import SignerCluster
+from tests.cluster.lib import release
+from tests.cluster.lib.harness import EXPORT, check, until
+from tests.cluster.node.signer import SignerCluster
+from tests.cluster.observer.observer import Observer
+from tests.cluster.rollup.bridge import ask
 
 # Signed handovers contain the members' addresses, so recorded data cannot move to free ports.
 HOST, PORT_BASE = "127.74.0.1", 10700

@@ -4,9 +4,9 @@ import json
 import pathlib
 import shutil
 
-import release
-from bridge import ask
-from harness import check, until
+from tests.cluster.lib import release
+from tests.cluster.lib.harness import check, until
+from tests.cluster.rollup.bridge import ask
 
 PATHS = {release.FIRST: "/mode", release.LAST: "/settings/next"}
 COUNT = "/durable/wasm_2_0_0/value?key=/count"

@@ -7,10 +7,10 @@ import urllib.error
 import urllib.request
 
 import mixed
-import release
-from bridge import USER
-from harness import EXPORT, HTTP, TRANSACTIONS, Cluster, until
-from payload import FLAGS
+from tests.cluster.lib import release
+from tests.cluster.lib.harness import EXPORT, HTTP, TRANSACTIONS, Cluster, until
+from tests.cluster.rollup.bridge import USER
+from tests.cluster.rollup.payload import FLAGS
 
 HEALTH = ["GET /healthz", "GET /readyz", "GET /metrics", "GET /no/such/route", "POST /healthz"]
 BLOCK = "GET /global/block/head"

@@ -11,12 +11,13 @@ import sys
 import urllib.request
 
 import mixed
-import release
+from tests.cluster.lib import release
 import stored_network
 import stored_rollup
-from harness import ROOT, Acknowledged, Cluster, check, check_delivered, check_dense, main, read_saved, step, until
-from observer import Observer
-from signer import wait_line
+from tests.cluster.lib.harness import (ROOT, Acknowledged, Cluster, check, check_delivered, check_dense, main,
+                                       read_saved, step, until)
+from tests.cluster.node.signer import wait_line
+from tests.cluster.observer.observer import Observer
 from stored_network import StoredCluster, digest
 
 

@@ -2,12 +2,12 @@
 """Today's programs pack and serve the kernel of a release in each of its modes. Only that kernel is built."""
 
 import mixed  # noqa: F401
-import release
-from bridge import BRIDGE
-from harness import check, main, step, until
-from living import LivingCluster
-from payload import FLAGS
-from rollup import check_history
+from tests.cluster.lib import release
+from tests.cluster.lib.harness import check, main, step, until
+from tests.cluster.lib.living import LivingCluster
+from tests.cluster.rollup.bridge import BRIDGE
+from tests.cluster.rollup.payload import FLAGS
+from tests.cluster.rollup.rollup import check_history
 from served_rollup import Deployment
 
 MODES = {release.FIRST: ("inbox", "reveal"), release.LAST: ("inbox", "reveal", "dal")}

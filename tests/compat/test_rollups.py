@@ -8,12 +8,12 @@ import os
 import shutil
 
 import mixed
-import release
-from bridge import BRIDGE, USER, ask
-from harness import ROOT, check, main, step
-from living import LivingCluster
-from payload import FLAGS
-from rollup import check_history
+from tests.cluster.lib import release
+from tests.cluster.lib.harness import ROOT, check, main, step
+from tests.cluster.lib.living import LivingCluster
+from tests.cluster.rollup.bridge import BRIDGE, USER, ask
+from tests.cluster.rollup.payload import FLAGS
+from tests.cluster.rollup.rollup import check_history
 from served_rollup import Deployment
 
 TEZ = 1_000_000

@@ -6,9 +6,9 @@ import json
 import pathlib
 
 import mixed
-import release
+from tests.cluster.lib import release
 import surface_static
-from harness import HTTP, ROOT, check, main, step, until
+from tests.cluster.lib.harness import HTTP, ROOT, check, main, step, until
 from surface_served import Site, exchange, fields
 
 FOREIGN = [("Host", "dsn.example"), ("Origin", "https://dsn.example")]

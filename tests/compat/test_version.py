@@ -7,8 +7,8 @@ import re
 import shutil
 
 import mixed  # noqa: F401
-import release
-from harness import ROOT, Cluster, check, main
+from tests.cluster.lib import release
+from tests.cluster.lib.harness import ROOT, Cluster, check, main
 from surface_static import PROGRAMS
 
 # Rows of the manual's tables, and the file that defines each version.

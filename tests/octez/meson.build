@@ -6,6 +6,6 @@ test('octez_parsers',
 foreach name : ['missing', 'recorded']
   test('octez_' + name, find_program('test_' + name + '.py'),
     args: ['--build', meson.project_build_root(), '--slow', sequencer_slow],
-    env: {'PYTHONPATH': meson.project_source_root() / 'tests/cluster'},
+    env: {'PYTHONPATH': meson.project_source_root()},
     depends: [dsn_sequencer, dsn_rollup, dsn_tool, kernel_bank], suite: 'cluster', timeout: 300)
 endforeach

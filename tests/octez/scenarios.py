@@ -3,13 +3,13 @@
 import re
 import time
 
-import release
+from tests.cluster.lib import release
 from contracts import contracts
 from deployment import RollupNode
-from harness import check, step
+from tests.cluster.lib.harness import check, step
 from liar import TICKS_PER_RUN, Liar
 from sandbox import COMMITMENT_LEVELS, get, request
-from upgrade import Quorum
+from tests.cluster.rollup.upgrade import Quorum
 
 LOG_STATE = "/state", "/blocks", "/head", "/index", "/epoch", "/authorities"
 # Past the decoding, linking and initialization of the kernel, and early enough for Octez to replay quickly.

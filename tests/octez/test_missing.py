@@ -6,7 +6,7 @@ import shutil
 import subprocess
 import sys
 
-from harness import ROOT, check, main
+from tests.cluster.lib.harness import ROOT, check, main
 from sandbox import PROGRAMS
 
 

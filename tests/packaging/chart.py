@@ -12,9 +12,9 @@ import signal
 import subprocess
 import sys
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "cluster"))
-from harness import ROOT, check, main, step, until
-from living import LivingCluster
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2]))
+from tests.cluster.lib.harness import ROOT, check, main, step, until
+from tests.cluster.lib.living import LivingCluster
 
 try:
     import yaml

@@ -11,10 +11,11 @@ import re
 import shutil
 import sys
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "cluster"))
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2]))
 from first_use import builtin_kernel
-from harness import EXPORT, HTTP, ROOT, TRANSACTIONS, Cluster, check, free_port_base, main, step, until
-from proxy import is_open
+from tests.cluster.lib.harness import (EXPORT, HTTP, ROOT, TRANSACTIONS, Cluster, check, free_port_base, main, step,
+                                       until)
+from tests.cluster.node.proxy import is_open
 
 HAPROXY = shutil.which("haproxy", path=os.environ["PATH"] + ":/usr/sbin")
 

@@ -11,7 +11,7 @@ import threading
 import time
 
 from world import Sequencer, check, digest, request
-from harness import main, step, until
+from tests.cluster.lib.harness import main, step, until
 
 TOO_LARGE = 256 * 1024 + 1
 

@@ -8,7 +8,7 @@ from state_world import StateWorld
 from world import request
 
 # isort: split
-from harness import EXPORT, TRANSACTIONS, check, main, step, until
+from tests.cluster.lib.harness import EXPORT, TRANSACTIONS, check, main, step, until
 
 SEQUENCER = "sequencer/dsn-sequencer"
 PADDING = b"\x00\x80\x80\x40" + bytes(1 << 20)  # a custom section of 1 MiB

@@ -9,10 +9,10 @@ import signal
 import socket
 import time
 
-from fire import ALL, pause
-from net_cluster import DESCRIPTORS
-from harness import EXPORT, HTTP, PRIMARY, TRANSACTIONS, WORKER, Process, check, step, until
-from rogue_tls import client_hello, key_context
+from tests.cluster.chaos.fire import ALL, pause
+from tests.cluster.chaos.net_cluster import DESCRIPTORS
+from tests.cluster.lib.harness import EXPORT, HTTP, PRIMARY, TRANSACTIONS, WORKER, Process, check, step, until
+from tests.cluster.lib.rogue_tls import client_hello, key_context
 
 PORTS = (PRIMARY, EXPORT, TRANSACTIONS, WORKER, HTTP)
 MESH_PORTS = (PRIMARY, WORKER)

@@ -6,10 +6,10 @@ import shutil
 import struct
 import time
 
-from audit import ACCEPTED
-from fire import ALL, pause
-from harness import check, check_same, step, until
-from namespaces import mount_small, unmount
+from tests.cluster.chaos.fire import ALL, pause
+from tests.cluster.chaos.namespaces import mount_small, unmount
+from tests.cluster.lib.audit import ACCEPTED
+from tests.cluster.lib.harness import check, check_same, step, until
 
 FULL_EXIT = 1  # docs/operations.md, section 10
 

@@ -11,6 +11,7 @@ import concurrent.futures
 import http.server
 import json
 import os
+import pathlib
 import re
 import resource
 import socket
@@ -20,12 +21,13 @@ import threading
 import time
 import urllib.request
 
-from bridge import USER, ask
-from drill_site import ROOM, SPARE, Site
-from harness import EXPORT, TRANSACTIONS, check, die_with_parent, main, step, until
-from monitoring import RULES, longest
-from stores import damage_batches
-from upgrade import Quorum
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[3]))
+from tests.cluster.chaos.drill_site import ROOM, SPARE, Site
+from tests.cluster.lib.harness import EXPORT, TRANSACTIONS, check, die_with_parent, main, step, until
+from tests.cluster.node.monitoring import RULES, longest
+from tests.cluster.node.stores import damage_batches
+from tests.cluster.rollup.bridge import USER, ask
+from tests.cluster.rollup.upgrade import Quorum
 
 FOR_EVER = 3600
 ONE_LESS = "MemberAway NoSpareMember"

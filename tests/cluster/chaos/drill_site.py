@@ -4,11 +4,11 @@ import os
 import struct
 import sys
 
-from bridge import USER, Rollup, ask
-from disks import set_delay
-from harness import EXPORT, HTTP, TRANSACTIONS, free_port_base, until
-from living import LivingCluster
-from monitoring import Prometheus
+from tests.cluster.chaos.disks import set_delay
+from tests.cluster.lib.harness import EXPORT, HTTP, TRANSACTIONS, free_port_base, until
+from tests.cluster.lib.living import LivingCluster
+from tests.cluster.node.monitoring import Prometheus
+from tests.cluster.rollup.bridge import USER, Rollup, ask
 
 BLOCK_TIME = "--block-time", "400ms"
 ROOM = 400 * 10**9

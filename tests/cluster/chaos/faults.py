@@ -8,11 +8,14 @@ within 5 s, and the chain goes on after a restart. All of it is followed by one 
 The times are enforced only with --timed (make bench-recovery).
 """
 
+import pathlib
 import shutil
+import sys
 import time
 
-from harness import (TRANSACTIONS, Cluster, Process, check, check_bound, check_delivered, check_dense,
-                     check_one_vertex_per_slot, check_same, main, step, until, within)
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[3]))
+from tests.cluster.lib.harness import (TRANSACTIONS, Cluster, Process, check, check_bound, check_delivered, check_dense,
+                                       check_one_vertex_per_slot, check_same, main, step, until, within)
 
 ALL = range(1, 8)
 PREBLOCKS_READY = 128  # a node that is ready is at most so many behind (readiness.h)

@@ -10,9 +10,9 @@ import random
 import sys
 import time
 
-from audit import Audit, Load
-from harness import check, check_bound, step, until, within
-from net_cluster import NetCluster
+from tests.cluster.chaos.net_cluster import NetCluster
+from tests.cluster.lib.audit import Audit, Load
+from tests.cluster.lib.harness import check, check_bound, step, until, within
 
 ALL = frozenset(range(1, 8))
 F = 2

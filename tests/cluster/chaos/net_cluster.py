@@ -3,8 +3,8 @@
 import os
 import resource
 
-from harness import HTTP, Cluster
-from namespaces import address, unmount
+from tests.cluster.chaos.namespaces import address, unmount
+from tests.cluster.lib.harness import HTTP, Cluster
 
 # What a login or a service has unless somebody raised it: attackers meet nodes with that.
 DESCRIPTORS = 1024

@@ -6,14 +6,17 @@ seven streams are read and compared all the time, and every receipt is looked up
 run (make under-fire). Exit code 77 where namespaces cannot be made.
 """
 
+import pathlib
 import sys
 
-import harness
-from attackers import flood, half_open, idle_connections, slow_readers, slowloris
-from disks import full_disk, lost_store, slow_disk
-from faults_net import (foreign_member, kills, one_way, partition_of_two, partition_without_quorum, power_loss, stopped)
-from fire import Fire
-from namespaces import Net, NotPermitted
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[3]))
+from tests.cluster.chaos.attackers import flood, half_open, idle_connections, slow_readers, slowloris
+from tests.cluster.chaos.disks import full_disk, lost_store, slow_disk
+from tests.cluster.chaos.faults_net import (foreign_member, kills, one_way, partition_of_two, partition_without_quorum,
+                                            power_loss, stopped)
+from tests.cluster.chaos.fire import Fire
+from tests.cluster.chaos.namespaces import Net, NotPermitted
+from tests.cluster.lib import harness
 
 SKIPPED = 77
 

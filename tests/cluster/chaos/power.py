@@ -9,12 +9,16 @@ says, all nodes serve the same history, and nobody has signed two headers for a 
 """
 
 import os
+import pathlib
 import random
 import struct
+import sys
 import time
 
-from faults import Loaded, same_history
-from harness import (Cluster, check, check_delivered, check_dense, check_one_vertex_per_slot, main, step, until)
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[3]))
+from tests.cluster.chaos.faults import Loaded, same_history
+from tests.cluster.lib.harness import (Cluster, check, check_delivered, check_dense, check_one_vertex_per_slot, main,
+                                       step, until)
 
 ALL = list(range(1, 8))
 RECORD = struct.Struct("<QQQ")

@@ -1,8 +1,12 @@
 #!/usr/bin/env python3
 """A member is down through more handovers than its peers keep running. What it accepted is executed exactly once."""
 
-from harness import check, check_delivered, main, step
-from living import LivingCluster
+import pathlib
+import sys
+
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[3]))
+from tests.cluster.lib.harness import check, check_delivered, main, step
+from tests.cluster.lib.living import LivingCluster
 
 
 def test(args, directory, clusters):

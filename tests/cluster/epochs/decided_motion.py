@@ -6,9 +6,11 @@ import argparse
 import pathlib
 import signal
 import socket
+import sys
 
-from harness import PRIMARY, check, main, step, until
-from living import LivingCluster
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[3]))
+from tests.cluster.lib.harness import PRIMARY, check, main, step, until
+from tests.cluster.lib.living import LivingCluster
 
 MOVER = 3
 MOTIONS_MAX = 4

@@ -7,15 +7,18 @@ and machines, at 5,000 transactions a second or more.
 """
 
 import os
+import pathlib
 import shutil
+import sys
 import time
 import types
 
-from audit import LEVELS
-from harness import (EXPORT, TRANSACTIONS, check, check_bound, check_delivered, check_dense, check_same, main, step,
-                     until)
-from living import LivingCluster
-from rollup import Rollup, check_history
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[3]))
+from tests.cluster.lib.audit import LEVELS
+from tests.cluster.lib.harness import (EXPORT, TRANSACTIONS, check, check_bound, check_delivered, check_dense,
+                                       check_same, main, step, until)
+from tests.cluster.lib.living import LivingCluster
+from tests.cluster.rollup.rollup import Rollup, check_history
 
 RATE = 5000
 

@@ -4,11 +4,13 @@ observers, libdsn, proofs, receipts, snapshots, dsn status and dsn doctor. Some 
 machines only tell of their successors, and some when they are dead."""
 
 import json
+import pathlib
 import sys
 
-from harness import EXPORT, ROOT, TRANSACTIONS, check, check_dense, main, step, until
-from living import LivingCluster
-from observer import Events, Observer
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[3]))
+from tests.cluster.lib.harness import EXPORT, ROOT, TRANSACTIONS, check, check_dense, main, step, until
+from tests.cluster.lib.living import LivingCluster
+from tests.cluster.observer.observer import Events, Observer
 
 OLD, NEW = [1, 2, 3, 4], [5, 6, 7, 8, 9]
 

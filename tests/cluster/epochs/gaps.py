@@ -9,15 +9,17 @@ ended epoch. The old kernel then applies everything, although its sequencer asks
 
 import hashlib
 import pathlib
+import sys
 import tempfile
 import types
 
-import release
-from followers import Probe, dsn, reach, save
-from harness import EXPORT, TRANSACTIONS, check, check_dense, main, step, until
-from living import LivingCluster
-from observer import Observer
-from rollup import Rollup
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[3]))
+from tests.cluster.epochs.followers import Probe, dsn, reach, save
+from tests.cluster.lib import release
+from tests.cluster.lib.harness import EXPORT, TRANSACTIONS, check, check_dense, main, step, until
+from tests.cluster.lib.living import LivingCluster
+from tests.cluster.observer.observer import Observer
+from tests.cluster.rollup.rollup import Rollup
 
 ALL = (1, 2, 3, 4)
 AFTER, BEFORE = 10, 110

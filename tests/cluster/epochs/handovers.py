@@ -5,16 +5,19 @@ store is lost, two ask at once, an address changes, and a thief has a member's k
 import contextlib
 import json
 import os
+import pathlib
 import random
 import shutil
 import signal
 import socket
+import sys
 import threading
 import time
 
-from audit import LEVELS
-from harness import PRIMARY, check, check_delivered, check_dense, main, step, until
-from living import LivingCluster
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[3]))
+from tests.cluster.lib.audit import LEVELS
+from tests.cluster.lib.harness import PRIMARY, check, check_delivered, check_dense, main, step, until
+from tests.cluster.lib.living import LivingCluster
 
 ALL = (1, 2, 3, 4)
 NO_KEY = "its key is not a network key of the committee"

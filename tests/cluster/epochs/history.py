@@ -2,14 +2,17 @@
 """Members that lose their data one at a time lose no history, across handovers and checkpoints. A member that lacks
 pre-blocks says so, and ended epochs hold no descriptors."""
 
+import pathlib
 import shutil
 import signal
+import sys
 
-from committee_record import committee_record
-from harness import EXPORT, check, check_delivered, check_dense, main, step, until
-from living import LivingCluster
-from many_epochs import open_stores
-from rollup_double import serve_as_rollup
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[3]))
+from tests.cluster.epochs.many_epochs import open_stores
+from tests.cluster.lib.committee_record import committee_record
+from tests.cluster.lib.harness import EXPORT, check, check_delivered, check_dense, main, step, until
+from tests.cluster.lib.living import LivingCluster
+from tests.cluster.lib.rollup_double import serve_as_rollup
 
 ALL = (1, 2, 3, 4)
 

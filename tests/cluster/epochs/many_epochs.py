@@ -5,9 +5,11 @@ whole history, and after a restart."""
 import contextlib
 import pathlib
 import re
+import sys
 
-from harness import check_delivered, check_dense, main, step, until
-from living import LivingCluster
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[3]))
+from tests.cluster.lib.harness import check_delivered, check_dense, main, step, until
+from tests.cluster.lib.living import LivingCluster
 
 
 def open_stores(cluster, n):

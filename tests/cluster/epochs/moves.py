@@ -1,10 +1,13 @@
 #!/usr/bin/env python3
 """A change that the nodes could not carry out is refused with the cause. The only member of a network can move."""
 
+import pathlib
 import socket
+import sys
 
-from harness import EXPORT, HTTP, PRIMARY, TRANSACTIONS, WORKER, check, main, step
-from living import LivingCluster
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[3]))
+from tests.cluster.lib.harness import EXPORT, HTTP, PRIMARY, TRANSACTIONS, WORKER, check, main, step
+from tests.cluster.lib.living import LivingCluster
 
 
 def refused(cluster, line, *flags):

@@ -17,17 +17,19 @@ import random
 import re
 import shutil
 import signal
+import sys
 import urllib.request
 from typing import Any
 
-import harness
-from epochs import state_from
-from committee_record import committee_record
-from harness import (EXPORT, TRANSACTIONS, Failure, Process, Submitter, check, check_delivered, check_dense,
-                     free_port_base, main, step, until)
-from living import LivingCluster
-from rollup import Rollup, check_history
-from rollup_double import serve_as_rollup
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[3]))
+from tests.cluster.epochs.epochs import state_from
+from tests.cluster.lib import harness
+from tests.cluster.lib.committee_record import committee_record
+from tests.cluster.lib.harness import (EXPORT, TRANSACTIONS, Failure, Process, Submitter, check, check_delivered,
+                                       check_dense, free_port_base, main, step, until)
+from tests.cluster.lib.living import LivingCluster
+from tests.cluster.lib.rollup_double import serve_as_rollup
+from tests.cluster.rollup.rollup import Rollup, check_history
 
 MEMBERS_MIN = 4
 OWN_CHANGES_MAX = 4  # that a member may make without a quorum

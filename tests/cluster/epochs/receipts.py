@@ -8,9 +8,10 @@ import struct
 import sys
 from typing import Any
 
-from harness import ROOT, check, main, step, until
-from living import LivingCluster
-from observer import Observer
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[3]))
+from tests.cluster.lib.harness import ROOT, check, main, step, until
+from tests.cluster.lib.living import LivingCluster
+from tests.cluster.observer.observer import Observer
 
 sys.path.append(str(ROOT / "tests/docs"))
 import second_reading as formats  # noqa: E402  pylint: disable=wrong-import-position

@@ -12,10 +12,11 @@ import threading
 import urllib.request
 from typing import Any
 
-from followers import Probe
-from harness import EXPORT, ROOT, TRANSACTIONS, Process, check, free_port_base, main, step, until
-from living import LivingCluster
-from observer import Observer
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[3]))
+from tests.cluster.epochs.followers import Probe
+from tests.cluster.lib.harness import EXPORT, ROOT, TRANSACTIONS, Process, check, free_port_base, main, step, until
+from tests.cluster.lib.living import LivingCluster
+from tests.cluster.observer.observer import Observer
 
 sys.path.append(str(ROOT / "tests/clients"))
 import package  # noqa: E402  pylint: disable=wrong-import-position

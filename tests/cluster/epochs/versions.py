@@ -4,9 +4,13 @@
 With --live, half of the committee starts on the last release. Under load all go over to this build, one by one with
 their stores, and all back. Once a quorum is new again, it changes the rule."""
 
-import release
-from harness import check, check_delivered, check_dense, check_same, main, step, until
-from living import LivingCluster
+import pathlib
+import sys
+
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[3]))
+from tests.cluster.lib import release
+from tests.cluster.lib.harness import check, check_delivered, check_dense, check_same, main, step, until
+from tests.cluster.lib.living import LivingCluster
 
 ALL = (1, 2, 3, 4)
 

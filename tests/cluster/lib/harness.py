@@ -25,7 +25,7 @@ import time
 import urllib.error
 import urllib.request
 
-ROOT = pathlib.Path(__file__).resolve().parent.parent.parent
+ROOT = pathlib.Path(__file__).resolve().parents[3]
 PRIMARY, EXPORT, TRANSACTIONS, WORKER, HTTP = range(5)
 PR_SET_PDEATHSIG = 1
 LIBC = ctypes.CDLL(None)

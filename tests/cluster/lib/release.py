@@ -18,7 +18,7 @@ import subprocess
 import sys
 import tempfile
 
-from harness import ROOT, check
+from tests.cluster.lib.harness import ROOT, check
 
 FIRST = "5b4c319"
 LAST = "74df9e1"

@@ -4,15 +4,18 @@ what it takes comes through with each of the tools, everybody else is told why n
 bad ones change nothing."""
 
 import json
+import pathlib
 import re
 import shutil
 import signal
 import ssl
 import subprocess
+import sys
 import urllib.error
 import urllib.request
 
-from harness import EXPORT, HTTP, TRANSACTIONS, Cluster, check, free_port_base, main, step, until
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[3]))
+from tests.cluster.lib.harness import EXPORT, HTTP, TRANSACTIONS, Cluster, check, free_port_base, main, step, until
 
 NODES = 4
 READER, SUBMITTER, OPERATOR = "reader-token-0123456789", "submitter-token-0123456789", "operator-token-0123456789"

@@ -6,10 +6,13 @@ alone, verified, and never more than 20 under one certificate. Then it sleeps th
 over slow links, and is killed as soon as it asks for certificates: it goes on when it is started again.
 """
 
+import pathlib
 import signal
+import sys
 
-from harness import check, check_dense, main, step, until
-from living import LivingCluster
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[3]))
+from tests.cluster.lib.harness import check, check_dense, main, step, until
+from tests.cluster.lib.living import LivingCluster
 
 COUNT = 4
 WAITING_MAX = 20  # GAP_SPAN

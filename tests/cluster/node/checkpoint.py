@@ -10,10 +10,14 @@ Who follows node 4 all the time misses what it has never had, is told so, and go
 everybody.
 """
 
+import pathlib
 import re
 import shutil
+import sys
 
-from harness import EXPORT, Cluster, check, check_delivered, check_dense, check_same, main, step, until
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[3]))
+from tests.cluster.lib.harness import (EXPORT, Cluster, check, check_delivered, check_dense, check_same, main, step,
+                                       until)
 
 COUNT = 4
 KEPT = 200

@@ -4,12 +4,16 @@ machine is what refuses), and nothing on disk is changed."""
 
 import hashlib
 import json
+import pathlib
 import re
 import shutil
 import signal
 import socket
+import sys
 
-from harness import (EXPORT, HTTP, PRIMARY, ROOT, TRANSACTIONS, WORKER, Cluster, check, main, step, until)
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[3]))
+from tests.cluster.lib.harness import (EXPORT, HTTP, PRIMARY, ROOT, TRANSACTIONS, WORKER, Cluster, check, main, step,
+                                       until)
 
 LISTEN = {PRIMARY: "primary_listen", EXPORT: "export_listen", TRANSACTIONS: "transactions_listen",
           WORKER: "worker_listen", HTTP: "http_listen"}

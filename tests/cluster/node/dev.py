@@ -3,12 +3,15 @@
 
 import functools
 import os
+import pathlib
 import shutil
 import signal
 import socket
+import sys
 
-from dev_network import Dev, finalize, finalized_place
-from harness import Process, check, free_port_base, main, step, until
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[3]))
+from tests.cluster.lib.dev_network import Dev, finalize, finalized_place
+from tests.cluster.lib.harness import Process, check, free_port_base, main, step, until
 
 
 def fails(dev, code, *words):

@@ -13,8 +13,9 @@ import sys
 import threading
 import time
 
-from harness import EXPORT, TRANSACTIONS, Cluster, Listener, Process, check, main, step, until
-from proxy import MEMORY_KB_MAX
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[3]))
+from tests.cluster.lib.harness import EXPORT, TRANSACTIONS, Cluster, Listener, Process, check, main, step, until
+from tests.cluster.node.proxy import MEMORY_KB_MAX
 
 SIZE = 1000
 

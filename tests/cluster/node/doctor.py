@@ -5,15 +5,18 @@ nothing else. Then the log: another level and JSON while a node runs."""
 import http.server
 import json
 import os
+import pathlib
 import shutil
 import signal
 import socket
 import struct
 import subprocess
+import sys
 import threading
 import time
 
-from harness import HTTP, PRIMARY, Cluster, check, main, step, until
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[3]))
+from tests.cluster.lib.harness import HTTP, PRIMARY, Cluster, check, main, step, until
 
 # What a slow or full test machine has for itself.
 MACHINE = {"disk", "space", "files"}

@@ -2,11 +2,14 @@
 """A listener leaves a server that is up and has nothing new. A sequencer without node URLs uses the committee's."""
 
 import json
+import pathlib
 import shutil
+import sys
 import urllib.error
 import urllib.request
 
-from harness import EXPORT, Cluster, Listener, check, check_dense, free_port_base, main, step, until
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[3]))
+from tests.cluster.lib.harness import EXPORT, Cluster, Listener, check, check_dense, free_port_base, main, step, until
 
 
 def listener_leaves_a_stale_server(cluster):

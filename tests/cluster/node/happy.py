@@ -8,12 +8,15 @@ also of `cluster.sh run`, and nobody starts a second network over one that runs.
 """
 
 import itertools
+import pathlib
 import random
 import re
 import subprocess
+import sys
 
-from harness import (EXPORT, ROOT, TRANSACTIONS, Process, ScriptCluster, check, check_delivered, check_dense,
-                     check_one_vertex_per_slot, check_same, main, step, until)
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[3]))
+from tests.cluster.lib.harness import (EXPORT, ROOT, TRANSACTIONS, Process, ScriptCluster, check, check_delivered,
+                                       check_dense, check_one_vertex_per_slot, check_same, main, step, until)
 
 
 def longest_certified(items):

@@ -6,9 +6,12 @@ checked off the loop, however busy the machine is.
 """
 
 import json
+import pathlib
+import sys
 import time
 
-from harness import TRANSACTIONS, Cluster, check, check_dense, main, step
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[3]))
+from tests.cluster.lib.harness import TRANSACTIONS, Cluster, check, check_dense, main, step
 
 DELAY_MS = 100
 BEATS_A_SECOND = 62.5

@@ -5,6 +5,7 @@ as fast: a member and the sequencer are killed, and those alerts fire that say s
 clock a busy machine is slow enough for others, which tell the truth: that none is false is what promtool tests."""
 
 import json
+import pathlib
 import re
 import shutil
 import subprocess
@@ -12,8 +13,9 @@ import sys
 import urllib.parse
 import urllib.request
 
-import harness
-from harness import HTTP, ROOT, ScriptCluster, check, main, step, until
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[3]))
+from tests.cluster.lib import harness
+from tests.cluster.lib.harness import HTTP, ROOT, ScriptCluster, check, main, step, until
 
 STAGES = ['dsn_batch_stage_seconds_count{stage="accepted"}', 'dsn_batch_stage_seconds_count{stage="certified"}',
           'dsn_batch_stage_seconds_count{stage="committed"}', "dsn_batch_commit_seconds_count",

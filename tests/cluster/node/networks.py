@@ -8,12 +8,14 @@ import hashlib
 import http.server
 import json
 import pathlib
+import sys
 import tempfile
 import threading
 
-from committee_record import committee_record
-from harness import EXPORT, HTTP, ROOT, TRANSACTIONS, Cluster, Process, check, main, step, until
-from observer import Observer, is_listening
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[3]))
+from tests.cluster.lib.committee_record import committee_record
+from tests.cluster.lib.harness import EXPORT, HTTP, ROOT, TRANSACTIONS, Cluster, Process, check, main, step, until
+from tests.cluster.observer.observer import Observer, is_listening
 
 PREBLOCKS = 3
 OTHER_ID = "0123456789abcdef" * 4

@@ -1,7 +1,11 @@
 #!/usr/bin/env python3
 """A command replaces only a file of the kind that it writes, and pack-kernel writes no kernel that cannot start."""
 
-from harness import Cluster, check, main, step
+import pathlib
+import sys
+
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[3]))
+from tests.cluster.lib.harness import Cluster, check, main, step
 
 ROLLUP = "sr1RYurGZtN8KNSpkMcCt9CgWeUaNkzsAfXf"
 BRIDGE = "KT1BEqzn5Wx8uJrZNvuS9DVHmLvG9td3fDLi"

@@ -13,9 +13,10 @@ import ssl
 import struct
 import sys
 
-from access import OPERATOR, Files
-from harness import EXPORT, TRANSACTIONS, Cluster, check, is_over, main, step, until
-from proxy import SETTINGS, frame
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[3]))
+from tests.cluster.lib.harness import EXPORT, TRANSACTIONS, Cluster, check, is_over, main, step, until
+from tests.cluster.node.access import OPERATOR, Files
+from tests.cluster.node.proxy import SETTINGS, frame
 
 MAX_CONCURRENT_STREAMS, INITIAL_WINDOW_SIZE = 3, 4
 

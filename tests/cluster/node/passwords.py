@@ -5,7 +5,8 @@ import argparse
 import pathlib
 import sys
 
-from harness import Cluster, check, main
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[3]))
+from tests.cluster.lib.harness import Cluster, check, main
 
 
 def test(args: argparse.Namespace, directory: pathlib.Path, clusters: list[Cluster]) -> None:

@@ -5,6 +5,7 @@ With --bare there is no proxy: the test must fail then."""
 
 import contextlib
 import os
+import pathlib
 import shutil
 import socket
 import struct
@@ -12,8 +13,9 @@ import sys
 import threading
 import time
 
-import harness
-from harness import EXPORT, TRANSACTIONS, Cluster, check, main, step, until
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[3]))
+from tests.cluster.lib import harness
+from tests.cluster.lib.harness import EXPORT, TRANSACTIONS, Cluster, check, main, step, until
 
 MEMORY_KB_MAX = 512 * 1024
 SECONDS = 8

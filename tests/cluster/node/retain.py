@@ -9,11 +9,14 @@ wants only what comes from now on gets it, whatever was forgotten.
 
 import http.server
 import json
+import pathlib
+import sys
 import threading
 import time
 
-from committee_record import committee_record
-from harness import Cluster, check, check_dense, main, step, until
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[3]))
+from tests.cluster.lib.committee_record import committee_record
+from tests.cluster.lib.harness import Cluster, check, check_dense, main, step, until
 
 COUNT = 4
 KEPT = 200

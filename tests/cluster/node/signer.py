@@ -5,10 +5,12 @@ and again, while each is needed, and none is refused anything. A signer dies, ha
 import pathlib
 import shutil
 import signal
+import sys
 import tempfile
 
-from harness import check, check_delivered, check_dense, check_one_vertex_per_slot, main, step, until
-from living import LivingCluster
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[3]))
+from tests.cluster.lib.harness import check, check_delivered, check_dense, check_one_vertex_per_slot, main, step, until
+from tests.cluster.lib.living import LivingCluster
 
 
 class SignerCluster(LivingCluster):

@@ -10,9 +10,11 @@ import json
 import pathlib
 import shutil
 import signal
+import sys
 
-from harness import EXPORT, HTTP, ROOT, Cluster, Process, check, main, step, until
-from observer import Observer, is_listening
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[3]))
+from tests.cluster.lib.harness import EXPORT, HTTP, ROOT, Cluster, Process, check, main, step, until
+from tests.cluster.observer.observer import Observer, is_listening
 
 PREBLOCKS = 5
 

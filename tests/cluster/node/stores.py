@@ -9,9 +9,12 @@ is put back to what it was some rounds before: it is shown what it signed since,
 takes part again.
 """
 
+import pathlib
 import shutil
+import sys
 
-from harness import Cluster, check, check_delivered, check_same, main, step, until
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[3]))
+from tests.cluster.lib.harness import Cluster, check, check_delivered, check_same, main, step, until
 
 COUNT = 4
 TRANSACTIONS = 300

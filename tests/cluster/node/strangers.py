@@ -3,10 +3,13 @@
 puts the files together, all check the result, and each starts its node from its own directory."""
 
 import json
+import pathlib
 import shutil
 import stat
+import sys
 
-from harness import HTTP, PRIMARY, Cluster, check, main, step
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[3]))
+from tests.cluster.lib.harness import HTTP, PRIMARY, Cluster, check, main, step
 
 NAMES = ("acme", "bolt", "corp", "dora", "echo", "faro", "gala")
 

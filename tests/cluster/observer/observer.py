@@ -5,14 +5,18 @@ at the place that its receipt names, and its page's events came without a gap.""
 
 import hashlib
 import json
+import pathlib
 import re
 import socket
 import subprocess
+import sys
 import threading
 import urllib.error
 import urllib.request
 
-from harness import EXPORT, TRANSACTIONS, Cluster, Listener, check, check_dense, check_same, main, step, until
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[3]))
+from tests.cluster.lib.harness import (EXPORT, TRANSACTIONS, Cluster, Listener, check, check_dense, check_same, main,
+                                       step, until)
 
 
 class Observer:

@@ -14,13 +14,15 @@ import resource
 import signal
 import socket
 import subprocess
+import sys
 import threading
 
-from access import answer
-from harness import HTTP, SLOW, Cluster, check, main, step, until
-from observer import Events, Observer
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[3]))
+from tests.cluster.lib.harness import HTTP, SLOW, Cluster, check, main, step, until
+from tests.cluster.node.access import answer
+from tests.cluster.observer.observer import Events, Observer
 
-DOCS = pathlib.Path(__file__).resolve().parents[2] / "docs"
+DOCS = pathlib.Path(__file__).resolve().parents[3] / "docs"
 
 
 def name_of(transaction):

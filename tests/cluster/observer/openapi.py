@@ -3,11 +3,14 @@
 answers that it says."""
 
 import os
+import pathlib
 import subprocess
+import sys
 
-from harness import Cluster, check, main, step, until
-from observer import Observer
-from pypi import install
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[3]))
+from tests.cluster.lib.harness import Cluster, check, main, step, until
+from tests.cluster.lib.pypi import install
+from tests.cluster.observer.observer import Observer
 
 PACKAGE = "schemathesis==4.32.5"
 

@@ -6,13 +6,16 @@ The rollup applies nothing while junk is offered, so the amounts admitted do not
 import concurrent.futures
 import json
 import os
+import pathlib
 import re
+import sys
 import urllib.error
 import urllib.request
 
-from bridge import Rollup, ask
-from harness import EXPORT, TRANSACTIONS, Cluster, check, free_port_base, main, step, until
-from observer import Observer
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[3]))
+from tests.cluster.lib.harness import EXPORT, TRANSACTIONS, Cluster, check, free_port_base, main, step, until
+from tests.cluster.observer.observer import Observer
+from tests.cluster.rollup.bridge import Rollup, ask
 
 MEMBERS = 1, 2, 3, 4
 LIMIT = 14 * 32607

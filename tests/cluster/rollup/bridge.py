@@ -7,11 +7,14 @@ committee is gone."""
 
 import json
 import os
+import pathlib
+import sys
 import urllib.error
 import urllib.request
 
-from harness import EXPORT, TRANSACTIONS, Cluster, check, free_port_base, main, step, until
-from observer import Observer
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[3]))
+from tests.cluster.lib.harness import EXPORT, TRANSACTIONS, Cluster, check, free_port_base, main, step, until
+from tests.cluster.observer.observer import Observer
 
 BRIDGE = "KT18amZmM5W7qDWVt2pH6uj7sCEd3kbzLrHT"  # all its bytes are 0
 USER = "tz1KqTpEZ7Yob7QbPE4Hy4Wo8fHG8LhKxZSx"

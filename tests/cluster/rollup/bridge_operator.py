@@ -1,9 +1,12 @@
 #!/usr/bin/env python3
 """operator.sh with really packed kernels and a stub octez-client: the rollup's type, and when it binds a bridge."""
 
+import pathlib
 import shutil
+import sys
 
-from harness import ROOT, Cluster, check, main
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[3]))
+from tests.cluster.lib.harness import ROOT, Cluster, check, main
 
 CONTRACT, CONTRACT_HASH = "KT1BEqzn5Wx8uJrZNvuS9DVHmLvG9td3fDLi", "1d23c1d3d2f8a4ea5e8784b8f7ecf2ad304c0fe6"
 ROLLUP = "sr1RYurGZtN8KNSpkMcCt9CgWeUaNkzsAfXf"

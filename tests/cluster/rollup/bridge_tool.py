@@ -3,11 +3,14 @@
 
 import http.server
 import json
+import pathlib
 import struct
+import sys
 import threading
 
-from bridge import BRIDGE
-from harness import Cluster, check, main, step
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[3]))
+from tests.cluster.lib.harness import Cluster, check, main, step
+from tests.cluster.rollup.bridge import BRIDGE
 
 ROLLUP = "sr16gW4duQ14BRJ1Yj4HzGxgxUsZXhU8j2S2"
 PAID_KEY = "expru4AszexH3MkrMrh4HhwLVQFmFbazkQexMonGoqN8opu6WpooDv"  # the hash of `Pair ROLLUP 100`

@@ -4,11 +4,13 @@ what the kernel sends is what the contract pays, and dsn-rollup's own bridge doe
 sent again."""
 
 import os
+import pathlib
 import sys
 
-from bridge import BRIDGE, USER, Rollup, ask
-from harness import ROOT, Cluster, check, main, step, until
-from pypi import install
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[3]))
+from tests.cluster.lib.harness import ROOT, Cluster, check, main, step, until
+from tests.cluster.lib.pypi import install
+from tests.cluster.rollup.bridge import BRIDGE, USER, Rollup, ask
 
 PACKAGE = "pytezos==3.20.0"
 OTHER = "KT1BEqzn5Wx8uJrZNvuS9DVHmLvG9td3fDLi"

@@ -11,14 +11,17 @@ At the end the rollup has applied every pre-block exactly once and in order, as 
 import hashlib
 import json
 import os
+import pathlib
 import signal
+import sys
 import time
 import urllib.error
 import urllib.request
 
-import harness
-from harness import ScriptCluster, check, check_dense, main, step, until
-from rollup import Rollup, all_applied, check_history, demo
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[3]))
+from tests.cluster.lib import harness
+from tests.cluster.lib.harness import ScriptCluster, check, check_dense, main, step, until
+from tests.cluster.rollup.rollup import Rollup, all_applied, check_history, demo
 
 NOTICE = 6  # levels
 BLOCKS = "--block-time 300ms"

@@ -7,11 +7,14 @@ after it lost its store. Then through a sequencer: three times +5 makes 15.
 
 import concurrent.futures
 import json
+import pathlib
 import shutil
 import subprocess
+import sys
 
-from harness import EXPORT, TRANSACTIONS, Cluster, check, main, step, until
-from rollup import Rollup
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[3]))
+from tests.cluster.lib.harness import EXPORT, TRANSACTIONS, Cluster, check, main, step, until
+from tests.cluster.rollup.rollup import Rollup
 
 TEXT = "hello"
 PLUS_FIVE = "010500000000000000"  # docs/rollup.md, applications: counter

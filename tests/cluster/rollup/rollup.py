@@ -10,13 +10,17 @@ import hashlib
 import http.server
 import json
 import os
+import pathlib
 import random
 import signal
 import subprocess
+import sys
 import threading
 import urllib.request
 
-from harness import PATIENCE, ROOT, SLOW, TRANSACTIONS, ScriptCluster, check, check_dense, main, step, until
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[3]))
+from tests.cluster.lib.harness import (PATIENCE, ROOT, SLOW, TRANSACTIONS, ScriptCluster, check, check_dense, main,
+                                       step, until)
 
 
 class Rollup:

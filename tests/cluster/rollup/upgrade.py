@@ -5,13 +5,16 @@ Then a second rollup, with a bridge, catches up over all of them. Its upgrade is
 and a user leaves meanwhile."""
 
 import json
+import pathlib
 import shutil
+import sys
 
-import bridge
-from harness import EXPORT, TRANSACTIONS, check, check_dense, main, step, until
-from living import LivingCluster
-from payload import FLAGS
-from rollup import Rollup, all_applied, check_history
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[3]))
+from tests.cluster.lib.harness import EXPORT, TRANSACTIONS, check, check_dense, main, step, until
+from tests.cluster.lib.living import LivingCluster
+from tests.cluster.rollup import bridge
+from tests.cluster.rollup.payload import FLAGS
+from tests.cluster.rollup.rollup import Rollup, all_applied, check_history
 
 BLOCKS = "--block-time", "200ms"
 

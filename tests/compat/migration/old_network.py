@@ -5,9 +5,9 @@ import sys
 import types
 
 HERE = pathlib.Path(__file__).resolve().parent
-sys.path.append(str(HERE.parent.parent / "cluster"))
-from harness import Cluster, check, check_delivered, check_dense, until  # noqa: E402
-from rollup import Rollup, check_history  # noqa: E402
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[3]))
+from tests.cluster.lib.harness import Cluster, check, check_delivered, check_dense, until  # noqa: E402
+from tests.cluster.rollup.rollup import Rollup, check_history  # noqa: E402
 
 GOLDEN = HERE.parent.parent / "golden/5b4c319/stores.tar.xz"
 MEMBERS = (1, 2, 3, 4)

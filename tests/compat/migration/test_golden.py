@@ -12,8 +12,8 @@ import sys
 from old_network import GOLDEN, HERE, MEMBERS, Network, wait_line
 
 # isort: split
-from harness import EXPORT, ROOT, TRANSACTIONS, Acknowledged, check, main, read_saved, step, until
-from observer import Observer
+from tests.cluster.lib.harness import EXPORT, ROOT, TRANSACTIONS, Acknowledged, check, main, read_saved, step, until
+from tests.cluster.observer.observer import Observer
 
 KEPT = "release-5b4c319"
 SETTLED_AT = 3 + 153 + 8  # in DATA/migration

@@ -7,9 +7,9 @@ import shutil
 from old_network import MEMBERS, Network, wait_line
 
 # isort: split
-import release
-from harness import EXPORT, TRANSACTIONS, check, check_delivered, main, step, until
-from rollup import check_history
+from tests.cluster.lib import release
+from tests.cluster.lib.harness import EXPORT, TRANSACTIONS, check, check_delivered, main, step, until
+from tests.cluster.rollup.rollup import check_history
 
 NOTICE = "upgrade this program if it verifies"
 
