@@ -1,7 +1,7 @@
 #include "consensus/core/core.h"
 
 #include "common/format/format.h"
-#include "consensus/core/state.h"
+#include "consensus/core/step/state.h"
 
 struct core_parameters core_parameters_default(void)
 {

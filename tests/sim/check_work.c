@@ -2,7 +2,7 @@
  * bytes that are sent, all for one member. Bounded whatever it sends: else one member keeps another from its work. A
  * step counts for whose message it takes, or whose certificates it is still working through. */
 #include "common/format/crypto.h"
-#include "consensus/core/state.h"
+#include "consensus/core/step/state.h"
 #include "tests/sim/world.h"
 
 #define WINDOW_US 1000000u

@@ -70,14 +70,14 @@ sim_programs += {'sim_sodium': executable('sim_sodium', 'main.c', link_with: sim
 # ---- The same programs with the bugs of mutations.ini in them, each behind a switch ----
 
 mutated_files = [
-  'common/format/codec.c', 'common/format/committee.c', 'consensus/order/commit_rule.c', 'consensus/core/batches.c',
-  'consensus/core/certificates.c', 'consensus/core/checkpoints.c', 'consensus/core/core.c',
-  'consensus/core/ordering.c', 'consensus/core/propose.c', 'consensus/core/proposer.c', 'consensus/core/restore.c',
-  'consensus/core/sync.c', 'consensus/core/lists.c', 'consensus/core/certifier.c', 'common/format/votes.c',
+  'common/format/codec.c', 'common/format/committee.c', 'consensus/order/commit_rule.c', 'consensus/core/step/batches.c',
+  'consensus/core/step/certificates.c', 'consensus/core/step/checkpoints.c', 'consensus/core/core.c',
+  'consensus/core/step/ordering.c', 'consensus/core/step/propose.c', 'consensus/core/proposer.c', 'consensus/core/step/restore.c',
+  'consensus/core/step/sync.c', 'consensus/core/step/lists.c', 'consensus/core/certifier.c', 'common/format/votes.c',
   'consensus/order/dag.c', 'consensus/order/dag_walk.c', 'consensus/order/executed.c',
-  'consensus/order/orderer.c', 'consensus/core/recovery.c', 'consensus/core/rejoin.c',
+  'consensus/order/orderer.c', 'consensus/core/step/recovery.c', 'consensus/core/step/rejoin.c',
   'consensus/order/reports.c', 'consensus/order/schedule.c', 'consensus/core/voter.c',
-  'consensus/order/closing.c', 'consensus/order/preblock_cutter.c', 'consensus/core/epoch.c',
+  'consensus/order/closing.c', 'consensus/order/preblock_cutter.c', 'consensus/core/step/epoch.c',
   'consensus/core/batch_table.c', 'consensus/core/batch_fetch.c',
   'consensus/succession/carry.c', 'consensus/succession/marks.c', 'consensus/succession/outcome.c',
   'consensus/succession/retirement.c', 'consensus/core/wire.c', 'consensus/core/synchronizer.c',
@@ -124,7 +124,8 @@ if sim_is_plain
   # Cores with small limits, so that runs reach them all the time. In `narrow` an author may have 64 batch numbers open.
   # In `shallow` the DAG keeps six rounds and the schedule twelve. Each is compiled once, with the switches.
   small_core = mutation_switch
-  foreach folder, sources : {'consensus/order': consensus_order_sources, 'consensus/core': consensus_core_sources}
+  foreach folder, sources : {'consensus/order': consensus_order_sources, 'consensus/core': consensus_core_sources,
+      'consensus/core/step': consensus_core_step_sources}
     foreach source : sources
       small_core += mutated_copies.get(folder / import('fs').name(source), source)
     endforeach

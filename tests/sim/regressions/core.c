@@ -1,5 +1,5 @@
 /* Bugs of the consensus core. Member 0 is the affected one. */
-#include "consensus/core/state.h"
+#include "consensus/core/step/state.h"
 #include "tests/sim/regressions/regressions.h"
 
 static void isolate(struct world *world, bool isolated)

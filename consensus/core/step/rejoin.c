@@ -1,5 +1,5 @@
 #include "common/format/format.h"
-#include "consensus/core/state.h"
+#include "consensus/core/step/state.h"
 
 /* Starting without memory (docs/protocol/recovery.md). The node signs nothing until peers of stake >= Q, not
  * itself and not rejoining, have each proved their highest round by a certificate. R* is the

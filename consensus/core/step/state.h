@@ -21,8 +21,8 @@
  * One step: the event's own handler, then core_advance, which does everything that became possible.
  * Actions are collected in two lists, persists and others; all persists of a step go first, so one
  * synced write covers a step and nothing leaves before what it rests on. */
-#ifndef CONSENSUS_CORE_STATE_H
-#define CONSENSUS_CORE_STATE_H
+#ifndef CONSENSUS_CORE_STEP_STATE_H
+#define CONSENSUS_CORE_STEP_STATE_H
 
 #include "consensus/core/attestor.h"
 #include "consensus/core/batch_table.h"

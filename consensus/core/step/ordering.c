@@ -1,5 +1,5 @@
 #include "common/format/format.h"
-#include "consensus/core/state.h"
+#include "consensus/core/step/state.h"
 
 /* ---- the ring of records that wait for their pre-blocks -------------------------------------- */
 

@@ -1,4 +1,4 @@
-#include "consensus/core/state.h"
+#include "consensus/core/step/state.h"
 
 void core_look_up(struct core *core, uint32_t number)
 {

@@ -1,5 +1,5 @@
 #include "common/format/format.h"
-#include "consensus/core/state.h"
+#include "consensus/core/step/state.h"
 
 static void persist_header(struct core *core,
                            const struct vertex_ref *ref,

@@ -1,4 +1,4 @@
-#include "consensus/core/state.h"
+#include "consensus/core/step/state.h"
 
 bool core_has_room(const struct core *core)
 {

@@ -1,5 +1,5 @@
 #include "common/format/format.h"
-#include "consensus/core/state.h"
+#include "consensus/core/step/state.h"
 
 /* Authors of round R that may be parents: in the DAG with checked signatures. */
 static struct authority_set parent_authors(const struct core *core, round_t round)

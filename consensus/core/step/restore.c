@@ -1,5 +1,5 @@
 #include "common/format/format.h"
-#include "consensus/core/state.h"
+#include "consensus/core/step/state.h"
 
 /* Starting again from a checkpoint.
  *

@@ -1,6 +1,6 @@
 /* Signatures from a signer: the questions, and the answers. */
 #include "common/format/format.h"
-#include "consensus/core/state.h"
+#include "consensus/core/step/state.h"
 
 static struct writer begin(struct core *core, enum crypto_scope scope, size_t bytes_max)
 {

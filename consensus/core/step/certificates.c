@@ -1,4 +1,4 @@
-#include "consensus/core/state.h"
+#include "consensus/core/step/state.h"
 
 void core_persist_certificate(struct core *core,
                               const struct certificate *certificate,

@@ -3,7 +3,7 @@
  * Whoever promised that a batch is certified had not ordered the decision, so its header is of a round below
  * decided + PROMISE_ROUNDS. When these rounds are collected we vote for none of them any more, and what we owe then
  * holds all that was promised with a vote of ours. We are drained when that is executed. */
-#include "consensus/core/state.h"
+#include "consensus/core/step/state.h"
 
 #define PROMISE_ROUNDS GC_DEPTH
 

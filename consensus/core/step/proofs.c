@@ -1,4 +1,4 @@
-#include "consensus/core/state.h"
+#include "consensus/core/step/state.h"
 
 /* Whose batch is it? A header may name batches of others, who may be gone. Without a proof that the author named the
  * batch itself, one bad member could make up a high number of an honest one, and its execution would close all that
