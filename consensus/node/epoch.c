@@ -98,7 +98,7 @@ void epoch_feed(struct epoch *epoch, struct core_event *event)
     if (store_batch_count(epoch->batch) > 0) event_active(epoch->turn_end, EV_TIMEOUT, 0);
     if (core_closing(epoch->core)->decided > 0 && !epoch->is_closing) epochs_wake(epoch->node);
     pass_pressure(epoch);
-    node_arm(epoch->timer, core_deadline_us(epoch->core));
+    timer_arm(epoch->timer, core_deadline_us(epoch->core));
     in_time_plan(epoch);
     if (!event_pending(epoch->node->publishing, EV_TIMEOUT, NULL)) {
         const struct timeval delay = {.tv_usec = SNAPSHOT_DELAY_US};
@@ -127,7 +127,7 @@ static bool batch_may_wait(struct epoch *epoch)
         until_us = epoch->sealing.is_over ? in_time_batch_due_us(epoch, now_us) : 0;
     until_us = u64_max(until_us, epoch->hush.until_us);
     if (until_us <= now_us || store_batch_bytes(epoch->batch) >= LAZY_BYTES) return false;
-    node_arm(epoch->turn_end, until_us);
+    timer_arm(epoch->turn_end, until_us);
     return true;
 }
 
@@ -161,7 +161,7 @@ static bool is_hushed(struct epoch *epoch)
 
     if (next == NULL || next->action.kind != CORE_ACTION_BROADCAST) return false;
     if (epoch->hush.until_us <= clock_now_us()) return false;
-    node_arm(epoch->hush_timer, epoch->hush.until_us);
+    timer_arm(epoch->hush_timer, epoch->hush.until_us);
     return true;
 }
 
@@ -537,10 +537,10 @@ void epoch_stop(struct epoch *epoch)
         storage_submit_commit(epoch->client, epoch->batch, epoch->token))
         epoch->batch = store_batch_new();
     store_batch_clear(epoch->batch);
-    node_free_event(epoch->timer);
+    timer_free(epoch->timer);
     in_time_close(epoch);
-    node_free_event(epoch->hush_timer);
-    node_free_event(epoch->turn_end);
+    timer_free(epoch->hush_timer);
+    timer_free(epoch->turn_end);
     worker_close(epoch->worker);
     serve_close(epoch->serve);
     gaps_close(epoch);

@@ -479,5 +479,5 @@ void epochs_close(struct node *node)
     past_close(node->past);
     motions_clear(node);
     scout_close(&node->scout);
-    node_free_event(node->succession);
+    timer_free(node->succession);
 }

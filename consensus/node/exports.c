@@ -4,7 +4,6 @@
 
 #include "common/clock.h"
 #include "common/log.h"
-#include "consensus/node/internal.h"
 
 /* Repairs for one want; a pre-block has no more batches, so further ones mend nothing. */
 #define WANT_REPAIRS_MAX PREBLOCK_BATCHES_MAX

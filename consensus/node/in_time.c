@@ -2,6 +2,13 @@
 #include "common/clock.h"
 #include "consensus/node/internal.h"
 
+static struct sealing_batches own_batches(const struct epoch *epoch)
+{
+    const struct worker_batches batches = worker_own_batches(epoch->worker);
+
+    return (struct sealing_batches){.sealed = batches.sealed, .stored = batches.stored};
+}
+
 static void hold(struct epoch *epoch)
 {
     api_post_hold(epoch->node->api, u64_minus(sealing_end_us(&epoch->sealing), clock_now_us()));
@@ -10,7 +17,7 @@ static void hold(struct epoch *epoch)
 static void seal(struct epoch *epoch)
 {
     evtimer_del(epoch->seal_timer);
-    sealing_note_asked(&epoch->sealing, worker_own_batches(epoch->worker));
+    sealing_note_asked(&epoch->sealing, own_batches(epoch));
     worker_hurry(epoch->worker);
     api_post_seal(epoch->node->api);
 }
@@ -30,9 +37,9 @@ void in_time_plan(struct epoch *epoch)
         seal(epoch);
         hold(epoch);
     }
-    if (sealing_plan(&epoch->sealing, worker_own_batches(epoch->worker), header_us,
+    if (sealing_plan(&epoch->sealing, own_batches(epoch), header_us,
                      tickets_accept_us(epoch->node->tickets))) {
-        node_arm(epoch->seal_timer, epoch->sealing.seal_us);
+        timer_arm(epoch->seal_timer, epoch->sealing.seal_us);
         worker_note_round(epoch->worker, header_us);
         hold(epoch);
     }
@@ -40,7 +47,7 @@ void in_time_plan(struct epoch *epoch)
 
 uint64_t in_time_batch_due_us(const struct epoch *epoch, uint64_t now_us)
 {
-    return sealing_batch_due_us(&epoch->sealing, worker_own_batches(epoch->worker), now_us);
+    return sealing_batch_due_us(&epoch->sealing, own_batches(epoch), now_us);
 }
 
 /* ---- the attestation that waits --------------------------------------------------------------- */
@@ -78,7 +85,7 @@ static void park(struct epoch *epoch, struct buffer *frame)
     if (wait_us == 0)
         send_parked(epoch);
     else
-        node_arm(epoch->park_timer, clock_now_us() + wait_us);
+        timer_arm(epoch->park_timer, clock_now_us() + wait_us);
 }
 
 void in_time_broadcast(struct epoch *epoch, struct buffer *frame)
@@ -101,8 +108,8 @@ void in_time_open(struct epoch *epoch)
 
 void in_time_close(struct epoch *epoch)
 {
-    node_free_event(epoch->seal_timer);
-    node_free_event(epoch->park_timer);
+    timer_free(epoch->seal_timer);
+    timer_free(epoch->park_timer);
     buffer_unref(epoch->parked);
     epoch->parked = NULL;
 }

@@ -8,6 +8,7 @@
 
 #include "common/http/http.h"
 #include "common/membership/membership.h"
+#include "common/timer.h"
 #include "consensus/history/history.h"
 #include "consensus/node/backfill.h"
 #include "consensus/node/backlog.h"
@@ -172,11 +173,6 @@ struct node {
     uint64_t started_us;
     uint64_t steps;
 };
-
-void node_free_event(struct event *event); /* NULL is fine */
-
-/* Sets the timer, on the clock of clock_now_us; UINT64_MAX: never. */
-void node_arm(struct event *timer, uint64_t deadline);
 
 /* The beat while the tempo stretches it; else 0. */
 uint64_t node_stretched_beat_us(const struct node *node);

@@ -264,22 +264,6 @@ bool node_restarts(const struct node *node)
     return node->restarts;
 }
 
-void node_arm(struct event *timer, uint64_t deadline)
-{
-    uint64_t wait = u64_minus(deadline, clock_now_us());
-    struct timeval timeout = {(time_t)(wait / 1000000u), (suseconds_t)(wait % 1000000u)};
-
-    if (deadline == UINT64_MAX)
-        evtimer_del(timer);
-    else
-        evtimer_add(timer, &timeout);
-}
-
-void node_free_event(struct event *event)
-{
-    if (event != NULL) event_free(event);
-}
-
 void node_close(struct node *node)
 {
     if (node == NULL) return;
@@ -294,12 +278,12 @@ void node_close(struct node *node)
         epoch_stop(epoch);
     api_close(node->api);
     signer_caller_close(&node->receipts);
-    node_free_event(node->api_in);
-    node_free_event(node->housekeeping);
-    node_free_event(node->publishing);
-    node_free_event(node->signals[0]);
-    node_free_event(node->signals[1]);
-    node_free_event(node->signals[2]);
+    timer_free(node->api_in);
+    timer_free(node->housekeeping);
+    timer_free(node->publishing);
+    timer_free(node->signals[0]);
+    timer_free(node->signals[1]);
+    timer_free(node->signals[2]);
     epochs_close(node);
     tickets_close(node->tickets);
     exports_close(node->exports);

@@ -4,7 +4,6 @@
 
 #include "common/clock.h"
 #include "common/digest_index.h"
-#include "consensus/node/internal.h"
 
 struct ticket {
     uint64_t number; /* the API's */

@@ -255,7 +255,7 @@ void transfer_run_done(struct transfer *transfer, const char *refusal)
 
 static void step_supply(struct transfer *transfer)
 {
-    node_arm(transfer->supply_timer, supply_step(&transfer->supply, clock_now_us()));
+    timer_arm(transfer->supply_timer, supply_step(&transfer->supply, clock_now_us()));
 }
 
 static void on_supply_timer(evutil_socket_t fd, short what, void *transfer)

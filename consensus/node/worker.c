@@ -5,8 +5,8 @@
 #include "common/clock.h"
 #include "common/crypto/hash_pages.h"
 #include "common/log.h"
+#include "common/timer.h"
 #include "consensus/node/company.h"
-#include "consensus/node/internal.h"
 #include "consensus/node/repairs.h"
 #include "consensus/node/tickets.h"
 #include "consensus/node/wanted.h"
@@ -169,7 +169,7 @@ static void write_within(struct worker *worker, uint64_t wait_us)
     if (wait_us == 0)
         evtimer_del(worker->company_timer);
     else if (!evtimer_pending(worker->company_timer, NULL))
-        node_arm(worker->company_timer, clock_now_us() + wait_us);
+        timer_arm(worker->company_timer, clock_now_us() + wait_us);
     storage_cork(worker->options.storage, wait_us > 0);
 }
 
@@ -522,12 +522,12 @@ enum status worker_completed(struct worker *worker, struct storage_request *requ
     return status;
 }
 
-struct sealing_batches worker_own_batches(const struct worker *worker)
+struct worker_batches worker_own_batches(const struct worker *worker)
 {
     const struct worker_counters *counters = &worker->counters;
 
-    return (struct sealing_batches){.sealed = counters->own_batches,
-                                    .stored = counters->own_batches - counters->own_appending};
+    return (struct worker_batches){.sealed = counters->own_batches,
+                                   .stored = counters->own_batches - counters->own_appending};
 }
 
 void worker_get_counters(const struct worker *worker, struct worker_counters *ret_counters)

@@ -20,7 +20,6 @@
 #include "consensus/api/api.h"
 #include "consensus/core/core.h"
 #include "consensus/mesh/mesh.h"
-#include "consensus/node/sealing.h"
 #include "consensus/node/tickets.h"
 #include "consensus/store/storage.h"
 
@@ -121,7 +120,11 @@ void worker_delivered(struct worker *worker, const struct preblock_record *recor
 enum status worker_completed(struct worker *worker, struct storage_request *request);
 
 /* How many were sealed, and how many of those are not on their way to the disk any more. */
-struct sealing_batches worker_own_batches(const struct worker *worker);
+struct worker_batches {
+    uint64_t sealed;
+    uint64_t stored;
+};
+struct worker_batches worker_own_batches(const struct worker *worker);
 
 struct worker_counters {
     uint64_t own_batches;
