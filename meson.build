@@ -35,7 +35,7 @@ threads = dependency('threads')
 libm = cc.find_library('m')
 
 foreach folder : ['common', 'proto', 'consensus/order', 'consensus/core', 'consensus/succession', 'consensus/mesh', 'consensus/store',
-    'consensus/history', 'consensus/migration', 'consensus/api', 'consensus/signer', 'consensus/node', 'rollup-kernel', 'sequencer', 'observer', 'consensus/tools', 'clients/c', 'packaging']
+    'consensus/api', 'consensus/worker', 'consensus/history', 'consensus/migration', 'consensus/signer', 'consensus/node', 'rollup-kernel', 'sequencer', 'observer', 'consensus/tools', 'clients/c', 'packaging']
   subdir(folder)
 endforeach
 alias_target('programs', dsn_tool, dsn_node, dsn_signer, dsn_sequencer, dsn_feeder, dsn_observer, dsn_rollup, dsn_listener,

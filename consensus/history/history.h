@@ -1,4 +1,10 @@
-/* The pre-blocks that a member holds outside the epochs that it runs, and how it gets those that it lacks.
+/* A member's stored pre-blocks and certificates: how it serves them, and how it gets those that it lacks.
+ *
+ *     exports   reads pre-blocks for subscribers
+ *     serve     answers peers from an epoch's store
+ *     gaps/     fetches missing pre-block certificates, or makes them from late attestations
+ *
+ * The other files keep and fetch the pre-blocks outside the running epochs:
  *
  *     supply (a peer) --run--> fetch --run--> past --thread--> catalog --> run files, closed stores
  *
@@ -6,9 +12,15 @@
 #ifndef CONSENSUS_HISTORY_HISTORY_H
 #define CONSENSUS_HISTORY_HISTORY_H
 
+#include "consensus/history/exports.h"
 #include "consensus/history/fetch.h"
+#include "consensus/history/gaps/backfill.h"
+#include "consensus/history/gaps/late_attest.h"
+#include "consensus/history/gaps/recertify.h"
+#include "consensus/history/gaps/span.h"
 #include "consensus/history/past.h"
 #include "consensus/history/ranges.h"
+#include "consensus/history/serve.h"
 #include "consensus/history/supply.h"
 
 #endif

@@ -1,14 +1,22 @@
-# Pre-blocks outside the epochs that run: closed stores, and what is fetched from peers.
-consensus_history_needs = [consensus_store_dep, proto_verify, common_dep, libevent]
+# Stored pre-blocks and certificates: serves them, keeps those of past epochs, and fetches missing ones.
+consensus_history_needs = [consensus_api_dep, consensus_mesh_dep, consensus_store_dep, proto_verify, common_dep, libevent]
 consensus_history = static_library('consensus_history',
   'catalog.c',
   'closed_store.c',
+  'exports.c',
   'fetch.c',
   'past.c',
   'ranges.c',
   'run.c',
   'run_file.c',
+  'serve.c',
   'supply.c',
+  'gaps/backfill.c',
+  'gaps/backfill_frame.c',
+  'gaps/late_attest.c',
+  'gaps/late_frame.c',
+  'gaps/recertify.c',
+  'gaps/span.c',
   include_directories: root, dependencies: consensus_history_needs)
 consensus_history_dep = declare_dependency(link_with: consensus_history, include_directories: root,
   dependencies: consensus_history_needs)

@@ -10,22 +10,18 @@
 #include "common/membership/membership.h"
 #include "common/timer.h"
 #include "consensus/history/history.h"
-#include "consensus/node/backfill.h"
-#include "consensus/node/backlog.h"
-#include "consensus/node/bridge_watch.h"
-#include "consensus/node/exports.h"
-#include "consensus/node/hush.h"
-#include "consensus/node/late_attest.h"
-#include "consensus/node/marks.h"
+#include "consensus/node/driver/outbox.h"
+#include "consensus/node/epochs/marks.h"
+#include "consensus/node/l1/backlog.h"
+#include "consensus/node/l1/bridge_watch.h"
 #include "consensus/node/node.h"
-#include "consensus/node/outbox.h"
-#include "consensus/node/readiness.h"
-#include "consensus/node/sealing.h"
-#include "consensus/node/serve.h"
-#include "consensus/node/snapshot.h"
-#include "consensus/node/tempo.h"
-#include "consensus/node/worker.h"
+#include "consensus/node/pacing/hush.h"
+#include "consensus/node/pacing/sealing.h"
+#include "consensus/node/pacing/tempo.h"
+#include "consensus/node/status/readiness.h"
+#include "consensus/node/status/snapshot.h"
 #include "consensus/signer/signer.h"
+#include "consensus/worker/worker.h"
 
 /* Headers that wait for our clock (core_status.clock_waits). */
 struct clock_watch {
@@ -263,7 +259,7 @@ void in_time_plan(struct epoch *epoch);
 /* To all members now; an attestation may leave a little later. Takes a reference of its own. */
 void in_time_broadcast(struct epoch *epoch, struct buffer *frame);
 
-/* ---- epochs.c -------------------------------------------------------------------------------- */
+/* ---- succession.c ---------------------------------------------------------------------------- */
 
 /* Opens what the data directory has, or what the mode makes; starts that, once the API is there. */
 enum status epochs_open(struct node *node, char *ret_error);

@@ -14,7 +14,7 @@
 #include "common/supervisor.h"
 #include "consensus/core/core.h"
 #include "consensus/node/internal.h"
-#include "consensus/node/processors.h"
+#include "consensus/node/pacing/processors.h"
 
 void node_stop(struct node *node, enum status result, const char *why)
 {

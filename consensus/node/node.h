@@ -12,7 +12,7 @@
  * is durable. So nothing leaves the machine before what it rests on is on disk, and the loop never
  * waits for the disk. Any failed write stops the process.
  *
- * Each epoch has a core, a store and a mesh of its own; ports, clients and subscribers stay (epochs.c). */
+ * Each epoch has a core, a store and a mesh of its own; ports, clients and subscribers stay (succession.c). */
 #ifndef CONSENSUS_NODE_NODE_H
 #define CONSENSUS_NODE_NODE_H
 
@@ -21,8 +21,8 @@
 #include "consensus/api/api.h"
 #include "consensus/core/core.h"
 #include "consensus/mesh/mesh.h"
-#include "consensus/node/hold.h"
-#include "consensus/node/keyring.h"
+#include "consensus/node/epochs/keyring.h"
+#include "consensus/node/l1/hold.h"
 #include "consensus/store/storage.h"
 
 #define NODE_ERROR_BYTES 512u

@@ -15,8 +15,8 @@ from surface_static import PROGRAMS
 FORMATS = {
     "Node store, schema": "consensus/store/meta.h", "Batch log": "consensus/store/batch_segment.c",
     "Ordering record": "consensus/order/ordering_record.h", "Checkpoint": "consensus/core/checkpoint.h",
-    "`DATA/meta/COMMITTED`": "consensus/store/meta_mark.c", "`DATA/epochs`": "consensus/node/marks.c",
-    "`DATA/executed-N`": "consensus/node/executed_file.c", "`DATA/history`": "consensus/history/run_file.h",
+    "`DATA/meta/COMMITTED`": "consensus/store/meta_mark.c", "`DATA/epochs`": "consensus/node/epochs/marks.c",
+    "`DATA/executed-N`": "consensus/node/epochs/executed_file.c", "`DATA/history`": "consensus/history/run_file.h",
     "Range of a closed store": "consensus/history/closed_store.c", "Observer archive": "observer/archive/archive.h",
     "Feeder page index": "sequencer/page_index.h", "Signer guard": "consensus/signer/guard.h",
     "Snapshot": "consensus/tools/stream/saved.h", "Sequencer state": "sequencer/state_store.h",

@@ -29,7 +29,7 @@ def read(path):
 
 def made_metrics():
     made = set(re.findall(r'"((?:narwhal|dsn|process)_[a-z0-9_]+)"',
-                          read(ROOT / "consensus/node/metrics.c") + read(ROOT / "common/metrics.c")))
+                          read(ROOT / "consensus/node/status/metrics.c") + read(ROOT / "common/metrics.c")))
     for program, source in (("sequencer", "sequencer/http_api.c"), ("feeder", "sequencer/feeder_main.c"),
                             ("observer", "observer/web.c")):
         text = read(ROOT / source)

@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-#include "consensus/node/executed_file.h"
+#include "consensus/node/epochs/executed_file.h"
 #include "consensus/node/internal.h"
 #include "tests/fuzz/memory_file.h"
 #include "tests/unit/proto/epoch_world.h"

@@ -2,7 +2,7 @@
 
 #include "common/format/batch.h"
 #include "consensus/mesh/mesh.h"
-#include "consensus/node/worker_frame.h"
+#include "consensus/worker/frame.h"
 
 /* A peer's frames on the bulk link. What is taken for a batch is one, and has one form only: the frame that sends
  * it on has the same bytes. */

@@ -8,7 +8,7 @@
 fuzz_drivers = {
   'access_files': common_dep,
   'address': common_dep,
-  'backfill_frame': consensus_node_dep,
+  'backfill_frame': consensus_history_dep,
   'base58': rollup_host_dep,
   'batch': common_dep,
   'batch_log': consensus_store_dep,
@@ -57,7 +57,7 @@ fuzz_drivers = {
   'tls_files': common_dep,
   'vote': common_dep,
   'wire': [consensus_core_dep, common_dep],
-  'worker_frame': consensus_node_dep,
+  'worker_frame': consensus_worker_dep,
 }
 
 # What some of them are made of besides. Whole worlds of nodes sign with crypto_fast: not libsodium is fuzzed there.

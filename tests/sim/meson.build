@@ -53,7 +53,7 @@ sim_link = declare_dependency(link_with: [sim_parts, sim_crypto_fast], include_d
 sim_mains = {
   'sim': ['main.c', []],
   'scenario_regressions': [files('regressions/main.c', 'regressions/core.c', 'regressions/false_alarms.c'), []],
-  'scenario_sparse': [['scenario_sparse.c', crypto_fast_source], consensus_node_dep],
+  'scenario_sparse': [['scenario_sparse.c', crypto_fast_source], consensus_history_dep],
 }
 foreach name : ['blows', 'closing', 'cost', 'fast_commit', 'handover', 'heal', 'hole', 'idle', 'latency', 'orphan', 'phantom',
     'recovery', 'return', 'shunned', 'slow', 'withheld']

@@ -4,9 +4,9 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "consensus/node/backfill_frame.h"
-#include "consensus/node/late_attest.h"
-#include "consensus/node/recertify.h"
+#include "consensus/history/gaps/backfill_frame.h"
+#include "consensus/history/gaps/late_attest.h"
+#include "consensus/history/gaps/recertify.h"
 #include "tests/sim/world.h"
 
 #define SPARSE_EVERY 40u

@@ -2,7 +2,7 @@
 #
 #   folder: [tests, what they link, seconds that one may take]
 unit_tests = {
-  'common': [['buffer', 'congestion', 'lineage', 'log', 'mailbox', 'pressure', 'rope', 'stats', 'supervisor'], [common_dep, verify_world_dep], 30],
+  'common': [['buffer', 'congestion', 'latency', 'lineage', 'log', 'mailbox', 'pressure', 'rope', 'stats', 'supervisor'], [common_dep, verify_world_dep], 30],
   'common/format': [['batch', 'bytes', 'codec', 'committee', 'envelope', 'page'], common_dep, 30],
   'common/crypto': [['crypto', 'hash_pages'], common_dep, 30],
   'common/config': [['address', 'config', 'key_file', 'value'], common_dep, 30],
@@ -24,9 +24,9 @@ unit_tests = {
   'consensus/api': [['allowance', 'api', 'api_accept', 'api_access', 'api_backpressure', 'api_compressed', 'api_export', 'api_health', 'batch_maker',
     'intake', 'window'], api_world_dep, 120],
   'consensus/signer': [['guard'], [consensus_signer_dep, declare_dependency(link_args: '-Wl,--wrap=fdatasync')], 120],
-  'consensus/node': [['backfill', 'company', 'hush', 'latency', 'outbox', 'precheck', 'readiness', 'recertify', 'repairs', 'sealing', 'tempo', 'tickets',
-    'processors', 'wanted'],
-    consensus_node_dep, 30],
+  'consensus/worker': [['company', 'repairs', 'tickets', 'wanted'], consensus_worker_dep, 30],
+  'consensus/history': [['backfill', 'recertify'], consensus_history_dep, 30],
+  'consensus/node': [['hush', 'outbox', 'precheck', 'processors', 'readiness', 'sealing', 'tempo'], consensus_node_dep, 30],
   'observer/archive': [['archive'], [observer_archive_dep, verify_world_dep], 30],
   'sequencer': [['da_batch', 'da_poster', 'dal_poster', 'dal_slot', 'slots'],
     [poster_world_dep, kernel_rig_dep, rollup_node_dep], 120],

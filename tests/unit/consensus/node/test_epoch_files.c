@@ -4,8 +4,8 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-#include "consensus/node/executed_file.h"
-#include "consensus/node/marks.h"
+#include "consensus/node/epochs/executed_file.h"
+#include "consensus/node/epochs/marks.h"
 #include "tests/unit/unit.h"
 
 static char directory[] = "/tmp/dsn-epoch-files-XXXXXX";

@@ -1,5 +1,5 @@
 /* Goal: a hush follows the pre-block of a stretched beat, and never holds up who has more to do. Method: a clock by hand. */
-#include "consensus/node/hush.h"
+#include "consensus/node/pacing/hush.h"
 
 #include "tests/unit/unit.h"
 

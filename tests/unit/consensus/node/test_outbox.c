@@ -7,7 +7,7 @@
 
 #include <cmocka.h>
 
-#include "consensus/node/outbox.h"
+#include "consensus/node/driver/outbox.h"
 
 static void items_come_out_in_order_when_their_commit_is_durable(void **state)
 {

@@ -1,6 +1,6 @@
 /* Goal: what the thread has checked is not checked again, and crypto_verify says what it would have said without it.
  * Method: real keys of seven members, of which we are the first. */
-#include "consensus/node/precheck.h"
+#include "consensus/node/pacing/precheck.h"
 
 #include <sched.h>
 

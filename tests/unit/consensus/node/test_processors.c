@@ -6,7 +6,7 @@
 #include <string.h>
 #include <sys/stat.h>
 
-#include "consensus/node/processors.h"
+#include "consensus/node/pacing/processors.h"
 #include "tests/unit/unit.h"
 
 static char root[32];

@@ -1,5 +1,5 @@
 /* Readiness: every reason for and against it, and which of two comes first. */
-#include "consensus/node/readiness.h"
+#include "consensus/node/status/readiness.h"
 #include "tests/unit/unit.h"
 
 static struct core_status status_in_step(void)

@@ -1,5 +1,5 @@
 /* Goal: a header waits for its round's batch, and for nothing else. Method: plain calls with made-up times. */
-#include "consensus/node/sealing.h"
+#include "consensus/node/pacing/sealing.h"
 
 #include "tests/unit/unit.h"
 

@@ -1,6 +1,6 @@
 /* Goal: the tempo follows the load of the machine, and stays where it has settled. Method: a loop whose wait for a
  * processor halves with each doubling. */
-#include "consensus/node/tempo.h"
+#include "consensus/node/pacing/tempo.h"
 
 #include "tests/unit/unit.h"
 

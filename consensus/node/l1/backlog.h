@@ -1,0 +1,23 @@
+/* A member's side of backpressure: measures the rollup's backlog and gives the result to the gRPC thread. Does nothing if the
+ * member knows no rollup node. */
+#ifndef CONSENSUS_NODE_L1_BACKLOG_H
+#define CONSENSUS_NODE_L1_BACKLOG_H
+
+#include "common/pressure.h"
+
+struct node;
+
+struct backlog {
+    struct pressure *pressure; /* NULL: no rollup node */
+    struct rollup_watch *watch;
+    struct pressure_view view; /* the latest */
+};
+
+/* After the stores and the API are open. */
+void backlog_open(struct node *node);
+void backlog_close(struct node *node);
+
+/* Call before the pre-block's tickets end, so that its bytes always count as unordered or as backlog. */
+void backlog_add(struct node *node, const struct preblock *header);
+
+#endif

@@ -1,0 +1,255 @@
+#include "consensus/node/l1/hold.h"
+
+#include <event2/event.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "common/http/http.h"
+#include "common/log.h"
+
+static const struct timeval period = {.tv_sec = 5};
+
+#define ANSWER_MS_MAX      5000u
+#define RESPONSE_BYTES_MAX 65536u
+
+/* First byte of a rollup's /settings when payload is revealed (docs/rollup.md, 4). */
+#define MODE_REVEAL 1u
+
+enum { LOGGED_GOOD, LOGGED_SILENT, LOGGED_FOREIGN };
+
+struct rollup {
+    struct address address;
+    struct event_base *base;
+    const struct committee *committee;
+    struct http_call *call; /* NULL: none under way */
+    void (*next)(struct rollup *rollup, const json_t *json);
+    long long cemented; /* level of the last cemented commitment; 0: there is none */
+    bool reveals;       /* payload comes, or came since then, by pages that are not on L1 */
+    uint64_t applied;   /* for good */
+    char finalized[20]; /* /index there, in hex */
+    bool is_known;
+    struct log_change logged;
+};
+
+struct hold {
+    struct event *timer;
+    size_t count;
+    struct rollup rollups[HOLD_ROLLUPS_MAX];
+};
+
+/* An answer, and the question after it. `json` NULL: there is none. */
+typedef void on_answer(struct rollup *rollup, const json_t *json);
+
+static void on_cemented(struct rollup *rollup, const json_t *json);
+static void on_then(struct rollup *rollup, const json_t *json);
+static void on_now(struct rollup *rollup, const json_t *json);
+static void on_index(struct rollup *rollup, const json_t *json);
+static void on_finalized(struct rollup *rollup, const json_t *json);
+static void take_index(struct rollup *rollup, const char *hex);
+
+static void on_done(void *context, const struct http_response *response)
+{
+    struct rollup *rollup = context;
+    json_t *json = response->code != 200 ? NULL
+                                         : json_loadb((const char *)response->body.data,
+                                                      response->body.len, JSON_DECODE_ANY, NULL);
+
+    rollup->call = NULL;
+    /* Only on_cemented has a fallback. Nothing is concluded from a part of the answers. */
+    (json != NULL || rollup->next == on_cemented ? rollup->next : on_index)(rollup, json);
+    json_decref(json);
+}
+
+static void ask(struct rollup *rollup, on_answer *next, const char *path)
+{
+    const struct http_call_options options = {
+        .address = rollup->address,
+        .method = "GET",
+        .path = path,
+        .timeout_ms = ANSWER_MS_MAX,
+        .response_bytes_max = RESPONSE_BYTES_MAX,
+        .on_done = on_done,
+        .context = rollup,
+    };
+
+    rollup->next = next;
+    rollup->call = http_call_start(rollup->base, &options);
+}
+
+static void ask_value(struct rollup *rollup, on_answer *next, bool cemented, const char *key)
+{
+    char block[24] = "finalized", path[128];
+
+    if (cemented) snprintf(block, sizeof block, "%lld", rollup->cemented);
+    snprintf(path, sizeof path, "/global/block/%s/durable/wasm_2_0_0/value?key=%s", block, key);
+    ask(rollup, next, path);
+}
+
+/* ---- the answers ----------------------------------------------------------------------------- */
+
+/* In every poll: another rollup node may have taken over the address. */
+static void on_committee(struct rollup *rollup, const json_t *json)
+{
+    struct error_line error;
+    const enum status status =
+        network_check_rollup(json_string_value(json), rollup->committee, &error);
+
+    if (status == OK)
+        ask(rollup, on_cemented, "/global/last_cemented_commitment");
+    else if (log_changed(&rollup->logged, status == ERR_CONFIG ? LOGGED_FOREIGN : LOGGED_SILENT))
+        log_warn("retention: %s:%u: %s; nothing more is forgotten", rollup->address.host,
+                 rollup->address.port, error.text);
+}
+
+static void ask_committee(struct rollup *rollup)
+{
+    char key[40];
+
+    (void)snprintf(key, sizeof key, ROLLUP_COMMITTEE_KEY,
+                   (unsigned long long)rollup->committee->epoch);
+    ask_value(rollup, on_committee, false, key);
+}
+
+/* Without this level, nobody knows whether payload was revealed since then. */
+static void on_cemented_level(struct rollup *rollup, const json_t *json)
+{
+    rollup->cemented = json_integer_value(json);
+    if (json_is_integer(json))
+        ask_value(rollup, on_finalized, false, "/index");
+    else
+        on_index(rollup, NULL);
+}
+
+/* Older versions of Octez lack this route, and it may answer null after a snapshot import. */
+static void on_cemented(struct rollup *rollup, const json_t *json)
+{
+    const json_t *level = json_object_get(json, "inbox_level");
+
+    if (level == NULL) level = json_object_get(json_object_get(json, "commitment"), "inbox_level");
+    if (level == NULL) level = json_object_get(json, "level");
+    if (json_is_integer(level))
+        on_cemented_level(rollup, level);
+    else
+        ask(rollup, on_cemented_level, "/global/block/cemented/level");
+}
+
+/* Before the mode is asked for: the finalized block moves on between two questions. */
+static void on_finalized(struct rollup *rollup, const json_t *json)
+{
+    snprintf(rollup->finalized, sizeof rollup->finalized, "%s",
+             json_is_string(json) ? json_string_value(json) : "");
+    ask_value(rollup, on_now, false, "/settings");
+}
+
+static bool is_reveal(const json_t *json)
+{
+    const char *hex = json_string_value(json);
+    uint8_t mode = 0;
+
+    return hex != NULL && strlen(hex) >= 2 && hex_decode(&mode, 1, hex, 2) && mode == MODE_REVEAL;
+}
+
+static void on_now(struct rollup *rollup, const json_t *json)
+{
+    rollup->reveals = is_reveal(json);
+    if (json_is_null(json)) /* a kernel of release 5b4c319, whose mode never changes */
+        ask_value(rollup, on_then, false, "/mode");
+    else if (rollup->cemented > 0)
+        ask_value(rollup, on_then, true, "/settings");
+    else
+        on_then(rollup, NULL);
+}
+
+/* Payload that was revealed since the last cemented commitment is nowhere on L1. */
+static void on_then(struct rollup *rollup, const json_t *json)
+{
+    rollup->reveals = is_reveal(json) || rollup->reveals;
+    if (!rollup->reveals)
+        take_index(rollup, rollup->finalized);
+    else if (rollup->cemented > 0)
+        ask_value(rollup, on_index, true, "/index");
+    else
+        on_index(rollup, NULL);
+}
+
+static void on_index(struct rollup *rollup, const json_t *json)
+{
+    take_index(rollup, json_string_value(json));
+}
+
+static void take_index(struct rollup *rollup, const char *hex)
+{
+    uint8_t bytes[8] = {0};
+    struct reader reader = reader_make(bytes, sizeof bytes);
+    const bool good = hex != NULL && hex_decode(bytes, sizeof bytes, hex, strlen(hex));
+
+    if (log_changed(&rollup->logged, good ? LOGGED_GOOD : LOGGED_SILENT) && !good)
+        log_warn("retention: the rollup node at %s:%u does not say what is %s; nothing more is "
+                 "forgotten",
+                 rollup->address.host, rollup->address.port,
+                 rollup->reveals ? "cemented" : "applied for good");
+    if (!good) return;
+    rollup->applied = reader_u64_be(&reader);
+    rollup->is_known = true;
+}
+
+/* ---- life ------------------------------------------------------------------------------------ */
+
+static void on_timer(evutil_socket_t fd, short what, void *context)
+{
+    struct hold *hold = context;
+
+    (void)fd;
+    (void)what;
+    for (size_t i = 0; i < hold->count; i++)
+        if (hold->rollups[i].call == NULL) ask_committee(&hold->rollups[i]);
+}
+
+struct hold *hold_open(struct event_base *base, const struct address *rollups, size_t count)
+{
+    struct hold *hold = calloc(1, sizeof *hold);
+
+    CHECK(hold != NULL);
+    CHECK(count <= HOLD_ROLLUPS_MAX);
+    hold->count = count;
+    for (size_t i = 0; i < count; i++)
+        hold->rollups[i] = (struct rollup){.address = rollups[i], .base = base};
+    hold->timer = event_new(base, -1, EV_PERSIST, on_timer, hold);
+    CHECK(hold->timer != NULL);
+    return hold;
+}
+
+void hold_expect(struct hold *hold, const struct committee *committee)
+{
+    for (size_t i = 0; i < hold->count; i++)
+        hold->rollups[i].committee = committee;
+    if (hold->count > 0) event_add(hold->timer, &period);
+    event_active(hold->timer, EV_TIMEOUT, 0);
+}
+
+void hold_close(struct hold *hold)
+{
+    if (hold == NULL) return;
+    for (size_t i = 0; i < hold->count; i++)
+        http_call_cancel(hold->rollups[i].call);
+    event_free(hold->timer);
+    free(hold);
+}
+
+uint64_t hold_last_free(const struct hold *hold)
+{
+    uint64_t last = UINT64_MAX;
+
+    for (size_t i = 0; i < hold->count; i++)
+        last = u64_min(last, hold->rollups[i].is_known ? hold->rollups[i].applied : 0);
+    return last;
+}
+
+uint64_t hold_first_reported(const struct hold *hold)
+{
+    uint64_t last_free = UINT64_MAX - 1;
+
+    for (size_t i = 0; i < hold->count; i++)
+        if (hold->rollups[i].is_known) last_free = u64_min(last_free, hold->rollups[i].applied);
+    return last_free + 1;
+}

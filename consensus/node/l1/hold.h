@@ -1,0 +1,34 @@
+/* What rollups still need is not forgotten, whatever --retain says: a pre-block's payload may be only here until a rollup
+ * has applied it for good. Each rollup node that is named
+ * is asked now and then what its rollup has:
+ *
+ *   mode inbox, dal   /index at its finalized block
+ *   mode reveal       /index at its last cemented commitment: until then somebody may have to execute it again; also when
+ *                     the mode has changed since then
+ *
+ * While one has not answered yet, everything is kept. The node of another network's rollup counts as not answering.
+ * docs/operations.md, 7. */
+#ifndef CONSENSUS_NODE_L1_HOLD_H
+#define CONSENSUS_NODE_L1_HOLD_H
+
+#include "common/config/config.h"
+
+#define HOLD_ROLLUPS_MAX 16u
+
+struct event_base;
+struct hold;
+
+/* `count` may be 0. */
+struct hold *hold_open(struct event_base *base, const struct address *rollups, size_t count);
+void hold_close(struct hold *hold); /* NULL is fine */
+
+/* Begins to ask. The committee is the network's first, and outlives the hold. */
+void hold_expect(struct hold *hold, const struct committee *committee);
+
+/* The last pre-block that no rollup needs any more; UINT64_MAX: there are none. */
+uint64_t hold_last_free(const struct hold *hold);
+
+/* The first pre-block that a rollup is known to need. UINT64_MAX: none has answered. */
+uint64_t hold_first_reported(const struct hold *hold);
+
+#endif

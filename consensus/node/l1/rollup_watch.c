@@ -1,0 +1,196 @@
+#include "consensus/node/l1/rollup_watch.h"
+
+#include <event2/event.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "common/http/http.h"
+#include "common/log.h"
+#include "common/rollup_health.h"
+
+static const struct timeval period = {.tv_sec = 1};
+
+#define TIMEOUT_MS         10000u
+#define RESPONSE_BYTES_MAX 65536u
+
+/* The requests of one poll, in order. MODE is only for a kernel of release 5b4c319, which has no /settings. */
+enum step { HEALTH, LEVEL, COMMITTEE, SETTINGS, MODE, FORMAT, INDEX };
+
+struct rollup_watch {
+    struct rollup_watch_options options;
+    struct event_base *base;
+    struct event *timer;
+    struct http_call *call; /* NULL between polls */
+    enum step step;
+    struct rollup_health health;
+    struct pressure_head head; /* being read */
+    int32_t level;             /* of the last complete head */
+    bool is_up;                /* the last poll succeeded */
+    bool was_up;
+    struct log_change logged;
+    struct log_change foreign_logged;
+};
+
+static void ask(struct rollup_watch *watch, enum step step);
+
+static bool is_our_rollup(struct rollup_watch *watch, const json_t *json)
+{
+    const struct address *node = &watch->options.node;
+    struct error_line error;
+    const enum status status =
+        network_check_rollup(json_string_value(json), watch->options.committee, &error);
+
+    if (log_changed(&watch->foreign_logged, status == ERR_CONFIG) && status == ERR_CONFIG)
+        log_warn("backpressure: %s:%u: %s", node->host, node->port, error.text);
+    return status == OK;
+}
+
+/* False if the answer is not what the step expects. */
+static bool read_answer(struct rollup_watch *watch, const json_t *json)
+{
+    uint8_t bytes[COMMITTEE_RECORD_BYTES_MAX];
+    const size_t len = json_string_length(json) / 2;
+
+    if (len > sizeof bytes) return false;
+    if (len > 0 && !hex_decode(bytes, len, json_string_value(json), json_string_length(json)))
+        return false;
+    struct reader reader = reader_make(bytes, len);
+    switch (watch->step) {
+    case HEALTH:
+        watch->health = rollup_health_read(json);
+        return true;
+    case LEVEL:
+        watch->head.level = (int32_t)(json_integer_value(json) & INT32_MAX);
+        return json_is_integer(json) && json_integer_value(json) == watch->head.level;
+    case COMMITTEE:
+        return is_our_rollup(watch, json);
+    case SETTINGS:
+        return json_is_null(json) ||
+               pressure_read_settings(&watch->head, (struct bytes){bytes, len});
+    case MODE:
+        if (len != 1 || bytes[0] > PRESSURE_REVEAL) return false;
+        watch->head.mode = bytes[0];
+        watch->head.dal_slots = 0;
+        return true;
+    case FORMAT:
+        watch->head.format = len > 0 ? bytes[0] : 0;
+        return true;
+    case INDEX:
+        watch->head.applied = reader_u64_be(&reader);
+        return reader_done(&reader);
+    }
+    CHECK(false);
+}
+
+/* `problem` is NULL after a successful poll. */
+static void finish(struct rollup_watch *watch,
+                   const struct pressure_head *head,
+                   const char *problem)
+{
+    const struct address *node = &watch->options.node;
+
+    watch->is_up = problem == NULL;
+    watch->was_up |= watch->is_up;
+    if (head != NULL) watch->level = head->level;
+    if (log_changed(&watch->logged, watch->is_up ? 0 : watch->step == COMMITTEE ? 1 : 2)) {
+        if (watch->is_up)
+            log_info("backpressure: following the rollup node at %s:%u", node->host, node->port);
+        else if (watch->was_up)
+            log_warn("backpressure: the rollup node at %s:%u %s; new pre-blocks count as backlog",
+                     node->host, node->port, problem);
+        else
+            log_info("backpressure: off while the rollup node at %s:%u %s", node->host, node->port,
+                     problem);
+    }
+    watch->options.on_poll(watch->options.context, head);
+}
+
+static void on_answer(void *context, const struct http_response *response)
+{
+    struct rollup_watch *watch = context;
+    json_t *json =
+        json_loadb((const char *)response->body.data, response->body.len, JSON_DECODE_ANY, NULL);
+
+    watch->call = NULL;
+    if (response->code != 200 || json == NULL)
+        finish(watch, NULL, "does not answer");
+    else if (!read_answer(watch, json))
+        finish(watch, NULL, "shows no rollup of this committee");
+    else if (watch->step == INDEX)
+        finish(watch, &watch->head, NULL);
+    else if (watch->step == SETTINGS && !json_is_null(json))
+        ask(watch, FORMAT);
+    else if (watch->step != LEVEL || !watch->is_up || watch->head.level != watch->level)
+        ask(watch, watch->step + 1);
+    else
+        finish(watch, NULL, NULL);
+    json_decref(json);
+}
+
+static void ask(struct rollup_watch *watch, enum step step)
+{
+    const struct bytes prefix = watch->options.prefix;
+    char committee[40], value[512];
+    const char *const paths[] = {
+        [HEALTH] = "/health",    [LEVEL] = "/global/block/head/level",
+        [COMMITTEE] = committee, [SETTINGS] = "/settings",
+        [MODE] = "/mode",        [FORMAT] = "/format",
+        [INDEX] = "/index",
+    };
+    const struct http_call_options options = {
+        .address = watch->options.node,
+        .method = "GET",
+        .path = step < COMMITTEE ? paths[step] : value,
+        .timeout_ms = TIMEOUT_MS,
+        .response_bytes_max = RESPONSE_BYTES_MAX,
+        .on_done = on_answer,
+        .context = watch,
+    };
+
+    (void)snprintf(committee, sizeof committee, ROLLUP_COMMITTEE_KEY,
+                   (unsigned long long)watch->options.committee->epoch);
+    (void)snprintf(value, sizeof value,
+                   "/global/block/%" PRId32 "/durable/wasm_2_0_0/value?key=%.*s%s",
+                   watch->head.level, (int)prefix.len, (const char *)prefix.data, paths[step]);
+    watch->step = step;
+    watch->call = http_call_start(watch->base, &options);
+}
+
+static void on_timer(evutil_socket_t fd, short what, void *context)
+{
+    struct rollup_watch *watch = context;
+
+    (void)fd;
+    (void)what;
+    if (watch->call == NULL) ask(watch, HEALTH);
+}
+
+struct rollup_watch *rollup_watch_open(struct event_base *base,
+                                       const struct rollup_watch_options *options)
+{
+    struct rollup_watch *watch = calloc(1, sizeof *watch);
+
+    CHECK(watch != NULL);
+    watch->options = *options;
+    watch->base = base;
+    watch->timer = event_new(base, -1, EV_PERSIST, on_timer, watch);
+    CHECK(watch->timer != NULL);
+    event_add(watch->timer, &period);
+    ask(watch, HEALTH);
+    return watch;
+}
+
+void rollup_watch_close(struct rollup_watch *watch)
+{
+    if (watch == NULL) return;
+    http_call_cancel(watch->call);
+    event_free(watch->timer);
+    free(watch);
+}
+
+bool rollup_watch_is_current(const struct rollup_watch *watch)
+{
+    return watch->is_up && !watch->health.is_degraded &&
+           watch->health.blocks_late <= ROLLUP_HEALTH_LATE_MAX;
+}

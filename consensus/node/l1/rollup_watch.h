@@ -1,0 +1,28 @@
+/* Polls a rollup node for what backpressure needs to know (common/pressure.h). A rollup of another committee is ignored. */
+#ifndef CONSENSUS_NODE_L1_ROLLUP_WATCH_H
+#define CONSENSUS_NODE_L1_ROLLUP_WATCH_H
+
+#include "common/config/config.h"
+#include "common/pressure.h"
+
+struct event_base;
+struct rollup_watch;
+
+/* The pointers outlive the watch. */
+struct rollup_watch_options {
+    struct address node;
+    struct bytes prefix;               /* of the kernel's paths */
+    const struct committee *committee; /* the network's first */
+    /* After each poll. `head` is NULL if the poll failed or found no new level. */
+    void (*on_poll)(void *context, const struct pressure_head *head);
+    void *context;
+};
+
+struct rollup_watch *rollup_watch_open(struct event_base *base,
+                                       const struct rollup_watch_options *options);
+void rollup_watch_close(struct rollup_watch *watch); /* NULL is fine */
+
+/* True if the last poll succeeded and the node follows L1. */
+bool rollup_watch_is_current(const struct rollup_watch *watch);
+
+#endif
