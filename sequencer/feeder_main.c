@@ -33,12 +33,11 @@ struct settings {
 
 static const struct config_field fields[] = {
     {"rollup_node_url", CONFIG_STRING, FIELD(rollup_node_url), "http://127.0.0.1:8932", 0, 0, NULL,
-     "rollup node that reveals the pages: what it has applied for good goes from disk; empty: "
-     "none, "
-     "as beside a consensus node",
+     "rollup node to supply; pages are kept until it has finalized them; empty: none, for a "
+     "member's own feeder",
      0},
     {"primary_node_url", CONFIG_LIST, FIELD(primary_node_url), "http://127.0.0.1:64011", 0, 0, NULL,
-     "pre-block ports of consensus nodes; the next one is taken when one fails", 0},
+     "export ports of members, in failover order", 0},
     {"peer_url", CONFIG_LIST, FIELD(peer_url), "", 0, 0, NULL,
      "other feeders, asked in turn for pages that are not known here", 0},
     {"committee", CONFIG_STRING, FIELD(committee), NULL, 0, 0, NULL,
@@ -48,22 +47,24 @@ static const struct config_field fields[] = {
      "DATA/preimages of dsn-rollup",
      0},
     {"data_dir", CONFIG_STRING, FIELD(data_dir), NULL, 0, 0, NULL,
-     "directory of the index of pages, made when missing", 0},
+     "directory of the page index; created if missing", 0},
     {"rpc_addr", CONFIG_STRING, FIELD(rpc_addr), "127.0.0.1", 0, 0, NULL,
      "address that pages are served on", 0},
     {"rpc_port", CONFIG_U32, FIELD(rpc_port), "8090", 0, 65535, NULL,
-     "its port; 0 takes a free one and prints it", 0},
+     "HTTP port; 0 picks a free one and prints it", 0},
     {"keep", CONFIG_DURATION, FIELD(keep), "1h", 0, 0, NULL,
-     "pages stay on disk so long, and until the rollup has applied them for good", 0},
+     "keep pages for this time, and at least until the rollup has finalized them", 0},
     {"disk", CONFIG_SIZE, FIELD(disk), "32GiB", 1048576, 0, NULL,
-     "room for pages on disk; when it is full the oldest applied ones go, and new ones wait", 0},
+     "disk space for pages; at this limit the oldest applied pages are deleted, or new pages wait",
+     0},
     CLIENT_ACCESS_FIELDS(struct settings),
 };
 
 static const struct config_program program_info = {
     .name = "dsn-feeder",
-    .about = "Writes the pages of certified pre-blocks to where a rollup node reveals them from, "
-             "and serves them by hash: GET /HEX.",
+    .about = "Supplies a rollup node with transaction data in mode reveal. It splits certified "
+             "pre-blocks into pages, writes them to the node's preimage directory, and serves them "
+             "by hash at GET /HEX.",
     .fields = fields,
     .fields_count = sizeof fields / sizeof fields[0],
 };

@@ -13,19 +13,19 @@ struct client_access {
 };
 
 /* The two fields of a program's table; its settings have `char *tls_ca` and `char *token_file`. */
-#define CLIENT_ACCESS_FIELDS(type)                                               \
-    {"tls_ca",                                                                   \
-     CONFIG_STRING,                                                              \
-     offsetof(type, tls_ca),                                                     \
-     "",                                                                         \
-     0,                                                                          \
-     0,                                                                          \
-     NULL,                                                                       \
-     "PEM file of what to trust for https endpoints; empty: the system's",       \
-     0},                                                                         \
-    {                                                                            \
-        "token_file", CONFIG_STRING, offsetof(type, token_file), "", 0, 0, NULL, \
-            "file, mode 0600, with the bearer token to show; empty: none", 0     \
+#define CLIENT_ACCESS_FIELDS(type)                                                      \
+    {"tls_ca",                                                                          \
+     CONFIG_STRING,                                                                     \
+     offsetof(type, tls_ca),                                                            \
+     "",                                                                                \
+     0,                                                                                 \
+     0,                                                                                 \
+     NULL,                                                                              \
+     "PEM file of the certificate authorities to trust for https; empty: the system's", \
+     0},                                                                                \
+    {                                                                                   \
+        "token_file", CONFIG_STRING, offsetof(type, token_file), "", 0, 0, NULL,        \
+            "file (mode 0600) with the bearer token to send; empty: none", 0            \
     }
 
 /* Reads the files; empty names stand for the system's roots and for no token. Roots are read only

@@ -26,7 +26,8 @@ const struct config_field config_common_fields[CONFIG_COMMON_FIELDS] = {
      .offset = offsetof(struct config_common, log_level),
      .initial = "info",
      .choices = log_levels,
-     .help = "how much goes to stderr; SIGUSR1 adds a level, SIGUSR2 goes back to this one"},
+     .help =
+         "verbosity of the log on stderr; SIGUSR1 raises it by one level, and SIGUSR2 resets it"},
     {.name = "log_format",
      .kind = CONFIG_CHOICE,
      .offset = offsetof(struct config_common, log_format),

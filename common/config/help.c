@@ -195,6 +195,8 @@ static void put_values(struct paragraph *paragraph, const struct config_field *f
     const char *initial = field->initial == NULL ? "" : field->initial;
 
     if (field->kind == CONFIG_BOOL && strcmp(initial, "false") == 0) return;
+    /* Such a description gives the value that applies. */
+    if (strstr(field->help, "0 means the default") != NULL) initial = "";
     const char *label = field->initial == NULL ? "required" : initial[0] != '\0' ? "default " : "";
     describe_values(values, field);
     if (values[0] == '\0' && label[0] == '\0') return;

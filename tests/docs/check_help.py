@@ -11,6 +11,7 @@ import subprocess
 import sys
 from collections.abc import Iterator
 
+PACING = pathlib.Path(__file__).resolve().parents[2] / "docs/protocol/pacing.md"
 COLUMNS_MAX = 100
 FLAGS_UNDER_ONE_HEADING_MAX = 20
 FLAG = re.compile(r"^  (?:-\w, )?(--[\w-]+)(?: VALUE)?((?:\n        .*)+)", re.MULTILINE)
@@ -50,6 +51,17 @@ def example_problems(name: str, text: str) -> Iterator[str]:
             yield f"an example lacks required flags: {sorted(required - used)}"
 
 
+def default_problems(text: str) -> Iterator[str]:
+    """The node's help gives the timers' real defaults. The table in pacing.md is generated from the code."""
+    meanings = {flag: " ".join(meaning.split()) for flag, meaning in FLAG.findall(text)}
+    defaults = re.findall(r"^\| `(--[\w-]+)` \| (\d+) (?:(ms)|bytes) \|$", PACING.read_text(), re.MULTILINE)
+    if len(defaults) != sum("0 means the default" in meaning for meaning in meanings.values()):
+        yield f"its timers are not the {len(defaults)} of {PACING.name}"
+    for flag, number, unit in defaults:
+        if f"the default, {number}{unit} " not in meanings[flag] or "default 0" in meanings[flag]:
+            yield f"{flag} does not show its default, {number}{unit}"
+
+
 def problems(dsn: str, programs: list[str]) -> Iterator[str]:
     overview = help_of(dsn, [])
     commands = [command.split() for command in COMMAND.findall(overview)]
@@ -64,6 +76,8 @@ def problems(dsn: str, programs: list[str]) -> Iterator[str]:
     for program, words in [*((dsn, words) for words in commands), *((program, []) for program in programs)]:
         name, text = " ".join([pathlib.Path(program).name, *words]), help_of(program, words)
         yield from (f"{name}: {problem}" for problem in (*layout_problems(text), *example_problems(name, text)))
+        if name == "dsn-node":
+            yield from (f"{name}: {problem}" for problem in default_problems(text))
 
 
 if __name__ == "__main__":

@@ -40,15 +40,15 @@ struct flags {
     }
 #define COMMITTEE \
     FLAG(committee, CONFIG_STRING, NULL, "committee.json of the network's first epoch")
-#define SUBMITTING                                                                                 \
-    FLAG(wait, CONFIG_DURATION, "10m", "for the handover; 0us: not at all"),                       \
-        FLAG(force, CONFIG_BOOL, "false",                                                          \
-             "do not ask whether the next committee's nodes run (without them the network ends), " \
-             "and a named kernel is ripe")
+#define SUBMITTING                                                                                \
+    FLAG(wait, CONFIG_DURATION, "10m", "how long to wait for the handover; 0: do not wait"),      \
+        FLAG(force, CONFIG_BOOL, "false",                                                         \
+             "skip the checks that the next committee's nodes are running and that a new kernel " \
+             "can be activated; a wrong handover stops the network permanently")
 #define ALONE                                                                                 \
     COMMITTEE, FLAG(offline_key, CONFIG_STRING, NULL, "file with this member's offline key"), \
         FLAG(output, CONFIG_STRING, "",                                                       \
-             "ask nobody, and write the motion for dsn committee submit"),                    \
+             "work offline, and write the proposal to this file for dsn committee submit"),   \
         SUBMITTING
 #define PROGRAM(word, takes_file, text, ...)                          \
     static const struct config_field word##_fields[] = {__VA_ARGS__}; \
@@ -65,54 +65,67 @@ PROGRAM(update,
         "Asks the members for the handovers since committee.json, checks them, keeps them beside "
         "it, and\nshows the present committee.",
         COMMITTEE);
-PROGRAM(next,
-        0,
-        "Writes down the next committee, as a motion for the present members to sign.",
-        COMMITTEE,
-        FLAG(add,
-             CONFIG_LIST,
-             "",
-             "files of dsn committee join; one with a member's name takes its place"),
-        FLAG(remove, CONFIG_LIST, "", "names of members"),
-        FLAG(commit_rule, CONFIG_STRING, "", "of all nodes from then on; empty: as it is"),
-        FLAG(rollup, CONFIG_STRING, "", "sr1... that changes its kernel with the handover"),
-        FLAG(kernel, CONFIG_STRING, "", "root of that kernel, which dsn upgrade has announced"),
-        FLAG(output, CONFIG_STRING, NULL, "file to write"));
-PROGRAM(sign,
-        1,
-        "Shows a motion, and adds a member's signature to the file. Needs no network.",
-        COMMITTEE,
-        FLAG(offline_key,
-             CONFIG_STRING,
-             "",
-             "file with the member's offline key, or its key if it has none; empty: only show"));
+PROGRAM(
+    next,
+    0,
+    "Writes a proposal for the next committee, called a motion, which a quorum of the current "
+    "members must sign.",
+    COMMITTEE,
+    FLAG(add,
+         CONFIG_LIST,
+         "",
+         "member.json files of the members to add; one with an existing name replaces that member"),
+    FLAG(remove, CONFIG_LIST, "", "names of the members to remove"),
+    FLAG(commit_rule, CONFIG_STRING, "", "commit rule of the next epoch; empty: unchanged"),
+    FLAG(rollup,
+         CONFIG_STRING,
+         "",
+         "address (sr1...) of a rollup whose kernel the handover upgrades"),
+    FLAG(kernel,
+         CONFIG_STRING,
+         "",
+         "root hash of the announced kernel, as dsn upgrade status prints it"),
+    FLAG(output, CONFIG_STRING, NULL, "file to write"));
+PROGRAM(
+    sign,
+    1,
+    "Shows the proposal in the file MOTION, and adds a member's signature to it. Works offline.",
+    COMMITTEE,
+    FLAG(offline_key,
+         CONFIG_STRING,
+         "",
+         "file with the member's offline key, or its signing key if it has none; empty: only show "
+         "the proposal"));
 PROGRAM(submit,
         1,
-        "Gives a signed motion to the members, and waits for the handover.",
+        "Sends the signed proposal in the file MOTION to the members, and waits for the handover "
+        "to the next committee.",
         COMMITTEE,
         SUBMITTING,
         ANNOUNCED_FIELDS);
-PROGRAM(rekey,
-        0,
-        "Replaces a member's key and network key, while its node runs or not. The others need do "
-        "nothing.",
-        ALONE,
-        FLAG(signer_dir, CONFIG_STRING, "", "where `key` is, when a dsn-signer holds it"),
-        FLAG(dir,
-             CONFIG_STRING,
-             NULL,
-             "where its key and network-key are: the new ones go beside them"));
+PROGRAM(
+    rekey,
+    0,
+    "Replaces a member's signing key and network key, for example after a theft. Its node may be "
+    "running or stopped. No other member has to sign.",
+    ALONE,
+    FLAG(signer_dir, CONFIG_STRING, "", "directory of the signing key, if a dsn-signer holds it"),
+    FLAG(dir,
+         CONFIG_STRING,
+         NULL,
+         "directory of the files key and network-key; the new keys are written there"));
 PROGRAM(move,
         0,
-        "Gives a member other addresses, or another machine with keys of its own. The others need "
-        "do nothing.",
+        "Moves a member to new addresses, or to another machine with new keys. No other member has "
+        "to sign.",
         ALONE,
-        FLAG(host, CONFIG_STRING, "", "where the others reach it from now on"),
-        FLAG(port_base, CONFIG_U32, "0", "the first of its five ports from now on"),
+        FLAG(host, CONFIG_STRING, "", "new host name or IP address of the node"),
+        FLAG(port_base, CONFIG_U32, "0", "first of the node's five new ports; 0: unchanged"),
         FLAG(member,
              CONFIG_STRING,
              "",
-             "in their place: what dsn committee join made on the new machine"));
+             "member.json from dsn committee join on the new machine, instead of --host and "
+             "--port-base"));
 
 static struct petition petition;
 

@@ -31,8 +31,8 @@ static const struct config_field fields[] = {
 
 static const struct config_program program = {
     .name = "dsn status",
-    .about =
-        "Asks every node of a committee for its status. Exit code 1 when a quorum is not ready.",
+    .about = "Asks every node of a committee for its status. Exits with code 1 unless a quorum is "
+             "ready.",
     .fields = fields,
     .fields_count = sizeof fields / sizeof fields[0],
 };

@@ -49,13 +49,12 @@ struct settings {
 
 static const struct config_field export_fields[] = {
     {"endpoint", CONFIG_LIST, FIELD(endpoint), "http://127.0.0.1:64011", 0, 0, NULL,
-     "export ports of members or observers; the next one is taken when one fails", 'e'},
+     "export ports of members or observers, in failover order", 'e'},
     {"committee", CONFIG_STRING, FIELD(committee), NULL, 0, 0, NULL,
      "committee.json of the network", 0},
-    {"from_id", CONFIG_U64, FIELD(from_id), "0", 0, 0, NULL, "last pre-block that is not wanted",
-     'f'},
+    {"from_id", CONFIG_U64, FIELD(from_id), "0", 0, 0, NULL, "start after this pre-block", 'f'},
     {"to_id", CONFIG_U64, FIELD(to_id), "0", 0, 0, NULL,
-     "last pre-block that is wanted; 0: all that there are now", 0},
+     "last pre-block to export; 0: the newest one", 0},
     {"output", CONFIG_STRING, FIELD(output), "-", 0, 0, NULL, "file to write; -: stdout", 'o'},
     {"trust_retired_keys", CONFIG_BOOL, FIELD(trust_retired_keys), "false", 0, 0, NULL,
      "accept pre-blocks that retired keys could have forged; only with servers that you trust", 0},
@@ -66,7 +65,7 @@ static const struct config_field import_fields[] = {
     {"committee", CONFIG_STRING, FIELD(committee), NULL, 0, 0, NULL,
      "committee.json of the network", 0},
     {"data_dir", CONFIG_STRING, FIELD(data_dir), NULL, 0, 0, NULL,
-     "archive of an observer that does not run; made when missing", 0},
+     "archive directory of a stopped observer; created if missing", 0},
     {"trust_retired_keys", CONFIG_BOOL, FIELD(trust_retired_keys), "false", 0, 0, NULL,
      "do not warn of pre-blocks that retired keys could have forged", 0},
 };
@@ -78,14 +77,14 @@ static const struct config_field import_fields[] = {
         .fields_count = sizeof table / sizeof table[0],                     \
     }
 
-static const struct config_program export_program =
-    PROGRAM("export",
-            "Writes pre-blocks with their certificates, checked, into a file with a checksum.",
-            export_fields,
-            0);
+static const struct config_program export_program = PROGRAM(
+    "export",
+    "Fetches and verifies pre-blocks, and writes them with their certificates to a snapshot file.",
+    export_fields,
+    0);
 static const struct config_program import_program =
     PROGRAM("import",
-            "Checks a snapshot (or stdin) and puts it into an observer's archive, where that ends.",
+            "Verifies the snapshot in FILE, or on stdin, and appends it to an observer's archive.",
             import_fields,
             1);
 static const struct config_program info_program = {

@@ -46,9 +46,8 @@ static const struct config_program program = {
     .name = "dsn verify-proof",
     .arguments = "[FILE]",
     .arguments_max = 1,
-    .about =
-        "Checks that a transaction was ordered: reads what GET /v1/transactions/HASH/proof of an "
-        "observer answers from FILE, or from stdin, and says what is proven.",
+    .about = "Verifies a proof that a transaction was ordered, and prints its position. FILE, or "
+             "stdin, holds an observer's response to GET /v1/transactions/HASH/proof.",
     .fields = fields,
     .fields_count = sizeof fields / sizeof fields[0],
 };

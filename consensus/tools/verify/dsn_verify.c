@@ -16,7 +16,7 @@ static const struct config_field fields[] = {
     {"committee", CONFIG_STRING, offsetof(struct verify_settings, committee), NULL, 0, 0, NULL,
      "committee.json of the network", 0},
     {"require_certificate", CONFIG_BOOL, offsetof(struct verify_settings, require_certificate),
-     "false", 0, 0, NULL, "a pre-block without its certificate is wrong", 0},
+     "false", 0, 0, NULL, "fail if a pre-block lacks its certificate", 0},
     {"trust_retired_keys", CONFIG_BOOL, offsetof(struct verify_settings, trust_retired_keys),
      "false", 0, 0, NULL,
      "accept a stream that retired keys could have forged; only for one that you saved before they "
