@@ -5,7 +5,7 @@
  *   handover   pre-block header 153 | quorum | change (common/format/change.h)
  *
  * Handovers are sent and stored one behind the other, and whoever sends them need not be trusted. What was added never
- * changes or moves; one thread at a time uses the lineage itself. docs/protocol.md, epochs. */
+ * changes or moves; one thread at a time uses the lineage itself. docs/protocol/epochs.md. */
 #ifndef COMMON_LINEAGE_H
 #define COMMON_LINEAGE_H
 

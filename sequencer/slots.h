@@ -11,7 +11,7 @@
  *
  * With bundles, the owner posts newer pre-blocks during its first three levels too (da_poster.c).
  *
- * Pure. ROLLUP 4. */
+ * Pure. docs/rollup/posting.md. */
 #ifndef SEQUENCER_SLOTS_H
 #define SEQUENCER_SLOTS_H
 

@@ -91,7 +91,7 @@ enum dsn_level {
 
 struct dsn_receipt {
     uint8_t hash[DSN_HASH_BYTES];  /* of the transaction */
-    uint8_t batch[DSN_HASH_BYTES]; /* digest of the batch it travels in, docs/protocol.md 4 */
+    uint8_t batch[DSN_HASH_BYTES]; /* digest of the batch it travels in, docs/protocol/formats.md */
     uint32_t offset;               /* in the batch, from 0 */
     uint64_t preblock;             /* index; 0 below DSN_COMMITTED */
     uint32_t position;             /* in the pre-block, from 0; 0 below DSN_COMMITTED */

@@ -50,7 +50,7 @@ void certificate_copy(struct certificate *ret_certificate, const struct certific
 /* Digest of a header: encodes on the stack and hashes. */
 void header_digest(struct digest *ret_digest, const struct header *header);
 
-/* Well-formed for this committee (CONSENSUS 5): known author, epoch equal, round >= 1, batches
+/* Well-formed for this committee: known author, epoch equal, round >= 1, batches
  * of members of this epoch, at most HEADER_ADOPTED_MAX of others than the author, digests distinct, at most `count` parents. Encoding is already checked by
  * decode. ERR_UNKNOWN_AUTHORITY, ERR_EPOCH, ERR_STALE (round 0) or ERR_MALFORMED. */
 enum status header_validate(const struct header *header, const struct committee *committee);

@@ -3,7 +3,7 @@
  * cheap, deterministic stand-in in the simulator's fast mode.
  *
  * Signatures are Ed25519 with libsodium's verification equation: no cofactor, canonical S,
- * small-order keys refused (CONSENSUS 1). They are always over intent (3 bytes) || digest (32
+ * small-order keys refused. They are always over intent (3 bytes) || digest (32
  * bytes), where intent = { scope, version 0, application 1 }.
  *
  * crypto_hash and crypto_sign are also names of libsodium's NaCl interface: a file that needs both

@@ -5,7 +5,7 @@
  * BCS, strict: decode accepts exactly what encode writes. `network` is the committee digest. The
  * signature is Ed25519 by `key` over the intent of scope 14 and the BLAKE2b-256 digest of all bytes
  * before it. An envelope is for the node that takes it: what is ordered is the payload alone
- * (docs/protocol.md, Access). */
+ * (docs/reference/grpc.md). */
 #ifndef COMMON_FORMAT_ENVELOPE_H
 #define COMMON_FORMAT_ENVELOPE_H
 

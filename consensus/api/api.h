@@ -38,7 +38,7 @@
  * time to come again.
  *
  * The posting functions are for the loop thread only; they copy what they are given, never block,
- * and must not be called after api_close. docs/protocol.md, gRPC API. */
+ * and must not be called after api_close. docs/reference/grpc.md. */
 #ifndef CONSENSUS_API_API_H
 #define CONSENSUS_API_API_H
 
@@ -115,7 +115,7 @@ enum api_refusal {
         API_REFUSALS,
 };
 
-/* Who may use the ports; all zero: everybody. docs/protocol.md, Access. */
+/* Who may use the ports; all zero: everybody. docs/reference/grpc.md. */
 struct api_access {
     struct token_table *tokens; /* bearer tokens; NULL: nobody is asked for one */
     struct allow_list *allow;   /* transactions come in envelopes of these keys; NULL: bare */

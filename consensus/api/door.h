@@ -1,5 +1,5 @@
 /* Who may do what on the gRPC ports: bearer tokens for calls, envelopes for transactions, limits per
- * client address and per key. It knows nothing of gRPC's calls. docs/protocol.md, Access.
+ * client address and per key. It knows nothing of gRPC's calls. docs/reference/grpc.md.
  *
  * A door is made whole from what the files say. When they change a new one takes its place and
  * inherits what the old one remembers of the keys that stay: used nonces and spent limits.

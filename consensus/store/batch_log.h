@@ -23,7 +23,7 @@
  * Retention works on whole segments: see batch_log_note_executed and batch_log_retain.
  *
  * Threads: one may append and retain while another one finds and reads; figures are for any. A batch is
- * found once its group is durable, not earlier. docs/protocol.md, storage. */
+ * found once its group is durable, not earlier. docs/protocol/storage.md. */
 #ifndef CONSENSUS_STORE_BATCH_LOG_H
 #define CONSENSUS_STORE_BATCH_LOG_H
 
@@ -127,7 +127,7 @@ void batch_log_note_executed(struct batch_log *log,
  * one. Deletes at most one segment: the oldest, when it is not being written, none of its batches
  * is executed by a kept pre-block, and it was not appended to nor looked up since round
  * `oldest_round` - 4 GC_DEPTH: batches in it that were not executed by then can not be ordered any
- * more (CONSENSUS 4). A segment that was last written before that round is *due*: what is in it is
+ * more. A segment that was last written before that round is *due*: what is in it is
  * still read, but no longer found, or a peer could keep it and all behind it by naming one batch.
  * `ret_deleted` says whether one was deleted: call again then. ERR_IO. */
 enum status batch_log_retain(struct batch_log *log,

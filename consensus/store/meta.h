@@ -8,12 +8,12 @@
  * failed write the store refuses everything: the process must stop.
  *
  * A store is created on purpose only: STORE_INIT once per key and network, STORE_REJOIN when it was
- * lost (CONSENSUS 3). STORE_REJOIN moves what is there into `lost` beside it, and refuses when
+ * lost. STORE_REJOIN moves what is there into `lost` beside it, and refuses when
  * `lost` exists already, so that it neither destroys anything nor fills the disk when it is left in
  * a service file.
  *
  * Threads: reads (get, cursor) from any thread; commits from one thread at a time.
- * docs/protocol.md, storage. */
+ * docs/protocol/storage.md. */
 #ifndef CONSENSUS_STORE_META_H
 #define CONSENSUS_STORE_META_H
 

@@ -8,7 +8,7 @@
  *
  * The core knows digests only; the bytes stay in their buffer from the socket to the disk and to
  * the peers. An own batch may leave before it is durable here: only naming it in a header, which
- * the core does after BATCH_STORED, promises anything (CONSENSUS 2).
+ * the core does after BATCH_STORED, promises anything.
  *
  * Here a batch that the API sealed gets its identity (common/format/batch.h), and a ticket: the API waits
  * for its fate.
@@ -98,7 +98,7 @@ void worker_frame(struct worker *worker,
 void worker_no_batch(struct worker *worker, authority_t peer, const uint8_t *body, size_t len);
 
 /* The peer has used up its share of unnamed batches (core_is_full), or not any more: its bulk link is
- * not read meanwhile (CONSENSUS 4). */
+ * not read meanwhile. */
 void worker_set_full(struct worker *worker, authority_t peer, bool full);
 
 /* The batch is executed, and gone or rotten in the log: fetch it again. False: too many are. */

@@ -28,7 +28,7 @@
  * Channels of an export must stay open until its EXPORT_DONE was taken. All functions but
  * client_open are for one thread, the program's. Names are resolved by gRPC; a host `localhost`
  * that resolves to ::1 first still connects. Texts in events are the server's: escape them before
- * printing. docs/protocol.md, gRPC API. */
+ * printing. docs/reference/grpc.md. */
 #ifndef PROTO_CLIENT_CLIENT_H
 #define PROTO_CLIENT_CLIENT_H
 

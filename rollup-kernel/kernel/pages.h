@@ -9,7 +9,7 @@
  *   of a handover  -> the tree of its body, which is like that of a batch
  *
  * When pre-blocks are applied, trees are read back in content order, from the table or from storage. A page that does not
- * parse although it was certified ends its content there, the same in every kernel. ROLLUP 1 and 2. */
+ * parse although it was certified ends its content there, the same in every kernel. */
 #ifndef KERNEL_PAGES_H
 #define KERNEL_PAGES_H
 

@@ -6,7 +6,7 @@
  * rollup of the same committee. The number must be the last one's plus 1, and the level at most `until`: a certificate is
  * used once, and cannot be kept for a bad day. What lets rollup nodes do with less (mode inbox, fewer publishers or
  * slots) holds at once. All else waits for `notice` levels of the settings in force: a node that then lacks a DAL node, or a
- * feeder, stops at the first question. A change that comes meanwhile takes the place of one that waits. ROLLUP-NEXT B1. */
+ * feeder, stops at the first question. A change that comes meanwhile takes the place of one that waits. */
 #ifndef KERNEL_SETTINGS_H
 #define KERNEL_SETTINGS_H
 

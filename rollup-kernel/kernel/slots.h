@@ -13,7 +13,7 @@
  * A slot is read when the next pre-block lacks pages and lies in its range: whole, into memory, where its pages are found
  * like those of the inbox. Only certified headers lead to them, so nobody has to trust the publisher: garbage, or a lie
  * about the range, costs one reading. When a slot is done with, what it has for pre-blocks that are not applied is
- * stored. docs/rollup.md, "Slots". */
+ * stored. docs/rollup/kernel.md. */
 #ifndef KERNEL_SLOTS_H
 #define KERNEL_SLOTS_H
 

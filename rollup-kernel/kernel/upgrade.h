@@ -7,7 +7,7 @@
  *
  * The next 04 takes the place of the last one and of its pages. A handover that names a kernel waits until that is the announced
  * one, ripe and complete. If the file is no kernel (module.h) the handover is made without it, and /fault/upgrade says so.
- * docs/rollup.md, "Handovers and upgrades". */
+ * docs/rollup/upgrades.md. */
 #ifndef KERNEL_UPGRADE_H
 #define KERNEL_UPGRADE_H
 

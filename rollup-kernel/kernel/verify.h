@@ -6,7 +6,7 @@
  * them and all accepted before. A segment may begin with headers accepted already: if its chain
  * passes through the accepted digest, the rest is new; if not, two digests are certified for one
  * index, which more than F members must have signed: the first stays, the other header goes to
- * /fault/fork. So does one that follows a handover in the epoch which that has ended. ROLLUP 1. */
+ * /fault/fork. So does one that follows a handover in the epoch which that has ended. */
 #ifndef KERNEL_VERIFY_H
 #define KERNEL_VERIFY_H
 

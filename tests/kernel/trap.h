@@ -5,7 +5,7 @@
  * all the traps there can be. The entry here stands between machine and kernel, counts these points, and at the
  * chosen ones ends the run as a trap of the kernel does.
  *
- * It also watches from outside what the kernel was doing, to tell which traps may cost a transaction (ROLLUP 2):
+ * It also watches from outside what the kernel was doing, to tell which traps may cost a transaction:
  * a step begins with store_copy /state -> /stage and ends with store_move /stage -> /state. */
 #ifndef TESTS_KERNEL_TRAP_H
 #define TESTS_KERNEL_TRAP_H

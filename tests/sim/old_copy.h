@@ -1,5 +1,5 @@
 /* A backup of a store that is put back. Who starts from it has lost memory without knowing it (docs/security.md,
- * section 4), and is faulty for the rest of the run. It runs the production core all the same: it is shown a
+ * on backups), and is faulty for the rest of the run. It runs the production core all the same: it is shown a
  * signature of its own that it does not know and stops with an alarm, or it catches up and takes part again. */
 #ifndef TESTS_SIM_OLD_COPY_H
 #define TESTS_SIM_OLD_COPY_H

@@ -5,7 +5,7 @@
  *   messages lost        the connections survive: the next retransmission is due within RETRY_US_MAX
  *
  * Counted is from the healing (where messages were lost: from RETRY_US_MAX later) until every member has ordered an
- * round that nobody had ordered before, in message delays. BOUND_DELAYS is what docs/protocol/measurements.md states. */
+ * round that nobody had ordered before, in message delays. BOUND_DELAYS is what docs/performance.md states. */
 #include <stdio.h>
 #include <stdlib.h>
 

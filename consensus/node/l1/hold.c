@@ -12,7 +12,7 @@ static const struct timeval period = {.tv_sec = 5};
 #define ANSWER_MS_MAX      5000u
 #define RESPONSE_BYTES_MAX 65536u
 
-/* First byte of a rollup's /settings when payload is revealed (docs/rollup.md, 4). */
+/* First byte of a rollup's /settings when payload is revealed (docs/rollup/storage.md). */
 #define MODE_REVEAL 1u
 
 enum { LOGGED_GOOD, LOGGED_SILENT, LOGGED_FOREIGN };

@@ -1,4 +1,4 @@
-/* /metrics, in the text format of Prometheus. docs/operations.md says more of each figure. */
+/* /metrics, in the text format of Prometheus. docs/reference/metrics.md says more of each figure. */
 #include <stdio.h>
 
 #include "common/metrics.h"

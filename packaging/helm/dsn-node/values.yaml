@@ -1,4 +1,4 @@
-# One release is one member: docs/operations.md, "Kubernetes".
+# One release is one member: docs/operating/containers.md.
 
 # Required: what docker/Dockerfile builds, with its tag or digest.
 image: ""

@@ -11,7 +11,7 @@ from tests.cluster.chaos.namespaces import mount_small, unmount
 from tests.cluster.lib.audit import ACCEPTED
 from tests.cluster.lib.harness import check, check_same, step, until
 
-FULL_EXIT = 1  # docs/operations.md, section 10
+FULL_EXIT = 1  # docs/operating/troubleshooting.md
 
 
 def fill(path):

@@ -17,7 +17,7 @@ from tests.cluster.lib.harness import EXPORT, TRANSACTIONS, Cluster, check, main
 from tests.cluster.rollup.rollup import Rollup
 
 TEXT = "hello"
-PLUS_FIVE = "010500000000000000"  # docs/rollup.md, applications: counter
+PLUS_FIVE = "010500000000000000"  # docs/rollup/kernel.md: counter
 
 
 class Repeats:
