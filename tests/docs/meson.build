@@ -3,8 +3,7 @@ docs_blocks = find_program('../../scripts/docs_blocks.py')
 protocol_examples = executable('protocol_examples', 'protocol_examples.c', include_directories: root,
   dependencies: [consensus_core_dep, consensus_order_dep, consensus_mesh_dep, consensus_api_dep, common_dep])
 docs_example = 'example=' + protocol_examples.full_path()
-docs_protocol = [meson.project_source_root() / 'docs/reference/grpc.md', docs_example,
-  'proto=' + meson.current_source_dir() / 'proto_block.sh']
+docs_protocol = [meson.project_source_root() / 'docs/reference/grpc.md', docs_example]
 foreach page : ['protocol/formats.md', 'protocol/network.md', 'protocol/pacing.md', 'protocol/ordering.md',
     'protocol/recovery.md', 'protocol/storage.md', 'reference/limits.md']
   docs_protocol += ['--', meson.project_source_root() / 'docs' / page, docs_example]
