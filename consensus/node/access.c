@@ -1,7 +1,6 @@
-/* Who may use the node's ports, from the files that say so, at the start and again at SIGHUP. */
-#include <stdio.h>
+#include "consensus/node/access.h"
 
-#include "consensus/node/internal.h"
+#include <stdio.h>
 
 /* What the API needs of the set, next to the limits that are there already. */
 static void fill(struct api_access *access, const struct access_set *set)
@@ -11,29 +10,29 @@ static void fill(struct api_access *access, const struct access_set *set)
     access->tls = set->tls;
 }
 
-enum status node_access_open(struct node *node, char *ret_error)
+enum status node_access_open(struct server_access *access, struct runtime *runtime, char *ret_error)
 {
     const struct rates none = {0, 0};
-    const struct api_options *api = &node->options.api;
+    const struct api_options *api = &runtime->options.api;
     struct error_line error = {""};
     const enum status status =
-        server_access_open(&node->access, &node->options.access_files, &none, &error);
+        server_access_open(access, &runtime->options.access_files, &none, &error);
 
     if (status != OK) {
         snprintf(ret_error, NODE_ERROR_BYTES, "%.500s", error.text);
         return status;
     }
-    fill(&node->options.api.access, &node->access.set);
-    server_access_warn(&node->access, api->export_address);
-    server_access_warn(&node->access, api->transactions_address);
-    if (node->options.http_address != NULL)
-        server_access_warn(&node->access, node->options.http_address);
+    fill(&runtime->options.api.access, &access->set);
+    server_access_warn(access, api->export_address);
+    server_access_warn(access, api->transactions_address);
+    if (runtime->options.http_address != NULL)
+        server_access_warn(access, runtime->options.http_address);
     return OK;
 }
 
-void node_access_reload(struct node *node)
+void node_access_reload(struct server_access *access, struct runtime *runtime)
 {
-    if (!server_access_reload(&node->access)) return;
-    fill(&node->options.api.access, &node->access.set);
-    api_set_access(node->api, &node->options.api.access);
+    if (!server_access_reload(access)) return;
+    fill(&runtime->options.api.access, &access->set);
+    api_set_access(runtime->api, &runtime->options.api.access);
 }

@@ -10,23 +10,13 @@
 #include <unistd.h>
 
 #include "common/clock.h"
-#include "common/log.h"
 #include "common/supervisor.h"
+#include "common/timer.h"
 #include "consensus/core/core.h"
+#include "consensus/node/access.h"
 #include "consensus/node/internal.h"
-#include "consensus/node/pacing/processors.h"
-
-void node_stop(struct node *node, enum status result, const char *why)
-{
-    if (node->stopping) return;
-    node->stopping = true;
-    node->result = result;
-    if (result == OK)
-        log_info("node: stopping: %s", why);
-    else
-        log_error("node: stopping: %s", why);
-    event_base_loopbreak(node->base);
-}
+#include "consensus/node/preblocks/retention.h"
+#include "consensus/node/status/http.h"
 
 /* ---- requests of the gRPC thread ------------------------------------------------------------- */
 
@@ -38,15 +28,15 @@ static void on_api(evutil_socket_t fd, short what, void *context)
 
     (void)fd;
     (void)what;
-    api_drain_fd(node->api);
-    while (!node->stopping && (request = api_take(node->api)) != NULL) {
+    api_drain_fd(node->runtime.api);
+    while (!node->runtime.stopping && (request = api_take(node->runtime.api)) != NULL) {
         switch (request->kind) {
         case API_REQUEST_BATCH:
-            submissions_add(node, request);
+            submissions_add(node->submissions, request);
             request = NULL;
             break;
         case API_REQUEST_WANT:
-            exports_want(node->exports, request->index, request->certified);
+            exports_want(node->history.exports, request->index, request->certified);
             break;
         }
         api_request_free(request);
@@ -59,31 +49,12 @@ static void on_api(evutil_socket_t fd, short what, void *context)
 
 /* ---- housekeeping ---------------------------------------------------------------------------- */
 
-static void on_bridge(void *node)
+static void on_bridge(void *context)
 {
-    struct epoch *epoch = epochs_present(node);
+    const struct node *node = context;
+    struct epoch *epoch = epochs_present(&node->epochs);
 
     if (epoch != NULL) epoch_feed(epoch, &(struct core_event){.kind = CORE_EVENT_TIMER});
-}
-
-uint64_t node_stretched_beat_us(const struct node *node)
-{
-    const uint32_t doublings = node->tempo.doublings;
-
-    return doublings > 0 ? node->options.parameters.beat_us << doublings : 0;
-}
-
-bool node_prechecks(const struct node *node)
-{
-    return node->precheck != NULL &&
-           (node->options.precheck == PRECHECK_ALWAYS || node->tempo.is_ample);
-}
-
-static void keep_tempo(struct node *node)
-{
-    api_set_share(node->api, node->tempo.share_bytes);
-    if (tempo_note(&node->tempo, clock_now_us(), tempo_waited_us()))
-        api_set_slower(node->api, node->tempo.doublings);
 }
 
 /* Once a second. */
@@ -93,33 +64,44 @@ static void on_housekeeping(evutil_socket_t fd, short what, void *context)
 
     (void)fd;
     (void)what;
-    keep_tempo(node);
-    bridge_watch_ask(&node->bridge, node->base);
-    for (struct epoch *epoch = node->oldest; epoch != NULL; epoch = epoch->next)
+    cpu_turn(&node->cpu);
+    bridge_watch_ask(&node->bridge, node->runtime.base);
+    for (struct epoch *epoch = node->epochs.oldest; epoch != NULL; epoch = epoch->next)
         if (epoch->core != NULL) epoch_turn(epoch);
-    retention_turn(node);
-    epochs_wake(node);
-    node_publish(node);
+    retention_turn(&node->history, node->hold);
+    runtime_wake(&node->runtime);
+    publish_now(node->publisher);
 }
 
 static void on_publishing(evutil_socket_t fd, short what, void *context)
 {
+    const struct node *node = context;
+
     (void)fd;
     (void)what;
-    node_publish(context);
+    publish_now(node->publisher);
+}
+
+static void on_fetched(void *publisher)
+{
+    publish_now(publisher);
 }
 
 static void on_signal(evutil_socket_t fd, short what, void *context)
 {
+    struct node *node = context;
+
     (void)what;
-    node_stop(context, OK, fd == SIGTERM ? "SIGTERM" : "SIGINT");
+    runtime_stop(&node->runtime, OK, fd == SIGTERM ? "SIGTERM" : "SIGINT");
 }
 
 static void on_hangup(evutil_socket_t fd, short what, void *context)
 {
+    struct node *node = context;
+
     (void)fd;
     (void)what;
-    node_access_reload(context);
+    node_access_reload(&node->access, &node->runtime);
 }
 
 /* ---- life ------------------------------------------------------------------------------------ */
@@ -140,9 +122,9 @@ static bool explain_address(char *ret_error, const char *field, const char *text
 
 static enum status open_api(struct node *node, char *ret_error)
 {
-    struct api_options *options = &node->options.api;
+    struct api_options *options = &node->runtime.options.api;
 
-    const enum status status = api_open(&node->api, options);
+    const enum status status = api_open(&node->runtime.api, options);
 
     if (status == OK || explain_address(ret_error, "export_listen", options->export_address) ||
         explain_address(ret_error, "transactions_listen", options->transactions_address))
@@ -153,9 +135,20 @@ static enum status open_api(struct node *node, char *ret_error)
     return status;
 }
 
+static enum status open_gate(struct node *node, char *ret_error)
+{
+    node->knocks = (struct knocks){
+        .runtime = &node->runtime,
+        .epochs = &node->epochs,
+        .motions = node->motions,
+        .migrator = node->history.migrator,
+    };
+    return knocks_open(&node->knocks, ret_error);
+}
+
 static struct event *add_event(struct node *node, int fd, short what, event_callback_fn callback)
 {
-    struct event *event = event_new(node->base, fd, what, callback, node);
+    struct event *event = event_new(node->runtime.base, fd, what, callback, node);
     CHECK(event != NULL);
     if (fd >= 0) event_add(event, NULL);
     return event;
@@ -165,40 +158,32 @@ static void open_events(struct node *node)
 {
     const struct timeval second = {1, 0};
 
-    node->api_in = add_event(node, api_fd(node->api), EV_READ | EV_PERSIST, on_api);
+    node->api_in = add_event(node, api_fd(node->runtime.api), EV_READ | EV_PERSIST, on_api);
     node->signals[0] = add_event(node, SIGTERM, EV_SIGNAL | EV_PERSIST, on_signal);
     node->signals[1] = add_event(node, SIGINT, EV_SIGNAL | EV_PERSIST, on_signal);
     /* Without files to read again a hangup ends the process, as it always did. */
     if (!server_access_is_open(&node->access) || supervisor_is_there())
         node->signals[2] = add_event(node, SIGHUP, EV_SIGNAL | EV_PERSIST, on_hangup);
-    node->housekeeping = event_new(node->base, -1, EV_PERSIST, on_housekeeping, node);
+    node->housekeeping = event_new(node->runtime.base, -1, EV_PERSIST, on_housekeeping, node);
     event_add(node->housekeeping, &second);
-    node->publishing = evtimer_new(node->base, on_publishing, node);
+    node->runtime.publishing = evtimer_new(node->runtime.base, on_publishing, node);
 }
 
 static void open_parts(struct node *node)
 {
-    const struct exports_options exports = {.api = node->api,
-                                            .next = history_next,
-                                            .read = history_read,
-                                            .repair = history_repair,
-                                            .context = node};
-
-    node->tickets = tickets_open(node->api);
-    node->exports = exports_open(&exports);
-    node->transfer = transfer_open(node);
-    node->bridge = (struct bridge_watch){.node = node->options.bridge_node,
-                                         .path = node->options.bridge_log,
-                                         .prefix = node->options.rollup_prefix,
-                                         .committee = &node->network->first.committee,
+    node->runtime.tickets = tickets_open(node->runtime.api);
+    node->bridge = (struct bridge_watch){.node = node->runtime.options.bridge_node,
+                                         .path = node->runtime.options.bridge_log,
+                                         .prefix = node->runtime.options.rollup_prefix,
+                                         .committee = &node->runtime.network->first.committee,
                                          .on_more = on_bridge,
                                          .context = node};
-    backlog_open(node);
-    node->hold = hold_open(node->base, node->options.retain_for, node->options.retain_for_count);
-    hold_expect(node->hold, &node->network->first.committee);
-    if (node->options.precheck == PRECHECK_ALWAYS ||
-        (node->options.precheck == PRECHECK_AUTO && processors_has_second()))
-        node->precheck = precheck_open();
+    backlog_open(&node->backlog, &node->runtime, &node->epochs);
+    node->hold = hold_open(node->runtime.base, node->runtime.options.retain_for,
+                           node->runtime.options.retain_for_count);
+    hold_expect(node->hold, &node->runtime.network->first.committee);
+    history_serve(&node->history, node->hold);
+    cpu_open(&node->cpu, &node->runtime);
 }
 
 /* By default timers go by a clock that ticks every few milliseconds, which is as long as a round may take. */
@@ -222,80 +207,80 @@ enum status node_open(struct node **ret_node, char *ret_error, const struct node
     enum status status;
 
     CHECK(node != NULL);
-    node->options = *options;
-    node->network = options->network;
-    node->entry = options->entry;
-    node->started_us = clock_now_us();
-    node->base = open_base();
+    node->runtime.options = *options;
+    node->runtime.network = options->network;
+    node->runtime.started_us = clock_now_us();
+    node->runtime.base = open_base();
     node->board = snapshot_board_new();
-    CHECK(pthread_mutex_init(&node->dag_lock, NULL) == 0);
-    CHECK(pthread_mutex_init(&node->stores_lock, NULL) == 0);
-    signing_open(node);
-    status = node_access_open(node, ret_error);
-    if (status == OK) status = epochs_open(node, ret_error);
-    if (status == OK) status = knocks_open(node, ret_error);
+    node->publisher = publish_open(node);
+    node->epochs.network = options->network;
+    node->motions = motions_open(&node->runtime);
+    node->submissions = submissions_open(&node->runtime, &node->epochs);
+    node->history = (struct node_history){
+        .runtime = &node->runtime, .on_fetched = on_fetched, .context = node->publisher};
+    status = node_access_open(&node->access, &node->runtime, ret_error);
+    if (status == OK) status = succession_open(node, ret_error);
+    if (status == OK) status = open_gate(node, ret_error);
     if (status == OK) status = open_api(node, ret_error);
     if (status == OK) {
         open_parts(node);
         open_events(node);
-        node_publish(node);
-        status = node_http_open(node, ret_error);
+        publish_now(node->publisher);
+        status = node_http_open(&node->http, ret_error, &node->runtime, node->board, &node->access);
     }
     if (status == OK) node_announce(node);
-    if (status == OK) status = epochs_start(node, ret_error);
+    if (status == OK) status = succession_start(node, ret_error);
     if (status != OK) {
         node_close(node);
         return status;
     }
-    keep_tempo(node);
-    node->supervisor = supervisor_open(node->base);
+    cpu_turn(&node->cpu);
+    node->supervisor = supervisor_open(node->runtime.base);
     *ret_node = node;
     return OK;
 }
 
 enum status node_run(struct node *node)
 {
-    if (!node->stopping) event_base_dispatch(node->base);
-    return node->result;
+    if (!node->runtime.stopping) event_base_dispatch(node->runtime.base);
+    return node->runtime.result;
 }
 
 bool node_restarts(const struct node *node)
 {
-    return node->restarts;
+    return node->runtime.restarts;
 }
 
 void node_close(struct node *node)
 {
     if (node == NULL) return;
-    node->stopping = true;
+    node->runtime.stopping = true;
     supervisor_close(node->supervisor);
-    if (node->api != NULL) api_stop(node->api);
-    if (node->tickets != NULL) tickets_stop(node->tickets);
-    submissions_refuse(node);
-    http_server_close(node->http);
-    gate_close(node->gate);
-    for (struct epoch *epoch = node->oldest; epoch != NULL; epoch = epoch->next)
+    if (node->runtime.api != NULL) api_stop(node->runtime.api);
+    if (node->runtime.tickets != NULL) tickets_stop(node->runtime.tickets);
+    submissions_refuse(node->submissions);
+    node_http_close(node->http);
+    knocks_close(&node->knocks);
+    for (struct epoch *epoch = node->epochs.oldest; epoch != NULL; epoch = epoch->next)
         epoch_stop(epoch);
-    api_close(node->api);
-    signer_caller_close(&node->receipts);
+    api_close(node->runtime.api);
+    submissions_close(node->submissions);
     timer_free(node->api_in);
     timer_free(node->housekeeping);
-    timer_free(node->publishing);
+    timer_free(node->runtime.publishing);
     timer_free(node->signals[0]);
     timer_free(node->signals[1]);
     timer_free(node->signals[2]);
-    epochs_close(node);
-    tickets_close(node->tickets);
-    exports_close(node->exports);
-    transfer_close(node->transfer);
+    succession_close(node);
+    motions_close(node->motions);
+    tickets_close(node->runtime.tickets);
     bridge_watch_close(&node->bridge);
-    backlog_close(node);
+    backlog_close(&node->backlog);
     hold_close(node->hold);
-    precheck_close(node->precheck);
-    pthread_mutex_destroy(&node->stores_lock);
+    cpu_close(&node->cpu);
     server_access_close(&node->access);
+    publish_close(node->publisher);
     snapshot_board_free(node->board);
-    pthread_mutex_destroy(&node->dag_lock);
-    event_base_free(node->base);
+    event_base_free(node->runtime.base);
     free(node);
 }

@@ -7,7 +7,7 @@
 #include <unistd.h>
 
 #include "consensus/node/epochs/executed_file.h"
-#include "consensus/node/internal.h"
+#include "consensus/node/epochs/list.h"
 #include "tests/fuzz/memory_file.h"
 #include "tests/unit/proto/epoch_world.h"
 
@@ -21,12 +21,13 @@ bool note_send(struct mesh *mesh,
                authority_t peer,
                enum mesh_link link,
                struct buffer *frame) __asm__("__wrap_mesh_send");
-void skip_wake(struct node *woken) __asm__("__wrap_epochs_wake");
+void skip_wake(struct runtime *woken) __asm__("__wrap_runtime_wake");
 
 static char directory[] = "/tmp/dsn-fuzz-executed-XXXXXX", path[PATH_MAX];
 static struct network network;
 static struct outcome outcome;
-static struct node node;
+static struct runtime runtime;
+static struct epoch_list epochs;
 static struct epoch ended, present;
 static struct text_file intact;
 static uint32_t charges, answers;
@@ -44,7 +45,7 @@ bool note_send(struct mesh *mesh, authority_t peer, enum mesh_link link, struct 
     return true;
 }
 
-void skip_wake(struct node *woken)
+void skip_wake(struct runtime *woken)
 {
     (void)woken;
 }
@@ -68,13 +69,14 @@ static void set_up(void)
     network.first = ended.file = *epoch_file(0);
     network.newest = present.file = *epoch_file(1);
     network.lineage = epoch_lineage(1);
-    node.network = &network;
-    node.options.data_directory = directory;
-    node.oldest = &ended;
-    node.newest = ended.next = &present;
-    ended.node = present.node = &node;
-    ended.core = present.core = (struct core *)&node; /* only compared with NULL */
-    ended.outcome = &outcome;
+    epochs.network = runtime.network = &network;
+    runtime.options.data_directory = directory;
+    epochs.oldest = &ended;
+    epochs.newest = ended.next = &present;
+    ended.runtime = present.runtime = &runtime;
+    ended.list = present.list = &epochs;
+    ended.core = present.core = (struct core *)&runtime; /* only compared with NULL */
+    ended.carry.outcome = &outcome;
     present.number = 1;
 }
 
@@ -144,7 +146,7 @@ static void check_sealed_file(const uint8_t *data, size_t size)
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
-    if (node.network == NULL) set_up();
+    if (runtime.network == NULL) set_up();
     charges = answers = 0;
     if (size > 0 && data[0] == WIRE_WANT_EXECUTED) {
         check_question((struct bytes){data, size});

@@ -77,7 +77,7 @@ fuzz_sources = {
 fuzz_link_args = {
   'access_files': '-Wl,--wrap=crypto_key_is_valid',
   'committee_json': '-Wl,--wrap=crypto_key_is_valid',
-  'executed': '-Wl,--wrap=mesh_charge,--wrap=mesh_send,--wrap=epochs_wake',
+  'executed': '-Wl,--wrap=mesh_charge,--wrap=mesh_send,--wrap=runtime_wake',
 }
 
 # Changes of each file in the tests; fewer where one costs more than some microseconds.

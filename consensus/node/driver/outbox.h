@@ -10,7 +10,7 @@
  *
  * Holding 1 for b too costs nothing: both are in one synced write. Actions that came while nothing
  * is on its way to the disk and the outbox is empty are not held at all, nor those that rest on no record
- * (epoch.c). A broadcast stays beyond its token until a hush ends (hush.h), and so does all behind it.
+ * (journal.c). A broadcast stays beyond its token until a hush ends (hush.h), and so does all behind it.
  * The outbox owns copies of what it holds. */
 #ifndef CONSENSUS_NODE_DRIVER_OUTBOX_H
 #define CONSENSUS_NODE_DRIVER_OUTBOX_H

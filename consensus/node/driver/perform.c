@@ -1,14 +1,13 @@
 #include "common/clock.h"
-#include "common/log.h"
 #include "consensus/core/core.h"
-#include "consensus/node/internal.h"
+#include "consensus/node/driver/internal.h"
 
 void epoch_send(struct epoch *epoch, const struct core_action *action, struct buffer *frame)
 {
     if (action->kind == CORE_ACTION_SEND)
         (void)mesh_send(epoch->mesh, action->peer, MESH_CONTROL, frame);
     else
-        in_time_broadcast(epoch, frame);
+        in_time_broadcast(epoch->driver->in_time, frame);
 }
 
 static void perform_send(struct epoch *epoch, const struct core_action *action)
@@ -33,39 +32,73 @@ static void perform_acknowledge(struct epoch *epoch, const struct core_action *a
 
 static void perform_deliver(struct epoch *epoch, const struct core_action *action)
 {
+    struct node *node = epoch->driver->node;
     struct preblock_record record;
 
     CHECK(preblock_record_open(&record, action->record) == OK);
     CHECK(record.header.index == action->index);
-    epoch->node->tempo.transactions += record.header.transactions;
-    epoch->node->tempo.share_bytes += record.header.bytes / epoch->file.committee.count;
-    backlog_add(epoch->node, &record.header);
+    node->cpu.tempo.transactions += record.header.transactions;
+    node->cpu.tempo.share_bytes += record.header.bytes / epoch->file.committee.count;
+    backlog_add(&node->backlog, &record.header);
     worker_delivered(epoch->worker, &record);
     if (epoch->next == NULL)
-        preblock_latency_made(&epoch->node->preblocks, action->index, clock_now_us());
-    CHECK(action->index == epoch->made + 1);
-    if (preblock_is_handover(&record.header)) epoch->last = action->index;
-    epoch->made = action->index;
-    hush_note_preblock(&epoch->hush, record.header.round, node_stretched_beat_us(epoch->node),
-                       clock_now_us());
-    history_post_tip(epoch->node);
+        preblock_latency_made(&node->drivers.preblocks, action->index, clock_now_us());
+    CHECK(action->index == epoch->preblocks.made + 1);
+    if (preblock_is_handover(&record.header)) epoch->preblocks.last = action->index;
+    epoch->preblocks.made = action->index;
+    journal_note_preblock(epoch->driver->journal, record.header.round);
+    history_post_tip(&node->history);
+}
+
+static void on_signed(void *epoch, struct core_event *event)
+{
+    epoch_feed(epoch, event);
+}
+
+/* The key of an epoch that has ended may have been deleted. */
+static void on_signer_failure(void *context, enum status status, const char *why)
+{
+    struct epoch *epoch = context;
+
+    if (status != ERR_NOT_FOUND || epoch->end == NULL) runtime_stop(epoch->runtime, status, why);
+}
+
+static void perform_sign(struct epoch *epoch, struct bytes message)
+{
+    struct driver *driver = epoch->driver;
+    const struct signer_line_options options = {
+        .base = epoch->runtime->base,
+        .path = epoch->runtime->options.keyring.signer,
+        .timeout_us = epoch->runtime->options.keyring.signer_timeout_us,
+        .core = epoch->core,
+        .committee = &epoch->file.committee,
+        .self = epoch->seat.self,
+        .on_answer = on_signed,
+        .on_failure = on_signer_failure,
+        .context = epoch,
+    };
+
+    if (driver->signer == NULL) driver->signer = signer_line_open(&options);
+    signer_line_ask(driver->signer, message);
 }
 
 /* The keys of an epoch that has ended may be anybody's by now. */
 static void perform_alarm(struct epoch *epoch, const char *reason)
 {
-    if (epoch->end == NULL) node_stop(epoch->node, ERR_CONFLICT, reason);
+    if (epoch->end == NULL) runtime_stop(epoch->runtime, ERR_CONFLICT, reason);
     epoch->alarm = reason;
-    epochs_wake(epoch->node);
+    runtime_wake(epoch->runtime);
 }
 
 void epoch_perform(struct epoch *epoch, const struct core_action *action)
 {
+    struct node *node = epoch->driver->node;
+
     switch (action->kind) {
     case CORE_ACTION_PERSIST:
     case CORE_ACTION_ERASE:
     case CORE_ACTION_ERASE_BELOW:
-        CHECK(false); /* epoch_feed puts these into the batch */
+        CHECK(false); /* the journal puts these into the batch */
     case CORE_ACTION_SEND:
     case CORE_ACTION_BROADCAST:
         perform_send(epoch, action);
@@ -74,7 +107,7 @@ void epoch_perform(struct epoch *epoch, const struct core_action *action)
     case CORE_ACTION_SERVE_RANGE:
     case CORE_ACTION_SERVE_PROOF:
     case CORE_ACTION_SERVE_RECORDS:
-        serve_begin(epoch->serve, action);
+        serve_begin(epoch->driver->serve, action);
         break;
     case CORE_ACTION_LOOK_UP_BATCH:
         worker_look_up(epoch->worker, &action->digest);
@@ -96,23 +129,23 @@ void epoch_perform(struct epoch *epoch, const struct core_action *action)
         break;
     case CORE_ACTION_CERTIFY:
         if (epoch->next == NULL)
-            preblock_latency_certified(&epoch->node->preblocks, action->index, clock_now_us());
-        epoch->certified = u64_max(epoch->certified, action->index);
-        backfill_note_certified(epoch->backfill, action->index);
-        history_post_tip(epoch->node);
-        if (epoch->certified == epoch->last) epochs_wake(epoch->node);
+            preblock_latency_certified(&node->drivers.preblocks, action->index, clock_now_us());
+        epoch->preblocks.certified = u64_max(epoch->preblocks.certified, action->index);
+        gaps_note_certified(epoch->gaps, action->index);
+        history_post_tip(&node->history);
+        if (epoch->preblocks.certified == epoch->preblocks.last) runtime_wake(epoch->runtime);
         break;
     case CORE_ACTION_READY:
         epoch->ready = true;
-        epochs_wake(epoch->node);
+        runtime_wake(epoch->runtime);
         break;
     case CORE_ACTION_RESTART:
-        epoch->node->restarts = true;
-        node_stop(epoch->node, OK,
-                  "the store begins with a checkpoint now, starting again from it");
+        epoch->runtime->restarts = true;
+        runtime_stop(epoch->runtime, OK,
+                     "the store begins with a checkpoint now, starting again from it");
         break;
     case CORE_ACTION_SIGN:
-        signing_ask(epoch, action->message);
+        perform_sign(epoch, action->message);
         break;
     case CORE_ACTION_CUT_PEER:
         mesh_cut(epoch->mesh, action->peer, MESH_CONTROL, action->reason);

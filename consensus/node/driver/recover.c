@@ -1,15 +1,9 @@
 #include <stdio.h>
-#include <stdlib.h>
 
 #include "common/clock.h"
 #include "common/log.h"
 #include "consensus/core/core.h"
-#include "consensus/node/internal.h"
-
-/* Own batches of the log's end that are looked at after a start: more than can be unnamed or
- * unordered (64 MiB unnamed of at least one transaction each, sealed no faster than one per
- * millisecond). */
-#define OWN_BATCHES_MAX 65536u
+#include "consensus/node/driver/internal.h"
 
 static enum status recover_table(struct epoch *epoch, enum core_table table, uint64_t *records)
 {
@@ -54,40 +48,12 @@ enum status epoch_recover(struct epoch *epoch, char *ret_error)
     return OK;
 }
 
-void epoch_found_batch(void *context, const struct batch_record *record)
-{
-    struct epoch *epoch = context;
-
-    if (!record->own) return;
-    epoch->own_number = u64_max(epoch->own_number, record->id.number);
-    if (epoch->own == NULL) {
-        epoch->own = calloc(OWN_BATCHES_MAX, sizeof *epoch->own);
-        CHECK(epoch->own != NULL);
-    }
-    epoch->own[epoch->own_next] = *record;
-    epoch->own_next = (epoch->own_next + 1) % OWN_BATCHES_MAX;
-    if (epoch->own_count < OWN_BATCHES_MAX) epoch->own_count++;
-}
-
-/* The log forgets executed batches, but the core knows their numbers. */
-uint64_t epoch_last_number(const struct epoch *epoch)
-{
-    return u64_max(epoch->own_number, core_last_number(epoch->core));
-}
-
-const struct batch_record *epoch_own_batch(const struct epoch *epoch, size_t place)
-{
-    CHECK(place < epoch->own_count);
-    return &epoch->own[(epoch->own_next + OWN_BATCHES_MAX - epoch->own_count + place) %
-                       OWN_BATCHES_MAX];
-}
-
 void epoch_restore_batches(struct epoch *epoch)
 {
     size_t restored = 0;
 
-    for (size_t i = 0; i < epoch->own_count; i++) {
-        const struct batch_record *record = epoch_own_batch(epoch, i);
+    for (size_t i = 0; i < epoch->own.count; i++) {
+        const struct batch_record *record = own_batches_at(&epoch->own, i);
         if (!core_is_open(epoch->core, &record->id)) continue;
         worker_restore(epoch->worker, record);
         restored++;

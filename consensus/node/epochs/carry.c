@@ -1,15 +1,13 @@
-/* Carry-over: own batches that their epoch did not execute are sealed again in the next epoch that runs here, before
- * anything else. consensus/succession decides; this file reads, seals and asks peers.
- *
- *   WANT_EXECUTED   epoch u64 | member u16
- *   EXECUTED        epoch u64 | member u16 | struct executed */
+#include "consensus/node/epochs/carry.h"
+
 #include <inttypes.h>
 #include <stdlib.h>
 
 #include "common/clock.h"
 #include "common/log.h"
 #include "consensus/node/epochs/executed_file.h"
-#include "consensus/node/internal.h"
+#include "consensus/node/epochs/list.h"
+#include "consensus/node/epochs/marks.h"
 
 #define ASK_EVERY_US 500000u
 
@@ -19,42 +17,56 @@
 
 #define QUESTION_BYTES (1u + 8u + 2u)
 
+void carry_open(struct epoch *epoch)
+{
+    const struct marks *marks = &epoch->list->marks;
+
+    epoch->carry.progress.is_done =
+        epoch->number < marks->next && !marks_is_open(marks, epoch->number);
+}
+
+void carry_close(struct epoch *epoch)
+{
+    free(epoch->carry.outcome);
+    epoch->carry.outcome = NULL;
+}
+
 void carry_give_up(struct epoch *epoch)
 {
     uint64_t open = 0;
 
-    for (size_t i = 0; i < epoch->own_count; i++) {
-        const struct batch_record *record = epoch_own_batch(epoch, i);
+    for (size_t i = 0; i < epoch->own.count; i++) {
+        const struct batch_record *record = own_batches_at(&epoch->own, i);
 
-        open += i >= epoch->carry.place && core_is_open(epoch->core, &record->id);
-        tickets_failed(epoch->node->tickets, &record->digest, "its epoch has ended");
+        open += i >= epoch->carry.progress.place && core_is_open(epoch->core, &record->id);
+        tickets_failed(epoch->runtime->tickets, &record->digest, "its epoch has ended");
     }
-    if (open > 0 && !epoch->carry.is_done)
+    if (open > 0 && !epoch->carry.progress.is_done)
         log_warn("node: %" PRIu64 " own batches of epoch %" PRIu64 " are given up", open,
                  epoch->number);
-    epoch->carry.is_done = true;
+    epoch->carry.progress.is_done = true;
 }
 
 /* NULL: it does not run. */
-static struct epoch *running(const struct node *node, uint64_t number)
+static struct epoch *running(const struct epoch_list *epochs, uint64_t number)
 {
-    struct epoch *epoch = node->oldest;
+    struct epoch *epoch = epochs->oldest;
 
     while (epoch != NULL && epoch->number != number)
         epoch = epoch->next;
     return epoch != NULL && epoch->core != NULL ? epoch : NULL;
 }
 
-static struct epoch *successor_of(const struct node *node, uint64_t number)
+static struct epoch *successor_of(const struct epoch_list *epochs, uint64_t number)
 {
-    const uint64_t successor = marks_successor(&node->marks, number);
+    const uint64_t successor = marks_successor(&epochs->marks, number);
 
-    return successor > 0 ? running(node, successor) : NULL;
+    return successor > 0 ? running(epochs, successor) : NULL;
 }
 
 bool carry_has_successor(const struct epoch *epoch)
 {
-    return successor_of(epoch->node, epoch->number) != NULL;
+    return successor_of(epoch->list, epoch->number) != NULL;
 }
 
 static bool is_appending(const struct epoch *epoch)
@@ -77,16 +89,18 @@ static void write_question(struct writer *writer, uint8_t kind, uint64_t number,
 /* The first call only starts the timer: in an ordinary handover, the own core knows the answer a moment later. */
 static void ask_peers(struct epoch *epoch)
 {
-    const struct epoch *present = epochs_present(epoch->node);
-    const bool is_first = epoch->asked_us == 0;
+    const struct epoch *present = epochs_present(epoch->list);
+    const bool is_first = epoch->carry.asked_us == 0;
     uint8_t body[QUESTION_BYTES];
     struct writer writer = writer_make(body, sizeof body);
 
-    if (present == NULL || (!is_first && clock_now_us() - epoch->asked_us < ASK_EVERY_US)) return;
-    epoch->asked_us = clock_now_us();
+    if (present == NULL || (!is_first && clock_now_us() - epoch->carry.asked_us < ASK_EVERY_US))
+        return;
+    epoch->carry.asked_us = clock_now_us();
     if (is_first) return;
-    if (epoch->outcome == NULL) epoch->outcome = calloc(1, sizeof *epoch->outcome);
-    CHECK(epoch->outcome != NULL);
+    if (epoch->carry.outcome == NULL)
+        epoch->carry.outcome = calloc(1, sizeof *epoch->carry.outcome);
+    CHECK(epoch->carry.outcome != NULL);
     write_question(&writer, WIRE_WANT_EXECUTED, epoch->number, epoch->seat.self);
     struct buffer *frame = buffer_frame(writer_view(&writer));
     mesh_broadcast(present->mesh, MESH_CONTROL, frame);
@@ -101,11 +115,11 @@ static void answer(const struct epoch *link, authority_t peer, uint64_t number, 
     struct error_line error;
 
     mesh_charge(link->mesh, peer, MESH_CONTROL, ANSWER_US);
-    if (lineage_end(link->node->network->lineage, number) == NULL ||
-        network_file(&file, link->node->network, number, &error) != OK)
+    if (lineage_end(link->runtime->network->lineage, number) == NULL ||
+        network_file(&file, link->runtime->network, number, &error) != OK)
         return;
     write_question(&writer, WIRE_EXECUTED, number, member);
-    const enum status status = executed_file_read(&writer, link->node->options.data_directory,
+    const enum status status = executed_file_read(&writer, link->runtime->options.data_directory,
                                                   &file.committee, member, &error);
     if (status != OK && status != ERR_NOT_FOUND) log_warn("node: %s", error.text);
     if (status != OK) return;
@@ -121,14 +135,14 @@ static bool take_answer(const struct epoch *link,
                         authority_t member,
                         struct bytes executed)
 {
-    const struct epoch *epoch = running(link->node, number);
+    const struct epoch *epoch = running(link->list, number);
 
     /* Only the present committee is trusted: the keys of an earlier one may be retired. */
-    if (epoch == NULL || epoch->outcome == NULL || member != epoch->seat.self ||
-        link != epochs_present(link->node))
+    if (epoch == NULL || epoch->carry.outcome == NULL || member != epoch->seat.self ||
+        link != epochs_present(link->list))
         return true;
-    epochs_wake(link->node);
-    return outcome_add(epoch->outcome, &link->file.committee, peer, executed) == OK;
+    runtime_wake(link->runtime);
+    return outcome_add(epoch->carry.outcome, &link->file.committee, peer, executed) == OK;
 }
 
 void carry_receive(struct epoch *link, authority_t peer, struct bytes body)
@@ -147,27 +161,29 @@ void carry_receive(struct epoch *link, authority_t peer, struct bytes body)
 /* NULL: not known yet. */
 static const struct executed *own_executed(const struct epoch *epoch)
 {
-    if (epoch->last > 0) return &core_executed(epoch->core)[epoch->seat.self];
-    return epoch->outcome != NULL && epoch->outcome->is_known ? &epoch->outcome->executed : NULL;
+    if (epoch->preblocks.last > 0) return &core_executed(epoch->core)[epoch->seat.self];
+    return epoch->carry.outcome != NULL && epoch->carry.outcome->is_known
+               ? &epoch->carry.outcome->executed
+               : NULL;
 }
 
 /* ---- carrying -------------------------------------------------------------------------------- */
 
-static uint64_t own_number_at(const void *epoch, size_t place)
+static uint64_t own_number_at(const void *own, size_t place)
 {
-    return epoch_own_batch(epoch, place)->id.number;
+    return own_batches_at(own, place)->id.number;
 }
 
 bool carry_on(struct epoch *epoch)
 {
-    struct carry *carry = &epoch->carry;
+    struct carry *carry = &epoch->carry.progress;
 
     if (carry->is_done || epoch->core == NULL) return true;
-    const struct epoch *next = successor_of(epoch->node, epoch->number);
+    const struct epoch *next = successor_of(epoch->list, epoch->number);
     const struct carry_source source = {
-        .count = epoch->own_count,
+        .count = epoch->own.count,
         .number_at = own_number_at,
-        .log = epoch,
+        .log = &epoch->own,
         .is_appending = is_appending(epoch),
         .executed = own_executed(epoch),
         .has_successor = next != NULL,
@@ -183,7 +199,7 @@ bool carry_on(struct epoch *epoch)
         break;
     case CARRY_READ:
         carry->is_reading = storage_submit_read(
-            epoch->client, &epoch_own_batch(epoch, carry->place)->digest, carry);
+            epoch->client, &own_batches_at(&epoch->own, carry->place)->digest, &epoch->carry);
         break;
     case CARRY_GIVE_UP:
         carry_give_up(epoch);
@@ -200,41 +216,42 @@ bool carry_on(struct epoch *epoch)
 enum status carry_completed(struct epoch *epoch, struct storage_request *request)
 {
     const enum status status = request->status;
-    const uint64_t number = carry_advance(&epoch->carry);
-    const struct epoch *next = successor_of(epoch->node, epoch->number);
+    const uint64_t number = carry_advance(&epoch->carry.progress);
+    const struct epoch *next = successor_of(epoch->list, epoch->number);
 
-    if (status == OK && !epoch->carry.is_done && next != NULL)
+    if (status == OK && !epoch->carry.progress.is_done && next != NULL)
         worker_carry(next->worker, request->buffer, &request->record, number);
     else
-        tickets_failed(epoch->node->tickets, &request->record.digest, "the batch was given up");
+        tickets_failed(epoch->runtime->tickets, &request->record.digest, "the batch was given up");
     storage_request_free(request);
-    epochs_wake(epoch->node);
+    runtime_wake(epoch->runtime);
     return status == ERR_IO ? status : OK;
 }
 
 /* ---- durable state --------------------------------------------------------------------------- */
 
 /* True when nothing of this epoch is left to carry, and what was carried is durable. */
-static bool is_settled(const struct node *node, uint64_t number)
+static bool is_settled(const struct epoch_list *epochs, uint64_t number)
 {
-    const struct epoch *epoch = running(node, number), *next = successor_of(node, number);
+    const struct epoch *epoch = running(epochs, number), *next = successor_of(epochs, number);
 
-    return (epoch == NULL || epoch->carry.is_done) && (next == NULL || !is_appending(next));
+    return (epoch == NULL || epoch->carry.progress.is_done) &&
+           (next == NULL || !is_appending(next));
 }
 
-enum status carry_save(struct node *node, struct error_line *error)
+enum status carry_save(struct epoch_list *epochs, const char *directory, struct error_line *error)
 {
-    const char *directory = node->options.data_directory;
-    const uint32_t before = node->marks.open_count;
+    const uint32_t before = epochs->marks.open_count;
 
-    for (struct epoch *epoch = node->oldest; epoch != NULL; epoch = epoch->next) {
-        if (epoch->core == NULL || epoch->last == 0 || epoch->is_executed_saved) continue;
+    for (struct epoch *epoch = epochs->oldest; epoch != NULL; epoch = epoch->next) {
+        if (epoch->core == NULL || epoch->preblocks.last == 0 || epoch->carry.is_executed_saved)
+            continue;
         const enum status status = executed_file_write(directory, &epoch->file.committee,
                                                        core_executed(epoch->core), error);
         if (status != OK) return status;
-        epoch->is_executed_saved = true;
+        epoch->carry.is_executed_saved = true;
     }
-    while (is_settled(node, node->marks.open[0]) && marks_close_oldest(&node->marks)) {
+    while (is_settled(epochs, epochs->marks.open[0]) && marks_close_oldest(&epochs->marks)) {
     }
-    return node->marks.open_count < before ? marks_write(&node->marks, directory, error) : OK;
+    return epochs->marks.open_count < before ? marks_write(&epochs->marks, directory, error) : OK;
 }

@@ -1,8 +1,5 @@
-/* Motions to end the present epoch (common/membership/motion.h). A valid one is made durable and then shown to all members. It
- * becomes our wish when stake Q has shown it: so its bytes cannot be lost, a quorum runs a version that knows of epochs,
- * and a member that gives everybody another motion gets none through.
- *
- * The core helps to end the epoch only while the decided motion is held here, so no local limit may keep that one out. */
+#include "consensus/node/epochs/motions.h"
+
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -11,7 +8,6 @@
 #include "common/clock.h"
 #include "common/log.h"
 #include "common/membership/membership.h"
-#include "consensus/node/internal.h"
 
 /* Of one member in one epoch. Those of quorums have no limit: members that filled it with different ones could decide
  * none. Each of them needs the offline keys of honest members, so faulty ones cannot multiply them. */
@@ -37,18 +33,24 @@ struct held_motion {
     uint8_t frame[]; /* a MOTION body */
 };
 
-static struct held_motion *find(const struct node *node, const struct digest *root)
+struct motions {
+    const struct runtime *runtime;
+    struct held_motion *newest;
+    struct authority_set refused; /* peers whose motion was refused before the decision */
+};
+
+static struct held_motion *find(const struct motions *motions, const struct digest *root)
 {
-    struct held_motion *held = node->motions;
+    struct held_motion *held = motions->newest;
 
     while (held != NULL && !digest_equal(&held->motion.change.root, root))
         held = held->next;
     return held;
 }
 
-const struct change *motions_change(const struct node *node, const struct digest *root)
+const struct change *motions_change(const struct motions *motions, const struct digest *root)
 {
-    const struct held_motion *held = find(node, root);
+    const struct held_motion *held = find(motions, root);
 
     return held != NULL ? &held->motion.change : NULL;
 }
@@ -69,7 +71,7 @@ static void drop_replaced(struct held_motion *newest)
 
 /* Two limits differ between nodes: the number of a member's motions held, and its changes in the last 30 days. They do
  * not apply to a motion that `is_exempt`. No handover lies in the 30 days before UINT64_MAX. */
-static enum status hold(struct node *node,
+static enum status hold(struct motions *motions,
                         const struct motion *motion,
                         bool is_exempt,
                         struct error_line *error)
@@ -78,10 +80,11 @@ static enum status hold(struct node *node,
     struct held_motion *held;
     uint32_t mover, count = 0;
     const uint64_t now_ms = is_exempt ? UINT64_MAX : clock_wall_ms();
-    const enum status status = motion_judge(&mover, motion, node->network, now_ms, error);
+    const enum status status =
+        motion_judge(&mover, motion, motions->runtime->network, now_ms, error);
 
     if (status != OK) return status;
-    for (held = node->motions; held != NULL; held = held->next)
+    for (held = motions->newest; held != NULL; held = held->next)
         count += held->mover == mover;
     if (!is_exempt && mover != MOTION_OF_QUORUM && count >= MOVER_MOTIONS_MAX)
         return error_line_set(error, ERR_FULL, "%u motions of the same kind wait already", count);
@@ -95,45 +98,61 @@ static enum status hold(struct node *node,
     motion_decode(&held->motion, &reader);
     held->len = writer.len;
     held->mover = mover;
-    held->next = node->motions;
-    node->motions = held;
+    held->next = motions->newest;
+    motions->newest = held;
     drop_replaced(held);
     return OK;
 }
 
-void motions_clear(struct node *node)
+void motions_clear(struct motions *motions)
 {
-    for (struct held_motion *held; (held = node->motions) != NULL; free(held))
-        node->motions = held->next;
+    for (struct held_motion *held; (held = motions->newest) != NULL; free(held))
+        motions->newest = held->next;
+    motions->refused = (struct authority_set){0};
+}
+
+struct motions *motions_open(const struct runtime *runtime)
+{
+    struct motions *motions = calloc(1, sizeof *motions);
+
+    CHECK(motions != NULL);
+    motions->runtime = runtime;
+    return motions;
+}
+
+void motions_close(struct motions *motions)
+{
+    motions_clear(motions);
+    free(motions);
 }
 
 /* ---- the file -------------------------------------------------------------------------------- */
 
-static const char *path_of(char ret[PATH_MAX], const struct node *node)
+static const char *path_of(char ret[PATH_MAX], const struct motions *motions)
 {
-    snprintf(ret, PATH_MAX, "%s/motions", node->options.data_directory);
+    snprintf(ret, PATH_MAX, "%s/motions", motions->runtime->options.data_directory);
     return ret;
 }
 
-static enum status save(const struct node *node, struct error_line *error)
+static enum status save(const struct motions *motions, struct error_line *error)
 {
     const struct held_motion *held;
     char path[PATH_MAX];
     size_t len = 1;
 
-    for (held = node->motions; held != NULL; held = held->next)
+    for (held = motions->newest; held != NULL; held = held->next)
         len += held->len;
     struct writer writer = writer_make(malloc(len), len);
     CHECK(writer.data != NULL);
-    for (held = node->motions; held != NULL; held = held->next)
+    for (held = motions->newest; held != NULL; held = held->next)
         motion_encode(&writer, &held->motion);
-    const enum status status = file_replace(path_of(path, node), writer_view(&writer), error);
+    const enum status status = file_replace(path_of(path, motions), writer_view(&writer), error);
     free(writer.data);
     return status;
 }
 
 /* Those of an earlier epoch are refused. */
-void motions_load(struct node *node)
+void motions_load(struct motions *motions)
 {
     struct error_line error;
     struct text_file file;
@@ -141,13 +160,13 @@ void motions_load(struct node *node)
     char path[PATH_MAX];
     struct stat about;
 
-    if (stat(path_of(path, node), &about) != 0 ||
+    if (stat(path_of(path, motions), &about) != 0 ||
         text_file_read(&file, path, (size_t)about.st_size, false, &error) != OK)
         return;
     for (struct reader reader = reader_make(file.text, file.len);
          reader.left > 0 && !reader.failed;) {
         motion_decode(&motion, &reader);
-        if (!reader.failed) (void)hold(node, &motion, true, &error);
+        if (!reader.failed) (void)hold(motions, &motion, true, &error);
     }
     text_file_free(&file);
 }
@@ -155,9 +174,9 @@ void motions_load(struct node *node)
 /* ---- members --------------------------------------------------------------------------------- */
 
 /* The newest first. */
-static void show(const struct epoch *epoch, authority_t peer)
+static void show(struct motions *motions, const struct epoch *epoch, authority_t peer)
 {
-    for (struct held_motion *held = epoch->node->motions; held != NULL; held = held->next) {
+    for (struct held_motion *held = motions->newest; held != NULL; held = held->next) {
         if (authority_set_has(&held->shown, peer)) continue;
         if (mesh_queued_bytes(epoch->mesh, peer, MESH_CONTROL) > SHOWN_BYTES_MAX) return;
         struct buffer *frame = buffer_frame((struct bytes){held->frame, held->len});
@@ -168,67 +187,70 @@ static void show(const struct epoch *epoch, authority_t peer)
 }
 
 /* A peer sends each motion once on a link. If we refused the decided one before we knew that, a new link brings it. */
-static void fetch_decided(struct epoch *epoch, authority_t peer)
+static void fetch_decided(struct motions *motions, struct epoch *epoch, authority_t peer)
 {
     const struct closing *closing = core_closing(epoch->core);
 
-    if (closing->decided == 0 || !authority_set_has(&epoch->refused_motions, peer)) return;
-    authority_set_remove(&epoch->refused_motions, peer);
-    if (find(epoch->node, &closing->change) == NULL)
+    if (closing->decided == 0 || !authority_set_has(&motions->refused, peer)) return;
+    authority_set_remove(&motions->refused, peer);
+    if (find(motions, &closing->change) == NULL)
         mesh_cut(epoch->mesh, peer, MESH_CONTROL, "reconnecting to get the decided motion");
 }
 
-void motions_turn(struct epoch *epoch)
+void motions_turn(struct motions *motions, struct epoch *epoch)
 {
     for (authority_t peer = 0; epoch->end == NULL && peer < epoch->file.committee.count; peer++) {
-        show(epoch, peer);
-        fetch_decided(epoch, peer);
+        show(motions, epoch, peer);
+        fetch_decided(motions, epoch, peer);
     }
 }
 
-void motions_tell(struct epoch *epoch, authority_t peer)
+void motions_tell(struct motions *motions, struct epoch *epoch, authority_t peer)
 {
     if (epoch->end != NULL) return;
-    for (struct held_motion *held = epoch->node->motions; held != NULL; held = held->next)
+    for (struct held_motion *held = motions->newest; held != NULL; held = held->next)
         authority_set_remove(&held->shown, peer);
-    show(epoch, peer);
+    show(motions, epoch, peer);
 }
 
-static enum status take_new(struct epoch *epoch,
+static enum status take_new(struct motions *motions,
+                            struct epoch *epoch,
                             const struct motion *motion,
                             struct error_line *error)
 {
-    struct node *node = epoch->node;
     const bool is_decided = digest_equal(&motion->change.root, &core_closing(epoch->core)->change);
-    const enum status status = hold(node, motion, is_decided, error);
+    const enum status status = hold(motions, motion, is_decided, error);
     char hex[17];
 
     if (status != OK) return status;
-    if (save(node, error) != OK) {
-        node_stop(node, ERR_IO, error->text);
+    if (save(motions, error) != OK) {
+        runtime_stop(epoch->runtime, ERR_IO, error->text);
         return ERR_IO;
     }
     hex_encode(hex, &motion->change.root, 8);
     log_info("node: %s asks to end epoch %" PRIu64 " with change %s...",
-             node->motions->mover == MOTION_OF_QUORUM
+             motions->newest->mover == MOTION_OF_QUORUM
                  ? "a quorum"
-                 : epoch->file.entries[node->motions->mover].name,
+                 : epoch->file.entries[motions->newest->mover].name,
              epoch->number, hex);
-    motions_turn(epoch);
+    motions_turn(motions, epoch);
     return OK;
 }
 
 /* A quorum's signatures replace one member's: other nodes may have refused the member's motion by their limits. */
-static bool is_news(const struct epoch *epoch, const struct motion *motion)
+static bool is_news(const struct motions *motions,
+                    const struct epoch *epoch,
+                    const struct motion *motion)
 {
-    const struct held_motion *held = find(epoch->node, &motion->change.root);
+    const struct held_motion *held = find(motions, &motion->change.root);
 
     return held == NULL ||
            (held->mover != MOTION_OF_QUORUM &&
             committee_verify_signers(&epoch->file.committee, &motion->signatures) == OK);
 }
 
-static enum status take(struct epoch *epoch,
+static enum status take(struct motions *motions,
+                        struct epoch *epoch,
                         authority_t holder,
                         struct bytes bytes,
                         struct error_line *error)
@@ -239,42 +261,46 @@ static enum status take(struct epoch *epoch,
 
     motion_decode(&motion, &reader);
     if (!reader_done(&reader)) return error_line_set(error, ERR_MALFORMED, "it is no motion");
-    if (is_news(epoch, &motion)) status = take_new(epoch, &motion, error);
+    if (is_news(motions, epoch, &motion)) status = take_new(motions, epoch, &motion, error);
     if (status != OK) return status;
-    authority_set_add(&find(epoch->node, &motion.change.root)->holders, holder);
-    epoch_feed(epoch, &(struct core_event){.kind = CORE_EVENT_TIMER});
+    authority_set_add(&find(motions, &motion.change.root)->holders, holder);
     return OK;
 }
 
-enum status motions_take(struct node *node, struct bytes bytes, struct error_line *error)
+enum status motions_take(struct motions *motions,
+                         struct epoch *epoch,
+                         struct bytes bytes,
+                         struct error_line *error)
 {
-    struct epoch *epoch = epochs_present(node);
-
-    if (epoch == NULL) return error_line_set(error, ERR_EPOCH, "this node is no member");
-    return take(epoch, epoch->seat.self, bytes, error);
+    return take(motions, epoch, epoch->seat.self, bytes, error);
 }
 
-void motions_receive(struct epoch *epoch, authority_t peer, struct bytes bytes)
+bool motions_receive(struct motions *motions,
+                     struct epoch *epoch,
+                     authority_t peer,
+                     struct bytes bytes)
 {
     struct error_line error;
-    const enum status status = epoch->end == NULL ? take(epoch, peer, bytes, &error) : OK;
 
-    if (status == OK) return;
-    if (core_closing(epoch->core)->decided == 0) authority_set_add(&epoch->refused_motions, peer);
+    if (epoch->end != NULL) return false;
+    const enum status status = take(motions, epoch, peer, bytes, &error);
+    if (status == OK) return true;
+    if (core_closing(epoch->core)->decided == 0) authority_set_add(&motions->refused, peer);
     log_debug("node: a motion from %s is refused: %s", epoch->file.entries[peer].name, error.text);
     mesh_charge(epoch->mesh, peer, MESH_CONTROL, status == ERR_FULL ? SURPLUS_US : REFUSED_US);
+    return false;
 }
 
-struct digest motions_wish(const struct epoch *epoch)
+struct digest motions_wish(const struct motions *motions, const struct epoch *epoch)
 {
     const struct committee *committee = &epoch->file.committee;
     struct digest wish = {{0}}, best = {{0}}, rank;
     struct core_status status;
 
-    if (epoch->node->motions == NULL || core_closing(epoch->core)->decided > 0) return wish;
+    if (motions->newest == NULL || core_closing(epoch->core)->decided > 0) return wish;
     core_get_status(epoch->core, &status);
     const uint8_t turn = (uint8_t)(status.quorum_round / WISH_ROUNDS);
-    for (const struct held_motion *held = epoch->node->motions; held != NULL; held = held->next) {
+    for (const struct held_motion *held = motions->newest; held != NULL; held = held->next) {
         const struct digest *root = &held->motion.change.root;
         struct authority_set holders = held->holders;
 
@@ -290,10 +316,10 @@ struct digest motions_wish(const struct epoch *epoch)
 }
 
 /* A handover that is certified needs no motion any more, and the old store still needs its certificate. */
-struct digest motions_approved(const struct epoch *epoch)
+struct digest motions_approved(const struct motions *motions, const struct epoch *epoch)
 {
     const struct digest *root = &core_closing(epoch->core)->change;
 
     if (epoch->end != NULL) return epoch->end->last.payload;
-    return find(epoch->node, root) != NULL ? *root : (struct digest){{0}};
+    return find(motions, root) != NULL ? *root : (struct digest){{0}};
 }

@@ -1,18 +1,22 @@
-/* Which network keys get a link of an epoch that has ended.
- *
- * At first those of that epoch: its members are finishing it, and a machine that has left has no others. A little after
- * a handover, those that it names for the same members. So who has stolen a key loses all links, and its owner, however
- * late, catches up with the new one. The time is the handover's own, the same for all and after each start. */
+#include "consensus/node/epochs/old_keys.h"
+
 #include "common/clock.h"
-#include "consensus/node/internal.h"
+#include "consensus/node/epochs/list.h"
+
+const struct committee *old_keys_open(struct epoch *epoch)
+{
+    epoch->old_keys.linked = epoch->file.committee;
+    epoch->old_keys.linked_as = epoch->number;
+    return &epoch->old_keys.linked;
+}
 
 /* The newest epoch that began long enough ago, but none before `number`. */
-static uint64_t settled_epoch(const struct node *node, uint64_t number)
+static uint64_t settled_epoch(const struct runtime *runtime, uint64_t number)
 {
-    const uint64_t before_ms = u64_minus(clock_wall_ms(), node->options.old_keys_us / 1000);
+    const uint64_t before_ms = u64_minus(clock_wall_ms(), runtime->options.old_keys_us / 1000);
     const struct handover *end;
 
-    while ((end = lineage_end(node->network->lineage, number)) != NULL &&
+    while ((end = lineage_end(runtime->network->lineage, number)) != NULL &&
            end->last.timestamp <= before_ms)
         number++;
     return number;
@@ -23,14 +27,14 @@ static enum status follow_member(struct epoch *epoch,
                                  authority_t member,
                                  const struct committee_file *later)
 {
-    struct public_key *key = &epoch->linked.members[member].network_key;
+    struct public_key *key = &epoch->old_keys.linked.members[member].network_key;
     authority_t at;
 
     if (committee_file_named(&at, later, epoch->file.entries[member].name) != OK) return OK;
     const struct member *now = &later->committee.members[at];
     if (memcmp(key, &now->network_key, sizeof *key) == 0) return OK;
     if (member == epoch->seat.self &&
-        !keyring_network_seed(&epoch->node->options.keyring, epoch->seat.network_seed,
+        !keyring_network_seed(&epoch->runtime->options.keyring, epoch->seat.network_seed,
                               &now->network_key))
         return OK;
     *key = now->network_key;
@@ -40,16 +44,15 @@ static enum status follow_member(struct epoch *epoch,
 enum status old_keys_turn(struct epoch *epoch, struct error_line *error)
 {
     static struct committee_file later; /* large */
-    const struct node *node = epoch->node;
-    const uint64_t settled = settled_epoch(node, epoch->linked_as);
+    const uint64_t settled = settled_epoch(epoch->runtime, epoch->old_keys.linked_as);
 
     /* When an epoch has begun here, keys may have come that were missing. */
-    if (settled == epoch->number ||
-        (settled == epoch->linked_as && node->marks.next == epoch->linked_before))
+    if (settled == epoch->number || (settled == epoch->old_keys.linked_as &&
+                                     epoch->list->marks.next == epoch->old_keys.linked_before))
         return OK;
-    epoch->linked_as = settled;
-    epoch->linked_before = node->marks.next;
-    enum status status = network_file(&later, node->network, settled, error);
+    epoch->old_keys.linked_as = settled;
+    epoch->old_keys.linked_before = epoch->list->marks.next;
+    enum status status = network_file(&later, epoch->runtime->network, settled, error);
     for (authority_t i = 0; status == OK && i < epoch->file.committee.count; i++)
         if (follow_member(epoch, i, &later) != OK)
             status =

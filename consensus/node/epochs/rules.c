@@ -1,10 +1,9 @@
-/* What must be the same at all members of an epoch, and from its first round to its last, or they order differently. Each
- * link begins with them by name; names that only one side knows are a later version's business. */
+#include "consensus/node/epochs/rules.h"
+
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "common/log.h"
-#include "consensus/node/internal.h"
+#include "consensus/node/epochs/list.h"
 
 #define META_RULE       META_KEY("rule") /* its place in commit_rule_names, from 1 */
 
@@ -23,12 +22,12 @@ static const struct commit_parameters commit_rules[] = {
 /* `kept`: META_RULE. The flag is for the present epoch: one that has ended stays with the rule that it had. */
 static size_t choose_rule(const struct epoch *epoch, uint64_t kept)
 {
-    const bool has_ended = lineage_end(epoch->node->network->lineage, epoch->number) != NULL;
+    const bool has_ended = lineage_end(epoch->runtime->network->lineage, epoch->number) != NULL;
     const char *name = epoch->file.commit_rule;
     size_t rule = 0;
 
     if (name == NULL && has_ended && kept > 0 && kept <= RULES_COUNT) return (size_t)kept - 1;
-    if (name == NULL) name = epoch->node->options.commit_rule;
+    if (name == NULL) name = epoch->runtime->options.commit_rule;
     while (commit_rule_names[rule] != name)
         rule++;
     return rule;
@@ -36,26 +35,26 @@ static size_t choose_rule(const struct epoch *epoch, uint64_t kept)
 
 struct commit_parameters rules_commit_parameters(const struct epoch *epoch)
 {
-    return commit_rules[epoch->rule];
+    return commit_rules[epoch->rules.commit_rule];
 }
 
-enum status rules_keep(struct epoch *epoch, char *ret_error)
+enum status rules_keep(struct epoch *epoch, struct store_batch *batch, char *ret_error)
 {
     const uint64_t kept = store_number(storage_store(epoch->storage), META_RULE);
 
-    epoch->rule = choose_rule(epoch, kept);
-    const uint8_t row[8] = {(uint8_t)(epoch->rule + 1)};
+    epoch->rules.commit_rule = choose_rule(epoch, kept);
+    const uint8_t row[8] = {(uint8_t)(epoch->rules.commit_rule + 1)};
     if (kept == row[0]) return OK;
     /* Who has ordered nothing yet may mend a wrong flag. */
     if (kept == 0 || store_number(storage_store(epoch->storage), META_ORDERING) == 0) {
-        store_batch_put(epoch->batch, TABLE_META, META_RULE, (struct bytes){row, sizeof row});
+        store_batch_put(batch, TABLE_META, META_RULE, (struct bytes){row, sizeof row});
         return OK;
     }
     snprintf(
         ret_error, NODE_ERROR_BYTES,
         "commit_rule: this epoch has run under %s, not %s; rules change with dsn committee next",
         kept <= RULES_COUNT ? commit_rule_names[kept - 1] : "another",
-        commit_rule_names[epoch->rule]);
+        commit_rule_names[epoch->rules.commit_rule]);
     return ERR_CONFIG;
 }
 
@@ -65,8 +64,8 @@ static size_t write_about(char ret[ABOUT_BYTES_MAX], const struct epoch *epoch)
         ret, ABOUT_BYTES_MAX,
         "version %s\ncommit_rule %s\ngc_depth %u\nschedule_window "
         "%u\nexecuted_window %u\npreblock_batches %u\npreblock_bytes %u\nhistory 1\n",
-        DSN_VERSION, commit_rule_names[epoch->rule], GC_DEPTH, SCHEDULE_WINDOW, EXECUTED_WINDOW,
-        PREBLOCK_BATCHES_MAX, PREBLOCK_BYTES_MAX);
+        DSN_VERSION, commit_rule_names[epoch->rules.commit_rule], GC_DEPTH, SCHEDULE_WINDOW,
+        EXECUTED_WINDOW, PREBLOCK_BATCHES_MAX, PREBLOCK_BYTES_MAX);
 }
 
 void rules_tell(struct epoch *epoch, authority_t peer)
@@ -75,7 +74,7 @@ void rules_tell(struct epoch *epoch, authority_t peer)
     const size_t len = 1 + write_about(body + 1, epoch);
     struct buffer *frame = buffer_frame((struct bytes){(uint8_t *)body, len});
 
-    epoch->versions[peer][0] = '\0';
+    epoch->rules.versions[peer][0] = '\0';
     (void)mesh_send(epoch->mesh, peer, MESH_CONTROL, frame);
     buffer_unref(frame);
 }
@@ -105,14 +104,15 @@ void rules_compare(struct epoch *epoch, authority_t peer, struct bytes about)
     struct text_line line;
 
     if (value_of(about, META_KEY("history")).len > 0)
-        authority_set_add(&epoch->suppliers, peer);
+        authority_set_add(&epoch->rules.suppliers, peer);
     else
-        authority_set_remove(&epoch->suppliers, peer);
+        authority_set_remove(&epoch->rules.suppliers, peer);
     while (text_lines_next(&line, &lines) == OK) {
         const struct bytes its = value_of(about, line.words[0]);
 
         if (lines.number == 1)
-            snprintf(epoch->versions[peer], sizeof epoch->versions[peer], "%.*s", WORD(its));
+            snprintf(epoch->rules.versions[peer], sizeof epoch->rules.versions[peer], "%.*s",
+                     WORD(its));
         if (lines.number == 1 || its.len == 0 || is_same(its, line.words[1])) continue;
         snprintf(reason, sizeof reason, "refused: %.*s is %.*s here, and there %.*s",
                  WORD(line.words[0]), WORD(line.words[1]), WORD(its));

@@ -1,36 +1,4 @@
-/* Which key signs receipts, and a node whose signing key is with dsn-signer. */
-#include "consensus/node/internal.h"
-
-static void on_answer(void *epoch, struct core_event *event)
-{
-    epoch_feed(epoch, event);
-}
-
-/* The key of an epoch that has ended may have been deleted. */
-static void on_failure(void *context, enum status status, const char *why)
-{
-    struct epoch *epoch = context;
-
-    if (status != ERR_NOT_FOUND || epoch->end == NULL) node_stop(epoch->node, status, why);
-}
-
-void signing_ask(struct epoch *epoch, struct bytes message)
-{
-    const struct signer_line_options options = {
-        .base = epoch->node->base,
-        .path = epoch->node->options.keyring.signer,
-        .timeout_us = epoch->node->options.keyring.signer_timeout_us,
-        .core = epoch->core,
-        .committee = &epoch->file.committee,
-        .self = epoch->seat.self,
-        .on_answer = on_answer,
-        .on_failure = on_failure,
-        .context = epoch,
-    };
-
-    if (epoch->signer == NULL) epoch->signer = signer_line_open(&options);
-    signer_line_ask(epoch->signer, message);
-}
+#include "consensus/node/epochs/signing.h"
 
 static bool sign_receipt(void *caller,
                          struct receipt *receipt,
@@ -43,19 +11,22 @@ static bool sign_receipt(void *caller,
     return signer_sign_receipt(caller, receipt, network, &half);
 }
 
-void signing_open(struct node *node)
+void signing_open(struct signing *signing, struct node_options *options)
 {
-    node->receipts = (struct signer_caller){.path = node->options.keyring.signer, .fd = -1};
-    if (node->receipts.path == NULL) return;
-    node->options.api.sign = sign_receipt;
-    node->options.api.sign_context = &node->receipts;
+    signing->receipts = (struct signer_caller){.path = options->keyring.signer, .fd = -1};
+    if (signing->receipts.path == NULL) return;
+    options->api.sign = sign_receipt;
+    options->api.sign_context = &signing->receipts;
 }
 
-void signing_turn(struct node *node)
+void signing_close(struct signing *signing)
 {
-    const struct epoch *epoch = node->newest;
+    signer_caller_close(&signing->receipts);
+}
 
-    if (epoch == NULL || epoch->core == NULL || epoch == node->promiser) return;
-    node->promiser = epoch;
-    api_set_signer(node->api, epoch->number, epoch->seat.self, &epoch->seat.key);
+void signing_turn(struct signing *signing, struct api *api, const struct epoch *epoch)
+{
+    if (epoch == NULL || epoch->core == NULL || epoch == signing->promiser) return;
+    signing->promiser = epoch;
+    api_set_signer(api, epoch->number, epoch->seat.self, &epoch->seat.key);
 }

@@ -3,44 +3,44 @@
 #include <stdlib.h>
 
 #include "common/clock.h"
-#include "consensus/node/internal.h"
 #include "consensus/node/l1/rollup_watch.h"
 
 /* Stored pre-blocks that are read at startup: more than 20 levels at 60 pre-blocks a second. */
 #define RECOVERED_MAX 8192u
 
-static void publish(struct node *node)
+static void publish(struct backlog *backlog)
 {
-    struct backlog *backlog = &node->backlog;
-    const struct epoch *epoch = epochs_present(node);
+    const struct epoch *epoch = epochs_present(backlog->epochs);
 
     backlog->view = pressure_view(backlog->pressure, clock_now_us());
     backlog->view.is_stale = !rollup_watch_is_current(backlog->watch);
     if (epoch != NULL && backlog->view.level_bytes > 0)
-        api_set_pressure(node->api, &backlog->view, epoch->file.committee.count, epoch->seat.self);
+        api_set_pressure(backlog->runtime->api, &backlog->view, epoch->file.committee.count,
+                         epoch->seat.self);
 }
 
 static void on_poll(void *context, const struct pressure_head *head)
 {
-    struct node *node = context;
+    struct backlog *backlog = context;
 
-    if (head != NULL) pressure_note_head(node->backlog.pressure, head, clock_now_us());
-    publish(node);
+    if (head != NULL) pressure_note_head(backlog->pressure, head, clock_now_us());
+    publish(backlog);
 }
 
-void backlog_add(struct node *node, const struct preblock *header)
+void backlog_add(struct backlog *backlog, const struct preblock *header)
 {
-    if (node->backlog.pressure == NULL) return;
-    pressure_note_ordered(node->backlog.pressure, header->index, header->bytes, clock_now_us());
-    publish(node);
+    if (backlog->pressure == NULL) return;
+    pressure_note_ordered(backlog->pressure, header->index, header->bytes, clock_now_us());
+    publish(backlog);
 }
 
 /* The first poll removes the pre-blocks that the rollup has applied. */
-static void recover(struct node *node, const struct epoch *epoch)
+static void recover(struct backlog *backlog, const struct epoch *epoch)
 {
-    const uint64_t first = u64_max(epoch->oldest, u64_minus(node->newest->made, RECOVERED_MAX));
+    const uint64_t first = u64_max(
+        epoch->preblocks.oldest, u64_minus(backlog->epochs->newest->preblocks.made, RECOVERED_MAX));
 
-    for (uint64_t index = first; index <= epoch->made; index++) {
+    for (uint64_t index = first; index <= epoch->preblocks.made; index++) {
         uint8_t memory[CORE_KEY_BYTES_MAX], *row;
         const struct bytes key = {memory, key_of_number(memory, index)};
         struct preblock_record record;
@@ -49,32 +49,35 @@ static void recover(struct node *node, const struct epoch *epoch)
         if (store_get(storage_store(epoch->storage), &row, &len, TABLE_PREBLOCKS, key) != OK)
             continue;
         if (preblock_record_open(&record, (struct bytes){row, len}) == OK)
-            pressure_note_ordered(node->backlog.pressure, index, record.header.bytes,
-                                  clock_now_us());
+            pressure_note_ordered(backlog->pressure, index, record.header.bytes, clock_now_us());
         free(row);
     }
 }
 
-void backlog_open(struct node *node)
+void backlog_open(struct backlog *backlog,
+                  const struct runtime *runtime,
+                  const struct epoch_list *epochs)
 {
     const struct rollup_watch_options options = {
-        .node = node->options.rollup_node,
-        .prefix = node->options.rollup_prefix,
-        .committee = &node->network->first.committee,
+        .node = runtime->options.rollup_node,
+        .prefix = runtime->options.rollup_prefix,
+        .committee = &runtime->network->first.committee,
         .on_poll = on_poll,
-        .context = node,
+        .context = backlog,
     };
 
     if (options.node.port == 0) return;
-    node->backlog.pressure = pressure_new(&node->options.pressure);
-    for (const struct epoch *epoch = node->oldest; epoch != NULL; epoch = epoch->next)
-        recover(node, epoch);
-    node->backlog.watch = rollup_watch_open(node->base, &options);
-    publish(node);
+    backlog->runtime = runtime;
+    backlog->epochs = epochs;
+    backlog->pressure = pressure_new(&runtime->options.pressure);
+    for (const struct epoch *epoch = backlog->epochs->oldest; epoch != NULL; epoch = epoch->next)
+        recover(backlog, epoch);
+    backlog->watch = rollup_watch_open(runtime->base, &options);
+    publish(backlog);
 }
 
-void backlog_close(struct node *node)
+void backlog_close(struct backlog *backlog)
 {
-    rollup_watch_close(node->backlog.watch);
-    pressure_free(node->backlog.pressure);
+    rollup_watch_close(backlog->watch);
+    pressure_free(backlog->pressure);
 }

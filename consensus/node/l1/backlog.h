@@ -4,20 +4,23 @@
 #define CONSENSUS_NODE_L1_BACKLOG_H
 
 #include "common/pressure.h"
-
-struct node;
+#include "consensus/node/epochs/list.h"
 
 struct backlog {
+    const struct runtime *runtime;
+    const struct epoch_list *epochs;
     struct pressure *pressure; /* NULL: no rollup node */
     struct rollup_watch *watch;
     struct pressure_view view; /* the latest */
 };
 
 /* After the stores and the API are open. */
-void backlog_open(struct node *node);
-void backlog_close(struct node *node);
+void backlog_open(struct backlog *backlog,
+                  const struct runtime *runtime,
+                  const struct epoch_list *epochs);
+void backlog_close(struct backlog *backlog);
 
 /* Call before the pre-block's tickets end, so that its bytes always count as unordered or as backlog. */
-void backlog_add(struct node *node, const struct preblock *header);
+void backlog_add(struct backlog *backlog, const struct preblock *header);
 
 #endif

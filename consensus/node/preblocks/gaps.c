@@ -1,64 +1,93 @@
-/* Connects recertify.h and late_attest.h to an epoch's mesh, store and key. */
-#include "common/log.h"
-#include "consensus/node/internal.h"
+#include "consensus/node/preblocks/gaps.h"
 
-void gaps_receive(struct epoch *epoch, authority_t peer, struct bytes body)
+#include <stdlib.h>
+
+#include "common/log.h"
+#include "consensus/signer/signer.h"
+
+/* The address of `backfill`, `recertify` or `late` is the context of that part's storage requests. */
+struct gaps {
+    const struct epoch *epoch;
+    struct backfill *backfill;
+    struct recertify *recertify;
+    struct late_attest *late;
+    struct signer_line *late_signer; /* NULL: nothing was asked */
+};
+
+void gaps_receive(struct gaps *gaps, authority_t peer, struct bytes body)
 {
-    if (body.data[0] == WIRE_WANT_ATTESTATIONS)
-        late_attest_receive(epoch->late, peer, body);
+    if (body.data[0] == WIRE_GAP)
+        backfill_receive(gaps->backfill, peer, body);
+    else if (body.data[0] == WIRE_WANT_ATTESTATIONS)
+        late_attest_receive(gaps->late, peer, body);
     else
-        recertify_receive(epoch->recertify, peer, body);
+        recertify_receive(gaps->recertify, peer, body);
+}
+
+static bool send_control(void *context, authority_t peer, struct bytes body)
+{
+    const struct gaps *gaps = context;
+    struct buffer *frame = buffer_frame(body);
+    const bool is_sent = mesh_send(gaps->epoch->mesh, peer, MESH_CONTROL, frame);
+
+    buffer_unref(frame);
+    return is_sent;
 }
 
 static void send_body(void *context, authority_t peer, struct bytes body)
 {
-    struct epoch *epoch = context;
+    struct gaps *gaps = context;
 
-    if (peer == epoch->seat.self) {
-        gaps_receive(epoch, peer, body);
-        return;
-    }
-    struct buffer *frame = buffer_frame(body);
-    (void)mesh_send(epoch->mesh, peer, MESH_CONTROL, frame);
-    buffer_unref(frame);
+    if (peer == gaps->epoch->seat.self)
+        gaps_receive(gaps, peer, body);
+    else
+        (void)send_control(gaps, peer, body);
 }
 
 static void charge(void *context, authority_t peer, uint64_t cost_us)
 {
-    const struct epoch *epoch = context;
+    const struct gaps *gaps = context;
 
-    if (peer != epoch->seat.self) mesh_charge(epoch->mesh, peer, MESH_CONTROL, cost_us);
+    if (peer != gaps->epoch->seat.self) mesh_charge(gaps->epoch->mesh, peer, MESH_CONTROL, cost_us);
+}
+
+static bool submit_for_backfill(void *context, struct storage_request *request)
+{
+    struct gaps *gaps = context;
+
+    request->context = &gaps->backfill;
+    return storage_submit(gaps->epoch->client, request);
 }
 
 static bool submit_for_recertify(void *context, struct storage_request *request)
 {
-    struct epoch *epoch = context;
+    struct gaps *gaps = context;
 
-    request->context = &epoch->recertify;
-    return storage_submit(epoch->client, request);
+    request->context = &gaps->recertify;
+    return storage_submit(gaps->epoch->client, request);
 }
 
 static bool submit_for_late(void *context, struct storage_request *request)
 {
-    struct epoch *epoch = context;
+    struct gaps *gaps = context;
 
-    request->context = &epoch->late;
-    return storage_submit(epoch->client, request);
+    request->context = &gaps->late;
+    return storage_submit(gaps->epoch->client, request);
 }
 
 static bool may_sign(void *context, uint64_t index)
 {
-    const struct epoch *epoch = context;
+    const struct gaps *gaps = context;
 
-    return epoch->ready && epoch->alarm == NULL && index >= epoch->oldest &&
-           index <= epoch->certified;
+    return gaps->epoch->ready && gaps->epoch->alarm == NULL &&
+           index >= gaps->epoch->preblocks.oldest && index <= gaps->epoch->preblocks.certified;
 }
 
 static void on_signed(void *context, struct core_event *event)
 {
-    const struct epoch *epoch = context;
+    const struct gaps *gaps = context;
 
-    late_attest_signed(epoch->late, event->signature);
+    late_attest_signed(gaps->late, event->signature);
 }
 
 /* A peer's request must not stop the node. The core's own connection notices a signer that is gone. */
@@ -68,83 +97,140 @@ static void on_signer_failure(void *context, enum status status, const char *why
     log_debug("recertify: %s", why);
 }
 
-static void ask_signer(struct epoch *epoch, const struct preblock *header)
+static void ask_signer(struct gaps *gaps, const struct preblock *header)
 {
     uint8_t memory[1 + PREBLOCK_HEADER_BYTES];
     struct writer writer = writer_make(memory, sizeof memory);
     const struct signer_line_options options = {
-        .base = epoch->node->base,
-        .path = epoch->node->options.keyring.signer,
-        .timeout_us = epoch->node->options.keyring.signer_timeout_us,
-        .committee = &epoch->file.committee,
-        .self = epoch->seat.self,
+        .base = gaps->epoch->runtime->base,
+        .path = gaps->epoch->runtime->options.keyring.signer,
+        .timeout_us = gaps->epoch->runtime->options.keyring.signer_timeout_us,
+        .committee = &gaps->epoch->file.committee,
+        .self = gaps->epoch->seat.self,
         .expects_stale = true,
         .on_answer = on_signed,
         .on_failure = on_signer_failure,
-        .context = epoch,
+        .context = gaps,
     };
 
-    if (epoch->late_signer == NULL) epoch->late_signer = signer_line_open(&options);
+    if (gaps->late_signer == NULL) gaps->late_signer = signer_line_open(&options);
     writer_u8(&writer, SCOPE_PREBLOCK);
     preblock_encode(&writer, header);
-    signer_line_ask(epoch->late_signer, writer_view(&writer));
+    signer_line_ask(gaps->late_signer, writer_view(&writer));
 }
 
 static void sign(void *context, const struct preblock *header)
 {
-    struct epoch *epoch = context;
+    struct gaps *gaps = context;
     struct signature signature;
     struct digest digest;
 
-    if (header->epoch != epoch->number) {
-        late_attest_signed(epoch->late, NULL);
+    if (header->epoch != gaps->epoch->number) {
+        late_attest_signed(gaps->late, NULL);
         return;
     }
-    if (epoch->node->options.keyring.signer != NULL) {
-        ask_signer(epoch, header);
+    if (gaps->epoch->runtime->options.keyring.signer != NULL) {
+        ask_signer(gaps, header);
         return;
     }
     preblock_digest(&digest, header);
-    crypto_sign(&signature, SCOPE_PREBLOCK, &digest, &epoch->seat.key);
-    late_attest_signed(epoch->late, &signature);
+    crypto_sign(&signature, SCOPE_PREBLOCK, &digest, &gaps->epoch->seat.key);
+    late_attest_signed(gaps->late, &signature);
 }
 
-void gaps_open(struct epoch *epoch)
+static void open_backfill(struct gaps *gaps, struct gaps_counters *counters)
 {
-    epoch->recertify = recertify_open(&(struct recertify_options){
-        .committee = &epoch->file.committee,
-        .counters = &epoch->node->recertified,
-        .dense = store_number(storage_store(epoch->storage), META_DENSE),
-        .certified = epoch->certified,
+    const uint64_t marked = store_number(storage_store(gaps->epoch->storage), META_COVERED);
+    const struct backfill_options options = {
+        .committee = &gaps->epoch->file.committee,
+        .counters = &counters->backfilled,
+        .self = gaps->epoch->seat.self,
+        .covered = u64_max(marked, gaps->epoch->preblocks.oldest - 1),
+        .send = send_control,
+        .charge = charge,
+        .submit = submit_for_backfill,
+        .context = gaps,
+    };
+
+    gaps->backfill = backfill_open(&options);
+    backfill_note_certified(gaps->backfill, gaps->epoch->preblocks.certified);
+}
+
+static void open_recertification(struct gaps *gaps, struct gaps_counters *counters)
+{
+    gaps->recertify = recertify_open(&(struct recertify_options){
+        .committee = &gaps->epoch->file.committee,
+        .counters = &counters->recertified,
+        .dense = store_number(storage_store(gaps->epoch->storage), META_DENSE),
+        .certified = gaps->epoch->preblocks.certified,
         .send = send_body,
         .charge = charge,
         .submit = submit_for_recertify,
-        .context = epoch,
+        .context = gaps,
     });
-    epoch->late = late_attest_open(&(struct late_attest_options){
+    gaps->late = late_attest_open(&(struct late_attest_options){
         .may_sign = may_sign,
         .sign = sign,
         .send = send_body,
         .charge = charge,
         .submit = submit_for_late,
-        .context = epoch,
+        .context = gaps,
     });
 }
 
-void gaps_turn(struct epoch *epoch)
+struct gaps *gaps_open(const struct epoch *epoch, struct gaps_counters *counters)
 {
-    late_attest_turn(epoch->late);
-    recertify_turn(epoch->recertify, epoch->oldest, epoch->certified);
-    /* The backfill stops asking for a gap that recertification has closed. */
-    backfill_turn(epoch->backfill, recertify_dense(epoch->recertify) + 1);
+    struct gaps *gaps = calloc(1, sizeof *gaps);
+
+    CHECK(gaps != NULL);
+    gaps->epoch = epoch;
+    open_backfill(gaps, counters);
+    open_recertification(gaps, counters);
+    return gaps;
 }
 
-void gaps_close(struct epoch *epoch)
+void gaps_note_certified(struct gaps *gaps, uint64_t index)
 {
-    signer_line_close(epoch->late_signer);
-    late_attest_close(epoch->late);
-    recertify_close(epoch->recertify);
-    epoch->late_signer = NULL;
-    epoch->late = NULL;
-    epoch->recertify = NULL;
+    backfill_note_certified(gaps->backfill, index);
+}
+
+uint64_t gaps_limit(const struct gaps *gaps)
+{
+    return backfill_limit(gaps->backfill);
+}
+
+bool gaps_owns(const struct gaps *gaps, const struct storage_request *request)
+{
+    return gaps != NULL &&
+           (request->context == &gaps->late || request->context == &gaps->recertify ||
+            request->context == &gaps->backfill);
+}
+
+enum status gaps_completed(struct gaps *gaps,
+                           bool *ret_may_move_limit,
+                           struct storage_request *request)
+{
+    *ret_may_move_limit = request->context == &gaps->backfill;
+    if (request->context == &gaps->late) return late_attest_completed(gaps->late, request);
+    if (request->context == &gaps->recertify) return recertify_completed(gaps->recertify, request);
+    return backfill_completed(gaps->backfill, request);
+}
+
+void gaps_turn(struct gaps *gaps)
+{
+    late_attest_turn(gaps->late);
+    recertify_turn(gaps->recertify, gaps->epoch->preblocks.oldest,
+                   gaps->epoch->preblocks.certified);
+    /* The backfill stops asking for a gap that recertification has closed. */
+    backfill_turn(gaps->backfill, recertify_dense(gaps->recertify) + 1);
+}
+
+void gaps_close(struct gaps *gaps)
+{
+    if (gaps == NULL) return;
+    signer_line_close(gaps->late_signer);
+    late_attest_close(gaps->late);
+    recertify_close(gaps->recertify);
+    backfill_close(gaps->backfill);
+    free(gaps);
 }

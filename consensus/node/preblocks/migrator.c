@@ -1,4 +1,5 @@
-/* Connects consensus/migration to the first epoch's mesh. While it waits, that epoch's core gets no event. */
+#include "consensus/node/preblocks/migrator.h"
+
 #include <inttypes.h>
 #include <stdlib.h>
 
@@ -6,7 +7,7 @@
 #include "common/log.h"
 #include "consensus/history/history.h"
 #include "consensus/migration/migration.h"
-#include "consensus/node/internal.h"
+#include "consensus/node/preblocks/transfer.h"
 
 /* Of a link's budget: for a message that is examined. An honest member sends three on a link. */
 #define MESSAGE_US 100000u
@@ -18,6 +19,8 @@
 #define HOLD_ROUNDS 200u
 
 struct migrator {
+    struct runtime *runtime;
+    const struct epoch_list *epochs;
     struct migration migration;
     const struct committee_file *file;
     struct end_reports reports;
@@ -36,10 +39,10 @@ struct migrator {
     uint64_t reminded_us;
 };
 
-bool migrator_is_waiting(const struct node *node)
+bool migrator_is_waiting(const struct migrator *migrator)
 {
-    return node->migrator->migration.stage == MIGRATION_WAITING ||
-           node->migrator->migration.stage == MIGRATION_AGREED;
+    return migrator->migration.stage == MIGRATION_WAITING ||
+           migrator->migration.stage == MIGRATION_AGREED;
 }
 
 static bool has_votes(const struct migrator *migrator)
@@ -61,9 +64,12 @@ static void set_target(struct migrator *migrator, const struct preblock *end)
 
 /* ---- messages -------------------------------------------------------------------------------- */
 
-static void send_own(const struct epoch *epoch, authority_t peer, uint8_t kind)
+static void send_own(const struct migrator *migrator,
+                     const struct epoch *epoch,
+                     authority_t peer,
+                     uint8_t kind)
 {
-    const struct migration *migration = &epoch->node->migrator->migration;
+    const struct migration *migration = &migrator->migration;
     struct writer writer = writer_make(malloc(1 + END_VOTES_BYTES_MAX), 1 + END_VOTES_BYTES_MAX);
 
     CHECK(writer.data != NULL);
@@ -78,49 +84,53 @@ static void send_own(const struct epoch *epoch, authority_t peer, uint8_t kind)
     free(writer.data);
 }
 
-void migrator_link_up(const struct epoch *epoch, authority_t peer, enum mesh_link link)
+void migrator_link_up(struct migrator *migrator,
+                      struct transfer *transfer,
+                      const struct epoch *epoch,
+                      authority_t peer,
+                      enum mesh_link link)
 {
-    struct node *node = epoch->node;
-
     if (epoch->begin != NULL) return;
-    if (link == MESH_CONTROL && has_votes(node->migrator)) send_own(epoch, peer, WIRE_END_VOTES);
-    if (!migrator_is_waiting(node)) return;
-    if (link == MESH_CONTROL) send_own(epoch, peer, WIRE_END_REPORT);
-    transfer_retry(node->transfer);
-    epochs_wake(node);
+    if (link == MESH_CONTROL && has_votes(migrator))
+        send_own(migrator, epoch, peer, WIRE_END_VOTES);
+    if (!migrator_is_waiting(migrator)) return;
+    if (link == MESH_CONTROL) send_own(migrator, epoch, peer, WIRE_END_REPORT);
+    transfer_retry(transfer);
+    runtime_wake(migrator->runtime);
 }
 
-static void save_and_restart(struct node *node)
+static void save_and_restart(struct migrator *migrator)
 {
     struct error_line error = {"the members agree on the last pre-block of release " LEGACY_RELEASE
                                "; starting again"};
-    const enum status status = migration_save(&node->migrator->migration, &error);
+    const enum status status = migration_save(&migrator->migration, &error);
 
-    node->restarts = status == OK;
-    node_stop(node, status, error.text);
+    migrator->runtime->restarts = status == OK;
+    runtime_stop(migrator->runtime, status, error.text);
 }
 
 /* `votes`: valid, and of a quorum. */
-static void decide(const struct epoch *epoch, const struct end_votes *votes)
+static void decide(struct migrator *migrator, const struct end_votes *votes)
 {
-    struct migrator *migrator = epoch->node->migrator;
     struct migration *migration = &migrator->migration;
 
     migration->votes = *votes;
     if (migration->stage == MIGRATION_NONE) { /* a member that has lost its store */
         migration->stage = MIGRATION_DONE;
-        save_and_restart(epoch->node);
+        save_and_restart(migrator);
     } else if (migrator->has_target && !end_is_same(&migrator->target, &votes->end)) {
         migration->is_tail_checked = false;
-        save_and_restart(epoch->node);
+        save_and_restart(migrator);
     } else {
         set_target(migrator, &votes->end);
     }
 }
 
-static void count_vote(const struct epoch *epoch, authority_t voter, const struct end_votes *votes)
+static void count_vote(struct migrator *migrator,
+                       const struct epoch *epoch,
+                       authority_t voter,
+                       const struct end_votes *votes)
 {
-    struct migrator *migrator = epoch->node->migrator;
     struct end_votes *same = &migrator->scratch;
 
     migrator->ends[voter] = votes->end;
@@ -130,21 +140,24 @@ static void count_vote(const struct epoch *epoch, authority_t voter, const struc
     same->end = migrator->ends[voter];
     for (authority_t i = 0; i < epoch->file.committee.count; i++)
         if (!end_is_same(&migrator->ends[i], &same->end)) authority_set_remove(&same->voters, i);
-    if (end_votes_are_quorum(same, &epoch->file.committee)) decide(epoch, same);
+    if (end_votes_are_quorum(same, &epoch->file.committee)) decide(migrator, same);
 }
 
-static void take_votes(const struct epoch *epoch, authority_t peer, struct reader *reader)
+static void take_votes(struct migrator *migrator,
+                       const struct epoch *epoch,
+                       authority_t peer,
+                       struct reader *reader)
 {
-    struct end_votes *votes = &epoch->node->migrator->scratch;
+    struct end_votes *votes = &migrator->scratch;
 
     end_votes_decode(votes, reader);
     if (!reader_done(reader) || !end_votes_are_valid(votes, &epoch->file.committee)) return;
     /* Of an abandoned attempt: the old release has certified more since. */
-    if (votes->end.index < epoch->node->migrator->migration.own.certified) return;
+    if (votes->end.index < migrator->migration.own.certified) return;
     if (end_votes_are_quorum(votes, &epoch->file.committee))
-        decide(epoch, votes);
+        decide(migrator, votes);
     else if (authority_set_has(&votes->voters, peer))
-        count_vote(epoch, peer, votes);
+        count_vote(migrator, epoch, peer, votes);
 }
 
 static void take_report(struct migrator *migrator, authority_t peer, struct reader *reader)
@@ -157,27 +170,27 @@ static void take_report(struct migrator *migrator, authority_t peer, struct read
              migrator->file->entries[peer].name, migrator->reports.of[peer].last.index);
 }
 
-bool migrator_take_frame(const struct epoch *epoch,
+bool migrator_take_frame(struct migrator *migrator,
+                         const struct epoch *epoch,
                          authority_t peer,
                          enum mesh_link link,
                          struct bytes body)
 {
-    struct node *node = epoch->node;
     struct reader reader = reader_make(body.data, body.len);
     const uint8_t kind = reader_u8(&reader);
 
     if (kind != WIRE_END_REPORT && kind != WIRE_END_VOTES)
-        return migrator_is_waiting(node) && kind != WIRE_ABOUT && kind != WIRE_WANT_HISTORY &&
+        return migrator_is_waiting(migrator) && kind != WIRE_ABOUT && kind != WIRE_WANT_HISTORY &&
                kind != WIRE_HISTORY && kind != WIRE_NO_HISTORY;
-    if (epoch->begin != NULL || is_decided(node->migrator)) return true;
+    if (epoch->begin != NULL || is_decided(migrator)) return true;
     mesh_charge(epoch->mesh, peer, link, MESSAGE_US);
     /* A node with pre-blocks of its own is on another chain. */
-    if (!migrator_is_waiting(node) && epoch->made > 0) return true;
+    if (!migrator_is_waiting(migrator) && epoch->preblocks.made > 0) return true;
     if (kind == WIRE_END_VOTES)
-        take_votes(epoch, peer, &reader);
+        take_votes(migrator, epoch, peer, &reader);
     else
-        take_report(node->migrator, peer, &reader);
-    epochs_wake(node);
+        take_report(migrator, peer, &reader);
+    runtime_wake(migrator->runtime);
     return true;
 }
 
@@ -199,10 +212,10 @@ static enum status check_target(struct migrator *migrator)
     return migration_check_tail(migration, &migrator->target, &migrator->refusal);
 }
 
-static enum status vote(const struct epoch *epoch, struct error_line *error)
+static enum status vote(struct migrator *migrator,
+                        const struct epoch *epoch,
+                        struct error_line *error)
 {
-    struct migrator *migrator = epoch->node->migrator;
-
     /* A missing pre-block may still be fetched. */
     if (migrator->verdict == OK || migrator->verdict == ERR_MISSING)
         migrator->verdict = check_target(migrator);
@@ -212,7 +225,7 @@ static enum status vote(const struct epoch *epoch, struct error_line *error)
     if (status != OK) return status;
     log_info("migration: voted for pre-block %" PRIu64 " as the end", migrator->target.index);
     for (authority_t peer = 0; peer < epoch->file.committee.count; peer++)
-        if (peer != epoch->seat.self) send_own(epoch, peer, WIRE_END_VOTES);
+        if (peer != epoch->seat.self) send_own(migrator, epoch, peer, WIRE_END_VOTES);
     return OK;
 }
 
@@ -223,9 +236,9 @@ static enum status cannot_follow(struct error_line *error, const char *reason)
         "migration: %s; keep the data directory, and start with --rejoin on an empty one", reason);
 }
 
-static enum status agree(struct node *node, struct error_line *error)
+static enum status agree(struct migrator *migrator, struct error_line *error)
 {
-    struct migration *migration = &node->migrator->migration;
+    struct migration *migration = &migrator->migration;
     const enum status status =
         migration_check_ancestor(migration, &migration->own.last, &migration->votes.end, error);
 
@@ -234,13 +247,12 @@ static enum status agree(struct node *node, struct error_line *error)
     if (status != OK) return status;
     migration->is_tail_checked = true;
     migration->stage = MIGRATION_AGREED;
-    save_and_restart(node);
+    save_and_restart(migrator);
     return OK;
 }
 
-static void remind(const struct node *node, bool is_fetched)
+static void remind(struct migrator *migrator, bool is_fetched)
 {
-    struct migrator *migrator = node->migrator;
     const struct authority_set *heard =
         migrator->has_target ? &migrator->heard.voters : &migrator->reports.known;
     char names[200] = "";
@@ -249,7 +261,8 @@ static void remind(const struct node *node, bool is_fetched)
     if (clock_now_us() - migrator->reminded_us < REMINDER_US) return;
     migrator->reminded_us = clock_now_us();
     for (authority_t i = 0; i < migrator->file->committee.count && len < sizeof names; i++)
-        if (!authority_set_has(heard, i) && !authority_set_has(&node->options.migrate_without, i))
+        if (!authority_set_has(heard, i) &&
+            !authority_set_has(&migrator->runtime->options.migrate_without, i))
             len += (size_t)snprintf(names + len, sizeof names - len, " %s",
                                     migrator->file->entries[i].name);
     if (!migrator->has_target)
@@ -266,99 +279,111 @@ static void remind(const struct node *node, bool is_fetched)
                  migrator->target.index, len > 0 ? names : " nobody, but they differ");
 }
 
-enum status migrator_turn(struct node *node, struct error_line *error)
+enum status migrator_turn(struct migrator *migrator,
+                          const struct transfer *transfer,
+                          struct error_line *error)
 {
-    struct migrator *migrator = node->migrator;
     const struct migration *migration = &migrator->migration;
-    const struct epoch *epoch = epochs_present(node);
+    const struct epoch *epoch = epochs_present(migrator->epochs);
 
-    if (!migrator_is_waiting(node) || node->stopping) return OK;
+    if (!migrator_is_waiting(migrator) || migrator->runtime->stopping) return OK;
     if (epoch == NULL || epoch->begin != NULL)
         return cannot_follow(error, "the committee has changed before this member migrated");
     if (!migrator->has_target) {
         const struct preblock *end =
             end_choose(&migrator->basis, &migrator->reports, &epoch->file.committee,
-                       &node->options.migrate_without);
+                       &migrator->runtime->options.migrate_without);
 
         if (end != NULL) set_target(migrator, end);
     }
-    const bool is_fetched =
-        migrator->has_target &&
-        transfer_has_all(node->transfer,
-                         (struct range){migration->own.last.index + 1, migrator->target.index + 1});
-    const enum status status = is_fetched && !has_votes(migrator) ? vote(epoch, error) : OK;
+    const bool is_fetched = migrator->has_target &&
+                            transfer_has_all(transfer, (struct range){migration->own.last.index + 1,
+                                                                      migrator->target.index + 1});
+    const enum status status =
+        is_fetched && !has_votes(migrator) ? vote(migrator, epoch, error) : OK;
     if (status != OK) return status;
     if (has_votes(migrator) && !is_decided(migrator))
-        count_vote(epoch, migration->self, &migration->votes);
-    if (is_fetched && is_decided(migrator)) return agree(node, error);
-    remind(node, is_fetched);
+        count_vote(migrator, epoch, migration->self, &migration->votes);
+    if (is_fetched && is_decided(migrator)) return agree(migrator, error);
+    remind(migrator, is_fetched);
     return OK;
 }
 
 /* ---- what the rest of the node needs --------------------------------------------------------- */
 
-void migrator_set_start(const struct node *node, struct core_options *options)
+void migrator_set_start(const struct migrator *migrator, struct core_options *options)
 {
-    const struct migration *migration = &node->migrator->migration;
+    const struct migration *migration = &migrator->migration;
 
     if (migration->stage == MIGRATION_NONE) return;
-    options->after = migrator_is_waiting(node) ? migration->own.last : migration->votes.end;
+    options->after = migrator_is_waiting(migrator) ? migration->own.last : migration->votes.end;
     options->genesis_round = end_genesis_round(&options->after);
 }
 
-bool migrator_holds_history(const struct node *node)
+bool migrator_holds_history(const struct migrator *migrator)
 {
-    const struct migration *migration = &node->migrator->migration;
-    const struct epoch *epoch = epochs_present(node);
+    const struct migration *migration = &migrator->migration;
+    const struct epoch *epoch = epochs_present(migrator->epochs);
 
-    if (migration->stage != MIGRATION_DONE) return migrator_is_waiting(node);
+    if (migration->stage != MIGRATION_DONE) return migrator_is_waiting(migrator);
     return epoch != NULL && epoch->begin == NULL &&
            epoch->round < end_genesis_round(&migration->votes.end) + HOLD_ROUNDS;
 }
 
-bool migrator_may_have_old_rollup(const struct node *node)
+bool migrator_may_have_old_rollup(const struct migrator *migrator)
 {
-    return node->migrator->migration.stage != MIGRATION_NONE &&
-           lineage_newest(node->network->lineage) == lineage_first(node->network->lineage);
+    return migrator->migration.stage != MIGRATION_NONE &&
+           lineage_newest(migrator->runtime->network->lineage) ==
+               lineage_first(migrator->runtime->network->lineage);
 }
 
-uint64_t migrator_target(const struct node *node, const struct digest **ret_digest)
+uint64_t migrator_target(const struct migrator *migrator, const struct digest **ret_digest)
 {
-    if (ret_digest != NULL) *ret_digest = &node->migrator->target_digest;
-    return node->migrator->target.index;
+    if (ret_digest != NULL) *ret_digest = &migrator->target_digest;
+    return migrator->target.index;
 }
 
-uint64_t migrator_certified_limit(const struct node *node)
+uint64_t migrator_certified_limit(const struct migrator *migrator)
 {
-    return migrator_is_waiting(node) ? node->migrator->migration.own.certified : UINT64_MAX;
+    return migrator_is_waiting(migrator) ? migrator->migration.own.certified : UINT64_MAX;
 }
 
-enum status migrator_open(struct node *node, struct error_line *error)
+enum status migrator_open(struct migrator **ret_migrator,
+                          struct runtime *runtime,
+                          const struct epoch_list *epochs,
+                          struct error_line *error)
 {
     struct migrator *migrator = calloc(1, sizeof *migrator);
-    struct node_options *options = &node->options;
+    struct node_options *options = &runtime->options;
     struct seat seat;
 
     CHECK(migrator != NULL);
-    node->migrator = migrator;
-    migrator->file = &node->network->first;
+    *ret_migrator = migrator;
+    migrator->runtime = runtime;
+    migrator->epochs = epochs;
+    migrator->file = &migrator->runtime->network->first;
     struct migration *migration = &migrator->migration;
     const bool has_key =
         options->keyring.signer == NULL &&
         keyring_find(&options->keyring, &seat, migrator->file, options->entry.name);
     migration->directory = options->data_directory;
-    migration->lineage = node->network->lineage;
+    migration->lineage = migrator->runtime->network->lineage;
     migration->self = has_key ? seat.self : AUTHORITIES_MAX;
     migration->span = span_of(&migrator->file->committee);
     explicit_bzero(&seat, sizeof seat);
     const enum status status = migration_open(migration, &options->mode, error);
     if (status != OK) return status;
     if (has_votes(migrator)) set_target(migrator, &migration->votes.end);
-    if (!migrator_is_waiting(node)) return OK;
+    if (!migrator_is_waiting(migrator)) return OK;
     if (lineage_newest(migration->lineage) != lineage_first(migration->lineage))
         return cannot_follow(error, "the committee has changed before this member migrated");
     migrator->reminded_us = clock_now_us();
     migrator->reports.of[migration->self] = migration->own;
     authority_set_add(&migrator->reports.known, migration->self);
     return OK;
+}
+
+void migrator_close(struct migrator *migrator)
+{
+    free(migrator);
 }

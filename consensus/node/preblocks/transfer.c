@@ -1,10 +1,12 @@
-/* Connects consensus/history to the present epoch's mesh and to the node's stores. */
+#include "consensus/node/preblocks/transfer.h"
+
 #include <inttypes.h>
 #include <stdlib.h>
 
 #include "common/clock.h"
 #include "common/log.h"
-#include "consensus/node/internal.h"
+#include "common/timer.h"
+#include "consensus/node/preblocks/migrator.h"
 #include "proto/proto.h"
 
 /* Of a link's budget: for a frame that is malformed or was not asked for, and for a run that fails verification. */
@@ -12,7 +14,11 @@
 #define FALSE_RUN_US         1000000u
 
 struct transfer {
-    struct node *node;
+    const struct runtime *runtime;
+    struct stores *stores;
+    const struct migrator *migrator;
+    const struct hold *hold;
+
     uint64_t epoch; /* by whose committee the two below number the peers */
     struct fetch fetch;
     struct supply supply;
@@ -24,7 +30,7 @@ struct transfer {
 /* NULL while there are no links that `fetch` and `supply` could use. */
 static const struct epoch *linked_epoch(const struct transfer *transfer)
 {
-    const struct epoch *present = epochs_present(transfer->node);
+    const struct epoch *present = epochs_present(transfer->stores->epochs);
 
     return present != NULL && present->mesh != NULL && present->number == transfer->epoch ? present
                                                                                           : NULL;
@@ -45,27 +51,36 @@ static void send_on(const struct transfer *transfer,
 /* ---- what is missing ------------------------------------------------------------------------- */
 
 /* What the epochs that have ended, but still run, have yet to order and certify here. */
-static struct ranges catching_up(const struct node *node)
+static struct ranges catching_up(const struct transfer *transfer)
 {
     struct ranges ranges = {0};
 
-    for (const struct epoch *epoch = node->oldest; epoch != NULL; epoch = epoch->next)
+    for (const struct epoch *epoch = transfer->stores->epochs->oldest; epoch != NULL;
+         epoch = epoch->next)
         if (epoch->core != NULL && epoch->end != NULL)
-            ranges_add(&ranges, (struct range){epoch->certified + 1, epoch->end->last.index + 1});
+            ranges_add(&ranges,
+                       (struct range){epoch->preblocks.certified + 1, epoch->end->last.index + 1});
     return ranges;
 }
 
-/* What retention says to keep, and only a fetch can bring. */
-static struct ranges lacking(const struct node *node)
+/* The oldest pre-block that this node should have. */
+static uint64_t first_wanted(const struct transfer *transfer)
 {
-    const struct epoch *present = epochs_present(node);
-    const struct ranges coming = catching_up(node);
-    struct ranges readable = history_held(node), ranges = {0};
+    return u64_min(past_view(transfer->stores->past)->floor, hold_first_reported(transfer->hold));
+}
+
+/* What retention says to keep, and only a fetch can bring. */
+static struct ranges lacking(const struct transfer *transfer)
+{
+    const struct epoch *present = epochs_present(transfer->stores->epochs);
+    const struct ranges coming = catching_up(transfer);
+    struct ranges readable = stores_held(transfer->stores), ranges = {0};
 
     if (present == NULL) return ranges;
-    ranges_subtract(&readable, &past_view(node->past)->damaged);
-    ranges_add(&ranges, (struct range){retention_first_wanted(node),
-                                       u64_max(present->oldest, migrator_target(node, NULL) + 1)});
+    ranges_subtract(&readable, &past_view(transfer->stores->past)->damaged);
+    ranges_add(&ranges, (struct range){first_wanted(transfer),
+                                       u64_max(present->preblocks.oldest,
+                                               migrator_target(transfer->migrator, NULL) + 1)});
     ranges_subtract(&ranges, &readable);
     ranges_subtract(&ranges, &coming);
     return ranges;
@@ -74,8 +89,8 @@ static struct ranges lacking(const struct node *node)
 /* Without those that no peer has and no rollup needs. */
 static struct ranges missing(const struct transfer *transfer)
 {
-    const uint64_t last_free = hold_last_free(transfer->node->hold);
-    struct ranges ranges = lacking(transfer->node), needless = transfer->fetch.denied;
+    const uint64_t last_free = hold_last_free(transfer->hold);
+    struct ranges ranges = lacking(transfer), needless = transfer->fetch.denied;
 
     if (last_free < UINT64_MAX) ranges_remove(&needless, (struct range){last_free + 1, UINT64_MAX});
     ranges_subtract(&ranges, &needless);
@@ -84,7 +99,7 @@ static struct ranges missing(const struct transfer *transfer)
 
 struct transfer_status transfer_status(const struct transfer *transfer)
 {
-    const struct ranges coming = catching_up(transfer->node);
+    const struct ranges coming = catching_up(transfer);
     struct ranges ranges = missing(transfer);
     struct transfer_status status = {.missing = ranges_size(&ranges) + ranges_size(&coming)};
 
@@ -99,7 +114,7 @@ bool transfer_has_all(const struct transfer *transfer, struct range range)
     struct ranges rest = {0};
 
     ranges_add(&rest, range);
-    ranges_subtract(&rest, &past_view(transfer->node->past)->held);
+    ranges_subtract(&rest, &past_view(transfer->stores->past)->held);
     ranges_subtract(&rest, &transfer->fetch.denied);
     return rest.count == 0 && transfer->fetch.phase != FETCH_STORING;
 }
@@ -107,7 +122,7 @@ bool transfer_has_all(const struct transfer *transfer, struct range range)
 static void log_state(struct transfer *transfer)
 {
     enum { COMPLETE, FETCHING, UNANSWERED, PRUNED, LOST } state = COMPLETE;
-    const struct ranges all = lacking(transfer->node), needed = missing(transfer);
+    const struct ranges all = lacking(transfer), needed = missing(transfer);
     const struct ranges *shown = needed.count > 0 ? &needed : &all;
     const struct range hole = shown->items[u64_minus(shown->count, 1)];
     static const char *const texts[] = {
@@ -136,16 +151,16 @@ static void log_state(struct transfer *transfer)
 static void step_fetch(struct transfer *transfer)
 {
     const struct epoch *epoch = linked_epoch(transfer);
-    const bool migrates = migrator_is_waiting(transfer->node);
+    const bool migrates = migrator_is_waiting(transfer->migrator);
 
-    if (epoch == NULL || !(epoch->ready || migrates) || transfer->node->stopping) return;
-    const struct ranges ranges = lacking(transfer->node);
+    if (epoch == NULL || !(epoch->ready || migrates) || transfer->runtime->stopping) return;
+    const struct ranges ranges = lacking(transfer);
     struct fetch_peers peers = {.count = epoch->file.committee.count - 1};
 
     for (authority_t peer = 0; peer < epoch->file.committee.count; peer++)
-        if (migrates && authority_set_has(&transfer->node->options.migrate_without, peer))
+        if (migrates && authority_set_has(&transfer->runtime->options.migrate_without, peer))
             peers.count--;
-        else if (authority_set_has(&epoch->suppliers, peer) &&
+        else if (authority_set_has(&epoch->rules.suppliers, peer) &&
                  mesh_is_up(epoch->mesh, peer, MESH_CONTROL) &&
                  mesh_is_up(epoch->mesh, peer, MESH_BULK))
             authority_set_add(&peers.reachable, peer);
@@ -154,35 +169,37 @@ static void step_fetch(struct transfer *transfer)
 }
 
 /* The one that ends the epoch of this pre-block; NULL: it is of the newest epoch. */
-static const struct handover *next_handover(const struct node *node, uint64_t index)
+static const struct handover *next_handover(const struct transfer *transfer, uint64_t index)
 {
-    uint64_t number = lineage_first(node->network->lineage)->epoch;
+    uint64_t number = lineage_first(transfer->runtime->network->lineage)->epoch;
     const struct handover *end;
 
-    while ((end = lineage_end(node->network->lineage, number)) != NULL && end->last.index < index)
+    while ((end = lineage_end(transfer->runtime->network->lineage, number)) != NULL &&
+           end->last.index < index)
         number++;
     return end;
 }
 
 /* Of a migration's end, a handover, or the checkpoint from which a core has started and not yet gone on. Else NULL. */
-static const struct digest *known_digest(const struct node *node, uint64_t index)
+static const struct digest *known_digest(const struct transfer *transfer, uint64_t index)
 {
-    const struct handover *end = next_handover(node, index);
+    const struct handover *end = next_handover(transfer, index);
     const struct digest *migrated;
 
-    if (end == NULL && migrator_target(node, &migrated) == index) return migrated;
+    if (end == NULL && migrator_target(transfer->migrator, &migrated) == index) return migrated;
     if (end != NULL && end->last.index == index) return &end->digest;
-    for (const struct epoch *epoch = node->oldest; epoch != NULL; epoch = epoch->next)
+    for (const struct epoch *epoch = transfer->stores->epochs->oldest; epoch != NULL;
+         epoch = epoch->next)
         if (epoch->core != NULL && core_chain(epoch->core)->index == index)
             return &core_chain(epoch->core)->digest;
     return NULL;
 }
 
 /* True inside an ended epoch whose pre-blocks here do not reach its handover yet: retired keys could have made them. */
-static bool is_unlinked(const struct node *node, uint64_t index)
+static bool is_unlinked(const struct transfer *transfer, uint64_t index)
 {
-    const struct ranges held = history_held(node);
-    const struct handover *end = next_handover(node, index);
+    const struct ranges held = stores_held(transfer->stores);
+    const struct handover *end = next_handover(transfer, index);
     struct ranges rest = {0};
 
     if (end != NULL) ranges_add(&rest, (struct range){index + 1, end->last.index + 1});
@@ -193,11 +210,11 @@ static bool is_unlinked(const struct node *node, uint64_t index)
 static void find_anchor(void *context, uint64_t index)
 {
     struct transfer *transfer = context;
-    const struct digest *known = known_digest(transfer->node, index);
+    const struct digest *known = known_digest(transfer, index);
 
-    if (is_unlinked(transfer->node, index))
+    if (is_unlinked(transfer, index))
         fetch_set_anchor(&transfer->fetch, NULL, clock_now_us());
-    else if (known != NULL || !history_read(transfer->node, index + 1, false, &transfer->fetch))
+    else if (known != NULL || !stores_read(transfer->stores, index + 1, false, &transfer->fetch))
         fetch_set_anchor(&transfer->fetch, known, clock_now_us());
 }
 
@@ -234,7 +251,7 @@ static void take_run(void *context,
     struct transfer *transfer = context;
 
     transfer->run_epoch = transfer->epoch;
-    past_take_run(transfer->node->past, run, asked, anchor);
+    past_take_run(transfer->stores->past, run, asked, anchor);
 }
 
 void transfer_run_done(struct transfer *transfer, const char *refusal)
@@ -267,13 +284,13 @@ static void on_supply_timer(evutil_socket_t fd, short what, void *transfer)
 static enum supply_read read_for_peer(void *context, uint64_t index)
 {
     struct transfer *transfer = context;
-    const struct ranges held = history_held(transfer->node), coming = catching_up(transfer->node);
+    const struct ranges held = stores_held(transfer->stores), coming = catching_up(transfer);
 
-    if (ranges_have(&coming, index) || history_awaits_certificate(transfer->node, index))
+    if (ranges_have(&coming, index) || stores_awaits_certificate(transfer->stores, index))
         return SUPPLY_UNREADABLE;
     if (!ranges_have(&held, index)) return SUPPLY_NOT_HELD;
-    return history_read(transfer->node, index, true, &transfer->supply) ? SUPPLY_READING
-                                                                        : SUPPLY_UNREADABLE;
+    return stores_read(transfer->stores, index, true, &transfer->supply) ? SUPPLY_READING
+                                                                         : SUPPLY_UNREADABLE;
 }
 
 static void send_answer(void *transfer, authority_t peer, struct bytes body)
@@ -291,7 +308,7 @@ void transfer_retry(struct transfer *transfer)
 
 void transfer_turn(struct transfer *transfer)
 {
-    const uint64_t newest = transfer->node->network->newest.committee.epoch;
+    const uint64_t newest = transfer->runtime->network->newest.committee.epoch;
 
     if (transfer->epoch != newest) {
         transfer->epoch = newest;
@@ -301,12 +318,12 @@ void transfer_turn(struct transfer *transfer)
     step_fetch(transfer);
 }
 
-void transfer_receive(const struct epoch *epoch,
+void transfer_receive(struct transfer *transfer,
+                      const struct epoch *epoch,
                       authority_t peer,
                       enum mesh_link link,
                       struct bytes body)
 {
-    struct transfer *transfer = epoch->node->transfer;
     const bool is_question = body.data[0] == WIRE_WANT_HISTORY;
     const bool is_useful =
         epoch == linked_epoch(transfer) &&
@@ -335,16 +352,22 @@ bool transfer_take_read(struct transfer *transfer, const struct storage_request 
     return true;
 }
 
-struct transfer *transfer_open(struct node *node)
+struct transfer *transfer_open(const struct runtime *runtime,
+                               struct stores *stores,
+                               const struct migrator *migrator,
+                               const struct hold *hold)
 {
     struct transfer *transfer = calloc(1, sizeof *transfer);
 
     CHECK(transfer != NULL);
-    transfer->node = node;
+    transfer->runtime = runtime;
+    transfer->stores = stores;
+    transfer->migrator = migrator;
+    transfer->hold = hold;
     transfer->fetch.options =
         (struct fetch_options){find_anchor, send_question, take_run, transfer};
     transfer->supply.options = (struct supply_options){read_for_peer, send_answer, transfer};
-    transfer->supply_timer = evtimer_new(node->base, on_supply_timer, transfer);
+    transfer->supply_timer = evtimer_new(transfer->runtime->base, on_supply_timer, transfer);
     transfer->logged.any = true; /* a complete history at the start is no news */
     return transfer;
 }

@@ -1,3 +1,5 @@
+#include "consensus/node/status/http.h"
+
 #include <inttypes.h>
 #include <pthread.h>
 #include <stdio.h>
@@ -11,7 +13,7 @@
 #include "common/version.h"
 #include "consensus/api/api.h"
 #include "consensus/core/core.h"
-#include "consensus/node/internal.h"
+#include "consensus/node/status/metrics.h"
 
 /* Rounds that one /dag answer shows at the most. */
 #define DAG_ROUNDS_SHOWN 32u
@@ -21,9 +23,20 @@
 #define DAG_PERIOD_US   50000u
 #define DAG_WAIT_US_MAX 1000000u
 
+struct node_http {
+    const struct runtime *runtime; /* handlers read only what is constant after startup */
+    struct snapshot_board *board;
+    const struct server_access *access;
+    struct http_server *server;
+    pthread_mutex_t dag_lock; /* of the next line */
+    uint64_t dag_turn_us;     /* when the next answer to /dag may be made */
+};
+
 static void get_metrics(void *context, struct http_request *request)
 {
-    char *text = node_metrics(context);
+    const struct node_http *http = context;
+    char *text =
+        node_metrics(http->board, http->runtime->options.data_directory, http->access->guard);
 
     http_reply(request, 200, METRICS_TYPE, text);
     free(text);
@@ -32,9 +45,9 @@ static void get_metrics(void *context, struct http_request *request)
 /* ---- health ---------------------------------------------------------------------------------- */
 
 /* Reads the snapshot; false with the reply made when the loop has not turned for long. */
-static bool is_alive(struct snapshot *ret, struct node *node, struct http_request *request)
+static bool is_alive(struct snapshot *ret, struct node_http *http, struct http_request *request)
 {
-    snapshot_read(ret, node->board);
+    snapshot_read(ret, http->board);
     const uint64_t age_us = u64_minus(clock_now_us(), ret->taken_us);
     if (age_us <= SNAPSHOT_AGE_US_MAX) return true;
     http_fail(request, 503, "hangs", "the node has done nothing for %" PRIu64 " s",
@@ -116,19 +129,19 @@ static json_t *submissions_json(const struct api_counters *api)
 
 static void get_status(void *context, struct http_request *request)
 {
-    struct node *node = context;
+    struct node_http *http = context;
     struct snapshot snapshot;
     const struct core_status *status = &snapshot.core;
     char hex[2 * sizeof(struct digest) + 1];
     json_t *json = json_object();
 
-    pthread_mutex_lock(&node->stores_lock);
-    snapshot_read(&snapshot, node->board);
+    snapshot_lock_epochs(http->board);
+    snapshot_read(&snapshot, http->board);
     put(json, "id", snapshot.epoch != NULL ? snapshot.epoch->seat.self + 1u : 0);
     json_t *peers = peers_json(&snapshot);
-    pthread_mutex_unlock(&node->stores_lock);
-    hex_encode(hex, &node->network->first.committee.digest, sizeof(struct digest));
-    json_object_set_new(json, "name", json_string(node->options.entry.name));
+    snapshot_unlock_epochs(http->board);
+    hex_encode(hex, &http->runtime->network->first.committee.digest, sizeof(struct digest));
+    json_object_set_new(json, "name", json_string(http->runtime->options.entry.name));
     put(json, "epoch", snapshot.newest_epoch);
     json_object_set_new(json, "closing", json_boolean(snapshot.is_closing));
     json_object_set_new(json, "committee", json_string(hex));
@@ -157,13 +170,14 @@ static void get_status(void *context, struct http_request *request)
     put(json, "missing_preblocks", snapshot.missing_preblocks);
     put(json, "clock_behind_ms", snapshot.clock_behind_ms);
     put(json, "clock_ahead_ms", status->clock_fast_ms);
-    put(json, "uptime_s", (clock_now_us() - node->started_us) / 1000000u);
+    put(json, "uptime_s", (clock_now_us() - http->runtime->started_us) / 1000000u);
     put(json, "store_bytes", snapshot.storage.store_bytes);
     put(json, "batch_log_bytes", snapshot.storage.log.bytes);
-    put(json, "disk_free_bytes", metrics_disk_free(node->options.data_directory));
+    put(json, "disk_free_bytes", metrics_disk_free(http->runtime->options.data_directory));
     put(json, "time_ms", clock_wall_ms());
-    json_object_set_new(json, "sync",
-                        json_string(node->options.sync == SYNC_ALWAYS ? "always" : "process"));
+    json_object_set_new(
+        json, "sync",
+        json_string(http->runtime->options.sync == SYNC_ALWAYS ? "always" : "process"));
     json_object_set_new(json, "submissions", submissions_json(&snapshot.api));
     json_object_set_new(json, "peers", peers);
     http_reply_json(request, 200, json);
@@ -257,28 +271,28 @@ static json_t *anchors_json(struct store *store, round_t from)
 }
 
 /* Sleeps until it is the caller's turn. False when too many wait already. */
-static bool wait_for_turn(struct node *node)
+static bool wait_for_turn(struct node_http *http)
 {
     const uint64_t now_us = clock_now_us();
 
-    pthread_mutex_lock(&node->dag_lock);
-    const uint64_t turn_us = u64_max(now_us, node->dag_turn_us);
+    pthread_mutex_lock(&http->dag_lock);
+    const uint64_t turn_us = u64_max(now_us, http->dag_turn_us);
     const bool waits = turn_us - now_us <= DAG_WAIT_US_MAX;
-    if (waits) node->dag_turn_us = turn_us + DAG_PERIOD_US;
-    pthread_mutex_unlock(&node->dag_lock);
+    if (waits) http->dag_turn_us = turn_us + DAG_PERIOD_US;
+    pthread_mutex_unlock(&http->dag_lock);
     if (waits) (void)usleep((useconds_t)(turn_us - now_us));
     return waits;
 }
 
 static void get_dag(void *context, struct http_request *request)
 {
-    struct node *node = context;
+    struct node_http *http = context;
     const char *text = http_query(request, "from");
     struct snapshot snapshot;
     char *end = NULL;
     uint64_t from;
 
-    snapshot_read(&snapshot, node->board);
+    snapshot_read(&snapshot, http->board);
     from = u64_minus(snapshot.core.quorum_round, DAG_ROUNDS_SHOWN - 1);
     if (text != NULL) {
         from = strtoull(text, &end, 10);
@@ -287,12 +301,12 @@ static void get_dag(void *context, struct http_request *request)
             return;
         }
     }
-    if (!wait_for_turn(node)) {
+    if (!wait_for_turn(http)) {
         http_fail(request, 429, "busy", "too many ask for the DAG");
         return;
     }
-    pthread_mutex_lock(&node->stores_lock);
-    snapshot_read(&snapshot, node->board);
+    snapshot_lock_epochs(http->board);
+    snapshot_read(&snapshot, http->board);
     const struct epoch *epoch = snapshot.epoch;
     struct store *store = epoch != NULL ? storage_store(epoch->storage) : NULL;
     json_t *json = store == NULL
@@ -302,7 +316,7 @@ static void get_dag(void *context, struct http_request *request)
                                    "anchor_round", json_number(snapshot.core.anchor_round),
                                    "gc_round", json_number(snapshot.core.gc_round), "vertices",
                                    dag_json(store, from), "anchors", anchors_json(store, from));
-    pthread_mutex_unlock(&node->stores_lock);
+    snapshot_unlock_epochs(http->board);
     if (json != NULL)
         http_reply_json(request, 200, json);
     else
@@ -321,24 +335,51 @@ static enum token_right right_of(const char *method, const char *path)
     return strcmp(path, "/healthz") == 0 || strcmp(path, "/readyz") == 0 ? TOKEN_OPEN : TOKEN_READ;
 }
 
-enum status node_http_open(struct node *node, char *ret_error)
+static enum status open_server(struct node_http *http, char *ret_error)
 {
     const struct http_server_options options = {
         .routes = routes,
         .routes_count = sizeof routes / sizeof routes[0],
-        .context = node,
+        .context = http,
         .yields = true, /* to who orders transactions */
-        .any_host = node->options.http_any_host,
-        .tls = node->access.tls,
-        .guard = node->access.guard,
+        .any_host = http->runtime->options.http_any_host,
+        .tls = http->access->tls,
+        .guard = http->access->guard,
         .right_of = right_of,
     };
     struct address address;
     struct error_line error = {""};
 
-    if (node->options.http_address == NULL) return OK;
-    enum status status = address_parse(&address, node->options.http_address);
-    if (status == OK) status = http_server_open(&node->http, &address, &options, &error);
+    enum status status = address_parse(&address, http->runtime->options.http_address);
+    if (status == OK) status = http_server_open(&http->server, &address, &options, &error);
     if (status != OK) snprintf(ret_error, NODE_ERROR_BYTES, "http_listen: %.490s", error.text);
     return status;
+}
+
+enum status node_http_open(struct node_http **ret_http,
+                           char *ret_error,
+                           const struct runtime *runtime,
+                           struct snapshot_board *board,
+                           const struct server_access *access)
+{
+    if (runtime->options.http_address == NULL) return OK;
+    struct node_http *http = malloc(sizeof *http);
+
+    CHECK(http != NULL);
+    *http = (struct node_http){.runtime = runtime, .board = board, .access = access};
+    CHECK(pthread_mutex_init(&http->dag_lock, NULL) == 0);
+    const enum status status = open_server(http, ret_error);
+    if (status == OK)
+        *ret_http = http;
+    else
+        node_http_close(http);
+    return status;
+}
+
+void node_http_close(struct node_http *http)
+{
+    if (http == NULL) return;
+    http_server_close(http->server);
+    pthread_mutex_destroy(&http->dag_lock);
+    free(http);
 }

@@ -1,8 +1,8 @@
-/* /metrics, in the text format of Prometheus. docs/reference/metrics.md says more of each figure. */
+#include "consensus/node/status/metrics.h"
+
 #include <stdio.h>
 
 #include "common/metrics.h"
-#include "consensus/node/internal.h"
 
 static void gauge(FILE *out, const char *name, double value, const char *help)
 {
@@ -288,7 +288,9 @@ static void write_backpressure(FILE *out, const struct snapshot *snapshot)
             "Calls refused because of the fee budget.");
 }
 
-char *node_metrics(struct node *node)
+char *node_metrics(struct snapshot_board *board,
+                   const char *data_directory,
+                   struct access_guard *guard)
 {
     struct snapshot snapshot;
     char *text = NULL;
@@ -296,9 +298,9 @@ char *node_metrics(struct node *node)
     FILE *out = open_memstream(&text, &len);
 
     CHECK(out != NULL);
-    metrics_write_process(out, node->options.data_directory);
-    pthread_mutex_lock(&node->stores_lock);
-    snapshot_read(&snapshot, node->board);
+    metrics_write_process(out, data_directory);
+    snapshot_lock_epochs(board);
+    snapshot_read(&snapshot, board);
     write_rounds(out, &snapshot.core);
     write_core(out, &snapshot);
     write_batches(out, &snapshot.worker);
@@ -317,8 +319,8 @@ char *node_metrics(struct node *node)
         snapshot.epoch != NULL && snapshot.epoch->number == snapshot.newest_epoch;
     gauge(out, "dsn_member", is_member, "1 when the committee of that epoch has this node's keys.");
     if (is_member) write_peers(out, &snapshot, snapshot.epoch);
-    pthread_mutex_unlock(&node->stores_lock);
-    counter(out, "dsn_http_refused_total", access_guard_refusals(node->access.guard).tokens,
+    snapshot_unlock_epochs(board);
+    counter(out, "dsn_http_refused_total", access_guard_refusals(guard).tokens,
             "HTTP requests without the right token.");
     CHECK(fclose(out) == 0);
     return text;

@@ -1,9 +1,25 @@
+#include "consensus/node/status/publish.h"
+
 #include <netinet/in.h>
 #include <stdio.h>
+#include <stdlib.h>
 
 #include "common/clock.h"
 #include "common/log.h"
 #include "consensus/node/internal.h"
+
+/* Headers that wait for our clock (core_status.clock_waits). */
+struct clock_watch {
+    uint64_t waits;     /* seen */
+    uint64_t seen_us;   /* when there was a new one */
+    uint64_t logged_us; /* 0: never */
+};
+
+struct publisher {
+    const struct node *node;
+    bool serving; /* what the gRPC health service was told last */
+    struct clock_watch clock;
+};
 
 static const char *on_off(bool on)
 {
@@ -12,19 +28,19 @@ static const char *on_off(bool on)
 
 static unsigned mesh_port(const struct node *node, enum mesh_link link)
 {
-    struct sockaddr_storage address = *gate_address(node->gate, link);
+    struct sockaddr_storage address = *gate_address(node->knocks.gate, link);
     return ntohs(address.ss_family == AF_INET6 ? ((struct sockaddr_in6 *)&address)->sin6_port
                                                : ((struct sockaddr_in *)&address)->sin_port);
 }
 
 void node_announce(const struct node *node)
 {
-    const struct node_options *options = &node->options;
-    const struct committee_file *file = &node->network->newest;
+    const struct node_options *options = &node->runtime.options;
+    const struct committee_file *file = &node->runtime.network->newest;
     char hex[17], place[32] = "no member";
 
-    if (epochs_present(node) != NULL)
-        snprintf(place, sizeof place, "member %u of %u", node->newest->seat.self + 1u,
+    if (epochs_present(&node->epochs) != NULL)
+        snprintf(place, sizeof place, "member %u of %u", node->epochs.newest->seat.self + 1u,
                  file->committee.count);
 
     hex_encode(hex, file->committee.digest.bytes, 8);
@@ -41,24 +57,27 @@ void node_announce(const struct node *node)
 }
 
 /* Is it ready now? A node that lost its peers must not look well. The gRPC health service is told when that changed. */
-static struct readiness judge(struct node *node,
+static struct readiness judge(struct publisher *publisher,
                               const struct core_status *status,
                               int spare_members,
                               uint64_t fetching)
 {
+    const struct node *node = publisher->node;
     struct readiness readiness =
-        epochs_present(node) == NULL || node->newest->is_leaving
+        epochs_present(&node->epochs) == NULL || node->epochs.newest->is_leaving
             ? (struct readiness){READINESS_NO_MEMBER, 0}
-        : signer_line_is_stalled(node->newest->signer)
+        : epoch_is_signer_stalled(node->epochs.newest)
             ? (struct readiness){READINESS_NO_SIGNER, 0}
-            : readiness_judge(status, node->taker == node->newest, spare_members >= 0);
+            : readiness_judge(status, submissions_taker(node->submissions) == node->epochs.newest,
+                              spare_members >= 0);
     if (readiness.kind == READINESS_READY && fetching > 0)
         readiness = (struct readiness){READINESS_FETCHING_HISTORY, fetching};
-    if (migrator_is_waiting(node)) readiness = (struct readiness){READINESS_MIGRATING, 0};
+    if (migrator_is_waiting(node->history.migrator))
+        readiness = (struct readiness){READINESS_MIGRATING, 0};
     const bool serving = readiness.kind == READINESS_READY;
 
-    if (serving != node->serving) api_set_serving(node->api, serving);
-    node->serving = serving;
+    if (serving != publisher->serving) api_set_serving(node->runtime.api, serving);
+    publisher->serving = serving;
     return readiness;
 }
 
@@ -74,9 +93,9 @@ static bool may_log_clock(struct clock_watch *watch, uint64_t now_us)
 }
 
 /* How far our clock is behind; 0 while no header waits for it. */
-static uint64_t watch_clock(struct node *node, const struct core_status *status)
+static uint64_t watch_clock(struct publisher *publisher, const struct core_status *status)
 {
-    struct clock_watch *watch = &node->clock;
+    struct clock_watch *watch = &publisher->clock;
     const uint64_t now_us = clock_now_us();
 
     if (status->clock_waits != watch->waits) watch->seen_us = now_us;
@@ -91,11 +110,13 @@ static uint64_t watch_clock(struct node *node, const struct core_status *status)
             "node: headers wait for this machine's clock: it is %.1f s behind that of %s; is NTP "
             "running on both?",
             (double)status->clock_ahead_ms / 1000,
-            node->newest->file.entries[status->clock_author].name);
+            publisher->node->epochs.newest->file.entries[status->clock_author].name);
     return status->clock_ahead_ms;
 }
 
-static void look_at_epoch(struct snapshot *snapshot, struct epoch *epoch)
+static void look_at_epoch(struct publisher *publisher,
+                          struct snapshot *snapshot,
+                          struct epoch *epoch)
 {
     struct authority_set reached = {0};
 
@@ -103,51 +124,80 @@ static void look_at_epoch(struct snapshot *snapshot, struct epoch *epoch)
     snapshot->is_closing = epoch->is_closing && epoch->end == NULL;
     core_get_status(epoch->core, &snapshot->core);
     snapshot->core.certified_index =
-        u64_min(snapshot->core.certified_index, migrator_certified_limit(epoch->node));
+        u64_min(snapshot->core.certified_index,
+                migrator_certified_limit(publisher->node->history.migrator));
     storage_get_stats(epoch->storage, &snapshot->storage);
     if (epoch->mesh == NULL) return; /* not started yet */
 
-    memcpy(snapshot->versions, epoch->versions, sizeof snapshot->versions);
+    memcpy(snapshot->versions, epoch->rules.versions, sizeof snapshot->versions);
     for (authority_t i = 0; i < epoch->file.committee.count; i++) {
         if (i != epoch->seat.self) mesh_get_peer(&snapshot->peers[i], epoch->mesh, i);
         if (i == epoch->seat.self || snapshot->peers[i].up) authority_set_add(&reached, i);
     }
     snapshot->spare_members = readiness_spare_members(&epoch->file.committee, &reached);
-    snapshot->outbox_actions = outbox_count(epoch->outbox);
+    snapshot->outbox_actions = epoch_held_actions(epoch);
     snapshot->mesh_refused += mesh_refused(epoch->mesh);
-    snapshot->clock_behind_ms = watch_clock(epoch->node, &snapshot->core);
+    snapshot->clock_behind_ms = watch_clock(publisher, &snapshot->core);
     worker_get_counters(epoch->worker, &snapshot->worker);
 }
 
-void node_publish(struct node *node)
+void publish_now(struct publisher *publisher)
 {
-    const struct transfer_status transfer = transfer_status(node->transfer);
+    const struct node *node = publisher->node;
+    const struct transfer_status transfer = transfer_status(node->history.transfer);
     struct snapshot snapshot = {
         .taken_us = clock_now_us(),
-        .newest_epoch = node->network->newest.committee.epoch,
+        .newest_epoch = node->runtime.network->newest.committee.epoch,
         .spare_members = -1,
-        .preblocks_certified = node->preblocks.latency,
-        .handed_out = exports_handed_out(node->exports),
-        .backfilled = node->backfilled,
-        .recertified = node->recertified,
-        .oldest_index = history_oldest(node),
+        .preblocks_certified = node->drivers.preblocks.latency,
+        .handed_out = exports_handed_out(node->history.exports),
+        .backfilled = node->drivers.gaps.backfilled,
+        .recertified = node->drivers.gaps.recertified,
+        .oldest_index = stores_oldest(&node->history.stores),
         .missing_preblocks = transfer.missing,
-        .mesh_refused = gate_refused(node->gate),
+        .mesh_refused = gate_refused(node->knocks.gate),
         .pressure = node->backlog.view,
-        .steps = node->steps,
+        .steps = node->drivers.steps,
     };
     struct storage_stats stats;
 
-    if (node->newest != NULL && node->newest->core != NULL) look_at_epoch(&snapshot, node->newest);
-    for (const struct epoch *epoch = node->oldest; epoch != snapshot.epoch; epoch = epoch->next) {
+    if (node->epochs.newest != NULL && node->epochs.newest->core != NULL)
+        look_at_epoch(publisher, &snapshot, node->epochs.newest);
+    for (const struct epoch *epoch = node->epochs.oldest; epoch != snapshot.epoch;
+         epoch = epoch->next) {
         storage_get_stats(epoch->storage, &stats);
         snapshot.storage.store_bytes += stats.store_bytes;
         snapshot.storage.log.bytes += stats.log.bytes;
     }
-    snapshot.storage.store_bytes += past_view(node->past)->bytes.meta;
-    snapshot.storage.log.bytes += past_view(node->past)->bytes.log;
-    snapshot.readiness = judge(node, &snapshot.core, snapshot.spare_members, transfer.under_way);
-    if (node->precheck != NULL) snapshot.prechecked = precheck_get_counters(node->precheck);
-    api_get_counters(node->api, &snapshot.api);
+    snapshot.storage.store_bytes += past_view(node->history.stores.past)->bytes.meta;
+    snapshot.storage.log.bytes += past_view(node->history.stores.past)->bytes.log;
+    snapshot.readiness =
+        judge(publisher, &snapshot.core, snapshot.spare_members, transfer.under_way);
+    if (node->cpu.precheck != NULL) snapshot.prechecked = precheck_get_counters(node->cpu.precheck);
+    api_get_counters(node->runtime.api, &snapshot.api);
     snapshot_publish(node->board, &snapshot);
+}
+
+bool publish_is_ready(const struct publisher *publisher)
+{
+    return publisher->serving;
+}
+
+void publish_note_epoch(struct publisher *publisher)
+{
+    publisher->clock.waits = 0;
+}
+
+struct publisher *publish_open(const struct node *node)
+{
+    struct publisher *publisher = calloc(1, sizeof *publisher);
+
+    CHECK(publisher != NULL);
+    publisher->node = node;
+    return publisher;
+}
+
+void publish_close(struct publisher *publisher)
+{
+    free(publisher);
 }

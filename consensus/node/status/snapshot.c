@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 struct snapshot_board {
+    pthread_mutex_t epochs_lock; /* taken before `lock` */
     pthread_mutex_t lock;
     struct snapshot snapshot;
 };
@@ -13,6 +14,7 @@ struct snapshot_board *snapshot_board_new(void)
     struct snapshot_board *board = calloc(1, sizeof *board);
 
     CHECK(board != NULL && pthread_mutex_init(&board->lock, NULL) == 0);
+    CHECK(pthread_mutex_init(&board->epochs_lock, NULL) == 0);
     return board;
 }
 
@@ -20,6 +22,7 @@ void snapshot_board_free(struct snapshot_board *board)
 {
     if (board == NULL) return;
     pthread_mutex_destroy(&board->lock);
+    pthread_mutex_destroy(&board->epochs_lock);
     free(board);
 }
 
@@ -35,4 +38,14 @@ void snapshot_read(struct snapshot *ret, struct snapshot_board *board)
     pthread_mutex_lock(&board->lock);
     *ret = board->snapshot;
     pthread_mutex_unlock(&board->lock);
+}
+
+void snapshot_lock_epochs(struct snapshot_board *board)
+{
+    pthread_mutex_lock(&board->epochs_lock);
+}
+
+void snapshot_unlock_epochs(struct snapshot_board *board)
+{
+    pthread_mutex_unlock(&board->epochs_lock);
 }

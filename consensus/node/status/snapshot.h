@@ -7,6 +7,7 @@
 #include "consensus/core/core.h"
 #include "consensus/history/history.h"
 #include "consensus/mesh/mesh.h"
+#include "consensus/node/epochs/list.h"
 #include "consensus/node/pacing/precheck.h"
 #include "consensus/node/status/readiness.h"
 #include "consensus/store/storage.h"
@@ -16,15 +17,13 @@
 #define SNAPSHOT_DELAY_US 200000u
 
 /* A loop that has not published for so long hangs: the node is neither healthy nor ready. */
-#define SNAPSHOT_AGE_US_MAX    10000000u
-
-#define SNAPSHOT_VERSION_BYTES 32u
+#define SNAPSHOT_AGE_US_MAX 10000000u
 
 struct snapshot {
     const struct epoch *epoch; /* that the figures are of, for its file and seat; NULL: none runs */
     uint64_t newest_epoch;     /* of the network */
     bool is_closing;
-    char versions[AUTHORITIES_MAX][SNAPSHOT_VERSION_BYTES]; /* of peers; "": not told */
+    char versions[AUTHORITIES_MAX][RULES_VERSION_BYTES]; /* of peers; "": not told */
     uint64_t taken_us;
     struct core_status core;
     struct readiness readiness;
@@ -54,5 +53,9 @@ struct snapshot_board *snapshot_board_new(void);
 void snapshot_board_free(struct snapshot_board *board); /* NULL is fine */
 void snapshot_publish(struct snapshot_board *board, const struct snapshot *snapshot);
 void snapshot_read(struct snapshot *ret, struct snapshot_board *board);
+
+/* Other threads hold this lock from snapshot_read to their last use of its epoch. The loop takes it before it frees one. */
+void snapshot_lock_epochs(struct snapshot_board *board);
+void snapshot_unlock_epochs(struct snapshot_board *board);
 
 #endif

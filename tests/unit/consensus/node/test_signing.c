@@ -2,7 +2,7 @@
  * linker puts stand-ins in the place of the API and the carry-over. */
 #include "tests/unit/unit.h"
 
-#include "consensus/node/internal.h"
+#include "consensus/node/epochs/submissions.h"
 
 void note_signer(struct api *api,
                  uint64_t epoch,
@@ -34,13 +34,16 @@ static void the_new_key_signs_before_a_batch_is_carried(void **state)
     static struct handover handover;
     static struct epoch present = {.number = 1, .seat.self = 2, .ready = true};
     static struct epoch ended = {.next = &present, .end = &handover};
-    static struct node node = {
-        .network = &network, .oldest = &ended, .newest = &present, .taker = &ended, .takes = true};
+    static struct epoch_list epochs = {.network = &network, .oldest = &ended, .newest = &present};
+    static struct runtime runtime;
+    struct submissions *submissions = submissions_open(&runtime, &epochs);
 
     present.core = (struct core *)state; /* only compared with NULL */
     api_key = &ended.seat.key;
-    submissions_turn(&node);
+    assert_false(submissions_turn(submissions));
     assert_ptr_equal(key_at_carry, &present.seat.key);
+    assert_true(submissions_use(submissions, &present));
+    submissions_close(submissions);
 }
 
 int main(void)

@@ -1,0 +1,215 @@
+#include "consensus/node/data_dir.h"
+
+#include <errno.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "common/log.h"
+#include "consensus/node/epochs/marks.h"
+#include "consensus/node/internal.h"
+
+static void directory_of(char ret[PATH_MAX],
+                         const struct node *node,
+                         uint64_t number,
+                         const char *rest)
+{
+    if (number == epochs_first_number(&node->epochs))
+        snprintf(ret, PATH_MAX, "%s%s", node->runtime.options.data_directory, rest);
+    else
+        snprintf(ret, PATH_MAX, "%s/epoch-%" PRIu64 "%s", node->runtime.options.data_directory,
+                 number, rest);
+}
+
+static bool has_store(const struct node *node, uint64_t number)
+{
+    char path[PATH_MAX];
+
+    directory_of(path, node, number, "/meta");
+    return access(path, F_OK) == 0;
+}
+
+bool data_dir_may_run(const struct node *node, struct seat *ret_seat, uint64_t number)
+{
+    static struct committee_file file; /* large */
+    struct error_line unused;
+
+    return marks_runs(&node->epochs.marks, number, epochs_newest_number(&node->epochs)) &&
+           network_file(&file, node->runtime.network, number, &unused) == OK &&
+           keyring_find(&node->runtime.options.keyring, ret_seat, &file,
+                        node->runtime.options.entry.name);
+}
+
+/* As the newest of the list. */
+static enum status add_epoch(struct node *node,
+                             uint64_t number,
+                             enum store_mode mode,
+                             struct error_line *error)
+{
+    struct epoch *epoch = calloc(1, sizeof *epoch);
+
+    CHECK(epoch != NULL);
+    epoch->runtime = &node->runtime;
+    epoch->list = &node->epochs;
+    epoch->number = number;
+    epoch->begin = lineage_end(node->runtime.network->lineage, number - 1);
+    carry_open(epoch);
+    directory_of(epoch->directory, node, number, "");
+    const bool runs = data_dir_may_run(node, &epoch->seat, number);
+    enum status status = network_file(&epoch->file, node->runtime.network, number, error);
+    if (status == OK) status = epoch_open(epoch, node, mode, runs, error->text);
+    if (status != OK) {
+        epoch_close(epoch);
+        free(epoch);
+        return status;
+    }
+    if (node->epochs.newest != NULL)
+        node->epochs.newest->next = epoch;
+    else
+        node->epochs.oldest = epoch;
+    node->epochs.newest = epoch;
+    return OK;
+}
+
+enum status data_dir_write_handovers(const struct node *node, struct error_line *error)
+{
+    char path[PATH_MAX];
+
+    snprintf(path, sizeof path, "%s/" HANDOVERS_FILE, node->runtime.options.data_directory);
+    return network_write(node->runtime.network, path, error);
+}
+
+/* The store of an epoch that has ended, if there is one. Only ERR_IO is an error: peers can replace what is left out. */
+static enum status open_ended(struct node *node, uint64_t number, struct error_line *error)
+{
+    const bool is_rejoining = node->runtime.options.mode == STORE_REJOIN;
+    const bool stays_open =
+        number >= node->epochs.marks.from &&
+        (number + 1 == node->epochs.marks.next || data_dir_may_run(node, NULL, number));
+    char directory[PATH_MAX];
+
+    if (!has_store(node, number)) return OK;
+    directory_of(directory, node, number, "");
+    const enum status status = stays_open ? add_epoch(node, number, STORE_EXISTING, error)
+                                          : past_find_store(node->history.stores.past, directory,
+                                                            number, is_rejoining, error);
+    if (status == ERR_IO && number >= node->epochs.marks.from) return status;
+    if (status != OK) log_warn("node: epoch %" PRIu64 " is left out: %s", number, error->text);
+    return OK;
+}
+
+static enum status open_marked(struct node *node, struct error_line *error)
+{
+    if (node->epochs.marks.next > epochs_newest_number(&node->epochs) + 1)
+        return error_line_set(error, ERR_CORRUPT,
+                              "%s/" HANDOVERS_FILE ": ends before epoch %" PRIu64
+                              ", which ran here; dsn committee update gets them again",
+                              node->runtime.options.data_directory, node->epochs.marks.next - 1);
+    enum status status = OK;
+    for (uint64_t number = epochs_first_number(&node->epochs);
+         status == OK && number < node->epochs.marks.next; number++)
+        status = number == epochs_newest_number(&node->epochs)
+                     ? add_epoch(node, number, STORE_EXISTING, error)
+                     : open_ended(node, number, error);
+    return status;
+}
+
+/* --init or --rejoin, later than at the beginning of the network. */
+static enum status open_anew(struct node *node, bool is_marked, struct error_line *error)
+{
+    const char *directory = node->runtime.options.data_directory;
+    const enum store_mode mode = node->runtime.options.mode;
+    const uint64_t number = epochs_newest_number(&node->epochs);
+    enum status status = OK;
+
+    if (mode == STORE_INIT && (is_marked || has_store(node, epochs_first_number(&node->epochs))))
+        return error_line_set(error, ERR_DUPLICATE,
+                              "%s: there is a store already; --init never overwrites one",
+                              directory);
+    if (mkdir(directory, 0700) != 0 && errno != EEXIST)
+        return error_line_set(error, ERR_IO, "%s: %s", directory, strerror(errno));
+    node->epochs.marks =
+        (struct marks){.from = number, .next = number, .forgot = mode == STORE_REJOIN};
+    if (data_dir_may_run(node, NULL, number)) {
+        marks_begin(&node->epochs.marks, number);
+        status = add_epoch(node, number, mode, error);
+    }
+    for (uint64_t ended = epochs_first_number(&node->epochs); status == OK && ended < number;
+         ended++)
+        status = open_ended(node, ended, error);
+    if (status == OK) status = past_ensure_floor(node->history.stores.past, 1, error);
+    if (status == OK) status = data_dir_write_handovers(node, error);
+    return status == OK ? marks_write(&node->epochs.marks, directory, error) : status;
+}
+
+enum status data_dir_open(struct node *node, struct error_line *error)
+{
+    const enum store_mode mode = node->runtime.options.mode;
+    const uint64_t first = epochs_first_number(&node->epochs);
+    enum status status =
+        marks_read(&node->epochs.marks, node->runtime.options.data_directory, error);
+    const bool is_marked = status != ERR_NOT_FOUND;
+
+    if (mode == STORE_EXISTING && is_marked)
+        return status == OK ? open_marked(node, error) : status;
+    if (mode != STORE_EXISTING && (is_marked || epochs_newest_number(&node->epochs) > first ||
+                                   !data_dir_may_run(node, NULL, first)))
+        return open_anew(node, is_marked, error);
+    node->epochs.marks = (struct marks){.from = first};
+    marks_begin(&node->epochs.marks, first);
+    status = add_epoch(node, first, mode, error);
+    if (status == OK)
+        node->epochs.marks.forgot = store_is_rejoined(storage_store(node->epochs.newest->storage));
+    return status;
+}
+
+/* A store that is there already was made just before a crash, and has never run. */
+enum status data_dir_begin_epoch(struct node *node, uint64_t number, struct error_line *error)
+{
+    const enum status status = add_epoch(node, number,
+                                         node->epochs.marks.forgot ? STORE_REJOIN
+                                         : has_store(node, number) ? STORE_EXISTING
+                                                                   : STORE_INIT,
+                                         error);
+
+    marks_begin(&node->epochs.marks, number);
+    return status == OK
+               ? marks_write(&node->epochs.marks, node->runtime.options.data_directory, error)
+               : status;
+}
+
+/* The newest one stays, because it tells where this member's history ends. */
+static bool is_unused(const struct node *node, const struct epoch *epoch)
+{
+    return epoch->core == NULL && epoch->next != NULL && epoch->preblocks.reads == 0 &&
+           !epoch->carry.progress.is_reading && !submissions_use(node->submissions, epoch);
+}
+
+void data_dir_close_stopped(struct node *node)
+{
+    for (struct epoch **link = &node->epochs.oldest, *epoch; (epoch = *link) != NULL;) {
+        if (!is_unused(node, epoch)) {
+            link = &epoch->next;
+            continue;
+        }
+        /* From here on no snapshot names the epoch, and no thread still uses one that did. */
+        publish_now(node->publisher);
+        snapshot_lock_epochs(node->board);
+        *link = epoch->next;
+        snapshot_unlock_epochs(node->board);
+        epoch_close(epoch);
+        past_add_store(node->history.stores.past, epoch->directory, epoch->number,
+                       epoch_held(epoch));
+        free(epoch);
+    }
+}
+
+void data_dir_close(struct node *node)
+{
+    for (struct epoch *epoch; (epoch = node->epochs.oldest) != NULL; free(epoch)) {
+        node->epochs.oldest = epoch->next;
+        epoch_close(epoch);
+    }
+}

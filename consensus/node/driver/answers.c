@@ -1,0 +1,83 @@
+/* Gives each answer of an epoch's storage threads to the part that asked. */
+#include "consensus/node/driver/internal.h"
+
+/* Answers of the storage thread outstanding at once. */
+#define STORAGE_REQUESTS 4000u
+
+static enum status take_answer(struct epoch *epoch, struct storage_request *request)
+{
+    struct node *node = epoch->driver->node;
+    enum status status = request->status;
+
+    if (request->context == &epoch->carry) return carry_completed(epoch, request);
+    if (epoch->core == NULL && request->kind != STORAGE_EXPORT) { /* it was stopped meanwhile */
+        storage_request_free(request);
+        return status == ERR_IO ? status : OK;
+    }
+    if (gaps_owns(epoch->gaps, request)) {
+        bool may_move_limit;
+
+        status = gaps_completed(epoch->gaps, &may_move_limit, request);
+        if (may_move_limit) history_post_tip(&node->history);
+        return status;
+    }
+    switch (request->kind) {
+    case STORAGE_APPEND:
+    case STORAGE_FIND_BATCH:
+    case STORAGE_READ_BATCH:
+        return worker_completed(epoch->worker, request);
+    case STORAGE_READ_ROWS:
+    case STORAGE_SCAN_ROWS:
+        return serve_completed(epoch->driver->serve, request);
+    case STORAGE_EXPORT:
+        epoch->preblocks.reads--;
+        return history_completed(&node->history, request);
+    case STORAGE_COMMIT:
+        if (status == OK) journal_committed(epoch->driver->journal, request->token);
+        break;
+    case STORAGE_RETAIN:
+        if (status == OK)
+            epoch->preblocks.oldest = u64_max(epoch->preblocks.oldest, request->index);
+        history_post_tip(&node->history);
+        break;
+    case STORAGE_KINDS:
+        CHECK(false);
+    }
+    storage_request_free(request);
+    return status;
+}
+
+static void on_storage(evutil_socket_t fd, short what, void *context)
+{
+    struct epoch *epoch = context;
+    struct driver *driver = epoch->driver;
+    struct storage_request *request;
+    int taken = 0;
+
+    (void)fd;
+    (void)what;
+    storage_client_drain_fd(epoch->client);
+    while (!epoch->runtime->stopping && (request = storage_client_take(epoch->client)) != NULL) {
+        const enum status status = take_answer(epoch, request);
+        if (status == ERR_IO)
+            runtime_stop(epoch->runtime, status, "a write to the data directory failed");
+        if (status == ERR_CORRUPT)
+            runtime_stop(epoch->runtime, status, "corrupt store, start with --rejoin");
+        if (++taken == TAKE_MAX) {
+            event_active(driver->storage_in, EV_READ, 0);
+            break;
+        }
+    }
+    if (driver->journal != NULL) journal_schedule(driver->journal);
+}
+
+void answers_open(struct epoch *epoch)
+{
+    struct driver *driver = epoch->driver;
+
+    CHECK(storage_client_open(&epoch->client, epoch->storage, STORAGE_REQUESTS) == OK);
+    driver->storage_in = event_new(epoch->runtime->base, storage_client_fd(epoch->client),
+                                   EV_READ | EV_PERSIST, on_storage, epoch);
+    CHECK(driver->storage_in != NULL);
+    event_add(driver->storage_in, NULL);
+}

@@ -1,0 +1,100 @@
+/* Opens an epoch's mesh, and gives each frame to the part that handles its kind. */
+#include <stdlib.h>
+
+#include "consensus/node/driver/internal.h"
+
+static void on_frame(void *context,
+                     authority_t peer,
+                     enum mesh_link link,
+                     struct buffer *frame,
+                     const uint8_t *body,
+                     size_t len)
+{
+    struct epoch *epoch = context;
+    struct node *node = epoch->driver->node;
+
+    if (epoch->runtime->stopping) return;
+    if (migrator_take_frame(node->history.migrator, epoch, peer, link, (struct bytes){body, len}))
+        return;
+    if (link == MESH_BULK && body[0] == WIRE_NO_BATCH)
+        worker_no_batch(epoch->worker, peer, body, len);
+    if (body[0] == WIRE_WANT_HISTORY || body[0] == WIRE_HISTORY || body[0] == WIRE_NO_HISTORY) {
+        transfer_receive(node->history.transfer, epoch, peer, link, (struct bytes){body, len});
+    } else if (link == MESH_BULK && body[0] != WIRE_NO_BATCH) {
+        worker_frame(epoch->worker, peer, frame, body, len);
+    } else if (body[0] == WIRE_MOTION) {
+        if (motions_receive(node->motions, epoch, peer, (struct bytes){body + 1, len - 1}))
+            epoch_feed(epoch, &(struct core_event){.kind = CORE_EVENT_TIMER});
+    } else if (body[0] == WIRE_ABOUT) {
+        rules_compare(epoch, peer, (struct bytes){body + 1, len - 1});
+    } else if (body[0] == WIRE_WANT_GAP) {
+        serve_gap(epoch->driver->serve, peer, (struct bytes){body, len});
+    } else if (body[0] == WIRE_GAP || body[0] == WIRE_WANT_ATTESTATIONS ||
+               body[0] == WIRE_LATE_ATTESTATION) {
+        gaps_receive(epoch->gaps, peer, (struct bytes){body, len});
+    } else if (body[0] == WIRE_WANT_EXECUTED || body[0] == WIRE_EXECUTED) {
+        carry_receive(epoch, peer, (struct bytes){body, len});
+    } else {
+        epoch_feed_message(epoch, peer, (struct bytes){body, len});
+    }
+}
+
+static void on_link(struct epoch *epoch, authority_t peer, enum mesh_link link, bool up)
+{
+    struct node *node = epoch->driver->node;
+    struct core_event event = {.kind = up ? CORE_EVENT_PEER_UP : CORE_EVENT_PEER_DOWN,
+                               .peer = peer};
+    if (up && link == MESH_CONTROL) rules_tell(epoch, peer);
+    if (up) migrator_link_up(node->history.migrator, node->history.transfer, epoch, peer, link);
+    if (link != MESH_CONTROL) return;
+    if (up) motions_tell(node->motions, epoch, peer);
+    epoch_feed(epoch, &event);
+}
+
+static void on_up(void *context, authority_t peer, enum mesh_link link)
+{
+    on_link(context, peer, link, true);
+}
+
+static void on_down(void *context, authority_t peer, enum mesh_link link)
+{
+    on_link(context, peer, link, false);
+}
+
+static void place_peers(struct mesh_peer_options *peers, const struct epoch *epoch)
+{
+    for (uint32_t i = 0; i < epoch->file.committee.count; i++) {
+        const struct authority_entry *entry = &epoch->file.entries[i];
+        const struct address *addresses[MESH_LINKS] = {&entry->primary, &entry->worker};
+
+        peers[i].name = entry->name;
+        peers[i].delay_us = epoch->runtime->options.delays_us[i];
+        /* A number is an address now, a name whenever the peer is dialled. */
+        for (uint32_t link = 0; link < MESH_LINKS; link++)
+            if (address_of_number(&peers[i].address[link], addresses[link]) != OK)
+                peers[i].place[link] = *addresses[link];
+    }
+}
+
+enum status links_open(struct epoch *epoch, char *ret_error)
+{
+    struct mesh_peer_options *peers = calloc(AUTHORITIES_MAX, sizeof *peers);
+    struct mesh_options options = epoch->runtime->options.mesh;
+
+    CHECK(peers != NULL);
+    place_peers(peers, epoch);
+    options.peers = peers;
+    options.base = epoch->runtime->base;
+    options.committee = old_keys_open(epoch);
+    options.self = epoch->seat.self;
+    memcpy(options.network_seed, epoch->seat.network_seed, sizeof options.network_seed);
+    options.knocks = epoch->begin != NULL;
+    options.is_behind_gate = true;
+    options.on_frame = on_frame;
+    options.on_up = on_up;
+    options.on_down = on_down;
+    options.context = epoch;
+    const enum status status = mesh_open(&epoch->mesh, &options, ret_error, NODE_ERROR_BYTES);
+    free(peers);
+    return status;
+}

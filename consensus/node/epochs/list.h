@@ -1,0 +1,86 @@
+/* The epochs whose stores are open, oldest first.
+ *
+ * An epoch runs while it has a core. It is freed when its store passes to consensus/history. */
+#ifndef CONSENSUS_NODE_EPOCHS_LIST_H
+#define CONSENSUS_NODE_EPOCHS_LIST_H
+
+#include <limits.h>
+
+#include "consensus/history/history.h"
+#include "consensus/node/epochs/carry.h"
+#include "consensus/node/epochs/old_keys.h"
+#include "consensus/node/epochs/own_batches.h"
+#include "consensus/node/epochs/rules.h"
+#include "consensus/node/runtime.h"
+#include "consensus/worker/worker.h"
+
+/* An epoch's durable pre-blocks. */
+struct epoch_preblocks {
+    uint64_t oldest;
+    uint64_t made;
+    uint64_t certified;
+    uint64_t last;  /* the handover; 0: not made */
+    uint32_t reads; /* in progress */
+};
+
+struct epoch {
+    struct runtime *runtime;
+    const struct epoch_list *list;
+    struct epoch *next;
+
+    uint64_t number;
+    struct committee_file file;
+    struct seat seat;
+    const struct handover *begin; /* NULL: it is the first */
+    const struct handover *end;   /* NULL: not known yet */
+    char directory[PATH_MAX];
+
+    struct storage *storage;
+    struct storage_client *client;
+    struct core *core;
+    struct mesh *mesh;
+    struct worker *worker;
+
+    /* Its progress. */
+    struct epoch_preblocks preblocks;
+    round_t round;   /* as the storage was told */
+    bool ready;      /* the core said so, once */
+    bool is_closing; /* its end is decided */
+    bool is_leaving; /* the next committee is without us */
+    const char *alarm;
+
+    /* The state of its parts. */
+    struct driver *driver;
+    struct gaps *gaps; /* NULL unless it runs */
+    struct rules rules;
+    struct old_keys old_keys;
+    struct own_batches own;
+    struct carry_over carry;
+    struct retirement retirement;
+};
+
+struct epoch_list {
+    const struct network *network;
+    struct epoch *oldest;
+    struct epoch *newest;
+    struct marks marks;
+    uint64_t left_us; /* since when we are no member any more; 0: we are, or never were */
+};
+
+/* The network's first and newest epochs, which need not be in the list. */
+uint64_t epochs_first_number(const struct epoch_list *epochs);
+uint64_t epochs_newest_number(const struct epoch_list *epochs);
+
+/* That of the newest committee; NULL: we are no member of it. */
+struct epoch *epochs_present(const struct epoch_list *epochs);
+
+/* True when all its pre-blocks are made and certified here. */
+bool epoch_is_whole(const struct epoch *epoch);
+
+/* The pre-blocks that its store serves. */
+struct range epoch_held(const struct epoch *epoch);
+
+/* No batch that this member may have named has a higher number. Of a store that was lost: once the core is ready. */
+uint64_t epoch_last_number(const struct epoch *epoch);
+
+#endif

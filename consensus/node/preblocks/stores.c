@@ -1,0 +1,80 @@
+#include "consensus/node/preblocks/stores.h"
+
+#include "consensus/node/preblocks/gaps.h"
+
+struct ranges stores_held(const struct stores *stores)
+{
+    struct ranges held = past_view(stores->past)->held;
+
+    for (const struct epoch *epoch = stores->epochs->oldest; epoch != NULL; epoch = epoch->next)
+        ranges_add(&held, epoch_held(epoch));
+    return held;
+}
+
+const struct epoch *stores_tip_epoch(const struct stores *stores)
+{
+    const struct epoch *epoch = stores->epochs->oldest;
+
+    while (epoch != stores->epochs->newest && (epoch->core == NULL || epoch_is_whole(epoch)))
+        epoch = epoch->next;
+    return epoch;
+}
+
+uint64_t stores_oldest(const struct stores *stores)
+{
+    const struct epoch *epoch = stores_tip_epoch(stores);
+    const struct ranges held = stores_held(stores);
+
+    if (epoch == NULL) return 1;
+    for (uint32_t i = 0; i < held.count; i++)
+        if (range_has(held.items[i], epoch->preblocks.oldest - 1)) return held.items[i].begin;
+    return epoch->preblocks.oldest;
+}
+
+uint64_t stores_next(void *context, uint64_t index)
+{
+    const struct stores *stores = context;
+    struct ranges held = stores_held(stores);
+
+    ranges_add(&held, (struct range){stores->epochs->newest != NULL
+                                         ? stores_tip_epoch(stores)->preblocks.oldest
+                                         : 1,
+                                     UINT64_MAX});
+    return ranges_next(&held, index);
+}
+
+/* NULL: no open store has it. */
+static struct epoch *epoch_of(const struct stores *stores, uint64_t index)
+{
+    struct epoch *epoch = stores->epochs->oldest;
+
+    while (epoch != NULL && (index < epoch->preblocks.oldest || index > epoch->preblocks.made))
+        epoch = epoch->next;
+    return epoch;
+}
+
+bool stores_awaits_certificate(const struct stores *stores, uint64_t index)
+{
+    const struct epoch *epoch = epoch_of(stores, index);
+
+    return epoch != NULL && epoch->gaps != NULL &&
+           index > u64_min(epoch->preblocks.certified, gaps_limit(epoch->gaps));
+}
+
+bool stores_read(void *context, uint64_t index, bool certified, void *request_context)
+{
+    const struct stores *stores = context;
+    struct epoch *epoch = epoch_of(stores, index);
+
+    if (epoch == NULL) return past_read(stores->past, index, certified, request_context);
+    const bool reads = storage_submit_export(epoch->client, index, certified, request_context);
+    epoch->preblocks.reads += reads;
+    return reads;
+}
+
+bool stores_repair(void *context, uint64_t index, const struct digest *digest)
+{
+    const struct epoch *epoch = epoch_of(context, index);
+
+    return epoch != NULL && epoch->core != NULL && worker_repair(epoch->worker, digest);
+}

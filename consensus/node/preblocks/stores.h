@@ -1,0 +1,28 @@
+/* Finds and reads a pre-block by its index, in the open stores, the closed stores and the run files. */
+#ifndef CONSENSUS_NODE_PREBLOCKS_STORES_H
+#define CONSENSUS_NODE_PREBLOCKS_STORES_H
+
+#include "consensus/node/epochs/list.h"
+
+struct stores {
+    const struct epoch_list *epochs;
+    struct past *past; /* closed stores and run files */
+};
+
+struct ranges stores_held(const struct stores *stores);
+
+/* The first epoch that still catches up, else the newest. Subscribers get nothing of later ones. NULL: there is none. */
+const struct epoch *stores_tip_epoch(const struct stores *stores);
+
+/* The first pre-block from which on there is no hole. */
+uint64_t stores_oldest(const struct stores *stores);
+
+/* True while the epoch that has this pre-block may still get a certificate for it. */
+bool stores_awaits_certificate(const struct stores *stores, uint64_t index);
+
+/* As in exports_options. `context` is a struct stores. */
+uint64_t stores_next(void *context, uint64_t index);
+bool stores_read(void *context, uint64_t index, bool certified, void *request_context);
+bool stores_repair(void *context, uint64_t index, const struct digest *digest);
+
+#endif

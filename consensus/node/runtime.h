@@ -1,0 +1,33 @@
+/* What all parts of a node share: its options, its event loop and its gRPC server. */
+#ifndef CONSENSUS_NODE_RUNTIME_H
+#define CONSENSUS_NODE_RUNTIME_H
+
+#include <event2/event.h>
+
+#include "consensus/node/node.h"
+
+/* Storage answers and API requests taken per wake-up, so that the mesh is not kept waiting. */
+#define TAKE_MAX 256
+
+struct runtime {
+    struct node_options options;
+    struct network *network;
+    struct event_base *base;
+    struct api *api;          /* NULL while the stores are opened at startup */
+    struct tickets *tickets;  /* likewise */
+    struct event *succession; /* activated by runtime_wake */
+    struct event *publishing; /* the timer of the next status snapshot */
+    uint64_t started_us;
+
+    bool stopping;
+    bool restarts; /* the stop is to be followed by a start */
+    enum status result;
+};
+
+/* Stops the loop with a result; logs `why` once. */
+void runtime_stop(struct runtime *runtime, enum status result, const char *why);
+
+/* An epoch may have to end or begin. The loop runs succession.c after the current callback. */
+void runtime_wake(struct runtime *runtime);
+
+#endif
