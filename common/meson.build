@@ -5,6 +5,7 @@ subdir('config')
 subdir('membership')
 subdir('access')
 subdir('http')
+subdir('tezos')
 
 # Tools that belong to no room.
 common_shelf = static_library('common_shelf',
@@ -21,7 +22,6 @@ common_shelf = static_library('common_shelf',
   'mailbox.c',
   'metrics.c',
   'pressure.c',
-  'rollup_health.c',
   'rope.c',
   'stats.c',
   'supervisor.c',
@@ -37,5 +37,5 @@ commit_source = custom_target('commit.c', input: '../scripts/commit.py', output:
 
 # What every hosted program links: all of the above.
 common_dep = declare_dependency(
-  link_with: [common_http, common_access, common_membership, common_config, common_crypto, common_legacy, common_shelf], include_directories: root,
+  link_with: [common_tezos, common_http, common_access, common_membership, common_config, common_crypto, common_legacy, common_shelf], include_directories: root,
   dependencies: [common_format_dep, common_sodium_dep, threads, jansson, openssl, gnutls, microhttpd, libevent, libcurl])

@@ -6,7 +6,7 @@
 #define SEQUENCER_ADMISSION_H
 
 #include "common/pressure.h"
-#include "sequencer/consensus.h"
+#include "sequencer/source/consensus.h"
 
 struct admission;
 struct rollup_state;

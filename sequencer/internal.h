@@ -5,11 +5,11 @@
 #include <event2/event.h>
 
 #include "common/log.h"
-#include "sequencer/optimistic.h"
-#include "sequencer/resume.h"
-#include "sequencer/rollup_copy.h"
+#include "sequencer/ahead/optimistic.h"
+#include "sequencer/ahead/resume.h"
+#include "sequencer/ahead/state_saver.h"
+#include "sequencer/rollup/copy.h"
 #include "sequencer/sequencer.h"
-#include "sequencer/state_saver.h"
 
 /* Own digests kept for the check against the rollup. */
 #define DIGESTS_KEPT 16384u
@@ -29,7 +29,7 @@ struct own_digest {
     uint64_t bytes; /* of its payload */
 };
 
-/* Of ahead_start.c. */
+/* Of ahead/start.c. */
 struct ahead_start {
     struct state_saver *saver; /* NULL: no data directory */
     bool loading;
@@ -197,7 +197,7 @@ void sequencer_start_machine(struct sequencer *sequencer,
 void sequencer_follow(struct sequencer *sequencer);
 void sequencer_stop_machine(struct sequencer *sequencer, const char *reason);
 
-/* ---- ahead_start.c --------------------------------------------------------------------------- */
+/* ---- ahead/start.c --------------------------------------------------------------------------- */
 
 void sequencer_open_ahead(struct sequencer *sequencer);
 void sequencer_close_ahead(struct sequencer *sequencer);

@@ -16,12 +16,12 @@
 #include "common/supervisor.h"
 #include "rollup-kernel/host/host.h"
 #include "rollup-kernel/node/local_rollup.h"
-#include "sequencer/consensus_client.h"
-#include "sequencer/http_api.h"
-#include "sequencer/mock_consensus.h"
+#include "sequencer/api/http_api.h"
 #include "sequencer/mock_kernel.h"
 #include "sequencer/sequencer.h"
 #include "sequencer/settings.h"
+#include "sequencer/source/consensus_client.h"
+#include "sequencer/source/mock_consensus.h"
 
 struct program {
     struct settings settings;

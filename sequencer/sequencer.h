@@ -12,15 +12,15 @@
 #define SEQUENCER_SEQUENCER_H
 
 #include "common/format/format.h"
-#include "common/rollup_health.h"
+#include "common/tezos/tezos.h"
 #include "sequencer/admission.h"
 #include "sequencer/balance.h"
-#include "sequencer/consensus.h"
-#include "sequencer/da_poster.h"
-#include "sequencer/dal_poster.h"
-#include "sequencer/rollup_client.h"
-#include "sequencer/rollup_monitor.h"
-#include "sequencer/rollup_state.h"
+#include "sequencer/plan/da_poster.h"
+#include "sequencer/plan/dal_poster.h"
+#include "sequencer/rollup/client.h"
+#include "sequencer/rollup/monitor.h"
+#include "sequencer/rollup/state.h"
+#include "sequencer/source/consensus.h"
 
 struct event_base;
 struct durable;

@@ -2,12 +2,10 @@
  *
  *   pvm.h      levels, runs, inbox, outbox, reveals          durable.h         the storage that a kernel sees
  *   engine.h   which native code runs it                     kernel_compile.h  how that is made from its wasm
- *   pack.h     kernel.wasm and its configuration             base58.h          names as Tezos writes them
- *   preimages.h      pages by their hash, in a directory */
+ *   pack.h     kernel.wasm and its configuration             preimages.h       pages by their hash, in a directory */
 #ifndef ROLLUP_KERNEL_HOST_HOST_H
 #define ROLLUP_KERNEL_HOST_HOST_H
 
-#include "rollup-kernel/host/base58.h"
 #include "rollup-kernel/host/durable.h"
 #include "rollup-kernel/host/engine.h"
 #include "rollup-kernel/host/kernel_compile.h"

@@ -1,6 +1,5 @@
 # Around a kernel that runs natively. ../meson.build makes the library.
 rollup_host_sources = files(
-  'base58.c',
   'calls.c',
   'durable.c',
   'durable_node.c',

@@ -3,7 +3,7 @@
 #ifndef HOST_PACK_H
 #define HOST_PACK_H
 
-#include "rollup-kernel/host/base58.h"
+#include "common/tezos/tezos.h"
 #include "rollup-kernel/kernel/config.h"
 
 /* A kernel up to this size can be originated without an installer: one operation carries it. */

@@ -18,9 +18,9 @@ FORMATS = {
     "`DATA/meta/COMMITTED`": "consensus/store/meta_mark.c", "`DATA/epochs`": "consensus/node/epochs/marks.c",
     "`DATA/executed-N`": "consensus/node/epochs/executed_file.c", "`DATA/history`": "consensus/history/run_file.h",
     "Range of a closed store": "consensus/history/closed_store.c", "Observer archive": "observer/archive/archive.h",
-    "Feeder page index": "sequencer/page_index.h", "Signer guard": "consensus/signer/guard.h",
-    "Snapshot": "consensus/tools/stream/saved.h", "Sequencer state": "sequencer/state_store.h",
-    "Mock sequencer log": "sequencer/mock_record.h", "Kernel configuration": "rollup-kernel/kernel/config.h",
+    "Feeder page index": "sequencer/feeder/page_index.h", "Signer guard": "consensus/signer/guard.h",
+    "Snapshot": "consensus/tools/stream/saved.h", "Sequencer state": "sequencer/ahead/state_store.h",
+    "Mock sequencer log": "sequencer/source/mock_record.h", "Kernel configuration": "rollup-kernel/kernel/config.h",
     "Mesh": "consensus/mesh/mesh.h", "Pre-block header": "common/format/preblock.h",
     "Envelope": "common/format/envelope.h", "`DATA/migration`": "consensus/migration/state_file.c",
 }

@@ -2,7 +2,7 @@
 
 #include "common/format/limits.h"
 #include "common/format/page.h"
-#include "sequencer/subdag_preblock.h"
+#include "sequencer/source/subdag_preblock.h"
 #include "tests/unit/proto/verify_world.h"
 
 /* The exported stream of a node that may be anything, as the sequencer takes it: each item is verified, made into a

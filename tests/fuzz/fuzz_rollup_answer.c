@@ -3,8 +3,8 @@
 #include <strings.h>
 
 #include "common/format/bytes.h"
-#include "rollup-kernel/host/base58.h"
-#include "sequencer/rollup_answer.h"
+#include "common/tezos/answer.h"
+#include "common/tezos/base58.h"
 
 /* One JSON answer of a rollup node that may be anything, as each of the questions that it could be the answer to.
  * What is taken is written as the node would write it. */

@@ -3,7 +3,7 @@
 #include <stdlib.h>
 
 #include "common/format/bcs.h"
-#include "sequencer/rollup_answer.h"
+#include "common/tezos/answer.h"
 
 /* The value of a block, from a rollup node that may be anything: a list of digests, or nothing. */
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)

@@ -1,6 +1,6 @@
 #include "tests/fuzz/fuzz.h"
 
-#include "sequencer/rollup_heads.h"
+#include "sequencer/rollup/heads.h"
 
 /* The stream of new heads of a rollup node that may be anything: however it is cut into pieces, the same heads come
  * out of it, and each may be put into the path of a request. */

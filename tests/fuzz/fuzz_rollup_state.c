@@ -3,10 +3,10 @@
 #include "common/format/bytes.h"
 #include "common/http/http.h"
 #include "rollup-kernel/host/durable.h"
-#include "sequencer/rollup_copy.h"
+#include "sequencer/rollup/copy.h"
 
 /* Everything that the sequencer reads of a rollup node that may be anything: the state at a head, and the copy of all
- * durable storage. This driver stands where rollup_client.c and the HTTP client do: each question is answered by the next line of the
+ * durable storage. This driver stands where rollup/client.c and the HTTP client do: each question is answered by the next line of the
  * input, as that line were the body of a reply; behind the last one nobody answers.
  *
  *   input = JSON texts, one per line */

@@ -7,7 +7,7 @@
 
 #include "common/format/limits.h"
 #include "common/log.h"
-#include "sequencer/http_api.h"
+#include "sequencer/api/http_api.h"
 #include "tests/fuzz/http_rig.h"
 
 /* Requests to a whole sequencer whose rollup is away: bodies of JSON-RPC and of the other posts, paths, queries. What

@@ -3,10 +3,10 @@
 
 #include "common/format/bcs.h"
 #include "common/format/crypto.h"
-#include "rollup-kernel/host/base58.h"
+#include "common/tezos/base58.h"
 #include "rollup-kernel/host/pack.h"
 #include "rollup-kernel/node/rollup_record.h"
-#include "sequencer/mock_record.h"
+#include "sequencer/source/mock_record.h"
 #include "tests/fuzz/corpus_file.h"
 
 static uint8_t memory[20000];

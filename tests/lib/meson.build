@@ -46,6 +46,6 @@ api_world_dep = declare_dependency(
   dependencies: [consensus_api_dep, proto_client, pki_dep])
 
 poster_world_dep = declare_dependency(
-  link_with: static_library('poster_world', '../unit/sequencer/poster_world.c',
+  link_with: static_library('poster_world', '../unit/sequencer/plan/poster_world.c',
     include_directories: root, dependencies: [sequencer_pure_dep, cmocka]),
   dependencies: sequencer_pure_dep)

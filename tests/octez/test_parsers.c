@@ -3,8 +3,8 @@
 
 #include <fnmatch.h>
 
-#include "common/rollup_health.h"
-#include "sequencer/rollup_heads.h"
+#include "common/tezos/health.h"
+#include "sequencer/rollup/heads.h"
 
 /* Calls `check` for each successful exchange whose path matches the pattern. There must be one. */
 static void for_each(const char *pattern, void (*check)(json_t *answer, json_t *body))

@@ -28,7 +28,10 @@ unit_tests = {
   'consensus/history': [['backfill', 'recertify'], consensus_history_dep, 30],
   'consensus/node': [['hush', 'outbox', 'precheck', 'processors', 'readiness', 'sealing', 'tempo'], consensus_node_dep, 30],
   'observer/archive': [['archive'], [observer_archive_dep, verify_world_dep], 30],
-  'sequencer': [['da_batch', 'da_poster', 'dal_poster', 'dal_slot', 'slots'],
+  'sequencer': [['sequencer_status'], sequencer_dep, 30],
+  'sequencer/feeder': [['feeder'], sequencer_dep, 30],
+  'sequencer/rollup': [['rollup_copy'], [sequencer_dep, kernel_rig_dep], 120],
+  'sequencer/plan': [['da_batch', 'da_poster', 'dal_poster', 'dal_slot', 'slots'],
     [poster_world_dep, kernel_rig_dep, rollup_node_dep], 120],
 }
 unit_plain = ['disk_faults'] # under sanitizers it injects only a tenth of its faults
@@ -49,16 +52,9 @@ foreach name : ['core', 'core_owed']
     suite: 'unit', timeout: 120)
 endforeach
 
-foreach name : ['feeder', 'sequencer_status']
+foreach name : ['optimistic', 'state_store']
   test(name,
-    executable('test_' + name, 'sequencer/test_' + name + '.c',
-      include_directories: root, dependencies: [sequencer_dep, cmocka]),
-    suite: 'unit')
-endforeach
-
-foreach name : ['optimistic', 'rollup_copy', 'state_store']
-  test(name,
-    executable('test_' + name, 'sequencer/test_' + name + '.c',
+    executable('test_' + name, 'sequencer/ahead/test_' + name + '.c',
       include_directories: root, dependencies: [sequencer_dep, kernel_rig_dep, cmocka]),
     args: name == 'state_store' ? files('../golden/state_store_v1.records') : [],
     suite: 'unit', timeout: 120)
@@ -84,7 +80,7 @@ test('signing',
   suite: 'unit')
 
 test('posting',
-  executable('test_posting', 'sequencer/test_posting.c', 'sequencer/posting_world.c',
+  executable('test_posting', 'sequencer/plan/test_posting.c', 'sequencer/plan/posting_world.c',
     c_args: '-DGOLDEN="' + meson.project_source_root() / 'tests/golden' + '"',
     include_directories: root, dependencies: [sequencer_pure_dep, rollup_node_dep, cmocka]),
   suite: 'unit', timeout: 300)

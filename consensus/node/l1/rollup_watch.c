@@ -7,7 +7,7 @@
 
 #include "common/http/http.h"
 #include "common/log.h"
-#include "common/rollup_health.h"
+#include "common/tezos/tezos.h"
 
 static const struct timeval period = {.tv_sec = 1};
 

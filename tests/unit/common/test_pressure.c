@@ -5,7 +5,7 @@
 #include <stdlib.h>
 
 #include "common/pressure.h"
-#include "common/rollup_health.h"
+#include "common/tezos/health.h"
 
 #define KEY         32607u
 #define SLOT        380832u

@@ -1,0 +1,13 @@
+/* What programs need to talk to a Tezos node or a rollup node.
+ *
+ *   answer.h   parsers of a rollup node's answers
+ *   health.h   the parser of its /health
+ *   base58.h   addresses and hashes as text */
+#ifndef COMMON_TEZOS_TEZOS_H
+#define COMMON_TEZOS_TEZOS_H
+
+#include "common/tezos/answer.h"
+#include "common/tezos/base58.h"
+#include "common/tezos/health.h"
+
+#endif

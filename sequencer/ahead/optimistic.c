@@ -1,0 +1,527 @@
+#include "sequencer/ahead/optimistic.h"
+
+#include <event2/event.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "common/format/format.h"
+#include "rollup-kernel/host/host.h"
+
+/* Messages of one local level: fewer bytes than L1 takes, so that the kernel reads a level in one piece. */
+#define LEVEL_MESSAGES_MAX 110u
+
+/* Cursors remembered for comparing with the rollup, which is some levels behind. */
+#define CURSORS_KEPT 4096u
+
+struct cursor {
+    uint64_t index; /* 0: none */
+    uint8_t bytes[ROLLUP_CURSOR_BYTES];
+};
+
+struct optimistic {
+    struct optimistic_options options;
+    struct pvm *pvm;
+    struct durable *view;
+    struct durable *base; /* with a bridge: nothing that is still to be forced lies before it */
+    struct durable *next_base; /* when L1 is beyond it for good; or NULL */
+    struct digest before;      /* machine_place, when the level began */
+    bool has_news;             /* the kernel may have something to do without a pre-block */
+    struct event *step;
+    uint64_t given;   /* last pre-block taken */
+    uint64_t applied; /* in the view */
+    int32_t level;
+    struct da_preblock *queue[OPTIMISTIC_QUEUE_MAX + 32u];
+    uint32_t count;
+    uint32_t page;   /* of the first in the queue: next to feed */
+    bool begun;      /* the first is accepted */
+    uint64_t border; /* the first, when it was fed and waits for another kernel; else 0 */
+    bool in_level;
+    bool failed;
+    struct cursor cursors[CURSORS_KEPT];
+    uint8_t messages[LEVEL_MESSAGES_MAX][INBOX_MESSAGE_BYTES_MAX];
+};
+
+static const struct timeval at_once = {0, 0};
+
+struct prefixed {
+    char text[ROLLUP_PATH_BYTES];
+};
+
+static struct prefixed path_of(const char *prefix, const char *name)
+{
+    struct prefixed path;
+
+    (void)snprintf(path.text, sizeof path.text, "%s%s", prefix, name);
+    return path;
+}
+
+static bool read_value(struct bytes *ret_value,
+                       const struct durable *durable,
+                       const char *prefix,
+                       const char *name)
+{
+    return durable_value(ret_value, durable, durable_path(path_of(prefix, name).text));
+}
+
+static uint64_t read_number(const struct durable *durable, const char *prefix, const char *name)
+{
+    return durable_number(durable, durable_path(path_of(prefix, name).text));
+}
+
+bool optimistic_is_installed(const struct durable *durable, const char *prefix)
+{
+    return durable_has(durable, durable_path(path_of(prefix, "/accepted").text)) > 0;
+}
+
+static uint64_t read_index(const struct durable *durable, const char *prefix)
+{
+    return read_number(durable, prefix, "/index");
+}
+
+static void remember(struct optimistic *optimistic)
+{
+    struct bytes value;
+    struct cursor *cursor = &optimistic->cursors[optimistic->applied % CURSORS_KEPT];
+
+    cursor->index = 0;
+    if (!read_value(&value, optimistic->view, optimistic->options.prefix, "/state/cursor")) return;
+    if (value.len != sizeof cursor->bytes) return;
+    cursor->index = optimistic->applied;
+    memcpy(cursor->bytes, value.data, value.len);
+}
+
+static uint64_t machine_index(const struct optimistic *optimistic)
+{
+    return read_index(pvm_durable(optimistic->pvm), optimistic->options.prefix);
+}
+
+/* Changes with each step of the kernel. */
+static struct digest machine_place(const struct optimistic *optimistic)
+{
+    struct bytes parts[2];
+    struct digest place;
+
+    (void)read_value(&parts[0], pvm_durable(optimistic->pvm), optimistic->options.prefix,
+                     "/state/cursor");
+    (void)read_value(&parts[1], pvm_durable(optimistic->pvm), optimistic->options.prefix,
+                     "/state/bridge");
+    crypto_hash(&place, parts, 2);
+    return place;
+}
+
+static void take_view(struct optimistic *optimistic)
+{
+    if (machine_index(optimistic) < optimistic->applied) return;
+    durable_close(optimistic->view);
+    optimistic->view = durable_snapshot(pvm_durable(optimistic->pvm));
+    optimistic->applied = machine_index(optimistic);
+    remember(optimistic);
+}
+
+/* ---- levels ---------------------------------------------------------------------------------- */
+
+/* The kernel would accept the first of the queue. */
+static bool has_preblock(const struct optimistic *optimistic)
+{
+    return optimistic->count > 0 && optimistic->border == 0 &&
+           (optimistic->base == NULL ||
+            optimistic->queue[0]->header.delayed <= optimistic_log(optimistic).items);
+}
+
+/* Writes what the kernel writes when it has verified a certificate; the stream has verified it already. All earlier pre-blocks
+ * are applied, so no header passes a pending handover. False when the pre-block does not extend the accepted chain. */
+static bool accept_first(struct optimistic *optimistic)
+{
+    const struct da_preblock *preblock = optimistic->queue[0];
+    const uint64_t index = preblock->header.index;
+    const char *prefix = optimistic->options.prefix;
+    struct durable *durable = pvm_durable(optimistic->pvm);
+    uint8_t header[PREBLOCK_HEADER_BYTES];
+    struct writer writer = writer_make(header, sizeof header);
+    struct bytes last;
+    char name[32];
+
+    optimistic->begun = true;
+    if (index <= read_number(durable, prefix, "/accepted")) return true;
+    (void)read_value(&last, durable, prefix, "/accepted/digest");
+    if (last.len != sizeof(struct digest) ||
+        memcmp(last.data, preblock->header.previous.bytes, last.len) != 0)
+        return false;
+    preblock_encode(&writer, &preblock->header);
+    (void)snprintf(name, sizeof name, "/pending/%llu", (unsigned long long)index);
+    durable_set(durable, durable_path(path_of(prefix, name).text), writer_view(&writer));
+    durable_set_number(durable, durable_path(path_of(prefix, "/accepted").text), index);
+    durable_set(durable, durable_path(path_of(prefix, "/accepted/digest").text),
+                (struct bytes){preblock->digest.bytes, sizeof preblock->digest.bytes});
+    return true;
+}
+
+/* A level with the next pages of the first pre-block of the queue, or an empty one. */
+static void begin_level(struct optimistic *optimistic)
+{
+    struct da_preblock *preblock = optimistic->queue[0];
+    struct bytes messages[LEVEL_MESSAGES_MAX];
+    uint32_t count = 0;
+
+    optimistic->before = machine_place(optimistic);
+    optimistic->has_news = false;
+    while (optimistic->begun && optimistic->page < preblock->pages_count &&
+           count < LEVEL_MESSAGES_MAX) {
+        size_t len = da_page_message(optimistic->messages[count], optimistic->options.address,
+                                     preblock, &preblock->pages[optimistic->page++], 0);
+        messages[count] = (struct bytes){optimistic->messages[count], len};
+        count++;
+    }
+    const struct pvm_level level = {
+        .level = ++optimistic->level,
+        .predecessor_timestamp =
+            optimistic->begun ? (int64_t)(preblock->header.timestamp / 1000) : 0,
+    };
+    pvm_begin(optimistic->pvm, &level, messages, count);
+    optimistic->in_level = true;
+}
+
+static void fail(struct optimistic *optimistic, const char *reason)
+{
+    optimistic->failed = true;
+    optimistic->options.on_failed(optimistic->options.context, reason);
+}
+
+static bool names_kernel(const struct optimistic *optimistic, const struct upgrade *upgrade)
+{
+    return !digest_is_zero(&upgrade->kernel) &&
+           memcmp(upgrade->rollup, optimistic->options.address, sizeof upgrade->rollup) == 0;
+}
+
+static struct prefixed upgrade_pages(const char *prefix)
+{
+    char name[32];
+
+    (void)snprintf(name, sizeof name, "/pages/%llu", (unsigned long long)UPGRADE_INDEX);
+    return path_of(prefix, name);
+}
+
+static void forget_upgrade(struct durable *durable, const char *prefix)
+{
+    durable_delete(durable, durable_path(path_of(prefix, "/upgrade").text));
+    durable_delete(durable, durable_path(upgrade_pages(prefix).text));
+}
+
+/* A level is done; with the pre-block's last one, it must be applied. */
+static void end_level(struct optimistic *optimistic)
+{
+    struct da_preblock *preblock = optimistic->queue[0];
+    const struct digest place = machine_place(optimistic);
+    const bool moved = !digest_equal(&place, &optimistic->before);
+    char reason[160];
+
+    optimistic->in_level = false;
+    if (optimistic_log_done(optimistic).forcings < optimistic_log(optimistic).forcings)
+        optimistic->has_news |= moved;
+    if (!optimistic->begun) take_view(optimistic);
+    if (!optimistic->begun || optimistic->page < preblock->pages_count) return;
+    uint64_t index = preblock->header.index;
+    /* The copied state may have had all pages of the next ones already, and they are applied with it. */
+    if (machine_index(optimistic) < index) {
+        if (moved) return; /* more than the work of one level */
+        if (names_kernel(optimistic, &preblock->upgrade)) {
+            optimistic->border = index;
+            take_view(optimistic);
+            return;
+        }
+        snprintf(reason, sizeof reason, "the kernel did not apply pre-block %llu",
+                 (unsigned long long)index);
+        fail(optimistic, reason);
+        return;
+    }
+    if (names_kernel(optimistic, &preblock->upgrade))
+        forget_upgrade(pvm_durable(optimistic->pvm), optimistic->options.prefix);
+    take_view(optimistic);
+    da_preblock_free(preblock);
+    optimistic->count--;
+    memmove(optimistic->queue, optimistic->queue + 1,
+            optimistic->count * sizeof(struct da_preblock *));
+    optimistic->page = 0;
+    optimistic->begun = false;
+    optimistic->options.on_applied(optimistic->options.context, index);
+}
+
+/* One run of the kernel, or one level begun. */
+static void on_step(evutil_socket_t fd, short what, void *context)
+{
+    struct optimistic *optimistic = context;
+
+    (void)fd;
+    (void)what;
+    if (optimistic->failed ||
+        (!optimistic->in_level && !optimistic->has_news && !has_preblock(optimistic)))
+        return;
+    event_add(optimistic->step, &at_once); /* first: a callback may close this */
+    if (!optimistic->in_level && !optimistic->begun && has_preblock(optimistic) &&
+        !accept_first(optimistic)) {
+        fail(optimistic, "the members' pre-blocks do not extend the chain in this state");
+        return;
+    }
+    if (!optimistic->in_level) begin_level(optimistic);
+    switch (pvm_step(optimistic->pvm)) {
+    case PVM_LEVEL_DONE:
+        end_level(optimistic);
+        break;
+    case PVM_AGAIN:
+        break;
+    case PVM_WAITING:
+        fail(optimistic, "the kernel waits for a preimage");
+        break;
+    case PVM_BROKEN:
+        fail(optimistic, pvm_error(optimistic->pvm));
+        break;
+    }
+}
+
+/* ---- life ------------------------------------------------------------------------------------ */
+
+/* Removes what would make the kernel count L1 levels or read DAL slots. This machine reveals no preimages. */
+static void detach_from_l1(struct durable *durable, const char *prefix)
+{
+    static const char *const names[] = {"/certified", "/deferred", "/slots", "/settings/next"};
+
+    forget_upgrade(durable, prefix);
+    for (size_t i = 0; i < sizeof names / sizeof names[0]; i++)
+        durable_delete(durable, durable_path(path_of(prefix, names[i]).text));
+}
+
+/* Over `durable`, which it takes, with nothing in the queue. */
+static void start_machine(struct optimistic *optimistic, struct durable *durable)
+{
+    /* What the rollup's nodes will have once they go on, if they should ever end. */
+    struct pvm_options machine = {.origination_level = 0, .slow_vm_fallback = true};
+    const struct prefixed run = path_of(optimistic->options.prefix, "/run");
+
+    while (optimistic->count > 0)
+        da_preblock_free(optimistic->queue[--optimistic->count]);
+    optimistic->page = 0;
+    optimistic->border = 0;
+    optimistic->begun = optimistic->in_level = false;
+    memset(optimistic->cursors, 0, sizeof optimistic->cursors);
+    memcpy(machine.address, optimistic->options.address, sizeof machine.address);
+    detach_from_l1(durable, optimistic->options.prefix);
+    /* What trapped at the cursor is tried anew, as on L1 when items are forced in before it. */
+    if (durable_has(durable, durable_path(run.text)) > 0)
+        durable_set(durable, durable_path(run.text), (struct bytes){(const uint8_t *)"", 1});
+    pvm_close(optimistic->pvm);
+    optimistic->pvm = pvm_new(&machine, optimistic->options.engine, durable);
+    optimistic->given = machine_index(optimistic);
+    optimistic->has_news = optimistic->base != NULL;
+    event_add(optimistic->step, &at_once);
+}
+
+struct optimistic *optimistic_open(const struct optimistic_options *options,
+                                   struct durable *durable)
+{
+    static const uint8_t never[sizeof(uint32_t)];
+    struct optimistic *optimistic = calloc(1, sizeof *optimistic);
+    const struct prefixed bridge = path_of(options->prefix, "/bridge");
+
+    CHECK(optimistic != NULL);
+    optimistic->options = *options;
+    optimistic->step = event_new(options->base, -1, 0, on_step, optimistic);
+    CHECK(optimistic->step != NULL);
+    if (durable_has(durable, durable_path(bridge.text)) > 0) { /* levels here are not L1's */
+        durable_write(durable, durable_path(bridge.text), offsetof(struct config_bridge, timeout),
+                      (struct bytes){never, sizeof never});
+        optimistic->base =
+            durable_snapshot(options->saved_base != NULL ? options->saved_base : durable);
+    }
+    start_machine(optimistic, durable);
+    take_view(optimistic);
+    return optimistic;
+}
+
+void optimistic_close(struct optimistic *optimistic)
+{
+    if (optimistic == NULL) return;
+    event_free(optimistic->step);
+    for (uint32_t i = 0; i < optimistic->count; i++)
+        da_preblock_free(optimistic->queue[i]);
+    durable_close(optimistic->view);
+    durable_close(optimistic->base);
+    durable_close(optimistic->next_base);
+    pvm_close(optimistic->pvm);
+    free(optimistic);
+}
+
+void optimistic_add(struct optimistic *optimistic, struct da_preblock *preblock)
+{
+    CHECK(preblock->header.index == optimistic->given + 1);
+    CHECK(optimistic->count < sizeof optimistic->queue / sizeof optimistic->queue[0]);
+    optimistic->given++;
+    optimistic->queue[optimistic->count++] = preblock;
+    event_add(optimistic->step, &at_once);
+}
+
+bool optimistic_is_full(const struct optimistic *optimistic)
+{
+    return optimistic->count >= OPTIMISTIC_QUEUE_MAX;
+}
+
+uint64_t optimistic_index(const struct optimistic *optimistic)
+{
+    return optimistic->applied;
+}
+
+const struct durable *optimistic_view(const struct optimistic *optimistic)
+{
+    return optimistic->view;
+}
+
+uint64_t optimistic_border(const struct optimistic *optimistic)
+{
+    return optimistic->border;
+}
+
+static void store_kernel_page(void *context,
+                              enum page_kind kind,
+                              const struct digest *digest,
+                              const uint8_t *page,
+                              size_t len)
+{
+    struct optimistic *optimistic = context;
+    char name[2 + 2 * sizeof *digest] = "/";
+
+    (void)kind;
+    hex_encode(name + 1, digest->bytes, sizeof digest->bytes);
+    const struct prefixed path = path_of(upgrade_pages(optimistic->options.prefix).text, name);
+    durable_set(pvm_durable(optimistic->pvm), durable_path(path.text), (struct bytes){page, len});
+}
+
+/* Stores what L1 had then: a complete announcement whose notice period is over. The kernel does the rest. */
+bool optimistic_upgrade(struct optimistic *optimistic, struct bytes wasm)
+{
+    const struct prefixed path = path_of(optimistic->options.prefix, "/upgrade");
+    struct durable *durable = pvm_durable(optimistic->pvm);
+    struct announcement announced = {0};
+
+    CHECK(optimistic->border > 0);
+    if (wasm.len == 0 || wasm.len > UPGRADE_BYTES_MAX ||
+        durable_has(durable, durable_path(path.text)) > 0)
+        return false;
+    page_tree(&announced.root, wasm.data, wasm.len, store_kernel_page, optimistic);
+    if (!digest_equal(&announced.root, &optimistic->queue[0]->upgrade.kernel)) return false;
+    durable_set(durable, durable_path(path.text),
+                (struct bytes){(const uint8_t *)&announced, sizeof announced});
+    optimistic->border = 0;
+    event_add(optimistic->step, &at_once);
+    return true;
+}
+
+enum optimistic_verdict optimistic_compare(const struct optimistic *optimistic,
+                                           const struct rollup_state *state)
+{
+    struct reader reader = reader_make(state->cursor, sizeof state->cursor);
+    const struct cursor *cursor = &optimistic->cursors[state->applied % CURSORS_KEPT];
+
+    if (!state->installed || state->applied == 0 || cursor->index != state->applied)
+        return OPTIMISTIC_UNKNOWN;
+    uint64_t index = reader_u64_be(&reader);
+    uint32_t batch = reader_u32_be(&reader);
+    uint32_t transaction = reader_u32_be(&reader);
+    if (index != state->applied || batch != 0 || transaction != 0) return OPTIMISTIC_UNKNOWN;
+    bool equal = memcmp(cursor->bytes, state->cursor, sizeof cursor->bytes) == 0;
+    return equal ? OPTIMISTIC_EQUAL : OPTIMISTIC_DIFFERENT;
+}
+
+/* ---- the bridge ------------------------------------------------------------------------------ */
+
+struct rollup_log optimistic_log(const struct optimistic *optimistic)
+{
+    const struct durable *durable = pvm_durable(optimistic->pvm);
+    const char *prefix = optimistic->options.prefix;
+
+    return (struct rollup_log){read_number(durable, prefix, "/log"),
+                               read_number(durable, prefix, "/forced")};
+}
+
+static struct rollup_log read_done(const struct durable *durable, const char *prefix)
+{
+    struct rollup_log done;
+    struct bytes value;
+
+    (void)read_value(&value, durable, prefix, "/state/bridge");
+    struct reader reader = reader_make(value.data, value.len);
+    done.items = reader_u64(&reader);
+    done.forcings = reader_u64(&reader);
+    return done;
+}
+
+struct rollup_log optimistic_log_done(const struct optimistic *optimistic)
+{
+    return read_done(pvm_durable(optimistic->pvm), optimistic->options.prefix);
+}
+
+const struct durable *optimistic_base(const struct optimistic *optimistic)
+{
+    return optimistic->base;
+}
+
+static void set_everywhere(void *context, struct bytes path, struct bytes value)
+{
+    struct optimistic *optimistic = context;
+
+    durable_set(pvm_durable(optimistic->pvm), path, value);
+    durable_set(optimistic->base, path, value);
+    if (optimistic->next_base != NULL) durable_set(optimistic->next_base, path, value);
+}
+
+bool optimistic_add_log(struct optimistic *optimistic, const struct durable *news)
+{
+    const uint64_t forcings = optimistic_log(optimistic).forcings;
+
+    if (optimistic->base == NULL) return false;
+    durable_compare(NULL, news,
+                    &(struct durable_diff){.set = set_everywhere, .context = optimistic});
+    event_add(optimistic->step, &at_once);
+    if (optimistic_log(optimistic).forcings == forcings) return false;
+    durable_close(optimistic->next_base);
+    optimistic->next_base = NULL;
+    start_machine(optimistic, durable_snapshot(optimistic->base));
+    return true;
+}
+
+uint64_t optimistic_given(const struct optimistic *optimistic)
+{
+    return optimistic->given;
+}
+
+bool optimistic_is_redoing(const struct optimistic *optimistic)
+{
+    return read_done(optimistic->view, optimistic->options.prefix).forcings <
+               optimistic_log(optimistic).forcings ||
+           machine_index(optimistic) < optimistic->applied;
+}
+
+uint64_t optimistic_progress(const struct optimistic *optimistic)
+{
+    const struct rollup_log done = optimistic_log_done(optimistic);
+    struct bytes forcing;
+    char name[32];
+
+    (void)snprintf(name, sizeof name, "/forced/%llu", (unsigned long long)done.forcings + 1);
+    (void)read_value(&forcing, pvm_durable(optimistic->pvm), optimistic->options.prefix, name);
+    struct reader place = reader_make(forcing.data, forcing.len);
+    return forcing.len > 0 && machine_index(optimistic) > reader_u64(&place)
+               ? 0
+               : machine_index(optimistic) + done.items;
+}
+
+/* A copy has begun no pre-block above its /accepted. Between two runs it is as good as between two levels. */
+void optimistic_finalize(struct optimistic *optimistic, uint64_t index)
+{
+    if (optimistic->base == NULL) return;
+    if (optimistic->next_base != NULL) {
+        const char *prefix = optimistic->options.prefix;
+        if (read_number(optimistic->next_base, prefix, "/accepted") > index) return;
+        durable_close(optimistic->base);
+        optimistic->base = optimistic->next_base;
+    }
+    optimistic->next_base = durable_snapshot(pvm_durable(optimistic->pvm));
+}

@@ -1,0 +1,53 @@
+/* The optimistic state in a RocksDB database. Every call blocks; state_saver.h makes them on a thread.
+ *
+ *   "H"        "DSNSTATE" | version u32 | struct state_identity | has base u8 | checksum u64      little-endian
+ *   "S" path   the value in the view
+ *   "U" path   the value in the base, where the view has another one or none
+ *   "X" path   empty: the view has a value here and the base has none
+ *
+ * The checksum is the sum, modulo 2^64, of a SipHash-2-4 of every other record. It detects lost records, which RocksDB's block
+ * checksums do not. A database without "H" holds no state. */
+#ifndef SEQUENCER_AHEAD_STATE_STORE_H
+#define SEQUENCER_AHEAD_STATE_STORE_H
+
+#include "common/config/config.h"
+#include "sequencer/plan/da_batch.h"
+
+#define STATE_STORE_VERSION 1u
+
+struct durable;
+struct state_store;
+
+struct state_identity {
+    struct digest network; /* digest of the first committee */
+    uint8_t rollup[DA_ADDRESS_BYTES];
+    struct digest paths; /* of --kernel-state; zeros without that flag */
+};
+
+/* Owns its trees. */
+struct saved_state {
+    struct state_identity identity;
+    struct durable *view; /* NULL: no state */
+    struct durable *base; /* where a rewind starts; NULL without a bridge */
+};
+
+/* Closes the trees and leaves no state. */
+void saved_state_clear(struct saved_state *state);
+
+/* Does not touch the disk. Never NULL. */
+struct state_store *state_store_new(const char *directory);
+void state_store_close(struct state_store *store);
+
+/* OK, also when the store holds no state; ERR_CORRUPT, ERR_VERSION or ERR_IO with a line and no state. */
+enum status state_store_load(struct state_store *store,
+                             struct saved_state *ret_state,
+                             struct error_line *error);
+
+/* Writes the difference between the two states atomically, with fsync. `before` is what the last call loaded or saved. If it is no
+ * state, as it must be after a failure, the database is created again. If `after` is no state, the database is removed. */
+enum status state_store_save(struct state_store *store,
+                             const struct saved_state *before,
+                             const struct saved_state *after,
+                             struct error_line *error);
+
+#endif

@@ -1,0 +1,613 @@
+#include "sequencer/api/http_api.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "common/format/format.h"
+#include "common/http/http.h"
+#include "common/metrics.h"
+#include "common/tezos/tezos.h"
+#include "rollup-kernel/host/host.h"
+#include "sequencer/api/json_rpc.h"
+
+/* {"data": hex} of the largest transaction, with some air. */
+#define BODY_BYTES_MAX (2u * TRANSACTION_BYTES_MAX + 4096u)
+
+struct http_api {
+    struct sequencer *sequencer;
+    struct http_server *server;
+    struct json_rpc *rpc;
+    struct access_guard *guard;
+    bool legacy_replies;
+};
+
+/* ---- transactions ---------------------------------------------------------------------------- */
+
+static void on_broadcast(void *context,
+                         enum submitted result,
+                         const struct receipt *receipt,
+                         const char *text)
+{
+    (void)receipt;
+    if (result == SUBMITTED_OK) {
+        http_reply_json(context, 200, json_string("OK"));
+    } else {
+        submission_fail(context, result, text);
+    }
+}
+
+static void on_operation(void *context,
+                         enum submitted result,
+                         const struct receipt *receipt,
+                         const char *text)
+{
+    (void)receipt;
+    if (result == SUBMITTED_OK) {
+        http_reply_value(context, "Operation submitted");
+    } else {
+        submission_fail(context, result, text);
+    }
+}
+
+/* The transaction of a body {"data": hex} goes to consensus. */
+static void submit(struct http_api *api,
+                   struct http_request *request,
+                   void (*done)(void *, enum submitted, const struct receipt *, const char *))
+{
+    json_error_t error;
+    json_t *body =
+        json_loadb((const char *)request->body.data, request->body.len, JSON_DECODE_ANY, &error);
+    const struct submission submission = {
+        .done = done, .context = request, .busy = submission_reply_busy};
+    size_t count;
+    const char *digits = json_rpc_digits(&count, json_object_get(body, "data"));
+    const size_t len = count / 2;
+    uint8_t *transaction = malloc(len + 1);
+
+    CHECK(transaction != NULL);
+    if (body == NULL && !api->legacy_replies) {
+        http_fail(request, 400, "malformed", "the body is not JSON: line %d: %s", error.line,
+                  error.text);
+    } else if (digits == NULL) {
+        http_fail(request, 400, "bad_request", "expected {\"data\": \"<hex>\"}");
+    } else if (!hex_decode(transaction, len, digits, count)) {
+        http_fail(request, 400, "bad_hex", "data: expected hex digits, two for each byte");
+    } else if (len == 0 || len > TRANSACTION_BYTES_MAX) {
+        http_fail(request, len == 0 ? 400 : 413, "bad_transaction",
+                  "data: %zu bytes, expected 1 to %u", len, TRANSACTION_BYTES_MAX);
+    } else {
+        sequencer_submit(api->sequencer, transaction, len, &submission);
+    }
+    free(transaction);
+    json_decref(body);
+}
+
+static void post_broadcast(void *context, struct http_request *request)
+{
+    submit(context, request, on_broadcast);
+}
+
+static void post_operations(void *context, struct http_request *request)
+{
+    submit(context, request, on_operation);
+}
+
+static void post_transaction(void *context, struct http_request *request)
+{
+    struct http_api *api = context;
+    struct submission submission;
+
+    if (submission_of_post(&submission, request))
+        sequencer_submit(api->sequencer, request->body.data, request->body.len, &submission);
+}
+
+static void post_rpc(void *context, struct http_request *request)
+{
+    struct http_api *api = context;
+
+    json_rpc_handle(api->rpc, request);
+}
+
+/* ---- what the rollup has --------------------------------------------------------------------- */
+
+/* The state at the last head; NULL with the reply made. */
+static const struct rollup_state *need_state(struct http_api *api, struct http_request *request)
+{
+    const struct rollup_state *state = sequencer_state(api->sequencer);
+
+    if (state == NULL)
+        http_fail(request, 503, "rollup_down", "the rollup's state was not read yet");
+    return state;
+}
+
+static void get_head(void *context, struct http_request *request)
+{
+    const struct rollup_state *state = need_state(context, request);
+
+    if (state == NULL) return;
+    http_reply_json(request, 200, json_integer(state->has_head ? (json_int_t)state->head + 1 : 0));
+}
+
+/* The path's last part as a number; false with the reply made. */
+static bool last_number(uint64_t *ret, struct http_request *request)
+{
+    const char *text = strrchr(request->path, '/') + 1;
+    char *end;
+
+    *ret = strtoull(text, &end, 10);
+    if (*text >= '0' && *text <= '9' && *end == '\0' && strlen(text) < 20) return true;
+    http_fail(request, 400, "bad_request", "%.100s: expected a number at the end", request->path);
+    return false;
+}
+
+/* Bytes of a value's answer; NULL with the reply made when there is none. The caller frees them. */
+static uint8_t *value_bytes(size_t *ret_len,
+                            struct http_request *request,
+                            const json_t *json,
+                            const char *failure,
+                            const char *what)
+{
+    size_t capacity = json_string_length(json) / 2;
+    uint8_t *data = NULL;
+
+    if (failure != NULL) {
+        http_fail(request, 502, "rollup_failed", "%s", failure);
+    } else if (json_is_null(json)) {
+        http_fail(request, 404, "not_found", "the rollup has no such %s", what);
+    } else {
+        data = malloc(capacity + 1);
+        CHECK(data != NULL);
+        if (capacity <= ROLLUP_BLOCK_BYTES_MAX && rollup_read_hex(data, ret_len, capacity, json))
+            return data;
+        free(data);
+        http_fail(request, 502, "rollup_failed", "the rollup's %s is not bytes in hex", what);
+    }
+    return NULL;
+}
+
+static void add_hex(json_t *list, const uint8_t *data, size_t len)
+{
+    char hex[2 * 32 + 1];
+
+    CHECK(len <= 32);
+    hex_encode(hex, data, len);
+    json_array_append_new(list, json_stringn(hex, 2 * len));
+}
+
+static void on_block(void *context, const json_t *json, const char *failure)
+{
+    struct http_request *request = context;
+    size_t len = 0;
+    uint8_t *data = value_bytes(&len, request, json, failure, "block");
+
+    if (data == NULL) return;
+    json_t *list = rollup_block_digests((struct bytes){data, len});
+    free(data);
+    if (list != NULL)
+        http_reply_json(request, 200, list);
+    else
+        http_fail(request, 502, "rollup_failed", "the rollup's block is not a list of digests");
+}
+
+static void on_authorities(void *context, const json_t *json, const char *failure)
+{
+    static struct committee committee;
+    struct http_request *request = context;
+    size_t len = 0;
+    uint8_t *data = value_bytes(&len, request, json, failure, "epoch");
+
+    if (data == NULL) return;
+    struct reader reader = reader_make(data, len);
+    enum status status = committee_decode(&committee, &reader);
+    free(data);
+    if (status != OK) {
+        http_fail(request, 502, "rollup_failed", "the rollup's committee record: %s",
+                  status_text(status));
+        return;
+    }
+    json_t *list = json_array();
+    for (uint32_t i = 0; i < committee.count; i++)
+        add_hex(list, committee.members[i].key.bytes, sizeof committee.members[i].key.bytes);
+    http_reply_json(request, 200, list);
+}
+
+static void read_rollup(struct http_api *api,
+                        struct http_request *request,
+                        const char *folder,
+                        rollup_done *done)
+{
+    char path[64];
+    uint64_t number;
+
+    if (!last_number(&number, request)) return;
+    const struct rollup_state *state = need_state(api, request);
+    if (state == NULL) return;
+    snprintf(path, sizeof path, "%s/%" PRIu64, folder, number);
+    rollup_get_value_for_guest(sequencer_rollup(api->sequencer), done, request, state->hash, path);
+}
+
+static void get_block(void *context, struct http_request *request)
+{
+    read_rollup(context, request, "/blocks", on_block);
+}
+
+static void get_authorities(void *context, struct http_request *request)
+{
+    read_rollup(context, request, "/authorities", on_authorities);
+}
+
+/* ---- the state ahead of L1 ------------------------------------------------------------------- */
+
+/* The view and the path asked for; false with the reply made. The root is "/". */
+static bool need_view(const struct durable **ret_view,
+                      struct bytes *ret_path,
+                      struct http_api *api,
+                      struct http_request *request)
+{
+    const char *path = http_query(request, "path");
+    const char *reason;
+
+    if (path == NULL) {
+        http_fail(request, 400, "bad_request", "path: required, as in ?path=/a/b");
+        return false;
+    }
+    *ret_path = durable_path(path);
+    if (strcmp(path, "/") == 0) {
+        ret_path->len = 0;
+    } else if (durable_check_path(*ret_path) != 0) {
+        http_fail(request, 400, "bad_path", "not a path of durable storage");
+        return false;
+    }
+    *ret_view = sequencer_view(api->sequencer, &reason);
+    if (*ret_view != NULL) return true;
+    http_fail(request, 503, "no_state", "%s", reason);
+    return false;
+}
+
+static void get_value(void *context, struct http_request *request)
+{
+    const struct durable *view;
+    struct bytes path, value;
+
+    if (!need_view(&view, &path, context, request)) return;
+    if (path.len == 0 || !durable_value(&value, view, path)) {
+        http_fail(request, 404, "not_found", "there is no value at this path");
+        return;
+    }
+    char *hex = malloc(2 * value.len + 1);
+    CHECK(hex != NULL);
+    hex_encode(hex, value.data, value.len);
+    http_reply_value(request, hex);
+    free(hex);
+}
+
+static void on_final(void *request, const json_t *json, const char *failure)
+{
+    size_t len;
+    uint8_t *data = value_bytes(&len, request, json, failure, "value");
+
+    if (data != NULL) http_reply_value(request, json_string_value(json));
+    free(data);
+}
+
+/* As L1 has it for good: nothing can be forced in before that. */
+static void get_final(void *context, struct http_request *request)
+{
+    struct http_api *api = context;
+    const char *path = http_query(request, "path");
+
+    if (path == NULL || durable_check_path(durable_path(path)) != 0)
+        http_fail(request, 400, "bad_path",
+                  "path: expected one of durable storage, as in ?path=/a/b");
+    else
+        rollup_get_value_for_guest(sequencer_rollup(api->sequencer), on_final, request, "finalized",
+                                   path);
+}
+
+static void get_subkeys(void *context, struct http_request *request)
+{
+    const struct durable *view;
+    struct bytes path, name;
+
+    if (!need_view(&view, &path, context, request)) return;
+    json_t *names = json_array();
+    for (size_t i = 0; durable_nth_key(&name, view, path, i); i++)
+        json_array_append_new(names,
+                              json_stringn(name.len == 0 ? "" : (const char *)name.data, name.len));
+    http_reply_json(request, 200, names);
+}
+
+/* ---- health and figures ---------------------------------------------------------------------- */
+
+static void get_healthz(void *context, struct http_request *request)
+{
+    (void)context;
+    http_reply(request, 200, "text/plain", "ok");
+}
+
+static void get_readyz(void *context, struct http_request *request)
+{
+    struct http_api *api = context;
+    struct sequencer_status status;
+
+    sequencer_get_status(api->sequencer, &status);
+    if (status.unready != NULL) {
+        http_fail(request, 503, "not_ready", "%s", status.unready);
+    } else {
+        http_reply(request, 200, "text/plain", "ready");
+    }
+}
+
+/* Every figure once: its metric is dsn_sequencer_NAME, its field in /status is NAME. */
+#define FIGURES_MAX    64u
+#define ROLLUP_FIGURES 14u
+
+/* Backpressure, commitments and announced changes. */
+static size_t collect_rollup_figures(struct metric *ret, const struct sequencer_status *status)
+{
+    const struct pressure_view *view = &status->admission.view;
+    const struct metric figures[ROLLUP_FIGURES] = {
+        {"backlog_bytes", "gauge", (double)view->backlog_bytes,
+         "Ordered bytes that the rollup has not applied."},
+        {"backlog_limit_bytes", "gauge", (double)view->limit_bytes,
+         "Limit of the backlog; 0: none."},
+        {"backlog_age_seconds", "gauge", (double)view->waited_us / 1e6,
+         "How long its oldest pre-block has waited."},
+        {"backlog_refusals_total", "counter", (double)status->admission.refused_backlog,
+         "Submissions refused because of the backlog."},
+        {"fee_budget_tez", "gauge", (double)view->budget_mutez / 1e6, "Daily fee budget; 0: none."},
+        {"fee_spent_tez", "gauge", (double)view->spent_mutez / 1e6,
+         "Estimated L1 fees of the last 24 hours."},
+        {"fee_refusals_total", "counter", (double)status->admission.refused_budget,
+         "Submissions refused because of the fee budget."},
+        {"rollup_blocks_late", "gauge", status->health.blocks_late,
+         "L1 blocks that the rollup node has not processed."},
+        {"rollup_degraded", "gauge", status->health.is_degraded,
+         "1 while the rollup node is in degraded mode."},
+        {"disputes", "gauge", status->health.disputes,
+         "Refutation games that the rollup node plays."},
+        {"published_age_levels", "gauge", status->monitor.published_age,
+         "Age of the last commitment that the rollup node published; -1: none."},
+        {"cemented_age_levels", "gauge", status->monitor.cemented_age,
+         "Age of the last cemented commitment; -1: unknown."},
+        {"settings_pending_levels", "gauge", status->monitor.settings_wait,
+         "Levels until announced settings take effect; -1: none."},
+        {"upgrade_pending_levels", "gauge", status->monitor.upgrade_wait,
+         "Levels until an announced kernel can be activated; -1: none."},
+    };
+
+    memcpy(ret, figures, sizeof figures);
+    return ROLLUP_FIGURES;
+}
+
+static size_t collect_figures(struct metric *ret,
+                              const struct sequencer_status *status,
+                              const struct access_refusals *refusals)
+{
+    const struct metric figures[] = {
+        {"level", "gauge", status->level, "L1 level of the last head."},
+        {"level_seconds", "gauge", status->level_seconds, "Measured time between levels."},
+        {"accepted_index", "gauge", (double)status->accepted,
+         "Newest pre-block that the kernel accepted at the head."},
+        {"applied_index", "gauge", (double)status->applied,
+         "Newest pre-block applied at the head."},
+        {"finalized_index", "gauge", (double)status->finalized,
+         "Newest pre-block applied at the finalized block."},
+        {"optimistic_index", "gauge", (double)status->optimistic,
+         "Newest pre-block applied here, ahead of L1."},
+        {"saved_index", "gauge", status->saved_index, "Newest pre-block on disk; -1: no state."},
+        {"state_copies_total", "counter", (double)status->state_copies, "Full state copies."},
+        {"certified_index", "gauge", (double)status->tip,
+         "Newest certified pre-block of the consensus nodes."},
+        {"lag_preblocks", "gauge", (double)status->lag, "Pre-blocks certified and not applied."},
+        {"lag_bytes", "gauge", (double)status->backlog_bytes, "Their bytes."},
+        {"lag_levels", "gauge", (double)status->drain_levels,
+         "Levels that the inbox needs to carry them."},
+        {"lag_seconds", "gauge", status->drain_seconds, "The same in seconds."},
+        {"inbox_bytes_per_second", "gauge", status->inbox_bytes_per_second,
+         "What the batching keys carry."},
+        {"consensus_bytes_per_second", "gauge", status->consensus_bytes_per_second,
+         "What consensus makes."},
+        {"window_bytes", "gauge", (double)status->poster.window_bytes, "Pages held."},
+        {"outstanding_bytes", "gauge", (double)status->poster.outstanding_bytes,
+         "Posted and not shown yet."},
+        {"messages_posted_total", "counter", (double)status->poster.messages_posted,
+         "Inbox messages posted."},
+        {"messages_posted_again_total", "counter", (double)status->poster.messages_again,
+         "Of them repeats."},
+        {"posts_failed_total", "counter", (double)status->posts_failed,
+         "Requests to the batcher that failed."},
+        {"fees_tez_total", "counter", status->fees_tez,
+         "What L1 takes for messages and slots, about, in tez."},
+        {"balance_tez", "gauge", status->balance_tez,
+         "What the account for fees that has the least has left; -1: not known."},
+        {"payload_mode", "gauge", status->mode,
+         "How payload reaches the rollup: 0 inbox, 1 reveal, 2 slots."},
+        {"fed_index", "gauge", (double)status->fed,
+         "Newest pre-block whose pages can be revealed, in mode reveal."},
+        {"slots_posted_total", "counter", (double)status->slots.posted,
+         "Slots given to the rollup node."},
+        {"slots_posted_again_total", "counter", (double)status->slots.again, "Of them repeats."},
+        {"slots_under_way", "gauge", status->slots.on_their_way,
+         "Slots that the rollup was not told of yet."},
+        {"slots_waiting", "gauge", status->slots.named, "Slots that the kernel will read."},
+        {"slots_levels", "gauge", status->slots.delay,
+         "Levels until the rollup was told of a slot, the last time."},
+        {"divergences_total", "counter", (double)status->divergences,
+         "Times that optimistic state was not what the rollup computed."},
+        {"bridge_items", "gauge", (double)status->bridge_items,
+         "Deposits and forced transactions that L1 has given the rollup."},
+        {"bridge_waiting", "gauge", (double)status->bridge_waiting,
+         "Of them neither ordered nor forced yet."},
+        {"rewinds_total", "counter", (double)status->rewinds,
+         "Times that L1 forced some, and the state ahead of it was redone."},
+        {"http_tokens_refused_total", "counter", (double)refusals->tokens,
+         "Requests without the right token."},
+        {"http_limited_total", "counter", (double)refusals->limits, "Requests over a limit."},
+        {"rollup_up", "gauge", status->rollup_up, "1 while the rollup node answers."},
+        {"consensus_up", "gauge", status->consensus_up, "1 while a consensus node answers."},
+        {"ready", "gauge", status->unready == NULL, "1 when /readyz says 200."},
+    };
+
+    _Static_assert(sizeof figures / sizeof figures[0] + ROLLUP_FIGURES <= FIGURES_MAX, "all fit");
+    memcpy(ret + collect_rollup_figures(ret, status), figures, sizeof figures);
+    return ROLLUP_FIGURES + sizeof figures / sizeof figures[0];
+}
+
+static void write_ways(FILE *stream, const struct sequencer_way *ways)
+{
+    metrics_head(stream, "dsn_sequencer_way_bytes", "gauge",
+                 "Payload on each way to the rollup, by how far it is.");
+    for (uint32_t way = 0; way < SEQUENCER_WAYS; way++)
+        for (enum sequencer_stage stage = 0; stage < SEQUENCER_STAGES; stage++)
+            fprintf(stream, "dsn_sequencer_way_bytes{way=\"%s\",stage=\"%s\"} %" PRIu64 "\n",
+                    sequencer_way_name(way), sequencer_stage_name(stage), ways[way].bytes[stage]);
+    metrics_head(stream, "dsn_sequencer_way_tez_total", "counter",
+                 "What L1 takes for each way, about.");
+    for (uint32_t way = 0; way < SEQUENCER_WAYS; way++)
+        fprintf(stream, "dsn_sequencer_way_tez_total{way=\"%s\"} %f\n", sequencer_way_name(way),
+                ways[way].fees_tez);
+}
+
+static json_t *ways_json(const struct sequencer_way *ways)
+{
+    json_t *all = json_object();
+
+    for (uint32_t way = 0; way < SEQUENCER_WAYS; way++) {
+        json_t *one = json_pack("{s:f}", "tez", ways[way].fees_tez);
+        for (enum sequencer_stage stage = 0; stage < SEQUENCER_STAGES; stage++)
+            json_object_set_new(one, sequencer_stage_name(stage),
+                                json_integer((json_int_t)ways[way].bytes[stage]));
+        json_object_set_new(all, sequencer_way_name(way), one);
+    }
+    return all;
+}
+
+static void get_metrics(void *context, struct http_request *request)
+{
+    struct http_api *api = context;
+    struct sequencer_status status;
+    struct metric figures[FIGURES_MAX];
+    char *text = NULL;
+    size_t len = 0;
+    FILE *stream = open_memstream(&text, &len);
+
+    CHECK(stream != NULL);
+    const struct access_refusals refusals = access_guard_refusals(api->guard);
+    sequencer_get_status(api->sequencer, &status);
+    size_t count = collect_figures(figures, &status, &refusals);
+    metrics_write(stream, "dsn_sequencer_", figures, count);
+    metrics_head(stream, "dsn_sequencer_waits_for", "gauge",
+                 "1 for what the next pre-block to be applied waits for.");
+    for (uint32_t i = 0; i < SEQUENCER_WAITS; i++)
+        fprintf(stream, "dsn_sequencer_waits_for{what=\"%s\"} %d\n",
+                sequencer_wait_name((enum sequencer_wait)i), status.waits_for == i);
+    write_ways(stream, status.ways);
+    metrics_write_process(stream, NULL);
+    CHECK(fclose(stream) == 0);
+    http_reply(request, 200, METRICS_TYPE, text);
+    free(text);
+}
+
+static void get_status(void *context, struct http_request *request)
+{
+    struct http_api *api = context;
+    struct sequencer_status status;
+    struct metric figures[FIGURES_MAX];
+    json_t *object = json_object();
+
+    const struct access_refusals refusals = access_guard_refusals(api->guard);
+    sequencer_get_status(api->sequencer, &status);
+    size_t count = collect_figures(figures, &status, &refusals);
+    for (size_t i = 0; i < count; i++) {
+        double value = figures[i].value;
+        json_object_set_new(object, figures[i].name,
+                            value == (double)(json_int_t)value ? json_integer((json_int_t)value)
+                                                               : json_real(value));
+    }
+    json_object_set_new(
+        object, "finality",
+        json_string("places are final when certified; values when L1 has them: /state/final"));
+    json_object_set_new(object, "ways", ways_json(status.ways));
+    json_object_set_new(object, "waits_for", json_string(sequencer_wait_name(status.waits_for)));
+    json_object_set_new(object, "unready",
+                        status.unready == NULL ? json_null() : json_string(status.unready));
+    http_reply_json(request, 200, object);
+}
+
+/* ---- life ------------------------------------------------------------------------------------ */
+
+static const struct http_route routes[] = {
+    {"POST", "/broadcast", post_broadcast, BODY_BYTES_MAX},
+    {"POST", "/operations", post_operations, BODY_BYTES_MAX},
+    {"POST", "/v1/transactions", post_transaction, TRANSACTION_BYTES_MAX},
+    {"POST", "/", post_rpc, BODY_BYTES_MAX},
+    {"GET", "/head", get_head, 0},
+    {"GET", "/blocks/*", get_block, 0},
+    {"GET", "/authorities/*", get_authorities, 0},
+    {"GET", "/state/value", get_value, 0},
+    {"GET", "/state/final", get_final, 0},
+    {"GET", "/state/subkeys", get_subkeys, 0},
+    {"GET", "/status", get_status, 0},
+    {"GET", "/healthz", get_healthz, 0},
+    {"GET", "/readyz", get_readyz, 0},
+    {"GET", "/metrics", get_metrics, 0},
+};
+
+/* Everything that is posted is a submission. What JSON-RPC is posted for shows in its body only; its
+ * reads need the right to submit, too, so that there is no other way in. */
+static enum token_right right_of(const char *method, const char *path)
+{
+    if (strcmp(path, "/healthz") == 0 || strcmp(path, "/readyz") == 0) return TOKEN_OPEN;
+    return strcmp(method, "POST") == 0 ? TOKEN_SUBMIT : TOKEN_READ;
+}
+
+enum status http_api_open(struct http_api **ret_api,
+                          struct event_base *base,
+                          const struct address *address,
+                          struct sequencer *sequencer,
+                          const struct server_access *access,
+                          struct http_api_options api_options,
+                          struct error_line *error)
+{
+    struct http_api *api = calloc(1, sizeof *api);
+    const struct http_server_options options = {
+        .routes = routes,
+        .routes_count = sizeof routes / sizeof routes[0],
+        .context = api,
+        .base = base,
+        .cors = true,
+        .any_host = api_options.any_host,
+        .value_newline = api_options.legacy_replies,
+        .tls = access->tls,
+        .guard = access->guard,
+        .right_of = right_of,
+    };
+
+    CHECK(api != NULL);
+    api->sequencer = sequencer;
+    api->guard = access->guard;
+    api->legacy_replies = api_options.legacy_replies;
+    const enum status status = http_server_open(&api->server, address, &options, error);
+    if (status != OK) {
+        free(api);
+        return status;
+    }
+    api->rpc = json_rpc_open(base, sequencer);
+    *ret_api = api;
+    return OK;
+}
+
+void http_api_close(struct http_api *api)
+{
+    if (api == NULL) return;
+    http_server_close(api->server);
+    json_rpc_close(api->rpc);
+    free(api);
+}
+
+uint16_t http_api_port(const struct http_api *api)
+{
+    return http_server_port(api->server);
+}

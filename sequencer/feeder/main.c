@@ -1,0 +1,281 @@
+/* dsn-feeder: pages of mode `reveal` for a rollup node, and for whoever asks for one by its hash. */
+#include <event2/event.h>
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <sys/stat.h>
+
+#include "common/access/access.h"
+#include "common/config/config.h"
+#include "common/http/http.h"
+#include "common/log.h"
+#include "common/metrics.h"
+#include "common/supervisor.h"
+#include "sequencer/feeder/feeder.h"
+#include "sequencer/source/consensus_client.h"
+
+struct settings {
+    char *rollup_node_url;
+    struct config_list primary_node_url;
+    struct config_list peer_url;
+    char *committee;
+    char *pages_dir;
+    char *data_dir;
+    char *rpc_addr;
+    uint32_t rpc_port;
+    uint64_t keep;
+    uint64_t disk;
+    char *tls_ca;
+    char *token_file;
+};
+
+#define FIELD(member) .offset = offsetof(struct settings, member)
+
+static const struct config_field fields[] = {
+    {"rollup_node_url", CONFIG_STRING, FIELD(rollup_node_url), "http://127.0.0.1:8932", 0, 0, NULL,
+     "rollup node to supply; pages are kept until it has finalized them; empty: none, for a "
+     "member's own feeder",
+     0},
+    {"primary_node_url", CONFIG_LIST, FIELD(primary_node_url), "http://127.0.0.1:64011", 0, 0, NULL,
+     "export ports of members, in failover order", 0},
+    {"peer_url", CONFIG_LIST, FIELD(peer_url), "", 0, 0, NULL,
+     "other feeders, asked in turn for pages that are not known here", 0},
+    {"committee", CONFIG_STRING, FIELD(committee), NULL, 0, 0, NULL,
+     "committee.json of the network", 0},
+    {"pages_dir", CONFIG_STRING, FIELD(pages_dir), NULL, 0, 0, NULL,
+     "directory that the rollup node reveals from: DATA/wasm_2_0_0 of octez-smart-rollup-node, "
+     "DATA/preimages of dsn-rollup",
+     0},
+    {"data_dir", CONFIG_STRING, FIELD(data_dir), NULL, 0, 0, NULL,
+     "directory of the page index; created if missing", 0},
+    {"rpc_addr", CONFIG_STRING, FIELD(rpc_addr), "127.0.0.1", 0, 0, NULL,
+     "address that pages are served on", 0},
+    {"rpc_port", CONFIG_U32, FIELD(rpc_port), "8090", 0, 65535, NULL,
+     "HTTP port; 0 picks a free one and prints it", 0},
+    {"keep", CONFIG_DURATION, FIELD(keep), "1h", 0, 0, NULL,
+     "keep pages for this time, and at least until the rollup has finalized them", 0},
+    {"disk", CONFIG_SIZE, FIELD(disk), "32GiB", 1048576, 0, NULL,
+     "disk space for pages; at this limit the oldest applied pages are deleted, or new pages wait",
+     0},
+    CLIENT_ACCESS_FIELDS(struct settings),
+};
+
+static const struct config_program program_info = {
+    .name = "dsn-feeder",
+    .about = "Supplies a rollup node with transaction data in mode reveal. It splits certified "
+             "pre-blocks into pages, writes them to the node's preimage directory, and serves them "
+             "by hash at GET /HEX.",
+    .fields = fields,
+    .fields_count = sizeof fields / sizeof fields[0],
+};
+
+struct program {
+    struct settings settings;
+    struct event_base *base;
+    struct network network;
+    struct client_access access;
+    struct consensus *consensus;
+    struct feeder *feeder;
+    struct http_server *server;
+};
+
+/* ---- HTTP ------------------------------------------------------------------------------------ */
+
+static void get_page(void *context, struct http_request *request)
+{
+    struct program *program = context;
+    const char *name = request->path + 1;
+    uint8_t bytes[1 + sizeof(struct digest)];
+    struct digest digest;
+
+    if (!hex_decode(bytes, sizeof bytes, name, strlen(name)) || bytes[0] != 0) {
+        http_fail(request, 400, "bad_request", "expected 66 hex digits, the first two 0");
+        return;
+    }
+    memcpy(digest.bytes, bytes + 1, sizeof digest.bytes);
+    feeder_get(program->feeder, request, &digest, http_query(request, "known") == NULL);
+}
+
+static const char *unready(const struct feeder_status *status)
+{
+    if (status->write_error != 0) return "pages cannot be written to --pages-dir; the log says why";
+    if (!status->consensus_up)
+        return "no consensus node gives pre-blocks of this committee; the log says why";
+    if (!status->rollup_up) return "the rollup node does not answer";
+    if (status->rollup_is_foreign)
+        return "the rollup belongs to another network; the log names both";
+    return status->full ? "no room for more pages until the rollup has applied some" : NULL;
+}
+
+static void get_status(void *context, struct http_request *request)
+{
+    const struct program *program = context;
+    const struct feeder_status status = feeder_get_status(program->feeder);
+
+    http_reply_json(request, 200,
+                    json_pack("{s:I, s:I, s:I, s:I, s:I, s:I, s:I, s:b, s:s?}", "last",
+                              (json_int_t)status.last, "applied", (json_int_t)status.applied,
+                              "pages", (json_int_t)status.pages, "bytes", (json_int_t)status.bytes,
+                              "served", (json_int_t)status.served, "read_again",
+                              (json_int_t)status.read_again, "waiting", (json_int_t)status.waiting,
+                              "headers", true, "unready", unready(&status)));
+}
+
+static void get_metrics(void *context, struct http_request *request)
+{
+    const struct program *program = context;
+    const struct feeder_status status = feeder_get_status(program->feeder);
+    const struct metric figures[] = {
+        {"ready", "gauge", unready(&status) == NULL, "1 when /readyz says 200."},
+        {"last_preblock", "gauge", (double)status.last,
+         "Pre-block up to which all pages are or were on disk."},
+        {"applied_preblock", "gauge", (double)status.applied,
+         "Pre-block that the rollup has applied for good."},
+        {"disk_bytes", "gauge", (double)status.bytes, "Room that pages take at most."},
+        {"requests_waiting", "gauge", status.waiting, "Requests for pages that are not here yet."},
+        {"pages_served_total", "counter", (double)status.served, "Pages given to who asked."},
+        {"preblocks_read_again_total", "counter", (double)status.read_again,
+         "Pre-blocks read again for pages of before."},
+    };
+    char *text = NULL;
+    size_t len = 0;
+    FILE *out = open_memstream(&text, &len);
+
+    CHECK(out != NULL);
+    metrics_write(out, "dsn_feeder_", figures, sizeof figures / sizeof figures[0]);
+    metrics_write_process(out, program->settings.pages_dir);
+    CHECK(fclose(out) == 0);
+    http_reply(request, 200, METRICS_TYPE, text);
+    free(text);
+}
+
+static void get_healthz(void *context, struct http_request *request)
+{
+    (void)context;
+    http_reply(request, 200, "text/plain", "ok");
+}
+
+static void get_readyz(void *context, struct http_request *request)
+{
+    const struct program *program = context;
+    const struct feeder_status status = feeder_get_status(program->feeder);
+
+    if (unready(&status) == NULL)
+        http_reply(request, 200, "text/plain", "ok");
+    else
+        http_fail(request, 503, "unready", "%s", unready(&status));
+}
+
+static const struct http_route routes[] = {
+    {"GET", "/status", get_status, 0},   {"GET", "/metrics", get_metrics, 0},
+    {"GET", "/healthz", get_healthz, 0}, {"GET", "/readyz", get_readyz, 0},
+    {"GET", "/*", get_page, 0},
+};
+
+/* ---- life ------------------------------------------------------------------------------------ */
+
+static enum status open_consensus(struct program *program, struct error_line *error)
+{
+    const struct settings *settings = &program->settings;
+    const struct members_options options = {
+        .primaries = &settings->primary_node_url,
+        .network = &program->network,
+        .contents_only = true,
+        .access = &program->access,
+    };
+    const bool tls = client_access_any_tls(&settings->primary_node_url) ||
+                     client_access_any_tls(&settings->peer_url) ||
+                     strncmp(settings->rollup_node_url, "https://", 8) == 0;
+
+    enum status status = network_load(&program->network, settings->committee, error);
+    if (status != OK) return ERR_CONFIG;
+    status = client_access_load(&program->access, tls, settings->tls_ca, "--token-file",
+                                settings->token_file, error);
+    if (status != OK) return status;
+    return consensus_client_open(&program->consensus, program->base, &options, error);
+}
+
+static enum status open_feeder(struct program *program, struct error_line *error)
+{
+    const struct settings *settings = &program->settings;
+    struct address node;
+    struct feeder_options options = {
+        .consensus = program->consensus,
+        .lineage = program->network.lineage,
+        .pages_directory = settings->pages_dir,
+        .data_directory = settings->data_dir,
+        .roots = program->access.roots,
+        .keep_ms = settings->keep / 1000,
+        .bytes_max = settings->disk,
+    };
+    enum status status = OK;
+
+    if (settings->rollup_node_url[0] != '\0') {
+        options.node = &node;
+        status = address_read_flag(&node, &options.node_tls, "--rollup-node-url",
+                                   settings->rollup_node_url, error);
+    }
+    if (settings->peer_url.count > FEEDER_PEERS_MAX)
+        return error_line_set(error, ERR_CONFIG, "--peer-url: expected at most %u",
+                              FEEDER_PEERS_MAX);
+    for (size_t i = 0; i < settings->peer_url.count && status == OK; i++)
+        status = address_read_flag(&options.peers[i].address, &options.peers[i].tls, "--peer-url",
+                                   settings->peer_url.items[i], error);
+    options.peers_count = (uint32_t)settings->peer_url.count;
+    return status == OK ? feeder_open(&program->feeder, program->base, &options, error) : status;
+}
+
+static enum status open_program(struct program *program, struct error_line *error)
+{
+    const struct settings *settings = &program->settings;
+    const struct http_server_options options = {
+        .routes = routes,
+        .routes_count = sizeof routes / sizeof routes[0],
+        .context = program,
+        .base = program->base,
+    };
+    struct address address = {.port = (uint16_t)settings->rpc_port};
+
+    if (strlen(settings->rpc_addr) >= sizeof address.host)
+        return error_line_set(error, ERR_CONFIG, "--rpc-addr: too long");
+    memcpy(address.host, settings->rpc_addr, strlen(settings->rpc_addr) + 1);
+    enum status status = waiting_check_descriptors(error);
+    if (status == OK) status = open_consensus(program, error);
+    if (status == OK) status = open_feeder(program, error);
+    if (status != OK) return status;
+    return http_server_open(&program->server, &address, &options, error) == OK ? OK : ERR_IO;
+}
+
+static void run(struct program *program)
+{
+    log_info("feeder: pages on port %u", http_server_port(program->server));
+    supervisor_serve(program->base);
+    log_info("feeder: stopped");
+}
+
+int main(int argc, char **argv)
+{
+    static struct program program; /* large */
+    struct error_line error = {""};
+    int code = config_start(&program.settings, NULL, &program_info, argc, argv);
+
+    if (code != CONFIG_RUN) return code;
+    signal(SIGPIPE, SIG_IGN);
+    program.base = event_base_new();
+    CHECK(program.base != NULL);
+    const enum status status = open_program(&program, &error);
+    if (status == OK) {
+        run(&program);
+        code = EXIT_SUCCESS;
+    } else {
+        log_plain("dsn-feeder: %s", error.text);
+        code = status == ERR_CONFIG ? EXIT_USAGE : EXIT_FAILURE;
+    }
+    http_server_close(program.server);
+    feeder_close(program.feeder);
+    consensus_close(program.consensus);
+    client_access_clear(&program.access);
+    event_base_free(program.base);
+    config_free(&program.settings, &program_info);
+    return code;
+}

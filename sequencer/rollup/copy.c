@@ -1,0 +1,370 @@
+#include "sequencer/rollup/copy.h"
+
+#include <event2/buffer.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "common/http/http.h"
+#include "sequencer/rollup/json_items.h"
+
+/* Calls under way at once, and bounds of what is copied. */
+#define COPY_CALLS_MAX 4u
+#define COPY_TRIES_MAX 5u /* of one call: a copy of a thousand calls is not lost with one of them */
+#define COPY_PATHS_MAX DURABLE_NODES_MAX
+#define COPY_BYTES_MAX ((uint64_t)8 << 30)
+
+/* A node builds the whole reply for a table before it sends any of it, and may answer nothing else meanwhile. */
+#define TABLES_TIMEOUT_MS (15u * 60u * 1000u)
+#define VALUE_TIMEOUT_MS  10000u
+
+/* What is under the root of our kernel's storage (docs/rollup/storage.md); of others the first alone. */
+static const char *const roots[] = {
+    "/kernel", "/accepted",    "/index",   "/digest",   "/head",   "/pending",
+    "/pages",  "/authorities", "/epoch",   "/settings", "/state",  "/application",
+    "/run",    "/blocks",      "/counter", "/fault",    "/bridge", "/log",
+    "/forced", "/boot",        "/format",  "/mode",
+};
+
+/* Below these every name is a value without children. */
+static const char *const lists[] = {"/blocks", "/pending", "/authorities", "/log", "/forced"};
+
+/* A directory goes through SUBKEYS, VALUES and CHILDREN, in which it yields a task for each name that needs one. */
+enum stage { VALUE, SUBKEYS, VALUES, CHILDREN };
+
+struct task {
+    struct rollup_copy *copy;
+    struct task *next;
+    enum stage stage;
+    uint32_t tries;
+    struct http_call *call;
+    struct json_items items;
+    struct evbuffer *names; /* each ends with a zero byte */
+    size_t count;           /* of names */
+    bool has_value;
+    char path[ROLLUP_PATH_BYTES];
+};
+
+struct rollup_copy {
+    struct rollup_copy_options options;
+    struct durable *durable;
+    const char *prefix; /* of what the kernel keeps of the network */
+    struct task *waiting;
+    struct task *running[COPY_CALLS_MAX];
+    uint64_t paths;
+    uint64_t bytes;
+    char block[ROLLUP_HASH_BYTES];
+    char failure[256];
+};
+
+static void push_task(struct task *task)
+{
+    task->next = task->copy->waiting;
+    task->copy->waiting = task;
+}
+
+static void add_task(struct rollup_copy *copy, struct bytes path, enum stage stage)
+{
+    struct task *task = calloc(1, sizeof *task);
+
+    CHECK(task != NULL);
+    *task = (struct task){.copy = copy, .stage = stage, .names = evbuffer_new()};
+    CHECK(task->names != NULL);
+    snprintf(task->path, sizeof task->path, "%.*s", (int)path.len, (const char *)path.data);
+    push_task(task);
+}
+
+static void free_task(struct task *task)
+{
+    if (task == NULL) return;
+    http_call_cancel(task->call);
+    (void)json_items_end(&task->items);
+    evbuffer_free(task->names);
+    free(task);
+}
+
+static struct task *pop_task(struct rollup_copy *copy)
+{
+    struct task *task = copy->waiting;
+
+    if (task != NULL) copy->waiting = task->next;
+    return task;
+}
+
+static bool is_child_of(const char *path, const char *parent)
+{
+    return strncmp(path, parent, strlen(parent)) == 0 && strchr(path + strlen(parent), '/') == NULL;
+}
+
+static bool is_list(const struct rollup_copy *copy, const char *path)
+{
+    if (strncmp(path, copy->prefix, strlen(copy->prefix)) != 0) return false;
+    path += strlen(copy->prefix);
+    for (size_t i = 0; i < sizeof lists / sizeof lists[0]; i++) {
+        if (strcmp(path, lists[i]) == 0) return true;
+    }
+    return is_child_of(path, "/pages/") ||
+           (copy->options.kernel_state->count == 0 && is_child_of(path, "/state/app/"));
+}
+
+static bool has_value(const struct rollup_copy *copy, const char *path)
+{
+    return durable_has(copy->durable, durable_path(path)) % 2 == 1;
+}
+
+static bool child_path(char ret[ROLLUP_PATH_BYTES], const struct task *task, const char *name)
+{
+    if (name == NULL || strchr(name, '/') != NULL) return false;
+    const int len = snprintf(ret, ROLLUP_PATH_BYTES, "%s/%s", task->path, name);
+    return len < (int)ROLLUP_PATH_BYTES && durable_check_path(durable_path(ret)) == 0;
+}
+
+/* ---- replies --------------------------------------------------------------------------------- */
+
+static bool is_within_limits(struct rollup_copy *copy)
+{
+    if (copy->paths <= COPY_PATHS_MAX && copy->bytes <= COPY_BYTES_MAX) return true;
+    snprintf(copy->failure, sizeof copy->failure,
+             "the rollup's state has more than %u paths or %u GiB", COPY_PATHS_MAX,
+             (unsigned)(COPY_BYTES_MAX >> 30));
+    return false;
+}
+
+static bool take_value(struct rollup_copy *copy, const char *path, const json_t *json)
+{
+    const size_t capacity = json_string_length(json) / 2;
+    uint8_t *value = malloc(capacity + 1);
+    size_t len;
+
+    CHECK(value != NULL);
+    copy->bytes += strlen(path) + capacity;
+    const bool good = is_within_limits(copy) && rollup_read_hex(value, &len, capacity, json);
+    if (good) durable_set(copy->durable, durable_path(path), (struct bytes){value, len});
+    free(value);
+    return good;
+}
+
+static bool take_binding(void *context, const json_t *item)
+{
+    struct task *task = context;
+    char path[ROLLUP_PATH_BYTES];
+
+    return child_path(path, task, json_string_value(json_object_get(item, "key"))) &&
+           take_value(task->copy, path, json_object_get(item, "value")) &&
+           durable_list_size(task->copy->durable, durable_path(task->path)) <= task->count;
+}
+
+static bool take_subkey(void *context, const json_t *item)
+{
+    struct task *task = context;
+    const char *name = json_string_value(item);
+    char path[ROLLUP_PATH_BYTES];
+
+    if (name != NULL && name[0] == '\0' && !task->has_value) {
+        task->has_value = true;
+        return true;
+    }
+    if (name == NULL || !child_path(path, task, name)) return false;
+    CHECK(evbuffer_add(task->names, name, strlen(name) + 1) == 0);
+    task->count++;
+    task->copy->paths++;
+    return is_within_limits(task->copy);
+}
+
+static bool take_body(struct task *task, struct bytes body)
+{
+    json_t *json = json_loadb((const char *)body.data, body.len, JSON_DECODE_ANY, NULL);
+    const bool good = json_is_null(json) || take_value(task->copy, task->path, json);
+
+    json_decref(json);
+    return good;
+}
+
+static void next_stage(struct task *task)
+{
+    struct rollup_copy *copy = task->copy;
+
+    if (task->has_value && !has_value(copy, task->path))
+        add_task(copy, durable_path(task->path), VALUE);
+    if (task->count == 0 ||
+        (task->stage == VALUES && is_list(copy, task->path) &&
+         durable_list_size(copy->durable, durable_path(task->path)) == task->count)) {
+        free_task(task);
+        return;
+    }
+    /* Octez fails `values` for a directory that has a value itself. */
+    task->stage = task->stage == SUBKEYS && !task->has_value ? VALUES : CHILDREN;
+    task->tries = 0;
+    push_task(task);
+}
+
+static void advance(struct rollup_copy *copy);
+
+static void on_reply(void *context, const struct http_response *response)
+{
+    struct task *task = context;
+    struct rollup_copy *copy = task->copy;
+    const bool complete = json_items_end(&task->items);
+    const bool good = response->code == 200 &&
+                      (task->stage == VALUE ? take_body(task, response->body) : complete);
+
+    task->call = NULL;
+    for (size_t i = 0; i < COPY_CALLS_MAX; i++)
+        if (copy->running[i] == task) copy->running[i] = NULL;
+    if (!good && ++task->tries < COPY_TRIES_MAX) {
+        push_task(task);
+    } else if (good || (task->stage == VALUES && response->code >= 400)) {
+        next_stage(task); /* without `values`, each key takes a request */
+    } else {
+        char status[32];
+        snprintf(status, sizeof status, "HTTP status %d", response->code);
+        snprintf(copy->failure, sizeof copy->failure,
+                 "cannot read %.100s from the rollup node: %.100s", task->path,
+                 response->code == 0     ? response->failure
+                 : response->code == 200 ? "malformed reply"
+                                         : status);
+        free_task(task);
+    }
+    advance(copy);
+}
+
+static void on_chunk(void *context, const uint8_t *data, size_t len)
+{
+    struct task *task = context;
+
+    if (json_items_add(&task->items, (struct bytes){data, len})) return;
+    http_call_cancel(task->call);
+    on_reply(task, &(struct http_response){.code = 200});
+}
+
+/* ---- requests -------------------------------------------------------------------------------- */
+
+static void send_request(struct task *task)
+{
+    static const char *const routes[] = {
+        [VALUE] = "value", [SUBKEYS] = "subkeys", [VALUES] = "values"};
+    struct rollup_copy *copy = task->copy;
+    char path[ROLLUP_PATH_BYTES + ROLLUP_HASH_BYTES + 64];
+    const struct http_call_options options = {
+        .address = copy->options.node,
+        .tls = copy->options.tls,
+        .method = "GET",
+        .path = path,
+        .timeout_ms = copy->options.only != NULL ? VALUE_TIMEOUT_MS : TABLES_TIMEOUT_MS,
+        .response_bytes_max = JSON_ITEM_BYTES_MAX,
+        .on_chunk = task->stage == VALUE ? NULL : on_chunk,
+        .on_done = on_reply,
+        .context = task,
+    };
+
+    if (task->stage == SUBKEYS) { /* forget what an earlier try got */
+        evbuffer_drain(task->names, evbuffer_get_length(task->names));
+        copy->paths -= task->count;
+        task->count = 0;
+        task->has_value = false;
+    }
+    task->items = (struct json_items){.take = task->stage == SUBKEYS ? take_subkey : take_binding,
+                                      .context = task};
+    snprintf(path, sizeof path, "/global/block/%s/durable/wasm_2_0_0/%s?key=%s", copy->block,
+             routes[task->stage], task->path);
+    task->call = http_call_start(copy->options.base, &options);
+}
+
+static void add_child(struct task *parent, const char *name)
+{
+    struct rollup_copy *copy = parent->copy;
+    char path[ROLLUP_PATH_BYTES];
+
+    if (strcmp(parent->path, copy->prefix) == 0 && strcmp(name, "withdrawals") == 0)
+        return; /* all there ever were, and of no use here */
+    CHECK(child_path(path, parent, name));
+    if (!is_list(copy, parent->path))
+        add_task(copy, durable_path(path), SUBKEYS);
+    else if (!has_value(copy, path))
+        add_task(copy, durable_path(path), VALUE);
+}
+
+static struct task *next_request(struct rollup_copy *copy)
+{
+    while (copy->waiting != NULL && copy->waiting->stage == CHILDREN) {
+        char *name = evbuffer_readln(copy->waiting->names, NULL, EVBUFFER_EOL_NUL);
+        if (name == NULL)
+            free_task(pop_task(copy));
+        else
+            add_child(copy->waiting, name);
+        free(name);
+    }
+    return pop_task(copy);
+}
+
+/* False when no request is under way. */
+static bool send_requests(struct rollup_copy *copy)
+{
+    bool any = false;
+
+    for (size_t i = 0; i < COPY_CALLS_MAX; i++) {
+        if (copy->running[i] == NULL) {
+            copy->running[i] = next_request(copy);
+            if (copy->running[i] != NULL) send_request(copy->running[i]);
+        }
+        any |= copy->running[i] != NULL;
+    }
+    return any;
+}
+
+static void advance(struct rollup_copy *copy)
+{
+    if (copy->failure[0] != '\0')
+        copy->options.done(copy->options.context, NULL, copy->failure);
+    else if (!send_requests(copy))
+        copy->options.done(copy->options.context, durable_snapshot(copy->durable), NULL);
+    else
+        return;
+    rollup_copy_cancel(copy);
+}
+
+static void add_value(void *context, struct bytes path, struct bytes value)
+{
+    (void)value;
+    add_task(context, path, VALUE);
+}
+
+struct rollup_copy *rollup_copy_start(const struct rollup_copy_options *options)
+{
+    const struct config_list *paths = options->kernel_state;
+    struct rollup_copy *copy = calloc(1, sizeof *copy);
+
+    CHECK(copy != NULL);
+    CHECK(strlen(options->block) < sizeof copy->block);
+    copy->options = *options;
+    memcpy(copy->block, options->block, strlen(options->block) + 1);
+    copy->durable = durable_new();
+    copy->prefix = paths->count > 0 ? paths->items[0] : "";
+    if (options->only != NULL) {
+        durable_compare(NULL, options->only,
+                        &(struct durable_diff){.set = add_value, .context = copy});
+    } else {
+        for (size_t i = 0; i < (paths->count > 0 ? 1 : sizeof roots / sizeof roots[0]); i++)
+            add_task(copy, durable_path(roots[i]), SUBKEYS);
+        for (size_t i = 0; i < paths->count; i++) {
+            if (durable_check_path(durable_path(paths->items[i])) == 0)
+                add_task(copy, durable_path(paths->items[i]), SUBKEYS);
+            else
+                snprintf(copy->failure, sizeof copy->failure,
+                         "--kernel-state: %.100s: expected a path of durable storage",
+                         paths->items[i]);
+        }
+    }
+    CHECK(send_requests(copy));
+    return copy;
+}
+
+void rollup_copy_cancel(struct rollup_copy *copy)
+{
+    if (copy == NULL) return;
+    for (size_t i = 0; i < COPY_CALLS_MAX; i++)
+        free_task(copy->running[i]);
+    while (copy->waiting != NULL)
+        free_task(pop_task(copy));
+    durable_close(copy->durable);
+    free(copy);
+}

@@ -1,0 +1,59 @@
+#include "sequencer/rollup/json_items.h"
+
+#include <stdlib.h>
+
+static bool end_item(struct json_items *items, bool is_last)
+{
+    if (is_last) items->stage = JSON_ITEMS_AFTER;
+    if (items->len == 0) return is_last && !items->any;
+    json_t *item = json_loadb(items->text, items->len, JSON_DECODE_ANY, NULL);
+    const bool taken = item != NULL && items->take(items->context, item);
+
+    json_decref(item);
+    items->len = 0;
+    items->any = true;
+    return taken;
+}
+
+static bool add_byte(struct json_items *items, char byte)
+{
+    if (items->len == 0 && (byte == ' ' || byte == '\n' || byte == '\r' || byte == '\t'))
+        return true;
+    if (items->stage == JSON_ITEMS_BEFORE) {
+        items->stage = JSON_ITEMS_INSIDE;
+        return byte == '[';
+    }
+    if (items->stage == JSON_ITEMS_AFTER || items->len == JSON_ITEM_BYTES_MAX) return false;
+    if (items->in_string) {
+        items->in_string = items->escaped || byte != '"';
+        items->escaped = !items->escaped && byte == '\\';
+    } else if (items->depth == 0 && (byte == ',' || byte == ']')) {
+        return end_item(items, byte == ']');
+    } else {
+        items->in_string = byte == '"';
+        if (byte == '[' || byte == '{') items->depth++;
+        if ((byte == ']' || byte == '}') && items->depth > 0) items->depth--;
+    }
+    if (items->len == items->capacity) {
+        items->capacity = 2 * items->capacity + 256;
+        char *text = realloc(items->text, items->capacity);
+        CHECK(text != NULL);
+        items->text = text;
+    }
+    items->text[items->len++] = byte;
+    return true;
+}
+
+bool json_items_add(struct json_items *items, struct bytes chunk)
+{
+    for (size_t i = 0; i < chunk.len && items->stage != JSON_ITEMS_FAILED; i++)
+        if (!add_byte(items, (char)chunk.data[i])) items->stage = JSON_ITEMS_FAILED;
+    return items->stage != JSON_ITEMS_FAILED;
+}
+
+bool json_items_end(struct json_items *items)
+{
+    free(items->text);
+    items->text = NULL;
+    return items->stage == JSON_ITEMS_AFTER;
+}

@@ -1,0 +1,176 @@
+#include "sequencer/rollup/monitor.h"
+
+#include <event2/event.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "sequencer/rollup/state.h"
+
+static const struct timeval period = {.tv_sec = 3};
+
+struct rollup_monitor {
+    struct rollup_client *client;
+    const char *prefix;
+    struct rollup_health *health;
+    struct event *timer;
+    uint32_t requests; /* in progress */
+
+    int32_t published;      /* inbox level of the last commitment of the node's operator; 0: none */
+    int32_t cemented;       /* 0: unknown */
+    uint32_t settings_from; /* 0: no settings are pending */
+    struct announcement upgrade;
+    bool upgrade_is_pending;
+    uint64_t upgrade_running; /* number of the last announcement whose kernel was seen running */
+};
+
+/* True if the request was answered. */
+static bool request_ended(struct rollup_monitor *monitor, const char *failure)
+{
+    monitor->requests--;
+    return failure == NULL;
+}
+
+static void get(struct rollup_monitor *monitor, rollup_done *done, const char *path)
+{
+    monitor->requests++;
+    rollup_get(monitor->client, done, monitor, "%s", path);
+}
+
+static void get_value(struct rollup_monitor *monitor,
+                      rollup_done *done,
+                      const char *prefix,
+                      const char *key)
+{
+    char path[ROLLUP_PATH_BYTES];
+
+    (void)snprintf(path, sizeof path, "%s%s", prefix, key);
+    monitor->requests++;
+    rollup_get_value(monitor->client, done, monitor, "head", path);
+}
+
+static void on_health(void *context, const json_t *json, const char *failure)
+{
+    struct rollup_monitor *monitor = context;
+
+    if (request_ended(monitor, failure)) *monitor->health = rollup_health_read(json);
+}
+
+static void on_published(void *context, const json_t *json, const char *failure)
+{
+    struct rollup_monitor *monitor = context;
+    const json_t *level = json_object_get(json_object_get(json, "commitment"), "inbox_level");
+
+    if (request_ended(monitor, failure) && !rollup_read_level(&monitor->published, level))
+        monitor->published = 0;
+}
+
+static void on_cemented(void *context, const json_t *json, const char *failure)
+{
+    struct rollup_monitor *monitor = context;
+
+    if (request_ended(monitor, failure) && !rollup_read_level(&monitor->cemented, json))
+        monitor->cemented = 0;
+}
+
+static void on_settings(void *context, const json_t *json, const char *failure)
+{
+    struct rollup_monitor *monitor = context;
+    uint8_t value[sizeof(uint32_t) + SETTINGS_BYTES_MAX];
+    size_t len = 0;
+
+    if (!request_ended(monitor, failure)) return;
+    if (!rollup_read_hex(value, &len, sizeof value, json)) len = 0;
+    struct reader reader = reader_make(value, len);
+    monitor->settings_from = reader_u32(&reader);
+}
+
+static void on_kernel(void *context, const json_t *json, const char *failure)
+{
+    struct rollup_monitor *monitor = context;
+    struct digest root = {{0}};
+    size_t len = 0;
+
+    if (!request_ended(monitor, failure)) {
+        monitor->upgrade_is_pending = true;
+        return;
+    }
+    uint8_t *kernel = malloc(UPGRADE_BYTES_MAX);
+    CHECK(kernel != NULL);
+    if (rollup_read_hex(kernel, &len, UPGRADE_BYTES_MAX, json) && len > 0)
+        page_tree(&root, kernel, len, NULL, NULL);
+    free(kernel);
+    monitor->upgrade_is_pending = !digest_equal(&root, &monitor->upgrade.root);
+    if (!monitor->upgrade_is_pending) monitor->upgrade_running = monitor->upgrade.number;
+}
+
+/* /upgrade remains after the activation. Once its notice period is over, only the running kernel shows whether it is pending. */
+static void on_upgrade(void *context, const json_t *json, const char *failure)
+{
+    struct rollup_monitor *monitor = context;
+    struct announcement *upgrade = &monitor->upgrade;
+    size_t len = 0;
+
+    if (!request_ended(monitor, failure)) return;
+    if (!rollup_read_hex((uint8_t *)upgrade, &len, sizeof *upgrade, json) ||
+        len != sizeof *upgrade || digest_is_zero(&upgrade->root) ||
+        upgrade->number == monitor->upgrade_running)
+        monitor->upgrade_is_pending = false;
+    else if (upgrade->from > 0)
+        monitor->upgrade_is_pending = true;
+    else
+        get_value(monitor, on_kernel, "", "/kernel/boot.wasm");
+}
+
+static void on_timer(evutil_socket_t fd, short what, void *context)
+{
+    struct rollup_monitor *monitor = context;
+
+    (void)fd;
+    (void)what;
+    if (monitor->requests > 0 || !rollup_client_is_up(monitor->client)) return;
+    get(monitor, on_health, "/health");
+    get(monitor, on_published, "/local/last_published_commitment");
+    /* /global/last_cemented_commitment is missing before Octez 25, and may be null after a snapshot import. */
+    get(monitor, on_cemented, "/global/block/cemented/level");
+    get_value(monitor, on_settings, monitor->prefix, "/settings/next");
+    get_value(monitor, on_upgrade, monitor->prefix, "/upgrade");
+}
+
+struct rollup_monitor *rollup_monitor_open(struct event_base *base,
+                                           struct rollup_client *client,
+                                           const char *prefix,
+                                           struct rollup_health *health)
+{
+    struct rollup_monitor *monitor = calloc(1, sizeof *monitor);
+
+    CHECK(monitor != NULL);
+    *monitor = (struct rollup_monitor){.client = client, .prefix = prefix, .health = health};
+    monitor->timer = event_new(base, -1, EV_PERSIST, on_timer, monitor);
+    CHECK(monitor->timer != NULL);
+    event_add(monitor->timer, &period);
+    return monitor;
+}
+
+void rollup_monitor_close(struct rollup_monitor *monitor)
+{
+    event_free(monitor->timer);
+    free(monitor);
+}
+
+static double levels_between(bool exists, uint64_t from, uint64_t to)
+{
+    return exists ? (double)u64_minus(to, from) : -1;
+}
+
+struct rollup_monitor_figures rollup_monitor_figures(const struct rollup_monitor *monitor,
+                                                     int32_t level)
+{
+    const uint64_t now = (uint64_t)level + (uint64_t)monitor->health->blocks_late;
+
+    return (struct rollup_monitor_figures){
+        .published_age = levels_between(monitor->published > 0, (uint64_t)monitor->published, now),
+        .cemented_age = levels_between(monitor->cemented > 0, (uint64_t)monitor->cemented, now),
+        .settings_wait = levels_between(monitor->settings_from > 0, now, monitor->settings_from),
+        .upgrade_wait = levels_between(monitor->upgrade_is_pending, now, monitor->upgrade.from),
+    };
+}

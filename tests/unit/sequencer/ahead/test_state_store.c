@@ -1,0 +1,238 @@
+/* Goal: the store returns exactly a state that was saved, or none. Method: random histories with reopening; the golden records in
+ * both directions; records lost or changed behind the store's back; a write-ahead log cut at many lengths. */
+#include "tests/unit/unit.h"
+
+#include <glob.h>
+#include <rocksdb/c.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "rollup-kernel/host/host.h"
+#include "sequencer/ahead/state_store.h"
+#include "tests/kernel/chain.h"
+
+#define GOLDEN_RECORDS 8
+
+static const char *golden_path;
+static char directory[] = "state-store-XXXXXX";
+static struct state_store *store;
+static struct saved_state saved;
+static struct error_line error;
+
+static void save(const struct saved_state *state)
+{
+    assert_int_equal(state_store_save(store, &saved, state, &error), OK);
+    saved_state_clear(&saved);
+    saved = *state;
+    if (state->view != NULL) saved.view = durable_snapshot(state->view);
+    if (state->base != NULL) saved.base = durable_snapshot(state->base);
+}
+
+static void release(void)
+{
+    saved_state_clear(&saved);
+    state_store_close(store);
+    store = state_store_new(directory);
+}
+
+static enum status reload(void)
+{
+    release();
+    const enum status status = state_store_load(store, &saved, &error);
+    assert_true(status == OK || saved.view == NULL);
+    return status;
+}
+
+static void assert_same_tree(const struct durable *a, const struct durable *b)
+{
+    struct digest hashes[2] = {0};
+
+    if (a != NULL) durable_hash(&hashes[0], a, durable_path(""));
+    if (b != NULL) durable_hash(&hashes[1], b, durable_path(""));
+    assert_memory_equal(&hashes[0], &hashes[1], sizeof hashes[0]);
+}
+
+static void assert_loads(const struct saved_state *state)
+{
+    assert_int_equal(reload(), OK);
+    assert_memory_equal(&saved.identity, &state->identity, sizeof saved.identity);
+    assert_same_tree(saved.view, state->view);
+    assert_same_tree(saved.base, state->base);
+}
+
+static void change(struct durable *tree, uint64_t *random)
+{
+    for (int i = 0; i < 30; i++) {
+        const uint32_t key = random_below(random, 200), what = random_below(random, 4);
+        char path[32];
+
+        (void)snprintf(path, sizeof path, "/%u/%u", key % 4, key);
+        if (key < 8) path[2] = '\0';
+        if (what == 3)
+            durable_delete(tree, durable_path(path));
+        else
+            durable_set(tree, durable_path(path), (struct bytes){(const uint8_t *)"ab", what});
+    }
+}
+
+static void test_random_histories(void **unused)
+{
+    struct saved_state state = {.view = durable_new()};
+    uint64_t random = 3;
+
+    (void)unused;
+    for (int round = 1; round <= 120; round++) {
+        const uint32_t what = random_below(&random, 8);
+        if (what < 3) {
+            durable_close(state.base);
+            state.base = what == 0 ? NULL : durable_snapshot(state.view);
+        }
+        if (what % 2 == 0 && state.base != NULL) change(state.base, &random);
+        if (what != 1) change(state.view, &random);
+        save(&state);
+        if (round % 5 == 0) assert_loads(&state);
+    }
+    saved_state_clear(&state);
+    save(&state);
+    assert_loads(&state);
+}
+
+static struct saved_state golden_state(void)
+{
+    struct saved_state state = {.view = durable_new()};
+
+    memset(&state.identity.network, 0x11, sizeof state.identity.network);
+    memset(state.identity.rollup, 0x22, sizeof state.identity.rollup);
+    durable_set_number(state.view, durable_path("/index"), 6);
+    durable_set(state.view, durable_path("/state/empty"), durable_path(""));
+    durable_set(state.view, durable_path("/state/old"), durable_path("old"));
+    durable_set(state.view, durable_path("/state"), durable_path("same"));
+    state.base = durable_snapshot(state.view);
+    durable_set_number(state.view, durable_path("/index"), 7);
+    durable_delete(state.view, durable_path("/state/old"));
+    durable_set(state.view, durable_path("/state/new"), durable_path("new"));
+    return state;
+}
+
+/* Compares the database with the golden file, or fills it from there. Record `damaged` is left out, or with `byte` >= 0 changed. */
+static void use_golden(bool fill, int damaged, int byte)
+{
+    rocksdb_options_t *options = rocksdb_options_create();
+    rocksdb_writeoptions_t *writes = rocksdb_writeoptions_create();
+    rocksdb_readoptions_t *reads = rocksdb_readoptions_create();
+    FILE *file = fopen(golden_path, "r");
+    char *reason = NULL, key[64], hex[256], value[128];
+    int count = 0;
+
+    if (fill) save(&(struct saved_state){0});
+    release();
+    rocksdb_options_set_create_if_missing(options, 1);
+    rocksdb_t *db = rocksdb_open(options, directory, &reason);
+    assert_true(file != NULL && db != NULL);
+    for (; fscanf(file, "%63s %255s", key, hex) == 2; count++) {
+        size_t len = strlen(hex) / 2 - 1, stored_len;
+        for (size_t i = 0; i < len; i++)
+            value[i] = (char)strtol((char[]){hex[2 + 2 * i], hex[3 + 2 * i], 0}, NULL, 16);
+        if (count == damaged && byte < 0) continue;
+        if (count == damaged) value[byte] = 0x7f;
+        if (fill) rocksdb_put(db, writes, key, strlen(key), value, len, &reason);
+        char *stored = rocksdb_get(db, reads, key, strlen(key), &stored_len, &reason);
+        assert_true(stored != NULL && stored_len == len);
+        assert_memory_equal(stored, value, len);
+        rocksdb_free(stored);
+    }
+    assert_int_equal(count, GOLDEN_RECORDS);
+    (void)fclose(file);
+    rocksdb_close(db);
+    rocksdb_readoptions_destroy(reads);
+    rocksdb_writeoptions_destroy(writes);
+    rocksdb_options_destroy(options);
+}
+
+static void test_golden(void **unused)
+{
+    struct saved_state state = golden_state();
+
+    (void)unused;
+    save(&state);
+    use_golden(false, -1, 0);
+    use_golden(true, -1, 0);
+    assert_loads(&state);
+    saved_state_clear(&state);
+}
+
+static void test_damage(void **unused)
+{
+    (void)unused;
+    for (int record = 0; record < GOLDEN_RECORDS; record++) {
+        use_golden(true, record, -1);
+        assert_int_equal(reload(), record == 0 ? OK : ERR_CORRUPT);
+        assert_null(saved.view);
+    }
+    use_golden(true, 1, 0);
+    assert_int_equal(reload(), ERR_CORRUPT);
+    use_golden(true, 0, 8);
+    assert_int_equal(reload(), ERR_VERSION);
+    assert_non_null(strstr(error.text, "format version 127, expected 1"));
+}
+
+static void test_a_torn_save_leaves_the_one_before(void **unused)
+{
+    struct saved_state first = golden_state(), second = golden_state();
+    uint64_t random = 5;
+    char pattern[64];
+    struct stat status;
+    glob_t logs;
+
+    (void)unused;
+    change(second.view, &random);
+    (void)snprintf(pattern, sizeof pattern, "%s/*.log", directory);
+    for (off_t lost = 1; lost < 300; lost += 59) {
+        release();
+        save(&first);
+        save(&second);
+        release();
+        assert_int_equal(glob(pattern, 0, NULL, &logs), 0);
+        assert_int_equal(stat(logs.gl_pathv[0], &status), 0);
+        assert_int_equal(truncate(logs.gl_pathv[0], status.st_size - lost), 0);
+        globfree(&logs);
+        assert_loads(&first);
+    }
+    saved_state_clear(&first);
+    saved_state_clear(&second);
+}
+
+static void test_a_store_in_use_is_left_alone(void **unused)
+{
+    struct saved_state state = golden_state(), none;
+    struct state_store *second = state_store_new(directory);
+
+    (void)unused;
+    save(&state);
+    assert_int_equal(state_store_load(second, &none, &error), ERR_IO);
+    assert_int_equal(state_store_save(second, &none, &none, &error), ERR_IO);
+    state_store_close(second);
+    assert_loads(&state);
+    saved_state_clear(&state);
+}
+
+int main(int argc, char **argv)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_random_histories),
+        cmocka_unit_test(test_golden),
+        cmocka_unit_test(test_damage),
+        cmocka_unit_test(test_a_torn_save_leaves_the_one_before),
+        cmocka_unit_test(test_a_store_in_use_is_left_alone),
+    };
+
+    CHECK(argc == 2 && mkdtemp(directory) != NULL);
+    golden_path = argv[1];
+    store = state_store_new(directory);
+    const int failed = cmocka_run_group_tests(tests, NULL, NULL);
+    save(&(struct saved_state){0});
+    state_store_close(store);
+    return failed;
+}

@@ -1,0 +1,187 @@
+/* Goal: a copy equals the node's storage, and a table takes two requests. Method: the HTTP client is replaced by a node that answers
+ * from a tree, in chunks that end anywhere, and that can refuse `values` or cut replies short. */
+#include "tests/unit/unit.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "common/http/http.h"
+#include "sequencer/rollup/copy.h"
+#include "sequencer/rollup/json_items.h"
+
+#define TABLE     "/state/app/accounts"
+#define CALLS_MAX 1024u
+
+static struct http_call {
+    struct http_call_options options;
+    char path[400];
+    bool open;
+} calls[CALLS_MAX];
+static size_t calls_count, table_calls;
+static struct durable *storage, *copied;
+static bool refuses_values;
+static uint32_t cuts; /* replies for the table that end early */
+
+struct http_call *http_call_start(struct event_base *base, const struct http_call_options *options)
+{
+    (void)base;
+    assert_true(calls_count < CALLS_MAX);
+    struct http_call *call = &calls[calls_count++];
+    *call = (struct http_call){.options = *options, .open = true};
+    (void)snprintf(call->path, sizeof call->path, "%s", options->path);
+    return call;
+}
+
+void http_call_cancel(struct http_call *call)
+{
+    if (call != NULL) call->open = false;
+}
+
+static void write_list(FILE *out, const char *key, bool values)
+{
+    const char *comma = "";
+    struct bytes name;
+    char path[400];
+
+    fputs("[ ", out);
+    for (size_t i = 0; durable_nth_key(&name, storage, durable_path(key), i); i++) {
+        assert_false(values && name.len == 0); /* Octez fails here */
+        (void)snprintf(path, sizeof path, "%s/%.*s", key, (int)name.len,
+                       name.len > 0 ? (const char *)name.data : "");
+        const unsigned long long value = durable_number(storage, durable_path(path));
+        if (values && value == 0) continue;
+        if (values)
+            fprintf(out, "%s{\"key\": \"%s\", \"value\": \"%016llx\"}", comma,
+                    path + strlen(key) + 1, value);
+        else
+            fprintf(out, "%s\"%s\"", comma, path + strlen(key) + 1);
+        comma = ",\n";
+    }
+    fputs("]\n", out);
+}
+
+static void answer(const struct http_call *call)
+{
+    const char *key = strchr(call->path, '=') + 1;
+    const bool values = strstr(call->path, "/values?") != NULL,
+               is_table = strstr(key, TABLE) != NULL;
+    const int code = values && refuses_values ? 403 : 200;
+    char *text;
+    size_t len;
+    FILE *out = open_memstream(&text, &len);
+
+    table_calls += is_table;
+    if (call->options.on_chunk == NULL)
+        fprintf(out, "\"%016llx\"", (unsigned long long)durable_number(storage, durable_path(key)));
+    else if (code == 200)
+        write_list(out, key, values);
+    (void)fclose(out);
+    if (is_table && cuts > 0) {
+        cuts--;
+        len /= 2;
+    }
+    for (size_t at = 0; call->options.on_chunk != NULL && at < len; at += 61)
+        call->options.on_chunk(call->options.context, (uint8_t *)text + at, u64_min(61, len - at));
+    call->options.on_done(call->options.context,
+                          &(struct http_response){code, {(uint8_t *)text, len}, NULL});
+    free(text);
+}
+
+static void on_done(void *context, struct durable *durable, const char *failure)
+{
+    (void)context;
+    assert_true((durable == NULL) == (failure != NULL));
+    copied = durable;
+}
+
+/* False when the copy fails. */
+static bool copy(uint32_t keys, const struct config_list *paths)
+{
+    struct digest expected, got;
+    char path[128];
+
+    storage = durable_new();
+    durable_set_number(storage, durable_path("/state/both"), 1);
+    durable_set_number(storage, durable_path("/state/both/below"), 2);
+    for (uint32_t i = 1; i <= keys; i++) {
+        (void)snprintf(path, sizeof path, TABLE "/%064x", i);
+        durable_set_number(storage, durable_path(path), i);
+    }
+    if (paths->count > 0) durable_set_number(storage, durable_path(TABLE "/a/b"), 3);
+    calls_count = table_calls = 0;
+    (void)rollup_copy_start(
+        &(struct rollup_copy_options){.block = "head", .kernel_state = paths, .done = on_done});
+    for (size_t i = 0; i < calls_count; i++)
+        if (calls[i].open) answer(&calls[i]);
+    durable_hash(&expected, storage, durable_path(""));
+    durable_close(storage);
+    if (copied == NULL) return false;
+    durable_hash(&got, copied, durable_path(""));
+    durable_close(copied);
+    copied = NULL;
+    assert_memory_equal(&expected, &got, sizeof got);
+    return true;
+}
+
+static const struct config_list own;
+
+static void test_a_large_table_takes_two_requests(void **unused)
+{
+    (void)unused;
+    assert_true(copy(510000, &own));
+    assert_int_equal(table_calls, 2);
+}
+
+static void test_other_kernels_and_faulty_nodes(void **unused)
+{
+    static char root[] = "/state";
+
+    (void)unused;
+    assert_true(copy(100, &(struct config_list){.count = 1, .items = {root}}));
+    cuts = 2;
+    assert_true(copy(100, &own));
+    assert_int_equal(table_calls, 4);
+    refuses_values = true;
+    assert_true(copy(100, &own));
+    cuts = 100;
+    assert_false(copy(100, &own));
+}
+
+static bool count_item(void *context, const json_t *item)
+{
+    (void)item;
+    ++*(int *)context;
+    return true;
+}
+
+static int count_items(const char *text)
+{
+    int count = 0;
+    struct json_items items = {.take = count_item, .context = &count};
+
+    (void)json_items_add(&items, durable_path(text));
+    return json_items_end(&items) ? count : -1;
+}
+
+static void test_array_syntax(void **unused)
+{
+    static const char *const bad[] = {"",      "null", "[",   "[1,]", "[,1]",
+                                      "[1 2]", "[1]]", "[{]", "[}]",  "[\"]"};
+
+    (void)unused;
+    assert_int_equal(count_items(" [ ]\n"), 0);
+    assert_int_equal(count_items("[\"],\\\"\", \"\\\\\", {\"a\": [1, 2]}]"), 3);
+    for (size_t i = 0; i < sizeof bad / sizeof bad[0]; i++)
+        assert_int_equal(count_items(bad[i]), -1);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_a_large_table_takes_two_requests),
+        cmocka_unit_test(test_other_kernels_and_faulty_nodes),
+        cmocka_unit_test(test_array_syntax),
+    };
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
