@@ -1,5 +1,6 @@
 /* What programs need to talk to a Tezos node or a rollup node.
  *
+ *   rpc.h      requests, and the reader of durable values
  *   answer.h   parsers of a rollup node's answers
  *   health.h   the parser of its /health
  *   base58.h   addresses and hashes as text */
@@ -9,5 +10,6 @@
 #include "common/tezos/answer.h"
 #include "common/tezos/base58.h"
 #include "common/tezos/health.h"
+#include "common/tezos/rpc.h"
 
 #endif
