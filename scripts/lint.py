@@ -53,7 +53,7 @@ ROOMS = [
     ("programs", "rollup-kernel/kernel", "config.h", "agreed rollup-kernel/application"),
     ("programs", "rollup-kernel/host", "host.h", "agreed shared rollup-kernel/kernel"),
     ("programs", "rollup-kernel/node", "local_rollup.h", "agreed shared rollup-kernel/kernel rollup-kernel/host"),
-    ("programs", "consensus/tools", "-", "agreed shared proto/client proto/members consensus/signer observer/archive rollup-kernel/host rollup-kernel/node"),
+    ("programs", "consensus/tools", "-", "agreed shared proto/client proto/members consensus/signer observer/archive rollup-kernel/host"),
     ("programs", "observer", "-", "agreed shared proto/members consensus/api observer/archive"),
     ("programs", "clients/c", "dsn.h", "agreed shared proto/client"),
     ("programs", "sequencer", "-", "agreed shared proto/members rollup-kernel/host rollup-kernel/node"),

@@ -5,6 +5,11 @@
 
 #include "common/format/format.h"
 
+/* Limits that both versions of the contract enforce. */
+#define BRIDGE_MUTEZ_MIN             1000000u
+#define BRIDGE_RECEIVER_BYTES_MAX    256u
+#define BRIDGE_TRANSACTION_BYTES_MAX 4000u
+
 /* `Ticket`, as reader_u16 has it. A length u32 BE, four arguments and an empty annotation follow. */
 #define BRIDGE_TICKET 0x9d09u
 

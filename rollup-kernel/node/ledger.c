@@ -282,8 +282,8 @@ const char *ledger_deposit_with_refund(struct ledger *ledger,
     if (!ledger->options.is_version_2 &&
         (refund[0] != 0 || memcmp(refund + 1, source, L1_ACCOUNT_BYTES) != 0))
         return "a refund address needs --bridge-version 2";
-    if (receiver.len > LEDGER_RECEIVER_BYTES_MAX) return "a receiver has at most 256 bytes";
-    if (mutez < LEDGER_MUTEZ_MIN) return "a deposit is at least 1 tez";
+    if (receiver.len > BRIDGE_RECEIVER_BYTES_MAX) return "a receiver has at most 256 bytes";
+    if (mutez < BRIDGE_MUTEZ_MIN) return "a deposit is at least 1 tez";
     if (mutez > 1ull << 50) return "there are not so many tez";
     return forward(ledger, source, receiver, mutez, refund);
 }
@@ -292,7 +292,7 @@ const char *ledger_force(struct ledger *ledger,
                          const uint8_t source[L1_ACCOUNT_BYTES],
                          struct bytes transaction)
 {
-    if (transaction.len == 0 || transaction.len > LEDGER_TRANSACTION_BYTES_MAX)
+    if (transaction.len == 0 || transaction.len > BRIDGE_TRANSACTION_BYTES_MAX)
         return "a transaction has 1 to 4000 bytes";
     return forward(ledger, source, transaction, 0, NULL);
 }

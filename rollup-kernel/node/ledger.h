@@ -8,11 +8,6 @@
 
 #include "rollup-kernel/node/rollup_store.h"
 
-/* The contract's. */
-#define LEDGER_MUTEZ_MIN             1000000u
-#define LEDGER_RECEIVER_BYTES_MAX    256u
-#define LEDGER_TRANSACTION_BYTES_MAX 4000u
-
 /* Operations that wait or are not final, and of one block. */
 #define LEDGER_OPERATIONS_MAX 20000u
 #define LEDGER_BLOCK_MAX      2000u

@@ -10,7 +10,7 @@
 #include "consensus/tools/dsn.h"
 #include "consensus/tools/rollup/ask.h"
 #include "consensus/tools/rollup/bridge_execute.h"
-#include "rollup-kernel/node/local_rollup.h"
+#include "rollup-kernel/host/host.h"
 
 /* Three days before a message expires. */
 #define WARNING_LEVELS 43200
@@ -259,7 +259,7 @@ static void send_in(struct session *session,
                     const char *text)
 {
     const char *hex = text_hex_digits(text);
-    uint8_t data[LEDGER_TRANSACTION_BYTES_MAX];
+    uint8_t data[BRIDGE_TRANSACTION_BYTES_MAX];
 
     require(session,
             strlen(hex) <= 2 * sizeof data && hex_decode(data, strlen(hex) / 2, hex, strlen(hex)),
@@ -322,7 +322,7 @@ static void deposit(struct session *session, const char *const *arguments)
 {
     const uint64_t mutez = mutez_of(arguments[0]);
 
-    require(session, mutez >= LEDGER_MUTEZ_MIN, ERR_CONFIG,
+    require(session, mutez >= BRIDGE_MUTEZ_MIN, ERR_CONFIG,
             "TEZ: expected 1 or more, with at most six places, as in 2.5");
     warn_of_changes(session);
     send_in(session, "deposit", mutez, arguments[1]);
@@ -336,7 +336,7 @@ static void force(struct session *session, const char *const *arguments)
     if (session->settings.sign_key[0] != '\0')
         session->status =
             dsn_sign_call(&hex, session->settings.sign_key, session->address, hex, &session->error);
-    send_in(session, "force", LEDGER_MUTEZ_MIN, hex);
+    send_in(session, "force", BRIDGE_MUTEZ_MIN, hex);
     if (session->status == OK)
         printf("applied within %" PRIu64 " levels\n", 2 * (uint64_t)session->bridge.timeout + 1);
 }
