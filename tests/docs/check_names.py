@@ -197,6 +197,15 @@ def tests(page: str, least: int) -> None:
             findings.append(f"{page}: {path} has no {name}")
 
 
+def sizes() -> None:
+    """A page has about 15 KB of prose at most. The runbook is read one alert at a time, and alerts link to it."""
+    for page in PAGES:
+        text = re.sub(r"```.*?```|\]\([^)]*\)", "", read(page), flags=re.DOTALL)
+        size = sum(len(line) for line in text.splitlines() if not line.startswith(("|", "    ")))
+        if size > 15_000 and page.name != "runbook.md":
+            findings.append(f"{page.relative_to(ROOT)}: {size} bytes of prose; split the page by topic")
+
+
 def columns():
     for page in PAGES:
         fenced = False
@@ -217,6 +226,7 @@ picture()
 ways()
 tests("docs/development/guarantees.md", 40)
 tests("docs/development/known-failures.md", 30)
+sizes()
 columns()
 print("\n".join(findings) or f"docs_names: {len(PAGES)} pages, nothing to say")
 sys.exit(1 if findings else 0)
