@@ -16,8 +16,7 @@ ARGS ?=
 .PHONY: bench-state bench-epochs operations programs test-arm64
 
 help: ## this list
-	@grep -hE '^[a-z0-9-]+:.*##' $(MAKEFILE_LIST) | sed -E 's/^([a-z0-9-]+):.*## /\1\t/' | \
-		awk -F'\t' '{ printf "  make %-15s %s\n", $$1, $$2 }'
+	@awk -f scripts/make_help.awk Makefile
 
 setup: ## install missing Debian packages (root or sudo)
 	@./scripts/setup.sh

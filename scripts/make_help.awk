@@ -1,0 +1,30 @@
+# `make help`: lists the targets that have a "## description", in groups and wrapped at 100 columns.
+
+function group_of(target) {
+    if (target ~ /^(help|setup|programs|build|install|deb|clean)$/) return 1
+    if (target ~ /^(demo|run-|kill-)/) return 2
+    if (target ~ /^(test|lint|format)/) return 3
+    if (target ~ /^(bench|kernel-cost)/) return 4
+    return 5
+}
+
+/^[a-z0-9-]+:.*## / {
+    target = substr($0, 1, index($0, ":") - 1)
+    group = group_of(target)
+    count = split(substr($0, index($0, "## ") + 3), words, " ")
+    line = sprintf("  make %-15s", target)
+    for (i = 1; i <= count; i++) {
+        if (length(line " " words[i]) > 100) {
+            text[group] = text[group] line "\n"
+            line = sprintf("%22s", "")
+        }
+        line = line " " words[i]
+    }
+    text[group] = text[group] line "\n"
+}
+
+END {
+    count = split("building,running,testing,benchmarks,longer tests", headings, ",")
+    for (i = 1; i <= count; i++) printf "%s:\n%s\n", headings[i], text[i]
+    print "Variables in parentheses are optional. See docs/development/make-targets.md."
+}
