@@ -72,10 +72,10 @@ void metrics_write_process(FILE *out, const char *directory)
     const struct metric metrics[] = {
         {"process_start_time_seconds", "gauge", started, "When the program started, since 1970."},
         {"process_cpu_seconds_total", "counter", (double)used.tv_sec + (double)used.tv_nsec / 1e9,
-         "Processor time."},
+         "CPU time."},
         {"process_resident_memory_bytes", "gauge", resident_bytes(), "Memory in use."},
         {"process_open_fds", "gauge", open_files(), "Files and connections that are open."},
-        {"process_max_fds", "gauge", (double)files.rlim_cur, "How many may be."},
+        {"process_max_fds", "gauge", (double)files.rlim_cur, "Limit on open file descriptors."},
     };
 
     metrics_head(out, "dsn_build_info", "gauge", "Always 1; the labels say what runs here.");
@@ -84,6 +84,6 @@ void metrics_write_process(FILE *out, const char *directory)
     if (directory == NULL) return;
     const struct metric room = {"dsn_disk_free_bytes", "gauge",
                                 (double)metrics_disk_free(directory),
-                                "Room on the data directory's file system."};
+                                "Free space on the data directory's file system."};
     metrics_write(out, "", &room, 1);
 }

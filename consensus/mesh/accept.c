@@ -97,7 +97,7 @@ static void make_place(struct mesh *mesh)
     }
     CHECK(count == MESH_PENDING_MAX);
     mesh_connection_kill(all[mesh_most_crowding(addresses, count)],
-                         "too many strangers, most of them from there");
+                         "too many unauthenticated connections, most from this address");
 }
 
 void mesh_accept(struct mesh *mesh,

@@ -62,8 +62,8 @@ struct flags {
 
 PROGRAM(update,
         0,
-        "Asks the members for the handovers since committee.json, checks them, keeps them beside "
-        "it, and\nshows the present committee.",
+        "Fetches and verifies the handovers (signed committee changes) since committee.json, saves "
+        "them in committee.json.handovers, and shows the current committee.",
         COMMITTEE);
 PROGRAM(
     next,

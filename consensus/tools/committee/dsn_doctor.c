@@ -269,7 +269,7 @@ static void check_disk(struct doctor *doctor)
         good("disk", "a synced write takes %.1f ms, and up to %.1f ms",
              (double)speed.median_us / 1000, (double)speed.longest_us / 1000);
     if (free_bytes < FREE_BYTES_MIN)
-        wrong(doctor, "space", "make room, or bound what is kept: --retain, --retain-bytes",
+        wrong(doctor, "space", "free some space, or set --retain or --retain-bytes",
               "%.1f GB are free in %s", (double)free_bytes / 1e9, directory);
     else
         good("space", "%.0f GB are free", (double)free_bytes / 1e9);
@@ -324,7 +324,7 @@ static void check_clock(struct doctor *doctor)
     else if (machine_keeps_clock())
         good("clock", "kept by NTP");
     else
-        wrong(doctor, "clock", remedy, "nothing keeps it, and no member says what time it is");
+        wrong(doctor, "clock", remedy, "it is not synchronized, and no member reports its time");
 }
 
 /* ---- ports ----------------------------------------------------------------------------------- */

@@ -224,8 +224,8 @@ static enum status refuse_unseating(struct error_line *error)
 
     if (strstr(why.text, "--force") != NULL) return ERR_IO; /* the node has given its own advice */
     return error_line_set(error, ERR_IO,
-                          "%.300s; the change would leave its running node without a seat "
-                          "(--force, if that is meant)",
+                          "%.300s; the change would lock its running node out of the committee "
+                          "(--force overrides this)",
                           why.text);
 }
 

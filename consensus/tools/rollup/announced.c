@@ -106,8 +106,9 @@ enum status announced_show(struct digest *ret_root,
     else
         printf("notice until level %" PRIu64 "\n", announced.from);
     const enum status status = read_kernel(source, &announced.root, output, error);
-    return status != OK || announced.from == 0 ? status
-                                               : error_line_set(error, ERR_MISSING, "not ripe yet");
+    return status != OK || announced.from == 0
+               ? status
+               : error_line_set(error, ERR_MISSING, "the kernel's notice period has not ended yet");
 }
 
 enum status announced_check(const struct announced_source *source,

@@ -338,7 +338,9 @@ static void force(struct session *session, const char *const *arguments)
             dsn_sign_call(&hex, session->settings.sign_key, session->address, hex, &session->error);
     send_in(session, "force", BRIDGE_MUTEZ_MIN, hex);
     if (session->status == OK)
-        printf("applied within %" PRIu64 " levels\n", 2 * (uint64_t)session->bridge.timeout + 1);
+        printf("submitted; usually takes a few L1 blocks, and is applied within %" PRIu64
+               " levels if the committee censors it\n",
+               2 * (uint64_t)session->bridge.timeout + 1);
 }
 
 static void claim(struct session *session, const char *const *arguments)
@@ -349,6 +351,10 @@ static void claim(struct session *session, const char *const *arguments)
     if (read_address(session, bytes, owner))
         call_contract(session, "claim", 0, json_sprintf("\"%s\"", owner),
                       json_pack("{s:s}", "source", owner));
+    if (session->status != OK && strstr(session->error.text, "no credit") != NULL)
+        (void)error_line_set(
+            &session->error, session->status,
+            "nothing to claim for %s: it has no credit from an executed withdrawal", owner);
 }
 
 static void execute(struct session *session, const char *const *arguments)
@@ -508,7 +514,7 @@ static void resend(struct session *session, const char *const *arguments)
     json_t *head = ask_node(session, "/global/block/head/level", NULL);
 
     require(session, find_message(session, &message, number_argument(session, arguments[0])),
-            ERR_IO, "no such withdrawal has left");
+            ERR_IO, "no such withdrawal has reached the outbox");
     int32_t paid_at;
     snprintf(text, sizeof text, "/withdrawals/%" PRIu64 "/paid", message.first);
     require(session, !read_value(session, &paid_at, sizeof paid_at, text), ERR_IO,

@@ -48,17 +48,18 @@ static json_t *request(const struct call_settings *settings,
 {
     const struct server server = {"--sequencer-url", settings->sequencer_url, settings->tls_ca,
                                   settings->token_file, settings->timeout};
-    json_t *answer = ask(&server, "/",
-                         json_pack("{s:s, s:i, s:s, s:o}", "jsonrpc", "2.0", "id", 1, "method",
-                                   method, "params", params),
-                         error);
+    int code;
+    json_t *answer = ask_with_code(&code, &server, "/",
+                                   json_pack("{s:s, s:i, s:s, s:o}", "jsonrpc", "2.0", "id", 1,
+                                             "method", method, "params", params),
+                                   error);
     json_t *result = json_incref(json_object_get(answer, "result"));
     const char *refusal =
         json_string_value(json_object_get(json_object_get(answer, "error"), "message"));
 
-    if (answer != NULL && result == NULL)
+    if (code == 404 || code == 405 || (code == 200 && result == NULL))
         (void)error_line_set(error, ERR_IO, "--sequencer-url: %s",
-                             refusal != NULL ? refusal : "no answer of a sequencer");
+                             refusal != NULL ? refusal : "this URL is not a sequencer");
     json_decref(answer);
     return result;
 }

@@ -31,10 +31,9 @@ static const struct config_program program = {
     .name = "dsn verify-receipt",
     .arguments = "FILE [FILE]",
     .arguments_max = 2,
-    .about = "Checks the signature of a receipt, as dsn submit prints it or POST /v1/transactions "
-             "answers it, and says what was promised. Two receipts are evidence against a member "
-             "when its current key signed both and they cannot both be true: exit code 0 then, "
-             "else 1.",
+    .about = "Verifies a receipt from dsn submit or POST /v1/transactions, and prints what it "
+             "promises. With two receipts, exits with code 0 only if they are evidence against a "
+             "member: they contradict each other, and its current key signed both.",
     .fields = fields,
     .fields_count = sizeof fields / sizeof fields[0],
 };

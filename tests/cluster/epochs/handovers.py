@@ -150,7 +150,7 @@ def nobody_unseats_itself_by_mistake(cluster):
     is handed in when node 2 does not answer in time, and is taken for dead."""
     def is_refused(done):
         check(done.returncode == 1 and "cannot read" not in done.stdout, f"it is only noted: {done.stdout}{done.stderr}")
-        return "would leave its running node without a seat" in done.stderr
+        return "would lock its running node out of the committee" in done.stderr
 
     cluster.join(11, 2)
     cluster.kill9(3)

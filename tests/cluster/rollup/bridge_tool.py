@@ -46,6 +46,15 @@ class Node(http.server.BaseHTTPRequestHandler):
         self.end_headers()
         self.wfile.write(body)
 
+    def do_POST(self):
+        self.rfile.read(int(self.headers["Content-Length"]))
+        status, message = (400, "no credit") if self.path == "/l1/claim" else (405, "expected GET")
+        body = json.dumps({"message": message}).encode()
+        self.send_response(status)
+        self.send_header("Content-Length", str(len(body)))
+        self.end_headers()
+        self.wfile.write(body)
+
     def log_message(self, *_):
         pass
 
@@ -100,6 +109,15 @@ def warns(dsn, cluster):
     step("warnings")
 
 
+def explains_refusals(cluster, url):
+    dsn, owner = cluster.tool("dsn"), "tz1KqTpEZ7Yob7QbPE4Hy4Wo8fHG8LhKxZSx"
+    said = cluster.run(dsn, "bridge", "claim", owner, "--rollup-node-url", url, code=1).stderr
+    check(f"nothing to claim for {owner}" in said, said)
+    said = cluster.run(dsn, "call", "--sequencer-url", url, "--sign-key", "unread", "00", code=1).stderr
+    check("this URL is not a sequencer" in said, said)
+    step("refusals")
+
+
 def test(args, directory, clusters):
     cluster = Cluster(directory, args.build, count=4)
     clusters.append(cluster)
@@ -116,6 +134,7 @@ def test(args, directory, clusters):
 
     executes(dsn, directory)
     warns(dsn, cluster)
+    explains_refusals(cluster, flags[1])
 
 
 main(__doc__, test)
