@@ -91,14 +91,14 @@ run-operator: ## the operator container on today's octez images (docker/operator
 	@./docker/run-operator.sh $(ARGS)
 
 bench: build ## load the local cluster, print SUMMARY, write build/bench/summary.json
-	@./scripts/bench.py $(ARGS)
+	@./scripts/bench/ordering.py $(ARGS)
 
 bench-sweep: build ## more and more load: build/bench/sweep.csv, and latency against throughput as a plot; writes docs/performance.md
-	@./scripts/bench.py --duration 20 --sweep 500,2000,5000,10000,20000,40000 $(ARGS)
-	@./scripts/performance.py
+	@./scripts/bench/ordering.py --duration 20 --sweep 500,2000,5000,10000,20000,40000 $(ARGS)
+	@./scripts/bench/performance.py
 
 bench-rollup: build ## clients to rollup at a fixed rate (MODE=inbox|dal|reveal ARGS="--rate 2000"): JSON and a plot in build/bench
-	@./scripts/bench_rollup.py $(ARGS)
+	@./scripts/bench/rollup.py $(ARGS)
 
 kernel-cost: build ## wasm instructions per pre-block and per 4 KB page
 	@ninja -C $(BUILD) kernel-cost
@@ -116,16 +116,16 @@ fuzz-seeded: build ## seeded changes of every decoder's corpus, in bulk (SECONDS
 	@FUZZ_DRIVERS="$(DRIVERS)" ./scripts/fuzz.sh seeded $(or $(SECONDS_EACH),60)
 
 test-arm64: ## cross-build the programs for arm64, and run the unit tests under qemu-user (Debian; ARGS="api": only this)
-	@./scripts/arm64.sh $(ARGS)
+	@./scripts/check/arm64.sh $(ARGS)
 
 tsan: setup ## the tests whose threads meet, and a cluster under load, under the thread sanitizer
-	@./scripts/tsan.sh
+	@./scripts/check/tsan.sh
 
 bench-observer: build ## how fast an observer follows, serves history, and serves a thousand readers (ARGS)
-	@python3 scripts/bench_observer.py $(ARGS)
+	@python3 scripts/bench/observer.py $(ARGS)
 
 bench-state: build ## restart time and memory of a sequencer with 1,000,000 keys (ARGS)
-	@python3 scripts/bench_state.py $(ARGS)
+	@python3 scripts/bench/state.py $(ARGS)
 
 power-loss: build ## seven nodes on disks that forget what was not synced, killed under load (ROUNDS=20, ARGS)
 	@./tests/cluster/chaos/power.py --build $(BUILD) --rounds $(or $(ROUNDS),20) $(ARGS)

@@ -1,4 +1,4 @@
-// scripts/lint_new.py chooses the files.
+// scripts/check/lint_new.py chooses the files.
 import {createRequire} from 'node:module';
 
 const require = createRequire(new URL('build/lint-tools/', import.meta.url));

@@ -5,7 +5,7 @@
   names       inside a room no file repeats the room's name; include guards carry the path; own header first
   dead files  a room's meson.build names every .c file of the room
   calls       functions that overrun, truncate in silence or start a shell
-  size        functions of at most 70 lines, files of at most 700 (scripts/lint_long.txt: may only shrink)
+  size        functions of at most 70 lines, files of at most 700 (scripts/check/lint_long.txt: may only shrink)
   text        no tabs, no trailing blanks, no leftover markers, no // comments, no paths of one machine;
               a .c file that a comment names exists
   checks      at least 30 CHECK per 1000 lines of what decides (consensus/order and consensus/core)
@@ -221,7 +221,7 @@ def check_comments(path, text, names):
 
 def read_long_files():
     limits = {}
-    path = "scripts/lint_long.txt"
+    path = "scripts/check/lint_long.txt"
     for number, line in enumerate(read(path).splitlines(), 1):
         if line.startswith("#") or not line.strip():
             continue
@@ -237,7 +237,7 @@ def check_length(path, count, limits):
     if count > limit:
         report(path, count, f"{count} lines (at most {limit})")
     elif path in limits and count < limit:
-        report("scripts/lint_long.txt", 1, f"{path} has shrunk to {count} lines: lower its limit or drop it")
+        report("scripts/check/lint_long.txt", 1, f"{path} has shrunk to {count} lines: lower its limit or drop it")
 
 
 def main():

@@ -3,10 +3,10 @@
 #   rules   scripts/lint.py: include floors, guards, banned calls, sizes, leftovers
 #   format  every C file is as clang-format writes it
 #   shell   shellcheck over the scripts
-#   python  scripts/lint_new.py: ruff and mypy
-#   js      scripts/lint_new.py: eslint and tsc
-#   rust    scripts/lint_new.py: clippy
-#   tidy    scripts/lint_new.py: clang-tidy
+#   python  scripts/check/lint_new.py: ruff and mypy
+#   js      scripts/check/lint_new.py: eslint and tsc
+#   rust    scripts/check/lint_new.py: clippy
+#   tidy    scripts/check/lint_new.py: clang-tidy
 # `scripts/setup.sh lint` installs the tools.
 set -uo pipefail
 cd "$(dirname "$0")/.." || exit 1
@@ -34,7 +34,7 @@ failed=0
 for part in "$@"; do
     case $part in
     rules | format | shell) "$part" ;;
-    python | js | rust | tidy) python3 scripts/lint_new.py "$part" ;;
+    python | js | rust | tidy) python3 scripts/check/lint_new.py "$part" ;;
     *)
         echo "usage: $0 [rules|format|shell|python|js|rust|tidy]..." >&2
         exit 2

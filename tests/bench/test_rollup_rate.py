@@ -1,11 +1,11 @@
 #!/usr/bin/env python3
-"""bench_rollup.py reports the applied rate of short and long runs."""
+"""scripts/bench/rollup.py reports the applied rate of short and long runs."""
 
 import pathlib
 import sys
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "scripts"))
-from bench_rollup import steady_rate  # noqa: E402
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2]))
+from scripts.bench.rollup import steady_rate  # noqa: E402
 
 
 def run(seconds):

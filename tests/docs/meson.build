@@ -1,5 +1,5 @@
 # Pages that hold what programs print: docs_blocks.py compares, and with --write updates them.
-docs_blocks = find_program('../../scripts/docs_blocks.py')
+docs_blocks = find_program('../../scripts/check/docs_blocks.py')
 protocol_examples = executable('protocol_examples', 'protocol_examples.c', include_directories: root,
   dependencies: [consensus_core_dep, consensus_order_dep, consensus_mesh_dep, consensus_api_dep, common_dep])
 docs_example = 'example=' + protocol_examples.full_path()

@@ -1,5 +1,5 @@
 /* The worked examples and tables of docs/protocol.md: `protocol_examples NAME` prints one block of the page, made
- * by the code that the programs run. scripts/docs_blocks.py compares each block with the page, so the
+ * by the code that the programs run. scripts/check/docs_blocks.py compares each block with the page, so the
  * page cannot go stale.
  *
  * The world of the examples: four members of stake 1. The signing seed of member i is 32 times the

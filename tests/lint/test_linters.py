@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Each linter of scripts/lint_new.py reports a fault in a new file, and none in an exempt one.
+"""Each linter of scripts/check/lint_new.py reports a fault in a new file, and none in an exempt one.
 
 The files are in a temporary tree without git history.
 """
@@ -19,7 +19,8 @@ ROOT = pathlib.Path(__file__).resolve().parents[2]
 class Linters(unittest.TestCase):
     def lint(self, part, files, *expected):
         tree = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
-        settings = ["scripts/lint_new.py", ".gitignore", ".clang-tidy", "ruff.toml", "mypy.ini", "eslint.config.mjs"]
+        settings = ["scripts/check/lint_new.py", ".gitignore", ".clang-tidy", "ruff.toml", "mypy.ini",
+                    "eslint.config.mjs"]
         exempt = [*settings, "gone/exempt.py", "exempt.js", "exempt.rs", "exempt.h"]
         database = [{"directory": str(tree), "file": "new.c", "command": "cc -c new.c"}]
         for name, text in {**files, "scripts/linters/exempt.txt": "\n".join(exempt),
@@ -27,6 +28,7 @@ class Linters(unittest.TestCase):
             (tree / name).parent.mkdir(parents=True, exist_ok=True)
             (tree / name).write_text(text + "\n")
         for name in settings:
+            (tree / name).parent.mkdir(exist_ok=True)
             shutil.copy(ROOT / name, tree / name)
         (tree / "build/lint-tools").symlink_to(ROOT / "build/lint-tools")
         done = subprocess.run([sys.executable, tree / settings[0], part], env={**os.environ, "BUILD": "build"},

@@ -1,4 +1,4 @@
-"""Four members, dsn-rollup and a sequencer with a data directory: for saved_state.py and scripts/bench_state.py."""
+"""Four members, dsn-rollup and a sequencer with a data directory: for saved_state.py and scripts/bench/state.py."""
 
 import json
 import shutil

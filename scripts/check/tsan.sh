@@ -3,7 +3,7 @@
 # mailbox, storage, HTTP, mesh and gRPC, then a cluster of four with a listener under load. Fails on any report.
 # Libraries are not instrumented: what they synchronise for us is told in common/handover.h.
 set -uo pipefail
-cd "$(dirname "$0")/.." || exit 1
+cd "$(dirname "$0")/../.." || exit 1
 build=build/tsan
 export LOCAL=build/tsan-local BUILD=$build NODES=4 PORT_BASE=63000 NODE_ARGS="--precheck always"
 tests=(test_mailbox test_buffer test_log test_errand test_storage test_history test_http_server test_http_client

@@ -4,12 +4,14 @@ and what many readers at the tip cost. Never part of the tests."""
 
 import argparse
 import json
+import pathlib
 import re
 import subprocess
 import sys
 import time
 
-from bench import ROOT, Cluster, cpu_seconds, resident_mb
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2]))
+from scripts.bench.ordering import ROOT, Cluster, cpu_seconds, resident_mb
 
 
 def arguments():

@@ -4,7 +4,7 @@
 # The arm64 libraries of this Debian release are unpacked into build/arm64-sysroot. They are not installed, because
 # some would replace the machine's own.
 set -euo pipefail
-cd "$(dirname "$0")/.."
+cd "$(dirname "$0")/../.."
 build=build/arm64
 sysroot=$PWD/build/arm64-sysroot
 triplet=aarch64-linux-gnu

@@ -9,7 +9,7 @@ import statistics
 import sys
 import time
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "tests/sequencer"))
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "tests/sequencer"))
 from state_world import StateWorld, account
 
 # isort: split

@@ -1,16 +1,19 @@
 #!/usr/bin/env python3
-"""Updates the tables and plots of docs/performance.md: from the sweep that bench.py has just made, and from the simulator."""
+"""Updates the tables and plots of docs/performance.md: from the sweep that ordering.py has just made, and from the simulator."""
 
 import csv
 import datetime
 import json
 import os
+import pathlib
 import shutil
 import subprocess
+import sys
 import textwrap
 
-from bench import ROOT
-from plot import plot
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2]))
+from scripts.bench.ordering import ROOT
+from scripts.bench.plot import plot
 
 PAGE = ROOT / "docs/performance.md"
 SETUP = """Measured on {date} with {nodes} nodes, transactions of {tx_bytes} bytes and `sync={sync}`, for {duration_s} s a row:

@@ -18,7 +18,7 @@ import subprocess
 import sys
 import tempfile
 
-ROOT = pathlib.Path(__file__).resolve().parent.parent
+ROOT = pathlib.Path(__file__).resolve().parents[2]
 TOOLS = "build/lint-tools"
 TSC_OPTIONS = {"noEmit": True, "allowJs": True, "checkJs": True, "strict": True, "target": "es2022", "module": "es2022",
                "moduleResolution": "bundler", "types": ["node"], "paths": {"*": [f"{ROOT}/{TOOLS}/node_modules/*"]},

@@ -20,10 +20,11 @@ import threading
 import time
 import urllib.request
 
-from bench import cpu_seconds
-from plot import plot
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2]))
+from scripts.bench.ordering import cpu_seconds
+from scripts.bench.plot import plot
 
-ROOT = pathlib.Path(__file__).resolve().parent.parent
+ROOT = pathlib.Path(__file__).resolve().parents[2]
 BASE58 = "123456789ABCDEFGHJKLMNPQRSTUVWXYZabcdefghijkmnopqrstuvwxyz"
 
 

@@ -17,9 +17,10 @@ import subprocess
 import sys
 import time
 
-from plot import plot
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2]))
+from scripts.bench.plot import plot
 
-ROOT = pathlib.Path(__file__).resolve().parent.parent
+ROOT = pathlib.Path(__file__).resolve().parents[2]
 PROGRAMS = ("consensus/node/dsn-node", "consensus/tools/dsn", "consensus/tools/dsn-listener", "consensus/tools/dsn-spammer")
 YARDSTICK = "tests/bench/yardstick"
 PERCENTILES = ("p50_ms", "p95_ms", "p99_ms", "p999_ms")

@@ -1,0 +1,1 @@
+"""Scripts import shared code by its path from the repository's root."""
