@@ -2,7 +2,9 @@
 # configuration, what watches (monitoring/), and a service for each program that runs for long. Only dsn.pc knows the prefix:
 # scripts/install.sh moves the rest as it is.
 install_data('../README.md', '../CHANGELOG.md', '../LICENSE', install_dir: get_option('datadir') / 'doc/dsn')
-install_subdir('../docs', install_dir: get_option('datadir') / 'doc/dsn')
+# docs/verify_proof.py is a link out of docs/. Whether meson follows a link depends on its version.
+install_subdir('../docs', exclude_files: 'verify_proof.py', install_dir: get_option('datadir') / 'doc/dsn')
+install_data('../clients/python/dsn/proof.py', rename: 'verify_proof.py', install_dir: get_option('datadir') / 'doc/dsn/docs')
 install_data(proto_files, install_dir: get_option('datadir') / 'doc/dsn/proto')
 install_data('../docker/grpc-proxy.cfg', install_dir: get_option('datadir') / 'dsn')
 install_subdir('../monitoring', install_dir: get_option('datadir') / 'dsn')

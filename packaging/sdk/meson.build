@@ -33,7 +33,7 @@ foreach language, names : {
     client_files += client_folder / name
   endforeach
   client_archives += custom_target(output: 'client-' + language + '.tar.gz', input: client_files,
-    command: ['tar', '--create', '--gzip', '--dereference', '--owner=0', '--group=0', '--transform=s,^,package/,',
+    command: ['tar', '--create', '--gzip', '--owner=0', '--group=0', '--transform=s,^,package/,',
       '--file=@OUTPUT@', '--directory=' + client_folder, names],
     install: true, install_dir: get_option('datadir') / 'dsn')
 endforeach

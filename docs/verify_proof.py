@@ -1,0 +1,1 @@
+../clients/python/dsn/proof.py

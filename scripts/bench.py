@@ -1,0 +1,1 @@
+bench/ordering.py
