@@ -177,5 +177,5 @@ format: ## apply .clang-format
 	@git ls-files --cached --others --exclude-standard '*.c' '*.h' | PATH="build/lint-tools/bin:$$PATH" xargs clang-format -i
 
 clean: ## remove everything that was built; local clusters too
-	@./scripts/cluster.sh kill
+	@! command -v python3 >/dev/null || ./scripts/cluster.sh kill
 	@rm -rf build

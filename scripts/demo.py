@@ -13,30 +13,20 @@ import re
 import subprocess
 import sys
 import time
-import urllib.request
 from datetime import datetime, timezone
 
-ROOT = pathlib.Path(__file__).resolve().parent.parent
-ENVIRONMENT = {
-    "BUILD": "build/release",
-    "LOCAL": "build/local",
-    "PORT_BASE": "64000",
-    "ROLLUP_PORT": "8932",
-    "SEQUENCER_PORT": "8080",
-    "FEEDER_PORT": "8090",
-    "MODE": "inbox",
-}
-for key, value in ENVIRONMENT.items():
-    ENVIRONMENT[key] = os.environ.get(key, value)
-ENVIRONMENT["OBSERVER_PORT"] = os.environ.get("OBSERVER_PORT", ENVIRONMENT["PORT_BASE"])
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1]))
+from scripts.localnet.layout import ROOT, SERVICES, TRANSACTIONS, LaunchError
+from scripts.localnet.network import Network
+from scripts.localnet.probes import http_get, poll
+
+try:
+    NETWORK = Network(os.environ)
+except LaunchError as error:
+    sys.exit(f"demo: FAILED: {error}")
 DEADLINE = float(os.environ.get("DEADLINE", "90"))
 SUBMIT_MAX = 600  # the longest --timeout that dsn submit takes
-BUILD = ROOT / ENVIRONMENT["BUILD"]
-LOCAL = ROOT / ENVIRONMENT["LOCAL"]
-ROLLUP = f"http://127.0.0.1:{ENVIRONMENT['ROLLUP_PORT']}"
-FEEDER = f"http://127.0.0.1:{ENVIRONMENT['FEEDER_PORT']}"
-OBSERVER = f"http://127.0.0.1:{ENVIRONMENT['OBSERVER_PORT']}"
-SEQUENCER = f"http://127.0.0.1:{ENVIRONMENT['SEQUENCER_PORT']}"
+ROLLUP, SEQUENCER, FEEDER, OBSERVER = (NETWORK.urls[name] for name in SERVICES)
 PATHS = ["/index", "/digest", "/head", "/state/app/root"]
 
 
@@ -48,20 +38,10 @@ def say(text):
     print(text, flush=True)
 
 
-def script(*command):
-    done = subprocess.run(["scripts/cluster.sh", *command], cwd=ROOT, env=dict(os.environ, **ENVIRONMENT),
-                          stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL, check=False)
-    if done.returncode != 0:
-        raise Failure(f"scripts/cluster.sh {' '.join(command)} failed with exit code {done.returncode}")
-
-
 def get_text(url):
     """What a URL answers; None while nobody answers or the answer is an error."""
-    try:
-        with urllib.request.urlopen(url, timeout=5) as reply:
-            return reply.read().decode().removesuffix("\n")
-    except OSError:
-        return None
+    code, body = http_get(url, 5)
+    return body.removesuffix("\n") if code == 200 else None
 
 
 def get(url):
@@ -71,18 +51,13 @@ def get(url):
 
 
 def until(ask, what):
-    deadline = time.monotonic() + DEADLINE
-    while True:
-        answer = ask()
-        if answer is not None and answer is not False:
-            return answer
-        if time.monotonic() > deadline:
-            raise Failure(f"{what}: not within {DEADLINE:.0f} s")
-        time.sleep(0.02)
+    if not (answer := poll(ask, DEADLINE)):
+        raise Failure(f"{what}: not within {DEADLINE:.0f} s")
+    return answer
 
 
 def transaction_port(node):
-    return f"http://127.0.0.1:{int(ENVIRONMENT['PORT_BASE']) + 10 * node + 2}"
+    return NETWORK.url(node, TRANSACTIONS)
 
 
 # ---- the two states --------------------------------------------------------------------------------
@@ -109,7 +84,7 @@ def submit():
     deadline = time.monotonic() + DEADLINE
     for attempt in itertools.count(1):
         text = f"demo {datetime.now(timezone.utc).isoformat()} {os.urandom(8).hex()}"
-        done = subprocess.run([BUILD / "consensus/tools/dsn", "submit", "--endpoint", transaction_port(1), "--text",
+        done = subprocess.run([NETWORK.tool("dsn"), "submit", "--endpoint", transaction_port(1), "--text",
                                text, "--probes", "--timeout", f"{min(DEADLINE, SUBMIT_MAX):.0f}s"],
                               stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, text=True, check=False)
         if done.returncode != 0:
@@ -125,7 +100,7 @@ def submit():
 def posted(what, index):
     """(time, L1 level, name, first, last) of what carries the pre-block, from the sequencer's log."""
     pattern = re.compile(rf"^(\S+) \S+ \w+: level (\d+): {what} (\d+) to (\d+)$")
-    for line in (LOCAL / "sequencer.log").read_text(errors="replace").splitlines():
+    for line in (NETWORK.directory / "sequencer.log").read_text(errors="replace").splitlines():
         match = pattern.match(line)
         if match and int(match[4]) <= index <= int(match[5]):
             when = datetime.fromisoformat(match[1].replace("Z", "+00:00"))
@@ -175,7 +150,7 @@ def show_path(text, receipt):
     optimistic = until(lambda: time.time() if optimistic_value(f"/blocks/{index}") else None,
                        f"pre-block {index} in the sequencer's optimistic state")
     at(optimistic - sent, f"in the optimistic state at {SEQUENCER}/state/value?path=/blocks/{index}")
-    if ENVIRONMENT["MODE"] == "reveal":
+    if NETWORK.mode == "reveal":
         until(lambda: (get(f"{FEEDER}/status") or {}).get("last", 0) >= index, f"the pages of pre-block {index}")
         at(time.time() - sent, "its pages are where the rollup node reveals them from")
     when, head, name, first, last = until(
@@ -220,27 +195,29 @@ def compare_states(index, position, digest):
 
 
 def main():
+    os.chdir(ROOT)
     keep = os.environ.get("KEEP", "0") not in ("", "0")
     spammer = None
     try:
-        script("start")
-    except Failure as failure:  # it leaves nothing of its own, and what else runs is not ours to stop
+        NETWORK.start()
+    except (LaunchError, OSError) as failure:  # it leaves nothing of its own, and what else runs is not ours to stop
         say(f"demo: FAILED: {failure}")
         return 1
     try:
         say("demo: seven nodes are ready")
-        script("start-rollup")
-        until(lambda: get(f"{ROLLUP}/global/block/head/level"), "the rollup node answers")
-        if ENVIRONMENT["MODE"] == "reveal":
-            script("start-feeder")
-        script("start-sequencer", "--log-level", "debug")
-        until(lambda: (get(f"{SEQUENCER}/status") or {}).get("ready") == 1, "the sequencer is ready")
-        say(f"demo: rollup node and sequencer are ready, payload by mode {ENVIRONMENT['MODE']}")
-        script("start-observer")
-        until(lambda: get_text(f"{OBSERVER}/readyz"), "the observer is ready")
+        NETWORK.ready_seconds = round(DEADLINE)
+        NETWORK.start_service("rollup")
+        NETWORK.wait_ready("rollup")
+        if NETWORK.mode == "reveal":
+            NETWORK.start_service("feeder")
+        NETWORK.start_service("sequencer", "--log-level", "debug")
+        NETWORK.wait_ready("sequencer")
+        say(f"demo: rollup node and sequencer are ready, payload by mode {NETWORK.mode}")
+        NETWORK.start_service("observer")
+        NETWORK.wait_ready("observer")
         say(f"demo: see it at {OBSERVER}")
         spammer = subprocess.Popen(  # pylint: disable=consider-using-with
-            [BUILD / "consensus/tools/dsn-spammer", "--endpoint", transaction_port(3), "--sleep", "100", "--min-size",
+            [NETWORK.tool("dsn-spammer"), "--endpoint", transaction_port(3), "--sleep", "100", "--min-size",
              "64", "--max-size", "512", "--duration", "30s"],
             stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
         text, receipt = submit()
@@ -249,17 +226,17 @@ def main():
         spammer.wait()
         compare_states(receipt["index"], receipt["position"], digest)
         if keep:
-            script("start-spammer")
+            NETWORK.start_service("spammer")
         say("demo: done")
         return 0
-    except Failure as failure:
-        say(f"demo: FAILED: {failure}; logs are in {ENVIRONMENT['LOCAL']}")
+    except (Failure, LaunchError, OSError) as failure:
+        say(f"demo: FAILED: {failure}; logs are in {NETWORK.directory}")
         return 1
     finally:
         if spammer is not None and spammer.poll() is None:
             spammer.kill()
         if not keep:
-            script("kill")
+            NETWORK.processes.stop()
             say("demo: stopped; KEEP=1 make demo leaves it running")
         else:
             say(f"demo: left running: {OBSERVER}, {SEQUENCER} and {ROLLUP}; make kill-dsn stops everything")

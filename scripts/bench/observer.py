@@ -11,7 +11,9 @@ import sys
 import time
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2]))
-from scripts.bench.ordering import ROOT, Cluster, cpu_seconds, resident_mb
+from scripts.bench.ordering import cpu_seconds, new_network, resident_mb
+from scripts.localnet.layout import ROOT, TRANSACTIONS, LaunchError
+from scripts.localnet.probes import http_get
 
 
 def arguments():
@@ -31,11 +33,10 @@ def arguments():
 class Bench:
     def __init__(self, args, cluster):
         self.args, self.cluster = args, cluster
-        self.pid = int((cluster.local / "observer.pid").read_text(encoding="ascii").split()[0])
+        self.pid = cluster.processes.running()["observer"]
 
     def get(self, path):
-        return subprocess.run(["curl", "-s", f"http://127.0.0.1:{self.args.port_base}{path}"], stdout=subprocess.PIPE, text=True,
-                              check=True).stdout
+        return http_get(self.cluster.urls["observer"] + path, 60)[1]
 
     def last(self):
         return json.loads(self.get("/v1/status"))["archive"]["last"]
@@ -45,7 +46,7 @@ class Bench:
 
     def submit(self, *rate):
         """A spammer over all members; the caller ends it."""
-        urls = ",".join(self.cluster.url(node, 2) for node in range(1, self.args.nodes + 1))
+        urls = self.cluster.endpoints(TRANSACTIONS)
         return subprocess.Popen(
             [ROOT / self.args.build / "consensus/tools/dsn-spammer", "--endpoint", urls, *rate, "--size", str(self.args.size),
              "--group", "100", "--duration", f"{2 * self.args.seconds + 60}s"], stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL)
@@ -91,16 +92,19 @@ class Bench:
 
 def main():
     args = arguments()
-    cluster = Cluster(args)
-    cluster.run("start")
+    cluster = new_network(args)
+    cluster.start()
     try:
-        cluster.run("start-observer")
-        time.sleep(3)
+        cluster.start_service("observer")
+        cluster.wait_ready("observer")
         print(json.dumps(Bench(args, cluster).run(), indent=1))
         return 0
     finally:
-        cluster.run("kill")
+        cluster.processes.stop()
 
 
 if __name__ == "__main__":
-    sys.exit(main())
+    try:
+        sys.exit(main())
+    except LaunchError as error:
+        sys.exit(f"bench: {error}")

@@ -19,8 +19,9 @@ import time
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2]))
 from scripts.bench.plot import plot
+from scripts.localnet.layout import EXPORT, ROOT, TRANSACTIONS, LaunchError
+from scripts.localnet.network import Network
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
 PROGRAMS = ("consensus/node/dsn-node", "consensus/tools/dsn", "consensus/tools/dsn-listener", "consensus/tools/dsn-spammer")
 YARDSTICK = "tests/bench/yardstick"
 PERCENTILES = ("p50_ms", "p95_ms", "p99_ms", "p999_ms")
@@ -63,38 +64,11 @@ def arguments():
     return args
 
 
-class Cluster:
-    """The nodes, by scripts/cluster.sh, in a directory of their own."""
-
-    def __init__(self, args):
-        self.args = args
-        self.local = ROOT / "build" / "bench" / "local"
-        delays = ",".join(f"{n}:{args.link_delay}" for n in range(1, args.nodes + 1))
-        self.env = dict(
-            os.environ,
-            NODES=str(args.nodes),
-            LOCAL=str(self.local),
-            PORT_BASE=str(args.port_base),
-            BUILD=args.build,
-            NODE_ARGS=f"--sync {args.sync} {args.node_args}" + (f" --link-delay {delays}" if args.link_delay else ""),
-        )
-
-    def run(self, *command):
-        subprocess.run(["scripts/cluster.sh", *command], cwd=ROOT, env=self.env, check=True)
-
-    def pids(self):
-        found = []
-        for file in sorted(self.local.glob("node-*.pid")):
-            found.append(int(file.read_text(encoding="ascii").split()[0]))
-        return found
-
-    def kill_node(self, node):
-        file = self.local / f"node-{node}.pid"
-        os.kill(int(file.read_text(encoding="ascii").split()[0]), signal.SIGKILL)
-        file.unlink()
-
-    def url(self, node, service):
-        return f"http://127.0.0.1:{self.args.port_base + 10 * node + service}"
+def new_network(args: argparse.Namespace, link_delay: int = 0) -> Network:
+    delays = ",".join(f"{n}:{link_delay}" for n in range(1, args.nodes + 1))
+    flags = f"--sync {args.sync} {args.node_args}" + (f" --link-delay {delays}" if link_delay else "")
+    return Network(dict(os.environ, NODES=args.nodes, LOCAL=ROOT / "build/bench/local", PORT_BASE=args.port_base,
+                        BUILD=ROOT / args.build, NODE_ARGS=flags))
 
 
 def cpu_seconds(pids):
@@ -149,12 +123,12 @@ def measure(args, cluster):
     receipts every node tells its own clients, and the one listener only counts."""
     live = args.nodes - args.faults
     for node in range(live, args.nodes):
-        cluster.kill_node(node + 1)
+        cluster.processes.end(f"node-{node + 1}", signal.SIGKILL)
     tools = f"{args.build}/consensus/tools"
-    endpoints = [cluster.url(n, 2) for n in range(1, live + 1)]
+    endpoints = [cluster.url(n, TRANSACTIONS) for n in range(1, live + 1)]
     total = args.warm_up + args.duration
     listeners = [start(
-        f"{tools}/dsn-listener", "--endpoint", cluster.url(n, 1), "--warm-up", f"{args.warm_up}s",
+        f"{tools}/dsn-listener", "--endpoint", cluster.url(n, EXPORT), "--warm-up", f"{args.warm_up}s",
         "--duration", f"{args.duration}s", "--summary-json",
     ) for n in range(1, 1 + min(live, args.listeners or (live if args.rate and not args.receipts else 1)))]
     spammer = start(
@@ -170,7 +144,7 @@ def measure(args, cluster):
         ))
     try:
         time.sleep(args.warm_up)
-        pids = cluster.pids()
+        pids = cluster.processes.running().values()
         cpu, lost = cpu_seconds(pids), lost_seconds()
         begun = time.monotonic()
         time.sleep(args.duration)
@@ -178,6 +152,7 @@ def measure(args, cluster):
         elapsed = time.monotonic() - begun
         lost = {name: (seconds - lost[name]) / elapsed for name, seconds in lost_seconds().items()}
         heard = [last_json(listener.communicate(timeout=30)[0]) for listener in listeners]
+        cluster.check_running(*(f"node-{n}" for n in range(1, live + 1)))
         rss = resident_mb(pids)
         if args.receipts:
             clients[1].wait(timeout=60)
@@ -191,17 +166,13 @@ def measure(args, cluster):
 
 def run(args):
     """One fresh cluster under load: what came of it, or None when no transaction was heard."""
-    cluster = Cluster(args)
-    cluster.run("start")
+    cluster = new_network(args, args.link_delay)
+    cluster.start()
     try:
         heard, sent, receipts, cpu, lost, elapsed, rss = measure(args, cluster)
-    except FileNotFoundError as error:
-        if not str(error.filename).startswith("/proc/"):
-            raise
-        sys.exit(f"bench: a node has ended during the run; the logs are in {cluster.local}")
     finally:
-        cluster.run("kill")
-    shutil.rmtree(cluster.local, ignore_errors=True)
+        cluster.processes.stop()
+    shutil.rmtree(cluster.directory, ignore_errors=True)
     if not all(one.get("transactions") for one in heard):
         return None
     warn_of_machine(args, lost)
@@ -360,4 +331,7 @@ def main():
 
 
 if __name__ == "__main__":
-    sys.exit(main())
+    try:
+        sys.exit(main())
+    except LaunchError as error:
+        sys.exit(f"bench: {error}")

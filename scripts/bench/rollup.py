@@ -23,8 +23,9 @@ import urllib.request
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2]))
 from scripts.bench.ordering import cpu_seconds
 from scripts.bench.plot import plot
+from scripts.localnet.layout import EXPORT, ROOT, TRANSACTIONS, LaunchError
+from scripts.localnet.network import Network
 
-ROOT = pathlib.Path(__file__).resolve().parents[2]
 BASE58 = "123456789ABCDEFGHJKLMNPQRSTUVWXYZabcdefghijkmnopqrstuvwxyz"
 
 
@@ -59,74 +60,39 @@ def account(number):
     return text
 
 
-class World:
-    """The processes: all but the further sequencers and the load by scripts/cluster.sh."""
+class World(Network):
+    """A network with a rollup. In mode dal, each publisher has a sequencer."""
 
     def __init__(self, args):
         self.args = args
-        self.local = ROOT / "build/bench/rollup"
-        self.rollup_port, self.sequencer_port = args.port_base + 5, args.port_base + 100
+        self.sequencers = range(1, 1 + (args.publishers if args.mode == "dal" else 1))
         # Five slots a level for each publisher, and a third more for what has to be published again.
         slots = args.publishers * 5 * 4 // 3 + 1
-        self.env = dict(
-            os.environ, MODE=args.mode, LOCAL=str(self.local), PORT_BASE=str(args.port_base), BUILD=args.build,
-            ROLLUP_PORT=str(self.rollup_port), SEQUENCER_PORT=str(self.sequencer_port), FEEDER_PORT=str(args.port_base + 7),
+        super().__init__(dict(
+            os.environ, MODE=args.mode, LOCAL=ROOT / "build/bench/rollup", PORT_BASE=args.port_base, BUILD=args.build,
+            ROLLUP_PORT=args.port_base + 5, SEQUENCER_PORT=args.port_base + 100, FEEDER_PORT=args.port_base + 7,
             PUBLISHERS=",".join(account(n + 1) for n in range(args.publishers)), SLOTS=f"8-{slots + 7}",
-            ROLLUP_ARGS=f"--block-time {args.block_time * 1000:.0f}ms --batching-keys {args.batching_keys} --log-level debug")
-        self.others = []
-
-    def script(self, *command):
-        subprocess.run(["scripts/cluster.sh", *command], cwd=ROOT, env=self.env, check=True)
-
-    def url(self, node, service):
-        return f"http://127.0.0.1:{self.args.port_base + 10 * node + service}"
+            ROLLUP_ARGS=f"--block-time {args.block_time * 1000:.0f}ms --batching-keys {args.batching_keys} --log-level debug"))
 
     def sequencer_flags(self, number):
-        keys = ["--batching-keys", str(self.args.batching_keys)]
-        if self.args.mode != "dal":
-            return keys
-        return [*keys, "--sequencers", str(self.args.publishers), "--node-id", str(number),
-                "--publisher-url", f"http://127.0.0.1:{self.rollup_port}/publisher/{number}"]
+        turns = ["--sequencers", self.args.publishers, "--node-id", number] if self.mode == "dal" else []
+        return ["--batching-keys", self.args.batching_keys, *turns]
 
-    def start(self):
-        self.script("start")
-        self.script("start-rollup")
-        if self.args.mode == "reveal":
-            self.script("start-feeder")
-        self.script("start-sequencer", "--log-level", "debug", *self.sequencer_flags(1))
-        program = (ROOT / self.args.build / "sequencer/dsn-sequencer").resolve()
-        for number in range(2, self.args.publishers + 1 if self.args.mode == "dal" else 2):
-            with open(self.local / f"sequencer-{number}.log", "wb") as log:
-                self.others.append(subprocess.Popen(  # pylint: disable=consider-using-with
-                    [program, "--committee", self.local / "committee.json",
-                     "--rollup-node-url", f"http://127.0.0.1:{self.rollup_port}", "--rpc-port",
-                     str(self.sequencer_port + number - 1), "--primary-node-url", self.url(number, 1),
-                     "--worker-node-url", self.url(number, 2), *self.sequencer_flags(number)],
-                    stdin=subprocess.DEVNULL, stdout=log, stderr=log))
-            (self.local / f"sequencer-{number}.pid").write_text(f"{self.others[-1].pid} {program}\n")
-        while not self.answers():
-            time.sleep(0.1)
-
-    def answers(self):
-        for process in self.others:
-            if process.poll() is not None:
-                raise SystemExit(f"bench: a sequencer has ended with exit code {process.returncode}: {self.local}")
-        try:
-            return all(status["rollup_up"] for status in self.statuses())
-        except OSError:
-            return False
-
-    def stop(self):
-        self.script("kill")
-        for process in self.others:
-            process.wait()
-
-    def pids(self):
-        return {file.stem: int(file.read_text().split()[0]) for file in self.local.glob("*.pid")}
+    def start_services(self) -> None:
+        self.start_service("rollup")
+        self.wait_ready("rollup")
+        if self.mode == "reveal":
+            self.start_service("feeder")
+        self.start_service("sequencer", "--log-level", "debug", *self.sequencer_flags(1))
+        for n in self.sequencers[1:]:
+            self.processes.spawn(f"sequencer-{n}", self.sequencer_arguments(n) + self.sequencer_flags(n))
+        self.wait_ready("sequencer")
+        for n in self.sequencers[1:]:
+            self.wait_ready(f"sequencer-{n}", f"http://127.0.0.1:{self.ports['sequencer'] + n - 1}/readyz")
 
     def statuses(self):
         """Of each sequencer."""
-        for port in range(self.sequencer_port, self.sequencer_port + 1 + len(self.others)):
+        for port in range(self.ports["sequencer"], self.ports["sequencer"] + len(self.sequencers)):
             with urllib.request.urlopen(f"http://127.0.0.1:{port}/status", timeout=60) as reply:
                 yield json.loads(reply.read())
 
@@ -151,7 +117,7 @@ class Heads(threading.Thread):
     def __init__(self, world):
         super().__init__(daemon=True)
         self.world = world
-        self.port = world.rollup_port
+        self.port = world.ports["rollup"]
         self.seen = []
         self.waits = collections.Counter()
 
@@ -176,21 +142,21 @@ def load(world):
     """Runs the spammer; the pre-blocks with their counts, and when each transaction was sent."""
     args = world.args
     tools = ROOT / args.build / "consensus/tools"
-    times = world.local / "times.csv"
-    with open(world.local / "preblocks", "w", encoding="ascii") as out:
-        listener = subprocess.Popen([tools / "dsn-listener", "--endpoint", world.url(5, 1), "--json", "--certified",
+    times = world.directory / "times.csv"
+    with open(world.directory / "preblocks", "w", encoding="ascii") as out:
+        listener = subprocess.Popen([tools / "dsn-listener", "--endpoint", world.url(5, EXPORT), "--json", "--certified",
                                      "--tx-output", times], stdout=out, stderr=subprocess.DEVNULL)
     begun = time.time()
     try:
         sent = subprocess.run(
-            [tools / "dsn-spammer", "--endpoint", ",".join(world.url(n, 2) for n in range(1, 8)), "--rate", str(args.rate),
+            [tools / "dsn-spammer", "--endpoint", world.endpoints(TRANSACTIONS), "--rate", str(args.rate),
              "--size", str(args.size), "--connections", "7", "--group", str(args.group), "--duration",
              f"{args.duration}s", "--json"], stdout=subprocess.PIPE, stderr=subprocess.DEVNULL, text=True, check=True).stdout
         time.sleep(2)
     finally:
         listener.send_signal(signal.SIGINT)
         listener.wait()
-    lines = (world.local / "preblocks").read_text().splitlines()
+    lines = (world.directory / "preblocks").read_text().splitlines()
     preblocks = [json.loads(line) for line in lines if line.startswith('{"id"')]
     stamps = [int(line.split(",", 1)[0]) / 1000 for line in times.read_text().splitlines()]
     return begun, json.loads(sent.splitlines()[-1]), preblocks, stamps
@@ -260,7 +226,7 @@ def measure(world):
     heads.start()
     while heads.applied() is not None and len(heads.seen) < 3:
         time.sleep(0.1)
-    pids = world.pids()
+    pids = world.processes.running()
     cpu = {name: cpu_seconds([pid]) for name, pid in pids.items()}
     fees = world.status()
     begun, sent, preblocks, stamps = load(world)
@@ -269,11 +235,12 @@ def measure(world):
     deadline = time.monotonic() + 40 * args.block_time
     while heads.applied() < last and time.monotonic() < deadline:
         time.sleep(0.1)
+    world.check_running(*world.processes.names())
     cpu = {name: cpu_seconds([pid]) - cpu[name] for name, pid in pids.items()}
     status = world.status()
     rows = list(heads.seen)
     found = delays(preblocks, stamps, rows)
-    kernel = [float(ms) for ms in re.findall(r"messages, ([0-9.]+) ms", (world.local / "rollup.log").read_text())]
+    kernel = [float(ms) for ms in re.findall(r"messages, ([0-9.]+) ms", (world.directory / "rollup.log").read_text())]
     megabytes = len(found) * args.size / 1e6
     steady = steady_rate(found)
     tez = status["fees_tez_total"] - fees["fees_tez_total"]
@@ -302,11 +269,12 @@ def main():
     world = World(args)
     (ROOT / "build/bench").mkdir(parents=True, exist_ok=True)
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))
+    world.start()
     try:
-        world.start()
+        world.start_services()
         result, series = measure(world)
     finally:
-        world.stop()
+        world.processes.stop()
     output = ROOT / args.output
     output.write_text(json.dumps(result, indent=2) + "\n", encoding="ascii")
     title = f"mode {args.mode}: {args.rate:,} tx/s of {args.size} bytes offered, a level each {args.block_time:g} s"
@@ -315,9 +283,12 @@ def main():
         print(f"{name:26} {value}")
     print(f"written: {args.output} and {pathlib.Path(args.output).with_suffix('.svg')}")
     if not os.environ.get("KEEP"):
-        shutil.rmtree(world.local, ignore_errors=True)
+        shutil.rmtree(world.directory, ignore_errors=True)
     return 0 if result["applied"] == result["ordered"] else 1
 
 
 if __name__ == "__main__":
-    sys.exit(main())
+    try:
+        sys.exit(main())
+    except LaunchError as error:
+        sys.exit(f"bench: {error}")

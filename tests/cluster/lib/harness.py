@@ -22,11 +22,11 @@ import sys
 import tempfile
 import threading
 import time
-import urllib.error
-import urllib.request
 
-ROOT = pathlib.Path(__file__).resolve().parents[3]
-PRIMARY, EXPORT, TRANSACTIONS, WORKER, HTTP = range(5)
+from scripts.localnet.layout import EXPORT, HTTP, PRIMARY, ROOT, TRANSACTIONS, WORKER, Nodes
+from scripts.localnet.pid_files import PidFiles
+from scripts.localnet.probes import http_get, is_over, poll
+
 PR_SET_PDEATHSIG = 1
 LIBC = ctypes.CDLL(None)
 
@@ -52,17 +52,9 @@ def until(condition, seconds, what):
     Failure after PATIENCE times as long, and longer in slow builds. `what` may be a function, for what is only known
     at the end."""
     seconds *= SLOW * PATIENCE
-    deadline = time.monotonic() + seconds
-    pause = 0.02
-    while True:
-        value = condition()
-        if value:
-            return value
-        if time.monotonic() > deadline:
-            text = what() if callable(what) else what
-            raise Failure(f"not within {seconds:.0f} s: {text}")
-        time.sleep(pause)
-        pause = min(1.05 * pause, 0.1)  # polling costs CPU that the programs need
+    if not (value := poll(condition, seconds)):
+        raise Failure(f"not within {seconds:.0f} s: {what() if callable(what) else what}")
+    return value
 
 
 def check_bound(took, seconds, what):
@@ -111,17 +103,6 @@ def free_port_base(count):
                 continue
             TAKEN.extend(name.dup() for name in names)
             return base
-
-
-def is_over(pid):
-    """Its ports are free when its last thread has ended, which for those of HTTP connections is later than for the
-    first, and the first has no command line any more some time before it has closed its files."""
-    process = pathlib.Path(f"/proc/{pid}")
-    try:
-        state = (process / "stat").read_text().rpartition(")")[2].split()[0]
-        return state in "ZX" and len(list((process / "task").iterdir())) <= 1
-    except (FileNotFoundError, ProcessLookupError):
-        return True
 
 
 def die_with_parent():
@@ -366,36 +347,21 @@ class Submitter:
 # ---- the cluster -----------------------------------------------------------------------------------
 
 
-class Cluster:
+class Cluster(Nodes):
     """Nodes 1 .. count; each is a Process or None."""
 
     def __init__(self, directory, build, count=7, flags=()):
-        self.directory = pathlib.Path(directory)
-        self.build = pathlib.Path(build).resolve()
-        self.count = count
-        self.flags = list(flags)
-        self.base = free_port_base(10 * count + 10)
+        base = free_port_base(10 * count + 10)
+        super().__init__(pathlib.Path(directory), pathlib.Path(build).resolve(), count, base, flags)
         self.nodes = {}
         self.processes = []
         self.files = 0
         self.tls = None  # an ssl.SSLContext when the nodes speak TLS
         self.token = None  # shown to the nodes' HTTP ports
 
-    def tool(self, name):
-        return self.build / "consensus/tools" / name
-
     def new_file(self, name, suffix):
         self.files += 1
         return self.directory / f"{name}-{self.files}{suffix}"
-
-    def home(self, n):
-        return self.directory / f"node-{n}"
-
-    def data(self, n):
-        return self.home(n) / "data"
-
-    def port(self, n, service):
-        return self.base + 10 * n + service
 
     def host(self, n):  # pylint: disable=unused-argument
         return "127.0.0.1"
@@ -403,13 +369,8 @@ class Cluster:
     def url(self, n, service):
         return f"{'https' if self.tls else 'http'}://{self.host(n)}:{self.port(n, service)}"
 
-    @property
-    def committee(self):
-        return self.directory / "committee.json"
-
     def make_committee(self):
-        self.run(self.tool("dsn"), "committee", "new", "--nodes", self.count, "--dir", self.directory,
-                 "--port-base", self.base)
+        self.run(*self.committee_arguments())
 
     def run(self, *arguments, seconds=60, code=0):
         """Runs a program to its end; its stdout and stderr. `code`: None for any."""
@@ -434,11 +395,6 @@ class Cluster:
         until(holds, 30, lambda: f"{tries[-1].args[:3]}: exit code {tries[-1].returncode}: {tries[-1].stdout}{tries[-1].stderr}")
         return tries[-1]
 
-    def node_arguments(self, n, *flags):
-        return [self.build / "consensus/node/dsn-node", "--committee", self.committee, "--id", n,
-                "--key", self.home(n) / "key", "--network-key", self.home(n) / "network-key",
-                "--data-dir", self.data(n), *self.flags, *flags]
-
     def spawn(self, arguments, name, before=None, environment=None):
         process = Process(arguments, self.directory / f"{name}.log", before=before, environment=environment)
         self.processes.append(process)
@@ -454,15 +410,7 @@ class Cluster:
 
     def get(self, n, path):
         """(status code, body), or (0, "") when nobody answers."""
-        try:
-            headers = {"Authorization": f"Bearer {self.token}"} if self.token else {}
-            request = urllib.request.Request(self.url(n, HTTP) + path, headers=headers)
-            with urllib.request.urlopen(request, timeout=2 * SLOW, context=self.tls) as reply:
-                return reply.status, reply.read().decode()
-        except urllib.error.HTTPError as error:
-            return error.code, error.read().decode()
-        except OSError:
-            return 0, ""
+        return http_get(self.url(n, HTTP) + path, 2 * SLOW, self.token, self.tls)
 
     def status(self, n):
         code, body = self.get(n, "/status")
@@ -540,17 +488,10 @@ class ScriptCluster(Cluster):
 
     mode = "inbox"  # how payload reaches the rollup
 
-    @property
-    def rollup_port(self):
-        return self.base + 5
-
-    @property
-    def sequencer_port(self):
-        return self.base + 6
-
-    @property
-    def feeder_port(self):
-        return self.base + 7
+    def __init__(self, *arguments, **options):
+        super().__init__(*arguments, **options)
+        self.rollup_port, self.sequencer_port, self.feeder_port = range(self.base + 5, self.base + 8)
+        self.pid_files = PidFiles(self.directory)
 
     def environment(self):
         return dict(os.environ, MODE=self.mode, FEEDER_PORT=str(self.feeder_port), BUILD=str(self.build),
@@ -568,7 +509,7 @@ class ScriptCluster(Cluster):
         check(len(self.started()) >= self.count - 1, f"the script's processes are not found: {self.started()}")
         self.script("kill")
         check(not self.started(), f"cluster.sh kill left {self.started()}")
-        check(not list(self.directory.glob("*.pid")), "cluster.sh kill left pid files")
+        check(not self.pid_files.names(), "cluster.sh kill left pid files")
 
     def started(self):
         """Living processes with this cluster's directory in their arguments."""
@@ -585,7 +526,9 @@ class ScriptCluster(Cluster):
         return found
 
     def script_pid(self, name):
-        return int((self.directory / f"{name}.pid").read_text().split()[0])
+        running = self.pid_files.running(name)
+        check(running, f"{name} does not run")
+        return running[name]
 
     def script_kill9(self, name):
         pid = self.script_pid(name)

@@ -1,0 +1,116 @@
+"""The ports, files and command lines of a local network. Nothing here starts a process."""
+
+import pathlib
+from collections.abc import Iterable, Mapping
+
+ROOT = pathlib.Path(__file__).resolve().parents[2]
+PRIMARY, EXPORT, TRANSACTIONS, WORKER, HTTP = range(5)
+SERVICES = ("rollup", "sequencer", "feeder", "observer")
+DEFAULTS = {
+    "NODES": "7", "BUILD": "build/release", "LOCAL": "build/local", "NODE_ARGS": "", "ROLLUP_ARGS": "",
+    "PORT_BASE": "64000", "ROLLUP_PORT": "8932", "SEQUENCER_PORT": "8080", "FEEDER_PORT": "8090", "READY_SECONDS": "60",
+    "MODE": "inbox", "PUBLISHERS": "tz1Ke2h7sDdakHJQh8WX4Z372du1KChsksyU", "SLOTS": "8-14", "NOTICE": "14400",
+}
+
+Command = list[object]
+
+
+class LaunchError(Exception):
+    """A message for the user, and the exit code of cluster.sh."""
+
+    def __init__(self, text: str, code: int = 1) -> None:
+        super().__init__(text)
+        self.code = code
+
+
+class Nodes:
+    """Nodes 1 to `count`, where `dsn committee new` puts them."""
+
+    def __init__(self, directory: pathlib.Path, build: pathlib.Path, count: int, base: int,
+                 flags: Iterable[object]) -> None:
+        self.directory, self.build, self.count, self.base, self.flags = directory, build, count, base, list(flags)
+        self.committee = directory / "committee.json"
+
+    def tool(self, name: str) -> pathlib.Path:
+        return self.build / "consensus/tools" / name
+
+    def home(self, n: int) -> pathlib.Path:
+        return self.directory / f"node-{n}"
+
+    def data(self, n: int) -> pathlib.Path:
+        return self.home(n) / "data"
+
+    def port(self, n: int, service: int) -> int:
+        return self.base + 10 * n + service
+
+    def url(self, n: int, service: int) -> str:
+        return f"http://127.0.0.1:{self.port(n, service)}"
+
+    def committee_arguments(self) -> Command:
+        return [self.tool("dsn"), "committee", "new", "--nodes", self.count, "--dir", self.directory,
+                "--port-base", self.base]
+
+    def node_arguments(self, n: int, *flags: object) -> Command:
+        return [self.build / "consensus/node/dsn-node", "--committee", self.committee, "--id", n,
+                "--key", self.home(n) / "key", "--network-key", self.home(n) / "network-key",
+                "--data-dir", self.data(n), *self.flags, *flags]
+
+
+class Layout(Nodes):
+    """The nodes and the services around them, from the variables of cluster.sh. An empty variable has its default."""
+
+    def __init__(self, variables: Mapping[str, object]) -> None:
+        self.settings = DEFAULTS | {name: str(value) for name, value in variables.items() if value != ""}
+        self.settings.setdefault("OBSERVER_PORT", self.settings["PORT_BASE"])
+        super().__init__(pathlib.Path(self.settings["LOCAL"]), pathlib.Path(self.settings["BUILD"]),
+                         self.number("NODES"), self.number("PORT_BASE"), self.settings["NODE_ARGS"].split())
+        self.members = range(1, self.count + 1)
+        self.mode = self.settings["MODE"]
+        self.kernel = self.directory / "kernel.wasm"
+        self.ports = {name: self.number(f"{name.upper()}_PORT") for name in SERVICES}
+        self.urls = {name: f"http://127.0.0.1:{port}" for name, port in self.ports.items()}
+
+    def number(self, name: str) -> int:
+        if not self.settings[name].isdecimal():
+            raise LaunchError(f"{name}={self.settings[name]}: expected a whole number", 2)
+        return int(self.settings[name])
+
+    def endpoints(self, service: int, *nodes: int) -> str:
+        return ",".join(self.url(n, service) for n in nodes or self.members)
+
+    def pack_arguments(self) -> Command:
+        slots = ["--publishers", self.settings["PUBLISHERS"], "--slots", self.settings["SLOTS"]]
+        return [self.tool("dsn"), "pack-kernel", "--kernel", self.build / "rollup-kernel/kernel.wasm",
+                "--committee", self.committee, "--output", self.kernel, "--mode", self.mode,
+                "--notice", self.settings["NOTICE"], *(slots if self.mode == "dal" else [])]
+
+    def rollup_arguments(self) -> Command:
+        pages = ["--preimages", self.directory / "pages", "--preimages-endpoint", self.urls["feeder"]]
+        return [self.build / "rollup-kernel/dsn-rollup", "--kernel", self.kernel,
+                "--data-dir", self.directory / "rollup", "--rpc-port", self.ports["rollup"],
+                *self.settings["ROLLUP_ARGS"].split(), *(pages if self.mode == "reveal" else [])]
+
+    def sequencer_arguments(self, n: int = 1) -> Command:
+        """Only the first sequencer keeps an optimistic state. The others only post."""
+        port, nodes = self.ports["sequencer"] + n - 1, [1, 2] if n == 1 else [n]
+        state = ["--kernel", self.kernel, "--data-dir", self.directory / f"sequencer-{port}"]
+        publisher = {"reveal": self.urls["feeder"], "dal": f"{self.urls['rollup']}/publisher/{n}"}.get(self.mode)
+        return [self.build / "sequencer/dsn-sequencer", "--committee", self.committee,
+                "--rollup-node-url", self.urls["rollup"], "--primary-node-url", self.endpoints(EXPORT, *nodes),
+                "--worker-node-url", self.endpoints(TRANSACTIONS, *nodes), "--rpc-port", port,
+                *(state if n == 1 else []), *(["--publisher-url", publisher] if publisher else [])]
+
+    def feeder_arguments(self) -> Command:
+        return [self.build / "sequencer/dsn-feeder", "--committee", self.committee,
+                "--rollup-node-url", self.urls["rollup"], "--primary-node-url", self.endpoints(EXPORT, 3, 4),
+                "--pages-dir", self.directory / "pages", "--data-dir", self.directory / "feeder",
+                "--rpc-port", self.ports["feeder"]]
+
+    def observer_arguments(self) -> Command:
+        return [self.build / "observer/dsn-observer", "--committee", self.committee,
+                "--data-dir", self.directory / "observer", "--http-port", self.ports["observer"],
+                "--export-listen", f"127.0.0.1:{self.ports['observer'] + 1}", "--sequencer-url", self.urls["sequencer"]]
+
+    def spammer_arguments(self) -> Command:
+        return [self.tool("dsn-spammer"), "--endpoint", self.endpoints(TRANSACTIONS), "--connections", self.count,
+                "--rate", 10, "--group", 1, "--min-size", 32, "--max-size", 128]
