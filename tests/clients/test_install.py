@@ -27,9 +27,8 @@ def install_and_run(cluster, dev, tool, line):
              f"PIP_PYTHON={project}/venv", "PIP_COMPILE=false"]
     venv.create(project / "venv", symlinks=True)
 
-    for folder in "clients", "docs":
-        shutil.copytree(ROOT / folder, clone / folder, symlinks=True,
-                        ignore=shutil.ignore_patterns("node_modules", "build", "*.egg-info"))
+    shutil.copytree(ROOT / "clients", clone / "clients", symlinks=True,
+                    ignore=shutil.ignore_patterns("node_modules", "build", "*.egg-info"))
     command = line.replace("~/dsn", str(clone)).replace("/usr/share/dsn", str(cluster.build / "packaging/sdk"))
     cluster.run(*enter, "sh", "-c", command)
     shutil.rmtree(clone)

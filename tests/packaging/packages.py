@@ -63,6 +63,7 @@ def check_packages(cluster, packages):
                  "share/doc/dsn/docs/protocol/formats.md", "share/doc/dsn/docs/reference/grpc.md",
                  "share/dsn/grpc-proxy.cfg", "share/man/man1/dsn-node.1.gz", "lib/systemd/system/dsn-node@.service"):
         check((cluster.usr / path).is_file(), f"{path} is missing")
+    cluster.run(sys.executable, "-I", cluster.usr / "share/doc/dsn/docs/verify_proof.py", "--help")
 
 
 def check_depends(cluster, package, files):
