@@ -1,5 +1,5 @@
 /* An export in progress: its connections, on the client's thread (export.c), and what the program asks
- * for (follow.c). */
+ * for (subscribe.c). */
 #ifndef PROTO_CLIENT_EXPORT_H
 #define PROTO_CLIENT_EXPORT_H
 

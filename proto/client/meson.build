@@ -2,10 +2,10 @@
 proto_client_lib = static_library('proto_client',
   'client.c',
   'export.c',
-  'follow.c',
   'roster.c',
   'stream.c',
   'submit.c',
+  'subscribe.c',
   include_directories: root, dependencies: grpc)
 proto_client = declare_dependency(link_with: proto_client_lib, include_directories: root,
   dependencies: [proto_queue, proto_wire, common_dep, threads])
