@@ -1,5 +1,6 @@
 # A client of the nodes' gRPC services: the tools, the sequencer.
 proto_client_lib = static_library('proto_client',
+  'call.c',
   'client.c',
   'export.c',
   'roster.c',
