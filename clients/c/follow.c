@@ -1,14 +1,9 @@
-#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 
 #include "clients/c/internal.h"
 #include "common/clock.h"
 #include "proto/proto.h"
-
-/* A server may hold back what it has, or be cut off from the others: after so long without a pre-block the next one is
- * asked. One that is on its way may need as long. */
-#define SILENCE_US_MAX 30000000u
 
 /* How long dsn_next goes on past its timeout while pre-blocks without a certificate keep arriving. */
 #define OVERTIME_US 100000u
@@ -26,12 +21,10 @@ struct ready {
 struct dsn_stream {
     struct dsn *dsn;
     struct link link;
-    struct client_export *export;
-    struct certified *certified;
-    uint64_t silent_since_us; /* the last pre-block, or turn to another server */
-    bool turning;             /* its EXPORT_DOWN is on its way, and is no fault */
-    struct ready ready;       /* none while its `subdag` is NULL */
-    uint8_t *subdag;          /* that dsn_next returned last */
+    struct follower *follower;
+    uint64_t tick_us;   /* when follower_tick is due */
+    struct ready ready; /* none while its `subdag` is NULL */
+    uint8_t *subdag;    /* that dsn_next returned last */
     /* where dsn_next_transaction is in it */
     struct reader payloads;
     struct reader batches;
@@ -64,87 +57,23 @@ static bool on_item(void *context, const struct verify_item *item, struct bytes 
     return true;
 }
 
-__attribute__((format(printf, 3, 4))) static void note_fault(struct dsn_stream *stream,
-                                                             const struct client_event *event,
-                                                             const char *format,
-                                                             ...)
+static void on_notice(void *context, const struct follower_notice *notice)
 {
-    va_list arguments;
-    int len = snprintf(stream->fault, sizeof stream->fault,
-                       "; %s: ", roster_url(stream->link.roster, event->channel));
-
-    va_start(arguments, format);
-    (void)vsnprintf(stream->fault + len, sizeof stream->fault - (size_t)len, format, arguments);
-    va_end(arguments);
-}
-
-/* Leaves the server for the next one, which begins behind what was handed on. */
-static void turn(struct dsn_stream *stream)
-{
-    stream->silent_since_us = clock_now_us();
-    stream->turning = true;
-    certified_restart(stream->certified);
-    client_export_next_channel(stream->export, certified_last(stream->certified));
-}
-
-static void take_subdag(struct dsn_stream *stream, const struct client_event *event)
-{
-    char text[VERIFY_TEXT_BYTES];
-
-    stream->silent_since_us = clock_now_us();
-    if (certified_take(stream->certified, text, event->id, event->subdag) == OK) return;
-    note_fault(stream, event, "pre-block %llu: %s", (unsigned long long)event->id, text);
-    turn(stream);
-}
-
-/* The next pre-block of those that one certificate covers. */
-static void take_covered(struct dsn_stream *stream)
-{
-    char text[VERIFY_TEXT_BYTES];
-
-    stream->silent_since_us = clock_now_us();
-    if (certified_step(stream->certified, text) == OK) return;
-    (void)snprintf(stream->fault, sizeof stream->fault, "; %.200s", text);
-    turn(stream);
-}
-
-static void take_end(struct dsn_stream *stream, const struct client_event *event)
-{
+    struct dsn_stream *stream = context;
     const bool refused =
-        event->code == CLIENT_UNAUTHENTICATED || event->code == CLIENT_PERMISSION_DENIED;
+        notice->code == CLIENT_UNAUTHENTICATED || notice->code == CLIENT_PERMISSION_DENIED;
 
-    stream->ended = event->code == CLIENT_OUT_OF_RANGE ? DSN_GONE
-                    : refused                          ? DSN_REFUSED
-                                                       : DSN_INVALID;
-    stream->oldest = event->oldest_id;
-    note_fault(stream, event, "%s: %s", client_code_text(event->code), event->text);
-}
-
-static void take(struct dsn_stream *stream, const struct client_event *event)
-{
-    switch (event->kind) {
-    case CLIENT_EVENT_SUBDAG:
-        take_subdag(stream, event);
-        break;
-    case CLIENT_EVENT_EXPORT_DOWN:
-        if (!stream->turning)
-            note_fault(stream, event, "%s: %s", client_code_text(event->code), event->text);
-        if (certified_is_waiting(stream->certified)) turn(stream);
-        stream->turning = false;
-        (void)roster_hear(stream->link.roster);
-        roster_ask(stream->link.roster, SCOUT_US);
-        break;
-    case CLIENT_EVENT_EXPORT_DONE:
-        take_end(stream, event);
-        break;
-    case CLIENT_EVENT_EXPORT_UP:
-    case CLIENT_EVENT_SUBMITTED:
-    case CLIENT_EVENT_WRITABLE:
-    case CLIENT_EVENT_STREAM_DONE:
-        break;
-    }
-    link_share(&stream->link, stream->dsn);
-    roster_steer(stream->link.roster, stream->export, certified_last(stream->certified));
+    if (notice->kind == FOLLOWER_WRONG)
+        (void)snprintf(stream->fault, sizeof stream->fault, "; %s: pre-block %llu: %s", notice->url,
+                       (unsigned long long)notice->index, notice->text);
+    if (notice->kind == FOLLOWER_LOST || notice->kind == FOLLOWER_ENDED)
+        (void)snprintf(stream->fault, sizeof stream->fault, "; %s: %s: %s", notice->url,
+                       client_code_text(notice->code), notice->text);
+    if (notice->kind != FOLLOWER_ENDED) return;
+    stream->ended = notice->code == CLIENT_OUT_OF_RANGE ? DSN_GONE
+                    : refused                           ? DSN_REFUSED
+                                                        : DSN_INVALID;
+    stream->oldest = notice->oldest;
 }
 
 /* ---- what goes out --------------------------------------------------------------------------- */
@@ -166,11 +95,11 @@ static void hand_out(struct dsn_stream *stream, struct dsn_preblock *ret_prebloc
 /* The next event, until `deadline_us` at the latest. NULL: none came yet. */
 static struct client_event *wait_for_event(struct dsn_stream *stream, uint64_t deadline_us)
 {
-    const uint64_t turn_us = stream->silent_since_us + SILENCE_US_MAX;
     struct client_event *event =
-        client_wait(stream->link.client, link_left_ms(u64_min(deadline_us, turn_us)));
+        client_wait(stream->link.client, link_left_ms(u64_min(deadline_us, stream->tick_us)));
 
-    if (event == NULL && clock_now_us() >= turn_us) turn(stream);
+    link_share(&stream->link, stream->dsn);
+    if (event == NULL) stream->tick_us = follower_tick(stream->follower, clock_now_us());
     return event;
 }
 
@@ -180,9 +109,9 @@ enum dsn_result dsn_next(struct dsn_stream *stream,
                          struct dsn_error *error)
 {
     const uint64_t deadline_us = link_deadline_us(timeout_ms);
-    const uint64_t index = certified_last(stream->certified) + 1;
+    const uint64_t index = follower_last(stream->follower) + 1;
 
-    if (certified_has_next(stream->certified)) take_covered(stream);
+    (void)follower_step(stream->follower, clock_now_us());
     for (bool is_late = false; stream->ready.subdag == NULL;) {
         if (stream->ended != DSN_OK)
             return fail(error, stream->ended, "the stream has ended before pre-block %llu%s",
@@ -192,11 +121,12 @@ enum dsn_result dsn_next(struct dsn_stream *stream,
         if (event == NULL)
             return fail(error, DSN_TIMEOUT, "no pre-block %llu within %u ms%s%s",
                         (unsigned long long)index, (unsigned)timeout_ms,
-                        certified_awaits_handover(stream->certified) ? AWAITS_HANDOVER : "",
+                        follower_awaits_handover(stream->follower) ? AWAITS_HANDOVER : "",
                         stream->fault);
-        take(stream, event);
-        client_event_free(stream->link.client, event);
-        is_late = certified_is_waiting(stream->certified) &&
+        follower_take(stream->follower, event, clock_now_us());
+        (void)follower_step(stream->follower, clock_now_us());
+        link_share(&stream->link, stream->dsn);
+        is_late = follower_taken(stream->follower) > follower_last(stream->follower) &&
                   u64_minus(clock_now_us(), deadline_us) > OVERTIME_US;
     }
     hand_out(stream, ret_preblock);
@@ -235,35 +165,36 @@ enum dsn_result dsn_follow(struct dsn_stream **ret_stream,
 
     CHECK(stream != NULL);
     stream->dsn = client;
-    stream->silent_since_us = clock_now_us();
     const enum dsn_result result = link_open(&stream->link, client, ROSTER_PREBLOCKS, error);
     if (result != DSN_OK) {
         free(stream);
         return result;
     }
-    const struct certified_options options = {.committee = &client->network.first.committee,
-                                              .lineage = stream->link.lineage,
-                                              .from = after,
-                                              .is_stepped = true,
-                                              .timeout_ms = CERTIFIED_TIMEOUT_MS,
-                                              .on_item = on_item,
-                                              .context = stream};
-    stream->certified = certified_open(&options);
-    certified_distrust_retired(stream->certified, true);
-    stream->export = roster_follow(stream->link.roster, after, 0, stream);
+    const struct follower_options options = {
+        .client = stream->link.client,
+        .roster = stream->link.roster,
+        .stream = {.committee = &client->network.first.committee,
+                   .lineage = stream->link.lineage,
+                   .from = after,
+                   .on_item = on_item,
+                   .context = stream},
+        .on_notice = on_notice,
+        .has_slow_link = true,
+    };
+    stream->follower = follower_open(&options, clock_now_us());
     *ret_stream = stream;
     return DSN_OK;
 }
 
 void dsn_trust_retired_keys(struct dsn_stream *stream)
 {
-    certified_distrust_retired(stream->certified, false);
+    follower_trust_retired(stream->follower);
 }
 
 void dsn_stream_close(struct dsn_stream *stream)
 {
     if (stream == NULL) return;
-    certified_close(stream->certified);
+    follower_close(stream->follower);
     link_close(&stream->link);
     free(stream->subdag);
     free(stream);

@@ -12,9 +12,6 @@
 
 #define URL_BYTES_MAX (sizeof "https://" + ADDRESS_TEXT_BYTES_MAX)
 
-/* Between two questions to members for handovers. */
-#define SCOUT_US 100000u
-
 /* Connections to servers of one kind, the thread behind them, and the committees that their user knows. */
 struct link {
     struct client *client;
@@ -33,10 +30,8 @@ struct dsn {
     struct tls_roots *roots;
     char token[TOKEN_BYTES_MAX + 1];
     struct link link;
-    uint32_t current; /* the server that is asked first */
-    /* Of the last submission: the refusal of the busy server with the earliest retry time. */
-    struct dsn_error busy; /* "": none */
-    uint32_t retry_ms;
+    uint32_t current;  /* the server that is asked first */
+    uint32_t retry_ms; /* of the last submission */
 };
 
 /* Writes the line, unless `error` is NULL, and returns `result`. */

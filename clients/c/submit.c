@@ -14,30 +14,20 @@ void dsn_hash(uint8_t ret_hash[DSN_HASH_BYTES], const void *transaction, size_t 
     memcpy(ret_hash, digest.bytes, sizeof digest.bytes);
 }
 
-/* What an answer other than OK means for the transaction. */
-static enum dsn_result judge(const struct client_event *answer)
+static enum dsn_result report_failure(const struct retry *retry, struct dsn_error *error)
 {
-    switch (answer->code) {
-    case CLIENT_INVALID_ARGUMENT:
-    case CLIENT_UNIMPLEMENTED:
-        return DSN_INVALID;
-    case CLIENT_UNAUTHENTICATED:
-    case CLIENT_PERMISSION_DENIED:
-    case CLIENT_FAILED_PRECONDITION:
-    case CLIENT_ALREADY_EXISTS:
-        return DSN_REFUSED;
-    case CLIENT_RESOURCE_EXHAUSTED:
-        return DSN_BUSY;
-    default:
-        return client_is_uncertain(answer) ? DSN_UNCERTAIN : DSN_UNREACHABLE;
-    }
-}
+    static const enum dsn_result results[] = {
+        [RETRY_UNREACHABLE] = DSN_UNREACHABLE,
+        [RETRY_DENIED] = DSN_REFUSED,
+        [RETRY_BUSY] = DSN_BUSY,
+        [RETRY_REJECTED] = DSN_REFUSED,
+        [RETRY_UNCERTAIN] = DSN_UNCERTAIN,
+    };
+    const bool is_invalid =
+        retry->code == CLIENT_INVALID_ARGUMENT || retry->code == CLIENT_UNIMPLEMENTED;
 
-/* No other server is to be asked: it would judge the same, or this one may have taken the transaction. */
-static bool is_final(const struct client_event *answer, enum dsn_result result)
-{
-    return result == DSN_UNCERTAIN || answer->code == CLIENT_INVALID_ARGUMENT ||
-           answer->code == CLIENT_FAILED_PRECONDITION || answer->code == CLIENT_ALREADY_EXISTS;
+    return fail(error, is_invalid ? DSN_INVALID : results[retry->outcome], "%s: %s: %s", retry->url,
+                client_code_text(retry->code), retry->text);
 }
 
 static struct client_event *wait_for_answer(struct client *client)
@@ -67,7 +57,7 @@ static void learn_epoch(struct dsn *client, const struct receipt *receipt, uint6
     struct dsn_preblock preblock;
 
     while (lineage_newest(link->lineage)->epoch < receipt->epoch && link_left_ms(deadline_us) > 0) {
-        roster_ask(link->roster, SCOUT_US);
+        roster_ask(link->roster, ROSTER_ASK_US);
         if (stream == NULL && receipt->index > 0 && may_read(client))
             (void)dsn_follow(&stream, client, receipt->index - 1, NULL);
         (void)poll(NULL, 0, LOOK_MS);
@@ -118,83 +108,40 @@ static bool is_retired(const struct receipt *receipt, const struct lineage *line
     return end != NULL && (end->last.epoch < epoch || receipt->index >= end->last.index);
 }
 
-/* Asks one server. `ret_final`: it is the last to be asked. */
-static enum dsn_result try_server(struct dsn *client,
-                                  struct dsn_receipt *ret_receipt,
-                                  bool *ret_final,
-                                  struct bytes transaction,
-                                  enum dsn_level level,
-                                  int left_ms,
-                                  struct dsn_error *error)
-{
-    const uint64_t deadline_us = link_deadline_us((uint32_t)left_ms);
-    struct client_channel *channel = roster_channel(client->link.roster, &client->current);
-    const char *url = roster_url(client->link.roster, client->current);
-    const uint64_t epoch = lineage_newest(client->link.lineage)->epoch;
-    enum dsn_result result = DSN_OK;
-
-    CHECK(client_submit(channel, (enum client_level)level, transaction.data, transaction.len,
-                        (uint32_t)left_ms, NULL) == OK);
-    struct client_event *answer = wait_for_answer(client->link.client);
-    if (answer->code == CLIENT_OK) {
-        *ret_final = true;
-        learn_epoch(client, &answer->receipt, deadline_us);
-        if (is_retired(&answer->receipt, client->link.lineage, epoch))
-            result = fail(error, DSN_UNCERTAIN, "%s: the receipt is of a retired key", url);
-        else if (!fill_receipt(ret_receipt, client, &answer->receipt, transaction))
-            result = fail(error, DSN_UNCERTAIN, "%s: the receipt is %s", url,
-                          lineage_committee(client->link.lineage, answer->receipt.epoch) == NULL
-                              ? "of an epoch that nobody tells of"
-                              : "not signed for this transaction");
-    } else {
-        result = judge(answer);
-        *ret_final = is_final(answer, result);
-        if (result == DSN_REFUSED && !*ret_final &&
-            roster_is_extra(client->link.roster, client->current))
-            result = DSN_UNREACHABLE;
-        (void)fail(error, result, "%s: %s: %s", url, client_code_text(answer->code), answer->text);
-        if (result == DSN_BUSY &&
-            (client->busy.text[0] == '\0' || answer->retry_ms < client->retry_ms)) {
-            (void)fail(&client->busy, result, "%s: %s: %s", url, client_code_text(answer->code),
-                       answer->text);
-            client->retry_ms = answer->retry_ms;
-        }
-    }
-    client_event_free(client->link.client, answer);
-    return result;
-}
-
+/* One round through the servers. */
 static enum dsn_result try_servers(struct dsn *client,
                                    struct dsn_receipt *ret_receipt,
-                                   const void *transaction,
-                                   size_t len,
+                                   struct bytes transaction,
                                    enum dsn_level level,
-                                   uint32_t timeout_ms,
+                                   uint64_t deadline_us,
                                    struct dsn_error *error)
 {
-    const uint64_t deadline_us = link_deadline_us(timeout_ms);
-    const struct bytes bytes = {transaction, len};
-    enum dsn_result result = DSN_UNREACHABLE;
-    bool final = false;
+    const struct link *link = &client->link;
+    const uint64_t epoch = lineage_newest(link->lineage)->epoch;
+    struct retry retry = {.roster = link->roster, .place = client->current};
+    struct receipt receipt;
+    bool may_retry;
 
-    if (len == 0 || len > TRANSACTION_BYTES_MAX)
-        return fail(error, DSN_INVALID, "a transaction of %zu bytes: expected 1 to %u", len,
-                    TRANSACTION_BYTES_MAX);
-    if (level < DSN_ACCEPTED || level > DSN_COMMITTED)
-        return fail(error, DSN_INVALID, "level %d: expected DSN_ACCEPTED to DSN_COMMITTED",
-                    (int)level);
-    if (timeout_ms == 0) return fail(error, DSN_INVALID, "a timeout of 0 ms");
-    link_share(&client->link, client);
     do {
-        for (uint32_t left = roster_count(client->link.roster); left > 0 && !final; left--) {
-            const int left_ms = link_left_ms(deadline_us);
-            if (left_ms == 0) return result;
-            result = try_server(client, ret_receipt, &final, bytes, level, left_ms, error);
-            if (result != DSN_OK) client->current++;
-        }
-    } while (result == DSN_UNREACHABLE && client->busy.text[0] == '\0' &&
-             find_successors(client, deadline_us));
-    return result;
+        const int left_ms = link_left_ms(deadline_us); /* to client_submit, 0 means no limit */
+        CHECK(client_submit(retry_channel(&retry), (enum client_level)level, transaction.data,
+                            transaction.len, left_ms > 0 ? (uint32_t)left_ms : 1, NULL) == OK);
+        struct client_event *answer = wait_for_answer(link->client);
+        may_retry = retry_judge(&retry, answer);
+        receipt = answer->receipt;
+        client_event_free(link->client, answer);
+    } while (may_retry && link_left_ms(deadline_us) > 0);
+    client->current = retry.place;
+    client->retry_ms = retry.retry_ms;
+    if (retry.outcome != RETRY_ACCEPTED) return report_failure(&retry, error);
+    learn_epoch(client, &receipt, deadline_us);
+    if (is_retired(&receipt, link->lineage, epoch))
+        return fail(error, DSN_UNCERTAIN, "%s: the receipt is of a retired key", retry.url);
+    if (fill_receipt(ret_receipt, client, &receipt, transaction)) return DSN_OK;
+    return fail(error, DSN_UNCERTAIN, "%s: the receipt is %s", retry.url,
+                lineage_committee(link->lineage, receipt.epoch) == NULL
+                    ? "of an epoch that nobody tells of"
+                    : "not signed for this transaction");
 }
 
 enum dsn_result dsn_submit(struct dsn *client,
@@ -205,14 +152,24 @@ enum dsn_result dsn_submit(struct dsn *client,
                            uint32_t timeout_ms,
                            struct dsn_error *error)
 {
-    client->busy.text[0] = '\0';
-    const enum dsn_result result =
-        try_servers(client, ret_receipt, transaction, len, level, timeout_ms, error);
+    const uint64_t deadline_us = link_deadline_us(timeout_ms);
+    const struct bytes bytes = {transaction, len};
+    enum dsn_result result;
 
-    /* A server that is down must not hide that the others are busy. */
-    if ((result == DSN_BUSY || result == DSN_UNREACHABLE) && client->busy.text[0] != '\0')
-        return fail(error, DSN_BUSY, "%s", client->busy.text);
     client->retry_ms = 0;
+    if (len == 0 || len > TRANSACTION_BYTES_MAX)
+        return fail(error, DSN_INVALID, "a transaction of %zu bytes: expected 1 to %u", len,
+                    TRANSACTION_BYTES_MAX);
+    if (level < DSN_ACCEPTED || level > DSN_COMMITTED)
+        return fail(error, DSN_INVALID, "level %d: expected DSN_ACCEPTED to DSN_COMMITTED",
+                    (int)level);
+    if (timeout_ms == 0) return fail(error, DSN_INVALID, "a timeout of 0 ms");
+    link_share(&client->link, client);
+    do {
+        result = try_servers(client, ret_receipt, bytes, level, deadline_us, error);
+        if (result != DSN_OK) client->current++;
+    } while (result == DSN_UNREACHABLE && find_successors(client, deadline_us) &&
+             link_left_ms(deadline_us) > 0);
     return result;
 }
 

@@ -19,9 +19,6 @@
 #include "proto/client/client.h"
 #include "proto/proto.h"
 
-/* Without a pre-block for this long, the listener asks the next endpoint. */
-#define SILENCE_US 10000000u
-
 struct settings {
     struct config_list endpoint;
     char *from_id;
@@ -101,24 +98,20 @@ struct listener {
     struct settings settings;
     struct report report;
     struct client *client;
-    struct client_channel *channels[CLIENT_EXPORT_CHANNELS_MAX];
-    struct client_export *stream;
-    struct network *network;
-    struct certified *certified; /* with --verify; NULL before the first item */
+    struct roster *roster;
+    struct follower *follower;
+    struct network *network; /* with --verify */
     struct saved *saved;
     struct writer passed; /* handovers of items that were not saved, as fields for the next one */
     FILE *csv;
     struct item item; /* being counted */
     uint64_t now_ms;
-    uint64_t next_id;    /* expected next */
     uint64_t started_ms; /* wall clock */
     bool tip;            /* skip what was proposed before that */
     bool live;
-    bool warm;         /* the warm-up is over */
-    bool reached;      /* somebody exported to us */
-    bool is_rotating;  /* the stream was left because it was silent; no item has come since */
-    bool expects_down; /* the end of that stream is no failure */
-    bool has_logged_retired;
+    bool warm;        /* the warm-up is over */
+    bool reached;     /* somebody exported to us */
+    bool is_rotating; /* the stream was left because it was silent; no item has come since */
     int code;
 };
 
@@ -191,7 +184,6 @@ static void pass_over(struct listener *listener, struct bytes subdag)
     struct reader cursor = reader_make(subdag.data, subdag.len);
     struct bytes handover;
 
-    if (listener->settings.verify) (void)verify_learn(listener->network->lineage, subdag);
     while (listener->saved != NULL && listener->passed.len < PREBLOCK_BYTES_MAX &&
            subdag_next_handover(&handover, &cursor)) {
         grow(&listener->passed, pb_bytes_bytes(handover.len));
@@ -234,63 +226,19 @@ static bool on_verified(void *context, const struct verify_item *item, struct by
 {
     struct listener *listener = context;
 
-    if (interrupted) return true;
     listener->report.verified++;
     show(listener, item->preblock.index, subdag);
     return true;
 }
 
-/* A node that caught up has certificates for some pre-blocks only: those before wait for them. */
-static enum status take_certified(struct listener *listener,
-                                  char *ret_text,
-                                  const struct client_event *event)
-{
-    const struct certified_options options = {.committee = &listener->network->first.committee,
-                                              .lineage = listener->network->lineage,
-                                              .from = event->id - 1,
-                                              .takes_uncertified = !listener->settings.certified,
-                                              .memory_bytes = 4 * CERTIFIED_MEMORY_BYTES,
-                                              .on_item = on_verified,
-                                              .context = listener};
-
-    if (listener->certified == NULL) listener->certified = certified_open(&options);
-    certified_distrust_retired(listener->certified, !listener->settings.trust_retired_keys);
-    return certified_take(listener->certified, ret_text, event->id, event->subdag);
-}
-
-static bool awaits_handover(const struct listener *listener)
-{
-    return listener->certified != NULL && certified_awaits_handover(listener->certified);
-}
-
 /* Before the stream ends or skips. */
 static void report_unproven(struct listener *listener)
 {
-    if (!awaits_handover(listener)) return;
+    if (!follower_awaits_handover(listener->follower)) return;
     log_error("listener: pre-blocks #%" PRIu64 " to #%" PRIu64
               " are left out: retired keys signed them, and their handover did not come",
-              certified_last(listener->certified) + 1, certified_taken(listener->certified));
+              follower_last(listener->follower) + 1, follower_taken(listener->follower));
     listener->code = EXIT_FAILURE;
-}
-
-static void take_subdag(struct listener *listener, const struct client_event *event)
-{
-    char text[VERIFY_TEXT_BYTES];
-    enum status status = OK;
-
-    listener->now_ms = clock_wall_ms();
-    if (!listener->settings.verify) {
-        show(listener, event->id, event->subdag);
-    } else {
-        status = take_certified(listener, text, event);
-    }
-    if (awaits_handover(listener) && !listener->has_logged_retired) {
-        log_info("pre-block #%" PRIu64 ": " CERTIFIED_RETIRED_TEXT, event->id);
-        listener->has_logged_retired = true;
-    }
-    if (status == OK) return;
-    printf("wrong: %s\n", text);
-    give_up(listener);
 }
 
 /* With --from-id tip, history is skipped: the stream is live once an item is at most a second old.
@@ -318,71 +266,82 @@ static bool is_warming_up(struct listener *listener)
     return false;
 }
 
-static enum status follow_after(struct listener *listener, uint64_t from_id)
-{
-    const struct settings *settings = &listener->settings;
-
-    listener->next_id = from_id + 1;
-    return client_export_open(&listener->stream, listener->client, listener->channels,
-                              (uint32_t)settings->endpoint.count, from_id, settings->certified,
-                              NULL);
-}
-
 /* What comes next is not kept any more. Goes on where a node says that it can, unless nothing may be
  * missing. */
-static bool goes_on(struct listener *listener, const struct client_event *event)
+static bool goes_on(struct listener *listener, uint64_t oldest)
 {
-    if (listener->settings.complete || event->oldest_id <= listener->next_id) return false;
+    const uint64_t next = follower_taken(listener->follower) + 1;
+
+    if (listener->settings.complete || oldest <= next) return false;
     if (!listener->tip || listener->live)
         log_warn("pre-blocks #%" PRIu64 " to #%" PRIu64
                  " are not kept any more: going on from #%" PRIu64 "%s",
-                 listener->next_id, event->oldest_id - 1, event->oldest_id,
+                 next, oldest - 1, oldest,
                  listener->settings.verify ? ", whose link to them cannot be verified" : "");
     report_unproven(listener);
-    if (listener->certified != NULL) certified_skip(listener->certified, event->oldest_id - 1);
-    return follow_after(listener, event->oldest_id - 1) == OK;
+    follower_skip(listener->follower, oldest - 1);
+    return true;
 }
 
-static void take_event(struct listener *listener, const struct client_event *event)
+static void on_notice(void *context, const struct follower_notice *notice)
 {
-    const char *endpoint = listener->settings.endpoint.items[event->channel];
+    struct listener *listener = context;
 
-    switch (event->kind) {
-    case CLIENT_EVENT_EXPORT_UP:
-        listener->reached = true;
-        if (listener->is_rotating) break;
-        log_info("Connected to %s. Exporting subdags from #%" PRIu64 "...", endpoint,
-                 listener->next_id);
+    switch (notice->kind) {
+    case FOLLOWER_LOST:
+        log_warn("%s: %s: %s; reconnecting", notice->url, client_code_text(notice->code),
+                 notice->text);
         break;
-    case CLIENT_EVENT_EXPORT_DOWN:
-        if (!listener->expects_down)
-            log_warn("%s: %s: %s; reconnecting", endpoint, client_code_text(event->code),
-                     event->text);
-        listener->expects_down = false;
+    case FOLLOWER_SILENT:
+        listener->is_rotating = true;
         break;
-    case CLIENT_EVENT_SUBDAG:
-        if (listener->is_rotating)
-            log_info("no pre-block for %u s; going on with %s", SILENCE_US / 1000000u, endpoint);
-        listener->is_rotating = false;
-        listener->next_id = event->id + 1;
-        if (!is_history(listener, event) && !is_warming_up(listener))
-            take_subdag(listener, event);
-        else
-            pass_over(listener, event->subdag);
+    case FOLLOWER_WRONG:
+        printf("wrong: %s\n", notice->text);
+        give_up(listener);
         break;
-    case CLIENT_EVENT_EXPORT_DONE:
-        if (!interrupted && goes_on(listener, event)) break;
-        if (!interrupted) {
-            log_error("listener: %s: %s", client_code_text(event->code), event->text);
-            listener->code = EXIT_FAILURE;
-        }
-        interrupted = 1;
+    case FOLLOWER_RETIRED:
+        log_info("pre-block #%" PRIu64 ": " CERTIFIED_RETIRED_TEXT, notice->index);
         break;
-    case CLIENT_EVENT_SUBMITTED:
-    case CLIENT_EVENT_WRITABLE:
-    case CLIENT_EVENT_STREAM_DONE:
+    case FOLLOWER_ENDED:
+        if (goes_on(listener, notice->oldest)) break;
+        log_error("listener: %s: %s", client_code_text(notice->code), notice->text);
+        give_up(listener);
         break;
     }
+}
+
+/* False if the sub-DAG must be verified first. */
+static bool take_subdag(struct listener *listener, const struct client_event *event)
+{
+    if (listener->is_rotating && listener->settings.endpoint.count > 1)
+        log_info("no pre-block for %u s; going on with %s", FOLLOWER_SILENCE_US / 1000000u,
+                 roster_url(listener->roster, event->channel));
+    listener->is_rotating = false;
+    listener->now_ms = clock_wall_ms();
+    if (is_history(listener, event) || is_warming_up(listener)) {
+        pass_over(listener, event->subdag);
+        return true;
+    }
+    if (listener->settings.verify) return false;
+    show(listener, event->id, event->subdag);
+    return true;
+}
+
+static void take_event(struct listener *listener, struct client_event *event)
+{
+    if (event->kind == CLIENT_EVENT_EXPORT_UP) {
+        listener->reached = true;
+        if (!listener->is_rotating)
+            log_info("Connected to %s. Exporting subdags from #%" PRIu64 "...",
+                     roster_url(listener->roster, event->channel),
+                     follower_taken(listener->follower) + 1);
+    }
+    if (event->kind == CLIENT_EVENT_SUBDAG && take_subdag(listener, event))
+        follower_pass(listener->follower, event, clock_now_us());
+    else
+        follower_take(listener->follower, event, clock_now_us());
+    while (!interrupted && follower_step(listener->follower, clock_now_us()))
+        continue;
 }
 
 /* ---- life ------------------------------------------------------------------------------------ */
@@ -420,6 +379,27 @@ static int open_files(struct listener *listener)
     return CONFIG_RUN;
 }
 
+static void open_follower(struct listener *listener, uint64_t from)
+{
+    const struct network *network = listener->network;
+    const struct follower_options options = {
+        .client = listener->client,
+        .roster = listener->roster,
+        .stream = {.committee = network != NULL ? &network->first.committee : NULL,
+                   .lineage = network != NULL ? network->lineage : NULL,
+                   .from = from,
+                   .takes_uncertified = !listener->settings.certified,
+                   .memory_bytes = 4 * CERTIFIED_MEMORY_BYTES,
+                   .on_item = on_verified,
+                   .context = listener},
+        .on_notice = on_notice,
+        .trusts_retired = listener->settings.trust_retired_keys,
+        .is_audit = true,
+    };
+
+    listener->follower = follower_open(&options, clock_now_us());
+}
+
 static int open_stream(struct listener *listener)
 {
     const struct settings *settings = &listener->settings;
@@ -443,24 +423,23 @@ static int open_stream(struct listener *listener)
     client_access_clear(&access);
     if (client_expect_file(listener->client, settings->committee, &error) != OK)
         return fail("%s", error.text);
-    for (size_t i = 0; i < count; i++) {
+    const struct roster_options roster = {.client = listener->client,
+                                          .port = ROSTER_PREBLOCKS,
+                                          .urls = &settings->endpoint,
+                                          .is_uncertified = !settings->certified};
+    if (roster_open(&listener->roster, &roster, &error) != OK)
+        return fail("--endpoint: %s", error.text);
+    for (size_t i = 0; i < count; i++)
         log_info("Connecting to %s...", settings->endpoint.items[i]);
-        if (client_channel_open(&listener->channels[i], listener->client,
-                                settings->endpoint.items[i]) != OK)
-            return fail("--endpoint: %s: expected http://host:port or https://host:port",
-                        settings->endpoint.items[i]);
-    }
-    if (follow_after(listener, listener->tip ? 0 : from) != OK)
-        return fail("cannot open the export%s", "");
+    open_follower(listener, listener->tip ? 0 : from);
     return CONFIG_RUN;
 }
 
 static void listener_close(struct listener *listener)
 {
-    for (size_t i = 0; i < listener->settings.endpoint.count && i < CLIENT_EXPORT_CHANNELS_MAX; i++)
-        client_channel_close(listener->channels[i]);
+    follower_close(listener->follower);
+    roster_close(listener->roster);
     client_close(listener->client);
-    certified_close(listener->certified);
     saved_close(listener->saved);
     if (listener->csv != NULL) fclose(listener->csv);
     if (listener->network != NULL) network_close(listener->network);
@@ -469,33 +448,21 @@ static void listener_close(struct listener *listener)
     config_free(&listener->settings, &program);
 }
 
-/* A server that answers may still lack what the others have. In an idle network this costs one call. */
-static void leave_silent_server(struct listener *listener)
-{
-    if (listener->settings.endpoint.count < 2 || interrupted) return;
-    listener->is_rotating = listener->expects_down = true;
-    client_export_next_channel(listener->stream, listener->next_id - 1);
-}
-
 static void listener_run(struct listener *listener)
 {
     const struct settings *settings = &listener->settings;
     uint64_t last_us = clock_now_us();
-    uint64_t rotated_us = last_us;
     bool warned = false;
 
     while (!interrupted) {
         struct client_event *event = client_wait(listener->client, 50);
         uint64_t now = clock_now_us();
         if (event != NULL) {
-            take_event(listener, event);
             if (event->kind == CLIENT_EVENT_SUBDAG) last_us = now;
-            warned = false;
-            client_event_free(listener->client, event);
-        }
-        if (now - u64_max(last_us, rotated_us) > SILENCE_US) {
-            leave_silent_server(listener);
-            rotated_us = now;
+            take_event(listener, event);
+            if (!listener->is_rotating) warned = false;
+        } else {
+            (void)follower_tick(listener->follower, now);
         }
         if (settings->idle > 0 && now - last_us > settings->idle && !warned) {
             log_warn("no data for %" PRIu64 " s", (now - last_us) / 1000000u);

@@ -33,6 +33,8 @@
 #define PROTO_CLIENT_CLIENT_H
 
 #include "common/format/format.h"
+#include "proto/client/follower.h"
+#include "proto/client/retry.h"
 #include "proto/client/roster.h"
 #include "proto/proto.h"
 
@@ -94,8 +96,6 @@ enum client_event_kind {
     CLIENT_EVENT_EXPORT_DOWN, /* the connection failed; it will be opened again */
     CLIENT_EVENT_EXPORT_DONE,
 };
-
-#define CLIENT_TEXT_BYTES 160u
 
 /* How far a server says that the network is. Nothing proves it. */
 struct client_tip {
@@ -180,10 +180,6 @@ enum status client_submit(struct client_channel *channel,
                           size_t len,
                           uint32_t timeout_ms,
                           void *user);
-
-/* Of a SUBMITTED that failed: the server may have taken the transaction all the same, so that sending it again, to whomever,
- * may execute it twice. */
-bool client_is_uncertain(const struct client_event *answer);
 
 /* `window_bytes` bounds what was sent but not yet taken by the connection (a message may go over it
  * by half its size and its own length). `timeout_ms` is for the whole stream, 0: none. ERR_FULL:

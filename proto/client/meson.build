@@ -3,10 +3,12 @@ proto_client_lib = static_library('proto_client',
   'call.c',
   'client.c',
   'export.c',
+  'follower.c',
+  'retry.c',
   'roster.c',
   'stream.c',
   'submit.c',
   'subscribe.c',
   include_directories: root, dependencies: grpc)
 proto_client = declare_dependency(link_with: proto_client_lib, include_directories: root,
-  dependencies: [proto_queue, proto_wire, common_dep, threads])
+  dependencies: [proto_queue, proto_verify, proto_wire, common_dep, threads])

@@ -37,10 +37,16 @@ struct roster {
 
 /* ---- members --------------------------------------------------------------------------------- */
 
+static const struct committee *newest_committee(const struct roster *roster)
+{
+    return roster->options.lineage != NULL ? lineage_newest(roster->options.lineage) : NULL;
+}
+
 /* NULL: not known, or of a later version. */
 static const struct committee_file *file_of(struct roster *roster,
                                             const struct committee *committee)
 {
+    if (committee == NULL) return NULL;
     const struct handover *begin = lineage_end(roster->options.lineage, committee->epoch - 1);
     struct error_line error;
 
@@ -114,7 +120,7 @@ static bool is_used(const struct roster *roster, uint32_t place, uint64_t since_
 
 struct client_channel *roster_channel(struct roster *roster, uint32_t *place)
 {
-    take_committee(roster, lineage_newest(roster->options.lineage));
+    take_committee(roster, newest_committee(roster));
     *place %= roster->count;
     for (uint32_t i = 0; i < roster->count && !is_used(roster, *place, roster->turn); i++)
         *place = (*place + 1) % roster->count;
@@ -125,7 +131,7 @@ uint32_t roster_count(struct roster *roster)
 {
     uint32_t count = 0;
 
-    take_committee(roster, lineage_newest(roster->options.lineage));
+    take_committee(roster, newest_committee(roster));
     for (uint32_t i = 0; i < roster->count; i++)
         count += is_used(roster, i, roster->turn);
     return count;
@@ -141,6 +147,7 @@ bool roster_is_extra(const struct roster *roster, uint32_t place)
 /* Who ordered the pre-block after `last`, as far as is known. */
 static const struct committee *committee_after(const struct lineage *lineage, uint64_t last)
 {
+    if (lineage == NULL) return NULL;
     uint64_t epoch = lineage_newest(lineage)->epoch;
     const struct handover *begin;
 
@@ -155,7 +162,7 @@ static struct route make_route(struct roster *roster, const struct committee *or
 
     take_committee(roster, ordering);
     const uint64_t since_turn = roster->turn;
-    take_committee(roster, lineage_newest(roster->options.lineage));
+    take_committee(roster, newest_committee(roster));
     CHECK(roster->count <= EXPORT_PLACES);
     for (uint32_t i = 0; i < roster->count; i++) {
         if (!is_used(roster, i, since_turn)) continue;
@@ -175,15 +182,15 @@ struct client_export *roster_follow(struct roster *roster,
         make_route(roster, committee_after(roster->options.lineage, from_id));
     struct client_export *export;
 
-    CHECK(export_open(&export, roster->options.client, &route, skip % roster->count, from_id, true,
-                      user) == OK);
+    CHECK(export_open(&export, roster->options.client, &route, skip % roster->count, from_id,
+                      !roster->options.is_uncertified, user) == OK);
     return export;
 }
 
 void roster_steer(struct roster *roster, struct client_export *export, uint64_t last)
 {
     const struct committee *ordering = committee_after(roster->options.lineage, last);
-    const struct committee *newest = lineage_newest(roster->options.lineage);
+    const struct committee *newest = newest_committee(roster);
 
     if (ordering == export->ordering && newest == export->newest) return;
     const struct route route = make_route(roster, ordering);
@@ -196,7 +203,7 @@ void roster_steer(struct roster *roster, struct client_export *export, uint64_t 
 
 void roster_ask(struct roster *roster, uint64_t period_us)
 {
-    const struct committee_file *file = file_of(roster, lineage_newest(roster->options.lineage));
+    const struct committee_file *file = file_of(roster, newest_committee(roster));
 
     if (file != NULL) scout_ask(&roster->scout, file, clock_now_us(), period_us);
 }

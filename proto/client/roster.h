@@ -25,10 +25,11 @@ struct roster_options {
     struct client *client;
     enum roster_port port;
     const struct config_list *urls;
-    struct lineage *lineage;
+    struct lineage *lineage;            /* NULL: only the named servers are asked */
     const struct committee_file *first; /* NULL: its addresses are not known */
     bool tls;                           /* with members; implied by a URL with https */
     bool adds_first;                    /* the first committee is asked behind named servers too */
+    bool is_uncertified;                /* exports do not wait for certificates */
 };
 
 /* ERR_CONFIG with a line: a URL is none, there are too many, or nobody is known. */
@@ -52,7 +53,7 @@ bool roster_is_extra(const struct roster *roster, uint32_t place);
 
 /* ---- pre-blocks ------------------------------------------------------------------------------ */
 
-/* client_export_open, certified, beginning `skip` servers after the first. Never NULL. */
+/* client_export_open, beginning `skip` servers after the first. Never NULL. */
 struct client_export *roster_follow(struct roster *roster,
                                     uint64_t from_id,
                                     uint32_t skip,
@@ -62,6 +63,9 @@ struct client_export *roster_follow(struct roster *roster,
 void roster_steer(struct roster *roster, struct client_export *export, uint64_t last);
 
 /* ---- when nobody serves ---------------------------------------------------------------------- */
+
+/* The usual `period_us`. */
+#define ROSTER_ASK_US 100000u
 
 /* Members that were removed still tell who came after them (common/membership/scout.h). Asks one, unless one was asked within
  * `period_us`; never waits. */

@@ -157,23 +157,6 @@ enum status client_submit(struct client_channel *channel,
     return OK;
 }
 
-bool client_is_uncertain(const struct client_event *answer)
-{
-    switch (answer->code) {
-    case CLIENT_INVALID_ARGUMENT:
-    case CLIENT_UNIMPLEMENTED:
-    case CLIENT_UNAUTHENTICATED:
-    case CLIENT_PERMISSION_DENIED:
-    case CLIENT_FAILED_PRECONDITION:
-    case CLIENT_ALREADY_EXISTS:
-    case CLIENT_RESOURCE_EXHAUSTED:
-        return false;
-    default:
-        return answer->sent && strcmp(answer->text, ANSWER_NOT_READY) != 0 &&
-               strcmp(answer->text, ANSWER_CLOSED) != 0;
-    }
-}
-
 void submissions_cancel(struct client *client)
 {
     for (struct submission *s = client->submissions_list; s != NULL; s = s->next)

@@ -10,7 +10,7 @@ unit_tests = {
   'common/access': [['access_files', 'rate_limit', 'replay_window'], [common_dep, pki_dep], 30],
   'common/http': [['errand', 'http_access', 'http_client', 'http_server'], [common_dep, pki_dep], 60],
   'proto': [['certified', 'epochs', 'long_runs', 'proof', 'receipt', 'subdag', 'verify'], [proto_verify, proto_messages, verify_world_dep], 180],
-  'proto/client': [['roster'], [proto_client, verify_world_dep], 60],
+  'proto/client': [['retry', 'roster'], [proto_client, verify_world_dep], 60],
   'proto/members': [['members'], [proto_members, consensus_api_dep, verify_world_dep], 120],
   'consensus/order': [['commit_rule', 'dag', 'executed', 'orderer', 'ordering_record', 'preblock_cutter', 'reports',
     'schedule'], dag_testing_dep, 120],
@@ -84,6 +84,11 @@ test('posting',
     c_args: '-DGOLDEN="' + meson.project_source_root() / 'tests/golden' + '"',
     include_directories: root, dependencies: [sequencer_pure_dep, rollup_node_dep, cmocka]),
   suite: 'unit', timeout: 300)
+
+test('follower',
+  executable('test_follower', 'proto/client/test_follower.c', '../../proto/client/follower.c',
+    include_directories: root, dependencies: [verify_world_dep, cmocka]),
+  suite: 'unit')
 
 dag_property = executable('test_dag_property', 'consensus/order/test_dag_property.c', dependencies: dag_testing_dep)
 test('dag_property', dag_property, suite: 'sim', timeout: 120)
