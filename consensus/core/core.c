@@ -65,9 +65,7 @@ static void place_buffers(struct core *core, struct region *region, size_t count
 {
     core->candidates =
         region_take(region, sizeof *core->candidates * (CERTIFIER_ROUNDS * count + 1));
-    core->ring_capacity = CORE_RING_RECORDS * ORDERING_RECORD_BYTES_MAX(count, ORDERING_ROUNDS_MAX);
-    core->ring = region_take(region, core->ring_capacity);
-    core->pending = region_take(region, sizeof *core->pending * CORE_PENDING_MAX);
+    pending_place(&core->pending, region, ORDERING_RECORD_BYTES_MAX(count, ORDERING_ROUNDS_MAX));
     core->sizes =
         region_take(region, sizeof *core->sizes * ORDERING_ROUNDS_MAX * count * HEADER_BATCHES_MAX);
     core->read_us = region_take(region, sizeof *core->read_us * count);
@@ -76,13 +74,7 @@ static void place_buffers(struct core *core, struct region *region, size_t count
     core->proofs_due = region_take(region, sizeof *core->proofs_due * count);
     core->restore.capacity = ORDERING_RECORD_BYTES_MAX(count, ORDERING_ROUNDS_MAX);
     core->restore.record = region_take(region, core->restore.capacity);
-    core->others_max = CORE_OTHERS_MAX(count);
-    core->persists_max = CORE_PERSISTS_MAX(count);
-    core->items =
-        region_take(region, sizeof *core->items * (core->persists_max + core->others_max));
-    core->others = region_take(region, sizeof *core->others * core->others_max);
-    core->arena_capacity = CORE_ARENA_BYTES(count);
-    core->arena = region_take(region, core->arena_capacity);
+    action_list_place(&core->actions, region, count);
 }
 
 size_t core_bytes(const struct core_options *options)
@@ -308,15 +300,8 @@ static void begin(struct core *core, const struct core_event *event)
     core->batch_due_us = event->batch_due_us;
     beat_set_length(&core->beat, core->options.parameters.beat_us, event->slower);
     proposer_set_slower(&core->proposer, event->slower);
-    core->persists_count = 0;
-    core->others_count = 0;
-    core->arena_used = 0;
-    core->pending_spent = 0;
-    if (core->pending_count == 0) {
-        /* Begin again at the ring's start, so that only what is used is ever touched. */
-        core->ring_begin = 0;
-        CHECK(core->ring_used == 0);
-    }
+    action_list_clear(&core->actions);
+    pending_begin_step(&core->pending);
     core->more_work = false;
     core->broadcasts = false;
 }
@@ -324,16 +309,13 @@ static void begin(struct core *core, const struct core_event *event)
 struct core_actions core_step(struct core *core, const struct core_event *event)
 {
     begin(core, event);
-    if (core->replaced) return (struct core_actions){core->items, 0};
+    if (core->replaced) return action_list_finish(&core->actions);
     handle(core, event);
     core->deadline_us = core->replaced ? UINT64_MAX
                                        : advance(core, event->kind == CORE_EVENT_MESSAGE ||
                                                            event->kind == CORE_EVENT_SIGNED);
     if (core->more_work && !core->replaced) core->deadline_us = 0;
-    memcpy(core->items + core->persists_count, core->others,
-           sizeof *core->others * core->others_count);
-    CHECK(core->persists_count <= core->persists_max);
-    return (struct core_actions){core->items, core->persists_count + core->others_count};
+    return action_list_finish(&core->actions);
 }
 
 uint64_t core_deadline_us(const struct core *core)
@@ -439,13 +421,13 @@ void core_check(const struct core *core)
     synchronizer_check(&core->synchronizer);
     attestor_check(&core->attestor);
     checkpointer_check(&core->checkpointer);
+    pending_check(&core->pending);
     if (core->started) proposer_check(&core->proposer);
     CHECK(dag_gc_round(core->dag) == orderer_gc_round(core->orderer));
     CHECK(core->proposer.round == dag_quorum_round(core->dag) || !core->started);
     CHECK(core->attestor.made == core->chain.index);
     CHECK(core->cut <= orderer_round(core->orderer));
-    CHECK(core->cut + core->pending_count == orderer_round(core->orderer));
+    CHECK(core->cut + core->pending.count == orderer_round(core->orderer));
     CHECK(core->own_header.round <= core->proposer.highest || !core->started);
     CHECK(core->candidates_count <= CERTIFIER_ROUNDS * core->committee->count);
-    CHECK(core->ring_used <= core->ring_capacity);
 }

@@ -1,6 +1,7 @@
 # The deterministic node behind one function (core.h). Whoever links it also links a crypto (libsodium, or the
 # simulator's) and a check_failed.
 consensus_core_sources = files(
+  'action_list.c',
   'attestor.c',
   'batch_fetch.c',
   'batch_table.c',
@@ -10,6 +11,7 @@ consensus_core_sources = files(
   'checkpointer.c',
   'core.c',
   'digest_map.c',
+  'pending.c',
   'proposer.c',
   'records.c',
   'synchronizer.c',

@@ -1,51 +1,8 @@
 #include "consensus/core/step/state.h"
 
-bool core_has_room(const struct core *core)
-{
-    if (core->persists_max - core->persists_count < CORE_ROOM_ACTIONS) return false;
-    if (core->others_max - core->others_count < CORE_ROOM_ACTIONS) return false;
-    return core->arena_capacity - core->arena_used >= CORE_ROOM_BYTES;
-}
-
-void *core_take(struct core *core, size_t bytes)
-{
-    size_t size = (bytes + 7) / 8 * 8;
-    void *memory = core->arena + core->arena_used;
-
-    CHECK(size >= bytes);
-    CHECK(size <= core->arena_capacity - core->arena_used);
-    core->arena_used += size;
-    return memory;
-}
-
-struct writer core_writer(struct core *core, size_t bytes_max)
-{
-    CHECK(bytes_max <= core->arena_capacity - core->arena_used);
-    return writer_make(core->arena + core->arena_used, bytes_max);
-}
-
-struct bytes core_written(struct core *core, const struct writer *writer)
-{
-    CHECK(!writer->failed);
-    CHECK(writer->data == core->arena + core->arena_used);
-    (void)core_take(core, writer->len);
-    return writer_view(writer);
-}
-
-static struct core_action *persist_act(struct core *core, enum core_action_kind kind)
-{
-    struct core_action *action;
-
-    CHECK(core->persists_count < core->persists_max);
-    action = &core->items[core->persists_count++];
-    memset(action, 0, sizeof *action);
-    action->kind = kind;
-    return action;
-}
-
 void core_persist(struct core *core, enum core_table table, struct bytes key, struct bytes value)
 {
-    struct core_action *action = persist_act(core, CORE_ACTION_PERSIST);
+    struct core_action *action = action_list_add_persist(&core->actions, CORE_ACTION_PERSIST);
 
     CHECK(key.len > 0);
     CHECK(key.len <= CORE_KEY_BYTES_MAX);
@@ -73,22 +30,11 @@ void core_persist_meta(struct core *core, struct bytes name, uint64_t value)
 
 void core_erase_below(struct core *core, enum core_table table, round_t round)
 {
-    struct core_action *action = persist_act(core, CORE_ACTION_ERASE_BELOW);
+    struct core_action *action = action_list_add_persist(&core->actions, CORE_ACTION_ERASE_BELOW);
     uint8_t *memory = core_take(core, CORE_KEY_BYTES_MAX);
 
     action->table = table;
     action->key = (struct bytes){memory, key_of_number(memory, round)};
-}
-
-struct core_action *core_act(struct core *core, enum core_action_kind kind)
-{
-    struct core_action *action;
-
-    CHECK(core->others_count < core->others_max);
-    action = &core->others[core->others_count++];
-    memset(action, 0, sizeof *action);
-    action->kind = kind;
-    return action;
 }
 
 void core_send(struct core *core, authority_t peer, struct bytes message)

@@ -1,55 +1,15 @@
 #include "common/format/format.h"
 #include "consensus/core/step/state.h"
 
-/* ---- the ring of records that wait for their pre-blocks -------------------------------------- */
-
-static size_t record_bytes_max(const struct core *core)
-{
-    return ORDERING_RECORD_BYTES_MAX(core->committee->count, ORDERING_ROUNDS_MAX);
-}
-
-static struct core_pending *pending_at(const struct core *core, uint32_t position)
-{
-    return &core->pending[(core->pending_first + position) % CORE_PENDING_MAX];
-}
-
-/* Where `len` bytes go: at the end of what is used, or at the ring's begin when they do not fit
- * there. */
-static size_t ring_place(const struct core *core, size_t len, size_t *ret_skip)
-{
-    size_t end = (core->ring_begin + core->ring_used) % core->ring_capacity;
-
-    *ret_skip = len > core->ring_capacity - end ? core->ring_capacity - end : 0;
-    return *ret_skip > 0 ? 0 : end;
-}
-
-bool core_pend_has_room(const struct core *core)
-{
-    size_t largest = record_bytes_max(core);
-
-    if (core->pending_count == 0) return true;
-    if (core->pending_count == CORE_PENDING_MAX) return false;
-    return core->ring_capacity - core->ring_used >= 2 * largest;
-}
+/* ---- ordering -------------------------------------------------------------------------------- */
 
 void core_pend(struct core *core, const struct ordering_record *record)
 {
-    struct core_pending *pending = pending_at(core, core->pending_count);
     struct ordering_cursor cursor = ordering_record_begin(record);
     struct ordering_vertex vertex;
     struct batch_info batch;
 
-    CHECK(core->pending_count < CORE_PENDING_MAX);
-    CHECK(core->pending_count == 0 ||
-          pending_at(core, core->pending_count - 1)->round + 1 == record->round);
-    pending->round = record->round;
-    pending->len = record->bytes.len;
-    pending->offset = ring_place(core, pending->len, &pending->skip);
-    pending->waits = false;
-    CHECK(pending->skip + pending->len <= core->ring_capacity - core->ring_used);
-    memcpy(core->ring + pending->offset, record->bytes.data, record->bytes.len);
-    core->ring_used += pending->skip + pending->len;
-    core->pending_count++;
+    pending_push(&core->pending, record->round, record->bytes);
     while (ordering_record_next(&cursor, &vertex)) {
         while (ordering_record_next_batch(&cursor, &batch)) {
             uint32_t entry;
@@ -61,42 +21,6 @@ void core_pend(struct core *core, const struct ordering_record *record)
         }
     }
 }
-
-bool core_pend_waits(const struct core *core, struct digest *ret_missing)
-{
-    const struct core_pending *pending = pending_at(core, 0);
-
-    if (core->pending_count == 0 || !pending->waits) return false;
-    *ret_missing = pending->missing;
-    return true;
-}
-
-struct digest core_pend_digest(const struct core *core, round_t round)
-{
-    const struct core_pending *pending;
-    struct digest digest;
-
-    CHECK(round > core->cut && round - core->cut <= core->pending_count);
-    pending = pending_at(core, (uint32_t)(round - core->cut - 1));
-    CHECK(pending->round == round);
-    crypto_hash_one(&digest, core->ring + pending->offset, pending->len);
-    return digest;
-}
-
-static void pending_pop(struct core *core)
-{
-    struct core_pending *pending = pending_at(core, 0);
-
-    CHECK(core->pending_count > 0);
-    core->cut = pending->round;
-    core->ring_begin = (pending->offset + pending->len) % core->ring_capacity;
-    core->ring_used -= pending->skip + pending->len;
-    core->pending_first = (core->pending_first + 1) % CORE_PENDING_MAX;
-    core->pending_count--;
-    core->meta_preblock_dirty = true;
-}
-
-/* ---- ordering -------------------------------------------------------------------------------- */
 
 static void note_decision(struct core *core, const struct commit_decision *decision)
 {
@@ -127,8 +51,7 @@ static void order_one(struct core *core, const struct commit_decision *decision)
     orderer_order(core->orderer, &record, core->dag, decision);
     CHECK(record.round == orderer_round(core->orderer));
     core_pend(core, &record);
-    stored = (struct bytes){core->ring + pending_at(core, core->pending_count - 1)->offset,
-                            record.bytes.len};
+    stored = pending_get(&core->pending, record.round);
     core_persist_number(core, TABLE_ORDERING, record.round, stored);
     core_persist_meta(core, META_ORDERING, record.round);
     core_note(core, TRACE_ORDERED, record.leader.author, record.round, record.vertices_count,
@@ -144,8 +67,8 @@ void core_order(struct core *core)
     if (!core->dag_dirty || core->halted) return;
     while (orderer_decide(core->orderer, &decision, core->dag)) {
         /* A ring that was freed in this step is written over at the earliest in the next. */
-        if (!core_pend_has_room(core) || core->pending_spent > 0) {
-            core->more_work = core->more_work || core->pending_spent > 0;
+        if (!pending_has_room(&core->pending) || core->pending.has_popped) {
+            core->more_work = core->more_work || core->pending.has_popped;
             return;
         }
         if (!core_has_room(core)) {
@@ -160,9 +83,7 @@ void core_order(struct core *core)
 /* ---- pre-blocks ------------------------------------------------------------------------------ */
 
 /* Fills in the sizes of the record's batches; false when one is not here. */
-static bool record_sizes(struct core *core,
-                         struct core_pending *pending,
-                         const struct ordering_record *record)
+static bool record_sizes(struct core *core, const struct ordering_record *record)
 {
     struct ordering_cursor cursor = ordering_record_begin(record);
     struct ordering_vertex vertex;
@@ -178,8 +99,7 @@ static bool record_sizes(struct core *core,
             entry = batch_table_entry(&core->batches, number);
             CHECK(entry->pins > 0);
             if (!batch_entry_is_held(entry)) {
-                pending->waits = true;
-                pending->missing = batch.digest;
+                pending_note_missing(&core->pending, &batch.digest);
                 batch_table_urge(&core->batches, number, core->now_us);
                 return false;
             }
@@ -411,29 +331,27 @@ static bool has_room_for_record(const struct core *core, const struct ordering_r
                    cuts * (1024 + QUORUM_BYTES_MAX);
 
     if (!core_has_room(core)) return false;
-    if (core->persists_max - core->persists_count < 4 * cuts + CORE_ROOM_ACTIONS) return false;
-    if (core->others_max - core->others_count < 3 * cuts) return false;
-    return core->arena_capacity - core->arena_used >= bytes + CORE_ROOM_BYTES;
+    return action_list_fits(&core->actions, 4 * cuts + ACTION_LIST_RESERVE, 3 * cuts,
+                            bytes + ACTION_LIST_RESERVE_BYTES);
 }
 
 void core_make_preblocks(struct core *core)
 {
-    while (core->pending_count > 0 && !core->halted) {
-        struct core_pending *pending = pending_at(core, 0);
+    while (core->pending.count > 0 && !core->halted) {
+        struct digest missing;
         struct ordering_record record;
         struct preblock_cut cut;
 
-        if (pending->waits) {
-            uint32_t number = batch_table_find(&core->batches, &pending->missing);
+        if (pending_waits(&core->pending, &missing)) {
+            uint32_t number = batch_table_find(&core->batches, &missing);
 
             CHECK(number != BATCH_NONE);
             if (!batch_entry_is_held(batch_table_entry(&core->batches, number))) return;
         }
-        CHECK(ordering_record_open(
-                  &record, (struct bytes){core->ring + pending->offset, pending->len}) == OK);
-        if (!record_sizes(core, pending, &record)) return;
+        CHECK(ordering_record_open(&record, pending_oldest(&core->pending)) == OK);
+        if (!record_sizes(core, &record)) return;
         if (!has_room_for_record(core, &record)) {
-            CHECK(core->persists_count + core->others_count > 0);
+            CHECK(!action_list_is_empty(&core->actions));
             core->more_work = true;
             return;
         }
@@ -442,8 +360,8 @@ void core_make_preblocks(struct core *core)
             make_one(core, &record, &cut);
         unpin_all(core, &record);
         core_make_checkpoint(core, &record);
-        pending_pop(core);
-        core->pending_spent++;
+        core->cut = pending_pop(&core->pending);
+        core->meta_preblock_dirty = true;
         core->dag_dirty = true; /* room for more records */
     }
 }

@@ -116,7 +116,8 @@ static enum status recover_ordering(struct core *core, struct bytes value)
     if (status != OK) return status;
     if (!is_as_checkpointed(core, &record)) return ERR_CORRUPT;
     if (record.round <= core->cut) return OK;
-    if (!core_pend_has_room(core)) return ERR_CORRUPT; /* more than we would ever let wait */
+    if (!pending_has_room(&core->pending))
+        return ERR_CORRUPT; /* more than we would ever let wait */
     core_pend(core, &record);
     return OK;
 }
@@ -436,7 +437,7 @@ void core_start(struct core *core)
     }
     core_recover_own_checkpoint(core);
     if (core->cut > core->stored.ordering_last ||
-        core->pending_count != core->stored.ordering_last - core->cut) {
+        core->pending.count != core->stored.ordering_last - core->cut) {
         core_alarm(core,
                    "what was cut into pre-blocks and what waits are not the ordering records");
     }

@@ -33,7 +33,7 @@ static bool is_lacking(const struct core *core, authority_t peer)
     struct digest missing;
 
     return core->synchronizer.peers[peer].up && authority_set_has(&core->restore.lacking, peer) &&
-           core_pend_waits(core, &missing) && digest_equal(&missing, &core->restore.lacked);
+           pending_waits(&core->pending, &missing) && digest_equal(&missing, &core->restore.lacked);
 }
 
 /* One honest member at least says so. */
@@ -69,7 +69,7 @@ void core_restore_note_absent(struct core *core, authority_t peer, const struct 
 {
     struct digest missing;
 
-    if (!core_pend_waits(core, &missing) || !digest_equal(&missing, digest)) return;
+    if (!pending_waits(&core->pending, &missing) || !digest_equal(&missing, digest)) return;
     if (!digest_equal(&core->restore.lacked, digest)) {
         core->restore.lacked = *digest;
         core->restore.lacking = (struct authority_set){{0, 0}};
@@ -140,7 +140,8 @@ static bool own_digest(const struct core *core, struct digest *ret_digest, round
     uint64_t last = orderer_round(core->orderer);
 
     if (round == 0 || round > last || (round < last && round <= core->cut)) return false;
-    *ret_digest = round == last ? orderer_digest(core->orderer) : core_pend_digest(core, round);
+    *ret_digest =
+        round == last ? orderer_digest(core->orderer) : pending_digest(&core->pending, round);
     return true;
 }
 

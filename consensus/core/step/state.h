@@ -2,7 +2,7 @@
  * know nothing of this file.
  *
  *   core.c          life, the step's switch, deadline, status, check
- *   actions.c       the list of actions and the arena behind it
+ *   actions.c       persists, messages, alarms and refusals as actions
  *   headers.c       HEADER: first-seen headers, evidence
  *   votes.c         our votes
  *   lists.c         VOTES, out and in: certificates out of them, asking for unknown headers
@@ -18,46 +18,24 @@
  *   recovery.c      stored records in, START
  *   rejoin.c        starting without memory
  *
- * One step: the event's own handler, then core_advance, which does everything that became possible.
- * Actions are collected in two lists, persists and others; all persists of a step go first, so one
- * synced write covers a step and nothing leaves before what it rests on. */
+ * One step: the event's own handler, then core_advance, which does everything that became possible. */
 #ifndef CONSENSUS_CORE_STEP_STATE_H
 #define CONSENSUS_CORE_STEP_STATE_H
 
+#include "consensus/core/action_list.h"
 #include "consensus/core/attestor.h"
 #include "consensus/core/batch_table.h"
 #include "consensus/core/beat.h"
 #include "consensus/core/certifier.h"
 #include "consensus/core/checkpointer.h"
 #include "consensus/core/core.h"
+#include "consensus/core/pending.h"
 #include "consensus/core/proposer.h"
 #include "consensus/core/records.h"
 #include "consensus/core/synchronizer.h"
 #include "consensus/core/voter.h"
 #include "consensus/core/wire.h"
 #include "consensus/order/orderer.h"
-
-/* Others than persists in one step, for a committee of `count`: three for each pre-block of the
- * largest record, which has at most one for each of its vertices, and what other work may add. */
-#define CORE_OTHERS_MAX(count) (8192u + 3u * ORDERING_ROUNDS_MAX * (size_t)(count))
-
-/* Persists: the pre-blocks of the largest record, with what belongs to each, and other work. */
-#define CORE_PERSISTS_MAX(count) (16384u + 4u * ORDERING_ROUNDS_MAX * (size_t)(count))
-
-/* Step memory: the same rows and records. */
-#define CORE_ARENA_BYTES(count)                                    \
-    (16u * 1024u * 1024u + ORDERING_ROUNDS_MAX * (size_t)(count) * \
-                               (HEADER_BATCHES_MAX * 96u + 1536u + QUORUM_BYTES_MAX))
-
-/* What a step keeps free for one more unit of work. */
-#define CORE_ROOM_ACTIONS 1024u
-#define CORE_ROOM_BYTES   (2u * 1024u * 1024u)
-
-/* Ordering records that wait for their pre-blocks. */
-#define CORE_PENDING_MAX 4096u
-
-/* As many of the largest have room. */
-#define CORE_RING_RECORDS 16u
 
 /* Of the pre-blocks of one round the last is attested, and those whose index this divides: followers and the rollup take
  * only 20 under one certificate. */
@@ -122,16 +100,6 @@ struct core_candidate {
 struct core_list {
     round_t round; /* 0: none */
     uint64_t due_us;
-};
-
-/* An ordering record whose pre-blocks are not made. */
-struct core_pending {
-    round_t round;
-    size_t offset;
-    size_t len;
-    size_t skip;           /* bytes left unused at the ring's end before it */
-    struct digest missing; /* a batch that was not here when last looked */
-    bool waits;
 };
 
 struct core_rejoin {
@@ -208,14 +176,7 @@ struct core {
     uint32_t acks_count;
     uint64_t acks_due_us;
 
-    uint8_t *ring; /* bytes of pending ordering records */
-    size_t ring_capacity;
-    size_t ring_begin;            /* of the oldest in use */
-    size_t ring_used;             /* with what is skipped at its end */
-    struct core_pending *pending; /* CORE_PENDING_MAX, circular */
-    uint32_t pending_first;
-    uint32_t pending_count;
-    uint32_t pending_spent;   /* made in this step: bytes freed at the next */
+    struct pending pending;
     struct batch_size *sizes; /* of the record being cut */
     struct preblock_cutter cutter;
     uint64_t cut; /* round of the last record whose pre-blocks are made */
@@ -243,15 +204,7 @@ struct core {
     bool meta_certified_dirty;
     uint64_t deadline_us;
 
-    struct core_action *items; /* persists, then others at the end of a step */
-    size_t persists_count;
-    size_t persists_max;
-    struct core_action *others;
-    size_t others_count;
-    size_t others_max;
-    uint8_t *arena;
-    size_t arena_used;
-    size_t arena_capacity;
+    struct action_list actions;
 
     struct {
         uint64_t slots[COMMIT_HOWS];
@@ -273,14 +226,27 @@ struct core {
 /* ---- actions.c ------------------------------------------------------------------------------- */
 
 /* True while there is room for one more unit of work in this step. */
-bool core_has_room(const struct core *core);
+static inline bool core_has_room(const struct core *core)
+{
+    return action_list_has_room(&core->actions);
+}
 
 /* `bytes` of step memory, 8-byte aligned. */
-void *core_take(struct core *core, size_t bytes);
+static inline void *core_take(struct core *core, size_t bytes)
+{
+    return action_list_take(&core->actions, bytes);
+}
 
 /* A writer into step memory; core_written keeps what was written and gives it back. */
-struct writer core_writer(struct core *core, size_t bytes_max);
-struct bytes core_written(struct core *core, const struct writer *writer);
+static inline struct writer core_writer(struct core *core, size_t bytes_max)
+{
+    return action_list_writer(&core->actions, bytes_max);
+}
+
+static inline struct bytes core_written(struct core *core, const struct writer *writer)
+{
+    return action_list_written(&core->actions, writer);
+}
 
 void core_persist(struct core *core, enum core_table table, struct bytes key, struct bytes value);
 void core_persist_number(struct core *core,
@@ -291,7 +257,11 @@ void core_persist_meta(struct core *core, struct bytes name, uint64_t value);
 void core_erase_below(struct core *core, enum core_table table, round_t round);
 
 /* A zeroed action of this kind among the others. */
-struct core_action *core_act(struct core *core, enum core_action_kind kind);
+static inline struct core_action *core_act(struct core *core, enum core_action_kind kind)
+{
+    return action_list_add_other(&core->actions, kind);
+}
+
 void core_send(struct core *core, authority_t peer, struct bytes message);
 
 /* To all others. Nothing when the committee has no others. */
@@ -402,13 +372,6 @@ void core_send_attestations(struct core *core, authority_t peer);
 
 /* Puts a record at the end of the pending ring and pins its batches. */
 void core_pend(struct core *core, const struct ordering_record *record);
-bool core_pend_has_room(const struct core *core);
-
-/* True when the oldest pending record waits for a batch: which. */
-bool core_pend_waits(const struct core *core, struct digest *ret_missing);
-
-/* Digest of a pending record: cut < round <= the last ordered. */
-struct digest core_pend_digest(const struct core *core, round_t round);
 
 /* ---- checkpoints.c --------------------------------------------------------------------------- */
 
