@@ -132,12 +132,6 @@ enum status core_init(struct core **ret_core, void *memory, const struct core_op
 
 /* ---- the step -------------------------------------------------------------------------------- */
 
-bool core_may_sign(const struct core *core, round_t round)
-{
-    if (!core->started || core->halted || core->rejoin.active) return false;
-    return round > core->floor && round > dag_gc_round(core->dag);
-}
-
 typedef void receiver(struct core *core, authority_t peer, struct reader *reader);
 
 static void recv_message(struct core *core, authority_t peer, struct bytes message)
@@ -324,11 +318,6 @@ uint64_t core_deadline_us(const struct core *core)
 }
 
 /* ---- looking in ------------------------------------------------------------------------------ */
-
-round_t core_quorum_round(const struct core *core)
-{
-    return dag_quorum_round(core->dag);
-}
 
 void core_get_status(const struct core *core, struct core_status *ret_status)
 {

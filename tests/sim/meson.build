@@ -79,6 +79,7 @@ mutated_files = [
   'consensus/order/reports.c', 'consensus/order/schedule.c', 'consensus/core/voter.c',
   'consensus/order/closing.c', 'consensus/order/preblock_cutter.c', 'consensus/core/step/epoch.c',
   'consensus/core/batch_table.c', 'consensus/core/batch_fetch.c',
+  'consensus/core/step/peer_checks.c', 'consensus/core/step/rounds.c',
   'consensus/succession/carry.c', 'consensus/succession/marks.c', 'consensus/succession/outcome.c',
   'consensus/succession/retirement.c', 'consensus/core/wire.c', 'consensus/core/synchronizer.c',
   'tests/sim/check_order.c', 'tests/sim/check_progress.c', 'tests/sim/check_signing.c', 'tests/sim/disk.c',

@@ -63,13 +63,6 @@ enum status core_take_header(struct core *core,
     return OK;
 }
 
-bool core_is_signed(struct core *core, struct certifier_header *known)
-{
-    if (known->state == SIGNATURE_UNCHECKED && !certifier_is_signed(&core->certifier, known))
-        core_refuse_signature(core, known->header->author);
-    return known->state == SIGNATURE_VALID;
-}
-
 /* Two signed headers of one slot: what proves it, durable, once. */
 static void store_evidence(struct core *core,
                            const struct header *second,
@@ -94,19 +87,6 @@ static void store_evidence(struct core *core,
                  (struct bytes){key, key_of_slot(key, second->round, second->author)},
                  core_written(core, &writer));
     core_note(core, TRACE_EQUIVOCATION, second->author, second->round, 0, &slot->headers[0].digest);
-}
-
-bool core_round_is_useful(struct core *core, authority_t peer, round_t round)
-{
-    if (round <= dag_gc_round(core->dag)) {
-        core_refuse(core, REFUSED_STALE, peer);
-        return false;
-    }
-    if (round > core_quorum_round(core) + 2) {
-        core_refuse(core, REFUSED_AHEAD, peer);
-        return false;
-    }
-    return true;
 }
 
 /* A valid signature of ours on a header we have no record of: somebody else has our key or our

@@ -132,7 +132,7 @@ void core_recv_want_proof(struct core *core, authority_t peer, struct reader *re
     number = batch_table_find(&core->batches, &digest);
     if (number == BATCH_NONE) return; /* executed meanwhile: nobody needs a proof any more */
     entry = batch_table_entry(&core->batches, number);
-    if (entry->proof.round == 0 || !core_may_read(core, peer)) return;
+    if (entry->proof.round == 0 || !core_may_read(core, peer, CORE_NAME_US)) return;
     *ref = entry->proof;
     action = core_act(core, CORE_ACTION_SERVE_PROOF);
     action->peer = peer;

@@ -202,18 +202,6 @@ static bool has_work(const struct core *core)
     return beat_payload_wait_us(&core->beat, core->wall_ms) == 0 && has_payload(core);
 }
 
-struct authority_set core_awaited(const struct core *core)
-{
-    struct authority_set awaited = {{0, 0}};
-
-    for (authority_t a = 0; a < core->committee->count; a++) {
-        if (a == core->self || (core->synchronizer.peers[a].up &&
-                                !schedule_excludes(orderer_schedule(core->orderer), a)))
-            authority_set_add(&awaited, a);
-    }
-    return awaited;
-}
-
 static void gather_facts(const struct core *core, struct proposer_facts *ret_facts)
 {
     round_t round = core_quorum_round(core);

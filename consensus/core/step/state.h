@@ -1,22 +1,29 @@
 /* All modules' state, and the functions that turn facts into actions. The modules (dag, certifier, voter, ...)
  * know nothing of this file.
  *
- *   core.c          life, the step's switch, deadline, status, check
- *   actions.c       persists, messages, alarms and refusals as actions
- *   headers.c       HEADER: first-seen headers, evidence
+ *   ../core.c       life, the step's switch, deadline, status, check
+ *   signed.c        the signer's answers
+ *   recovery.c      stored records in, START
+ *   sync.c          WANT, WANT_RANGE, POSITION, chunks, retransmission, peers up and down
+ *   propose.c       own headers
  *   votes.c         our votes
+ *   headers.c       HEADER: first-seen headers, evidence
  *   lists.c         VOTES, out and in: certificates out of them, asking for unknown headers
+ *   ordering.c      ordering records, pre-blocks, attestations and their certificates
  *   certificates.c  certificates into the DAG, suspended ones, garbage collection
+ *   proofs.c        that a batch which somebody else names was named by its author
+ *   batches.c       batches stored, acknowledged, missing, dropped
  *   checkpoints.c   checkpoints made, signed, made final and served
  *   restore.c       starting again from one
- *   ordering.c      ordering records, pre-blocks, attestations and their certificates
- *   propose.c       own headers
- *   epoch.c        where an epoch begins, and this member's part in its end
- *   batches.c       batches stored, acknowledged, missing, dropped
- *   proofs.c        that a batch which somebody else names was named by its author
- *   sync.c          WANT, WANT_RANGE, POSITION, chunks, retransmission, peers up and down
- *   recovery.c      stored records in, START
  *   rejoin.c        starting without memory
+ *   signing.c       requests to the signer
+ *   epoch.c         where an epoch begins, and this member's part in its end
+ *   peer_checks.c   checks on a peer's rounds, signatures and read budget
+ *   rounds.c        the quorum round, and what follows from it
+ *   actions.c       persists, messages, alarms and refusals as actions
+ *
+ * A file calls only files below it in this list, except that proofs.c also calls certificates.c, and
+ * restore.c also calls checkpoints.c.
  *
  * One step: the event's own handler, then core_advance, which does everything that became possible. */
 #ifndef CONSENSUS_CORE_STEP_STATE_H
@@ -288,17 +295,34 @@ void core_note(struct core *core,
                uint64_t value,
                const struct digest *digest);
 
-/* ---- core.c ---------------------------------------------------------------------------------- */
+/* ---- rounds.c -------------------------------------------------------------------------------- */
 
 /* True when a header or vote of this round may be signed. */
 bool core_may_sign(const struct core *core, round_t round);
 
-/* ---- headers.c ------------------------------------------------------------------------------- */
+/* Members whose vertices are waited for: in reach, and with a slot. */
+struct authority_set core_awaited(const struct core *core);
 
-void core_recv_header(struct core *core, authority_t peer, struct reader *reader);
+/* Certificates of rounds above this one are needed here. */
+round_t core_range_after(const struct core *core);
+
+/* Starts the retransmission clock anew: the node made a step. */
+void core_restart_retry(struct core *core);
+
+/* ---- peer_checks.c --------------------------------------------------------------------------- */
 
 /* True when a header or votes of this round are of use now; else they are refused. */
 bool core_round_is_useful(struct core *core, authority_t peer, round_t round);
+
+/* True when the author's signature is valid. Found bad, it cuts the author's link. */
+bool core_is_signed(struct core *core, struct certifier_header *known);
+
+/* Charges `cost_us` to the peer's read budget. False when the budget is used up. */
+bool core_may_read(struct core *core, authority_t peer, uint64_t cost_us);
+
+/* ---- headers.c ------------------------------------------------------------------------------- */
+
+void core_recv_header(struct core *core, authority_t peer, struct reader *reader);
 
 /* Takes a well-formed header into its slot: one whose signature is `verified`, or that came over its author's link. */
 enum status core_take_header(struct core *core,
@@ -306,9 +330,6 @@ enum status core_take_header(struct core *core,
                              const struct digest *digest,
                              const struct signature *signature,
                              bool verified);
-
-/* True when the author's signature is valid. Found bad, it cuts the author's link. */
-bool core_is_signed(struct core *core, struct certifier_header *known);
 
 /* The header, first of its slot, waits for our vote. */
 void core_add_candidate(struct core *core, const struct header *header);
@@ -412,9 +433,6 @@ uint64_t core_restore_turn(struct core *core);
 
 /* ---- propose.c ------------------------------------------------------------------------------- */
 
-/* Members whose vertices are waited for: in reach, and with a slot. */
-struct authority_set core_awaited(const struct core *core);
-
 /* Proposes when it is time; returns when to come back. */
 uint64_t core_propose(struct core *core);
 
@@ -498,9 +516,6 @@ void core_recv_proof(struct core *core, authority_t peer, struct reader *reader)
 
 /* ---- sync.c ---------------------------------------------------------------------------------- */
 
-/* True when one row more may be read for the peer now. */
-bool core_may_read(struct core *core, authority_t peer);
-
 void core_recv_certificates(struct core *core, authority_t peer, struct reader *reader);
 void core_recv_want(struct core *core, authority_t peer, struct reader *reader);
 void core_recv_want_range(struct core *core, authority_t peer, struct reader *reader);
@@ -512,17 +527,11 @@ void core_recv_want_preblock_certificate(struct core *core,
 void core_peer_up(struct core *core, authority_t peer);
 void core_peer_down(struct core *core, authority_t peer);
 
-/* Certificates of rounds above this one are needed here. */
-round_t core_range_after(const struct core *core);
-
 /* Works on the chunk at hand, if any. */
 void core_work_chunk(struct core *core);
 
 /* Range requests, missing certificates, retransmission; returns when to come back. */
 uint64_t core_synchronize(struct core *core);
-
-/* Starts the retransmission clock anew: the node made a step. */
-void core_restart_retry(struct core *core);
 
 /* ---- signing.c ------------------------------------------------------------------------------- */
 
@@ -534,6 +543,8 @@ void core_ask_for_checkpoint(struct core *core);
 
 /* At START: for the header and the pre-blocks whose answers a crash may have cost. */
 void core_ask_again(struct core *core);
+
+/* ---- signed.c -------------------------------------------------------------------------------- */
 
 /* An answer, and where it goes on. */
 void core_signed(struct core *core, struct bytes message, const struct signature *signature);

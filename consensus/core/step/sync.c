@@ -39,12 +39,6 @@ static void send_state(struct core *core, authority_t peer)
     core_send_checkpoint_signature(core, peer);
 }
 
-void core_restart_retry(struct core *core)
-{
-    core->retry_delay_us = core->options.parameters.retry_delay_us;
-    core->retry_at_us = core->now_us + core->retry_delay_us;
-}
-
 /* The round went on without our header: others may wait for it, and it may be lost. */
 static bool is_passed_by(const struct core *core)
 {
@@ -120,32 +114,11 @@ void core_peer_down(struct core *core, authority_t peer)
 
 /* ---- what peers ask -------------------------------------------------------------------------- */
 
-/* Serving costs reads. What is asked beyond the budget is asked again, of others. */
-static bool may_read(struct core *core, authority_t peer, uint64_t cost_us)
-{
-    uint64_t begin_us = u64_max(core->read_us[peer], core->now_us);
-
-    if (begin_us == core->now_us) core->read_refusals[peer] = 0;
-    if (begin_us > core->now_us + CORE_READ_US_MAX) {
-        core_refuse(core, REFUSED_FULL, peer);
-        if (++core->read_refusals[peer] == CORE_READ_REFUSALS_MAX)
-            core_cut(core, peer, "it asks for far more than it may");
-        return false;
-    }
-    core->read_us[peer] = begin_us + cost_us;
-    return true;
-}
-
-bool core_may_read(struct core *core, authority_t peer)
-{
-    return may_read(core, peer, CORE_NAME_US);
-}
-
 static void serve_range(struct core *core, authority_t peer, round_t after)
 {
     struct core_action *action;
 
-    if (!may_read(core, peer, CORE_RANGE_US)) return;
+    if (!core_may_read(core, peer, CORE_RANGE_US)) return;
     action = core_act(core, CORE_ACTION_SERVE_RANGE);
     action->peer = peer;
     action->round = after;
@@ -186,7 +159,8 @@ void core_recv_want(struct core *core, authority_t peer, struct reader *reader)
         core_refuse(core, REFUSED_MALFORMED, peer);
         return;
     }
-    if (kept == 0 || !may_read(core, peer, CORE_NAME_US * u64_min(kept, CORE_SERVE_NAMES))) return;
+    if (kept == 0 || !core_may_read(core, peer, CORE_NAME_US * u64_min(kept, CORE_SERVE_NAMES)))
+        return;
     action = core_act(core, CORE_ACTION_SERVE_CERTIFICATES);
     action->peer = peer;
     action->refs = refs;
@@ -520,21 +494,6 @@ static uint64_t want_for_candidates(struct core *core)
         deadline = u64_min(deadline, candidate->want_at_us);
     }
     return deadline;
-}
-
-/* First round that something may be missing of. A suspended certificate of the quorum round or the next misses
- * a parent below: peers that collected it know it no more by its name alone, but they have its round. */
-static round_t range_begin(const struct core *core)
-{
-    const struct suspended *lowest = synchronizer_lowest(&core->synchronizer);
-    round_t round = core_quorum_round(core);
-
-    return lowest == NULL ? round : u64_min(round, u64_minus(lowest->round, 1));
-}
-
-round_t core_range_after(const struct core *core)
-{
-    return u64_max(u64_minus(range_begin(core), 1), dag_gc_round(core->dag));
 }
 
 static uint64_t request_range(struct core *core)
