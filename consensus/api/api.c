@@ -21,59 +21,7 @@ struct api_options api_options_default(void)
     };
 }
 
-/* ---- to the loop ----------------------------------------------------------------------------- */
-
-void api_request(struct api *api, struct api_request *request)
-{
-    /* API_REQUESTS_MAX is the sum of what may be unanswered. */
-    CHECK(mailbox_post(api->requests, request));
-}
-
-static void post_batch(void *context, struct api_request *request)
-{
-    api_request(context, request);
-}
-
-int api_fd(const struct api *api)
-{
-    return mailbox_fd(api->requests);
-}
-
-void api_drain_fd(struct api *api)
-{
-    mailbox_drain_fd(api->requests);
-}
-
-struct api_request *api_take(struct api *api)
-{
-    return mailbox_take(api->requests);
-}
-
-void api_request_free(struct api_request *request)
-{
-    if (request == NULL) return;
-    buffer_unref(request->buffer);
-    free(request);
-}
-
 /* ---- the gRPC thread ------------------------------------------------------------------------- */
-
-void api_run_stop(struct api *api)
-{
-    if (api->stopping) return;
-    api->stopping = true;
-    intake_flush(api->intake, api->now_us);
-    submit_stop(api);
-    health_on_change(api);
-}
-
-void api_run_close(struct api *api)
-{
-    api_run_stop(api);
-    api->closing = true;
-    port_shutdown(&api->export_port);
-    port_shutdown(&api->transactions_port);
-}
 
 static void publish_counters(struct api *api)
 {
@@ -163,6 +111,11 @@ static const char *const transactions_names[] = {"narwhal.Transactions",
                                                  "grpc.reflection.v1.ServerReflection",
                                                  "grpc.reflection.v1alpha.ServerReflection",
                                                  NULL};
+
+static void post_batch(void *context, struct api_request *request)
+{
+    api_request(context, request);
+}
 
 /* Everything but the ports and the thread. */
 static enum status prepare(struct api *api, const struct api_options *options)

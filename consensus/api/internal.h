@@ -191,10 +191,6 @@ struct api {
     _Atomic uint64_t published[sizeof(struct api_counters) / sizeof(uint64_t)];
 };
 
-/* Begins the end; closes the ports. */
-void api_run_stop(struct api *api);
-void api_run_close(struct api *api);
-
 /* Loop thread: has the ports closed. */
 void api_post_close(struct api *api);
 

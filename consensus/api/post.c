@@ -72,6 +72,23 @@ static void set_signer(struct api *api, const struct command *command)
     api->options.key = &api->signer_key;
 }
 
+static void run_stop(struct api *api)
+{
+    if (api->stopping) return;
+    api->stopping = true;
+    intake_flush(api->intake, api->now_us);
+    submit_stop(api);
+    health_on_change(api);
+}
+
+static void run_close(struct api *api)
+{
+    run_stop(api);
+    api->closing = true;
+    port_shutdown(&api->export_port);
+    port_shutdown(&api->transactions_port);
+}
+
 static void run_command(struct command *command)
 {
     struct api *api = command->api;
@@ -136,10 +153,10 @@ static void run_command(struct command *command)
         api->door = command->door;
         break;
     case COMMAND_STOP:
-        api_run_stop(api);
+        run_stop(api);
         break;
     case COMMAND_CLOSE:
-        api_run_close(api);
+        run_close(api);
         break;
     }
 }
