@@ -245,6 +245,11 @@ struct mesh_connection *mesh_connection_new(struct mesh *mesh,
     return connection;
 }
 
+static void sweep_soon(struct mesh *mesh)
+{
+    if (!mesh->is_closing) event_active(mesh->sweep_event, EV_TIMEOUT, 1);
+}
+
 void mesh_connection_kill(struct mesh_connection *connection, const char *reason)
 {
     struct mesh *mesh = connection->mesh;
@@ -267,7 +272,7 @@ void mesh_connection_kill(struct mesh_connection *connection, const char *reason
     mesh_queue_clear(&connection->queue);
     connection->head_sent = 0;
     TAILQ_INSERT_TAIL(&mesh->dead, connection, entry);
-    mesh_sweep_soon(mesh);
+    sweep_soon(mesh);
 
     if (connection->slot == NULL) {
         mesh_accept_refused(mesh, connection, reason);
@@ -276,9 +281,23 @@ void mesh_connection_kill(struct mesh_connection *connection, const char *reason
     }
 }
 
-void mesh_connection_free(struct mesh_connection *connection)
+static void free_connection(struct mesh_connection *connection)
 {
     CHECK(connection->state == MESH_DEAD);
     mesh_frame_drop(&connection->frame);
     free(connection);
+}
+
+void mesh_sweep(struct mesh *mesh)
+{
+    struct mesh_connection *connection = NULL;
+
+    while ((connection = TAILQ_FIRST(&mesh->dead)) != NULL) {
+        TAILQ_REMOVE(&mesh->dead, connection, entry);
+        if (connection->was_up && !mesh->is_closing) {
+            const struct mesh_slot *slot = connection->slot;
+            mesh->options.on_down(mesh->options.context, slot->peer, slot->kind);
+        }
+        free_connection(connection);
+    }
 }

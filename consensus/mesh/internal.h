@@ -160,12 +160,20 @@ struct mesh {
     uint8_t gather[MESH_RECORD_BYTES]; /* small frames on their way into one record */
 };
 
+static inline struct mesh_slot *mesh_slot_at(const struct mesh *mesh,
+                                             authority_t peer,
+                                             enum mesh_link kind)
+{
+    CHECK(peer < mesh->options.committee->count);
+    return &mesh->slots[(size_t)peer * MESH_LINKS + (size_t)kind];
+}
+
+static inline const char *mesh_link_name(enum mesh_link kind)
+{
+    return kind == MESH_BULK ? "bulk" : "control";
+}
+
 /* mesh.c */
-struct mesh_slot *mesh_slot_at(const struct mesh *mesh, authority_t peer, enum mesh_link kind);
-void mesh_sweep(struct mesh *mesh);
-void mesh_sweep_soon(struct mesh *mesh);
-void mesh_mark_dirty(struct mesh_connection *connection);
-const char *mesh_link_name(enum mesh_link kind);
 void mesh_check(const struct mesh *mesh);
 /* Text of an address, for logs and errors: "127.0.0.1:64010". `ret` takes MESH_ADDRESS_BYTES. */
 #define MESH_ADDRESS_BYTES 64u
@@ -216,7 +224,8 @@ struct mesh_connection *mesh_connection_new(struct mesh *mesh,
                                             const struct sockaddr_storage *address);
 /* Dead from now on; freed by the sweep. Does nothing on a dead one. `reason` is copied. */
 void mesh_connection_kill(struct mesh_connection *connection, const char *reason);
-void mesh_connection_free(struct mesh_connection *connection);
+/* Frees the dead connections, and calls on_down for those that were up. */
+void mesh_sweep(struct mesh *mesh);
 /* A frame arrived before the connection was up. */
 void mesh_connection_greet(struct mesh_connection *connection, struct bytes body);
 /* Acknowledges its hello: it is up when ours is acknowledged, too. */

@@ -15,52 +15,10 @@
 /* A tick is an eighth of the shorter of the two time limits, so both are kept to 13 %. */
 #define TICKS_PER_LIMIT 8u
 
-const char *mesh_link_name(enum mesh_link kind)
-{
-    return kind == MESH_BULK ? "bulk" : "control";
-}
-
-struct mesh_slot *mesh_slot_at(const struct mesh *mesh, authority_t peer, enum mesh_link kind)
-{
-    CHECK(peer < mesh->options.committee->count);
-    return &mesh->slots[(size_t)peer * MESH_LINKS + (size_t)kind];
-}
-
-void mesh_sweep_soon(struct mesh *mesh)
-{
-    if (!mesh->is_closing) event_active(mesh->sweep_event, EV_TIMEOUT, 1);
-}
-
-void mesh_sweep(struct mesh *mesh)
-{
-    struct mesh_connection *connection = NULL;
-
-    while ((connection = TAILQ_FIRST(&mesh->dead)) != NULL) {
-        TAILQ_REMOVE(&mesh->dead, connection, entry);
-        if (connection->was_up && !mesh->is_closing) {
-            const struct mesh_slot *slot = connection->slot;
-            mesh->options.on_down(mesh->options.context, slot->peer, slot->kind);
-        }
-        mesh_connection_free(connection);
-    }
-}
-
 static void on_sweep(evutil_socket_t fd, short what, void *context)
 {
     (void)fd, (void)what;
     mesh_sweep(context);
-}
-
-void mesh_mark_dirty(struct mesh_connection *connection)
-{
-    struct mesh *mesh = connection->mesh;
-
-    if (connection->is_dirty) return;
-    if (TAILQ_EMPTY(&mesh->dirty[connection->kind]) && !mesh->is_closing) {
-        event_active(mesh->flush_events[connection->kind], EV_TIMEOUT, 1);
-    }
-    connection->is_dirty = true;
-    TAILQ_INSERT_TAIL(&mesh->dirty[connection->kind], connection, dirty_entry);
 }
 
 static void flush_kind(struct mesh *mesh, enum mesh_link kind)
@@ -277,13 +235,6 @@ void mesh_cut(struct mesh *mesh, authority_t peer, enum mesh_link link, const ch
 
     slot->barred_until_us = clock_now_us() + MESH_BAR_US;
     if (slot->current != NULL) mesh_connection_kill(slot->current, reason);
-}
-
-void mesh_charge(struct mesh *mesh, authority_t peer, enum mesh_link link, uint64_t cost_us)
-{
-    struct mesh_slot *slot = mesh_slot_at(mesh, peer, link);
-
-    slot->spent_us = u64_max(slot->spent_us, clock_now_us()) + cost_us;
 }
 
 void mesh_pause(struct mesh *mesh, authority_t peer, enum mesh_link link, bool pause)

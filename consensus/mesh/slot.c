@@ -230,6 +230,13 @@ void mesh_slot_lose(struct mesh_slot *slot,
     plan_retry(slot, connection->reached ? MESH_RETRY_REFUSED_US_MAX : MESH_RETRY_UNREACHED_US_MAX);
 }
 
+void mesh_charge(struct mesh *mesh, authority_t peer, enum mesh_link link, uint64_t cost_us)
+{
+    struct mesh_slot *slot = mesh_slot_at(mesh, peer, link);
+
+    slot->spent_us = u64_max(slot->spent_us, clock_now_us()) + cost_us;
+}
+
 static void tick_current(struct mesh_slot *slot, uint64_t now_us)
 {
     struct mesh_connection *connection = slot->current;

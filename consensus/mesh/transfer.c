@@ -241,13 +241,25 @@ void mesh_transfer_send(struct mesh_connection *connection)
     }
 }
 
+static void mark_dirty(struct mesh_connection *connection)
+{
+    struct mesh *mesh = connection->mesh;
+
+    if (connection->is_dirty) return;
+    if (TAILQ_EMPTY(&mesh->dirty[connection->kind]) && !mesh->is_closing) {
+        event_active(mesh->flush_events[connection->kind], EV_TIMEOUT, 1);
+    }
+    connection->is_dirty = true;
+    TAILQ_INSERT_TAIL(&mesh->dirty[connection->kind], connection, dirty_entry);
+}
+
 bool mesh_transfer_queue(struct mesh_connection *connection, struct buffer *frame)
 {
     const struct mesh_slot *slot = connection->slot;
     uint64_t due_us = slot == NULL || slot->delay_us == 0 ? 0 : clock_now_us() + slot->delay_us;
 
     if (!mesh_queue_push(&connection->queue, frame, due_us)) return false;
-    if (!connection->write_armed) mesh_mark_dirty(connection);
+    if (!connection->write_armed) mark_dirty(connection);
     return true;
 }
 
