@@ -1,5 +1,6 @@
 /* The threads and their requests: storage.c (life, clients, requests), commit.c (the records thread),
- * retain.c (forgetting, on the same), append.c (the batches thread) and read.c (the reads thread). */
+ * retain.c (forgetting, on the same), append.c (the batches thread) and read.c (the reads thread).
+ * lane.c has what the threads share. */
 #ifndef CONSENSUS_STORE_INTERNAL_H
 #define CONSENSUS_STORE_INTERNAL_H
 
