@@ -12,6 +12,7 @@ rollup_node_sources = files(
   'rpc_blocks.c',
   'rpc_commitments.c', 'rpc_dal.c',
   'rpc_faults.c',
+  'rpc_format.c',
   'rpc_health.c',
   'rpc_ledger.c',
 )

@@ -1,5 +1,5 @@
 /* The inside of struct rpc: rpc.c (streams, batcher), rpc_blocks.c (blocks and
- * storage), rpc_dal.c and rpc_faults.c. */
+ * storage), rpc_dal.c and rpc_faults.c. Their shared helpers are in rpc_format.c. */
 #ifndef ROLLUP_KERNEL_NODE_RPC_STATE_H
 #define ROLLUP_KERNEL_NODE_RPC_STATE_H
 
