@@ -45,11 +45,12 @@ if [ "${output%.a}$application$kernel_file" = "$output" ]; then
     small_passes="--flatten --rereloop -Oz -Oz --const-hoisting"
 fi
 
+cache=$(command -v ccache || true) # most kernels share most objects
 objects=
 compile() { # SOURCE OBJECT options...
     source=$1 object=$kept/$2
     shift 2
-    [ -n "$(find "$object" -newer "$newest" 2>&-)" ] || clang $common "$@" -c "$source" -o "$object"
+    [ -n "$(find "$object" -newer "$newest" 2>&-)" ] || $cache clang $common "$@" -c "$source" -o "$object"
     objects="$objects $object"
 }
 for name in batch bcs bytes codec committee micheline page preblock signed_call; do

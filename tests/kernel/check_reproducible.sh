@@ -15,7 +15,7 @@ cp -r "$root/rollup-kernel/application" "$root/rollup-kernel/kernel" "$work/else
 cp "$root/scripts/build_kernel.sh" "$work/elsewhere/scripts/"
 cp -r "$sodium" "$work/sodium"
 cd "$work"
-elsewhere/scripts/build_kernel.sh "$work/again.wasm" "$work/sodium" >/dev/null
+CCACHE_DISABLE=1 elsewhere/scripts/build_kernel.sh "$work/again.wasm" "$work/sodium" >/dev/null
 cmp "$kernel" "$work/again.wasm"
 if strings "$kernel" | grep -E '/(tmp|home|root|usr)/'; then
     echo "check_reproducible: a path of the building machine is in the kernel" >&2

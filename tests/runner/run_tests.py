@@ -20,8 +20,9 @@ ROOT = pathlib.Path(__file__).resolve().parents[2]
 PLAIN, SANITIZED = (ROOT / "build/release").resolve(), (ROOT / "build/sanitize").resolve()
 TIMES = ROOT / "build/test-times.tsv"
 
-# -g1 is enough for a sanitizer's stack traces, and compiles faster.
-OPTIONS = {PLAIN: [], SANITIZED: ["-Db_sanitize=address,undefined", "-Db_lundef=false", "-Dc_args=-g1"]}
+# With sanitizers, -O1 compiles twice as fast as -O2, and -g1 is enough for their stack traces.
+SANITIZER_OPTIONS = ["-Db_sanitize=address,undefined", "-Db_lundef=false", "-Doptimization=1", "-Dc_args=-g1"]
+OPTIONS = {PLAIN: [], SANITIZED: SANITIZER_OPTIONS}
 ENVIRONMENT = {
     PLAIN: {"MALLOC_PERTURB_": "165"},
     SANITIZED: {
