@@ -9,10 +9,12 @@ crypto_fast_source = files('fast.c')
 hash_lanes = []
 in_our_order = cc.get_supported_arguments('-fno-tree-vectorize', '-fno-schedule-insns2', '-fno-tree-reassoc', '-fno-tree-ter')
 hash_lanes_options = ['optimization=3'] + (get_option('fuzz') ? ['b_sanitize=none'] : [])
+# ASan checks their reads of the pages. Checks of the stack and of arithmetic would keep the state out of registers.
+lighter_checks = get_option('b_sanitize') == 'none' ? [] : cc.get_supported_arguments('-fno-sanitize=undefined', '--param=asan-stack=0')
 if host_machine.cpu_family() == 'x86_64'
   foreach source, option : {'hash_lanes_avx2.c': '-mavx2', 'hash_lanes_avx512.c': '-mavx512f'}
     hash_lanes += static_library('hash_lanes' + option, source,
-      c_args: [option, in_our_order],
+      c_args: [option, in_our_order, lighter_checks],
       include_directories: root, override_options: hash_lanes_options)
   endforeach
 endif
