@@ -12,6 +12,7 @@ import threading
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2]))
 from tests.cluster.lib.harness import EXPORT, TRANSACTIONS, Cluster, Process, check, main, step, until  # noqa: E402
+from tests.cluster.lib.pace import SLOW_ROUNDS
 
 OK, UNCERTAIN, GONE = 0, -5, -7
 TRUTH, LIE = b"the truth", b"the trUth"
@@ -160,7 +161,7 @@ def check_receipts(cluster, witness, sender):
 
 
 def test(args, directory, clusters):
-    cluster = Cluster(directory, args.build, count=4)
+    cluster = Cluster(directory, args.build, count=4, flags=SLOW_ROUNDS)
     clusters.append(cluster)
     cluster.make_committee()
     cluster.start_all("--init")

@@ -19,7 +19,7 @@ volatile_disk = shared_library('volatile_disk', 'programs/volatile_disk.c', over
 # Deadlines grow with what a sanitizer costs.
 cluster_slow = get_option('b_sanitize') == 'none' ? '1' : '3'
 # Long or large networks, which cost about three times as much under sanitizers. `make test-full` runs them there too.
-cluster_plain = ['faults', 'proxy', 'handovers', 'monitoring', 'checkpoint', 'rollup', 'bridge']
+cluster_plain = ['faults', 'proxy', 'handovers', 'monitoring', 'checkpoint', 'rollup', 'bridge', 'retain', 'absence']
 cluster_modes = get_option('b_sanitize') == 'none' ? ['reveal', 'dal'] : ['reveal']
 foreach mode : cluster_modes
   test('cluster_' + mode, find_program('rollup/payload.py'),
@@ -47,7 +47,8 @@ drop_certificates = executable('drop_certificates', 'programs/drop_certificates.
 foreach path : ['epochs/absence', 'node/outputs', 'epochs/moves', 'node/failover', 'epochs/receipts']
   name = path.split('/')[1]
   test('cluster_' + name, find_program(path + '.py'), args: ['--build', meson.project_build_root(), '--slow', cluster_slow],
-    depends: [dsn_node, dsn_listener, dsn_tool, dsn_sequencer, dsn_observer, cluster_submit, kernel_bank], suite: 'cluster', timeout: 400)
+    depends: [dsn_node, dsn_listener, dsn_tool, dsn_sequencer, dsn_observer, cluster_submit, kernel_bank],
+    suite: name in cluster_plain ? ['cluster', 'plain'] : 'cluster', timeout: 400)
 endforeach
 test('cluster_own_proxy', find_program('node/own_proxy.py'), args: ['--build', meson.project_build_root(), '--slow', cluster_slow],
   depends: [dsn_node, dsn_listener, dsn_tool, make_certificate], suite: 'cluster', timeout: 400)

@@ -13,6 +13,7 @@ import time
 from tests.cluster.chaos.net_cluster import NetCluster
 from tests.cluster.lib.audit import Audit, Load
 from tests.cluster.lib.harness import check, check_bound, step, until, within
+from tests.cluster.lib.pace import SLOW_ROUNDS
 
 ALL = frozenset(range(1, 8))
 F = 2
@@ -41,6 +42,7 @@ class Fire:
         self.calm = 0.8 if self.short else 5.0  # seconds of measurement before a scenario
         self.net = net
         self.cluster = NetCluster(directory, args.build, net, flags=["--export-stall", "3s"])
+        self.cluster.flags += SLOW_ROUNDS if self.short else ()
         clusters.append(self.cluster)
         self.cluster.make_committee()
         self.cluster.start_all("--init")

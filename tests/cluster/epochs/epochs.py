@@ -18,6 +18,7 @@ from tests.cluster.lib.audit import LEVELS
 from tests.cluster.lib.harness import (EXPORT, TRANSACTIONS, check, check_bound, check_delivered, check_dense,
                                        check_same, main, step, until)
 from tests.cluster.lib.living import LivingCluster
+from tests.cluster.lib.pace import SLOW_ROUNDS
 from tests.cluster.rollup.rollup import Rollup, check_history
 
 RATE = 5000
@@ -142,7 +143,7 @@ def test(args, directory, clusters):
     clusters.append(cluster)
     cluster.make_committee()
     cluster.flags += ["--retain-for", f"http://127.0.0.1:{cluster.rollup_port}", "--backlog-levels", "0"]
-    cluster.flags += [] if args.whole else ["--header-delay-min", "2ms"]
+    cluster.flags += [] if args.whole else SLOW_ROUNDS
     rollup = start_rollup(cluster)
     cluster.start_all("--init")
     cluster.kill9(*[2, 5][:args.down])

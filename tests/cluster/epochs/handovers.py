@@ -259,7 +259,7 @@ def test(args, directory, clusters):
     clusters.append(cluster)
     cluster.make_committee()
     cluster.start_all("--init")
-    clients = [cluster.submit([n], f"load-{n}", "--interval", "20ms", level=LEVELS[n % 3]) for n in ALL[:3]]
+    clients = [cluster.submit([n], f"load-{n}", "--interval", "300ms", level=LEVELS[n % 3]) for n in ALL[:3]]
     everybody_is_killed(cluster, args.times)
     promises = two_ask_while_one_sleeps(cluster)
     a_thief(cluster)

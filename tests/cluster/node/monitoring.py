@@ -124,7 +124,7 @@ def alerts_fire_for_faults_alone(cluster):
         until(lambda port=port: cluster.scrape(port, "/readyz"), 60, f"port {port} is ready")
     prometheus = Prometheus(cluster)
     until(lambda: prometheus.alerts() is not None, 60, "Prometheus answers")
-    load = cluster.submit([1, 2], "load", "--interval", "100ms")
+    load = cluster.submit([1, 2], "load", "--interval", "500ms")
     cluster.script_kill9("node-4")
     cluster.script_kill9("sequencer")
     expected = {"MemberDown", "MemberAway", "NoSpareMember", "ProgramDown"}

@@ -76,7 +76,8 @@ def rollup_needs_it(cluster, load):
     """Node 4 forgets what its rollup has applied for good, and nothing else."""
     def oldest():
         return cluster.status(4).get("oldest_index", 0)
-    load.reach(len(load.acknowledged) + KEPT)
+    until(lambda: min(tips(cluster)) > 2 * KEPT, 120, lambda: f"there is something to prune: {tips(cluster)}")
+    load.stop()
     until(lambda: oldest() > 1 or "nothing more is forgotten" in cluster.nodes[4].log.read_text(), 30, "it was asked")
     check(oldest() <= 1, f"forgotten for the rollup of another network: {oldest()}")
     Rollup.applied = 40
@@ -115,7 +116,6 @@ def test(args, directory, clusters):
     rollup_needs_it(cluster, load)
     until(lambda: all(cluster.status(n).get("oldest_index", 0) > KEPT / 2 for n in range(1, COUNT + 1)), 120,
           lambda: f"pre-blocks are forgotten: {[cluster.status(n) for n in (1,)]}")
-    load.stop()
     until(lambda: is_settled(cluster), 30, lambda: f"everything is ordered: {tips(cluster)}")
     tip = tips(cluster)[0]
     oldest = cluster.value(1, "oldest_index")

@@ -17,6 +17,7 @@ import urllib.request
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[3]))
 from tests.cluster.lib.harness import (EXPORT, TRANSACTIONS, Cluster, Listener, check, check_dense, check_same, main,
                                        step, until)
+from tests.cluster.lib.pace import SLOW_ROUNDS
 
 
 class Observer:
@@ -230,7 +231,7 @@ def check_answers_under_load(observer, cluster):
 
 
 def test(args, directory, clusters):
-    cluster = Cluster(directory, args.build, count=4)
+    cluster = Cluster(directory, args.build, count=4, flags=SLOW_ROUNDS)
     clusters.append(cluster)
     cluster.make_committee()
     cluster.start_all("--init")

@@ -21,6 +21,7 @@ import urllib.request
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[3]))
 from tests.cluster.lib import harness
 from tests.cluster.lib.harness import ScriptCluster, check, check_dense, main, step, until
+from tests.cluster.lib.pace import SLOW_ROUNDS
 from tests.cluster.rollup.rollup import Rollup, all_applied, check_history, demo
 
 NOTICE = 6  # levels
@@ -262,7 +263,7 @@ def test(args, directory, clusters):
     cluster.directory.mkdir()
     # As octez is: the node ends at the first page that is refused.
     os.environ |= {"ROLLUP_ARGS": f"{BLOCKS} --exit-on-missing-page", "NOTICE": str(NOTICE)}
-    os.environ["NODE_ARGS"] = "--backlog-levels 0"  # the load goes on while the rollup is stopped
+    os.environ["NODE_ARGS"] = " ".join(["--backlog-levels 0", *SLOW_ROUNDS])  # the load goes on while the rollup is stopped
     demo(cluster)
     rollup = Rollup(cluster)
     listener = cluster.verify(3, flags=["--certified"])

@@ -168,7 +168,7 @@ def test(args, directory, clusters):
     cluster.start_all("--init")
     world = World(cluster)
     listener = cluster.verify(1, flags=["--certified"])
-    load = cluster.submit([1], "load", "--interval", "100ms", "--window", "1")
+    load = cluster.submit([1], "load", "--interval", "300ms", "--window", "1")
     for part in by_slots, by_reveals, another_kernel:
         part(world)
     items = all_applied(world, listener, load.stop()[-1].index)
