@@ -8,7 +8,7 @@ import urllib.error
 import urllib.request
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2]))
-from tests.cluster.lib.harness import SLOW, Cluster, check, free_port_base, until  # noqa: E402
+from tests.cluster.lib.harness import PATIENCE, Cluster, check, free_port_base, until  # noqa: E402
 
 
 def request(url, body=None, method=None):
@@ -16,7 +16,7 @@ def request(url, body=None, method=None):
     data = None if body is None else body if isinstance(body, bytes) else json.dumps(body).encode()
     asked = urllib.request.Request(url, data=data, method=method, headers={"Content-Type": "application/json"})
     try:
-        with urllib.request.urlopen(asked, timeout=20 * SLOW) as reply:
+        with urllib.request.urlopen(asked, timeout=20 * PATIENCE) as reply:
             return reply.status, reply.read().decode().removesuffix("\n"), reply.headers.get("Content-Type")
     except urllib.error.HTTPError as error:
         return error.code, error.read().decode(), error.headers.get("Content-Type")

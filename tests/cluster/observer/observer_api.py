@@ -18,7 +18,7 @@ import sys
 import threading
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[3]))
-from tests.cluster.lib.harness import HTTP, SLOW, Cluster, check, main, step, until
+from tests.cluster.lib.harness import HTTP, PATIENCE, Cluster, check, main, step, until
 from tests.cluster.node.access import answer
 from tests.cluster.observer.observer import Events, Observer
 
@@ -37,7 +37,7 @@ def examples_of_the_manual(cluster, observer):
     environment = dict(os.environ, PATH=f"{cluster.tool('dsn').parent}:{os.environ['PATH']}", HASH=name_of(b"hello"))
     for command, shown in examples:
         done = subprocess.run(command.replace(":64000", f":{observer.port}"), shell=True, cwd=cluster.committee.parent,
-                              env=environment, capture_output=True, text=True, timeout=60 * SLOW, check=False)
+                              env=environment, capture_output=True, text=True, timeout=60 * PATIENCE, check=False)
         pattern = ".*".join(map(re.escape, "".join(shown.split()).split("...")))
         check(re.fullmatch(pattern, "".join(done.stdout.split())), f"{command}\nprints {done.stdout}{done.stderr}\nnot {shown}")
         until(lambda: observer.last() >= 1, 30, "the observer has it")

@@ -19,7 +19,7 @@ import threading
 import urllib.request
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[3]))
-from tests.cluster.lib.harness import (PATIENCE, ROOT, SLOW, TRANSACTIONS, ScriptCluster, check, check_dense, main,
+from tests.cluster.lib.harness import (PATIENCE, ROOT, TRANSACTIONS, ScriptCluster, check, check_dense, main,
                                        step, until)
 
 
@@ -69,7 +69,7 @@ class Rollup:
 
 def demo(cluster):
     done = subprocess.run(["scripts/demo.sh"], cwd=ROOT, env=dict(cluster.environment(), KEEP="1"),
-                          stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=300 * SLOW * PATIENCE, check=False)
+                          stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=300 * PATIENCE, check=False)
     check(done.returncode == 0, f"make demo: {done.returncode}: {done.stdout}{done.stderr}")
     for word in ("accepted", "certified", "committed in pre-block", "posted in message", "applied by the kernel"):
         check(word in done.stdout, f"make demo does not say {word!r}: {done.stdout}")
