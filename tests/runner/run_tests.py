@@ -108,8 +108,8 @@ def main() -> int:
     parser.add_argument("patterns", nargs="*", default=["*"], metavar="TEST",
                         help="only these tests or suites; a test's name may have wildcards")
     parser.add_argument("--full", action="store_true", help="add the suite full, and run each test in both builds")
-    parser.add_argument("--jobs", type=int, default=len(os.sched_getaffinity(0)) + 1,
-                        help="tests that run at once (default: one more than there are CPUs)")
+    parser.add_argument("--jobs", type=int, default=2 * len(os.sched_getaffinity(0)),
+                        help="tests that run at once (default: two for each CPU)")
     args = parser.parse_args()
     if args.jobs < 1:
         parser.error("--jobs: expected at least 1")
