@@ -1,12 +1,11 @@
 #include "sequencer/balance.h"
 
 #include <event2/event.h>
-#include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "common/http/http.h"
 #include "common/log.h"
+#include "common/tezos/tezos.h"
 
 #define ANSWER_BYTES_MAX 4096u
 #define ANSWER_MS_MAX    20000u
@@ -16,46 +15,40 @@ static const struct timeval period = {.tv_sec = 60};
 struct account {
     struct balance *balance;
     const char *name;
-    struct http_call *call; /* NULL: none under way */
-    double tez;             /* -1: not known */
+    struct tezos_call call;
+    double tez; /* -1: not known */
     struct log_change logged;
 };
 
 struct balance {
-    struct event_base *base;
+    struct tezos_client client;
     struct balance_options options;
     struct event *timer;
     struct account accounts[CONFIG_LIST_MAX];
 };
 
 /* The answer is a number of millionths in quotes. */
-static bool read_tez(double *ret, const struct http_response *response)
+static bool read_tez(double *ret, const json_t *json)
 {
-    char text[32];
-    uint64_t mutez;
-    int used = 0;
+    const char *text = json_string_value(json);
 
-    if (response->code != 200 || response->body.len >= sizeof text) return false;
-    memcpy(text, response->body.data, response->body.len);
-    text[response->body.len] = '\0';
-    if (sscanf(text, "\"%" SCNu64 "\"%n", &mutez, &used) != 1 || used == 0) return false;
-    *ret = (double)mutez / 1e6;
+    if (text == NULL || text[0] == '\0' || text[strspn(text, "0123456789")] != '\0') return false;
+    *ret = strtod(text, NULL) / 1e6;
     return true;
 }
 
-static void on_answer(void *context, const struct http_response *response)
+static void on_answer(void *context, const struct tezos_reply *reply)
 {
     struct account *account = context;
-    const bool is_known = read_tez(&account->tez, response);
+    const bool is_known = read_tez(&account->tez, reply->json);
 
-    account->call = NULL;
     if (!is_known) account->tez = -1;
     if (!log_changed(&account->logged, is_known)) return;
     if (is_known)
         log_info("balance: %s has %.6f tez", account->name, account->tez);
     else
         log_warn("balance: of %s: %s; asking again each minute", account->name,
-                 response->failure != NULL ? response->failure : "L1 does not say");
+                 reply->failure != NULL ? reply->failure : "L1 does not say");
 }
 
 static void on_timer(evutil_socket_t fd, short what, void *context)
@@ -67,20 +60,11 @@ static void on_timer(evutil_socket_t fd, short what, void *context)
     for (size_t i = 0; i < balance->options.accounts->count; i++) {
         struct account *account = &balance->accounts[i];
         char path[200];
-        const struct http_call_options options = {
-            .address = balance->options.node,
-            .tls = balance->options.tls,
-            .method = "GET",
-            .path = path,
-            .timeout_ms = ANSWER_MS_MAX,
-            .response_bytes_max = ANSWER_BYTES_MAX,
-            .on_done = on_answer,
-            .context = account,
-        };
 
         snprintf(path, sizeof path, "/chains/main/blocks/head/context/contracts/%.100s/balance",
                  account->name);
-        if (account->call == NULL) account->call = http_call_start(balance->base, &options);
+        if (!tezos_call_is_active(&account->call))
+            tezos_get(&account->call, &balance->client, path, on_answer, account);
     }
 }
 
@@ -89,7 +73,11 @@ struct balance *balance_open(struct event_base *base, const struct balance_optio
     struct balance *balance = calloc(1, sizeof *balance);
 
     CHECK(balance != NULL);
-    balance->base = base;
+    balance->client = (struct tezos_client){.base = base,
+                                            .address = options->node,
+                                            .tls = options->tls,
+                                            .timeout_ms = ANSWER_MS_MAX,
+                                            .reply_bytes_max = ANSWER_BYTES_MAX};
     balance->options = *options;
     for (size_t i = 0; i < options->accounts->count; i++)
         balance->accounts[i] =
@@ -105,7 +93,7 @@ void balance_close(struct balance *balance)
 {
     if (balance == NULL) return;
     for (size_t i = 0; i < balance->options.accounts->count; i++)
-        http_call_cancel(balance->accounts[i].call);
+        tezos_call_cancel(&balance->accounts[i].call);
     event_free(balance->timer);
     free(balance);
 }

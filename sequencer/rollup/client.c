@@ -5,7 +5,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "common/http/http.h"
 #include "common/log.h"
 #include "sequencer/rollup/heads.h"
 
@@ -29,13 +28,11 @@
 /* Of them for clients of the API: the others are left for heads and posts. */
 #define GUEST_CALLS_MAX 2u
 
-#define VALUE_PATH      "/global/block/%s/durable/wasm_2_0_0/value?key=%s"
-
 enum server { NODE, BATCHER, PUBLISHER };
 
 struct call {
     struct rollup_client *client;
-    struct http_call *http; /* NULL: waits for its turn */
+    struct tezos_call rpc; /* inactive: waits for its turn */
     rollup_done *done;
     void *context;
     struct call *next;
@@ -45,7 +42,7 @@ struct call {
     size_t body_bytes;
     bool is_binary;
     bool is_guest;
-    char path[400];
+    char path[TEZOS_PATH_BYTES];
 };
 
 struct rollup_client {
@@ -54,7 +51,7 @@ struct rollup_client {
     struct call calls; /* head of a ring, in the order in which they began */
     uint32_t calls_under_way;
     uint32_t guests_under_way;
-    struct http_call *stream;
+    struct tezos_call stream;
     struct event *retry;
     uint64_t retry_us;
     struct rollup_heads heads;
@@ -92,28 +89,24 @@ static void call_unlink(struct call *call)
 
 static void start_waiting(struct rollup_client *client);
 
-static void on_call_done(void *context, const struct http_response *response)
+static void on_call_done(void *context, const struct tezos_reply *reply)
 {
     struct call *call = context;
-    json_t *json = NULL;
     char failure[256];
 
     call_unlink(call);
     call->client->calls_under_way--;
     call->client->guests_under_way -= call->is_guest;
     start_waiting(call->client);
-    if (response->code == 200) {
-        json = json_loadb((const char *)response->body.data, response->body.len, JSON_DECODE_ANY,
-                          NULL);
+    if (reply->code == 200) {
         snprintf(failure, sizeof failure, "%.100s: not JSON", call->path);
-    } else if (response->code == 0) {
-        snprintf(failure, sizeof failure, "%.100s: %s", call->path, response->failure);
+    } else if (reply->code == 0) {
+        snprintf(failure, sizeof failure, "%.100s: %s", call->path, reply->failure);
     } else {
-        snprintf(failure, sizeof failure, "%.100s: status %d: %.*s", call->path, response->code,
-                 (int)u64_min(response->body.len, 100), (const char *)response->body.data);
+        snprintf(failure, sizeof failure, "%.100s: status %d: %.*s", call->path, reply->code,
+                 (int)u64_min(reply->body.len, 100), (const char *)reply->body.data);
     }
-    call->done(call->context, json, json == NULL ? failure : NULL);
-    json_decref(json);
+    call->done(call->context, reply->json, reply->json == NULL ? failure : NULL);
     free(call);
 }
 
@@ -136,20 +129,22 @@ static void call_send(struct call *call)
     const struct address *const addresses[] = {&client->node, &client->batcher, &client->publisher};
     const struct tls_roots *const tls[] = {client->node_tls, client->batcher_tls,
                                            client->publisher_tls};
-    const struct http_call_options options = {
+    const struct tezos_client server = {
+        .base = call->client->base,
         .address = *addresses[call->server],
         .tls = tls[call->server],
-        .method = call->body == NULL ? "GET" : "POST",
+        .timeout_ms = call->server == PUBLISHER ? PUBLISH_TIMEOUT_MS : CALL_TIMEOUT_MS,
+        .reply_bytes_max = RESPONSE_BYTES_MAX,
+    };
+    const struct tezos_request request = {
         .path = call->path,
         .body = {call->body, call->body_bytes},
         .is_binary = call->is_binary,
-        .timeout_ms = call->server == PUBLISHER ? PUBLISH_TIMEOUT_MS : CALL_TIMEOUT_MS,
-        .response_bytes_max = RESPONSE_BYTES_MAX,
-        .on_done = on_call_done,
+        .done = on_call_done,
         .context = call,
     };
 
-    call->http = http_call_start(call->client->base, &options);
+    tezos_call_start(&call->rpc, &server, &request);
     free(call->body);
     call->body = NULL;
 }
@@ -159,7 +154,7 @@ static void start_waiting(struct rollup_client *client)
     struct call *call = client->calls.next;
 
     for (; call != &client->calls && client->calls_under_way < CALLS_MAX; call = call->next) {
-        if (call->http != NULL) continue;
+        if (tezos_call_is_active(&call->rpc)) continue;
         if (call->is_guest && client->guests_under_way == GUEST_CALLS_MAX) continue;
         client->guests_under_way += call->is_guest;
         client->calls_under_way++;
@@ -206,7 +201,10 @@ void rollup_get_value(struct rollup_client *client,
                       const char *block,
                       const char *path)
 {
-    rollup_get(client, done, context, VALUE_PATH, block, path);
+    struct call *call = call_new(client, done, context);
+
+    tezos_durable_path(call->path, TEZOS_VALUE, block, "%s", path);
+    call_get(call, NODE);
 }
 
 void rollup_get_value_for_guest(struct rollup_client *client,
@@ -217,7 +215,7 @@ void rollup_get_value_for_guest(struct rollup_client *client,
 {
     struct call *call = call_new(client, done, context);
 
-    (void)snprintf(call->path, sizeof call->path, VALUE_PATH, block, path);
+    tezos_durable_path(call->path, TEZOS_VALUE, block, "%s", path);
     call->is_guest = true;
     call_get(call, NODE);
 }
@@ -228,8 +226,10 @@ void rollup_get_subkeys(struct rollup_client *client,
                         const char *block,
                         const char *path)
 {
-    rollup_get(client, done, context, "/global/block/%s/durable/wasm_2_0_0/subkeys?key=%s", block,
-               path);
+    struct call *call = call_new(client, done, context);
+
+    tezos_durable_path(call->path, TEZOS_SUBKEYS, block, "%s", path);
+    call_get(call, NODE);
 }
 
 void rollup_inject(struct rollup_client *client,
@@ -375,32 +375,33 @@ static void on_polled_hash(void *context, const json_t *json, const char *failur
     rollup_get(client, on_polled_level, polled, "/global/block/%s/level", polled->hash);
 }
 
-static void on_stream_done(void *context, const struct http_response *response)
+static void on_stream_done(void *context, const struct tezos_reply *reply)
 {
     struct rollup_client *client = context;
 
-    (void)response;
-    client->stream = NULL;
+    (void)reply;
     rollup_get(client, on_polled_hash, client, "/global/block/head/hash");
     retry_later(client);
 }
 
 static void open_stream(struct rollup_client *client)
 {
-    const struct http_call_options options = {
+    const struct tezos_client node = {
+        .base = client->base,
         .address = client->options.node,
         .tls = client->options.node_tls,
-        .method = "GET",
-        .path = "/global/monitor_blocks",
         .timeout_ms = STREAM_TIMEOUT_MS,
-        .response_bytes_max = ROLLUP_HEADS_BYTES_MAX,
+        .reply_bytes_max = ROLLUP_HEADS_BYTES_MAX,
+    };
+    const struct tezos_request request = {
+        .path = "/global/monitor_blocks",
         .on_chunk = on_chunk,
-        .on_done = on_stream_done,
+        .done = on_stream_done,
         .context = client,
     };
 
     client->heads.len = 0;
-    client->stream = http_call_start(client->base, &options);
+    tezos_call_start(&client->stream, &node, &request);
 }
 
 static void on_retry(evutil_socket_t fd, short what, void *context)
@@ -433,12 +434,12 @@ void rollup_client_close(struct rollup_client *client)
     while (client->calls.next != &client->calls) {
         struct call *call = client->calls.next;
         call_unlink(call);
-        http_call_cancel(call->http);
+        tezos_call_cancel(&call->rpc);
         free(call->body);
         call->done(call->context, NULL, "closing");
         free(call);
     }
-    http_call_cancel(client->stream);
+    tezos_call_cancel(&client->stream);
     event_free(client->retry);
     free(client);
 }

@@ -4,7 +4,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "common/http/http.h"
+#include "common/tezos/tezos.h"
 #include "sequencer/rollup/json_items.h"
 
 /* Calls under way at once, and bounds of what is copied. */
@@ -36,7 +36,7 @@ struct task {
     struct task *next;
     enum stage stage;
     uint32_t tries;
-    struct http_call *call;
+    struct tezos_call call;
     struct json_items items;
     struct evbuffer *names; /* each ends with a zero byte */
     size_t count;           /* of names */
@@ -76,7 +76,7 @@ static void add_task(struct rollup_copy *copy, struct bytes path, enum stage sta
 static void free_task(struct task *task)
 {
     if (task == NULL) return;
-    http_call_cancel(task->call);
+    tezos_call_cancel(&task->call);
     (void)json_items_end(&task->items);
     evbuffer_free(task->names);
     free(task);
@@ -170,13 +170,9 @@ static bool take_subkey(void *context, const json_t *item)
     return is_within_limits(task->copy);
 }
 
-static bool take_body(struct task *task, struct bytes body)
+static bool take_body(struct task *task, const json_t *json)
 {
-    json_t *json = json_loadb((const char *)body.data, body.len, JSON_DECODE_ANY, NULL);
-    const bool good = json_is_null(json) || take_value(task->copy, task->path, json);
-
-    json_decref(json);
-    return good;
+    return json_is_null(json) || take_value(task->copy, task->path, json);
 }
 
 static void next_stage(struct task *task)
@@ -199,29 +195,28 @@ static void next_stage(struct task *task)
 
 static void advance(struct rollup_copy *copy);
 
-static void on_reply(void *context, const struct http_response *response)
+static void on_reply(void *context, const struct tezos_reply *reply)
 {
     struct task *task = context;
     struct rollup_copy *copy = task->copy;
     const bool complete = json_items_end(&task->items);
-    const bool good = response->code == 200 &&
-                      (task->stage == VALUE ? take_body(task, response->body) : complete);
+    const bool good =
+        reply->code == 200 && (task->stage == VALUE ? take_body(task, reply->json) : complete);
 
-    task->call = NULL;
     for (size_t i = 0; i < COPY_CALLS_MAX; i++)
         if (copy->running[i] == task) copy->running[i] = NULL;
     if (!good && ++task->tries < COPY_TRIES_MAX) {
         push_task(task);
-    } else if (good || (task->stage == VALUES && response->code >= 400)) {
+    } else if (good || (task->stage == VALUES && reply->code >= 400)) {
         next_stage(task); /* without `values`, each key takes a request */
     } else {
         char status[32];
-        snprintf(status, sizeof status, "HTTP status %d", response->code);
+        snprintf(status, sizeof status, "HTTP status %d", reply->code);
         snprintf(copy->failure, sizeof copy->failure,
                  "cannot read %.100s from the rollup node: %.100s", task->path,
-                 response->code == 0     ? response->failure
-                 : response->code == 200 ? "malformed reply"
-                                         : status);
+                 reply->code == 0     ? reply->failure
+                 : reply->code == 200 ? "malformed reply"
+                                      : status);
         free_task(task);
     }
     advance(copy);
@@ -232,27 +227,29 @@ static void on_chunk(void *context, const uint8_t *data, size_t len)
     struct task *task = context;
 
     if (json_items_add(&task->items, (struct bytes){data, len})) return;
-    http_call_cancel(task->call);
-    on_reply(task, &(struct http_response){.code = 200});
+    tezos_call_cancel(&task->call);
+    on_reply(task, &(struct tezos_reply){.code = 200});
 }
 
 /* ---- requests -------------------------------------------------------------------------------- */
 
 static void send_request(struct task *task)
 {
-    static const char *const routes[] = {
-        [VALUE] = "value", [SUBKEYS] = "subkeys", [VALUES] = "values"};
+    static const enum tezos_durable_query queries[] = {
+        [VALUE] = TEZOS_VALUE, [SUBKEYS] = TEZOS_SUBKEYS, [VALUES] = TEZOS_VALUES};
     struct rollup_copy *copy = task->copy;
-    char path[ROLLUP_PATH_BYTES + ROLLUP_HASH_BYTES + 64];
-    const struct http_call_options options = {
+    char path[TEZOS_PATH_BYTES];
+    const struct tezos_client client = {
+        .base = copy->options.base,
         .address = copy->options.node,
         .tls = copy->options.tls,
-        .method = "GET",
-        .path = path,
         .timeout_ms = copy->options.only != NULL ? VALUE_TIMEOUT_MS : TABLES_TIMEOUT_MS,
-        .response_bytes_max = JSON_ITEM_BYTES_MAX,
+        .reply_bytes_max = JSON_ITEM_BYTES_MAX,
+    };
+    const struct tezos_request request = {
+        .path = tezos_durable_path(path, queries[task->stage], copy->block, "%s", task->path),
         .on_chunk = task->stage == VALUE ? NULL : on_chunk,
-        .on_done = on_reply,
+        .done = on_reply,
         .context = task,
     };
 
@@ -264,9 +261,7 @@ static void send_request(struct task *task)
     }
     task->items = (struct json_items){.take = task->stage == SUBKEYS ? take_subkey : take_binding,
                                       .context = task};
-    snprintf(path, sizeof path, "/global/block/%s/durable/wasm_2_0_0/%s?key=%s", copy->block,
-             routes[task->stage], task->path);
-    task->call = http_call_start(copy->options.base, &options);
+    tezos_call_start(&task->call, &client, &request);
 }
 
 static void add_child(struct task *parent, const char *name)

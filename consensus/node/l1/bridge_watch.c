@@ -2,34 +2,14 @@
 
 #include <stdio.h>
 
-#include "common/http/http.h"
 #include "common/log.h"
 
-static void ask_value(struct bridge_watch *watch,
-                      void (*on_done)(void *, const struct http_response *),
-                      const char *key)
+static void ask_value(struct bridge_watch *watch, tezos_done *done, const char *key)
 {
-    char path[512];
-    const struct http_call_options options = {
-        .address = watch->node,
-        .method = "GET",
-        .path = path,
-        .timeout_ms = 10000,
-        .response_bytes_max = 65536,
-        .on_done = on_done,
-        .context = watch,
-    };
+    const struct tezos_client client = {
+        .base = watch->base, .address = watch->node, .timeout_ms = 10000, .reply_bytes_max = 65536};
 
-    (void)snprintf(path, sizeof path, "/global/block/finalized/durable/wasm_2_0_0/value?key=%s",
-                   key);
-    watch->call = http_call_start(watch->base, &options);
-}
-
-static json_t *take_answer(struct bridge_watch *watch, const struct http_response *response)
-{
-    watch->call = NULL;
-    if (response->code != 200) return NULL;
-    return json_loadb((const char *)response->body.data, response->body.len, JSON_DECODE_ANY, NULL);
+    tezos_get_value(&watch->call, &client, "finalized", key, done, watch);
 }
 
 static void note_problem(struct bridge_watch *watch, const struct error_line *problem)
@@ -43,24 +23,23 @@ static void note_problem(struct bridge_watch *watch, const struct error_line *pr
                  watch->node.host, watch->node.port, problem->text);
 }
 
-static void on_committee(void *context, const struct http_response *response)
+static void on_committee(void *context, const struct tezos_reply *reply)
 {
     struct bridge_watch *watch = context;
     const uint64_t before = watch->count;
-    json_t *json = take_answer(watch, response);
+    const json_t *json = reply->json;
     struct error_line problem = {""};
 
     if (network_check_rollup(json_string_value(json), watch->committee, &problem) == OK)
         watch->count = watch->claimed;
-    json_decref(json);
     note_problem(watch, &problem);
     if (watch->count > before) watch->on_more(watch->context);
 }
 
-static void on_count(void *context, const struct http_response *response)
+static void on_count(void *context, const struct tezos_reply *reply)
 {
     struct bridge_watch *watch = context;
-    json_t *json = take_answer(watch, response);
+    const json_t *json = reply->json;
     uint8_t bytes[8] = {0}; /* no value is an empty log */
     struct reader reader = reader_make(bytes, sizeof bytes);
     const bool good = json_is_null(json) || hex_decode(bytes, sizeof bytes, json_string_value(json),
@@ -68,7 +47,6 @@ static void on_count(void *context, const struct http_response *response)
     struct error_line problem = {""};
     char key[300];
 
-    json_decref(json);
     watch->claimed = reader_u64_be(&reader);
     if (good && watch->claimed != watch->count) {
         (void)snprintf(key, sizeof key, "%.*s" ROLLUP_COMMITTEE_KEY, (int)watch->prefix.len,
@@ -86,10 +64,11 @@ static void on_count(void *context, const struct http_response *response)
 void bridge_watch_ask(struct bridge_watch *watch, struct event_base *base)
 {
     watch->base = base;
-    if (watch->path != NULL && watch->call == NULL) ask_value(watch, on_count, watch->path);
+    if (watch->path != NULL && !tezos_call_is_active(&watch->call))
+        ask_value(watch, on_count, watch->path);
 }
 
 void bridge_watch_close(struct bridge_watch *watch)
 {
-    http_call_cancel(watch->call);
+    tezos_call_cancel(&watch->call);
 }

@@ -5,6 +5,7 @@
 #define CONSENSUS_NODE_L1_BRIDGE_WATCH_H
 
 #include "common/config/config.h"
+#include "common/tezos/tezos.h"
 
 struct event_base;
 
@@ -21,7 +22,7 @@ struct bridge_watch {
     struct error_line problem; /* of the last question; "": none */
     uint64_t claimed;          /* another count, until the rollup has named its network */
     struct event_base *base;
-    struct http_call *call;
+    struct tezos_call call;
 };
 
 /* Asks, unless a question is under way. */

@@ -4,8 +4,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "common/http/http.h"
 #include "common/log.h"
+#include "common/tezos/tezos.h"
 
 static const struct timeval period = {.tv_sec = 5};
 
@@ -18,10 +18,9 @@ static const struct timeval period = {.tv_sec = 5};
 enum { LOGGED_GOOD, LOGGED_SILENT, LOGGED_FOREIGN };
 
 struct rollup {
-    struct address address;
-    struct event_base *base;
+    struct tezos_client client;
     const struct committee *committee;
-    struct http_call *call; /* NULL: none under way */
+    struct tezos_call call;
     void (*next)(struct rollup *rollup, const json_t *json);
     long long cemented; /* level of the last cemented commitment; 0: there is none */
     bool reveals;       /* payload comes, or came since then, by pages that are not on L1 */
@@ -47,42 +46,28 @@ static void on_index(struct rollup *rollup, const json_t *json);
 static void on_finalized(struct rollup *rollup, const json_t *json);
 static void take_index(struct rollup *rollup, const char *hex);
 
-static void on_done(void *context, const struct http_response *response)
+static void on_done(void *context, const struct tezos_reply *reply)
 {
     struct rollup *rollup = context;
-    json_t *json = response->code != 200 ? NULL
-                                         : json_loadb((const char *)response->body.data,
-                                                      response->body.len, JSON_DECODE_ANY, NULL);
+    const json_t *json = reply->json;
 
-    rollup->call = NULL;
     /* Only on_cemented has a fallback. Nothing is concluded from a part of the answers. */
     (json != NULL || rollup->next == on_cemented ? rollup->next : on_index)(rollup, json);
-    json_decref(json);
 }
 
 static void ask(struct rollup *rollup, on_answer *next, const char *path)
 {
-    const struct http_call_options options = {
-        .address = rollup->address,
-        .method = "GET",
-        .path = path,
-        .timeout_ms = ANSWER_MS_MAX,
-        .response_bytes_max = RESPONSE_BYTES_MAX,
-        .on_done = on_done,
-        .context = rollup,
-    };
-
     rollup->next = next;
-    rollup->call = http_call_start(rollup->base, &options);
+    tezos_get(&rollup->call, &rollup->client, path, on_done, rollup);
 }
 
 static void ask_value(struct rollup *rollup, on_answer *next, bool cemented, const char *key)
 {
-    char block[24] = "finalized", path[128];
+    char block[24] = "finalized";
 
     if (cemented) snprintf(block, sizeof block, "%lld", rollup->cemented);
-    snprintf(path, sizeof path, "/global/block/%s/durable/wasm_2_0_0/value?key=%s", block, key);
-    ask(rollup, next, path);
+    rollup->next = next;
+    tezos_get_value(&rollup->call, &rollup->client, block, key, on_done, rollup);
 }
 
 /* ---- the answers ----------------------------------------------------------------------------- */
@@ -97,8 +82,8 @@ static void on_committee(struct rollup *rollup, const json_t *json)
     if (status == OK)
         ask(rollup, on_cemented, "/global/last_cemented_commitment");
     else if (log_changed(&rollup->logged, status == ERR_CONFIG ? LOGGED_FOREIGN : LOGGED_SILENT))
-        log_warn("retention: %s:%u: %s; nothing more is forgotten", rollup->address.host,
-                 rollup->address.port, error.text);
+        log_warn("retention: %s:%u: %s; nothing more is forgotten", rollup->client.address.host,
+                 rollup->client.address.port, error.text);
 }
 
 static void ask_committee(struct rollup *rollup)
@@ -120,14 +105,11 @@ static void on_cemented_level(struct rollup *rollup, const json_t *json)
         on_index(rollup, NULL);
 }
 
-/* Older versions of Octez lack this route, and it may answer null after a snapshot import. */
 static void on_cemented(struct rollup *rollup, const json_t *json)
 {
-    const json_t *level = json_object_get(json, "inbox_level");
+    const json_t *level = rollup_cemented_level(json);
 
-    if (level == NULL) level = json_object_get(json_object_get(json, "commitment"), "inbox_level");
-    if (level == NULL) level = json_object_get(json, "level");
-    if (json_is_integer(level))
+    if (level != NULL)
         on_cemented_level(rollup, level);
     else
         ask(rollup, on_cemented_level, "/global/block/cemented/level");
@@ -186,7 +168,7 @@ static void take_index(struct rollup *rollup, const char *hex)
     if (log_changed(&rollup->logged, good ? LOGGED_GOOD : LOGGED_SILENT) && !good)
         log_warn("retention: the rollup node at %s:%u does not say what is %s; nothing more is "
                  "forgotten",
-                 rollup->address.host, rollup->address.port,
+                 rollup->client.address.host, rollup->client.address.port,
                  rollup->reveals ? "cemented" : "applied for good");
     if (!good) return;
     rollup->applied = reader_u64_be(&reader);
@@ -202,7 +184,7 @@ static void on_timer(evutil_socket_t fd, short what, void *context)
     (void)fd;
     (void)what;
     for (size_t i = 0; i < hold->count; i++)
-        if (hold->rollups[i].call == NULL) ask_committee(&hold->rollups[i]);
+        if (!tezos_call_is_active(&hold->rollups[i].call)) ask_committee(&hold->rollups[i]);
 }
 
 struct hold *hold_open(struct event_base *base, const struct address *rollups, size_t count)
@@ -213,7 +195,10 @@ struct hold *hold_open(struct event_base *base, const struct address *rollups, s
     CHECK(count <= HOLD_ROLLUPS_MAX);
     hold->count = count;
     for (size_t i = 0; i < count; i++)
-        hold->rollups[i] = (struct rollup){.address = rollups[i], .base = base};
+        hold->rollups[i].client = (struct tezos_client){.base = base,
+                                                        .address = rollups[i],
+                                                        .timeout_ms = ANSWER_MS_MAX,
+                                                        .reply_bytes_max = RESPONSE_BYTES_MAX};
     hold->timer = event_new(base, -1, EV_PERSIST, on_timer, hold);
     CHECK(hold->timer != NULL);
     return hold;
@@ -231,7 +216,7 @@ void hold_close(struct hold *hold)
 {
     if (hold == NULL) return;
     for (size_t i = 0; i < hold->count; i++)
-        http_call_cancel(hold->rollups[i].call);
+        tezos_call_cancel(&hold->rollups[i].call);
     event_free(hold->timer);
     free(hold);
 }

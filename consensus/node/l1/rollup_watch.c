@@ -5,7 +5,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "common/http/http.h"
 #include "common/log.h"
 #include "common/tezos/tezos.h"
 
@@ -19,9 +18,9 @@ enum step { HEALTH, LEVEL, COMMITTEE, SETTINGS, MODE, FORMAT, INDEX };
 
 struct rollup_watch {
     struct rollup_watch_options options;
-    struct event_base *base;
+    struct tezos_client client;
     struct event *timer;
-    struct http_call *call; /* NULL between polls */
+    struct tezos_call call;
     enum step step;
     struct rollup_health health;
     struct pressure_head head; /* being read */
@@ -50,19 +49,16 @@ static bool is_our_rollup(struct rollup_watch *watch, const json_t *json)
 static bool read_answer(struct rollup_watch *watch, const json_t *json)
 {
     uint8_t bytes[COMMITTEE_RECORD_BYTES_MAX];
-    const size_t len = json_string_length(json) / 2;
+    size_t len = 0;
 
-    if (len > sizeof bytes) return false;
-    if (len > 0 && !hex_decode(bytes, len, json_string_value(json), json_string_length(json)))
-        return false;
+    if (json_is_string(json) && !rollup_read_hex(bytes, &len, sizeof bytes, json)) return false;
     struct reader reader = reader_make(bytes, len);
     switch (watch->step) {
     case HEALTH:
         watch->health = rollup_health_read(json);
         return true;
     case LEVEL:
-        watch->head.level = (int32_t)(json_integer_value(json) & INT32_MAX);
-        return json_is_integer(json) && json_integer_value(json) == watch->head.level;
+        return rollup_read_level(&watch->head.level, json);
     case COMMITTEE:
         return is_our_rollup(watch, json);
     case SETTINGS:
@@ -106,14 +102,12 @@ static void finish(struct rollup_watch *watch,
     watch->options.on_poll(watch->options.context, head);
 }
 
-static void on_answer(void *context, const struct http_response *response)
+static void on_answer(void *context, const struct tezos_reply *reply)
 {
     struct rollup_watch *watch = context;
-    json_t *json =
-        json_loadb((const char *)response->body.data, response->body.len, JSON_DECODE_ANY, NULL);
+    const json_t *json = reply->json;
 
-    watch->call = NULL;
-    if (response->code != 200 || json == NULL)
+    if (json == NULL)
         finish(watch, NULL, "does not answer");
     else if (!read_answer(watch, json))
         finish(watch, NULL, "shows no rollup of this committee");
@@ -125,36 +119,27 @@ static void on_answer(void *context, const struct http_response *response)
         ask(watch, watch->step + 1);
     else
         finish(watch, NULL, NULL);
-    json_decref(json);
 }
 
 static void ask(struct rollup_watch *watch, enum step step)
 {
     const struct bytes prefix = watch->options.prefix;
-    char committee[40], value[512];
+    char committee[40], block[16], value[TEZOS_PATH_BYTES];
     const char *const paths[] = {
         [HEALTH] = "/health",    [LEVEL] = "/global/block/head/level",
         [COMMITTEE] = committee, [SETTINGS] = "/settings",
         [MODE] = "/mode",        [FORMAT] = "/format",
         [INDEX] = "/index",
     };
-    const struct http_call_options options = {
-        .address = watch->options.node,
-        .method = "GET",
-        .path = step < COMMITTEE ? paths[step] : value,
-        .timeout_ms = TIMEOUT_MS,
-        .response_bytes_max = RESPONSE_BYTES_MAX,
-        .on_done = on_answer,
-        .context = watch,
-    };
 
     (void)snprintf(committee, sizeof committee, ROLLUP_COMMITTEE_KEY,
                    (unsigned long long)watch->options.committee->epoch);
-    (void)snprintf(value, sizeof value,
-                   "/global/block/%" PRId32 "/durable/wasm_2_0_0/value?key=%.*s%s",
-                   watch->head.level, (int)prefix.len, (const char *)prefix.data, paths[step]);
+    (void)snprintf(block, sizeof block, "%" PRId32, watch->head.level);
+    tezos_durable_path(value, TEZOS_VALUE, block, "%.*s%s", (int)prefix.len,
+                       (const char *)prefix.data, paths[step]);
     watch->step = step;
-    watch->call = http_call_start(watch->base, &options);
+    tezos_get(&watch->call, &watch->client, step < COMMITTEE ? paths[step] : value, on_answer,
+              watch);
 }
 
 static void on_timer(evutil_socket_t fd, short what, void *context)
@@ -163,7 +148,7 @@ static void on_timer(evutil_socket_t fd, short what, void *context)
 
     (void)fd;
     (void)what;
-    if (watch->call == NULL) ask(watch, HEALTH);
+    if (!tezos_call_is_active(&watch->call)) ask(watch, HEALTH);
 }
 
 struct rollup_watch *rollup_watch_open(struct event_base *base,
@@ -173,7 +158,10 @@ struct rollup_watch *rollup_watch_open(struct event_base *base,
 
     CHECK(watch != NULL);
     watch->options = *options;
-    watch->base = base;
+    watch->client = (struct tezos_client){.base = base,
+                                          .address = options->node,
+                                          .timeout_ms = TIMEOUT_MS,
+                                          .reply_bytes_max = RESPONSE_BYTES_MAX};
     watch->timer = event_new(base, -1, EV_PERSIST, on_timer, watch);
     CHECK(watch->timer != NULL);
     event_add(watch->timer, &period);
@@ -184,7 +172,7 @@ struct rollup_watch *rollup_watch_open(struct event_base *base,
 void rollup_watch_close(struct rollup_watch *watch)
 {
     if (watch == NULL) return;
-    http_call_cancel(watch->call);
+    tezos_call_cancel(&watch->call);
     event_free(watch->timer);
     free(watch);
 }

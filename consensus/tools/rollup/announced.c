@@ -3,6 +3,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 
+#include "common/tezos/tezos.h"
 #include "consensus/tools/output.h"
 #include "consensus/tools/rollup/ask.h"
 #include "rollup-kernel/host/host.h"
@@ -24,10 +25,9 @@ static enum status read_value(struct writer *value,
                               struct error_line *error)
 {
     uint8_t bytes[PAGE_BYTES_MAX];
-    char path[400];
+    char path[TEZOS_PATH_BYTES];
 
-    snprintf(path, sizeof path, "/global/block/finalized/durable/wasm_2_0_0/value?key=%.100s%s",
-             source->prefix, key);
+    tezos_durable_path(path, TEZOS_VALUE, "finalized", "%.100s%s", source->prefix, key);
     json_t *json = ask_node(source, path, error);
     if (json == NULL) return ERR_IO;
     const size_t len = json_string_length(json) / 2;

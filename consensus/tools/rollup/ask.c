@@ -3,7 +3,8 @@
 #include <event2/event.h>
 #include <stdlib.h>
 
-#include "common/http/http.h"
+#include "common/access/access.h"
+#include "common/tezos/tezos.h"
 
 struct question {
     const struct server *server;
@@ -13,22 +14,23 @@ struct question {
     int code;
 };
 
-static void on_done(void *context, const struct http_response *response)
+static void on_done(void *context, const struct tezos_reply *reply)
 {
     struct question *question = context;
-    json_t *json =
-        json_loadb((const char *)response->body.data, response->body.len, JSON_DECODE_ANY, NULL);
-    const char *refusal = response->code == 0 ? response->failure
-                                              : json_string_value(json_object_get(json, "message"));
+    json_t *json = reply->code == 200 ? NULL
+                                      : json_loadb((const char *)reply->body.data, reply->body.len,
+                                                   JSON_DECODE_ANY, NULL);
+    const char *refusal =
+        reply->code == 0 ? reply->failure : json_string_value(json_object_get(json, "message"));
 
-    question->code = response->code;
-    if (response->code == 200 && json != NULL)
-        question->answer = json_incref(json);
+    question->code = reply->code;
+    if (reply->json != NULL)
+        question->answer = json_incref(reply->json);
     else if (refusal != NULL)
         (void)error_line_set(question->error, ERR_IO, "%s: %s", question->server->flag, refusal);
     else
         (void)error_line_set(question->error, ERR_IO, "%s: status %d, and no answer",
-                             question->server->flag, response->code);
+                             question->server->flag, reply->code);
     json_decref(json);
     event_base_loopbreak(question->base);
 }
@@ -49,27 +51,31 @@ json_t *ask_with_code(int *ret_code,
     struct question question = {.server = server, .base = event_base_new(), .error = error};
     char *text = body == NULL ? NULL : json_dumps(body, JSON_COMPACT);
     struct client_access access = {NULL, ""};
-    struct http_call_options options = {
-        .method = text == NULL ? "GET" : "POST",
+    struct tezos_call call = {0};
+    struct tezos_client client = {
+        .base = question.base,
+        .timeout_ms = (uint32_t)(server->timeout_us / 1000),
+        .reply_bytes_max = 64u << 20,
+    };
+    const struct tezos_request request = {
         .path = path,
         .body = {(const uint8_t *)text, text == NULL ? 0 : strlen(text)},
-        .timeout_ms = (uint32_t)(server->timeout_us / 1000),
-        .response_bytes_max = 64u << 20,
-        .on_done = on_done,
+        .done = on_done,
         .context = &question,
     };
     bool tls;
 
     CHECK(question.base != NULL);
-    enum status status =
-        address_read_flag(&options.address, &tls, server->flag, server->url, error);
+    enum status status = address_read_flag(&client.address, &tls, server->flag, server->url, error);
     if (status == OK)
         status = client_access_load(&access, tls, server->tls_ca, "--token-file",
                                     server->token_file, error);
-    options.tls = access.roots;
-    options.token = access.token;
-    if (status == OK && http_call_start(question.base, &options) != NULL)
+    client.tls = access.roots;
+    client.token = access.token;
+    if (status == OK) {
+        tezos_call_start(&call, &client, &request);
         event_base_dispatch(question.base);
+    }
     client_access_clear(&access);
     event_base_free(question.base);
     json_decref(body);

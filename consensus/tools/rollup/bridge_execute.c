@@ -10,6 +10,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "common/tezos/tezos.h"
 #include "rollup-kernel/host/host.h"
 
 #define OUTPUT_BYTES 256u
@@ -163,15 +164,13 @@ static void hash_paid_key(char ret[BASE58_TEXT_MAX], const char *rollup, uint64_
 /* False also when L1 does not answer: trying a paid message costs nothing, as the client simulates it first. */
 static bool is_paid(const struct bridge_execution *execution, uint64_t map, uint64_t first)
 {
-    char key[BASE58_TEXT_MAX], text[128], value[OUTPUT_BYTES];
+    char key[BASE58_TEXT_MAX], text[TEZOS_PATH_BYTES], value[OUTPUT_BYTES];
 
     if (first == 0 || map == UINT64_MAX) return false;
     if (is_local(execution)) {
         struct error_line ignored;
 
-        snprintf(text, sizeof text,
-                 "/global/block/head/durable/wasm_2_0_0/value?key=/readonly/l1/paid/%" PRIu64,
-                 first);
+        tezos_durable_path(text, TEZOS_VALUE, "head", "/readonly/l1/paid/%" PRIu64, first);
         json_t *json = ask(&execution->node, text, NULL, &ignored);
         const bool found = json_is_string(json);
         json_decref(json);

@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "common/access/access.h"
+#include "common/tezos/tezos.h"
 #include "consensus/tools/dsn.h"
 #include "consensus/tools/rollup/ask.h"
 #include "consensus/tools/rollup/bridge_execute.h"
@@ -110,10 +111,9 @@ static json_t *ask_node(struct session *session, const char *path, json_t *body)
 
 static json_t *ask_value(struct session *session, const char *key)
 {
-    char path[400];
+    char path[TEZOS_PATH_BYTES];
 
-    snprintf(path, sizeof path, "/global/block/head/durable/wasm_2_0_0/value?key=%.100s%s",
-             session->settings.prefix, key);
+    tezos_durable_path(path, TEZOS_VALUE, "head", "%.100s%s", session->settings.prefix, key);
     return ask_node(session, path, NULL);
 }
 
@@ -159,10 +159,10 @@ static json_int_t oldest_outbox(struct session *session)
     const struct server node = node_of(&session->settings);
     struct error_line ignored;
     json_t *json = ask(&node, "/global/last_cemented_commitment", NULL, &ignored);
-    const json_t *commitment = json_object_get(json, "commitment");
-    json_int_t level = number_of(commitment != NULL ? commitment : json, "inbox_level");
+    const json_t *cemented = rollup_cemented_level(json);
+    json_int_t level = json_integer_value(cemented);
 
-    if (!json_is_object(json)) { /* Octez before 25.0, or after a snapshot import */
+    if (cemented == NULL) {
         json_decref(json);
         json = ask_node(session, "/global/block/cemented/level", NULL);
         level = json_integer_value(json);
@@ -281,12 +281,13 @@ static bool read_address(struct session *session, uint8_t ret[L1_ADDRESS_BYTES],
 static bool is_running(struct session *session, const struct digest *announced)
 {
     static uint8_t kernel[UPGRADE_BYTES_MAX];
-    json_t *hex = ask_node(
-        session, "/global/block/head/durable/wasm_2_0_0/value?key=/kernel/boot.wasm", NULL);
-    const size_t len = json_string_length(hex) / 2;
+    char path[TEZOS_PATH_BYTES];
+    json_t *hex =
+        ask_node(session, tezos_durable_path(path, TEZOS_VALUE, "head", "/kernel/boot.wasm"), NULL);
+    size_t len;
     struct digest root = {{0}};
 
-    if (len > 0 && len <= sizeof kernel && hex_decode(kernel, len, json_string_value(hex), 2 * len))
+    if (rollup_read_hex(kernel, &len, sizeof kernel, hex) && len > 0)
         page_tree(&root, kernel, len, NULL, NULL);
     json_decref(hex);
     return digest_equal(&root, announced);
