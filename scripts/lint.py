@@ -56,7 +56,14 @@ ROOMS = [
     ("programs", "consensus/tools", "-", "agreed shared proto/client proto/members consensus/signer observer/archive rollup-kernel/host"),
     ("programs", "observer", "-", "agreed shared proto/members consensus/api observer/archive"),
     ("programs", "clients/c", "dsn.h", "agreed shared proto/client"),
-    ("programs", "sequencer", "-", "agreed shared proto/members rollup-kernel/host rollup-kernel/node"),
+    ("programs", "sequencer/plan", "plan.h", "agreed shared rollup-kernel/host"),
+    ("programs", "sequencer/source", "source.h", "agreed shared proto/members sequencer/plan"),
+    ("programs", "sequencer/rollup", "rollup.h", "agreed shared rollup-kernel/host"),
+    ("programs", "sequencer/chain", "chain.h", "agreed shared sequencer/plan sequencer/rollup"),
+    ("programs", "sequencer/posting", "posting.h", "agreed shared sequencer/source sequencer/rollup sequencer/chain"),
+    ("programs", "sequencer/ahead", "ahead.h", "agreed shared rollup-kernel/host sequencer/plan sequencer/source sequencer/rollup sequencer/chain"),
+    ("programs", "sequencer/feeder", "feeder.h", "agreed shared rollup-kernel/host sequencer/source sequencer/rollup"),
+    ("programs", "sequencer", "-", "agreed shared proto/members rollup-kernel/host rollup-kernel/node sequencer/source sequencer/rollup sequencer/posting sequencer/ahead"),
 ]
 FREESTANDING_ROOMS = ("common/format", "consensus/order", "consensus/core", "consensus/succession",
                       "rollup-kernel/application", "rollup-kernel/kernel")

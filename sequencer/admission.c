@@ -3,7 +3,7 @@
 #include <stdlib.h>
 
 #include "common/clock.h"
-#include "sequencer/internal.h"
+#include "sequencer/rollup/rollup.h"
 
 /* Reservations expire this long after the last one, in case a member lost a transaction. */
 #define RESERVED_US_MAX 30000000u

@@ -6,7 +6,7 @@
 #define SEQUENCER_ADMISSION_H
 
 #include "common/pressure.h"
-#include "sequencer/source/consensus.h"
+#include "sequencer/source/source.h"
 
 struct admission;
 struct rollup_state;

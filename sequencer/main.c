@@ -20,8 +20,7 @@
 #include "sequencer/mock_kernel.h"
 #include "sequencer/sequencer.h"
 #include "sequencer/settings.h"
-#include "sequencer/source/consensus_client.h"
-#include "sequencer/source/mock_consensus.h"
+#include "sequencer/source/source.h"
 
 struct program {
     struct settings settings;

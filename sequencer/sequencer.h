@@ -11,16 +11,10 @@
 #ifndef SEQUENCER_SEQUENCER_H
 #define SEQUENCER_SEQUENCER_H
 
-#include "common/format/format.h"
-#include "common/tezos/tezos.h"
 #include "sequencer/admission.h"
+#include "sequencer/ahead/ahead.h"
 #include "sequencer/balance.h"
-#include "sequencer/plan/da_poster.h"
-#include "sequencer/plan/dal_poster.h"
-#include "sequencer/rollup/client.h"
-#include "sequencer/rollup/monitor.h"
-#include "sequencer/rollup/state.h"
-#include "sequencer/source/consensus.h"
+#include "sequencer/posting/posting.h"
 
 struct event_base;
 struct durable;
@@ -75,44 +69,6 @@ const struct rollup_state *sequencer_state(const struct sequencer *sequencer);
 /* The state ahead of L1, NULL while there is none, and then `*ret_reason` says why. */
 const struct durable *sequencer_view(const struct sequencer *sequencer, const char **ret_reason);
 
-/* What the next pre-block that the rollup is to apply waits for. All others are behind it, so what is seen there most is the
- * bottleneck. */
-#define SEQUENCER_WAIT_TABLE(X)                                      \
-    X(NOTHING, "nothing")         /* all is applied */               \
-    X(FEEDER, "feeder")           /* mode reveal: its pages */       \
-    X(HEADER, "header")           /* its segment on L1 */            \
-    X(INBOX, "inbox")             /* its pages there */              \
-    X(PUBLICATION, "publication") /* mode dal: by this sequencer, */ \
-    X(OTHERS, "other_publisher")  /* or by another one */            \
-    X(ATTESTATION, "attestation") /* of its slots */                 \
-    X(KERNEL, "kernel")           /* has all that it needs */
-
-enum sequencer_wait {
-#define SEQUENCER_WAIT_ENUM(name, text) SEQUENCER_WAIT_##name,
-    SEQUENCER_WAIT_TABLE(SEQUENCER_WAIT_ENUM)
-#undef SEQUENCER_WAIT_ENUM
-        SEQUENCER_WAITS
-};
-const char *sequencer_wait_name(enum sequencer_wait wait);
-
-/* The ways of payload to the rollup, by enum config_mode, and how far on one of them it is. */
-#define SEQUENCER_WAYS 3u
-enum sequencer_stage {
-    SEQUENCER_WAITING,   /* for this sequencer, or its feeder */
-    SEQUENCER_OTHERS,    /* in the hands of another publisher */
-    SEQUENCER_PUBLISHED, /* posted, given to the feeder, or in a slot */
-    SEQUENCER_ATTESTED,  /* the kernel may read it */
-    SEQUENCER_APPLIED,   /* since the start */
-    SEQUENCER_STAGES,
-};
-const char *sequencer_way_name(uint32_t way);
-const char *sequencer_stage_name(enum sequencer_stage stage);
-
-struct sequencer_way {
-    uint64_t bytes[SEQUENCER_STAGES];
-    double fees_tez; /* since the start, about */
-};
-
 struct sequencer_status {
     const char *unready;    /* why it is not ready; NULL: it is */
     const uint8_t *address; /* of the rollup, DA_ADDRESS_BYTES; NULL: not known yet */
@@ -123,7 +79,6 @@ struct sequencer_status {
     uint64_t accepted;
     uint64_t applied;
     uint64_t finalized;
-    uint64_t optimistic;    /* last pre-block of the state ahead of L1; 0: none */
     uint64_t tip;           /* last certified pre-block seen */
     uint64_t lag;           /* pre-blocks seen and not applied by the rollup */
     uint64_t backlog_bytes; /* what they still have to put on L1 */
@@ -132,21 +87,11 @@ struct sequencer_status {
     double inbox_bytes_per_second;     /* what the batching keys carry */
     double consensus_bytes_per_second; /* what arrived lately */
     uint64_t epoch;                    /* of the pre-block after the tip */
-    uint64_t divergences;
-    uint64_t state_copies;
-    double saved_index; /* -1: no optimistic state is on disk */
-    uint64_t rewinds;
-    uint64_t bridge_items;   /* in the log at the head, */
-    uint64_t bridge_waiting; /* and not applied ahead of L1 */
-    uint64_t posts_failed;
-    double fees_tez;    /* that L1 takes for what was posted, about */
-    double balance_tez; /* balance_least */
-    struct da_figures poster;
-    uint8_t mode; /* enum config_mode of the rollup */
-    uint64_t fed; /* pre-block up to which pages can be revealed */
-    struct dal_poster_figures slots;
-    struct sequencer_way ways[SEQUENCER_WAYS];
-    enum sequencer_wait waits_for;
+    uint64_t bridge_items;             /* in the log at the head */
+    double balance_tez;                /* balance_least */
+    uint8_t mode;                      /* enum config_mode of the rollup */
+    struct posting_figures posting;
+    struct ahead_figures ahead;
     struct admission_figures admission;
     struct rollup_health health;
     struct rollup_monitor_figures monitor;

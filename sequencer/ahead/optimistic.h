@@ -15,8 +15,8 @@
 #ifndef SEQUENCER_AHEAD_OPTIMISTIC_H
 #define SEQUENCER_AHEAD_OPTIMISTIC_H
 
-#include "sequencer/plan/da_batch.h"
-#include "sequencer/rollup/log.h"
+#include "sequencer/plan/plan.h"
+#include "sequencer/rollup/rollup.h"
 
 struct durable;
 struct engine;

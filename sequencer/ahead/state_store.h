@@ -11,7 +11,7 @@
 #define SEQUENCER_AHEAD_STATE_STORE_H
 
 #include "common/config/config.h"
-#include "sequencer/plan/da_batch.h"
+#include "sequencer/plan/plan.h"
 
 #define STATE_STORE_VERSION 1u
 

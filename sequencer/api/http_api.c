@@ -394,10 +394,11 @@ static size_t collect_figures(struct metric *ret,
          "Newest pre-block applied at the head."},
         {"finalized_index", "gauge", (double)status->finalized,
          "Newest pre-block applied at the finalized block."},
-        {"optimistic_index", "gauge", (double)status->optimistic,
+        {"optimistic_index", "gauge", (double)status->ahead.optimistic,
          "Newest pre-block applied here, ahead of L1."},
-        {"saved_index", "gauge", status->saved_index, "Newest pre-block on disk; -1: no state."},
-        {"state_copies_total", "counter", (double)status->state_copies, "Full state copies."},
+        {"saved_index", "gauge", status->ahead.saved_index,
+         "Newest pre-block on disk; -1: no state."},
+        {"state_copies_total", "counter", (double)status->ahead.state_copies, "Full state copies."},
         {"certified_index", "gauge", (double)status->tip,
          "Newest certified pre-block of the consensus nodes."},
         {"lag_preblocks", "gauge", (double)status->lag, "Pre-blocks certified and not applied."},
@@ -409,38 +410,39 @@ static size_t collect_figures(struct metric *ret,
          "What the batching keys carry."},
         {"consensus_bytes_per_second", "gauge", status->consensus_bytes_per_second,
          "What consensus makes."},
-        {"window_bytes", "gauge", (double)status->poster.window_bytes, "Pages held."},
-        {"outstanding_bytes", "gauge", (double)status->poster.outstanding_bytes,
+        {"window_bytes", "gauge", (double)status->posting.poster.window_bytes, "Pages held."},
+        {"outstanding_bytes", "gauge", (double)status->posting.poster.outstanding_bytes,
          "Posted and not shown yet."},
-        {"messages_posted_total", "counter", (double)status->poster.messages_posted,
+        {"messages_posted_total", "counter", (double)status->posting.poster.messages_posted,
          "Inbox messages posted."},
-        {"messages_posted_again_total", "counter", (double)status->poster.messages_again,
+        {"messages_posted_again_total", "counter", (double)status->posting.poster.messages_again,
          "Of them repeats."},
-        {"posts_failed_total", "counter", (double)status->posts_failed,
+        {"posts_failed_total", "counter", (double)status->posting.posts_failed,
          "Requests to the batcher that failed."},
-        {"fees_tez_total", "counter", status->fees_tez,
+        {"fees_tez_total", "counter", status->posting.fees_tez,
          "What L1 takes for messages and slots, about, in tez."},
         {"balance_tez", "gauge", status->balance_tez,
          "What the account for fees that has the least has left; -1: not known."},
         {"payload_mode", "gauge", status->mode,
          "How payload reaches the rollup: 0 inbox, 1 reveal, 2 slots."},
-        {"fed_index", "gauge", (double)status->fed,
+        {"fed_index", "gauge", (double)status->posting.fed,
          "Newest pre-block whose pages can be revealed, in mode reveal."},
-        {"slots_posted_total", "counter", (double)status->slots.posted,
+        {"slots_posted_total", "counter", (double)status->posting.slots.posted,
          "Slots given to the rollup node."},
-        {"slots_posted_again_total", "counter", (double)status->slots.again, "Of them repeats."},
-        {"slots_under_way", "gauge", status->slots.on_their_way,
+        {"slots_posted_again_total", "counter", (double)status->posting.slots.again,
+         "Of them repeats."},
+        {"slots_under_way", "gauge", status->posting.slots.on_their_way,
          "Slots that the rollup was not told of yet."},
-        {"slots_waiting", "gauge", status->slots.named, "Slots that the kernel will read."},
-        {"slots_levels", "gauge", status->slots.delay,
+        {"slots_waiting", "gauge", status->posting.slots.named, "Slots that the kernel will read."},
+        {"slots_levels", "gauge", status->posting.slots.delay,
          "Levels until the rollup was told of a slot, the last time."},
-        {"divergences_total", "counter", (double)status->divergences,
+        {"divergences_total", "counter", (double)status->ahead.divergences,
          "Times that optimistic state was not what the rollup computed."},
         {"bridge_items", "gauge", (double)status->bridge_items,
          "Deposits and forced transactions that L1 has given the rollup."},
-        {"bridge_waiting", "gauge", (double)status->bridge_waiting,
+        {"bridge_waiting", "gauge", (double)status->ahead.bridge_waiting,
          "Of them neither ordered nor forced yet."},
-        {"rewinds_total", "counter", (double)status->rewinds,
+        {"rewinds_total", "counter", (double)status->ahead.rewinds,
          "Times that L1 forced some, and the state ahead of it was redone."},
         {"http_tokens_refused_total", "counter", (double)refusals->tokens,
          "Requests without the right token."},
@@ -502,8 +504,8 @@ static void get_metrics(void *context, struct http_request *request)
                  "1 for what the next pre-block to be applied waits for.");
     for (uint32_t i = 0; i < SEQUENCER_WAITS; i++)
         fprintf(stream, "dsn_sequencer_waits_for{what=\"%s\"} %d\n",
-                sequencer_wait_name((enum sequencer_wait)i), status.waits_for == i);
-    write_ways(stream, status.ways);
+                sequencer_wait_name((enum sequencer_wait)i), status.posting.waits_for == i);
+    write_ways(stream, status.posting.ways);
     metrics_write_process(stream, NULL);
     CHECK(fclose(stream) == 0);
     http_reply(request, 200, METRICS_TYPE, text);
@@ -529,8 +531,9 @@ static void get_status(void *context, struct http_request *request)
     json_object_set_new(
         object, "finality",
         json_string("places are final when certified; values when L1 has them: /state/final"));
-    json_object_set_new(object, "ways", ways_json(status.ways));
-    json_object_set_new(object, "waits_for", json_string(sequencer_wait_name(status.waits_for)));
+    json_object_set_new(object, "ways", ways_json(status.posting.ways));
+    json_object_set_new(object, "waits_for",
+                        json_string(sequencer_wait_name(status.posting.waits_for)));
     json_object_set_new(object, "unready",
                         status.unready == NULL ? json_null() : json_string(status.unready));
     http_reply_json(request, 200, object);

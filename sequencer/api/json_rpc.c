@@ -343,7 +343,7 @@ static void info(struct json_rpc *rpc, struct call *call)
     call_result(call, json_pack("{s:I, s:I, s:I, s:I, s:i, s:s, s:I, s:s, s:s}", "count",
                                 (json_int_t)status.tip, "accepted", (json_int_t)status.accepted,
                                 "applied", (json_int_t)status.applied, "optimistic",
-                                (json_int_t)status.optimistic, "level", (int)status.level,
+                                (json_int_t)status.ahead.optimistic, "level", (int)status.level,
                                 "network", network, "epoch", (json_int_t)status.epoch, "committee",
                                 digest, "rollup", rollup));
 }

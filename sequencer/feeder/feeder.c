@@ -14,7 +14,7 @@
 #include "common/log.h"
 #include "rollup-kernel/host/host.h"
 #include "sequencer/feeder/page_index.h"
-#include "sequencer/rollup/client.h"
+#include "sequencer/rollup/rollup.h"
 
 #define PAGE_BYTES 4096u
 

@@ -13,7 +13,7 @@
 #define SEQUENCER_FEEDER_FEEDER_H
 
 #include "common/config/config.h"
-#include "sequencer/source/consensus.h"
+#include "sequencer/source/source.h"
 
 struct event_base;
 struct feeder;

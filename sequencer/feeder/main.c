@@ -12,7 +12,7 @@
 #include "common/metrics.h"
 #include "common/supervisor.h"
 #include "sequencer/feeder/feeder.h"
-#include "sequencer/source/consensus_client.h"
+#include "sequencer/source/source.h"
 
 struct settings {
     char *rollup_node_url;

@@ -1,12 +1,12 @@
-/* Pre-blocks into the window, and out of it into the inbox. */
+#include "sequencer/posting/post.h"
+
+#include <event2/event.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 
 #include "common/clock.h"
-#include "common/format/format.h"
-#include "sequencer/internal.h"
-#include "sequencer/plan/da_bundle.h"
+#include "common/log.h"
 
 /* What arrives after this level's time to post goes at once, but together with what comes within so long. */
 #define POST_GATHER_US 20000u
@@ -14,227 +14,215 @@
 /* Levels between two attempts to get certificates that a kernel of posting format 1 can take. */
 #define GAP_RETRY_LEVELS 5
 
-static enum da_headers headers_route(const struct sequencer *sequencer)
+/* Wait before asking again for pre-blocks that no member had. */
+#define RETRY_US 30000000u
+
+struct post {
+    struct posting_options options;
+    const struct rollup_view *rollup;
+    struct da_poster *poster;
+    uint64_t dal_inbox_last;
+
+    struct consensus_stream *stream;
+    uint64_t next;     /* index that it gives next */
+    char reason[200];  /* why it last ended; "" once pre-blocks come */
+    uint64_t retry_us; /* it is not opened before */
+    int32_t gap_level; /* at which it was last reopened for a missing certificate */
+
+    struct event *timer;
+    bool posting;
+    struct da_post plan; /* being posted */
+    uint64_t posts_failed;
+    struct log_change batcher_logged;
+
+    uint64_t fed; /* mode `reveal`: the pre-block up to which the feeder has pages */
+    bool feeder_has_headers;
+    struct log_change feeder_logged;
+};
+
+static enum da_headers headers_route(const struct post *post)
 {
-    if (sequencer->state.format < POSTING_FORMAT_BUNDLES) return DA_HEADERS_SEGMENTS;
-    if (sequencer->state.settings.mode == CONFIG_MODE_DAL) return DA_HEADERS_IN_SLOTS;
-    if (sequencer->state.settings.mode == CONFIG_MODE_INBOX) return DA_HEADERS_BUNDLES;
-    return sequencer->feeder_has_headers ? DA_HEADERS_REVEALED : DA_HEADERS_SEGMENTS;
+    if (post->rollup->state.format < POSTING_FORMAT_BUNDLES) return DA_HEADERS_SEGMENTS;
+    if (post->rollup->state.settings.mode == CONFIG_MODE_DAL) return DA_HEADERS_IN_SLOTS;
+    if (post->rollup->state.settings.mode == CONFIG_MODE_INBOX) return DA_HEADERS_BUNDLES;
+    return post->feeder_has_headers ? DA_HEADERS_REVEALED : DA_HEADERS_SEGMENTS;
 }
 
-void sequencer_set_routes(struct sequencer *sequencer)
+static uint64_t inbox_last(const struct post *post)
 {
-    const bool reveals = sequencer->state.settings.mode == CONFIG_MODE_REVEAL;
+    const struct config_settings *settings = &post->rollup->state.settings;
 
-    da_poster_set_headers(sequencer->poster, headers_route(sequencer));
-    da_poster_set_inbox_last(sequencer->poster, sequencer_inbox_last(sequencer));
-    da_poster_set_segments_last(sequencer->poster, reveals ? sequencer->fed : UINT64_MAX);
+    if (settings->mode == CONFIG_MODE_INBOX) return UINT64_MAX;
+    if (settings->mode == CONFIG_MODE_REVEAL) return u64_minus(settings->from, 1);
+    return post->dal_inbox_last;
 }
 
-void sequencer_schedule_post(struct sequencer *sequencer, uint64_t delay_us)
+void post_set_routes(struct post *post, uint64_t dal_inbox_last)
+{
+    const bool reveals = post->rollup->state.settings.mode == CONFIG_MODE_REVEAL;
+
+    post->dal_inbox_last = dal_inbox_last;
+    da_poster_set_headers(post->poster, headers_route(post));
+    da_poster_set_inbox_last(post->poster, inbox_last(post));
+    da_poster_set_segments_last(post->poster, reveals ? post->fed : UINT64_MAX);
+}
+
+void post_schedule(struct post *post, uint64_t delay_us)
 {
     const struct timeval wait = {(time_t)(delay_us / 1000000), (suseconds_t)(delay_us % 1000000)};
 
-    if (!event_pending(sequencer->post_timer, EV_TIMEOUT, NULL))
-        event_add(sequencer->post_timer, &wait);
+    if (!event_pending(post->timer, EV_TIMEOUT, NULL)) event_add(post->timer, &wait);
 }
 
 /* One line per message: what it carries and what it is called on L1. */
-static void log_message(const struct sequencer *sequencer,
-                        const struct da_message *message,
-                        const char *id)
+static void log_message(const struct post *post, const struct da_message *message, const char *id)
 {
     if (message->tag != DA_TAG_PAGE)
         log_debug("poster: level %" PRId32 ": %s: segment of pre-blocks %" PRIu64 " to %" PRIu64,
-                  sequencer->head_level, id, message->first, message->index);
+                  post->rollup->head_level, id, message->first, message->index);
     else
         log_debug("poster: level %" PRId32 ": %s: page %" PRIu32 " of pre-block %" PRIu64
                   ", attempt %u",
-                  sequencer->head_level, id, message->page, message->index, message->attempt);
+                  post->rollup->head_level, id, message->page, message->index, message->attempt);
 }
 
 static void on_injected(void *context, const json_t *json, const char *failure)
 {
     static struct digest ids[DA_POST_MESSAGES_MAX];
-    struct sequencer *sequencer = context;
+    struct post *post = context;
 
-    sequencer->posting = false;
-    if (failure == NULL) failure = rollup_read_ids(ids, sequencer->post.count, json);
-    if (log_changed(&sequencer->post_logged, failure != NULL)) {
+    post->posting = false;
+    if (failure == NULL) failure = rollup_read_ids(ids, post->plan.count, json);
+    if (log_changed(&post->batcher_logged, failure != NULL)) {
         if (failure != NULL)
             log_warn("poster: %s; trying again at each level", failure);
         else
             log_info("poster: the batcher takes messages");
     }
     if (failure != NULL) {
-        sequencer->posts_failed++;
+        post->posts_failed++;
         return;
     }
-    for (uint32_t i = 0; i < sequencer->post.count; i++)
-        log_message(sequencer, &sequencer->post.messages[i],
-                    json_string_value(json_array_get(json, i)));
-    da_poster_posted(sequencer->poster, &sequencer->post, ids);
+    for (uint32_t i = 0; i < post->plan.count; i++)
+        log_message(post, &post->plan.messages[i], json_string_value(json_array_get(json, i)));
+    da_poster_posted(post->poster, &post->plan, ids);
 }
 
-static void post(struct sequencer *sequencer)
+static void inject(struct post *post)
 {
     uint8_t message[INBOX_MESSAGE_BYTES_MAX];
     char hex[2 * INBOX_MESSAGE_BYTES_MAX + 1];
 
-    if (sequencer_is_behind(sequencer)) return;
-    da_poster_plan(sequencer->poster, &sequencer->post);
-    if (sequencer->post.count == 0) return;
+    if (rollup_view_is_behind(post->rollup)) return;
+    da_poster_plan(post->poster, &post->plan);
+    if (post->plan.count == 0) return;
     json_t *list = json_array();
-    for (uint32_t i = 0; i < sequencer->post.count; i++) {
-        size_t len = da_poster_write(sequencer->poster, message, &sequencer->post.messages[i]);
+    for (uint32_t i = 0; i < post->plan.count; i++) {
+        size_t len = da_poster_write(post->poster, message, &post->plan.messages[i]);
         hex_encode(hex, message, len);
         json_array_append_new(list, json_stringn(hex, 2 * len));
     }
-    sequencer->posting = true;
-    rollup_inject(sequencer->rollup, on_injected, sequencer, list, sequencer->post.drop_duplicate);
+    post->posting = true;
+    rollup_inject(post->rollup->client, on_injected, post, list, post->plan.drop_duplicate);
     json_decref(list);
 }
 
 /* Headers follow their pages. */
 static void on_fed(void *context, const json_t *json, const char *failure)
 {
-    struct sequencer *sequencer = context;
+    struct post *post = context;
     const json_t *last = json_object_get(json, "last");
 
-    sequencer->posting = false;
+    post->posting = false;
     if (failure == NULL && !json_is_integer(last)) failure = "not the status of a dsn-feeder";
-    if (log_changed(&sequencer->publish_logged, failure != NULL)) {
+    if (log_changed(&post->feeder_logged, failure != NULL)) {
         if (failure != NULL)
             log_warn("poster: pages are revealed, and no feeder answers at --publisher-url: %s",
                      failure);
         else
             log_info("poster: the feeder answers");
     }
-    if (failure != NULL || sequencer->stopped) return;
-    sequencer->fed = (uint64_t)json_integer_value(last);
-    sequencer->feeder_has_headers = json_is_true(json_object_get(json, "headers"));
-    sequencer_set_routes(sequencer);
-    post(sequencer);
+    if (failure != NULL || post->rollup->stopped) return;
+    post->fed = (uint64_t)json_integer_value(last);
+    post->feeder_has_headers = json_is_true(json_object_get(json, "headers"));
+    post_set_routes(post, post->dal_inbox_last);
+    inject(post);
 }
 
-void sequencer_on_post_timer(evutil_socket_t fd, short what, void *context)
+static void on_timer(evutil_socket_t fd, short what, void *context)
 {
-    struct sequencer *sequencer = context;
+    struct post *post = context;
 
     (void)fd;
     (void)what;
-    if (sequencer->posting || sequencer->poster == NULL || !sequencer->has_state) return;
-    const uint64_t early = u64_minus(sequencer->post_at_us, clock_now_us());
+    if (post->posting || post->poster == NULL || !post->rollup->has_state) return;
+    const uint64_t early = u64_minus(post->rollup->post_at_us, clock_now_us());
     if (early > 0) { /* a new head came meanwhile */
-        sequencer_schedule_post(sequencer, early);
+        post_schedule(post, early);
         return;
     }
-    if (sequencer->state.settings.mode == CONFIG_MODE_REVEAL) {
-        sequencer->posting = true;
-        rollup_get_feeder(sequencer->rollup, on_fed, sequencer);
+    if (post->rollup->state.settings.mode == CONFIG_MODE_REVEAL) {
+        post->posting = true;
+        rollup_get_feeder(post->rollup->client, on_fed, post);
     } else {
-        post(sequencer);
+        inject(post);
     }
 }
 
 /* ---- pre-blocks ------------------------------------------------------------------------------ */
 
-void sequencer_remember(struct sequencer *sequencer, const struct da_preblock *preblock)
-{
-    uint64_t index = preblock->header.index;
-    struct own_digest *own = &sequencer->digests[index % DIGESTS_KEPT];
-
-    if (own->index == index && !digest_equal(&own->digest, &preblock->digest))
-        sequencer_alarm(sequencer, "two certified pre-blocks of one index");
-    *own = (struct own_digest){index, preblock->digest, preblock->header.bytes};
-    admission_note_preblock(sequencer->admission, &preblock->header);
-    if (index <= sequencer->tip) return;
-    sequencer->tip = index;
-    sequencer->epoch = preblock->header.epoch + preblock_is_handover(&preblock->header);
-    sequencer->seen_count++;
-    uint64_t bytes = PREBLOCK_HEADER_BYTES + preblock->memory_len + 35u * preblock->pages_count;
-    if (sequencer->state.format >= POSTING_FORMAT_BUNDLES)
-        bytes = da_record_bytes(NULL, preblock, preblock->header.batches > 0);
-    sequencer->seen_bytes += bytes;
-    uint64_t now = clock_now_us();
-    double gap = (double)(now - sequencer->rate_us) / 1e6;
-    double keep = gap < RATE_SECONDS ? 1.0 - gap / RATE_SECONDS : 0.0;
-    sequencer->rate = sequencer->rate * keep + (double)bytes / RATE_SECONDS;
-    sequencer->rate_us = now;
-}
-
-/* The first pre-block of a stream must follow what the rollup has. */
-bool sequencer_check_first(struct sequencer *sequencer, const struct da_preblock *preblock)
-{
-    const struct rollup_state *state = &sequencer->state;
-    uint64_t before = preblock->header.index - 1;
-    const struct digest *expected = NULL;
-
-    if (before == 0) {
-        expected = &sequencer->options.committee->digest;
-    } else if (state->installed && state->applied == before) {
-        expected = &state->applied_digest;
-    } else if (state->installed && state->accepted == before) {
-        expected = &state->accepted_digest;
-    }
-    if (expected == NULL || digest_equal(expected, &preblock->header.previous)) return true;
-    sequencer_alarm(sequencer, "the rollup has applied a history that consensus did not certify");
-    return false;
-}
-
 static void on_post_preblock(void *context, struct da_preblock *preblock)
 {
-    struct sequencer *sequencer = context;
+    struct post *post = context;
 
-    if (!sequencer_check_first(sequencer, preblock)) {
+    if (!chain_check_preblock(post->options.chain, preblock)) {
         da_preblock_free(preblock);
         return;
     }
-    sequencer_remember(sequencer, preblock);
-    sequencer->post_reason[0] = '\0';
-    sequencer->post_next = preblock->header.index + 1;
-    da_poster_add(sequencer->poster, preblock);
-    if (da_poster_is_full(sequencer->poster)) {
-        consensus_close_stream(sequencer->options.consensus, sequencer->post_stream);
-        sequencer->post_stream = NULL;
+    chain_add(post->options.chain, preblock);
+    post->reason[0] = '\0';
+    post->next = preblock->header.index + 1;
+    da_poster_add(post->poster, preblock);
+    if (da_poster_is_full(post->poster)) {
+        consensus_close_stream(post->options.consensus, post->stream);
+        post->stream = NULL;
     }
     uint64_t now = clock_now_us();
-    sequencer_schedule_post(sequencer, now >= sequencer->post_at_us ? POST_GATHER_US
-                                                                    : sequencer->post_at_us - now);
+    post_schedule(post, now >= post->rollup->post_at_us ? POST_GATHER_US
+                                                        : post->rollup->post_at_us - now);
 }
 
 static void on_post_ended(void *context, const char *reason, uint64_t oldest)
 {
-    struct sequencer *sequencer = context;
+    struct post *post = context;
 
     (void)oldest;
     log_error("consensus: pre-blocks that the rollup needs cannot be had: %s; trying again in %u s",
               reason, RETRY_US / 1000000u);
-    sequencer->post_retry_us = clock_now_us() + RETRY_US;
-    snprintf(sequencer->post_reason, sizeof sequencer->post_reason,
+    post->retry_us = clock_now_us() + RETRY_US;
+    snprintf(post->reason, sizeof post->reason,
              "pre-blocks that the rollup needs cannot be had: %.150s", reason);
-    consensus_close_stream(sequencer->options.consensus, sequencer->post_stream);
-    sequencer->post_stream = NULL;
+    consensus_close_stream(post->options.consensus, post->stream);
+    post->stream = NULL;
 }
 
 /* True when the pre-blocks have to be read again from the rollup's cursor. */
-static bool needs_new_stream(struct sequencer *sequencer)
+static bool needs_new_stream(struct post *post)
 {
-    const struct rollup_state *state = &sequencer->state;
+    const struct rollup_state *state = &post->rollup->state;
 
-    if (da_poster_is_at_gap(sequencer->poster) &&
-        abs(state->level - sequencer->gap_level) >= GAP_RETRY_LEVELS) {
+    if (da_poster_is_at_gap(post->poster) &&
+        abs(state->level - post->gap_level) >= GAP_RETRY_LEVELS) {
         log_warn("poster: no certificate after pre-block %" PRIu64
                  " fits a segment; asking the next member",
                  state->accepted);
-        sequencer->gap_level = state->level;
-        consensus_rotate(sequencer->options.consensus);
+        post->gap_level = state->level;
+        consensus_rotate(post->options.consensus);
         return true;
     }
     /* An empty window begins with what the stream gives next: all before it was final once. */
-    if (da_poster_next(sequencer->poster) == 0
-            ? sequencer->post_stream == NULL || sequencer->post_next <= state->applied + 1
-            : !da_poster_needs_earlier(sequencer->poster))
+    if (da_poster_next(post->poster) == 0 ? post->stream == NULL || post->next <= state->applied + 1
+                                          : !da_poster_needs_earlier(post->poster))
         return false;
     log_warn("rollup: state went back to pre-block %" PRIu64
              ", or needs earlier headers; reading again from there",
@@ -242,23 +230,78 @@ static bool needs_new_stream(struct sequencer *sequencer)
     return true;
 }
 
-void sequencer_keep_posting(struct sequencer *sequencer)
+bool post_rewind_if_needed(struct post *post)
 {
-    if (needs_new_stream(sequencer)) {
-        da_poster_reset(sequencer->poster);
-        if (sequencer->publisher != NULL) dal_poster_reset(sequencer->publisher);
-        consensus_close_stream(sequencer->options.consensus, sequencer->post_stream);
-        sequencer->post_stream = NULL;
-    }
-    if (clock_now_us() < sequencer->post_retry_us) return;
-    if (sequencer->post_stream != NULL || !da_poster_wants_more(sequencer->poster)) return;
-    const uint64_t next = da_poster_next(sequencer->poster);
+    if (!needs_new_stream(post)) return false;
+    da_poster_reset(post->poster);
+    consensus_close_stream(post->options.consensus, post->stream);
+    post->stream = NULL;
+    return true;
+}
+
+void post_fill_window(struct post *post)
+{
+    if (clock_now_us() < post->retry_us) return;
+    if (post->stream != NULL || !da_poster_wants_more(post->poster)) return;
+    const uint64_t next = da_poster_next(post->poster);
     const struct consensus_follow follow = {
-        .from = next != 0 ? next - 1 : sequencer->state.applied,
+        .from = next != 0 ? next - 1 : post->rollup->state.applied,
         .on_preblock = on_post_preblock,
         .on_ended = on_post_ended,
-        .context = sequencer,
+        .context = post,
     };
-    sequencer->post_next = follow.from + 1;
-    sequencer->post_stream = consensus_open_stream(sequencer->options.consensus, &follow);
+    post->next = follow.from + 1;
+    post->stream = consensus_open_stream(post->options.consensus, &follow);
+}
+
+struct post *post_open(const struct posting_options *options)
+{
+    struct post *post = calloc(1, sizeof *post);
+
+    CHECK(post != NULL);
+    post->options = *options;
+    post->rollup = options->rollup;
+    post->timer = event_new(options->base, -1, 0, on_timer, post);
+    CHECK(post->timer != NULL);
+    return post;
+}
+
+void post_close(struct post *post)
+{
+    consensus_close_stream(post->options.consensus, post->stream);
+    da_poster_free(post->poster);
+    event_free(post->timer);
+    free(post);
+}
+
+void post_start(struct post *post)
+{
+    struct da_poster_options options = {
+        .batching_keys = post->options.batching_keys,
+        .sequencers = post->options.sequencers,
+        .self = post->options.self,
+    };
+
+    memcpy(options.address, post->rollup->address, sizeof options.address);
+    post->poster = da_poster_new(&options);
+}
+
+struct da_poster *post_window(const struct post *post)
+{
+    return post->poster;
+}
+
+const char *post_blocked(const struct post *post)
+{
+    return post->reason[0] != '\0' ? post->reason : NULL;
+}
+
+void post_measure(const struct post *post, struct posting_figures *figures)
+{
+    figures->blocked = post_blocked(post);
+    figures->batcher_fails = post->batcher_logged.last != 0;
+    figures->feeder_fails = post->feeder_logged.last != 0;
+    figures->posts_failed = post->posts_failed;
+    figures->fed = post->fed;
+    if (post->poster != NULL) da_poster_figures(post->poster, &figures->poster);
 }

@@ -1,86 +1,93 @@
-/* Slots of the data availability layer, in mode `dal`: what of them the kernel knows, and new ones. */
+#include "sequencer/posting/publish.h"
+
+#include <event2/event.h>
 #include <inttypes.h>
-#include <stdio.h>
+#include <stdlib.h>
 
 #include "common/clock.h"
-#include "common/format/format.h"
-#include "sequencer/internal.h"
+#include "common/log.h"
 
-/* Of a list of the kernel. */
-#define SLOTS_BYTES_MAX 2048u
+struct publish {
+    struct posting_options options;
+    const struct rollup_view *rollup;
+    struct post *post;
+    struct dal_poster *publisher; /* NULL: another mode, or not one of the publishers */
+    uint64_t publisher_settings;  /* their number then */
+    uint8_t publisher_format;
+    struct event *timer;
+    struct dal_plan plan; /* under way, and its slots */
+    uint8_t slots[DAL_PLAN_MAX][DAL_SLOT_CAPACITY];
+    bool publishing;
+    struct log_change logged;
+    struct dal_poster_figures slots_before; /* posted under earlier settings */
+};
 
 static const struct da_preblock *get_preblock(const void *context, uint64_t index)
 {
-    const struct sequencer *sequencer = context;
+    const struct publish *publish = context;
 
-    return da_poster_get(sequencer->poster, index);
+    return da_poster_get(post_window(publish->post), index);
 }
 
 static bool has_header(const void *context, uint64_t index)
 {
-    const struct sequencer *sequencer = context;
+    const struct publish *publish = context;
 
-    return da_poster_has_header(sequencer->poster, index);
+    return da_poster_has_header(post_window(publish->post), index);
 }
 
 static bool is_shown(const void *context, uint64_t index, uint32_t place)
 {
-    const struct sequencer *sequencer = context;
-    const struct da_preblock *preblock = da_poster_get(sequencer->poster, index);
+    const struct publish *publish = context;
+    const struct da_preblock *preblock = da_poster_get(post_window(publish->post), index);
 
     return preblock != NULL &&
-           da_poster_is_shown(sequencer->poster, index, preblock->places[place].page);
+           da_poster_is_shown(post_window(publish->post), index, preblock->places[place].page);
 }
 
-struct dal_poster_figures sequencer_slots(const struct sequencer *sequencer)
+static struct dal_poster_figures count_slots(const struct publish *publish)
 {
     struct dal_poster_figures figures = {0};
 
-    if (sequencer->publisher != NULL) dal_poster_get_figures(sequencer->publisher, &figures);
-    figures.posted += sequencer->slots_before.posted;
-    figures.again += sequencer->slots_before.again;
+    if (publish->publisher != NULL) dal_poster_get_figures(publish->publisher, &figures);
+    figures.posted += publish->slots_before.posted;
+    figures.again += publish->slots_before.again;
     return figures;
 }
 
-static bool publishes_through_batcher(const struct sequencer_options *options)
-{
-    return options->publisher_path[0] == '\0' &&
-           strcmp(address_path(&options->publisher), address_path(&options->batcher)) == 0 &&
-           options->publisher.port == options->batcher.port &&
-           strcmp(options->publisher.host, options->batcher.host) == 0;
-}
-
 /* The rollup's settings say who publishes; each sequencer is the publisher with its number. */
-static void keep_publisher(struct sequencer *sequencer)
+void publish_follow_settings(struct publish *publish)
 {
-    const struct config_settings *settings = &sequencer->state.settings;
-    const uint32_t self = sequencer->options.self;
+    const struct config_settings *settings = &publish->rollup->state.settings;
+    const uint32_t self = publish->options.self;
     const bool wanted = settings->mode == CONFIG_MODE_DAL && self < settings->publishers_count;
     struct dal_poster_options options = {
         .publishers = settings->publishers_count,
         .self = self,
-        .source = {.get = get_preblock, .context = sequencer},
+        .source = {.get = get_preblock, .context = publish},
         .is_shown = is_shown,
     };
 
-    if (sequencer->publisher != NULL && (sequencer->publisher_settings != settings->number ||
-                                         sequencer->publisher_format != sequencer->state.format)) {
-        sequencer->slots_before = sequencer_slots(sequencer);
-        dal_poster_free(sequencer->publisher);
-        sequencer->publisher = NULL;
-        sequencer->plan.count = 0; /* the next publisher must not take over a plan under way */
+    if (publish->publisher != NULL &&
+        (publish->publisher_settings != settings->number ||
+         publish->publisher_format != publish->rollup->state.format)) {
+        publish->slots_before = count_slots(publish);
+        dal_poster_free(publish->publisher);
+        publish->publisher = NULL;
+        publish->plan.count = 0; /* the next publisher must not take over a plan under way */
     }
-    if (!wanted || sequencer->publisher != NULL) return;
-    sequencer->publisher_settings = settings->number;
-    sequencer->publisher_format = sequencer->state.format;
-    if (sequencer->state.format >= POSTING_FORMAT_BUNDLES) options.source.has_header = has_header;
-    memcpy(options.source.network.bytes, sequencer->options.committee->network,
+    if (!wanted || publish->publisher != NULL) return;
+    publish->publisher_settings = settings->number;
+    publish->publisher_format = publish->rollup->state.format;
+    if (publish->rollup->state.format >= POSTING_FORMAT_BUNDLES)
+        options.source.has_header = has_header;
+    memcpy(options.source.network.bytes, publish->options.committee->network,
            sizeof options.source.network.bytes);
     memcpy(options.slots, settings->slots, sizeof options.slots);
-    sequencer->publisher = dal_poster_new(&options);
+    publish->publisher = dal_poster_new(&options);
     log_info("publisher: number %" PRIu32 " of %" PRIu32 " in the rollup's settings", self + 1,
              settings->publishers_count);
-    if (publishes_through_batcher(&sequencer->options))
+    if (publish->options.publishes_through_batcher)
         log_warn("publisher: slots go through the batcher's node, where they delay messages and "
                  "are wasted if another batching key signs them; set --publisher-url to a separate "
                  "rollup node with only the publisher's key (operator.sh run_publisher; "
@@ -88,61 +95,24 @@ static void keep_publisher(struct sequencer *sequencer)
                  self + 1);
 }
 
-static void use_list(struct sequencer *sequencer, const struct dal_named *named, size_t count)
+void publish_take_slots(struct publish *publish, const struct dal_named *named, size_t count)
 {
-    const struct rollup_state *state = &sequencer->state;
+    const struct rollup_state *state = &publish->rollup->state;
     const struct dal_rollup rollup = {state->level, state->accepted, state->applied, named, count};
-    const uint64_t wait = u64_minus(sequencer->post_at_us, clock_now_us());
+    const uint64_t wait = u64_minus(publish->rollup->post_at_us, clock_now_us());
     const struct timeval delay = {(time_t)(wait / 1000000), (suseconds_t)(wait % 1000000)};
 
-    dal_poster_head(sequencer->publisher, &rollup);
-    event_add(sequencer->publish_timer, &delay);
+    dal_poster_head(publish->publisher, &rollup);
+    event_add(publish->timer, &delay);
 }
 
-static void on_list(void *context, const json_t *json, const char *failure)
+static void note_published(struct publish *publish, const char *failure)
 {
-    struct sequencer *sequencer = context;
-    struct dal_named named[DAL_NAMED_MAX];
-    uint8_t data[SLOTS_BYTES_MAX];
-    size_t len = 0;
-
-    if (sequencer->stopped) return;
-    /* Not there before the first slot. What cannot be read now is read at the next head. */
-    if (failure == NULL && (json_is_null(json) || rollup_read_hex(data, &len, sizeof data, json)))
-        use_list(sequencer, named, dal_named_read(named, (struct bytes){data, len}));
-    sequencer_ask_late(sequencer);
-}
-
-uint64_t sequencer_inbox_last(const struct sequencer *sequencer)
-{
-    const struct config_settings *settings = &sequencer->state.settings;
-
-    if (settings->mode == CONFIG_MODE_INBOX) return UINT64_MAX;
-    if (settings->mode == CONFIG_MODE_REVEAL) return u64_minus(settings->from, 1);
-    return sequencer->publisher != NULL ? dal_poster_inbox_last(sequencer->publisher) : 0;
-}
-
-void sequencer_read_slots(struct sequencer *sequencer)
-{
-    char path[ROLLUP_PATH_BYTES];
-
-    keep_publisher(sequencer);
-    sequencer_set_routes(sequencer);
-    if (sequencer->publisher == NULL || sequencer->stopped) {
-        sequencer_ask_late(sequencer);
-        return;
-    }
-    snprintf(path, sizeof path, "%s/slots/%" PRIu32, sequencer->prefix, sequencer->options.self);
-    rollup_get_value(sequencer->rollup, on_list, sequencer, sequencer->state.hash, path);
-}
-
-static void note_published(struct sequencer *sequencer, const char *failure)
-{
-    sequencer->publishing = false;
-    if (!log_changed(&sequencer->publish_logged, failure != NULL)) return;
+    publish->publishing = false;
+    if (!log_changed(&publish->logged, failure != NULL)) return;
     if (failure != NULL)
         log_warn("publisher: %s; trying again at each level%s", failure,
-                 publishes_through_batcher(&sequencer->options)
+                 publish->options.publishes_through_batcher
                      ? "; the batcher's node may refuse slots: set --publisher-url"
                      : "");
     else
@@ -151,51 +121,99 @@ static void note_published(struct sequencer *sequencer, const char *failure)
 
 static void on_published(void *context, const json_t *json, const char *failure)
 {
-    struct sequencer *sequencer = context;
+    struct publish *publish = context;
 
     (void)json;
-    note_published(sequencer, failure);
-    if (failure != NULL || sequencer->publisher == NULL) return;
-    for (uint32_t i = 0; i < sequencer->plan.count; i++)
+    note_published(publish, failure);
+    if (failure != NULL || publish->publisher == NULL) return;
+    for (uint32_t i = 0; i < publish->plan.count; i++)
         log_debug("publisher: level %" PRId32 ": slot %u with pre-blocks %" PRIu64 " to %" PRIu64,
-                  sequencer->head_level, sequencer->plan.slots[i].index,
-                  sequencer->plan.slots[i].slot.first, sequencer->plan.slots[i].slot.last);
-    dal_poster_posted(sequencer->publisher, &sequencer->plan);
+                  publish->rollup->head_level, publish->plan.slots[i].index,
+                  publish->plan.slots[i].slot.first, publish->plan.slots[i].slot.last);
+    dal_poster_posted(publish->publisher, &publish->plan);
 }
 
 static void on_indexes_set(void *context, const json_t *json, const char *failure)
 {
-    struct sequencer *sequencer = context;
+    struct publish *publish = context;
 
     (void)json;
-    if (failure == NULL && !sequencer->stopped && sequencer->plan.count > 0)
-        rollup_publish(sequencer->rollup, on_published, sequencer, sequencer->slots[0],
-                       DAL_SLOT_CAPACITY, sequencer->plan.count);
+    if (failure == NULL && !publish->rollup->stopped && publish->plan.count > 0)
+        rollup_publish(publish->rollup->client, on_published, publish, publish->slots[0],
+                       DAL_SLOT_CAPACITY, publish->plan.count);
     else
-        note_published(sequencer, failure);
+        note_published(publish, failure);
 }
 
-void sequencer_on_publish_timer(evutil_socket_t fd, short what, void *context)
+static void on_timer(evutil_socket_t fd, short what, void *context)
 {
-    struct sequencer *sequencer = context;
+    struct publish *publish = context;
     uint8_t indexes[DAL_PLAN_MAX];
 
     (void)fd;
     (void)what;
-    if (sequencer->publishing || sequencer->publisher == NULL || sequencer_is_behind(sequencer))
+    if (publish->publishing || publish->publisher == NULL || rollup_view_is_behind(publish->rollup))
         return;
     /* At a gap the window is read again and again, and its slots would be paid each time. */
-    if (da_poster_is_at_gap(sequencer->poster)) return;
-    dal_poster_plan(sequencer->publisher, &sequencer->plan);
-    if (sequencer->plan.inbox_first > 0) {
-        da_poster_route(sequencer->poster, sequencer->plan.inbox_first, sequencer->plan.inbox_last);
-        sequencer_schedule_post(sequencer, 0);
+    if (da_poster_is_at_gap(post_window(publish->post))) return;
+    dal_poster_plan(publish->publisher, &publish->plan);
+    if (publish->plan.inbox_first > 0) {
+        da_poster_route(post_window(publish->post), publish->plan.inbox_first,
+                        publish->plan.inbox_last);
+        post_schedule(publish->post, 0);
     }
-    if (sequencer->plan.count == 0) return;
-    for (uint32_t i = 0; i < sequencer->plan.count; i++) {
-        indexes[i] = sequencer->plan.slots[i].index;
-        dal_poster_write(sequencer->publisher, sequencer->slots[i], &sequencer->plan.slots[i].slot);
+    if (publish->plan.count == 0) return;
+    for (uint32_t i = 0; i < publish->plan.count; i++) {
+        indexes[i] = publish->plan.slots[i].index;
+        dal_poster_write(publish->publisher, publish->slots[i], &publish->plan.slots[i].slot);
     }
-    sequencer->publishing = true;
-    rollup_set_slots(sequencer->rollup, on_indexes_set, sequencer, indexes, sequencer->plan.count);
+    publish->publishing = true;
+    rollup_set_slots(publish->rollup->client, on_indexes_set, publish, indexes,
+                     publish->plan.count);
+}
+
+struct publish *publish_open(const struct posting_options *options, struct post *post)
+{
+    struct publish *publish = calloc(1, sizeof *publish);
+
+    CHECK(publish != NULL);
+    publish->options = *options;
+    publish->rollup = options->rollup;
+    publish->post = post;
+    publish->timer = event_new(options->base, -1, 0, on_timer, publish);
+    CHECK(publish->timer != NULL);
+    return publish;
+}
+
+void publish_close(struct publish *publish)
+{
+    dal_poster_free(publish->publisher);
+    event_free(publish->timer);
+    free(publish);
+}
+
+bool publish_is_active(const struct publish *publish)
+{
+    return publish->publisher != NULL;
+}
+
+void publish_reset(struct publish *publish)
+{
+    if (publish->publisher != NULL) dal_poster_reset(publish->publisher);
+}
+
+uint64_t publish_inbox_last(const struct publish *publish)
+{
+    return publish->publisher != NULL ? dal_poster_inbox_last(publish->publisher) : 0;
+}
+
+enum dal_stage publish_stage(const struct publish *publish, uint64_t index)
+{
+    return publish->publisher != NULL ? dal_poster_stage(publish->publisher, index) : DAL_OTHERS;
+}
+
+void publish_measure(const struct publish *publish, struct posting_figures *figures)
+{
+    figures->publisher_fails = publish->logged.last != 0;
+    figures->slots = count_slots(publish);
 }

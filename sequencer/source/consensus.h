@@ -4,7 +4,7 @@
 #define SEQUENCER_SOURCE_CONSENSUS_H
 
 #include "proto/members/members.h"
-#include "sequencer/plan/da_batch.h"
+#include "sequencer/plan/plan.h"
 
 struct consensus_stream;
 

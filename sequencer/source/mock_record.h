@@ -6,7 +6,7 @@
 #ifndef SEQUENCER_SOURCE_MOCK_RECORD_H
 #define SEQUENCER_SOURCE_MOCK_RECORD_H
 
-#include "sequencer/plan/da_batch.h"
+#include "sequencer/plan/plan.h"
 
 #define MOCK_RECORD_VERSION 1u
 

@@ -2,7 +2,7 @@
 
 #include "common/format/format.h"
 #include "proto/proto.h"
-#include "sequencer/plan/da_bundle.h"
+#include "sequencer/plan/plan.h"
 
 /* Views of the batches in execution order; 0 when there are none, or more than a pre-block has. */
 static uint32_t collect_batches(struct bytes *ret_batches, const struct subdag *subdag)

@@ -3,7 +3,7 @@
 #define SEQUENCER_SOURCE_SUBDAG_PREBLOCK_H
 
 #include "proto/proto.h"
-#include "sequencer/plan/da_batch.h"
+#include "sequencer/plan/plan.h"
 
 /* The pre-block of an encoded exporter.SubDag that verify_next found right, as `item` says; its quorum is empty
  * when the item carries none. ERR_MALFORMED: no batches, or too many; else as da_preblock_make. */

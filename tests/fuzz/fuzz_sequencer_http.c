@@ -80,6 +80,7 @@ static void open_sequencer(void)
         .consensus = &consensus,
         .rollup_node = {"127.0.0.1", 1}, /* where nobody listens */
         .batcher = {"127.0.0.1", 1},
+        .publisher_path = "",
         .batching_keys = 1,
         .sequencers = 1,
     };

@@ -2,7 +2,7 @@
  * stream with a reason of the test's. */
 #include "tests/unit/unit.h"
 
-#include <stdlib.h>
+#include <event2/event.h>
 
 #include "sequencer/internal.h"
 
@@ -44,97 +44,142 @@ static void submit(struct consensus *consensus,
     submission->done(submission->context, SUBMITTED_OK, NULL, "");
 }
 
-static void pre_blocks_that_are_pruned_are_not_called_a_consensus_that_is_down(void **state)
+static bool is_up(const struct consensus *consensus)
+{
+    (void)consensus;
+    return false;
+}
+
+/* The loop never runs, so no request is sent. */
+static int open_sequencer(void **state)
 {
     static const struct consensus_ops ops = {
-        .open = open_stream, .close_stream = close_stream, .submit = submit};
-    const struct submission submission = {.done = on_submitted};
-    struct consensus consensus = {&ops};
-    struct sequencer *sequencer = calloc(1, sizeof *sequencer);
-    const struct da_poster_options options = {.batching_keys = 1, .sequencers = 1};
-    const struct sequencer_status status = {.rollup_up = true};
+        .open = open_stream, .close_stream = close_stream, .submit = submit, .is_up = is_up};
+    static struct consensus consensus = {&ops};
+    static const struct committee committee;
+    const struct sequencer_options options = {
+        .committee = &committee,
+        .consensus = &consensus,
+        .rollup_node = {"127.0.0.1", 0},
+        .publisher_path = "",
+        .batching_keys = 1,
+        .pressure = {.backlog_levels = 14, .batching_keys = 1},
+        .sequencers = 1,
+    };
 
-    (void)state;
-    assert_non_null(sequencer);
-    sequencer->options.consensus = &consensus;
-    sequencer->has_state = true;
-    sequencer->poster = da_poster_new(&options);
-    assert_string_equal(sequencer_unready(sequencer, &status),
+    *state = sequencer_open(event_base_new(), &options);
+    return 0;
+}
+
+static int close_sequencer(void **state)
+{
+    struct sequencer *sequencer = *state;
+    struct event_base *base = sequencer->base;
+
+    sequencer_close(sequencer);
+    event_base_free(base);
+    return 0;
+}
+
+static const char *unready_with_rollup_up(struct sequencer *sequencer)
+{
+    struct sequencer_status status;
+
+    sequencer_get_status(sequencer, &status);
+    status.rollup_up = true;
+    return sequencer_unready(&sequencer->rollup, &status);
+}
+
+static void pre_blocks_that_are_pruned_are_not_called_a_consensus_that_is_down(void **state)
+{
+    const struct submission submission = {.done = on_submitted};
+    struct sequencer *sequencer = *state;
+
+    sequencer->rollup.has_state = true;
+    posting_start(sequencer->posting);
+    assert_string_equal(unready_with_rollup_up(sequencer),
                         "no consensus node gives pre-blocks of this committee; the log says why");
-    sequencer_keep_posting(sequencer);
+    posting_take_head(sequencer->posting, NULL);
     sequencer_submit(sequencer, (const uint8_t *)"x", 1, &submission);
     assert_int_equal(submitted, SUBMITTED_OK);
     follow.on_ended(follow.context, "pre-block 2 is not kept any more: the oldest id is 518", 518);
-    assert_string_equal(sequencer_unready(sequencer, &status),
+    assert_string_equal(unready_with_rollup_up(sequencer),
                         "pre-blocks that the rollup needs cannot be had: pre-block 2 is not kept "
                         "any more: the oldest id is 518");
     /* And nobody is told that a transaction is on its way there. */
     sequencer_submit(sequencer, (const uint8_t *)"x", 1, &submission);
     assert_int_equal(submitted, SUBMITTED_DOWN);
-    da_poster_free(sequencer->poster);
-    free(sequencer);
 }
 
 static void a_rollup_node_behind_l1_is_a_reason(void **state)
 {
-    struct sequencer *sequencer = calloc(1, sizeof *sequencer);
+    struct rollup_view rollup = {.has_state = true};
     const struct sequencer_status status = {.rollup_up = true, .consensus_up = true};
 
     (void)state;
-    assert_non_null(sequencer);
-    sequencer->has_state = true;
-    sequencer->head_level = 4;
-    assert_null(sequencer_unready(sequencer, &status)); /* L1's level is not known */
-    sequencer->l1_level = 7;
-    assert_null(sequencer_unready(sequencer, &status));
-    sequencer->l1_level = 8;
-    assert_string_equal(sequencer_unready(sequencer, &status),
+    rollup.head_level = 4;
+    assert_null(sequencer_unready(&rollup, &status)); /* L1's level is not known */
+    rollup.l1_level = 7;
+    assert_null(sequencer_unready(&rollup, &status));
+    rollup.l1_level = 8;
+    assert_string_equal(sequencer_unready(&rollup, &status),
                         "the rollup node is behind L1, and catches up");
-    free(sequencer);
 }
 
 static void a_missing_feeder_is_named_before_the_lag_that_it_causes(void **state)
 {
-    struct sequencer *sequencer = calloc(1, sizeof *sequencer);
-    const struct sequencer_status status = {
-        .rollup_up = true, .consensus_up = true, .mode = CONFIG_MODE_REVEAL};
+    struct rollup_view rollup = {.has_state = true};
+    const struct sequencer_status status = {.rollup_up = true,
+                                            .consensus_up = true,
+                                            .mode = CONFIG_MODE_REVEAL,
+                                            .posting.feeder_fails = true};
 
     (void)state;
-    assert_non_null(sequencer);
-    sequencer->has_state = true;
-    sequencer->health.blocks_late = ROLLUP_HEALTH_LATE_MAX + 1;
-    assert_true(log_changed(&sequencer->publish_logged, true));
-    assert_string_equal(sequencer_unready(sequencer, &status),
+    rollup.health.blocks_late = ROLLUP_HEALTH_LATE_MAX + 1;
+    assert_string_equal(sequencer_unready(&rollup, &status),
                         "no feeder answers at --publisher-url");
-    free(sequencer);
 }
 
 /* The optimistic state resumes at 30, while posting begins after 10. */
 static void the_backlog_counts_each_pre_block_of_both_streams_once(void **state)
 {
     static struct da_preblock preblock = {.header = {.index = 30, .bytes = 960}};
-    struct sequencer *sequencer = calloc(1, sizeof *sequencer);
+    struct sequencer *sequencer = *state;
 
-    (void)state;
-    sequencer->admission =
-        admission_new(&(struct pressure_options){.backlog_levels = 14, .batching_keys = 1});
     admission_note_state(sequencer->admission,
                          &(struct rollup_state){.level = 5, .applied = 10, .format = 2}, 0);
-    sequencer_remember(sequencer, &preblock);
+    chain_add(sequencer->chain, &preblock);
     for (preblock.header.index = 11; preblock.header.index <= 30; preblock.header.index++)
-        sequencer_remember(sequencer, &preblock);
+        chain_add(sequencer->chain, &preblock);
     assert_int_equal(admission_figures(sequencer->admission).view.backlog_bytes, 20 * 1000);
-    admission_release(sequencer->admission);
-    free(sequencer);
+}
+
+static void a_rollup_with_another_chain_stops_the_sequencer(void **state)
+{
+    static const struct da_preblock preblock = {.header.index = 3, .digest = {{1}}};
+    struct rollup_state rollup = {.installed = true, .accepted = 3, .accepted_digest = {{1}}};
+    struct sequencer *sequencer = *state;
+
+    chain_add(sequencer->chain, &preblock);
+    assert_true(chain_check_state(sequencer->chain, &rollup));
+    assert_false(sequencer_has_stopped(sequencer));
+    rollup.accepted_digest.bytes[0] = 2;
+    assert_false(chain_check_state(sequencer->chain, &rollup));
+    assert_true(sequencer_has_stopped(sequencer));
 }
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(the_backlog_counts_each_pre_block_of_both_streams_once),
+        cmocka_unit_test_setup_teardown(a_rollup_with_another_chain_stops_the_sequencer,
+                                        open_sequencer, close_sequencer),
+        cmocka_unit_test_setup_teardown(the_backlog_counts_each_pre_block_of_both_streams_once,
+                                        open_sequencer, close_sequencer),
         cmocka_unit_test(a_rollup_node_behind_l1_is_a_reason),
         cmocka_unit_test(a_missing_feeder_is_named_before_the_lag_that_it_causes),
-        cmocka_unit_test(pre_blocks_that_are_pruned_are_not_called_a_consensus_that_is_down),
+        cmocka_unit_test_setup_teardown(
+            pre_blocks_that_are_pruned_are_not_called_a_consensus_that_is_down, open_sequencer,
+            close_sequencer),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

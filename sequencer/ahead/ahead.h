@@ -1,0 +1,47 @@
+/* The optimistic state: runs the rollup's kernel on certified pre-blocks before L1 has them, and compares the result with
+ * the rollup at each head. docs/operating/sequencer-state.md. */
+#ifndef SEQUENCER_AHEAD_AHEAD_H
+#define SEQUENCER_AHEAD_AHEAD_H
+
+#include "sequencer/chain/chain.h"
+#include "sequencer/source/source.h"
+
+struct ahead;
+
+/* The pointers outlive it. */
+struct ahead_options {
+    struct event_base *base;
+    const struct rollup_view *rollup;
+    struct chain *chain;
+    struct consensus *consensus;
+    const struct committee *committee; /* the network's first */
+    struct address rollup_node;        /* to copy the state from */
+    const struct tls_roots *rollup_node_tls;
+    struct config_list kernel_state; /* paths of a custom kernel */
+    const char *kernel_cache;        /* directory of compiled kernels, or NULL */
+    bool kernel_is_pinned;           /* only those and the built-in kernel may run */
+    const char *state_directory;     /* NULL: the state is not saved */
+};
+
+struct ahead *ahead_open(const struct ahead_options *options); /* never NULL */
+
+/* After the rollup's client is closed. Saves the state and waits for that. */
+void ahead_close(struct ahead *ahead);
+
+/* The view has a new state. Compares with it, or starts to resume or copy a state. */
+void ahead_take_head(struct ahead *ahead);
+
+/* NULL while no state is served; `*ret_reason` then says why. */
+const struct durable *ahead_state(const struct ahead *ahead, const char **ret_reason);
+
+struct ahead_figures {
+    uint64_t optimistic;     /* last pre-block of the served state; 0: none */
+    uint64_t bridge_waiting; /* items of the bridge's log that it has not applied */
+    uint64_t divergences;
+    uint64_t rewinds;
+    uint64_t state_copies;
+    double saved_index; /* -1: no state is on disk */
+};
+struct ahead_figures ahead_figures(const struct ahead *ahead);
+
+#endif

@@ -1,0 +1,3 @@
+sequencer_chain_sources = files(
+  'chain.c',
+)

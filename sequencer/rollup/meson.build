@@ -1,0 +1,9 @@
+sequencer_rollup_sources = files(
+  'client.c',
+  'copy.c',
+  'heads.c',
+  'json_items.c',
+  'log.c',
+  'monitor.c',
+  'state.c',
+)

@@ -1,0 +1,28 @@
+/* What a sequencer currently knows of its rollup. sequencer.c writes it; the other modules get a const pointer. */
+#ifndef SEQUENCER_ROLLUP_VIEW_H
+#define SEQUENCER_ROLLUP_VIEW_H
+
+#include "sequencer/rollup/state.h"
+
+struct rollup_view {
+    struct rollup_client *client;
+    const char *prefix; /* of the kernel's paths */
+    bool has_address;
+    uint8_t address[L1_HASH_BYTES];
+    int32_t head_level;  /* of the newest head, which may be unread */
+    int32_t l1_level;    /* of L1's head, as the rollup node knows it; 0: unknown */
+    uint64_t post_at_us; /* the time to post in this level */
+    struct rollup_health health;
+    bool has_state;
+    struct rollup_state state; /* at the last head that was read */
+    bool stopped;              /* after an alarm, or while closing: start no request */
+};
+
+/* True while the rollup node catches up with L1. Nothing is posted then, as most of it would be there already. */
+static inline bool rollup_view_is_behind(const struct rollup_view *view)
+{
+    return view->health.is_degraded || view->health.blocks_late > ROLLUP_HEALTH_LATE_MAX ||
+           (int64_t)view->l1_level - view->head_level > ROLLUP_HEALTH_LATE_MAX;
+}
+
+#endif
