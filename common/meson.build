@@ -6,6 +6,7 @@ subdir('membership')
 subdir('access')
 subdir('http')
 subdir('tezos')
+subdir('service')
 
 # Tools that belong to no room.
 common_shelf = static_library('common_shelf',
@@ -37,5 +38,5 @@ commit_source = custom_target('commit.c', input: '../scripts/commit.py', output:
 
 # What every hosted program links: all of the above.
 common_dep = declare_dependency(
-  link_with: [common_tezos, common_http, common_access, common_membership, common_config, common_crypto, common_legacy, common_shelf], include_directories: root,
+  link_with: [common_service, common_tezos, common_http, common_access, common_membership, common_config, common_crypto, common_legacy, common_shelf], include_directories: root,
   dependencies: [common_format_dep, common_sodium_dep, threads, jansson, openssl, gnutls, microhttpd, libevent, libcurl])

@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "common/format/format.h"
+#include "common/log.h"
 
 struct supervisor {
     int fd;
@@ -82,7 +83,7 @@ static void on_signal(evutil_socket_t fd, short what, void *context)
     event_base_loopbreak(context);
 }
 
-void supervisor_serve(struct event_base *base)
+void supervisor_serve(struct event_base *base, const char *ready_line)
 {
     struct event *interrupt = evsignal_new(base, SIGINT, on_signal, base);
     struct event *terminate = evsignal_new(base, SIGTERM, on_signal, base);
@@ -90,6 +91,7 @@ void supervisor_serve(struct event_base *base)
     CHECK(interrupt != NULL && terminate != NULL);
     event_add(interrupt, NULL);
     event_add(terminate, NULL);
+    log_info("%s", ready_line);
     struct supervisor *supervisor = supervisor_open(base);
     event_base_dispatch(base);
     supervisor_close(supervisor);

@@ -16,7 +16,7 @@ struct supervisor *supervisor_open(struct event_base *base);
 void supervisor_close(struct supervisor *supervisor); /* NULL is fine */
 
 /* What a program does between its start and its end: serves, with a supervisor if there is one, until SIGINT or SIGTERM comes or
- * somebody breaks the loop. */
-void supervisor_serve(struct event_base *base);
+ * somebody breaks the loop. Logs `ready_line` once those signals are handled. */
+void supervisor_serve(struct event_base *base, const char *ready_line);
 
 #endif

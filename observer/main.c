@@ -1,11 +1,10 @@
 /* dsn-observer: what a network does, for everybody to see, find and check. */
 #include <event2/event.h>
-#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 
 #include "common/log.h"
-#include "common/supervisor.h"
+#include "common/service/service.h"
 #include "consensus/api/api.h"
 #include "observer/web.h"
 
@@ -23,11 +22,7 @@ struct settings {
     uint32_t readers;
     char *http_addr;
     uint32_t http_port;
-    char *tls_certificate;
-    char *tls_key;
-    char *token_file;
-    uint64_t limit_address_tps;
-    char *trusted_proxy;
+    struct service_access_flags access;
     bool trust_retired_keys;
     char *tls_ca;
     bool members_tls;
@@ -68,17 +63,17 @@ static const struct config_field fields[] = {
      "address that the page and its API listen on", 0},
     {"http_port", CONFIG_U32, FIELD(http_port), "64000", 0, 65535, NULL,
      "HTTP port; 0 picks a free one and prints it", 0},
-    {"tls_certificate", CONFIG_STRING, FIELD(tls_certificate), "", 0, 0, NULL,
+    {"tls_certificate", CONFIG_STRING, FIELD(access.tls_certificate), "", 0, 0, NULL,
      "PEM certificate chain that enables TLS on the gRPC and HTTP ports; reloaded on SIGHUP", 0},
-    {"tls_key", CONFIG_STRING, FIELD(tls_key), "", 0, 0, NULL,
+    {"tls_key", CONFIG_STRING, FIELD(access.tls_key), "", 0, 0, NULL,
      "PEM private key (mode 0600) for --tls-certificate; reloaded on SIGHUP", 0},
-    {"token_file", CONFIG_STRING, FIELD(token_file), "", 0, 0, NULL,
+    {"token_file", CONFIG_STRING, FIELD(access.token_file), "", 0, 0, NULL,
      "file (mode 0600) of the bearer tokens to accept, one per line: NAME TOKEN "
      "read|submit|admin...; reloaded on SIGHUP",
      0},
-    {"limit_address_tps", CONFIG_U64, FIELD(limit_address_tps), "0", 0, RATE_MAX, NULL,
+    {"limit_address_tps", CONFIG_U64, FIELD(access.limit_address_tps), "0", 0, RATE_MAX, NULL,
      "transactions per second of one client address; 0: no limit", 0},
-    {"trusted_proxy", CONFIG_STRING, FIELD(trusted_proxy), "", 0, 0, NULL,
+    {"trusted_proxy", CONFIG_STRING, FIELD(access.trusted_proxy), "", 0, 0, NULL,
      "IP address of a reverse proxy for the HTTP port; limits then apply to the last address in "
      "its X-Forwarded-For header; empty: none",
      0},
@@ -137,20 +132,10 @@ static enum status open_access(struct program *program,
                                struct error_line *error)
 {
     const struct settings *settings = &program->settings;
-    const struct access_files files = {settings->tls_certificate, settings->tls_key,
-                                       settings->token_file, NULL};
-    const struct rates rates = {settings->limit_address_tps, 0};
-    enum status status = waiting_check_descriptors(error);
+    enum status status =
+        service_open_access(&program->access, &settings->access, settings->export_listen, error);
 
-    if (status == OK) status = server_access_open(&program->access, &files, &rates, error);
     if (status != OK) return status;
-    if (settings->trusted_proxy[0] != '\0' &&
-        !access_guard_trust_proxy(program->access.guard, settings->trusted_proxy))
-        return error_line_set(
-            error, ERR_CONFIG,
-            "--trusted-proxy: %s: expected an IP address, such as 127.0.0.1 or ::1",
-            settings->trusted_proxy);
-    server_access_warn(&program->access, settings->export_listen);
     status = client_access_load(&program->sequencer_access, sequencer_tls, settings->tls_ca,
                                 "--sequencer-token-file", settings->sequencer_token_file, error);
     if (status != OK) return status;
@@ -187,19 +172,21 @@ static enum status read_from(uint64_t *ret, const char *text, struct error_line 
     return error_line_set(error, ERR_CONFIG, "--from-id: %.40s: expected a number or tip", text);
 }
 
-static enum status open_program(struct program *program, struct error_line *error)
+static enum status open_program(void *context, struct event_base *base, struct error_line *error)
 {
+    struct program *program = context;
     const struct settings *settings = &program->settings;
-    struct address address = {.port = (uint16_t)settings->http_port};
+    struct address address;
     bool tls = false;
 
-    if (strlen(settings->http_addr) >= sizeof address.host)
-        return error_line_set(error, ERR_CONFIG, "--http-addr: too long");
-    memcpy(address.host, settings->http_addr, strlen(settings->http_addr) + 1);
+    program->base = base;
+    enum status status = service_read_address(&address, "--http-addr", settings->http_addr,
+                                              settings->http_port, error);
+    if (status != OK) return status;
     const bool has_sequencer = settings->sequencer_url[0] != '\0';
     if (network_load(&program->network, settings->committee, error) != OK) return ERR_CONFIG;
     uint64_t from;
-    enum status status = read_from(&from, settings->from_id, error);
+    status = read_from(&from, settings->from_id, error);
     if (status == OK && has_sequencer)
         status = address_read_flag(&program->sequencer, &tls, "--sequencer-url",
                                    settings->sequencer_url, error);
@@ -224,8 +211,10 @@ static enum status open_program(struct program *program, struct error_line *erro
                     error);
 }
 
-static void close_program(struct program *program)
+static void close_program(void *context)
 {
+    struct program *program = context;
+
     web_close(program->web);
     observer_close(program->observer);
     members_close(program->members);
@@ -235,54 +224,37 @@ static void close_program(struct program *program)
     client_access_clear(&program->client_access);
     client_access_clear(&program->sequencer_access);
     network_close(&program->network);
-    event_base_free(program->base);
 }
 
-static void on_hangup(evutil_socket_t fd, short what, void *context)
+static void on_reloaded(void *context)
 {
     struct program *program = context;
     const struct access_set *set = &program->access.set;
 
-    (void)fd;
-    (void)what;
-    if (server_access_reload(&program->access))
-        relay_set_access(program->relay,
-                         &(struct api_access){.tokens = set->tokens, .tls = set->tls});
+    relay_set_access(program->relay, &(struct api_access){.tokens = set->tokens, .tls = set->tls});
 }
 
-static void run(struct program *program)
+static int run(void *context)
 {
-    struct event *hangup = evsignal_new(program->base, SIGHUP, on_hangup, program);
+    struct program *program = context;
+    const struct service_reload reload = {&program->access, on_reloaded, program};
 
-    CHECK(hangup != NULL);
-    if (!server_access_is_open(&program->access) || supervisor_is_there()) event_add(hangup, NULL);
-    log_info("observer: page and API on port %u, pre-blocks on port %u", web_port(program->web),
-             relay_port(program->relay));
-    supervisor_serve(program->base);
-    event_free(hangup);
+    service_serve(program->base, &reload,
+                  "observer: page and API on port %u, pre-blocks on port %u",
+                  web_port(program->web), relay_port(program->relay));
     log_info("observer: stopped");
+    return EXIT_SUCCESS;
 }
 
 int main(int argc, char **argv)
 {
     static struct program program; /* large */
-    struct error_line error = {""};
+    const struct service service = {program_info.name, open_program, run, close_program};
     int code = config_start(&program.settings, NULL, &program_info, argc, argv);
 
     if (code != CONFIG_RUN) return code;
-    signal(SIGPIPE, SIG_IGN);
     (void)api_accept_bound();
-    program.base = event_base_new();
-    CHECK(program.base != NULL);
-    const enum status status = open_program(&program, &error);
-    if (status == OK) {
-        run(&program);
-        code = EXIT_SUCCESS;
-    } else {
-        log_plain("dsn-observer: %s", error.text);
-        code = status == ERR_CONFIG ? EXIT_USAGE : EXIT_FAILURE;
-    }
-    close_program(&program);
+    code = service_run(&service, &program);
     config_free(&program.settings, &program_info);
     return code;
 }

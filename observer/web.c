@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "common/metrics.h"
+#include "common/service/service.h"
 #include "observer/embedded.h"
 #include "observer/json.h"
 
@@ -152,12 +153,6 @@ static void get_file(void *context, struct http_request *request)
     reply_file(request, request->path + strlen("/page/"));
 }
 
-static void get_healthz(void *context, struct http_request *request)
-{
-    (void)context;
-    http_reply(request, 200, "text/plain", "ok");
-}
-
 static void get_readyz(void *context, struct http_request *request)
 {
     const struct web *web = context;
@@ -243,7 +238,7 @@ static const struct openapi_route routes[] = {
      "after dag",
      NULL},
     {{"GET", "/openapi.json", get_openapi, 0}, NULL, NULL, NULL},
-    {{"GET", "/healthz", get_healthz, 0}, NULL, NULL, NULL},
+    {{"GET", "/healthz", service_healthz, 0}, NULL, NULL, NULL},
     {{"GET", "/readyz", get_readyz, 0}, NULL, NULL, NULL},
     {{"GET", "/metrics", get_metrics, 0}, NULL, NULL, NULL},
     {{"GET", "/", get_page, 0}, NULL, NULL, NULL},
@@ -253,12 +248,12 @@ static const struct openapi_route routes[] = {
 
 static enum token_right right_of(const char *method, const char *path)
 {
-    static const char *const open[] = {"/healthz", "/readyz", "/", "/api"};
+    static const char *const open[] = {"/", "/api"};
 
     for (size_t i = 0; i < sizeof open / sizeof open[0]; i++)
         if (strcmp(path, open[i]) == 0) return TOKEN_OPEN;
     if (strncmp(path, "/page/", 6) == 0) return TOKEN_OPEN;
-    return strcmp(method, "POST") == 0 ? TOKEN_SUBMIT : TOKEN_READ;
+    return service_right_of(method, path);
 }
 
 static bool begin_request(void *context, struct http_request *request)

@@ -2,7 +2,6 @@
 #include <errno.h>
 #include <event2/event.h>
 #include <ftw.h>
-#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/stat.h>
@@ -13,7 +12,7 @@
 #include "common/directory.h"
 #include "common/http/http.h"
 #include "common/log.h"
-#include "common/supervisor.h"
+#include "common/service/service.h"
 #include "rollup-kernel/host/host.h"
 #include "rollup-kernel/node/local_rollup.h"
 #include "sequencer/api/http_api.h"
@@ -51,15 +50,6 @@ static void on_rollup_failed(void *context)
 
     program->rollup_failed = true;
     event_base_loopbreak(program->base);
-}
-
-static void on_hangup(evutil_socket_t fd, short what, void *context)
-{
-    struct program *program = context;
-
-    (void)fd;
-    (void)what;
-    (void)server_access_reload(&program->access);
 }
 
 static enum status parse_publisher(struct sequencer_options *options,
@@ -302,23 +292,19 @@ static enum status open_access(struct program *program,
                                struct error_line *error)
 {
     const struct settings *settings = &program->settings;
-    const struct access_files files = {settings->tls_certificate, settings->tls_key,
-                                       settings->token_file, NULL};
-    const struct rates rates = {settings->limit_address_tps, settings->limit_address_bytes};
     char text[ADDRESS_TEXT_BYTES_MAX];
-    enum status status = waiting_check_descriptors(error);
 
-    if (status == OK) status = server_access_open(&program->access, &files, &rates, error);
-
-    if (status != OK) return status;
     address_format(text, address);
-    server_access_warn(&program->access, text);
+    const enum status status =
+        service_open_access(&program->access, &settings->access, text, error);
+    if (status != OK) return status;
     return client_access_load(&program->client_access, uses_tls(settings), settings->tls_ca,
                               "--node-token-file", settings->node_token_file, error);
 }
 
-static enum status open_program(struct program *program, struct error_line *error)
+static enum status open_program(void *context, struct event_base *base, struct error_line *error)
 {
+    struct program *program = context;
     const struct settings *settings = &program->settings;
     struct sequencer_options options = {
         .committee = &program->network.first.committee,
@@ -330,16 +316,16 @@ static enum status open_program(struct program *program, struct error_line *erro
         .self = settings->node_id - 1,
         .publisher_path = "",
     };
-    struct address address = {.port = (uint16_t)settings->rpc_port};
+    struct address address;
 
     if (settings->sequencers > 1 && settings->node_id > settings->sequencers)
         return error_line_set(error, ERR_CONFIG, "--node-id: %u, but --sequencers is %u",
                               settings->node_id, settings->sequencers);
     if (settings->sequencers == 1) options.self = 0;
-    if (strlen(settings->rpc_addr) >= sizeof address.host)
-        return error_line_set(error, ERR_CONFIG, "--rpc-addr: too long");
-    memcpy(address.host, settings->rpc_addr, strlen(settings->rpc_addr) + 1);
-    enum status status = open_access(program, &address, error);
+    program->base = base;
+    enum status status =
+        service_read_address(&address, "--rpc-addr", settings->rpc_addr, settings->rpc_port, error);
+    if (status == OK) status = open_access(program, &address, error);
     if (status == OK) status = open_directory(program, error);
     if (status == OK) status = open_consensus(program, error);
     if (status == OK) status = open_kernel(program, error);
@@ -375,8 +361,10 @@ static void on_new_kernel(void *context)
     event_base_loopbreak(program->base);
 }
 
-static void close_program(struct program *program)
+static void close_program(void *context)
 {
+    struct program *program = context;
+
     mock_kernel_close(program->watch);
     http_api_close(program->api);
     server_access_close(&program->access);
@@ -386,58 +374,34 @@ static void close_program(struct program *program)
     local_rollup_close(program->rollup);
     client_access_clear(&program->client_access);
     if (program->temporary) nftw(program->directory, remove_one, 16, FTW_DEPTH | FTW_PHYS);
-    event_base_free(program->base);
 }
 
-static int run(struct program *program)
+static int run(void *context)
 {
-    struct event *hangup = evsignal_new(program->base, SIGHUP, on_hangup, program);
+    struct program *program = context;
+    const struct service_reload reload = {.access = &program->access};
 
-    CHECK(hangup != NULL);
-    /* Without files to read again a hangup ends the process, as it always did. */
-    if (!server_access_is_open(&program->access) || supervisor_is_there()) event_add(hangup, NULL);
     if (program->is_built)
         program->watch =
             mock_kernel_watch(program->base, program->settings.kernel, on_new_kernel, program);
-    log_info("sequencer: API on port %u", http_api_port(program->api));
-    supervisor_serve(program->base);
-    event_free(hangup);
+    service_serve(program->base, &reload, "sequencer: API on port %u", http_api_port(program->api));
     if (program->rollup_failed || sequencer_has_stopped(program->sequencer)) return EXIT_FAILURE;
     if (!program->again) log_info("sequencer: stopped");
     return EXIT_SUCCESS;
 }
 
-/* From start to end, or to another kernel. */
-static int run_once(struct program *program)
-{
-    struct error_line error = {""};
-    int code;
-
-    program->base = event_base_new();
-    CHECK(program->base != NULL);
-    const enum status status = open_program(program, &error);
-    if (status == OK) {
-        code = run(program);
-    } else {
-        log_plain("dsn-sequencer: %s", error.text);
-        code = status == ERR_CONFIG ? EXIT_USAGE : EXIT_FAILURE;
-    }
-    close_program(program);
-    return code;
-}
-
 int main(int argc, char **argv)
 {
     static struct program program; /* large */
-    struct settings settings;
+    const struct service service = {settings_program.name, open_program, run, close_program};
+    struct settings settings = {0};
     int code = config_start(&settings, NULL, &settings_program, argc, argv);
 
     if (code != CONFIG_RUN) return code;
-    signal(SIGPIPE, SIG_IGN);
     do {
         memset(&program, 0, sizeof program);
         program.settings = settings;
-        code = run_once(&program);
+        code = service_run(&service, &program);
     } while (code == EXIT_SUCCESS && program.again);
     config_free(&settings, &settings_program);
     return code;

@@ -3,6 +3,7 @@
 #define SEQUENCER_SETTINGS_H
 
 #include "common/config/config.h"
+#include "common/service/service.h"
 
 struct settings {
     char *rollup_node_url;
@@ -29,13 +30,9 @@ struct settings {
     char *parameters;
     char *data_dir;
     uint64_t block_time;
-    char *tls_certificate;
-    char *tls_key;
-    char *token_file;
+    struct service_access_flags access;
     bool allow_any_host;
     bool legacy_replies;
-    uint64_t limit_address_tps;
-    uint64_t limit_address_bytes;
     bool trust_retired_keys;
     char *tls_ca;
     char *node_token_file;

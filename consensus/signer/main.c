@@ -124,8 +124,9 @@ int main(int argc, char **argv)
     CHECK(base != NULL && sem_init(&seats, 0, SESSIONS_MAX) == 0);
     struct event *callers = event_new(base, listener, EV_READ | EV_PERSIST, on_caller, NULL);
     event_add(callers, NULL);
-    log_info("signer: serving on %s", settings.socket);
-    supervisor_serve(base);
+    char ready[LOG_LINE_BYTES_MAX];
+    (void)snprintf(ready, sizeof ready, "signer: serving on %s", settings.socket);
+    supervisor_serve(base, ready);
     event_free(callers);
     event_base_free(base);
     return EXIT_SUCCESS;

@@ -1,7 +1,6 @@
 /* dsn-rollup: a local rollup node, for development and tests. An L1 of one, with the real kernel
  * and the real limits. */
 #include <event2/event.h>
-#include <signal.h>
 #include <stdio.h>
 
 #include "common/access/access.h"
@@ -9,6 +8,7 @@
 #include "common/format/format.h"
 #include "common/http/http.h"
 #include "common/log.h"
+#include "common/service/service.h"
 #include "rollup-kernel/host/host.h"
 #include "rollup-kernel/node/local_rollup.h"
 
@@ -185,6 +185,7 @@ static const struct config_program program = {
 };
 
 struct rollup {
+    struct settings settings;
     struct event_base *base;
     struct local_rollup *rollup;
     int exit_code;
@@ -203,18 +204,10 @@ static void on_failed(void *context)
     event_base_loopbreak(rollup->base);
 }
 
-static void on_signal(evutil_socket_t fd, short what, void *context)
+static enum status open_program(void *context, struct event_base *base, struct error_line *error)
 {
     struct rollup *rollup = context;
-
-    (void)fd;
-    (void)what;
-    event_base_loopbreak(rollup->base);
-}
-
-/* Opens node and RPC; the exit code, or CONFIG_RUN. */
-static int rollup_open(struct rollup *rollup, const struct settings *settings)
-{
+    const struct settings *settings = &rollup->settings;
     struct local_rollup_options options = {
         .node = {.data_directory = settings->data_dir,
                  .kernel = or_null(settings->kernel),
@@ -231,69 +224,52 @@ static int rollup_open(struct rollup *rollup, const struct settings *settings)
                  .slot_us = settings->slot_time,
                  .slow_vm_fallback = settings->slow_vm_fallback,
                  .exit_on_missing_page = settings->exit_on_missing_page},
-        .address.port = (uint16_t)settings->rpc_port,
         .any_host = settings->allow_any_host,
         .block_time_us = settings->block_time,
         .on_failed = on_failed,
         .context = rollup,
     };
-    struct error_line error;
+    struct error_line line;
     struct faults_spec faults;
 
-    if (faults_parse(&faults, settings->faults, &error) != OK) {
-        log_plain("dsn-rollup: --faults: %s", error.text);
-        return EXIT_USAGE;
-    }
+    rollup->base = base;
+    if (faults_parse(&faults, settings->faults, &line) != OK)
+        return error_line_set(error, ERR_CONFIG, "--faults: %s", line.text);
     options.node.faults = &faults;
-    if (snprintf(options.address.host, sizeof options.address.host, "%s", settings->rpc_addr) >=
-        (int)sizeof options.address.host) {
-        log_plain("dsn-rollup: --rpc-addr: too long");
-        return EXIT_USAGE;
-    }
-    enum status status = waiting_check_descriptors(&error);
-    if (status == OK) status = local_rollup_open(&rollup->rollup, rollup->base, &options, &error);
-    if (status == OK) return CONFIG_RUN;
-    log_plain("dsn-rollup: %s", error.text);
-    return status == ERR_CONFIG ? EXIT_USAGE : 1;
+    const enum status status = service_read_address(&options.address, "--rpc-addr",
+                                                    settings->rpc_addr, settings->rpc_port, error);
+    return status == OK ? local_rollup_open(&rollup->rollup, base, &options, error) : status;
 }
 
-static void run(struct rollup *rollup, const struct settings *settings)
+static int run(void *context)
 {
+    struct rollup *rollup = context;
     const struct rollup_node *node = local_rollup_node(rollup->rollup);
-    struct event *interrupt = evsignal_new(rollup->base, SIGINT, on_signal, rollup);
-    struct event *terminate = evsignal_new(rollup->base, SIGTERM, on_signal, rollup);
     char address[BASE58_TEXT_MAX];
 
-    CHECK(interrupt != NULL && terminate != NULL);
-    event_add(interrupt, NULL);
-    event_add(terminate, NULL);
     base58_encode(address, BASE58_ROLLUP, rollup_node_identity(node)->address);
-    if (settings->faults[0] != '\0') log_warn("rollup: faults: %s", settings->faults);
-    log_info("rollup: %s at level %d, RPC on port %u", address, rollup_node_head(node)->level,
-             local_rollup_port(rollup->rollup));
-    event_base_dispatch(rollup->base);
+    if (rollup->settings.faults[0] != '\0') log_warn("rollup: faults: %s", rollup->settings.faults);
+    service_serve(rollup->base, NULL, "rollup: %s at level %d, RPC on port %u", address,
+                  rollup_node_head(node)->level, local_rollup_port(rollup->rollup));
     log_info("rollup: stopped at level %d", rollup_node_head(node)->level);
-    event_free(interrupt);
-    event_free(terminate);
+    return rollup->exit_code;
+}
+
+static void close_program(void *context)
+{
+    struct rollup *rollup = context;
+
+    local_rollup_close(rollup->rollup);
 }
 
 int main(int argc, char **argv)
 {
-    struct settings settings;
     struct rollup rollup = {.exit_code = 0};
+    const struct service service = {program.name, open_program, run, close_program};
+    int code = config_start(&rollup.settings, NULL, &program, argc, argv);
 
-    int code = config_start(&settings, NULL, &program, argc, argv);
     if (code != CONFIG_RUN) return code;
-    signal(SIGPIPE, SIG_IGN);
-    rollup.base = event_base_new();
-    CHECK(rollup.base != NULL);
-    code = rollup_open(&rollup, &settings);
-    if (code == CONFIG_RUN) {
-        run(&rollup, &settings);
-        code = rollup.exit_code;
-    }
-    local_rollup_close(rollup.rollup);
-    event_base_free(rollup.base);
-    config_free(&settings, &program);
+    code = service_run(&service, &rollup);
+    config_free(&rollup.settings, &program);
     return code;
 }

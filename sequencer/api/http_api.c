@@ -7,6 +7,7 @@
 #include "common/format/format.h"
 #include "common/http/http.h"
 #include "common/metrics.h"
+#include "common/service/service.h"
 #include "common/tezos/tezos.h"
 #include "rollup-kernel/host/host.h"
 #include "sequencer/api/json_rpc.h"
@@ -320,12 +321,6 @@ static void get_subkeys(void *context, struct http_request *request)
 
 /* ---- health and figures ---------------------------------------------------------------------- */
 
-static void get_healthz(void *context, struct http_request *request)
-{
-    (void)context;
-    http_reply(request, 200, "text/plain", "ok");
-}
-
 static void get_readyz(void *context, struct http_request *request)
 {
     struct http_api *api = context;
@@ -553,18 +548,10 @@ static const struct http_route routes[] = {
     {"GET", "/state/final", get_final, 0},
     {"GET", "/state/subkeys", get_subkeys, 0},
     {"GET", "/status", get_status, 0},
-    {"GET", "/healthz", get_healthz, 0},
+    {"GET", "/healthz", service_healthz, 0},
     {"GET", "/readyz", get_readyz, 0},
     {"GET", "/metrics", get_metrics, 0},
 };
-
-/* Everything that is posted is a submission. What JSON-RPC is posted for shows in its body only; its
- * reads need the right to submit, too, so that there is no other way in. */
-static enum token_right right_of(const char *method, const char *path)
-{
-    if (strcmp(path, "/healthz") == 0 || strcmp(path, "/readyz") == 0) return TOKEN_OPEN;
-    return strcmp(method, "POST") == 0 ? TOKEN_SUBMIT : TOKEN_READ;
-}
 
 enum status http_api_open(struct http_api **ret_api,
                           struct event_base *base,
@@ -585,7 +572,8 @@ enum status http_api_open(struct http_api **ret_api,
         .value_newline = api_options.legacy_replies,
         .tls = access->tls,
         .guard = access->guard,
-        .right_of = right_of,
+        /* Only the body shows what a JSON-RPC call does, so its reads need the right to submit too. */
+        .right_of = service_right_of,
     };
 
     CHECK(api != NULL);

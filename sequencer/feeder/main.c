@@ -1,6 +1,5 @@
 /* dsn-feeder: pages of mode `reveal` for a rollup node, and for whoever asks for one by its hash. */
 #include <event2/event.h>
-#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/stat.h>
@@ -10,7 +9,7 @@
 #include "common/http/http.h"
 #include "common/log.h"
 #include "common/metrics.h"
-#include "common/supervisor.h"
+#include "common/service/service.h"
 #include "sequencer/feeder/feeder.h"
 #include "sequencer/source/source.h"
 
@@ -149,12 +148,6 @@ static void get_metrics(void *context, struct http_request *request)
     free(text);
 }
 
-static void get_healthz(void *context, struct http_request *request)
-{
-    (void)context;
-    http_reply(request, 200, "text/plain", "ok");
-}
-
 static void get_readyz(void *context, struct http_request *request)
 {
     const struct program *program = context;
@@ -167,8 +160,10 @@ static void get_readyz(void *context, struct http_request *request)
 }
 
 static const struct http_route routes[] = {
-    {"GET", "/status", get_status, 0},   {"GET", "/metrics", get_metrics, 0},
-    {"GET", "/healthz", get_healthz, 0}, {"GET", "/readyz", get_readyz, 0},
+    {"GET", "/status", get_status, 0},
+    {"GET", "/metrics", get_metrics, 0},
+    {"GET", "/healthz", service_healthz, 0},
+    {"GET", "/readyz", get_readyz, 0},
     {"GET", "/*", get_page, 0},
 };
 
@@ -225,57 +220,55 @@ static enum status open_feeder(struct program *program, struct error_line *error
     return status == OK ? feeder_open(&program->feeder, program->base, &options, error) : status;
 }
 
-static enum status open_program(struct program *program, struct error_line *error)
+static enum status open_program(void *context, struct event_base *base, struct error_line *error)
 {
+    struct program *program = context;
     const struct settings *settings = &program->settings;
     const struct http_server_options options = {
         .routes = routes,
         .routes_count = sizeof routes / sizeof routes[0],
         .context = program,
-        .base = program->base,
+        .base = base,
     };
-    struct address address = {.port = (uint16_t)settings->rpc_port};
+    struct address address;
 
-    if (strlen(settings->rpc_addr) >= sizeof address.host)
-        return error_line_set(error, ERR_CONFIG, "--rpc-addr: too long");
-    memcpy(address.host, settings->rpc_addr, strlen(settings->rpc_addr) + 1);
-    enum status status = waiting_check_descriptors(error);
+    program->base = base;
+    enum status status =
+        service_read_address(&address, "--rpc-addr", settings->rpc_addr, settings->rpc_port, error);
     if (status == OK) status = open_consensus(program, error);
     if (status == OK) status = open_feeder(program, error);
     if (status != OK) return status;
     return http_server_open(&program->server, &address, &options, error) == OK ? OK : ERR_IO;
 }
 
-static void run(struct program *program)
+static int run(void *context)
 {
-    log_info("feeder: pages on port %u", http_server_port(program->server));
-    supervisor_serve(program->base);
+    struct program *program = context;
+
+    service_serve(program->base, NULL, "feeder: pages on port %u",
+                  http_server_port(program->server));
     log_info("feeder: stopped");
+    return EXIT_SUCCESS;
+}
+
+static void close_program(void *context)
+{
+    struct program *program = context;
+
+    http_server_close(program->server);
+    feeder_close(program->feeder);
+    consensus_close(program->consensus);
+    client_access_clear(&program->access);
 }
 
 int main(int argc, char **argv)
 {
     static struct program program; /* large */
-    struct error_line error = {""};
+    const struct service service = {program_info.name, open_program, run, close_program};
     int code = config_start(&program.settings, NULL, &program_info, argc, argv);
 
     if (code != CONFIG_RUN) return code;
-    signal(SIGPIPE, SIG_IGN);
-    program.base = event_base_new();
-    CHECK(program.base != NULL);
-    const enum status status = open_program(&program, &error);
-    if (status == OK) {
-        run(&program);
-        code = EXIT_SUCCESS;
-    } else {
-        log_plain("dsn-feeder: %s", error.text);
-        code = status == ERR_CONFIG ? EXIT_USAGE : EXIT_FAILURE;
-    }
-    http_server_close(program.server);
-    feeder_close(program.feeder);
-    consensus_close(program.consensus);
-    client_access_clear(&program.access);
-    event_base_free(program.base);
+    code = service_run(&service, &program);
     config_free(&program.settings, &program_info);
     return code;
 }

@@ -1,0 +1,2 @@
+common_service = static_library('common_service', 'service.c',
+  include_directories: root, dependencies: [jansson, libevent])

@@ -1,0 +1,108 @@
+#include "common/service/service.h"
+
+#include <event2/event.h>
+#include <signal.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "common/log.h"
+#include "common/supervisor.h"
+
+int service_run(const struct service *service, void *context)
+{
+    struct event_base *base = event_base_new();
+    struct error_line error = {""};
+    int code;
+
+    CHECK(base != NULL);
+    (void)signal(SIGPIPE, SIG_IGN);
+    enum status status = waiting_check_descriptors(&error);
+    if (status == OK) status = service->open(context, base, &error);
+    if (status == OK) {
+        code = service->run(context);
+    } else {
+        log_plain("%s: %s", service->name, error.text);
+        code = status == ERR_CONFIG ? EXIT_USAGE : EXIT_FAILURE;
+    }
+    service->close(context);
+    event_base_free(base);
+    return code;
+}
+
+static void on_hangup(evutil_socket_t fd, short what, void *context)
+{
+    const struct service_reload *reload = context;
+
+    (void)fd;
+    (void)what;
+    if (server_access_reload(reload->access) && reload->on_reloaded != NULL)
+        reload->on_reloaded(reload->context);
+}
+
+void service_serve(struct event_base *base,
+                   const struct service_reload *reload,
+                   const char *ready_format,
+                   ...)
+{
+    struct service_reload own = {0};
+    struct event *hangup = evsignal_new(base, SIGHUP, on_hangup, &own);
+    char ready[LOG_LINE_BYTES_MAX];
+    va_list arguments;
+
+    CHECK(hangup != NULL);
+    if (reload != NULL && (!server_access_is_open(reload->access) || supervisor_is_there())) {
+        own = *reload;
+        event_add(hangup, NULL);
+    }
+    va_start(arguments, ready_format);
+    (void)vsnprintf(ready, sizeof ready, ready_format, arguments);
+    va_end(arguments);
+    supervisor_serve(base, ready);
+    event_free(hangup);
+}
+
+enum status service_read_address(struct address *ret,
+                                 const char *host_flag,
+                                 const char *host,
+                                 uint32_t port,
+                                 struct error_line *error)
+{
+    if (strlen(host) >= sizeof ret->host)
+        return error_line_set(error, ERR_CONFIG, "%s: too long", host_flag);
+    *ret = (struct address){.port = (uint16_t)port};
+    memcpy(ret->host, host, strlen(host) + 1);
+    return OK;
+}
+
+enum status service_open_access(struct server_access *access,
+                                const struct service_access_flags *flags,
+                                const char *listen,
+                                struct error_line *error)
+{
+    const struct access_files files = {flags->tls_certificate, flags->tls_key, flags->token_file,
+                                       NULL};
+    const struct rates rates = {flags->limit_address_tps, flags->limit_address_bytes};
+    const char *proxy = flags->trusted_proxy;
+    const enum status status = server_access_open(access, &files, &rates, error);
+
+    if (status != OK) return status;
+    if (proxy != NULL && proxy[0] != '\0' && !access_guard_trust_proxy(access->guard, proxy))
+        return error_line_set(
+            error, ERR_CONFIG,
+            "--trusted-proxy: %s: expected an IP address, such as 127.0.0.1 or ::1", proxy);
+    server_access_warn(access, listen);
+    return OK;
+}
+
+void service_healthz(void *context, struct http_request *request)
+{
+    (void)context;
+    http_reply(request, 200, "text/plain", "ok");
+}
+
+enum token_right service_right_of(const char *method, const char *path)
+{
+    if (strcmp(path, "/healthz") == 0 || strcmp(path, "/readyz") == 0) return TOKEN_OPEN;
+    return strcmp(method, "POST") == 0 ? TOKEN_SUBMIT : TOKEN_READ;
+}
