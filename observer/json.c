@@ -7,17 +7,6 @@ static json_t *number(uint64_t value)
     return json_integer((json_int_t)value);
 }
 
-json_t *json_hex(const void *data, size_t len)
-{
-    char *hex = malloc(2 * len + 1);
-
-    CHECK(hex != NULL);
-    hex_encode(hex, data, len);
-    json_t *json = json_string(hex);
-    free(hex);
-    return json;
-}
-
 json_t *json_digest(const struct digest *digest)
 {
     return json_hex(digest->bytes, sizeof digest->bytes);

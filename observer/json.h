@@ -3,9 +3,9 @@
 #define OBSERVER_JSON_H
 
 #include "common/http/http.h"
+#include "common/json_hex.h"
 #include "observer/observer.h"
 
-json_t *json_hex(const void *data, size_t len);
 json_t *json_digest(const struct digest *digest);
 
 /* {"index", "digest", "timestamp", "learnt", "leader": digest, "round", "batches", "transactions", "bytes", "delayed", "epoch",

@@ -9,6 +9,7 @@
 
 #include "common/config/config.h"
 #include "common/format/format.h"
+#include "common/json_hex.h"
 
 /* A hundred authorities take about 60 KB. */
 #define FILE_BYTES_MAX (1024u * 1024u)
@@ -331,10 +332,7 @@ enum status committee_file_load(struct committee_file *ret,
 
 static void set_hex(json_t *object, const char *field, const void *data, size_t len)
 {
-    char text[65];
-    CHECK(2 * len < sizeof text);
-    hex_encode(text, data, len);
-    json_object_set_new(object, field, json_string(text));
+    json_object_set_new(object, field, json_hex(data, len));
 }
 
 static void set_address(json_t *object, const char *field, const struct address *address)

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "common/format/format.h"
+#include "common/json_hex.h"
 #include "common/tezos/base58.h"
 
 bool rollup_read_hex(uint8_t *ret_data, size_t *ret_len, size_t capacity, const json_t *json)
@@ -121,10 +122,8 @@ json_t *rollup_block_digests(struct bytes value)
 
     for (uint32_t i = 0; i < count && !reader.failed; i++) {
         struct bytes digest = reader_view(&reader, sizeof(struct digest));
-        char hex[2 * sizeof(struct digest) + 1];
         if (reader.failed) break;
-        hex_encode(hex, digest.data, digest.len);
-        json_array_append_new(list, json_string(hex));
+        json_array_append_new(list, json_hex(digest.data, digest.len));
     }
     if (reader_done(&reader)) return list;
     json_decref(list);

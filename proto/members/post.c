@@ -1,5 +1,6 @@
 /* Submissions that came over HTTP, and their answers. */
 #include "common/http/http.h"
+#include "common/json_hex.h"
 #include "proto/members/members.h"
 
 void submission_fail(struct http_request *request, enum submitted result, const char *text)
@@ -25,26 +26,17 @@ void submission_reply_busy(void *request, const char *text, uint32_t retry_ms)
     http_fail_busy(request, text, retry_ms);
 }
 
-static json_t *hex(const uint8_t *data, size_t len)
-{
-    char text[2 * sizeof(struct signature) + 1];
-
-    CHECK(2 * len < sizeof text);
-    hex_encode(text, data, len);
-    return json_string(text);
-}
-
 /* As `dsn verify-receipt` reads it; null when nobody has signed one. */
 static json_t *receipt_json(const struct receipt *receipt)
 {
     if (receipt->level == 0) return json_null();
     return json_pack("{s:o, s:s, s:o, s:I, s:I, s:I, s:I, s:I, s:o}", "hash",
-                     hex(receipt->hash.bytes, sizeof receipt->hash), "level", "committed", "batch",
-                     hex(receipt->digest.bytes, sizeof receipt->digest), "offset",
+                     json_hex(receipt->hash.bytes, sizeof receipt->hash), "level", "committed",
+                     "batch", json_hex(receipt->digest.bytes, sizeof receipt->digest), "offset",
                      (json_int_t)receipt->offset, "index", (json_int_t)receipt->index, "position",
                      (json_int_t)receipt->position, "epoch", (json_int_t)receipt->epoch, "signer",
                      (json_int_t)receipt->signer, "signature",
-                     hex(receipt->signature.bytes, sizeof receipt->signature));
+                     json_hex(receipt->signature.bytes, sizeof receipt->signature));
 }
 
 static void on_submitted(void *context,
@@ -61,8 +53,9 @@ static void on_submitted(void *context,
     }
     crypto_hash_one(&hash, request->body.data, request->body.len);
     http_reply_json(request, 200,
-                    json_pack("{s:o, s:I, s:o}", "hash", hex(hash.bytes, sizeof hash), "preblock",
-                              (json_int_t)receipt->index, "receipt", receipt_json(receipt)));
+                    json_pack("{s:o, s:I, s:o}", "hash", json_hex(hash.bytes, sizeof hash),
+                              "preblock", (json_int_t)receipt->index, "receipt",
+                              receipt_json(receipt)));
 }
 
 bool submission_of_post(struct submission *ret, struct http_request *request)

@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include "common/format/format.h"
+#include "common/json_hex.h"
 #include "common/version.h"
 #include "rollup-kernel/node/rpc_state.h"
 
@@ -196,14 +197,6 @@ static void post_injection(void *context, struct http_request *request)
     json_decref(messages);
 }
 
-static json_t *content_json(const struct batched_message *message)
-{
-    char hex[2 * INBOX_MESSAGE_BYTES_MAX + 1];
-
-    hex_encode(hex, message->content.data, message->content.len);
-    return json_string(hex);
-}
-
 static void get_queue(void *context, struct http_request *request)
 {
     struct rpc *rpc = context;
@@ -216,7 +209,9 @@ static void get_queue(void *context, struct http_request *request)
         if (queue[i]->has_order) json_object_set_new(item, "order", json_integer(queue[i]->order));
         json_object_set_new(item, "id", rpc_hash(BASE58_MESSAGE, &queue[i]->id));
         json_object_set_new(item, "message",
-                            json_pack("{s:o, s:o}", "content", content_json(queue[i]), "counter",
+                            json_pack("{s:o, s:o}", "content",
+                                      json_hex(queue[i]->content.data, queue[i]->content.len),
+                                      "counter",
                                       json_sprintf("%llu", (unsigned long long)queue[i]->counter)));
         json_array_append_new(list, item);
     }
@@ -257,7 +252,9 @@ static void get_message(void *context, struct http_request *request)
     static const char *const names[] = {"pending_batch", "pending_injection", "injected",
                                         "included"};
     json_t *object = json_object();
-    if (message->content.len > 0) json_object_set_new(object, "content", content_json(message));
+    if (message->content.len > 0)
+        json_object_set_new(object, "content",
+                            json_hex(message->content.data, message->content.len));
     json_object_set_new(object, "status", json_string(names[message->state]));
     if (message->state >= BATCHED_INJECTED) {
         json_object_set_new(object, "layer1", layer1_json(rpc, message));

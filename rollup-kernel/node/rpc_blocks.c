@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "common/format/format.h"
+#include "common/json_hex.h"
 
 const struct rollup_block *rpc_block(struct rpc *rpc, struct http_request *request)
 {
@@ -124,17 +125,6 @@ static bool storage_request(const struct rollup_block **ret_block,
     return false;
 }
 
-static json_t *hex_json(struct bytes value)
-{
-    char *hex = malloc(2 * value.len + 1);
-
-    CHECK(hex != NULL);
-    hex_encode(hex, value.data, value.len);
-    json_t *json = json_stringn(hex, 2 * value.len);
-    free(hex);
-    return json;
-}
-
 void rpc_get_value(void *context, struct http_request *request)
 {
     const struct rollup_block *block;
@@ -142,7 +132,7 @@ void rpc_get_value(void *context, struct http_request *request)
 
     if (!storage_request(&block, &path, context, request)) return;
     bool found = durable_value(&value, block->state, path);
-    http_reply_json(request, 200, found ? hex_json(value) : json_null());
+    http_reply_json(request, 200, found ? json_hex(value.data, value.len) : json_null());
 }
 
 void rpc_get_length(void *context, struct http_request *request)
@@ -186,7 +176,7 @@ void rpc_get_values(void *context, struct http_request *request)
         if (!durable_value(&value, block->state, durable_path(child))) continue;
         json_t *item = json_object();
         json_object_set_new(item, "key", json_stringn((const char *)name.data, name.len));
-        json_object_set_new(item, "value", hex_json(value));
+        json_object_set_new(item, "value", json_hex(value.data, value.len));
         json_array_append_new(values, item);
     }
     http_reply_json(request, 200, values);

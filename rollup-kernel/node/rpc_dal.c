@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "common/json_hex.h"
 #include "rollup-kernel/node/rpc_state.h"
 
 /* The publisher that the path names; false, with the reply made, when there is none. */
@@ -206,18 +207,6 @@ void rpc_get_slot_status(void *context, struct http_request *request)
                         : json_string(names[state]));
 }
 
-/* Bytes as octez' JSON has them. */
-static json_t *hex_json(const uint8_t *data, size_t len)
-{
-    char *hex = malloc(2 * len + 1);
-
-    CHECK(hex != NULL);
-    hex_encode(hex, data, len);
-    json_t *json = json_string(hex);
-    free(hex);
-    return json;
-}
-
 /* The slot into `ret`; false, with the reply made, when there is none. */
 static bool read_slot(uint8_t *ret, struct rpc *rpc, struct http_request *request)
 {
@@ -236,7 +225,7 @@ void rpc_get_slot_content(void *context, struct http_request *request)
     static uint8_t slot[DAL_SLOT_BYTES];
 
     if (read_slot(slot, context, request))
-        http_reply_json(request, 200, hex_json(slot, sizeof slot));
+        http_reply_json(request, 200, json_hex(slot, sizeof slot));
 }
 
 void rpc_get_slot_pages(void *context, struct http_request *request)
@@ -246,6 +235,6 @@ void rpc_get_slot_pages(void *context, struct http_request *request)
     if (!read_slot(slot, context, request)) return;
     json_t *pages = json_array();
     for (size_t at = 0; at < sizeof slot; at += DAL_PAGE_BYTES)
-        json_array_append_new(pages, hex_json(slot + at, DAL_PAGE_BYTES));
+        json_array_append_new(pages, json_hex(slot + at, DAL_PAGE_BYTES));
     http_reply_json(request, 200, pages);
 }

@@ -6,6 +6,7 @@
 
 #include "common/format/format.h"
 #include "common/http/http.h"
+#include "common/json_hex.h"
 #include "common/metrics.h"
 #include "common/service/service.h"
 #include "common/tezos/tezos.h"
@@ -167,15 +168,6 @@ static uint8_t *value_bytes(size_t *ret_len,
     return NULL;
 }
 
-static void add_hex(json_t *list, const uint8_t *data, size_t len)
-{
-    char hex[2 * 32 + 1];
-
-    CHECK(len <= 32);
-    hex_encode(hex, data, len);
-    json_array_append_new(list, json_stringn(hex, 2 * len));
-}
-
 static void on_block(void *context, const json_t *json, const char *failure)
 {
     struct http_request *request = context;
@@ -209,7 +201,8 @@ static void on_authorities(void *context, const json_t *json, const char *failur
     }
     json_t *list = json_array();
     for (uint32_t i = 0; i < committee.count; i++)
-        add_hex(list, committee.members[i].key.bytes, sizeof committee.members[i].key.bytes);
+        json_array_append_new(
+            list, json_hex(committee.members[i].key.bytes, sizeof committee.members[i].key.bytes));
     http_reply_json(request, 200, list);
 }
 

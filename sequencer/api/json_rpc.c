@@ -6,6 +6,7 @@
 
 #include "common/format/format.h"
 #include "common/http/http.h"
+#include "common/json_hex.h"
 #include "rollup-kernel/host/host.h"
 
 /* Reads under way at once; each holds a stream of pre-blocks. */
@@ -203,11 +204,7 @@ static void add_transactions(json_t *list, struct read *read, const uint8_t *bat
     struct bytes transaction;
 
     while (batch_next(&transaction, &reader)) {
-        char *hex = malloc(2 * transaction.len + 1);
-        CHECK(hex != NULL);
-        hex_encode(hex, transaction.data, transaction.len);
-        json_array_append_new(list, json_stringn(hex, 2 * transaction.len));
-        free(hex);
+        json_array_append_new(list, json_hex(transaction.data, transaction.len));
         read->bytes += transaction.len;
     }
 }

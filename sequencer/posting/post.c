@@ -6,6 +6,7 @@
 #include <stdlib.h>
 
 #include "common/clock.h"
+#include "common/json_hex.h"
 #include "common/log.h"
 
 /* What arrives after this level's time to post goes at once, but together with what comes within so long. */
@@ -111,7 +112,6 @@ static void on_injected(void *context, const json_t *json, const char *failure)
 static void inject(struct post *post)
 {
     uint8_t message[INBOX_MESSAGE_BYTES_MAX];
-    char hex[2 * INBOX_MESSAGE_BYTES_MAX + 1];
 
     if (rollup_view_is_behind(post->rollup)) return;
     da_poster_plan(post->poster, &post->plan);
@@ -119,8 +119,7 @@ static void inject(struct post *post)
     json_t *list = json_array();
     for (uint32_t i = 0; i < post->plan.count; i++) {
         size_t len = da_poster_write(post->poster, message, &post->plan.messages[i]);
-        hex_encode(hex, message, len);
-        json_array_append_new(list, json_stringn(hex, 2 * len));
+        json_array_append_new(list, json_hex(message, len));
     }
     post->posting = true;
     rollup_inject(post->rollup->client, on_injected, post, list, post->plan.drop_duplicate);

@@ -3,6 +3,7 @@
 #include <stdio.h>
 
 #include "common/access/access.h"
+#include "common/json_hex.h"
 #include "consensus/tools/rollup/ask.h"
 #include "consensus/tools/rollup/proposal.h"
 
@@ -112,10 +113,7 @@ struct messages {
 
 static void add_message(struct messages *messages, const struct writer *writer)
 {
-    char hex[2 * INBOX_MESSAGE_BYTES_MAX + 1];
-
-    hex_encode(hex, writer->data, writer->len);
-    json_array_insert_new(messages->list, 0, json_string(hex));
+    json_array_insert_new(messages->list, 0, json_hex(writer->data, writer->len));
 }
 
 static void add_page(void *context,
