@@ -3,13 +3,14 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <jansson.h>
-#include <libgen.h>
 #include <limits.h>
 #include <sodium/utils.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/stat.h>
 #include <unistd.h>
+
+#include "common/file.h"
 
 /* ---- reading --------------------------------------------------------------------------------- */
 
@@ -40,21 +41,6 @@ static enum status judge(struct error_line *error,
     return OK;
 }
 
-/* Fills `file->text`, which has `capacity` bytes; what is longer was written to meanwhile and is
- * cut. False with errno. */
-static bool fill(struct text_file *file, int fd, size_t capacity)
-{
-    while (file->len < capacity) {
-        ssize_t part = read(fd, file->text + file->len, capacity - file->len);
-        if (part < 0 && errno == EINTR) continue;
-        if (part < 0) return false;
-        if (part == 0) break;
-        file->len += (size_t)part;
-    }
-    file->text[file->len] = '\0';
-    return true;
-}
-
 enum status text_file_read(struct text_file *ret_file,
                            const char *path,
                            size_t bytes_max,
@@ -73,7 +59,9 @@ enum status text_file_read(struct text_file *ret_file,
     if (status == OK) {
         file.text = malloc(bytes_max + 1);
         CHECK(file.text != NULL);
-        if (!fill(&file, fd, bytes_max))
+        if (file_read_fd(file.text, &file.len, bytes_max, fd))
+            file.text[file.len] = '\0';
+        else
             status = error_line_set(error, ERR_IO, "%s: %s", path, strerror(errno));
     }
     close(fd);
@@ -313,32 +301,13 @@ bool text_is_name(struct bytes word, size_t bytes_max)
     return true;
 }
 
-/* Of the directory that `path` is in; cuts `path` short. */
-static bool sync_parent(char *path)
-{
-    const int fd = open(dirname(path), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    const bool synced = fd >= 0 && fsync(fd) == 0;
-
-    if (fd >= 0) (void)close(fd);
-    return synced;
-}
-
 enum status file_replace(const char *path, struct bytes content, struct error_line *error)
 {
-    char temporary[PATH_MAX];
+    const enum status status = file_write_atomic(path, &content, 1, FILE_DURABLE);
 
-    if (snprintf(temporary, sizeof temporary, "%s.new", path) >= (int)sizeof temporary)
+    if (status == OK) return OK;
+    if (status == ERR_TOO_LARGE)
         return error_line_set(error, ERR_IO, "%s: the path is too long", path);
-    const int fd = open(temporary, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0644);
-    if (fd < 0) return error_line_set(error, ERR_IO, "%s: %s", temporary, strerror(errno));
-
-    errno = ENOSPC; /* what a short write means */
-    const bool written =
-        write(fd, content.data, content.len) == (ssize_t)content.len && fsync(fd) == 0;
-    (void)close(fd);
-    const bool moved = written && rename(temporary, path) == 0;
-    if (moved && sync_parent(temporary)) return OK;
-    (void)error_line_set(error, ERR_IO, "%s: %s", path, strerror(errno));
-    if (!moved) (void)unlink(temporary);
-    return ERR_IO;
+    return error_line_set(error, ERR_IO, "%s%s: %s", path, status == ERR_NOT_FOUND ? ".new" : "",
+                          strerror(errno));
 }

@@ -7,6 +7,7 @@
 #include <string.h>
 #include <sys/stat.h>
 
+#include "common/file.h"
 #include "common/membership/membership.h"
 
 /* What is read of an existing file. Motions and proposals fit whole. */
@@ -82,12 +83,10 @@ enum status output_check(const char *flag,
     struct stat found;
 
     if (stat(path, &found) != 0 || !S_ISREG(found.st_mode) || found.st_size == 0) return OK;
-    FILE *file = fopen(path, "rbe");
-    if (file == NULL)
+    size_t len;
+    if (!file_read(head, &len, sizeof head, path))
         return error_line_set(error, ERR_CONFIG, "%s: %s: exists and cannot be read: %s", flag,
                               path, strerror(errno));
-    const size_t len = fread(head, 1, sizeof head, file);
-    (void)fclose(file);
     if (kinds[kind].matches((struct bytes){head, len})) return OK;
     return error_line_set(error, ERR_CONFIG,
                           "%s: %s: exists and is not %s; choose another name or remove it", flag,

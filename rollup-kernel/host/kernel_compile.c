@@ -1,11 +1,11 @@
 #include "rollup-kernel/host/kernel_compile.h"
 
 #include <errno.h>
-#include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/stat.h>
-#include <unistd.h>
+
+#include "common/file.h"
 
 #define FORMAT         "DSNCODE1"
 #define FILE_BYTES_MAX (1L << 30)
@@ -28,17 +28,9 @@ static struct trailer make_trailer(struct bytes wasm, struct bytes code)
 /* Returns 0 or an errno. There is no fsync, because a torn file is compiled again. */
 static int write_file(const char *path, struct bytes code, const struct trailer *trailer)
 {
-    char part[PATH_MAX + 32];
+    const struct bytes parts[] = {code, {(const uint8_t *)trailer, sizeof *trailer}};
 
-    snprintf(part, sizeof part, "%s.%ld", path, (long)getpid());
-    FILE *file = fopen(part, "wb");
-    if (file == NULL) return errno;
-    const bool written =
-        fwrite(code.data, code.len, 1, file) == 1 && fwrite(trailer, sizeof *trailer, 1, file) == 1;
-    if (fclose(file) == 0 && written && rename(part, path) == 0) return 0;
-    const int failure = errno;
-    unlink(part);
-    return failure;
+    return file_write_atomic(path, parts, 2, FILE_CACHE) == OK ? 0 : errno;
 }
 
 enum status kernel_compile(const char *output, struct bytes wasm, char *ret_error, size_t error_len)

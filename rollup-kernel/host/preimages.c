@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "common/directory.h"
+#include "common/file.h"
 #include "common/format/format.h"
 #include "common/http/http.h"
 
@@ -112,29 +113,20 @@ static size_t read_page(const struct preimages *preimages,
 
     page_name(name, digest);
     snprintf(path, sizeof path, "%s/%s", preimages->directory, name);
-    FILE *file = fopen(path, "rb");
-    if (file == NULL) return 0;
-    size_t len = fread(ret_page, 1, PAGE_BYTES, file);
-    fclose(file);
+    size_t len;
+    if (!file_read(ret_page, &len, PAGE_BYTES, path)) return 0;
     return len > 0 && page_is(ret_page, len, digest) ? len : 0;
 }
 
 bool preimages_put(struct preimages *preimages, const uint8_t *page, size_t len)
 {
-    char path[4096], part[4096 + 16], name[NAME_BYTES + 1];
+    char path[4096], name[NAME_BYTES + 1];
     struct digest digest;
 
     crypto_hash_one(&digest, page, len);
     page_name(name, &digest);
     snprintf(path, sizeof path, "%s/%s", preimages->directory, name);
-    snprintf(part, sizeof part, "%s.%ld", path, (long)getpid());
-    FILE *file = fopen(part, "wb");
-    if (file == NULL) return false;
-    bool written = fwrite(page, 1, len, file) == len;
-    if (fclose(file) != 0) written = false;
-    if (written && rename(part, path) == 0) return true;
-    unlink(part);
-    return false;
+    return file_write_atomic(path, &(struct bytes){page, len}, 1, FILE_CACHE) == OK;
 }
 
 void preimages_remove(struct preimages *preimages, const struct digest *digest)

@@ -8,6 +8,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "common/file.h"
 #include "common/format/format.h"
 #include "rollup-kernel/host/host.h"
 
@@ -79,16 +80,11 @@ static bool write_file(const struct dal *dal,
                        const uint8_t *data,
                        size_t len)
 {
-    char path[4096], part[4096 + 8];
+    const struct bytes parts[] = {{(const uint8_t *)publication, sizeof *publication}, {data, len}};
+    char path[4096];
 
     file_path(path, dal, publication);
-    snprintf(part, sizeof part, "%s.part", path);
-    FILE *file = fopen(part, "wb");
-    if (file == NULL) return false;
-    bool good = fwrite(publication, sizeof *publication, 1, file) == 1;
-    good = good && fwrite(data, 1, len, file) == len;
-    good = fclose(file) == 0 && good;
-    return good && rename(part, path) == 0;
+    return file_write_atomic(path, parts, 2, FILE_CACHE) == OK;
 }
 
 /* Content from `at` on; the bytes read, -1 when the file is not there. */

@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "common/directory.h"
+#include "common/file.h"
 #include "rollup-kernel/node/rollup_record.h"
 
 /* Changes below this are never compacted: reading them back takes a fraction of a second. */
@@ -22,30 +23,9 @@ struct rollup_store {
     uint64_t bytes;
 };
 
-static bool write_all(int fd, const uint8_t *data, size_t len)
+static void log_path(char *ret, size_t len, const struct rollup_store *store)
 {
-    while (len > 0) {
-        ssize_t written = write(fd, data, len);
-        if (written < 0 && errno == EINTR) continue;
-        if (written <= 0) return false;
-        data += written;
-        len -= (size_t)written;
-    }
-    return true;
-}
-
-static void log_path(char *ret, size_t len, const struct rollup_store *store, const char *suffix)
-{
-    snprintf(ret, len, "%s/rollup.log%s", store->directory, suffix);
-}
-
-static bool sync_directory(const char *directory)
-{
-    int fd = open(directory, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    bool synced = fd >= 0 && fsync(fd) == 0;
-
-    if (fd >= 0) close(fd);
-    return synced;
+    snprintf(ret, len, "%s/rollup.log", store->directory);
 }
 
 enum status rollup_store_begin(struct rollup_store *store,
@@ -55,24 +35,20 @@ enum status rollup_store_begin(struct rollup_store *store,
                                struct error_line *error)
 {
     struct record_buffer buffer = {0};
-    char path[4096], part[4096];
+    char path[4096];
 
     record_add_base(&buffer, identity, blocks[0]);
     for (size_t i = 1; i < count; i++) {
         record_add_block(&buffer, blocks[i], blocks[i - 1]->state);
     }
 
-    log_path(path, sizeof path, store, "");
-    log_path(part, sizeof part, store, ".new");
-    int fd = open(part, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0644);
-    bool written = fd >= 0 && write_all(fd, buffer.data, buffer.len) && fsync(fd) == 0 &&
-                   rename(part, path) == 0 && sync_directory(store->directory);
+    log_path(path, sizeof path, store);
+    const bool written =
+        file_write_atomic(path, &(struct bytes){buffer.data, buffer.len}, 1, FILE_DURABLE) == OK;
+    const int fd = written ? open(path, O_WRONLY | O_APPEND | O_CLOEXEC) : -1;
+    const int reason = errno;
     free(buffer.data);
-    if (!written) {
-        int reason = errno;
-        if (fd >= 0) close(fd);
-        return error_line_set(error, ERR_IO, "%s: %s", path, strerror(reason));
-    }
+    if (fd < 0) return error_line_set(error, ERR_IO, "%s: %s", path, strerror(reason));
     if (store->fd >= 0) close(store->fd);
     store->fd = fd;
     store->begin_bytes = buffer.len;
@@ -88,7 +64,8 @@ enum status rollup_store_append(struct rollup_store *store,
     struct record_buffer buffer = {0};
 
     record_add_block(&buffer, block, before);
-    bool written = write_all(store->fd, buffer.data, buffer.len) && fdatasync(store->fd) == 0;
+    bool written = file_write_fd(store->fd, (struct bytes){buffer.data, buffer.len}) &&
+                   fdatasync(store->fd) == 0;
     int reason = errno;
     free(buffer.data);
     if (!written) {
@@ -114,14 +91,9 @@ static bool read_file(struct bytes *ret_file, int fd)
     if (fstat(fd, &stat) != 0) return false;
     uint8_t *data = malloc((size_t)stat.st_size + 1);
     CHECK(data != NULL);
-    while (len < (size_t)stat.st_size) {
-        ssize_t got = read(fd, data + len, (size_t)stat.st_size - len);
-        if (got < 0 && errno == EINTR) continue;
-        if (got <= 0) break;
-        len += (size_t)got;
-    }
+    const bool is_read = file_read_fd(data, &len, (size_t)stat.st_size, fd);
     *ret_file = (struct bytes){data, len};
-    if (len == (size_t)stat.st_size) return true;
+    if (is_read && len == (size_t)stat.st_size) return true;
     free(data);
     return false;
 }
@@ -153,7 +125,7 @@ static enum status open_log(struct rollup_store *store,
     struct bytes file;
     size_t good = 0;
 
-    log_path(path, sizeof path, store, "");
+    log_path(path, sizeof path, store);
     store->fd = open(path, O_RDWR | O_CLOEXEC);
     *ret_found = store->fd >= 0;
     if (store->fd < 0) {

@@ -2,7 +2,7 @@
 #
 #   folder: [tests, what they link, seconds that one may take]
 unit_tests = {
-  'common': [['buffer', 'congestion', 'latency', 'lineage', 'log', 'mailbox', 'pressure', 'rope', 'stats', 'supervisor'], [common_dep, verify_world_dep], 30],
+  'common': [['buffer', 'congestion', 'file', 'latency', 'lineage', 'log', 'mailbox', 'pressure', 'rope', 'stats', 'supervisor'], [common_dep, verify_world_dep], 30],
   'common/format': [['batch', 'bytes', 'codec', 'committee', 'envelope', 'page'], common_dep, 30],
   'common/crypto': [['crypto', 'hash_pages'], common_dep, 30],
   'common/config': [['address', 'config', 'key_file', 'value'], common_dep, 30],

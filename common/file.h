@@ -1,0 +1,28 @@
+/* Reading a whole file, and replacing one atomically. Failures set errno, and the caller words the message. */
+#ifndef COMMON_FILE_H
+#define COMMON_FILE_H
+
+#include "common/format/format.h"
+
+/* Reads to the end, or until `capacity` bytes are read. Pipes work too. */
+bool file_read(void *ret, size_t *ret_len, size_t capacity, const char *path);
+bool file_read_fd(void *ret, size_t *ret_len, size_t capacity, int fd);
+
+/* Writes all of it, also after a short write. */
+bool file_write_fd(int fd, struct bytes content);
+
+enum file_kind {
+    /* One writer. Goes through PATH.new, with mode 0644, and fsyncs the file and its directory. */
+    FILE_DURABLE,
+    /* Several processes may write it. Goes through PATH.PID, with mode 0666. No fsync: a power loss may tear it. */
+    FILE_CACHE,
+};
+
+/* Replaces the file by the concatenated parts. Readers see the old content or the new. ERR_TOO_LARGE: the path is too
+ * long. ERR_NOT_FOUND: the temporary file cannot be created. ERR_IO: a later step failed. */
+enum status file_write_atomic(const char *path,
+                              const struct bytes *parts,
+                              size_t count,
+                              enum file_kind kind);
+
+#endif
