@@ -328,8 +328,9 @@ static void get_readyz(void *context, struct http_request *request)
 }
 
 /* Every figure once: its metric is dsn_sequencer_NAME, its field in /status is NAME. */
-#define FIGURES_MAX    64u
-#define ROLLUP_FIGURES 14u
+#define FIGURES_MAX      64u
+#define ROLLUP_FIGURES   14u
+#define PROGRESS_FIGURES 15u
 
 /* Backpressure, commitments and announced changes. */
 static size_t collect_rollup_figures(struct metric *ret, const struct sequencer_status *status)
@@ -369,11 +370,9 @@ static size_t collect_rollup_figures(struct metric *ret, const struct sequencer_
     return ROLLUP_FIGURES;
 }
 
-static size_t collect_figures(struct metric *ret,
-                              const struct sequencer_status *status,
-                              const struct access_refusals *refusals)
+static size_t collect_progress_figures(struct metric *ret, const struct sequencer_status *status)
 {
-    const struct metric figures[] = {
+    const struct metric figures[PROGRESS_FIGURES] = {
         {"level", "gauge", status->level, "L1 level of the last head."},
         {"level_seconds", "gauge", status->level_seconds, "Measured time between levels."},
         {"accepted_index", "gauge", (double)status->accepted,
@@ -398,31 +397,42 @@ static size_t collect_figures(struct metric *ret,
          "What the batching keys carry."},
         {"consensus_bytes_per_second", "gauge", status->consensus_bytes_per_second,
          "What consensus makes."},
-        {"window_bytes", "gauge", (double)status->posting.poster.window_bytes, "Pages held."},
-        {"outstanding_bytes", "gauge", (double)status->posting.poster.outstanding_bytes,
+    };
+
+    memcpy(ret, figures, sizeof figures);
+    return PROGRESS_FIGURES;
+}
+
+static size_t collect_figures(struct metric *ret,
+                              const struct sequencer_status *status,
+                              const struct access_refusals *refusals)
+{
+    const struct posting_figures *posting = &status->posting;
+    const struct metric figures[] = {
+        {"window_bytes", "gauge", (double)posting->poster.window_bytes, "Pages held."},
+        {"outstanding_bytes", "gauge", (double)posting->poster.outstanding_bytes,
          "Posted and not shown yet."},
-        {"messages_posted_total", "counter", (double)status->posting.poster.messages_posted,
+        {"messages_posted_total", "counter", (double)posting->poster.messages_posted,
          "Inbox messages posted."},
-        {"messages_posted_again_total", "counter", (double)status->posting.poster.messages_again,
+        {"messages_posted_again_total", "counter", (double)posting->poster.messages_again,
          "Of them repeats."},
-        {"posts_failed_total", "counter", (double)status->posting.posts_failed,
+        {"posts_failed_total", "counter", (double)posting->posts_failed,
          "Requests to the batcher that failed."},
-        {"fees_tez_total", "counter", status->posting.fees_tez,
+        {"fees_tez_total", "counter", posting->fees_tez,
          "What L1 takes for messages and slots, about, in tez."},
         {"balance_tez", "gauge", status->balance_tez,
          "What the account for fees that has the least has left; -1: not known."},
         {"payload_mode", "gauge", status->mode,
          "How payload reaches the rollup: 0 inbox, 1 reveal, 2 slots."},
-        {"fed_index", "gauge", (double)status->posting.fed,
+        {"fed_index", "gauge", (double)posting->fed,
          "Newest pre-block whose pages can be revealed, in mode reveal."},
-        {"slots_posted_total", "counter", (double)status->posting.slots.posted,
+        {"slots_posted_total", "counter", (double)posting->slots.posted,
          "Slots given to the rollup node."},
-        {"slots_posted_again_total", "counter", (double)status->posting.slots.again,
-         "Of them repeats."},
-        {"slots_under_way", "gauge", status->posting.slots.on_their_way,
+        {"slots_posted_again_total", "counter", (double)posting->slots.again, "Of them repeats."},
+        {"slots_under_way", "gauge", posting->slots.on_their_way,
          "Slots that the rollup was not told of yet."},
-        {"slots_waiting", "gauge", status->posting.slots.named, "Slots that the kernel will read."},
-        {"slots_levels", "gauge", status->posting.slots.delay,
+        {"slots_waiting", "gauge", posting->slots.named, "Slots that the kernel will read."},
+        {"slots_levels", "gauge", posting->slots.delay,
          "Levels until the rollup was told of a slot, the last time."},
         {"divergences_total", "counter", (double)status->ahead.divergences,
          "Times that optimistic state was not what the rollup computed."},
@@ -440,9 +450,13 @@ static size_t collect_figures(struct metric *ret,
         {"ready", "gauge", status->unready == NULL, "1 when /readyz says 200."},
     };
 
-    _Static_assert(sizeof figures / sizeof figures[0] + ROLLUP_FIGURES <= FIGURES_MAX, "all fit");
-    memcpy(ret + collect_rollup_figures(ret, status), figures, sizeof figures);
-    return ROLLUP_FIGURES + sizeof figures / sizeof figures[0];
+    _Static_assert(sizeof figures / sizeof figures[0] + ROLLUP_FIGURES + PROGRESS_FIGURES <=
+                       FIGURES_MAX,
+                   "all fit");
+    size_t count = collect_rollup_figures(ret, status);
+    count += collect_progress_figures(ret + count, status);
+    memcpy(ret + count, figures, sizeof figures);
+    return count + sizeof figures / sizeof figures[0];
 }
 
 static void write_ways(FILE *stream, const struct sequencer_way *ways)
