@@ -44,7 +44,7 @@ DEMO_TARGETS := consensus/node/dsn-node consensus/tools/dsn consensus/tools/dsn-
 	rollup-kernel/dsn-rollup rollup-kernel/kernel.wasm sequencer/dsn-sequencer \
 	$(if $(filter reveal,$(MODE)),sequencer/dsn-feeder)
 
-demo: ## the main job end to end: one transaction from client to kernel (KEEP=1 leaves it running)
+demo: ## follow one transaction from a client into the rollup (KEEP=1 leaves it running)
 	@./scripts/setup.sh build
 	@TARGETS="$(DEMO_TARGETS)" ./scripts/build.sh $(BUILD) -Dtests=false
 	@./scripts/demo.sh
@@ -81,19 +81,19 @@ run-rollup: programs ## a local rollup node with the packed kernel of the local 
 run-feeder: programs ## pages for the local rollup node, with MODE=reveal
 	@./scripts/cluster.sh feeder $(ARGS)
 
-run-observer: programs ## the page of the local network: http://127.0.0.1:64000
+run-observer: programs ## an observer for the local network, at http://127.0.0.1:64000
 	@./scripts/cluster.sh observer $(ARGS)
 
 run-sequencer: programs ## a sequencer between the local cluster and the local rollup node
 	@./scripts/cluster.sh sequencer $(ARGS)
 
-run-operator: ## the operator container on today's octez images (docker/operator)
+run-operator: ## the container that originates and runs a rollup on Tezos (ARGS=COMMAND)
 	@./docker/run-operator.sh $(ARGS)
 
 bench: build ## load the local cluster, print SUMMARY, write build/bench/summary.json
 	@./scripts/bench/ordering.py $(ARGS)
 
-bench-sweep: build ## more and more load: build/bench/sweep.csv, and latency against throughput as a plot; writes docs/performance.md
+bench-sweep: build ## latency against throughput, in build/bench/sweep.csv; updates docs/performance.md
 	@./scripts/bench/ordering.py --duration 20 --sweep 500,2000,5000,10000,20000,40000 $(ARGS)
 	@./scripts/bench/performance.py
 
@@ -112,13 +112,13 @@ rollup-faults: build ## ROUNDS=10 of sequencers under a rollup node that misbeha
 fuzz: setup ## coverage-guided fuzzing of every decoder (SECONDS_EACH=60, DRIVERS="header vote" only these); running totals
 	@FUZZ_DRIVERS="$(DRIVERS)" ./scripts/fuzz.sh guided $(or $(SECONDS_EACH),60)
 
-fuzz-seeded: build ## seeded changes of every decoder's corpus, in bulk (SECONDS_EACH=60); totals of both kinds
+fuzz-seeded: build ## random mutations of every decoder's corpus, without coverage (SECONDS_EACH=60)
 	@FUZZ_DRIVERS="$(DRIVERS)" ./scripts/fuzz.sh seeded $(or $(SECONDS_EACH),60)
 
 test-arm64: ## cross-build the programs for arm64, and run the unit tests under qemu-user (Debian; ARGS="api": only this)
 	@./scripts/check/arm64.sh $(ARGS)
 
-tsan: setup ## the tests whose threads meet, and a cluster under load, under the thread sanitizer
+tsan: setup ## the multi-threaded tests, and a cluster under load, under the thread sanitizer
 	@./scripts/check/tsan.sh
 
 bench-observer: build ## how fast an observer follows, serves history, and serves a thousand readers (ARGS)
@@ -133,7 +133,7 @@ power-loss: build ## seven nodes on disks that forget what was not synced, kille
 under-fire: build ## seven nodes in network namespaces: 200 kills, partitions, bad disks, hostile clients (ARGS; root)
 	@./tests/cluster/chaos/netns.py --build $(BUILD) $(ARGS)
 
-epochs: build ## at 5,000 tx/s 7 -> 8 -> 6 members, then all keys, then all machines (ARGS="--down 2")
+epochs: build ## change the members, then all keys, then all machines, at 5,000 tx/s (ARGS="--down 2")
 	@./tests/cluster/epochs/epochs.py --build $(BUILD) --whole $(ARGS)
 
 operations: build ## 200 random operations from the manual, under load and with a rollup (ARGS="--seed 7")
@@ -152,7 +152,7 @@ fire-drill: build ## every alert is caused with real processes, under a real Pro
 mutations: build ## every bug of tests/sim/mutations.ini must be detected; prints the seeds needed
 	@python3 tests/sim/mutations.py --programs $(BUILD)/tests/sim $(ARGS)
 
-soak: build ## SEEDS=10000 more seeds of the simulator, committees of 4 to 13; a failure is made smaller; running totals
+soak: build ## SEEDS=10000 more seeds of the simulator, committees of 4 to 13; minimizes a failure
 	@python3 tests/sim/soak.py --seeds $(or $(SEEDS),10000) $(ARGS)
 
 .PHONY: install
@@ -168,7 +168,7 @@ deb: ## Debian packages of programs, SDK and library, in build/release/deb
 	@TARGETS=installable ./scripts/build.sh $(BUILD) -Dtests=false
 	@./scripts/deb.sh $(BUILD)
 
-lint: build ## format, floors, banned calls, lengths; ruff, mypy, eslint, tsc, clippy, clang-tidy
+lint: build ## formatting, module rules, banned calls, lengths; ruff, mypy, eslint, tsc, clippy, clang-tidy
 	@./scripts/setup.sh lint
 	@./scripts/lint.sh
 
