@@ -247,7 +247,7 @@ static struct batcher *attach_batcher(uint32_t keys)
 static void add_slots(uint32_t publisher, uint8_t first_index, uint32_t count)
 {
     static const uint8_t content[DAL_SLOT_BYTES];
-    uint8_t indexes[DAL_SLOTS];
+    uint8_t indexes[DAL_SLOTS] = {0};
 
     for (uint32_t i = 0; i < count; i++)
         indexes[i] = (uint8_t)(first_index + i);

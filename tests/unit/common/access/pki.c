@@ -3,6 +3,7 @@
 #include <openssl/pem.h>
 #include <openssl/x509v3.h>
 #include <stdlib.h>
+#include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -60,10 +61,11 @@ int pki_folder_open(struct pki_folder *folder)
 {
     *folder = (struct pki_folder){.path = "/tmp/dsn-pki-XXXXXX"};
     if (mkdtemp(folder->path) == NULL) return -1;
+    char path[sizeof folder->path]; /* gcc -O1 suspects an overlap within `folder` */
+    memcpy(path, folder->path, sizeof path);
     for (int i = 0; i < PKI_FILES; i++) {
-        snprintf(folder->certificate[i], sizeof folder->certificate[i], "%s/%d.pem", folder->path,
-                 i);
-        snprintf(folder->key[i], sizeof folder->key[i], "%s/%d.key", folder->path, i);
+        snprintf(folder->certificate[i], sizeof folder->certificate[i], "%s/%d.pem", path, i);
+        snprintf(folder->key[i], sizeof folder->key[i], "%s/%d.key", path, i);
         pki_make(folder->certificate[i], folder->key[i], i < 2 ? "IP:127.0.0.1" : "IP:127.0.0.2");
     }
     return 0;

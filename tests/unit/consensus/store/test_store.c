@@ -105,7 +105,7 @@ static void every_table_keeps_its_own_rows_across_restarts(void **state)
     (void)state;
     struct world *world = world_open();
     struct store *store = open_mode(world, STORE_INIT);
-    char value[16];
+    char value[24];
 
     assert_false(store_is_rejoined(store));
     for (int table = 0; table < CORE_TABLES; table++) {
