@@ -37,6 +37,17 @@ class Deadline {
   }
 }
 
+/** fetch, which also ends at its signal in Node.js 18. That version loses the signal when it collects garbage. */
+function fetchUntilAbort(url, options) {
+  const { signal } = options;
+  return new Promise((resolve, reject) => {
+    signal.addEventListener("abort", () => reject(signal.reason));
+    fetch(url, options)
+      .then((response) => (signal.aborted ? response.body?.cancel() : resolve(response)))
+      .catch(reject);
+  });
+}
+
 /** The body, in pieces that end anywhere. The signal, and whoever has enough of it, close the connection here: Node forgets an
  * answer's signal when it collects garbage, and then a stream would outlast its deadline and keep the process alive. */
 async function* readText(response, signal) {
@@ -98,7 +109,8 @@ export class Server {
   async open(path, deadline, body) {
     const { signal } = deadline.controller;
     const method = body === undefined ? "GET" : "POST";
-    const response = await fetch(this.url + path, { method, body, headers: this.headers, signal, redirect: "error" });
+    const options = { method, body, headers: this.headers, signal, redirect: "error" };
+    const response = await fetchUntilAbort(this.url + path, options);
     const pieces = readText(response, signal);
     if (response.status !== 200) throw await readRefusal(response, pieces, this.url + path);
     return pieces;
