@@ -71,13 +71,11 @@ until_true dsn submit --text signed
 if setpriv --reuid dsn --regid dsn --clear-groups test -r /etc/dsn/signer/key; then exit 1; fi
 step "the node goes on with a signer, whose key it cannot read"
 
-if command -v haproxy >/dev/null; then
-    printf '%s=127.0.0.1:%s\n' EXPORT 65011 EXPORT_NODE 64011 TRANSACTIONS 65012 TRANSACTIONS_NODE 64012 >/etc/dsn/one.proxy
-    services+=(dsn-proxy@one)
-    systemctl start dsn-proxy@one || { journalctl --no-pager --lines 30; exit 1; }
-    until_true dsn submit --endpoint 127.0.0.1:65012 --text proxied
-    step "the proxy passes a transaction on"
-fi
+printf '%s=127.0.0.1:%s\n' EXPORT 65011 EXPORT_NODE 64011 TRANSACTIONS 65012 TRANSACTIONS_NODE 64012 >/etc/dsn/one.proxy
+services+=(dsn-proxy@one)
+systemctl start dsn-proxy@one || { journalctl --no-pager --lines 30; exit 1; }
+until_true dsn submit --endpoint 127.0.0.1:65012 --text proxied
+step "the proxy passes a transaction on"
 for service in dsn-node@one dsn-observer@show; do
     [ "$(systemctl show --property MemoryMax --value "$service")" != infinity ]
     systemctl status "$service" | grep -q 'haproxy -db'
