@@ -48,6 +48,7 @@ def test(args, directory, clusters):
         roll((1, 2, 3), new)
         step("over, back, and three over again")
 
+    clients[1].reach(1)  # a node that has ordered nothing may still change its rule
     cluster.terminate(1)
     said = cluster.run(*cluster.node_arguments(1, "--commit-rule", "shoal"), code=2).stderr
     check("has run under all-anchors, not shoal" in said, said)
