@@ -418,6 +418,32 @@ static void save_handovers(void)
     corpus_save("handover", "knock", bytes, KNOCK_HEAD_BYTES);
 }
 
+static void save_legacy(void)
+{
+    const struct header header = make_header(1, 2);
+    const struct quorum quorum = make_quorum(3);
+    const struct preblock preblock = {.index = 1, .batches = 1};
+    /* A leader of 42 bytes, a list of one vertex of 46, and a list of one batch of 44. */
+    const uint8_t lists[42 + 47 + 45] = {[42] = 1, [42 + 47] = 1};
+    const uint8_t checkpoint[1 + 8 + 8 + 8 + 32] = {1};
+    struct writer writer = writer_make(memory, sizeof memory);
+
+    writer_u8(&writer, 1);
+    header_encode(&writer, &header);
+    quorum_encode(&writer, &quorum);
+    corpus_save_writer("legacy", "certificate", &writer);
+    writer = writer_make(memory, sizeof memory);
+    preblock_encode(&writer, &preblock);
+    writer_copy(&writer, lists, sizeof lists);
+    corpus_save_writer("legacy", "record", &writer);
+    writer = writer_make(memory, sizeof memory);
+    writer_copy(&writer, checkpoint, sizeof checkpoint);
+    preblock_encode(&writer, &preblock);
+    corpus_save_writer("legacy", "checkpoint", &writer);
+    corpus_save("legacy", "batch", "\x0a\x01x\x0a\x02yz", 7);
+    corpus_save("legacy", "later_batch", "\x0a\x01x" BATCH_ID, 3 + BATCH_ID_BYTES);
+}
+
 int main(int argc, char **argv)
 {
     if (argc != 2) {
@@ -438,6 +464,7 @@ int main(int argc, char **argv)
     save_access_files();
     save_messages();
     save_handovers();
+    save_legacy();
     make_corpus_node();
     make_corpus_hosts();
     return 0;

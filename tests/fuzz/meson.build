@@ -28,6 +28,7 @@ fuzz_drivers = {
   'inbox': [kernel_native_rig_dep, common_dep],
   'kernel_config': rollup_host_dep,
   'key_file': common_dep,
+  'legacy': common_dep,
   'mesh_frame': consensus_mesh_dep,
   'mesh_hello': consensus_mesh_dep,
   'mock_record': sequencer_dep,
