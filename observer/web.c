@@ -188,7 +188,7 @@ static void get_metrics(void *context, struct http_request *request)
         {"readers", "gauge", (double)relay.exports, "Streams of exporter.Exporter."},
         {"exported_total", "counter", (double)relay.exported, "Pre-blocks sent to them."},
         {"readers_cut_total", "counter", (double)relay.exports_cut,
-         "Readers cut because they stalled."},
+         "Stalled export streams closed."},
         {"listeners", "gauge", events_listeners(web->events), "Streams of events."},
     };
     metrics_write(out, "dsn_observer_", figures, sizeof figures / sizeof figures[0]);
@@ -202,7 +202,7 @@ static void get_metrics(void *context, struct http_request *request)
 
 static const struct openapi_route routes[] = {
     {{"GET", "/v1/status", get_status, 0},
-     "The network, the archive, the rollup, two minutes of figures",
+     "The network, the archive, the rollup, and two minutes of metrics",
      "",
      "Status"},
     {{"GET", "/v1/preblocks", web_get_preblocks, 0},
@@ -222,7 +222,7 @@ static const struct openapi_route routes[] = {
      "hash after position",
      "Transaction"},
     {{"GET", "/v1/transactions/*/proof", web_get_proof, 0},
-     "What leads from the transaction to a quorum's signatures",
+     "An inclusion proof: it links the transaction to a quorum's signatures",
      "hash after",
      "Proof"},
     {{"GET", "/v1/transactions/*/events", web_get_transaction_events, 0},
@@ -234,7 +234,7 @@ static const struct openapi_route routes[] = {
      "",
      "Submitted"},
     {{"GET", "/v1/events", get_events, 0},
-     "`state`, then each pre-block as `preblock`, and each second its figures as `second`",
+     "`state`, then each pre-block as `preblock`, and each second's metrics as `second`",
      "after dag",
      NULL},
     {{"GET", "/openapi.json", get_openapi, 0}, NULL, NULL, NULL},

@@ -171,7 +171,7 @@ void exports_repaired(struct exports *exports, const struct digest *digest, bool
 
         if (!want->lacks_batch || !digest_equal(&want->lacking, digest)) continue;
         want->lacks_batch = false;
-        if (!back) give_up(exports, want, "a batch of it is rotten here and gone elsewhere");
+        if (!back) give_up(exports, want, "one of its batches is corrupt here, and no peer has it");
     }
     begin_reads(exports);
 }

@@ -190,13 +190,13 @@ static void leave(struct node *node)
         log_warn("node: no member of epoch %" PRIu64
                  " has our keys; serving pre-blocks up to %" PRIu64 " until %s",
                  epochs_newest_number(&node->epochs), node->epochs.newest->end->last.index,
-                 may_end             ? "the rollups have them for good"
+                 may_end             ? "the rollups have finalized them"
                  : is_expected(node) ? "the new keys of this member are beside the old ones"
                                      : "it is stopped, as no --retain-for names a rollup");
     } else if (may_end && hold_last_free(node->hold) >= node->epochs.newest->end->last.index &&
                clock_now_us() - node->epochs.left_us >= LEAVING_US_MIN) {
         runtime_stop(&node->runtime, OK,
-                     "it is no member any more, and the rollups have its last pre-block for good");
+                     "it is no member any more, and the rollups have finalized its last pre-block");
     }
 }
 

@@ -50,7 +50,7 @@ static void repair_give_up(void *context, const struct digest *digest)
 {
     struct worker *worker = context;
 
-    log_warn("worker: no peer has a batch that is rotten here");
+    log_warn("worker: a stored batch is corrupt, and no peer has a copy");
     worker->options.on_repaired(worker->options.context, digest, false);
 }
 

@@ -163,8 +163,7 @@ static void on_log(void *context, const struct durable *news, enum status status
         return;
     }
     if (optimistic_add_log(ahead->optimistic, news)) {
-        log_warn("optimistic: L1 has forced what the committee did not bring in time; going back "
-                 "to pre-block %" PRIu64,
+        log_warn("optimistic: L1 has forced overdue bridge items; going back to pre-block %" PRIu64,
                  optimistic_given(ahead->optimistic));
         ahead->rewinds++;
         ahead_follow(ahead);

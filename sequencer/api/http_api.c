@@ -382,7 +382,7 @@ static size_t collect_progress_figures(struct metric *ret, const struct sequence
         {"finalized_index", "gauge", (double)status->finalized,
          "Newest pre-block applied at the finalized block."},
         {"optimistic_index", "gauge", (double)status->ahead.optimistic,
-         "Newest pre-block applied here, ahead of L1."},
+         "Last pre-block in the optimistic state."},
         {"saved_index", "gauge", status->ahead.saved_index,
          "Newest pre-block on disk; -1: no state."},
         {"state_copies_total", "counter", (double)status->ahead.state_copies, "Full state copies."},
@@ -394,9 +394,9 @@ static size_t collect_progress_figures(struct metric *ret, const struct sequence
          "Levels that the inbox needs to carry them."},
         {"lag_seconds", "gauge", status->drain_seconds, "The same in seconds."},
         {"inbox_bytes_per_second", "gauge", status->inbox_bytes_per_second,
-         "What the batching keys carry."},
+         "Capacity of the batching keys."},
         {"consensus_bytes_per_second", "gauge", status->consensus_bytes_per_second,
-         "What consensus makes."},
+         "Rate of ordered bytes."},
     };
 
     memcpy(ret, figures, sizeof figures);
@@ -415,20 +415,20 @@ static size_t collect_figures(struct metric *ret,
         {"messages_posted_total", "counter", (double)posting->poster.messages_posted,
          "Inbox messages posted."},
         {"messages_posted_again_total", "counter", (double)posting->poster.messages_again,
-         "Of them repeats."},
+         "Repeated posts."},
         {"posts_failed_total", "counter", (double)posting->posts_failed,
          "Requests to the batcher that failed."},
         {"fees_tez_total", "counter", posting->fees_tez,
-         "What L1 takes for messages and slots, about, in tez."},
+         "Estimated L1 fees for messages and slots."},
         {"balance_tez", "gauge", status->balance_tez,
-         "What the account for fees that has the least has left; -1: not known."},
+         "Lowest balance of --fee-accounts; -1: unknown."},
         {"payload_mode", "gauge", status->mode,
          "How payload reaches the rollup: 0 inbox, 1 reveal, 2 slots."},
         {"fed_index", "gauge", (double)posting->fed,
          "Newest pre-block whose pages can be revealed, in mode reveal."},
         {"slots_posted_total", "counter", (double)posting->slots.posted,
          "Slots given to the rollup node."},
-        {"slots_posted_again_total", "counter", (double)posting->slots.again, "Of them repeats."},
+        {"slots_posted_again_total", "counter", (double)posting->slots.again, "Repeated posts."},
         {"slots_under_way", "gauge", posting->slots.on_their_way,
          "Slots that the rollup was not told of yet."},
         {"slots_waiting", "gauge", posting->slots.named, "Slots that the kernel will read."},
@@ -439,9 +439,9 @@ static size_t collect_figures(struct metric *ret,
         {"bridge_items", "gauge", (double)status->bridge_items,
          "Deposits and forced transactions that L1 has given the rollup."},
         {"bridge_waiting", "gauge", (double)status->ahead.bridge_waiting,
-         "Of them neither ordered nor forced yet."},
+         "Bridge items not yet ordered or forced."},
         {"rewinds_total", "counter", (double)status->ahead.rewinds,
-         "Times that L1 forced some, and the state ahead of it was redone."},
+         "Times that forced bridge items rewound the optimistic state."},
         {"http_tokens_refused_total", "counter", (double)refusals->tokens,
          "Requests without the right token."},
         {"http_limited_total", "counter", (double)refusals->limits, "Requests over a limit."},
@@ -461,14 +461,12 @@ static size_t collect_figures(struct metric *ret,
 
 static void write_ways(FILE *stream, const struct sequencer_way *ways)
 {
-    metrics_head(stream, "dsn_sequencer_way_bytes", "gauge",
-                 "Payload on each way to the rollup, by how far it is.");
+    metrics_head(stream, "dsn_sequencer_way_bytes", "gauge", "Payload by mode and stage.");
     for (uint32_t way = 0; way < SEQUENCER_WAYS; way++)
         for (enum sequencer_stage stage = 0; stage < SEQUENCER_STAGES; stage++)
             fprintf(stream, "dsn_sequencer_way_bytes{way=\"%s\",stage=\"%s\"} %" PRIu64 "\n",
                     sequencer_way_name(way), sequencer_stage_name(stage), ways[way].bytes[stage]);
-    metrics_head(stream, "dsn_sequencer_way_tez_total", "counter",
-                 "What L1 takes for each way, about.");
+    metrics_head(stream, "dsn_sequencer_way_tez_total", "counter", "Estimated L1 fees by mode.");
     for (uint32_t way = 0; way < SEQUENCER_WAYS; way++)
         fprintf(stream, "dsn_sequencer_way_tez_total{way=\"%s\"} %f\n", sequencer_way_name(way),
                 ways[way].fees_tez);

@@ -129,12 +129,12 @@ static void get_metrics(void *context, struct http_request *request)
         {"last_preblock", "gauge", (double)status.last,
          "Pre-block up to which all pages are or were on disk."},
         {"applied_preblock", "gauge", (double)status.applied,
-         "Pre-block that the rollup has applied for good."},
-        {"disk_bytes", "gauge", (double)status.bytes, "Room that pages take at most."},
+         "Last pre-block that the rollup has finalized."},
+        {"disk_bytes", "gauge", (double)status.bytes, "Upper bound on the pages' disk use."},
         {"requests_waiting", "gauge", status.waiting, "Requests for pages that are not here yet."},
-        {"pages_served_total", "counter", (double)status.served, "Pages given to who asked."},
+        {"pages_served_total", "counter", (double)status.served, "Pages served."},
         {"preblocks_read_again_total", "counter", (double)status.read_again,
-         "Pre-blocks read again for pages of before."},
+         "Pre-blocks fetched again for old pages."},
     };
     char *text = NULL;
     size_t len = 0;

@@ -169,7 +169,7 @@ static void take_index(struct rollup *rollup, const char *hex)
         log_warn("retention: the rollup node at %s:%u does not say what is %s; nothing more is "
                  "forgotten",
                  rollup->client.address.host, rollup->client.address.port,
-                 rollup->reveals ? "cemented" : "applied for good");
+                 rollup->reveals ? "cemented" : "finalized");
     if (!good) return;
     rollup->applied = reader_u64_be(&reader);
     rollup->is_known = true;

@@ -55,7 +55,7 @@ static void write_rounds(FILE *out, const struct core_status *status)
     gauge(out, "narwhal_primary_last_committed_round", (double)status->anchor_round,
           "Last round that was ordered.");
     gauge(out, "narwhal_primary_gc_round", (double)status->gc_round,
-          "Rounds up to here are forgotten.");
+          "Highest garbage-collected round.");
     /* The only counter without _total: dashboards know it by Narwhal's name. */
     counter(out, "narwhal_primary_certificates_processed", status->certificates,
             "Certificates taken in since the start.");
@@ -88,7 +88,7 @@ static void write_core(FILE *out, const struct snapshot *snapshot)
     gauge(out, "dsn_bridge_items_seen", (double)status->report,
           "Items of the bridge's log that are final at --bridge-node-url.");
     gauge(out, "dsn_bridge_items_ordered", (double)status->delayed,
-          "Those that the committee has ordered.");
+          "Bridge items that the committee has ordered.");
     gauge(out, "dsn_checkpoint_round", (double)status->checkpoint,
           "Round of the newest final checkpoint.");
     gauge(out, "dsn_checkpoint_sequence", (double)status->checkpoint,
@@ -99,11 +99,11 @@ static void write_core(FILE *out, const struct snapshot *snapshot)
     gauge(out, "dsn_missing_batches", (double)status->missing_batches,
           "Batches that are waited for.");
     gauge(out, "dsn_unnamed_bytes", (double)status->unnamed_bytes,
-          "Own batches that no header names yet.");
+          "Own payload that no DAG header references yet.");
     gauge(out, "dsn_unordered_bytes", (double)status->unordered_bytes,
           "Own payload that is certified and not ordered.");
     gauge(out, "dsn_beat_seconds", (double)status->beat_ms / 1000,
-          "From one round with payload to the next; longer while processors are short.");
+          "Batch interval; it grows under CPU contention.");
     gauge(out, "dsn_ready", snapshot->readiness.kind == READINESS_READY,
           "1 when /readyz says 200.");
     gauge(out, "dsn_clock_behind_seconds", (double)snapshot->clock_behind_ms / 1000,
@@ -134,7 +134,7 @@ static void write_times(FILE *out, const struct snapshot *snapshot)
                  "From making a pre-block here to its certificate.");
     series(out, "dsn_preblock_certify_seconds", "", &snapshot->preblocks_certified);
     metrics_head(out, "dsn_exporter_read_seconds", "histogram",
-                 "From a reader's turn for a pre-block until it is handed to him.");
+                 "Time to read a pre-block for an export stream.");
     series(out, "dsn_exporter_read_seconds", "", &snapshot->handed_out);
 }
 
@@ -152,7 +152,7 @@ static void write_batches(FILE *out, const struct worker_counters *worker)
             "Batches of peers that were refused.");
     counter(out, "dsn_batches_rotten_total", worker->rotten,
             "Own copies that failed their digest or were gone.");
-    counter(out, "dsn_batches_repaired_total", worker->repaired, "Of those, fetched again.");
+    counter(out, "dsn_batches_repaired_total", worker->repaired, "Corrupt batches fetched again.");
     gauge(out, "dsn_appending_bytes", (double)worker->appending,
           "Peers' batches on their way to the disk.");
 }
@@ -162,7 +162,7 @@ static void write_prechecks(FILE *out, const struct precheck_counters *prechecke
     counter(out, "dsn_prechecks_total", prechecked->checked,
             "Signatures of vote lists and attestations checked off the loop.");
     counter(out, "dsn_prechecks_used_total", prechecked->recalled,
-            "Of these, those that the loop needed and did not check again.");
+            "Background signature checks that the core used.");
 }
 
 static void write_backfill(FILE *out, const struct backfill_counters *backfilled)
@@ -170,7 +170,7 @@ static void write_backfill(FILE *out, const struct backfill_counters *backfilled
     counter(out, "dsn_backfill_fetched_total", backfilled->fetched,
             "Missed certificates of pre-blocks that peers sent.");
     counter(out, "dsn_backfill_refused_total", backfilled->refused,
-            "Answers with such that were wrong, or not asked for.");
+            "Invalid or unrequested backfill answers.");
     counter(out, "dsn_backfill_given_up_total", backfilled->given_up,
             "Pre-blocks in gaps that no peer could fill.");
 }
@@ -180,7 +180,7 @@ static void write_recertify(FILE *out, const struct recertify_counters *recertif
     counter(out, "dsn_recertify_made_total", recertified->made,
             "Pre-block certificates made from late attestations.");
     counter(out, "dsn_recertify_failed_total", recertified->failed,
-            "Attempts at such a certificate that got no quorum.");
+            "Recertification attempts that got no quorum.");
 }
 
 static void write_api(FILE *out, const struct api_counters *api)
@@ -195,24 +195,24 @@ static void write_api(FILE *out, const struct api_counters *api)
             "Transactions taken in here.");
     counter(out, "dsn_transaction_bytes_total", api->transaction_bytes, "Their bytes.");
     counter(out, "dsn_submissions_invalid_total", api->refused_invalid,
-            "Transactions refused for what they are.");
+            "Empty, oversized or malformed transactions.");
     counter(out, "dsn_submissions_exhausted_total", api->refused_exhausted,
             "Calls refused: too much in flight.");
     counter(out, "dsn_submissions_unavailable_total", api->refused_unavailable,
             "Calls refused: not ready, or stopping.");
     gauge(out, "dsn_bytes_in_flight", (double)api->bytes_in_flight,
           "Submitted bytes that are not ordered.");
-    gauge(out, "dsn_allowance_bytes", (double)api->allowance, "As many may be.");
+    gauge(out, "dsn_allowance_bytes", (double)api->allowance, "Admission window.");
     gauge(out, "dsn_exporter_clients", (double)api->exports, "Export streams.");
     gauge(out, "dsn_exporter_held_bytes", (double)api->exports_held_bytes,
-          "Pre-blocks read ahead for them.");
+          "Bytes read ahead for exports.");
     counter(out, "dsn_exported_total", api->exported, "Pre-blocks sent.");
     counter(out, "dsn_exporter_cut_total", api->exports_cut,
-            "Export streams cut because they stalled.");
+            "Stalled export streams that were closed.");
     counter(out, "dsn_submissions_slowed_total", api->slowed,
             "Times that a message waited for a limit.");
     by_reason(out, "dsn_access_refused_total", reasons, api->refused_access, API_REFUSALS,
-              "Calls and transactions refused at the door.");
+              "Refusals by access control.");
 }
 
 static void write_machine(FILE *out, const struct snapshot *snapshot)
@@ -253,7 +253,7 @@ static void write_peers(FILE *out, const struct snapshot *snapshot, const struct
         if (i != epoch->seat.self)
             fprintf(out, "dsn_peer_up{peer=\"%u\"} %d\n", i + 1, snapshot->peers[i].up);
     metrics_head(out, "dsn_peer_rests_total", "counter",
-                 "Times that a link of the peer was not read: it had used up its budget.");
+                 "Times that the peer exceeded its rate limit.");
     for (uint32_t i = 0; i < count; i++) {
         const struct mesh_link_status *links = snapshot->peers[i].links;
 
