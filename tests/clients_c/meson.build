@@ -9,7 +9,7 @@ test('libdsn_network', find_program('network.py'),
   depends: [libdsn_probe, dsn_node, dsn_listener, dsn_tool, cluster_submit, api_server], suite: 'cluster', timeout: 400)
 test('cluster_followers', find_program('../cluster/epochs/followers.py'),
   args: ['--build', meson.project_build_root(), '--slow', cluster_slow],
-  depends: [libdsn_probe, dsn_node, dsn_listener, dsn_tool, dsn_observer, cluster_submit], suite: 'cluster', timeout: 400)
+  depends: [libdsn_probe, dsn_node, dsn_listener, dsn_tool, dsn_observer, cluster_submit], suite: ['cluster', 'plain'], timeout: 400)
 test('cluster_backpressure', find_program('../cluster/rollup/backpressure.py'),
   args: ['--build', meson.project_build_root(), '--slow', cluster_slow],
   depends: [libdsn_probe, dsn_node, dsn_tool, dsn_observer, dsn_spammer, dsn_sequencer, dsn_rollup, kernel_bank], suite: 'cluster', timeout: 600)

@@ -19,7 +19,7 @@ volatile_disk = shared_library('volatile_disk', 'programs/volatile_disk.c', over
 # Deadlines grow with what a sanitizer costs.
 cluster_slow = get_option('b_sanitize') == 'none' ? '1' : '3'
 # Long or large networks, which cost about three times as much under sanitizers. `make test-full` runs them there too.
-cluster_plain = ['faults', 'proxy', 'handovers', 'monitoring', 'checkpoint', 'rollup', 'bridge', 'retain', 'absence']
+cluster_plain = ['faults', 'proxy', 'handovers', 'monitoring', 'checkpoint', 'rollup', 'bridge', 'retain', 'absence', 'history']
 cluster_modes = get_option('b_sanitize') == 'none' ? ['reveal', 'dal'] : ['reveal']
 foreach mode : cluster_modes
   test('cluster_' + mode, find_program('rollup/payload.py'),

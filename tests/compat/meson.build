@@ -4,7 +4,7 @@ compat_programs = [dsn_node, dsn_signer, dsn_listener, dsn_spammer, dsn_tool, ds
   dsn_feeder, cluster_submit, libdsn, libdsn_kernel]
 foreach name : ['data', 'surface', 'version']
   test('compat_' + name, find_program('test_' + name + '.py'), args: compat_args, depends: compat_programs,
-    suite: 'compat', timeout: 400)
+    suite: name == 'surface' ? ['compat', 'plain'] : 'compat', timeout: 400)
 endforeach
 
 # These build programs of the last release.
