@@ -180,6 +180,7 @@ enum dsn_result dsn_follow(struct dsn_stream **ret_stream,
                    .context = stream},
         .on_notice = on_notice,
         .has_slow_link = true,
+        .reconnects_single = true,
     };
     stream->follower = follower_open(&options, clock_now_us());
     *ret_stream = stream;

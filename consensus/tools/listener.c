@@ -293,7 +293,7 @@ static void on_notice(void *context, const struct follower_notice *notice)
                  notice->text);
         break;
     case FOLLOWER_SILENT:
-        listener->is_rotating = true;
+        listener->is_rotating = listener->settings.endpoint.count > 1;
         break;
     case FOLLOWER_WRONG:
         printf("wrong: %s\n", notice->text);
@@ -313,7 +313,7 @@ static void on_notice(void *context, const struct follower_notice *notice)
 /* False if the sub-DAG must be verified first. */
 static bool take_subdag(struct listener *listener, const struct client_event *event)
 {
-    if (listener->is_rotating && listener->settings.endpoint.count > 1)
+    if (listener->is_rotating)
         log_info("no pre-block for %u s; going on with %s", FOLLOWER_SILENCE_US / 1000000u,
                  roster_url(listener->roster, event->channel));
     listener->is_rotating = false;

@@ -16,6 +16,7 @@ struct follower {
     uint32_t fresh_starts; /* see drops_buffered */
     bool is_up;
     bool is_leaving; /* the follower has cancelled the call */
+    bool was_wrong;  /* and has already reported its server */
     bool is_paused;
     bool is_stopping;
     bool has_reported_retired;
@@ -95,12 +96,14 @@ static void change_server(struct follower *follower, bool drops)
 
 uint64_t follower_tick(struct follower *follower, uint64_t now_us)
 {
-    const bool is_long =
-        follower->options.has_slow_link || roster_count(follower->options.roster) < 2;
+    const bool is_single = roster_count(follower->options.roster) < 2;
+    const bool is_long = follower->options.has_slow_link || is_single;
+    /* A new call to the same server would only restart the transfer of a large pre-block. */
+    const bool stays = is_single && follower->is_up && !follower->options.reconnects_single;
     const uint64_t limit_us = is_long ? FOLLOWER_LONG_SILENCE_US : FOLLOWER_SILENCE_US;
 
     steer(follower); /* others may have added handovers to the lineage */
-    if (follower->export == NULL || follower->is_paused || follower_has_backlog(follower))
+    if (stays || follower->export == NULL || follower->is_paused || follower_has_backlog(follower))
         follower->silent_since_us = now_us;
     if (now_us >= follower->silent_since_us + limit_us) {
         follower->silent_since_us = now_us;
@@ -113,9 +116,10 @@ uint64_t follower_tick(struct follower *follower, uint64_t now_us)
 
 static void take_down(struct follower *follower, const struct client_event *event)
 {
-    const bool is_expected = follower->is_leaving && event->code == CLIENT_CANCELLED;
+    const bool is_expected =
+        follower->is_leaving && (follower->was_wrong || event->code == CLIENT_CANCELLED);
 
-    follower->is_leaving = false;
+    follower->is_leaving = follower->was_wrong = false;
     (void)roster_hear(follower->options.roster);
     roster_ask(follower->options.roster, ROSTER_ASK_US);
     steer(follower);
@@ -140,7 +144,7 @@ void follower_take(struct follower *follower, struct client_event *event, uint64
         follower->held[follower->held_count++] = event;
     } else if (event->kind == CLIENT_EVENT_EXPORT_DONE) {
         follower->export = NULL;
-        follower->is_up = follower->is_leaving = false;
+        follower->is_up = follower->is_leaving = follower->was_wrong = false;
         follower->end = event;
     } else if (event->kind == CLIENT_EVENT_EXPORT_DOWN) {
         take_down(follower, event);
@@ -178,7 +182,7 @@ static void leave_wrong_server(struct follower *follower)
     if (follower_awaits_handover(follower))
         follower->fresh_starts = roster_count(follower->options.roster);
     follower->is_up = false;
-    follower->is_leaving = true;
+    follower->is_leaving = follower->was_wrong = follower->export != NULL;
     change_server(follower, true);
 }
 

@@ -13,7 +13,7 @@
 #include "proto/client/roster.h"
 #include "proto/proto.h"
 
-/* A silent server may be withholding pre-blocks, so it is left after this time. In an idle network that costs one call. */
+/* A silent server may be withholding pre-blocks, so it is left after this time, also in an idle network. */
 #define FOLLOWER_SILENCE_US 10000000u
 
 /* The same with a single server or a slow link, where a large pre-block may still be on its way. */
@@ -51,7 +51,8 @@ struct follower_options {
     uint32_t first_server;
     bool trusts_retired;
     bool has_slow_link;
-    bool is_audit; /* stops at the first wrong item, and never reads an item again */
+    bool reconnects_single; /* a single URL may be a load balancer with other servers behind it */
+    bool is_audit;          /* stops at the first wrong item, and never reads an item again */
 };
 
 /* Never NULL. */

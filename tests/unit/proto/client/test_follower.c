@@ -246,6 +246,28 @@ static void a_single_server_or_a_slow_link_gets_longer(void **state)
     }
 }
 
+static void the_only_server_may_take_any_time_for_an_item(void **state)
+{
+    (void)state;
+    begin(0, (struct follower_options){0});
+    world.servers = 1;
+    up();
+    elapse(600);
+    item(1, epoch_run_item(1, true));
+    assert_trace("item 1");
+}
+
+static void a_liar_that_hangs_up_is_reported_only_as_a_liar(void **state)
+{
+    (void)state;
+    begin(0, (struct follower_options){0});
+    item(1, epoch_run_item(1, true));
+    item(2, epoch_run_item(3, true));
+    down(CLIENT_UNAVAILABLE);
+    down(CLIENT_UNAVAILABLE);
+    assert_trace("item 1, A wrong 2, resume after 1, B lost 0");
+}
+
 static void a_pause_is_not_silence(void **state)
 {
     (void)state;
@@ -381,6 +403,8 @@ int main(void)
         cmocka_unit_test_teardown(each_server_has_its_own_timeout_even_if_it_never_answers,
                                   tear_down),
         cmocka_unit_test_teardown(a_single_server_or_a_slow_link_gets_longer, tear_down),
+        cmocka_unit_test_teardown(the_only_server_may_take_any_time_for_an_item, tear_down),
+        cmocka_unit_test_teardown(a_liar_that_hangs_up_is_reported_only_as_a_liar, tear_down),
         cmocka_unit_test_teardown(a_pause_is_not_silence, tear_down),
         cmocka_unit_test_teardown(a_liar_is_named_and_left, tear_down),
         cmocka_unit_test_teardown(uncovered_items_are_dropped_with_their_server, tear_down),
