@@ -184,7 +184,7 @@ enum status data_dir_begin_epoch(struct node *node, uint64_t number, struct erro
 static bool is_unused(const struct node *node, const struct epoch *epoch)
 {
     return epoch->core == NULL && epoch->next != NULL && epoch->preblocks.reads == 0 &&
-           !epoch->carry.progress.is_reading && !submissions_use(node->submissions, epoch);
+           !epoch->carry.progress.is_reading && !submissions_need_epoch(node->submissions, epoch);
 }
 
 void data_dir_close_stopped(struct node *node)

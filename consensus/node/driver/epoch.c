@@ -88,6 +88,7 @@ static enum status open_core(struct epoch *epoch, char *ret_error)
     driver->core_bytes = bytes;
     status = core_init(&epoch->core, driver->core_memory, &options);
     if (status != OK) {
+        (void)munmap(driver->core_memory, bytes);
         snprintf(ret_error, NODE_ERROR_BYTES, "key: is not the committee's key of authority %u",
                  epoch->seat.self + 1u);
         return status;

@@ -1,5 +1,5 @@
 /* Keeps the core's actions in order with its records: an action is performed only when the records that it rests on are durable.
- * The records of one loop iteration share one write, and the actions wait in the outbox (outbox.h). */
+ * Records share a write until one is due, and the actions wait in the outbox (outbox.h). */
 #ifndef CONSENSUS_NODE_DRIVER_JOURNAL_H
 #define CONSENSUS_NODE_DRIVER_JOURNAL_H
 
@@ -24,7 +24,7 @@ void journal_take(struct journal *journal, struct core_actions actions);
 void journal_submit(struct journal *journal);
 void journal_schedule(struct journal *journal);
 
-/* Before a clean close: submits the next write even if it is not due. */
+/* Submits the next write even if it is not due, unless the storage queue is full. Only journal_close may follow. */
 void journal_flush(struct journal *journal);
 
 /* The write with this token is durable. Performs the actions that waited for it. */

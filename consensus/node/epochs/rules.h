@@ -15,8 +15,8 @@ struct rules {
     struct authority_set suppliers;                      /* peers that answer WANT_HISTORY */
 };
 
-/* Call first. Chooses the epoch's commit rule, and adds it to `batch` if the store lacks it. ERR_CONFIG: the epoch ran under
- * another rule. */
+/* Call first. Chooses the epoch's commit rule, and adds it to `batch` unless the store has it. ERR_CONFIG: the node has
+ * ordered in this epoch under another rule. */
 enum status rules_keep(struct epoch *epoch, struct store_batch *batch, char *ret_error);
 
 struct commit_parameters rules_commit_parameters(const struct epoch *epoch);

@@ -103,7 +103,7 @@ const struct epoch *submissions_taker(const struct submissions *submissions)
     return submissions->taker;
 }
 
-bool submissions_use(const struct submissions *submissions, const struct epoch *epoch)
+bool submissions_need_epoch(const struct submissions *submissions, const struct epoch *epoch)
 {
     return epoch == submissions->taker || epoch == submissions->signing.promiser;
 }

@@ -26,6 +26,6 @@ void submissions_refuse(struct submissions *submissions);
 const struct epoch *submissions_taker(const struct submissions *submissions);
 
 /* True while `epoch` must not be freed: it is the taker, or its key signs receipts. */
-bool submissions_use(const struct submissions *submissions, const struct epoch *epoch);
+bool submissions_need_epoch(const struct submissions *submissions, const struct epoch *epoch);
 
 #endif

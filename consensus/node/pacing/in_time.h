@@ -7,7 +7,7 @@
 
 struct in_time;
 
-/* The arguments outlive it. The last three belong to one epoch. */
+/* Every later call except in_time_close uses the arguments. The last three belong to one epoch. */
 struct in_time *in_time_open(const struct runtime *runtime,
                              const struct cpu *cpu,
                              const struct core *core,

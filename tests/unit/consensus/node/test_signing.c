@@ -42,7 +42,7 @@ static void the_new_key_signs_before_a_batch_is_carried(void **state)
     api_key = &ended.seat.key;
     assert_false(submissions_turn(submissions));
     assert_ptr_equal(key_at_carry, &present.seat.key);
-    assert_true(submissions_use(submissions, &present));
+    assert_true(submissions_need_epoch(submissions, &present));
     submissions_close(submissions);
 }
 
