@@ -134,8 +134,10 @@ static enum status load(struct dal *dal, struct error_line *error)
     while ((entry = readdir(directory)) != NULL) {
         struct publication publication;
         char path[4096 + 256];
-        if (strspn(entry->d_name, "0123456789_") != strlen(entry->d_name)) continue;
+        const char *suffix = entry->d_name + strspn(entry->d_name, "0123456789_");
         snprintf(path, sizeof path, "%s/%s", dal->directory, entry->d_name);
+        if (suffix > entry->d_name && *suffix == '.') (void)unlink(path); /* an interrupted write */
+        if (*suffix != '\0') continue;
         FILE *file = fopen(path, "rb");
         if (file == NULL) continue;
         if (fread(&publication, sizeof publication, 1, file) == 1)

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/file.h"
 #include "rollup-kernel/host/pvm.h"
 #include "rollup-kernel/node/dal.h"
 
@@ -352,6 +353,18 @@ static void a_lost_operation_blocks_only_its_own_node(void **state)
     batcher_close(batcher);
 }
 
+static void an_interrupted_write_is_removed_at_the_start(void **state)
+{
+    char path[96];
+
+    (void)state;
+    snprintf(path, sizeof path, "%s/7_3.1234", directory);
+    assert_int_equal(file_write_atomic(path, NULL, 0, FILE_CACHE), OK);
+    dal_close(dal);
+    open_dal();
+    assert_int_equal(remove(path), -1);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -361,6 +374,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_taken_index_fails_the_whole_operation, begin, finish),
         cmocka_unit_test_setup_teardown(a_lost_operation_blocks_only_its_own_node, begin, finish),
         cmocka_unit_test_setup_teardown(a_slot_is_available_two_blocks_after_its_publication, begin,
+                                        finish),
+        cmocka_unit_test_setup_teardown(an_interrupted_write_is_removed_at_the_start, begin,
                                         finish),
         cmocka_unit_test_setup_teardown(the_first_in_a_block_has_the_slot, begin, finish),
         cmocka_unit_test_setup_teardown(slots_are_stolen_late_or_lost_as_the_faults_say, begin,
