@@ -257,6 +257,16 @@ static void the_only_server_may_take_any_time_for_an_item(void **state)
     assert_trace("item 1");
 }
 
+static void the_only_server_is_reconnected_on_request(void **state)
+{
+    (void)state;
+    begin(0, (struct follower_options){.reconnects_single = true});
+    world.servers = 1;
+    up();
+    elapse(30);
+    assert_trace("resume after 0, A silent 0");
+}
+
 static void a_liar_that_hangs_up_is_reported_only_as_a_liar(void **state)
 {
     (void)state;
@@ -404,6 +414,7 @@ int main(void)
                                   tear_down),
         cmocka_unit_test_teardown(a_single_server_or_a_slow_link_gets_longer, tear_down),
         cmocka_unit_test_teardown(the_only_server_may_take_any_time_for_an_item, tear_down),
+        cmocka_unit_test_teardown(the_only_server_is_reconnected_on_request, tear_down),
         cmocka_unit_test_teardown(a_liar_that_hangs_up_is_reported_only_as_a_liar, tear_down),
         cmocka_unit_test_teardown(a_pause_is_not_silence, tear_down),
         cmocka_unit_test_teardown(a_liar_is_named_and_left, tear_down),
