@@ -16,7 +16,7 @@
 /* A silent server may be withholding pre-blocks, so it is left after this time, also in an idle network. */
 #define FOLLOWER_SILENCE_US 10000000u
 
-/* The same with a single server or a slow link, where a large pre-block may still be on its way. */
+/* The same for a slow link or a single server. Once a single server has answered, it is left only with `reconnects_single`. */
 #define FOLLOWER_LONG_SILENCE_US 30000000u
 
 struct client_event;

@@ -18,7 +18,7 @@ struct journal {
     struct epoch *epoch;
     const struct cpu *cpu;
 
-    struct store_batch *batch; /* PERSISTs of this turn */
+    struct store_batch *batch; /* records of the next write */
     uint64_t batch_since_us;   /* when its first record came */
     bool batch_awaited;        /* the outbox holds something urgent for it */
     uint64_t token;            /* of that batch; commits are numbered from 1 */
@@ -51,7 +51,7 @@ static bool is_urgent(const struct journal *journal, const struct core_action *a
            journal->epoch->is_closing;
 }
 
-/* The durability contract in one place: a record goes into the turn's batch; what follows one waits, also
+/* The durability contract in one place: a record goes into the next write; what follows one waits, also
  * for records whose own step had nothing to say. */
 static void take_action(struct journal *journal, const struct core_action *action)
 {

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Retention and restart: what was executed is not executed again.
 
-Four nodes keep their newest 200 pre-blocks. Under load the first ones are forgotten, with the rows that say
+Four nodes keep their newest 200 pre-blocks. After 400, the first ones are forgotten, with the rows that say
 which batches they executed, while the batches are still in a segment of the log. All nodes are stopped and
 started: the next transaction makes the next pre-block, so nothing of the past was ordered a second time. Who
 wants only what comes from now on gets it, whatever was forgotten.
