@@ -345,8 +345,7 @@ static void cut_peer(struct sim_node *node, authority_t peer, const char *reason
  * and nobody may see anything else that is impossible. */
 static void take_alarm(struct sim_node *node, const char *reason)
 {
-    bool own = strstr(reason, "signed with our key") != NULL ||
-               strstr(reason, "a signature of ours") != NULL;
+    bool own = strstr(reason, "signed with our key") != NULL;
 
     if (!own || !node->restored)
         world_fail(node->world, FAILURE_SAFETY, "node %u raises an alarm: %s", node->index, reason);

@@ -404,7 +404,7 @@ static void check_own_attestation(struct core *core, const struct preblock_proof
     if (core->rejoin.active || core->floor > 0 || proof->index <= core->attestor.made) return;
     for (uint32_t i = 0; i < proof->quorum.count; i++) {
         if (proof->quorum.signers[i] != core->self) continue;
-        core_alarm(core, "a pre-block certificate holds a signature of ours that we did not give");
+        core_alarm(core, "an attestation signed with our key that we did not give");
     }
 }
 
