@@ -130,10 +130,8 @@ struct posting_figures ways_figures(const struct ways *ways)
     return figures;
 }
 
-/* The way of the next pre-block. */
-static void log_way(struct ways *ways)
+static void log_way(const struct ways *ways, uint32_t way)
 {
-    const uint32_t way = way_of(ways, ways->rollup->state.applied + 1);
     const struct posting_figures figures = ways_figures(ways);
     const uint64_t *bytes = figures.ways[way].bytes;
 
@@ -153,7 +151,9 @@ void ways_count(struct ways *ways)
         ways->applied_bytes[way_of(ways, index)] += chain_payload_bytes(ways->chain, index);
         ways->counted = index;
     }
-    if (last == chain_tip(ways->chain) || now < ways->logged_us + LOG_US) return;
-    ways->logged_us = now;
-    log_way(ways);
+    if (last == chain_tip(ways->chain)) return;
+    const uint32_t next = way_of(ways, ways->rollup->state.applied + 1);
+    if (now < ways->logged_us[next] + LOG_US) return;
+    ways->logged_us[next] = now;
+    log_way(ways, next);
 }

@@ -13,10 +13,10 @@ struct ways {
 
     uint64_t counted; /* last pre-block in `applied_bytes` */
     uint64_t applied_bytes[SEQUENCER_WAYS];
-    uint64_t logged_us;
+    uint64_t logged_us[SEQUENCER_WAYS];
 };
 
-/* At each head, before the window drops what is final: counts what was applied. Logs a backlog once a minute. */
+/* At each head, before the window drops what is final: counts what was applied. Logs each mode's backlog once a minute. */
 void ways_count(struct ways *ways);
 
 struct posting_figures ways_figures(const struct ways *ways);

@@ -253,7 +253,8 @@ def check_ways(cluster, rollup):
     until(lambda: way()["applied"] > 30 * 60000, 60, lambda: f"the large ones are applied: {way()}")
     check((way()["tez"] > 0) == (cluster.mode == "dal") and way("inbox")["tez"] > 0, f"fees: {rollup.status()}")
     check(not any(way("dal" if cluster.mode == "reveal" else "reveal").values()), f"another way: {rollup.status()}")
-    check(f"payload: {cluster.mode}: bytes waiting" in (cluster.directory / "sequencer.log").read_text(errors="replace"), "the log")
+    until(lambda: f"payload: {cluster.mode}: bytes waiting" in (cluster.directory / "sequencer.log").read_text(errors="replace"),
+          60, "the log names this mode's backlog")
 
 
 def test(args, directory, clusters):
