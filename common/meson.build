@@ -1,4 +1,5 @@
 subdir('format')
+subdir('wallet')
 subdir('crypto')
 subdir('legacy')
 subdir('config')
@@ -40,5 +41,5 @@ commit_source = custom_target('commit.c', input: '../scripts/commit.py', output:
 
 # What every hosted program links: all of the above.
 common_dep = declare_dependency(
-  link_with: [common_service, common_tezos, common_http, common_access, common_membership, common_config, common_crypto, common_legacy, common_shelf], include_directories: root,
+  link_with: [common_service, common_tezos, common_wallet, common_http, common_access, common_membership, common_config, common_crypto, common_legacy, common_shelf], include_directories: root,
   dependencies: [common_format_dep, common_sodium_dep, threads, jansson, openssl, gnutls, microhttpd, libevent, libcurl])

@@ -26,6 +26,7 @@ CHECKS_PER_1000 = 30
 # a program. Freestanding rooms also run without an operating system or must not notice one.
 ROOMS = [
     ("agreed", "common/format", "format.h", ""),
+    ("agreed", "common/wallet", "wallet.h", "common/format"),
     ("shared", "common", "*.h", "agreed"),
     ("shared", "common/crypto", "hash_pages.h", "agreed"),
     ("shared", "common/legacy", "legacy.h", "agreed"),
@@ -66,7 +67,7 @@ ROOMS = [
     ("programs", "sequencer/feeder", "feeder.h", "agreed shared rollup-kernel/host sequencer/source sequencer/rollup"),
     ("programs", "sequencer", "-", "agreed shared proto/members rollup-kernel/host rollup-kernel/node sequencer/source sequencer/rollup sequencer/posting sequencer/ahead"),
 ]
-FREESTANDING_ROOMS = ("common/format", "consensus/order", "consensus/core", "consensus/succession",
+FREESTANDING_ROOMS = ("common/format", "common/wallet", "consensus/order", "consensus/core", "consensus/succession",
                       "rollup-kernel/application", "rollup-kernel/kernel")
 FREESTANDING_HEADERS = ("stdint.h", "stddef.h", "stdbool.h", "string.h")
 

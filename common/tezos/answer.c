@@ -4,7 +4,7 @@
 
 #include "common/format/format.h"
 #include "common/json_hex.h"
-#include "common/tezos/base58.h"
+#include "common/wallet/wallet.h"
 
 bool rollup_read_hex(uint8_t *ret_data, size_t *ret_len, size_t capacity, const json_t *json)
 {

@@ -1,6 +1,5 @@
 common_tezos = static_library('common_tezos',
   'answer.c',
-  'base58.c',
   'health.c',
   'rpc.c',
   include_directories: root, dependencies: [jansson, sodium])

@@ -2,7 +2,7 @@
 
 #include <stdlib.h>
 
-#include "common/tezos/base58.h"
+#include "common/wallet/wallet.h"
 
 /* Addresses and hashes as Tezos writes them have one text each. The text itself is tried, and, as none passes its
  * check by chance, what a small change makes of the text of a payload.

@@ -4,7 +4,7 @@
 
 #include "common/format/bytes.h"
 #include "common/tezos/answer.h"
-#include "common/tezos/base58.h"
+#include "common/wallet/wallet.h"
 
 /* One JSON answer of a rollup node that may be anything, as each of the questions that it could be the answer to.
  * What is taken is written as the node would write it. */

@@ -3,7 +3,7 @@
 
 #include "common/format/bcs.h"
 #include "common/format/crypto.h"
-#include "common/tezos/base58.h"
+#include "common/wallet/wallet.h"
 #include "rollup-kernel/host/pack.h"
 #include "rollup-kernel/node/rollup_record.h"
 #include "sequencer/source/mock_record.h"

@@ -14,7 +14,7 @@
 #include <cmocka.h>
 
 #include "common/format/bytes.h"
-#include "common/tezos/base58.h"
+#include "common/wallet/wallet.h"
 #include "rollup-kernel/host/engine.h"
 #include "rollup-kernel/host/pack.h"
 #include "rollup-kernel/node/batcher.h"

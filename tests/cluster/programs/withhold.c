@@ -8,7 +8,7 @@
 #include "common/config/config.h"
 #include "common/format/format.h"
 #include "common/membership/membership.h"
-#include "common/tezos/base58.h"
+#include "common/wallet/wallet.h"
 #include "sequencer/plan/da_batch.h"
 
 static void check_done(enum status status, const char *what, const struct error_line *error)

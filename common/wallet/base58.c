@@ -1,6 +1,7 @@
-#include "common/tezos/base58.h"
+#include "common/wallet/base58.h"
 
-#include <sodium/crypto_hash_sha256.h>
+/* libsodium's. The kernel has no system headers. */
+int crypto_hash_sha256(unsigned char *out, const unsigned char *in, unsigned long long inlen);
 
 #define CHECK_BYTES 4u
 #define BYTES_MAX   (5u + 32u + CHECK_BYTES)
@@ -30,7 +31,7 @@ static const struct kind kinds[] = {
 
 static void checksum(uint8_t ret[CHECK_BYTES], const uint8_t *data, size_t len)
 {
-    uint8_t once[crypto_hash_sha256_BYTES], twice[crypto_hash_sha256_BYTES];
+    uint8_t once[32], twice[32];
 
     crypto_hash_sha256(once, data, len);
     crypto_hash_sha256(twice, once, sizeof once);
@@ -89,11 +90,11 @@ enum status base58_decode(uint8_t *ret_payload, enum base58_kind kind, const cha
     uint8_t check[CHECK_BYTES];
 
     /* A leading 1 is a zero byte in front of the prefix: no kind has one, so there is one text for each payload. */
-    if (strlen(text) >= BASE58_TEXT_MAX || text[0] == alphabet[0]) return ERR_MALFORMED;
+    if (text[0] == alphabet[0]) return ERR_MALFORMED;
     for (; *text != '\0'; text++) {
-        const char *digit = strchr(alphabet, *text);
-        if (digit == NULL) return ERR_MALFORMED;
-        unsigned carry = (unsigned)(digit - alphabet);
+        unsigned carry = 0;
+        while (alphabet[carry] != *text)
+            if (alphabet[++carry] == '\0') return ERR_MALFORMED;
         for (size_t i = len + CHECK_BYTES; i-- > 0;) {
             carry += number[i] * 58u;
             number[i] = (uint8_t)carry;

@@ -1,8 +1,8 @@
 /* Base58check as Tezos writes addresses and hashes: base58(prefix | payload | first four bytes of
  * SHA256(SHA256(prefix | payload))), Bitcoin's alphabet. The prefix makes the text begin with known
  * letters. */
-#ifndef COMMON_TEZOS_BASE58_H
-#define COMMON_TEZOS_BASE58_H
+#ifndef COMMON_WALLET_BASE58_H
+#define COMMON_WALLET_BASE58_H
 
 #include "common/format/format.h"
 

@@ -1,0 +1,58 @@
+#include "common/wallet/address.h"
+
+#include "common/wallet/base58.h"
+
+#define TEZOS_TEXT_LEN 36u
+#define ACCOUNT_KINDS  5u
+
+_Static_assert(WALLET_ADDRESS_TEXT_MAX >= BASE58_TEXT_MAX, "base58_encode writes there");
+
+static bool parse_tezos(struct dsn_address *address, struct bytes text)
+{
+    char terminated[TEZOS_TEXT_LEN + 1] = "";
+
+    if (text.len != TEZOS_TEXT_LEN) return false;
+    memcpy(terminated, text.data, text.len);
+    const uint8_t kind = (uint8_t)(terminated[2] - '1');
+    if (terminated[0] == 'K') {
+        address->bytes[0] = 1;
+        return base58_decode(address->bytes + 1, BASE58_CONTRACT, terminated) == OK;
+    }
+    address->bytes[1] = kind;
+    return kind < ACCOUNT_KINDS &&
+           base58_decode(address->bytes + 2, BASE58_ACCOUNT_1 + kind, terminated) == OK;
+}
+
+bool wallet_address_parse(struct dsn_address *ret_address, struct bytes text)
+{
+    struct dsn_address address = {{0}};
+
+    if (text.len >= 2 && memcmp(text.data, "0x", 2) == 0) {
+        address.bytes[0] = WALLET_ADDRESS_ETHEREUM;
+        if (!hex_decode(address.bytes + 2, L1_HASH_BYTES, (const char *)text.data + 2,
+                        text.len - 2))
+            return false;
+    } else if (!parse_tezos(&address, text)) {
+        return false;
+    }
+    *ret_address = address;
+    return true;
+}
+
+bool wallet_address_text(char ret_text[WALLET_ADDRESS_TEXT_MAX], const struct dsn_address *address)
+{
+    const uint8_t *bytes = address->bytes;
+
+    if (bytes[0] == 0 && bytes[1] < ACCOUNT_KINDS) {
+        base58_encode(ret_text, BASE58_ACCOUNT_1 + bytes[1], bytes + 2);
+    } else if (bytes[0] == 1 && bytes[L1_ADDRESS_BYTES - 1] == 0) {
+        base58_encode(ret_text, BASE58_CONTRACT, bytes + 1);
+    } else if (bytes[0] == WALLET_ADDRESS_ETHEREUM && bytes[1] == 0) {
+        ret_text[0] = '0';
+        ret_text[1] = 'x';
+        hex_encode(ret_text + 2, bytes + 2, L1_HASH_BYTES);
+    } else {
+        return false;
+    }
+    return true;
+}

@@ -1,0 +1,18 @@
+/* What a wallet's user sends to a rollup and gets back, byte for byte.
+ *
+ *   address.h  accounts and contracts, as bytes and as text      base58.h  Tezos' text form of hashes
+ *   call.h     a signed call, and the message that its wallet shows
+ *   outcome.h  what a kernel tells a sequencer about each transaction
+ *   text.h     numbers and times as text
+ *
+ * Freestanding, like common/format. */
+#ifndef COMMON_WALLET_WALLET_H
+#define COMMON_WALLET_WALLET_H
+
+#include "common/wallet/address.h"
+#include "common/wallet/base58.h"
+#include "common/wallet/call.h"
+#include "common/wallet/outcome.h"
+#include "common/wallet/text.h"
+
+#endif
