@@ -26,7 +26,7 @@ kernel=rollup-kernel/kernel
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 kept=${kept:-$work}
-newest=$(ls -td scripts/build_kernel.sh common/format/* $kernel/* $kernel/*/* rollup-kernel/application/* | head -n 1)
+newest=$(ls -td scripts/build_kernel.sh scripts/kernel_* common/format/* common/wallet/* $kernel/* $kernel/*/* rollup-kernel/application/* | head -n 1)
 
 resources=$(clang -print-resource-dir)
 target="--target=wasm32-unknown-unknown -mcpu=mvp -Oz -ffunction-sections -fdata-sections"
@@ -56,9 +56,10 @@ compile() { # SOURCE OBJECT options...
 for name in batch bcs bytes codec committee micheline page preblock signed_call; do
     compile "common/format/$name.c" "format_$name.o" $warnings "$@"
 done
-compile "$sodium/crypto_core/ed25519/ref10/ed25519_ref10.c" sodium_ed25519.o -w $small_field \
-    -Dsc25519_reduce=unused_sc25519_reduce # ours is in scalar.c
-compile "$sodium/crypto_sign/ed25519/ref10/open.c" sodium_open.o -w
+for name in ${application:+address base58 call outcome text}; do
+    compile "common/wallet/$name.c" "wallet_$name.o" $warnings "$@"
+done
+. scripts/kernel_curves.sh
 [ "${output%.a}$application" = "$output" ] || set -- -DAPPLICATION_OWN "$@"
 for name in apply blake2b bridge bundle chain config crypto dsn_kernel handover inbox module pages scalar settings sha512 slots storage \
     upgrade verify withdrawals work; do

@@ -37,6 +37,9 @@ struct application_context {
     const uint8_t *source;
 };
 
+struct dsn_call;
+struct dsn_fees;
+
 /* What is NULL is not called. */
 struct application {
     /* At the beginning of a run, before anything else and without the state. `parameters` are the bytes that the kernel was
@@ -57,6 +60,19 @@ struct application {
     void (*deposit)(struct bytes receiver,
                     uint64_t mutez,
                     const struct application_context *context);
+
+    /* A wallet's call (calls.h), which the kernel has verified and runs once. Other transactions go to `apply`; without
+     * `apply` they are refused. */
+    void (*call)(const struct dsn_call *call, const struct application_context *context);
+
+    /* Takes `fee` from the sender, or fails. The kernel first tries it with the call's maximum fee and undoes that, so a failure
+     * here also keeps a call from being ordered. */
+    void (*charge)(const struct dsn_call *call, uint64_t fee);
+    const struct dsn_fees *fees; /* NULL: calls are free */
+
+    /* A sequencer runs this before it forwards a transaction for `apply`, and refuses the transaction if this fails. Its writes
+     * are discarded, and it never runs on L1. */
+    void (*admit)(struct bytes transaction, const struct application_context *context);
 };
 
 /* The one that a kernel is built for (application.mk). */

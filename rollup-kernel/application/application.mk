@@ -7,7 +7,7 @@
 #               application in: it gets all transactions again, from the first on. `make clean` forgets them
 #
 # Its node, which plays L1 and the bridge for `dsn bridge`, is on $(ROLLUP_PORT).
-# PARAMETERS are what the application is started with, as hex.
+# PARAMETERS are what the application is started with, as hex. WALLETS are the schemes that may sign calls.
 # With PORT_BASE, `make run` is `dsn dev`, whose page and API are on that port. Without it, as in the Makefiles of release
 # 74df9e1, it is one sequencer with a simulated committee. Run `make clean` before you switch.
 #
@@ -24,10 +24,11 @@ endif
 PORT ?= 8080
 ROLLUP_PORT ?= 8932
 PARAMETERS ?=
-headers := $(wildcard *.h $(DSN)/common/format/*.h $(DSN)/rollup-kernel/application/*) $(sdk_stamp)
-kernel := $(wildcard $(DSN)/rollup-kernel/kernel/* $(DSN)/rollup-kernel/kernel/apps/*)
+WALLETS ?= tz1
+headers := Makefile $(wildcard *.h $(DSN)/common/format/*.h $(DSN)/common/wallet/* $(DSN)/rollup-kernel/application/*) $(sdk_stamp)
+kernel := $(wildcard $(DSN)/rollup-kernel/kernel/* $(DSN)/rollup-kernel/kernel/*/* $(DSN)/scripts/kernel_*)
 testing := $(BUILD)/rollup-kernel/application/libapplication_testing.a
-build_kernel = OBJECTS=build/objects $(DSN)/scripts/build_kernel.sh $@ $(BUILD)/rollup-kernel/libsodium
+build_kernel = WALLETS="$(WALLETS)" OBJECTS=build/objects $(DSN)/scripts/build_kernel.sh $@ $(BUILD)/rollup-kernel/libsodium
 
 .PHONY: test run clean
 ifeq ($(wildcard Cargo.toml),)
