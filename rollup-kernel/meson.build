@@ -1,4 +1,5 @@
 # The kernel: wasm32, from its own sources, common/format, and libsodium's Ed25519.
+subdir('kernel/wallets')
 subdir('application')
 subdir('kernel')
 subdir('host')

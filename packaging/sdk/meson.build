@@ -1,11 +1,12 @@
 # The SDK: the part of the source tree that builds and tests an application, at the same relative paths.
 # rollup-kernel/application/application.mk and `dsn new-app` know where it is installed.
-foreach folder : ['common/format', 'rollup-kernel/application', 'rollup-kernel/kernel', 'rollup-kernel/rust',
-    'examples/start', 'examples/start-rust', 'examples/token-rust', 'examples/epochs']
+foreach folder : ['common/format', 'common/wallet', 'rollup-kernel/application', 'rollup-kernel/kernel', 'rollup-kernel/rust',
+    'examples/start', 'examples/start-rust', 'examples/token-rust', 'examples/epochs', 'examples/payments']
   install_subdir('../..' / folder, install_dir: sdk_directory / folder, strip_directory: true,
-    exclude_files: ['meson.build', 'Cargo.lock'], exclude_directories: ['build', 'target'])
+    exclude_files: ['meson.build', 'wallets/meson.build', 'Cargo.lock'],
+    exclude_directories: ['build', 'target', 'page/node_modules'])
 endforeach
-install_data('../../scripts/build_kernel.sh', install_dir: sdk_directory / 'scripts')
+install_data('../../scripts/build_kernel.sh', '../../scripts/kernel_curves.sh', install_dir: sdk_directory / 'scripts')
 install_data('../../tests/application/testing.h', '../../tests/application/variables.h',
   install_dir: sdk_directory / 'tests/application')
 # The include paths of release 5b4c319.
@@ -13,11 +14,11 @@ foreach name : ['base', 'batch', 'bcs', 'bytes', 'codec', 'committee', 'crypto',
   install_data('../../common' / name + '.h', install_dir: sdk_directory / 'common')
 endforeach
 
-# Of libsodium's sources, a kernel needs only Ed25519.
+# Of libsodium's sources, a kernel needs only Ed25519 and SHA-256.
 installable += custom_target('sdk_libsodium', output: 'libsodium', input: libsodium_source,
   command: ['sh', '-ec', 'to=$PWD/$1; rm -rf "$to"; mkdir "$to"; cd "$2"; shift 2; cp -R --parents "$@" "$to"', 'sh',
     '@OUTPUT@', libsodium_directory, 'LICENSE', 'src/libsodium/include', 'src/libsodium/crypto_core/ed25519/ref10',
-    'src/libsodium/crypto_sign/ed25519/ref10'],
+    'src/libsodium/crypto_sign/ed25519/ref10', 'src/libsodium/crypto_hash/sha256/cp'],
   install: true, install_dir: sdk_directory / 'rollup-kernel')
 
 # The clients, as archives that pip and npm install.

@@ -40,6 +40,14 @@ int sodium_is_zero(const unsigned char *data, const size_t len)
     return all == 0;
 }
 
+/* libsodium's SHA-256 wipes its state with this. A kernel has no secrets. */
+void sodium_memzero(void *data, size_t len);
+void sodium_memzero(void *data, size_t len)
+{
+    (void)data;
+    (void)len;
+}
+
 void crypto_hash(struct digest *ret_digest, const struct bytes *parts, size_t count)
 {
     struct blake2b state;
