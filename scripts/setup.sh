@@ -32,7 +32,7 @@ test_packages=(
     libcmocka-dev libclang-rt-dev
     clang-format clang-tidy shellcheck rust-clippy
     rustc cargo libstd-rust-dev-wasm32
-    git dpkg-dev xz-utils openssl iproute2 procps python3-yaml python3-venv
+    git dpkg-dev xz-utils openssl iproute2 procps python3-yaml python3-venv python3-cryptography
     docker-compose debootstrap man-db
     haproxy prometheus chromium chromium-driver
 )

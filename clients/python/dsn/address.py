@@ -1,0 +1,62 @@
+"""Addresses as text, and as the 22 bytes by which a rollup stores an account. docs/rollup/calls.md."""
+
+from __future__ import annotations
+
+import hashlib
+import re
+
+ALPHABET = "123456789ABCDEFGHJKLMNPQRSTUVWXYZabcdefghijkmnopqrstuvwxyz"
+TEXT_MAX = 128  # the longest is an edsk key with its public half
+ACCOUNT_PREFIXES = [bytes.fromhex(prefix) for prefix in ("06a19f", "06a1a1", "06a1a4", "06a1a6", "06a1a9")]
+CONTRACT_PREFIX = bytes.fromhex("025a79")
+ROLLUP_PREFIX = bytes.fromhex("067c75")
+ETHEREUM_TAG = b"\xff\x00"
+
+
+def checksum(data: bytes) -> bytes:
+    return hashlib.sha256(hashlib.sha256(data).digest()).digest()[:4]
+
+
+def base58_encode(prefix: bytes, payload: bytes) -> str:
+    """Base58check. No prefix of Tezos begins with a zero byte."""
+    number, text = int.from_bytes(prefix + payload + checksum(prefix + payload), "big"), ""
+    while number:
+        number, digit = divmod(number, 58)
+        text = ALPHABET[digit] + text
+    return text
+
+
+def base58_decode(text: str, prefix: bytes, size: int) -> bytes | None:
+    """The payload; None if the text has another prefix, size or checksum."""
+    if len(text) > TEXT_MAX or not set(text) <= set(ALPHABET):
+        return None
+    number = 0
+    for letter in text:
+        number = 58 * number + ALPHABET.index(letter)
+    payload = (number >> 32 & (1 << 8 * size) - 1).to_bytes(size, "big")
+    return payload if base58_encode(prefix, payload) == text else None
+
+
+def address_bytes(address: str) -> bytes:
+    """The 22 bytes of a tz, KT1 or 0x address. A state path has them in hex."""
+    if re.fullmatch("0x[0-9a-fA-F]{40}", address):
+        return ETHEREUM_TAG + bytes.fromhex(address[2:])
+    for kind, prefix in enumerate(ACCOUNT_PREFIXES):
+        if key_hash := base58_decode(address, prefix, 20):
+            return bytes([0, kind]) + key_hash
+    if contract := base58_decode(address, CONTRACT_PREFIX, 20):
+        return b"\x01" + contract + b"\x00"
+    shown = repr(address) if len(address) <= 44 else "a longer text"  # which could be a secret key
+    raise ValueError(f"address: expected tz1 to tz5, KT1 or 0x with a valid checksum and length, got {shown}")
+
+
+def address_text(data: bytes) -> str:
+    """The inverse of address_bytes(). An Ethereum address is in lower case."""
+    if len(data) == 22:
+        if data[:2] == ETHEREUM_TAG:
+            return "0x" + data[2:].hex()
+        if data[0] == 0 and data[1] < len(ACCOUNT_PREFIXES):
+            return base58_encode(ACCOUNT_PREFIXES[data[1]], data[2:])
+        if data[0] == 1 and data[21] == 0:
+            return base58_encode(CONTRACT_PREFIX, data[1:21])
+    raise ValueError(f"expected the 22 bytes of an address, got {data[:32].hex()}")

@@ -1,0 +1,113 @@
+"""Wallet calls: what a wallet signs, and the transaction that carries the signature. docs/rollup/calls.md."""
+
+from __future__ import annotations
+
+import hashlib
+import re
+import struct
+import time
+from dataclasses import dataclass
+from typing import Any, Protocol
+
+from dsn.address import ETHEREUM_TAG, ROLLUP_PREFIX, address_text, base58_decode
+
+MAGIC = b"DSC\x01"
+NEVER = 0  # as an expiry; the kernel takes such a call only through L1
+ACTION_BYTES_MAX = 2048
+NUMBERS = struct.Struct(">QIQ")  # nonce, expiry, maximum fee
+# The scheme's byte, and the sizes of its signer and signature.
+SCHEMES = {"tz1": (0, 32, 64), "tz2": (1, 33, 64), "tz3": (2, 33, 64), "ethereum": (3, 20, 65)}
+TYPES = {
+    "EIP712Domain": [("name", "string"), ("version", "string")],
+    "Call": [("action", "string"), ("rollup", "string"), ("expires", "string"), ("maxFee", "uint64"),
+             ("nonce", "uint64")],
+}
+
+
+class Signer(Protocol):
+    """An account that can sign calls."""
+
+    @property
+    def scheme(self) -> str:
+        """One of tz1, tz2, tz3 and ethereum."""
+
+    @property
+    def public_key(self) -> bytes:
+        """32 bytes for tz1, 33 for tz2 and tz3. For ethereum, the 20 bytes of the address."""
+
+    def sign(self, call: Call) -> bytes:
+        """The signature of call.payload() as a Tezos wallet makes it, or of call.typed_data() by EIP-712."""
+
+
+@dataclass(frozen=True)
+class Call:
+    """The fields that a sender signs."""
+
+    rollup: str
+    action: str
+    nonce: int
+    expires: int  # in seconds since 1970, or NEVER
+    max_fee: int
+
+    def __post_init__(self) -> None:
+        if not base58_decode(self.rollup, ROLLUP_PREFIX, 20):
+            raise ValueError(f"rollup: expected an sr1 address, got {self.rollup[:40]!r}")
+        if not isinstance(self.action, str) or not re.fullmatch(f"[ -~]{{1,{ACTION_BYTES_MAX}}}", self.action):
+            raise ValueError(f"action: expected 1 to {ACTION_BYTES_MAX} printable ASCII characters")
+        for name, bits in ("nonce", 64), ("expires", 32), ("max_fee", 64):
+            value = getattr(self, name)
+            if type(value) is not int or not 0 <= value < 1 << bits:
+                raise ValueError(f"{name}: expected an integer from 0 to 2^{bits} - 1, got {value!r}")
+
+    def expiry(self) -> str:
+        return "never" if self.expires == NEVER else time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime(self.expires))
+
+    def payload(self) -> bytes:
+        """A packed Micheline string. A Tezos wallet shows the text, and signs the BLAKE2b-256 of these bytes."""
+        text = (f"Tezos Signed Message: rollup {self.rollup}, expires {self.expiry()}, max fee {self.max_fee}, "
+                f"nonce {self.nonce}: {self.action}")
+        return b"\x05\x01" + len(text).to_bytes(4, "big") + text.encode()
+
+    def typed_data(self) -> dict[str, Any]:
+        """The EIP-712 message that an Ethereum wallet signs."""
+        return {
+            "types": {name: [{"name": field, "type": kind} for field, kind in TYPES[name]] for name in TYPES},
+            "primaryType": "Call",
+            "domain": {"name": "DSN", "version": "1"},
+            "message": {"action": self.action, "rollup": self.rollup, "expires": self.expiry(),
+                        "maxFee": self.max_fee, "nonce": self.nonce},
+        }
+
+    def encode(self, signer: Signer, signature: bytes | None = None) -> bytes:
+        """The transaction. Without a signature it has zeros there, which only a dry run accepts."""
+        tag, _, size = scheme_of(signer)
+        signature = bytes(size) if signature is None else signature
+        if len(signature) != size:
+            raise ValueError(f"signer: expected a signature of {size} bytes for {signer.scheme}, got {len(signature)}")
+        numbers = NUMBERS.pack(self.nonce, self.expires, self.max_fee)
+        return MAGIC + bytes([tag]) + signer.public_key + numbers + signature + self.action.encode()
+
+    def signed_by(self, signer: Signer) -> bytes:
+        return self.encode(signer, signer.sign(self))
+
+
+def scheme_of(signer: Signer) -> tuple[int, int, int]:
+    if signer.scheme not in SCHEMES:
+        raise ValueError(f"signer: expected the scheme {', '.join(SCHEMES)}, got {signer.scheme!r}")
+    scheme = SCHEMES[signer.scheme]
+    if len(signer.public_key) != scheme[1]:
+        raise ValueError(f"signer: expected a key of {scheme[1]} bytes for {signer.scheme}, "
+                         f"got {len(signer.public_key)}")
+    return scheme
+
+
+def address_of(signer: Signer) -> str:
+    tag = scheme_of(signer)[0]
+    if signer.scheme == "ethereum":
+        return address_text(ETHEREUM_TAG + signer.public_key)
+    return address_text(bytes([0, tag]) + hashlib.blake2b(signer.public_key, digest_size=20).digest())
+
+
+def transaction_hash(transaction: bytes) -> str:
+    """The id of its outcome."""
+    return hashlib.blake2b(transaction, digest_size=32).hexdigest()
