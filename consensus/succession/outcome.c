@@ -2,7 +2,7 @@
  * threshold of one committee include an honest one. */
 #include "consensus/succession/succession.h"
 
-enum status outcome_add(struct outcome *outcome,
+enum status outcome_add(struct epoch_outcome *outcome,
                         const struct committee *asked,
                         authority_t peer,
                         struct bytes answer)

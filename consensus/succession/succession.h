@@ -68,7 +68,7 @@ struct carry_source {
 
 enum carry_step {
     CARRY_WAIT,    /* for the disk */
-    CARRY_ASK,     /* for `executed`: the own core will know it, or peers (struct outcome) */
+    CARRY_ASK,     /* for `executed`: the own core will know it, or peers (struct epoch_outcome) */
     CARRY_READ,    /* the batch at `place`, then call carry_advance */
     CARRY_GIVE_UP, /* there is no successor */
     CARRY_DONE,
@@ -83,7 +83,7 @@ uint64_t carry_advance(struct carry *carry);
 /* ---- outcome.c: what an epoch executed of this member, according to its peers ---------------- */
 
 /* Begins zero-filled. */
-struct outcome {
+struct epoch_outcome {
     uint64_t asked_epoch; /* of the committee whose answers these are */
     struct digest answers[AUTHORITIES_MAX];
     bool is_known;
@@ -91,7 +91,7 @@ struct outcome {
 };
 
 /* Counts the answer of `peer`, a member of `asked`. ERR_MALFORMED when it is no encoding of a struct executed. */
-enum status outcome_add(struct outcome *outcome,
+enum status outcome_add(struct epoch_outcome *outcome,
                         const struct committee *asked,
                         authority_t peer,
                         struct bytes answer);

@@ -25,7 +25,7 @@ void skip_wake(struct runtime *woken) __asm__("__wrap_runtime_wake");
 
 static char directory[] = "/tmp/dsn-fuzz-executed-XXXXXX", path[PATH_MAX];
 static struct network network;
-static struct outcome outcome;
+static struct epoch_outcome outcome;
 static struct runtime runtime;
 static struct epoch_list epochs;
 static struct epoch ended, present;

@@ -16,7 +16,7 @@ struct epoch_list;
 /* Its address is the context of its storage requests. */
 struct carry_over {
     struct carry progress;
-    struct outcome *outcome; /* NULL: no peer was asked for it */
+    struct epoch_outcome *outcome; /* NULL: no peer was asked for it */
     uint64_t asked_us;
     bool is_executed_saved;
 };

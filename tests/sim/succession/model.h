@@ -38,7 +38,7 @@ struct model_run {
     bool is_ready;
     bool is_asking;
     struct carry carry;
-    struct outcome outcome;
+    struct epoch_outcome outcome;
     struct retirement retirement;
 };
 
