@@ -35,6 +35,10 @@ foreach path : ['node/happy', 'chaos/faults', 'node/config', 'node/strangers', '
     depends: [dsn_node, dsn_listener, dsn_spammer, dsn_tool, cluster_submit, newer_schema, slow_disk, volatile_disk, make_certificate, dsn_rollup, dsn_sequencer, dsn_feeder, dsn_observer, liar, kernel_bank],
     suite: name in cluster_plain ? ['cluster', 'plain'] : 'cluster', timeout: 800)
 endforeach
+if get_option('b_sanitize') == 'none'
+  test('cluster_power_steps', find_program('chaos/power_steps.py'), args: ['--build', meson.project_build_root()],
+    depends: [dsn_node, dsn_listener, dsn_tool, cluster_submit, volatile_disk], suite: 'cluster', timeout: 400)
+endif
 test('cluster_networks', find_program('node/networks.py'), args: ['--build', meson.project_build_root(), '--slow', cluster_slow],
   depends: [dsn_node, dsn_signer, dsn_listener, dsn_spammer, dsn_tool, dsn_rollup, dsn_sequencer, dsn_feeder, dsn_observer],
   suite: 'cluster', timeout: 400)

@@ -39,11 +39,14 @@ class VolatileCluster(Cluster):
     def undo(self, n):
         return self.home(n) / "undo"
 
-    def start(self, n, *flags):
+    def on_disk(self, n, stop=0):
+        """The environment of a program on this node's disk. `stop`: see VOLATILE_STOP."""
         self.undo(n).mkdir(exist_ok=True)
-        environment = dict(os.environ, LD_PRELOAD=str(self.build / "tests/cluster/libvolatile_disk.so"),
-                           VOLATILE_ROOT=str(self.data(n)), VOLATILE_UNDO=str(self.undo(n)))
-        self.nodes[n] = self.spawn(self.node_arguments(n, *flags), f"node-{n}", environment=environment)
+        return dict(os.environ, LD_PRELOAD=str(self.build / "tests/cluster/libvolatile_disk.so"),
+                    VOLATILE_ROOT=str(self.data(n)), VOLATILE_UNDO=str(self.undo(n)), VOLATILE_STOP=str(stop))
+
+    def start(self, n, *flags, stop=0):
+        self.nodes[n] = self.spawn(self.node_arguments(n, *flags), f"node-{n}", environment=self.on_disk(n, stop))
 
     def put_back(self, file, undo, part):
         """Overwritten or cut bytes as they were; `part`: each with an even chance."""

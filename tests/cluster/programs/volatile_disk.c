@@ -11,11 +11,15 @@
  * `entries from` are of no use any more. A sync covers what was written before it began, and takes
  * SYNC_US. tests/cluster/chaos/power.py takes the power: it puts back what the records say.
  *
+ * With VOLATILE_STOP=N the process kills itself before its Nth sync, rename or unlink below the root.
+ *
  * What ends the process (kill -9) leaves the records as they are: written and not synced is still
  * there for the next life, and still volatile. */
 #include <fcntl.h>
 #include <pthread.h>
+#include <signal.h>
 #include <stdarg.h>
+#include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/stat.h>
@@ -43,12 +47,14 @@ struct file {
     uint64_t undo_len;
     struct record record;
     uint64_t syncing; /* size that the sync under way will make durable */
+    bool synced;      /* at least once */
     pthread_mutex_t lock;
     pthread_mutex_t sync_lock;
 };
 
 static char root[512];
 static char undo_root[512];
+static atomic_long steps_left; /* until VOLATILE_STOP */
 static struct file files[FILES_MAX];
 static size_t files_count;
 static struct file *descriptors[DESCRIPTORS_MAX];
@@ -73,11 +79,18 @@ __attribute__((constructor)) static void begin(void)
 {
     const char *a = getenv("VOLATILE_ROOT");
     const char *b = getenv("VOLATILE_UNDO");
+    const char *stop = getenv("VOLATILE_STOP");
 
     CHECK(a != NULL && b != NULL);
     CHECK(strlen(a) < sizeof root && strlen(b) < sizeof undo_root);
     snprintf(root, sizeof root, "%s", a);
     snprintf(undo_root, sizeof undo_root, "%s", b);
+    if (stop != NULL) steps_left = strtol(stop, NULL, 10);
+}
+
+static void count_step(void)
+{
+    if (atomic_fetch_sub(&steps_left, 1) == 1) (void)raise(SIGKILL);
 }
 
 /* ---- records --------------------------------------------------------------------------------- */
@@ -143,8 +156,13 @@ static struct file *make_file(ino_t inode, int fd)
     return file;
 }
 
-/* A file was opened for writing: its record, new or as it was. `made`: it is new, or empty again. */
-static void watch(int fd, const char *path, bool made)
+static void directory_of(char *ret, size_t capacity, const char *path)
+{
+    snprintf(ret, capacity, "%.*s", (int)(strrchr(path, '/') - path), path);
+}
+
+/* A file was opened for writing: its record, new or as it was. `made`: it is new. */
+static void watch(int fd, const char *path, bool made, bool emptied)
 {
     struct file *file = NULL;
     struct stat info;
@@ -156,11 +174,8 @@ static void watch(int fd, const char *path, bool made)
     for (size_t i = 0; i < files_count && file == NULL; i++)
         if (files[i].inode == info.st_ino) file = &files[i];
     if (file == NULL) file = make_file(info.st_ino, fd);
-    if (made) {
-        const char *slash = strrchr(path, '/');
-        reset(file, 0, false);
-        snprintf(file->directory, sizeof file->directory, "%.*s", (int)(slash - path), path);
-    }
+    if (made || emptied) reset(file, 0, !made && file->record.named);
+    directory_of(file->directory, sizeof file->directory, path);
     if (file->reads == 0) { /* stays open, so that the number is no other file's while we live */
         snprintf(self, sizeof self, "/proc/self/fd/%d", fd);
         file->reads = plain_open(self, O_RDONLY | O_CLOEXEC, 0);
@@ -172,7 +187,9 @@ static void watch(int fd, const char *path, bool made)
 
 static bool is_ours(const char *path)
 {
-    return strncmp(path, root, strlen(root)) == 0 && path[strlen(root)] == '/';
+    const size_t len = strlen(root);
+
+    return strncmp(path, root, len) == 0 && (path[len] == '/' || path[len] == '\0');
 }
 
 static struct file *file_of(int fd)
@@ -189,7 +206,7 @@ static int opened(int fd, const char *path, int flags, bool existed)
     descriptors[fd] = NULL;
     if (!is_ours(path)) return fd;
     if ((flags & O_ACCMODE) != O_RDONLY)
-        watch(fd, path, (flags & O_TRUNC) != 0 || ((flags & O_CREAT) != 0 && !existed));
+        watch(fd, path, !existed, (flags & O_TRUNC) != 0);
     else
         snprintf(directories[fd], sizeof directories[fd], "%s", path);
     return fd;
@@ -228,28 +245,42 @@ int close(int fd)
 }
 
 /* Files of this directory, or with this number, keep their names from now on. */
-static void name_files(const char *directory, ino_t inode)
+static void name_files(const char *directory, ino_t inode, bool only_synced)
 {
     pthread_mutex_lock(&files_lock);
     for (size_t i = 0; i < files_count; i++) {
         struct file *file = &files[i];
         if (file->inode != inode && strcmp(file->directory, directory) != 0) continue;
         pthread_mutex_lock(&file->lock);
-        file->record.named = 1;
+        if (!only_synced || file->synced) file->record.named = 1;
         write_record(file);
         pthread_mutex_unlock(&file->lock);
     }
     pthread_mutex_unlock(&files_lock);
 }
 
-/* A rename takes effect at once, of a file or of the directory that it is in. */
+/* A rename takes effect at once, of a file or of the directory that it is in. It never overtakes the name of a file
+ * that was synced before it in the same directory. POSIX does not promise that, but RocksDB relies on it: it syncs a
+ * new manifest, renames CURRENT, and only then syncs the directory. */
 int rename(const char *from, const char *to)
 {
     NEXT(rename);
     struct stat info;
+    char directory[sizeof files->directory];
 
-    if (is_ours(from) && stat(from, &info) == 0) name_files(from, info.st_ino);
+    if (!is_ours(from) || stat(from, &info) != 0) return next(from, to);
+    count_step();
+    directory_of(directory, sizeof directory, from);
+    name_files(directory, 0, true);
+    name_files(from, info.st_ino, false);
     return next(from, to);
+}
+
+int unlink(const char *path)
+{
+    NEXT(unlink);
+    if (is_ours(path)) count_step();
+    return next(path);
 }
 
 /* ---- syncing --------------------------------------------------------------------------------- */
@@ -260,10 +291,13 @@ static int sync_file(int fd)
     struct file *file = file_of(fd);
 
     if (file == NULL) {
-        if (fd >= 0 && fd < (int)DESCRIPTORS_MAX && directories[fd][0] != '\0')
-            name_files(directories[fd], 0);
+        if (fd >= 0 && fd < (int)DESCRIPTORS_MAX && directories[fd][0] != '\0') {
+            count_step();
+            name_files(directories[fd], 0, false);
+        }
         return 0;
     }
+    count_step();
     pthread_mutex_lock(&file->sync_lock);
     pthread_mutex_lock(&file->lock);
     const uint64_t covered = file->undo_len;
@@ -275,6 +309,7 @@ static int sync_file(int fd)
     file->record.durable = size;
     file->record.from = covered;
     file->syncing = 0;
+    file->synced = true;
     write_record(file);
     pthread_mutex_unlock(&file->lock);
     pthread_mutex_unlock(&file->sync_lock);
