@@ -210,7 +210,7 @@ services:
     restart: on-failure
     command: >-
       dsn-observer --committee /network/committee.json --data-dir /data/observer --http-addr 0.0.0.0
-      --sequencer-url http://172.30.64.32:8080
+      --sequencer-url http://172.30.64.32:8080 --public-rollup-node-url http://127.0.0.1:8932
     environment:
       READY_URL: http://127.0.0.1:64000/readyz
     ports:

@@ -13,6 +13,8 @@ struct settings {
     struct config_list primary_node_url;
     struct config_list worker_node_url;
     char *sequencer_url;
+    bool require_sequencer;
+    char *public_rollup_node_url;
     char *data_dir;
     char *from_id;
     uint64_t keep_bytes;
@@ -22,6 +24,7 @@ struct settings {
     uint32_t readers;
     char *http_addr;
     uint32_t http_port;
+    bool allow_any_host;
     struct service_access_flags access;
     bool trust_retired_keys;
     char *tls_ca;
@@ -42,7 +45,11 @@ static const struct config_field fields[] = {
     {"worker_node_url", CONFIG_LIST, FIELD(worker_node_url), "", 0, 0, NULL,
      "transaction ports of members; default: those in the committee file", 0},
     {"sequencer_url", CONFIG_STRING, FIELD(sequencer_url), "", 0, 0, NULL,
-     "sequencer to ask for the rollup's progress; empty: none", 0},
+     "sequencer that checks submissions and answers for the rollup; empty: none", 0},
+    {"require_sequencer", CONFIG_BOOL, FIELD(require_sequencer), "false", 0, 0, NULL,
+     "submit only through the sequencer, even before it has reported a kernel with outcomes", 0},
+    {"public_rollup_node_url", CONFIG_STRING, FIELD(public_rollup_node_url), "", 0, 0, NULL,
+     "URL of a rollup node that clients may use, published in /v1/rollup; empty: none", 0},
     {"data_dir", CONFIG_STRING, FIELD(data_dir), NULL, 0, 0, NULL,
      "directory of the archive; created if missing", 0},
     {"from_id", CONFIG_STRING, FIELD(from_id), "0", 0, 0, NULL,
@@ -63,6 +70,8 @@ static const struct config_field fields[] = {
      "address that the page and its API listen on", 0},
     {"http_port", CONFIG_U32, FIELD(http_port), "64000", 0, 65535, NULL,
      "HTTP port; 0 picks a free one and prints it", 0},
+    {"allow_any_host", CONFIG_BOOL, FIELD(allow_any_host), "false", 0, 0, NULL, HTTP_ANY_HOST_HELP,
+     0},
     {"tls_certificate", CONFIG_STRING, FIELD(access.tls_certificate), "", 0, 0, NULL,
      "PEM certificate chain that enables TLS on the gRPC and HTTP ports; reloaded on SIGHUP", 0},
     {"tls_key", CONFIG_STRING, FIELD(access.tls_key), "", 0, 0, NULL,
@@ -172,6 +181,22 @@ static enum status read_from(uint64_t *ret, const char *text, struct error_line 
     return error_line_set(error, ERR_CONFIG, "--from-id: %.40s: expected a number or tip", text);
 }
 
+static enum status check_rollup_flags(const struct settings *settings, struct error_line *error)
+{
+    const char *url = settings->public_rollup_node_url;
+    bool is_url = strncmp(url, "http://", 7) == 0 || strncmp(url, "https://", 8) == 0;
+
+    if (settings->sequencer_url[0] == '\0' && (settings->require_sequencer || url[0] != '\0'))
+        return error_line_set(error, ERR_CONFIG, "%s: only with --sequencer-url",
+                              url[0] != '\0' ? "--public-rollup-node-url" : "--require-sequencer");
+    for (const char *at = url; *at != '\0'; at++)
+        if (*at <= ' ' || *at > '~' || *at == '@') is_url = false;
+    if (url[0] == '\0' || is_url) return OK;
+    return error_line_set(error, ERR_CONFIG,
+                          "--public-rollup-node-url: expected an http:// or https:// URL in "
+                          "ASCII, without a user or password");
+}
+
 static enum status open_program(void *context, struct event_base *base, struct error_line *error)
 {
     struct program *program = context;
@@ -182,6 +207,7 @@ static enum status open_program(void *context, struct event_base *base, struct e
     program->base = base;
     enum status status = service_read_address(&address, "--http-addr", settings->http_addr,
                                               settings->http_port, error);
+    if (status == OK) status = check_rollup_flags(settings, error);
     if (status != OK) return status;
     const bool has_sequencer = settings->sequencer_url[0] != '\0';
     if (network_load(&program->network, settings->committee, error) != OK) return ERR_CONFIG;
@@ -207,8 +233,10 @@ static enum status open_program(void *context, struct event_base *base, struct e
         .from = from,
     };
     program->observer = observer_open(program->base, &options);
+    const struct web_options web = {settings->allow_any_host, settings->require_sequencer,
+                                    settings->public_rollup_node_url};
     return web_open(&program->web, program->base, &address, program->observer, &program->access,
-                    error);
+                    web, error);
 }
 
 static void close_program(void *context)

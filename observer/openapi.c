@@ -5,7 +5,7 @@
 
 #include "observer/embedded.h"
 
-/* Every parameter has one meaning in all routes. */
+/* A name with a second meaning has a suffix after a colon, which the description omits. */
 static const struct parameter {
     const char *name;
     const char *text;
@@ -23,6 +23,22 @@ static const struct parameter {
     {"linked", "1: with the headers up to the handover, if at most 10,000", NULL, 1},
     {"link_after", "adds `link`, a page of the headers after this pre-block", NULL, INT64_MAX},
     {"dag", "1: with news of the DAG, before it is ordered", NULL, 1},
+    {"id", "a transaction's hash, item-N, withdrawal-N or end-N",
+     "^([0-9a-f]{64}|(item|withdrawal|end)-[0-9]{1,18})$", 0},
+    {"wait", "optimistic: until it exists; final: until it is final", "^(optimistic|final)$", 0},
+    {"timeout_ms", "the longest wait; default 10,000", NULL, 20000},
+    {"account", "the sender, a receiver, or an address in an event",
+     "^((tz[1-5]|KT1)[1-9A-HJ-NP-Za-km-z]{33}|0x[0-9a-fA-F]{40})$", 0},
+    {"event", "the name of one of its events", "^[ -~]+$", 0},
+    {"kind", "transaction, forced, deposit or end_block",
+     "^(transaction|forced|deposit|end_block)$", 0},
+    {"preblock:filter", "only this pre-block; not for streams", NULL, INT64_MAX},
+    {"after:cursor", "a cursor, or the index of a pre-block", "^[0-9][0-9.]*$", 0},
+    {"order", "asc or desc; not for streams", "^(asc|desc)$", 0},
+    {"limit:outcomes", "outcomes of a page, from 1; default 100", NULL, 1000},
+    {"path", "in the durable storage, such as /state/app", "^(/[A-Za-z0-9._-]+)+$", 0},
+    {"after:state", "waits until the state has this pre-block", NULL, INT64_MAX},
+    {"final", "true: the state of the finalized L1 block", "^(true|false)$", 0},
 };
 
 static const struct parameter *find(const char *name, int len)
@@ -41,8 +57,9 @@ static json_t *parameter_json(const struct parameter *parameter, bool in_path)
                          : json_pack("{s:s, s:i, s:I}", "type", "integer", "minimum", 0, "maximum",
                                      parameter->max);
 
-    return json_pack("{s:s, s:s, s:b, s:s, s:o}", "name", parameter->name, "in",
-                     in_path ? "path" : "query", "required", in_path, "description",
+    return json_pack("{s:s%, s:s, s:b, s:s, s:o}", "name", parameter->name,
+                     strcspn(parameter->name, ":"), "in", in_path ? "path" : "query", "required",
+                     in_path || strcmp(parameter->name, "path") == 0, "description",
                      parameter->text, "schema", schema);
 }
 
@@ -93,21 +110,34 @@ static json_t *reference(const char *schema)
     return json_pack("{s:s}", "$ref", path);
 }
 
-static json_t *answers(const struct openapi_route *route)
+/* A schema can name the media type of its answers, and the events of a stream in its place. */
+static json_t *success(const struct openapi_route *route, const json_t *schemas)
 {
-    json_t *done = route->answer == NULL
-                       ? content("text/event-stream", json_pack("{s:s}", "type", "string"))
-                       : content("application/json", reference(route->answer));
+    if (route->answer == NULL)
+        return content("text/event-stream", json_pack("{s:s}", "type", "string"));
+    const json_t *schema = json_object_get(schemas, route->answer);
+    const char *type = json_string_value(json_object_get(schema, "x-media-type"));
+    const char *events = json_string_value(json_object_get(schema, "x-events"));
+    json_t *done = content(type != NULL ? type : "application/json", reference(route->answer));
+
+    if (events != NULL)
+        json_object_update_new(done, content("text/event-stream", reference(events)));
+    return done;
+}
+
+static json_t *answers(const struct openapi_route *route, const json_t *schemas)
+{
+    json_t *done = success(route, schemas);
 
     return json_pack("{s:{s:s, s:o}, s:{s:s, s:o}}", "200", "description", "done", "content", done,
                      "default", "description", "refused", "content",
                      content("application/json", reference("Error")));
 }
 
-static json_t *operation(const struct openapi_route *route, json_t *list)
+static json_t *operation(const struct openapi_route *route, json_t *list, const json_t *schemas)
 {
     json_t *json = json_pack("{s:s, s:o, s:o}", "summary", route->summary, "parameters", list,
-                             "responses", answers(route));
+                             "responses", answers(route, schemas));
 
     if (route->http.body_bytes_max > 0)
         json_object_set_new(
@@ -135,10 +165,11 @@ json_t *openapi_make(const struct openapi_route *routes, size_t count)
             method[c] = (char)tolower(route->http.method[c]);
         json_t *list = name_stars(path, sizeof path, route);
         if (json_object_get(paths, path) == NULL) json_object_set_new(paths, path, json_object());
-        json_object_set_new(json_object_get(paths, path), method, operation(route, list));
+        json_object_set_new(json_object_get(paths, path), method, operation(route, list, schemas));
     }
     return json_pack("{s:s, s:{s:s, s:s, s:s}, s:o, s:{s:o}}", "openapi", "3.0.3", "info", "title",
                      "DSN observer", "version", DSN_VERSION, "description",
-                     "What a network of sequencers ordered: to find, to follow and to prove.",
+                     "Submits transactions to a DSN committee, and serves its pre-blocks and its "
+                     "rollup's outcomes and state.",
                      "paths", paths, "components", "schemas", schemas);
 }

@@ -33,7 +33,9 @@ struct watch {
     struct question questions[AUTHORITIES_MAX + 1];
     struct watch_member member[AUTHORITIES_MAX];
     struct watch_rollup rollup;
-    bool is_info_forbidden; /* by the sequencer, since it last failed to answer */
+    struct watch_sequencer sequencer;
+    struct http_call *outcomes_call; /* NULL: none under way */
+    bool is_info_forbidden;          /* by the sequencer, since it last failed to answer */
 };
 
 static uint64_t number(const json_t *json, const char *name)
@@ -162,6 +164,40 @@ static void ask(struct question *question,
     question->call = http_call_start(question->watch->base, &options);
 }
 
+static void on_outcomes(void *context, const struct http_response *response)
+{
+    struct watch *watch = context;
+    json_t *json = read_body(response);
+    const json_t *outcomes = json_object_get(json, "outcomes");
+
+    watch->outcomes_call = NULL;
+    if (response->code == 404)
+        watch->sequencer.outcomes = WATCH_OUTCOMES_NO_ROUTE;
+    else if (json_is_boolean(outcomes))
+        watch->sequencer.outcomes = json_is_true(outcomes) ? WATCH_OUTCOMES_YES : WATCH_OUTCOMES_NO;
+    json_decref(json);
+}
+
+/* Of a sequencer that is not known to be foreign. */
+static void ask_about_rollup(struct watch *watch)
+{
+    const struct http_call_options options = {
+        .address = *watch->options.sequencer,
+        .tls = watch->options.to_sequencer.tls,
+        .token = watch->options.to_sequencer.token,
+        .method = "GET",
+        .path = "/v1/rollup",
+        .timeout_ms = ANSWER_MS_MAX,
+        .response_bytes_max = ANSWER_BYTES_MAX,
+        .on_done = on_outcomes,
+        .context = watch,
+    };
+
+    ask(&watch->questions[SEQUENCER], watch->options.sequencer, &watch->options.to_sequencer);
+    if (watch->outcomes_call == NULL && watch->sequencer.outcomes != WATCH_OUTCOMES_YES)
+        watch->outcomes_call = http_call_start(watch->base, &options);
+}
+
 static void on_info(void *context, const struct http_response *response)
 {
     struct question *question = context;
@@ -174,10 +210,13 @@ static void on_info(void *context, const struct http_response *response)
     if (watch->is_info_forbidden)
         log_warn("observer: the network of --sequencer-url is not checked: sequencer_info needs "
                  "a token with the right to submit");
-    if (info != NULL && is_foreign(question, info, "the sequencer of --sequencer-url"))
+    if (info != NULL || watch->is_info_forbidden)
+        watch->sequencer.is_foreign =
+            info != NULL && is_foreign(question, info, "the sequencer of --sequencer-url");
+    if (watch->sequencer.is_foreign)
         watch->rollup = (struct watch_rollup){0};
     else if (info != NULL || watch->is_info_forbidden)
-        ask(question, watch->options.sequencer, &watch->options.to_sequencer);
+        ask_about_rollup(watch);
     else
         read_rollup(&watch->rollup, NULL);
     json_decref(json);
@@ -202,7 +241,7 @@ static void ask_sequencer(struct watch *watch)
     };
 
     if (watch->is_info_forbidden)
-        ask(question, watch->options.sequencer, &watch->options.to_sequencer);
+        ask_about_rollup(watch);
     else if (question->call == NULL)
         question->call = http_call_start(watch->base, &options);
 }
@@ -265,6 +304,7 @@ void watch_close(struct watch *watch)
         http_call_cancel(watch->questions[i].call);
     for (uint32_t i = 0; i < watch->members; i++)
         json_decref(watch->member[i].submissions);
+    http_call_cancel(watch->outcomes_call);
     event_free(watch->tick);
     free(watch);
 }
@@ -277,6 +317,11 @@ const struct watch_member *watch_member(const struct watch *watch, authority_t m
 const struct watch_rollup *watch_rollup(const struct watch *watch)
 {
     return &watch->rollup;
+}
+
+const struct watch_sequencer *watch_sequencer(const struct watch *watch)
+{
+    return &watch->sequencer;
 }
 
 static uint64_t highest_backed(const struct watch *watch,

@@ -37,6 +37,19 @@ struct watch_rollup {
     char waits_for[32];
 };
 
+/* What the sequencer's GET /v1/rollup last said about its kernel. */
+enum watch_outcomes {
+    WATCH_OUTCOMES_UNKNOWN,
+    WATCH_OUTCOMES_NO_ROUTE, /* a sequencer of an earlier release */
+    WATCH_OUTCOMES_NO,
+    WATCH_OUTCOMES_YES, /* stays, so that an outage does not switch the admission check off */
+};
+
+struct watch_sequencer {
+    bool is_foreign; /* it named another network */
+    enum watch_outcomes outcomes;
+};
+
 /* What it takes to ask somebody. */
 struct watch_access {
     const struct tls_roots *tls; /* NULL: plain HTTP */
@@ -64,6 +77,7 @@ void watch_renew(struct watch *watch);
 
 const struct watch_member *watch_member(const struct watch *watch, authority_t member);
 const struct watch_rollup *watch_rollup(const struct watch *watch);
+const struct watch_sequencer *watch_sequencer(const struct watch *watch);
 
 /* The highest round, and certified pre-block, that members of stake V claim, so that an honest one has it; 0: too few answer. */
 uint64_t watch_round(const struct watch *watch);

@@ -190,6 +190,10 @@ static void get_metrics(void *context, struct http_request *request)
         {"readers_cut_total", "counter", (double)relay.exports_cut,
          "Stalled export streams closed."},
         {"listeners", "gauge", events_listeners(web->events), "Streams of events."},
+        {"forwarded", "gauge", gateway_pending(web->gateway),
+         "Requests and streams that are open to the sequencer."},
+        {"forward_failures_total", "counter", (double)gateway_failures(web->gateway),
+         "Requests that the sequencer did not answer, or refused because of the observer's token."},
     };
     metrics_write(out, "dsn_observer_", figures, sizeof figures / sizeof figures[0]);
     metrics_write_process(out, archive_directory(web->archive));
@@ -230,9 +234,29 @@ static const struct openapi_route routes[] = {
      "hash",
      NULL},
     {{"POST", "/v1/transactions", web_post_transaction, TRANSACTION_BYTES_MAX},
-     "Submits the body; answers when it is ordered",
+     "Submits the body; answers when it is ordered, with its outcome",
      "",
      "Submitted"},
+    {{"POST", "/v1/dry-run", web_forward, TRANSACTION_BYTES_MAX},
+     "The outcome that the body would have now; orders nothing",
+     "after:state timeout_ms",
+     "DryRun"},
+    {{"GET", "/v1/rollup", web_get_rollup, 0},
+     "The rollup's address, progress, wallets, fees and bridge",
+     "",
+     "Rollup"},
+    {{"GET", "/v1/outcomes", web_get_outcomes, 0},
+     "A list of outcomes, or with `Accept: text/event-stream` a stream",
+     "account event kind preblock:filter after:cursor order limit:outcomes",
+     "Outcomes"},
+    {{"GET", "/v1/outcomes/*", web_get_outcome, 0},
+     "The outcome of a transaction, deposit, forced transaction or withdrawal",
+     "id wait timeout_ms",
+     "Outcome"},
+    {{"GET", "/v1/state", web_forward, 0},
+     "A value of the rollup's state, with its pre-block",
+     "path after:state final timeout_ms",
+     "State"},
     {{"GET", "/v1/events", get_events, 0},
      "`state`, then each pre-block as `preblock`, and each second's metrics as `second`",
      "after dag",
@@ -250,6 +274,7 @@ static enum token_right right_of(const char *method, const char *path)
 {
     static const char *const open[] = {"/", "/api"};
 
+    if (strcmp(method, "OPTIONS") == 0) return TOKEN_OPEN; /* a preflight never has a token */
     for (size_t i = 0; i < sizeof open / sizeof open[0]; i++)
         if (strcmp(path, open[i]) == 0) return TOKEN_OPEN;
     if (strncmp(path, "/page/", 6) == 0) return TOKEN_OPEN;
@@ -277,6 +302,7 @@ static void on_second(void *context)
     const struct web *web = context;
 
     events_second(web->events, json_status(web->observer, 1));
+    gateway_second(web->gateway);
     graph_tend(web->graph, events_are_news_wanted(web->events));
 }
 
@@ -292,6 +318,7 @@ enum status web_open(struct web **ret,
                      const struct address *address,
                      struct observer *observer,
                      const struct server_access *access,
+                     struct web_options web_options,
                      struct error_line *error)
 {
     struct web *web = calloc(1, sizeof *web);
@@ -302,6 +329,7 @@ enum status web_open(struct web **ret,
         .context = web,
         .base = base,
         .cors = true,
+        .any_host = web_options.any_host,
         .tls = access->tls,
         .guard = access->guard,
         .right_of = right_of,
@@ -309,7 +337,9 @@ enum status web_open(struct web **ret,
     };
 
     CHECK(web != NULL && count <= OPENAPI_ROUTES_MAX);
+    web->options = web_options;
     web->observer = observer;
+    web->gateway = gateway_open(base, observer);
     web->archive = observer_parts(observer)->archive;
     web->events = events_open(&(struct events_options){
         .base = base, .preblock = web_preblock_event, .learn = web_learn, .context = web});
@@ -339,6 +369,7 @@ void web_close(struct web *web)
     observer_tell(web->observer, &(struct observer_listener){NULL, NULL, NULL});
     graph_close(web->graph);
     events_close(web->events);
+    gateway_close(web->gateway);
     http_server_close(web->server);
     json_decref(web->openapi);
     free(web);

@@ -6,12 +6,19 @@
 
 struct web;
 
+struct web_options {
+    bool any_host;               /* as in http_server_options */
+    bool requires_sequencer;     /* submissions never go straight to the members */
+    const char *rollup_node_url; /* published in /v1/rollup; "": none. Outlives the web */
+};
+
 /* The observer outlives it. ERR_CONFIG or ERR_IO with a line. */
 enum status web_open(struct web **ret,
                      struct event_base *base,
                      const struct address *address,
                      struct observer *observer,
                      const struct server_access *access,
+                     struct web_options web_options,
                      struct error_line *error);
 void web_close(struct web *web); /* NULL is fine; before the observer and what it is made of */
 

@@ -1,9 +1,10 @@
-/* What the answers of the web share. web.c: the server and its routes; web_preblocks.c, web_transactions.c, web_proof.c: what
- * is under /v1. */
+/* What the answers of the web share. web.c: the server and its routes; web_preblocks.c, web_transactions.c, web_proof.c,
+ * web_rollup.c: what is under /v1. */
 #ifndef OBSERVER_WEB_INTERNAL_H
 #define OBSERVER_WEB_INTERNAL_H
 
 #include "observer/events.h"
+#include "observer/gateway.h"
 #include "observer/graph.h"
 #include "observer/openapi.h"
 #include "observer/web.h"
@@ -11,7 +12,9 @@
 #define LIST_MAX 100u
 
 struct web {
+    struct web_options options;
     struct observer *observer;
+    struct gateway *gateway;
     struct archive *archive; /* its own */
     struct http_server *server;
     struct http_route routes[OPENAPI_ROUTES_MAX];
@@ -56,7 +59,6 @@ json_t *web_preblock_event(void *context, uint64_t index);
 
 void web_get_transaction(void *context, struct http_request *request);
 void web_get_transaction_events(void *context, struct http_request *request);
-void web_post_transaction(void *context, struct http_request *request);
 
 /* events_options.learn: hash, size and bytes of a transaction, and its places. */
 bool web_learn(void *context, struct story *story, bool with_stages);
@@ -64,5 +66,15 @@ bool web_learn(void *context, struct story *story, bool with_stages);
 /* ---- web_proof.c ----------------------------------------------------------------------------- */
 
 void web_get_proof(void *context, struct http_request *request);
+
+/* ---- web_rollup.c ---------------------------------------------------------------------------- */
+
+void web_get_rollup(void *context, struct http_request *request);
+void web_get_outcome(void *context, struct http_request *request);
+void web_get_outcomes(void *context, struct http_request *request);
+void web_post_transaction(void *context, struct http_request *request);
+
+/* Any other request that the sequencer answers. */
+void web_forward(void *context, struct http_request *request);
 
 #endif

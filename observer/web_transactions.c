@@ -159,15 +159,3 @@ void web_get_transaction_events(void *context, struct http_request *request)
     if (!web_fail_on_read_error(web, request, NULL))
         events_listen_to(web->events, request, &story.hash);
 }
-
-/* ---- submitting ------------------------------------------------------------------------------ */
-
-void web_post_transaction(void *context, struct http_request *request)
-{
-    const struct web *web = context;
-    struct submission submission;
-
-    if (submission_of_post(&submission, request))
-        members_submit(observer_parts(web->observer)->members, request->body.data,
-                       request->body.len, &submission);
-}

@@ -16,9 +16,12 @@ struct http_call {
     CURLM *multi; /* of this call alone, so that others may begin and end inside its callbacks */
     struct event *turn; /* at the time when libcurl wants one */
     struct evbuffer *body;
+    struct curl_slist *headers;
     bool busy;      /* inside on_chunk or on_done */
     bool cancelled; /* while busy: freed when they have returned */
     bool shares_connection;
+    bool is_paused;   /* by the caller */
+    bool holds_chunk; /* libcurl does, because of that */
     char failure[CURL_ERROR_SIZE];
 };
 
@@ -96,6 +99,7 @@ static void call_free(struct http_call *call)
     if (call->multi != NULL) end_transfer(call, false);
     event_free(call->turn);
     evbuffer_free(call->body);
+    curl_slist_free_all(call->headers);
     free(call);
 }
 
@@ -105,9 +109,17 @@ static void on_turn(evutil_socket_t fd, short what, void *context)
     struct http_call *call = context;
     struct http_response response = {0};
     int left;
-    long ms, code;
+    long ms, code, sent = 0;
 
     (void)what; /* libcurl looks itself */
+    if (call->holds_chunk && !call->is_paused) {
+        call->holds_chunk = false;
+        (void)curl_easy_pause(call->easy, CURLPAUSE_CONT); /* may call on_body */
+    }
+    if (call->cancelled) {
+        call_free(call);
+        return;
+    }
     curl_multi_socket_action(call->multi, fd, 0, &left);
     curl_multi_timeout(call->multi, &ms);
     if (ms >= 0) event_add(call->turn, &(struct timeval){ms / 1000, ms % 1000 * 1000});
@@ -116,6 +128,8 @@ static void on_turn(evutil_socket_t fd, short what, void *context)
 
     if (end->data.result != CURLE_OK) {
         response.failure = call->failure;
+        curl_easy_getinfo(call->easy, CURLINFO_REQUEST_SIZE, &sent);
+        response.is_unsent = sent == 0;
         if (call->failure[0] == 0) response.failure = curl_easy_strerror(end->data.result);
         if (end->data.result == CURLE_WRITE_ERROR) response.failure = "the reply is too large";
         if (end->data.result == CURLE_OPERATION_TIMEDOUT) response.failure = "no reply in time";
@@ -160,10 +174,45 @@ static size_t on_body(char *data, size_t one, size_t len, void *context)
         evbuffer_add(call->body, data, len);
         return evbuffer_get_length(call->body) <= call->options.response_bytes_max ? len : 0;
     }
+    if (call->cancelled) return 0;
+    call->holds_chunk = call->is_paused;
+    if (call->is_paused) return CURL_WRITEFUNC_PAUSE;
     call->busy = true;
     call->options.on_chunk(call->options.context, (const uint8_t *)data, one * len);
     call->busy = false;
     return call->cancelled ? 0 : len;
+}
+
+/* libcurl has a line of the head. An empty one ends it. */
+static size_t on_header(char *line, size_t one, size_t len, void *context)
+{
+    struct http_call *call = context;
+    void (*on_open)(void *context) = call->options.on_open;
+    long code = 0;
+
+    curl_easy_getinfo(call->easy, CURLINFO_RESPONSE_CODE, &code);
+    if (on_open == NULL || code != 200 || (line[0] != '\r' && line[0] != '\n')) return one * len;
+    call->options.on_open = NULL;
+    call->busy = true;
+    on_open(call->options.context);
+    call->busy = false;
+    return call->cancelled ? 0 : len;
+}
+
+static void add_header(struct http_call *call, const char *line)
+{
+    call->headers = curl_slist_append(call->headers, line);
+    CHECK(call->headers != NULL);
+}
+
+static void add_headers(struct http_call *call, const struct http_call_options *options)
+{
+    for (size_t i = 0; options->headers != NULL && options->headers[i] != NULL; i++)
+        add_header(call, options->headers[i]);
+    if (strcmp(options->method, "POST") != 0) return;
+    add_header(call, options->is_binary ? "Content-Type: application/octet-stream"
+                                        : "Content-Type: application/json");
+    add_header(call, "Expect:"); /* none: large bodies do not wait for a 100 Continue */
 }
 
 #define SET(option, value) CHECK(curl_easy_setopt(call->easy, option, value) == CURLE_OK)
@@ -171,11 +220,6 @@ static size_t on_body(char *data, size_t one, size_t len, void *context)
 /* What goes without saying to libcurl: no redirects, no ~/.netrc, certificates are verified. */
 struct http_call *http_call_start(struct event_base *base, const struct http_call_options *options)
 {
-    static char json[] = "Content-Type: application/json";
-    static char binary[] = "Content-Type: application/octet-stream";
-    static char expect[] = "Expect:"; /* none: large bodies do not wait for a 100 Continue */
-    static struct curl_slist no_expect = {expect, NULL};
-    static struct curl_slist headers[2] = {{json, &no_expect}, {binary, &no_expect}};
     struct http_call *call = calloc(1, sizeof *call);
     char host[ADDRESS_TEXT_BYTES_MAX], *url;
 
@@ -200,16 +244,21 @@ struct http_call *http_call_start(struct event_base *base, const struct http_cal
     SET(CURLOPT_MAXAGE_CONN, IDLE_SECONDS_MAX);
     SET(CURLOPT_WRITEFUNCTION, on_body);
     SET(CURLOPT_WRITEDATA, call);
+    SET(CURLOPT_HEADERFUNCTION, on_header);
+    SET(CURLOPT_HEADERDATA, call);
     SET(CURLOPT_ERRORBUFFER, call->failure);
-    SET(CURLOPT_CONNECTTIMEOUT_MS, (long)options->timeout_ms);
+    SET(CURLOPT_CONNECTTIMEOUT_MS,
+        (long)(options->connect_timeout_ms > 0 ? options->connect_timeout_ms
+                                               : options->timeout_ms));
     SET(CURLOPT_LOW_SPEED_TIME, (long)(options->timeout_ms + 999) / 1000);
     SET(CURLOPT_LOW_SPEED_LIMIT, 1L); /* byte a second */
     if (options->on_chunk == NULL) SET(CURLOPT_TIMEOUT_MS, (long)options->timeout_ms);
     SET(CURLOPT_HTTPAUTH, CURLAUTH_BEARER);
     if (options->token != NULL && options->token[0] != 0)
         SET(CURLOPT_XOAUTH2_BEARER, options->token);
+    add_headers(call, options);
+    SET(CURLOPT_HTTPHEADER, call->headers);
     if (strcmp(options->method, "POST") == 0) {
-        SET(CURLOPT_HTTPHEADER, &headers[options->is_binary]);
         SET(CURLOPT_POSTFIELDSIZE_LARGE, (curl_off_t)options->body.len);
         SET(CURLOPT_COPYPOSTFIELDS, options->body.len == 0 ? "" : (const char *)options->body.data);
     }
@@ -233,4 +282,10 @@ void http_call_cancel(struct http_call *call)
     if (call == NULL) return;
     call->cancelled = true;
     if (!call->busy) call_free(call);
+}
+
+void http_call_pause(struct http_call *call, bool pause)
+{
+    call->is_paused = pause;
+    if (!pause && call->holds_chunk) event_active(call->turn, EV_TIMEOUT, 0);
 }

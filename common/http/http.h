@@ -70,6 +70,10 @@ const char *http_query(const struct http_request *request, const char *name);
 const char *http_header(const struct http_request *request, const char *name);
 void http_handle(struct http_request *request); /* after an intercept */
 
+/* For a proxy: the path and the query, escaped again, and the client's IP address. The caller frees both. */
+char *http_target(const struct http_request *request);
+char *http_client(const struct http_request *request);
+
 /* Every request is answered once, and gone then. Text gets a last newline; `json` is taken over. */
 void http_reply(struct http_request *request, int code, const char *type, const char *text);
 void http_reply_json(struct http_request *request, int code, json_t *json);
@@ -90,6 +94,7 @@ struct http_response {
     int code;            /* 0: there was no complete reply, see `failure` */
     struct bytes body;   /* valid during the callback; empty for a stream */
     const char *failure; /* why, for people; valid during the callback */
+    bool is_unsent;      /* a failure before any byte of the request was sent */
 };
 
 struct http_call_options {
@@ -100,10 +105,13 @@ struct http_call_options {
     const char *path;            /* with the query, escaped: "/global/block/head/hash" */
     struct bytes body;           /* of a POST: JSON, */
     bool is_binary;              /* or any bytes */
-    uint32_t timeout_ms;         /* of the whole call; of a stream: of silence, roughly */
+    const char *const *headers;  /* more of them, as "Name: value", up to a NULL; NULL: none */
+    uint32_t timeout_ms;         /* of the whole call; of a stream: of silence, roughly; 0: none */
+    uint32_t connect_timeout_ms; /* 0: `timeout_ms` */
     size_t response_bytes_max;   /* larger bodies fail the call; a stream's has no end */
     /* For streams: the body of a reply with code 200, in pieces that end anywhere; NULL: none. */
     void (*on_chunk)(void *context, const uint8_t *data, size_t len);
+    void (*on_open)(void *context); /* the head of such a reply has come; NULL is fine */
     void (*on_done)(void *context, const struct http_response *response);
     void *context;
 };
@@ -112,5 +120,8 @@ struct http_call_options {
  * call is gone then; or it is cancelled, also from inside its own callbacks (NULL is fine). Options are copied. */
 struct http_call *http_call_start(struct event_base *base, const struct http_call_options *options);
 void http_call_cancel(struct http_call *call);
+
+/* A paused stream is not read, so its server has to wait. Allowed inside on_chunk. */
+void http_call_pause(struct http_call *call, bool pause);
 
 #endif

@@ -1,7 +1,9 @@
+#include <ctype.h>
 #include <fcntl.h>
 #include <fnmatch.h>
 #include <gnutls/abstract.h>
 #include <microhttpd.h>
+#include <netdb.h>
 #include <netinet/in.h>
 #include <signal.h>
 #include <stdarg.h>
@@ -155,6 +157,50 @@ const char *http_query(const struct http_request *request, const char *name)
     return MHD_lookup_connection_value(request->exchange->connection, MHD_GET_ARGUMENT_KIND, name);
 }
 
+static void write_escaped(FILE *out, const char *text)
+{
+    for (; text != NULL && *text != '\0'; text++) {
+        const unsigned char c = (unsigned char)*text;
+        (void)fprintf(out, c < 128 && (isalnum(c) || strchr("/-._~", c) != NULL) ? "%c" : "%%%02X",
+                      c);
+    }
+}
+
+struct target {
+    FILE *out;
+    char separator;
+};
+
+static enum MHD_Result write_argument(void *context,
+                                      enum MHD_ValueKind kind,
+                                      const char *name,
+                                      const char *value)
+{
+    struct target *target = context;
+
+    (void)kind;
+    (void)fputc(target->separator, target->out);
+    target->separator = '&';
+    write_escaped(target->out, name);
+    (void)fputc('=', target->out);
+    write_escaped(target->out, value);
+    return MHD_YES;
+}
+
+char *http_target(const struct http_request *request)
+{
+    char *text = NULL;
+    size_t len = 0;
+    struct target target = {open_memstream(&text, &len), '?'};
+
+    CHECK(target.out != NULL);
+    write_escaped(target.out, request->path);
+    (void)MHD_get_connection_values(request->exchange->connection, MHD_GET_ARGUMENT_KIND,
+                                    write_argument, &target);
+    CHECK(fclose(target.out) == 0);
+    return text;
+}
+
 void http_handle(struct http_request *request)
 {
     request->exchange->route->handle(request->exchange->server->options.context, request);
@@ -184,7 +230,9 @@ static void find_route(struct exchange *exchange, const struct http_server_optio
     } else if (options->cors && strcmp(request->method, "OPTIONS") == 0) {
         http_reply(request, 204, "text/plain", "");
         add_header(exchange, "Access-Control-Allow-Methods", "GET, POST");
-        add_header(exchange, "Access-Control-Allow-Headers", "Content-Type, Authorization");
+        add_header(exchange, "Access-Control-Allow-Headers",
+                   "Content-Type, Authorization, Last-Event-ID");
+        add_header(exchange, "Access-Control-Max-Age", "600");
     } else {
         http_fail(request, 405, "method_not_allowed", "expected %s", exchange->route->method);
         add_header(exchange, "Allow", exchange->route->method);
@@ -256,6 +304,22 @@ static bool find_forwarded_client(struct sockaddr_in6 *ret, const struct exchang
     (void)MHD_get_connection_values(exchange->connection, MHD_HEADER_KIND, keep_forwarded_for,
                                     &last);
     return access_forwarded_client(ret, last);
+}
+
+char *http_client(const struct http_request *request)
+{
+    const struct sockaddr *peer = INFO(request->exchange->connection, CLIENT_ADDRESS)->client_addr;
+    struct sockaddr_in6 forwarded;
+    char *text = calloc(1, NI_MAXHOST);
+
+    CHECK(text != NULL);
+    if (find_forwarded_client(&forwarded, request->exchange))
+        peer = (const struct sockaddr *)&forwarded;
+    (void)getnameinfo(peer,
+                      peer->sa_family == AF_INET6 ? sizeof(struct sockaddr_in6)
+                                                  : sizeof(struct sockaddr_in),
+                      text, NI_MAXHOST, NULL, 0, NI_NUMERICHOST);
+    return text;
 }
 
 /* Looks at the head alone. What is refused has a reply then. */

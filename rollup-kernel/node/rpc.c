@@ -344,6 +344,7 @@ enum status rpc_open(struct rpc **ret_rpc,
                                           .routes_count = sizeof routes / sizeof routes[0],
                                           .context = rpc,
                                           .base = base,
+                                          .cors = true,
                                           .any_host = any_host,
                                           .intercept = rpc_intercept};
 

@@ -109,7 +109,8 @@ class Layout(Nodes):
     def observer_arguments(self) -> Command:
         return [self.build / "observer/dsn-observer", "--committee", self.committee,
                 "--data-dir", self.directory / "observer", "--http-port", self.ports["observer"],
-                "--export-listen", f"127.0.0.1:{self.ports['observer'] + 1}", "--sequencer-url", self.urls["sequencer"]]
+                "--export-listen", f"127.0.0.1:{self.ports['observer'] + 1}", "--sequencer-url", self.urls["sequencer"],
+                "--public-rollup-node-url", self.urls["rollup"]]
 
     def spammer_arguments(self) -> Command:
         return [self.tool("dsn-spammer"), "--endpoint", self.endpoints(TRANSACTIONS), "--connections", self.count,

@@ -44,6 +44,8 @@ test('cluster_networks', find_program('node/networks.py'), args: ['--build', mes
   suite: 'cluster', timeout: 400)
 test('cluster_dev', find_program('node/dev.py'), args: ['--build', meson.project_build_root(), '--slow', cluster_slow],
   depends: [dsn_node, dsn_tool, dsn_rollup, dsn_sequencer, dsn_observer, kernel_wasm], suite: 'cluster', timeout: 400)
+test('cluster_gateway', find_program('observer/gateway.py'), args: ['--build', meson.project_build_root(), '--slow', cluster_slow],
+  depends: [dsn_node, dsn_tool, dsn_observer], suite: 'cluster', timeout: 400)
 test('cluster_signer', find_program('node/signer.py'), args: ['--build', meson.project_build_root(), '--slow', cluster_slow],
   depends: [dsn_node, dsn_signer, dsn_listener, dsn_tool, cluster_submit], suite: 'cluster', timeout: 400)
 drop_certificates = executable('drop_certificates', 'programs/drop_certificates.c',

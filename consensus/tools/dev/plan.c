@@ -32,7 +32,7 @@ static const struct config_field fields[] = {
      "0 .. 4",
      0},
     {"sequencer_port", CONFIG_U32, AT(sequencer_port), "8080", 1, 65535, NULL,
-     "port of the sequencer's API, which serves the rollup's state", 0},
+     "port of the sequencer's own API", 0},
     {"rollup_port", CONFIG_U32, AT(rollup_port), "8932", 1, 65535, NULL,
      "port of the local rollup node", 0},
     {"http_addr", CONFIG_STRING, AT(http_addr), LOOPBACK, 0, 0, NULL,
@@ -189,5 +189,7 @@ struct address plan_observer(struct child *ret,
     child_add(ret, "--http-port=%u", plan->port_base);
     child_add(ret, "--export-listen=" LOOPBACK ":%u", plan->port_base + 1);
     child_add(ret, "--sequencer-url=http://%s", text);
+    child_add(ret, "--require-sequencer");
+    child_add(ret, "--public-rollup-node-url=http://" LOOPBACK ":%u", plan->rollup_port);
     return client_address(plan, plan->port_base);
 }

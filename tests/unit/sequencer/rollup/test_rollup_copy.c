@@ -83,7 +83,7 @@ static void answer(const struct http_call *call)
     for (size_t at = 0; call->options.on_chunk != NULL && at < len; at += 61)
         call->options.on_chunk(call->options.context, (uint8_t *)text + at, u64_min(61, len - at));
     call->options.on_done(call->options.context,
-                          &(struct http_response){code, {(uint8_t *)text, len}, NULL});
+                          &(struct http_response){.code = code, .body = {(uint8_t *)text, len}});
     free(text);
 }
 

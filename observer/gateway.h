@@ -1,0 +1,40 @@
+/* Forwards requests to the observer's sequencer, so that a client needs one URL.
+ *
+ * The sequencer gets the method, path, query and body, the observer's token and the client's address. The client gets the
+ * sequencer's status and JSON, or its stream of events. docs/operating/observer.md lists the errors of the gateway itself. */
+#ifndef OBSERVER_GATEWAY_H
+#define OBSERVER_GATEWAY_H
+
+#include "observer/observer.h"
+
+struct gateway;
+
+struct gateway_options {
+    bool is_stream;     /* asks for server-sent events */
+    bool waits;         /* may take long, so it cannot have the last places */
+    bool is_submission; /* has an effect even if its answer is lost */
+
+    /* Takes the request if the sequencer certainly did not. NULL: the client gets an error. */
+    void (*fall_back)(void *context, struct http_request *request);
+
+    /* Changes an answer with status 200. NULL: it is passed on as it is. */
+    void (*amend)(void *context, json_t *answer);
+    void *context;
+};
+
+/* The observer outlives it. Never NULL. */
+struct gateway *gateway_open(struct event_base *base, const struct observer *observer);
+void gateway_close(struct gateway *gateway); /* answers what is pending; NULL is fine */
+
+/* Answers the request, now or later. */
+void gateway_forward(struct gateway *gateway,
+                     struct http_request *request,
+                     struct gateway_options options);
+
+/* Call each second. Ends the streams whose client or sequencer is gone. */
+void gateway_second(struct gateway *gateway);
+
+uint32_t gateway_pending(const struct gateway *gateway);
+uint64_t gateway_failures(const struct gateway *gateway);
+
+#endif

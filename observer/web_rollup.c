@@ -1,0 +1,77 @@
+/* The routes that the sequencer answers, and the choice of a submission's path. */
+#include "observer/web_internal.h"
+
+#define OUTCOME_ID_BYTES_MAX 80u
+
+void web_forward(void *context, struct http_request *request)
+{
+    const struct web *web = context;
+    const bool waits = http_query(request, "wait") != NULL || http_query(request, "after") != NULL;
+
+    gateway_forward(web->gateway, request, (struct gateway_options){.waits = waits});
+}
+
+static void add_rollup_node(void *context, json_t *answer)
+{
+    const char *url = ((const struct web *)context)->options.rollup_node_url;
+
+    json_object_set_new(answer, "rollup_node_url", url[0] != '\0' ? json_string(url) : json_null());
+}
+
+void web_get_rollup(void *context, struct http_request *request)
+{
+    struct web *web = context;
+
+    gateway_forward(web->gateway, request,
+                    (struct gateway_options){.amend = add_rollup_node, .context = web});
+}
+
+/* The id becomes part of the sequencer's URL, so it must not be a path such as "..". */
+void web_get_outcome(void *context, struct http_request *request)
+{
+    const char *id = request->path + strlen("/v1/outcomes/");
+
+    if (id[0] == '\0' || strchr(id, '.') != NULL || strlen(id) > OUTCOME_ID_BYTES_MAX)
+        http_fail(request, 400, "bad_request",
+                  "expected a transaction's hash, item-N or withdrawal-N");
+    else
+        web_forward(context, request);
+}
+
+void web_get_outcomes(void *context, struct http_request *request)
+{
+    const struct web *web = context;
+    const char *accept = http_header(request, "Accept");
+    const bool is_stream = accept != NULL && strstr(accept, "text/event-stream") != NULL;
+
+    gateway_forward(web->gateway, request, (struct gateway_options){.is_stream = is_stream});
+}
+
+static void submit_to_members(void *context, struct http_request *request)
+{
+    const struct web *web = context;
+    struct submission submission;
+
+    if (submission_of_post(&submission, request))
+        members_submit(observer_parts(web->observer)->members, request->body.data,
+                       request->body.len, &submission);
+}
+
+/* A kernel without outcomes has no admission check, so its transactions need not depend on the sequencer. */
+void web_post_transaction(void *context, struct http_request *request)
+{
+    struct web *web = context;
+    const struct watch_sequencer *sequencer = watch_sequencer(observer_watch(web->observer));
+    const bool is_required =
+        web->options.requires_sequencer || sequencer->outcomes == WATCH_OUTCOMES_YES;
+    const bool may_have_outcomes = observer_parts(web->observer)->sequencer != NULL &&
+                                   !sequencer->is_foreign &&
+                                   sequencer->outcomes == WATCH_OUTCOMES_UNKNOWN;
+    const struct gateway_options options = {
+        .is_submission = true, .fall_back = is_required ? NULL : submit_to_members, .context = web};
+
+    if (is_required || may_have_outcomes)
+        gateway_forward(web->gateway, request, options);
+    else
+        submit_to_members(web, request);
+}

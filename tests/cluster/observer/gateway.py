@@ -1,0 +1,254 @@
+#!/usr/bin/env python3
+"""The observer as the one URL of a rollup: what it forwards to a scripted sequencer, and what it answers when that
+sequencer is missing, slow, foreign or broken."""
+
+import argparse
+import contextlib
+import hashlib
+import http.client
+import json
+import pathlib
+import sys
+import threading
+from typing import Any
+
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[3]))
+from tests.cluster.lib.harness import Cluster, check, main, step, until
+from tests.cluster.observer.observer import Observer
+from tests.cluster.observer.scripted_sequencer import ROLLUP, Exchange, ScriptedSequencer
+
+STREAM = {"Accept": "text/event-stream"}
+READS = ("/v1/rollup", "/v1/outcomes", "/v1/outcomes/item-1", "/v1/state?path=/a")
+TOKEN = "0123456789abcdef0123456789abcdef"
+
+
+def request(observer: Observer, path: str, headers: dict[str, str], method: str = "GET") -> http.client.HTTPResponse:
+    connection = http.client.HTTPConnection("127.0.0.1", observer.port, timeout=120)
+    connection.request(method, path, headers={"Connection": "close", **headers})
+    return connection.getresponse()
+
+
+def expect_error(answer: tuple[int, Any], status: int, code: str) -> None:
+    check(answer[0] == status and answer[1].get("code") == code, f"expected {status} {code}: {answer}")
+
+
+def expect_ordered(observer: Observer, transaction: bytes) -> None:
+    code, sent = observer.ask("/v1/transactions", transaction)
+    check(code == 200 and sent["receipt"], f"{transaction!r} did not reach the members: {code} {sent}")
+
+
+def wait_for_pending(observer: Observer, count: int) -> None:
+    until(
+        lambda: f"\ndsn_observer_forwarded {count}\n" in observer.get("/metrics"), 60, f"{count} requests are forwarded"
+    )
+
+
+def without_a_sequencer(cluster: Cluster) -> None:
+    observer = Observer(cluster, "alone", cluster.base + 2)
+    for path in READS:
+        expect_error(observer.ask(path), 501, "no_sequencer")
+    expect_error(observer.ask("/v1/dry-run", b"x"), 501, "no_sequencer")
+    expect_ordered(observer, b"alone")
+    observer.process.kill()
+    program = [
+        cluster.build / "observer/dsn-observer",
+        "--committee",
+        cluster.committee,
+        "--data-dir",
+        cluster.directory / "no",
+    ]
+    for flags, said in (
+        (["--require-sequencer"], "only with --sequencer-url"),
+        (["--sequencer-url", observer_url(observer), "--public-rollup-node-url", "javascript:1"], "expected an http"),
+    ):
+        done = cluster.run(*program, *flags, code=2)
+        check(said in done.stderr, f"{flags}: {done.stderr}")
+    step("without a sequencer, the rollup's routes say so and submissions go to the members")
+
+
+def observer_url(observer: Observer) -> str:
+    return f"http://127.0.0.1:{observer.port}"
+
+
+def before_a_kernel_with_outcomes(observer: Observer, port: int) -> None:
+    expect_error(observer.ask("/v1/rollup"), 503, "sequencer_down")
+    expect_ordered(observer, b"nobody listens")
+    old = ScriptedSequencer(port, (404, {"code": "not_found"}))
+    until(lambda: observer.ask("/v1/rollup")[0] == 501, 30, "the observer notices an earlier release")
+    expect_ordered(observer, b"earlier release")
+    old.rollup = (200, {"outcomes": False})
+    until(lambda: observer.ask("/v1/rollup")[0] == 200, 30, "the observer notices the upgrade")
+    expect_ordered(observer, b"no outcomes")
+    check(not old.asked, f"the sequencer got {old.asked}")
+    old.close()
+    step("submissions do not depend on a sequencer that has no admission check")
+
+
+def requests_and_answers_pass(observer: Observer, sequencer: ScriptedSequencer) -> None:
+    sequencer.answer_with(200, {"outcome": "scripted"})
+    until(
+        lambda: observer.ask("/v1/transactions", b"\0\xff")[1] == {"outcome": "scripted"},
+        30,
+        "submissions are forwarded",
+    )
+    asked = sequencer.asked[-1]
+    check((asked.method, asked.target, asked.body) == ("POST", "/v1/transactions", b"\0\xff"), f"{asked}")
+    check(
+        observer.get("/v1/rollup") == {**ROLLUP, "rollup_node_url": "https://node.example"},
+        "the rollup node is published",
+    )
+    for path in (
+        "/v1/state?path=/a/b&after=7",
+        "/v1/outcomes?event=a%26b%3D%20%0D%0A%C3%A9",
+        "/v1/outcomes/a%3Fb%23?wait=final",
+    ):
+        request(observer, path, {"X-Forwarded-For": "192.0.2.7", "Authorization": "Bearer of-the-client"}).read()
+        asked = sequencer.asked[-1]
+        check(asked.target == path, f"{path} became {asked.target}")
+        check(
+            (asked.headers["X-Forwarded-For"], asked.headers["Authorization"])
+            == ("::ffff:192.0.2.7", f"Bearer {TOKEN}"),
+            f"{asked.headers}",
+        )
+    for path in ("/v1/outcomes/%2E%2E", "/v1/outcomes/", "/v1/outcomes/" + "a" * 81):
+        expect_error(observer.ask(path), 400, "bad_request")
+    refusal = {"code": "refused", "message": "no", "outcome": {"reason": "<b>"}}
+    sequencer.answer_with(422, refusal)
+    check(observer.ask("/v1/transactions", b"junk") == (422, refusal), "a refusal keeps its status and outcome")
+    sequencer.answer_with(429, {"code": "busy", "message": "later", "retry_after_ms": 2500})
+    busy = request(observer, "/v1/outcomes", STREAM)
+    check(
+        (busy.status, busy.headers["Retry-After"], json.load(busy)["retry_after_ms"]) == (429, "3", 2500),
+        f"{busy.headers}",
+    )
+    step("requests and answers pass unchanged")
+
+
+def pages_of_other_origins_may_ask(observer: Observer) -> None:
+    origin = {"Origin": "https://dapp.example"}
+    check(request(observer, "/v1/rollup", origin).status == 403, "a page from elsewhere reaches a port on loopback")
+    for headers in ({"Origin": "http://localhost:3000"}, {**origin, "X-Forwarded-For": "192.0.2.7"}):
+        preflight = request(observer, "/v1/outcomes", headers, "OPTIONS")
+        check(
+            preflight.status == 204 and "Last-Event-ID" in preflight.headers["Access-Control-Allow-Headers"],
+            f"{preflight.headers}",
+        )
+        check(
+            request(observer, "/v1/rollup", headers).headers["Access-Control-Allow-Origin"] == "*",
+            f"no CORS for {headers}",
+        )
+
+
+def a_slow_client_gets_the_whole_stream(observer: Observer, sequencer: ScriptedSequencer) -> None:
+    """32 MB exceed every buffer on the way."""
+    events = [f"id: {i}\ndata: {'x' * 8000}\n\n".encode() for i in range(4000)]
+    opened, written = threading.Event(), threading.Event()
+
+    def stream(exchange: Exchange) -> None:
+        exchange.begin(200, "text/event-stream")
+        opened.wait()
+        exchange.wfile.write(b"".join(events))
+        written.set()
+
+    sequencer.script = stream
+    response = request(observer, "/v1/outcomes?kind=deposit", {**STREAM, "Last-Event-ID": "4.2"})
+    opened.set()
+    headers = sequencer.asked[-1].headers
+    check((headers["Accept"], headers["Last-Event-ID"]) == ("text/event-stream", "4.2"), f"{headers}")
+    check(not written.wait(1), "the observer buffers what its client does not take")
+    check(response.read().replace(b":\n\n", b"") == b"".join(events), "the stream was changed")
+    wait_for_pending(observer, 0)
+    step("a stream opens at once, waits for its client and ends with the sequencer's")
+
+
+def streams_leave_places(observer: Observer, sequencer: ScriptedSequencer) -> None:
+    def idle(exchange: Exchange) -> None:
+        exchange.begin(200, "text/event-stream")
+        exchange.rfile.read()
+
+    sequencer.script = idle
+    with contextlib.ExitStack() as stack:
+        for client, places in (("192.0.2.1", 45), ("192.0.2.2", 45), ("192.0.2.3", 0)):
+            streams = [
+                stack.enter_context(request(observer, "/v1/outcomes", {**STREAM, "X-Forwarded-For": client}))
+                for _ in range(places + 1)
+            ]
+            check(
+                [stream.status for stream in streams] == [200] * places + [429],
+                f"{client}: {[s.status for s in streams]}",
+            )
+        expect_error(observer.ask("/v1/outcomes/item-1?wait=final"), 429, "busy")
+        sequencer.answer_with(200, {})
+        check(observer.ask("/v1/transactions", b"x") == (200, {}), "streams keep submissions out")
+    wait_for_pending(observer, 0)
+    step("streams leave places for other clients and for submissions, and end with their clients")
+
+
+def failures_are_told_apart(observer: Observer, sequencer: ScriptedSequencer) -> None:
+    sequencer.script = lambda _: None
+    expect_error(observer.ask("/v1/transactions", b"lost"), 504, "uncertain")
+    expect_error(observer.ask("/v1/outcomes"), 503, "sequencer_down")
+    sequencer.answer_with(404, "<html>")
+    expect_error(observer.ask("/v1/outcomes/item-1"), 503, "sequencer_down")
+    sequencer.answer_with(403, {"code": "permission_denied"})
+    expect_error(observer.ask("/v1/transactions", b"unchecked"), 503, "sequencer_down")
+    sequencer.answer_with(200, {})
+    sequencer.info = {"network": "00"}
+    until(lambda: observer.ask("/v1/outcomes")[0] == 503, 30, "the observer notices another network")
+    expect_error(observer.ask("/v1/transactions", b"unchecked"), 503, "sequencer_down")
+    sequencer.info = {}
+    until(lambda: observer.ask("/v1/outcomes")[0] == 200, 30, "the observer notices its own network")
+    sequencer.close()
+    expect_error(observer.ask("/v1/transactions", b"unchecked"), 503, "sequencer_down")
+    step("a sequencer that fails lets nothing past its admission check")
+
+
+def the_flag_holds_after_a_restart(observer: Observer) -> None:
+    observer.process.kill()
+    observer.flags += ("--require-sequencer", "--allow-any-host")
+    observer.start()
+    expect_error(observer.ask("/v1/transactions", b"unchecked"), 503, "sequencer_down")
+    expect_error(
+        observer.ask("/v1/transactions/" + hashlib.blake2b(b"unchecked", digest_size=32).hexdigest()), 404, "not_found"
+    )
+    check(
+        request(observer, "/v1/status", {"Origin": "https://dapp.example"}).status == 200,
+        "--allow-any-host has no effect",
+    )
+    step("--require-sequencer holds from the start")
+
+
+def test(args: argparse.Namespace, directory: pathlib.Path, clusters: list[Cluster]) -> None:
+    cluster = Cluster(directory, args.build.resolve(), count=4)
+    clusters.append(cluster)
+    cluster.make_committee()
+    cluster.start_all("--init")
+    without_a_sequencer(cluster)
+    port, token = cluster.base + 4, directory / "token"
+    token.touch(0o600)
+    token.write_text(TOKEN)
+    observer = Observer(
+        cluster,
+        "observer",
+        cluster.base,
+        "--sequencer-url",
+        f"http://127.0.0.1:{port}",
+        "--sequencer-token-file",
+        token,
+        "--trusted-proxy",
+        "127.0.0.1",
+        "--public-rollup-node-url",
+        "https://node.example",
+    )
+    before_a_kernel_with_outcomes(observer, port)
+    sequencer = ScriptedSequencer(port)
+    requests_and_answers_pass(observer, sequencer)
+    pages_of_other_origins_may_ask(observer)
+    a_slow_client_gets_the_whole_stream(observer, sequencer)
+    streams_leave_places(observer, sequencer)
+    failures_are_told_apart(observer, sequencer)
+    the_flag_holds_after_a_restart(observer)
+
+
+if __name__ == "__main__":
+    main(__doc__, test)
