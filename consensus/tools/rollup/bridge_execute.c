@@ -16,13 +16,13 @@
 #define OUTPUT_BYTES 256u
 #define ATTEMPTS     3u
 
-enum outcome { FAILED, EXECUTED, PAID_ALREADY, OUTCOMES };
+enum job_outcome { FAILED, EXECUTED, PAID_ALREADY, OUTCOMES };
 
 struct job {
     json_int_t level, index;
     uint64_t first;  /* its first withdrawal; 0: it is not a message for the bridge */
     size_t original; /* the earliest job with the same withdrawals */
-    enum outcome outcome;
+    enum job_outcome outcome;
 };
 
 /* In memory that the workers share. */
@@ -229,10 +229,10 @@ static enum status execute_job(const struct bridge_execution *execution,
 
 /* ---- workers --------------------------------------------------------------------------------- */
 
-static enum outcome settle(const struct bridge_execution *execution,
-                           const char *payer,
-                           uint64_t map,
-                           const struct job *job)
+static enum job_outcome settle(const struct bridge_execution *execution,
+                               const char *payer,
+                               uint64_t map,
+                               const struct job *job)
 {
     struct error_line error;
     const bool can_confirm = !is_local(execution) && job->first > 0 && map != UINT64_MAX;
@@ -319,7 +319,7 @@ static enum status report(const struct queue *queue, struct error_line *error)
 
     for (size_t i = 0; i < queue->count; i++) {
         const struct job *job = &queue->jobs[i];
-        enum outcome outcome = queue->jobs[job->original].outcome;
+        enum job_outcome outcome = queue->jobs[job->original].outcome;
 
         if (job->original != i && outcome == EXECUTED) outcome = PAID_ALREADY;
         if (outcome == PAID_ALREADY)
