@@ -3,7 +3,7 @@
 # build_kernel.sh OUTPUT.a LIBSODIUM_DIRECTORY: what checks and orders the inbox, for other kernels (dsn_kernel.h).
 #
 # With APPLICATION=FILE.c the kernel is built for that application alone (rollup-kernel/application/application.h); it may
-# also be a library, FILE.a. With OBJECTS=DIRECTORY what did not change since the last time is not compiled again.
+# also be a library, FILE.a. WALLETS and STEP_LIMIT are as in its Makefile. With OBJECTS=DIRECTORY what did not change since the last time is not compiled again.
 #
 # With KERNEL=FILE.c the kernel is that file, over the same sources.
 #
@@ -61,6 +61,7 @@ for name in ${application:+address base58 call outcome text}; do
 done
 . scripts/kernel_curves.sh
 [ "${output%.a}$application" = "$output" ] || set -- -DAPPLICATION_OWN "$@"
+[ -z "$application" ] || set -- -DAPPLICATION_SANDBOX ${STEP_LIMIT:+"-DSANDBOX_STEPS_MAX=$STEP_LIMIT"} "$@"
 for name in apply blake2b bridge bundle chain config crypto dsn_kernel handover inbox module pages scalar settings sha512 slots storage \
     upgrade verify withdrawals work; do
     compile "$kernel/$name.c" "kernel_$name.o" $warnings "$@"
@@ -84,6 +85,10 @@ if [ -z "$kernel_file" ]; then
         compile "$kernel/apps/$name.c" "apps_$name.o" $warnings "$@"
     done
 fi
+[ -z "$application" ] || rm -f "$kept"/runtime_*.o # STEP_LIMIT may have changed
+for name in ${application:+calls entry fees journal records report runtime sandbox spent}; do
+    compile "$kernel/runtime/$name.c" "runtime_$name.o" $warnings "$@"
+done
 inner=
 if [ -n "${KERNEL_WRAPPER:-}" ]; then
     inner="-Dapplication_log=inner_application_log -Dapplication_counter=inner_application_counter"
@@ -93,11 +98,22 @@ ours=$objects objects=
 if [ -n "$kernel_file" ]; then
     compile "$kernel_file" kernel.o $warnings "$@"
 fi
-if [ "${application%.a}" != "$application" ]; then
-    objects="$objects $application"
-elif [ -n "$application" ]; then
-    rm -f "$kept/application.o"
-    compile "$application" application.o -Wall -Wextra "$@"
+memory="-z stack-size=65536 --initial-memory=1638400 --max-memory=1638400"
+if [ -n "$application" ]; then
+    # The linker puts the variables of bitcode last, so the application must be machine code to stay between the marks.
+    compile "$kernel/runtime/variables.c" variables_begin.o -fno-lto -DSIDE='"begin"'
+    if [ "${application%.a}" = "$application" ]; then
+        rm -f "$kept/application.o"
+        compile "$application" application.o -fno-lto -Wall -Wextra "$@"
+    elif [ "$(llvm-ar p "$application" 2>&- | head -c 2)" = BC ]; then
+        wasm-ld --relocatable --whole-archive "$application" -o "$work/application.o"
+        objects="$objects $work/application.o"
+    else
+        objects="$objects $application"
+    fi
+    compile "$kernel/runtime/variables.c" variables_end.o -fno-lto -DSIDE='"end"'
+    memory="-z stack-size=98304 --undefined=application --export=__heap_base --export=sandbox.data_begin
+        --export=sandbox.data_end --export=sandbox.zeros_begin --export=sandbox.zeros_end"
 elif [ -z "$kernel_file" ]; then
     for name in counter log; do
         compile "$kernel/apps/$name.c" "apps_$name.o" $warnings $inner "$@"
@@ -169,9 +185,9 @@ WAT
 
 # The stack comes first, so that running out of it traps instead of eating data; so no object is in the lowest
 # KiB, which wasm-opt is told (it may then fold small offsets).
-wasm-ld --no-entry --gc-sections --stack-first --strip-all --lto-O2 -z stack-size=65536 $small_link \
-    --initial-memory=1638400 --max-memory=1638400 $objects -o "$work/linked.wasm"
+wasm-ld --no-entry --gc-sections --stack-first --strip-all --lto-O2 $small_link $memory $objects -o "$work/linked.wasm"
 is_mvp "$work/linked.wasm" 2>/dev/null || lower_to_mvp "$work/linked.wasm"
+[ -z "$application" ] || python3 scripts/kernel_meter.py "$work/linked.wasm"
 # Conversions of floats pass here, so that the check below can name the problem.
 wasm-opt -Oz --mvp-features --enable-nontrapping-float-to-int --low-memory-unused --converge $small_passes \
     "$work/linked.wasm" -o "$work/kernel.wasm"

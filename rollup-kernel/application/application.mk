@@ -8,6 +8,7 @@
 #
 # Its node, which plays L1 and the bridge for `dsn bridge`, is on $(ROLLUP_PORT).
 # PARAMETERS are what the application is started with, as hex. WALLETS are the schemes that may sign calls.
+# STEP_LIMIT replaces the default limit on the steps of one callback.
 # With PORT_BASE, `make run` is `dsn dev`, whose page and API are on that port. Without it, as in the Makefiles of release
 # 74df9e1, it is one sequencer with a simulated committee. Run `make clean` before you switch.
 #
@@ -28,7 +29,7 @@ WALLETS ?= tz1
 headers := Makefile $(wildcard *.h $(DSN)/common/format/*.h $(DSN)/common/wallet/* $(DSN)/rollup-kernel/application/*) $(sdk_stamp)
 kernel := $(wildcard $(DSN)/rollup-kernel/kernel/* $(DSN)/rollup-kernel/kernel/*/* $(DSN)/scripts/kernel_*)
 testing := $(BUILD)/rollup-kernel/application/libapplication_testing.a
-build_kernel = WALLETS="$(WALLETS)" OBJECTS=build/objects $(DSN)/scripts/build_kernel.sh $@ $(BUILD)/rollup-kernel/libsodium
+build_kernel = WALLETS="$(WALLETS)" STEP_LIMIT=$(STEP_LIMIT) OBJECTS=build/objects $(DSN)/scripts/build_kernel.sh $@ $(BUILD)/rollup-kernel/libsodium
 
 .PHONY: test run clean
 ifeq ($(wildcard Cargo.toml),)
@@ -46,7 +47,7 @@ build/test: application.c test.c $(headers) $(testing)
 	@$(checked) test.c build/application.o $(testing) -lsodium -o $@
 
 test: build/test
-	@build/test && echo passed
+	@WALLETS="$(WALLETS)" build/test && echo passed
 else
 # rustup installs no wasm32 target by default. The system's Rust, later on PATH, may have it.
 # Tests use the same one, because an old cargo cannot read a new one's Cargo.lock.
@@ -69,7 +70,7 @@ build/kernel.wasm: Cargo.toml $(shell find . -name build -prune -o -name '*.rs' 
 
 # One rollup at a time.
 test: $(sdk_stamp)
-	@RUSTFLAGS="-C link-arg=$(abspath $(testing)) -C link-arg=-lsodium" RUST_TEST_THREADS=1 \
+	@RUSTFLAGS="-C link-arg=$(abspath $(testing)) -C link-arg=-lsodium" RUST_TEST_THREADS=1 WALLETS="$(WALLETS)" \
 		$(cargo) test --quiet --target-dir build/cargo && echo passed
 endif
 

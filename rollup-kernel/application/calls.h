@@ -28,7 +28,7 @@ _Noreturn static inline void dsn_fail(const char *reason)
     const struct bytes text = text_view(reason);
 
     dsn_set_failure(text.data, (uint32_t)text.len);
-    __builtin_trap();
+    check_failed(__FILE__, __LINE__, reason);
 }
 
 static inline void dsn_require(bool condition, const char *reason)
@@ -44,16 +44,18 @@ void dsn_emit_text(const char *field, const uint8_t *text, uint32_t len);
 void dsn_emit_address(const char *field, const struct dsn_address *address);
 
 /* A line for the author. It is public, and stays in the outcome after a failure. */
-void dsn_debug(const char *line);
+void dsn_debug_text(const uint8_t *line, uint32_t len);
 void dsn_debug_number(const char *label, uint64_t number);
+
+static inline void dsn_debug(const char *line)
+{
+    dsn_debug_text((const uint8_t *)line, (uint32_t)text_view(line).len);
+}
 
 /* ---- accounts and fees ----------------------------------------------------------------------- */
 
 /* True for the kinds of accounts in WALLETS. What any other address receives in the rollup can never be moved again. */
 bool dsn_can_sign(const struct dsn_address *address);
-
-/* wallet_address_parse, at a fixed price. */
-bool dsn_parse_address(struct dsn_address *ret_address, const uint8_t *text, uint32_t len);
 
 /* The sum of all fees that `charge` has taken before this transaction, modulo 2^64. */
 uint64_t dsn_fees_total(void);
@@ -97,10 +99,9 @@ static inline uint64_t dsn_take_number(struct bytes *action, uint32_t decimals)
 
 static inline struct dsn_address dsn_take_address(struct bytes *action)
 {
-    const struct bytes word = dsn_take_word(action);
     struct dsn_address address;
 
-    dsn_require(dsn_parse_address(&address, word.data, (uint32_t)word.len), "expected an address");
+    dsn_require(wallet_address_parse(&address, dsn_take_word(action)), "expected an address");
     return address;
 }
 

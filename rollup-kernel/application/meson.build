@@ -1,10 +1,16 @@
 # What applications are written against; ../kernel is below it, or is built for one: application.mk.
-application_headers = files('application.h')
+application_headers = files('application.h', 'calls.h')
 
 sdk_directory = 'lib/dsn/sdk'
 
+# What kernel/runtime needs natively: all of it except the sandbox, and wallets without cryptography.
+runtime_native_sources = files('../kernel/runtime/calls.c', '../kernel/runtime/entry.c', '../kernel/runtime/fees.c',
+  '../kernel/runtime/journal.c', '../kernel/runtime/report.c', '../kernel/runtime/runtime.c', '../kernel/runtime/spent.c',
+  '../../tests/application/sandbox.c', '../../tests/application/wallets.c')
+
 # Authors link this into their applications' tests, so it is built without DSN's own tests too.
 application_testing = static_library('application_testing', '../../tests/application/testing.c',
+  '../../tests/application/calls.c', runtime_native_sources, common_wallet_sources,
   '../kernel/apps/calls.c', '../kernel/apps/outbox.c', '../kernel/apps/state.c', '../kernel/storage.c',
   '../kernel/bridge.c', '../kernel/withdrawals.c', '../kernel/work.c',
   '../host/durable.c', '../host/durable_node.c',

@@ -23,7 +23,13 @@ struct cursor {
     struct digest digest;
 };
 
-enum run_marker { RUN_NORMAL = 0, RUN_ALONE = 1 };
+enum run_marker { RUN_NORMAL = 0, RUN_ALONE = 1, RUN_FAILING = 2 };
+
+#ifdef APPLICATION_SANDBOX
+#define FAILS_TRAPPED_ITEMS true
+#else
+#define FAILS_TRAPPED_ITEMS false
+#endif
 
 /* One run. */
 struct applier {
@@ -34,7 +40,9 @@ struct applier {
     bool ending;               /* the run gives no further item */
     bool reveal;
     bool careful;
-    bool skip; /* the transaction at the cursor trapped alone */
+    bool skip;       /* the transaction at the cursor trapped alone */
+    bool fail;       /* the same, and it is given once more */
+    bool is_failing; /* that is the current item */
 
     /* The pre-block after cursor.index, and its manifest once that is `loaded`. */
     uint64_t loaded;
@@ -304,7 +312,8 @@ void apply_open(uint8_t *arena)
     applier.batch = arena;
     applier.ending = !work_begin();
     applier.careful = storage_read("/run", &marker, sizeof marker) > 0;
-    applier.skip = applier.careful && marker == RUN_ALONE;
+    applier.skip = applier.careful && marker == (FAILS_TRAPPED_ITEMS ? RUN_FAILING : RUN_ALONE);
+    applier.fail = FAILS_TRAPPED_ITEMS && applier.careful && marker == RUN_ALONE;
     slots_open(&applier.slots, arena + BATCH_BYTES_MAX);
     cursor_read(&applier.cursor);
     pages_reset(applier.cursor.index);
@@ -412,6 +421,31 @@ static enum dsn_event find_event(void)
     }
 }
 
+bool apply_has_trapped(void)
+{
+    return FAILS_TRAPPED_ITEMS && applier.is_failing;
+}
+
+void apply_count_trap(void)
+{
+    if (is_item(applier.event)) {
+        bridge_keep_fault();
+    } else {
+        applier.cursor.skipped++;
+        debug_number("skipped", applier.preblock.index);
+    }
+}
+
+uint64_t apply_next_index(void)
+{
+    return applier.cursor.index + 1;
+}
+
+uint32_t apply_position(void)
+{
+    return applier.cursor.count;
+}
+
 /* Begins the event's step, unless it has one. False when it is passed over: it trapped when it was alone, or is an item that
  * makes no sense. */
 static bool begin_event(struct dsn_item *ret_item)
@@ -419,6 +453,8 @@ static bool begin_event(struct dsn_item *ret_item)
     const bool skip = applier.skip;
 
     applier.skip = false;
+    applier.is_failing = FAILS_TRAPPED_ITEMS && applier.fail;
+    applier.fail = false;
     if (applier.careful || applier.event != DSN_TRANSACTION) step_begin();
     if (HAS_BRIDGE && !is_forced(0)) bridge_set_header(&applier.preblock);
     dsn_charge(is_item(applier.event)
@@ -442,10 +478,8 @@ static bool begin_event(struct dsn_item *ret_item)
             applier.event = kind;
         return kind != DSN_IDLE;
     }
-    if (!skip) return true;
-    applier.cursor.skipped++;
-    debug_number("skipped", applier.preblock.index);
-    return false;
+    if (skip) apply_count_trap();
+    return !skip;
 }
 
 enum dsn_event apply_next(struct dsn_item *ret_item)
@@ -456,7 +490,9 @@ enum dsn_event apply_next(struct dsn_item *ret_item)
         if (applier.event == DSN_IDLE) return end_run();
     } while (!begin_event(ret_item));
 
-    if (applier.careful) run_mark(RUN_ALONE); /* a trap is its fault from here to its commit */
+    /* A trap is its fault from here to its commit. */
+    if (applier.careful) run_mark(apply_has_trapped() ? RUN_FAILING : RUN_ALONE);
+    if (apply_has_trapped()) apply_count_trap();
     ret_item->index = ret_item->preblock->index;
     ret_item->timestamp = ret_item->preblock->timestamp;
     return applier.event;

@@ -14,7 +14,8 @@
  *   absent   the last run ended well
  *   0        it trapped: redo the batch at the cursor one transaction per step
  *   1        it trapped in the transaction (or end of pre-block) at the cursor, which was alone in its step: skip it,
- *            count it, go on one by one
+ *            count it, go on one by one. A kernel with APPLICATION_SANDBOX gets the item once more, to fail it
+ *   2        that trapped too: skip it
  *
  * An item of the bridge's log is a step of its own, and else like a transaction (bridge.h).
  *
@@ -43,11 +44,24 @@ void apply_force(int32_t level);
 
 /* At the beginning of a run that applies. */
 #define APPLY_ARENA_BYTES (BATCH_BYTES_MAX + SLOTS_ARENA_BYTES)
+extern uint8_t kernel_arena[APPLY_ARENA_BYTES];
 void apply_open(uint8_t *arena);
 
 /* dsn_next and dsn_stop. There is nothing more when pages are missing, everything accepted is applied, or the run's budget is
  * used up: DSN_AGAIN, if there may be another run in this level. */
 enum dsn_event apply_next(struct dsn_item *ret_item);
 void apply_stop(void);
+
+/* ---- about the current item, for APPLICATION_SANDBOX ------------------------------------------ */
+
+/* True if the engine trapped in it. It is counted already, and the application must not run. */
+bool apply_has_trapped(void);
+
+/* Counts it as a trap: in /fault/skipped, or for an item of the bridge under /fault/log. */
+void apply_count_trap(void);
+
+/* The pre-block after the last applied one, and its transactions before this item. */
+uint64_t apply_next_index(void);
+uint32_t apply_position(void);
 
 #endif

@@ -12,7 +12,7 @@
 #include "rollup-kernel/kernel/work.h"
 
 /* Messages of a level in the first run, a batch and a slot in the others. */
-static _Alignas(16) uint8_t kernel_arena[APPLY_ARENA_BYTES];
+_Alignas(16) uint8_t kernel_arena[APPLY_ARENA_BYTES];
 _Static_assert(APPLY_ARENA_BYTES >= INBOX_ARENA_BYTES, "the arena takes a level");
 _Static_assert(APPLY_ARENA_BYTES >= CONFIG_BYTES_MAX, "the arena takes the configuration");
 

@@ -1,7 +1,6 @@
 /* The host functions of the rollup's virtual machine, module `smart_rollup_core`, as far as the
  * kernel uses them. All return a count or 0 on success and a negative code on failure; lengths are
- * bytes. Source: Tezos, wasm_2_0_0 host functions (revision 0 only, so every deployed version has
- * them). */
+ * bytes. Source: Tezos, wasm_2_0_0 host functions. */
 #ifndef KERNEL_HOST_H
 #define KERNEL_HOST_H
 
@@ -53,6 +52,10 @@ HOST_IMPORT(store_copy)
 int32_t store_copy(const char *from, uint32_t from_len, const char *to, uint32_t to_len);
 HOST_IMPORT(store_move)
 int32_t store_move(const char *from, uint32_t from_len, const char *to, uint32_t to_len);
+
+/* A new value of `size` zeros. Revision 1 (protocol Nairobi) added it. */
+#define HOST_VALUE_EXISTS (-13)
+HOST_IMPORT(store_create) int32_t store_create(const char *path, uint32_t len, uint32_t size);
 
 HOST_IMPORT(store_value_size) int32_t store_value_size(const char *path, uint32_t len);
 HOST_IMPORT(store_read)

@@ -1,5 +1,6 @@
 #include "rollup-kernel/kernel/work.h"
 
+#include "rollup-kernel/kernel/runtime/boundary.h"
 #include "rollup-kernel/kernel/storage.h"
 
 /* All three count from the start of the level. */
@@ -9,7 +10,7 @@ static uint64_t recorded; /* in /runs */
 
 static bool is_recording;
 
-void dsn_charge(uint32_t instructions)
+SANDBOX_BOUNDARY(charge) void dsn_charge(uint32_t instructions)
 {
     used += instructions;
     if (!is_recording || used <= recorded) return;
@@ -30,6 +31,11 @@ bool work_begin(void)
     used += recorded;
     is_recording = recorded < run_limit;
     return is_recording;
+}
+
+uint64_t work_used(void)
+{
+    return used;
 }
 
 bool work_is_used_up(void)

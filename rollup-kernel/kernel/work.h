@@ -50,6 +50,9 @@ void work_reset(void);
 /* First in an applying run. False when the level's work is used up. */
 bool work_begin(void);
 
+/* The sum of all charges; only differences have a meaning. */
+uint64_t work_used(void);
+
 /* True when the run has reached its own limit or that of the level. */
 bool work_is_used_up(void);
 

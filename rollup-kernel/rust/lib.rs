@@ -12,7 +12,7 @@
 //! dsn::application!(Counter);
 //! ```
 //!
-//! A kernel of your own gets certified transactions from [`network`].
+//! An application for wallets has the trait of [`wallet`] instead. A kernel of your own gets certified transactions from [`network`].
 #![no_std]
 
 #[cfg(not(target_arch = "wasm32"))]
@@ -20,9 +20,11 @@ extern crate std;
 
 #[cfg(target_arch = "wasm32")]
 pub mod network;
+pub mod outcome;
 pub mod state;
 #[cfg(not(target_arch = "wasm32"))]
 pub mod test;
+pub mod wallet;
 
 /// The header of a pre-block (common/format/preblock.h).
 #[repr(C)]
@@ -58,10 +60,14 @@ pub trait Application {
     /// A panic undoes the transaction.
     fn apply(transaction: &[u8], context: &Context);
 
+    /// A sequencer runs this before it forwards a transaction, and refuses the transaction if this fails. Its writes are
+    /// discarded.
+    fn admit(_transaction: &[u8], _context: &Context) {}
+
     /// After the last transaction of a pre-block.
     fn end_block(_preblock: &Preblock) {}
 
-    /// Tez have come through the bridge. Here they go back; after a panic they stay locked.
+    /// Tez have come through the bridge. Here they go back, as they do after a panic.
     fn deposit(_receiver: &[u8], mutez: u64, _context: &Context) {
         assert!(withdraw(&refund_address(), mutez));
     }
@@ -185,15 +191,29 @@ impl Bytes {
 #[repr(C)]
 pub struct Functions {
     init: unsafe extern "C" fn(Passed),
-    apply: unsafe extern "C" fn(Passed, &Context),
+    apply: Option<unsafe extern "C" fn(Passed, &Context)>,
     end_block: unsafe extern "C" fn(&Preblock),
     save: Option<unsafe extern "C" fn()>,
     deposit: unsafe extern "C" fn(Passed, u64, &Context),
+    call: Option<unsafe extern "C" fn(&wallet::RawCall, &Context)>,
+    charge: Option<unsafe extern "C" fn(&wallet::RawCall, u64)>,
+    fees: Option<&'static wallet::Fees>,
+    admit: Option<unsafe extern "C" fn(Passed, &Context)>,
 }
 
 impl Functions {
     pub const fn of<T: Application>() -> Functions {
-        Functions { init: init::<T>, apply: apply::<T>, end_block: end_block::<T>, save: None, deposit: deposit::<T> }
+        Functions {
+            init: init::<T>,
+            apply: Some(apply::<T>),
+            end_block: end_block::<T>,
+            save: None,
+            deposit: deposit::<T>,
+            call: None,
+            charge: None,
+            fees: None,
+            admit: Some(admit::<T>),
+        }
     }
 }
 
@@ -205,6 +225,10 @@ unsafe extern "C" fn apply<T: Application>(transaction: Passed, context: &Contex
     trapping(|| T::apply(passed(&transaction).view(), context))
 }
 
+unsafe extern "C" fn admit<T: Application>(transaction: Passed, context: &Context) {
+    trapping(|| T::admit(passed(&transaction).view(), context))
+}
+
 unsafe extern "C" fn deposit<T: Application>(receiver: Passed, mutez: u64, context: &Context) {
     trapping(|| T::deposit(passed(&receiver).view(), mutez, context))
 }
@@ -213,7 +237,7 @@ unsafe extern "C" fn end_block<T: Application>(preblock: &Preblock) {
     trapping(|| T::end_block(preblock))
 }
 
-/// A panic is a trap: here it ends the run,
+/// A panic is a trap, which fails the transaction:
 #[cfg(target_arch = "wasm32")]
 fn trapping(work: impl FnOnce()) {
     work()
@@ -225,7 +249,7 @@ fn panic(_: &core::panic::PanicInfo) -> ! {
     core::arch::wasm32::unreachable()
 }
 
-/// and in tests a transaction.
+/// in tests too.
 #[cfg(not(target_arch = "wasm32"))]
 fn trapping(work: impl FnOnce()) {
     extern "C" {

@@ -1,5 +1,9 @@
 //! An application's tests, natively (tests/application/testing.h). There is one rollup at a time.
+use crate::wallet::Address;
 use crate::{pass, Bytes, Passed};
+use std::ffi::{CStr, CString};
+use std::os::raw::c_char;
+use std::string::String;
 
 #[repr(C)]
 struct PublicKey([u8; 32]);
@@ -11,6 +15,9 @@ extern "C" {
     fn test_deposit(receiver: Passed, mutez: u64) -> bool;
     fn test_withdrawn(address: *const u8) -> u64;
     fn test_key(user: u8) -> PublicKey;
+    fn test_address(user: u8) -> Address;
+    fn test_wallet_call(user: u8, action: *const u8) -> bool;
+    fn test_reason() -> *const c_char;
     fn test_call(user: u8, data: *const u8, len: usize) -> bool;
 }
 
@@ -47,4 +54,20 @@ pub fn key(user: u8) -> [u8; 32] {
 /// and sign calls.
 pub fn call(user: u8, data: &[u8]) -> bool {
     unsafe { test_call(user, data.as_ptr(), data.len()) }
+}
+
+/// Each user also has a tz1 account,
+pub fn address(user: u8) -> Address {
+    unsafe { test_address(user) }
+}
+
+/// which makes wallet calls. False when the call was not applied.
+pub fn wallet_call(user: u8, action: &str) -> bool {
+    let action = CString::new(action).expect("an action has no zero byte");
+    unsafe { test_wallet_call(user, action.as_ptr().cast()) }
+}
+
+/// Why the last transaction or deposit was not applied.
+pub fn reason() -> String {
+    unsafe { CStr::from_ptr(test_reason()) }.to_string_lossy().into_owned()
 }

@@ -1,14 +1,15 @@
 #include "tests/application/testing.h"
 
-#include <setjmp.h>
 #include <stdio.h>
 #include <stdlib.h>
 
 #include "rollup-kernel/host/durable.h"
 #include "rollup-kernel/kernel/apps/outbox.h"
 #include "rollup-kernel/kernel/host.h"
+#include "rollup-kernel/kernel/runtime/runtime.h"
 #include "rollup-kernel/kernel/storage.h"
 #include "rollup-kernel/kernel/withdrawals.h"
+#include "tests/application/sandbox.h"
 
 #define PARAMETERS_MAX 63u
 
@@ -18,8 +19,6 @@ static struct durable *storage;
 static struct bytes parameters;
 static struct application_context context;
 static uint64_t nonce;
-static bool in_step;
-static jmp_buf trap;
 
 /* ---- the machine: storage of the host library, as the kernel sees it ------------------------- */
 
@@ -93,6 +92,12 @@ int32_t store_write(const char *path,
                : durable_write(storage, view(path, len), offset, (struct bytes){data, data_len});
 }
 
+int32_t store_create(const char *path, uint32_t len, uint32_t size)
+{
+    CHECK(size == 0);
+    return store_value_size(path, len) >= 0 ? HOST_VALUE_EXISTS : store_write(path, len, 0, "", 0);
+}
+
 /* L1 keeps them beside what the kernel has. */
 static struct path sent_path(uint64_t number)
 {
@@ -135,64 +140,24 @@ void write_debug(const char *text, uint32_t len)
 void check_failed(const char *file, int line, const char *condition)
 {
     static char trapped[300];
+    char earlier[sizeof trapped];
 
-    if (in_step) {
-        snprintf(trapped, sizeof trapped, "%s:%d: the last trap: %s\n", file, line, condition);
-        longjmp(trap, 1);
-    }
-    fprintf(stderr, "%s%s:%d: check failed: %s\n", trapped, file, line, condition);
+    memcpy(earlier, trapped, sizeof earlier);
+    snprintf(trapped, sizeof trapped, "%s:%d: the last trap: %s\n", file, line, condition);
+    sandbox_trap();
+    fprintf(stderr, "%s%s:%d: check failed: %s\n", earlier, file, line, condition);
     exit(EXIT_FAILURE);
 }
 
-/* The application's variables, when it was compiled with variables.h; they belong to nobody who looks for overruns. */
-extern char __start_application_data[] __attribute__((weak));
-extern char __stop_application_data[] __attribute__((weak));
-extern char __start_application_zeros[] __attribute__((weak));
-extern char __stop_application_zeros[] __attribute__((weak));
-
-__attribute__((no_sanitize("address"))) static void reset_variables(void)
-{
-    static char *initial;
-    const size_t len = (size_t)(__stop_application_data - __start_application_data);
-    volatile char *data = __start_application_data;
-
-    if (initial == NULL) {
-        initial = malloc(len + 1);
-        if (initial == NULL) abort();
-        for (size_t i = 0; i < len; i++)
-            initial[i] = data[i];
-    }
-    for (size_t i = 0; i < len; i++)
-        data[i] = initial[i];
-    for (volatile char *zero = __start_application_zeros; zero < __stop_application_zeros; zero++)
-        *zero = 0;
-}
-
 /* What is under /stage between the steps is what the last one committed: there tests read. */
-static bool step(void (*work)(struct bytes transaction), struct bytes transaction)
+static bool step(struct runtime_item item)
 {
-    reset_variables();
-    in_step = true;
-    const bool trapped = setjmp(trap) != 0;
-    if (!trapped) {
-        if (application.init != NULL) application.init(parameters);
-        work(transaction);
-        if (application.save != NULL) application.save();
-    }
-    in_step = false;
-    storage_copy(trapped ? "/state" : "/stage", trapped ? "/stage" : "/state");
-    return !trapped;
-}
-
-static void apply(struct bytes transaction)
-{
-    application.apply(transaction, &context);
-}
-
-static void end(struct bytes nothing)
-{
-    (void)nothing;
-    if (application.end_block != NULL) application.end_block(&test_preblock);
+    runtime_open(parameters);
+    const bool done = runtime_apply(&item)->status == OUTCOME_APPLIED;
+    runtime_save();
+    runtime_close();
+    storage_copy("/stage", "/state");
+    return done;
 }
 
 void test_begin(struct bytes given)
@@ -218,28 +183,20 @@ bool test_apply(const void *transaction, size_t len)
     CHECK(len > 0 && len <= TRANSACTION_BYTES_MAX);
     if (copy == NULL) abort();
     memcpy(copy, transaction, len);
-    const bool done = step(apply, (struct bytes){copy, len});
+    const bool done = step((struct runtime_item){.kind = OUTCOME_TRANSACTION, .data = {copy, len}, .context = context});
     free(copy);
     context.transaction++;
     return done;
 }
 
-static uint64_t deposited;
-
-static void deposit(struct bytes receiver)
-{
-    static const uint8_t source[L1_ACCOUNT_BYTES];
-    struct application_context bridged = context;
-
-    bridged.source = source;
-    withdrawals_fund(deposited);
-    (application.deposit != NULL ? application.deposit : refund)(receiver, deposited, &bridged);
-}
-
 bool test_deposit(struct bytes receiver, uint64_t mutez)
 {
-    deposited = mutez;
-    return step(deposit, receiver);
+    static const uint8_t source[L1_ACCOUNT_BYTES];
+    struct runtime_item item = {OUTCOME_DEPOSIT, RUNTIME_APPLY, receiver, mutez, context};
+
+    item.context.source = source;
+    withdrawals_fund(mutez);
+    return step(item);
 }
 
 uint64_t test_withdrawn(const uint8_t address[L1_ADDRESS_BYTES])
@@ -259,7 +216,7 @@ uint64_t test_withdrawn(const uint8_t address[L1_ADDRESS_BYTES])
 
 bool test_end_block(void)
 {
-    const bool done = step(end, (struct bytes){NULL, 0});
+    const bool done = step((struct runtime_item){.kind = OUTCOME_END_BLOCK, .context = context});
 
     outbox_send();
     test_preblock.index++;

@@ -23,13 +23,13 @@ extern struct preblock test_preblock;
 /* A new rollup, with nothing in its state. */
 void test_begin(struct bytes parameters);
 
-/* False when the application trapped, and so did nothing. */
+/* False when the application trapped or failed, and so did nothing. calls.h has wallet calls and outcomes. */
 bool test_apply(const void *transaction, size_t len);
 
 /* The same for the end of the pre-block. The next one is a second later. */
 bool test_end_block(void);
 
-/* The same for a deposit, of the account whose bytes are all 0; and what was withdrawn to an address so far, in mutez. */
+/* The same for a deposit, of the account whose bytes are all 0, which gets the refund; and what was withdrawn to an address so far, in mutez. */
 bool test_deposit(struct bytes receiver, uint64_t mutez);
 uint64_t test_withdrawn(const uint8_t address[L1_ADDRESS_BYTES]);
 

@@ -33,6 +33,26 @@ static void copy(const char *name, struct bytes key)
     state_put(name, key, value, state_get_at(names[0], key, from, value, sizeof value));
 }
 
+/* Many small reads and writes in one transaction, around the limits of the kernel's cache. What it reads goes into the state. */
+static void burst(uint32_t seed)
+{
+    uint8_t value[140] = {0};
+
+    for (uint32_t left = seed % 40; left > 0; left--) {
+        seed = seed * 1664525 + 1013904223;
+        const uint8_t key = (uint8_t)((seed >> 8) % 20);
+        const uint32_t kind = (seed >> 16) % 32, len = (seed >> 24) % 16 == 0 ? 120u + key : key;
+
+        if (kind < 12) value[0] += (uint8_t)state_get_at("b", KEY(key), kind % 3, value + 1, len);
+        if (kind >= 12 && kind < 29) state_put("b", KEY(key), value, len);
+        if (kind == 29) value[0] += (uint8_t)state_size("b", KEY(key));
+        if (kind == 30) state_append("b", KEY(key), value, 1);
+        if (kind == 31) state_delete("b", KEY(key));
+        value[left % 8] += (uint8_t)(value[0] + 1);
+    }
+    state_put("b", (struct bytes){value, 2}, value, 8);
+}
+
 static void apply(struct bytes transaction, const struct application_context *context)
 {
     struct reader reader = reader_make(transaction.data, transaction.len);
@@ -42,6 +62,7 @@ static void apply(struct bytes transaction, const struct application_context *co
     const struct bytes value = {reader.next, reader.left};
 
     done++;
+    if (operation == 4 || operation == 7 || operation == 9) burst((uint32_t)transaction.len);
     if (operation == 0 || operation == 9) state_put(name, key, value.data, (uint32_t)value.len);
     if (operation == 1) state_append(name, key, value.data, (uint32_t)value.len);
     if (operation == 2) state_delete(name, key);

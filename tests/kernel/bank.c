@@ -3,7 +3,7 @@
  *
  *   w | address 22 | mutez u64   withdraw          t | the same   and then trap
  *   r                            (a receiver of this one byte) refund
- *   o                            trap if `count`, of what went well so far, is odd */
+ *   o                            trap the engine if `count`, of what went well so far, is odd */
 #include "rollup-kernel/application/application.h"
 
 /* Since the last save. */
@@ -15,6 +15,16 @@ static void init(struct bytes parameters)
 {
     (void)parameters;
     loaded = false;
+}
+
+/* The sandbox catches a failed CHECK, but not an access out of bounds. */
+static void trap_engine(void)
+{
+#ifdef __wasm__
+    (void)*(volatile uint8_t *)UINT32_MAX;
+#else
+    CHECK(false);
+#endif
 }
 
 static void take(struct bytes data, uint64_t mutez, const struct application_context *context)
@@ -39,7 +49,7 @@ static void take(struct bytes data, uint64_t mutez, const struct application_con
         (void)withdraw(address.data, amount);
     if (order == 'r' && data.len == 1 && mutez > 0) refund(data, mutez, context);
     CHECK(order != 't');
-    CHECK(order != 'o' || count % 2 == 0);
+    if (order == 'o' && count % 2 == 1) trap_engine();
     crypto_hash(&trace, parts, context->source == NULL ? 4 : 5);
     count++;
 }

@@ -49,16 +49,29 @@ bool bridge_model_give(struct bridge_model *model, struct bytes data, uint64_t m
     return true;
 }
 
+static void refund_deposit(struct bridge_model *model, uint64_t mutez)
+{
+    uint8_t order[30] = {0};
+
+    memset(order + 2, BRIDGE_MODEL_SOURCE, 20);
+    memcpy(order + 22, &mutez, sizeof mutez);
+    model->locked += mutez;
+    withdraw(model, order);
+}
+
 static void apply_log(struct bridge_model *model, uint64_t until, uint64_t seen)
 {
     for (; model->done < until; model->done++) {
         const struct bridge_item *item = &model->items[model->done];
 
         model->seen = seen;
-        if (item->malformed ||
-            !bridge_model_give(model, (struct bytes){item->data.data, item->data.len}, item->mutez,
-                               true))
+        if (item->malformed) {
             model->faults++;
+        } else if (!bridge_model_give(model, (struct bytes){item->data.data, item->data.len},
+                                      item->mutez, true)) {
+            model->faults++;
+            refund_deposit(model, item->mutez);
+        }
     }
 }
 

@@ -1,7 +1,8 @@
 /* The application of cost_limits.mjs. A signed call is a transfer with the state accesses of a
  * token. Other transactions are one letter:
  *
- *   w   compute, and declare it      t   trap      T   declare a run's work, then trap
+ *   w   compute, and declare it      t   trap the engine      T   declare a run's work, then do so
+ *   l   loop without end, and declare nothing
  *   f   note in `first` how many transactions came before the first f
  *
  * `count` is gathered in a variable, so it is wrong if a run ends without calling save. */
@@ -35,7 +36,9 @@ static void apply(struct bytes transaction, const struct application_context *co
     if (letter == 'T') dsn_charge(UINT32_MAX);
     if (letter == 'f' && state_size("first", NO_KEY) == 0)
         state_put_u64("first", NO_KEY, state_get_u64("count", NO_KEY));
-    CHECK(letter != 't' && letter != 'T');
+    if (letter == 't' || letter == 'T') (void)*(volatile uint8_t *)UINT32_MAX;
+    while (letter == 'l')
+        __asm__ volatile("");
     unsaved++;
 }
 

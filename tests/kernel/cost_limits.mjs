@@ -86,6 +86,12 @@ test('bridge items', OWN, (rollup) => {
   assert.equal(rollup.number(COUNT), 2000);
 });
 
+test('endless loops', OWN, (rollup) => {
+  rollup.preblock([rollup.batch(times(40, (i) => 'lx'[i % 2]))]);
+  playLong(rollup);
+  assert.deepEqual([rollup.number(COUNT), rollup.number('/fault/skipped')], [20, 20]);
+});
+
 test('cheap traps', OWN, (rollup) => {
   rollup.preblock([rollup.batch(times(2400, (i) => 'xt'[i % 2]))]);
   playToEnd(rollup);

@@ -139,8 +139,9 @@ kernel_bank_library = custom_target('kernel_bank.so', output: 'kernel_bank.so', 
 kernel_bank_args = ['-DKERNEL_BANK="' + kernel_bank.full_path() + '"', '-DKERNEL_BANK_LIBRARY="' + kernel_bank_library.full_path() + '"']
 bridge_tests = static_library('bridge_tests', 'test_bridge.c', 'bridge_model.c', 'trap.c', include_directories: root,
   c_args: kernel_bank_args)
-bridge_native = static_library('bridge_native', kernel_native_sources, include_directories: root,
-  c_args: ['-Dcheck_failed=kernel_check_failed', '-DAPPLICATION_OWN'])
+bridge_native = static_library('bridge_native', kernel_native_sources, runtime_native_sources,
+  '../../rollup-kernel/kernel/runtime/records.c', include_directories: root,
+  c_args: ['-Dcheck_failed=kernel_check_failed', '-DAPPLICATION_OWN', '-DAPPLICATION_SANDBOX'])
 test_bridge = executable('test_kernel_bridge', link_whole: bridge_tests, dependencies: kernel_rig_dep)
 test('kernel_bridge', test_bridge, depends: kernel_bank_library, suite: 'kernel', timeout: 600)
 test('kernel_native_bridge',
@@ -154,6 +155,20 @@ bridge_scenario = custom_target('bridge_scenario', output: 'bridge.json', depend
   command: [test_bridge, '@OUTPUT@'])
 test('kernel_node_bridge', node.found() ? node : find_program('false'),
   args: [files('run_kernel.mjs'), meson.current_build_dir(), 'bridge.json'], depends: bridge_scenario, suite: 'kernel', timeout: 300)
+
+# Wallet calls, outcomes, fees and the limits of an application.
+kernel_calls = custom_target('kernel_calls.wasm',
+  output: 'kernel_calls.wasm',
+  depends: libsodium_source,
+  depend_files: [kernel_sources, kernel_headers, common_format_sources, kernel_wallets_files, files('calls_application.c')],
+  env: {'APPLICATION': meson.current_source_dir() / 'calls_application.c', 'STEP_LIMIT': '20000000'},
+  command: [build_kernel, '@OUTPUT@', libsodium_directory])
+kernel_calls_library = custom_target('kernel_calls.so', output: 'kernel_calls.so', input: kernel_calls, build_by_default: true,
+  command: [dsn_tool, 'kernel-compile', '--output', '@OUTPUT@', '@INPUT@'])
+test('kernel_calls',
+  executable('test_kernel_calls', 'test_calls.c', 'calls_rig.c', 'bridge_model.c', 'trap.c', dependencies: kernel_rig_dep,
+    c_args: ['-DKERNEL_CALLS="' + kernel_calls.full_path() + '"', '-DKERNEL_CALLS_LIBRARY="' + kernel_calls_library.full_path() + '"']),
+  depends: kernel_calls_library, suite: 'kernel', timeout: 600)
 
 # The end of an epoch.
 kernel_other = custom_target('kernel_other.wasm',

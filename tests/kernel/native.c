@@ -68,6 +68,11 @@ int32_t store_move(const char *from, uint32_t from_len, const char *to, uint32_t
                                              put(AT_SECOND, to, to_len), to_len);
 }
 
+int32_t store_create(const char *path, uint32_t len, uint32_t size)
+{
+    return (int32_t)active->host->store_create(active, put(AT_FIRST, path, len), len, size);
+}
+
 int32_t store_value_size(const char *path, uint32_t len)
 {
     return (int32_t)active->host->store_value_size(active, put(AT_FIRST, path, len), len);

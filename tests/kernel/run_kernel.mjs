@@ -112,6 +112,8 @@ export class Machine {
         this.path(a, al, false, (from) => this.path(b, bl, true, (to) => storage.copy(from, to, false))),
       store_move: (a, al, b, bl) =>
         this.path(a, al, true, (from) => this.path(b, bl, true, (to) => storage.copy(from, to, true))),
+      store_create: (at, length, size) =>
+        this.path(at, length, true, (path) => (storage.values.has(path) ? -13 : storage.write(path, 0, new Uint8Array(size)))),
       store_value_size: (at, length) =>
         this.path(at, length, false, (path) => storage.values.get(path)?.length ?? CODE.noValue),
       store_read: (at, length, offset, to, max) =>

@@ -147,6 +147,13 @@ static uint32_t watch_store_move(struct engine_call *call,
     return host_calls.store_move(call, from, from_len, to, to_len);
 }
 
+static uint32_t
+watch_store_create(struct engine_call *call, uint32_t path, uint32_t len, uint32_t size)
+{
+    before(call, false);
+    return host_calls.store_create(call, path, len, size);
+}
+
 static uint32_t watch_store_value_size(struct engine_call *call, uint32_t path, uint32_t len)
 {
     before(call, is_app(call, path, len));
@@ -200,6 +207,7 @@ static const struct engine_host watch_calls = {
     .store_delete = watch_store_delete,
     .store_copy = watch_store_copy,
     .store_move = watch_store_move,
+    .store_create = watch_store_create,
     .store_value_size = watch_store_value_size,
     .store_read = watch_store_read,
     .store_write = watch_store_write,

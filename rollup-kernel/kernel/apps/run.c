@@ -1,10 +1,11 @@
 /* Our own kernel: what the library (dsn_kernel.h) gives, in the order of its header, to an application. The flag for another
  * run is set first and removed last, so that a run that traps is followed by another one. */
+#include "rollup-kernel/kernel/apply.h"
 #include "rollup-kernel/kernel/apps/builtin.h"
 #include "rollup-kernel/kernel/apps/outbox.h"
-#include "rollup-kernel/kernel/bridge.h"
 #include "rollup-kernel/kernel/dsn_kernel.h"
 #include "rollup-kernel/kernel/host.h"
+#include "rollup-kernel/kernel/runtime/records.h"
 #include "rollup-kernel/kernel/storage.h"
 
 #define REBOOT_PATH "/kernel/env/reboot"
@@ -24,18 +25,69 @@ static bool read_inbox(void)
     }
 }
 
+/* The application's number, then its parameters. */
+static uint8_t config[CONFIG_APPLICATION_BYTES_MAX];
+
+static struct bytes read_parameters(void)
+{
+    return (struct bytes){config + 1, storage_read("/application", config, sizeof config) - 1};
+}
+
+#ifdef APPLICATION_SANDBOX
+
+static enum outcome_kind kind_of(enum dsn_event event)
+{
+    if (event == DSN_DEPOSIT) return OUTCOME_DEPOSIT;
+    if (event == DSN_FORCED) return OUTCOME_FORCED;
+    return event == DSN_TRANSACTION ? OUTCOME_TRANSACTION : OUTCOME_END_BLOCK;
+}
+
+static void apply(enum dsn_event event, const struct dsn_item *item)
+{
+    const struct runtime_item given = {
+        .kind = kind_of(event),
+        .mode = apply_has_trapped() ? RUNTIME_TRAPPED : RUNTIME_APPLY,
+        .data = {item->data, item->len},
+        .mutez = item->mutez,
+        .context = {item->preblock, item->batch, item->transaction, item->source},
+    };
+    const struct records_place place = {apply_next_index(), apply_position(), item->number};
+
+    if (runtime_is_fault(records_apply(&given, place)) && !apply_has_trapped()) apply_count_trap();
+    if (item->is_last) runtime_save();
+}
+
+/* True when there is more to do in this level. */
+static bool run(void)
+{
+    enum dsn_event event;
+    struct dsn_item item;
+
+    if (records_open()) {
+        runtime_open(read_parameters());
+        records_answer_query(apply_index() + 1, kernel_arena);
+        return false;
+    }
+    const bool is_first = read_inbox();
+    if (!is_first) runtime_open(read_parameters());
+    while ((event = dsn_next(&item)) >= DSN_TRANSACTION)
+        apply(event, &item);
+    if (is_first)
+        outbox_send();
+    else
+        runtime_close();
+    return event == DSN_AGAIN;
+}
+
+#else /* the plain kernel, which has no bridge */
+
 static const struct application *start_application(void)
 {
-    static uint8_t config[CONFIG_APPLICATION_BYTES_MAX];
-    const uint32_t len = storage_read("/application", config, sizeof config);
-#ifdef APPLICATION_OWN
-    const struct application *chosen = &application;
-#else
+    const struct bytes parameters = read_parameters();
     const struct application *chosen =
         config[0] == CONFIG_APPLICATION_LOG ? &application_log : &application_counter;
-#endif
 
-    if (chosen->init != NULL) chosen->init((struct bytes){config + 1, len - 1});
+    if (chosen->init != NULL) chosen->init(parameters);
     return chosen;
 }
 
@@ -46,11 +98,7 @@ static void apply(const struct application *chosen,
     const struct application_context context = {item->preblock, item->batch, item->transaction,
                                                 item->source};
 
-    if (HAS_BRIDGE) outbox_item_source = item->source;
-    if (HAS_BRIDGE && event == DSN_DEPOSIT) {
-        (chosen->deposit != NULL ? chosen->deposit : refund)((struct bytes){item->data, item->len},
-                                                             item->mutez, &context);
-    } else if (event != DSN_END_PREBLOCK) {
+    if (event != DSN_END_PREBLOCK) {
         chosen->apply((struct bytes){item->data, item->len}, &context);
     } else if (chosen->end_block != NULL) {
         chosen->end_block(item->preblock);
@@ -58,22 +106,19 @@ static void apply(const struct application *chosen,
     if (item->is_last && chosen->save != NULL) chosen->save();
 }
 
-/* True when there is more to do in this level. */
 static bool run(void)
 {
     const struct application *chosen = NULL;
-    const bool is_first = read_inbox();
     enum dsn_event event;
     struct dsn_item item;
 
-    if (!is_first) chosen = start_application();
+    if (!read_inbox()) chosen = start_application();
     while ((event = dsn_next(&item)) >= DSN_TRANSACTION)
         apply(chosen, event, &item);
-#ifdef APPLICATION_OWN
-    if (is_first) outbox_send();
-#endif
     return event == DSN_AGAIN;
 }
+
+#endif
 
 void kernel_run(void)
 {

@@ -1,6 +1,7 @@
 /* The state of an application: storage below /stage/app, which is a copy of /state/app while a step runs (apply.h). */
 #include "rollup-kernel/application/application.h"
 #include "rollup-kernel/kernel/byte_order.h"
+#include "rollup-kernel/kernel/runtime/journal.h"
 #include "rollup-kernel/kernel/storage.h"
 
 #define STATE_ROOT "/stage/app/"
@@ -37,6 +38,10 @@ uint32_t state_get_at(const char *name,
     struct path path;
 
     state_path(&path, name, key);
+#ifdef APPLICATION_SANDBOX
+    const uint32_t len = dsn_journal_read(&path, offset, ret_value, capacity);
+    if (len != JOURNAL_MISS) return len;
+#endif
     return storage_read_at(&path, offset, ret_value, capacity);
 }
 
@@ -50,6 +55,9 @@ void state_put(const char *name, struct bytes key, const void *value, uint32_t l
     struct path path;
 
     state_path(&path, name, key);
+#ifdef APPLICATION_SANDBOX
+    if (dsn_journal_write(&path, value, len)) return;
+#endif
     if (storage_size(&path) > len) storage_delete(&path); /* writing never shortens */
     storage_write_at(&path, 0, value, len);
 }

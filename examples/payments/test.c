@@ -1,0 +1,36 @@
+#include "tests/application/calls.h"
+
+enum { ALICE, BOB, OWNER };
+
+static uint64_t balance(uint8_t user)
+{
+    const struct dsn_address address = test_address(user);
+
+    return state_get_u64("balance", KEY(address));
+}
+
+int main(void)
+{
+    const struct dsn_address alice = test_address(ALICE), owner = test_address(OWNER);
+
+    test_begin(KEY(owner));
+    CHECK(test_deposit(KEY(alice), 5000000));
+
+    CHECK(test_wallet_callf(ALICE, "pay 1.5 tez to %s", test_address_text(BOB)));
+    CHECK(test_emitted("payment"));
+    CHECK(balance(BOB) == 1500000);
+    CHECK(balance(ALICE) == 3500000 - test_outcome()->fee);
+
+    /* A call that fails still pays its fee. */
+    CHECK(!test_wallet_callf(BOB, "pay 2 tez to %s", test_address_text(ALICE)));
+    CHECK(strcmp(test_reason(), "the balance is too low") == 0);
+    CHECK(balance(BOB) == 1500000 - test_outcome()->fee);
+
+    CHECK(test_wallet_callf(ALICE, "withdraw 2 tez to %s", test_address_text(ALICE)));
+    CHECK(test_withdrawn(alice.bytes) == 2000000);
+
+    /* Only the fee of the last call is not in a balance yet. */
+    CHECK(test_wallet_call(ALICE, "collect fees"));
+    CHECK(balance(ALICE) + balance(BOB) + balance(OWNER) + test_outcome()->fee == 3000000);
+    return 0;
+}

@@ -1,0 +1,216 @@
+#include "rollup-kernel/kernel/runtime/calls.h"
+
+#include "rollup-kernel/kernel/host.h"
+#include "rollup-kernel/kernel/runtime/fees.h"
+#include "rollup-kernel/kernel/runtime/journal.h"
+#include "rollup-kernel/kernel/runtime/report.h"
+#include "rollup-kernel/kernel/runtime/spent.h"
+#include "rollup-kernel/kernel/wallets/wallets.h"
+#include "rollup-kernel/kernel/work.h"
+
+#define LIFETIME_SECONDS_MAX (24u * 3600u)
+
+/* A call on its way through the checks. */
+struct pending {
+    const struct runtime_item *item;
+    struct wallet_call signed_call;
+    struct dsn_call call;
+    struct digest digest;
+    struct path id;
+    struct dsn_fees fees;
+
+    uint8_t reason[OUTCOME_REASON_BYTES_MAX]; /* of the last callback that failed */
+    size_t reason_len;
+};
+
+static char rollup[BASE58_TEXT_MAX];
+
+void calls_open(void)
+{
+    uint8_t metadata[HOST_ADDRESS_BYTES + sizeof(uint32_t)]; /* the address comes first */
+
+    dsn_charge(WORK_HOST_CALL);
+    reveal_metadata(metadata, sizeof metadata);
+    base58_encode(rollup, BASE58_ROLLUP, metadata);
+    spent_open();
+}
+
+struct dsn_fees calls_fees(void)
+{
+    return application.fees != NULL && application.charge != NULL ? *application.fees
+                                                                  : (struct dsn_fees){0};
+}
+
+bool dsn_can_sign(const struct dsn_address *address)
+{
+    const uint8_t *bytes = address->bytes;
+
+    if (bytes[0] == WALLET_ADDRESS_ETHEREUM)
+        return bytes[1] == 0 && (wallets_schemes() >> WALLET_ETHEREUM & 1) != 0;
+    return bytes[0] == 0 && bytes[1] <= WALLET_TZ3 && (wallets_schemes() >> bytes[1] & 1) != 0;
+}
+
+/* ---- the checks that spend nothing ----------------------------------------------------------- */
+
+static bool refuse(enum outcome_cause cause, const char *reason)
+{
+    report_end(OUTCOME_REFUSED, cause, text_view(reason));
+    return false;
+}
+
+static bool check_format(struct pending *pending)
+{
+    if (!wallet_call_decode(&pending->signed_call, pending->item->data))
+        return refuse(OUTCOME_CAUSE_MALFORMED, "the bytes are no wallet call");
+    if ((wallets_schemes() >> pending->signed_call.scheme & 1) == 0)
+        return refuse(OUTCOME_CAUSE_MALFORMED, "this rollup does not accept this kind of account");
+    return true;
+}
+
+static bool check_expiry(const struct pending *pending)
+{
+    const uint64_t clock = spent_advance_clock(pending->item->context.preblock->timestamp);
+    const uint32_t expires = pending->signed_call.expires;
+    const bool never = expires == WALLET_NEVER_EXPIRES;
+
+    if (!never && expires <= clock) return refuse(OUTCOME_CAUSE_EXPIRED, "the call has expired");
+    if (pending->item->kind != OUTCOME_FORCED && (never || expires - clock > LIFETIME_SECONDS_MAX))
+        return refuse(OUTCOME_CAUSE_LIFETIME,
+                      "the call must expire within 24 hours, unless it is forced through L1");
+    return true;
+}
+
+static bool is_zeros(struct bytes bytes)
+{
+    for (size_t i = 0; i < bytes.len; i++)
+        if (bytes.data[i] != 0) return false;
+    return true;
+}
+
+static bool check_signature(struct pending *pending)
+{
+    const struct wallet_call *call = &pending->signed_call;
+    const bool is_assumed = pending->item->mode == RUNTIME_DRY_RUN && is_zeros(call->signature);
+
+    wallets_digest(&pending->digest, call, rollup);
+    if (!is_assumed && !wallets_verify(call, &pending->digest))
+        return refuse(OUTCOME_CAUSE_SIGNATURE, "the signature is not valid for this rollup");
+    wallets_sender(&pending->call.sender, call);
+    pending->call.action = call->action;
+    report_add(OUTCOME_SENDER, KEY(pending->call.sender), NO_KEY);
+    report_add(OUTCOME_ACTION, call->action, NO_KEY);
+    return true;
+}
+
+static bool spend(struct pending *pending)
+{
+    struct spent_result earlier;
+
+    if (spent_add(&pending->id, &pending->call.sender, &pending->digest,
+                  pending->signed_call.expires))
+        return true;
+    const struct bytes reason = spent_read_result(&earlier, &pending->id);
+    report_end(OUTCOME_DUPLICATE, earlier.cause, reason);
+    return false;
+}
+
+/* ---- the callbacks --------------------------------------------------------------------------- */
+
+static void set_reason(struct pending *pending, struct bytes reason)
+{
+    memcpy(pending->reason, reason.data, reason.len);
+    pending->reason_len = reason.len;
+}
+
+static void undo(void)
+{
+    journal_undo();
+    report_drop_events();
+}
+
+static bool charge(struct pending *pending, uint64_t fee)
+{
+    const struct callback callback = {
+        .kind = CALLBACK_CHARGE, .amount = fee, .call = &pending->call};
+
+    if (fee == 0 || report_run(&callback, SANDBOX_STEPS_MAX).cause == OUTCOME_CAUSE_NONE)
+        return true;
+    set_reason(pending, report_reason());
+    undo();
+    return false;
+}
+
+static bool check_fee(struct pending *pending)
+{
+    const struct dsn_fees *fees = &pending->fees;
+    const uint64_t max_fee = pending->signed_call.max_fee;
+    uint64_t least;
+
+    if (!fees_compute(&least, fees, (uint32_t)pending->item->data.len, 0, max_fee)) {
+        set_reason(pending, text_view("the maximum fee does not cover the call's bytes"));
+        return false;
+    }
+    if (least == 0 && fees->million_steps == 0) return true;
+    if (!charge(pending, max_fee)) return false;
+    journal_undo();
+    report_drop_all();
+    return true;
+}
+
+/* Leaves in the journal what must be committed: the call and its fee, the fee alone, or nothing. */
+static enum outcome_cause run(struct pending *pending)
+{
+    const struct callback callback = {
+        .kind = CALLBACK_CALL, .call = &pending->call, .context = &pending->item->context};
+    const uint32_t bytes = (uint32_t)pending->item->data.len;
+    const uint64_t max_fee = pending->signed_call.max_fee;
+    const uint32_t steps_max = fees_steps(&pending->fees, bytes, SANDBOX_STEPS_MAX, max_fee);
+    struct sandbox_result result = report_run(&callback, steps_max);
+    uint64_t fee;
+
+    CHECK(fees_compute(&fee, &pending->fees, bytes, result.steps, max_fee));
+    set_reason(pending, report_reason());
+    if (result.cause == OUTCOME_CAUSE_STEP_LIMIT && steps_max < SANDBOX_STEPS_MAX) {
+        result.cause = OUTCOME_CAUSE_FEE;
+        set_reason(pending, text_view("the maximum fee does not cover the call's steps"));
+    }
+    if (result.cause != OUTCOME_CAUSE_NONE)
+        undo();
+    else if (!charge(pending, fee))
+        result.cause = OUTCOME_CAUSE_FEE;
+    if (result.cause != OUTCOME_CAUSE_NONE && !charge(pending, fee)) fee = 0;
+
+    spent_add_fee(fee);
+    report_outcome()->fee = fee;
+    report_outcome()->steps = result.steps;
+    return result.cause;
+}
+
+static enum outcome_cause execute(struct pending *pending)
+{
+    if (pending->item->mode == RUNTIME_TRAPPED) return OUTCOME_CAUSE_TRAP;
+    journal_begin();
+    if (!check_fee(pending)) return OUTCOME_CAUSE_FEE;
+    if (pending->item->mode == RUNTIME_ADMIT) return OUTCOME_CAUSE_NONE;
+    const enum outcome_cause cause = run(pending);
+    journal_commit();
+    return cause;
+}
+
+void calls_apply(const struct runtime_item *item)
+{
+    struct pending pending;
+
+    pending.item = item;
+    pending.fees = calls_fees();
+    pending.reason_len = 0;
+    if (!check_format(&pending) || !check_expiry(&pending) || !check_signature(&pending) ||
+        !spend(&pending))
+        return;
+
+    const enum outcome_cause cause = execute(&pending);
+    const struct bytes reason = {pending.reason, pending.reason_len};
+    if (cause == OUTCOME_CAUSE_NONE) return;
+    spent_write_failure(&pending.id, cause, reason);
+    report_end(OUTCOME_FAILED, cause, reason);
+}

@@ -1,0 +1,191 @@
+#include "rollup-kernel/kernel/runtime/journal.h"
+
+#include "rollup-kernel/kernel/runtime/sandbox.h"
+#include "rollup-kernel/kernel/work.h"
+
+/* That one item uses. As many again can be left from earlier items. */
+#define ITEM_ENTRIES_MAX 16u
+#define VALUE_BYTES_MAX  128u
+
+/* An upper bound for searching the cache and copying a value. */
+#define STEPS_OF_SEARCH 20000u
+
+struct value {
+    uint32_t len;
+    uint8_t bytes[VALUE_BYTES_MAX + 1]; /* one more, to recognize a longer value */
+};
+
+struct entry {
+    struct path path;
+    struct value before; /* the current item */
+    struct value after;
+    bool is_dirty;   /* `before` is not in storage yet */
+    bool is_used;    /* by the current item, which has paid for reading it */
+    bool is_written; /* by the current item: `after` holds */
+};
+
+static struct entry entries[2 * ITEM_ENTRIES_MAX];
+static uint32_t count;
+static uint32_t used_count;
+static bool is_spilled;
+
+static bool has_writes(void)
+{
+    for (uint32_t i = 0; i < count; i++)
+        if (entries[i].is_written) return true;
+    return false;
+}
+
+void journal_save(void)
+{
+    for (struct entry *entry = entries; entry < entries + count; entry++) {
+        if (entry->is_dirty)
+            storage_write_at(&entry->path, 0, entry->before.bytes, entry->before.len);
+        entry->is_dirty = false;
+    }
+}
+
+void journal_open(void)
+{
+    count = 0;
+}
+
+void journal_begin(void)
+{
+    if (count > ITEM_ENTRIES_MAX) {
+        journal_save();
+        count = 0;
+    }
+    for (uint32_t i = 0; i < count; i++)
+        entries[i].is_used = false;
+    used_count = 0;
+    is_spilled = false;
+}
+
+void journal_undo(void)
+{
+    struct path stage;
+
+    for (uint32_t i = 0; i < count; i++)
+        entries[i].is_written = false;
+    if (!is_spilled) return;
+    path_set(&stage, "/stage");
+    storage_move("/undo", &stage);
+    is_spilled = false;
+}
+
+static void set_value(struct value *value, const void *data, uint32_t len)
+{
+    if (len > 0) memcpy(value->bytes, data, len);
+    value->len = len;
+}
+
+void journal_commit(void)
+{
+    for (struct entry *entry = entries; entry < entries + count; entry++) {
+        if (!entry->is_written) continue;
+        set_value(&entry->before, entry->after.bytes, entry->after.len);
+        entry->is_dirty = true;
+        entry->is_written = false;
+    }
+}
+
+void journal_close(void)
+{
+    storage_delete_at("/undo");
+}
+
+void dsn_journal_host_call(enum journal_access access)
+{
+    sandbox_spend(WORK_HOST_CALL);
+    if (is_spilled || access == JOURNAL_NO_STORAGE) return;
+    journal_save();
+    if (access == JOURNAL_READS && !has_writes()) return;
+    storage_copy("/stage", "/undo");
+    journal_commit();
+    journal_save();
+    count = used_count = 0;
+    is_spilled = true;
+}
+
+/* From the end, because paths share their beginning. Ours have more than 8 bytes. */
+static bool is_same_path(const struct path *a, const struct path *b)
+{
+    uint64_t left, right;
+
+    if (a->len != b->len) return false;
+    for (size_t end = a->len; end >= sizeof left; end -= sizeof left) {
+        __builtin_memcpy(&left, a->text + end - sizeof left, sizeof left);
+        __builtin_memcpy(&right, b->text + end - sizeof right, sizeof right);
+        if (left != right) return false;
+    }
+    return true; /* the rest is part of /stage/app */
+}
+
+static struct entry *find(const struct path *path)
+{
+    sandbox_spend_without_work(STEPS_OF_SEARCH);
+    dsn_charge(1500 + 500 * count);
+    for (struct entry *entry = entries; entry < entries + count; entry++)
+        if (is_same_path(&entry->path, path)) return entry;
+    return NULL;
+}
+
+static struct entry *load(const struct path *path)
+{
+    struct entry *entry = &entries[count];
+
+    entry->before.len = storage_read_at(path, 0, entry->before.bytes, sizeof entry->before.bytes);
+    if (entry->before.len > VALUE_BYTES_MAX) return NULL;
+    entry->path = *path;
+    entry->is_dirty = entry->is_written = false;
+    count++;
+    return entry;
+}
+
+/* NULL if the item cannot have the value in the cache. Neither that nor the steps depend on what earlier items have left. */
+static struct entry *use(const struct path *path, bool may_load)
+{
+    struct entry *entry = find(path);
+
+    if (entry != NULL && entry->is_used) return entry;
+    if (!may_load || is_spilled || used_count == ITEM_ENTRIES_MAX) return NULL;
+    if (entry != NULL) {
+        sandbox_spend_without_work(WORK_HOST_CALL);
+    } else {
+        sandbox_spend(WORK_HOST_CALL);
+        entry = load(path);
+        if (entry == NULL) return NULL;
+    }
+    entry->is_used = true;
+    used_count++;
+    return entry;
+}
+
+static const struct value *current(const struct entry *entry)
+{
+    return entry->is_written ? &entry->after : &entry->before;
+}
+
+uint32_t
+dsn_journal_read(const struct path *path, uint32_t offset, void *ret_data, uint32_t capacity)
+{
+    const struct entry *entry = use(path, (uint64_t)offset + capacity <= VALUE_BYTES_MAX);
+
+    if (entry == NULL) return JOURNAL_MISS;
+    const struct value *value = current(entry);
+    const uint32_t len = (uint32_t)u64_min(capacity, u64_minus(value->len, offset));
+    if (len > 0) memcpy(ret_data, value->bytes + offset, len);
+    return len;
+}
+
+bool dsn_journal_write(const struct path *path, const void *data, uint32_t len)
+{
+    struct entry *entry = len <= VALUE_BYTES_MAX ? use(path, true) : NULL;
+
+    if (entry == NULL || len < current(entry)->len) return false; /* a write never shortens */
+    if (!entry->is_written) sandbox_spend_without_work(WORK_HOST_CALL);
+    set_value(&entry->after, data, len);
+    entry->is_written = true;
+    return true;
+}

@@ -1,0 +1,92 @@
+#include "rollup-kernel/kernel/runtime/runtime.h"
+
+#include "rollup-kernel/kernel/apps/outbox.h"
+#include "rollup-kernel/kernel/dsn_kernel.h"
+#include "rollup-kernel/kernel/runtime/calls.h"
+#include "rollup-kernel/kernel/runtime/journal.h"
+#include "rollup-kernel/kernel/runtime/report.h"
+#include "rollup-kernel/kernel/runtime/spent.h"
+
+void runtime_open(struct bytes parameters)
+{
+    journal_open();
+    if (application.call != NULL) calls_open();
+    report_begin(OUTCOME_END_BLOCK); /* takes what `init` reports, for nobody */
+    sandbox_open(parameters);
+}
+
+void runtime_save(void)
+{
+    journal_save();
+    spent_save();
+}
+
+void runtime_close(void)
+{
+    journal_close();
+}
+
+bool runtime_is_fault(const struct outcome *outcome)
+{
+    return outcome->status == OUTCOME_FAILED &&
+           (outcome->cause == OUTCOME_CAUSE_TRAP || outcome->cause == OUTCOME_CAUSE_STEP_LIMIT ||
+            outcome->cause == OUTCOME_CAUSE_STACK_LIMIT);
+}
+
+/* An item that is one callback. False if it failed. */
+static bool run(const struct runtime_item *item, enum callback_kind kind)
+{
+    const struct callback callback = {kind, item->data, item->mutez, NULL, &item->context};
+
+    if (item->mode == RUNTIME_TRAPPED) {
+        report_end(OUTCOME_FAILED, OUTCOME_CAUSE_TRAP, NO_KEY);
+        return false;
+    }
+    journal_begin();
+    const struct sandbox_result result = report_run(&callback, SANDBOX_STEPS_MAX);
+    report_outcome()->steps = result.steps;
+    if (result.cause == OUTCOME_CAUSE_NONE) {
+        journal_commit();
+        return true;
+    }
+    journal_undo();
+    report_drop_events();
+    report_end(OUTCOME_FAILED, result.cause, report_reason());
+    return false;
+}
+
+static void apply_deposit(const struct runtime_item *item)
+{
+    report_add(OUTCOME_DEPOSITED, KEY(item->mutez), item->data);
+    if (!run(item, CALLBACK_DEPOSIT)) (void)dsn_withdraw(dsn_refund_address(), &item->mutez);
+}
+
+static void apply_transaction(const struct runtime_item *item)
+{
+    if (application.call != NULL && wallet_is_call(item->data))
+        calls_apply(item);
+    else if (application.apply == NULL)
+        report_end(OUTCOME_REFUSED, OUTCOME_CAUSE_MALFORMED, text_view("expected a wallet call"));
+    else if (item->mode != RUNTIME_ADMIT)
+        run(item, CALLBACK_APPLY);
+    else if (application.admit != NULL)
+        run(item, CALLBACK_ADMIT);
+}
+
+struct outcome *runtime_apply(const struct runtime_item *item)
+{
+    report_begin(item->kind);
+    outbox_item_source = item->context.source;
+    if (item->kind == OUTCOME_DEPOSIT)
+        apply_deposit(item);
+    else if (item->kind != OUTCOME_END_BLOCK)
+        apply_transaction(item);
+    else if (application.end_block != NULL)
+        run(item, CALLBACK_END_BLOCK);
+
+    /* A transaction that is not admitted is not ordered, so it is not spent either. */
+    struct outcome *outcome = report_outcome();
+    if (item->mode == RUNTIME_ADMIT && outcome->status == OUTCOME_FAILED)
+        outcome->status = OUTCOME_REFUSED;
+    return outcome;
+}

@@ -1,0 +1,60 @@
+/* Runs one callback of the application within the limits of docs/rollup/work-limits.md.
+ *
+ * After linking, scripts/kernel_meter.py copies every function that dsn_sandbox_entry can reach, the kernel's included, and adds
+ * a step counter to the copies. A copy that traps or exceeds a limit returns through all its callers to sandbox_run. So the engine
+ * sees no trap, and the run goes on.
+ *
+ * Steps must not depend on where runs end, or on whether a sequencer records outcomes. Two rules ensure that. Every callback
+ * starts with the variables that `init` left. Code that reads other state of the run is a SANDBOX_BOUNDARY with fixed prices.
+ *
+ * tests/application/sandbox.c implements this header natively, without steps. */
+#ifndef KERNEL_RUNTIME_SANDBOX_H
+#define KERNEL_RUNTIME_SANDBOX_H
+
+#include "rollup-kernel/application/calls.h"
+#include "rollup-kernel/kernel/runtime/boundary.h"
+
+/* Of one callback. STEP_LIMIT in the application's Makefile sets it. */
+#ifndef SANDBOX_STEPS_MAX
+#define SANDBOX_STEPS_MAX 500000000u
+#endif
+
+enum callback_kind {
+    CALLBACK_INIT,
+    CALLBACK_APPLY,
+    CALLBACK_ADMIT,
+    CALLBACK_END_BLOCK,
+    CALLBACK_DEPOSIT,
+    CALLBACK_CALL,
+    CALLBACK_CHARGE,
+};
+
+/* A callback with its arguments. */
+struct callback {
+    enum callback_kind kind;
+    struct bytes data; /* parameters, transaction or receiver */
+    uint64_t amount;   /* deposit or fee */
+    const struct dsn_call *call;
+    const struct application_context *context;
+};
+
+struct sandbox_result {
+    enum outcome_cause cause; /* NONE, TRAP, STEP_LIMIT or STACK_LIMIT */
+    uint32_t steps;
+};
+
+/* First in each run that has callbacks. The parameters must stay valid. If `init` fails, every callback fails with its cause. */
+void sandbox_open(struct bytes parameters);
+
+struct sandbox_result sandbox_run(const struct callback *callback, uint32_t steps_max);
+
+/* For a boundary function: adds its price to the steps of the callback. */
+void sandbox_spend(uint32_t steps) SANDBOX_GENERATED(spend);
+
+/* The same for a price that is not part of the run's work, such as a host call that a cache has saved. */
+void sandbox_spend_without_work(uint32_t steps);
+
+/* Calls the callback, then `save`. Only sandbox_run may use it. */
+SANDBOX_BOUNDARY(entry) void dsn_sandbox_entry(const struct callback *callback);
+
+#endif

@@ -1,0 +1,162 @@
+//! Applications that take calls from wallets: docs/rollup/calls.md. They refuse all other transactions.
+//!
+//! ```ignore
+//! struct Payments;
+//!
+//! impl dsn::wallet::Application for Payments {
+//!     fn call(call: &dsn::wallet::Call, context: &dsn::Context) { ... }
+//! }
+//! dsn::wallet_application!(Payments);
+//! ```
+use crate::outcome::fail;
+use crate::{pass, trapping, Bytes, Context, Functions, Passed, Preblock};
+use core::marker::PhantomData;
+
+extern "C" {
+    fn dsn_can_sign(address: &Address) -> bool;
+    fn dsn_fees_total() -> u64;
+    fn wallet_address_parse(ret_address: &mut Address, text: Passed) -> bool;
+    fn wallet_address_text(ret_text: &mut [u8; 64], address: &Address) -> bool;
+    fn text_read_decimal(ret_number: &mut u64, text: Passed, decimals: u32) -> bool;
+}
+
+/// An account or contract, in the 22 bytes of `common/wallet/address.h`.
+#[repr(C)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Address(pub [u8; 22]);
+
+impl Address {
+    /// `tz1...`, `KT1...` or `0x...`.
+    pub fn parse(text: &str) -> Option<Address> {
+        let mut address = Address([0; 22]);
+        unsafe { wallet_address_parse(&mut address, pass(&Bytes::of(text.as_bytes()))) }.then_some(address)
+    }
+
+    /// True for the kinds of accounts in WALLETS. What any other address receives can never be moved again.
+    pub fn can_sign(&self) -> bool {
+        unsafe { dsn_can_sign(self) }
+    }
+}
+
+impl core::fmt::Display for Address {
+    fn fmt(&self, formatter: &mut core::fmt::Formatter) -> core::fmt::Result {
+        let mut bytes = [0; 64];
+        let is_address = unsafe { wallet_address_text(&mut bytes, self) };
+        let text = core::str::from_utf8(&bytes).ok().and_then(|text| text.split('\0').next());
+        formatter.write_str(text.filter(|_| is_address).unwrap_or("no address"))
+    }
+}
+
+/// "1.5" with 6 decimals is 1,500,000.
+pub fn parse_decimal(text: &str, decimals: u32) -> Option<u64> {
+    let mut number = 0;
+    unsafe { text_read_decimal(&mut number, pass(&Bytes::of(text.as_bytes())), decimals) }.then_some(number)
+}
+
+/// A call that the kernel has verified, and runs once.
+pub struct Call<'a> {
+    pub sender: Address,
+    /// The words that the sender's wallet showed.
+    pub action: &'a str,
+}
+
+/// What a call costs, in the application's own unit.
+#[repr(C)]
+pub struct Fees {
+    pub call: u64,
+    pub byte: u64,
+    pub million_steps: u64,
+}
+
+/// The sum of all fees that were charged before this transaction, modulo 2^64.
+pub fn fees_total() -> u64 {
+    unsafe { dsn_fees_total() }
+}
+
+pub trait Application {
+    /// None: calls are free.
+    const FEES: Option<&'static Fees> = None;
+
+    /// Without the state: the bytes that the kernel was packed with.
+    fn init(_parameters: &[u8]) {}
+
+    /// A panic or [`fail`] undoes the call, which is spent and pays its fee.
+    fn call(call: &Call, context: &Context);
+
+    /// Takes the fee from the sender, or fails. An application with `FEES` needs it.
+    fn charge(_call: &Call, _fee: u64) {
+        fail("the application has fees, but cannot charge them")
+    }
+
+    /// After the last transaction of a pre-block.
+    fn end_block(_preblock: &Preblock) {}
+
+    /// Tez have come through the bridge. If this fails, they go back.
+    fn deposit(_receiver: &[u8], _mutez: u64, _context: &Context) {
+        fail("this rollup takes no deposits")
+    }
+}
+
+/// Makes a type with [`wallet::Application`](crate::wallet::Application) the application of the kernel.
+#[macro_export]
+macro_rules! wallet_application {
+    ($type:ty) => {
+        #[no_mangle]
+        #[allow(non_upper_case_globals)]
+        pub static application: $crate::Functions = $crate::Functions::for_wallets::<$type>();
+    };
+}
+
+/// `struct dsn_call`.
+#[repr(C)]
+pub(crate) struct RawCall {
+    sender: Address,
+    action: Bytes,
+}
+
+impl RawCall {
+    /// The kernel has checked that the action is ASCII.
+    unsafe fn view(&self) -> Call<'_> {
+        Call { sender: self.sender, action: core::str::from_utf8_unchecked(self.action.view()) }
+    }
+}
+
+/// The callbacks that both traits have.
+struct Shared<T>(PhantomData<T>);
+
+impl<T: Application> crate::Application for Shared<T> {
+    fn init(parameters: &[u8]) {
+        T::init(parameters)
+    }
+
+    fn apply(_transaction: &[u8], _context: &Context) {}
+
+    fn end_block(preblock: &Preblock) {
+        T::end_block(preblock)
+    }
+
+    fn deposit(receiver: &[u8], mutez: u64, context: &Context) {
+        T::deposit(receiver, mutez, context)
+    }
+}
+
+impl Functions {
+    pub const fn for_wallets<T: Application>() -> Functions {
+        Functions {
+            apply: None,
+            admit: None,
+            call: Some(call::<T>),
+            charge: Some(charge::<T>),
+            fees: T::FEES,
+            ..Functions::of::<Shared<T>>()
+        }
+    }
+}
+
+unsafe extern "C" fn call<T: Application>(call: &RawCall, context: &Context) {
+    trapping(|| T::call(&call.view(), context))
+}
+
+unsafe extern "C" fn charge<T: Application>(call: &RawCall, fee: u64) {
+    trapping(|| T::charge(&call.view(), fee))
+}

@@ -1,0 +1,241 @@
+#!/usr/bin/env python3
+"""kernel_meter.py KERNEL.wasm: adds the step counter to a linked kernel, in place.
+
+rollup-kernel/kernel/runtime/sandbox.h explains the design. This script copies every function that the export sandbox.entry can
+reach, except the other exports named sandbox.*, and changes the copies:
+
+- A run of instructions subtracts its length from $steps. Function entries and loop heads stop if $steps is negative.
+- `unreachable`, a division by zero and a call through a null pointer stop instead of trapping.
+- A call that can recurse adds the size of the caller's frame to $depth. That, and the stack pointer, have a limit.
+- To stop, a function sets $cause and returns. Every caller tests $cause, and returns too.
+
+It works on the output of wasm2wat, which has one instruction on a line."""
+import re
+import subprocess
+import sys
+from dataclasses import dataclass, field
+
+# enum outcome_cause
+CAUSES = {"trap": 2, "step_limit": 3, "stack_limit": 4}
+
+# enum journal_access
+NO_STORAGE, READS, WRITES = range(3)
+READING = ("store_has", "store_exists", "store_read", "store_value_size", "store_list_size", "store_get_nth_key")
+
+STACK_BYTES_MAX = 65536
+# Engines keep locals on a stack of their own. Wasmtime's has 512 KiB.
+DEPTH_BYTES_MAX = 262144
+FRAME_BYTES, LOCAL_BYTES = 96, 8
+
+# The steps for counting one run of instructions, and for the test after it.
+COUNTING_STEPS = 8
+
+PAGE_BYTES = 65536
+STACK_POINTER = "0"
+
+
+@dataclass
+class Function:
+    signature: str
+    locals: str = ""
+    body: list[str] = field(default_factory=list)
+
+    def callees(self, table: list[str]) -> set[str]:
+        found = {line.split()[1] for line in self.body if line.startswith("call ")}
+        return found | set(table) if self.calls_indirectly() else found
+
+    def calls_indirectly(self) -> bool:
+        return any(line.startswith("call_indirect") for line in self.body)
+
+
+@dataclass
+class Module:
+    """Functions are named $fN by their index. `rest` has the types, globals, data and the kernel's own exports."""
+    imports: dict[str, tuple[str, str, str]] = field(default_factory=dict)  # module, name, type
+    functions: dict[str, Function] = field(default_factory=dict)
+    table: list[str] = field(default_factory=list)  # from index 1 on
+    boundary: dict[str, str] = field(default_factory=dict)  # by export name, without "sandbox."
+    addresses: dict[str, int] = field(default_factory=dict)  # the same
+    rest: list[str] = field(default_factory=list)
+
+
+def parse(text: str) -> Module:
+    module = Module()
+    constants: dict[str, int] = {}
+    fields = text.rstrip().removesuffix(")").split("\n  (")[1:]
+    for item in (each.rstrip().removesuffix(")") for each in fields):
+        if found := re.fullmatch(r'import "(.*)" "(.*)" \(func \(;(\d+);\) (.*)\)', item):
+            module.imports["$f" + found[3]] = (found[1], found[2], found[4])
+        elif found := re.match(r"func \(;(\d+);\) (.*)", item):
+            lines = [re.sub(r"^call ", "call $f", re.sub(r"\s*(;;.*|\(;.*?;\))", "", line).strip())
+                     for line in item.split("\n")[1:]]
+            declared = lines.pop(0) if lines and lines[0].startswith("(local") else ""
+            module.functions["$f" + found[1]] = Function(found[2], declared, [line for line in lines if line])
+        elif found := re.fullmatch(r"elem \(;0;\) \(i32.const 1\) func (.*)", item):
+            module.table = ["$f" + index for index in found[1].split()]
+        elif found := re.fullmatch(r'export "sandbox\.(.*)" \(func (\d+)\)', item):
+            module.boundary[found[1]] = "$f" + found[2]
+        elif found := re.fullmatch(r'export "(?:sandbox\.|__)(.*)" \(global (\d+)\)', item):
+            module.addresses[found[1]] = constants[found[2]]
+        elif found := re.fullmatch(r'export "(.*)" \(func (\d+)\)', item):
+            module.rest.append(f'(export "{found[1]}" (func $f{found[2]}))')
+        elif item.startswith(("type", "global", "data", "export")):
+            if found := re.fullmatch(r"global \(;(\d+);\) i32 \(i32.const (\d+)\)", item):
+                constants[found[1]] = int(found[2])
+            module.rest.append(f"({item})")
+        elif not item.startswith(("table", "memory")):
+            sys.exit(f"kernel_meter.py: the kernel has an unsupported section: {item[:60]}")
+    return module
+
+
+def reach(module: Module, roots: set[str], table: list[str]) -> set[str]:
+    """The roots and the functions that they can call, without imports and boundary functions."""
+    ends = set(module.imports) | set(module.boundary.values()) - {module.boundary["entry"]}
+    found: set[str] = set()
+    waiting = roots - ends
+    while waiting:
+        name = waiting.pop()
+        found.add(name)
+        waiting |= module.functions[name].callees(table) - found - ends
+    return found
+
+
+def metered(name: str) -> str:
+    return name + ".metered"
+
+
+def add_to(counter: str, kind: str, amount: int) -> list[str]:
+    return [f"global.get {counter}", f"{kind}.const {amount}", f"{kind}.add", f"global.set {counter}"]
+
+
+CHECK_STEPS = ["global.get $steps", "i64.const 0", "i64.lt_s", "br_if $step_limit"]
+CHECK_CAUSE = ["global.get $cause", "br_if $stop"]
+CHECK_DEPTH = ["global.get $depth", f"i32.const {DEPTH_BYTES_MAX}", "i32.gt_u", "br_if $stack_limit"]
+CHECK_STACK = [f"global.get {STACK_POINTER}", "global.get $stack_end", "i32.lt_s", "br_if $stack_limit"]
+
+
+class Meter:
+    def __init__(self, module: Module) -> None:
+        self.module = module
+        self.copied = reach(module, {module.boundary["entry"]}, module.table)
+        self.reached = {name: reach(module, {name}, module.table) for name in self.copied}
+
+        # The copies get the second half of the table, unless only they use it.
+        exported = set(re.findall(r"\$f\d+", " ".join(line for line in module.rest if line.startswith("(export"))))
+        exported |= {callee for export, name in module.boundary.items() if export != "entry"
+                     for callee in module.functions[name].callees([])}
+        is_shared = any(module.functions[name].calls_indirectly() for name in reach(module, exported, []))
+        self.table_offset = len(module.table) if is_shared else 0
+
+    def table(self) -> list[str]:
+        copies = [metered(name) if name in self.copied else name for name in self.module.table]
+        return self.module.table[:self.table_offset] + copies
+
+    def host_call(self, name: str) -> list[str]:
+        access = READS if name in READING else WRITES if "store_" in name else NO_STORAGE
+        return [f"i32.const {access}", f"call {self.module.boundary['host_call']}"]
+
+    def call(self, caller: str, targets: list[str], instruction: list[str]) -> list[str]:
+        if not any(caller in self.reached.get(target, ()) for target in targets):
+            return instruction + CHECK_CAUSE
+        function = self.module.functions[caller]
+        frame = FRAME_BYTES + LOCAL_BYTES * len(re.findall(r"i(?:32|64)", function.signature + function.locals))
+        return add_to("$depth", "i32", frame) + CHECK_DEPTH + instruction + CHECK_CAUSE + add_to("$depth", "i32", -frame)
+
+    def instruction(self, name: str, line: str, previous: str) -> list[str]:
+        word, _, operand = line.partition(" ")
+        if word == "call" and operand in self.module.imports:
+            return self.host_call(self.module.imports[operand][1]) + [line]
+        if word == "call" and operand in self.copied:
+            return self.call(name, [operand], ["call " + metered(operand)])
+        if word == "call_indirect":
+            check = ["local.tee $i32", "i32.const 1", "i32.sub", f"i32.const {len(self.module.table)}", "i32.ge_u", "br_if $trap"]
+            index = ["local.get $i32", f"i32.const {self.table_offset}", "i32.add"]
+            return self.call(name, self.module.table, check + index + [line])
+        if word == "unreachable":
+            return ["br $trap"]
+        if re.fullmatch(r"i\d+\.(div|rem)_[su]", word) and not re.fullmatch(r"i\d+\.const -?[1-9]\d*", previous):
+            kind = word[:3]
+            return [f"local.tee ${kind}", f"{kind}.eqz", "br_if $trap", f"local.get ${kind}", line]
+        if line == f"global.set {STACK_POINTER}":
+            return [line] + CHECK_STACK
+        return [line]
+
+    def body(self, name: str) -> list[str]:
+        """A run begins where a branch can arrive. One that is left early still costs its whole length."""
+        output: list[str] = []
+        run: list[str] = []
+        check = CHECK_STEPS
+        lines = self.module.functions[name].body
+        for index, line in enumerate(lines):
+            run += self.instruction(name, line, lines[index - 1])
+            word = line.split()[0]
+            if word in ("loop", "else", "end") or index == len(lines) - 1:
+                if len(run) > 1 or check:
+                    output += add_to("$steps", "i64", -len(run) - COUNTING_STEPS) + check
+                output += run
+                run, check = [], CHECK_STEPS if word == "loop" else []
+        return output
+
+    def copy(self, name: str) -> str:
+        function = self.module.functions[name]
+        result = re.search(r"\(result (\w+)\)", function.signature)
+        lines = ["block $stop"] + [f"block ${cause}" for cause in CAUSES]
+        lines += [f"block {result[0] if result else ''}", *self.body(name), "end", "return"]
+        for cause in reversed(CAUSES.values()):
+            lines += ["end", f"i32.const {cause}", "global.set $cause", "br $stop"]
+        lines += ["end"] + ([f"{result[1]}.const 0"] if result else [])
+        return define(metered(name), Function(function.signature, function.locals + " (local $i32 i32) (local $i64 i64)", lines))
+
+    def generated(self, name: str) -> Function:
+        """What sandbox.c imports."""
+        if name == "spend":
+            return Function("(param i32)", "", ["(global.set $steps (i64.sub (global.get $steps) (i64.extend_i32_u (local.get 0))))"])
+        if name == "steps_left":
+            return Function("(result i64)", "", ["global.get $steps"])
+        return Function("(param i32 i32) (result i32)", "(local $stack i32)", [
+            f"(local.set $stack (global.get {STACK_POINTER}))",
+            f"(global.set $stack_end (i32.sub (local.get $stack) (i32.const {STACK_BYTES_MAX})))",
+            "(global.set $steps (i64.extend_i32_u (local.get 1)))",
+            "(global.set $depth (i32.const 0))",
+            "(global.set $cause (i32.const 0))",
+            f"(call {metered(self.module.boundary['entry'])} (local.get 0))",
+            f"(global.set {STACK_POINTER} (local.get $stack))",
+            "global.get $cause"])
+
+
+def define(name: str, function: Function) -> str:
+    return "\n".join([f"(func {name} {function.signature} {function.locals}", *function.body, ")"])
+
+
+def memory_pages(addresses: dict[str, int]) -> int:
+    """With room for the copy of the application's variables."""
+    variables = sum(addresses[part + "_end"] - addresses[part + "_begin"] for part in ("data", "zeros"))
+    return (addresses["heap_base"] + variables) // PAGE_BYTES + 1
+
+
+def write(module: Module) -> str:
+    meter = Meter(module)
+    table, pages = meter.table(), memory_pages(module.addresses)
+    fields = [f'(import "{source}" "{name}" (func {function} {kind}))'
+              for function, (source, name, kind) in module.imports.items() if source != "sandbox"]
+    fields += [f"(memory {pages} {pages})", f"(table {len(table) + 1} {len(table) + 1} funcref)", *module.rest]
+    fields += [f"(elem (i32.const 1) func {' '.join(table)})", "(global $steps (mut i64) (i64.const 0))"]
+    fields += [f"(global ${name} (mut i32) (i32.const 0))" for name in ("cause", "depth", "stack_end")]
+    fields += [define(function, meter.generated(name))
+               for function, (source, name, _) in module.imports.items() if source == "sandbox"]
+    fields += [define(name, function) for name, function in module.functions.items()]
+    fields += [meter.copy(name) for name in module.functions if name in meter.copied]
+    return "(module\n" + "\n".join(fields) + ")\n"
+
+
+def main() -> None:
+    if len(sys.argv) != 2:
+        sys.exit("usage: kernel_meter.py KERNEL.wasm")
+    path = sys.argv[1]
+    text = subprocess.run(["wasm2wat", "--no-debug-names", path], check=True, stdout=subprocess.PIPE, text=True).stdout
+    subprocess.run(["wat2wasm", "-", "-o", path], check=True, input=write(parse(text)), text=True)
+
+
+if __name__ == "__main__":
+    main()

@@ -1,0 +1,26 @@
+/* Wallet calls and outcomes in an application's tests (testing.h).
+ *
+ *     CHECK(!test_wallet_call(ALICE, "pay 1 tez to nobody"));
+ *     CHECK(strcmp(test_reason(), "expected an address") == 0);
+ *
+ * These tests check no signatures and count no steps. A call pays for itself and its bytes. */
+#ifndef TESTS_APPLICATION_CALLS_H
+#define TESTS_APPLICATION_CALLS_H
+
+#include "rollup-kernel/application/calls.h"
+#include "tests/application/testing.h"
+
+/* The account of user 0 to 255, of the first scheme in WALLETS. Its text stays valid. */
+struct dsn_address test_address(uint8_t user);
+const char *test_address_text(uint8_t user);
+
+/* False unless the call was applied. test_wallet_callf formats the action as printf does. */
+bool test_wallet_call(uint8_t user, const char *action);
+bool test_wallet_callf(uint8_t user, const char *format, ...) __attribute__((format(printf, 2, 3)));
+
+/* Of the last transaction, deposit or end of a pre-block. */
+const struct outcome *test_outcome(void);
+const char *test_reason(void);
+bool test_emitted(const char *event);
+
+#endif

@@ -1,0 +1,150 @@
+/* The application of test_calls.c. Every account may pay fees from one pool, which deposits fill. Each action first adds 1 to
+ * `runs` and emits an event, and then does what its word says. */
+#include "rollup-kernel/application/calls.h"
+#include "rollup-kernel/kernel/host.h"
+
+static uint32_t initialized = 7;
+static uint32_t zero;
+static uint32_t from_init;
+
+static void init(struct bytes parameters)
+{
+    from_init = 1 + (uint32_t)parameters.len;
+}
+
+static void add(const char *name, struct bytes key, uint64_t amount)
+{
+    state_put_u64(name, key, state_get_u64(name, key) + amount);
+}
+
+/* Uses only the engine's stack. */
+static uint32_t recurse(uint32_t depth);
+static uint32_t (*volatile indirect)(uint32_t) = recurse;
+
+static uint32_t recurse(uint32_t depth) /* NOLINT(misc-no-recursion) */
+{
+    return depth == 0 ? 0 : indirect(depth - 1) + 1;
+}
+
+static uint32_t fill_stack(uint32_t depth) /* NOLINT(misc-no-recursion) */
+{
+    volatile uint8_t frame[4000];
+
+    frame[depth % sizeof frame] = 1;
+    return depth == 0 ? 0 : fill_stack(depth - 1) + frame[depth % sizeof frame];
+}
+
+/* Has no loop and little depth, but takes 2^depth steps. */
+static void branch(uint32_t depth) /* NOLINT(misc-no-recursion) */
+{
+    if (depth == 0) return;
+    branch(depth - 1);
+    branch(depth - 1);
+    __asm__ volatile("");
+}
+
+/* Every kind of write that the journal cannot keep in its cache. */
+static void write_everything(const struct dsn_call *call)
+{
+    static const uint8_t large[3000];
+    static const char raw[] = "/stage/app/raw";
+
+    for (uint8_t key = 0; key < 40; key++)
+        add("many", KEY(key), 1);
+    state_put("large", NO_KEY, large, sizeof large);
+    state_append("runs", NO_KEY, "x", 1);
+    state_delete("kept", NO_KEY);
+    store_write(raw, sizeof raw - 1, 0, "x", 1);
+    outbox_add("x", 1);
+    CHECK(withdraw(call->sender.bytes, 5));
+}
+
+static void act(struct bytes *action, const struct dsn_call *call)
+{
+    static const char raw[] = "/stage/app/runs";
+    const struct bytes word = dsn_take_word(action);
+    const uint32_t number = (uint32_t)dsn_take_number(action, 0);
+    struct bytes is = word;
+    volatile uint32_t sink = 0;
+
+    if (dsn_take(&is, "mark")) add("mark", KEY(number), 1);
+    if (dsn_take(&is, "keep")) add("kept", NO_KEY, number);
+    if (dsn_take(&is, "everything")) write_everything(call);
+    if (dsn_take(&is, "fail")) dsn_fail("on purpose");
+    if (dsn_take(&is, "check")) CHECK(number == 1);
+    if (dsn_take(&is, "divide")) sink = 100 / number;
+    if (dsn_take(&is, "null")) indirect = NULL;
+    if (dsn_take(&is, "recurse")) sink = recurse(number);
+    if (dsn_take(&is, "stack")) sink = fill_stack(number);
+    if (dsn_take(&is, "branch")) branch(number);
+    if (dsn_take(&is, "read"))
+        sink = *(volatile uint32_t *)(uintptr_t)number; /* NOLINT(performance-no-int-to-ptr) */
+    if (dsn_take(&is, "drain")) state_put_u64("pool", NO_KEY, number);
+    if (dsn_take(&is, "raw")) CHECK(store_has(raw, sizeof raw - 1) == 1);
+    if (dsn_take(&is, "loop"))
+        while (number == 0 || sink < number)
+            sink = sink + 1;
+    if (dsn_take(&is, "talk"))
+        for (uint32_t i = 0; i < number; i++)
+            dsn_debug_number("line", i);
+}
+
+/* An action is pairs of a word and a number. */
+static void call(const struct dsn_call *call, const struct application_context *context)
+{
+    struct bytes action = call->action;
+
+    (void)context;
+    CHECK(initialized++ == 7 && zero++ == 0 && from_init++ == 1);
+    add("runs", NO_KEY, 1);
+    dsn_debug("began");
+    dsn_emit("ran");
+    dsn_emit_number("fees", dsn_fees_total());
+    dsn_emit_address("by", &call->sender);
+    dsn_emit_text("action", action.data, (uint32_t)action.len);
+    while (action.len > 0)
+        act(&action, call);
+}
+
+static void charge(const struct dsn_call *call, uint64_t fee)
+{
+    (void)call;
+    dsn_debug("charged");
+    dsn_require(state_get_u64("pool", NO_KEY) >= fee, "the pool is empty");
+    add("pool", NO_KEY, -fee);
+}
+
+/* The receiver is an action. */
+static void deposit(struct bytes receiver,
+                    uint64_t mutez,
+                    const struct application_context *context)
+{
+    (void)context;
+    add("pool", NO_KEY, mutez);
+    while (receiver.len > 0)
+        act(&receiver, NULL);
+}
+
+static void apply(struct bytes transaction, const struct application_context *context)
+{
+    (void)context;
+    add("others", NO_KEY, transaction.len);
+}
+
+static void admit(struct bytes transaction, const struct application_context *context)
+{
+    (void)context;
+    dsn_require(transaction.len < 5, "too long");
+}
+
+static const struct dsn_fees fees = {.call = 100, .byte = 2, .million_steps = 1000};
+
+const struct application application = {
+    .init = init,
+    .apply = apply,
+    .deposit = deposit,
+    .call = call,
+    .charge = charge,
+    .fees = &fees,
+    .admit = admit,
+};
