@@ -1,31 +1,50 @@
-"""Client of a DSN network: submit transactions, find them, follow pre-blocks, verify proofs. docs/clients.md shows how."""
+"""Client of a DSN network: submit transactions, find them, follow pre-blocks, verify proofs. docs/clients.md shows how.
+
+Rollup makes wallet calls and reads their outcomes: docs/rollup/python.md."""
 
 from dsn.address import address_bytes, address_text
+from dsn.bridge import WithdrawalStatus
 from dsn.call import NEVER, Call, Signer, address_of, transaction_hash
 from dsn.errors import Error, Refused, Unreachable, Unsure
 from dsn.follow import PreBlock
 from dsn.network import Level, Network, Place, Receipt, Transaction
+from dsn.outcome import Deposit, Event, Fees, Info, Outcome, State, Withdrawal
 from dsn.proof import ProofError, Proven, verify_proof
+from dsn.rollup import Rollup
 from dsn.signers import EthereumSigner, TezosSigner
+from dsn.stream import Stream, Update
+from dsn.submission import Rejected
 
 __all__ = [
     "Call",
+    "Deposit",
     "Error",
     "EthereumSigner",
+    "Event",
+    "Fees",
+    "Info",
     "Level",
     "NEVER",
     "Network",
+    "Outcome",
     "Place",
     "PreBlock",
     "ProofError",
     "Proven",
     "Receipt",
     "Refused",
+    "Rejected",
+    "Rollup",
     "Signer",
+    "State",
+    "Stream",
     "TezosSigner",
     "Transaction",
     "Unreachable",
     "Unsure",
+    "Update",
+    "Withdrawal",
+    "WithdrawalStatus",
     "address_bytes",
     "address_of",
     "address_text",

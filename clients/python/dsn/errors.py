@@ -1,10 +1,12 @@
 """What can go wrong with a call. What is wrong with a proof is a ProofError."""
 
-from typing import Optional, Sequence
+from typing import Any, Optional, Sequence
 
 
 class Error(Exception):
     """Any of these."""
+
+    transaction: Optional[bytes] = None  # the signed call that a Rollup was sending: it is safe to send these bytes again
 
 
 class Unreachable(Error):
@@ -13,6 +15,8 @@ class Unreachable(Error):
 
 class Refused(Error):
     """An observer answered, and said no. `retry_after` is the seconds to wait before trying again, if it named a time."""
+
+    answer: Any = None  # its whole JSON
 
     def __init__(self, where: str, status: int, code: str, message: str, retry_after: Optional[float] = None):
         super().__init__(f"{where}: {message} ({status} {code})")

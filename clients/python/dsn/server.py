@@ -78,7 +78,7 @@ class Server:
 
     @contextlib.contextmanager
     def exchange(
-        self, path: str, seconds: float, body: Optional[bytes] = None
+        self, path: str, seconds: float, body: Optional[bytes] = None, accept: Optional[str] = None
     ) -> Iterator[Tuple[http.client.HTTPResponse, TimedSocket]]:
         """An answer of which the head has come, and is not a refusal."""
         kind = http.client.HTTPSConnection if self.parts.scheme == "https" else http.client.HTTPConnection
@@ -87,7 +87,8 @@ class Server:
             connection.connect()
             with contextlib.closing(connection.sock) as sock:
                 connection.sock = line = TimedSocket(sock, seconds)
-                connection.request("GET" if body is None else "POST", self.parts.path.rstrip("/") + path, body, self.headers)
+                headers = {**self.headers, "Accept": accept} if accept else self.headers
+                connection.request("GET" if body is None else "POST", self.parts.path.rstrip("/") + path, body, headers)
                 response = connection.getresponse()
                 if response.status != 200:
                     raise read_refusal(response, self.url + path)
@@ -132,6 +133,8 @@ def read_refusal(response: http.client.HTTPResponse, where: str) -> Error:
         said = read_json(response)
         seconds = response.getheader("Retry-After", "")
         retry_after = float(seconds) if seconds.isdecimal() else None
-        return Refused(where, response.status, str(said["code"]), str(said["message"]), retry_after)
+        refusal = Refused(where, response.status, str(said["code"]), str(said["message"]), retry_after)
+        refusal.answer = said
+        return refusal
     except (ValueError, LookupError, TypeError, RecursionError):
         return Unreachable(f"{where}: {response.status} {response.reason}, and no reason as JSON")

@@ -1,0 +1,132 @@
+"""What the rollup API answers, as typed values. docs/reference/rollup-api.md describes each field."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+from typing import Any
+
+
+@dataclass(frozen=True)
+class Event:
+    name: str
+    fields: dict[str, str]  # numbers are in decimal
+
+
+@dataclass(frozen=True)
+class Deposit:
+    amount: int  # in mutez
+    receiver: str  # an address, or else hex
+
+
+@dataclass(frozen=True)
+class Withdrawal:
+    id: str  # withdrawal-N
+    amount: int  # in mutez
+    to: str
+
+
+@dataclass(frozen=True)
+class Outcome:
+    id: str
+    kind: str  # transaction, forced, deposit or end_block
+    status: str  # applied, failed, refused or duplicate
+    cause: str  # "none" without a failure
+    reason: str | None
+    finality: str  # optimistic or final
+    preblock: int
+    position: int | None
+    hash: str | None
+    item: int | None
+    sender: str | None
+    action: str | None
+    fee: int
+    steps: int
+    events: list[Event]
+    debug: list[str]
+    deposit: Deposit | None
+    withdrawals: list[Withdrawal]
+    truncated: bool
+
+    @property
+    def ok(self) -> bool:
+        """It was applied, or is a duplicate of a call that was."""
+        return self.status == "applied" or (self.status == "duplicate" and self.cause == "none")
+
+
+@dataclass(frozen=True)
+class Fees:
+    call: int
+    byte: int
+    million_steps: int
+
+    def price(self, size: int, steps: int) -> int:
+        """Of a call whose transaction has `size` bytes."""
+        return self.call + self.byte * size + (self.million_steps * steps + 999_999) // 1_000_000
+
+
+@dataclass(frozen=True)
+class BridgeInfo:
+    contract: str
+    items: int  # in its log at L1's head
+    applied: int
+    locked: int  # mutez
+    withdrawals: int
+
+
+@dataclass(frozen=True)
+class Info:
+    address: str
+    preblock: int
+    finalized: int
+    time_ms: int  # the sequencer's clock
+    outcomes: bool
+    wallets: list[str]
+    fees: Fees
+    bridge: BridgeInfo | None
+    rollup_node_url: str | None  # only an observer publishes one
+
+
+@dataclass(frozen=True)
+class State:
+    value: bytes | None
+    preblock: int
+    finality: str
+
+    @property
+    def number(self) -> int:
+        """The value as state_put_u64 writes it; 0 without a value."""
+        return int.from_bytes(self.value or b"", "big")
+
+
+def optional(kind: type, value: Any) -> Any:
+    return None if value is None else kind(value)
+
+
+def read_outcome(said: Any) -> Outcome:
+    deposit = said["deposit"]
+    return Outcome(
+        id=str(said["id"]), kind=str(said["kind"]), status=str(said["status"]), cause=str(said["cause"]),
+        reason=optional(str, said["reason"]), finality=str(said["finality"]), preblock=int(said["preblock"]),
+        position=optional(int, said["position"]), hash=optional(str, said["hash"]), item=optional(int, said["item"]),
+        sender=optional(str, said["sender"]), action=optional(str, said["action"]), fee=int(said["fee"]),
+        steps=int(said["steps"]), debug=[str(line) for line in said["debug"]], truncated=bool(said["truncated"]),
+        events=[Event(str(event["name"]), dict(event["fields"])) for event in said["events"]],
+        deposit=None if deposit is None else Deposit(int(deposit["amount"]), str(deposit["receiver"])),
+        withdrawals=[Withdrawal(str(item["id"]), int(item["amount"]), str(item["to"])) for item in said["withdrawals"]],
+    )
+
+
+def read_info(said: Any) -> Info:
+    fees, bridge = said["fees"], said["bridge"]
+    if bridge is not None:
+        counts = (int(bridge[name]) for name in ("items", "applied", "locked", "withdrawals"))
+        bridge = BridgeInfo(str(bridge["contract"]), *counts)
+    return Info(str(said["address"]), int(said["preblock"]), int(said["finalized"]), int(said["time_ms"]),
+                bool(said["outcomes"]), [str(scheme) for scheme in said["wallets"]],
+                Fees(int(fees["call"]), int(fees["byte"]), int(fees["million_steps"])), bridge,
+                optional(str, said.get("rollup_node_url")))
+
+
+def read_state(said: Any) -> State:
+    value = None if said["value"] is None else bytes.fromhex(said["value"])
+    return State(value, int(said["preblock"]), str(said["finality"]))

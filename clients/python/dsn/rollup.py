@@ -1,0 +1,277 @@
+"""A rollup, through the URL of its observer or sequencer. docs/rollup/python.md."""
+
+from __future__ import annotations
+
+import re
+import secrets
+import threading
+import time
+import urllib.parse
+from collections.abc import Callable
+from typing import Any, TypeVar
+
+from dsn import bridge
+from dsn.address import address_bytes, address_text
+from dsn.bridge import Operation, RollupNode, Send, WithdrawalStatus
+from dsn.call import MAGIC, Call, Signer, transaction_hash
+from dsn.endpoints import Endpoints, is_permanent
+from dsn.errors import Error, Refused, Unreachable, Unsure
+from dsn.network import check_index, check_seconds, check_type
+from dsn.outcome import BridgeInfo, Deposit, Info, Outcome, State, read_info, read_outcome, read_state
+from dsn.server import Server
+from dsn.stream import Stream
+from dsn.submission import Submission
+
+T = TypeVar("T")
+
+LIFETIME_SECONDS = 600
+DEFAULT_STEPS = 10_000_000  # what the default maximum fee pays for
+INFO_SECONDS = 60.0  # for which the address, the fees and the clock's offset are reused
+SERVER_WAIT_MS_MAX = 20_000
+POLL_SECONDS = 0.25
+
+
+class Rollup:
+    """One URL is enough; the others are tried when it fails. `timeout` is for one exchange, and each `wait` for a whole
+    method with its retries, both in seconds. Threads can share the object. Its reads reflect every outcome that it has
+    returned."""
+
+    def __init__(self, *urls: str, token: str | None = None, timeout: float = 15.0,
+                 rollup_node_url: str | None = None) -> None:
+        if not urls:
+            raise ValueError("expected the URL of at least one observer or sequencer")
+        for url in urls:
+            check_type("url", url, str)
+        check_seconds("timeout", timeout)
+        self._endpoints = Endpoints(urls, token, timeout)
+        self._node = RollupNode(rollup_node_url, timeout) if rollup_node_url else None
+        self._lock = threading.Lock()
+        self._seen = 0  # the highest pre-block of an outcome
+        self._seen_item = 0
+        self._items_applied: dict[Server, int] = {}
+        self._info: tuple[Info, float] | None = None  # with its monotonic time
+        self._matched: set[int] = set()  # items that a deposit or a forced call has returned
+        self._searches = 0
+
+    def info(self, wait: float = 10.0) -> Info:
+        info = self._ask("/v1/rollup", {}, read_info, wait)
+        self._info = info, time.monotonic()
+        return info
+
+    # ---- calls ----
+
+    def prepare(self, signer: Signer, action: str, *, max_fee: int | None = None, expires: int | None = None,
+                wait: float = 10.0) -> Call:
+        """A call with a random nonce. `expires` is in seconds since 1970; the default is ten minutes from now."""
+        info, age = self._recent_info(wait)
+        if signer.scheme not in info.wallets:
+            raise ValueError(f"signer: this rollup accepts {', '.join(info.wallets) or 'no wallets'}, "
+                             f"got {signer.scheme}")
+        if expires is None:
+            expires = int(info.time_ms / 1000 + age) + LIFETIME_SECONDS
+        if max_fee is None:
+            max_fee = info.fees.price(len(Call(info.address, action, 0, 0, 0).encode(signer)), DEFAULT_STEPS)
+        return Call(info.address, action, secrets.randbits(64), expires, max_fee)
+
+    def sign(self, signer: Signer, action: str, *, max_fee: int | None = None, expires: int | None = None,
+             wait: float = 10.0) -> bytes:
+        """A new call, for send() or force(). Store the bytes first if the program must survive a crash."""
+        return self.prepare(signer, action, max_fee=max_fee, expires=expires, wait=wait).signed_by(signer)
+
+    def send(self, transaction: bytes, wait: float = 60.0) -> Outcome:
+        """The outcome of a signed call, also a failed one. Sending it again returns the same outcome. Raises Rejected
+        if it was not ordered, and Unsure if it may have been."""
+        check_type("transaction", transaction, bytes)
+        check_seconds("wait", wait)
+        if not transaction.startswith(MAGIC):
+            raise ValueError("transaction: expected a wallet call, because other bytes would run again when resent")
+        return self._note(Submission(transaction).run(self._endpoints, wait))
+
+    def call(self, signer: Signer, action: str, *, max_fee: int | None = None, expires: int | None = None,
+             wait: float = 60.0) -> Outcome:
+        """sign() once, then send(). Every Error that follows the signing has the bytes as `transaction`."""
+        return self.send(self.sign(signer, action, max_fee=max_fee, expires=expires, wait=wait), wait)
+
+    def dry_run(self, signer: Signer, action: str, *, max_fee: int | None = None, wait: float = 30.0) -> Outcome:
+        """What the call would do now. Nothing is signed or ordered."""
+        transaction = self.prepare(signer, action, max_fee=max_fee, wait=wait).encode(signer)
+        return self._ask("/v1/dry-run", {"after": self._seen}, lambda said: read_outcome(said["outcome"]), wait,
+                         transaction, is_optimistic=True)
+
+    # ---- reads ----
+
+    def outcome(self, name: str, *, final: bool = False, wait: float = 60.0) -> Outcome:
+        """By a transaction's hash, item-N or withdrawal-N. Raises Refused (404) if it is unknown after `wait`, and
+        Unreachable if it is not final by then."""
+        if not re.fullmatch("(0x)?[0-9a-fA-F]{64}|(item|withdrawal|end)-[0-9]{1,20}", name):
+            raise ValueError(f"id: expected a hash, item-N or withdrawal-N, got {name!r}")
+
+        def read(said: Any) -> Outcome:
+            outcome = read_outcome(said)
+            if final and outcome.finality != "final":
+                raise ValueError("the outcome is not final yet")
+            return outcome
+
+        query = {"wait": "final" if final else "optimistic"} if wait else {}
+        return self._note(self._ask(f"/v1/outcomes/{name.removeprefix('0x').lower()}", query, read, wait))
+
+    def state(self, path: str, *, final: bool = False, after: int | None = None, wait: float = 60.0) -> State:
+        """The value after pre-block `after` or a later one. The default is that of the newest outcome returned."""
+        check_type("path", path, str)
+        index = self._seen if after is None else after
+        check_index("after", index)
+
+        def read(said: Any) -> State:
+            state = read_state(said)
+            if state.preblock < index or (final and state.finality != "final"):
+                raise ValueError(f"the {state.finality} state of pre-block {state.preblock} is stale")
+            return state
+
+        query = {"path": path, "after": index, **({"final": "true"} if final else {})}
+        return self._ask("/v1/state", query, read, wait, is_optimistic=not final and after is None)
+
+    def events(self, *, account: str | None = None, event: str | None = None, kind: str | None = None,
+               after: str | int | None = None, patience: float = 60.0) -> Stream:
+        """Outcomes from now on, or after a cursor or a pre-block. Raises an Error after `patience` seconds in which no
+        endpoint answers."""
+        check_seconds("patience", patience)
+        filters = {name: value for name, value in (("account", account), ("event", event), ("kind", kind)) if value}
+        return Stream(self._endpoints, filters, "" if after is None else str(after), patience, self._note)
+
+    # ---- the bridge ----
+
+    def deposit_operation(self, receiver: str, mutez: int) -> Operation:
+        info, _ = self._recent_info()
+        return bridge.deposit_operation(bridge_of(info).contract, info.address, receiver, mutez)
+
+    def force_operation(self, transaction: bytes) -> Operation:
+        info, _ = self._recent_info()
+        return bridge.force_operation(bridge_of(info).contract, info.address, transaction)
+
+    def deposit(self, receiver: str, mutez: int, *, send: Send | None = None, wait: float = 300.0) -> Outcome:
+        """Sends the operation once, by `send` or else to the local L1. Returns the outcome of the next deposit of this
+        amount to this receiver."""
+        wanted = Deposit(mutez, address_text(address_bytes(receiver)))
+        return self._enter(self.deposit_operation(receiver, mutez), send, lambda item: item.deposit == wanted, wait)
+
+    def force(self, transaction: bytes, *, send: Send | None = None, wait: float = 300.0) -> Outcome:
+        """Sends signed bytes through L1, for 1 tez. Returns the outcome of the copy that ran, this one or another."""
+        name = transaction_hash(transaction)
+        try:
+            outcome = self._enter(self.force_operation(transaction), send, lambda item: item.hash == name, wait)
+            return self.outcome(name, wait=wait) if outcome.status == "duplicate" else outcome
+        except Error as error:
+            error.transaction = transaction
+            raise
+
+    def withdrawal(self, name: str) -> WithdrawalStatus:
+        """How far withdrawal-N has come."""
+        return bridge.read_withdrawal(name, lambda path: self.state(path).value,
+                                      lambda path: self.state(path, final=True, after=0).value, self._find_node())
+
+    def execute_withdrawal(self, name: str, *, send: Send | None = None, wait: float = 60.0) -> WithdrawalStatus:
+        """Waits until the withdrawal is executable, and executes its message unless someone has. The contract then
+        holds the tez for claim()."""
+        node, end, is_sent = self._need_node(), time.monotonic() + wait, False
+        while (withdrawal := self.withdrawal(name)).status != "executed":
+            if withdrawal.status == "expired" or time.monotonic() >= end:
+                raise Error(f"{name} is {withdrawal.status}" + (", although its execution was sent" if is_sent else ""))
+            if withdrawal.status == "executable" and not is_sent:
+                is_sent = True
+                if send:
+                    send(node.execute_operation(self._recent_info()[0].address, withdrawal))
+                else:
+                    node.post_to_local_l1("execute", {"outbox_level": withdrawal.outbox_level,
+                                                      "message_index": withdrawal.message_index})
+            time.sleep(POLL_SECONDS)
+        return withdrawal
+
+    def claim(self, owner: str, *, send: Send | None = None) -> None:
+        """Has the contract pay an address all its executed withdrawals."""
+        operation = bridge.claim_operation(bridge_of(self._recent_info()[0]).contract, owner)
+        (send or self._need_node().send_locally)(operation)
+
+    # ---- private ----
+
+    def _ask(self, path: str, query: dict[str, Any], read: Callable[[Any], T], wait: float,
+             body: bytes | None = None, is_optimistic: bool = False) -> T:
+        def attempt(server: Server, seconds: float) -> T:
+            if is_optimistic:
+                self._check_items(server, seconds)
+            # The server ends its wait before the exchange times out.
+            limit = {"timeout_ms": max(1, min(int(seconds * 700), SERVER_WAIT_MS_MAX))} if query else {}
+            text = urllib.parse.urlencode({**query, **limit}, safe="/")
+            return server.call(f"{path}?{text}" if text else path, read, seconds, body)
+
+        def gives_up(failure: Error) -> bool:
+            is_absent = isinstance(failure, Refused) and failure.status == 404 and "wait" not in query
+            return is_absent or is_permanent(failure)
+
+        check_seconds("wait", wait)
+        return self._endpoints.retry(attempt, wait, gives_up)
+
+    def _check_items(self, server: Server, seconds: float) -> None:
+        """An item can run between two pre-blocks, so `after` does not show that another sequencer has applied it."""
+        wanted = self._seen_item
+        if self._items_applied.get(server, 0) < wanted:
+            applied = server.call("/v1/rollup", lambda said: int(said["bridge"]["applied"]), seconds)
+            if applied < wanted:
+                raise Unreachable(f"{server.url}: it has not applied item-{wanted} yet")
+            self._items_applied[server] = applied
+
+    def _note(self, outcome: Outcome) -> Outcome:
+        with self._lock:
+            self._seen = max(self._seen, outcome.preblock)
+            self._seen_item = max(self._seen_item, outcome.item or 0)
+        return outcome
+
+    def _recent_info(self, wait: float = 10.0) -> tuple[Info, float]:
+        """With its age in seconds."""
+        known = self._info
+        if known is None or time.monotonic() - known[1] > INFO_SECONDS:
+            return self.info(wait), 0.0
+        return known[0], time.monotonic() - known[1]
+
+    def _find_node(self) -> RollupNode | None:
+        if self._node is None and (url := self._recent_info()[0].rollup_node_url):
+            return RollupNode(url, self._endpoints.timeout)
+        return self._node
+
+    def _need_node(self) -> RollupNode:
+        if node := self._find_node():
+            return node
+        raise Error("this URL names no rollup node: pass rollup_node_url to Rollup; on Tezos, also pass `send`")
+
+    def _enter(self, operation: Operation, send: Send | None, matches: Callable[[Outcome], bool],
+               wait: float) -> Outcome:
+        """An item gets its number only on L1, so this examines the items that follow the present ones. Concurrent equal
+        operations each take another item."""
+        check_seconds("wait", wait)
+        send = send or self._need_node().send_locally
+        with self._lock:
+            self._searches += 1
+        try:
+            number = bridge_of(self.info(wait)).items
+            send(operation)
+            end = time.monotonic() + wait
+            while True:
+                number += 1
+                try:
+                    outcome = self.outcome(f"item-{number}", wait=max(end - time.monotonic(), 0))
+                except (Refused, Unreachable) as failure:
+                    raise Unsure(f"item-{number} or a later one", failure) from failure
+                with self._lock:
+                    if matches(outcome) and number not in self._matched:
+                        self._matched.add(number)
+                        return outcome
+        finally:
+            with self._lock:
+                self._searches -= 1
+                if self._searches == 0:
+                    self._matched.clear()
+
+
+def bridge_of(info: Info) -> BridgeInfo:
+    if info.bridge is None:
+        raise Error("this rollup has no bridge")
+    return info.bridge

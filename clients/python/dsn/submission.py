@@ -1,0 +1,63 @@
+"""Sends one signed call until an endpoint gives its outcome. Every copy has the same bytes."""
+
+from __future__ import annotations
+
+from typing import Any
+
+from dsn.call import transaction_hash
+from dsn.endpoints import Endpoints, is_permanent
+from dsn.errors import Error, Refused, Unreachable, Unsure
+from dsn.outcome import Outcome, read_outcome
+from dsn.server import Server, blame
+
+
+class Rejected(Error):
+    """The admission check refused a call, and nothing was ordered. The call is not spent: `transaction` can be sent
+    again, by anyone who has it, until it expires."""
+
+    def __init__(self, transaction: bytes, outcome: Outcome) -> None:
+        super().__init__(f"the call was not ordered: {outcome.reason} ({outcome.cause})")
+        self.transaction, self.outcome = transaction, outcome
+
+
+class Submission:
+    def __init__(self, transaction: bytes) -> None:
+        self.transaction, self.hash = transaction, transaction_hash(transaction)
+        self.may_run = False  # a copy was sent, and got no answer
+
+    def run(self, endpoints: Endpoints, wait: float) -> Outcome:
+        try:
+            return endpoints.retry(self.attempt, wait, lambda failure: is_permanent(failure) and not self.may_run)
+        except (Refused, Unreachable) as failure:
+            error = Unsure(self.hash, failure) if self.may_run else failure
+            error.transaction = self.transaction
+            raise error from failure.__cause__
+
+    def attempt(self, server: Server, seconds: float) -> Outcome:
+        try:
+            outcome = server.call("/v1/transactions", self.read, seconds, self.transaction)
+        except Unreachable as failure:
+            self.may_run |= not isinstance(failure.__cause__, ConnectionRefusedError)
+            raise
+        except Refused as refusal:
+            self.may_run |= refusal.status >= 500 and refusal.code not in ("consensus_down", "sequencer_down")
+            if refusal.status == 422:
+                self.check_rejection(server, refusal)
+            raise
+        if outcome is None:
+            self.may_run = True
+            raise Unreachable(f"{server.url}: the call is ordered, but the answer has no outcome")
+        return outcome
+
+    def read(self, said: Any) -> Outcome | None:
+        if said["hash"] != self.hash:
+            raise ValueError("an answer for another transaction")
+        return None if said.get("outcome") is None else read_outcome(said["outcome"])
+
+    def check_rejection(self, server: Server, refusal: Refused) -> None:
+        """A copy on its way can still run after other refusals: a deposit may come before it, or it was ordered
+        before its expiry and this sequencer has not applied it yet."""
+        with blame(server.url):
+            outcome = read_outcome(refusal.answer["outcome"])
+        if not self.may_run or outcome.cause in ("malformed", "signature"):
+            raise Rejected(self.transaction, outcome) from None

@@ -1,0 +1,257 @@
+#!/usr/bin/env python3
+"""test_rollup.py DSN: wallet calls of the Python client and of `dsn call`.
+
+The encoder and signers against vectors from Taquito and ethers; retries, reads and streams against stub servers that
+fail in a fixed order."""
+
+import http.server
+import json
+import pathlib
+import re
+import subprocess
+import sys
+import tempfile
+import threading
+import types
+import unittest
+import urllib.parse
+
+from cryptography.hazmat.primitives import hashes
+from cryptography.hazmat.primitives.asymmetric import ec, utils
+from package import ROOT
+
+import dsn  # isort: skip
+
+DSN = sys.argv.pop(1)
+VECTORS = json.loads((ROOT / "tests/golden/wallet_calls_v1.json").read_text())
+ALICE = VECTORS["calls"][0]
+SIGNER = dsn.TezosSigner(ALICE["secret_key"])
+SIGNED = bytes.fromhex(ALICE["transaction"])
+CONTRACT = "KT18amZmM5W7qDWVt2pH6uj7sCEd3kbzLrHT"
+INFO = {"address": VECTORS["rollup"], "preblock": 1, "finalized": 0, "time_ms": 1798481400000, "outcomes": True,
+        "wallets": ["tz1"], "fees": {"call": "20", "byte": "1", "million_steps": "10"},
+        "bridge": {"contract": CONTRACT, "items": 0, "applied": 0, "locked": "0", "withdrawals": 0}}
+HANG_UP = 0, None
+UNCERTAIN = 504, {"code": "uncertain", "message": "no answer"}
+BUSY = 429, {"code": "busy", "message": "busy"}
+
+
+def outcome(**fields):
+    return {"id": "00", "kind": "transaction", "status": "applied", "cause": "none", "reason": None,
+            "finality": "optimistic", "preblock": 7, "position": 0, "hash": None, "item": None, "sender": None,
+            "action": None, "fee": "1", "steps": 1, "events": [], "debug": [], "deposit": None, "withdrawals": [],
+            "truncated": False} | fields
+
+
+def ordered(**fields):
+    return 200, lambda body: {"hash": dsn.transaction_hash(body), "preblock": 7, "outcome": outcome(**fields)}
+
+
+def refused(cause):
+    return 422, {"code": "refused", "message": cause, "outcome": outcome(status="failed", cause=cause, reason="why")}
+
+
+class Handler(http.server.BaseHTTPRequestHandler):
+    def do_GET(self):
+        url = urllib.parse.urlsplit(self.path)
+        body = self.rfile.read(int(self.headers.get("Content-Length", 0)))
+        answers = self.server.routes[url.path]
+        self.server.requests.append((url.path, dict(urllib.parse.parse_qsl(url.query)), body))
+        status, answer = answers.pop(0) if len(answers) > 1 else answers[0]
+        if status:
+            answer = answer(body) if callable(answer) else answer
+            text = (answer if isinstance(answer, str) else json.dumps(answer)).encode()
+            self.send_response(status)
+            self.send_header("Content-Length", str(len(text)))
+            self.end_headers()
+            self.wfile.write(text)
+
+    do_POST = do_GET
+
+    def log_message(self, *_):
+        pass
+
+
+class Stubbed(unittest.TestCase):
+    def stub(self, **routes):
+        """Each route gives its answers in order, and repeats the last."""
+        server = http.server.ThreadingHTTPServer(("127.0.0.1", 0), Handler)
+        server.routes = {f"/v1/{name}": answers for name, answers in ({"rollup": [(200, INFO)]} | routes).items()}
+        server.requests, server.url = [], f"http://127.0.0.1:{server.server_port}"
+        server.sent = lambda: [body for path, _, body in server.requests if path == "/v1/transactions"]
+        threading.Thread(target=server.serve_forever, args=(0.01,), daemon=True).start()
+        self.addCleanup(server.server_close)
+        self.addCleanup(server.shutdown)
+        return server
+
+
+class Encoding(unittest.TestCase):
+    def test_vectors(self):
+        for vector in VECTORS["calls"]:
+            scheme, signature = vector["scheme"], bytes.fromhex(vector["signature"])
+            call = dsn.Call(VECTORS["rollup"], vector["action"], int(vector["nonce"]), vector["expires"],
+                            int(vector["max_fee"]))
+            wallet = types.SimpleNamespace(scheme=scheme, public_key=bytes.fromhex(vector["signer"]))
+            self.assertEqual(call.encode(wallet, signature).hex(), vector["transaction"])
+            self.assertEqual(dsn.transaction_hash(call.encode(wallet, signature)), vector["hash"])
+            self.assertEqual(dsn.address_of(wallet), vector["sender"])
+            self.assertEqual(dsn.address_bytes(vector["sender"]).hex(), vector["sender_bytes"])
+            if scheme != "ethereum":
+                self.assertEqual(call.payload().hex(), vector["payload"])
+                self.check_signer(dsn.TezosSigner(vector["secret_key"]), call, vector)
+        self.assertEqual({vector["scheme"] for vector in VECTORS["calls"]}, set(dsn.call.SCHEMES))
+
+    def check_signer(self, signer, call, vector):
+        self.assertEqual(signer.address, vector["sender"])
+        if signer.scheme == "tz1":
+            self.assertEqual(call.signed_by(signer).hex(), vector["transaction"])
+            self.assertEqual(dsn.TezosSigner(vector["secret"]).address, signer.address)
+            return
+        curve = ec.SECP256K1() if signer.scheme == "tz2" else ec.SECP256R1()
+        key = ec.EllipticCurvePublicKey.from_encoded_point(curve, bytes.fromhex(vector["signer"]))
+        for signature in [signer.sign(call) for _ in range(8)]:  # each has another random k
+            r, s = int.from_bytes(signature[:32], "big"), int.from_bytes(signature[32:], "big")
+            self.assertLess(s, 1 << 255)
+            key.verify(utils.encode_dss_signature(r, s), bytes.fromhex(vector["digest"]),
+                       ec.ECDSA(utils.Prehashed(hashes.SHA256())))
+
+    def test_typed_data(self):
+        data = dsn.Call(VECTORS["rollup"], "x", 1, dsn.NEVER, 2).typed_data()
+        declared = [f"{name}({','.join(field['type'] + ' ' + field['name'] for field in fields)})"
+                    for name, fields in data["types"].items()]
+        page = (ROOT / "docs/rollup/calls.md").read_text()
+        self.assertEqual(declared, re.findall(r"^    (\w+\(string.*?\))", page, re.M))
+        self.assertEqual((data["primaryType"], data["domain"]), ("Call", {"name": "DSN", "version": "1"}))
+        self.assertEqual(data["message"],
+                         {"action": "x", "rollup": VECTORS["rollup"], "expires": "never", "maxFee": 2, "nonce": 1})
+
+    def test_bad_input_is_named(self):
+        good = {"rollup": VECTORS["rollup"], "action": "pay", "nonce": 1, "expires": 1, "max_fee": 1}
+        for name, value in (("rollup", CONTRACT), ("action", ""), ("action", "a\n"), ("action", "é"), ("nonce", -1),
+                            ("action", "a" * 2049), ("expires", 1 << 32), ("max_fee", 1.5)):
+            self.assertRaisesRegex(ValueError, f"^{name}: expected", dsn.Call, **good | {name: value})
+        for text in ALICE["sender"][:-1] + "1", "0x12", "", "1" + ALICE["sender"], ALICE["secret_key"]:
+            with self.assertRaisesRegex(ValueError, "^address: expected") as caught:
+                dsn.address_bytes(text)
+            self.assertNotIn("edsk", str(caught.exception))
+        self.assertRaisesRegex(ValueError, "^key: expected[^:]*$", dsn.TezosSigner, ALICE["secret_key"][:-1])
+
+
+class Client(Stubbed):
+    def test_it_signs_once_and_resends_through_every_url(self):
+        first = self.stub(transactions=[HANG_UP, BUSY, refused("fee")])
+        second = self.stub(transactions=[UNCERTAIN, (200, {"hash": "other"}), ordered()])
+        signed = []
+        signer = types.SimpleNamespace(scheme="tz1", public_key=SIGNER.public_key,
+                                       sign=lambda call: signed.append(call) or SIGNER.sign(call))
+        self.assertTrue(dsn.Rollup(first.url, second.url).call(signer, "pay").ok)
+        self.assertEqual(first.sent() + second.sent(), [signed[0].signed_by(SIGNER)] * 6)
+        self.assertEqual((len(signed), signed[0].max_fee), (1, 20 + 124 + 100))
+        self.assertIn(signed[0].expires - INFO["time_ms"] // 1000, range(600, 660))
+
+    def test_errors_say_whether_the_call_may_run(self):
+        cases = (([UNCERTAIN], dsn.Unsure), ([HANG_UP, refused("fee")], dsn.Unsure), ([BUSY], dsn.Refused),
+                 ([refused("fee")], dsn.Rejected), ([BUSY, refused("expired")], dsn.Rejected),
+                 ([HANG_UP, refused("signature")], dsn.Rejected))
+        for answers, kind in cases:
+            count, server = len(answers), self.stub(transactions=answers)
+            with self.assertRaises(dsn.Error) as caught:
+                dsn.Rollup(*[server.url] * count, timeout=60).send(SIGNED, wait=0)
+            self.assertEqual((type(caught.exception), caught.exception.transaction), (kind, SIGNED))
+        self.assertRaisesRegex(ValueError, "expected a wallet call", dsn.Rollup(server.url).send, b"hello")
+
+    def test_a_read_waits_for_the_last_outcome(self):
+        states = [(200, {"preblock": index, "finality": "optimistic", "value": f"0{index}"}) for index in (6, 7)]
+        server = self.stub(transactions=[ordered()], state=states)
+        rollup = dsn.Rollup(server.url)
+        rollup.send(SIGNED)
+        self.assertEqual(rollup.state("/a").number, 7)
+        self.assertEqual([query["after"] for _, query, _ in server.requests[1:]], ["7", "7"])
+
+    def test_a_read_waits_for_an_item_between_two_preblocks(self):
+        def sequencer(applied):
+            return self.stub(rollup=[(200, INFO | {"bridge": INFO["bridge"] | {"applied": applied}})],
+                             state=[(200, {"preblock": 7, "finality": "optimistic", "value": f"0{applied}"})],
+                             transactions=[ordered(kind="forced", item=2, position=None)])
+
+        rollup = dsn.Rollup(sequencer(1).url, sequencer(2).url)
+        rollup.send(SIGNED)
+        self.assertEqual(rollup.state("/a").number, 2)
+
+    def test_a_stream_resumes_after_its_last_whole_event(self):
+        def event(name, cursor):
+            return f"event: {name}\ndata: {json.dumps(outcome(id=cursor))}\nid: {cursor}\n\n"
+
+        cut = event("final", "3.0")[:-1]
+        first = self.stub(outcomes=[(200, event("head", "1.0") + event("optimistic", "2.0") + cut)])
+        second = self.stub(outcomes=[(200, event("head", "2.0") + event("changed", "2.1") + event("gap", "9.0"))])
+        with dsn.Rollup(first.url, second.url).events(account=SIGNER.address) as stream:
+            self.assertEqual(first.requests[0][1], {"account": SIGNER.address})
+            first.routes["/v1/outcomes"] = [HANG_UP]
+            updates = [next(stream) for _ in range(3)]
+        self.assertEqual([(update.name, update.cursor) for update in updates],
+                         [("optimistic", "2.0"), ("changed", "2.1"), ("gap", "9.0")])
+        self.assertEqual(second.requests[0][1], {"account": SIGNER.address, "after": "2.0"})
+
+    def test_a_deposit_on_tezos_is_one_operation(self):
+        def item(number, mutez):
+            return [(200, outcome(item=number, deposit={"amount": str(mutez), "receiver": SIGNER.address}))]
+
+        server, sent = self.stub(**{"outcomes/item-1": item(1, 9), "outcomes/item-2": item(2, 2_000_000)}), []
+        self.assertEqual(dsn.Rollup(server.url).deposit(SIGNER.address, 2_000_000, send=sent.append).item, 2)
+        value = {"prim": "Pair", "args": [{"string": VECTORS["rollup"]}, {"bytes": ALICE["sender_bytes"]}]}
+        self.assertEqual(sent, [{"kind": "transaction", "destination": CONTRACT, "amount": "2000000",
+                                 "parameters": {"entrypoint": "deposit", "value": value}}])
+        self.assertRaisesRegex(dsn.Error, "names no rollup node", dsn.Rollup(server.url).deposit, CONTRACT, 10**6)
+
+
+class Command(Stubbed):
+    def call(self, server, *words, key=ALICE["secret_key"]):
+        with tempfile.NamedTemporaryFile("w") as file:
+            pathlib.Path(file.name).write_text(key + "\n")
+            return subprocess.run([DSN, "call", "--sequencer-url", server.url, "--sign-key", file.name, *words],
+                                  capture_output=True, text=True, timeout=120, check=False)
+
+    def test_it_signs_as_a_wallet_does(self):
+        for key in ALICE["secret"], ALICE["secret_key"], "unencrypted:" + ALICE["secret_key"]:
+            signed = bytes.fromhex(self.call(self.stub(), "--action", "pay", "--sign-only", key=key).stdout)
+            nonce, expires, _ = dsn.call.NUMBERS.unpack_from(signed, 37)
+            self.assertEqual(signed, dsn.Call(VECTORS["rollup"], "pay", nonce, expires, 244).signed_by(SIGNER))
+
+    def test_it_resends_the_same_bytes(self):
+        server = self.stub(transactions=[HANG_UP, UNCERTAIN, BUSY, refused("fee"), ordered()])
+        done = self.call(server, "--action", "pay")
+        self.assertEqual((done.returncode, server.sent()), (0, server.sent()[:1] * 5))
+        self.assertIn(f"dsn call --signed {server.sent()[0].hex()}\n", done.stderr)
+
+    def test_exit_codes(self):
+        cases = (([UNCERTAIN], 3, ""), ([refused("fee")], 1, "failed (not ordered): why\n"),
+                 ([ordered(status="failed", cause="trap")], 1, "failed (optimistic)\ncause       trap\n"),
+                 ([ordered(status="duplicate")], 0, "duplicate (optimistic)\n"))
+        for answers, code, beginning in cases:
+            done = self.call(self.stub(transactions=answers), "--signed", SIGNED.hex(), "--timeout",
+                             "100ms" if code == 3 else "1m")
+            self.assertEqual((done.returncode, done.stdout[:len(beginning)]), (code, beginning))
+            self.assertEqual(f"--signed {SIGNED.hex()}" in done.stderr, code == 3)
+
+    def test_unanswered_data_can_be_resent(self):
+        server = self.stub()
+        server.routes["/"] = [(200, {"result": {"rollup": VECTORS["rollup"]}}), HANG_UP]
+        done = self.call(server, "68", key=ALICE["secret"])
+        self.assertEqual(done.returncode, 1)
+        self.assertIn(f"dsn call --signed {json.loads(server.requests[1][2])['params'][0]}\n", done.stderr)
+
+    def test_bad_input_sends_nothing(self):
+        server = self.stub()
+        cases = (((), "expected one of"), (("--action", "a", "00"), "expected one of"), (("--signed", "0g"), "hex"),
+                 (("--action", "é"), "--action: expected"), (("--action", "a", "--max-fee", "1.5"), "--max-fee"),
+                 (("00", "--dry-run"), "only with"), (("--action", "a", "--dry-run", "--final"), "at most one"))
+        for words, text in cases:
+            done = self.call(server, *words)
+            self.assertEqual((done.returncode, done.stderr.count("\n"), text in done.stderr), (2, 1, True), done)
+        self.assertIn("valid checksum", self.call(server, "--action", "a", key=ALICE["secret_key"][:-1]).stderr)
+        self.assertEqual(server.sent(), [])
+
+
+if __name__ == "__main__":
+    unittest.main()
