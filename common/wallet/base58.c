@@ -27,6 +27,7 @@ static const struct kind kinds[] = {
     [BASE58_ACCOUNT_4] = {{0x06, 0xa1, 0xa6}, 3, 20},
     [BASE58_ACCOUNT_5] = {{0x06, 0xa1, 0xa9}, 3, 20},
     [BASE58_EXPRESSION] = {{0x0d, 0x2c, 0x40, 0x1b}, 4, 32},
+    [BASE58_SEED] = {{0x0d, 0x0f, 0x3a, 0x07}, 4, 32},
 };
 
 static void checksum(uint8_t ret[CHECK_BYTES], const uint8_t *data, size_t len)

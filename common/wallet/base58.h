@@ -19,6 +19,7 @@ enum base58_kind {
     BASE58_ACCOUNT_4,
     BASE58_ACCOUNT_5,
     BASE58_EXPRESSION, /* expr..., 32 bytes: the hash of a big map key */
+    BASE58_SEED,       /* edsk..., 32 bytes: the secret of a tz1 account */
 };
 
 /* Characters of the longest kind, and the final 0. */

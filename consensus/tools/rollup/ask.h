@@ -24,4 +24,17 @@ json_t *ask_with_code(int *ret_code,
                       json_t *body,
                       struct error_line *error);
 
+struct answer {
+    int code;     /* the HTTP status; 0: none */
+    json_t *json; /* of any status, or NULL; the caller frees it */
+};
+
+/* GET, or POST of a binary body that is not empty. `error` says why, unless the answer is JSON with status 200. ERR_CONFIG:
+ * the server's flags are wrong. */
+enum status ask_bytes(struct answer *ret_answer,
+                      const struct server *server,
+                      const char *path,
+                      struct bytes body,
+                      struct error_line *error);
+
 #endif

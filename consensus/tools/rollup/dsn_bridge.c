@@ -11,6 +11,10 @@
 #include "consensus/tools/dsn.h"
 #include "consensus/tools/rollup/ask.h"
 #include "consensus/tools/rollup/bridge_execute.h"
+#include "consensus/tools/rollup/bridge_item.h"
+#include "consensus/tools/rollup/outcome_text.h"
+#include "consensus/tools/rollup/tez_text.h"
+#include "consensus/tools/rollup/tz1_key.h"
 #include "rollup-kernel/host/host.h"
 
 /* Three days before a message expires. */
@@ -25,6 +29,9 @@ struct bridge_settings {
     char *source;
     char *octez_client;
     char *sign_key;
+    char *action;
+    char *max_fee;
+    uint64_t timeout;
     char *prefix;
     uint32_t outbox_levels;
     char *tls_ca;
@@ -44,7 +51,16 @@ static const struct config_field fields[] = {
      "--rollup-node-url",
      0},
     {"sign_key", CONFIG_STRING, FIELD(sign_key), "", 0, 0, NULL,
-     "force: key file that signs DATA as a call; empty: DATA is the whole transaction", 0},
+     "force: key file that signs DATA or --action as a call; empty: DATA is the whole transaction",
+     0},
+    {"action", CONFIG_STRING, FIELD(action), "", 0, 0, NULL,
+     "force: words to sign as a wallet call that never expires, in place of DATA", 0},
+    {"max_fee", CONFIG_STRING, FIELD(max_fee), "", 0, 0, NULL,
+     "force: the most that --action may cost, in the application's unit; the account must hold "
+     "that much",
+     0},
+    {"timeout", CONFIG_DURATION, FIELD(timeout), "5m", 1000, 86400000000, NULL,
+     "how long to wait for the id of a deposit to an address, or of a forced wallet call", 0},
     {"prefix", CONFIG_STRING, FIELD(prefix), "", 0, 0, NULL,
      "storage prefix of a custom kernel that links libdsn_kernel.a", 0},
     {"outbox_levels", CONFIG_U32, FIELD(outbox_levels), "151200", 1, 0, NULL,
@@ -59,13 +75,16 @@ static const struct config_program program = {
     .about =
         "Moves tez and transactions between L1 and a rollup, without the committee. COMMAND is one "
         "of:\n\n"
-        "    deposit TEZ RECEIVER   deposit tez for an account of the application (hex)\n"
-        "    force DATA             send a transaction (hex) through L1, for a fee of 1 tez\n"
+        "    deposit TEZ RECEIVER   deposit tez for a tz or 0x address, or for an account in hex\n"
+        "    force [DATA]           send a transaction (hex) or --action through L1, for 1 tez\n"
         "    withdrawals [FIRST]    list the withdrawals, from number FIRST\n"
         "    execute [LEVEL]        execute the cemented outbox messages, of one level or all\n"
         "    claim [ADDRESS]        pay out an address's executed withdrawals (default: --source)\n"
         "    resend NUMBER          send a withdrawal again after its message has expired\n"
-        "    address ADDRESS        print a Tezos address in hex, for use in a call",
+        "    address ADDRESS        print a tz, KT1 or 0x address in hex, as the state has it\n\n"
+        "A deposit to an address and a forced wallet call wait until their L1 block is final, and "
+        "print an id for dsn outcome. Exit code 3 means that the operation was sent, and no id was "
+        "found in time.",
     .fields = fields,
     .fields_count = sizeof fields / sizeof fields[0],
 };
@@ -74,6 +93,7 @@ static const struct config_program program = {
 struct session {
     struct bridge_settings settings;
     enum status status;
+    bool is_sent; /* so a failure is no reason to repeat the command */
     struct error_line error;
     uint8_t address[L1_HASH_BYTES];
     char rollup[BASE58_TEXT_MAX];
@@ -199,36 +219,6 @@ static void run_client(struct session *session, const char *const *words)
                 "--octez-client has failed");
 }
 
-struct tez {
-    char text[32];
-};
-
-static struct tez tez_of(uint64_t mutez)
-{
-    struct tez tez;
-    int len = snprintf(tez.text, sizeof tez.text, "%" PRIu64 ".%06" PRIu64, mutez / 1000000,
-                       mutez % 1000000);
-
-    while (tez.text[len - 1] == '0')
-        len--;
-    tez.text[len - (tez.text[len - 1] == '.')] = '\0';
-    return tez;
-}
-
-/* 0 for what is no amount. */
-static uint64_t mutez_of(const char *text)
-{
-    const size_t whole = strspn(text, "0123456789");
-    const char *fraction = text + whole + (text[whole] == '.');
-    const size_t places = strspn(fraction, "0123456789");
-    uint64_t mutez = strtoull(text, NULL, 10);
-
-    if (whole > 9 || places > 6 || fraction[places] != '\0') return 0;
-    for (size_t i = 0; i < 6; i++)
-        mutez = 10 * mutez + (i < places ? (uint64_t)(fraction[i] - '0') : 0);
-    return mutez;
-}
-
 /* `argument` is what Tezos is told, `body` what dsn-rollup is; it takes both. */
 static void call_contract(struct session *session,
                           const char *entrypoint,
@@ -319,29 +309,126 @@ static void warn_of_changes(struct session *session)
             root, when);
 }
 
+/* Before the operation is sent. */
+static struct bridge_item_search begin_search(struct session *session,
+                                              struct bytes data,
+                                              uint64_t mutez)
+{
+    struct bridge_item_search search = {.node = node_of(&session->settings),
+                                        .prefix = session->settings.prefix,
+                                        .contract = session->bridge.contract,
+                                        .data = data,
+                                        .mutez = mutez,
+                                        .timeout_us = session->settings.timeout};
+
+    if (session->status == OK)
+        session->status = bridge_item_count(&search.after, &search, "head", &session->error);
+    return search;
+}
+
+static void print_id(struct session *session, const struct bridge_item_search *search)
+{
+    struct error_line reason;
+    uint64_t number;
+
+    if (session->status != OK) return;
+    session->is_sent = true;
+    fflush(stdout);
+    if (bridge_item_find(&number, search, &reason) == OK)
+        printf("id item-%" PRIu64 "\n", number);
+    else
+        session->status = error_line_set(
+            &session->error, ERR_IO,
+            "sent, but no id within --timeout (%s); check L1 before you repeat it", reason.text);
+}
+
+static void deposit_to_address(struct session *session, uint64_t mutez, struct dsn_address receiver)
+{
+    const struct bridge_item_search search =
+        begin_search(session, (struct bytes){receiver.bytes, sizeof receiver}, mutez);
+    char hex[2 * sizeof receiver + 1];
+
+    hex_encode(hex, receiver.bytes, sizeof receiver);
+    send_in(session, "deposit", mutez, hex);
+    if (session->status == OK) printf("%s tez deposited\n", tez_of(mutez).text);
+    print_id(session, &search);
+}
+
+/* `0x` with 40 digits is also 20 bytes in hex. It keeps that meaning for a rollup without Ethereum accounts. */
+static bool read_receiver(struct session *session, struct dsn_address *ret, const char *text)
+{
+    uint8_t schemes = 0;
+
+    if (!wallet_address_parse(ret, text_view(text))) return false;
+    if (ret->bytes[0] != WALLET_ADDRESS_ETHEREUM) return true;
+    (void)read_value(session, &schemes, sizeof schemes, "/wallets");
+    return (schemes >> WALLET_ETHEREUM & 1) != 0;
+}
+
 static void deposit(struct session *session, const char *const *arguments)
 {
     const uint64_t mutez = mutez_of(arguments[0]);
+    const char *digits = text_hex_digits(arguments[1]);
+    struct dsn_address receiver;
 
     require(session, mutez >= BRIDGE_MUTEZ_MIN, ERR_CONFIG,
             "TEZ: expected 1 or more, with at most six places, as in 2.5");
+    const bool is_address = read_receiver(session, &receiver, arguments[1]);
+    require(session, is_address || digits[strspn(digits, "0123456789abcdefABCDEF")] == '\0',
+            ERR_CONFIG,
+            "RECEIVER: expected a tz address with a valid checksum, a 0x address, or hex");
     warn_of_changes(session);
+    if (is_address) {
+        deposit_to_address(session, mutez, receiver);
+        return;
+    }
     send_in(session, "deposit", mutez, arguments[1]);
     if (session->status == OK) printf("%s tez deposited\n", tez_of(mutez).text);
 }
 
+/* Needs no sequencer, so it works when the committee is hostile or gone. */
+static void sign_action(char ret_hex[TZ1_CALL_HEX_BYTES], struct session *session)
+{
+    const struct bridge_settings *settings = &session->settings;
+    struct tz1_order order = {
+        .key_file = settings->sign_key, .rollup = session->rollup, .action = settings->action};
+
+    if (require(session, settings->sign_key[0] != '\0' && settings->max_fee[0] != '\0', ERR_CONFIG,
+                "--action: needs --sign-key and --max-fee"))
+        session->status = tz1_read_max_fee(&order.max_fee, settings->max_fee, &session->error);
+    if (session->status == OK) session->status = tz1_key_sign(ret_hex, &order, &session->error);
+    if (has_source(session))
+        fprintf(stderr, "dsn bridge: to repeat this call safely, force these bytes: %s\n", ret_hex);
+}
+
 static void force(struct session *session, const char *const *arguments)
 {
+    const struct bridge_settings *settings = &session->settings;
     const char *hex = arguments[0];
+    char signed_hex[TZ1_CALL_HEX_BYTES] = "";
+    uint8_t memory[WALLET_CALL_BYTES_MAX];
+    struct bridge_item_search search;
 
-    if (session->settings.sign_key[0] != '\0')
+    if (!require(session, (hex == NULL) != (settings->action[0] == '\0'), ERR_CONFIG,
+                 "force: expected either DATA or --action"))
+        return;
+    if (hex == NULL) {
+        sign_action(signed_hex, session);
+        hex = signed_hex;
+    } else if (settings->sign_key[0] != '\0') {
         session->status =
-            dsn_sign_call(&hex, session->settings.sign_key, session->address, hex, &session->error);
+            dsn_sign_call(&hex, settings->sign_key, session->address, hex, &session->error);
+    }
+    const struct bytes call = {memory, strlen(text_hex_digits(hex)) / 2};
+    const bool is_call = call.len <= sizeof memory &&
+                         text_hex_decode(memory, call.len, text_view(hex)) && wallet_is_call(call);
+    if (is_call) search = begin_search(session, call, 0);
     send_in(session, "force", BRIDGE_MUTEZ_MIN, hex);
     if (session->status == OK)
         printf("submitted; usually takes a few L1 blocks, and is applied within %" PRIu64
                " levels if the committee censors it\n",
                2 * (uint64_t)session->bridge.timeout + 1);
+    if (is_call) print_id(session, &search);
 }
 
 static void claim(struct session *session, const char *const *arguments)
@@ -543,11 +630,13 @@ static void resend(struct session *session, const char *const *arguments)
 
 static void address(struct session *session, const char *const *arguments)
 {
-    uint8_t bytes[L1_ADDRESS_BYTES];
-    char hex[2 * sizeof bytes + 1];
+    struct dsn_address parsed;
+    char hex[2 * sizeof parsed + 1];
 
-    if (!read_address(session, bytes, arguments[0])) return;
-    hex_encode(hex, bytes, sizeof bytes);
+    if (!require(session, wallet_address_parse(&parsed, text_view(arguments[0])), ERR_CONFIG,
+                 "ADDRESS: expected tz1 to tz5, KT1 or 0x"))
+        return;
+    hex_encode(hex, parsed.bytes, sizeof parsed);
     puts(hex);
 }
 
@@ -556,7 +645,7 @@ static const struct {
     size_t arguments_min, arguments_max;
     void (*run)(struct session *session, const char *const *arguments);
 } commands[] = {
-    {"deposit", 2, 2, deposit}, {"force", 1, 1, force}, {"withdrawals", 0, 1, withdrawals},
+    {"deposit", 2, 2, deposit}, {"force", 0, 1, force}, {"withdrawals", 0, 1, withdrawals},
     {"execute", 0, 1, execute}, {"claim", 0, 1, claim}, {"resend", 1, 1, resend},
     {"address", 1, 1, address},
 };
@@ -588,6 +677,7 @@ int dsn_bridge(int argc, char **argv)
     if (code != CONFIG_RUN) return code;
     run(&session, &words);
     config_free(&session.settings, &program);
-    return session.status == OK ? EXIT_SUCCESS
-                                : dsn_fail(program.name, &session.error, session.status);
+    if (session.status == OK) return EXIT_SUCCESS;
+    const int failure = dsn_fail(program.name, &session.error, session.status);
+    return session.is_sent ? EXIT_UNKNOWN : failure;
 }

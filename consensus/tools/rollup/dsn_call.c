@@ -7,47 +7,68 @@
 #include "common/access/access.h"
 #include "common/clock.h"
 #include "consensus/tools/dsn.h"
-#include "consensus/tools/rollup/ask.h"
+#include "consensus/tools/rollup/call_settings.h"
+#include "consensus/tools/rollup/outcome_text.h"
 
 #define DATA_BYTES_MAX (TRANSACTION_BYTES_MAX - SIGNED_CALL_OVERHEAD_BYTES)
 
-struct call_settings {
-    char *sign_key;
-    char *sequencer_url;
-    uint64_t timeout;
-    char *tls_ca;
-    char *token_file;
-};
+/* JSON-RPC: a member received the transaction and did not answer. */
+#define RPC_UNCERTAIN (-32004)
 
+#define FIELD(name)   offsetof(struct call_settings, name)
 static const struct config_field fields[] = {
-    {"sign_key", CONFIG_STRING, offsetof(struct call_settings, sign_key), NULL, 0, 0, NULL,
-     "key file of the sender (dsn keygen)", 0},
-    {"sequencer_url", CONFIG_STRING, offsetof(struct call_settings, sequencer_url),
-     "http://127.0.0.1:8080", 0, 0, NULL, "sequencer of the rollup", 0},
-    {"timeout", CONFIG_DURATION, offsetof(struct call_settings, timeout), "30s", 1000, 600000000,
-     NULL, "give up after this time", 0},
+    {"sign_key", CONFIG_STRING, FIELD(sign_key), "", 0, 0, NULL,
+     "key file of the sender (dsn keygen); --action also takes a file with an edsk key", 0},
+    {"action", CONFIG_STRING, FIELD(action), "", 0, 0, NULL,
+     "words to sign as a wallet call of the key's tz1 account", 0},
+    {"max_fee", CONFIG_STRING, FIELD(max_fee), "", 0, 0, NULL,
+     "the most that --action may cost, in the application's unit; empty: the price of its bytes "
+     "and 10 million steps",
+     0},
+    {"lifetime", CONFIG_DURATION, FIELD(lifetime), "10m", 0, 31536000000000, NULL,
+     "--action expires after this time; 0 means never; more than 24h or 0 is valid only through "
+     "dsn bridge force",
+     0},
+    {"dry_run", CONFIG_BOOL, FIELD(dry_run), "false", 0, 0, NULL,
+     "print the outcome that the call would have, and order nothing", 0},
+    {"sign_only", CONFIG_BOOL, FIELD(sign_only), "false", 0, 0, NULL,
+     "print the signed --action in hex, for --signed or dsn bridge force, and send nothing", 0},
+    {"signed", CONFIG_STRING, FIELD(signed_hex), "", 0, 0, NULL,
+     "send this signed call (hex); it runs at most once, however often you send it", 0},
+    {"final", CONFIG_BOOL, FIELD(is_final), "false", 0, 0, NULL, "wait until the outcome is final",
+     0},
+    {"json", CONFIG_BOOL, FIELD(json), "false", 0, 0, NULL, "print the outcome as one JSON object",
+     0},
+    {"sequencer_url", CONFIG_STRING, FIELD(sequencer_url), "http://127.0.0.1:8080", 0, 0, NULL,
+     "sequencer of the rollup; with --action or --signed, an observer works too", 0},
+    {"timeout", CONFIG_DURATION, FIELD(timeout), "30s", 1000, 600000000, NULL,
+     "give up after this time", 0},
     CLIENT_ACCESS_FIELDS(struct call_settings),
 };
 
 static const struct config_program program = {
     .name = "dsn call",
-    .arguments = "DATA",
+    .arguments = "[DATA]",
     .arguments_max = 1,
     .about =
-        "Signs DATA (hex) as a call to a rollup's application, sends it, and prints its pre-block. "
-        "Success means that the call was ordered; the application may still reject it.",
+        "Signs --action as a wallet call, sends it, and prints its outcome. Without an answer it "
+        "sends the same bytes again. Exits with 0 if the call was applied, 1 if it failed or was "
+        "refused, and 3 if its outcome is unknown. After 3, retry only with the --signed line that "
+        "it prints: signing again makes a second call.\n\n"
+        "DATA (hex) is for applications that use call_open. It is signed in that format, and the "
+        "command prints its pre-block. Success then means only that the call was ordered.",
     .fields = fields,
     .fields_count = sizeof fields / sizeof fields[0],
 };
 
-/* One JSON-RPC request; takes `params`. NULL: `error` says why. */
-static json_t *request(const struct call_settings *settings,
+/* One JSON-RPC request; takes `params`. NULL: `error` says why, and `ret_may_run` whether it may have taken effect. */
+static json_t *request(bool *ret_may_run,
+                       const struct call_settings *settings,
                        const char *method,
                        json_t *params,
                        struct error_line *error)
 {
-    const struct server server = {"--sequencer-url", settings->sequencer_url, settings->tls_ca,
-                                  settings->token_file, settings->timeout};
+    const struct server server = call_server(settings);
     int code;
     json_t *answer = ask_with_code(&code, &server, "/",
                                    json_pack("{s:s, s:i, s:s, s:o}", "jsonrpc", "2.0", "id", 1,
@@ -60,6 +81,9 @@ static json_t *request(const struct call_settings *settings,
     if (code == 404 || code == 405 || (code == 200 && result == NULL))
         (void)error_line_set(error, ERR_IO, "--sequencer-url: %s",
                              refusal != NULL ? refusal : "this URL is not a sequencer");
+    *ret_may_run = code == 0 || code >= 500 ||
+                   json_integer_value(json_object_get(json_object_get(answer, "error"), "code")) ==
+                       RPC_UNCERTAIN;
     json_decref(answer);
     return result;
 }
@@ -81,7 +105,8 @@ enum status dsn_sign_call(const char **ret_hex,
     struct digest digest;
 
     if (call.data.len > sizeof data || !hex_decode(data, call.data.len, digits, strlen(digits)))
-        return error_line_set(error, ERR_CONFIG, "DATA: expected hex of at most %u bytes",
+        return error_line_set(error, ERR_CONFIG,
+                              "DATA: expected hex of at most %u bytes; pass words with --action",
                               DATA_BYTES_MAX);
     const enum status status = key_file_read(seed, key_file, error);
     if (status != OK) return status;
@@ -95,14 +120,36 @@ enum status dsn_sign_call(const char **ret_hex,
     return OK;
 }
 
-static enum status send_call(const struct call_settings *settings,
+/* Only a kernel with outcomes can tell. */
+static void warn_of_failure(const struct call_settings *settings, const char *hex)
+{
+    static uint8_t transaction[TRANSACTION_BYTES_MAX];
+    const struct server server = call_server(settings);
+    struct error_line ignored;
+    struct digest hash;
+    char id[2 * sizeof hash + 1], path[128];
+
+    CHECK(hex_decode(transaction, strlen(hex) / 2, hex, strlen(hex)));
+    crypto_hash_one(&hash, transaction, strlen(hex) / 2);
+    hex_encode(id, hash.bytes, sizeof hash);
+    snprintf(path, sizeof path, "/v1/outcomes/%s?wait=optimistic&timeout_ms=2000", id);
+    json_t *outcome = ask(&server, path, NULL, &ignored);
+    if (json_is_object(outcome) && !outcome_text_is_success(outcome))
+        fprintf(stderr, "dsn call: warning: the call failed; see dsn outcome %s\n", id);
+    json_decref(outcome);
+}
+
+/* `ret_uncertain` gets the signed bytes, in hex, if they were sent and not answered. */
+static enum status send_call(const char **ret_uncertain,
+                             const struct call_settings *settings,
                              const char *text,
                              struct error_line *error)
 {
     uint8_t rollup[SIGNED_CALL_ROLLUP_BYTES];
     const char *hex = NULL;
+    bool may_run;
 
-    json_t *info = request(settings, "sequencer_info", json_array(), error);
+    json_t *info = request(&may_run, settings, "sequencer_info", json_array(), error);
     if (info == NULL) return ERR_IO;
     const char *address = json_string_value(json_object_get(info, "rollup"));
     enum status status =
@@ -112,24 +159,56 @@ static enum status send_call(const struct call_settings *settings,
         return error_line_set(error, ERR_IO, "the sequencer does not know its rollup yet");
     status = dsn_sign_call(&hex, settings->sign_key, rollup, text, error);
     if (status != OK) return status;
-    json_t *index = request(settings, "sequencer_append", json_pack("[s]", hex), error);
+    json_t *index = request(&may_run, settings, "sequencer_append", json_pack("[s]", hex), error);
+    if (index == NULL && may_run) *ret_uncertain = hex;
     if (index == NULL) return ERR_IO;
     printf("pre-block %" PRIu64 "\n", (uint64_t)json_integer_value(index));
     json_decref(index);
+    fflush(stdout);
+    warn_of_failure(settings, hex);
     return OK;
+}
+
+/* NULL, or what is wrong with the command line. */
+static const char *check_flags(const struct call_settings *settings, bool has_data)
+{
+    const bool has_action = settings->action[0] != '\0',
+               is_signed = settings->signed_hex[0] != '\0';
+
+    if (has_data + has_action + is_signed != 1)
+        return "expected one of --action, --signed and DATA; see --help";
+    if (!is_signed && settings->sign_key[0] == '\0') return "--sign-key: required";
+    if (!has_action && (settings->sign_only || settings->max_fee[0] != '\0'))
+        return "--sign-only and --max-fee: only with --action";
+    if (has_data && (settings->dry_run || settings->is_final))
+        return "--dry-run and --final: only with --action or --signed";
+    if (settings->dry_run + settings->sign_only + settings->is_final > 1)
+        return "expected at most one of --dry-run, --sign-only and --final";
+    return NULL;
+}
+
+static int run(const struct call_settings *settings, const struct config_arguments *arguments)
+{
+    const char *problem = check_flags(settings, arguments->count == 1), *uncertain = NULL;
+    struct error_line error = {""};
+
+    if (problem != NULL)
+        return dsn_fail(program.name, &error, error_line_set(&error, ERR_CONFIG, "%s", problem));
+    if (arguments->count == 0) return wallet_call_run(settings);
+    const enum status status = send_call(&uncertain, settings, arguments->items[0], &error);
+    const int code = status == OK ? EXIT_SUCCESS : dsn_fail(program.name, &error, status);
+    if (uncertain != NULL) wallet_call_explain_resend(uncertain);
+    return code;
 }
 
 int dsn_call(int argc, char **argv)
 {
     struct call_settings settings;
     struct config_arguments arguments;
-    struct error_line error = {""};
     int code = config_start(&settings, &arguments, &program, argc, argv);
 
     if (code != CONFIG_RUN) return code;
-    const enum status status =
-        arguments.count == 1 ? send_call(&settings, arguments.items[0], &error)
-                             : error_line_set(&error, ERR_CONFIG, "expected one DATA; see --help");
+    code = run(&settings, &arguments);
     config_free(&settings, &program);
-    return status == OK ? EXIT_SUCCESS : dsn_fail("dsn call", &error, status);
+    return code;
 }

@@ -24,7 +24,7 @@ case "$*" in
 "get contract storage for {BRIDGE}") echo 'Pair (Right "{ROLLUP}") 6 7' ;;
 "get element {PAID_KEY} of big map 7") echo Unit ;;
 "get element "*) rm "applied-$PPID" && echo Unit ;;
-transfer*) ;;
+transfer*) echo "$*" >transfer ;;
 execute*)
     [ "$9" != empty ] || exit 1
     [ "$9" != d ] || [ -f tried ] || ! touch tried || exit 0
@@ -109,6 +109,16 @@ def warns(dsn, cluster):
     step("warnings")
 
 
+def reads_receivers(dsn, directory):
+    address = "0x" + "ab" * 20
+    check(dsn("a", "deposit", 1, address).startswith("1 tez deposited"), "20 bytes in hex")
+    check(f'" {address} ' in (directory / "transfer").read_text(), "they keep their meaning")
+    routes[VALUE + "/wallets"] = "09"
+    check("sent, but no id" in dsn("a", "deposit", 1, address, "--timeout", "1ms", code=3), "L1 never has it")
+    check(f'" 0xff00{address[2:]} ' in (directory / "transfer").read_text(), "an Ethereum account")
+    step("receivers")
+
+
 def explains_refusals(cluster, url):
     dsn, owner = cluster.tool("dsn"), "tz1KqTpEZ7Yob7QbPE4Hy4Wo8fHG8LhKxZSx"
     said = cluster.run(dsn, "bridge", "claim", owner, "--rollup-node-url", url, code=1).stderr
@@ -133,6 +143,7 @@ def test(args, directory, clusters):
         return (done.stdout + done.stderr).strip()
 
     executes(dsn, directory)
+    reads_receivers(dsn, directory)
     warns(dsn, cluster)
     explains_refusals(cluster, flags[1])
 

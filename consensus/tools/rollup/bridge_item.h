@@ -1,0 +1,29 @@
+/* Finds the number that a deposit or a forced transaction got in the bridge's log (docs/rollup/bridge.md). */
+#ifndef CONSENSUS_TOOLS_ROLLUP_BRIDGE_ITEM_H
+#define CONSENSUS_TOOLS_ROLLUP_BRIDGE_ITEM_H
+
+#include "consensus/tools/rollup/ask.h"
+
+struct bridge_item_search {
+    struct server node;
+    const char *prefix;      /* of the kernel's storage */
+    const uint8_t *contract; /* its hash */
+    struct bytes data;       /* the receiver, or the transaction */
+    uint64_t mutez;          /* 0: a forced transaction */
+    uint64_t after;          /* the length of the log before the operation was sent */
+    uint64_t timeout_us;
+};
+
+/* The length of the log in a block, such as "head". */
+enum status bridge_item_count(uint64_t *ret_count,
+                              const struct bridge_item_search *search,
+                              const char *block,
+                              struct error_line *error);
+
+/* Waits until a finalized block has such an item, since an earlier number could still change. Of equal items, it finds the
+ * first. ERR_IO with a line. */
+enum status bridge_item_find(uint64_t *ret_number,
+                             const struct bridge_item_search *search,
+                             struct error_line *error);
+
+#endif

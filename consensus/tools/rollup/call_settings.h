@@ -1,0 +1,35 @@
+/* The flags of `dsn call`, which dsn_call.c reads, and the part of the command that wallet_call.c implements. */
+#ifndef CONSENSUS_TOOLS_ROLLUP_CALL_SETTINGS_H
+#define CONSENSUS_TOOLS_ROLLUP_CALL_SETTINGS_H
+
+#include "consensus/tools/rollup/ask.h"
+
+struct call_settings {
+    char *sign_key;
+    char *action;
+    char *max_fee;
+    uint64_t lifetime;
+    bool dry_run;
+    bool sign_only;
+    char *signed_hex;
+    bool is_final;
+    bool json;
+    char *sequencer_url;
+    uint64_t timeout;
+    char *tls_ca;
+    char *token_file;
+};
+
+static inline struct server call_server(const struct call_settings *settings)
+{
+    return (struct server){"--sequencer-url", settings->sequencer_url, settings->tls_ca,
+                           settings->token_file, settings->timeout};
+}
+
+/* For --action or --signed. Prints everything, and returns the exit code. */
+int wallet_call_run(const struct call_settings *settings);
+
+/* Tells on stderr how to send these bytes again, once. */
+void wallet_call_explain_resend(const char *hex);
+
+#endif

@@ -1,0 +1,129 @@
+#include "consensus/tools/rollup/outcome_text.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+static bool has_text(const json_t *object, const char *name, const char *text)
+{
+    const char *found = json_string_value(json_object_get(object, name));
+
+    return found != NULL && strcmp(found, text) == 0;
+}
+
+static bool has_cause(const json_t *outcome)
+{
+    return json_is_string(json_object_get(outcome, "cause")) && !has_text(outcome, "cause", "none");
+}
+
+bool outcome_text_is_success(const json_t *outcome)
+{
+    return has_text(outcome, "status", "applied") ||
+           (has_text(outcome, "status", "duplicate") && !has_cause(outcome));
+}
+
+/* An application chooses these bytes, and a terminal would obey control characters, also those from U+0080. */
+static void print_text(const char *text, size_t len)
+{
+    const unsigned char *bytes = (const unsigned char *)text;
+
+    for (size_t i = 0; i < len; i++) {
+        if (bytes[i] == 0xc2 && i + 1 < len && bytes[i + 1] < 0xa0)
+            printf("\\x%02x", bytes[++i]);
+        else if (bytes[i] < ' ' || bytes[i] == 0x7f)
+            printf("\\x%02x", bytes[i]);
+        else
+            putchar(bytes[i]);
+    }
+}
+
+static void print_value(const char *before, const json_t *value)
+{
+    fputs(before, stdout);
+    if (json_is_integer(value))
+        printf("%lld", json_integer_value(value));
+    else
+        print_text(json_string_value(value), json_string_length(value));
+}
+
+static void print_member(const char *before, const json_t *object, const char *name)
+{
+    print_value(before, json_object_get(object, name));
+}
+
+/* Leaves out what is absent, empty or zero. */
+static void print_row(const json_t *outcome, const char *name)
+{
+    const json_t *value = json_object_get(outcome, name);
+
+    if (json_integer_value(value) == 0 &&
+        (json_string_length(value) == 0 || has_text(outcome, name, "0")))
+        return;
+    printf("\n%-12s", name);
+    print_value("", value);
+}
+
+static void print_event(const json_t *event)
+{
+    const char *name;
+    json_t *value;
+
+    print_member("\nevent       ", event, "name");
+    json_object_foreach(json_object_get(event, "fields"), name, value)
+    {
+        fputs("\n              ", stdout);
+        print_text(name, strlen(name));
+        print_value(": ", value);
+    }
+}
+
+static void print_lists(const json_t *outcome)
+{
+    const json_t *deposit = json_object_get(outcome, "deposit"), *item;
+    size_t i;
+
+    if (json_is_object(deposit)) {
+        print_member("\ndeposit     ", deposit, "amount");
+        print_member(" mutez to ", deposit, "receiver");
+    }
+    json_array_foreach(json_object_get(outcome, "events"), i, item) print_event(item);
+    json_array_foreach(json_object_get(outcome, "withdrawals"), i, item)
+    {
+        print_member("\nwithdrawal  ", item, "id");
+        print_member(": ", item, "amount");
+        print_member(" mutez to ", item, "to");
+    }
+    json_array_foreach(json_object_get(outcome, "debug"), i, item)
+        print_value("\ndebug       ", item);
+    if (json_is_true(json_object_get(outcome, "truncated")))
+        fputs("\ntruncated   some events, withdrawals or debug lines did not fit", stdout);
+}
+
+void outcome_text_print(const json_t *outcome, const char *note, bool as_json)
+{
+    if (as_json) {
+        (void)json_dumpf(outcome, stdout, JSON_COMPACT | JSON_ENSURE_ASCII);
+        putchar('\n');
+        return;
+    }
+    print_member("", outcome, "status");
+    if (note != NULL)
+        printf(" (%s", note);
+    else
+        print_member(" (", outcome, "finality");
+    putchar(')');
+    if (json_string_length(json_object_get(outcome, "reason")) > 0)
+        print_member(": ", outcome, "reason");
+    if (has_cause(outcome)) print_row(outcome, "cause");
+    if (note == NULL) {
+        print_row(outcome, "id");
+        print_member("\npre-block   ", outcome, "preblock");
+        print_member(", position ", outcome, "position");
+    }
+    print_row(outcome, "sender");
+    print_row(outcome, "action");
+    print_row(outcome, "fee");
+    print_row(outcome, "steps");
+    print_lists(outcome);
+    putchar('\n');
+}

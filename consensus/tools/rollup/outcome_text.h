@@ -1,0 +1,17 @@
+/* Prints an outcome of the rollup API (docs/reference/rollup-api.md) for a person. */
+#ifndef CONSENSUS_TOOLS_ROLLUP_OUTCOME_TEXT_H
+#define CONSENSUS_TOOLS_ROLLUP_OUTCOME_TEXT_H
+
+#include <jansson.h>
+#include <stdbool.h>
+
+/* The exit code of a command that got no outcome: the call may have run, or may still run. */
+#define EXIT_UNKNOWN 3
+
+/* True if it was applied, or is a duplicate of a call that was. */
+bool outcome_text_is_success(const json_t *outcome);
+
+/* To stdout, with control characters escaped. `note` replaces the finality in the first line, unless it is NULL. */
+void outcome_text_print(const json_t *outcome, const char *note, bool as_json);
+
+#endif

@@ -1,0 +1,121 @@
+#include "consensus/tools/rollup/sequencer_api.h"
+
+#include <inttypes.h>
+#include <unistd.h>
+
+#include "common/clock.h"
+
+/* A sequencer answers within 10 s of a receipt. */
+#define ATTEMPT_US 15000000u
+#define PAUSE_US   250000u
+
+struct sequencer_api sequencer_api_make(struct server server)
+{
+    return (struct sequencer_api){server, clock_now_us() + server.timeout_us};
+}
+
+static struct server next_attempt(const struct sequencer_api *api)
+{
+    struct server server = api->server;
+
+    server.timeout_us = u64_minus(api->deadline_us, clock_now_us()) + 1000;
+    if (server.timeout_us > ATTEMPT_US) server.timeout_us = ATTEMPT_US;
+    return server;
+}
+
+/* False if the deadline comes first. */
+static bool pause_after(const struct sequencer_api *api, const json_t *refusal)
+{
+    const json_int_t asked_ms = json_integer_value(json_object_get(refusal, "retry_after_ms"));
+    const uint64_t pause_us =
+        asked_ms > 0 && asked_ms <= 600000 ? (uint64_t)asked_ms * 1000 : PAUSE_US;
+
+    if (clock_now_us() + pause_us >= api->deadline_us) return false;
+    usleep((useconds_t)pause_us);
+    return true;
+}
+
+static bool has_text(const json_t *object, const char *name, const char *text)
+{
+    const char *found = json_string_value(json_object_get(object, name));
+
+    return found != NULL && strcmp(found, text) == 0;
+}
+
+static bool is_transient(int code)
+{
+    return code == 0 || code == 200 || code == 408 || code == 429 || (code >= 500 && code != 501);
+}
+
+/* These refusals also hold for a copy that is still on its way. One for the fee does not: a deposit may come first. */
+static bool refuses_every_copy(const json_t *refusal)
+{
+    const json_t *outcome = json_object_get(refusal, "outcome");
+
+    return has_text(outcome, "cause", "malformed") || has_text(outcome, "cause", "signature");
+}
+
+enum submission sequencer_api_submit(json_t **ret_json,
+                                     const struct sequencer_api *api,
+                                     struct bytes transaction,
+                                     void (*on_resend)(struct bytes transaction),
+                                     struct error_line *error)
+{
+    bool may_run = false;
+
+    for (unsigned attempt = 0;; attempt++) {
+        const struct server server = next_attempt(api);
+        struct answer answer;
+
+        if (attempt == 1) on_resend(transaction);
+        const enum status status =
+            ask_bytes(&answer, &server, "/v1/transactions", transaction, error);
+        *ret_json = answer.json;
+        if (answer.code == 200 && json_is_integer(json_object_get(answer.json, "preblock")))
+            return SUBMISSION_ORDERED;
+        if (answer.code == 200)
+            (void)error_line_set(error, ERR_IO, "%s: the answer is no receipt", server.flag);
+        const bool is_refusal = status != OK || !is_transient(answer.code);
+        if (is_refusal && (!may_run || refuses_every_copy(answer.json))) return SUBMISSION_REFUSED;
+        may_run = may_run || answer.code != 429;
+        if (!pause_after(api, answer.json))
+            return may_run ? SUBMISSION_UNKNOWN : SUBMISSION_REFUSED;
+        json_decref(answer.json);
+    }
+}
+
+enum status sequencer_api_outcome(json_t **ret_outcome,
+                                  const struct sequencer_api *api,
+                                  const char *id,
+                                  bool is_final,
+                                  struct error_line *error)
+{
+    *ret_outcome = NULL;
+    for (bool goes_on = true; goes_on;) {
+        struct server server = next_attempt(api);
+        struct answer answer;
+        char path[192];
+
+        snprintf(path, sizeof path, "/v1/outcomes/%.100s?wait=%s&timeout_ms=%" PRIu64, id,
+                 is_final ? "final" : "optimistic", server.timeout_us / 1000);
+        server.timeout_us += ATTEMPT_US; /* the sequencer ends the wait */
+        if (ask_bytes(&answer, &server, path, (struct bytes){NULL, 0}, error) != OK)
+            return ERR_CONFIG;
+        const bool is_found =
+            answer.code == 200 && json_is_string(json_object_get(answer.json, "status"));
+        if (is_found) {
+            json_decref(*ret_outcome);
+            *ret_outcome = json_incref(answer.json);
+        }
+        const bool is_done = is_found && (!is_final || has_text(answer.json, "finality", "final"));
+        const bool is_refusal = !is_transient(answer.code) && answer.code != 404;
+        goes_on = !is_done && !is_refusal && pause_after(api, answer.json);
+        json_decref(answer.json);
+        if (is_done) return OK;
+        if (is_refusal) return answer.code == 400 ? ERR_CONFIG : ERR_IO;
+        if (answer.code == 200 || answer.code == 404)
+            (void)error_line_set(error, ERR_NOT_FOUND, "%s: no%s outcome within --timeout", id,
+                                 *ret_outcome != NULL ? " final" : "");
+    }
+    return ERR_NOT_FOUND;
+}

@@ -1,0 +1,37 @@
+/* Requests to the rollup API (docs/reference/rollup-api.md) that are repeated until they succeed or a deadline passes. */
+#ifndef CONSENSUS_TOOLS_ROLLUP_SEQUENCER_API_H
+#define CONSENSUS_TOOLS_ROLLUP_SEQUENCER_API_H
+
+#include "consensus/tools/rollup/ask.h"
+
+struct sequencer_api {
+    struct server server;
+    uint64_t deadline_us; /* monotonic */
+};
+
+/* The deadline is the server's timeout from now. */
+struct sequencer_api sequencer_api_make(struct server server);
+
+enum submission {
+    SUBMISSION_ORDERED, /* now or earlier */
+    SUBMISSION_REFUSED, /* and no copy that we sent can run */
+    SUBMISSION_UNKNOWN, /* a copy may have run, or may still run */
+};
+
+/* Sends the same bytes until there is an answer, and calls `on_resend` before the second copy. The answer's JSON can be NULL,
+ * and is the caller's. `error` says why it was not ordered. */
+enum submission sequencer_api_submit(json_t **ret_json,
+                                     const struct sequencer_api *api,
+                                     struct bytes transaction,
+                                     void (*on_resend)(struct bytes transaction),
+                                     struct error_line *error);
+
+/* Waits for an outcome, which is the caller's. After the deadline: ERR_NOT_FOUND, and the optimistic outcome or NULL. ERR_CONFIG
+ * or ERR_IO if the request is refused. */
+enum status sequencer_api_outcome(json_t **ret_outcome,
+                                  const struct sequencer_api *api,
+                                  const char *id,
+                                  bool is_final,
+                                  struct error_line *error);
+
+#endif

@@ -1,0 +1,207 @@
+/* `dsn call --action` and `dsn call --signed`: signs a wallet call once, and sends those bytes until it has their outcome. */
+#include <stdlib.h>
+
+#include "consensus/tools/dsn.h"
+#include "consensus/tools/rollup/call_settings.h"
+#include "consensus/tools/rollup/outcome_text.h"
+#include "consensus/tools/rollup/sequencer_api.h"
+#include "consensus/tools/rollup/tz1_key.h"
+
+#define COMMAND "dsn call"
+
+/* What the default maximum fee pays for. The clients use the same number. */
+#define DEFAULT_MILLION_STEPS 10u
+
+static const struct bytes no_body;
+
+void wallet_call_explain_resend(const char *hex)
+{
+    static bool is_explained;
+
+    if (is_explained) return;
+    is_explained = true;
+    fprintf(stderr,
+            COMMAND ": the call may still run, and signing it again could run it twice. To retry, "
+                    "send the same bytes:\n    dsn call --signed %s\n",
+            hex);
+}
+
+static void on_resend(struct bytes transaction)
+{
+    static char hex[2 * TRANSACTION_BYTES_MAX + 1];
+
+    hex_encode(hex, transaction.data, transaction.len);
+    fprintf(stderr, COMMAND ": no outcome yet; sending the same bytes again\n");
+    wallet_call_explain_resend(hex);
+}
+
+/* Adds `count` times a price. False if the price is no decimal text, or the sum is too large. */
+static bool add_price(uint64_t *sum, const json_t *rollup, const char *name, uint64_t count)
+{
+    const char *text = json_string_value(json_object_get(json_object_get(rollup, "fees"), name));
+    uint64_t price;
+
+    return text != NULL && text_read_decimal(&price, text_view(text), 0) &&
+           !__builtin_mul_overflow(price, count, &price) &&
+           !__builtin_add_overflow(*sum, price, sum);
+}
+
+static bool accepts_tz1(const json_t *rollup)
+{
+    const json_t *scheme;
+    size_t i;
+
+    json_array_foreach(json_object_get(rollup, "wallets"), i, scheme)
+    {
+        if (json_is_string(scheme) && strcmp(json_string_value(scheme), "tz1") == 0) return true;
+    }
+    return false;
+}
+
+static enum status sign_for(char ret_hex[TZ1_CALL_HEX_BYTES],
+                            const struct call_settings *settings,
+                            const json_t *rollup,
+                            struct error_line *error)
+{
+    struct tz1_order order = {
+        .key_file = settings->sign_key,
+        .rollup = json_string_value(json_object_get(rollup, "address")),
+        .action = settings->action,
+        .lifetime_us = settings->lifetime,
+        .is_unsigned = settings->dry_run,
+    };
+    uint8_t address[L1_HASH_BYTES];
+
+    if (order.rollup == NULL || base58_decode(address, BASE58_ROLLUP, order.rollup) != OK)
+        return error_line_set(error, ERR_IO, "the sequencer does not know its rollup yet");
+    if (!accepts_tz1(rollup))
+        return error_line_set(error, ERR_IO, "--action: this rollup takes no calls of tz1 wallets");
+    if (settings->max_fee[0] != '\0') {
+        if (tz1_read_max_fee(&order.max_fee, settings->max_fee, error) != OK) return ERR_CONFIG;
+    } else if (!add_price(&order.max_fee, rollup, "call", 1) ||
+               !add_price(&order.max_fee, rollup, "byte",
+                          TZ1_CALL_OVERHEAD_BYTES + strlen(order.action)) ||
+               !add_price(&order.max_fee, rollup, "million_steps", DEFAULT_MILLION_STEPS)) {
+        return error_line_set(error, ERR_IO, "the rollup's fees give no default; pass --max-fee");
+    }
+    return tz1_key_sign(ret_hex, &order, error);
+}
+
+static enum status sign(char ret_hex[TZ1_CALL_HEX_BYTES],
+                        const struct call_settings *settings,
+                        struct error_line *error)
+{
+    const struct server server = call_server(settings);
+    struct answer answer;
+    enum status status = ask_bytes(&answer, &server, "/v1/rollup", no_body, error);
+
+    if (answer.code == 404 || answer.code == 405)
+        status = error_line_set(error, ERR_IO, "--sequencer-url: this URL has no rollup API");
+    else if (answer.code == 200 && answer.json != NULL)
+        status = sign_for(ret_hex, settings, answer.json, error);
+    else if (status == OK)
+        status = ERR_IO;
+    json_decref(answer.json);
+    return status;
+}
+
+static int report(const struct call_settings *settings, const json_t *outcome, const char *note)
+{
+    outcome_text_print(outcome, note, settings->json);
+    return outcome_text_is_success(outcome) ? EXIT_SUCCESS : EXIT_FAILURE;
+}
+
+static int dry_run(const struct call_settings *settings, struct bytes transaction)
+{
+    const struct server server = call_server(settings);
+    struct error_line error = {"--sequencer-url: the answer has no outcome"};
+    struct answer answer;
+    const enum status status = ask_bytes(&answer, &server, "/v1/dry-run", transaction, &error);
+    const json_t *outcome = json_object_get(answer.json, "outcome");
+    const int code = json_is_object(outcome)
+                         ? report(settings, outcome, "dry run")
+                         : dsn_fail(COMMAND, &error, status == OK ? ERR_IO : status);
+
+    json_decref(answer.json);
+    return code;
+}
+
+/* The transaction is ordered. `answer` has its outcome, unless that is late or the kernel reports none. */
+static int report_ordered(const struct call_settings *settings,
+                          const struct sequencer_api *api,
+                          struct bytes transaction,
+                          const json_t *answer)
+{
+    json_t *outcome = json_object_get(answer, "outcome");
+    struct error_line error;
+    struct digest hash;
+    char id[2 * sizeof hash + 1];
+
+    if (json_is_object(outcome) && !settings->is_final) return report(settings, outcome, NULL);
+    crypto_hash_one(&hash, transaction.data, transaction.len);
+    hex_encode(id, hash.bytes, sizeof hash);
+    const enum status status = sequencer_api_outcome(&outcome, api, id, settings->is_final, &error);
+    int code = outcome == NULL ? EXIT_SUCCESS : report(settings, outcome, NULL);
+    if (outcome == NULL)
+        printf(settings->json ? "{\"preblock\":%lld}\n" : "pre-block %lld\n",
+               json_integer_value(json_object_get(answer, "preblock")));
+    json_decref(outcome);
+    fflush(stdout);
+    /* As with DATA, a transaction for a kernel without outcomes succeeds when it is ordered. */
+    if (status == ERR_IO && !wallet_is_call(transaction) && !settings->is_final) return code;
+    if (status != OK) {
+        fprintf(stderr, COMMAND ": %s\n" COMMAND ": the call is ordered; see dsn outcome %s\n",
+                error.text, id);
+        code = EXIT_UNKNOWN;
+    }
+    return code;
+}
+
+static int submit(const struct call_settings *settings, struct bytes transaction, const char *hex)
+{
+    const struct sequencer_api api = sequencer_api_make(call_server(settings));
+    struct error_line error;
+    json_t *answer;
+    int code = EXIT_FAILURE;
+
+    switch (sequencer_api_submit(&answer, &api, transaction, on_resend, &error)) {
+    case SUBMISSION_ORDERED:
+        code = report_ordered(settings, &api, transaction, answer);
+        break;
+    case SUBMISSION_REFUSED:
+        if (json_is_object(json_object_get(answer, "outcome")))
+            (void)report(settings, json_object_get(answer, "outcome"), "not ordered");
+        else
+            (void)dsn_fail(COMMAND, &error, ERR_IO);
+        break;
+    case SUBMISSION_UNKNOWN:
+        (void)dsn_fail(COMMAND, &error, ERR_IO);
+        wallet_call_explain_resend(hex);
+        code = EXIT_UNKNOWN;
+        break;
+    }
+    json_decref(answer);
+    return code;
+}
+
+int wallet_call_run(const struct call_settings *settings)
+{
+    static uint8_t memory[TRANSACTION_BYTES_MAX];
+    char signed_now[TZ1_CALL_HEX_BYTES] = "";
+    const bool signs = settings->action[0] != '\0';
+    const char *hex = signs ? signed_now : text_hex_digits(settings->signed_hex);
+    struct error_line error;
+    enum status status = signs ? sign(signed_now, settings, &error) : OK;
+    const struct bytes transaction = {memory, strlen(hex) / 2};
+
+    if (status == OK && (transaction.len == 0 || transaction.len > sizeof memory ||
+                         !hex_decode(memory, transaction.len, hex, strlen(hex))))
+        status = error_line_set(&error, ERR_CONFIG, "--signed: expected hex of 1 to %u bytes",
+                                TRANSACTION_BYTES_MAX);
+    if (status != OK) return dsn_fail(COMMAND, &error, status);
+    if (settings->sign_only) {
+        puts(hex);
+        return EXIT_SUCCESS;
+    }
+    return settings->dry_run ? dry_run(settings, transaction) : submit(settings, transaction, hex);
+}
