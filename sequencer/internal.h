@@ -14,6 +14,7 @@ struct sequencer {
     struct chain *chain;
     struct posting *posting;
     struct ahead *ahead;
+    uint64_t checks[CHECK_RESULTS];
 
     /* heads */
     bool asked_address;

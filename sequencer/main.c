@@ -36,6 +36,7 @@ struct program {
     char directory[1024]; /* of the mocks, and of compiled kernels */
     char kernel_cache[1024 + 16];
     char state_directory[1024 + 16];
+    char outcome_directory[1024 + 16];
     bool temporary; /* it is removed at the end */
     char kernel[2048];
     bool is_built;             /* and not packed: --kernel is under construction */
@@ -315,6 +316,7 @@ static enum status open_program(void *context, struct event_base *base, struct e
         .sequencers = settings->sequencers,
         .self = settings->node_id - 1,
         .publisher_path = "",
+        .outcome_bytes_max = settings->outcome_bytes,
     };
     struct address address;
 
@@ -337,9 +339,13 @@ static enum status open_program(void *context, struct event_base *base, struct e
     if (program->kernel_cache[0] != '\0') options.kernel_cache = program->kernel_cache;
     snprintf(program->state_directory, sizeof program->state_directory, "%s/optimistic",
              program->directory);
+    snprintf(program->outcome_directory, sizeof program->outcome_directory, "%s/outcomes",
+             program->directory);
     /* A kernel under construction gets a new rollup at each start. */
-    if (is_set(settings->data_dir) && !program->is_built)
+    if (is_set(settings->data_dir) && !program->is_built) {
         options.state_directory = program->state_directory;
+        options.outcome_directory = program->outcome_directory;
+    }
     program->sequencer = sequencer_open(program->base, &options);
     const struct http_api_options api = {settings->allow_any_host, settings->legacy_replies};
     status = http_api_open(&program->api, program->base, &address, program->sequencer,

@@ -3,6 +3,7 @@ subdir('source')
 subdir('rollup')
 subdir('chain')
 subdir('posting')
+subdir('outcomes')
 subdir('ahead')
 subdir('feeder')
 
@@ -17,7 +18,14 @@ sequencer_lib = static_library('sequencer',
   'admission.c',
   'api/http_api.c',
   'api/json_rpc.c',
+  'api/outcome_routes.c',
+  'api/outcome_streams.c',
+  'api/requests.c',
+  'api/state_routes.c',
+  'api/transaction_routes.c',
+  'api/waiters.c',
   'balance.c',
+  'check.c',
   'mock_kernel.c',
   'sequencer.c',
   'settings.c',
@@ -26,6 +34,7 @@ sequencer_lib = static_library('sequencer',
   sequencer_rollup_sources,
   sequencer_chain_sources,
   sequencer_posting_sources,
+  sequencer_outcomes_sources,
   sequencer_ahead_sources,
   sequencer_feeder_sources,
   include_directories: root,

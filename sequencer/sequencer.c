@@ -247,6 +247,8 @@ static void open_modules(struct sequencer *sequencer)
         .kernel_cache = options->kernel_cache,
         .kernel_is_pinned = options->kernel_is_pinned,
         .state_directory = options->state_directory,
+        .outcome_directory = options->outcome_directory,
+        .outcome_bytes_max = options->outcome_bytes_max,
     });
 }
 

@@ -14,6 +14,7 @@
 #include "sequencer/admission.h"
 #include "sequencer/ahead/ahead.h"
 #include "sequencer/balance.h"
+#include "sequencer/check.h"
 #include "sequencer/posting/posting.h"
 
 struct event_base;
@@ -40,6 +41,8 @@ struct sequencer_options {
     const char *kernel_cache;      /* directory of compiled kernels, or NULL */
     bool kernel_is_pinned;       /* only those and the built-in one run, whatever the rollup has */
     const char *state_directory; /* of the saved optimistic state; NULL: it is not saved */
+    const char *outcome_directory; /* NULL: outcomes are kept in memory */
+    uint64_t outcome_bytes_max;
 };
 
 /* Begins to work. Never NULL. */
@@ -55,6 +58,16 @@ struct consensus *sequencer_consensus(struct sequencer *sequencer);
 
 /* A transaction to consensus; SUBMITTED_DOWN when what is ordered now cannot reach this rollup any more,
  * SUBMITTED_BUSY under backpressure. */
+void sequencer_forward(struct sequencer *sequencer,
+                       struct bytes transaction,
+                       const struct submission *submission);
+
+/* check_transaction, counted. */
+void sequencer_check(struct check *ret_check,
+                     struct sequencer *sequencer,
+                     struct bytes transaction);
+
+/* Both. A refusal is SUBMITTED_REFUSED. A call that ran before is SUBMITTED_OK, with a receipt that has only its pre-block. */
 void sequencer_submit(struct sequencer *sequencer,
                       const uint8_t *transaction,
                       size_t len,
@@ -66,8 +79,9 @@ struct rollup_client *sequencer_rollup(struct sequencer *sequencer);
 /* The rollup's state at the last head that was read; NULL before the first. */
 const struct rollup_state *sequencer_state(const struct sequencer *sequencer);
 
-/* The state ahead of L1, NULL while there is none, and then `*ret_reason` says why. */
-const struct durable *sequencer_view(const struct sequencer *sequencer, const char **ret_reason);
+/* The state ahead of L1, and the prefix of the kernel's paths in it. */
+struct ahead *sequencer_ahead(struct sequencer *sequencer);
+const char *sequencer_prefix(const struct sequencer *sequencer);
 
 struct sequencer_status {
     const char *unready;    /* why it is not ready; NULL: it is */
@@ -90,6 +104,7 @@ struct sequencer_status {
     uint64_t bridge_items;             /* in the log at the head */
     double balance_tez;                /* balance_least */
     uint8_t mode;                      /* enum config_mode of the rollup */
+    uint64_t checks[CHECK_RESULTS];
     struct posting_figures posting;
     struct ahead_figures ahead;
     struct admission_figures admission;

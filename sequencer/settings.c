@@ -67,7 +67,13 @@ static const struct config_field fields[] = {
      "63 bytes",
      0},
     {"data_dir", CONFIG_STRING, FIELD(data_dir), "", 0, 0, NULL,
-     "directory of the optimistic state, compiled kernels and mocks; default: nothing is kept", 0},
+     "directory of the optimistic state, outcomes, compiled kernels and mocks; default: nothing is "
+     "kept",
+     0},
+    {"outcome_bytes", CONFIG_SIZE, FIELD(outcome_bytes), "1GiB", 65536, (uint64_t)1 << 44, NULL,
+     "size of the stored outcomes and their index, beyond which the oldest are deleted; at most "
+     "64MiB without --data-dir",
+     0},
     {"block_time", CONFIG_DURATION, FIELD(block_time), "1s", 10000, 3600000000, NULL,
      "time between the levels of --mock-rollup", 0},
     {"tls_certificate", CONFIG_STRING, FIELD(access.tls_certificate), "", 0, 0, NULL,

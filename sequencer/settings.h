@@ -29,6 +29,7 @@ struct settings {
     struct config_list kernel_state;
     char *parameters;
     char *data_dir;
+    uint64_t outcome_bytes;
     uint64_t block_time;
     struct service_access_flags access;
     bool allow_any_host;

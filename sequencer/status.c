@@ -7,10 +7,9 @@ struct consensus *sequencer_consensus(struct sequencer *sequencer)
     return sequencer->options.consensus;
 }
 
-void sequencer_submit(struct sequencer *sequencer,
-                      const uint8_t *transaction,
-                      size_t len,
-                      const struct submission *submission)
+void sequencer_forward(struct sequencer *sequencer,
+                       struct bytes transaction,
+                       const struct submission *submission)
 {
     const char *blocked = posting_blocked(sequencer->posting);
 
@@ -18,10 +17,33 @@ void sequencer_submit(struct sequencer *sequencer,
         submission->done(submission->context, SUBMITTED_DOWN, NULL, blocked);
     } else {
         const bool is_down = !rollup_client_is_up(sequencer->rollup.client);
-        admission_submit(sequencer->admission, sequencer->options.consensus,
-                         (struct bytes){transaction, len}, submission,
-                         is_down || rollup_view_is_behind(&sequencer->rollup));
+        admission_submit(sequencer->admission, sequencer->options.consensus, transaction,
+                         submission, is_down || rollup_view_is_behind(&sequencer->rollup));
     }
+}
+
+void sequencer_check(struct check *ret_check, struct sequencer *sequencer, struct bytes transaction)
+{
+    check_transaction(ret_check, sequencer->ahead, transaction);
+    sequencer->checks[ret_check->result]++;
+}
+
+void sequencer_submit(struct sequencer *sequencer,
+                      const uint8_t *transaction,
+                      size_t len,
+                      const struct submission *submission)
+{
+    struct check check;
+
+    sequencer_check(&check, sequencer, (struct bytes){transaction, len});
+    json_decref(check.outcome);
+    if (check.result == CHECK_REFUSED)
+        submission->done(submission->context, SUBMITTED_REFUSED, NULL, check.text);
+    else if (check.result == CHECK_REPEATED)
+        submission->done(submission->context, SUBMITTED_OK,
+                         &(struct receipt){.index = check.preblock}, "");
+    else
+        sequencer_forward(sequencer, (struct bytes){transaction, len}, submission);
 }
 
 const struct committee *sequencer_committee(const struct sequencer *sequencer)
@@ -39,9 +61,14 @@ const struct rollup_state *sequencer_state(const struct sequencer *sequencer)
     return sequencer->rollup.has_state ? &sequencer->rollup.state : NULL;
 }
 
-const struct durable *sequencer_view(const struct sequencer *sequencer, const char **ret_reason)
+struct ahead *sequencer_ahead(struct sequencer *sequencer)
 {
-    return ahead_state(sequencer->ahead, ret_reason);
+    return sequencer->ahead;
+}
+
+const char *sequencer_prefix(const struct sequencer *sequencer)
+{
+    return sequencer->rollup.prefix;
 }
 
 const char *sequencer_unready(const struct rollup_view *rollup,
@@ -109,6 +136,7 @@ void sequencer_get_status(struct sequencer *sequencer, struct sequencer_status *
         .monitor = rollup_monitor_figures(sequencer->monitor, sequencer->rollup.head_level),
     };
 
+    memcpy(status.checks, sequencer->checks, sizeof status.checks);
     status.lag = status.tip - status.applied;
     measure_backlog(sequencer, &status);
     status.unready = sequencer_unready(&sequencer->rollup, &status);

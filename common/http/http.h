@@ -74,6 +74,9 @@ void http_handle(struct http_request *request); /* after an intercept */
 char *http_target(const struct http_request *request);
 char *http_client(const struct http_request *request);
 
+/* One more header for the reply, which pages of other origins may read too. `name` is static; `value` has at most 31 bytes. */
+void http_set_header(struct http_request *request, const char *name, const char *value);
+
 /* Every request is answered once, and gone then. Text gets a last newline; `json` is taken over. */
 void http_reply(struct http_request *request, int code, const char *type, const char *text);
 void http_reply_json(struct http_request *request, int code, json_t *json);

@@ -40,6 +40,8 @@ struct exchange {
     int len;                       /* -1: a stream */
     struct MHD_Response *response; /* NULL: no reply yet */
     char retry_after[12];          /* seconds; "": no such header */
+    const char *header_name;       /* of http_set_header; NULL: none */
+    char header_value[32];
 };
 
 #define INFO(connection, what) MHD_get_connection_info(connection, MHD_CONNECTION_INFO_##what)
@@ -56,6 +58,15 @@ const char *http_header(const struct http_request *request, const char *name)
 static void add_header(struct exchange *exchange, const char *name, const char *value)
 {
     CHECK(MHD_add_response_header(exchange->response, name, value) == MHD_YES);
+}
+
+void http_set_header(struct http_request *request, const char *name, const char *value)
+{
+    struct exchange *exchange = request->exchange;
+
+    CHECK(strlen(value) < sizeof exchange->header_value);
+    exchange->header_name = name;
+    memcpy(exchange->header_value, value, strlen(value) + 1);
 }
 
 static void exchange_free(struct exchange *exchange)
@@ -365,6 +376,11 @@ static enum MHD_Result send_reply(struct exchange *exchange)
     if (exchange->server->options.cors) add_header(exchange, "Access-Control-Allow-Origin", "*");
     if (exchange->server->options.cors && exchange->code == 429)
         add_header(exchange, "Access-Control-Expose-Headers", "Retry-After");
+    if (exchange->header_name != NULL) {
+        add_header(exchange, exchange->header_name, exchange->header_value);
+        if (exchange->server->options.cors)
+            add_header(exchange, "Access-Control-Expose-Headers", exchange->header_name);
+    }
     if (exchange->retry_after[0] != 0) add_header(exchange, "Retry-After", exchange->retry_after);
     if (exchange->request.tag[0] != 0) add_header(exchange, "ETag", exchange->request.tag);
     if (exchange->len >= 0) waiting_again(client_of(exchange->connection), (size_t)exchange->len);

@@ -15,6 +15,7 @@
 
 struct event_base;
 struct http_request;
+struct json_t;
 struct members;
 struct members_stream;
 
@@ -138,6 +139,9 @@ void members_submit(struct members *members,
 /* The submission that answers a POST /v1/transactions, whose body is the transaction, with {"hash", "preblock", "receipt"}.
  * False with the reply made: the body is none. */
 bool submission_of_post(struct submission *ret, struct http_request *request);
+
+/* That answer, as a new reference. */
+struct json_t *submission_json(struct bytes transaction, const struct receipt *receipt);
 
 /* Replies to a request whose submission did not end with SUBMITTED_OK. */
 void submission_fail(struct http_request *request, enum submitted result, const char *text);

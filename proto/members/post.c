@@ -39,23 +39,27 @@ static json_t *receipt_json(const struct receipt *receipt)
                      json_hex(receipt->signature.bytes, sizeof receipt->signature));
 }
 
+json_t *submission_json(struct bytes transaction, const struct receipt *receipt)
+{
+    struct digest hash;
+
+    crypto_hash(&hash, &transaction, 1);
+    return json_pack("{s:o, s:I, s:o}", "hash", json_hex(hash.bytes, sizeof hash), "preblock",
+                     (json_int_t)receipt->index, "receipt", receipt_json(receipt));
+}
+
 static void on_submitted(void *context,
                          enum submitted result,
                          const struct receipt *receipt,
                          const char *text)
 {
     struct http_request *request = context;
-    struct digest hash;
 
     if (result != SUBMITTED_OK) {
         submission_fail(request, result, text);
         return;
     }
-    crypto_hash_one(&hash, request->body.data, request->body.len);
-    http_reply_json(request, 200,
-                    json_pack("{s:o, s:I, s:o}", "hash", json_hex(hash.bytes, sizeof hash),
-                              "preblock", (json_int_t)receipt->index, "receipt",
-                              receipt_json(receipt)));
+    http_reply_json(request, 200, submission_json(request->body, receipt));
 }
 
 bool submission_of_post(struct submission *ret, struct http_request *request)

@@ -290,6 +290,20 @@ enum pvm_result pvm_finish(struct pvm *pvm)
     return result;
 }
 
+bool pvm_run_alone(struct pvm *pvm, struct durable *durable)
+{
+    struct durable *own = pvm->durable;
+    enum pvm_result result;
+
+    CHECK(!pvm->in_level);
+    pvm->durable = durable;
+    pvm->next = pvm->inbox.count;
+    const bool has_run = prepare_kernel(pvm) == KERNEL_READY && run_kernel(&result, pvm);
+    message_list_truncate(&pvm->outbox, 0);
+    pvm->durable = own;
+    return has_run;
+}
+
 struct durable *pvm_durable(struct pvm *pvm)
 {
     return pvm->durable;

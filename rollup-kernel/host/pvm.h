@@ -105,6 +105,9 @@ enum pvm_result pvm_step(struct pvm *pvm);
 /* Steps to the end of the level; PVM_LEVEL_DONE, PVM_WAITING or PVM_BROKEN. */
 enum pvm_result pvm_finish(struct pvm *pvm);
 
+/* One run without an inbox on another tree, between levels. False if its kernel cannot run. A trap counts as a run. */
+bool pvm_run_alone(struct pvm *pvm, struct durable *durable);
+
 /* The tree; owned by the machine. */
 struct durable *pvm_durable(struct pvm *pvm);
 

@@ -22,6 +22,7 @@ void ahead_stop_machine(struct ahead *ahead, const char *reason)
     rollup_copy_cancel(ahead->start.query);
     ahead->start.query = NULL;
     ahead->log_is_stale = true;
+    ahead->finalized = 0;
 }
 
 /* The state is wrong or cannot be continued, and so is its copy on disk. */
@@ -46,6 +47,11 @@ static void on_applied(void *context, uint64_t index)
     (void)index;
     if (!optimistic_is_full(ahead->optimistic) && ahead->follow_stream != NULL)
         consensus_pause(ahead->options.consensus, ahead->follow_stream, false);
+}
+
+static void on_view(void *ahead)
+{
+    ahead_announce(ahead);
 }
 
 static void on_optimistic_failed(void *context, const char *reason)
@@ -119,6 +125,9 @@ void ahead_start_machine(struct ahead *ahead, struct durable *durable, const str
         .saved_base = base,
         .on_applied = on_applied,
         .on_failed = on_optimistic_failed,
+        .before_run = ahead_before_run,
+        .after_run = ahead_after_run,
+        .on_view = on_view,
         .context = ahead,
     };
 
@@ -151,6 +160,13 @@ static void on_next_kernel(void *context, struct durable *durable, const char *f
     durable_close(durable);
 }
 
+static void finalize(struct ahead *ahead, uint64_t index)
+{
+    optimistic_finalize(ahead->optimistic, index);
+    ahead->finalized = index;
+    ahead_announce(ahead);
+}
+
 static void on_log(void *context, const struct durable *news, enum status status)
 {
     struct ahead *ahead = context;
@@ -168,7 +184,7 @@ static void on_log(void *context, const struct durable *news, enum status status
         ahead->rewinds++;
         ahead_follow(ahead);
     }
-    if (status == OK) optimistic_finalize(ahead->optimistic, ahead->log_finalized);
+    if (status == OK) finalize(ahead, ahead->log_finalized);
     ahead->start.resume.log_read = status == OK;
     if (ahead_serves_state(ahead))
         consensus_report(ahead->options.consensus, optimistic_log(ahead->optimistic).items);
@@ -180,7 +196,7 @@ static void read_log(struct ahead *ahead)
 
     if (ahead->reading_log) return;
     if (ahead->rollup->state.items == 0) {
-        optimistic_finalize(ahead->optimistic, ahead->rollup->state.finalized);
+        finalize(ahead, ahead->rollup->state.finalized);
         ahead->start.resume.log_read = true;
         return;
     }
@@ -228,6 +244,7 @@ void ahead_take_head(struct ahead *ahead)
         read_log(ahead);
     else
         ahead_find_state(ahead);
+    ahead_announce(ahead);
 }
 
 const struct durable *ahead_state(const struct ahead *ahead, const char **ret_reason)

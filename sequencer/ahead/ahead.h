@@ -4,6 +4,7 @@
 #define SEQUENCER_AHEAD_AHEAD_H
 
 #include "sequencer/chain/chain.h"
+#include "sequencer/outcomes/outcomes.h"
 #include "sequencer/source/source.h"
 
 struct ahead;
@@ -21,6 +22,8 @@ struct ahead_options {
     const char *kernel_cache;        /* directory of compiled kernels, or NULL */
     bool kernel_is_pinned;           /* only those and the built-in kernel may run */
     const char *state_directory;     /* NULL: the state is not saved */
+    const char *outcome_directory;   /* NULL: outcomes are kept in memory */
+    uint64_t outcome_bytes_max;
 };
 
 struct ahead *ahead_open(const struct ahead_options *options); /* never NULL */
@@ -33,6 +36,21 @@ void ahead_take_head(struct ahead *ahead);
 
 /* NULL while no state is served; `*ret_reason` then says why. */
 const struct durable *ahead_state(const struct ahead *ahead, const char **ret_reason);
+
+/* True if a state is served that has this pre-block, and every forced item that is known. */
+bool ahead_has_applied(const struct ahead *ahead, uint64_t index);
+
+/* NULL while no state is served, or if its kernel reports no outcomes. Otherwise the view has a store. */
+const struct outcome_features *ahead_features(const struct ahead *ahead);
+struct outcomes_view ahead_outcomes(const struct ahead *ahead);
+
+/* Runs a transaction on a copy of the state. NULL as above. The outcome is valid until the next query. */
+const struct outcome *ahead_query(struct ahead *ahead,
+                                  enum outcome_mode mode,
+                                  struct bytes transaction);
+
+/* `on_progress` is called when the state, the outcomes or finality may have changed. It must not close anything. NULL: nobody. */
+void ahead_watch(struct ahead *ahead, void (*on_progress)(void *context), void *context);
 
 struct ahead_figures {
     uint64_t optimistic;     /* last pre-block of the served state; 0: none */

@@ -1,4 +1,4 @@
-/* Shared by ahead.c, which runs the machine, and start.c, which finds its first state. */
+/* Shared by ahead.c, which runs the machine, start.c, which finds its first state, and recording.c, which takes its outcomes. */
 #ifndef SEQUENCER_AHEAD_INTERNAL_H
 #define SEQUENCER_AHEAD_INTERNAL_H
 
@@ -6,6 +6,7 @@
 
 #include "common/log.h"
 #include "sequencer/ahead/ahead.h"
+#include "sequencer/ahead/reports.h"
 #include "sequencer/ahead/resume.h"
 #include "sequencer/ahead/state_saver.h"
 
@@ -25,6 +26,19 @@ struct ahead_start {
     uint64_t copies;
 };
 
+struct ahead_recording {
+    struct outcomes *outcomes;
+    struct pvm *queries; /* runs them; NULL before the first machine */
+    struct report report;
+    bool is_resumed;  /* the machine began with the saved state */
+    bool is_started;  /* the history knows the machine */
+    bool is_reported; /* its kernel reports outcomes, */
+    struct outcome_features features;
+    bool is_asked; /* for this run */
+    uint64_t index_before;
+    struct log_change malformed_logged;
+};
+
 struct ahead {
     struct ahead_options options;
     const struct rollup_view *rollup;
@@ -32,7 +46,11 @@ struct ahead {
     struct optimistic *optimistic;
     struct consensus_stream *follow_stream;
     struct ahead_start start;
-    bool log_is_stale; /* it is being read for a machine that has stopped */
+    struct ahead_recording recording;
+    void (*on_progress)(void *context);
+    void *progress_context;
+    uint64_t finalized; /* and the machine was given every forcing until then */
+    bool log_is_stale;  /* it is being read for a machine that has stopped */
     bool copying;
     uint64_t copy_retry_us; /* no copy before */
     char copy_reason[256];
@@ -48,6 +66,16 @@ struct ahead {
 void ahead_start_machine(struct ahead *ahead, struct durable *durable, const struct durable *base);
 void ahead_follow(struct ahead *ahead);
 void ahead_stop_machine(struct ahead *ahead, const char *reason);
+
+/* For a new machine, and around each of its runs. */
+void ahead_start_recording(struct ahead *ahead, bool is_resumed);
+void ahead_before_run(void *context, struct durable *durable);
+void ahead_after_run(void *context, struct durable *durable);
+
+/* Advances the finality of outcomes, and tells the watcher. */
+void ahead_announce(struct ahead *ahead);
+
+struct state_identity ahead_identity(const struct ahead *ahead);
 
 /* Resumes or copies, unless a state is served. */
 void ahead_find_state(struct ahead *ahead);

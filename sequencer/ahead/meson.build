@@ -1,6 +1,8 @@
 sequencer_ahead_sources = files(
   'ahead.c',
   'optimistic.c',
+  'recording.c',
+  'reports.c',
   'resume.c',
   'start.c',
   'state_saver.c',

@@ -207,6 +207,13 @@ static void forget_upgrade(struct durable *durable, const char *prefix)
     durable_delete(durable, durable_path(upgrade_pages(prefix).text));
 }
 
+static void show_view(struct optimistic *optimistic)
+{
+    take_view(optimistic);
+    if (optimistic->options.on_view != NULL)
+        optimistic->options.on_view(optimistic->options.context);
+}
+
 /* A level is done; with the pre-block's last one, it must be applied. */
 static void end_level(struct optimistic *optimistic)
 {
@@ -218,7 +225,7 @@ static void end_level(struct optimistic *optimistic)
     optimistic->in_level = false;
     if (optimistic_log_done(optimistic).forcings < optimistic_log(optimistic).forcings)
         optimistic->has_news |= moved;
-    if (!optimistic->begun) take_view(optimistic);
+    if (!optimistic->begun) show_view(optimistic);
     if (!optimistic->begun || optimistic->page < preblock->pages_count) return;
     uint64_t index = preblock->header.index;
     /* The copied state may have had all pages of the next ones already, and they are applied with it. */
@@ -226,7 +233,7 @@ static void end_level(struct optimistic *optimistic)
         if (moved) return; /* more than the work of one level */
         if (names_kernel(optimistic, &preblock->upgrade)) {
             optimistic->border = index;
-            take_view(optimistic);
+            show_view(optimistic);
             return;
         }
         snprintf(reason, sizeof reason, "the kernel did not apply pre-block %llu",
@@ -236,7 +243,7 @@ static void end_level(struct optimistic *optimistic)
     }
     if (names_kernel(optimistic, &preblock->upgrade))
         forget_upgrade(pvm_durable(optimistic->pvm), optimistic->options.prefix);
-    take_view(optimistic);
+    show_view(optimistic);
     da_preblock_free(preblock);
     optimistic->count--;
     memmove(optimistic->queue, optimistic->queue + 1,
@@ -244,6 +251,18 @@ static void end_level(struct optimistic *optimistic)
     optimistic->page = 0;
     optimistic->begun = false;
     optimistic->options.on_applied(optimistic->options.context, index);
+}
+
+static enum pvm_result run_kernel(struct optimistic *optimistic)
+{
+    const struct optimistic_options *options = &optimistic->options;
+
+    if (options->before_run != NULL)
+        options->before_run(options->context, pvm_durable(optimistic->pvm));
+    const enum pvm_result result = pvm_step(optimistic->pvm);
+    if (options->after_run != NULL)
+        options->after_run(options->context, pvm_durable(optimistic->pvm));
+    return result;
 }
 
 /* One run of the kernel, or one level begun. */
@@ -263,7 +282,7 @@ static void on_step(evutil_socket_t fd, short what, void *context)
         return;
     }
     if (!optimistic->in_level) begin_level(optimistic);
-    switch (pvm_step(optimistic->pvm)) {
+    switch (run_kernel(optimistic)) {
     case PVM_LEVEL_DONE:
         end_level(optimistic);
         break;

@@ -41,6 +41,11 @@ struct optimistic_options {
 
     /* The kernel did not do with a pre-block what it must; the machine stops. */
     void (*on_failed)(void *context, const char *reason);
+
+    /* Optional. Around each run of the kernel, with its storage; and when the view may be new. */
+    void (*before_run)(void *context, struct durable *durable);
+    void (*after_run)(void *context, struct durable *durable);
+    void (*on_view)(void *context);
     void *context;
 };
 

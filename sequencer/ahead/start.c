@@ -86,7 +86,9 @@ static void on_copied(void *context, struct durable *durable, const char *failur
     end_copy(ahead, "");
     ahead_stop_machine(ahead, ""); /* a saved state that is still catching up */
     ahead_start_machine(ahead, durable, NULL);
+    ahead_start_recording(ahead, false);
     ahead_follow(ahead);
+    ahead_announce(ahead);
     ahead->start.copies++;
     log_info("optimistic: copied the rollup's state in %.1f s; running the kernel from pre-block "
              "%" PRIu64 " on",
@@ -149,7 +151,7 @@ static void begin_copy(struct ahead *ahead)
 
 /* ---- from the disk --------------------------------------------------------------------------- */
 
-static struct state_identity own_identity(const struct ahead *ahead)
+struct state_identity ahead_identity(const struct ahead *ahead)
 {
     const struct config_list *paths = &ahead->options.kernel_state;
     struct state_identity identity = {.network = ahead->options.committee->digest};
@@ -192,6 +194,7 @@ static void on_expected(void *context, struct durable *durable, const char *fail
         resume_end(&start->resume);
         rollup_copy_cancel(start->copy);
         end_copy(ahead, "");
+        ahead_announce(ahead);
     } else {
         ahead_reject_saved(ahead,
                            "the rollup has another kernel, other parameters or other bridge items");
@@ -231,7 +234,7 @@ static void reject_foreign(struct ahead *ahead,
 
 static void begin_resume(struct ahead *ahead, const struct saved_state *saved)
 {
-    const struct state_identity identity = own_identity(ahead);
+    const struct state_identity identity = ahead_identity(ahead);
 
     if (!digest_equal(&saved->identity.network, &identity.network)) {
         reject_foreign(ahead, &saved->identity.network, &identity.network);
@@ -244,6 +247,7 @@ static void begin_resume(struct ahead *ahead, const struct saved_state *saved)
                                                  : "its kernel cannot run");
     } else {
         ahead_start_machine(ahead, durable_snapshot(saved->view), saved->base);
+        ahead_start_recording(ahead, true);
         resume_begin(&ahead->start.resume, ahead->optimistic, ahead->rollup->prefix,
                      clock_now_us());
         set_reason(ahead, "the saved state is catching up with the rollup");
@@ -299,13 +303,19 @@ static bool take_snapshot(void *context, struct saved_state *ret_state)
     const struct ahead *ahead = context;
 
     if (!ahead_serves_state(ahead) || optimistic_is_redoing(ahead->optimistic)) return false;
+    outcomes_flush(ahead->recording.outcomes);
     const struct durable *base = optimistic_base(ahead->optimistic);
     *ret_state = (struct saved_state){
-        .identity = own_identity(ahead),
+        .identity = ahead_identity(ahead),
         .view = durable_snapshot(optimistic_view(ahead->optimistic)),
         .base = base == NULL ? NULL : durable_snapshot(base),
     };
     return true;
+}
+
+static void sync_outcomes(void *context)
+{
+    outcomes_sync(((const struct ahead *)context)->recording.outcomes);
 }
 
 bool ahead_serves_state(const struct ahead *ahead)
@@ -330,6 +340,8 @@ struct ahead *ahead_open(const struct ahead_options *options)
     ahead->options = *options;
     ahead->rollup = options->rollup;
     set_reason(ahead, "the rollup was not reached yet");
+    ahead->recording.outcomes =
+        outcomes_new(options->outcome_directory, options->outcome_bytes_max);
     ahead->engine = engine_new(options->kernel_cache);
     if (options->kernel_is_pinned)
         engine_stop_compiling(ahead->engine);
@@ -347,6 +359,7 @@ struct ahead *ahead_open(const struct ahead_options *options)
         .directory = ahead->options.state_directory,
         .on_loaded = on_loaded,
         .snapshot = take_snapshot,
+        .before_save = sync_outcomes,
         .context = ahead,
     });
     return ahead;
@@ -358,6 +371,8 @@ void ahead_close(struct ahead *ahead)
     rollup_copy_cancel(ahead->start.copy);
     ahead_stop_machine(ahead, "");
     event_free(ahead->start.poll);
+    outcomes_close(ahead->recording.outcomes);
+    pvm_close(ahead->recording.queries);
     engine_close(ahead->engine);
     free(ahead);
 }

@@ -34,6 +34,7 @@ static void *run_job(void *context)
 {
     struct state_saver *saver = context;
 
+    if (saver->loaded) saver->options.before_save(saver->options.context);
     saver->status = saver->loaded
                         ? state_store_save(saver->store, &saver->saved, &saver->next, &saver->error)
                         : state_store_load(saver->store, &saver->next, &saver->error);

@@ -16,6 +16,7 @@ struct state_saver_options {
     void (*on_loaded)(void *context); /* once, also when there was nothing to load */
     /* Asked every second, and at the close, for snapshots to save. False: there are none. */
     bool (*snapshot)(void *context, struct saved_state *ret_state);
+    void (*before_save)(void *context); /* on the thread */
     void *context;
 };
 

@@ -11,18 +11,11 @@
 #include "common/service/service.h"
 #include "common/tezos/tezos.h"
 #include "rollup-kernel/host/host.h"
+#include "sequencer/api/internal.h"
 #include "sequencer/api/json_rpc.h"
 
 /* {"data": hex} of the largest transaction, with some air. */
 #define BODY_BYTES_MAX (2u * TRANSACTION_BYTES_MAX + 4096u)
-
-struct http_api {
-    struct sequencer *sequencer;
-    struct http_server *server;
-    struct json_rpc *rpc;
-    struct access_guard *guard;
-    bool legacy_replies;
-};
 
 /* ---- transactions ---------------------------------------------------------------------------- */
 
@@ -93,15 +86,6 @@ static void post_broadcast(void *context, struct http_request *request)
 static void post_operations(void *context, struct http_request *request)
 {
     submit(context, request, on_operation);
-}
-
-static void post_transaction(void *context, struct http_request *request)
-{
-    struct http_api *api = context;
-    struct submission submission;
-
-    if (submission_of_post(&submission, request))
-        sequencer_submit(api->sequencer, request->body.data, request->body.len, &submission);
 }
 
 static void post_rpc(void *context, struct http_request *request)
@@ -229,87 +213,6 @@ static void get_block(void *context, struct http_request *request)
 static void get_authorities(void *context, struct http_request *request)
 {
     read_rollup(context, request, "/authorities", on_authorities);
-}
-
-/* ---- the state ahead of L1 ------------------------------------------------------------------- */
-
-/* The view and the path asked for; false with the reply made. The root is "/". */
-static bool need_view(const struct durable **ret_view,
-                      struct bytes *ret_path,
-                      struct http_api *api,
-                      struct http_request *request)
-{
-    const char *path = http_query(request, "path");
-    const char *reason;
-
-    if (path == NULL) {
-        http_fail(request, 400, "bad_request", "path: required, as in ?path=/a/b");
-        return false;
-    }
-    *ret_path = durable_path(path);
-    if (strcmp(path, "/") == 0) {
-        ret_path->len = 0;
-    } else if (durable_check_path(*ret_path) != 0) {
-        http_fail(request, 400, "bad_path", "not a path of durable storage");
-        return false;
-    }
-    *ret_view = sequencer_view(api->sequencer, &reason);
-    if (*ret_view != NULL) return true;
-    http_fail(request, 503, "no_state", "%s", reason);
-    return false;
-}
-
-static void get_value(void *context, struct http_request *request)
-{
-    const struct durable *view;
-    struct bytes path, value;
-
-    if (!need_view(&view, &path, context, request)) return;
-    if (path.len == 0 || !durable_value(&value, view, path)) {
-        http_fail(request, 404, "not_found", "there is no value at this path");
-        return;
-    }
-    char *hex = malloc(2 * value.len + 1);
-    CHECK(hex != NULL);
-    hex_encode(hex, value.data, value.len);
-    http_reply_value(request, hex);
-    free(hex);
-}
-
-static void on_final(void *request, const json_t *json, const char *failure)
-{
-    size_t len;
-    uint8_t *data = value_bytes(&len, request, json, failure, "value");
-
-    if (data != NULL) http_reply_value(request, json_string_value(json));
-    free(data);
-}
-
-/* As L1 has it for good: nothing can be forced in before that. */
-static void get_final(void *context, struct http_request *request)
-{
-    struct http_api *api = context;
-    const char *path = http_query(request, "path");
-
-    if (path == NULL || durable_check_path(durable_path(path)) != 0)
-        http_fail(request, 400, "bad_path",
-                  "path: expected one of durable storage, as in ?path=/a/b");
-    else
-        rollup_get_value_for_guest(sequencer_rollup(api->sequencer), on_final, request, "finalized",
-                                   path);
-}
-
-static void get_subkeys(void *context, struct http_request *request)
-{
-    const struct durable *view;
-    struct bytes path, name;
-
-    if (!need_view(&view, &path, context, request)) return;
-    json_t *names = json_array();
-    for (size_t i = 0; durable_nth_key(&name, view, path, i); i++)
-        json_array_append_new(names,
-                              json_stringn(name.len == 0 ? "" : (const char *)name.data, name.len));
-    http_reply_json(request, 200, names);
 }
 
 /* ---- health and figures ---------------------------------------------------------------------- */
@@ -486,6 +389,32 @@ static json_t *ways_json(const struct sequencer_way *ways)
     return all;
 }
 
+static void write_outcomes(FILE *stream,
+                           const struct http_api *api,
+                           const struct sequencer_status *status)
+{
+    const struct outcomes_view view = ahead_outcomes(api->ahead);
+    const struct metric figures[] = {
+        {"outcomes_stored", "gauge", (double)view.header->rows, "Outcomes in the store."},
+        {"outcome_bytes", "gauge", (double)view.header->bytes, "Their size, with the index."},
+        {"outcomes_complete_from", "gauge", (double)view.header->complete_from,
+         "First pre-block from which no outcome is missing; 0: the kernel reports none."},
+        {"outcomes_changed_total", "counter", (double)view.changed,
+         "Optimistic outcomes that forced bridge items changed."},
+        {"outcome_streams", "gauge", outcome_streams_count(api->streams),
+         "Open streams of outcomes."},
+        {"waiting_requests", "gauge", waiters_count(api->waiters),
+         "Requests that wait for an outcome or a pre-block."},
+    };
+
+    metrics_write(stream, "dsn_sequencer_", figures, sizeof figures / sizeof figures[0]);
+    metrics_head(stream, "dsn_sequencer_admission_checks_total", "counter",
+                 "Submissions by the result of the admission check.");
+    for (enum check_result result = 0; result < CHECK_RESULTS; result++)
+        fprintf(stream, "dsn_sequencer_admission_checks_total{result=\"%s\"} %" PRIu64 "\n",
+                check_result_name(result), status->checks[result]);
+}
+
 static void get_metrics(void *context, struct http_request *request)
 {
     struct http_api *api = context;
@@ -506,6 +435,7 @@ static void get_metrics(void *context, struct http_request *request)
         fprintf(stream, "dsn_sequencer_waits_for{what=\"%s\"} %d\n",
                 sequencer_wait_name((enum sequencer_wait)i), status.posting.waits_for == i);
     write_ways(stream, status.posting.ways);
+    write_outcomes(stream, api, &status);
     metrics_write_process(stream, NULL);
     CHECK(fclose(stream) == 0);
     http_reply(request, 200, METRICS_TYPE, text);
@@ -544,19 +474,32 @@ static void get_status(void *context, struct http_request *request)
 static const struct http_route routes[] = {
     {"POST", "/broadcast", post_broadcast, BODY_BYTES_MAX},
     {"POST", "/operations", post_operations, BODY_BYTES_MAX},
-    {"POST", "/v1/transactions", post_transaction, TRANSACTION_BYTES_MAX},
+    {"POST", "/v1/transactions", api_post_transaction, TRANSACTION_BYTES_MAX},
+    {"POST", "/v1/dry-run", api_post_dry_run, TRANSACTION_BYTES_MAX},
+    {"GET", "/v1/rollup", api_get_rollup, 0},
+    {"GET", "/v1/outcomes", api_get_outcomes, 0},
+    {"GET", "/v1/outcomes/*", api_get_outcome, 0},
+    {"GET", "/v1/state", api_get_state, 0},
     {"POST", "/", post_rpc, BODY_BYTES_MAX},
     {"GET", "/head", get_head, 0},
     {"GET", "/blocks/*", get_block, 0},
     {"GET", "/authorities/*", get_authorities, 0},
-    {"GET", "/state/value", get_value, 0},
-    {"GET", "/state/final", get_final, 0},
-    {"GET", "/state/subkeys", get_subkeys, 0},
+    {"GET", "/state/value", api_get_optimistic, 0},
+    {"GET", "/state/final", api_get_final, 0},
+    {"GET", "/state/subkeys", api_get_optimistic, 0},
     {"GET", "/status", get_status, 0},
     {"GET", "/healthz", service_healthz, 0},
     {"GET", "/readyz", get_readyz, 0},
     {"GET", "/metrics", get_metrics, 0},
 };
+
+static void on_progress(void *context)
+{
+    struct http_api *api = context;
+
+    waiters_wake(api->waiters);
+    outcome_streams_wake(api->streams);
+}
 
 enum status http_api_open(struct http_api **ret_api,
                           struct event_base *base,
@@ -591,6 +534,10 @@ enum status http_api_open(struct http_api **ret_api,
         return status;
     }
     api->rpc = json_rpc_open(base, sequencer);
+    api->ahead = sequencer_ahead(sequencer);
+    api->waiters = waiters_new(base, api);
+    api->streams = outcome_streams_new(base, api->ahead);
+    ahead_watch(api->ahead, on_progress, api);
     *ret_api = api;
     return OK;
 }
@@ -598,6 +545,9 @@ enum status http_api_open(struct http_api **ret_api,
 void http_api_close(struct http_api *api)
 {
     if (api == NULL) return;
+    ahead_watch(api->ahead, NULL, NULL);
+    waiters_close(api->waiters);
+    outcome_streams_close(api->streams);
     http_server_close(api->server);
     json_rpc_close(api->rpc);
     free(api);

@@ -220,6 +220,15 @@ void rollup_get_value_for_guest(struct rollup_client *client,
     call_get(call, NODE);
 }
 
+void rollup_get_finalized_for_guest(struct rollup_client *client, rollup_done *done, void *context)
+{
+    struct call *call = call_new(client, done, context);
+
+    (void)snprintf(call->path, sizeof call->path, "/global/block/finalized/hash");
+    call->is_guest = true;
+    call_get(call, NODE);
+}
+
 void rollup_get_subkeys(struct rollup_client *client,
                         rollup_done *done,
                         void *context,

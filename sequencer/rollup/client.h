@@ -68,6 +68,9 @@ void rollup_get_value_for_guest(struct rollup_client *client,
                                 const char *block,
                                 const char *path);
 
+/* The hash of the finalized block, likewise. */
+void rollup_get_finalized_for_guest(struct rollup_client *client, rollup_done *done, void *context);
+
 /* The indexes that slots are published on from now on; then their contents, whole slots of `each` bytes one after the
  * other, which take the indexes in ascending order. */
 void rollup_set_slots(struct rollup_client *client,

@@ -103,7 +103,8 @@ static bool is_list(const struct rollup_copy *copy, const char *path)
         if (strcmp(path, lists[i]) == 0) return true;
     }
     return is_child_of(path, "/pages/") ||
-           (copy->options.kernel_state->count == 0 && is_child_of(path, "/state/app/"));
+           (copy->options.kernel_state->count == 0 &&
+            (is_child_of(path, "/state/app/") || is_child_of(path, "/state/spent/")));
 }
 
 static bool has_value(const struct rollup_copy *copy, const char *path)

@@ -18,3 +18,15 @@ kernel_table = custom_target('kernel_table.wasm',
 test('sequencer_saved_state', find_program('saved_state.py'),
   args: ['--build', meson.project_build_root(), '--slow', sequencer_slow],
   depends: [dsn_sequencer, dsn_rollup, dsn_node, dsn_tool, cluster_submit, kernel_table], suite: 'cluster', timeout: 600)
+
+kernel_outcomes = custom_target('kernel_outcomes.wasm',
+  output: 'kernel_outcomes.wasm',
+  build_by_default: true,
+  depends: libsodium_source,
+  depend_files: [kernel_sources, kernel_headers, common_format_sources, kernel_wallets_files,
+    files('../../examples/payments/application.c')],
+  env: {'APPLICATION': meson.project_source_root() / 'examples/payments/application.c'},
+  command: [build_kernel, '@OUTPUT@', libsodium_directory])
+test('sequencer_outcomes', find_program('outcomes.py'),
+  args: ['--build', meson.project_build_root(), '--slow', sequencer_slow],
+  depends: [dsn_sequencer, dsn_rollup, dsn_node, dsn_tool, kernel_outcomes], suite: 'cluster', timeout: 600)

@@ -31,6 +31,7 @@ unit_tests = {
   'observer/archive': [['archive'], [observer_archive_dep, verify_world_dep], 30],
   'sequencer': [['sequencer_status'], sequencer_dep, 30],
   'sequencer/feeder': [['feeder'], sequencer_dep, 30],
+  'sequencer/outcomes': [['outcome_json'], sequencer_dep, 120],
   'sequencer/rollup': [['rollup_copy'], [sequencer_dep, kernel_rig_dep], 120],
   'sequencer/plan': [['da_batch', 'da_poster', 'dal_poster', 'dal_slot', 'slots'],
     [poster_world_dep, kernel_rig_dep, rollup_node_dep], 120],
@@ -60,6 +61,11 @@ foreach name : ['optimistic', 'state_store']
     args: name == 'state_store' ? files('../golden/state_store_v1.records') : [],
     suite: 'unit', timeout: 120)
 endforeach
+
+test('outcome_history',
+  executable('test_outcome_history', 'sequencer/outcomes/test_outcome_history.c',
+    include_directories: root, dependencies: [sequencer_dep, cmocka]),
+  args: files('../golden/outcome_store_v1.records'), suite: 'unit', timeout: 120)
 
 foreach name : ['catalog', 'fetch']
   test(name,

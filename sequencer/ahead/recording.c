@@ -1,0 +1,130 @@
+/* Moves the outcomes of each run into the history, and answers queries. docs/operating/sequencer-outcomes.md. */
+#include "common/clock.h"
+#include "sequencer/ahead/internal.h"
+
+static uint64_t read_number(const struct durable *durable, const char *path)
+{
+    return durable_number(durable, durable_path(path));
+}
+
+/* Kernels that link libdsn_kernel.a have other paths, and report nothing. */
+static bool may_ask(const struct ahead *ahead)
+{
+    return ahead->options.kernel_state.count == 0;
+}
+
+static void start_history(struct ahead *ahead)
+{
+    const struct state_identity identity = ahead_identity(ahead);
+    const struct durable *view = optimistic_view(ahead->optimistic);
+    struct ahead_recording *recording = &ahead->recording;
+    struct outcomes_start start = {.index = read_number(view, "/index"),
+                                   .is_resumed = recording->is_resumed};
+
+    /* A copy can be in the middle of the next pre-block. */
+    if (!start.is_resumed && read_number(view, "/accepted") > start.index) start.index++;
+    crypto_hash_one(&start.identity, &identity, sizeof identity);
+    outcomes_start(recording->outcomes, &start);
+    recording->is_started = true;
+}
+
+static bool run_query(struct ahead *ahead, enum outcome_mode mode, struct bytes transaction)
+{
+    const struct report_query query = {mode, clock_wall_ms(), transaction};
+
+    return reports_query(&ahead->recording.report, ahead->recording.queries,
+                         optimistic_view(ahead->optimistic), &query);
+}
+
+void ahead_start_recording(struct ahead *ahead, bool is_resumed)
+{
+    struct ahead_recording *recording = &ahead->recording;
+    struct pvm_options machine = {.slow_vm_fallback = true};
+
+    memcpy(machine.address, ahead->rollup->address, sizeof machine.address);
+    pvm_close(recording->queries);
+    recording->queries = pvm_new(&machine, ahead->engine, durable_new());
+    recording->is_resumed = is_resumed;
+    recording->is_started = false;
+    /* An idle machine may not run for a long time, so a query finds out what the kernel reports. */
+    recording->is_reported = may_ask(ahead) && run_query(ahead, OUTCOME_MODE_ADMIT, text_view(""));
+    if (!recording->is_reported) return;
+    recording->features = recording->report.features;
+    start_history(ahead);
+}
+
+void ahead_before_run(void *context, struct durable *durable)
+{
+    struct ahead *ahead = context;
+
+    ahead->recording.is_asked = may_ask(ahead) && reports_ask(durable);
+    ahead->recording.index_before = read_number(durable, "/index");
+}
+
+static void add_outcome(void *outcomes, const struct outcome *outcome, bool is_forced)
+{
+    outcomes_add(outcomes, outcome, is_forced);
+}
+
+void ahead_after_run(void *context, struct durable *durable)
+{
+    struct ahead *ahead = context;
+    struct ahead_recording *recording = &ahead->recording;
+
+    if (!recording->is_asked) return;
+    recording->is_reported = reports_features(&recording->features, durable);
+    if (!recording->is_reported) {
+        (void)reports_drain(durable, NULL, NULL);
+        return;
+    }
+    if (!recording->is_started) start_history(ahead); /* after an upgrade */
+    outcomes_begin_run(recording->outcomes, read_number(durable, "/forced"),
+                       recording->index_before);
+    const uint32_t malformed = reports_drain(durable, add_outcome, recording->outcomes);
+    outcomes_end_run(recording->outcomes, read_number(durable, "/index"));
+    if (log_changed(&recording->malformed_logged, malformed > 0) && malformed > 0)
+        log_error("outcomes: the kernel's records do not decode as version %u, and are dropped",
+                  OUTCOME_VERSION);
+}
+
+bool ahead_has_applied(const struct ahead *ahead, uint64_t index)
+{
+    return ahead_serves_state(ahead) && optimistic_index(ahead->optimistic) >= index &&
+           !optimistic_is_redoing(ahead->optimistic);
+}
+
+void ahead_announce(struct ahead *ahead)
+{
+    if (ahead_has_applied(ahead, 0))
+        outcomes_settle(ahead->recording.outcomes, optimistic_index(ahead->optimistic),
+                        ahead->finalized);
+    if (ahead->on_progress != NULL) ahead->on_progress(ahead->progress_context);
+}
+
+void ahead_watch(struct ahead *ahead, void (*on_progress)(void *context), void *context)
+{
+    ahead->on_progress = on_progress;
+    ahead->progress_context = context;
+}
+
+const struct outcome_features *ahead_features(const struct ahead *ahead)
+{
+    return ahead_serves_state(ahead) && ahead->recording.is_reported ? &ahead->recording.features
+                                                                     : NULL;
+}
+
+struct outcomes_view ahead_outcomes(const struct ahead *ahead)
+{
+    struct outcomes_view view = outcomes_view(ahead->recording.outcomes);
+
+    view.is_settled &= ahead_serves_state(ahead);
+    return view;
+}
+
+const struct outcome *ahead_query(struct ahead *ahead,
+                                  enum outcome_mode mode,
+                                  struct bytes transaction)
+{
+    if (ahead_features(ahead) == NULL || !run_query(ahead, mode, transaction)) return NULL;
+    return &ahead->recording.report.outcome;
+}

@@ -1,0 +1,111 @@
+#include "sequencer/ahead/reports.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+
+/* The kernel's copies of /state, which a run that traps leaves behind. */
+static const char *const copies[] = {"/stage/outcomes", "/undo/outcomes"};
+
+static bool write_request(struct durable *durable, struct bytes request)
+{
+    if (durable_has(durable, durable_path(OUTCOME_REQUEST_PATH)) != 0) return false;
+    durable_set(durable, durable_path(OUTCOME_REQUEST_PATH), request);
+    return true;
+}
+
+bool reports_ask(struct durable *durable)
+{
+    return write_request(durable, (struct bytes){&(uint8_t){OUTCOME_MODE_RECORD}, 1});
+}
+
+bool reports_features(struct outcome_features *ret_features, const struct durable *durable)
+{
+    struct bytes value;
+
+    return durable_value(&value, durable, durable_path(OUTCOME_FEATURES_PATH)) &&
+           outcome_decode_features(ret_features, value);
+}
+
+static bool read_numbered(struct bytes *ret_value,
+                          const struct durable *durable,
+                          const char *list,
+                          uint64_t number)
+{
+    char path[64];
+
+    (void)snprintf(path, sizeof path, "%s/%" PRIu64, list, number);
+    return durable_value(ret_value, durable, durable_path(path));
+}
+
+/* Each entry of /forced ends with the items that were done before it, and its last item. */
+static bool is_forced(const struct durable *durable, uint64_t item)
+{
+    struct bytes forcing;
+
+    for (uint64_t number = durable_number(durable, durable_path("/forced"));
+         number > 0 && read_numbered(&forcing, durable, "/forced", number); number--) {
+        struct reader reader = reader_make(forcing.data, forcing.len);
+
+        (void)reader_view(&reader, u64_minus(forcing.len, 2 * sizeof item));
+        if (item > reader_u64(&reader)) return item <= reader_u64(&reader);
+    }
+    return false;
+}
+
+uint32_t reports_drain(struct durable *durable, reports_take *take, void *context)
+{
+    struct outcome outcome;
+    struct bytes record;
+    uint32_t malformed = 0;
+
+    for (uint64_t i = 0; take != NULL && read_numbered(&record, durable, OUTCOME_RECORDS_PATH, i);
+         i++) {
+        if (outcome_decode(&outcome, record))
+            take(context, &outcome, outcome.item > 0 && is_forced(durable, outcome.item));
+        else
+            malformed++;
+    }
+    durable_delete(durable, durable_path(OUTCOME_REQUEST_PATH));
+    durable_delete(durable, durable_path(OUTCOME_RECORDS_PATH));
+    for (size_t i = 0; i < sizeof copies / sizeof copies[0]; i++)
+        durable_delete(durable, durable_path(copies[i]));
+    return malformed;
+}
+
+static void read_answer(struct report *report,
+                        const struct durable *durable,
+                        struct bytes transaction)
+{
+    struct bytes record;
+
+    if (read_numbered(&record, durable, OUTCOME_RECORDS_PATH, 0) &&
+        record.len <= sizeof report->record) {
+        memcpy(report->record, record.data, record.len);
+        if (outcome_decode(&report->outcome, (struct bytes){report->record, record.len})) return;
+    }
+    /* The engine stopped the run. */
+    report->outcome = (struct outcome){
+        .status = OUTCOME_FAILED, .cause = OUTCOME_CAUSE_TRAP, .entries = {report->record, 0}};
+    crypto_hash(&report->outcome.hash, &transaction, 1);
+}
+
+bool reports_query(struct report *ret_report,
+                   struct pvm *pvm,
+                   const struct durable *state,
+                   const struct report_query *query)
+{
+    struct durable *copy = durable_snapshot(state);
+    uint8_t head[1 + sizeof query->timestamp_ms];
+    struct writer writer = writer_make(head, sizeof head);
+
+    writer_u8(&writer, (uint8_t)query->mode);
+    writer_u64(&writer, query->timestamp_ms);
+    const bool is_reported = write_request(copy, writer_view(&writer)) &&
+                             durable_write(copy, durable_path(OUTCOME_REQUEST_PATH), sizeof head,
+                                           query->transaction) == 0 &&
+                             pvm_run_alone(pvm, copy) &&
+                             reports_features(&ret_report->features, copy);
+    if (is_reported) read_answer(ret_report, copy, query->transaction);
+    durable_close(copy);
+    return is_reported;
+}

@@ -1,0 +1,66 @@
+/* Shared by the files that answer requests. http_api.c has the table of routes. */
+#ifndef SEQUENCER_API_INTERNAL_H
+#define SEQUENCER_API_INTERNAL_H
+
+#include "common/http/http.h"
+#include "sequencer/api/http_api.h"
+#include "sequencer/api/outcome_streams.h"
+#include "sequencer/api/waiters.h"
+
+struct http_api {
+    struct sequencer *sequencer;
+    struct ahead *ahead; /* the sequencer's */
+    struct http_server *server;
+    struct json_rpc *rpc;
+    struct access_guard *guard;
+    struct waiters *waiters;
+    struct outcome_streams *streams;
+    bool legacy_replies;
+};
+
+/* ---- requests.c: each of these that fails has replied ---------------------------------------- */
+
+/* Leaves `*number` as it is if the query has no such name. */
+bool request_number(uint64_t *number,
+                    struct http_request *request,
+                    const char *name,
+                    uint64_t min,
+                    uint64_t max);
+
+/* The same for one of two words, as 0 or 1. */
+bool request_choice(int *choice,
+                    struct http_request *request,
+                    const char *name,
+                    const char *first,
+                    const char *second);
+
+const struct durable *request_state(const struct http_api *api, struct http_request *request);
+bool request_outcomes(const struct http_api *api, struct http_request *request);
+
+/* Calls `answer` with the request until it has replied, or until the query's `timeout_ms`. */
+void request_wait(struct http_api *api, struct http_request *request, waiter_answer *answer);
+
+/* For an `answer` that needs the optimistic or the final state to have the query's `after`. */
+enum request_progress { REQUEST_READY, REQUEST_WAITS, REQUEST_FAILED };
+enum request_progress request_after(const struct http_api *api,
+                                    struct http_request *request,
+                                    bool is_final,
+                                    bool is_last);
+
+/* ---- handlers; the context is the API -------------------------------------------------------- */
+
+/* state_routes.c */
+void api_get_state(void *context, struct http_request *request);
+void api_get_optimistic(void *context, struct http_request *request);
+void api_get_final(void *context, struct http_request *request);
+void api_get_rollup(void *context, struct http_request *request);
+
+/* transaction_routes.c */
+void api_post_transaction(void *context, struct http_request *request);
+void api_post_dry_run(void *context, struct http_request *request);
+
+/* outcome_routes.c */
+void api_get_outcome(void *context, struct http_request *request);
+void api_get_outcomes(void *context, struct http_request *request);
+
+#endif

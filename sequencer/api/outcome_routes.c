@@ -1,0 +1,157 @@
+/* One outcome by its id, lists of outcomes, and the start of a stream. */
+#include "sequencer/api/internal.h"
+
+#define LIST_DEFAULT 100u
+#define LIST_MAX     1000u
+
+static bool answer_outcome(struct http_api *api, void *context, bool is_last)
+{
+    struct http_request *request = context;
+    const struct outcomes_view view = ahead_outcomes(api->ahead);
+    const char *reason;
+    struct outcome_row row;
+    struct outcome_id id;
+    int wants_final = -1;
+
+    if (!outcome_id_parse(&id, strrchr(request->path, '/') + 1)) {
+        http_fail(request, 400, "bad_request",
+                  "id: expected a hash of 64 hex digits, item-N, withdrawal-N or end-N");
+        return true;
+    }
+    if (!request_choice(&wants_final, request, "wait", "optimistic", "final")) return true;
+    const bool may_wait = wants_final >= 0 && !is_last;
+    if (may_wait && ahead_state(api->ahead, &reason) == NULL) return false;
+    if (!request_outcomes(api, request)) return true;
+    const bool is_found = outcomes_find(&row, &view, &id, (struct place){0});
+    if (may_wait && (!is_found || (wants_final && row.place.preblock > view.header->finalized)))
+        return false;
+    if (is_found)
+        http_reply_json(request, 200, outcome_json(&row, view.header->finalized));
+    else
+        http_fail(request, 404, "not_found", "this sequencer has no such outcome");
+    return true;
+}
+
+void api_get_outcome(void *context, struct http_request *request)
+{
+    request_wait(context, request, answer_outcome);
+}
+
+/* ---- lists and streams ----------------------------------------------------------------------- */
+
+/* False with the reply made, here and below. */
+static bool read_filter(struct outcome_filter *filter, struct http_request *request)
+{
+    const char *account = http_query(request, "account");
+    const char *event = http_query(request, "event");
+    const char *kind = http_query(request, "kind");
+    const char *problem = NULL;
+    struct dsn_address address;
+
+    if (account != NULL && wallet_address_parse(&address, text_view(account)))
+        filter->tags[filter->count++] =
+            tag_make(TAG_ACCOUNT, (struct bytes){address.bytes, sizeof address.bytes});
+    else if (account != NULL)
+        problem = "account: expected an address such as tz1..., KT1... or 0x...";
+    if (event != NULL) filter->tags[filter->count++] = tag_make(TAG_EVENT, text_view(event));
+    if (event != NULL && event[0] == '\0') problem = "event: expected the name of an event";
+    filter->has_kind = kind != NULL;
+    while (kind != NULL && filter->kind < OUTCOME_KINDS &&
+           strcmp(kind, outcome_kind_name(filter->kind)) != 0)
+        filter->kind++;
+    if (filter->kind == OUTCOME_KINDS)
+        problem = "kind: expected transaction, forced, deposit or end_block";
+    if (problem != NULL) http_fail(request, 400, "bad_request", "%s", problem);
+    return problem == NULL;
+}
+
+/* Leaves the cursor as it is if `text` is NULL. */
+static bool read_cursor(struct outcome_cursor *cursor,
+                        struct http_request *request,
+                        const struct outcomes_view *view,
+                        const char *text,
+                        bool is_descending)
+{
+    uint64_t index;
+
+    if (text == NULL || outcome_cursor_parse(cursor, text)) return true;
+    if (!text_read_decimal(&index, text_view(text), 0)) {
+        http_fail(request, 400, "bad_request", "after: expected a cursor or a pre-block's index");
+        return false;
+    }
+    *cursor = outcomes_cursor_after(view, index);
+    if (is_descending) cursor->final = cursor->seen = (struct place){.preblock = index};
+    return true;
+}
+
+struct page {
+    json_t *outcomes;
+    uint64_t limit;
+    uint64_t finalized;
+};
+
+static bool add_to_page(void *context, const struct outcome_row *row, enum outcome_news news)
+{
+    struct page *page = context;
+
+    (void)news;
+    json_array_append_new(page->outcomes, outcome_json(row, page->finalized));
+    return json_array_size(page->outcomes) < page->limit;
+}
+
+static void reply_list(const struct http_api *api,
+                       struct http_request *request,
+                       struct outcome_reader *reader)
+{
+    const struct outcomes_view view = ahead_outcomes(api->ahead);
+    struct page page = {.limit = LIST_DEFAULT, .finalized = view.header->finalized};
+    struct outcome_cursor *cursor = &reader->cursor;
+    struct place after = {0}, until = place_last(UINT64_MAX);
+    char text[OUTCOME_CURSOR_TEXT_MAX];
+    uint64_t preblock = UINT64_MAX;
+    int is_descending = 0;
+
+    if (!request_number(&page.limit, request, "limit", 1, LIST_MAX) ||
+        !request_number(&preblock, request, "preblock", 0, INT64_MAX) ||
+        !request_choice(&is_descending, request, "order", "asc", "desc"))
+        return;
+    *cursor = outcomes_cursor_after(&view, is_descending ? UINT64_MAX : 0);
+    if (!read_cursor(cursor, request, &view, http_query(request, "after"), is_descending)) return;
+    if (preblock != UINT64_MAX) {
+        after = (struct place){.preblock = preblock};
+        until = place_last(preblock);
+        cursor->seen =
+            is_descending ? place_min(cursor->seen, until) : place_max(cursor->seen, after);
+        cursor->final = cursor->seen;
+    }
+    page.outcomes = json_array();
+    reader->take = add_to_page;
+    reader->context = &page;
+    const bool has_more = is_descending ? outcomes_list_back(reader, &view, after)
+                                        : outcomes_list(reader, &view, until);
+    outcome_cursor_text(text, cursor);
+    json_t *answer = outcome_head_json(api->ahead);
+    json_object_set_new(answer, "outcomes", page.outcomes);
+    json_object_set_new(answer, "cursor", json_string(text));
+    json_object_set_new(answer, "more", json_boolean(has_more));
+    http_reply_json(request, 200, answer);
+}
+
+void api_get_outcomes(void *context, struct http_request *request)
+{
+    const struct http_api *api = context;
+    const struct outcomes_view view = ahead_outcomes(api->ahead);
+    const char *accept = http_header(request, "Accept");
+    const char *after = http_header(request, "Last-Event-ID");
+    struct outcome_reader reader = {0};
+
+    if (!read_filter(&reader.filter, request) || !request_outcomes(api, request)) return;
+    if (accept == NULL || strstr(accept, "text/event-stream") == NULL) {
+        reply_list(api, request, &reader);
+        return;
+    }
+    reader.cursor = outcomes_cursor_now(&view);
+    if (after == NULL || after[0] == '\0') after = http_query(request, "after");
+    if (read_cursor(&reader.cursor, request, &view, after, false))
+        outcome_streams_add(api->streams, request, &reader);
+}

@@ -1,0 +1,25 @@
+/* Outcomes as server-sent events. Each stream reads the store at its own speed, so a slow client takes no memory. */
+#ifndef SEQUENCER_API_OUTCOME_STREAMS_H
+#define SEQUENCER_API_OUTCOME_STREAMS_H
+
+#include "common/http/http.h"
+#include "sequencer/ahead/ahead.h"
+
+struct outcome_streams;
+
+struct outcome_streams *outcome_streams_new(struct event_base *base, const struct ahead *ahead);
+void outcome_streams_close(struct outcome_streams *streams);
+
+/* Replies to the request. Copies the reader's filter and cursor. */
+void outcome_streams_add(struct outcome_streams *streams,
+                         struct http_request *request,
+                         const struct outcome_reader *reader);
+uint32_t outcome_streams_count(const struct outcome_streams *streams);
+
+/* There may be new outcomes. The streams are served from the loop. */
+void outcome_streams_wake(struct outcome_streams *streams);
+
+/* The data of the event `head`. */
+json_t *outcome_head_json(const struct ahead *ahead);
+
+#endif

@@ -1,0 +1,258 @@
+/* Reads of the optimistic and the final state. Each answer names its pre-block. */
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "common/clock.h"
+#include "common/json_hex.h"
+#include "sequencer/api/internal.h"
+
+static void name_preblock(struct http_request *request, uint64_t index)
+{
+    char text[24];
+
+    (void)snprintf(text, sizeof text, "%" PRIu64, index);
+    http_set_header(request, "DSN-Preblock", text);
+}
+
+/* `hex` is a string or null, and is taken over. */
+static void reply_value(struct http_request *request, json_t *hex, uint64_t index, bool is_final)
+{
+    name_preblock(request, index);
+    if (strcmp(request->path, "/v1/state") == 0) {
+        http_reply_json(request, 200,
+                        json_pack("{s:I, s:s, s:O}", "preblock", (json_int_t)index, "finality",
+                                  is_final ? "final" : "optimistic", "value", hex));
+    } else if (json_is_null(hex)) {
+        http_fail(request, 404, "not_found",
+                  is_final ? "the rollup has no such value" : "there is no value at this path");
+    } else {
+        http_reply_value(request, json_string_value(hex));
+    }
+    json_decref(hex);
+}
+
+/* ---- the optimistic state -------------------------------------------------------------------- */
+
+/* False with the reply made. The root is "/". */
+static bool read_path(struct bytes *ret_path, struct http_request *request)
+{
+    const char *path = http_query(request, "path");
+
+    if (path == NULL) {
+        http_fail(request, 400, "bad_request", "path: required, as in ?path=/a/b");
+        return false;
+    }
+    *ret_path = durable_path(path);
+    if (strcmp(path, "/") == 0) {
+        ret_path->len = 0;
+    } else if (durable_check_path(*ret_path) != 0) {
+        http_fail(request, 400, "bad_path", "not a path of durable storage");
+        return false;
+    }
+    return true;
+}
+
+static json_t *subkeys_json(const struct durable *view, struct bytes path)
+{
+    json_t *names = json_array();
+    struct bytes name;
+
+    for (size_t i = 0; durable_nth_key(&name, view, path, i); i++)
+        json_array_append_new(names,
+                              json_stringn(name.len == 0 ? "" : (const char *)name.data, name.len));
+    return names;
+}
+
+static bool answer_optimistic(struct http_api *api, void *context, bool is_last)
+{
+    struct http_request *request = context;
+    struct bytes path, value;
+
+    if (!read_path(&path, request)) return true;
+    const enum request_progress progress = request_after(api, request, false, is_last);
+    if (progress != REQUEST_READY) return progress == REQUEST_FAILED;
+    const struct durable *view = request_state(api, request);
+    if (view == NULL) return true;
+    const uint64_t index = ahead_figures(api->ahead).optimistic;
+    if (strcmp(request->path, "/state/subkeys") == 0) {
+        name_preblock(request, index);
+        http_reply_json(request, 200, subkeys_json(view, path));
+    } else {
+        const bool has_value = path.len > 0 && durable_value(&value, view, path);
+        reply_value(request, has_value ? json_hex(value.data, value.len) : json_null(), index,
+                    false);
+    }
+    return true;
+}
+
+void api_get_optimistic(void *context, struct http_request *request)
+{
+    request_wait(context, request, answer_optimistic);
+}
+
+/* ---- the final state ------------------------------------------------------------------------- */
+
+/* Three requests to the rollup node: the finalized block's hash, its index, and the value. */
+struct final_read {
+    struct rollup_client *client;
+    struct http_request *request;
+    uint64_t after;
+    uint64_t index;
+    char block[ROLLUP_HASH_BYTES];
+    char index_path[ROLLUP_PATH_BYTES];
+    char path[ROLLUP_PATH_BYTES];
+};
+
+static void fail_final(struct final_read *read, const char *failure, const char *otherwise)
+{
+    http_fail(read->request, 502, "rollup_failed", "%s", failure != NULL ? failure : otherwise);
+    free(read);
+}
+
+static bool is_hex(const json_t *json)
+{
+    const size_t len = json_string_length(json);
+
+    return json_is_string(json) && len % 2 == 0 && len / 2 <= ROLLUP_BLOCK_BYTES_MAX &&
+           strspn(json_string_value(json), "0123456789abcdefABCDEF") == len;
+}
+
+static void on_final_value(void *context, const json_t *json, const char *failure)
+{
+    struct final_read *read = context;
+
+    if (failure != NULL || (!json_is_null(json) && !is_hex(json))) {
+        fail_final(read, failure, "the rollup's value is not bytes in hex");
+        return;
+    }
+    reply_value(read->request, json_deep_copy(json), read->index, true);
+    free(read);
+}
+
+static void on_final_index(void *context, const json_t *json, const char *failure)
+{
+    struct final_read *read = context;
+    uint8_t bytes[sizeof read->index] = {0};
+    struct reader reader = reader_make(bytes, sizeof bytes);
+    size_t len;
+
+    if (failure != NULL ||
+        (!json_is_null(json) && !rollup_read_hex(bytes, &len, sizeof bytes, json))) {
+        fail_final(read, failure, "the rollup's index is no number");
+        return;
+    }
+    read->index = reader_u64_be(&reader);
+    if (read->index < read->after)
+        fail_final(read, NULL, "the rollup node's finalized block went back");
+    else
+        rollup_get_value_for_guest(read->client, on_final_value, read, read->block, read->path);
+}
+
+static void on_final_block(void *context, const json_t *json, const char *failure)
+{
+    struct final_read *read = context;
+
+    if (failure != NULL || !rollup_read_hash(read->block, json))
+        fail_final(read, failure, "the rollup node does not name its finalized block");
+    else
+        rollup_get_value_for_guest(read->client, on_final_index, read, read->block,
+                                   read->index_path);
+}
+
+/* As L1 has it for good: nothing can be forced in before that. */
+static bool answer_final(struct http_api *api, void *context, bool is_last)
+{
+    struct http_request *request = context;
+    const char *path = http_query(request, "path");
+
+    if (path == NULL || durable_check_path(durable_path(path)) != 0) {
+        http_fail(request, 400, "bad_path",
+                  "path: expected one of durable storage, as in ?path=/a/b");
+        return true;
+    }
+    const enum request_progress progress = request_after(api, request, true, is_last);
+    if (progress != REQUEST_READY) return progress == REQUEST_FAILED;
+    struct final_read *read = calloc(1, sizeof *read);
+    CHECK(read != NULL);
+    read->client = sequencer_rollup(api->sequencer);
+    read->request = request;
+    CHECK(request_number(&read->after, request, "after", 0, INT64_MAX));
+    (void)snprintf(read->index_path, sizeof read->index_path, "%s/index",
+                   sequencer_prefix(api->sequencer));
+    (void)snprintf(read->path, sizeof read->path, "%s", path);
+    rollup_get_finalized_for_guest(read->client, on_final_block, read);
+    return true;
+}
+
+void api_get_final(void *context, struct http_request *request)
+{
+    request_wait(context, request, answer_final);
+}
+
+void api_get_state(void *context, struct http_request *request)
+{
+    int is_final = 0;
+
+    if (request_choice(&is_final, request, "final", "false", "true"))
+        request_wait(context, request, is_final ? answer_final : answer_optimistic);
+}
+
+/* ---- the rollup ------------------------------------------------------------------------------ */
+
+static struct bytes kernel_path(char ret[ROLLUP_PATH_BYTES],
+                                const struct http_api *api,
+                                const char *name)
+{
+    (void)snprintf(ret, ROLLUP_PATH_BYTES, "%s%s", sequencer_prefix(api->sequencer), name);
+    return durable_path(ret);
+}
+
+static json_t *bridge_json(const struct http_api *api,
+                           const struct durable *view,
+                           const struct sequencer_status *status)
+{
+    char path[ROLLUP_PATH_BYTES], contract[BASE58_TEXT_MAX];
+    struct bytes bridge, done;
+
+    if (!durable_value(&bridge, view, kernel_path(path, api, "/bridge")) ||
+        bridge.len < L1_HASH_BYTES)
+        return json_null();
+    base58_encode(contract, BASE58_CONTRACT, bridge.data);
+    (void)durable_value(&done, view, kernel_path(path, api, "/state/bridge"));
+    struct reader items = reader_make(done.data, done.len);
+    const uint64_t locked = durable_number(view, kernel_path(path, api, "/state/locked"));
+    const uint64_t withdrawals = durable_number(view, kernel_path(path, api, "/state/withdrawals"));
+    return json_pack("{s:s, s:I, s:I, s:o, s:I}", "contract", contract, "items",
+                     (json_int_t)status->bridge_items, "applied", (json_int_t)reader_u64(&items),
+                     "locked", json_amount(locked), "withdrawals", (json_int_t)withdrawals);
+}
+
+void api_get_rollup(void *context, struct http_request *request)
+{
+    const struct http_api *api = context;
+    const struct durable *view = request_state(api, request);
+    const struct outcome_features *features = ahead_features(api->ahead);
+    const struct dsn_fees fees = features == NULL ? (struct dsn_fees){0} : features->fees;
+    const struct outcome_header *header = ahead_outcomes(api->ahead).header;
+    struct sequencer_status status;
+    char address[BASE58_TEXT_MAX];
+
+    if (view == NULL) return;
+    sequencer_get_status(api->sequencer, &status);
+    base58_encode(address, BASE58_ROLLUP, status.address);
+    json_t *wallets = json_array();
+    for (enum wallet_scheme scheme = 0; features != NULL && scheme < WALLET_SCHEMES; scheme++)
+        if (features->schemes >> scheme & 1)
+            json_array_append_new(wallets, json_string(wallet_scheme_name(scheme)));
+    http_reply_json(
+        request, 200,
+        json_pack("{s:s, s:I, s:I, s:I, s:b, s:o, s:o, s:{s:o, s:o, s:o}, s:o}", "address", address,
+                  "preblock", (json_int_t)status.ahead.optimistic, "finalized",
+                  (json_int_t)header->finalized, "time_ms", (json_int_t)clock_wall_ms(), "outcomes",
+                  features != NULL, "complete_from",
+                  features == NULL ? json_null() : json_integer((json_int_t)header->complete_from),
+                  "wallets", wallets, "fees", "call", json_amount(fees.call), "byte",
+                  json_amount(fees.byte), "million_steps", json_amount(fees.million_steps),
+                  "bridge", bridge_json(api, view, &status)));
+}

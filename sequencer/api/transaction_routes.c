@@ -1,0 +1,137 @@
+/* Submissions that are answered with their outcome, and dry runs. */
+#include <stdlib.h>
+
+#include "sequencer/api/internal.h"
+
+/* From the receipt on. */
+#define OUTCOME_TIMEOUT_MS 10000u
+
+struct posted {
+    struct http_api *api;
+    struct http_request *request;
+    struct receipt receipt;
+};
+
+/* `outcome` is taken over. */
+static void reply_ordered(struct http_request *request,
+                          const struct receipt *receipt,
+                          json_t *outcome)
+{
+    json_t *answer = submission_json(request->body, receipt);
+
+    json_object_set_new(answer, "outcome", outcome);
+    http_reply_json(request, 200, answer);
+}
+
+/* Of a call, the copy that ran. Any other transaction runs each time, so it is the copy of the receipt. */
+static json_t *find_outcome(const struct posted *posted)
+{
+    const struct outcomes_view view = ahead_outcomes(posted->api->ahead);
+    const struct bytes transaction = posted->request->body;
+    const struct place own = {posted->receipt.index, posted->receipt.position, 0};
+    struct outcome_id id = {.type = OUTCOME_ID_HASH};
+    struct outcome_row row;
+
+    crypto_hash(&id.hash, &transaction, 1);
+    const bool is_own =
+        outcome_store_get(&row, view.store,
+                          (struct place){own.preblock, own.position, PLACE_NO_ITEM}) &&
+        digest_equal(&row.outcome.hash, &id.hash) &&
+        (row.outcome.status == OUTCOME_APPLIED || row.outcome.status == OUTCOME_FAILED);
+    if (is_own ||
+        outcomes_find(&row, &view, &id, wallet_is_call(transaction) ? (struct place){0} : own))
+        return outcome_json(&row, view.header->finalized);
+    return json_null();
+}
+
+static bool answer_posted(struct http_api *api, void *context, bool is_last)
+{
+    struct posted *posted = context;
+    const char *reason;
+    const bool is_reported = ahead_features(api->ahead) != NULL;
+    const bool is_applied = is_reported && ahead_has_applied(api->ahead, posted->receipt.index);
+    /* Without a state it is unknown whether the kernel reports outcomes, but only such kernels take calls. */
+    const bool may_come = is_reported || (ahead_state(api->ahead, &reason) == NULL &&
+                                          wallet_is_call(posted->request->body));
+
+    if (!is_applied && may_come && !is_last) return false;
+    reply_ordered(posted->request, &posted->receipt,
+                  is_applied ? find_outcome(posted) : json_null());
+    free(posted);
+    return true;
+}
+
+static void on_ordered(void *context,
+                       enum submitted result,
+                       const struct receipt *receipt,
+                       const char *text)
+{
+    struct posted *posted = context;
+
+    if (result != SUBMITTED_OK) { /* this also comes after the API is closed */
+        submission_fail(posted->request, result, text);
+        free(posted);
+        return;
+    }
+    posted->receipt = *receipt;
+    if (!answer_posted(posted->api, posted, false))
+        waiters_add(posted->api->waiters, answer_posted, posted, OUTCOME_TIMEOUT_MS);
+}
+
+static void on_busy(void *context, const char *text, uint32_t retry_ms)
+{
+    struct posted *posted = context;
+
+    http_fail_busy(posted->request, text, retry_ms);
+    free(posted);
+}
+
+void api_post_transaction(void *context, struct http_request *request)
+{
+    struct http_api *api = context;
+    struct submission submission;
+    struct check check;
+
+    if (!submission_of_post(&submission, request)) return;
+    sequencer_check(&check, api->sequencer, request->body);
+    if (check.result == CHECK_REPEATED) {
+        reply_ordered(request, &(struct receipt){.index = check.preblock}, check.outcome);
+    } else if (check.result == CHECK_REFUSED) {
+        http_reply_json(request, 422,
+                        json_pack("{s:s, s:s, s:o}", "code", "refused", "message", check.text,
+                                  "outcome", check.outcome));
+    } else {
+        struct posted *posted = calloc(1, sizeof *posted);
+
+        CHECK(posted != NULL);
+        *posted = (struct posted){.api = api, .request = request};
+        submission = (struct submission){
+            .done = on_ordered, .context = posted, .committed = true, .busy = on_busy};
+        sequencer_forward(api->sequencer, request->body, &submission);
+    }
+}
+
+static bool answer_dry_run(struct http_api *api, void *context, bool is_last)
+{
+    struct http_request *request = context;
+    const enum request_progress progress = request_after(api, request, false, is_last);
+
+    if (progress != REQUEST_READY) return progress == REQUEST_FAILED;
+    if (!request_outcomes(api, request)) return true;
+    const struct outcome *outcome = ahead_query(api->ahead, OUTCOME_MODE_DRY_RUN, request->body);
+    const uint64_t index = ahead_figures(api->ahead).optimistic;
+    if (outcome == NULL)
+        http_fail(request, 503, "no_state", "the kernel of the optimistic state is being replaced");
+    else
+        http_reply_json(request, 200,
+                        json_pack("{s:I, s:o}", "preblock", (json_int_t)index, "outcome",
+                                  outcome_query_json(outcome, index)));
+    return true;
+}
+
+void api_post_dry_run(void *context, struct http_request *request)
+{
+    struct submission unused;
+
+    if (submission_of_post(&unused, request)) request_wait(context, request, answer_dry_run);
+}

@@ -1,0 +1,175 @@
+#include "sequencer/outcomes/json.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+
+#include "common/json_hex.h"
+
+json_t *json_amount(uint64_t amount)
+{
+    return json_sprintf("%" PRIu64, amount);
+}
+
+/* The length of the UTF-8 character that the text begins with (RFC 3629, section 4); 0 if it is invalid or zero. */
+static size_t character_len(struct bytes text)
+{
+    const uint8_t first = text.data[0];
+    const size_t len = first < 0xe0 ? 2 : first < 0xf0 ? 3 : 4;
+    const uint8_t low = first == 0xe0 ? 0xa0 : first == 0xf0 ? 0x90 : 0x80;
+    const uint8_t high = first == 0xed ? 0x9f : first == 0xf4 ? 0x8f : 0xbf;
+
+    if (first < 0x80) return first != 0;
+    if (first < 0xc2 || first > 0xf4 || text.len < len || text.data[1] < low || text.data[1] > high)
+        return 0;
+    for (size_t i = 2; i < len; i++)
+        if ((text.data[i] & 0xc0) != 0x80) return 0;
+    return len;
+}
+
+static json_t *text_json(struct bytes text)
+{
+    static const char replacement[3] = {'\xef', '\xbf', '\xbd'};
+    const size_t capacity = sizeof replacement * text.len + 1;
+    char *valid = malloc(capacity);
+
+    CHECK(valid != NULL);
+    struct writer writer = writer_make(valid, capacity);
+    for (size_t at = 0; at < text.len;) {
+        const size_t len = character_len((struct bytes){text.data + at, text.len - at});
+
+        if (len == 0)
+            writer_copy(&writer, replacement, sizeof replacement);
+        else
+            writer_copy(&writer, text.data + at, len);
+        at += len == 0 ? 1 : len;
+    }
+    json_t *json = json_stringn(valid, writer.len);
+    CHECK(json != NULL);
+    free(valid);
+    return json;
+}
+
+/* Hex if the bytes are no address. */
+static json_t *address_json(struct bytes bytes)
+{
+    char text[WALLET_ADDRESS_TEXT_MAX];
+    struct dsn_address address;
+
+    if (bytes.len == sizeof address.bytes) {
+        memcpy(address.bytes, bytes.data, bytes.len);
+        if (wallet_address_text(text, &address)) return json_string(text);
+    }
+    return json_hex(bytes.data, bytes.len);
+}
+
+static void add_field(json_t *events, const struct outcome_entry *entry)
+{
+    json_t *fields = json_object_get(json_array_get(events, json_array_size(events) - 1), "fields");
+    struct bytes name, value;
+
+    if (fields == NULL || !outcome_read_field(&name, &value, entry)) return;
+    struct reader number = reader_make(value.data, value.len);
+    json_t *key = text_json(name);
+    json_object_set_new(fields, json_string_value(key),
+                        entry->tag == OUTCOME_NUMBER    ? json_amount(reader_u64(&number))
+                        : entry->tag == OUTCOME_ADDRESS ? address_json(value)
+                                                        : text_json(value));
+    json_decref(key);
+}
+
+static json_t *deposit_json(struct bytes bytes)
+{
+    struct reader reader = reader_make(bytes.data, bytes.len);
+    const uint64_t amount = reader_u64(&reader);
+
+    return json_pack("{s:o, s:o}", "amount", json_amount(amount), "receiver",
+                     address_json(reader_view(&reader, reader.left)));
+}
+
+static json_t *withdrawal_json(struct bytes bytes)
+{
+    struct reader reader = reader_make(bytes.data, bytes.len);
+    const uint64_t number = reader_u64(&reader);
+    const struct bytes to = reader_view(&reader, L1_ADDRESS_BYTES);
+
+    return json_pack("{s:o, s:o, s:o}", "id", json_sprintf("withdrawal-%" PRIu64, number), "amount",
+                     json_amount(reader_u64(&reader)), "to", address_json(to));
+}
+
+static void add_entry(json_t *json, const struct outcome_entry *entry)
+{
+    switch (entry->tag) {
+    case OUTCOME_SENDER:
+        json_object_set_new(json, "sender", address_json(entry->bytes));
+        break;
+    case OUTCOME_ACTION:
+        json_object_set_new(json, "action", text_json(entry->bytes));
+        break;
+    case OUTCOME_REASON:
+        json_object_set_new(json, "reason", text_json(entry->bytes));
+        break;
+    case OUTCOME_DEBUG:
+        json_array_append_new(json_object_get(json, "debug"), text_json(entry->bytes));
+        break;
+    case OUTCOME_EVENT:
+        json_array_append_new(json_object_get(json, "events"),
+                              json_pack("{s:o, s:{}}", "name", text_json(entry->bytes), "fields"));
+        break;
+    case OUTCOME_DEPOSITED:
+        json_object_set_new(json, "deposit", deposit_json(entry->bytes));
+        break;
+    case OUTCOME_WITHDRAWAL:
+        json_array_append_new(json_object_get(json, "withdrawals"), withdrawal_json(entry->bytes));
+        break;
+    case OUTCOME_TRUNCATED:
+        json_object_set_new(json, "truncated", json_true());
+        break;
+    default:
+        add_field(json_object_get(json, "events"), entry);
+    }
+}
+
+static json_t *id_json(const struct outcome *outcome)
+{
+    if (outcome->kind == OUTCOME_TRANSACTION)
+        return json_hex(outcome->hash.bytes, sizeof outcome->hash.bytes);
+    if (outcome->kind == OUTCOME_END_BLOCK) return json_sprintf("end-%" PRIu64, outcome->preblock);
+    return json_sprintf("item-%" PRIu64, outcome->item);
+}
+
+static json_t *make_json(const struct outcome *outcome,
+                         uint64_t preblock,
+                         bool has_position,
+                         bool is_final)
+{
+    const struct digest *hash = &outcome->hash;
+    struct bytes entries = outcome->entries;
+    struct outcome_entry entry;
+    json_t *json = json_pack(
+        "{s:o, s:s, s:s, s:s, s:n, s:s, s:I, s:o, s:o, s:o, s:n, s:n, s:o, s:I, s:[], s:[], s:n, "
+        "s:[], s:b}",
+        "id", id_json(outcome), "kind", outcome_kind_name(outcome->kind), "status",
+        outcome_status_name(outcome->status), "cause", outcome_cause_name(outcome->cause), "reason",
+        "finality", is_final ? "final" : "optimistic", "preblock", (json_int_t)preblock, "position",
+        has_position ? json_integer(outcome->position) : json_null(), "hash",
+        digest_is_zero(hash) ? json_null() : json_hex(hash->bytes, sizeof hash->bytes), "item",
+        outcome->item > 0 ? json_integer((json_int_t)outcome->item) : json_null(), "sender",
+        "action", "fee", json_amount(outcome->fee), "steps", (json_int_t)outcome->steps, "events",
+        "debug", "deposit", "withdrawals", "truncated", false);
+
+    CHECK(json != NULL);
+    while (outcome_next_entry(&entry, &entries))
+        add_entry(json, &entry);
+    return json;
+}
+
+json_t *outcome_json(const struct outcome_row *row, uint64_t finalized)
+{
+    return make_json(&row->outcome, row->place.preblock, row->place.position != PLACE_BETWEEN,
+                     row->place.preblock <= finalized);
+}
+
+json_t *outcome_query_json(const struct outcome *outcome, uint64_t preblock)
+{
+    return make_json(outcome, preblock, false, false);
+}

@@ -1,0 +1,8 @@
+sequencer_outcomes_sources = files(
+  'history.c',
+  'json.c',
+  'place.c',
+  'reading.c',
+  'store.c',
+  'tags.c',
+)

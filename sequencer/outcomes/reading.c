@@ -1,0 +1,250 @@
+#include "sequencer/outcomes/reading.h"
+
+static bool parse_numbered(uint64_t *ret_number, const char *text, const char *prefix)
+{
+    return strncmp(text, prefix, strlen(prefix)) == 0 &&
+           text_read_decimal(ret_number, text_view(text + strlen(prefix)), 0);
+}
+
+bool outcome_id_parse(struct outcome_id *ret_id, const char *text)
+{
+    *ret_id = (struct outcome_id){.type = OUTCOME_ID_HASH};
+    if (parse_numbered(&ret_id->number, text, "item-"))
+        ret_id->type = OUTCOME_ID_ITEM;
+    else if (parse_numbered(&ret_id->number, text, "withdrawal-"))
+        ret_id->type = OUTCOME_ID_WITHDRAWAL;
+    else if (parse_numbered(&ret_id->number, text, "end-"))
+        ret_id->type = OUTCOME_ID_END;
+    else
+        return hex_decode(ret_id->hash.bytes, sizeof ret_id->hash.bytes, text, strlen(text));
+    return true;
+}
+
+bool outcomes_find(struct outcome_row *ret_row,
+                   const struct outcomes_view *view,
+                   const struct outcome_id *id,
+                   struct place after)
+{
+    after = place_max(after, view->header->floor);
+    if (id->type == OUTCOME_ID_END)
+        return outcome_store_get(ret_row, view->store, place_end(id->number));
+    if (id->type != OUTCOME_ID_HASH) {
+        const struct tag tag =
+            tag_of_number(id->type == OUTCOME_ID_ITEM ? TAG_ITEM : TAG_WITHDRAWAL, id->number);
+        return outcome_store_find(ret_row, view->store, &tag, after);
+    }
+    for (enum tag_type type = TAG_RAN; type <= TAG_REFUSED; type++) {
+        const struct tag tag = tag_make(type, (struct bytes){id->hash.bytes, sizeof id->hash});
+        if (outcome_store_find(ret_row, view->store, &tag, after)) return true;
+    }
+    return false;
+}
+
+struct outcome_cursor outcomes_cursor_after(const struct outcomes_view *view, uint64_t preblock)
+{
+    return (struct outcome_cursor){place_end(preblock), place_end(preblock), view->forcings};
+}
+
+struct outcome_cursor outcomes_cursor_now(const struct outcomes_view *view)
+{
+    const struct outcome_header *header = view->header;
+    struct outcome_cursor cursor = outcomes_cursor_after(
+        view, u64_max(header->finalized, u64_minus(header->complete_from, 1)));
+
+    cursor.seen = place_max(cursor.seen, header->last);
+    if (cursor.seen.preblock <= header->finalized) cursor.final = cursor.seen;
+    return cursor;
+}
+
+bool outcomes_has_gap(const struct outcome_reader *reader, const struct outcomes_view *view)
+{
+    const uint64_t last_incomplete = u64_minus(view->header->complete_from, 1);
+
+    return place_compare(reader->cursor.final, view->header->floor) < 0 ||
+           reader->cursor.final.preblock < last_incomplete;
+}
+
+/* ---- scans ----------------------------------------------------------------------------------- */
+
+struct pass {
+    struct outcome_reader *reader;
+    const struct outcomes_view *view;
+    uint32_t rows;
+    size_t bytes;
+};
+
+static bool matches(const struct outcome_filter *filter,
+                    const struct outcome_row *row,
+                    bool or_earlier)
+{
+    static struct tags tags; /* large */
+
+    if (filter->has_kind && row->outcome.kind != filter->kind) return false;
+    if (filter->count > 0) tags_of_subjects(&tags, &row->outcome);
+    for (uint32_t i = 0; i < filter->count; i++)
+        if (!tags_have(tags_view(&tags), &filter->tags[i]) &&
+            !(or_earlier && tags_have(row->earlier, &filter->tags[i])))
+            return false;
+    return true;
+}
+
+/* Counts the row, and gives it to the reader if that wants it. False ends the scan. */
+static bool offer(struct pass *pass,
+                  const struct outcome_row *row,
+                  bool is_wanted,
+                  enum outcome_news news)
+{
+    struct outcome_reader *reader = pass->reader;
+
+    pass->bytes += OUTCOME_HEAD_BYTES + row->outcome.entries.len;
+    if (is_wanted && !reader->take(reader->context, row, news)) return false;
+    return ++pass->rows < OUTCOMES_ROWS_MAX && pass->bytes < OUTCOMES_BYTES_MAX;
+}
+
+/* Uses the index if the filter has a tag. False if the scan ended early. */
+static bool scan(struct pass *pass, struct outcome_scan range)
+{
+    const struct outcome_filter *filter = &pass->reader->filter;
+    const struct tag kind = tag_of_number(TAG_KIND, filter->kind);
+
+    if (filter->has_kind && filter->kind != OUTCOME_TRANSACTION) range.tag = &kind;
+    if (filter->count > 0) range.tag = &filter->tags[0];
+    range.after = place_max(range.after, pass->view->header->floor);
+    range.until = place_min(range.until, pass->view->header->last);
+    range.context = pass;
+    return outcome_store_scan(pass->view->store, &range);
+}
+
+static bool is_final(const struct pass *pass, const struct outcome_row *row)
+{
+    return row->place.preblock <= pass->view->header->finalized;
+}
+
+/* ---- lists ----------------------------------------------------------------------------------- */
+
+/* A list gives each outcome once. So its `final` stops at the first one that was not final. */
+static void advance_list(struct pass *pass, struct place place)
+{
+    struct outcome_cursor *cursor = &pass->reader->cursor;
+    const uint64_t finalized = pass->view->header->finalized;
+
+    if (place_compare(cursor->final, cursor->seen) == 0)
+        cursor->final =
+            place_max(cursor->final, place.preblock <= finalized ? place : place_end(finalized));
+    cursor->seen = place_max(cursor->seen, place);
+}
+
+static bool offer_listed(struct pass *pass, const struct outcome_row *row)
+{
+    return offer(pass, row, matches(&pass->reader->filter, row, false),
+                 is_final(pass, row) ? OUTCOME_NEWS_FINAL : OUTCOME_NEWS_OPTIMISTIC);
+}
+
+static bool visit_listed(void *context, const struct outcome_row *row)
+{
+    advance_list(context, row->place);
+    return offer_listed(context, row);
+}
+
+bool outcomes_list(struct outcome_reader *reader,
+                   const struct outcomes_view *view,
+                   struct place until)
+{
+    struct pass pass = {.reader = reader, .view = view};
+
+    if (!scan(&pass, (struct outcome_scan){
+                         .after = reader->cursor.seen, .until = until, .visit = visit_listed}))
+        return true;
+    advance_list(&pass, place_min(until, outcomes_cursor_now(view).seen));
+    return false;
+}
+
+static bool visit_listed_back(void *context, const struct outcome_row *row)
+{
+    struct outcome_cursor *cursor = &((struct pass *)context)->reader->cursor;
+
+    if (place_compare(row->place, cursor->seen) == 0) return true;
+    cursor->final = cursor->seen = row->place;
+    return offer_listed(context, row);
+}
+
+bool outcomes_list_back(struct outcome_reader *reader,
+                        const struct outcomes_view *view,
+                        struct place after)
+{
+    struct pass pass = {.reader = reader, .view = view};
+
+    return !scan(&pass, (struct outcome_scan){.after = after,
+                                              .until = reader->cursor.seen,
+                                              .is_descending = true,
+                                              .visit = visit_listed_back});
+}
+
+/* ---- streams --------------------------------------------------------------------------------- */
+
+static bool visit_changed(void *context, const struct outcome_row *row)
+{
+    struct pass *pass = context;
+    struct outcome_reader *reader = pass->reader;
+    const bool is_new = row->added > reader->cursor.forcings;
+    const bool is_news = row->revised > reader->cursor.forcings && !(is_new && is_final(pass, row));
+
+    reader->checked = row->place;
+    return offer(pass, row, is_news && matches(&reader->filter, row, !is_new),
+                 is_new ? OUTCOME_NEWS_OPTIMISTIC : OUTCOME_NEWS_CHANGED);
+}
+
+static bool visit_final(void *context, const struct outcome_row *row)
+{
+    struct outcome_reader *reader = ((struct pass *)context)->reader;
+
+    reader->cursor.final = row->place;
+    reader->cursor.seen = place_max(reader->cursor.seen, row->place);
+    return offer(context, row, matches(&reader->filter, row, true), OUTCOME_NEWS_FINAL);
+}
+
+static bool visit_optimistic(void *context, const struct outcome_row *row)
+{
+    struct outcome_reader *reader = ((struct pass *)context)->reader;
+
+    reader->cursor.seen = row->place;
+    return offer(context, row, matches(&reader->filter, row, false), OUTCOME_NEWS_OPTIMISTIC);
+}
+
+/* The cursor keeps its forcings until the last change is given, so a reader that resumes before that misses none. */
+static bool follow_changes(struct pass *pass)
+{
+    struct outcome_reader *reader = pass->reader;
+
+    if (reader->cursor.forcings == pass->view->forcings) return true;
+    if (reader->checked_forcings != pass->view->forcings) reader->checked = reader->cursor.final;
+    reader->checked_forcings = pass->view->forcings;
+    if (!scan(pass, (struct outcome_scan){.after = reader->checked,
+                                          .until = reader->cursor.seen,
+                                          .visit = visit_changed}))
+        return false;
+    reader->cursor.forcings = pass->view->forcings;
+    return true;
+}
+
+bool outcomes_follow(struct outcome_reader *reader, const struct outcomes_view *view)
+{
+    struct pass pass = {.reader = reader, .view = view};
+    struct outcome_cursor *cursor = &reader->cursor;
+    const uint64_t finalized = view->header->finalized;
+
+    /* A cursor of another sequencer can know a forcing earlier than this one. */
+    if (!view->is_settled || cursor->forcings > view->forcings) return false;
+    if (!follow_changes(&pass) || !scan(&pass, (struct outcome_scan){.after = cursor->final,
+                                                                     .until = place_last(finalized),
+                                                                     .visit = visit_final}))
+        return true;
+    cursor->final = place_max(cursor->final, place_end(finalized));
+    cursor->seen = place_max(cursor->seen, cursor->final);
+    if (!scan(&pass, (struct outcome_scan){.after = cursor->seen,
+                                           .until = view->header->last,
+                                           .visit = visit_optimistic}))
+        return true;
+    cursor->seen = place_max(cursor->seen, view->header->last);
+    return false;
+}

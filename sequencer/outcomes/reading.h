@@ -1,0 +1,64 @@
+/* Lookups, lists and streams of stored outcomes. Each call does a bounded amount of work. The view must have a store. */
+#ifndef SEQUENCER_OUTCOMES_READING_H
+#define SEQUENCER_OUTCOMES_READING_H
+
+#include "sequencer/outcomes/history.h"
+
+/* What one call examines of a list, or of a stream. */
+#define OUTCOMES_ROWS_MAX  4096u
+#define OUTCOMES_BYTES_MAX ((size_t)1 << 20)
+
+struct outcome_id {
+    enum { OUTCOME_ID_HASH, OUTCOME_ID_ITEM, OUTCOME_ID_WITHDRAWAL, OUTCOME_ID_END } type;
+    struct digest hash;
+    uint64_t number;
+};
+
+bool outcome_id_parse(struct outcome_id *ret_id, const char *text);
+
+/* Considers only places after `after`. The row is valid until the store is used again. */
+bool outcomes_find(struct outcome_row *ret_row,
+                   const struct outcomes_view *view,
+                   const struct outcome_id *id,
+                   struct place after);
+
+/* All zeros: every outcome. */
+struct outcome_filter {
+    uint32_t count;
+    struct tag tags[2]; /* of an account and an event; the more selective one first */
+    bool has_kind;
+    enum outcome_kind kind;
+};
+
+enum outcome_news { OUTCOME_NEWS_OPTIMISTIC, OUTCOME_NEWS_CHANGED, OUTCOME_NEWS_FINAL };
+
+struct outcome_reader {
+    struct outcome_filter filter;
+    struct outcome_cursor cursor; /* includes the row when `take` is called */
+
+    /* False: no more for now. */
+    bool (*take)(void *context, const struct outcome_row *row, enum outcome_news news);
+    void *context;
+
+    /* Of a stream that looks for the changes after so many forcings. */
+    uint64_t checked_forcings;
+    struct place checked;
+};
+
+/* Cursors: after a pre-block; and after everything that is stored. */
+struct outcome_cursor outcomes_cursor_after(const struct outcomes_view *view, uint64_t preblock);
+struct outcome_cursor outcomes_cursor_now(const struct outcomes_view *view);
+
+/* Each gives the next outcomes to `take`, and returns true if there may be more. */
+bool outcomes_list(struct outcome_reader *reader,
+                   const struct outcomes_view *view,
+                   struct place until);
+bool outcomes_list_back(struct outcome_reader *reader,
+                        const struct outcomes_view *view,
+                        struct place after);
+bool outcomes_follow(struct outcome_reader *reader, const struct outcomes_view *view);
+
+/* True if outcomes after the cursor may be missing. */
+bool outcomes_has_gap(const struct outcome_reader *reader, const struct outcomes_view *view);
+
+#endif

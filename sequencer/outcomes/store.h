@@ -1,0 +1,94 @@
+/* Outcomes and their index in a RocksDB database, on disk or in memory.
+ *
+ *   "H"             "DSNOUTCM" | version u32 | the fields of struct outcome_header
+ *   "O" place       added u64 | revised u64 | count u16 | so many earlier tags | the kernel's record
+ *   "T" tag place   empty; for each tag of the record, and each earlier one
+ *
+ * Places are as in place.h, and other integers are little-endian. A write does not wait for the disk: it survives the end of the
+ * process, and after outcome_store_sync also that of the machine. */
+#ifndef SEQUENCER_OUTCOMES_STORE_H
+#define SEQUENCER_OUTCOMES_STORE_H
+
+#include "common/config/config.h"
+#include "sequencer/outcomes/place.h"
+#include "sequencer/outcomes/tags.h"
+
+#define OUTCOME_STORE_VERSION 1u
+
+struct outcome_store;
+
+struct outcome_header {
+    struct digest identity; /* of the network and the rollup */
+    uint64_t forcings;      /* of the bridge's log, as known to the newest run */
+    uint64_t stale_until;   /* rows up to this pre-block may be from before the last forcing */
+    uint64_t complete_from; /* no outcome of this pre-block or a later one is missing */
+    uint64_t through;       /* the last pre-block that a run has finished */
+    uint64_t finalized;
+    struct place floor; /* the rows up to here were pruned */
+    struct place last;  /* no row is later */
+    uint64_t rows;
+    uint64_t bytes; /* of their keys and values, and those of the index */
+};
+
+/* The bytes are views. */
+struct outcome_row {
+    struct place place;
+    uint64_t added;       /* the header's `forcings` when it was first stored */
+    uint64_t revised;     /* and when it last changed */
+    struct bytes earlier; /* sorted tags of the accounts and events that it had before a change */
+    struct outcome outcome;
+};
+
+/* `directory` NULL: in memory. A new store has a header of zeros. ERR_VERSION, ERR_CORRUPT or ERR_IO with a line. */
+enum status outcome_store_open(struct outcome_store **ret_store,
+                               struct outcome_header *ret_header,
+                               const char *directory,
+                               struct error_line *error);
+void outcome_store_close(struct outcome_store *store); /* NULL is fine */
+
+/* Of a store that is not open. Does nothing while another process has it open. */
+void outcome_store_destroy(const char *directory);
+
+/* These two take effect at the commit, and keep the header's `rows`, `bytes` and `last`. A row is removed before its place is
+ * used again. */
+void outcome_store_put(struct outcome_store *store,
+                       struct outcome_header *header,
+                       const struct outcome_row *row);
+void outcome_store_remove(struct outcome_store *store,
+                          struct outcome_header *header,
+                          const struct outcome_row *row);
+
+/* Writes those changes and the header atomically, if there is anything new. */
+bool outcome_store_has_changes(const struct outcome_store *store);
+void outcome_store_commit(struct outcome_store *store, const struct outcome_header *header);
+
+/* The one function that another thread may call. */
+void outcome_store_sync(struct outcome_store *store);
+
+/* The first failure of a read or write; NULL: none. A read that fails finds nothing. */
+const char *outcome_store_failure(const struct outcome_store *store);
+
+/* The row is valid until the next get or find. */
+bool outcome_store_get(struct outcome_row *ret_row,
+                       struct outcome_store *store,
+                       struct place place);
+
+/* The first row after a place that has the tag. */
+bool outcome_store_find(struct outcome_row *ret_row,
+                        struct outcome_store *store,
+                        const struct tag *tag,
+                        struct place after);
+
+struct outcome_scan {
+    const struct tag *tag; /* only the rows that have or had it; NULL: all */
+    struct place after;
+    struct place until; /* included */
+    bool is_descending;
+    bool (*visit)(void *context, const struct outcome_row *row); /* false ends the scan */
+    void *context;
+};
+
+/* False if `visit` ended it. */
+bool outcome_store_scan(struct outcome_store *store, const struct outcome_scan *scan);
+
+#endif

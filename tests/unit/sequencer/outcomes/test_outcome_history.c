@@ -1,0 +1,412 @@
+/* Goal: lookups and streams show what the newest runs reported, through repeated runs, forcings, pruning and restarts. Method:
+ * records that the test encodes; random histories against a model, with readers that reconnect; the golden records. */
+#include "tests/unit/unit.h"
+
+#include <rocksdb/c.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+#include "sequencer/outcomes/outcomes.h"
+
+#define LARGE ((uint64_t)1 << 30)
+
+static const char *golden_path;
+static char directory[] = "outcome-store-XXXXXX";
+static struct outcomes *outcomes;
+static struct outcomes_view view;
+
+static void start(uint8_t identity, uint64_t index, bool is_resumed)
+{
+    outcomes_start(outcomes, &(struct outcomes_start){{{identity}}, index, is_resumed});
+    view = outcomes_view(outcomes);
+}
+
+static void reopen(uint64_t bytes_max)
+{
+    if (outcomes != NULL) outcomes_close(outcomes);
+    outcomes = outcomes_new(directory, bytes_max);
+}
+
+static int set_up(void **unused)
+{
+    (void)unused;
+    reopen(LARGE);
+    start(1, 0, false);
+    return 0;
+}
+
+static void end_run(uint64_t index, uint64_t finalized)
+{
+    outcomes_end_run(outcomes, index);
+    outcomes_settle(outcomes, index, finalized);
+    view = outcomes_view(outcomes);
+}
+
+/* With the one event `event`, if that is not NULL. */
+static void add(struct outcome outcome, const char *event, bool is_forced)
+{
+    uint8_t entries[64];
+    struct writer writer = writer_make(entries, sizeof entries);
+
+    if (event != NULL) {
+        writer_u8(&writer, OUTCOME_EVENT);
+        writer_u16(&writer, (uint16_t)strlen(event));
+        text_write(&writer, event);
+    }
+    outcome.entries = writer_view(&writer);
+    outcomes_add(outcomes, &outcome, is_forced);
+}
+
+static struct outcome transaction(uint64_t preblock, uint32_t position, uint8_t hash)
+{
+    return (struct outcome){.preblock = preblock, .position = position, .hash = {{hash}}};
+}
+
+static void run_one(uint64_t preblock, enum outcome_status status, uint64_t finalized)
+{
+    struct outcome outcome = transaction(preblock, 0, 7);
+
+    outcome.status = status;
+    outcomes_begin_run(outcomes, 0, preblock - 1);
+    add(outcome, "paid", false);
+    end_run(preblock, finalized);
+}
+
+/* 0: not found. */
+static uint64_t preblock_of(struct outcome_id id)
+{
+    struct outcome_row row;
+
+    return outcomes_find(&row, &view, &id, (struct place){0}) ? row.place.preblock : 0;
+}
+
+static const struct outcome_id seven = {OUTCOME_ID_HASH, {{7}}, 0};
+
+static void test_a_hash_finds_the_copy_that_ran(void **unused)
+{
+    static const enum outcome_status statuses[] = {OUTCOME_REFUSED,   OUTCOME_REFUSED,
+                                                   OUTCOME_DUPLICATE, OUTCOME_FAILED,
+                                                   OUTCOME_APPLIED,   OUTCOME_REFUSED};
+    static const uint64_t expected[] = {1, 1, 3, 4, 4, 4};
+
+    (void)unused;
+    assert_int_equal(preblock_of(seven), 0);
+    for (uint64_t i = 0; i < 6; i++) {
+        run_one(i + 1, statuses[i], 0);
+        assert_int_equal(preblock_of(seven), expected[i]);
+    }
+}
+
+/* ---- streams against a model ----------------------------------------------------------------- */
+
+/* Pre-block N has one transaction, deposit N before it unless that was forced, and sometimes an end. */
+#define PREBLOCKS 120u
+enum part { TRANSACTION, DEPOSIT, END, PARTS };
+
+static struct {
+    uint64_t forcings, index, finalized;
+    uint64_t forced_after[PREBLOCKS + 1]; /* the pre-block plus 1; 0: not forced */
+    uint64_t salt[PREBLOCKS + 1];         /* the forcings before a pre-block decide its results */
+    uint64_t fees[PARTS][PREBLOCKS + 1];  /* 0: no event */
+} model;
+
+struct client {
+    struct outcome_reader reader;
+    uint64_t fees[PARTS][PREBLOCKS + 1];
+    bool is_final[PARTS][PREBLOCKS + 1];
+    uint32_t room, changes;
+};
+
+static void add_part(enum part part, uint64_t number, uint64_t preblock, bool is_forced)
+{
+    static const enum outcome_kind kinds[] = {OUTCOME_TRANSACTION, OUTCOME_DEPOSIT,
+                                              OUTCOME_END_BLOCK};
+    const uint64_t fee = (model.salt[preblock] * (number % 3) + number + part) % 4;
+    const char *event = fee == 0 ? NULL : fee == 1 ? "odd" : "paid";
+    const struct outcome outcome = {.kind = kinds[part],
+                                    .preblock = preblock,
+                                    .item = part == DEPOSIT ? number : 0,
+                                    .fee = fee};
+
+    model.fees[part][number] = fee;
+    if (part != END || fee > 0) add(outcome, event, is_forced);
+}
+
+static void run_model(uint64_t preblock)
+{
+    outcomes_begin_run(outcomes, model.forcings, preblock - 1);
+    for (uint64_t item = 1; item <= PREBLOCKS; item++)
+        if (model.forced_after[item] == preblock) add_part(DEPOSIT, item, preblock, true);
+    if (model.forced_after[preblock] == 0) add_part(DEPOSIT, preblock, preblock, false);
+    add_part(TRANSACTION, preblock, preblock, false);
+    add_part(END, preblock, preblock, false);
+    outcomes_end_run(outcomes, preblock);
+}
+
+static bool take_news(void *context, const struct outcome_row *row, enum outcome_news news)
+{
+    struct client *client = context;
+    const struct outcome *outcome = &row->outcome;
+    const enum part part = outcome->item > 0                    ? DEPOSIT
+                           : outcome->kind == OUTCOME_END_BLOCK ? END
+                                                                : TRANSACTION;
+    const uint64_t number = part == DEPOSIT ? outcome->item : outcome->preblock;
+
+    assert_false(client->is_final[part][number]);
+    assert_int_equal(outcome->fee, model.fees[part][number]);
+    assert_true(news != OUTCOME_NEWS_FINAL || row->place.preblock <= model.finalized);
+    client->is_final[part][number] = news == OUTCOME_NEWS_FINAL;
+    client->fees[part][number] = outcome->fee;
+    client->changes += news == OUTCOME_NEWS_CHANGED;
+    return --client->room > 0;
+}
+
+/* Takes a few events, and sometimes comes back with only its cursor. */
+static void read_some(struct client *client, uint64_t *random)
+{
+    char text[OUTCOME_CURSOR_TEXT_MAX];
+
+    client->room = 1 + (uint32_t)(unit_random(random) % 12);
+    if (!outcomes_follow(&client->reader, &view) && view.is_settled)
+        for (enum part part = 0; part < PARTS; part++)
+            for (uint64_t i = 1; i <= PREBLOCKS; i++) {
+                const uint64_t fee = model.fees[part][i], known = client->fees[part][i];
+                if (client->reader.filter.count == 0 || fee > 1 || known > 1)
+                    assert_int_equal(known, fee);
+            }
+    if (unit_random(random) % 4 > 0) return;
+    outcome_cursor_text(text, &client->reader.cursor);
+    client->reader = (struct outcome_reader){
+        .filter = client->reader.filter, .take = take_news, .context = client};
+    assert_true(outcome_cursor_parse(&client->reader.cursor, text));
+}
+
+/* Forces the next deposits after the finalized pre-block, and repeats what followed. */
+static void force(uint64_t count, struct client *clients, uint64_t *random)
+{
+    uint64_t item = model.finalized + 1;
+
+    while (item <= PREBLOCKS && model.forced_after[item] > 0)
+        item++;
+    for (; count > 0 && item <= PREBLOCKS; count--)
+        model.forced_after[item++] = model.finalized + 1;
+    model.forcings++;
+    for (uint64_t preblock = model.finalized + 1; preblock <= PREBLOCKS; preblock++)
+        model.salt[preblock] =
+            preblock == model.finalized + 1 ? model.salt[preblock] : model.forcings;
+    for (uint64_t preblock = u64_max(model.finalized, 1); preblock <= model.index; preblock++) {
+        run_model(preblock);
+        view = outcomes_view(outcomes);
+        read_some(&clients[0], random);
+    }
+}
+
+static void test_streams(void **unused)
+{
+    static struct client clients[2];
+    uint64_t random = 11;
+
+    (void)unused;
+    clients[1].reader.filter =
+        (struct outcome_filter){.count = 1, .tags = {tag_make(TAG_EVENT, text_view("paid"))}};
+    for (uint32_t i = 0; i < 2; i++) {
+        clients[i].reader.take = take_news;
+        clients[i].reader.context = &clients[i];
+        clients[i].reader.cursor = outcomes_cursor_now(&view);
+    }
+    for (uint32_t turn = 0; turn < 3 * PREBLOCKS; turn++) {
+        if (model.index < PREBLOCKS) run_model(++model.index);
+        if (unit_random(&random) % 6 == 0) {
+            model.finalized += unit_random(&random) % (model.index - model.finalized + 1);
+        } else if (unit_random(&random) % 6 == 0 && model.finalized < model.index) {
+            force(1 + unit_random(&random) % 3, clients, &random);
+        }
+        if (unit_random(&random) % 20 == 0) {
+            outcomes_flush(outcomes);
+            reopen(LARGE);
+            start(1, model.index, true);
+        }
+        outcomes_settle(outcomes, model.index, model.finalized);
+        view = outcomes_view(outcomes);
+        read_some(&clients[0], &random);
+        read_some(&clients[1], &random);
+    }
+    assert_int_equal(model.finalized, PREBLOCKS);
+    assert_true(clients[0].changes > 20 && clients[1].changes > 10);
+    for (uint64_t i = 1; i <= PREBLOCKS; i++) {
+        assert_true(clients[0].is_final[TRANSACTION][i] && clients[0].is_final[DEPOSIT][i]);
+        assert_true(clients[1].is_final[DEPOSIT][i] || model.fees[DEPOSIT][i] < 2);
+        assert_int_equal(preblock_of((struct outcome_id){OUTCOME_ID_ITEM, .number = i}),
+                         model.forced_after[i] > 0 ? model.forced_after[i] - 1 : i);
+    }
+}
+
+/* ---- restarts and limits --------------------------------------------------------------------- */
+
+static void test_a_state_from_before_a_forcing_changes_nothing(void **unused)
+{
+    (void)unused;
+    outcomes_begin_run(outcomes, 1, 0);
+    add(transaction(1, 0, 7), NULL, false);
+    end_run(1, 0);
+    reopen(LARGE);
+    start(1, 0, true);
+    run_one(1, OUTCOME_FAILED, 1);
+    assert_true(view.changed == 0 && view.header->finalized == 0 && !view.is_settled);
+    outcomes_begin_run(outcomes, 1, 0);
+    add(transaction(1, 0, 7), NULL, false);
+    end_run(1, 1);
+    assert_true(view.changed == 0 && view.header->finalized == 1 && view.is_settled);
+}
+
+static void expect_store(uint64_t rows, uint64_t complete_from)
+{
+    assert_int_equal(view.header->rows, rows);
+    assert_int_equal(view.header->complete_from, complete_from);
+}
+
+static void test_what_a_start_keeps(void **unused)
+{
+    (void)unused;
+    for (uint64_t i = 1; i <= 5; i++)
+        run_one(i, OUTCOME_APPLIED, 3);
+    reopen(LARGE);
+    start(1, 4, true);
+    expect_store(5, 1);
+    run_one(5, OUTCOME_APPLIED, 0);
+    assert_int_equal(view.header->finalized, 3);
+    start(1, 9, false); /* a copy while it runs */
+    expect_store(3, 10);
+    run_one(10, OUTCOME_APPLIED, 3);
+    reopen(LARGE);
+    start(1, 20, true); /* the saved state is ahead */
+    expect_store(3, 21);
+    reopen(LARGE);
+    start(2, 20, true); /* of another rollup */
+    expect_store(0, 21);
+    run_one(21, OUTCOME_APPLIED, 21);
+    reopen(LARGE);
+    start(2, 0, false); /* nothing confirms the store */
+    expect_store(0, 1);
+    assert_int_equal(preblock_of(seven), 0);
+}
+
+static uint32_t count_keys(void)
+{
+    rocksdb_options_t *options = rocksdb_options_create();
+    rocksdb_readoptions_t *reads = rocksdb_readoptions_create();
+    char *reason = NULL;
+    uint32_t count = 0;
+
+    reopen(LARGE);
+    rocksdb_t *db = rocksdb_open(options, directory, &reason);
+    assert_null(reason);
+    rocksdb_iterator_t *keys = rocksdb_create_iterator(db, reads);
+    for (rocksdb_iter_seek_to_first(keys); rocksdb_iter_valid(keys); rocksdb_iter_next(keys))
+        count++;
+    rocksdb_iter_destroy(keys);
+    rocksdb_close(db);
+    rocksdb_readoptions_destroy(reads);
+    rocksdb_options_destroy(options);
+    return count;
+}
+
+static void test_pruning(void **unused)
+{
+    (void)unused;
+    reopen(20000);
+    start(1, 0, true);
+    for (uint64_t i = 1; i <= 3000; i++)
+        run_one(i, OUTCOME_APPLIED, i - 1);
+    const uint64_t rows = view.header->rows;
+    assert_in_range(view.header->bytes, 19700, 20000);
+    assert_int_equal(view.header->complete_from, 3001 - rows);
+    assert_int_equal(preblock_of(seven), 3001 - rows);
+    run_one(5, OUTCOME_APPLIED, 0); /* a repeated run does not bring it back */
+    assert_int_equal(view.header->rows, rows);
+
+    struct outcome_reader reader = {.cursor = outcomes_cursor_after(&view, 2999 - rows)};
+    assert_true(outcomes_has_gap(&reader, &view));
+    reader.cursor = outcomes_cursor_after(&view, 3000 - rows);
+    assert_false(outcomes_has_gap(&reader, &view));
+    assert_int_equal(count_keys(), 1 + 3 * rows);
+}
+
+/* ---- the format ------------------------------------------------------------------------------ */
+
+/* Compares the database with the golden file, or fills it from there. `version` replaces the header's. */
+static void use_golden(bool fill, char version)
+{
+    rocksdb_options_t *options = rocksdb_options_create();
+    rocksdb_writeoptions_t *writes = rocksdb_writeoptions_create();
+    rocksdb_readoptions_t *reads = rocksdb_readoptions_create();
+    FILE *file = fopen(golden_path, "r");
+    char *reason = NULL, hex[2][512], key[256], value[256];
+
+    reopen(LARGE);
+    if (fill) outcome_store_destroy(directory);
+    rocksdb_options_set_create_if_missing(options, 1);
+    rocksdb_t *db = rocksdb_open(options, directory, &reason);
+    assert_true(file != NULL && db != NULL);
+    while (fscanf(file, "%511s %511s", hex[0], hex[1]) == 2) {
+        size_t key_len = strlen(hex[0]) / 2 - 1, len = strlen(hex[1]) / 2 - 1, stored_len;
+        assert_true(hex_decode(key, key_len, hex[0] + 2, 2 * key_len) &&
+                    hex_decode(value, len, hex[1] + 2, 2 * len));
+        if (key[0] == 'H') value[8] = version;
+        if (fill) rocksdb_put(db, writes, key, key_len, value, len, &reason);
+        char *stored = rocksdb_get(db, reads, key, key_len, &stored_len, &reason);
+        assert_true(stored != NULL && stored_len == len && memcmp(stored, value, len) == 0);
+        rocksdb_free(stored);
+    }
+    (void)fclose(file);
+    rocksdb_close(db);
+    rocksdb_readoptions_destroy(reads);
+    rocksdb_writeoptions_destroy(writes);
+    rocksdb_options_destroy(options);
+}
+
+static void test_golden(void **unused)
+{
+    struct outcome forced = {.kind = OUTCOME_FORCED, .preblock = 3, .item = 1, .hash = {{7}}};
+
+    (void)unused;
+    outcomes_begin_run(outcomes, 0, 2);
+    add(forced, "old", false);
+    end_run(3, 2);
+    outcomes_begin_run(outcomes, 1, 2);
+    add(forced, "new", true);
+    end_run(3, 2);
+    use_golden(false, 1);
+    assert_int_equal(count_keys(), 7);
+
+    use_golden(true, 1);
+    start(1, 3, true);
+    assert_int_equal(preblock_of(seven), 2);
+
+    use_golden(true, 2); /* the history goes on in memory, and leaves the database alone */
+    start(1, 3, true);
+    run_one(4, OUTCOME_APPLIED, 4);
+    expect_store(1, 4);
+    use_golden(false, 2);
+}
+
+int main(int argc, char **argv)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup(test_a_hash_finds_the_copy_that_ran, set_up),
+        cmocka_unit_test_setup(test_streams, set_up),
+        cmocka_unit_test_setup(test_a_state_from_before_a_forcing_changes_nothing, set_up),
+        cmocka_unit_test_setup(test_what_a_start_keeps, set_up),
+        cmocka_unit_test_setup(test_pruning, set_up),
+        cmocka_unit_test_setup(test_golden, set_up),
+    };
+
+    CHECK(argc == 2 && mkdtemp(directory) != NULL);
+    golden_path = argv[1];
+    const int failures = cmocka_run_group_tests(tests, NULL, NULL);
+    outcomes_close(outcomes);
+    outcome_store_destroy(directory);
+    (void)rmdir(directory);
+    return failures;
+}
