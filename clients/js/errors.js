@@ -11,11 +11,12 @@ export class Unreachable extends DsnError {
 export class Refused extends DsnError {
   name = "Refused";
 
-  constructor(where, status, { code, message }, retryAfterMs) {
+  constructor(where, status, { code, message, outcome }, retryAfterMs) {
     super(`${where}: ${message} (${status} ${code})`);
     this.status = status;
     this.code = code;
     this.retryAfterMs = retryAfterMs;
+    if (outcome) this.outcome = outcome;
   }
 
   /** Asking again changes nothing. Of what is not there, or of who is busy, it may. */

@@ -107,7 +107,10 @@ export function verifyProof(proof: Proof | Uint8Array, committee: Committee | Ui
 export class ProofError extends Error {}
 
 /** What can go wrong with a call. */
-export class DsnError extends Error {}
+export class DsnError extends Error {
+  /** The signed bytes, if `Rollup.call`, `send` or `force` failed after it had them. Send them again; do not sign again. */
+  transaction?: Uint8Array;
+}
 
 /** No answer, or none that makes sense: says from where, and why. */
 export class Unreachable extends DsnError {}
@@ -123,4 +126,198 @@ export class Refused extends DsnError {
 /** A transaction was sent, and nobody said what became of it. Look for `hash` before you send it again. */
 export class Unsure extends DsnError {
   hash: string;
+}
+
+/** The admission check refused a call, and nothing was ordered. The call is not spent: anyone who has `transaction` can send it
+ * until it expires. */
+export class Rejected extends DsnError {
+  outcome: Outcome;
+  transaction: Uint8Array;
+}
+
+/** A rollup with wallet calls. One URL of an observer or sequencer is enough; the others are tried when it fails. Its reads
+ * reflect every outcome that it has returned. docs/rollup/javascript.md is the manual. */
+export class Rollup {
+  constructor(urls: string | string[], options?: RollupOptions);
+
+  info(options?: Wait): Promise<Info>;
+
+  /** Signs once, then `send`s. A call that failed in the application resolves too: check `status`. */
+  call(signer: Signer, action: string, options?: CallOptions & Wait): Promise<Outcome>;
+
+  /** A new call, for `send` or `force`. Store the bytes first if the program must survive a crash. */
+  sign(signer: Signer, action: string, options?: CallOptions): Promise<Uint8Array>;
+
+  /** Sends a signed call, as bytes or hex, until it has the outcome. Sending it again gives the same outcome. Throws `Rejected`
+   * if the admission check refused it, and `Unsure` if it may have been ordered. */
+  send(transaction: Uint8Array | string, options?: Wait): Promise<Outcome>;
+
+  /** What the call would do now. Nothing is signed or ordered. */
+  dryRun(signer: Signer, action: string, options?: CallOptions & Wait): Promise<Outcome>;
+
+  /** By a transaction's hash, `item-N` or `withdrawal-N`. Throws `Refused` (404) if it is unknown after `waitMs`, and
+   * `Unreachable` if `final` is set and it is not final by then. */
+  outcome(id: string, options?: { final?: boolean } & Wait): Promise<Outcome>;
+
+  state(path: string, options?: StateOptions): Promise<State>;
+
+  /** What the application's `state_get_u64(name, key)` returns. A key that is text is an address. */
+  stateU64(name: string, key?: string | Uint8Array, options?: StateOptions): Promise<bigint>;
+
+  /** Resolves when the stream is connected, so it misses no later call. */
+  events(options?: EventOptions): Promise<Stream>;
+
+  /** Sends the operation to L1 once. Resolves with the outcome of the next deposit of this amount to this receiver. */
+  deposit(receiver: string, mutez: bigint | number, options?: Wait): Promise<Outcome>;
+
+  /** Sends signed bytes through L1 once, for 1 tez. Resolves with the outcome of the copy that ran, this one or another. */
+  force(transaction: Uint8Array | string, options?: Wait): Promise<Outcome>;
+
+  /** How far `withdrawal-N` has come. */
+  withdrawal(id: string): Promise<Withdrawal>;
+
+  /** Waits until the withdrawal is executable, and executes its message unless someone has. The contract then holds the tez
+   * for `claim`. */
+  executeWithdrawal(id: string, options?: Wait): Promise<Withdrawal>;
+
+  /** Has the contract pay an address all its executed withdrawals. */
+  claim(owner: string): Promise<void>;
+}
+
+/** The signer's account, as outcomes name it. An Ethereum address is in lower case. */
+export function addressOf(signer: Signer): Promise<string>;
+
+/** The 22 bytes of a tz, KT1 or 0x address in a rollup's state. */
+export function addressBytes(address: string): Uint8Array;
+
+export interface RollupOptions {
+  token?: string;
+  /** For one exchange. The default is 15,000. */
+  timeoutMs?: number;
+  /** Sends the bridge's operations to Tezos. Without it they go to the local rollup node, as under `dsn dev`. */
+  tezos?: Toolkit;
+  /** The default is the one that the observer publishes. */
+  rollupNodeUrl?: string;
+  /** The rollup's `sr1...`. Nothing is signed or deposited if the URL names another. */
+  address?: string;
+  /** The same for the bridge's `KT1...`. */
+  bridge?: string;
+}
+
+export interface Wait {
+  /** For the whole method with its retries. The default is a minute; 10 s for `info`, and five minutes for the bridge. */
+  waitMs?: number;
+}
+
+export interface CallOptions {
+  /** The default pays for the call's bytes and ten million steps. */
+  maxFee?: bigint | number;
+  /** The default is ten minutes from now, by the sequencer's clock. Only `force` takes a call that never expires. */
+  expires?: Date | "never";
+}
+
+export interface StateOptions extends Wait {
+  final?: boolean;
+  /** The state has at least this pre-block. The default is that of the newest outcome returned. */
+  after?: number;
+}
+
+export interface EventOptions {
+  account?: string;
+  event?: string;
+  kind?: Outcome["kind"];
+  /** A cursor or a pre-block's index. The default is the present. */
+  after?: string | number;
+  /** The stream fails when no URL has answered for so long. The default is a minute. */
+  patienceMs?: number;
+}
+
+export type Scheme = "tz1" | "tz2" | "tz3" | "ethereum";
+
+/** A Taquito signer; a Beacon `DAppClient` or Taquito's `BeaconWallet`; a signer of ethers 6; a viem account or wallet client;
+ * or an EIP-1193 provider such as `window.ethereum`. */
+export type Signer =
+  | { publicKey(): Promise<string>; sign(payload: string): Promise<{ prefixSig: string }> }
+  | BeaconClient
+  | { client: BeaconClient }
+  | { signTypedData(...parameters: any[]): Promise<string> }
+  | { request(request: any): Promise<unknown> };
+
+export interface BeaconClient {
+  getActiveAccount(): Promise<{ address: string; publicKey?: string } | undefined>;
+  requestSignPayload(request: any): Promise<{ signature: string }>;
+}
+
+/** The part of Taquito's `TezosToolkit` that the client uses. */
+export interface Toolkit {
+  wallet: { transfer(parameters: any): { send(): Promise<{ opHash: string; confirmation(count: number): Promise<unknown>; status(): Promise<string> }> } };
+  contract: { smartRollupExecuteOutboxMessage(parameters: any): Promise<{ confirmation(count: number): Promise<unknown> }> };
+}
+
+/** The answer of `GET /v1/rollup`: docs/reference/rollup-api.md. */
+export interface Info {
+  address: string;
+  preblock: number;
+  finalized: number;
+  time_ms: number;
+  outcomes: boolean;
+  complete_from: number | null;
+  wallets: Scheme[];
+  fees: { call: string; byte: string; million_steps: string };
+  bridge: { contract: string; items: number; applied: number; locked: string; withdrawals: number } | null;
+  rollup_node_url?: string | null;
+}
+
+/** As in docs/reference/rollup-api.md. Amounts are decimal strings. The application chooses the text in `reason`, `events` and
+ * `debug`, so never show it as HTML. */
+export interface Outcome {
+  id: string;
+  kind: "transaction" | "forced" | "deposit" | "end_block";
+  status: "applied" | "failed" | "refused" | "duplicate";
+  cause: "none" | "application" | "trap" | "step_limit" | "stack_limit" | "fee" | "malformed" | "signature" | "expired" | "lifetime";
+  reason: string | null;
+  finality: "optimistic" | "final";
+  preblock: number;
+  position: number | null;
+  hash: string | null;
+  item: number | null;
+  sender: string | null;
+  action: string | null;
+  fee: string;
+  steps: number;
+  events: { name: string; fields: Record<string, string> }[];
+  debug: string[];
+  deposit: { amount: string; receiver: string } | null;
+  withdrawals: { id: string; amount: string; to: string }[];
+  truncated: boolean;
+}
+
+export interface State {
+  preblock: number;
+  finality: "optimistic" | "final";
+  value: Uint8Array | null;
+}
+
+/** Iterate it once. Leaving the loop closes it. */
+export interface Stream extends AsyncIterable<Update> {
+  /** As `after`, it resumes behind the last update. */
+  readonly cursor: string;
+  /** Ends the loop, also one that waits for an update. */
+  close(): void;
+}
+
+/** After a `gap`, outcomes may be missing: read the state again. */
+export type Update =
+  | { name: "optimistic" | "changed" | "final"; outcome: Outcome; cursor: string }
+  | { name: "gap"; outcome: null; cursor: string };
+
+export interface Withdrawal {
+  id: string;
+  /** In mutez. */
+  amount: string;
+  to: string;
+  /** `sent` stands for the four before it, when no rollup node can tell which. */
+  status: "queued" | "pending" | "executable" | "expired" | "executed" | "sent";
+  /** Null while it is queued. */
+  message: { outboxLevel: number; messageIndex: number } | null;
 }

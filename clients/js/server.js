@@ -106,10 +106,10 @@ export class Server {
   }
 
   /** The body of an answer of which the head has come, and is not a refusal. */
-  async open(path, deadline, body) {
+  async open(path, deadline, body, headers = {}) {
     const { signal } = deadline.controller;
     const method = body === undefined ? "GET" : "POST";
-    const options = { method, body, headers: this.headers, signal, redirect: "error" };
+    const options = { method, body, headers: { ...this.headers, ...headers }, signal, redirect: "error" };
     const response = await fetchUntilAbort(this.url + path, options);
     const pieces = readText(response, signal);
     if (response.status !== 200) throw await readRefusal(response, pieces, this.url + path);
@@ -141,23 +141,28 @@ export class Server {
     });
   }
 
-  /** [name, data] of each server-sent event, for as long as they come, at most `silenceMs` apart. */
-  async *events(path, silenceMs) {
+  /** [name, data, id] of each server-sent event, for as long as they come, at most `silenceMs` apart, or until `signal`. */
+  async *events(path, silenceMs, signal) {
     const deadline = new Deadline(silenceMs);
+    const end = () => deadline.end();
+    signal?.addEventListener("abort", end);
     try {
       let name = "";
-      for await (const line of readLines(await this.open(path, deadline))) {
+      let id = "";
+      for await (const line of readLines(await this.open(path, deadline, undefined, { Accept: "text/event-stream" }))) {
         const [, field, value] = /^(\w+): (.*)$/.exec(line) ?? [];
         if (field === "event") name = value;
+        if (field === "id") id = value;
         if (field !== "data") continue;
         deadline.stop();
-        yield [name, JSON.parse(value)];
+        yield [name, JSON.parse(value), id];
         deadline.start(silenceMs);
       }
       throw new Error("the stream has ended");
     } catch (error) {
       throw blame(this.url + path, error);
     } finally {
+      signal?.removeEventListener("abort", end);
       deadline.end();
     }
   }

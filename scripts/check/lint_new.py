@@ -21,7 +21,8 @@ import tempfile
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 TOOLS = "build/lint-tools"
 TSC_OPTIONS = {"noEmit": True, "allowJs": True, "checkJs": True, "strict": True, "target": "es2022", "module": "es2022",
-               "moduleResolution": "bundler", "types": ["node"], "paths": {"*": [f"{ROOT}/{TOOLS}/node_modules/*"]},
+               "moduleResolution": "bundler", "types": ["node"],
+               "paths": {"dsn": [f"{ROOT}/clients/js/index.d.ts"], "*": [f"{ROOT}/{TOOLS}/node_modules/*"]},
                "typeRoots": [f"{ROOT}/{TOOLS}/node_modules/@types"]}
 # The style and complexity groups differ too much between versions of Rust.
 CLIPPY_FLAGS = "-A clippy::style -A clippy::complexity --cap-lints warn".split()

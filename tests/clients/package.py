@@ -12,17 +12,16 @@ sys.path.append(str(PYTHON))
 sys.dont_write_bytecode = True
 
 
-def javascript(folder):
+def javascript(folder, source=ROOT / "clients/js"):
     """The package in `folder`, ready to be imported from there by its own name."""
     folder, lock = pathlib.Path(folder), "package-lock.json"
     if not shutil.which("node") or not shutil.which("npm"):
         sys.exit("FAILED  node or npm is not installed (scripts/setup.sh)")
-    source = ROOT / "clients/js"
     is_new = not (folder / "done").exists() or (folder / lock).read_bytes() != (source / lock).read_bytes()
     shutil.copytree(source, folder, dirs_exist_ok=True, ignore=shutil.ignore_patterns("node_modules"))
     if is_new:
         (folder / "done").unlink(missing_ok=True)
-        done = subprocess.run(["timeout", "120", "npm", "ci"], cwd=folder, capture_output=True, text=True, check=False)
+        done = subprocess.run(["timeout", "400", "npm", "ci"], cwd=folder, capture_output=True, text=True, check=False)
         if done.returncode != 0:
             sys.exit(f"FAILED  npm ci: {done.stderr[-500:]}")
         (folder / "done").touch()

@@ -1,0 +1,38 @@
+// Checks the arguments of the rollup client. Each error is a TypeError that says what was expected.
+
+import { hexToBytes } from "@noble/hashes/utils.js";
+
+/** @param {string} name @param {string} expected @param {unknown} value */
+export function badArgument(name, expected, value) {
+  const isShown = ["string", "number", "bigint"].includes(typeof value);
+  const got = typeof value === "string" ? JSON.stringify(value.slice(0, 70)) : isShown ? value : typeof value;
+  return new TypeError(`${name}: expected ${expected}, got ${got}`);
+}
+
+/** @param {string} name @param {unknown} value @param {RegExp} pattern @param {string} expected */
+export function textArgument(name, value, pattern, expected) {
+  if (typeof value !== "string" || !pattern.test(value)) throw badArgument(name, expected, value);
+  return value;
+}
+
+/** @param {string} name @param {unknown} value @param {bigint} min @param {bigint} max */
+export function integerArgument(name, value, min, max) {
+  const integer = typeof value === "number" && Number.isSafeInteger(value) ? BigInt(value) : value;
+  if (typeof integer !== "bigint" || integer < min || integer > max) {
+    throw badArgument(name, `an integer from ${min} to ${max}`, value);
+  }
+  return integer;
+}
+
+/** @param {string} name @param {unknown} value */
+export function durationArgument(name, value) {
+  if (typeof value !== "number" || !(value >= 0)) throw badArgument(name, "a number of milliseconds", value);
+  return value;
+}
+
+/** Returns a copy, so that every resend has the same bytes.
+ * @param {string} name @param {unknown} value */
+export function bytesArgument(name, value) {
+  if (value instanceof Uint8Array) return Uint8Array.from(value);
+  return hexToBytes(textArgument(name, value, /^(0x)?([0-9a-f]{2})*$/i, "a Uint8Array or hex").replace(/^0x/i, ""));
+}

@@ -1,0 +1,52 @@
+// Wallet calls: what a wallet signs, and the transaction that carries the signature. docs/rollup/calls.md.
+
+import { bytesToHex, concatBytes, hexToBytes, utf8ToBytes } from "@noble/hashes/utils.js";
+
+/** @typedef {import("./index.js").Scheme} Scheme */
+
+/** The fields that a sender signs. `expires` is in seconds since 1970, or NEVER.
+ * @typedef {{ rollup: string, action: string, nonce: bigint, expires: number, maxFee: bigint }} Call */
+
+export const NEVER = 0;
+
+const MAGIC = utf8ToBytes("DSC\x01");
+
+/** @type {Scheme[]} In the order of their bytes. */
+export const SCHEMES = ["tz1", "tz2", "tz3", "ethereum"];
+
+/** @param {number | bigint} value @param {number} size */
+const bigEndian = (value, size) => hexToBytes(value.toString(16).padStart(2 * size, "0"));
+
+/** @param {Call} call */
+const expiryOf = ({ expires }) => (expires === NEVER ? "never" : new Date(expires * 1000).toISOString().replace(".000", ""));
+
+/** @param {Uint8Array} transaction */
+export const isCall = (transaction) => MAGIC.every((byte, i) => transaction[i] === byte);
+
+/** A packed Micheline string. Temple and Kukai show it as text only if the hex is in lower case.
+ * @param {Call} call */
+export function payloadOf(call) {
+  const { rollup, maxFee, nonce, action } = call;
+  const text = `Tezos Signed Message: rollup ${rollup}, expires ${expiryOf(call)}, max fee ${maxFee}, nonce ${nonce}: ${action}`;
+  return `0501${bytesToHex(concatBytes(bigEndian(text.length, 4), utf8ToBytes(text)))}`;
+}
+
+/** EIP-712, without the domain's type, which ethers and viem derive.
+ * @param {Call} call */
+export function typedDataOf(call) {
+  const { action, rollup, maxFee, nonce } = call;
+  const fields = { action: "string", rollup: "string", expires: "string", maxFee: "uint64", nonce: "uint64" };
+  return {
+    domain: { name: "DSN", version: "1" },
+    types: { Call: Object.entries(fields).map(([name, type]) => ({ name, type })) },
+    primaryType: "Call",
+    message: { action, rollup, expires: expiryOf(call), maxFee, nonce },
+  };
+}
+
+/** Without a signature it has zeros there, which only a dry run accepts.
+ * @param {Call} call @param {{ scheme: Scheme, key: Uint8Array }} account @param {Uint8Array} signature */
+export function encodeCall(call, { scheme, key }, signature = new Uint8Array(scheme === "ethereum" ? 65 : 64)) {
+  return concatBytes(MAGIC, bigEndian(SCHEMES.indexOf(scheme), 1), key, bigEndian(call.nonce, 8), bigEndian(call.expires, 4),
+    bigEndian(call.maxFee, 8), signature, utf8ToBytes(call.action));
+}

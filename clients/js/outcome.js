@@ -1,0 +1,36 @@
+// Reads the answers of the rollup API. docs/reference/rollup-api.md. Whatever these functions throw makes the answer unusable.
+
+import { hexToBytes } from "@noble/hashes/utils.js";
+import { readBase58 } from "./address.js";
+
+const ROLLUP_PREFIX = "067c75";
+
+/** @param {unknown} condition @param {string} what */
+function expect(condition, what) {
+  if (!condition) throw new Error(`expected ${what}`);
+}
+
+/** @param {any} said @returns {import("./index.js").Outcome} */
+export function readOutcome(said) {
+  const hasLists = Array.isArray(said?.events) && Array.isArray(said.withdrawals);
+  expect(hasLists && typeof said.status === "string" && Number.isSafeInteger(said.preblock), "an outcome");
+  return said;
+}
+
+/** The address goes into the text that a wallet signs, so it must be nothing else.
+ * @param {any} said @returns {import("./index.js").Info} */
+export function readInfo(said) {
+  expect(readBase58(said.address, ROLLUP_PREFIX, 20), "an sr1 address");
+  expect(Number.isSafeInteger(said.time_ms) && Array.isArray(said.wallets), "time_ms and wallets");
+  expect(["call", "byte", "million_steps"].every((name) => /^\d{1,20}$/.test(said.fees?.[name])), "three fees");
+  expect(said.bridge === null || Number.isSafeInteger(said.bridge?.items), "a bridge or null");
+  return said;
+}
+
+/** A proxy may drop the query, so this checks what was asked for.
+ * @param {any} said @param {number} after @param {boolean} final @returns {import("./index.js").State} */
+export function readState({ preblock, finality, value }, after, final) {
+  expect(preblock >= after, `the state of pre-block ${after} or later, got that of ${preblock}`);
+  expect(!final || finality === "final", "a final state");
+  return { preblock, finality, value: value === null ? null : hexToBytes(value) };
+}

@@ -1,0 +1,284 @@
+// A rollup, through the URL of its observer or sequencer. index.d.ts describes each method.
+
+import { bytesToHex, randomBytes } from "@noble/hashes/utils.js";
+import { addressBytes, addressText } from "./address.js";
+import { badArgument, bytesArgument, durationArgument, integerArgument, textArgument } from "./arguments.js";
+import { NEVER, encodeCall, isCall } from "./call.js";
+import { Endpoints, isFailure, isPermanent, serverWaitMs, withQuery } from "./endpoints.js";
+import { DsnError, Refused, Unsure } from "./errors.js";
+import { pause } from "./follow.js";
+import { LocalL1, RollupNode, TezosL1 } from "./l1.js";
+import { readInfo, readOutcome, readState } from "./outcome.js";
+import { digestOf } from "./proof.js";
+import { accountOf } from "./signers.js";
+import { Stream } from "./stream.js";
+import { Submission, isUntaken } from "./submission.js";
+import { readWithdrawal, viewOf } from "./withdrawals.js";
+
+/** @import { CallOptions, EventOptions, Info, Outcome, RollupOptions, Signer, StateOptions, Wait } from "./index.js" */
+
+const WAIT_MS = 60_000;
+const BRIDGE_WAIT_MS = 300_000;
+const INFO_WAIT_MS = 10_000;
+const INFO_AGE_MS_MAX = 60_000; // for which the address, the fees and the clock's offset are reused
+const POLL_MS = 500;
+const LIFETIME_MS = 600_000;
+const DEFAULT_MILLION_STEPS = 10n; // what the default maximum fee pays for
+const U64_MAX = 2n ** 64n - 1n;
+const SAFE_MAX = BigInt(Number.MAX_SAFE_INTEGER);
+const BRIDGE_MUTEZ_MIN = 1_000_000; // of a deposit; also the fee of a forced transaction
+const FORCED_BYTES_MAX = 4000;
+
+/** In seconds since 1970.
+ * @param {unknown} expires */
+function expiryArgument(expires) {
+  if (expires === "never") return NEVER;
+  const seconds = expires instanceof Date ? Math.floor(expires.getTime() / 1000) : NaN;
+  if (!(seconds > NEVER && seconds < 2 ** 32)) throw badArgument("expires", 'a Date from 1970 to 2106, or "never"', expires);
+  return seconds;
+}
+
+/** @param {Info} info */
+function bridgeOf({ bridge }) {
+  if (!bridge) throw new DsnError("this rollup has no bridge");
+  return bridge;
+}
+
+export class Rollup {
+  #endpoints;
+  #options;
+  #seen = 0; // the highest pre-block of an outcome that this object has returned
+  /** @type {{ time: number, answer: Promise<{ info: Info, offsetMs: number }> } | null} */
+  #recent = null;
+  /** @type {Set<number>} The items that the running calls of deposit and force have taken as theirs. */
+  #matched = new Set();
+  #searches = 0;
+
+  /** @param {string | string[]} urls @param {RollupOptions} options */
+  constructor(urls, options = {}) {
+    const list = [urls].flat().map((url) => textArgument("url", url, /^\s*https?:\/\/./i, "http://HOST:PORT or https://HOST:PORT"));
+    if (list.length === 0) throw new TypeError("expected the URL of at least one observer or sequencer");
+    const timeoutMs = Number(integerArgument("timeoutMs", options.timeoutMs ?? 15_000, 1n, 2n ** 31n - 1n));
+    this.#endpoints = new Endpoints(list, options.token, timeoutMs);
+    this.#options = { ...options };
+  }
+
+  /** @param {Wait} options */
+  async info({ waitMs = INFO_WAIT_MS } = {}) {
+    const info = await this.#ask("/v1/rollup", null, readInfo, waitMs);
+    const { address = info.address, bridge = info.bridge?.contract } = this.#options;
+    if (info.address !== address) throw new DsnError(`the URL serves the rollup ${info.address}, expected ${address}`);
+    if (info.bridge?.contract !== bridge) throw new DsnError(`the URL names the bridge ${info.bridge?.contract ?? "none"}, expected ${bridge}`);
+    return info;
+  }
+
+  // ---- calls ------------------------------------------------------------------------------------
+
+  /** @param {Signer} signer @param {string} action @param {CallOptions} options */
+  async sign(signer, action, options = {}) {
+    const { call, account } = await this.#prepare(signer, action, options);
+    return encodeCall(call, account, await account.sign(call));
+  }
+
+  /** @param {Uint8Array | string} transaction @param {Wait} options */
+  async send(transaction, { waitMs = WAIT_MS } = {}) {
+    const bytes = bytesArgument("transaction", transaction);
+    if (!isCall(bytes)) throw new TypeError("transaction: expected a wallet call, because other bytes would run again when resent");
+    return this.#note(await new Submission(bytes).run(this.#endpoints, durationArgument("waitMs", waitMs)));
+  }
+
+  /** @param {Signer} signer @param {string} action @param {CallOptions & Wait} options */
+  async call(signer, action, { waitMs = WAIT_MS, ...options } = {}) {
+    durationArgument("waitMs", waitMs);
+    return this.send(await this.sign(signer, action, options), { waitMs });
+  }
+
+  /** @param {Signer} signer @param {string} action @param {CallOptions & Wait} options */
+  async dryRun(signer, action, { waitMs = WAIT_MS, ...options } = {}) {
+    const { call, account } = await this.#prepare(signer, action, options);
+    return this.#ask("/v1/dry-run", { after: this.#seen }, (said) => readOutcome(said.outcome), waitMs, encodeCall(call, account));
+  }
+
+  // ---- reads ------------------------------------------------------------------------------------
+
+  /** @param {string} id @param {{ final?: boolean } & Wait} options */
+  async outcome(id, { final = false, waitMs = WAIT_MS } = {}) {
+    textArgument("id", id, /^((0x)?[0-9a-fA-F]{64}|(item|withdrawal|end)-\d{1,20})$/, "a hash, item-N or withdrawal-N");
+    /** @param {unknown} said */
+    const read = (said) => {
+      const outcome = readOutcome(said);
+      if (final && outcome.finality !== "final") throw new Error("the outcome is not final yet");
+      return outcome;
+    };
+    const query = waitMs > 0 ? { wait: final ? "final" : "optimistic" } : null;
+    return this.#note(await this.#ask(`/v1/outcomes/${id.replace(/^0x/, "").toLowerCase()}`, query, read, waitMs));
+  }
+
+  /** @param {string} path @param {StateOptions} options */
+  async state(path, { final = false, after = this.#seen, waitMs = WAIT_MS } = {}) {
+    textArgument("path", path, /^\//, "a path such as /state/app/NAME");
+    integerArgument("after", after, 0n, SAFE_MAX);
+    return this.#ask("/v1/state", { path, after, final: final || undefined }, (said) => readState(said, after, final), waitMs);
+  }
+
+  /** @param {string} name @param {string | Uint8Array} key @param {StateOptions} options */
+  async stateU64(name, key = new Uint8Array(), options = {}) {
+    const hex = bytesToHex(key instanceof Uint8Array ? key : addressBytes(key, "key"));
+    const path = `/state/app/${textArgument("name", name, /^[\w.-]+$/, "a name in the application's state")}${hex && `/${hex}`}`;
+    const { value } = await this.state(path, options);
+    if (value && value.length !== 8) throw new DsnError(`${path}: expected 8 bytes, got ${value.length}`);
+    return value ? viewOf(value).getBigUint64(0) : 0n;
+  }
+
+  /** @param {EventOptions} options */
+  async events({ account, event, kind, after, patienceMs = WAIT_MS } = {}) {
+    if (account !== undefined) addressBytes(account, "account");
+    const cursor = after === undefined ? "" : textArgument("after", String(after), /^[\d.]+$/, "a cursor or a pre-block's index");
+    const note = (/** @type {Outcome} */ outcome) => this.#note(outcome);
+    return new Stream(this.#endpoints, { account, event, kind }, cursor, durationArgument("patienceMs", patienceMs), note).connect();
+  }
+
+  // ---- the bridge -------------------------------------------------------------------------------
+
+  /** @param {string} receiver @param {bigint | number} mutez @param {Wait} options */
+  async deposit(receiver, mutez, { waitMs = BRIDGE_WAIT_MS } = {}) {
+    const bytes = addressBytes(receiver, "receiver");
+    const amount = integerArgument("mutez", mutez, BigInt(BRIDGE_MUTEZ_MIN), SAFE_MAX);
+    return this.#enter("deposit", bytes, Number(amount), waitMs,
+      ({ deposit }) => deposit?.receiver === addressText(bytes) && deposit.amount === String(amount));
+  }
+
+  /** @param {Uint8Array | string} transaction @param {Wait} options */
+  async force(transaction, { waitMs = BRIDGE_WAIT_MS } = {}) {
+    const bytes = bytesArgument("transaction", transaction);
+    if (bytes.length === 0 || bytes.length > FORCED_BYTES_MAX) throw badArgument("transaction", `1 to ${FORCED_BYTES_MAX} bytes`, bytes.length);
+    const hash = bytesToHex(digestOf(bytes));
+    try {
+      const outcome = await this.#enter("force", bytes, BRIDGE_MUTEZ_MIN, waitMs, (item) => item.hash === hash);
+      return outcome.status === "duplicate" ? await this.outcome(hash) : outcome;
+    } catch (error) {
+      throw error instanceof DsnError ? Object.assign(error, { transaction: bytes }) : error;
+    }
+  }
+
+  /** @param {string} id */
+  async withdrawal(id) {
+    /** @param {string} path @param {boolean} final */
+    const read = async (path, final) => (await this.state(path, final ? { final, after: 0 } : {})).value;
+    return readWithdrawal(id, read, await this.#findNode());
+  }
+
+  /** @param {string} id @param {Wait} options */
+  async executeWithdrawal(id, { waitMs = BRIDGE_WAIT_MS } = {}) {
+    const end = Date.now() + durationArgument("waitMs", waitMs);
+    const node = await this.#needNode();
+    for (let isSent = false; ; await pause(POLL_MS)) {
+      const withdrawal = await this.withdrawal(id);
+      if (withdrawal.status === "executed") return withdrawal;
+      if (withdrawal.status === "executable" && withdrawal.message && !isSent) {
+        isSent = true;
+        await (await this.#l1()).execute(withdrawal.message, node);
+      } else if (withdrawal.status === "expired" || Date.now() >= end) {
+        throw new DsnError(`${id} is ${withdrawal.status}${isSent ? ", although its execution was sent" : ""}`);
+      }
+    }
+  }
+
+  /** @param {string} owner */
+  async claim(owner) {
+    if (addressBytes(owner, "owner")[0] > 1) throw badArgument("owner", "an address on Tezos", owner);
+    await (await this.#l1()).claim(owner);
+  }
+
+  // ---- private ----------------------------------------------------------------------------------
+
+  /** A request with a query can wait at the server.
+   * @template T
+   * @param {string} path @param {import("./endpoints.js").Query | null} query @param {(said: any) => T} read
+   * @param {number} waitMs @param {Uint8Array} [body] @returns {Promise<T>} */
+  #ask(path, query, read, waitMs, body) {
+    /** @param {Error} failure */
+    const givesUp = (failure) => isPermanent(failure) || (failure instanceof Refused && failure.status === 404 && !query?.wait);
+    return this.#endpoints.retry(
+      (server, ms) => server.call(query ? withQuery(path, { ...query, timeout_ms: serverWaitMs(ms) }) : path, read, ms, body),
+      durationArgument("waitMs", waitMs), givesUp);
+  }
+
+  /** @param {Outcome} outcome */
+  #note(outcome) {
+    this.#seen = Math.max(this.#seen, outcome.preblock);
+    return outcome;
+  }
+
+  /** Concurrent calls share one request. `offsetMs` is the sequencer's clock less ours. */
+  #recentInfo() {
+    if (!this.#recent || Math.abs(Date.now() - this.#recent.time) > INFO_AGE_MS_MAX) {
+      const answer = this.info().then((info) => ({ info, offsetMs: info.time_ms - Date.now() }));
+      answer.catch(() => (this.#recent = null));
+      this.#recent = { time: Date.now(), answer };
+    }
+    return this.#recent.answer;
+  }
+
+  /** @param {Signer} signer @param {string} action @param {CallOptions} options */
+  async #prepare(signer, action, { maxFee, expires }) {
+    textArgument("action", action, /^[ -~]{1,2048}$/, "1 to 2048 printable ASCII characters");
+    const account = await accountOf(signer);
+    const { info, offsetMs } = await this.#recentInfo();
+    if (!info.wallets.includes(account.scheme)) {
+      throw new DsnError(`this rollup accepts ${info.wallets.join(", ") || "no wallets"}, but the signer is ${account.scheme}`);
+    }
+    const call = { rollup: info.address, action, nonce: viewOf(randomBytes(8)).getBigUint64(0), maxFee: 0n,
+      expires: expiryArgument(expires ?? new Date(Date.now() + offsetMs + LIFETIME_MS)) };
+    const price = BigInt(info.fees.call) + BigInt(info.fees.byte) * BigInt(encodeCall(call, account).length) +
+      BigInt(info.fees.million_steps) * DEFAULT_MILLION_STEPS;
+    call.maxFee = integerArgument("maxFee", maxFee ?? price, 0n, U64_MAX);
+    return { call, account };
+  }
+
+  async #findNode() {
+    const url = this.#options.rollupNodeUrl ?? (await this.#recentInfo()).info.rollup_node_url;
+    return url ? new RollupNode(url, this.#endpoints.timeoutMs) : null;
+  }
+
+  async #needNode() {
+    const node = await this.#findNode();
+    if (!node) throw new DsnError("this URL names no rollup node: set the option rollupNodeUrl, and on Tezos the option tezos");
+    return node;
+  }
+
+  async #l1() {
+    const { info } = await this.#recentInfo();
+    const { contract } = bridgeOf(info);
+    return this.#options.tezos ? new TezosL1(this.#options.tezos, info.address, contract) : new LocalL1(await this.#needNode());
+  }
+
+  /** An item gets its number only on L1, so this examines the items after the present ones. Concurrent equal operations each
+   * take another item.
+   * @param {"deposit" | "force"} entrypoint @param {Uint8Array} data @param {number} mutez @param {number} waitMs
+   * @param {(outcome: Outcome) => boolean} matches */
+  async #enter(entrypoint, data, mutez, waitMs, matches) {
+    durationArgument("waitMs", waitMs);
+    const l1 = await this.#l1();
+    const first = bridgeOf(await this.info()).items + 1;
+    let isSent = false;
+    this.#searches++;
+    try {
+      await l1.enter(entrypoint, data, mutez);
+      isSent = true;
+      const end = Date.now() + waitMs;
+      for (let number = first; ; number++) {
+        const outcome = await this.outcome(`item-${number}`, { waitMs: Math.max(end - Date.now(), 0) });
+        if (!matches(outcome) || this.#matched.has(number)) continue;
+        this.#matched.add(number);
+        return outcome;
+      }
+    } catch (failure) {
+      if (!isFailure(failure) || (!isSent && isUntaken(failure))) throw failure;
+      const message = `${entrypoint}: sent to L1, and no outcome came; look at item-${first} and later items: ${failure.message}`;
+      throw Object.assign(new Unsure(`item-${first}`, failure), { message });
+    } finally {
+      if (--this.#searches === 0) this.#matched.clear();
+    }
+  }
+}

@@ -1,0 +1,5 @@
+// One process, so that the libraries load once.
+import "./signing.js";
+import "./resending.js";
+import "./reading.js";
+import "./bridging.js";

@@ -1,0 +1,28 @@
+#!/usr/bin/env python3
+"""The JavaScript rollup client with real wallet libraries and mock servers. It installs them in the given folder."""
+
+import pathlib
+import shutil
+import subprocess
+import sys
+
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[3]))
+from tests.clients.package import ROOT, javascript
+
+VECTORS = ROOT / "tests/golden/wallet_calls_v1.json"
+
+
+def main(folder):
+    javascript(folder, pathlib.Path(__file__).parent)
+    client = folder / "node_modules/dsn"
+    client.unlink(missing_ok=True)
+    client.symlink_to(javascript(folder / "client"))
+    for path in [VECTORS, *ROOT.glob("rollup-kernel/contracts/*.tz")]:
+        shutil.copy(path, folder)
+    if subprocess.check_output(["node", "make_vectors.js"], cwd=folder) != VECTORS.read_bytes():
+        sys.exit(f"FAILED  Taquito and ethers give other bytes than {VECTORS.name}")
+    return subprocess.run(["node", "all.js"], cwd=folder, check=False).returncode
+
+
+if __name__ == "__main__":
+    sys.exit(main(pathlib.Path(sys.argv[1]).resolve()))
