@@ -1,15 +1,19 @@
 # The kernel: wasm32, from its own sources, common/format, and libsodium's Ed25519.
-subdir('kernel/wallets')
 subdir('application')
 subdir('kernel')
 subdir('host')
 subdir('node')
 
+curves_source = custom_target(output: 'curves.path', capture: true,
+  command: [find_program('../scripts/fetch_curves.sh'), meson.current_build_dir()])
+curves_directory = meson.current_build_dir() / 'curves'
 libsodium_source = custom_target('libsodium_source',
+  depends: curves_source, # so that a kernel needs to depend only on this target
   output: 'libsodium.path',
   capture: true,
   command: [find_program('../scripts/fetch_libsodium.sh'), meson.current_build_dir()])
 libsodium_directory = meson.current_build_dir() / 'libsodium'
+subdir('kernel/wallets')
 
 build_kernel = find_program('../scripts/build_kernel.sh')
 kernel_wasm = custom_target('kernel.wasm',

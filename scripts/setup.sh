@@ -19,7 +19,7 @@ fi
 # These names must exist in every release of Debian and Ubuntu, so none may name a compiler's or library's release.
 build_packages=(
     gcc make ninja-build meson pkgconf ccache python3 ca-certificates curl protobuf-compiler protobuf-c-compiler
-    clang lld llvm wabt binaryen python3-pip patchelf
+    clang lld llvm wabt binaryen python3-pip patchelf xz-utils
 )
 libraries=(
     libc6-dev libsodium-dev libssl-dev libgnutls28-dev libmicrohttpd-dev libcurl4-openssl-dev libevent-dev
@@ -32,7 +32,7 @@ test_packages=(
     libcmocka-dev libclang-rt-dev
     clang-format clang-tidy shellcheck rust-clippy
     rustc cargo libstd-rust-dev-wasm32
-    git dpkg-dev xz-utils openssl iproute2 procps python3-yaml python3-venv python3-cryptography
+    git dpkg-dev openssl iproute2 procps python3-yaml python3-venv python3-cryptography
     docker-compose debootstrap man-db
     haproxy prometheus chromium chromium-driver
 )

@@ -6,19 +6,24 @@ foreach folder : ['common/format', 'common/wallet', 'rollup-kernel/application',
     exclude_files: ['meson.build', 'wallets/meson.build', 'Cargo.lock'],
     exclude_directories: ['build', 'target', 'page/node_modules'])
 endforeach
-install_data('../../scripts/build_kernel.sh', '../../scripts/kernel_curves.sh', install_dir: sdk_directory / 'scripts')
-install_data('../../tests/application/testing.h', '../../tests/application/variables.h',
+install_data('../../scripts/build_kernel.sh', '../../scripts/kernel_curves.sh', '../../scripts/kernel_meter.py',
+  '../../scripts/kernel_multiples.py', install_dir: sdk_directory / 'scripts')
+install_data('../../tests/application/calls.h', '../../tests/application/testing.h', '../../tests/application/variables.h',
   install_dir: sdk_directory / 'tests/application')
 # The include paths of release 5b4c319.
 foreach name : ['base', 'batch', 'bcs', 'bytes', 'codec', 'committee', 'crypto', 'limits', 'page', 'preblock', 'types']
   install_data('../../common' / name + '.h', install_dir: sdk_directory / 'common')
 endforeach
 
-# Of libsodium's sources, a kernel needs only Ed25519 and SHA-256.
+# Of libsodium's sources, a kernel needs only Ed25519 and SHA-2.
 installable += custom_target('sdk_libsodium', output: 'libsodium', input: libsodium_source,
   command: ['sh', '-ec', 'to=$PWD/$1; rm -rf "$to"; mkdir "$to"; cd "$2"; shift 2; cp -R --parents "$@" "$to"', 'sh',
     '@OUTPUT@', libsodium_directory, 'LICENSE', 'src/libsodium/include', 'src/libsodium/crypto_core/ed25519/ref10',
-    'src/libsodium/crypto_sign/ed25519/ref10', 'src/libsodium/crypto_hash/sha256/cp'],
+    'src/libsodium/crypto_sign/ed25519/ref10', 'src/libsodium/crypto_hash/sha256/cp', 'src/libsodium/crypto_hash/sha512/cp'],
+  install: true, install_dir: sdk_directory / 'rollup-kernel')
+# The libraries of the other wallet schemes, with their licences.
+installable += custom_target('sdk_curves', output: 'curves', input: curves_source,
+  command: ['sh', '-ec', 'rm -rf "$1"; cp -R "$2" "$1"', 'sh', '@OUTPUT@', curves_directory],
   install: true, install_dir: sdk_directory / 'rollup-kernel')
 
 # The clients, as archives that pip and npm install.

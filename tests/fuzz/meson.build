@@ -33,6 +33,7 @@ fuzz_drivers = {
   'mesh_hello': consensus_mesh_dep,
   'mock_record': sequencer_dep,
   'ordering_record': [consensus_order_dep, common_dep],
+  'outcome': common_dep,
   'page': common_dep,
   'preblock': common_dep,
   'protobuf': [proto_wire, proto_messages, common_dep],
@@ -57,6 +58,7 @@ fuzz_drivers = {
   'text': common_dep,
   'tls_files': common_dep,
   'vote': common_dep,
+  'wallet_call': [kernel_wallets_native, common_dep],
   'wire': [consensus_core_dep, common_dep],
   'worker_frame': consensus_worker_dep,
 }
@@ -95,6 +97,7 @@ fuzz_changes = {
   'rollup_rpc': 200,
   'sequencer_http': 200,
   'tls_files': 200,
+  'wallet_call': 200,
 }
 
 fuzz_lib = static_library('fuzz_lib', 'fuzz.c', include_directories: root)

@@ -240,6 +240,8 @@ test('kernel_crypto',
     link_with: kernel_crypto_native, dependencies: kernel_rig_dep),
   suite: 'kernel')
 
+subdir('wallets')
+
 test('durable',
   executable('test_durable', 'test_durable.c', include_directories: root, dependencies: kernel_rig_dep),
   suite: 'kernel')

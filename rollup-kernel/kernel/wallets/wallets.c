@@ -1,19 +1,26 @@
 #include "rollup-kernel/kernel/wallets/wallets.h"
 
 #include "rollup-kernel/kernel/blake2b.h"
+#include "rollup-kernel/kernel/wallets/schemes.h"
 #include "rollup-kernel/kernel/work.h"
 
-/* libsodium's. The kernel has no system headers. */
-int crypto_sign_ed25519_verify_detached(const unsigned char *signature,
-                                        const unsigned char *message,
-                                        unsigned long long message_len,
-                                        const unsigned char *key);
+/* scripts/kernel_curves.sh sets it from WALLETS. */
+#ifndef WALLETS_MASK
+#define WALLETS_MASK ((1u << WALLET_SCHEMES) - 1)
+#endif
 
-#define KEY_HASH_BYTES 20u
+/* Constant false for a scheme that is left out, so that nothing refers to its code. */
+#define IS_SCHEME(call, name) ((WALLETS_MASK >> (name)&1) != 0 && (call)->scheme == (name))
+
+#define KEY_HASH_BYTES        20u
+
+/* Writing the fields as text, and copying the action. */
+#define WORK_MESSAGE      20000u
+#define WORK_MESSAGE_BYTE 4u
 
 uint8_t wallets_schemes(void)
 {
-    return 1u << WALLET_TZ1;
+    return WALLETS_MASK;
 }
 
 void wallets_sender(struct dsn_address *ret_sender, const struct wallet_call *call)
@@ -21,6 +28,12 @@ void wallets_sender(struct dsn_address *ret_sender, const struct wallet_call *ca
     struct blake2b state;
     struct digest hash;
 
+    if (call->scheme == WALLET_ETHEREUM) {
+        ret_sender->bytes[0] = WALLET_ADDRESS_ETHEREUM;
+        ret_sender->bytes[1] = 0;
+        memcpy(ret_sender->bytes + 2, call->signer.data, ETHEREUM_ADDRESS_BYTES);
+        return;
+    }
     blake2b_init(&state);
     state.chain[0] ^= sizeof hash.bytes ^ KEY_HASH_BYTES; /* the digest's length is a parameter */
     blake2b_update(&state, call->signer.data, call->signer.len);
@@ -35,6 +48,11 @@ void wallets_digest(struct digest *ret_digest, const struct wallet_call *call, c
     uint8_t memory[WALLET_PAYLOAD_BYTES_MAX];
     struct writer payload = writer_make(memory, sizeof memory);
 
+    dsn_charge(WORK_MESSAGE + WORK_MESSAGE_BYTE * (uint32_t)call->action.len);
+    if (IS_SCHEME(call, WALLET_ETHEREUM)) {
+        ethereum_digest(ret_digest, call, rollup);
+        return;
+    }
     wallet_call_write_payload(&payload, call, rollup);
     CHECK(!payload.failed);
     crypto_hash_one(ret_digest, payload.data, payload.len);
@@ -42,8 +60,12 @@ void wallets_digest(struct digest *ret_digest, const struct wallet_call *call, c
 
 bool wallets_verify(const struct wallet_call *call, const struct digest *digest)
 {
-    CHECK(call->scheme == WALLET_TZ1);
-    dsn_charge(WORK_SIGNATURE);
-    return crypto_sign_ed25519_verify_detached(call->signature.data, digest->bytes,
-                                               sizeof digest->bytes, call->signer.data) == 0;
+    const uint8_t *signer = call->signer.data;
+    const uint8_t *signature = call->signature.data;
+
+    if (IS_SCHEME(call, WALLET_TZ1)) return ed25519_verify(signer, signature, digest);
+    if (IS_SCHEME(call, WALLET_TZ2)) return ecdsa_secp256k1_verify(signer, signature, digest);
+    if (IS_SCHEME(call, WALLET_TZ3)) return ecdsa_p256_verify(signer, signature, digest);
+    if (IS_SCHEME(call, WALLET_ETHEREUM)) return ethereum_verify(signer, signature, digest);
+    return false;
 }
