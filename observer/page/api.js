@@ -10,7 +10,7 @@ async function examples() {
   const block = (await get('v1/preblocks?limit=50')).find(({transactions}) => transactions);
   if (!block) return {};
   const [transaction] = await get(`v1/preblocks/${block.index}/transactions?limit=1`);
-  return {preblock: block.index, hash: transaction?.hash};
+  return {preblock: block.index, hash: transaction?.hash, id: transaction?.hash, path: '/state/app'};
 }
 
 function addressOf(path, fields) {
@@ -38,10 +38,10 @@ async function show(response, output) {
   output.textContent = text.length < SHOWN ? text : text.slice(0, SHOWN) + '\n…';
 }
 
-function fieldOf({name, in: where, description, schema}, values) {
+function fieldOf({name, in: where, required, description, schema}, values) {
   const field = make('input', {
-    name, value: values[name] ?? '', required: where === 'path', title: description, spellcheck: false, autocomplete: 'off',
-    className: schema.type === 'string' ? 'long' : '',
+    name, value: required ? values[name] ?? '' : '', required, title: description, spellcheck: false, autocomplete: 'off',
+    className: schema.type === 'string' && (required || name === 'account') ? 'long' : '',
   });
   field.dataset.in = where;
   return field;

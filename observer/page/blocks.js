@@ -1,14 +1,12 @@
-/* Pre-blocks: a minute of them as strokes, a line for ten seconds; and the transactions of one. */
+/* Pre-blocks: a minute of them as strokes, a line for ten seconds, the newest on top. */
 
 import {blocks, net, reached} from './facts.js';
 import {fit, ink} from './ink.js';
-import {ask} from './observer.js';
-import {$, ceiling, clamp, clock, make, plural, readable, say, volume, whole} from './text.js';
+import {preblockLink} from './links.js';
+import {$, ceiling, clock, make, say, whole} from './text.js';
 import {isHeld, lastAt, shown} from './time.js';
 
 const LINES = 6, LINE_MS = 10000, HEIGHT = 28;
-
-/* ---- strokes --------------------------------------------------------------------------------- */
 
 /* `onPick(block)`: one was pressed. */
 export function openStrokes(onPick) {
@@ -25,13 +23,12 @@ export function layoutStrokes() {
   for (const item of strokeLines()) Object.assign(item, {width: fit(item.children[1]).width, drawn: ''});
 }
 
-/* Like the rounds, each line stays where it is until its place is needed again. */
 export function drawStrokes() {
   const t = shown(), current = Math.floor(t / LINE_MS);
   const sums = blocks.slice(-2000).map(({transactions}) => transactions).sort((a, b) => a - b);
   const most = ceiling(Math.max(1, sums[Math.floor(sums.length * .97)] ?? 1));       // a few may be cut off at the top
   strokeLines().forEach((item, i) => {
-    const from = (current - ((current - i) % LINES + LINES) % LINES) * LINE_MS;
+    const from = (current - i) * LINE_MS;
     const mine = blocks.slice(lastAt(blocks, from - .5) + 1, lastAt(blocks, Math.min(t, from + LINE_MS - .5)) + 1);
     const {accepted, applied, finalized} = net.rollup ?? {}, moment = isHeld() || t - from < LINE_MS ? t : 0;
     const state = [from, mine.length, most, item.at, accepted, applied, finalized, moment].join();
@@ -54,58 +51,13 @@ function drawLine(item, mine, from, t, most) {
   if (t - from < LINE_MS) g.fillRect((t - from) / LINE_MS * width, 0, 1.5, HEIGHT);
   const some = near ? [near] : mine, ends = some.length > 1 ? [some[0], some.at(-1)] : some;
   say(begin, clock(from));
-  say(range, ends.map(({index}) => whole(index)).join(' – '));
+  if (range.textContent !== ends.map(({index}) => whole(index)).join(' – ')) {
+    range.replaceChildren(...ends.flatMap(({index}, i) => [i ? ' – ' : '', preblockLink(index)]));
+  }
   say(sum, some.length ? whole(some.reduce((n, {transactions}) => n + transactions, 0)) : '');
   say(fate, net.rollup && some.length ? fateOf(some.at(-1), t) : '');
 }
 const colourOf = (block, t) => !net.rollup || reached(block.applied, t) ? ink.ink :
   reached(block.posted, t) ? ink.blue : ink.grey;
-const fateOf = (block, t) => reached(block.finalized, t) ? 'final' : reached(block.applied, t) ? 'applied' :
+const fateOf = (block, t) => reached(block.finalized, t) ? 'finalized' : reached(block.applied, t) ? 'executed' :
   reached(block.posted, t) ? 'posted' : 'waiting';
-
-/* ---- one of them ----------------------------------------------------------------------------- */
-
-const PAGE = 8;
-const TEXT_BYTES = 2000;           // with longer ones on average their texts are not asked for
-let opened = null;                 // {index, from, count}: its transactions from place `from` on
-
-export const isOpen = () => opened !== null;
-
-/* `onPick(hash)`: a transaction was pressed. */
-export function openContents(onPick) {
-  $('contents').append(...Array.from({length: PAGE}, () => {
-    const hash = make('button', {className: 'mono', onclick: () => onPick(hash.textContent)});
-    return make('li', {}, make('span'), hash, make('span'), make('span'));
-  }));
-}
-
-/* The page with that place in it; the hash of its first transaction. */
-export async function openBlock(index, place = 0) {
-  const from = place - place % PAGE;
-  opened = {...opened, index};
-  const block = await ask('preblocks/' + index);
-  const data = block.bytes < TEXT_BYTES * block.transactions ? '&data=1' : '';
-  const {items} = await ask(`preblocks/${block.index}/transactions?position=${from}&limit=${PAGE}${data}`);
-  opened = {index: block.index, from, count: block.transactions};
-  say('block', 'Pre-block ' + whole(block.index));
-  say('digest', block.digest.slice(0, 24));
-  say('facts', block.handover ? `Handover: epoch ${block.epoch} ends, and names the next committee` :
-    `${plural(block.transactions, 'transaction')}, ${volume(block.bytes)}, round ${whole(block.round)}`);
-  [...$('contents').children].slice(1).forEach((row, i) => {
-    const [place, hash, text, bytes] = row.children;
-    place.textContent = items[i] ? whole(items[i].position + 1) : '';
-    hash.textContent = items[i]?.hash ?? '';
-    hash.hidden = !items[i];
-    text.textContent = readable(items[i]?.data) ?? '';
-    bytes.textContent = items[i] ? whole(items[i].size) : '';
-  });
-  $('more').hidden = block.transactions <= PAGE;
-  return items[0]?.hash;
-}
-export const openNext = () => openBlock(opened.index, opened.from + PAGE < opened.count ? opened.from + PAGE : 0);
-export const openBeside = step => openBlock(clamp(opened.index + step, net.archive.first, blocks.at(-1).index));
-
-export function markRow(hash) {
-  [...$('contents').children].slice(1).forEach(row =>
-    row.classList.toggle('here', Boolean(hash) && row.children[1].textContent === hash));
-}

@@ -1,12 +1,13 @@
 /* The page: what hands do, and a frame after the other. */
 
-import {drawStrokes, isOpen, layoutStrokes, markRow, openBeside, openBlock, openContents, openNext, openStrokes}
-  from './blocks.js';
+import {drawStrokes, layoutStrokes, openStrokes} from './blocks.js';
+import {openExplorer, pathFor, showsNetwork} from './explorer.js';
 import {blocks, headAt, isPresent, net, orderAt, orders, vertexOf} from './facts.js';
 import {draw, enlarge, layout} from './graph.js';
 import {WET, readColours} from './ink.js';
-import {ask, connect} from './observer.js';
-import {drawPath, follow, followedHash, isFollowing, openPath, own, send} from './path.js';
+import {currentRoute} from './links.js';
+import {connect} from './observer.js';
+import {own, send, writeOwn} from './path.js';
 import {drawPlot, layoutPlot, momentAt} from './plot.js';
 import {choose, chosenVertex, drawMarks, layoutMarks, pointedAt} from './pointer.js';
 import {$, clamp, say} from './text.js';
@@ -36,36 +37,35 @@ function visitVertex(vertex) {
   choose(vertex.r, vertex.a);
   show('cloth');
 }
-/* A pre-block, and its moment if that is not long ago. */
-function visitBlock({index, epoch, round, at}) {
-  openBlock(index);
-  const order = isPresent({epoch}) && orders.find(({r}) => r === round);
-  if (order) visitVertex(vertexOf(order.r, order.a));
-  else if (at > now() - SPAN) travel(at + WET);
+const go = path => { location.hash = '#/' + path; };
+
+/* The round that the URL names, or that of its pre-block, if the page remembers it. */
+function visitRoute() {
+  const {view, query} = currentRoute();
+  say('found', '');
+  layoutAll();
+  if (view || !query.size) return;
+  const block = blocks.filter(isPresent).find(({index}) => index === Number(query.get('preblock')));
+  const round = block?.round ?? Number(query.get('round') ?? NaN), order = orders.find(({r}) => r >= round);
+  if (order && round >= orders[0].r && order.at > now() - SPAN) visitVertex(vertexOf(order.r, order.a));
+  else say('found', 'The graph no longer has that round');
 }
+addEventListener('hashchange', () => setTimeout(visitRoute));
 
 /* ---- finding --------------------------------------------------------------------------------- */
 
-/* A number is a pre-block; a round has its name before it, or is higher than any pre-block. */
+/* A number is a pre-block; a round has its name before it. */
 async function find(text) {
-  const [, round] = text.match(/^r(?:ound)?(\d+)$/) ?? [], isHash = /^[0-9a-f]{64}$/.test(text);
-  if (round || Number(text) > (blocks.at(-1)?.index ?? 0)) {
-    const order = orders.find(({r}) => r >= Number(round ?? text));
-    if (!order) throw new Error('That is not remembered here');
-    return visitVertex(vertexOf(order.r, order.a));
-  }
-  if (!isHash && !/^\d+$/.test(text)) throw new Error('Expected a number, or 64 hex digits');
-  if (isHash && await ask('transactions/' + text).catch(() => null)) {
-    follow({hash: text});
-    return show('steps');
-  }
-  const {index, epoch, round: r, learnt} = await ask('preblocks/' + text);
-  visitBlock({index, epoch, round: r, at: learnt});
+  const [, round] = text.match(/^r(?:ound)?(\d+)$/i) ?? [], path = round ? '?round=' + round : await pathFor(text);
+  if (!path) throw new Error('Expected a hash, an address, a number or an id');
+  $('query').value = '';
+  $('query').blur();
+  go(path);
 }
 $('find').onsubmit = event => {
   event.preventDefault();
   say('found', '');
-  find($('query').value.toLowerCase().replace(/[,#\s]/g, '')).catch(error => say('found', error.message));
+  find($('query').value.replace(/[,#\s]/g, '')).catch(error => say('found', error.message));
 };
 $('send').onsubmit = event => {
   event.preventDefault();
@@ -76,27 +76,17 @@ $('send').onsubmit = event => {
 
 /* ---- buttons, pointer, keys ------------------------------------------------------------------ */
 
-openStrokes(visitBlock);
-openContents(hash => follow({hash}));
-openPath({
-  visit: ({round, author}) => visitVertex(vertexOf(round, author)),
-  open: ({preblock, position}) => openBlock(preblock, position),
-  onOrdered: ({preblock, position}) => {
-    $('proof').hidden = false;
-    openBlock(preblock, position);
-  },
-});
+openStrokes(({index}) => go('preblock/' + index));
 const CLICKS = {
-  before: () => openBeside(-1), after: () => openBeside(1), more: openNext, pause: toggle, back: () => stepBy(-1),
-  next: () => stepBy(1), smaller: () => enlarge(1 / 1.5), larger: () => enlarge(1.5),
+  pause: toggle, back: () => stepBy(-1), next: () => stepBy(1), smaller: () => enlarge(1 / 1.5), larger: () => enlarge(1.5),
 };
 for (const [id, click] of Object.entries(CLICKS)) $(id).onclick = click;
 
 $('graph').onpointerdown = $('graph').onpointermove = event => choose(...pointedAt(event));
 $('graph').onpointerleave = event => event.pointerType === 'mouse' && choose(0, 0);
-$('graph').onclick = () => {
+$('graph').onclick = ({pointerType}) => {
   const {order} = chosenVertex() ?? {}, block = order && blocks.filter(isPresent).find(({round}) => round === order.r);
-  if (block) openBlock(block.index);
+  if (block && pointerType !== 'touch') go('preblock/' + block.index);      // a tap only shows the tip
 };
 $('plot').onpointerdown = $('plot').onpointermove = event => {
   if (!event.buttons) return;
@@ -113,11 +103,11 @@ const ARROWS = {ArrowLeft: [-1, 0], ArrowRight: [1, 0], ArrowUp: [0, -1], ArrowD
 addEventListener('keydown', event => {
   const {key, target} = event, [across, down] = ARROWS[key] ?? [0, 0];
   if (target.matches('input')) return key === 'Escape' && target.blur();
-  if (event.ctrlKey || event.metaKey || event.altKey) return;
+  if (event.ctrlKey || event.metaKey || event.altKey || !showsNetwork() && key !== '/') return;
   if ((across || down) && target === $('graph')) walk(across, down);
   else if (across && target === $('plot')) travel(shown() + 1000 * across);
   else if (across) stepBy(across * (event.shiftKey ? 20 : 1));
-  else if (key === ' ' && !target.matches('button')) toggle();
+  else if (key === ' ' && !target.matches('button, a')) toggle();
   else if (key === '+' || key === '=') enlarge(1.5);
   else if (key === '-') enlarge(1 / 1.5);
   else if (key === '/') $('query').focus();
@@ -128,34 +118,33 @@ addEventListener('keydown', event => {
 /* ---- frames ---------------------------------------------------------------------------------- */
 
 let written = 0;                   // when words and plot were
-let moved = 0;                     // when strokes and path were
+let moved = 0;                     // when the strokes were
 let laidOut;                       // the epoch whose members the graph has room for
+
+const sizeOf = ({offsetWidth, offsetHeight}) => [offsetWidth, offsetHeight].join();
 
 function frame() {
   const t = shown(), time = ours();
+  if (time - written > 1000) {
+    written = time;
+    writeWords();
+    if (showsNetwork()) drawPlot();
+  }
+  requestAnimationFrame(frame);
+  if (!showsNetwork()) return;
   if (laidOut !== net.network.epoch) layoutAll();
   draw(t);
   drawMarks(t, own);
   if (time - moved > 200) {
     moved = time;
     drawStrokes();
-    drawPath();
-    markRow(followedHash());
+    writeOwn();
   }
-  if (time - written > 1000) {
-    written = time;
-    writeWords();
-    drawPlot();
-    if (!isOpen()) openFirst();
-  }
-  requestAnimationFrame(frame);
 }
-/* Something to look at for who has just come. */
-async function openFirst() {
-  const block = blocks.findLast(({transactions}) => transactions), hash = block && await openBlock(block.index);
-  if (hash && !isFollowing()) follow({hash});
-}
+let size = '';                     // of the graph, when it was laid out
 function layoutAll() {
+  if (!showsNetwork()) return;
+  size = sizeOf($('cloth'));
   laidOut = net.network.epoch;
   readColours();
   layout();
@@ -165,7 +154,8 @@ function layoutAll() {
   written = moved = 0;
 }
 matchMedia('(prefers-color-scheme: dark)').onchange = layoutAll;
-new ResizeObserver(layoutAll).observe($('cloth'));
+new ResizeObserver(() => size === sizeOf($('cloth')) || layoutAll()).observe($('cloth'));
+openExplorer();
 layoutAll();
 connect();
 requestAnimationFrame(frame);

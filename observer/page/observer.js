@@ -6,7 +6,7 @@ import {compareRoughly, ours} from './time.js';
 export async function ask(path, options) {
   const response = await fetch('v1/' + path, options), answer = await response.json();
   compareRoughly(response.headers.get('date'));
-  if (!response.ok) throw new Error(answer.message);
+  if (!response.ok) throw Object.assign(new Error(answer.message), {code: answer.code, outcome: answer.outcome});
   return answer;
 }
 

@@ -1,121 +1,103 @@
 /* The way of one transaction from its client to the rollup, on a logarithmic axis; sending one; its proof. */
 
-import {blocks, isPresent, nameOf, net, vertexOf} from './facts.js';
-import {WET} from './ink.js';
+import {blocks, isPresent, nameOf, net} from './facts.js';
+import {link, withQuery} from './links.js';
 import {ask} from './observer.js';
-import {$, brief, clamp, make, plural, readable, say, wait, whole} from './text.js';
+import {reasonOf, result} from './outcomes.js';
+import {$, brief, clamp, make, say, wait, whole} from './text.js';
 import {now, shown} from './time.js';
 
-let followed = null;               // {hash, sent, spot: its place, vertex: that names it}, and its text if it is one's own
-export let own = null;             // the last one that was sent from here
-let onOwnOrdered;
+export let own = null;             // the last one that was sent from here: {text, sent, spot: its place, vertex: that names it}
 
-/* `visit(vertex)`, `open(spot)`: its header or its pre-block was pressed; `onOrdered(spot)`: one's own is in a pre-block. */
-export function openPath({visit, open, onOrdered}) {
-  const step = () => make('li', {}, make('button', {disabled: true}), make('div', {}, make('i'), make('time')));
-  const ticks = ['1 ms', '10 ms', '0.1 s', '1 s', '10 s'].map((textContent, i) => {
-    const tick = make('span', {textContent});
-    tick.style.left = 20 * i + '%';
-    return tick;
-  });
-  $('steps').append(make('li', {}, make('span', {textContent: 'Since it was sent'}), make('div', {}, ...ticks)),
-    ...Array.from({length: 5}, step));
-  const [named, ordered] = [...$('steps').querySelectorAll('button')];
-  named.onclick = () => visit(followed.vertex);
-  ordered.onclick = () => open(followed.spot);
-  onOwnOrdered = onOrdered;
-  for (const button of document.querySelectorAll('.proof')) button.onclick = copyProof;
-}
-
-export const isFollowing = () => followed !== null;
-export const followedHash = () => followed?.hash;
-
-export function follow(item) {
-  followed = item;
-  say('hash', item.hash?.slice(0, 20) ?? 'On its way');
-  say('content', item.text ? `“${brief(item.text)}”` : '');
-  if (item.hash) learn(item).catch(error => say('content', error.message));
-}
-async function learn(item) {
-  const {places, data, size} = await ask(`transactions/${item.hash}?after=${(item.preblock ?? 1) - 1}`);
-  const [spot] = places;
+/* A place of a transaction, with the vertex that proposed it. */
+export async function locate(spot) {
   const {epoch, vertices} = await ask('preblocks/' + spot.preblock);
   let before = 0;
   const vertex = vertices.find(({transactions}) => (before += transactions) > spot.position);
-  Object.assign(item, {spot, vertex: {...vertex, epoch}, sent: item.sent ?? vertex.created});
-  if (item === own) onOwnOrdered(spot);
-  if (item === followed && !item.text) say('content', readable(data) ?? plural(size, 'byte'));
+  return {spot, vertex: {...vertex, epoch}};
 }
 
 /* ---- its steps ------------------------------------------------------------------------------- */
 
-/* [name, when, in a word]. The rollup's steps come with the pre-block while that is remembered. */
+/* [name, when, in a word]. The rollup's steps come with the pre-block while that is remembered. No word here may read as the
+ * transaction's success. */
 function stepsOf({vertex, spot}) {
-  const block = blocks.find(({index}) => index === spot?.preblock);
+  const block = blocks.find(({index}) => index === spot.preblock);
   const [posted, applied, finalized] = ['posted', 'applied', 'finalized'].map(name =>
-    [block?.[name], spot?.[name]].find(step => step?.level));
-  const namer = !vertex ? 'a member' : isPresent(vertex) ? `${nameOf(vertex.author)}, round ${whole(vertex.round)}` :
-    `a member of epoch ${vertex.epoch}`;
+    [spot[name], block?.[name]].find(step => step?.level));
+  const level = step => step ? ` at level ${whole(step.level)}` : '';
+  const proposer = isPresent(vertex) ? `${nameOf(vertex.author)}, round ${whole(vertex.round)}` : `a member of epoch ${vertex.epoch}`;
   const steps = [
-    ['Named by ' + namer, vertex?.created, ''],
-    [spot ? `Ordered: pre-block ${whole(spot.preblock)}, place ${whole(spot.position + 1)}` : 'Ordered', spot?.learnt,
-      spot && `in pre-block ${whole(spot.preblock)}`],
-    [posted ? `Posted at level ${whole(posted.level)}` : 'Posted to the rollup', posted?.seen, 'posted'],
-    [applied ? `Applied at level ${whole(applied.level)}` : 'Applied', applied?.seen, 'applied'],
-    [finalized ? `Final at level ${whole(finalized.level)}` : 'Final', finalized?.seen, 'final'],
+    ['Proposed by ' + proposer, vertex.created, ''],
+    [link('preblock/' + spot.preblock, `Ordered in pre-block ${whole(spot.preblock)}, position ${whole(spot.position)}`),
+      spot.learnt, `in pre-block ${whole(spot.preblock)}`],
+    ['Pre-block posted to L1' + level(posted), posted?.seen, 'on L1'],
+    ['Pre-block executed' + level(applied), applied?.seen, ''],
+    ['Pre-block finalized' + level(finalized), finalized?.seen, 'finalized'],
   ];
   return net.rollup ? steps : steps.slice(0, 2);
 }
-export function drawPath() {
-  const t = shown(), steps = followed ? stepsOf(followed) : [];
+export function timeline(located) {
   const x = ms => clamp(20 * Math.log10(Math.max(1, ms)), 0, 100);           // 1 ms to 100 s
+  const placed = (element, left, width) => {
+    Object.assign(element.style, {left: left + '%'}, width === undefined ? {} : {width: width + '%'});
+    return element;
+  };
+  const ticks = ['1 ms', '10 ms', '0.1 s', '1 s', '10 s'].map((textContent, i) => placed(make('span', {textContent}), 20 * i));
   let before = 0;
-  [...$('steps').children].slice(1).forEach((item, i) => {
-    const [name, when] = steps[i] ?? ['', undefined], [bar, time] = item.lastChild.children;
-    const took = Math.max(before, when - followed?.sent || 0), isDone = when <= t;
-    item.className = !isDone ? 'yet' : t - when < WET ? 'new' : '';
-    item.hidden = Boolean(followed) && !steps[i];
-    say(item.firstChild, name);
-    item.firstChild.disabled = !isDone || i > 1 ||
-      !i && !(isPresent(followed.vertex) && vertexOf(followed.vertex.round, followed.vertex.author));
-    bar.style.left = x(before) + '%';
-    bar.style.width = x(took) - x(before) + '%';
-    time.style.left = x(took) + '%';
-    say(time, isDone ? wait(took) : '');
-    if (isDone) before = took;
+  const steps = stepsOf(located).map(([name, when]) => {
+    if (when === undefined) return make('li', {className: 'yet'}, make('span', {}, name, ': not yet'), make('div'));
+    const from = before, took = before = Math.max(before, when - located.vertex.created);
+    return make('li', {}, make('span', {}, name), make('div', {}, placed(make('i'), x(from), x(took) - x(from)),
+      placed(make('time', {textContent: wait(took)}), x(took))));
   });
-  $('its-proof').disabled = !followed?.spot;
-  if (own && !own.trouble) say('own', `“${brief(own.text)}” is ` + (stepsOf(own).filter(([, when, word]) => word && when <= t)
-    .map(([, when, word]) => `${word} after ${wait(when - own.sent)}`).join(', ') || 'on its way') + '.');
+  return make('ol', {id: 'steps'},
+    make('li', {}, make('span', {textContent: 'Since it was proposed'}), make('div', {}, ...ticks)), ...steps);
 }
 
 /* ---- one's own ------------------------------------------------------------------------------- */
 
+export function writeOwn() {
+  if (!own?.spot) return;
+  const steps = stepsOf(own).filter(([, when, word]) => word && when <= shown());
+  const words = steps.map(([, when, word]) => `${word} after ${wait(when - own.sent)}`).join(', ');
+  say('own', `“${brief(own.text)}” is ${words || 'on its way'}.`);
+}
+
 export async function send(text) {
-  const item = own = {text, sent: now()};
-  $('proof').hidden = true;
-  follow(item);
+  const item = own = {text, sent: now()}, quoted = `“${brief(text)}”`;
+  $('own-links').hidden = true;
+  $('own-outcome').replaceChildren();
+  say('own', quoted + ' is on its way.');
   try {
-    const {hash, preblock} = await ask('transactions', {method: 'POST', body: text});
+    const {hash, preblock, outcome} = await ask('transactions', {method: 'POST', body: text});
     while (!(blocks.at(-1)?.index >= preblock)) await new Promise(done => setTimeout(done, 50));   // members know it first
-    Object.assign(item, {hash, preblock});
-    if (item === followed) follow(item); else await learn(item);
+    const {places: [spot]} = await ask(`transactions/${hash}?after=${preblock - 1}`);
+    Object.assign(item, await locate(spot));
+    if (item !== own) return;
+    $('own-outcome').replaceChildren(...outcome ? result(outcome) : []);
+    $('own-link').href = '#/' + withQuery('tx/' + hash, {preblock, position: outcome?.position ?? spot.position});
+    $('proof').onclick = () => copyProof($('proof'), hash, preblock);
+    $('own-links').hidden = false;
   } catch (error) {
-    item.trouble = true;
-    if (item === own) say('own', `“${brief(text)}” has no receipt: ${error.message}`);
+    if (item !== own) return;
+    say('own', error.outcome ? `${quoted} was refused, and not ordered: ${reasonOf(error.outcome)}.` :
+      `${quoted} has no receipt: ${error.message}`);
   }
 }
 
 /* A proof convinces whoever has the committee's file: "dsn verify-proof" reads it. */
-async function copyProof({target}) {
-  const {hash, spot} = target === $('proof') ? own : followed, {textContent: name} = target;
+export async function copyProof(button, hash, preblock) {
+  if (button.ariaBusy) return;
+  const {textContent: name} = button;
+  button.ariaBusy = 'true';
   try {
-    await copy(JSON.stringify(await ask(`transactions/${hash}/proof?after=${spot.preblock - 1}`)));
-    target.textContent = 'Copied';
+    await copy(JSON.stringify(await ask(`transactions/${hash}/proof?after=${preblock - 1}`)));
+    button.textContent = 'Copied';
   } catch (error) {
-    target.textContent = error.message;
+    button.textContent = error.message;
   }
-  setTimeout(() => { target.textContent = name; }, 2500);
+  setTimeout(() => Object.assign(button, {textContent: name, ariaBusy: null}), 2500);
 }
 /* Browsers give the clipboard to pages from this machine or over TLS; the others may copy what is selected. */
 async function copy(text) {

@@ -80,9 +80,9 @@ function drawFlag({text, vertex: {round, author}}) {
 
 function contentOf({r, a, batches}) {
   const content = roundOf(r).contents[a];
-  if (!content?.count) return batches ? 'Names transactions' : 'No transactions';
-  return `${plural(content.count, 'transaction')}, ${volume(content.bytes)}` +
-    (content.batches > 1 ? ` in ${content.batches} batches` : '');
+  if (!content?.count) return batches ? 'Has transactions' : 'No transactions';
+  return `${plural(content.count, 'transaction')} in ${content.batches > 1 ? content.batches + ' batches' : 'a batch'} of ${
+    volume(content.bytes)}`;
 }
 function fateOf(vertex) {
   const {ordered, order, made} = vertex;

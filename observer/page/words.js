@@ -1,5 +1,6 @@
 /* The sentences at the top, and the members' table: written once a second, rounded to what matters. */
 
+import {viewTitle} from './explorer.js';
 import {blocks, isAway, net, presence, seconds, states} from './facts.js';
 import {light} from './graph.js';
 import {$, clock, listed, make, period, rough, say, spelled, wait, whole} from './text.js';
@@ -14,12 +15,13 @@ function meet() {
   $('members').replaceChildren(...met.map(({name}, a) => make('tr', {
     onpointerenter: () => light(a),
     onpointerleave: () => light(-1),
-  }, make('td', {textContent: name}), make('td'), make('td'))));
+  }, make('td', {textContent: a + 1}), make('td', {textContent: name}), make('td'), make('td'))));
 }
 
 export function writeWords() {
   const t = shown(), state = states[lastAt(states, t + LATE)] ?? states[0];
   const isSilent = ours() - net.heard > SILENT;
+  $('silence').hidden = !isSilent || !$('live').hidden;
   if (!state) return say('health', isSilent ? 'No word from the observer yet; trying again.' : '');
   if (met.map(({name}) => name).join() !== net.members.map(({name}) => name).join()) meet();
   const present = presence(t), isBlind = state.up && state.members.every(({up}) => !up);
@@ -31,17 +33,17 @@ export function writeWords() {
   say('health', text);
   $('health').classList.toggle('look', look);
   say('behind', rollupText(state.rollup, t));
-  say('colours', (state.rollup ? 'Grey waits for the rollup, blue is posted, ink is applied.' : '') +
-    (blocks.some(({handover, at}) => handover && at > t - SPAN) ? ' Orange is a handover.' : ''));
+  $('colours').hidden = !state.rollup;
+  $('handover').hidden = !blocks.some(({handover, at}) => handover && at > t - SPAN);
   const {committee, epoch, handover} = net.network;
   say('network', committee.slice(0, 8));
   say('epoch', handover ? `, epoch ${epoch} since pre-block ${whole(handover + 1)}` : '');
-  document.title = (look ? '(!) ' : '') + 'DSN observer';
+  document.title = (look ? '(!) ' : '') + [viewTitle(), 'DSN observer'].filter(Boolean).join(' – ');
   state.members.forEach((member, a) => writeMember($('members').rows[a], member, present[a], t));
 }
 function writeMember(row, {up, ready, since, rtt_us: trip}, present, t) {
-  say(row.cells[1], !since ? '–' : !up ? 'away ' + period(Math.max(0, t - since)) : ready ? whole(trip / 1000) + ' ms' : 'catching up');
-  say(row.cells[2], present === null ? '–' : present + ' %');
+  say(row.cells[2], !since ? '–' : !up ? 'away ' + period(Math.max(0, t - since)) : ready ? whole(trip / 1000) + ' ms' : 'catching up');
+  say(row.cells[3], present === null ? '–' : present + ' %');
   row.className = !up || present !== null && present < OFTEN ? 'look' : '';
 }
 

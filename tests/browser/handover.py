@@ -36,9 +36,8 @@ def test(args, directory, clusters):
     handover = observer.get("/v1/status")["network"]["handover"]
     until(lambda: observer.last() >= handover, 30, "its pre-block is in the archive")
     browser.write("#query", str(handover))
-    see("#facts", "Handover")
-    if browser.text("#pause") == "Live":
-        browser.click("#pause")
+    see("#view", "Handover")
+    browser.click("nav a")
     see("#members", "%", 5)
     (args.build / "browser").mkdir(exist_ok=True)
     browser.picture(args.build / "browser/handover.png")

@@ -75,8 +75,6 @@ def send_hello(visit):
     browser.write("#text", "hello")
     index = int(visit.sees("#own", r"“hello” is in pre-block ([\d,]+) after")[1].replace(",", ""))
     until(lambda: visit.drawn("#marks") != unmarked, 60, "it stands out of the graph")
-    visit.sees("#block", f"^Pre-block {index:,}$")
-    visit.sees("#contents .here", "“hello”")
     visit.keep("sent")
     step("hello is ordered")
     return index
@@ -84,11 +82,12 @@ def send_hello(visit):
 
 def see_applied(visit, digest, index):
     """By the rollup, which takes some seconds."""
-    visit.sees("#own", "applied after", 90)
+    visit.sees("#own", "finalized after", 90)
+    step(f"hello: {visit.browser.text('#own')}")
+    visit.browser.click("#own-link")
     [place] = visit.ask(f"/v1/transactions/{digest}")["places"]
     check(place["preblock"] == index and place["applied"], f"the page says pre-block {index}: {place}")
-    visit.sees("#steps", f"Applied at level {place['applied']['level']:,}")
-    step(f"hello: {visit.browser.text('#own')}")
+    visit.sees("#view", f"(?s)Outcome unknown.*Pre-block executed at level {place['applied']['level']:,}")
 
 
 def copy_proof(visit):
@@ -109,15 +108,15 @@ def search(visit, digest):
     browser.press("Escape", "/")
     check(browser.run("return document.activeElement.id") == "query", "slash leads to the search")
     browser.write("#query", str(index))
-    visit.sees("#block", f"^Pre-block {index:,}$")
+    visit.sees("#view", f"^Pre-block {index:,}\n")
+    browser.click("#view a[href^='#/?preblock']")
     visit.sees("#pause", "Live")  # its moment is shown
-    browser.run("document.querySelector('#query').value = ''")
     browser.write("#query", digest)
-    visit.sees("#hash", digest[:20])
-    visit.sees("#content", "hello")
-    browser.run("document.querySelector('#query').value = ''")
+    visit.sees("#view", f"(?s){digest}.*“hello”")
     browser.write("#query", "0")
-    visit.sees("#found", "here")
+    visit.sees("#view", "This observer has pre-blocks 1 to")
+    browser.click("nav a")
+    browser.run("document.activeElement.blur()")
     visit.browser.log()  # the browser notes every 404
     step("found by index and by hash")
 
@@ -151,9 +150,11 @@ def try_requests(visit):
     check(titles == paths, f"{titles} are described, not {paths}")
     browser.run("for (const form of document.querySelectorAll('form')) form.requestSubmit()")
     until(lambda: browser.run("""return [...document.querySelectorAll('pre')].filter(({textContent: text}) =>
-        /^([{]|event: )/.test(text) && !text.includes('"code"')).length""") == len(paths), 60,
+        /^([{]|event: )/.test(text) && !/"code": "(?!no_outcomes)/.test(text)).length""") == len(paths), 60,
           lambda: f"all answer: {browser.text('main')}")
-    visit.keep("api")
+    visit.browser.picture(visit.pictures / "api.png")
+    for entry in browser.log():
+        check("status of 501" in entry["message"], f"the console has {entry}")  # the plain kernel has no outcomes
     visit.browser.open(visit.url)
     visit.sees_change("the graph moves again")
     step(f"{len(paths)} requests of the API tried")

@@ -1,0 +1,49 @@
+/* The page's URLs. They are fragments, so they also work under a reverse proxy's prefix.
+ *
+ *   #/tx/HASH[?preblock=&position=]     #/preblock/INDEX[?position=]     #/account/ADDRESS[?after=]
+ *   #/outcome/ID                        #/outcomes[?kind=&after=]        #/bridge[?before=] */
+
+import {make, whole} from './text.js';
+
+export const HASH = /^[0-9a-f]{64}$/;
+export const ACCOUNT = /^((tz[1-5]|KT1)[1-9A-HJ-NP-Za-km-z]{33}|0x[0-9a-fA-F]{40})$/;
+export const OUTCOME_ID = /^(item|withdrawal|end)-\d{1,18}$/;
+
+/** @typedef {{view: string, id: string, query: URLSearchParams}} Route */
+/** @typedef {Record<string, string | number | null | undefined>} Query */
+
+/** @returns {Route} */
+export function currentRoute() {
+  const [path, query] = location.hash.split('?'), [, view = '', id = ''] = path.split('/');
+  return {view, id, query: new URLSearchParams(query)};
+}
+
+/**
+ * Leaves out the parameters that have no value.
+ * @param {string} path
+ * @param {Query} query
+ */
+export function withQuery(path, query) {
+  const pairs = Object.entries(query).flatMap(([name, value]) => value === null || value === undefined ? [] : [[name, `${value}`]]);
+  return pairs.length ? `${path}?${new URLSearchParams(pairs)}` : path;
+}
+
+/**
+ * @param {string} path
+ * @param {string} text
+ * @returns {HTMLElement}
+ */
+export const link = (path, text, className = '') => make('a', {href: '#/' + path, textContent: text, className});
+
+/** @param {string} text */
+export const shorten = text => text.length > 16 ? `${text.slice(0, 8)}…${text.slice(-5)}` : text;
+
+/** @param {number} index */
+export const preblockLink = index => index > 0 ? link('preblock/' + index, whole(index)) : 'before the first';
+
+/**
+ * A link if the text is an address. An application can put any text here.
+ * @param {string} text
+ */
+export const accountLink = (text, isShort = false) =>
+  ACCOUNT.test(text) ? link('account/' + text, isShort ? shorten(text) : text, 'mono') : make('bdi', {textContent: text});

@@ -1,0 +1,74 @@
+/* What the explorer's views are built from. A string always becomes a text node. */
+
+import {link} from './links.js';
+import {make} from './text.js';
+
+/** @typedef {Node | string} Part */
+
+/**
+ * @param {string} title
+ * @param {...Part} parts
+ * @returns {HTMLElement}
+ */
+export const section = (title, ...parts) => make('section', {}, make('h2', {textContent: title}), ...parts);
+
+/**
+ * @param {string} kind
+ * @param {string} [name] a hash or an address, in full
+ * @returns {HTMLElement}
+ */
+export const heading = (kind, name) =>
+  make('hgroup', {}, make('h1', {textContent: kind}), name ? make('p', {className: 'mono soft', textContent: name}) : '');
+
+/** @type {(...parts: Part[]) => HTMLElement} */
+export const note = (...parts) => make('p', {className: 'soft note'}, ...parts);
+
+/**
+ * Text that a user or an application wrote. `bdi` keeps its direction marks from reordering ours.
+ * @type {(text: string) => HTMLElement}
+ */
+export const untrusted = text => make('bdi', {textContent: text});
+
+/**
+ * Leaves out the rows that have no value.
+ * @param {[Part, Part | Part[] | null | undefined][]} rows
+ * @returns {HTMLElement}
+ */
+export const fields = rows => make('dl', {}, ...rows.flatMap(([name, value]) =>
+  value === null || value === undefined ? [] : [make('dt', {}, name), make('dd', {}, ...[value].flat())]));
+
+/**
+ * On a narrow screen each cell becomes a line with its column's name.
+ * @param {string[]} columns
+ * @param {(Part | Part[])[][]} rows
+ * @returns {HTMLElement}
+ */
+export function table(columns, rows) {
+  /** @type {(parts: Part | Part[], i: number) => HTMLElement} */
+  const cell = (parts, i) => {
+    const content = [parts].flat().filter(Boolean);
+    const element = make('td', {}, content.length ? make('div', {}, ...content) : '');
+    element.dataset.column = columns[i];
+    return element;
+  };
+  return make('table', {className: 'list'},
+    make('thead', {}, make('tr', {}, ...columns.map(textContent => make('th', {textContent})))),
+    make('tbody', {}, ...rows.map(cells => make('tr', {}, ...cells.map(cell)))));
+}
+
+/**
+ * Links that look like buttons. Those without a path are left out.
+ * @param {Record<string, string | false | null>} paths by label
+ * @returns {HTMLElement}
+ */
+export const buttons = paths => make('p', {className: 'buttons'},
+  ...Object.entries(paths).flatMap(([label, path]) => path ? [link(path, label, 'button')] : []));
+
+/** @param {string} mutez in decimal */
+export function tez(mutez) {
+  const fraction = mutez.padStart(6, '0').slice(-6).replace(/0+$/, '');
+  return `${(BigInt(mutez) / 1000000n).toLocaleString('en')}${fraction && '.' + fraction} tez`;
+}
+
+/** @param {number} ms */
+export const dateAndTime = ms => new Date(ms).toLocaleString('en-GB', {dateStyle: 'medium', timeStyle: 'long'});

@@ -1,0 +1,130 @@
+/* The views that come from the sequencer alone: outcomes, an account, the bridge and one of its items. */
+
+import {ACCOUNT, OUTCOME_ID, link, withQuery} from './links.js';
+import {KINDS, details, outcomeTable, verdict, withdrawalTable} from './outcomes.js';
+import {buttons, fields, heading, note, section, tez} from './parts.js';
+import {askIfKnown, askOutcomes, askRollup} from './rollup.js';
+import {make, whole} from './text.js';
+
+/** @typedef {import('./rollup.js').Outcome} Outcome */
+/** @typedef {import('./rollup.js').Rollup} Rollup */
+/** @typedef {import('./parts.js').Part} Part */
+/** @typedef {(route: import('./links.js').Route) => Promise<Part[]>} View */
+
+const PAGE = 25, EXCERPT = 8;
+const PAYOUT = 'L1 pays a withdrawal after the rollup’s commitment is cemented. This page does not follow that step.';
+
+/** @param {string} text */
+const mono = text => make('span', {className: 'mono', textContent: text});
+
+/**
+ * The newest outcomes that pass the filter, and links to more at `path`.
+ * @param {string} path
+ * @param {{account?: string, kind?: ?string, after?: ?string}} filter
+ * @param {number} count
+ * @returns {Promise<Part[]>}
+ */
+async function newest(path, filter, count) {
+  const {outcomes, next} = await askOutcomes({...filter, order: 'desc'}, count), {kind, after} = filter;
+  return [
+    outcomes.length ? outcomeTable(outcomes) : note(next ? 'None among the outcomes that were examined so far.' : 'None.'),
+    buttons({Newest: Boolean(after) && withQuery(path, {kind}), Older: next && withQuery(path, {kind, after: next})}),
+  ];
+}
+
+/** @param {Rollup} rollup */
+const horizon = ({complete_from: from}) =>
+  from !== null && from > 1 ? note(`The sequencer may lack outcomes from before pre-block ${whole(from)}.`) : '';
+
+/**
+ * For the network's view. Empty without a rollup.
+ * @type {View}
+ */
+export async function latestView() {
+  const {rollup, trouble} = await askRollup();
+  if (!rollup) return [];
+  return [section('Latest outcomes', note('Rollup ', mono(rollup.address)),
+    ...trouble ? [note(trouble)] : await newest('outcomes', {}, 5))];
+}
+
+/** @type {View} */
+export async function outcomesView({query}) {
+  const {rollup, trouble} = await askRollup(), kind = query.get('kind');
+  if (!rollup) return [heading('Rollup'), note(trouble)];
+  const {call, byte, million_steps: steps} = rollup.fees;
+  const facts = fields([
+    ['State', `optimistic to pre-block ${whole(rollup.preblock)}, final to ${whole(rollup.finalized)}`],
+    ['Wallets', rollup.wallets.join(', ') || null],
+    ['Fees', rollup.wallets.length ? `${call} a call, ${byte} a byte and ${steps} a million steps, in the application’s unit` : null],
+  ]);
+  if (trouble) return [heading('Rollup', rollup.address), facts, note(trouble)];
+  const filters = buttons({'All': 'outcomes', 'Transactions': 'outcomes?kind=transaction', 'Deposits': 'outcomes?kind=deposit',
+    'Forced transactions': 'outcomes?kind=forced'});
+  filters.querySelectorAll('a').forEach(one => {
+    if (one.hash === withQuery('#/outcomes', {kind})) one.setAttribute('aria-current', 'true');
+  });
+  return [heading('Rollup', rollup.address), facts,
+    section('Outcomes', filters, ...await newest('outcomes', {kind, after: query.get('after')}, PAGE), horizon(rollup))];
+}
+
+/** @type {View} */
+export async function accountView({id, query}) {
+  if (!ACCOUNT.test(id)) throw new Error('An account is an address: tz1, tz2, tz3, KT1 or 0x, and its digits.');
+  const {rollup, trouble} = await askRollup();
+  if (!rollup || trouble) return [heading('Account', id), note(trouble)];
+  return [heading('Account', id), section('Outcomes',
+    note('Calls that it sent, deposits and withdrawals to it, and events that name it. Only the application knows its balance.'),
+    ...await newest('account/' + id, {account: id, after: query.get('after')}, PAGE), horizon(rollup))];
+}
+
+/** @type {View} */
+export async function outcomeView({id}) {
+  if (!OUTCOME_ID.test(id)) throw new Error('An id is item-N, withdrawal-N or end-N.');
+  const {trouble} = await askRollup();
+  /** @type {?Outcome} */
+  const outcome = trouble ? null : await askIfKnown('outcomes/' + id);
+  if (!outcome) {
+    return [heading('Not found', id), note(trouble || 'The rollup has not run it yet, or the sequencer no longer has its ' +
+      'outcome. This page keeps looking for it.')];
+  }
+  const withdrawal = outcome.withdrawals.find(one => one.id === id);
+  if (!withdrawal) return [heading(KINDS[outcome.kind], id), verdict(outcome), ...details(outcome)];
+  return [heading('Withdrawal', id), withdrawalTable([{outcome, withdrawal}]), note(PAYOUT),
+    section('The outcome that made it', verdict(outcome), ...details(outcome))];
+}
+
+/**
+ * The withdrawals from number `last` down.
+ * @param {number} last
+ * @param {number} total
+ * @returns {Promise<Part[]>}
+ */
+async function withdrawals(last, total) {
+  const ids = Array.from({length: Math.min(last, EXCERPT)}, (_, i) => `withdrawal-${last - i}`);
+  /** @type {(?Outcome)[]} */
+  const outcomes = await Promise.all(ids.map(id => askIfKnown('outcomes/' + id)));
+  const rows = outcomes.flatMap((outcome, i) =>
+    outcome?.withdrawals.filter(({id}) => id === ids[i]).map(withdrawal => ({outcome, withdrawal})) ?? []);
+  return [rows.length ? withdrawalTable(rows) : '', ids.length ? note(PAYOUT) : note('None.'),
+    rows.length < ids.length ? note('The sequencer lacks the outcomes of some of them.') : '',
+    buttons({Newest: last < total && 'bridge', Older: last > EXCERPT && `bridge?before=${last - EXCERPT + 1}`})];
+}
+
+/** @type {View} */
+export async function bridgeView({query}) {
+  const {rollup, trouble} = await askRollup();
+  if (!rollup?.bridge) return [heading('Bridge'), note(rollup ? 'This rollup has no bridge.' : trouble)];
+  const {contract, items, applied, locked, withdrawals: total} = rollup.bridge, waiting = Math.max(0, items - applied);
+  const head = [heading('Bridge', contract), fields([
+    ['Locked', tez(locked)],
+    ['Items from L1', `${whole(applied)} executed, ${whole(waiting)} waiting`],
+    ['Next item', waiting ? link(`outcome/item-${applied + 1}`, `item-${applied + 1}`, 'mono') : null],
+    ['Withdrawals', whole(total)],
+  ])];
+  if (trouble) return [...head, note(trouble)];
+  const last = Math.max(0, Math.min(total, (Number(query.get('before')) || Infinity) - 1));
+  const [deposits, forced, paid] = await Promise.all([newest('outcomes', {kind: 'deposit'}, EXCERPT),
+    newest('outcomes', {kind: 'forced'}, EXCERPT), withdrawals(last, total)]);
+  return [...head, section('Deposits', ...deposits), section('Forced transactions', ...forced), section('Withdrawals', ...paid),
+    horizon(rollup)];
+}
