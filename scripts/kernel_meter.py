@@ -1,8 +1,8 @@
 #!/usr/bin/env python3
 """kernel_meter.py KERNEL.wasm: adds the step counter to a linked kernel, in place.
 
-rollup-kernel/kernel/runtime/sandbox.h explains the design. This script copies every function that the export sandbox.entry can
-reach, except the other exports named sandbox.*, and changes the copies:
+rollup-kernel/kernel/runtime/sandbox.h explains the design. This script copies every function that the export
+sandbox.entry can reach, except the other exports named sandbox.*, and changes the copies:
 
 - A run of instructions subtracts its length from $steps. Function entries and loop heads stop if $steps is negative.
 - `unreachable`, a division by zero and a call through a null pointer stop instead of trapping.
@@ -140,7 +140,8 @@ class Meter:
             return instruction + CHECK_CAUSE
         function = self.module.functions[caller]
         frame = FRAME_BYTES + LOCAL_BYTES * len(re.findall(r"i(?:32|64)", function.signature + function.locals))
-        return add_to("$depth", "i32", frame) + CHECK_DEPTH + instruction + CHECK_CAUSE + add_to("$depth", "i32", -frame)
+        before, after = add_to("$depth", "i32", frame), add_to("$depth", "i32", -frame)
+        return before + CHECK_DEPTH + instruction + CHECK_CAUSE + after
 
     def instruction(self, name: str, line: str, previous: str) -> list[str]:
         word, _, operand = line.partition(" ")
@@ -149,7 +150,8 @@ class Meter:
         if word == "call" and operand in self.copied:
             return self.call(name, [operand], ["call " + metered(operand)])
         if word == "call_indirect":
-            check = ["local.tee $i32", "i32.const 1", "i32.sub", f"i32.const {len(self.module.table)}", "i32.ge_u", "br_if $trap"]
+            check = ["local.tee $i32", "i32.const 1", "i32.sub", f"i32.const {len(self.module.table)}", "i32.ge_u",
+                     "br_if $trap"]
             index = ["local.get $i32", f"i32.const {self.table_offset}", "i32.add"]
             return self.call(name, self.module.table, check + index + [line])
         if word == "unreachable":
@@ -185,12 +187,14 @@ class Meter:
         for cause in reversed(CAUSES.values()):
             lines += ["end", f"i32.const {cause}", "global.set $cause", "br $stop"]
         lines += ["end"] + ([f"{result[1]}.const 0"] if result else [])
-        return define(metered(name), Function(function.signature, function.locals + " (local $i32 i32) (local $i64 i64)", lines))
+        declared = function.locals + " (local $i32 i32) (local $i64 i64)"
+        return define(metered(name), Function(function.signature, declared, lines))
 
     def generated(self, name: str) -> Function:
         """What sandbox.c imports."""
         if name == "spend":
-            return Function("(param i32)", "", ["(global.set $steps (i64.sub (global.get $steps) (i64.extend_i32_u (local.get 0))))"])
+            return Function("(param i32)", "", [
+                "(global.set $steps (i64.sub (global.get $steps) (i64.extend_i32_u (local.get 0))))"])
         if name == "steps_left":
             return Function("(result i64)", "", ["global.get $steps"])
         return Function("(param i32 i32) (result i32)", "(local $stack i32)", [

@@ -51,7 +51,7 @@ ROOMS = [
     ("services", "consensus/worker", "worker.h", "agreed shared consensus/core consensus/mesh consensus/store consensus/api"),
     ("services", "consensus/migration", "migration.h", "agreed shared consensus/history"),
     ("driver", "consensus/node", "node.h", "agreed shared services consensus/core consensus/succession consensus/mesh consensus/store consensus/api consensus/signer"),
-    ("programs", "rollup-kernel/application", "application.h", "agreed"),
+    ("programs", "rollup-kernel/application", "*.h", "agreed"),
     ("programs", "rollup-kernel/kernel", "config.h", "agreed rollup-kernel/application"),
     ("programs", "rollup-kernel/host", "host.h", "agreed shared rollup-kernel/kernel"),
     ("programs", "rollup-kernel/node", "local_rollup.h", "agreed shared rollup-kernel/kernel rollup-kernel/host"),

@@ -15,12 +15,14 @@
  * common/format/format.h, which comes with this header, reads and writes bytes and knows hashes.
  *
  *   a transaction   1 to 262,144 bytes, by anybody, with any content: one that makes no sense must change nothing
- *   variables       400 KB of static ones, and 64 KiB of stack. They are as the program text says whenever a run of the
- *                   kernel begins, which is between any two transactions: what is to last goes into the state
+ *   variables       static ones, and 64 KiB of stack. Every callback finds them as `init` left them: what is to last goes
+ *                   into the state
  *   a trap          (a failed CHECK, memory out of bounds, a division by 0, too deep a stack) undoes the transaction, which
  *                   is counted in /fault/skipped, and costs no other one
- *   steps           are not limited inside a transaction (see dsn_charge): bound each loop. One without end stops every
- *                   node of the rollup, and so does INT_MIN / -1: divide unsigned numbers */
+ *   steps           are counted, and a callback that exceeds the limit fails like one that traps (docs/rollup/work-limits.md).
+ *                   INT_MIN / -1 stops every node of the rollup: divide unsigned numbers
+ *
+ * calls.h adds wallet calls, failures with a reason, and events. */
 #ifndef ROLLUP_KERNEL_APPLICATION_APPLICATION_H
 #define ROLLUP_KERNEL_APPLICATION_APPLICATION_H
 
@@ -51,12 +53,11 @@ struct application {
     /* After the last transaction of a pre-block. */
     void (*end_block)(const struct preblock *preblock);
 
-    /* Before the state is committed, which is after one transaction or many: who gathers changes in variables writes them
-     * now. */
+    /* After each of the other callbacks except `init`: who gathers changes in variables writes them now. */
     void (*save)(void);
 
-    /* Tez have come through the bridge, for whom the depositor names in 0 to 256 bytes. NULL is `refund`. What traps
-     * here is kept under /fault/log, and its tez stay locked. */
+    /* Tez have come through the bridge, for whom the depositor names in 0 to 256 bytes. NULL is `refund`. If this fails or
+     * traps, the kernel refunds the tez. */
     void (*deposit)(struct bytes receiver,
                     uint64_t mutez,
                     const struct application_context *context);
@@ -78,9 +79,8 @@ struct application {
 /* The one that a kernel is built for (application.mk). */
 extern const struct application application;
 
-/* Declares computation of the application's own, in WebAssembly instructions, so that the kernel ends its run in time. Call it
- * before work beyond 10,000 instructions a transaction plus 500 a byte. The kernel already counts state access, hashes and
- * signature checks. The transaction always runs to its end (docs/rollup/work-limits.md). */
+/* Adds WebAssembly instructions to the work of the run, but not to the callback's steps. Applications need not call it, because
+ * the kernel counts their work (docs/rollup/work-limits.md). */
 void dsn_charge(uint32_t instructions);
 
 /* ---- the state ------------------------------------------------------------------------------------------------------
@@ -148,10 +148,10 @@ void refund(struct bytes receiver, uint64_t mutez, const struct application_cont
  *
  * The network orders whatever it is given. Who stands behind a transaction is for the application to find out, and this is a
  * way: signed calls (common/format/signed_call.h), as `dsn call` makes them. A call counts in one rollup, and once: the
- * nonces of a sender must rise, with gaps as it likes. */
+ * nonces of a sender must rise, with gaps as it likes. New applications should take wallet calls instead (calls.h). */
 
 /* False if the transaction is no call, is not signed by its sender for this rollup, or comes again. Last nonces are the
- * table `nonce` of the state. A signature takes some 2.4 million instructions. */
+ * table `nonce` of the state. They stay spent if the callback fails. */
 bool call_open(struct signed_call *ret_call, struct bytes transaction);
 
 #endif

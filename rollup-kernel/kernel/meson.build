@@ -44,6 +44,7 @@ kernel_headers = application_headers + common_wallet_sources + files(
   '../../scripts/kernel_meter.py',
   'apply.h',
   'apps/builtin.h',
+  'apps/calls.h',
   'apps/outbox.h',
   'byte_order.h',
   'blake2b.h',

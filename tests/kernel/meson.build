@@ -167,7 +167,8 @@ kernel_calls_library = custom_target('kernel_calls.so', output: 'kernel_calls.so
   command: [dsn_tool, 'kernel-compile', '--output', '@OUTPUT@', '@INPUT@'])
 test('kernel_calls',
   executable('test_kernel_calls', 'test_calls.c', 'calls_rig.c', 'bridge_model.c', 'trap.c', dependencies: kernel_rig_dep,
-    c_args: ['-DKERNEL_CALLS="' + kernel_calls.full_path() + '"', '-DKERNEL_CALLS_LIBRARY="' + kernel_calls_library.full_path() + '"']),
+    c_args: ['-DKERNEL_CALLS="' + kernel_calls.full_path() + '"', '-DKERNEL_CALLS_LIBRARY="' + kernel_calls_library.full_path() + '"',
+      '-DGOLDEN_CALLS="' + meson.project_source_root() / 'tests/golden/calls_v1.bin' + '"']),
   depends: kernel_calls_library, suite: 'kernel', timeout: 600)
 
 # The end of an epoch.

@@ -10,10 +10,10 @@
 #define STEP_LIMIT 20000000u /* of this kernel */
 #define DAY        86400u
 
-#define assert_outcome(checked, expected_status, expected_cause)               \
-    do {                                                                       \
-        const struct outcome *found = (checked);                               \
-        assert_string_equal(outcome_cause_name(found->cause), expected_cause); \
+#define assert_outcome(checked, expected_status, expected_cause)                  \
+    do {                                                                          \
+        const struct outcome *found = (checked);                                  \
+        assert_string_equal(outcome_cause_name(found->cause), expected_cause);    \
         assert_string_equal(outcome_status_name(found->status), expected_status); \
     } while (0)
 
@@ -86,10 +86,14 @@ static void a_call_runs_reports_and_pays(void **state)
 static void every_failure_undoes_all_writes_and_pays(void **state)
 {
     static const char *const cases[][2] = {
-        {"fail 0", "application"},     {"check 0", "trap"},
-        {"divide 0", "trap"},          {"null 0 recurse 1", "trap"},
-        {"loop 0", "step_limit"},      {"branch 60", "step_limit"},
-        {"recurse 4000000000", "stack_limit"}, {"stack 17", "stack_limit"},
+        {"fail 0", "application"},
+        {"check 0", "trap"},
+        {"divide 0", "trap"},
+        {"null 0 recurse 1", "trap"},
+        {"loop 0", "step_limit"},
+        {"branch 60", "step_limit"},
+        {"recurse 4000000000", "stack_limit"},
+        {"stack 17", "stack_limit"},
         {"drain 1", "fee"},
     };
     uint64_t fees = 0, faults = 0;
@@ -102,7 +106,8 @@ static void every_failure_undoes_all_writes_and_pays(void **state)
     for (size_t i = 0; i < 2 * (sizeof cases / sizeof cases[0]); i++) {
         const char *cause = cases[i / 2][1];
 
-        snprintf(action, sizeof action, "%s %s", i % 2 ? "everything 0" : "keep 1", cases[i / 2][0]);
+        snprintf(action, sizeof action, "%s %s", i % 2 ? "everything 0" : "keep 1",
+                 cases[i / 2][0]);
         const struct outcome *outcome = calls_run(action);
         assert_outcome(outcome, "failed", cause);
         assert_true(outcome->fee > 100);
@@ -151,6 +156,66 @@ static void a_trap_of_the_engine_spends_the_call_and_costs_no_other(void **state
     assert_int_equal(calls_number("/fault/skipped"), 1);
     blob_free(&good);
     blob_free(&bad);
+    calls_end();
+}
+
+static void a_failed_call_of_the_earlier_format_spends_its_nonce(void **state)
+{
+    struct signed_call call = {.nonce = 5, .data = text_view("check 0")};
+    uint8_t bytes[SIGNED_CALL_OVERHEAD_BYTES + 7];
+    struct writer writer = writer_make(bytes, sizeof bytes);
+    struct secret_key secret;
+    struct digest digest;
+
+    (void)state;
+    calls_begin();
+    crypto_key_pair(&call.sender, &secret, (const uint8_t[32]){3});
+    signed_call_digest(&digest, &call, calls_rig.chain->address);
+    crypto_sign(&call.signature, SCOPE_CALL, &digest, &secret);
+    signed_call_encode(&writer, &call);
+    calls_order(&(struct blob){.data = bytes, .len = writer.len});
+    calls_order(&(struct blob){.data = bytes, .len = writer.len});
+    assert_int_equal(calls_apply(CALLS_START), 2);
+    assert_outcome(calls_outcome(0), "failed", "trap");
+    assert_outcome(calls_outcome(1), "applied", "none"); /* call_open refused it */
+    assert_int_equal(calls_number("/state/app/others"), writer.len);
+    calls_end();
+}
+
+/* Later kernels must read what this one stored, and later sequencers what it reports. */
+static void stored_calls_and_records_match_the_golden_file(void **state)
+{
+    struct blob found = {0};
+    struct bytes value, name;
+    char path[128];
+
+    (void)state;
+    calls_begin();
+    struct outcome outcome =
+        *run((struct call_fields){.action = "fail 0", .nonce = 1, .max_fee = 101});
+    const struct durable *durable = pvm_durable(calls_rig.pvm);
+    assert_true(durable_nth_key(&name, durable, durable_path("/state/spent/28333343"), 0));
+    snprintf(path, sizeof path, "/state/spent/28333343/%.*s", (int)name.len, name.data);
+    blob_add(&found, path, strlen(path));
+    assert_true(durable_value(&value, durable, durable_path(path)));
+    blob_add(&found, value.data, value.len);
+    assert_true(durable_value(&value, durable, durable_path("/state/calls")));
+    blob_add(&found, value.data, value.len);
+
+    /* Steps and fees depend on the compiler. */
+    outcome = *run((struct call_fields){.action = "keep 1", .nonce = 2});
+    outcome.steps = outcome.fee = 0;
+    uint8_t record[1024];
+    struct writer writer = writer_make(record, sizeof record);
+    outcome_encode(&writer, &outcome);
+    blob_add(&found, record, writer.len);
+
+    FILE *file = fopen(GOLDEN_CALLS, "rb");
+    assert_non_null(file);
+    assert_int_equal(fread(record, 1, sizeof record, file), found.len);
+    assert_memory_equal(record, found.data, found.len);
+    fclose(file);
+    blob_free(&found);
     calls_end();
 }
 
@@ -329,10 +394,10 @@ static void a_query_predicts_the_outcome(void **state)
     assert_outcome(calls_query(OUTCOME_MODE_ADMIT, &call), "applied", "none");
     assert_outcome(calls_query(OUTCOME_MODE_ADMIT, &poor), "refused", "fee");
     assert_outcome(calls_query(OUTCOME_MODE_ADMIT, &unsigned_call), "refused", "signature");
-    assert_outcome(calls_query(OUTCOME_MODE_ADMIT, &(struct blob){(uint8_t[4]){0}, 4, 4}), "applied",
-                   "none");
-    assert_outcome(calls_query(OUTCOME_MODE_ADMIT, &(struct blob){(uint8_t[5]){0}, 5, 5}), "refused",
-                   "application");
+    assert_outcome(calls_query(OUTCOME_MODE_ADMIT, &(struct blob){(uint8_t[4]){0}, 4, 4}),
+                   "applied", "none");
+    assert_outcome(calls_query(OUTCOME_MODE_ADMIT, &(struct blob){(uint8_t[5]){0}, 5, 5}),
+                   "refused", "application");
     const struct outcome predicted = *calls_query(OUTCOME_MODE_DRY_RUN, &unsigned_call);
     assert_outcome(&predicted, "failed", "application");
 
@@ -382,6 +447,8 @@ int main(void)
         cmocka_unit_test(a_call_runs_reports_and_pays),
         cmocka_unit_test(every_failure_undoes_all_writes_and_pays),
         cmocka_unit_test(a_trap_of_the_engine_spends_the_call_and_costs_no_other),
+        cmocka_unit_test(a_failed_call_of_the_earlier_format_spends_its_nonce),
+        cmocka_unit_test(stored_calls_and_records_match_the_golden_file),
         cmocka_unit_test(a_failed_deposit_is_refunded),
         cmocka_unit_test(the_maximum_fee_is_never_exceeded),
         cmocka_unit_test(an_invalid_call_is_refused_and_not_spent),

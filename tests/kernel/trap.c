@@ -147,8 +147,10 @@ static uint32_t watch_store_move(struct engine_call *call,
     return host_calls.store_move(call, from, from_len, to, to_len);
 }
 
-static uint32_t
-watch_store_create(struct engine_call *call, uint32_t path, uint32_t len, uint32_t size)
+static uint32_t watch_store_create(struct engine_call *call,
+                                   uint32_t path,
+                                   uint32_t len,
+                                   uint32_t size)
 {
     before(call, false);
     return host_calls.store_create(call, path, len, size);

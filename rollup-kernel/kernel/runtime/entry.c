@@ -1,3 +1,4 @@
+#include "rollup-kernel/kernel/apps/calls.h"
 #include "rollup-kernel/kernel/runtime/sandbox.h"
 
 void dsn_sandbox_entry(const struct callback *callback)
@@ -5,16 +6,31 @@ void dsn_sandbox_entry(const struct callback *callback)
     const struct application_context *context = callback->context;
 
     switch (callback->kind) {
-    case CALLBACK_INIT: application.init(callback->data); return;
-    case CALLBACK_APPLY: application.apply(callback->data, context); break;
-    case CALLBACK_ADMIT: application.admit(callback->data, context); break;
-    case CALLBACK_END_BLOCK: application.end_block(context->preblock); break;
+    case CALLBACK_INIT:
+        application.init(callback->data);
+        return;
+    case CALLBACK_SPEND:
+        signed_calls_spend();
+        return;
+    case CALLBACK_APPLY:
+        application.apply(callback->data, context);
+        break;
+    case CALLBACK_ADMIT:
+        application.admit(callback->data, context);
+        break;
+    case CALLBACK_END_BLOCK:
+        application.end_block(context->preblock);
+        break;
     case CALLBACK_DEPOSIT:
         (application.deposit != NULL ? application.deposit : refund)(callback->data,
                                                                      callback->amount, context);
         break;
-    case CALLBACK_CALL: application.call(callback->call, context); break;
-    case CALLBACK_CHARGE: application.charge(callback->call, callback->amount); break;
+    case CALLBACK_CALL:
+        application.call(callback->call, context);
+        break;
+    case CALLBACK_CHARGE:
+        application.charge(callback->call, callback->amount);
+        break;
     }
     if (application.save != NULL) application.save();
 }

@@ -26,8 +26,10 @@ bool fees_compute(uint64_t *ret_fee,
     return true;
 }
 
-uint32_t
-fees_steps(const struct dsn_fees *fees, uint32_t bytes, uint32_t steps_max, uint64_t max_fee)
+uint32_t fees_steps(const struct dsn_fees *fees,
+                    uint32_t bytes,
+                    uint32_t steps_max,
+                    uint64_t max_fee)
 {
     uint32_t paid = 0, unpaid = steps_max;
     uint64_t fee;

@@ -12,7 +12,9 @@ bool fees_compute(uint64_t *ret_fee,
                   uint64_t max_fee);
 
 /* The most steps, up to `steps_max`, that `max_fee` pays for. It must pay for 0 steps. */
-uint32_t
-fees_steps(const struct dsn_fees *fees, uint32_t bytes, uint32_t steps_max, uint64_t max_fee);
+uint32_t fees_steps(const struct dsn_fees *fees,
+                    uint32_t bytes,
+                    uint32_t steps_max,
+                    uint64_t max_fee);
 
 #endif

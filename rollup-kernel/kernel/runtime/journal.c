@@ -167,8 +167,10 @@ static const struct value *current(const struct entry *entry)
     return entry->is_written ? &entry->after : &entry->before;
 }
 
-uint32_t
-dsn_journal_read(const struct path *path, uint32_t offset, void *ret_data, uint32_t capacity)
+uint32_t dsn_journal_read(const struct path *path,
+                          uint32_t offset,
+                          void *ret_data,
+                          uint32_t capacity)
 {
     const struct entry *entry = use(path, (uint64_t)offset + capacity <= VALUE_BYTES_MAX);
 

@@ -29,8 +29,10 @@ void journal_close(void);
 /* storage_read_at and the replacement of a value. After JOURNAL_MISS or false, the caller must use storage itself. */
 #define JOURNAL_MISS UINT32_MAX
 SANDBOX_BOUNDARY(read)
-uint32_t
-dsn_journal_read(const struct path *path, uint32_t offset, void *ret_data, uint32_t capacity);
+uint32_t dsn_journal_read(const struct path *path,
+                          uint32_t offset,
+                          void *ret_data,
+                          uint32_t capacity);
 SANDBOX_BOUNDARY(write)
 bool dsn_journal_write(const struct path *path, const void *data, uint32_t len);
 

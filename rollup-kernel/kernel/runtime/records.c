@@ -89,9 +89,9 @@ const struct outcome *records_apply(const struct runtime_item *item, struct reco
 
 void records_answer_query(uint64_t index, uint8_t *memory)
 {
-    struct reader reader = reader_make(
-        memory,
-        storage_read(OUTCOME_REQUEST_PATH, memory, QUERY_HEAD_BYTES + TRANSACTION_BYTES_MAX));
+    struct reader reader =
+        reader_make(memory, storage_read(OUTCOME_REQUEST_PATH, memory,
+                                         QUERY_HEAD_BYTES + TRANSACTION_BYTES_MAX));
     struct preblock preblock = {.index = index};
     struct path state;
 

@@ -1,5 +1,6 @@
 #include "rollup-kernel/kernel/runtime/runtime.h"
 
+#include "rollup-kernel/kernel/apps/calls.h"
 #include "rollup-kernel/kernel/apps/outbox.h"
 #include "rollup-kernel/kernel/dsn_kernel.h"
 #include "rollup-kernel/kernel/runtime/calls.h"
@@ -52,6 +53,10 @@ static bool run(const struct runtime_item *item, enum callback_kind kind)
     journal_undo();
     report_drop_events();
     report_end(OUTCOME_FAILED, result.cause, report_reason());
+    if (signed_calls_any()) {
+        (void)sandbox_run(&(struct callback){.kind = CALLBACK_SPEND}, SANDBOX_STEPS_MAX);
+        journal_commit();
+    }
     return false;
 }
 
@@ -76,6 +81,7 @@ static void apply_transaction(const struct runtime_item *item)
 struct outcome *runtime_apply(const struct runtime_item *item)
 {
     report_begin(item->kind);
+    signed_calls_forget();
     outbox_item_source = item->context.source;
     if (item->kind == OUTCOME_DEPOSIT)
         apply_deposit(item);

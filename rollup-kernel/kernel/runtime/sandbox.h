@@ -27,6 +27,7 @@ enum callback_kind {
     CALLBACK_DEPOSIT,
     CALLBACK_CALL,
     CALLBACK_CHARGE,
+    CALLBACK_SPEND, /* signed_calls_spend */
 };
 
 /* A callback with its arguments. */
