@@ -1,4 +1,4 @@
-//! The token of docs/build-a-rollup.md. An account is a public key, and one token is one deposited mutez.
+//! A token with the signed calls of release 74df9e1. An account is a public key, and one token is one deposited mutez.
 #![cfg_attr(target_arch = "wasm32", no_std)]
 
 use dsn::{state, Application, Context};

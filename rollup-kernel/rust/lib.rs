@@ -83,8 +83,8 @@ macro_rules! application {
     };
 }
 
-/// Declares computation of your own, in WebAssembly instructions, so that the kernel ends its run in time. For applications and
-/// for kernels that use [`network`]; see docs/rollup/work-limits.md.
+/// Declares computation of your own, in WebAssembly instructions, so that the kernel ends its run in time. Only kernels that
+/// use [`network`] need it; see docs/rollup/work-limits.md.
 pub fn charge(instructions: u32) {
     extern "C" {
         fn dsn_charge(instructions: u32);

@@ -18,6 +18,21 @@ def blocks():
     return [(parts[i + 1], parts[i + 2], parts[i]) for i in range(0, len(parts) - 1, 3)]
 
 
+def expect(terminal, command, wanted):
+    """The first line of the output, in which ... stands for any text. A failed call ends with code 1."""
+    pattern = ".*".join(map(re.escape, wanted.split("...")))
+    typed = f"! {command}" if wanted.startswith("failed") else command
+    said = []
+
+    def matches():
+        said.append(terminal.type(typed).partition("\n")[0])
+        return re.fullmatch(pattern, said[-1])
+    if command.startswith(("curl", "dsn bridge withdrawals")):
+        until(matches, 40, lambda: f"{command} prints {said[-1]!r}, not {wanted!r}")
+    else:
+        check(matches(), f"{command} prints {said[-1]!r}, not {wanted!r}")
+
+
 def follow(terminal, code):
     reloads = 0
     for line in code.splitlines():
@@ -25,7 +40,7 @@ def follow(terminal, code):
         if command.startswith("make run"):
             terminal.run(command)
         elif wanted:
-            terminal.expect(command, wanted)
+            expect(terminal, command, wanted)
         else:
             terminal.type(command)
         if command == "make":
@@ -44,7 +59,8 @@ def test(args, directory, worlds):
             follow(terminal, code)
         elif language == "c":
             name = re.findall(r"`(\w+\.c)`", before)[-1]
-            (directory / "token" / name).write_text(code)
+            check(code == (ROOT / "examples/payments" / name).read_text(), f"{name} differs from examples/payments")
+            (directory / "payments" / name).write_text(code)
             step(f"{name} written")
 
     locked = f"curl -s 'http://127.0.0.1:{terminal.port}/state/final?path=/state/locked'"
@@ -57,7 +73,7 @@ def test(args, directory, worlds):
         return json.loads(terminal.type(f"curl -s http://127.0.0.1:{terminal.port}/status"))
     until(lambda: status()["applied_index"] == status()["optimistic_index"], 60, lambda: f"L1 follows: {status()}")
     check(status()["divergences_total"] == 0, f"the rollup came to another state: {status()}")
-    check((directory / "token/pages/installer.wasm").stat().st_size < 32000, "the kernel is too large for an origination")
+    check((directory / "payments/pages/installer.wasm").stat().st_size < 32000, "the kernel is too large for an origination")
 
 
 main(__doc__, test)

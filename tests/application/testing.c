@@ -183,7 +183,8 @@ bool test_apply(const void *transaction, size_t len)
     CHECK(len > 0 && len <= TRANSACTION_BYTES_MAX);
     if (copy == NULL) abort();
     memcpy(copy, transaction, len);
-    const bool done = step((struct runtime_item){.kind = OUTCOME_TRANSACTION, .data = {copy, len}, .context = context});
+    const bool done = step((struct runtime_item){
+        .kind = OUTCOME_TRANSACTION, .data = {copy, len}, .context = context});
     free(copy);
     context.transaction++;
     return done;
