@@ -1,0 +1,195 @@
+#!/usr/bin/env python3
+"""The observer's explorer in Chromium, with a real committee and a scripted sequencer: links that survive a reload,
+failures that look like failures, and an application's text that stays text.
+
+Pictures of it are in BUILD/browser."""
+
+import argparse
+import hashlib
+import json
+import pathlib
+import sys
+import urllib.parse
+from typing import Any
+
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2]))
+from webdriver import Browser, find_programs
+
+from tests.cluster.lib.harness import Cluster, check, main, step, until
+from tests.cluster.observer.observer import Observer
+from tests.cluster.observer.scripted_sequencer import Exchange, ScriptedSequencer
+
+Outcome = dict[str, Any]
+
+ALICE, BOB = "tz1Ke2h7sDdakHJQh8WX4Z372du1KChsksyU", "tz2BFTyPeYRzxd5aiBchbXN3WCZhx7BqbMBq"
+LONG_NAME = "a-member-with-the-longest-name-that-a-committee-file-will-allow"
+PHONE = {"width": 390, "height": 844, "deviceScaleFactor": 1, "mobile": True}
+ROLLUP = {
+    "address": "sr1Ghq66tYK9y3r8CC1Tf8i8m5nxh8nTvZEf", "preblock": 4, "finalized": 2, "outcomes": True,
+    "complete_from": 1, "wallets": ["tz1", "tz2"], "fees": {"call": "20", "byte": "1", "million_steps": "10"},
+    "bridge": {"contract": "KT1BEqzn5Wx8uJrZNvuS9DVHmLvG9td3fDLi", "items": 3, "applied": 2, "locked": "3500000",
+               "withdrawals": 1},
+}
+BLANK = {
+    "kind": "transaction", "status": "applied", "cause": "none", "reason": None, "finality": "optimistic",
+    "position": 0, "hash": None, "item": None, "sender": ALICE, "action": None, "fee": "212", "steps": 5210,
+    "events": [], "debug": [], "deposit": None, "withdrawals": [], "truncated": False,
+}
+
+
+def markup(where: str) -> str:
+    return f"<img src=x onerror=alert(1)><a href=javascript:1>{where}</a>" + "W" * 80
+
+
+def order(observer: Observer, transaction: bytes, **values: object) -> Outcome:
+    digest = hashlib.blake2b(transaction, digest_size=32).hexdigest()
+    preblock = observer.ask("/v1/transactions", transaction)[1]["preblock"]
+    until(lambda: observer.last() >= preblock, 30, "the observer has the transaction")
+    return {**BLANK, "id": digest, "hash": digest, "preblock": preblock, **values}
+
+
+def make_outcomes(observer: Observer) -> dict[str, Outcome]:
+    """In the order of execution."""
+    event = {"name": "payment", "fields": {"from": ALICE, "to": BOB, "amount": "1500000"}}
+    paid = order(observer, b"paid", action=f"pay 1.5 tez to {BOB}", events=[event], finality="final")
+    item = {**BLANK, "preblock": paid["preblock"], "finality": "final"}
+    return {
+        "deposit": {**item, "id": "item-1", "item": 1, "kind": "deposit", "sender": None,
+                    "deposit": {"amount": "5500000", "receiver": ALICE}},
+        "forced": {**item, "id": "item-2", "item": 2, "kind": "forced", "hash": "f0" * 32,
+                   "action": f"withdraw 2 tez to {ALICE}",
+                   "withdrawals": [{"id": "withdrawal-1", "amount": "2000000", "to": ALICE}]},
+        "paid": paid,
+        "copy": order(observer, b"paid", status="duplicate", action=paid["action"]),
+        "overdraft": order(observer, b"overdraft", status="failed", cause="application",
+                           reason="the balance is too low", action=f"pay 99 tez to {BOB}"),
+        "hostile": order(observer, markup("bytes").encode(), status="failed", cause="application",
+                         reason=markup("reason"), action=markup("action"), debug=[markup("debug")],
+                         events=[{"name": markup("event"), "fields": {markup("field"): markup("value")}}]),
+    }
+
+
+def serve(exchange: Exchange, outcomes: list[Outcome]) -> None:
+    """Lists have one outcome a page, so that the page has to follow cursors."""
+    url = urllib.parse.urlsplit(exchange.path)
+    query, name = dict(urllib.parse.parse_qsl(url.query)), url.path.removeprefix("/v1/outcomes").strip("/")
+    if name:
+        found = [one for one in outcomes if name in (one["id"], *(paid["id"] for paid in one["withdrawals"]))]
+        exchange.reply(*((200, found[0]) if found else (404, {"code": "not_found", "message": "unknown"})))
+        return
+    found = [one for one in outcomes if query.get("account", "") in json.dumps(one)
+             and all(str(one[key]) == query[key] for key in ("kind", "preblock") if key in query)]
+    found, at = found[::-1] if query.get("order") == "desc" else found, int(query.get("after", 0))
+    exchange.reply(200, {"outcomes": found[at:at + 1], "cursor": str(at + 1), "more": at + 1 < len(found)})
+
+
+class Visit:
+    def __init__(self, browser: Browser, url: str, pictures: pathlib.Path) -> None:
+        self.browser, self.url, self.pictures = browser, url, pictures
+
+    def sees(self, selector: str, *texts: str) -> str:
+        def shown() -> str:
+            return self.browser.run("return document.querySelector(arguments[0])?.innerText ?? ''", selector)
+        until(lambda: all(text in shown() for text in texts), 60, lambda: f"{texts} in {selector}: {shown()!r}")
+        return shown()
+
+    def open(self, path: str, *texts: str) -> None:
+        self.browser.open(f"{self.url}/#/{path}")
+        self.sees("main", *texts)
+
+    def keep(self, name: str) -> None:
+        wide = self.browser.run("return [document.documentElement.scrollWidth, document.documentElement.clientWidth]")
+        check(wide[0] <= wide[1], f"{name} scrolls sideways: {wide}")
+        self.browser.picture(self.pictures / f"explorer-{name}.png")
+
+
+def an_overdraft_is_no_success(visit: Visit, overdraft: Outcome) -> None:
+    visit.open(f"tx/{overdraft['id']}", "Failed", "the balance is too low", "Optimistic", "212", LONG_NAME[:20])
+    overdraft["finality"] = "final"
+    visit.sees("#verdict", "Failed", "Final")
+    check("applied" not in visit.sees("main").lower(), f"an overdraft is shown as applied: {visit.sees('main')}")
+    check(visit.browser.run("return document.querySelector('#verdict').className") == "bad", "its colour")
+    visit.keep("overdraft")
+    step("an overdraft shows its reason, and becomes final without a reload")
+
+
+def links_lead_on(visit: Visit, outcomes: dict[str, Outcome]) -> None:
+    browser, paid, copy = visit.browser, outcomes["paid"], outcomes["copy"]
+    visit.open(f"preblock/{copy['preblock']}", "Duplicate")
+    browser.click("#view td a")
+    visit.sees("#verdict", "Duplicate")
+    browser.click(f"#view .note a[href='#/tx/{paid['id']}']")
+    visit.sees("#view", "Applied", "payment", "1500000", "Copy 2")
+    visit.keep("payment")
+    browser.click(f"#events a[href='#/account/{BOB}']")
+    visit.sees("#view", "Account", BOB, "pay 1.5 tez", "pay 99 tez")
+    browser.ask("POST", "/refresh")
+    check("item-1" not in visit.sees("#view", "Account", BOB, "pay 1.5 tez"), "another account's deposit is shown")
+    visit.keep("account")
+    browser.ask("POST", "/back")
+    visit.sees("#verdict", "Applied")
+    browser.write("#query", str(paid["preblock"]))
+    visit.sees("#view", "1 transaction and 2 other items", "Deposit of 5.5 tez", "Forced: withdraw 2 tez")
+    visit.keep("preblock")
+    browser.click("nav a[href='#/bridge']")
+    visit.sees("#view", "3.5 tez", "2 executed, 1 waiting", "item-1", "item-2", "withdrawal-1")
+    visit.keep("bridge")
+    browser.write("#query", "withdrawal-1")
+    visit.sees("#view", "The outcome that made it", "2 tez to")
+    visit.open("", "Latest outcomes", ROLLUP["address"], LONG_NAME, "the balance is too low")
+    visit.keep("network")
+    step("links lead to transactions, accounts, pre-blocks and the bridge, and survive a reload")
+
+
+def untrusted_text_stays_text(visit: Visit, hostile: Outcome) -> None:
+    everything = [markup(where) for where in ("reason", "action", "debug", "event", "field", "value")]
+    for path, texts in ((f"preblock/{hostile['preblock']}", everything[:1]), (f"account/{ALICE}", everything[:1]),
+                        ("outcomes", everything[:1]), ("", everything[:1]), ("tx/<img src=x>", ["64 hex digits"]),
+                        (f"tx/{hostile['id']}", [*everything, "“<img src=x"])):
+        visit.open(path, *texts)
+        check(not visit.browser.run("return document.querySelector('img, a[href^=java]')"), f"{path} made markup")
+    visit.keep("hostile")
+    step("reasons, actions, events and debug lines stay text")
+
+
+def on_a_dark_phone(visit: Visit, outcomes: dict[str, Outcome]) -> None:
+    visit.browser.command("Emulation.setEmulatedMedia", features=[{"name": "prefers-color-scheme", "value": "dark"}])
+    visit.browser.command("Emulation.setDeviceMetricsOverride", **PHONE)
+    visit.keep("phone-hostile")
+    for name, path, text in (("overdraft", f"tx/{outcomes['overdraft']['id']}", "too low"),
+                             ("bridge", "bridge", "withdrawal-1"), ("network", "", "too low")):
+        visit.open(path, text)
+        visit.keep(f"phone-{name}")
+    check("Space pauses" not in visit.sees("main"), "a phone gets keyboard hints")
+
+
+def test(args: argparse.Namespace, directory: pathlib.Path, clusters: list[Any]) -> None:
+    cluster = Cluster(directory, args.build, count=4)
+    clusters.append(cluster)
+    cluster.make_committee()
+    names = cluster.committee.read_text().replace('"node-1"', f'"{LONG_NAME}"').replace('"node-', f'"{LONG_NAME[:20]}-')
+    cluster.committee.write_text(names)
+    cluster.start_all("--init")
+    observer = Observer(cluster, "observer", cluster.base, "--sequencer-url", f"http://127.0.0.1:{cluster.base + 2}")
+    outcomes = make_outcomes(observer)
+    sequencer = ScriptedSequencer(cluster.base + 2, (200, ROLLUP))
+    sequencer.script = lambda exchange: serve(exchange, list(outcomes.values()))
+    clusters += [sequencer, browser := Browser(directory, cluster.base + 8, height=1200)]
+    visit = Visit(browser, f"http://127.0.0.1:{observer.port}", args.build / "browser")
+    visit.pictures.mkdir(exist_ok=True)
+    an_overdraft_is_no_success(visit, outcomes["overdraft"])
+    links_lead_on(visit, outcomes)
+    untrusted_text_stays_text(visit, outcomes["hostile"])
+    on_a_dark_phone(visit, outcomes)
+    errors = [line for line in browser.log() if line["level"] == "SEVERE"]
+    check(not errors, f"the console: {errors}")
+    sequencer.answer_with(503, {"code": "no_state", "message": "loading"})
+    sequencer.rollup = (503, {"code": "no_state", "message": "loading"})
+    visit.open(f"tx/{outcomes['paid']['id']}", "Outcome unknown", "loading", "Ordered in pre-block")
+    step("without the sequencer, an ordered transaction has an unknown outcome")
+
+
+if __name__ == "__main__":
+    if not all(find_programs()):
+        sys.exit("FAILED  chromium and chromium-driver are not installed (scripts/setup.sh)")
+    main(__doc__, test)
