@@ -13,6 +13,8 @@
 /* A stream needs six descriptors, and may have only part of the process's. */
 #define DESCRIPTORS_EACH 12u
 
+#define PREBLOCK_HEADER  "DSN-Preblock"
+
 #define CONNECT_MS_MAX   3000u
 
 /* Longer than any wait of the sequencer, so that its own error comes first. */
@@ -73,13 +75,28 @@ static void fail(struct forward *forward, bool is_untaken, const char *text, con
         http_fail(forward->request, 503, "sequencer_down", "%s", text);
 }
 
-/* False if the body is no JSON object. */
+static bool pass_value(struct http_request *request, struct bytes body)
+{
+    char *text = strndup(body.len > 0 ? (const char *)body.data : "", body.len);
+
+    CHECK(text != NULL);
+    const bool is_hex = strspn(text, "0123456789abcdef\n") == body.len;
+    if (is_hex) http_reply_value(request, text);
+    free(text);
+    return is_hex;
+}
+
+/* False if the body does not have the route's form. */
 static bool pass_on(const struct forward *forward, const struct http_response *response)
 {
     const struct gateway_options *options = &forward->options;
     const struct bytes body = response->body;
 
-    if (body.len == 0 || body.data[0] != '{') return false;
+    if (response->header != NULL &&
+        strspn(response->header, "0123456789") == strlen(response->header))
+        http_set_header(forward->request, PREBLOCK_HEADER, response->header);
+    if (options->is_value && response->code == 200) return pass_value(forward->request, body);
+    if (body.len == 0 || (body.data[0] != '{' && body.data[0] != '[')) return false;
     if (response->code != 429 && (response->code != 200 || options->amend == NULL)) {
         char *text = strndup((const char *)body.data, body.len);
         CHECK(text != NULL);
@@ -116,8 +133,8 @@ static void answer(struct forward *forward, const struct http_response *response
     else if (response->code == 404 && forward->options.fall_back != NULL)
         forward->options.fall_back(forward->options.context, forward->request);
     else if (!pass_on(forward, response))
-        fail(forward, false, "the observer got no JSON from its sequencer",
-             "the answer is no JSON; is this URL a sequencer?");
+        fail(forward, false, "the observer cannot read its sequencer's answer",
+             "the answer is malformed; is this URL a sequencer?");
     else if (log_changed(&forward->gateway->failing_logged, false))
         log_info("observer: the sequencer answers");
 }
@@ -191,6 +208,7 @@ static void start(struct forward *forward)
         .headers = headers,
         .connect_timeout_ms = CONNECT_MS_MAX,
         .response_bytes_max = ANSWER_BYTES_MAX,
+        .wanted_header = PREBLOCK_HEADER,
         .on_chunk = is_stream ? on_chunk : NULL,
         .on_open = is_stream ? on_open : NULL,
         .on_done = on_done,

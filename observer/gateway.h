@@ -11,6 +11,7 @@ struct gateway;
 
 struct gateway_options {
     bool is_stream;     /* asks for server-sent events */
+    bool is_value;      /* the answer is plain hex instead of JSON */
     bool waits;         /* may take long, so it cannot have the last places */
     bool is_submission; /* has an effect even if its answer is lost */
 

@@ -36,7 +36,7 @@ static const struct parameter {
     {"after:cursor", "a cursor, or the index of a pre-block", "^[0-9][0-9.]*$", 0},
     {"order", "asc or desc; not for streams", "^(asc|desc)$", 0},
     {"limit:outcomes", "outcomes of a page, from 1; default 100", NULL, 1000},
-    {"path", "in the durable storage, such as /state/app", "^(/[A-Za-z0-9._-]+)+$", 0},
+    {"path", "in the durable storage, such as /state/app", "^(/|(/[A-Za-z0-9._-]+)+)$", 0},
     {"after:state", "waits until the state has this pre-block", NULL, INT64_MAX},
     {"final", "true: the state of the finalized L1 block", "^(true|false)$", 0},
 };
@@ -110,7 +110,7 @@ static json_t *reference(const char *schema)
     return json_pack("{s:s}", "$ref", path);
 }
 
-/* A schema can name the media type of its answers, and the events of a stream in its place. */
+/* A schema can have `x-media-type`, if it is not JSON, and `x-events`, the schema of a stream that the route also serves. */
 static json_t *success(const struct openapi_route *route, const json_t *schemas)
 {
     if (route->answer == NULL)

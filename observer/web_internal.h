@@ -74,7 +74,8 @@ void web_get_outcome(void *context, struct http_request *request);
 void web_get_outcomes(void *context, struct http_request *request);
 void web_post_transaction(void *context, struct http_request *request);
 
-/* Any other request that the sequencer answers. */
+/* Any other request that the sequencer answers, with JSON or with a value in hex. */
 void web_forward(void *context, struct http_request *request);
+void web_forward_value(void *context, struct http_request *request);
 
 #endif

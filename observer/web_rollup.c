@@ -3,12 +3,22 @@
 
 #define OUTCOME_ID_BYTES_MAX 80u
 
-void web_forward(void *context, struct http_request *request)
+static void forward(const struct web *web, struct http_request *request, bool is_value)
 {
-    const struct web *web = context;
     const bool waits = http_query(request, "wait") != NULL || http_query(request, "after") != NULL;
 
-    gateway_forward(web->gateway, request, (struct gateway_options){.waits = waits});
+    gateway_forward(web->gateway, request,
+                    (struct gateway_options){.is_value = is_value, .waits = waits});
+}
+
+void web_forward(void *context, struct http_request *request)
+{
+    forward(context, request, false);
+}
+
+void web_forward_value(void *context, struct http_request *request)
+{
+    forward(context, request, true);
 }
 
 static void add_rollup_node(void *context, json_t *answer)

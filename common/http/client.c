@@ -4,6 +4,7 @@
 #include <pthread.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <strings.h>
 
 #include "common/http/http.h"
 
@@ -23,6 +24,7 @@ struct http_call {
     bool is_paused;   /* by the caller */
     bool holds_chunk; /* libcurl does, because of that */
     char failure[CURL_ERROR_SIZE];
+    char header[32]; /* the value of options.wanted_header; "": none */
 };
 
 /* An https URL is never called in the clear: without `tls`, the system's roots apply. */
@@ -138,6 +140,7 @@ static void on_turn(evutil_socket_t fd, short what, void *context)
     } else {
         curl_easy_getinfo(call->easy, CURLINFO_RESPONSE_CODE, &code);
         response.code = (int)code;
+        if (call->header[0] != '\0') response.header = call->header;
         response.body.len = evbuffer_get_length(call->body);
         response.body.data = evbuffer_pullup(call->body, -1);
         end_transfer(call, true); /* before on_done, which often starts the next call */
@@ -183,6 +186,21 @@ static size_t on_body(char *data, size_t one, size_t len, void *context)
     return call->cancelled ? 0 : len;
 }
 
+static void keep_wanted_header(struct http_call *call, const char *line, size_t len)
+{
+    const char *name = call->options.wanted_header;
+    size_t at = name == NULL ? len : strlen(name);
+
+    if (at >= len || line[at] != ':' || strncasecmp(line, name, at) != 0) return;
+    do
+        at++;
+    while (at < len && line[at] == ' ');
+    while (len > at && (line[len - 1] == '\r' || line[len - 1] == '\n'))
+        len--;
+    if (len - at < sizeof call->header)
+        (void)snprintf(call->header, sizeof call->header, "%.*s", (int)(len - at), line + at);
+}
+
 /* libcurl has a line of the head. An empty one ends it. */
 static size_t on_header(char *line, size_t one, size_t len, void *context)
 {
@@ -191,6 +209,7 @@ static size_t on_header(char *line, size_t one, size_t len, void *context)
     long code = 0;
 
     curl_easy_getinfo(call->easy, CURLINFO_RESPONSE_CODE, &code);
+    keep_wanted_header(call, line, len);
     if (on_open == NULL || code != 200 || (line[0] != '\r' && line[0] != '\n')) return one * len;
     call->options.on_open = NULL;
     call->busy = true;

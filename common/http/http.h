@@ -98,6 +98,7 @@ struct http_response {
     struct bytes body;   /* valid during the callback; empty for a stream */
     const char *failure; /* why, for people; valid during the callback */
     bool is_unsent;      /* a failure before any byte of the request was sent */
+    const char *header;  /* the value of `wanted_header`, of at most 31 bytes; NULL: none */
 };
 
 struct http_call_options {
@@ -112,6 +113,7 @@ struct http_call_options {
     uint32_t timeout_ms;         /* of the whole call; of a stream: of silence, roughly; 0: none */
     uint32_t connect_timeout_ms; /* 0: `timeout_ms` */
     size_t response_bytes_max;   /* larger bodies fail the call; a stream's has no end */
+    const char *wanted_header;   /* the static name of a header of the reply; NULL: none */
     /* For streams: the body of a reply with code 200, in pieces that end anywhere; NULL: none. */
     void (*on_chunk)(void *context, const uint8_t *data, size_t len);
     void (*on_open)(void *context); /* the head of such a reply has come; NULL is fine */

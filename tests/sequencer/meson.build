@@ -30,3 +30,6 @@ kernel_outcomes = custom_target('kernel_outcomes.wasm',
 test('sequencer_outcomes', find_program('outcomes.py'),
   args: ['--build', meson.project_build_root(), '--slow', sequencer_slow],
   depends: [dsn_sequencer, dsn_rollup, dsn_node, dsn_tool, kernel_outcomes], suite: 'cluster', timeout: 600)
+test('cluster_answers', find_program('../cluster/observer/answers.py'),
+  args: ['--build', meson.project_build_root(), '--slow', sequencer_slow],
+  depends: [dsn_sequencer, dsn_observer, dsn_node, dsn_tool, kernel_outcomes], suite: 'cluster', timeout: 600)

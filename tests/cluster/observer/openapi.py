@@ -13,6 +13,7 @@ from tests.cluster.lib.pypi import install
 from tests.cluster.observer.observer import Observer
 
 PACKAGE = "schemathesis==4.32.5"
+EXCLUDED = "events|outcomes|state|rollup|dry-run"  # streams, and the routes of answers.py, which need a sequencer
 
 
 def test(args, directory, clusters):
@@ -27,7 +28,7 @@ def test(args, directory, clusters):
     until(lambda: observer.last() >= sent["preblock"], 30, "it is there")
     done = subprocess.run(
         [program, "run", f"http://127.0.0.1:{observer.port}/openapi.json", "--max-examples", "15", "--seed", "1",
-         "--request-timeout", "60", "--exclude-path-regex", "events"], cwd=directory, env=dict(os.environ, NO_COLOR="1"),
+         "--request-timeout", "60", "--exclude-path-regex", EXCLUDED], cwd=directory, env=dict(os.environ, NO_COLOR="1"),
         stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, check=False)
     check(done.returncode == 0, f"schemathesis:\n{done.stdout}")
     step(next(line for line in done.stdout.splitlines() if "generated" in line).strip())
