@@ -11,8 +11,8 @@ import urllib.parse
 import urllib.request
 from typing import Any
 
-ROOT = pathlib.Path(__file__).resolve().parents[3]
-sys.path[:0] = [str(ROOT), str(ROOT / "tests/sequencer")]
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[3]))
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "sequencer"))
 from wallet_user import TEZ, Json, User, balance_path, signer
 from world import request
 
