@@ -112,7 +112,7 @@ if [ -n "$application" ]; then
         objects="$objects $application"
     fi
     compile "$kernel/runtime/variables.c" variables_end.o -fno-lto -DSIDE='"end"'
-    memory="-z stack-size=98304 --undefined=application --export=__heap_base --export=sandbox.data_begin
+    memory="-z stack-size=98304 --export=__heap_base --export=sandbox.data_begin
         --export=sandbox.data_end --export=sandbox.zeros_begin --export=sandbox.zeros_end"
 elif [ -z "$kernel_file" ]; then
     for name in counter log; do
@@ -187,10 +187,15 @@ WAT
 # KiB, which wasm-opt is told (it may then fold small offsets).
 wasm-ld --no-entry --gc-sections --stack-first --strip-all --lto-O2 $small_link $memory $objects -o "$work/linked.wasm"
 is_mvp "$work/linked.wasm" 2>/dev/null || lower_to_mvp "$work/linked.wasm"
-[ -z "$application" ] || python3 scripts/kernel_meter.py "$work/linked.wasm"
 # Conversions of floats pass here, so that the check below can name the problem.
 wasm-opt -Oz --mvp-features --enable-nontrapping-float-to-int --low-memory-unused --converge $small_passes \
     "$work/linked.wasm" -o "$work/kernel.wasm"
+# The step counter prices stack frames, so nothing may inline functions after it.
+if [ -n "$application" ]; then
+    python3 scripts/kernel_meter.py "$work/kernel.wasm"
+    wasm-opt --mvp-features --enable-nontrapping-float-to-int --remove-unused-module-elements --remove-unused-names \
+        --dce --vacuum "$work/kernel.wasm" -o "$work/kernel.wasm"
+fi
 # What an application may bring: engines refuse the one, and INT_MIN / -1 stops every node of the rollup.
 wasm-objdump -d "$work/kernel.wasm" | awk '
     /\| .*f(32|64)/ { problem = "floating point" }

@@ -23,9 +23,9 @@ NO_STORAGE, READS, WRITES = range(3)
 READING = ("store_has", "store_exists", "store_read", "store_value_size", "store_list_size", "store_get_nth_key")
 
 STACK_BYTES_MAX = 65536
-# Engines keep locals on a stack of their own. Wasmtime's has 512 KiB.
+# Engines keep locals on a stack of their own. Our Wasmtime has 896 KiB. A frame also holds spilled values.
 DEPTH_BYTES_MAX = 262144
-FRAME_BYTES, LOCAL_BYTES = 96, 8
+FRAME_BYTES, LOCAL_BYTES, INSTRUCTION_BYTES = 96, 8, 1
 
 # The steps for counting one run of instructions, and for the test after it.
 COUNTING_STEPS = 8
@@ -80,6 +80,8 @@ def parse(text: str) -> Module:
         elif found := re.fullmatch(r'export "(.*)" \(func (\d+)\)', item):
             module.rest.append(f'(export "{found[1]}" (func $f{found[2]}))')
         elif item.startswith(("type", "global", "data", "export")):
+            if re.match(rf"global \(;(?!{STACK_POINTER};)\d+;\) \(mut ", item):
+                sys.exit("kernel_meter.py: the kernel has a mutable global other than the stack pointer")
             if found := re.fullmatch(r"global \(;(\d+);\) i32 \(i32.const (\d+)\)", item):
                 constants[found[1]] = int(found[2])
             module.rest.append(f"({item})")
@@ -140,6 +142,7 @@ class Meter:
             return instruction + CHECK_CAUSE
         function = self.module.functions[caller]
         frame = FRAME_BYTES + LOCAL_BYTES * len(re.findall(r"i(?:32|64)", function.signature + function.locals))
+        frame += INSTRUCTION_BYTES * len(function.body)
         before, after = add_to("$depth", "i32", frame), add_to("$depth", "i32", -frame)
         return before + CHECK_DEPTH + instruction + CHECK_CAUSE + after
 

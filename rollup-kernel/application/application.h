@@ -151,7 +151,7 @@ void refund(struct bytes receiver, uint64_t mutez, const struct application_cont
  * nonces of a sender must rise, with gaps as it likes. New applications should take wallet calls instead (calls.h). */
 
 /* False if the transaction is no call, is not signed by its sender for this rollup, or comes again. Last nonces are the
- * table `nonce` of the state. They stay spent if the callback fails. */
+ * table `nonce` of the state. If the call is the whole transaction, its nonce stays spent when `apply` fails. */
 bool call_open(struct signed_call *ret_call, struct bytes transaction);
 
 #endif

@@ -428,7 +428,7 @@ bool apply_has_trapped(void)
 
 void apply_count_trap(void)
 {
-    if (is_item(applier.event)) {
+    if (HAS_BRIDGE && applier.event == DSN_FORCED) {
         bridge_keep_fault();
     } else {
         applier.cursor.skipped++;

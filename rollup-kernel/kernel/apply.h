@@ -57,7 +57,8 @@ void apply_stop(void);
 /* True if the engine trapped in it. It is counted already, and the application must not run. */
 bool apply_has_trapped(void);
 
-/* Counts it as a trap: in /fault/skipped, or for an item of the bridge under /fault/log. */
+/* Counts it as a trap: in /fault/skipped, or for a forced transaction under /fault/log. A deposit there would mean
+ * locked tez. */
 void apply_count_trap(void);
 
 /* The pre-block after the last applied one, and its transactions before this item. */

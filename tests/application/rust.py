@@ -7,6 +7,16 @@ from terminal import Terminal
 
 from tests.cluster.lib.harness import check, main, until  # pylint: disable=wrong-import-order
 
+# The product is 8 if the end of a pre-block does not see what its transaction did to the variables.
+END_BLOCK = """fn end_block(_: &dsn::Preblock) {
+    state::put_u64("product", &[], use_variables().max(state::get_u64("product", &[])))
+}"""
+USE_VARIABLES = """
+#[no_mangle] static mut SEVEN: u64 = 7;
+#[no_mangle] static mut ZERO: u64 = 0;
+fn use_variables() -> u64 { unsafe { SEVEN += 1; ZERO += 1; SEVEN * ZERO } }
+"""
+
 
 def test(args, directory, worlds):
     terminal = Terminal(args.build, directory, committee=True)
@@ -14,12 +24,16 @@ def test(args, directory, worlds):
     terminal.type(f"{args.build}/consensus/tools/dsn new-app --language rust counter")
     terminal.type("cd counter")
     check(terminal.type("make test").endswith("passed"), "the tests fail")
+    source = directory / "counter/application.rs"
+    source.write_text(source.read_text().replace("for Counter {", "for Counter {" + END_BLOCK)
+                      .replace("_context: &Context) {", "_context: &Context) { use_variables();") + USE_VARIABLES)
     terminal.type("make")
     terminal.run("make run")
     terminal.expect(f"curl -s -d '{{\"data\": \"68656c6c6f\"}}' http://127.0.0.1:{terminal.port}/broadcast", '"OK"')
     read = f"curl -s 'http://127.0.0.1:{terminal.port}/state/value?path=/state/app"
     terminal.expect(f"{read}/count'", f"{1:016x}")
     terminal.expect(f"{read}/bytes'", f"{5:016x}")
+    terminal.expect(f"{read}/product'", f"{8:016x}")
     user = "tz1KqTpEZ7Yob7QbPE4Hy4Wo8fHG8LhKxZSx"
     terminal.type(f"export PATH=$PATH:{args.build}/consensus/tools; dsn bridge deposit 1.5 00 --source {user}")
     terminal.expect("dsn bridge withdrawals", f"1: 1.5 tez to {user}, executable")

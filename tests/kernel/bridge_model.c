@@ -69,7 +69,7 @@ static void apply_log(struct bridge_model *model, uint64_t until, uint64_t seen)
             model->faults++;
         } else if (!bridge_model_give(model, (struct bytes){item->data.data, item->data.len},
                                       item->mutez, true)) {
-            model->faults++;
+            model->faults += item->mutez == 0;
             refund_deposit(model, item->mutez);
         }
     }

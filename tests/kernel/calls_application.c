@@ -34,6 +34,30 @@ static uint32_t fill_stack(uint32_t depth) /* NOLINT(misc-no-recursion) */
     return depth == 0 ? 0 : fill_stack(depth - 1) + frame[depth % sizeof frame];
 }
 
+/* Needs a large frame of the engine. wasm-opt puts it into its only caller. */
+#define EACH_8(X, n)  X(n##0) X(n##1) X(n##2) X(n##3) X(n##4) X(n##5) X(n##6) X(n##7)
+#define EACH_32(X, n) EACH_8(X, n##0) EACH_8(X, n##1) EACH_8(X, n##2) EACH_8(X, n##3)
+#define EACH_128(X)   EACH_32(X, 00) EACH_32(X, 01) EACH_32(X, 02) EACH_32(X, 03)
+#define LOAD(n)       const uint64_t value_##n = words[(n) % 128];
+#define STORE(n)      words[((n) + 1) % 128] = value_##n;
+
+__attribute__((noinline)) static void spill(void)
+{
+    static volatile uint64_t words[128];
+
+    EACH_128(LOAD)
+    EACH_128(STORE)
+}
+
+static void nest(uint32_t depth) /* NOLINT(misc-no-recursion) */
+{
+    if (depth == 0)
+        spill();
+    else
+        nest(depth - 1);
+    __asm__ volatile("");
+}
+
 /* Has no loop and little depth, but takes 2^depth steps. */
 static void branch(uint32_t depth) /* NOLINT(misc-no-recursion) */
 {
@@ -75,6 +99,7 @@ static void act(struct bytes *action, const struct dsn_call *call)
     if (dsn_take(&is, "divide")) sink = 100 / number;
     if (dsn_take(&is, "null")) indirect = NULL;
     if (dsn_take(&is, "recurse")) sink = recurse(number);
+    if (dsn_take(&is, "nest")) nest(number);
     if (dsn_take(&is, "stack")) sink = fill_stack(number);
     if (dsn_take(&is, "branch")) branch(number);
     if (dsn_take(&is, "read"))

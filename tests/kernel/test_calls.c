@@ -95,6 +95,7 @@ static void every_failure_undoes_all_writes_and_pays(void **state)
         {"branch 60", "step_limit"},
         {"recurse 4000000000", "stack_limit"},
         {"stack 17", "stack_limit"},
+        {"nest 4000000000", "stack_limit"},
         {"drain 1", "fee"},
     };
     uint64_t fees = 0, faults = 0;
@@ -237,6 +238,8 @@ static void a_failed_deposit_is_refunded(void **state)
         assert_int_equal(calls_outcome(0)->item, i + 2);
         assert_int_equal(count_entries(calls_outcome(0), OUTCOME_WITHDRAWAL, NULL), 1);
         assert_int_equal(calls_number("/state/withdrawals"), i + 1);
+        assert_int_equal(calls_number("/fault/skipped"), i);
+        assert_int_equal(durable_has(pvm_durable(calls_rig.pvm), durable_path("/fault/log")), 0);
         assert_int_equal(calls_number("/state/locked"), CALLS_POOL);
         assert_int_equal(calls_number("/state/app/pool"), CALLS_POOL);
     }

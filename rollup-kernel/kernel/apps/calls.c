@@ -3,29 +3,26 @@
 #include "rollup-kernel/application/application.h"
 #include "rollup-kernel/kernel/host.h"
 
-#define NONCES     "nonce"
-#define OPENED_MAX 16u
+#define NONCES "nonce"
 
-static struct {
-    struct public_key sender;
-    uint64_t nonce;
-} opened[OPENED_MAX];
-static uint32_t opened_count;
+static size_t whole_len;
+static struct public_key sender;
+static uint64_t nonce; /* 0: no call is open */
 
-void signed_calls_forget(void)
+void signed_call_begin(struct bytes transaction)
 {
-    opened_count = 0;
+    whole_len = transaction.len;
+    nonce = 0;
 }
 
-bool signed_calls_any(void)
+bool signed_call_is_open(void)
 {
-    return opened_count > 0;
+    return nonce != 0;
 }
 
-void signed_calls_spend(void)
+void signed_call_spend(void)
 {
-    for (uint32_t i = 0; i < opened_count; i++)
-        state_put_u64(NONCES, KEY(opened[i].sender), opened[i].nonce);
+    state_put_u64(NONCES, KEY(sender), nonce);
 }
 
 bool call_open(struct signed_call *ret_call, struct bytes transaction)
@@ -38,11 +35,10 @@ bool call_open(struct signed_call *ret_call, struct bytes transaction)
     reveal_metadata(metadata, sizeof metadata);
     signed_call_digest(&digest, ret_call, metadata);
     if (!crypto_verify(SCOPE_CALL, &digest, &ret_call->sender, &ret_call->signature)) return false;
-    if (opened_count < OPENED_MAX) {
-        opened[opened_count].sender = ret_call->sender;
-        opened[opened_count].nonce = ret_call->nonce;
+    if (transaction.len == whole_len && nonce == 0) {
+        sender = ret_call->sender;
         __asm__ volatile("" ::: "memory"); /* the step limit can stop this function anywhere */
-        opened_count++;
+        nonce = ret_call->nonce;
     }
     state_put_u64(NONCES, KEY(ret_call->sender), ret_call->nonce);
     return true;

@@ -1,15 +1,17 @@
-/* A transaction that fails must still spend the signed calls that it opened with call_open. */
+/* A transaction that is one signed call (call_open) spends its nonce even if it fails. A call inside a longer transaction does
+ * not, because anyone could put it next to something that fails. */
 #ifndef KERNEL_APPS_CALLS_H
 #define KERNEL_APPS_CALLS_H
 
-#include <stdbool.h>
+#include "common/format/format.h"
 
-/* Before each transaction. */
-void signed_calls_forget(void);
+/* Before each item. */
+void signed_call_begin(struct bytes transaction);
 
-bool signed_calls_any(void);
+/* True if call_open has accepted the whole transaction. */
+bool signed_call_is_open(void);
 
-/* After the transaction is undone: writes the nonces of its first calls again. */
-void signed_calls_spend(void);
+/* After the transaction is undone: writes that nonce again. */
+void signed_call_spend(void);
 
 #endif

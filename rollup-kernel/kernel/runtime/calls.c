@@ -10,6 +10,9 @@
 
 #define LIFETIME_SECONDS_MAX (24u * 3600u)
 
+/* Nobody pays for these, and a call can charge three times. */
+#define CHARGE_STEPS_MAX 10000000u
+
 /* A call on its way through the checks. */
 struct pending {
     const struct runtime_item *item;
@@ -133,7 +136,7 @@ static bool charge(struct pending *pending, uint64_t fee)
     const struct callback callback = {
         .kind = CALLBACK_CHARGE, .amount = fee, .call = &pending->call};
 
-    if (fee == 0 || report_run(&callback, SANDBOX_STEPS_MAX).cause == OUTCOME_CAUSE_NONE)
+    if (fee == 0 || report_run(&callback, CHARGE_STEPS_MAX).cause == OUTCOME_CAUSE_NONE)
         return true;
     set_reason(pending, report_reason());
     undo();

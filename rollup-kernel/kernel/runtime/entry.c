@@ -10,7 +10,7 @@ void dsn_sandbox_entry(const struct callback *callback)
         application.init(callback->data);
         return;
     case CALLBACK_SPEND:
-        signed_calls_spend();
+        signed_call_spend();
         return;
     case CALLBACK_APPLY:
         application.apply(callback->data, context);

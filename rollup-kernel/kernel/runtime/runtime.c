@@ -10,10 +10,10 @@
 
 void runtime_open(struct bytes parameters)
 {
-    journal_open();
     if (application.call != NULL) calls_open();
     report_begin(OUTCOME_END_BLOCK); /* takes what `init` reports, for nobody */
     sandbox_open(parameters);
+    journal_open(); /* after `init`, which runs outside a step */
 }
 
 void runtime_save(void)
@@ -53,7 +53,7 @@ static bool run(const struct runtime_item *item, enum callback_kind kind)
     journal_undo();
     report_drop_events();
     report_end(OUTCOME_FAILED, result.cause, report_reason());
-    if (signed_calls_any()) {
+    if (signed_call_is_open()) {
         (void)sandbox_run(&(struct callback){.kind = CALLBACK_SPEND}, SANDBOX_STEPS_MAX);
         journal_commit();
     }
@@ -81,7 +81,7 @@ static void apply_transaction(const struct runtime_item *item)
 struct outcome *runtime_apply(const struct runtime_item *item)
 {
     report_begin(item->kind);
-    signed_calls_forget();
+    signed_call_begin(item->data);
     outbox_item_source = item->context.source;
     if (item->kind == OUTCOME_DEPOSIT)
         apply_deposit(item);

@@ -27,7 +27,7 @@ enum callback_kind {
     CALLBACK_DEPOSIT,
     CALLBACK_CALL,
     CALLBACK_CHARGE,
-    CALLBACK_SPEND, /* signed_calls_spend */
+    CALLBACK_SPEND, /* signed_call_spend */
 };
 
 /* A callback with its arguments. */

@@ -3,3 +3,7 @@
 
 _Alignas(16) uint8_t data_mark __asm__("sandbox.data_" SIDE) = 1;
 _Alignas(16) uint8_t zeros_mark __asm__("sandbox.zeros_" SIDE);
+
+/* Makes the linker take an application from its library here, and not after the second mark. */
+extern const char application[];
+__attribute__((used)) static const void *const wanted = application;
