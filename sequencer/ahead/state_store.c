@@ -5,6 +5,7 @@
 #include <stdlib.h>
 
 #include "rollup-kernel/host/host.h"
+#include "sequencer/outcomes/outcomes.h"
 
 #define MAGIC        "DSNSTATE"
 #define MAGIC_BYTES  (sizeof MAGIC - 1)
@@ -157,7 +158,7 @@ enum status state_store_load(struct state_store *store,
 
     CHECK(store->db == NULL);
     *ret_state = (struct saved_state){0};
-    store->db = rocksdb_open(store->options, store->directory, &reason);
+    store->db = database_open(store->options, store->directory, &reason);
     if (reason != NULL) return status_of(store, reason, error);
 
     rocksdb_readoptions_t *reads = rocksdb_readoptions_create();
@@ -325,7 +326,7 @@ enum status state_store_save(struct state_store *store,
         /* This fails while another process has the database open. */
         rocksdb_destroy_db(store->options, store->directory, &saving.reason);
         if (saving.reason == NULL && after->view != NULL)
-            store->db = rocksdb_open(store->options, store->directory, &saving.reason);
+            store->db = database_open(store->options, store->directory, &saving.reason);
         if (store->db == NULL) return status_of(store, saving.reason, error);
     }
     saving.batch = rocksdb_writebatch_create();

@@ -1,4 +1,5 @@
 sequencer_outcomes_sources = files(
+  'database.c',
   'history.c',
   'json.c',
   'place.c',

@@ -1,8 +1,9 @@
 #include "sequencer/outcomes/store.h"
 
-#include <rocksdb/c.h>
 #include <stdio.h>
 #include <stdlib.h>
+
+#include "sequencer/outcomes/database.h"
 
 #define MAGIC         "DSNOUTCM"
 #define MAGIC_BYTES   (sizeof MAGIC - 1)
@@ -287,8 +288,10 @@ static void open_database(struct outcome_store *store, const char *directory)
         store->memory = rocksdb_create_mem_env();
         rocksdb_options_set_env(options, store->memory);
         rocksdb_writeoptions_disable_WAL(store->writes, 1);
+        store->db = rocksdb_open(options, "/outcomes", &reason);
+    } else {
+        store->db = database_open(options, directory, &reason);
     }
-    store->db = rocksdb_open(options, directory != NULL ? directory : "/outcomes", &reason);
     note(store, reason);
     rocksdb_cache_destroy(cache);
     rocksdb_block_based_options_destroy(tables);

@@ -4,8 +4,10 @@
 
 #include <glob.h>
 #include <rocksdb/c.h>
+#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/resource.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -218,6 +220,26 @@ static void test_a_store_in_use_is_left_alone(void **unused)
     saved_state_clear(&state);
 }
 
+static void test_a_full_disk_is_an_error(void **unused)
+{
+    struct saved_state state = golden_state();
+    struct rlimit limit;
+
+    (void)unused;
+    save(&(struct saved_state){0});
+    save(&state);
+    durable_set_number(state.view, durable_path("/index"), 8);
+    assert_true(getrlimit(RLIMIT_FSIZE, &limit) == 0 && signal(SIGXFSZ, SIG_IGN) != SIG_ERR);
+    assert_int_equal(setrlimit(RLIMIT_FSIZE, &(struct rlimit){1, limit.rlim_max}), 0);
+    const enum status running = state_store_save(store, &saved, &state, &error);
+    const enum status starting = reload();
+    assert_int_equal(setrlimit(RLIMIT_FSIZE, &limit), 0);
+    assert_true(running == ERR_IO && starting == ERR_IO);
+    save(&state);
+    assert_loads(&state);
+    saved_state_clear(&state);
+}
+
 int main(int argc, char **argv)
 {
     const struct CMUnitTest tests[] = {
@@ -226,6 +248,7 @@ int main(int argc, char **argv)
         cmocka_unit_test(test_damage),
         cmocka_unit_test(test_a_torn_save_leaves_the_one_before),
         cmocka_unit_test(test_a_store_in_use_is_left_alone),
+        cmocka_unit_test(test_a_full_disk_is_an_error),
     };
 
     CHECK(argc == 2 && mkdtemp(directory) != NULL);

@@ -3,8 +3,10 @@
 #include "tests/unit/unit.h"
 
 #include <rocksdb/c.h>
+#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/resource.h>
 #include <unistd.h>
 
 #include "sequencer/outcomes/outcomes.h"
@@ -333,6 +335,31 @@ static void test_pruning(void **unused)
     assert_int_equal(count_keys(), 1 + 3 * rows);
 }
 
+static void test_a_full_disk(void **unused)
+{
+    struct rlimit limit;
+
+    (void)unused;
+    run_one(1, OUTCOME_APPLIED, 1);
+    assert_true(getrlimit(RLIMIT_FSIZE, &limit) == 0 && signal(SIGXFSZ, SIG_IGN) != SIG_ERR);
+    assert_int_equal(setrlimit(RLIMIT_FSIZE, &(struct rlimit){1, limit.rlim_max}), 0);
+    run_one(2, OUTCOME_APPLIED, 1);
+    assert_int_equal(setrlimit(RLIMIT_FSIZE, &limit), 0);
+    run_one(3, OUTCOME_APPLIED, 1);
+    expect_store(1, 3);
+    assert_int_equal(preblock_of(seven), 3);
+    reopen(LARGE);
+    start(1, 3, true);
+    expect_store(0, 4);
+
+    reopen(LARGE); /* and at the start */
+    assert_int_equal(setrlimit(RLIMIT_FSIZE, &(struct rlimit){1, limit.rlim_max}), 0);
+    start(1, 3, true);
+    run_one(4, OUTCOME_APPLIED, 1);
+    assert_int_equal(setrlimit(RLIMIT_FSIZE, &limit), 0);
+    expect_store(1, 4);
+}
+
 /* ---- the format ------------------------------------------------------------------------------ */
 
 /* Compares the database with the golden file, or fills it from there. `version` replaces the header's. */
@@ -399,6 +426,7 @@ int main(int argc, char **argv)
         cmocka_unit_test_setup(test_a_state_from_before_a_forcing_changes_nothing, set_up),
         cmocka_unit_test_setup(test_what_a_start_keeps, set_up),
         cmocka_unit_test_setup(test_pruning, set_up),
+        cmocka_unit_test_setup(test_a_full_disk, set_up),
         cmocka_unit_test_setup(test_golden, set_up),
     };
 

@@ -1,0 +1,11 @@
+/* Opens a RocksDB database of the sequencer so that a full disk is an error. Debian's RocksDB has assertions, and aborts when it
+ * logs after a failed write to its own log file. */
+#ifndef SEQUENCER_OUTCOMES_DATABASE_H
+#define SEQUENCER_OUTCOMES_DATABASE_H
+
+#include <rocksdb/c.h>
+
+/* As rocksdb_open. Turns off the log in `options`, except for its header, and first checks that the disk has room for that. */
+rocksdb_t *database_open(rocksdb_options_t *options, const char *directory, char **ret_reason);
+
+#endif
