@@ -13,7 +13,7 @@ ARGS ?=
 .PHONY: help setup build test test-full test-quick test-octez demo demo-octez run-dsn kill-dsn run-listener run-spammer run-sequencer \
 	run-rollup run-feeder run-observer run-operator bench bench-sweep bench-observer bench-rollup kernel-cost kernel-flood rollup-faults fuzz fuzz-seeded tsan power-loss under-fire epochs fire-drill mutations soak deb lint format clean
 
-.PHONY: bench-state bench-epochs operations programs test-arm64
+.PHONY: bench-state bench-outcomes bench-epochs operations programs test-arm64
 
 help: ## this list
 	@awk -f scripts/make_help.awk Makefile
@@ -126,6 +126,9 @@ bench-observer: build ## how fast an observer follows, serves history, and serve
 
 bench-state: build ## restart time and memory of a sequencer with 1,000,000 keys (ARGS)
 	@python3 scripts/bench/state.py $(ARGS)
+
+bench-outcomes: build ## submit to outcome against submit to receipt, at 200 payments a second (ARGS)
+	@python3 scripts/bench/outcomes.py $(ARGS)
 
 power-loss: build ## seven nodes on disks that forget what was not synced, killed under load (ROUNDS=20, ARGS)
 	@./tests/cluster/chaos/power.py --build $(BUILD) --rounds $(or $(ROUNDS),20) $(ARGS)

@@ -155,6 +155,7 @@ static bool take_news(void *context, const struct outcome_row *row, enum outcome
                                                                 : TRANSACTION;
     const uint64_t number = part == DEPOSIT ? outcome->item : outcome->preblock;
 
+    assert_true(view.is_settled);
     assert_false(client->is_final[part][number]);
     assert_int_equal(outcome->fee, model.fees[part][number]);
     assert_true(news != OUTCOME_NEWS_FINAL || row->place.preblock <= model.finalized);

@@ -10,6 +10,7 @@
 #include "sequencer/rollup/json_items.h"
 
 #define TABLE     "/state/app/accounts"
+#define SPENT     "/state/spent/29974680"
 #define CALLS_MAX 1024u
 
 static struct http_call {
@@ -19,6 +20,7 @@ static struct http_call {
 } calls[CALLS_MAX];
 static size_t calls_count, table_calls;
 static struct durable *storage, *copied;
+static const char *table = TABLE;
 static bool refuses_values;
 static uint32_t cuts; /* replies for the table that end early */
 
@@ -64,7 +66,7 @@ static void answer(const struct http_call *call)
 {
     const char *key = strchr(call->path, '=') + 1;
     const bool values = strstr(call->path, "/values?") != NULL,
-               is_table = strstr(key, TABLE) != NULL;
+               is_table = strstr(key, table) != NULL;
     const int code = values && refuses_values ? 403 : 200;
     char *text;
     size_t len;
@@ -104,7 +106,7 @@ static bool copy(uint32_t keys, const struct config_list *paths)
     durable_set_number(storage, durable_path("/state/both"), 1);
     durable_set_number(storage, durable_path("/state/both/below"), 2);
     for (uint32_t i = 1; i <= keys; i++) {
-        (void)snprintf(path, sizeof path, TABLE "/%064x", i);
+        (void)snprintf(path, sizeof path, "%s/%064x", table, i);
         durable_set_number(storage, durable_path(path), i);
     }
     if (paths->count > 0) durable_set_number(storage, durable_path(TABLE "/a/b"), 3);
@@ -130,6 +132,15 @@ static void test_a_large_table_takes_two_requests(void **unused)
     (void)unused;
     assert_true(copy(510000, &own));
     assert_int_equal(table_calls, 2);
+}
+
+static void test_a_minute_of_spent_calls_takes_two_requests(void **unused)
+{
+    (void)unused;
+    table = SPENT;
+    assert_true(copy(100, &own));
+    assert_int_equal(table_calls, 2);
+    table = TABLE;
 }
 
 static void test_other_kernels_and_faulty_nodes(void **unused)
@@ -179,6 +190,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_a_large_table_takes_two_requests),
+        cmocka_unit_test(test_a_minute_of_spent_calls_takes_two_requests),
         cmocka_unit_test(test_other_kernels_and_faulty_nodes),
         cmocka_unit_test(test_array_syntax),
     };

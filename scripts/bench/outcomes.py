@@ -1,0 +1,90 @@
+#!/usr/bin/env python3
+"""Submit to outcome against submit to receipt, for signed payments of examples/payments on four members.
+
+Every second payment waits for its outcome. The others go through a sequencer that has no state, and so get their
+receipt without an admission check."""
+
+import argparse
+import concurrent.futures
+import http.client
+import json
+import pathlib
+import statistics
+import sys
+import threading
+import time
+
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "tests/sequencer"))
+from state_world import BRIDGE, StateWorld
+from wallet_user import User, signer
+from world import request
+
+# isort: split
+from tests.cluster.lib.harness import EXPORT, TRANSACTIONS, check, free_port_base, main, until
+
+CONNECTIONS = threading.local()
+
+
+def post(port: int, path: str, body: bytes, success: bytes) -> float:
+    """Milliseconds, on this thread's connection to the port."""
+    connection = vars(CONNECTIONS).setdefault(str(port), http.client.HTTPConnection("127.0.0.1", port))
+    if time.monotonic() - vars(connection).get("used", 0) > 10:
+        connection.close()  # the server may have closed it
+    begun = vars(connection)["used"] = time.monotonic()
+    connection.request("POST", path, body)
+    answer = connection.getresponse().read()
+    took = 1000 * (time.monotonic() - begun)
+    check(success in answer, f"{path}: {answer!r}")
+    return took
+
+
+def start_forwarder(world: StateWorld) -> int:
+    port = free_port_base(2)
+    world.spawn([world.build / "sequencer/dsn-sequencer", "--committee", world.committee, "--rpc-port", port,
+                 "--rollup-node-url", f"http://127.0.0.1:{port + 1}", "--primary-node-url", world.url(1, EXPORT),
+                 "--worker-node-url", world.url(1, TRANSACTIONS)], "forwarder")
+    until(lambda: request(f"http://127.0.0.1:{port}/healthz")[0] == 200, 30, "the forwarder answers")
+    return int(port)
+
+
+def bench(args: argparse.Namespace, directory: pathlib.Path, clusters: list[StateWorld]) -> None:
+    check(args.rate > 0 and args.seconds > 1, "--rate, --seconds: expected at least 1 and 2")
+    clusters.append(world := StateWorld(directory, args.build))
+    world.new_members()
+    world.pack("--application", "own", "--bridge", BRIDGE, "--bridge-timeout", 1, "--installer", directory / "pages",
+               kernel="tests/sequencer/kernel_outcomes.wasm")
+    world.new_rollup("--block-time", "1s", "--batching-keys", 4)
+    world.start_sequencer("--batching-keys", 4)
+    forwarder = start_forwarder(world)
+    user, sender = User(world.api, world.api + 1), signer(1)
+    user.deposit(sender, 1000)
+    user.outcome("item-1")
+    payments = [user.payment(sender, 0.001, signer(2 + i % 100)) for i in range(args.rate * args.seconds)]
+
+    def send(number: int) -> float:
+        if number % 2 == 0:
+            return post(world.api, "/v1/transactions", payments[number], b'"status":"applied"')
+        call = {"jsonrpc": "2.0", "id": 1, "method": "sequencer_append", "params": [payments[number].hex()]}
+        return post(forwarder, "/", json.dumps(call).encode(), b'"result"')
+
+    begun, sent = time.monotonic(), []
+    with concurrent.futures.ThreadPoolExecutor(100) as pool:
+        for number in range(len(payments)):
+            time.sleep(max(0.0, begun + number / args.rate - time.monotonic()))
+            sent.append(pool.submit(send, number))
+    medians = []
+    for what, futures in ("outcome", sent[0::2]), ("receipt", sent[1::2]):
+        times = [future.result() for future in futures]
+        medians.append(statistics.median(times))
+        print(f"submit to {what}: p50 {medians[-1]:.1f} ms, p99 {statistics.quantiles(times, n=100)[98]:.1f} ms")
+    print(f"ratio at p50: {medians[0] / medians[1]:.2f}, at {len(sent) / (time.monotonic() - begun):.0f} tx/s")
+    print(f"store: {user.metric('outcome_bytes') / user.metric('outcomes_stored'):.0f} bytes for each outcome")
+
+
+def options(parser: argparse.ArgumentParser) -> None:
+    parser.add_argument("--rate", type=int, default=200, help="payments a second")
+    parser.add_argument("--seconds", type=int, default=20, help="duration of the load")
+
+
+if __name__ == "__main__":
+    main(__doc__, bench, options)
