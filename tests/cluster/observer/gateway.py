@@ -8,8 +8,10 @@ import hashlib
 import http.client
 import json
 import pathlib
+import signal
 import sys
 import threading
+import time
 from typing import Any
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[3]))
@@ -142,20 +144,27 @@ def pages_of_other_origins_may_ask(observer: Observer) -> None:
 def a_slow_client_gets_the_whole_stream(observer: Observer, sequencer: ScriptedSequencer) -> None:
     """32 MB exceed every buffer on the way."""
     events = [f"id: {i}\ndata: {'x' * 8000}\n\n".encode() for i in range(4000)]
-    opened, written = threading.Event(), threading.Event()
+    opened = threading.Event()
+    written: list[int] = []
 
     def stream(exchange: Exchange) -> None:
         exchange.begin(200, "text/event-stream")
         opened.wait()
-        exchange.wfile.write(b"".join(events))
-        written.set()
+        for event in events:
+            written.append(exchange.wfile.write(event))
+
+    def has_stalled() -> bool:
+        before = len(written)
+        time.sleep(1)
+        return len(written) == before
 
     sequencer.script = stream
     response = request(observer, "/v1/outcomes?kind=deposit", {**STREAM, "Last-Event-ID": "4.2"})
     opened.set()
     headers = sequencer.asked[-1].headers
     check((headers["Accept"], headers["Last-Event-ID"]) == ("text/event-stream", "4.2"), f"{headers}")
-    check(not written.wait(1), "the observer buffers what its client does not take")
+    until(has_stalled, 60, "the sequencer has to wait")
+    check(len(written) < len(events), "the observer buffers what its client does not take")
     check(response.read().replace(b":\n\n", b"") == b"".join(events), "the stream was changed")
     wait_for_pending(observer, 0)
     step("a stream opens at once, waits for its client and ends with the sequencer's")
@@ -218,6 +227,23 @@ def the_flag_holds_after_a_restart(observer: Observer) -> None:
     step("--require-sequencer holds from the start")
 
 
+def stops_with_requests_open(observer: Observer, port: int) -> None:
+    def hold(exchange: Exchange) -> None:
+        if exchange.path == "/v1/outcomes":
+            exchange.begin(200, "text/event-stream")
+        exchange.rfile.read()
+
+    sequencer = ScriptedSequencer(port)
+    sequencer.script = hold
+    submission = http.client.HTTPConnection("127.0.0.1", observer.port)
+    submission.request("POST", "/v1/transactions", b"held")
+    with request(observer, "/v1/outcomes", STREAM):
+        wait_for_pending(observer, 2)
+        observer.process.signal(signal.SIGTERM)
+        check(observer.process.wait(30) == 0, f"the observer stops: {observer.process.tail()}")
+    sequencer.close()
+
+
 def test(args: argparse.Namespace, directory: pathlib.Path, clusters: list[Cluster]) -> None:
     cluster = Cluster(directory, args.build.resolve(), count=4)
     clusters.append(cluster)
@@ -248,6 +274,7 @@ def test(args: argparse.Namespace, directory: pathlib.Path, clusters: list[Clust
     streams_leave_places(observer, sequencer)
     failures_are_told_apart(observer, sequencer)
     the_flag_holds_after_a_restart(observer)
+    stops_with_requests_open(observer, port)
 
 
 if __name__ == "__main__":
