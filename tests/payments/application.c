@@ -1,0 +1,62 @@
+/* examples/payments, with calls that count their runs and can misbehave. Each action is
+ *
+ *   [NUMBER [trap|divide|loop|recurse]] ACTION OF THE EXAMPLE
+ *
+ * A call with a NUMBER adds 1 to /state/app/runs/NUMBER. A fault strikes after the example has moved the tez. The
+ * action "fail" fails with control characters in its reason. */
+#include "rollup-kernel/application/calls.h"
+
+/* The example's `const struct application application` gets this type and name. */
+struct example {
+    void (*init)(struct bytes parameters);
+    void (*deposit)(struct bytes receiver,
+                    uint64_t mutez,
+                    const struct application_context *context);
+    void (*call)(const struct dsn_call *call, const struct application_context *context);
+    void (*charge)(const struct dsn_call *call, uint64_t fee);
+    const struct dsn_fees *fees;
+};
+
+#define application example
+#include "examples/payments/application.c" /* NOLINT(bugprone-suspicious-include) */
+#undef application
+
+static volatile uint64_t zero;
+
+static uint64_t recurse(uint64_t depth) /* NOLINT(misc-no-recursion) */
+{
+    volatile uint64_t kept = depth;
+
+    return zero != 0 ? 0 : recurse(depth + 1) + kept;
+}
+
+static void counted_call(const struct dsn_call *outer, const struct application_context *context)
+{
+    struct dsn_call inner = *outer;
+
+    if (inner.action.data[0] <= '9') {
+        const uint64_t number = __builtin_bswap64(dsn_take_number(&inner.action, 0));
+
+        state_put_u64("runs", KEY(number), state_get_u64("runs", KEY(number)) + 1);
+    }
+    const bool traps = dsn_take(&inner.action, "trap");
+    const bool divides = dsn_take(&inner.action, "divide");
+    const bool loops = dsn_take(&inner.action, "loop");
+    const bool recurses = dsn_take(&inner.action, "recurse");
+
+    if (dsn_take(&inner.action, "fail")) dsn_fail("\033[2J\xc2\x9b is not for a terminal");
+    example.call(&inner, context);
+    CHECK(!traps);
+    if (divides) zero = inner.action.len / zero;
+    if (recurses) zero = recurse(0);
+    while (loops && zero == 0)
+        continue;
+}
+
+const struct application application = {
+    .init = init,
+    .deposit = deposit,
+    .call = counted_call,
+    .charge = charge,
+    .fees = &fees,
+};

@@ -1,0 +1,104 @@
+#!/usr/bin/env python3
+"""The examples of docs/rollup/commands.md and python.md against `dsn dev`, and the cases that they leave out."""
+
+import json
+import os
+import pathlib
+import re
+import subprocess
+import sys
+
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2]))
+from tests.clients.package import PYTHON
+from tests.cluster.lib.dev_network import Dev
+from tests.cluster.lib.harness import ROOT, check, main, step
+
+import dsn  # isort: skip
+
+BOB = "tz1KqTpEZ7Yob7QbPE4Hy4Wo8fHG8LhKxZSx"
+ETHEREUM = "0x00112233445566778899AaBbCcDdEeFf00112233"
+
+
+def blocks(page, language):
+    return "".join(re.findall(rf"^```{language}\n(.*?)^```$", (ROOT / "docs/rollup" / page).read_text(), re.S | re.M))
+
+
+class Shell:
+    def __init__(self, dev, build, directory):
+        self.directory, self.assignments = directory, ""
+        self.environment = os.environ | {
+            "PATH": f"{build}/consensus/tools:{os.environ['PATH']}", "PYTHONPATH": str(PYTHON),
+            "PYTHONDONTWRITEBYTECODE": "1", "DSN_TIMEOUT": "5m", "DSN_SEQUENCER_URL": dev.url,
+            "DSN_ROLLUP_NODE_URL": f"http://127.0.0.1:{dev.base + 3}"}
+
+    def run(self, line, wanted="", code=0):
+        done = subprocess.run(["bash", "-c", self.assignments + line], cwd=self.directory, env=self.environment,
+                              stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=400, check=False)
+        check(done.returncode == code and wanted in done.stdout + done.stderr, f"expected {wanted!r}, {code}: {done}")
+        if re.match("[A-Z]+=", line):
+            self.assignments += line + "\n"
+        return done.stdout
+
+
+def commands(shell, rollup):
+    for line in blocks("commands.md", "sh").splitlines():
+        wanted = line.partition("  # ")[2]
+        shell.run(line, wanted, code=int("too low" in wanted))
+    balance = rollup.state(f"/state/app/balance/{dsn.address_bytes(BOB).hex()}").number
+    check(balance == 2_500_000, f"Bob has {balance} mutez after two payments and their copies")
+    step("docs/rollup/commands.md")
+
+    said = shell.run("dsn call --sign-key alice.key --action fail", r"\x1b[2J\x9b is not for a terminal", code=1)
+    check(said.isascii() and "\033" not in said, f"control characters in {said!r}")
+    name = re.search(r"^id +(\w+)$", said, re.M)[1]
+    check(json.loads(shell.run(f"dsn outcome --json 0x{name}", code=1))["hash"] == name, "the outcome as JSON")
+    shell.run("dsn call --sign-key alice.key --action fail --max-fee 1", "(not ordered): the maximum", code=1)
+    shell.run("dsn call --sign-key alice.key --action fail --lifetime 0", "refused (not ordered)", code=1)
+    shell.run("dsn outcome item-99 --timeout 100ms", "dsn outcome: ", code=3)
+    shell.run("dsn outcome nonsense", "expected", code=2)
+    shell.run(f"dsn bridge deposit 1 {BOB[:-1]}y --source {BOB}", "valid checksum", code=2)
+    shell.run(f"dsn bridge deposit 1 {ETHEREUM} --source {BOB}", "id item-4")
+    shell.run("dsn outcome item-4", f"1000000 mutez to {ETHEREUM.lower()}")
+    step("failures and an Ethereum receiver")
+
+
+def python_example(shell, dev):
+    code = blocks("python.md", "python")
+    (shell.directory / "example.py").write_text(code.replace("http://127.0.0.1:64000", dev.url))
+    said = shell.run(f"{sys.executable} example.py").splitlines()
+    check(said == re.findall("  # (.*)", code), f"the example printed {said}")
+    step("docs/rollup/python.md")
+
+
+def other_curves(rollup):
+    vectors = json.loads((ROOT / "tests/golden/wallet_calls_v1.json").read_text())["calls"]
+    for scheme in "tz2", "tz3":
+        signer = dsn.TezosSigner(next(vector["secret_key"] for vector in vectors if vector["scheme"] == scheme))
+        transaction = rollup.sign(signer, f"pay 1 tez to {BOB}")
+        try:
+            check(False, f"an empty account got {rollup.send(transaction)}")
+        except dsn.Rejected as rejection:
+            check((rejection.outcome.cause, rejection.transaction) == ("fee", transaction), rejection)
+        rollup.deposit(signer.address, 2_000_000)
+        check(rollup.dry_run(signer, f"pay 1 tez to {BOB}").ok, "a dry run sees the deposit")
+        outcome = rollup.send(transaction)
+        check(outcome.ok and outcome.sender == signer.address, outcome)
+        check(rollup.dry_run(signer, f"pay 1 tez to {BOB}").reason == "the balance is too low", "and the payment")
+    path = f"/state/app/balance/{dsn.address_bytes(signer.address).hex()}"
+    check(rollup.state(path, final=True).number == 1_000_000 - outcome.fee, "a final read waits for the payment")
+    step("tz2 and tz3")
+
+
+def test(args, directory, clusters):
+    dev = Dev([args.build / "consensus/tools/dsn"], directory / "dev.log", "--data-dir", directory / "net",
+              "--nodes", 1, "--block-time", "200ms", "--kernel", args.build / "tests/payments/kernel_payments.wasm")
+    clusters.append(dev)
+    dev.ready()
+    shell, rollup = Shell(dev, args.build, directory), dsn.Rollup(dev.url)
+    commands(shell, rollup)
+    python_example(shell, dev)
+    other_curves(rollup)
+
+
+if __name__ == "__main__":
+    main(__doc__, test)

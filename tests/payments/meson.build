@@ -1,0 +1,17 @@
+# Wallet payments from end to end, with the application of examples/payments.
+kernel_payments = custom_target('kernel_payments.wasm',
+  output: 'kernel_payments.wasm',
+  depends: libsodium_source,
+  depend_files: [kernel_sources, kernel_headers, common_format_sources, kernel_wallets_files,
+    files('application.c', '../../examples/payments/application.c')],
+  env: {'APPLICATION': meson.current_source_dir() / 'application.c', 'WALLETS': 'tz1 tz2 tz3 ethereum',
+    'STEP_LIMIT': '20000000'},
+  command: [build_kernel, '@OUTPUT@', libsodium_directory])
+payments_programs = [kernel_payments, dsn_node, dsn_tool, dsn_rollup, dsn_sequencer, dsn_observer]
+payments_args = ['--build', meson.project_build_root(), '--slow', cluster_slow]
+
+test('payments_flow', find_program('flow.py'), args: payments_args, depends: payments_programs, suite: 'cluster', timeout: 600)
+test('payments_seeded', find_program('seeded.py'), args: payments_args + ['--payments', '1000'], depends: payments_programs,
+  suite: ['cluster', 'plain'], timeout: 900)
+test('payments_seeded_full', find_program('seeded.py'), args: payments_args, depends: payments_programs,
+  suite: ['full', 'plain'], timeout: 3600)

@@ -1,0 +1,213 @@
+#!/usr/bin/env python3
+"""Payments from four senders, 100 at a time each, with timeouts, resends, forced copies, traps and killed programs.
+
+Each call runs once, each final outcome is the model's, no read after a call is stale, and on the rollup node balances
+plus fees equal deposits less withdrawals. The seed fixes the payments and the kills, but not their timing."""
+
+import collections
+import concurrent.futures
+import dataclasses
+import itertools
+import os
+import pathlib
+import random
+import sys
+import threading
+import time
+import traceback
+
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2]))
+from tests.cluster.lib.harness import check, main, step, until
+from tests.payments.model import Model
+from tests.payments.network import BRIDGE, MEMBERS, PROGRAMS, Network
+from tests.payments.traffic import AT_ONCE, TEZ, WAIT, Traffic, plan
+
+import dsn  # isort: skip
+
+PAYMENTS_PER_KILL = 400
+
+
+class Watcher:
+    """One stream from the first pre-block on, across all kills."""
+
+    def __init__(self, *urls):
+        self.final, self.changed, self.problems = [], [], []
+        self.stream = dsn.Rollup(*urls).events(after=0, patience=WAIT)
+        threading.Thread(target=self.run, daemon=True).start()
+
+    def run(self):
+        try:
+            for update in self.stream:
+                if update.name != "optimistic":
+                    {"final": self.final, "changed": self.changed}.get(update.name, self.problems).append(
+                        update.outcome or update)
+        except dsn.Error as error:
+            self.problems.append(error)
+
+
+def wait_for_payments(network, traffic, count):
+    """Fails only if they stop advancing."""
+    while (done := traffic.counts["done"]) < count:
+        until(lambda: network.check_alive() or traffic.counts["done"] > done, 30,
+              lambda: f"more than {done} payments: {dict(traffic.counts)}")
+        if traffic.counts["errors"]:
+            return
+
+
+def pay_and_kill(network, traffic, rng, payments):
+    """Kills each program at least once, with two bursts in flight. In the middle third the committee ignores the
+    bridge."""
+    count = len(payments)
+    rounds = -(-count // (PAYMENTS_PER_KILL * len(PROGRAMS)))
+    kills = [name for _ in range(rounds) for name in rng.sample(PROGRAMS, len(PROGRAMS))]
+    for i, name in enumerate(kills, 1):
+        due = i * (count - 2 * AT_ONCE) // len(kills)
+        traffic.start(payments[len(traffic.futures):due + 2 * AT_ONCE])
+        wait_for_payments(network, traffic, due)
+        if traffic.counts["errors"]:
+            return
+        if i in (len(kills) // 3, 2 * len(kills) // 3):
+            if not network.reads_bridge:
+                force_one(network, traffic)
+            network.reads_bridge = not network.reads_bridge
+            network.restart(*MEMBERS)
+            step(f"the members now {'order' if network.reads_bridge else 'ignore'} the bridge's log")
+        network.restart(name)
+        step(f"killed {name} after {traffic.counts['done']} payments")
+    wait_for_payments(network, traffic, count)
+
+
+def force_one(network, traffic):
+    """However fast the payments were, L1 forces at least this copy."""
+    payment = next(future.result()[0] for future in traffic.futures if future.done())
+    traffic.send_to_l1(traffic.clients[0].force_operation(payment.transaction))
+    until(lambda: network.number_on_l1("/forced") > 0, 60, "L1 forces the log")
+
+
+def settle(network, watcher, client, sentinel, answered):
+    """L1 applies the log in order, so after a last deposit nothing forced is pending. Returns the ordered hashes."""
+    client.deposit(sentinel, TEZ, wait=WAIT)
+    ordered = dsn.Network(network.urls["observer"], timeout=WAIT)
+    last = until(lambda: network.read(network.urls["observer"] + "/v1/status")["archive"]["last"], 30, "an archive")
+    last = max(last, answered, client.info(WAIT).preblock)
+    until(lambda: network.number_on_l1("/index") >= last, 120, f"L1 has applied pre-block {last}")
+    transactions = [dsn.transaction_hash(transaction) for preblock in itertools.islice(ordered.follow(), last)
+                    for transaction in preblock.transactions]
+    wanted = len(transactions) + network.number_on_l1("/log")
+    until(lambda: watcher.problems or len(watcher.final) >= wanted, 60,
+          lambda: f"{wanted} final outcomes; the stream gave {len(watcher.final)}")
+    check(not watcher.problems, f"the stream: {watcher.problems}")
+    return transactions
+
+
+def replay(network, final, transactions, payments):
+    """The committee gives the order of transactions, and L1 that of items. The stream only interleaves the two."""
+    streamed = [outcome.hash for outcome in final if outcome.kind == "transaction"]
+    check(streamed[:len(transactions)] == transactions, "the stream's transactions are not the committee's")
+    items = [outcome.item for outcome in final if outcome.kind != "transaction"]
+    check(items == list(range(1, network.number_on_l1("/log") + 1)), f"the stream's items: {items}")
+    by_hash = {dsn.transaction_hash(payment.transaction): payment for payment in payments}
+    model = Model()
+    for outcome in final:
+        if outcome.kind == "deposit":
+            model.deposit(outcome, dsn.bridge.LOCAL_SOURCE)
+        else:
+            model.call(outcome, by_hash[outcome.hash])
+    check(len(model.results) == len(payments), f"only {len(model.results)} calls are spent")
+    return model
+
+
+def check_l1(network, model, deposited):
+    runs = {int(key, 16): count for key, count in network.table_on_l1("/state/app/runs").items()}
+    check(runs == {number: 1 for number, outcome in model.results.items() if outcome.ok}, "the runs on L1 differ")
+    balances = {dsn.address_text(bytes.fromhex(key)): mutez
+                for key, mutez in network.table_on_l1("/state/app/balance").items()}
+    check(collections.Counter(balances) == model.balances, f"balances {balances}; the model has {model.balances}")
+    values = (bytes.fromhex(network.on_l1(f"/withdrawals/{number + 1}"))
+              for number in range(network.number_on_l1("/state/withdrawals")))
+    withdrawals = [(dsn.address_text(value[:22]), int.from_bytes(value[22:], "little")) for value in values]
+    check(withdrawals == model.withdrawals, f"withdrawals {withdrawals}; the model has {model.withdrawals}")
+    fees = int.from_bytes(bytes.fromhex(network.on_l1("/state/calls"))[8:16], "little")
+    held, withdrawn = sum(balances.values()), sum(mutez for _, mutez in withdrawals)
+    text = f"balances {held} + fees {fees} = deposits {deposited} - withdrawals {withdrawn}"
+    check(fees == model.fees and deposited == model.deposited, f"{text}; the model: {model.fees}, {model.deposited}")
+    check(held + fees == deposited - withdrawn == network.number_on_l1("/state/locked"), f"not: {text}")
+    step(text)
+
+
+def check_answers(results, model, poor):
+    """Forced items can change the optimistic outcomes of the poor sender alone."""
+    for payment, outcome, runs in results:
+        final = model.results[payment.number]
+        check(runs <= 1, f"{payment} ran {runs} times")
+        if payment.sender != poor:
+            check((outcome.status, outcome.cause) == (final.status, final.cause), f"{outcome} became {final}")
+            check(runs == outcome.ok, f"a stale read: {runs} runs after {outcome}")
+
+
+def check_lookups(network, rng, model):
+    """Both sequencers find the copy that ran by its hash."""
+    for name in "observer", "sequencer-2":
+        client = dsn.Rollup(network.urls[name])
+        for outcome in rng.sample(list(model.results.values()), 100):
+            found = client.outcome(outcome.hash, final=True, wait=WAIT)
+            check(found == dataclasses.replace(outcome, finality="final"), f"{name} has {found}, the stream {outcome}")
+    for name in "sequencer-1", "sequencer-2":
+        check(network.read(network.urls[name] + "/status")["divergences_total"] == 0, f"{name} has diverged")
+
+
+def test(args, directory, clusters):
+    print(f"seed {args.seed}; repeat with --seed {args.seed} --payments {args.payments}", flush=True)
+    sys.setswitchinterval(0.1)  # else 200 threads spend the CPU on asking for the interpreter
+    rng = random.Random(args.seed)
+    signers = [dsn.TezosSigner(rng.randbytes(32)) for _ in range(4)]
+    senders = [signer.address for signer in signers]
+    receivers = [dsn.address_text(bytes(2) + rng.randbytes(20)) for _ in range(20)]
+    payments = plan(rng, senders, receivers, args.payments)
+    network = Network(directory, args.build)
+    clusters.append(network)
+    network.launch()
+
+    client = dsn.Rollup(network.urls["observer"])
+    watcher = Watcher(network.urls["observer"], network.urls["sequencer-2"])
+    deposits = [*((sender, args.payments * TEZ) for sender in senders[:-1]), (senders[-1], 20 * TEZ), (BRIDGE, TEZ)]
+    traffic = Traffic(network, signers, int(time.time()) + 12 * 3600)
+    clusters.insert(0, traffic)
+    list(traffic.pools[0].map(lambda deposit: client.deposit(*deposit, wait=WAIT), deposits))
+    for other in traffic.clients:
+        other.outcome(f"item-{len(deposits)}", wait=WAIT)
+    step("deposited")
+
+    pay_and_kill(network, traffic, rng, payments)
+    for future in concurrent.futures.as_completed(traffic.futures):
+        future.result()  # the first failure ends the test
+    results = [future.result() for future in traffic.futures]
+    step(f"all answered: {dict(traffic.counts)}")
+    transactions = settle(network, watcher, client, receivers[0], max(outcome.preblock for _, outcome, _ in results))
+    final = list(watcher.final)
+    model = replay(network, final, transactions, payments)
+    check_l1(network, model, sum(mutez for _, mutez in deposits) + TEZ)
+    check_answers(results, model, senders[-1])
+    check_lookups(network, rng, model)
+
+    seen = collections.Counter(f"{outcome.status} {outcome.cause}" for outcome in final)
+    step(f"{dict(seen)}; {network.number_on_l1('/log')} items, forced {network.number_on_l1('/forced')} times; "
+         f"{len(watcher.changed)} changes announced")
+    causes = "application", "trap", "step_limit", "stack_limit", "fee"
+    check({"duplicate none", *(f"failed {cause}" for cause in causes)} <= set(seen), "a kind of outcome is missing")
+    check(traffic.counts["timeouts"] > 0, "no call timed out")
+
+
+def options(parser):
+    parser.add_argument("--seed", type=int, default=random.randrange(1 << 32))
+    parser.add_argument("--payments", type=int, default=10_000, help="at least 800")
+
+
+if __name__ == "__main__":
+    try:
+        main(__doc__, test, options)
+    except BaseException as end:  # after a failure, senders would retry for minutes
+        if not isinstance(end, SystemExit):
+            traceback.print_exc()
+        sys.stdout.flush()
+        os._exit(0 if isinstance(end, SystemExit) and end.code == 0 else 1)
