@@ -7,3 +7,14 @@ if get_option('b_sanitize') == 'none'
   test('browser_explorer', find_program('explorer.py'), args: ['--build', meson.project_build_root()],
     depends: [dsn_node, dsn_tool, dsn_observer], suite: 'cluster', timeout: 400)
 endif
+
+if get_option('b_sanitize') == 'none'
+  payments_application = meson.project_source_root() / 'examples/payments/application.c'
+  kernel_payments_page = custom_target(output: 'kernel_payments.wasm', depends: libsodium_source,
+    depend_files: [kernel_sources, kernel_headers, common_format_sources, kernel_wallets_files, payments_application],
+    env: {'APPLICATION': payments_application, 'WALLETS': 'tz1 tz2 tz3 ethereum'},
+    command: [build_kernel, '@OUTPUT@', libsodium_directory])
+  test('browser_payments', find_program('payments.py'),
+    args: ['--build', meson.project_build_root(), '--kernel', kernel_payments_page.full_path()],
+    depends: [kernel_payments_page, dsn_node, dsn_tool, dsn_sequencer, dsn_observer], suite: 'cluster', timeout: 900)
+endif

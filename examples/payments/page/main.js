@@ -1,0 +1,80 @@
+// A payment page for ../application.c. docs/build-a-dapp.md explains it step by step.
+
+import { Rollup, Unsure, addressOf } from "dsn";
+import { find, mutezOf, say, showAccount, showBalance, showOutcome, tez } from "./view.js";
+import { keys, signerOf } from "./wallets.js";
+
+const rollup = new Rollup("http://127.0.0.1:64000");
+
+/** @type {{ signer: import("dsn").Signer, address: string, updates: import("dsn").Stream }} */
+let account;
+const claimed = new Set();
+
+/** @param {string} name tz1, tz2, tz3 or ethereum */
+async function choose(name) {
+  const signer = signerOf(name);
+  const address = await addressOf(signer);
+  const others = (await Promise.all(Object.values(keys).map(addressOf))).filter((other) => other !== address);
+  const updates = await rollup.events({ account: address, after: 0 });
+  account?.updates.close();
+  account = { signer, address, updates };
+  showAccount(name, address, others);
+  say("");
+  await readBalance(address);
+  for await (const { outcome } of updates) {
+    if (outcome && outcome.status !== "duplicate") show(outcome);
+    await readBalance(address);
+  }
+}
+
+/** @param {string} address */
+async function readBalance(address) {
+  const optimistic = await rollup.stateU64("balance", address);
+  const final = await rollup.stateU64("balance", address, { final: true, after: 0 });
+  if (address === account.address) showBalance(optimistic, final);
+}
+
+/** @param {import("dsn").Outcome} outcome */
+function show(outcome) {
+  const button = showOutcome(outcome, account.address);
+  const [withdrawal] = outcome.withdrawals;
+  button.hidden = !withdrawal || outcome.finality !== "final" || claimed.has(withdrawal.id);
+  button.onclick = () => claim(withdrawal).then(() => (button.hidden = true), report);
+}
+
+/** @param {string} verb pay, withdraw or deposit @param {string} amount in tez @param {string} to */
+async function submit(verb, amount, to) {
+  say(verb === "deposit" ? "Waiting for the deposit to be final on Tezos…" : "Signing…");
+  const outcome = verb === "deposit"
+    ? await rollup.deposit(account.address, mutezOf(amount))
+    : await rollup.call(account.signer, `${verb} ${amount} tez to ${to}`);
+  if (outcome.status === "applied") say(`Applied in pre-block ${outcome.preblock}.`);
+  else say(`Failed: ${outcome.reason ?? outcome.cause}.`, true);
+}
+
+/** @param {{ id: string, amount: string, to: string }} withdrawal */
+async function claim({ id, amount, to }) {
+  say("Waiting for Tezos to release the withdrawal…");
+  await rollup.executeWithdrawal(id);
+  await rollup.claim(to);
+  claimed.add(id);
+  say(`${tez(amount)} paid to ${to} on Tezos.`);
+}
+
+/** @param {Error} error */
+function report(error) {
+  say(error instanceof Unsure ? "No answer came. It may still be applied, so watch the activity before you repeat it." : error.message, true);
+}
+
+for (const name of ["tz1", "tz2", "tz3", "ethereum"]) {
+  find(`[data-wallet=${name}]`).onclick = () => choose(name).catch(report);
+}
+find("form").onsubmit = (event) => {
+  event.preventDefault();
+  if (!account) return;
+  const button = /** @type {HTMLButtonElement} */ (event.submitter);
+  button.disabled = true; // a second click would be a second payment
+  submit(button.value, find("#amount").value, find("#to").value.trim()).catch(report).finally(() => (button.disabled = false));
+};
+say("Connecting. The rollup starts with `make run` in examples/payments.");
+choose("tz1").catch(report);

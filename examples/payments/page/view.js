@@ -1,0 +1,68 @@
+// Puts values on the page. Reasons and events come from the rollup, so they go in as text and never as HTML.
+
+/** @param {string} selector @param {ParentNode} parent */
+export const find = (selector, parent = document) => /** @type {HTMLInputElement} */ (parent.querySelector(selector));
+
+/** @param {bigint | string} mutez */
+export const tez = (mutez) => `${String(mutez).padStart(7, "0").replace(/\d{6}$/, ".$&").replace(/\.?0*$/, "")} tez`;
+
+/** @param {string} amount in tez, with at most six decimals */
+export function mutezOf(amount) {
+  const [whole, fraction = ""] = amount.split(".");
+  return BigInt(whole + fraction.padEnd(6, "0"));
+}
+
+/** @param {string} text */
+const shorten = (text) => text.replace(/\b(tz\d|KT1|0x)(\w{4})\w{25,}(\w{4})\b/g, "$1$2…$3");
+
+/** @param {string} text */
+export function say(text, isProblem = false) {
+  find("#message").textContent = text;
+  find("#message").className = isProblem ? "problem" : "soft";
+}
+
+/** @param {string} name @param {string} address @param {string[]} others */
+export function showAccount(name, address, others) {
+  for (const button of document.querySelectorAll("nav button")) {
+    button.ariaPressed = String(button.matches(`[data-wallet=${name}]`));
+  }
+  find("#address").textContent = address;
+  find("#balance").textContent = "–";
+  find("#to").value = others[0];
+  find("#accounts").replaceChildren(...others.map((other) => new Option(other)));
+  find("#activity").replaceChildren();
+}
+
+/** @param {bigint} optimistic @param {bigint} final */
+export function showBalance(optimistic, final) {
+  find("#balance").textContent = tez(optimistic);
+  find("#final").textContent = `Final balance: ${tez(final)}`;
+}
+
+/** @param {import("dsn").Outcome} outcome @param {string} address */
+function titleOf({ id, sender, action, deposit, events }, address) {
+  const payment = events.find(({ name }) => name === "payment");
+  if (deposit) return `deposit ${tez(deposit.amount)}`;
+  if (payment && sender !== address) return `receive ${tez(payment.fields.amount)} from ${sender}`;
+  return action ?? id;
+}
+
+/** Adds the outcome's row, or updates it. Returns the row's button.
+ * @param {import("dsn").Outcome} outcome @param {string} address of the page's account */
+export function showOutcome(outcome, address) {
+  const { id, sender, status, reason, cause, finality, fee, events } = outcome;
+  if (!document.getElementById(id)) {
+    find("#activity").prepend(/** @type {HTMLTemplateElement} */ (document.getElementById("row")).content.cloneNode(true));
+    find("#activity li").id = id;
+  }
+  const row = find(`#${CSS.escape(id)}`);
+  const lines = events.map(({ name, fields }) => `${name}: ${Object.entries(fields).map((field) => field.join(" ")).join(", ")}`);
+  const result = status === "applied" ? "Applied" : `Failed: ${reason ?? cause}`;
+  row.className = status;
+  find(".title", row).textContent = shorten(titleOf(outcome, address));
+  find(".result", row).textContent = sender === address ? `${result} · fee ${tez(fee)}` : result;
+  find(".events", row).textContent = shorten(lines.join("\n"));
+  find(".finality", row).textContent = finality;
+  find(".finality", row).className = `finality ${finality}`;
+  return find("button", row);
+}

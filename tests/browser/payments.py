@@ -1,0 +1,214 @@
+#!/usr/bin/env python3
+"""The page of examples/payments in Chromium, started as docs/build-a-dapp.md says, against `dsn dev`. Each key type
+and an Ethereum wallet deposit, pay, overdraw and withdraw. Meanwhile Node runs the example of docs/rollup/javascript.md
+and dapp/calls.js.
+
+Pictures are in BUILD/browser."""
+
+import pathlib
+import re
+import shutil
+import subprocess
+import sys
+from decimal import Decimal
+
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2]))
+from tests.browser.webdriver import Browser, find_programs
+from tests.clients.package import javascript
+from tests.cluster.lib.dev_network import Dev, fetch
+from tests.cluster.lib.harness import ROOT, Cluster, check, main, step, until
+
+PAGE = "examples/payments/page"
+DEFAULT_URL = "http://127.0.0.1:64000"
+WALLETS = ["tz1", "tz2", "tz3", "ethereum"]
+OUTSIDER = "tz1VSUr8wwNhLAzempoch5d6hLRiTh8Cjcjb"
+PHONE = {"width": 390, "height": 844, "deviceScaleFactor": 2, "mobile": True}
+MARKUP = '<img src="x" onerror="alert(1)">'
+# Node 18 has no global `crypto`.
+BANNER = 'globalThis.crypto ??= (await import("node:crypto")).webcrypto;'
+
+
+def examples(page):
+    return re.findall(r"^```js\n(.*?)^```$", (ROOT / page).read_text(), re.DOTALL | re.MULTILINE)
+
+
+def check_guide():
+    def flat(text):
+        return re.sub(r"\s+", " ", text).strip()
+    source = flat("".join(path.read_text() for path in (ROOT / PAGE).glob("*.js")))
+    excerpts = [part for block in examples("docs/build-a-dapp.md") for part in block.split("\n\n")]
+    check(excerpts, "the guide has no code")
+    for excerpt in excerpts:
+        check(flat(excerpt) in source, f"the guide's code is not the page's: {excerpt}")
+
+
+class Project:
+    """A copy of the page and the client, with the ports of this test."""
+
+    def __init__(self, cluster, dev):
+        self.cluster, self.dev = cluster, dev
+        self.folder = cluster.directory / PAGE
+        self.port = dev.base + 9
+        for path in PAGE, "clients/js":
+            shutil.copytree(ROOT / path, cluster.directory / path,
+                            ignore=shutil.ignore_patterns("node_modules", "build"))
+        for name, old, new in ("main.js", DEFAULT_URL, dev.url), ("package.json", ":3000", f":{self.port}"):
+            (self.folder / name).write_text((self.folder / name).read_text().replace(old, new))
+        self.tools = javascript(cluster.build / "tests/browser/dapp", ROOT / "tests/browser/dapp")
+        install = cluster.spawn(["npm", "--prefix", self.folder, "ci", "--prefer-offline"], "npm")
+        check(install.wait(400) == 0, f"npm ci: {install.tail()}")
+
+    def serve(self):
+        """esbuild serves until its input ends, which is when this test does."""
+        log = self.cluster.directory / "page.log"
+        with log.open("w") as output:
+            self.server = subprocess.Popen(["npm", "start"], cwd=self.folder, stdin=subprocess.PIPE, stdout=output,
+                                           stderr=output)
+        url = f"http://127.0.0.1:{self.port}/"
+        until(lambda: fetch(url + "build/main.js"), 60, lambda: f"the page is served: {log.read_text()}")
+        return url
+
+    def bundle(self, name, code, *flags):
+        source = self.folder / f"{name}.source.js"
+        source.write_text(code.replace(DEFAULT_URL, self.dev.url))
+        self.cluster.run("env", f"NODE_PATH={self.tools}/node_modules", self.folder / "node_modules/.bin/esbuild",
+                         source, "--bundle", f"--outfile={self.folder / name}.js", *flags)
+        return self.folder / f"{name}.js"
+
+    def start_node(self, name, code):
+        script = self.bundle(name, code, "--format=esm", "--external:node:*", f"--banner:js={BANNER}")
+        return self.cluster.spawn(["node", script], name)
+
+
+class Visit:
+    def __init__(self, browser):
+        self.browser = browser
+
+    def sees(self, selector, pattern):
+        def found():
+            text = self.browser.run("return document.querySelector(arguments[0])?.innerText", selector)
+            return text is not None and re.search(pattern, text)
+        return until(found, 90,
+                     lambda: f"{pattern!r} in {selector}: {self.browser.text('body')!r}; {self.browser.log()}")
+
+    def sees_balance(self, tez, selector="#balance"):
+        self.sees(selector, rf"(^| ){re.escape(f'{tez.normalize():f}')} tez$")
+
+    def choose(self, wallet):
+        self.browser.click(f"[data-wallet={wallet}]")
+        return self.sees("#address", rf"^{'0x' if wallet == 'ethereum' else wallet}\w+$")[0]
+
+    def submit(self, verb, amount, to=None):
+        for selector, text in ("#amount", amount), ("#to", to):
+            if text is not None:
+                field = f"/element/{self.browser.element(selector)}"
+                self.browser.ask("POST", f"{field}/clear")
+                self.browser.ask("POST", f"{field}/value", {"text": text})
+        self.browser.click(f"button[value={verb}]")
+
+    def call(self, verb, amount, to, result):
+        """Returns the fee."""
+        self.submit(verb, amount, to)
+        row = self.sees("#activity li", rf"(?s)^{verb} {amount} tez to .*\n{result} · fee ([\d.]+) tez")
+        self.sees("#message", f"^{result}")
+        return Decimal(row[1])
+
+
+def spend(visit, wallet, receiver, payout):
+    """Returns the balance that is left of 5 tez."""
+    visit.choose(wallet)
+    visit.sees_balance(Decimal(5))
+    visit.sees("#activity li", r"(?s)^deposit 5 tez.*Applied")
+    fees = visit.call("pay", "1.5", receiver, "Applied")
+    visit.sees("#activity li", r"payment: from .*, amount 1500000")
+    fees += visit.call("pay", "99", receiver, "Failed: the balance is too low")
+    fees += visit.call("withdraw", "2", payout, "Applied")
+    visit.sees_balance(Decimal("1.5") - fees)
+    step(f"{wallet} deposits, pays, overdraws and withdraws")
+    return Decimal("1.5") - fees
+
+
+def claim(visit, wallet, balance, rows):
+    visit.choose(wallet)
+    visit.sees_balance(balance, "#final")
+    visit.sees("#activity", rf"(?s)(final.*?){{{rows}}}")
+    visit.browser.click("#activity button:not([hidden])")
+    visit.sees("#message", r"^2 tez paid to tz\w+ on Tezos")
+    step(f"{wallet} has its withdrawal on L1")
+
+
+def shows_markup_as_text(visit):
+    """The action is the one text of this application that a stranger chooses."""
+    visit.call("pay", "1", MARKUP, "Failed: expected an address")
+    visit.sees("#activity li", re.escape(MARKUP))
+    check(visit.browser.run("return document.images.length") == 0, "markup in an action became an element")
+
+
+def use_page(visit, ethereum_wallet, pictures):
+    browser = visit.browser
+    visit.sees_balance(Decimal(0))
+    browser.click("[data-wallet=ethereum]")
+    visit.sees("#message", "no Ethereum wallet")
+    browser.run(ethereum_wallet)
+    visit.submit("pay", "1")
+    visit.sees("#message", "not ordered: the balance does not cover the fee")
+    check([entry for entry in browser.log() if "422" not in entry["message"]] == [], "errors in the console")
+
+    addresses = {}
+    for wallet in WALLETS:
+        addresses[wallet] = visit.choose(wallet)
+        visit.submit("deposit", "5")
+        visit.sees("#message", "^Applied")
+    # Each pays the one before it, so every balance is 5 tez until its own turn.
+    receivers = dict(zip(WALLETS, [OUTSIDER, *addresses.values()], strict=False))
+    payouts = {**addresses, "ethereum": OUTSIDER}
+    left = {wallet: spend(visit, wallet, receivers[wallet], payouts[wallet]) for wallet in WALLETS}
+    claim(visit, "ethereum", left["ethereum"], rows=4)
+    browser.run("ethereum.declines = true")
+    visit.submit("pay", "1")
+    visit.sees("#message", "User rejected")
+    for wallet in WALLETS[:3]:
+        claim(visit, wallet, left[wallet] + Decimal("1.5"), rows=5)
+        visit.sees("#activity li", "^receive 1.5 tez from ")
+
+    pictures.mkdir(exist_ok=True)
+    visit.call("pay", "0.25", addresses["tz1"], "Applied")
+    browser.picture(pictures / "payments.png")
+    shows_markup_as_text(visit)
+    browser.command("Emulation.setDeviceMetricsOverride", **PHONE)
+    browser.command("Emulation.setEmulatedMedia", features=[{"name": "prefers-color-scheme", "value": "dark"}])
+    browser.picture(pictures / "payments-phone.png")
+    check(browser.run("return document.documentElement.scrollWidth") <= PHONE["width"], "it scrolls sideways")
+    check((log := browser.log()) == [], f"errors in the console: {log}")
+
+
+def test(args, directory, clusters):
+    check_guide()
+    cluster = Cluster(directory, args.build, count=1)
+    dev = Dev([cluster.tool("dsn")], directory / "dev.log", "--data-dir", directory / "net", "--kernel", args.kernel,
+              "--block-time", "300ms")
+    clusters += [cluster, dev]
+    project = Project(cluster, dev)
+    dev.ready()
+    example = examples("docs/rollup/javascript.md")[0]
+    scripts = [project.start_node("example", example),
+               project.start_node("calls", (project.tools / "calls.js").read_text())]
+    wallet = project.bundle("wallet", (project.tools / "wallet.js").read_text()).read_text()
+    browser = Browser(directory, dev.base + 8, 900, 1050)
+    clusters.append(browser)
+    visit = Visit(browser)
+    browser.open(project.serve())
+    step("the page is open")
+    use_page(visit, wallet, args.build / "browser")
+
+    for script in scripts:
+        check(script.wait(120) == 0, script.tail())
+    printed, promised = scripts[0].log.read_text().splitlines(), re.findall(r"; // (.*)", example)
+    check(printed == promised, f"the example printed {printed}, and its comments say {promised}")
+    step("the manual's example, and concurrent, resent and forced calls in Node")
+
+
+if __name__ == "__main__":
+    if None in find_programs():
+        sys.exit("FAILED  chromium and chromium-driver are not installed (scripts/setup.sh)")
+    main(__doc__, test, lambda parser: parser.add_argument("--kernel", required=True, type=pathlib.Path))
