@@ -97,11 +97,12 @@ bench-sweep: build ## latency against throughput, in build/bench/sweep.csv; upda
 	@./scripts/bench/ordering.py --duration 20 --sweep 500,2000,5000,10000,20000,40000 $(ARGS)
 	@./scripts/bench/performance.py
 
-bench-rollup: build ## clients to rollup at a fixed rate (MODE=inbox|dal|reveal ARGS="--rate 2000"): JSON and a plot in build/bench
+bench-rollup: build ## signed transfers from clients to rollup at a fixed rate (MODE=inbox|dal|reveal ARGS="--rate 2000"): JSON and a plot in build/bench
 	@./scripts/bench/rollup.py $(ARGS)
 
-kernel-cost: build ## wasm instructions per pre-block and per 4 KB page
+kernel-cost: build ## wasm instructions per pre-block, per 4 KB page and per signed transfer
 	@ninja -C $(BUILD) kernel-cost
+	@ninja -C $(BUILD) transfer-cost
 
 kernel-flood: build ## MESSAGES=10000000 adversarial inbox messages through the kernel, compared with a model
 	@$(BUILD)/tests/kernel/kernel_flood --messages $(or $(MESSAGES),10000000) $(ARGS)

@@ -1,10 +1,12 @@
 #!/usr/bin/env python3
 """The whole way at a fixed rate: clients -> committee -> sequencers -> dsn-rollup with the real kernel.
 
-Prints what arrived, and how long after its submission, and writes the same as JSON with a plot over time beside it.
-Never part of the tests."""
+The load is signed tz1 transfers of examples/payments. With --size, and in mode reveal, which can have no bridge, it is
+random bytes for the application `log`. Prints what arrived, and how long after its submission, and writes the same as
+JSON with a plot over time beside it. Never part of the tests."""
 
 import argparse
+import asyncio
 import bisect
 import collections
 import hashlib
@@ -21,20 +23,24 @@ import time
 import urllib.request
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2]))
+from scripts.bench import transfers
 from scripts.bench.ordering import cpu_seconds
 from scripts.bench.plot import plot
 from scripts.localnet.layout import EXPORT, ROOT, TRANSACTIONS, LaunchError
 from scripts.localnet.network import Network
 
 BASE58 = "123456789ABCDEFGHJKLMNPQRSTUVWXYZabcdefghijkmnopqrstuvwxyz"
+BRIDGE = "KT18amZmM5W7qDWVt2pH6uj7sCEd3kbzLrHT"
+FUNDING_BLOCK_TIME = 0.25
 
 
 def arguments():
     parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
     parser.add_argument("--mode", choices=("inbox", "dal", "reveal"), default=os.environ.get("MODE", "inbox"))
     parser.add_argument("--rate", type=int, default=0, help="tx/s offered; 0: 10, 2000 or 5000, by mode")
-    parser.add_argument("--size", type=int, default=512, help="bytes of a transaction")
-    parser.add_argument("--group", type=int, default=0, help="transactions in a request; 1: unbatched; 0: rate / 200")
+    parser.add_argument("--size", type=int, default=0, help="bytes of a random transaction; 0: transfers, or 512 in mode reveal")
+    parser.add_argument("--accounts", type=int, default=100_000, help="that send and receive transfers")
+    parser.add_argument("--group", type=int, default=0, help="random transactions in a request; 1: unbatched; 0: rate / 200")
     parser.add_argument("--batching-keys", type=int, default=1, help="L1 keys that post inbox messages")
     parser.add_argument("--duration", type=int, default=120, help="seconds of load")
     parser.add_argument("--block-time", type=float, default=6, help="seconds between levels")
@@ -44,7 +50,11 @@ def arguments():
     parser.add_argument("--output", default="", help="default: build/bench/rollup-MODE.json")
     args = parser.parse_args()
     args.rate = args.rate or {"inbox": 10, "dal": 2000, "reveal": 5000}[args.mode]
-    args.group = args.group or max(1, args.rate // 200)
+    args.size = args.size or (512 if args.mode == "reveal" else 0)
+    args.transfers = args.size == 0
+    if args.transfers and (args.accounts < 2 or args.group > 1):
+        parser.error("transfers need at least 2 --accounts, and are sent one by one; --group needs --size")
+    args.group = 1 if args.transfers else args.group or max(1, args.rate // 200)
     args.output = args.output or f"build/bench/rollup-{args.mode}.json"
     return args
 
@@ -73,6 +83,37 @@ class World(Network):
             ROLLUP_PORT=args.port_base + 5, SEQUENCER_PORT=args.port_base + 100, FEEDER_PORT=args.port_base + 7,
             PUBLISHERS=",".join(account(n + 1) for n in range(args.publishers)), SLOTS=f"8-{slots + 7}",
             ROLLUP_ARGS=f"--block-time {args.block_time * 1000:.0f}ms --batching-keys {args.batching_keys} --log-level debug"))
+        if args.transfers:
+            self.flags += ["--bridge-node-url", self.urls["rollup"]]
+        self.is_funding = args.transfers
+
+    def pack_arguments(self):
+        command = super().pack_arguments()
+        if self.args.transfers:
+            command[command.index("--kernel") + 1] = self.build / "tests/kernel/wallets/payments.wasm"
+            command += ["--application", "own", "--bridge", BRIDGE]
+        return command
+
+    def rollup_arguments(self):
+        """Each deposit is tried after all that wait for a level, so levels are short until the accounts are funded."""
+        command = super().rollup_arguments()
+        if self.is_funding:
+            command[command.index("--block-time") + 1] = f"{min(FUNDING_BLOCK_TIME, self.args.block_time) * 1000:.0f}ms"
+        return command
+
+    def prepare_transfers(self):
+        """Funds the accounts and signs the whole load."""
+        accounts = transfers.make_accounts(self.args.accounts)
+        rollup = asyncio.run(transfers.fund(accounts, self.ports["rollup"], self.ports["sequencer"]))
+        self.calls = transfers.sign(accounts, rollup, self.args.rate * self.args.duration)
+        self.args.size = len(self.calls[0])
+        self.is_funding = False
+        if not self.processes.end("rollup", signal.SIGTERM, transfers.PATIENCE_SECONDS):
+            raise LaunchError("the rollup node does not stop")
+        (self.directory / "rollup.log").unlink()
+        self.processes.spawn("rollup", self.rollup_arguments())
+        self.wait_ready("rollup")
+        self.wait_ready("sequencer")
 
     def sequencer_flags(self, number):
         turns = ["--sequencers", self.args.publishers, "--node-id", number] if self.mode == "dal" else []
@@ -162,6 +203,20 @@ def load(world):
     return begun, json.loads(sent.splitlines()[-1]), preblocks, stamps
 
 
+def load_transfers(world):
+    """The same as `load`. A pre-block's time is that of its last submission."""
+    answers = asyncio.run(transfers.send(world.calls, world.ports["sequencer"], world.args.rate, world.args.duration))
+    if set(answers.statuses) != {"applied"}:
+        raise LaunchError(f"expected only applied transfers, got {dict(answers.statuses)}")
+    rows = sorted(answers.sent_by_preblock.items())
+    preblocks = [{"id": index, "txs": len(sent), "timestamp": 1000 * max(sent)} for index, sent in rows]
+    summary = {"acknowledged": len(answers.seconds), "transfers": {
+        "accounts": world.args.accounts,
+        "outcome_p50_ms": round(1000 * percentile(answers.seconds, 0.5)),
+        "outcome_p99_ms": round(1000 * percentile(answers.seconds, 0.99))}}
+    return answers.begun, summary, preblocks, [at for _, sent in rows for at in sent]
+
+
 def delays(preblocks, stamps, heads):
     """(time sent, time applied, levels between) of each transaction."""
     found, at = [], 0
@@ -229,7 +284,7 @@ def measure(world):
     pids = world.processes.running()
     cpu = {name: cpu_seconds([pid]) for name, pid in pids.items()}
     fees = world.status()
-    begun, sent, preblocks, stamps = load(world)
+    begun, sent, preblocks, stamps = (load_transfers if args.transfers else load)(world)
     last = preblocks[-1]["id"]
     behind = last - heads.applied()
     deadline = time.monotonic() + 40 * args.block_time
@@ -249,7 +304,7 @@ def measure(world):
         "mode": args.mode, "offered_tps": args.rate, "tx_bytes": args.size, "duration_s": args.duration,
         "block_time_s": args.block_time, "acknowledged": sent.get("acknowledged", sent.get("accepted", 0)),
         "group": args.group, "batching_keys": args.batching_keys, "preblocks_per_s": round(len(preblocks) / args.duration, 1),
-        "ordered": len(stamps), "applied": len(found),
+        **sent.get("transfers", {}), "ordered": len(stamps), "applied": len(found),
         "applied_tps": round(steady, 1), "payload_mb_s": round(steady * args.size / 1e6, 3),
         "p50_s": round(percentile([b - a for a, b, _ in found], 0.5), 2),
         "p99_s": round(percentile([b - a for a, b, _ in found], 0.99), 2),
@@ -272,6 +327,8 @@ def main():
     world.start()
     try:
         world.start_services()
+        if args.transfers:
+            world.prepare_transfers()
         result, series = measure(world)
     finally:
         world.processes.stop()

@@ -24,16 +24,16 @@
 #define WORK_RECOVER 2200000u
 
 /* The library calls these for a null pointer or a broken context, never for a bad key or signature. */
-void secp256k1_default_illegal_callback_fn(const char *text, void *data)
+void secp256k1_default_illegal_callback_fn(const char *str, void *data)
 {
-    (void)text;
+    (void)str;
     (void)data;
     __builtin_trap();
 }
 
-void secp256k1_default_error_callback_fn(const char *text, void *data)
+void secp256k1_default_error_callback_fn(const char *str, void *data)
 {
-    secp256k1_default_illegal_callback_fn(text, data);
+    secp256k1_default_illegal_callback_fn(str, data);
 }
 
 bool ecdsa_secp256k1_verify(const uint8_t key[33],

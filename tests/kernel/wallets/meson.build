@@ -5,17 +5,26 @@ test('kernel_wallets',
     dependencies: [kernel_wallets_native, common_dep, openssl, cmocka]),
   args: wallets_vectors, suite: 'kernel', timeout: 300)
 
-if get_option('b_sanitize') == 'none' # it runs no native code
-  wallets_probes = []
-  foreach mask, schemes : {'15': 'tz1 tz2 tz3 ethereum', '8': 'ethereum'}
-    wallets_probe = custom_target(output: 'probe_' + mask + '.wasm',
-      depends: libsodium_source,
-      depend_files: [kernel_sources, kernel_headers, common_format_sources, common_wallet_sources, files('probe.c')],
-      env: {'KERNEL': meson.current_source_dir() / 'probe.c', 'WALLETS': schemes},
-      command: [build_kernel, '@OUTPUT@', libsodium_directory])
-    wallets_probes += [mask, custom_target(output: 'probe_' + mask + '_counted.wasm', input: wallets_probe,
-      command: [find_program('../cost.py'), '@INPUT@', '@OUTPUT@'])]
-  endforeach
-  test('kernel_wallets_wasm', node.found() ? node : find_program('false'),
-    args: [files('wasm.mjs'), wallets_vectors, wallets_probes], suite: 'kernel', timeout: 300)
+wallets_kernels = {
+  'probe_all': {'KERNEL': meson.current_source_dir() / 'probe.c', 'WALLETS': 'tz1 tz2 tz3 ethereum'},
+  'probe_ethereum': {'KERNEL': meson.current_source_dir() / 'probe.c', 'WALLETS': 'ethereum'},
+  'payments': {'APPLICATION': meson.project_source_root() / 'examples/payments/application.c'}, # also for bench-rollup
+}
+wallets_counted = {}
+foreach name, variables : wallets_kernels
+  wallets_kernel = custom_target(output: name + '.wasm', depends: libsodium_source, env: variables,
+    depend_files: [kernel_sources, kernel_headers, common_format_sources,
+      files('probe.c', '../../../examples/payments/application.c')],
+    command: [build_kernel, '@OUTPUT@', libsodium_directory])
+  wallets_counted += {name: custom_target(output: name + '_counted.wasm', input: wallets_kernel,
+    command: [find_program('../cost.py'), '@INPUT@', '@OUTPUT@'])}
+endforeach
+
+wallets_node = node.found() ? node : find_program('false')
+wallets_args = [files('wasm.mjs'), wallets_vectors, '15', wallets_counted['probe_all'], '8', wallets_counted['probe_ethereum']]
+transfers_args = [files('transfers.mjs'), wallets_counted['payments'], kernel_limits_counted, wallets_counted['probe_all']]
+if get_option('b_sanitize') == 'none' # they run no native code
+  test('kernel_wallets_wasm', wallets_node, args: wallets_args, suite: 'kernel', timeout: 300)
+  test('kernel_transfer_cost', wallets_node, args: transfers_args, suite: 'kernel', timeout: 300)
 endif
+run_target('transfer-cost', command: [wallets_node, transfers_args])

@@ -1,4 +1,4 @@
-/* A kernel that only exports wallets.h, for wasm.mjs. */
+/* A kernel that only exports wallets.h, for probe.mjs. */
 #include "rollup-kernel/kernel/host.h"
 #include "rollup-kernel/kernel/wallets/wallets.h"
 #include "rollup-kernel/kernel/work.h"

@@ -2,40 +2,11 @@
 // instructions (../cost.py). Checks verdicts, senders and prices, and prints what a payment takes in each scheme.
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
-import { Machine } from '../run_kernel.mjs';
+import { Probe } from './probe.mjs';
 
 const SCHEMES = ['tz1', 'tz2', 'tz3', 'ethereum'];
-const [ROLLUP_BYTES, SENDER_BYTES, STACK_BYTES] = [64, 22, 65536];
-const UNTOUCHED = 0xa5;
 // A whole transfer may take 1.6 million.
 const TZ1_INSTRUCTIONS_MAX = 1_350_000;
-// The probe also decodes the call, which wallets.h does not charge.
-const DECODING_PER_BYTE = 30;
-
-class Probe {
-  constructor(path) {
-    const machine = new Machine(readFileSync(path), Buffer.alloc(20));
-    this.exports = new WebAssembly.Instance(machine.module, { smart_rollup_core: machine.imports() }).exports;
-    this.memory = Buffer.from(this.exports.memory.buffer);
-  }
-
-  // Returns the sender, or "refused".
-  verify(rollup, transaction) {
-    const at = this.exports.exchange();
-    this.memory.fill(UNTOUCHED, 0, STACK_BYTES);
-    this.memory.write(rollup + '\0', at);
-    this.memory.set(transaction, at + ROLLUP_BYTES + SENDER_BYTES);
-    const work = this.exports.work();
-    this.exports.instructions.value = 0n;
-    const isValid = this.exports.verify(transaction.length);
-    this.instructions = Number(this.exports.instructions.value);
-    this.stack = STACK_BYTES - this.memory.findIndex((byte) => byte !== UNTOUCHED);
-    this.charged = Number(this.exports.work() - work);
-    assert(this.instructions <= this.charged + DECODING_PER_BYTE * transaction.length,
-      `${this.instructions} instructions, but ${this.charged} charged: ${transaction.toString('hex')}`);
-    return isValid ? this.memory.toString('hex', at + ROLLUP_BYTES, at + ROLLUP_BYTES + SENDER_BYTES) : 'refused';
-  }
-}
 
 function checkAlterations(probe, { name, rollup, transaction }) {
   assert.equal(probe.verify(rollup.slice(0, -1) + 'g', transaction), 'refused', `${name} for another rollup`);
