@@ -31,7 +31,8 @@ installable += custom_target('sdk_curves', output: 'curves', input: curves_sourc
 client_archives = []
 foreach language, names : {
   'python': ['pyproject.toml', 'dsn/__init__.py', 'dsn/errors.py', 'dsn/follow.py', 'dsn/network.py', 'dsn/proof.py',
-    'dsn/py.typed', 'dsn/server.py'],
+    'dsn/py.typed', 'dsn/server.py', 'dsn/address.py', 'dsn/bridge.py', 'dsn/call.py', 'dsn/endpoints.py', 'dsn/outcome.py',
+    'dsn/rollup.py', 'dsn/signers.py', 'dsn/stream.py', 'dsn/submission.py'],
   'js': ['package.json', 'errors.js', 'follow.js', 'index.d.ts', 'index.js', 'network.js', 'proof.js', 'server.js',
     'address.js', 'arguments.js', 'call.js', 'endpoints.js', 'l1.js', 'outcome.js', 'rollup.js', 'signers.js', 'stream.js',
     'submission.js', 'withdrawals.js'],
