@@ -11,6 +11,9 @@
 /* A place of forced items that the members' pre-blocks do not lead to: they are gone, or withhold. */
 #define STUCK_HEADS_MAX 3u
 
+/* Giving up loses outcomes, so short levels must not shorten the wait. */
+#define STUCK_US_MIN UINT64_C(18000000)
+
 void ahead_stop_machine(struct ahead *ahead, const char *reason)
 {
     snprintf(ahead->copy_reason, sizeof ahead->copy_reason, "%s", reason);
@@ -217,11 +220,13 @@ static void check(struct ahead *ahead)
 
     ahead->stuck_heads = waits && at == ahead->stuck_at ? ahead->stuck_heads + 1 : 0;
     ahead->stuck_at = at;
+    if (ahead->stuck_heads <= 1) ahead->stuck_since_us = clock_now_us();
     if (border > 0 && ahead->rollup->state.finalized >= border) {
         ahead->stuck_heads = 0;
         if (ahead->start.query == NULL)
             ahead->start.query = ahead_fetch_kernel(ahead, on_next_kernel, "finalized");
-    } else if (ahead->stuck_heads == STUCK_HEADS_MAX) {
+    } else if (ahead->stuck_heads >= STUCK_HEADS_MAX &&
+               clock_now_us() - ahead->stuck_since_us >= STUCK_US_MIN) {
         log_warn("optimistic: the members do not give pre-blocks again; reading the rollup's state "
                  "again");
         drop_optimistic(ahead, "L1 has forced items");

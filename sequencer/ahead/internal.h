@@ -60,6 +60,7 @@ struct ahead {
     uint64_t rewinds;
     uint64_t stuck_at;    /* optimistic_progress, while forced items wait, */
     uint32_t stuck_heads; /* for so many heads */
+    uint64_t stuck_since_us;
 };
 
 /* Takes `durable`; `base` is that of a saved state, or NULL. ahead_follow opens the machine's stream. */

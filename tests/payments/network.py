@@ -53,7 +53,7 @@ class Network(Cluster):
                   lambda name=name: f"{name} has a state: {self.running[name].tail()}")
 
     def restart(self, *names):
-        """With SIGKILL. L1 pauses until the members are back: a sequencer that has none for three levels after a
+        """With SIGKILL. L1 pauses until the members are back: a sequencer that has none for 18 s after a
         forced item copies the rollup's state, and lacks the outcomes in between."""
         members = [MEMBERS.index(name) + 1 for name in names if name in MEMBERS]
         if len(members) > 1:
