@@ -12,7 +12,7 @@ trap 'rm -rf "$work"' EXIT
 mkdir -p "$work/elsewhere/rollup-kernel" "$work/elsewhere/scripts"
 cp -r "$root/common" "$work/elsewhere/"
 cp -r "$root/rollup-kernel/application" "$root/rollup-kernel/kernel" "$work/elsewhere/rollup-kernel/"
-cp "$root/scripts/build_kernel.sh" "$work/elsewhere/scripts/"
+cp "$root/scripts/build_kernel.sh" "$root/scripts/kernel_curves.sh" "$work/elsewhere/scripts/"
 cp -r "$sodium" "$work/sodium"
 cd "$work"
 CCACHE_DISABLE=1 elsewhere/scripts/build_kernel.sh "$work/again.wasm" "$work/sodium" >/dev/null
