@@ -10,7 +10,7 @@ async function examples() {
   const block = (await get('v1/preblocks?limit=50')).find(({transactions}) => transactions);
   if (!block) return {};
   const [transaction] = await get(`v1/preblocks/${block.index}/transactions?limit=1`);
-  return {preblock: block.index, hash: transaction?.hash, id: transaction?.hash, path: '/state/app'};
+  return {preblock: block.index, hash: transaction?.hash, id: transaction?.hash, path: '/index'};
 }
 
 function addressOf(path, fields) {
@@ -27,14 +27,14 @@ const quoted = text => `'${text.replaceAll("'", "'\\''")}'`;
 /* What there is of a stream is shown while it goes on. */
 async function show(response, output) {
   const reader = response.body.pipeThrough(new TextDecoderStream()).getReader();
-  const isStream = response.headers.get('content-type').startsWith('text/event-stream');
+  const type = response.headers.get('content-type'), isStream = type.startsWith('text/event-stream');
   let text = '';
   for (let part; text.length < SHOWN && !(part = await reader.read()).done;) {
     text += part.value;
     if (isStream) output.textContent = text;
   }
   reader.cancel();
-  if (!isStream && text.length < SHOWN) text = JSON.stringify(JSON.parse(text), null, 2);
+  if (type === 'application/json' && text.length < SHOWN) text = JSON.stringify(JSON.parse(text), null, 2);
   output.textContent = text.length < SHOWN ? text : text.slice(0, SHOWN) + '\n…';
 }
 

@@ -150,7 +150,7 @@ def try_requests(visit):
     check(titles == paths, f"{titles} are described, not {paths}")
     browser.run("for (const form of document.querySelectorAll('form')) form.requestSubmit()")
     until(lambda: browser.run("""return [...document.querySelectorAll('pre')].filter(({textContent: text}) =>
-        /^([{]|event: )/.test(text) && !/"code": "(?!no_outcomes)/.test(text)).length""") == len(paths), 60,
+        /^([{[]|event: |[0-9a-f]+$)/.test(text) && !/"code": "(?!no_outcomes)/.test(text)).length""") == len(paths), 60,
           lambda: f"all answer: {browser.text('main')}")
     visit.browser.picture(visit.pictures / "api.png")
     for entry in browser.log():
