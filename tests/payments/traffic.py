@@ -49,6 +49,7 @@ class Traffic:
         self.signers, self.expires = {signer.address: signer for signer in signers}, expires
         # Two bursts run at a time, each at another URL: a server takes 128 connections from one address.
         self.clients = [dsn.Rollup(*order) for order in (urls, urls[::-1])]
+        self.readers = [dsn.Rollup(url) for url in urls]
         self.hasty = dsn.Rollup(urls[0], timeout=0.005)
         self.pools = [concurrent.futures.ThreadPoolExecutor(AT_ONCE) for _ in self.clients]
         self.lock = threading.Lock()
@@ -70,12 +71,20 @@ class Traffic:
                                               expires=self.expires, wait=WAIT)
             outcome = getattr(self, payment.delivery)(client, payment.transaction)
             check(outcome.hash == dsn.transaction_hash(payment.transaction), f"{payment}: {outcome}")
-            return payment, outcome, client.state(f"/state/app/runs/{payment.number:016x}", wait=WAIT).number
+            return payment, outcome, self.read_runs(client, payment, outcome)
         except Exception:
             self.count("errors")
             raise
         finally:
             self.count("done")
+
+    def read_runs(self, client, payment, outcome):
+        """The sequencer that gave the outcome is rarely behind it, so every fourth read goes to a fixed one."""
+        path = f"/state/app/runs/{payment.number:016x}"
+        if payment.number % 4 == 0 and outcome.kind == "transaction":
+            reader = self.readers[payment.number // 4 % 2]
+            return reader.state(path, after=outcome.preblock, wait=WAIT).number
+        return client.state(path, wait=WAIT).number
 
     def once(self, client, transaction):
         """A call whose sender cannot pay the fee is not ordered, so it goes through L1."""
