@@ -83,6 +83,12 @@ else
 		--data-dir build/run --rpc-port $(PORT) --mock-rollup-port $(ROLLUP_PORT)
 endif
 
+# Settings on the command line must rebuild the kernel too.
+settings := build/settings-$(shell echo $(WALLETS) $(STEP_LIMIT) | tr ' ' -)
+build/kernel.wasm: $(settings)
+$(settings):
+	@mkdir -p build && rm -f build/settings-* && touch $@
+
 $(sdk_stamp):
 	@rm -rf build/sdk-* build/objects build/cargo
 	@mkdir -p build

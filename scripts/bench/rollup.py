@@ -38,7 +38,8 @@ def arguments():
     parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
     parser.add_argument("--mode", choices=("inbox", "dal", "reveal"), default=os.environ.get("MODE", "inbox"))
     parser.add_argument("--rate", type=int, default=0, help="tx/s offered; 0: 10, 2000 or 5000, by mode")
-    parser.add_argument("--size", type=int, default=0, help="bytes of a random transaction; 0: transfers, or 512 in mode reveal")
+    parser.add_argument("--size", type=int, default=0,
+                        help="bytes of a random transaction; 0: transfers, or 512 in mode reveal or with --group")
     parser.add_argument("--accounts", type=int, default=100_000, help="that send and receive transfers")
     parser.add_argument("--group", type=int, default=0, help="random transactions in a request; 1: unbatched; 0: rate / 200")
     parser.add_argument("--batching-keys", type=int, default=1, help="L1 keys that post inbox messages")
@@ -50,10 +51,10 @@ def arguments():
     parser.add_argument("--output", default="", help="default: build/bench/rollup-MODE.json")
     args = parser.parse_args()
     args.rate = args.rate or {"inbox": 10, "dal": 2000, "reveal": 5000}[args.mode]
-    args.size = args.size or (512 if args.mode == "reveal" else 0)
+    args.size = args.size or (512 if args.mode == "reveal" or args.group > 1 else 0)
     args.transfers = args.size == 0
-    if args.transfers and (args.accounts < 2 or args.group > 1):
-        parser.error("transfers need at least 2 --accounts, and are sent one by one; --group needs --size")
+    if args.transfers and args.accounts < 2:
+        parser.error("transfers need at least 2 --accounts")
     args.group = 1 if args.transfers else args.group or max(1, args.rate // 200)
     args.output = args.output or f"build/bench/rollup-{args.mode}.json"
     return args
