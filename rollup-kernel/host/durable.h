@@ -28,7 +28,7 @@
  * go deeper and double what is there. The machine sets them no bound; here a copy beyond these ones fails, as what walks
  * the tree does so by recursion, and blocks are kept as the paths that changed. */
 #define DURABLE_REACH_BYTES_MAX 16384u
-#define DURABLE_NODES_MAX       (1u << 24)
+#define DURABLE_NODES_MAX       (1u << 25) /* a step can count the state four times */
 
 /* Bytes of a read or write by the kernel, at the most. The host itself may move more. */
 #define DURABLE_IO_BYTES_MAX 2048u
