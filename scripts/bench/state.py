@@ -15,7 +15,7 @@ from state_world import StateWorld, account
 # isort: split
 from tests.cluster.lib.harness import check, main
 
-KEYS_A_TRANSACTION = 1000  # within the step limit
+KEYS_A_TRANSACTION = 5000
 SAMPLES = 300
 
 

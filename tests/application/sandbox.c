@@ -58,11 +58,6 @@ void sandbox_spend(uint32_t steps)
     (void)steps;
 }
 
-void sandbox_spend_without_work(uint32_t steps)
-{
-    (void)steps;
-}
-
 void sandbox_trap(void)
 {
     if (!is_running) return;

@@ -1,14 +1,14 @@
 #include "rollup-kernel/kernel/runtime/journal.h"
 
 #include "rollup-kernel/kernel/runtime/sandbox.h"
-#include "rollup-kernel/kernel/work.h"
 
 /* That one item uses. As many again can be left from earlier items. */
 #define ITEM_ENTRIES_MAX 16u
 #define VALUE_BYTES_MAX  128u
 
-/* An upper bound for searching the cache and copying a value. */
-#define STEPS_OF_SEARCH 20000u
+/* Steps bound the ticks of a callback. The run pays WORK_HOST_CALL for each host call that really happens. */
+#define STEPS_OF_HOST_CALL 10000u
+#define STEPS_OF_SEARCH    4000u
 
 struct value {
     uint32_t len;
@@ -97,7 +97,7 @@ void journal_close(void)
 
 void dsn_journal_host_call(enum journal_access access)
 {
-    sandbox_spend(WORK_HOST_CALL);
+    sandbox_spend(STEPS_OF_HOST_CALL);
     if (is_spilled || access == JOURNAL_NO_STORAGE) return;
     journal_save();
     if (access == JOURNAL_READS && !has_writes()) return;
@@ -124,8 +124,7 @@ static bool is_same_path(const struct path *a, const struct path *b)
 
 static struct entry *find(const struct path *path)
 {
-    sandbox_spend_without_work(STEPS_OF_SEARCH);
-    dsn_charge(1500 + 500 * count);
+    sandbox_spend(STEPS_OF_SEARCH);
     for (struct entry *entry = entries; entry < entries + count; entry++)
         if (is_same_path(&entry->path, path)) return entry;
     return NULL;
@@ -150,13 +149,9 @@ static struct entry *use(const struct path *path, bool may_load)
 
     if (entry != NULL && entry->is_used) return entry;
     if (!may_load || is_spilled || used_count == ITEM_ENTRIES_MAX) return NULL;
-    if (entry != NULL) {
-        sandbox_spend_without_work(WORK_HOST_CALL);
-    } else {
-        sandbox_spend(WORK_HOST_CALL);
-        entry = load(path);
-        if (entry == NULL) return NULL;
-    }
+    sandbox_spend(STEPS_OF_HOST_CALL);
+    if (entry == NULL) entry = load(path);
+    if (entry == NULL) return NULL;
     entry->is_used = true;
     used_count++;
     return entry;
@@ -186,7 +181,7 @@ bool dsn_journal_write(const struct path *path, const void *data, uint32_t len)
     struct entry *entry = len <= VALUE_BYTES_MAX ? use(path, true) : NULL;
 
     if (entry == NULL || len < current(entry)->len) return false; /* a write never shortens */
-    if (!entry->is_written) sandbox_spend_without_work(WORK_HOST_CALL);
+    if (!entry->is_written) sandbox_spend(STEPS_OF_HOST_CALL);
     set_value(&entry->after, data, len);
     entry->is_written = true;
     return true;

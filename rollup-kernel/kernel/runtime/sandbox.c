@@ -22,7 +22,6 @@ extern uint64_t zeros_end[] __asm__("sandbox.zeros_end");
 extern uint64_t heap_base[] __asm__("__heap_base");
 
 static enum outcome_cause init_failure;
-static uint64_t steps_without_work; /* of the current callback */
 
 static size_t words_between(const uint64_t *begin, const uint64_t *end)
 {
@@ -58,22 +57,14 @@ static void restore_variables(void)
 static struct sandbox_result run_metered(const struct callback *callback, uint32_t steps_max)
 {
     const uint64_t work_before = work_used();
-
-    steps_without_work = 0;
     const enum outcome_cause cause = enter(callback, steps_max);
     const int64_t left = steps_left();
     const struct sandbox_result result = {left < 0 ? OUTCOME_CAUSE_STEP_LIMIT : cause,
                                           steps_max - (left < 0 ? 0 : (uint32_t)left)};
 
     /* Host calls and cryptography are among the steps, and have charged the run already. */
-    dsn_charge((uint32_t)u64_minus(result.steps, work_used() - work_before + steps_without_work));
+    dsn_charge((uint32_t)u64_minus(result.steps, work_used() - work_before));
     return result;
-}
-
-void sandbox_spend_without_work(uint32_t steps)
-{
-    sandbox_spend(steps);
-    steps_without_work += steps;
 }
 
 void sandbox_open(struct bytes parameters)

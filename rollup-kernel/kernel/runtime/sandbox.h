@@ -52,9 +52,6 @@ struct sandbox_result sandbox_run(const struct callback *callback, uint32_t step
 /* For a boundary function: adds its price to the steps of the callback. */
 void sandbox_spend(uint32_t steps) SANDBOX_GENERATED(spend);
 
-/* The same for a price that is not part of the run's work, such as a host call that a cache has saved. */
-void sandbox_spend_without_work(uint32_t steps);
-
 /* Calls the callback, then `save`. Only sandbox_run may use it. */
 SANDBOX_BOUNDARY(entry) void dsn_sandbox_entry(const struct callback *callback);
 
