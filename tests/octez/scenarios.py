@@ -8,6 +8,7 @@ from contracts import contracts
 from deployment import RollupNode
 from tests.cluster.lib.harness import check, step
 from liar import TICKS_PER_RUN, Liar
+from payments import payments, transfers
 from sandbox import COMMITMENT_LEVELS, get, request
 from tests.cluster.rollup.upgrade import Quorum
 
@@ -254,4 +255,5 @@ def refutation(world):
     world.wait_cemented(level)
 
 
-SCENARIOS = {each.__name__: each for each in (inbox, sustained, reveal, dal, bridge, contracts, upgrade, refutation)}
+SCENARIOS = {each.__name__: each
+             for each in (inbox, sustained, reveal, dal, bridge, contracts, payments, transfers, upgrade, refutation)}
