@@ -101,7 +101,7 @@ fi
 memory="-z stack-size=65536 --initial-memory=1638400 --max-memory=1638400"
 if [ -n "$application" ]; then
     # The linker puts the variables of bitcode last, so the application must be machine code to stay between the marks.
-    compile "$kernel/runtime/variables.c" variables_begin.o -fno-lto -DSIDE='"begin"'
+    compile "$kernel/runtime/variables.c" variables_begin.o -fno-lto
     if [ "${application%.a}" = "$application" ]; then
         rm -f "$kept/application.o"
         compile "$application" application.o -fno-lto -Wall -Wextra "$@"

@@ -6,21 +6,21 @@
 #include "rollup-kernel/kernel/runtime/journal.h"
 #include "rollup-kernel/kernel/runtime/sandbox.h"
 
-static struct bytes parameters;
+static struct bytes kept_parameters;
 static bool is_running;
 static jmp_buf trap;
 
 /* The application's variables, when it was compiled with variables.h; they belong to nobody who looks for overruns. */
-extern char __start_application_data[] __attribute__((weak));
-extern char __stop_application_data[] __attribute__((weak));
-extern char __start_application_zeros[] __attribute__((weak));
-extern char __stop_application_zeros[] __attribute__((weak));
+extern char data_start[] __asm__("__start_application_data") __attribute__((weak));
+extern char data_stop[] __asm__("__stop_application_data") __attribute__((weak));
+extern char zeros_start[] __asm__("__start_application_zeros") __attribute__((weak));
+extern char zeros_stop[] __asm__("__stop_application_zeros") __attribute__((weak));
 
 __attribute__((no_sanitize("address"))) static void reset_variables(void)
 {
     static char *initial;
-    const size_t len = (size_t)(__stop_application_data - __start_application_data);
-    volatile char *data = __start_application_data;
+    const size_t len = (size_t)(data_stop - data_start);
+    volatile char *data = data_start;
 
     if (initial == NULL) {
         initial = malloc(len + 1);
@@ -30,13 +30,13 @@ __attribute__((no_sanitize("address"))) static void reset_variables(void)
     }
     for (size_t i = 0; i < len; i++)
         data[i] = initial[i];
-    for (volatile char *zero = __start_application_zeros; zero < __stop_application_zeros; zero++)
+    for (volatile char *zero = zeros_start; zero < zeros_stop; zero++)
         *zero = 0;
 }
 
-void sandbox_open(struct bytes given)
+void sandbox_open(struct bytes parameters)
 {
-    parameters = given;
+    kept_parameters = parameters;
     is_running = false; /* the engine may have ended the last run inside a callback */
 }
 
@@ -47,7 +47,7 @@ struct sandbox_result sandbox_run(const struct callback *callback, uint32_t step
     reset_variables();
     if (setjmp(trap) != 0) return (struct sandbox_result){.cause = OUTCOME_CAUSE_TRAP};
     is_running = true;
-    if (application.init != NULL) application.init(parameters);
+    if (application.init != NULL) application.init(kept_parameters);
     dsn_sandbox_entry(callback);
     is_running = false;
     return (struct sandbox_result){.cause = OUTCOME_CAUSE_NONE};

@@ -37,7 +37,7 @@ static void apply(struct bytes transaction, const struct application_context *co
     if (letter == 'f' && state_size("first", NO_KEY) == 0)
         state_put_u64("first", NO_KEY, state_get_u64("count", NO_KEY));
     if (letter == 't' || letter == 'T') (void)*(volatile uint8_t *)UINT32_MAX;
-    while (letter == 'l')
+    while (letter == 'l') /* NOLINT(bugprone-infinite-loop) */
         __asm__ volatile("");
     unsaved++;
 }

@@ -10,10 +10,10 @@
 
 static struct outcome outcome;
 static uint8_t entries[OUTCOME_BYTES_MAX - OUTCOME_HEAD_BYTES];
-static size_t len;
+static size_t used;
 
-static uint8_t reason[OUTCOME_REASON_BYTES_MAX];
-static size_t reason_len;
+static uint8_t failure[OUTCOME_REASON_BYTES_MAX];
+static size_t failure_len;
 static bool has_failed;
 
 /* Later entries are dropped too, so that no field follows the wrong event. */
@@ -22,33 +22,33 @@ static bool is_truncated;
 void report_begin(enum outcome_kind kind)
 {
     outcome = (struct outcome){.kind = kind};
-    len = 0;
-    reason_len = 0;
+    used = 0;
+    failure_len = 0;
     is_truncated = false;
 }
 
 struct outcome *report_outcome(void)
 {
-    outcome.entries = (struct bytes){entries, len};
+    outcome.entries = (struct bytes){entries, used};
     return &outcome;
 }
 
-/* A callback can be stopped at any point, so `len` changes last. */
+/* A callback can be stopped at any point, so `used` changes last. */
 static void append(enum outcome_tag tag, struct bytes first, struct bytes second)
 {
-    struct writer writer = writer_make(entries + len, sizeof entries - len);
+    struct writer writer = writer_make(entries + used, sizeof entries - used);
 
     writer_u8(&writer, (uint8_t)tag);
     writer_u16(&writer, (uint16_t)(first.len + second.len));
     writer_copy(&writer, first.data, first.len);
     writer_copy(&writer, second.data, second.len);
     __asm__ volatile("" ::: "memory");
-    len += writer.len;
+    used += writer.len;
 }
 
 void report_add(enum outcome_tag tag, struct bytes first, struct bytes second)
 {
-    const uint64_t needed = (uint64_t)len + ENTRY_HEAD_BYTES + first.len + second.len;
+    const uint64_t needed = (uint64_t)used + ENTRY_HEAD_BYTES + first.len + second.len;
 
     if (is_truncated) return;
     if (needed <= sizeof entries - RESERVED_BYTES) {
@@ -66,29 +66,29 @@ struct sandbox_result report_run(const struct callback *callback, uint32_t steps
 
     if (has_failed && (result.cause == OUTCOME_CAUSE_TRAP || result.cause == OUTCOME_CAUSE_NONE))
         result.cause = OUTCOME_CAUSE_APPLICATION;
-    if (result.cause != OUTCOME_CAUSE_APPLICATION) reason_len = 0;
+    if (result.cause != OUTCOME_CAUSE_APPLICATION) failure_len = 0;
     return result;
 }
 
 struct bytes report_reason(void)
 {
-    return (struct bytes){reason, reason_len};
+    return (struct bytes){failure, failure_len};
 }
 
 /* Keeps the entries whose tag has its bit in `tags`. */
 static void keep_only(uint32_t tags)
 {
-    struct bytes rest = {entries, len};
+    struct bytes rest = {entries, used};
     struct outcome_entry entry;
 
-    dsn_charge((uint32_t)len * 100);
-    len = 0;
+    dsn_charge((uint32_t)used * 100);
+    used = 0;
     while (outcome_next_entry(&entry, &rest)) {
         const size_t bytes = ENTRY_HEAD_BYTES + entry.bytes.len;
 
         if ((tags >> entry.tag & 1) == 0) continue;
-        memmove(entries + len, entry.bytes.data - ENTRY_HEAD_BYTES, bytes);
-        len += bytes;
+        memmove(entries + used, entry.bytes.data - ENTRY_HEAD_BYTES, bytes);
+        used += bytes;
     }
 }
 
@@ -105,19 +105,19 @@ void report_drop_events(void)
     keep_only(KERNEL_TAGS | 1u << OUTCOME_DEBUG | 1u << OUTCOME_TRUNCATED);
 }
 
-void report_end(enum outcome_status status, enum outcome_cause cause, struct bytes text)
+void report_end(enum outcome_status status, enum outcome_cause cause, struct bytes reason)
 {
     outcome.status = status;
     outcome.cause = cause;
-    if (text.len > 0) append(OUTCOME_REASON, text, NO_KEY);
+    if (reason.len > 0) append(OUTCOME_REASON, reason, NO_KEY);
 }
 
 /* ---- application/calls.h --------------------------------------------------------------------- */
 
-void dsn_set_failure(const uint8_t *text, uint32_t text_len)
+void dsn_set_failure(const uint8_t *reason, uint32_t len)
 {
-    reason_len = (size_t)u64_min(text_len, sizeof reason);
-    if (reason_len > 0) memcpy(reason, text, reason_len);
+    failure_len = (size_t)u64_min(len, sizeof failure);
+    if (failure_len > 0) memcpy(failure, reason, failure_len);
     has_failed = true;
 }
 
@@ -149,9 +149,9 @@ void dsn_emit_number(const char *field, uint64_t number)
     add_field(OUTCOME_NUMBER, field, KEY(number));
 }
 
-void dsn_emit_text(const char *field, const uint8_t *text, uint32_t text_len)
+void dsn_emit_text(const char *field, const uint8_t *text, uint32_t len)
 {
-    add_field(OUTCOME_TEXT, field, (struct bytes){text, text_len});
+    add_field(OUTCOME_TEXT, field, (struct bytes){text, len});
 }
 
 void dsn_emit_address(const char *field, const struct dsn_address *address)
@@ -159,9 +159,9 @@ void dsn_emit_address(const char *field, const struct dsn_address *address)
     add_field(OUTCOME_ADDRESS, field, KEY(*address));
 }
 
-void dsn_debug_text(const uint8_t *line, uint32_t line_len)
+void dsn_debug_text(const uint8_t *line, uint32_t len)
 {
-    report_add(OUTCOME_DEBUG, (struct bytes){line, line_len}, NO_KEY);
+    report_add(OUTCOME_DEBUG, (struct bytes){line, len}, NO_KEY);
 }
 
 void dsn_debug_number(const char *label, uint64_t number)

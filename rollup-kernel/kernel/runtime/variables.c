@@ -1,6 +1,10 @@
 /* Linked twice, before and after the application, so that its variables lie between these marks. */
 #include <stdint.h>
 
+#ifndef SIDE
+#define SIDE "begin"
+#endif
+
 _Alignas(16) uint8_t data_mark __asm__("sandbox.data_" SIDE) = 1;
 _Alignas(16) uint8_t zeros_mark __asm__("sandbox.zeros_" SIDE);
 
