@@ -2,7 +2,7 @@
  *
  * After linking, scripts/kernel_meter.py copies every function that dsn_sandbox_entry can reach, the kernel's included, and adds
  * a step counter to the copies. A copy that traps or exceeds a limit returns through all its callers to sandbox_run. So the engine
- * sees no trap, and the run goes on.
+ * sees no trap, and the run goes on. An access out of bounds still traps the engine (apply.h).
  *
  * Steps must not depend on where runs end, or on whether a sequencer records outcomes. Two rules ensure that. Every callback
  * starts with the variables that `init` left. Code that reads other state of the run is a SANDBOX_BOUNDARY with fixed prices.
