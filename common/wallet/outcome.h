@@ -89,17 +89,20 @@ enum outcome_cause {
 
 /* A reader skips tags that it does not know. Text comes from the application and can hold any bytes. */
 enum outcome_tag {
-    OUTCOME_SENDER = 1, /* address 22, once its signature is verified */
-    OUTCOME_ACTION,     /* text */
-    OUTCOME_REASON,     /* text */
-    OUTCOME_DEBUG,      /* a line of text */
-    OUTCOME_EVENT,      /* its name; the fields that follow belong to it */
-    OUTCOME_NUMBER,     /* a field: length of the name u8 | name | u64 */
-    OUTCOME_TEXT,       /* the same with text */
-    OUTCOME_ADDRESS,    /* the same with an address 22 */
-    OUTCOME_DEPOSITED,  /* mutez u64 | receiver */
-    OUTCOME_WITHDRAWAL, /* number u64 | the value of /withdrawals/NUMBER */
-    OUTCOME_TRUNCATED,  /* empty: some events, debug lines or withdrawals did not fit */
+    OUTCOME_SENDER = 1,      /* address 22, once its signature is verified */
+    OUTCOME_ACTION,          /* text */
+    OUTCOME_REASON,          /* text */
+    OUTCOME_DEBUG,           /* a line of text */
+    OUTCOME_EVENT,           /* its name; the fields that follow belong to it */
+    OUTCOME_NUMBER,          /* a field: length of the name u8 | name | u64 */
+    OUTCOME_TEXT,            /* the same with text */
+    OUTCOME_ADDRESS,         /* the same with an address 22 */
+    OUTCOME_DEPOSITED,       /* mutez u64 | receiver */
+    OUTCOME_WITHDRAWAL,      /* number u64 | the value of /withdrawals/NUMBER */
+    OUTCOME_TRUNCATED,       /* empty: some events, debug lines or withdrawals did not fit */
+    OUTCOME_DEPOSITED_TOKEN, /* token 41 | amount u128 | receiver */
+    OUTCOME_AMOUNT,          /* a field with a u128 */
+    OUTCOME_TOKEN,           /* a field with a token 41 */
 };
 
 struct outcome {

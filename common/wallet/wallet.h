@@ -4,6 +4,7 @@
  *   call.h     a signed call, and the message that its wallet shows
  *   outcome.h  what a kernel tells a sequencer about each transaction
  *   text.h     numbers and times as text
+ *   token.h    FA2 tokens, tickets, their amounts, and withdrawals
  *
  * Freestanding, like common/format. */
 #ifndef COMMON_WALLET_WALLET_H
@@ -14,5 +15,6 @@
 #include "common/wallet/call.h"
 #include "common/wallet/outcome.h"
 #include "common/wallet/text.h"
+#include "common/wallet/token.h"
 
 #endif

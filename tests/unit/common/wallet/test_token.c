@@ -1,0 +1,99 @@
+/* Goal: tokens and amounts have one text each, and text that the bridge cannot carry is refused. */
+#include "common/wallet/wallet.h"
+#include "tests/unit/unit.h"
+
+#define CONTRACT "KT1XnTn74bUtxHfDtBmm2bGZAQfhPbvKWR8o"
+#define HASH     "00112233445566778899aabbccddeeff00112233"
+
+static void amounts_convert_both_ways(void **state)
+{
+    static const struct {
+        const char *text;
+        dsn_amount amount;
+    } cases[] = {{"0", 0},
+                 {"4294967296", (dsn_amount)1 << 32},
+                 {"18446744073709551617", ((dsn_amount)1 << 64) + 1},
+                 {"340282366920938463463374607431768211455", ~(dsn_amount)0}};
+    static const char *const refused[] = {"",   "-1",  "1.0",
+                                          "1 ", "0x1", "340282366920938463463374607431768211456"};
+    char text[AMOUNT_TEXT_MAX];
+    dsn_amount amount;
+
+    (void)state;
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+        assert_true(amount_parse(&amount, text_view(cases[i].text)) && amount == cases[i].amount);
+        amount_text(text, amount);
+        assert_string_equal(text, cases[i].text);
+    }
+    for (size_t i = 0; i < sizeof refused / sizeof refused[0]; i++)
+        assert_false(amount_parse(&amount, text_view(refused[i])));
+}
+
+static void tokens_convert_both_ways(void **state)
+{
+    static const char *const cases[] = {CONTRACT ":0", CONTRACT ":ticket:" HASH,
+                                        CONTRACT ":1329227995784915872903807060280344575",
+                                        CONTRACT ":258"};
+    char text[TOKEN_TEXT_MAX];
+    struct dsn_token token;
+
+    (void)state;
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+        assert_true(token_parse(&token, text_view(cases[i])) && token_text(text, &token));
+        assert_string_equal(text, cases[i]);
+    }
+    assert_memory_equal(token.id, ((uint8_t[20]){[18] = 1, [19] = 2}), sizeof token.id);
+    token.id[4] = 1;
+    assert_false(token_text(text, &token));
+    assert_false(token_text(text, &(struct dsn_token){.kind = 2}));
+}
+
+static void other_text_is_no_token(void **state)
+{
+    static const char *const cases[] = {CONTRACT,
+                                        CONTRACT ":",
+                                        CONTRACT ":01",
+                                        CONTRACT "/1",
+                                        CONTRACT ":1329227995784915872903807060280344576",
+                                        CONTRACT ":ticket:",
+                                        CONTRACT ":ticket:" HASH "00",
+                                        "KT1XnTn74bUtxHfDtBmm2bGZAQfhPbvKWR8p:0",
+                                        "tz1KqTpEZ7Yob7QbPE4Hy4Wo8fHG8LhKxZSx:0",
+                                        "0x0011223344556677889900112233445566:0"};
+    struct dsn_token token;
+
+    (void)state;
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++)
+        assert_false(token_parse(&token, text_view(cases[i])));
+}
+
+static void a_withdrawal_of_another_length_is_refused(void **state)
+{
+    struct withdrawal_record record = {.to = {{1, 2}}, .funds.amount = 5}, found;
+    uint8_t bytes[WITHDRAWAL_BYTES_MAX + 1] = {0};
+
+    (void)state;
+    for (int is_token = 0; is_token <= 1; is_token++) {
+        struct writer writer = writer_make(bytes, sizeof bytes);
+
+        record.funds.is_token = is_token;
+        withdrawal_record_encode(&writer, &record);
+        assert_int_equal(writer.len, is_token ? 87 : 30);
+        for (size_t len = 0; len <= sizeof bytes; len++)
+            assert_int_equal(withdrawal_record_decode(&found, (struct bytes){bytes, len}),
+                             len == writer.len);
+        assert_true(found.funds.is_token == is_token && found.funds.amount == 5);
+    }
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(amounts_convert_both_ways),
+        cmocka_unit_test(tokens_convert_both_ways),
+        cmocka_unit_test(other_text_is_no_token),
+        cmocka_unit_test(a_withdrawal_of_another_length_is_refused),
+    };
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
