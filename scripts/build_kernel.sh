@@ -56,14 +56,14 @@ compile() { # SOURCE OBJECT options...
 for name in batch bcs bytes codec committee micheline page preblock signed_call; do
     compile "common/format/$name.c" "format_$name.o" $warnings "$@"
 done
-for name in ${application:+address base58 call outcome text}; do
+for name in token ${application:+address base58 call outcome text}; do
     compile "common/wallet/$name.c" "wallet_$name.o" $warnings "$@"
 done
 . scripts/kernel_curves.sh
 [ "${output%.a}$application" = "$output" ] || set -- -DAPPLICATION_OWN "$@"
 [ -z "$application" ] || set -- -DAPPLICATION_SANDBOX ${STEP_LIMIT:+"-DSANDBOX_STEPS_MAX=$STEP_LIMIT"} "$@"
 for name in apply blake2b bridge bundle chain config crypto dsn_kernel handover inbox module pages scalar settings sha512 slots storage \
-    upgrade verify withdrawals work; do
+    upgrade verify withdrawal_message withdrawals work; do
     compile "$kernel/$name.c" "kernel_$name.o" $warnings "$@"
 done
 
@@ -71,8 +71,9 @@ done
 # likes. Many bring memcpy and its kin: ours give way to them.
 if [ "${output%.a}" != "$output" ]; then
     llvm-link $objects -o "$work/linked.bc"
-    opt -passes=internalize -internalize-public-api-list=dsn_open,dsn_allow_upgrades,dsn_message,dsn_next,dsn_stop,dsn_charge,dsn_withdraw,dsn_refund_address \
-        "$work/linked.bc" -o "$work/library.bc"
+    interface=dsn_open,dsn_allow_upgrades,dsn_message,dsn_next,dsn_stop,dsn_charge,dsn_withdraw,dsn_refund_address
+    interface=$interface,dsn_allow_tokens,dsn_deposited_token,dsn_withdraw_token
+    opt -passes=internalize -internalize-public-api-list=$interface "$work/linked.bc" -o "$work/library.bc"
     clang $target -c -x ir "$work/library.bc" -o "$work/dsn_kernel.o"
     clang $common -fno-lto $warnings -c "$kernel/memory.c" -o "$work/memory.o"
     rm -f "$output"

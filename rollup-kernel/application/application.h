@@ -22,7 +22,7 @@
  *   steps           are counted, and a callback that exceeds the limit fails like one that traps (docs/rollup/work-limits.md).
  *                   INT_MIN / -1 stops every node of the rollup: divide unsigned numbers
  *
- * calls.h adds wallet calls, failures with a reason, and events. */
+ * calls.h adds wallet calls, failures with a reason, and events. tokens.h adds FA2 tokens and tickets. */
 #ifndef ROLLUP_KERNEL_APPLICATION_APPLICATION_H
 #define ROLLUP_KERNEL_APPLICATION_APPLICATION_H
 
@@ -40,6 +40,7 @@ struct application_context {
 };
 
 struct dsn_call;
+struct dsn_deposit;
 struct dsn_fees;
 
 /* What is NULL is not called. */
@@ -74,6 +75,10 @@ struct application {
     /* A sequencer runs this before it forwards a transaction for `apply`, and refuses the transaction if this fails. Its writes
      * are discarded, and it never runs on L1. */
     void (*admit)(struct bytes transaction, const struct application_context *context);
+
+    /* An FA2 token or a ticket has come through the bridge (tokens.h). If this is NULL, fails or traps, the kernel refunds it. */
+    void (*deposit_token)(const struct dsn_deposit *deposit,
+                          const struct application_context *context);
 };
 
 /* The one that a kernel is built for (application.mk). */

@@ -1,5 +1,5 @@
 # What applications are written against; ../kernel is below it, or is built for one: application.mk.
-application_headers = files('application.h', 'calls.h')
+application_headers = files('application.h', 'calls.h', 'tokens.h')
 
 sdk_directory = 'lib/dsn/sdk'
 
@@ -12,7 +12,7 @@ runtime_native_sources = files('../kernel/runtime/calls.c', '../kernel/runtime/e
 application_testing = static_library('application_testing', '../../tests/application/testing.c',
   '../../tests/application/calls.c', runtime_native_sources, common_wallet_sources,
   '../kernel/apps/calls.c', '../kernel/apps/outbox.c', '../kernel/apps/state.c', '../kernel/storage.c',
-  '../kernel/bridge.c', '../kernel/withdrawals.c', '../kernel/work.c',
+  '../kernel/bridge.c', '../kernel/withdrawal_message.c', '../kernel/withdrawals.c', '../kernel/work.c',
   '../host/durable.c', '../host/durable_node.c',
   '../../common/crypto/sodium.c', common_format_sources,
   include_directories: root, dependencies: sodium, override_options: 'b_sanitize=none',

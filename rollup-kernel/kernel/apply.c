@@ -472,11 +472,9 @@ static bool begin_event(struct dsn_item *ret_item)
     if (is_item(applier.event)) {
         const enum dsn_event kind = skip ? DSN_IDLE : bridge_read(ret_item, applier.batch);
 
-        if (kind == DSN_IDLE)
-            bridge_keep_fault();
-        else
-            applier.event = kind;
-        return kind != DSN_IDLE;
+        if (kind == DSN_IDLE) bridge_keep_fault();
+        if (is_item(kind)) applier.event = kind;
+        return is_item(kind);
     }
     if (skip) apply_count_trap();
     return !skip;

@@ -20,6 +20,9 @@ static struct {
 
 static struct forcing forcing; /* the next one; `until` 0: none */
 
+static struct funds deposited; /* by the item that was read last */
+static bool allows_tokens;
+
 struct config_bridge bridge;
 bool bridge_is_set;
 
@@ -35,6 +38,7 @@ static void read_forcing(void)
 
 void bridge_open(void)
 {
+    allows_tokens = false;
     bridge_is_set = storage_read("/bridge", &bridge, sizeof bridge) > 0;
     if (!bridge_is_set) return;
     memset(&done, 0, sizeof done);
@@ -114,6 +118,36 @@ void bridge_set_header(const struct preblock *preblock)
     done.header = *preblock;
 }
 
+void dsn_allow_tokens(void)
+{
+    allows_tokens = true;
+}
+
+const struct funds *bridge_deposited(void)
+{
+    return &deposited;
+}
+
+bool dsn_deposited_token(uint8_t *ret_token, uint8_t *ret_amount)
+{
+    memcpy(ret_token, &deposited.token, sizeof deposited.token);
+    memcpy(ret_amount, &deposited.amount, sizeof deposited.amount);
+    return deposited.is_token;
+}
+
+static enum dsn_event take_deposit(struct dsn_item *item)
+{
+    withdrawals_fund(&deposited);
+    if (!deposited.is_token) {
+        item->mutez = (uint64_t)deposited.amount;
+        return DSN_DEPOSIT;
+    }
+    /* docker/operator/bridge.sh recognizes a kernel that supports the contract by this text. */
+    debug_number("bridge_v3 token", item->number);
+    if (allows_tokens) return DSN_DEPOSIT;
+    return withdrawals_add(dsn_refund_address(), &deposited) ? DSN_AGAIN : DSN_IDLE;
+}
+
 enum dsn_event bridge_read(struct dsn_item *ret_item, uint8_t *memory)
 {
     struct path path;
@@ -134,7 +168,7 @@ enum dsn_event bridge_read(struct dsn_item *ret_item, uint8_t *memory)
     }
     if (side == MICHELINE_RIGHT) micheline_expect(&reader, MICHELINE_PAIR);
     const struct bytes data = micheline_read_list(&reader, MICHELINE_BYTES);
-    if (side == MICHELINE_RIGHT) ret_item->mutez = bridge_read_ticket(&reader, bridge.contract);
+    if (side == MICHELINE_RIGHT) deposited = bridge_read_funds(&reader, bridge.contract);
     ret_item->data = data.data;
     ret_item->len = (uint32_t)data.len;
     ret_item->number = done.items + 1;
@@ -144,8 +178,7 @@ enum dsn_event bridge_read(struct dsn_item *ret_item, uint8_t *memory)
     withdrawals_set_refund_address(sender);
     if (side != MICHELINE_RIGHT)
         return side == MICHELINE_LEFT && data.len > 0 ? DSN_FORCED : DSN_IDLE;
-    withdrawals_fund(ret_item->mutez);
-    return DSN_DEPOSIT;
+    return take_deposit(ret_item);
 }
 
 void bridge_keep_fault(void)

@@ -16,6 +16,7 @@
 #ifndef KERNEL_BRIDGE_H
 #define KERNEL_BRIDGE_H
 
+#include "common/wallet/token.h"
 #include "rollup-kernel/kernel/config.h"
 #include "rollup-kernel/kernel/dsn_kernel.h"
 
@@ -65,9 +66,12 @@ bool bridge_is_forced(uint64_t index, uint32_t batch, uint32_t transaction);
  * back that way, and does not depend on which headers happen to be accepted. */
 void bridge_set_header(const struct preblock *preblock);
 
-/* In a step: the next item, read into `memory` of an inbox message's size. DSN_DEPOSIT, DSN_FORCED, or DSN_IDLE when it is
- * neither. */
+/* In a step: the next item, read into `memory` of an inbox message's size. DSN_DEPOSIT or DSN_FORCED.
+ * DSN_AGAIN for a token that is refunded because the kernel allows none, and DSN_IDLE for anything else. */
 enum dsn_event bridge_read(struct dsn_item *ret_item, uint8_t *memory);
+
+/* After bridge_read has returned a deposit. */
+const struct funds *bridge_deposited(void);
 
 /* The next item cannot be applied: it is kept as /fault/log/N. */
 void bridge_keep_fault(void);

@@ -66,6 +66,10 @@ bool dsn_open(const char *prefix);
  * use the same prefix. Without this call the committee only orders transactions, and hands that over to the next one. */
 void dsn_allow_upgrades(void);
 
+/* After dsn_open, in each run, by a kernel that calls dsn_deposited_token for each deposit. Without this call the library refunds every FA2 token
+ * and ticket (docs/rollup/tokens.md). */
+void dsn_allow_tokens(void);
+
 /* A message as read_input gave it. True when it was for the library. */
 bool dsn_message(int32_t level, const void *message, uint32_t len);
 
@@ -87,6 +91,13 @@ void dsn_stop(void);
  * Only for a kernel whose balances are under PREFIX/stage/app: a trap later in the batch undoes the withdrawal, and must undo the
  * debit with it. */
 bool dsn_withdraw(const uint8_t *address, const uint64_t *mutez);
+
+/* During a DSN_DEPOSIT: false for tez. For a token, `mutez` is 0, and this gives the token's 41 bytes (common/wallet/token.h) and
+ * the amount as 16 bytes, little-endian. */
+bool dsn_deposited_token(uint8_t *ret_token, uint8_t *ret_amount);
+
+/* dsn_withdraw for a token, with the same bytes. */
+bool dsn_withdraw_token(const uint8_t *address, const uint8_t *token, const uint8_t *amount);
 
 /* During a DSN_DEPOSIT: the 22 bytes to pass to dsn_withdraw for a refund. Version 2 of the contract names the address. With
  * version 1, and during a DSN_FORCED, it is the account that signed on L1. Undefined during other events. */

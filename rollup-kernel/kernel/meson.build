@@ -37,6 +37,7 @@ kernel_sources = files(
   'storage.c',
   'upgrade.c',
   'verify.c',
+  'withdrawal_message.c',
   'withdrawals.c',
   'work.c',
 )
@@ -73,6 +74,7 @@ kernel_headers = application_headers + common_wallet_sources + files(
   'storage.h',
   'upgrade.h',
   'verify.h',
+  'withdrawal_message.h',
   'withdrawals.h',
   'work.h',
 )

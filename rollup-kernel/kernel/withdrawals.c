@@ -4,11 +4,6 @@
 #include "rollup-kernel/kernel/host.h"
 #include "rollup-kernel/kernel/storage.h"
 
-#define ENTRYPOINT "withdraw"
-
-/* A receiver takes 40 at the most, all else 130. */
-#define MESSAGE_BYTES_MAX 1024u
-
 /* Where the next one goes. */
 static struct withdrawals_message next;
 
@@ -32,67 +27,91 @@ static bool l1_accepts(const uint8_t address[L1_ADDRESS_BYTES])
                                   : micheline_is_address(address);
 }
 
-void withdrawals_fund(uint64_t mutez)
+/* Where the amount that was deposited and not withdrawn is stored, little-endian. Returns its length. */
+static uint32_t locked_path(struct path *ret_path, const struct funds *funds)
 {
-    storage_write_u64("/stage/locked", storage_read_u64("/stage/locked") + mutez);
+    char digits[2 * TOKEN_BYTES + 1];
+
+    path_set(ret_path, funds->is_token ? "/stage/tokens/" : "/stage/locked");
+    if (!funds->is_token) return sizeof(uint64_t);
+    hex_encode(digits, (const uint8_t *)&funds->token, TOKEN_BYTES);
+    path_add(ret_path, digits);
+    return sizeof(dsn_amount);
 }
 
-bool dsn_withdraw(const uint8_t *address, const uint64_t *mutez)
+void withdrawals_fund(const struct funds *funds)
 {
-    const uint64_t locked = storage_read_u64("/stage/locked");
-    const uint64_t number = storage_read_u64("/stage/withdrawals") + 1;
     struct path path;
+    const uint32_t len = locked_path(&path, funds);
+    dsn_amount locked = 0;
 
-    if (*mutez == 0 || *mutez > locked || !l1_accepts(address)) return false;
+    storage_read_at(&path, 0, &locked, len);
+    locked += funds->amount;
+    storage_write_at(&path, 0, &locked, len);
+}
+
+bool withdrawals_add(const uint8_t address[L1_ADDRESS_BYTES], const struct funds *funds)
+{
+    const uint64_t number = storage_read_u64("/stage/withdrawals") + 1;
+    struct withdrawal_record record = {.funds = *funds};
+    uint8_t value[WITHDRAWAL_BYTES_MAX];
+    struct writer writer = writer_make(value, sizeof value);
+    struct path path;
+    const uint32_t len = locked_path(&path, funds);
+    dsn_amount locked = 0;
+
+    storage_read_at(&path, 0, &locked, len);
+    if (funds->amount == 0 || funds->amount > locked || !l1_accepts(address)) return false;
+    locked -= funds->amount;
+    storage_write_at(&path, 0, &locked, len);
+
+    memcpy(record.to.bytes, address, sizeof record.to.bytes);
+    withdrawal_record_encode(&writer, &record);
     path_set_item(&path, "/withdrawals", number);
-    storage_write_at(&path, 0, address, L1_ADDRESS_BYTES);
-    storage_write_at(&path, L1_ADDRESS_BYTES, mutez, sizeof *mutez);
-    storage_write_u64("/stage/locked", locked - *mutez);
+    storage_delete(&path); /* an item that was undone may have left a longer record */
+    storage_write_at(&path, 0, value, (uint32_t)writer.len);
     storage_write_u64("/stage/withdrawals", number);
     return true;
 }
 
-/* Returns their sum. */
-static uint64_t write_receivers(struct writer *writer, uint64_t first, uint32_t count)
+bool dsn_withdraw(const uint8_t *address, const uint64_t *mutez)
 {
-    uint8_t address[L1_ADDRESS_BYTES];
-    uint64_t mutez, sum = 0;
-    struct path path;
-
-    for (uint32_t i = 0; i < count; i++) {
-        path_set_item(&path, "/withdrawals", first + i);
-        storage_read_at(&path, 0, address, sizeof address);
-        storage_read_at(&path, sizeof address, &mutez, sizeof mutez);
-        writer_u16(writer, MICHELINE_PAIR);
-        micheline_write_list(writer, MICHELINE_BYTES, address, sizeof address);
-        micheline_write_nat(writer, mutez);
-        sum += mutez;
-    }
-    return sum;
+    return withdrawals_add(address, &(struct funds){.amount = *mutez});
 }
 
-/* An atomic batch of one call: 00 | length u32 | parameters | destination | entrypoint. False: the outbox is full. */
+bool dsn_withdraw_token(const uint8_t *address, const uint8_t *token, const uint8_t *amount)
+{
+    struct funds funds = {.is_token = true};
+
+    memcpy(&funds.token, token, sizeof funds.token);
+    memcpy(&funds.amount, amount, sizeof funds.amount);
+    return withdrawals_add(address, &funds);
+}
+
+struct withdrawal_record withdrawals_read(uint64_t number)
+{
+    uint8_t value[WITHDRAWAL_BYTES_MAX];
+    struct withdrawal_record record;
+    struct path path;
+
+    path_set_item(&path, "/withdrawals", number);
+    const uint32_t len = storage_read_at(&path, 0, value, sizeof value);
+    CHECK(withdrawal_record_decode(&record, (struct bytes){value, len}));
+    return record;
+}
+
+/* False: the outbox is full. */
 static bool push(uint64_t first, uint32_t count)
 {
-    uint8_t memory[2][MESSAGE_BYTES_MAX], destination[L1_ADDRESS_BYTES];
-    struct writer other = writer_make(memory[0], MESSAGE_BYTES_MAX);
-    struct writer call = writer_make(memory[1], MESSAGE_BYTES_MAX);
+    struct withdrawal_record records[WITHDRAWALS_PER_MESSAGE];
+    uint8_t memory[WITHDRAWAL_MESSAGE_BYTES_MAX];
+    struct writer message = writer_make(memory, sizeof memory);
 
-    writer_u16(&call, MICHELINE_PAIR);
-    bridge_write_ticket(&call, bridge.contract, write_receivers(&other, first, count));
-    writer_u16(&call, MICHELINE_PAIR);
-    micheline_write_nat(&call, first);
-    micheline_write_list(&call, MICHELINE_SEQUENCE, other.data, other.len);
-    micheline_contract(destination, bridge.contract);
-    writer_copy(&call, destination, sizeof destination);
-    writer_u32_be(&call, sizeof ENTRYPOINT - 1);
-    writer_copy(&call, ENTRYPOINT, sizeof ENTRYPOINT - 1);
-
-    other.len = 0;
-    writer_u8(&other, 0);
-    writer_u32_be(&other, (uint32_t)call.len);
-    writer_copy(&other, call.data, call.len);
-    return write_output(other.data, (uint32_t)other.len) == 0;
+    CHECK(count <= WITHDRAWALS_PER_MESSAGE);
+    for (uint32_t i = 0; i < count; i++)
+        records[i] = withdrawals_read(first + i);
+    withdrawal_message_write(&message, bridge.contract, first, records, count);
+    return write_output(message.data, (uint32_t)message.len) == 0;
 }
 
 /* False when no message begins with `first`, so far. */

@@ -2,8 +2,9 @@
  *
  *   /state/locked              u64: mutez that were deposited and not withdrawn. More is never sent: L1 would refuse the
  *                              message, with the others in it
+ *   /state/tokens/TOKEN        u128: the same for a token, which is in hex
  *   /state/withdrawals         u64: how many there are; part of the state, so a step that is redone writes the same again
- *   /withdrawals/N             address 22 | mutez u64 LE
+ *   /withdrawals/N             receiver and amount (common/wallet/token.h)
  *   /withdrawals/N/message     struct withdrawals_message, of the one that begins with N
  *   /withdrawals/N/paid        level u32 LE at which the contract (version 2) acknowledged that message; it is never resent
  *   /state/tz5                 u64: 1 once L1 has sent a tz5 address, which proves that it accepts them
@@ -14,9 +15,7 @@
 #ifndef KERNEL_WITHDRAWALS_H
 #define KERNEL_WITHDRAWALS_H
 
-#include "common/format/format.h"
-
-#define WITHDRAWALS_PER_MESSAGE 16u
+#include "rollup-kernel/kernel/withdrawal_message.h"
 
 /* Messages that are sent again (config.h) in one level: the outbox stays free for new ones. */
 #define WITHDRAWALS_AGAIN_PER_LEVEL 10u
@@ -35,7 +34,13 @@ void withdrawals_set_refund_address(const uint8_t address[L1_ADDRESS_BYTES]);
 void withdrawals_acknowledge(uint64_t first);
 
 /* In the step of a deposit. */
-void withdrawals_fund(uint64_t mutez);
+void withdrawals_fund(const struct funds *funds);
+
+/* In a step: dsn_withdraw for tez or a token. */
+bool withdrawals_add(const uint8_t address[L1_ADDRESS_BYTES], const struct funds *funds);
+
+/* It must exist. */
+struct withdrawal_record withdrawals_read(uint64_t number);
 
 /* In the first run of a level: at its beginning; for the body of a message 06; at its end, as far as the outbox has room. */
 void withdrawals_begin_level(int32_t level);

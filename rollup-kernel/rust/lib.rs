@@ -24,6 +24,7 @@ pub mod outcome;
 pub mod state;
 #[cfg(not(target_arch = "wasm32"))]
 pub mod test;
+pub mod token;
 pub mod wallet;
 
 /// The header of a pre-block (common/format/preblock.h).
@@ -70,6 +71,11 @@ pub trait Application {
     /// Tez have come through the bridge. Here they go back, as they do after a panic.
     fn deposit(_receiver: &[u8], mutez: u64, _context: &Context) {
         assert!(withdraw(&refund_address(), mutez));
+    }
+
+    /// An FA2 token or a ticket has come through the bridge. If this fails, it goes back.
+    fn deposit_token(_receiver: &[u8], _token: &token::Token, _amount: u128, _context: &Context) {
+        outcome::fail("this rollup takes no tokens")
     }
 }
 
@@ -199,6 +205,7 @@ pub struct Functions {
     charge: Option<unsafe extern "C" fn(&wallet::RawCall, u64)>,
     fees: Option<&'static wallet::Fees>,
     admit: Option<unsafe extern "C" fn(Passed, &Context)>,
+    deposit_token: unsafe extern "C" fn(&token::RawDeposit, &Context),
 }
 
 impl Functions {
@@ -213,6 +220,7 @@ impl Functions {
             charge: None,
             fees: None,
             admit: Some(admit::<T>),
+            deposit_token: deposit_token::<T>,
         }
     }
 }
@@ -231,6 +239,10 @@ unsafe extern "C" fn admit<T: Application>(transaction: Passed, context: &Contex
 
 unsafe extern "C" fn deposit<T: Application>(receiver: Passed, mutez: u64, context: &Context) {
     trapping(|| T::deposit(passed(&receiver).view(), mutez, context))
+}
+
+unsafe extern "C" fn deposit_token<T: Application>(deposit: &token::RawDeposit, context: &Context) {
+    trapping(|| T::deposit_token(deposit.receiver.view(), &deposit.token, u128::from_le_bytes(deposit.amount), context))
 }
 
 unsafe extern "C" fn end_block<T: Application>(preblock: &Preblock) {

@@ -34,6 +34,7 @@ struct Item {
 extern "C" {
     fn dsn_open(prefix: *const u8) -> bool;
     fn dsn_allow_upgrades();
+    fn dsn_allow_tokens();
     fn dsn_message(level: i32, message: *const c_void, len: u32) -> bool;
     fn dsn_next(ret_item: *mut Item) -> u32;
     fn dsn_stop();
@@ -55,7 +56,7 @@ pub enum Event<'a> {
     Again,
     Transaction(&'a [u8], Place<'a>),
     EndPreblock(Place<'a>),
-    /// For whom, and mutez.
+    /// For whom, and mutez. These are 0 for a [token](crate::token::deposited).
     Deposit(&'a [u8], u64, Place<'a>),
     Forced(&'a [u8], Place<'a>),
 }
@@ -72,6 +73,12 @@ impl Network {
     /// Right after `open`, in each run, if the committee may replace the whole kernel.
     pub fn allow_upgrades(&mut self) {
         unsafe { dsn_allow_upgrades() }
+    }
+
+    /// After `open`, in each run, if the kernel checks [`deposited`](crate::token::deposited) for each deposit. Without this call
+    /// the library refunds every token.
+    pub fn allow_tokens(&mut self) {
+        unsafe { dsn_allow_tokens() }
     }
 
     /// A message as read_input gave it. True when it was for the library.

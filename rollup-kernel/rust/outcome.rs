@@ -1,4 +1,5 @@
 //! What an application tells its users about a transaction: docs/rollup/outcomes.md.
+use crate::token::Token;
 use crate::wallet::Address;
 
 const NAME_BYTES_MAX: usize = 32;
@@ -9,6 +10,8 @@ extern "C" {
     fn dsn_emit_number(field: *const u8, number: u64);
     fn dsn_emit_text(field: *const u8, text: *const u8, len: u32);
     fn dsn_emit_address(field: *const u8, address: &Address);
+    fn dsn_emit_token(field: *const u8, token: &Token);
+    fn dsn_emit_amount_bytes(field: *const u8, little_endian: &[u8; 16]);
     fn dsn_debug_text(line: *const u8, len: u32);
 }
 
@@ -58,6 +61,16 @@ impl Event {
 
     pub fn address(self, field: &str, address: &Address) -> Event {
         unsafe { dsn_emit_address(c_name(field).as_ptr(), address) };
+        self
+    }
+
+    pub fn token(self, field: &str, token: &Token) -> Event {
+        unsafe { dsn_emit_token(c_name(field).as_ptr(), token) };
+        self
+    }
+
+    pub fn amount(self, field: &str, amount: u128) -> Event {
+        unsafe { dsn_emit_amount_bytes(c_name(field).as_ptr(), &amount.to_le_bytes()) };
         self
     }
 }

@@ -1,4 +1,5 @@
 //! An application's tests, natively (tests/application/testing.h). There is one rollup at a time.
+use crate::token::{RawDeposit, Token};
 use crate::wallet::Address;
 use crate::{pass, Bytes, Passed};
 use std::ffi::{CStr, CString};
@@ -8,12 +9,17 @@ use std::string::String;
 #[repr(C)]
 struct PublicKey([u8; 32]);
 
+#[repr(C, align(16))]
+struct Amount([u8; 16]);
+
 extern "C" {
     fn test_begin(parameters: Passed);
     fn test_apply(transaction: *const u8, len: usize) -> bool;
     fn test_end_block() -> bool;
     fn test_deposit(receiver: Passed, mutez: u64) -> bool;
     fn test_withdrawn(address: *const u8) -> u64;
+    fn test_deposit_token(deposit: &RawDeposit) -> bool;
+    fn test_withdrawn_token(ret_amount: &mut Amount, address: *const u8, token: &Token);
     fn test_key(user: u8) -> PublicKey;
     fn test_address(user: u8) -> Address;
     fn test_wallet_call(user: u8, action: *const u8) -> bool;
@@ -44,6 +50,19 @@ pub fn deposit(receiver: &[u8], mutez: u64) -> bool {
 /// Mutez that were withdrawn to an address so far.
 pub fn withdrawn(address: &[u8; 22]) -> u64 {
     unsafe { test_withdrawn(address.as_ptr()) }
+}
+
+/// [`deposit`] for a token.
+pub fn deposit_token(receiver: &[u8], token: &Token, amount: u128) -> bool {
+    let deposit = RawDeposit { amount: amount.to_le_bytes(), receiver: Bytes::of(receiver), token: *token };
+    unsafe { test_deposit_token(&deposit) }
+}
+
+/// [`withdrawn`] for a token.
+pub fn withdrawn_token(address: &[u8; 22], token: &Token) -> u128 {
+    let mut amount = Amount([0; 16]);
+    unsafe { test_withdrawn_token(&mut amount, address.as_ptr(), token) };
+    u128::from_le_bytes(amount.0)
 }
 
 /// Users 0 to 255 have keys,

@@ -9,6 +9,7 @@
 //! dsn::wallet_application!(Payments);
 //! ```
 use crate::outcome::fail;
+use crate::token::Token;
 use crate::{pass, trapping, Bytes, Context, Functions, Passed, Preblock};
 use core::marker::PhantomData;
 
@@ -95,6 +96,11 @@ pub trait Application {
     fn deposit(_receiver: &[u8], _mutez: u64, _context: &Context) {
         fail("this rollup takes no deposits")
     }
+
+    /// The same for an FA2 token or a ticket.
+    fn deposit_token(_receiver: &[u8], _token: &Token, _amount: u128, _context: &Context) {
+        fail("this rollup takes no tokens")
+    }
 }
 
 /// Makes a type with [`wallet::Application`](crate::wallet::Application) the application of the kernel.
@@ -137,6 +143,10 @@ impl<T: Application> crate::Application for Shared<T> {
 
     fn deposit(receiver: &[u8], mutez: u64, context: &Context) {
         T::deposit(receiver, mutez, context)
+    }
+
+    fn deposit_token(receiver: &[u8], token: &Token, amount: u128, context: &Context) {
+        T::deposit_token(receiver, token, amount, context)
     }
 }
 

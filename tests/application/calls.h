@@ -1,4 +1,4 @@
-/* Wallet calls and outcomes in an application's tests (testing.h).
+/* Wallet calls, tokens and outcomes in an application's tests (testing.h).
  *
  *     CHECK(!test_wallet_call(ALICE, "pay 1 tez to nobody"));
  *     CHECK(strcmp(test_reason(), "expected an address") == 0);
@@ -7,7 +7,7 @@
 #ifndef TESTS_APPLICATION_CALLS_H
 #define TESTS_APPLICATION_CALLS_H
 
-#include "rollup-kernel/application/calls.h"
+#include "rollup-kernel/application/tokens.h"
 #include "tests/application/testing.h"
 
 /* The account of user 0 to 255, of the first scheme in WALLETS. Its text stays valid. */
@@ -17,6 +17,12 @@ const char *test_address_text(uint8_t user);
 /* False unless the call was applied. test_wallet_callf formats the action as printf does. */
 bool test_wallet_call(uint8_t user, const char *action);
 bool test_wallet_callf(uint8_t user, const char *format, ...) __attribute__((format(printf, 2, 3)));
+
+/* test_deposit and test_withdrawn for a token. */
+bool test_deposit_token(const struct dsn_deposit *deposit);
+void test_withdrawn_token(dsn_amount *ret_amount,
+                          const uint8_t address[L1_ADDRESS_BYTES],
+                          const struct dsn_token *token);
 
 /* Of the last transaction, deposit or end of a pre-block. */
 const struct outcome *test_outcome(void);

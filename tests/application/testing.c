@@ -9,6 +9,7 @@
 #include "rollup-kernel/kernel/runtime/runtime.h"
 #include "rollup-kernel/kernel/storage.h"
 #include "rollup-kernel/kernel/withdrawals.h"
+#include "tests/application/calls.h"
 #include "tests/application/sandbox.h"
 
 #define PARAMETERS_MAX 63u
@@ -190,29 +191,52 @@ bool test_apply(const void *transaction, size_t len)
     return done;
 }
 
-bool test_deposit(struct bytes receiver, uint64_t mutez)
+static bool deposit_funds(struct bytes receiver, struct funds funds)
 {
     static const uint8_t source[L1_ACCOUNT_BYTES];
-    struct runtime_item item = {OUTCOME_DEPOSIT, RUNTIME_APPLY, receiver, mutez, context};
+    struct runtime_item item = {OUTCOME_DEPOSIT, RUNTIME_APPLY, receiver, &funds, context};
 
     item.context.source = source;
-    withdrawals_fund(mutez);
+    withdrawals_fund(&funds);
     return step(item);
+}
+
+bool test_deposit(struct bytes receiver, uint64_t mutez)
+{
+    return deposit_funds(receiver, (struct funds){.amount = mutez});
+}
+
+bool test_deposit_token(const struct dsn_deposit *deposit)
+{
+    return deposit_funds(deposit->receiver, (struct funds){true, deposit->token, deposit->amount});
+}
+
+/* `token` NULL: tez. */
+static dsn_amount withdrawn(const uint8_t address[L1_ADDRESS_BYTES], const struct dsn_token *token)
+{
+    dsn_amount sum = 0;
+
+    for (uint64_t number = storage_read_u64("/state/withdrawals"); number > 0; number--) {
+        const struct withdrawal_record record = withdrawals_read(number);
+
+        if (memcmp(&record.to, address, L1_ADDRESS_BYTES) == 0 &&
+            record.funds.is_token == (token != NULL) &&
+            (token == NULL || memcmp(token, &record.funds.token, sizeof *token) == 0))
+            sum += record.funds.amount;
+    }
+    return sum;
 }
 
 uint64_t test_withdrawn(const uint8_t address[L1_ADDRESS_BYTES])
 {
-    uint8_t bytes[L1_ADDRESS_BYTES + sizeof(uint64_t)];
-    uint64_t sum = 0;
-    struct path path;
+    return (uint64_t)withdrawn(address, NULL);
+}
 
-    for (uint64_t number = storage_read_u64("/state/withdrawals"); number > 0; number--) {
-        path_set_item(&path, "/withdrawals", number);
-        struct reader reader = reader_make(bytes, storage_read_at(&path, 0, bytes, sizeof bytes));
-        (void)reader_view(&reader, L1_ADDRESS_BYTES);
-        if (memcmp(bytes, address, L1_ADDRESS_BYTES) == 0) sum += reader_u64(&reader);
-    }
-    return sum;
+void test_withdrawn_token(dsn_amount *ret_amount,
+                          const uint8_t address[L1_ADDRESS_BYTES],
+                          const struct dsn_token *token)
+{
+    *ret_amount = withdrawn(address, token);
 }
 
 bool test_end_block(void)

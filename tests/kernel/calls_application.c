@@ -1,11 +1,12 @@
 /* The application of test_calls.c. Every account may pay fees from one pool, which deposits fill. Each action first adds 1 to
  * `runs` and emits an event, and then does what its word says. */
-#include "rollup-kernel/application/calls.h"
+#include "rollup-kernel/application/tokens.h"
 #include "rollup-kernel/kernel/host.h"
 
 static uint32_t initialized = 7;
 static uint32_t zero;
 static uint32_t from_init;
+static const uint8_t payee[L1_ADDRESS_BYTES] = {0, 0, 3};
 
 static void init(struct bytes parameters)
 {
@@ -83,6 +84,15 @@ static void write_everything(const struct dsn_call *call)
     CHECK(withdraw(call->sender.bytes, 5));
 }
 
+/* The number's thousands choose the token, and the rest is the amount. */
+static bool send_token(uint32_t number)
+{
+    const struct dsn_token token = {.contract = {9},
+                                    .id = {[TOKEN_ID_BYTES - 1] = (uint8_t)(number / 1000)}};
+
+    return withdraw_token(payee, &token, number % 1000);
+}
+
 static void act(struct bytes *action, const struct dsn_call *call)
 {
     static const char raw[] = "/stage/app/runs";
@@ -94,6 +104,8 @@ static void act(struct bytes *action, const struct dsn_call *call)
     if (dsn_take(&is, "mark")) add("mark", KEY(number), 1);
     if (dsn_take(&is, "keep")) add("kept", NO_KEY, number);
     if (dsn_take(&is, "everything")) write_everything(call);
+    if (dsn_take(&is, "token")) CHECK(send_token(number));
+    if (dsn_take(&is, "tez")) CHECK(withdraw(payee, number));
     if (dsn_take(&is, "fail")) dsn_fail("on purpose");
     if (dsn_take(&is, "check")) CHECK(number == 1);
     if (dsn_take(&is, "divide")) sink = 100 / number;
@@ -150,6 +162,14 @@ static void deposit(struct bytes receiver,
         act(&receiver, NULL);
 }
 
+static void deposit_token(const struct dsn_deposit *given,
+                          const struct application_context *context)
+{
+    dsn_emit("token");
+    dsn_emit_amount("amount", given->amount);
+    deposit(given->receiver, 0, context);
+}
+
 static void apply(struct bytes transaction, const struct application_context *context)
 {
     struct signed_call earlier;
@@ -171,6 +191,7 @@ const struct application application = {
     .init = init,
     .apply = apply,
     .deposit = deposit,
+    .deposit_token = deposit_token,
     .call = call,
     .charge = charge,
     .fees = &fees,

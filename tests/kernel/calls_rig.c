@@ -15,7 +15,7 @@ struct rig calls_rig;
 static struct chain chain;
 static struct rig_kernel kernel;
 static struct chain_batch batch;
-static struct bridge_item items[64];
+static struct blob items[64]; /* inbox messages */
 static size_t items_count, items_sent;
 
 static struct blob records[RECORDS_MAX];
@@ -43,9 +43,9 @@ static void open_rig(struct rig *rig)
 static void post(struct rig *rig, size_t item, uint64_t index)
 {
     for (; item < items_count; item++) {
-        struct blob message;
+        struct blob message = {0};
 
-        bridge_model_transfer(&message, &chain, &items[item]);
+        blob_add(&message, items[item].data, items[item].len);
         rig_internal(rig, &message);
     }
     for (; index <= chain.count; index++) {
@@ -107,7 +107,7 @@ void calls_end(void)
     chain_close(&chain);
     forget_records();
     for (items_sent = 0; items_count > 0;)
-        blob_free(&items[--items_count].data);
+        blob_free(&items[--items_count]);
 }
 
 struct blob calls_sign(struct call_fields fields)
@@ -143,12 +143,38 @@ void calls_order(const struct blob *transaction)
     batch_add(&batch, transaction->data, transaction->len);
 }
 
-void calls_bridge(const void *data, size_t len, uint64_t mutez)
+static struct blob *next_item(void)
 {
     assert_true(items_count < sizeof items / sizeof items[0]);
-    items[items_count] = (struct bridge_item){.mutez = mutez};
-    if (len > 0) blob_add(&items[items_count].data, data, len);
-    items_count++;
+    return &items[items_count++];
+}
+
+void calls_bridge(const void *data, size_t len, uint64_t mutez)
+{
+    struct bridge_item item = {.mutez = mutez};
+
+    if (len > 0) blob_add(&item.data, data, len);
+    bridge_model_transfer(next_item(), &chain, &item);
+    blob_free(&item.data);
+}
+
+struct blob calls_route(const struct chain *to, const struct blob *micheline)
+{
+    struct blob message = {0};
+
+    blob_add(&message, "\0\0", 2);
+    blob_add(&message, micheline->data, micheline->len);
+    for (int i = 0; i < 20; i++)
+        blob_u8(&message, CHAIN_BRIDGE);
+    blob_add(&message, (uint8_t[21]){0}, 21);
+    blob_add(&message, to->address, 20);
+    return message;
+}
+
+void calls_transfer(struct blob micheline)
+{
+    *next_item() = calls_route(&chain, &micheline);
+    blob_free(&micheline);
 }
 
 size_t calls_apply(uint64_t now)

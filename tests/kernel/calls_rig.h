@@ -33,6 +33,12 @@ struct blob calls_sign(struct call_fields fields);
 void calls_order(const struct blob *transaction);
 void calls_bridge(const void *data, size_t len, uint64_t mutez);
 
+/* The same for any Micheline from the bridge. It takes the blob. */
+void calls_transfer(struct blob micheline);
+
+/* The inbox message in which the bridge sends it. */
+struct blob calls_route(const struct chain *to, const struct blob *micheline);
+
 /* Applies that pre-block, with the timestamp `now`, and returns the number of its outcomes. */
 size_t calls_apply(uint64_t now);
 

@@ -8,8 +8,8 @@ kernel_rig_dep = declare_dependency(link_with: [kernel_rig_base, kernel_rig],
 # The same rig around the kernel's C code compiled natively, for the sanitizers and the fuzzer.
 kernel_native_sources = ['native.c']
 foreach name : ['apply', 'apps/calls', 'apps/counter', 'apps/log', 'apps/outbox', 'apps/run', 'apps/state', 'blake2b', 'bridge',
-    'bundle', 'chain', 'dsn_kernel', 'handover', 'inbox', 'pages', 'settings', 'slots', 'storage', 'upgrade', 'verify', 'withdrawals',
-    'work']
+    'bundle', 'chain', 'dsn_kernel', 'handover', 'inbox', 'pages', 'settings', 'slots', 'storage', 'upgrade', 'verify',
+    'withdrawal_message', 'withdrawals', 'work']
   kernel_native_sources += '../../rollup-kernel/kernel/' + name + '.c'
 endforeach
 kernel_native = static_library('kernel_native', kernel_native_sources, c_args: '-Dcheck_failed=kernel_check_failed',
@@ -165,9 +165,11 @@ kernel_calls = custom_target('kernel_calls.wasm',
   command: [build_kernel, '@OUTPUT@', libsodium_directory])
 kernel_calls_library = custom_target('kernel_calls.so', output: 'kernel_calls.so', input: kernel_calls, build_by_default: true,
   command: [dsn_tool, 'kernel-compile', '--output', '@OUTPUT@', '@INPUT@'])
+kernel_calls_args = ['-DKERNEL_CALLS="' + kernel_calls.full_path() + '"',
+  '-DKERNEL_CALLS_LIBRARY="' + kernel_calls_library.full_path() + '"']
 test('kernel_calls',
   executable('test_kernel_calls', 'test_calls.c', 'calls_rig.c', 'bridge_model.c', 'trap.c', dependencies: kernel_rig_dep,
-    c_args: ['-DKERNEL_CALLS="' + kernel_calls.full_path() + '"', '-DKERNEL_CALLS_LIBRARY="' + kernel_calls_library.full_path() + '"',
+    c_args: [kernel_calls_args,
       '-DGOLDEN_CALLS="' + meson.project_source_root() / 'tests/golden/calls_v1.bin' + '"']),
   depends: kernel_calls_library, suite: 'kernel', timeout: 600)
 
@@ -180,15 +182,25 @@ kernel_other = custom_target('kernel_other.wasm',
   command: [build_kernel, '@OUTPUT@', libsodium_directory])
 kernel_other_library = custom_target('kernel_other.so', output: 'kernel_other.so', input: kernel_other, build_by_default: true,
   command: [dsn_tool, 'kernel-compile', '--output', '@OUTPUT@', '@INPUT@'])
+kernel_other_args = ['-DKERNEL_OTHER="' + kernel_other.full_path() + '"',
+  '-DKERNEL_OTHER_LIBRARY="' + kernel_other_library.full_path() + '"']
 border = static_library('border', 'border.c', 'bridge_model.c', 'trap.c', include_directories: root, c_args: kernel_bank_args)
 foreach name : ['bundle', 'handover', 'upgrade']
   foreach prefix, rig : {'kernel_': kernel_rig_dep, 'kernel_native_': kernel_native_rig_dep}
     test(prefix + name,
       executable('test_' + prefix + name, 'test_' + name + '.c', include_directories: root, link_whole: border, dependencies: rig,
-        c_args: ['-DKERNEL_OTHER="' + kernel_other.full_path() + '"', '-DKERNEL_OTHER_LIBRARY="' + kernel_other_library.full_path() + '"']),
+        c_args: kernel_other_args),
       depends: [kernel_bank_library, kernel_other_library], suite: 'kernel', timeout: 300)
   endforeach
 endforeach
+
+# FA2 tokens and tickets.
+test('kernel_tokens',
+  executable('test_kernel_tokens', 'test_tokens.c', 'calls_rig.c', 'bridge_model.c', 'trap.c',
+    '../../rollup-kernel/kernel/withdrawal_message.c', dependencies: kernel_rig_dep,
+    c_args: [kernel_calls_args, kernel_bank_args, kernel_other_args,
+      '-DGOLDEN_MESSAGE="' + meson.project_source_root() / 'tests/golden/outbox_tokens_v1.bin' + '"']),
+  depends: [kernel_calls_library, kernel_bank_library, kernel_other_library], suite: 'kernel', timeout: 600)
 
 # Small kernels for the machine around kernels.
 wat2wasm = find_program('wat2wasm')

@@ -3,6 +3,7 @@
 #include "rollup-kernel/kernel/apply.h"
 #include "rollup-kernel/kernel/apps/builtin.h"
 #include "rollup-kernel/kernel/apps/outbox.h"
+#include "rollup-kernel/kernel/bridge.h"
 #include "rollup-kernel/kernel/dsn_kernel.h"
 #include "rollup-kernel/kernel/host.h"
 #include "rollup-kernel/kernel/runtime/records.h"
@@ -49,7 +50,7 @@ static void apply(enum dsn_event event, const struct dsn_item *item)
         .kind = kind_of(event),
         .mode = apply_has_trapped() ? RUNTIME_TRAPPED : RUNTIME_APPLY,
         .data = {item->data, item->len},
-        .mutez = item->mutez,
+        .funds = bridge_deposited(),
         .context = {item->preblock, item->batch, item->transaction, item->source},
     };
     const struct records_place place = {apply_next_index(), apply_position(), item->number};
@@ -69,6 +70,7 @@ static bool run(void)
         records_answer_query(apply_index() + 1, kernel_arena);
         return false;
     }
+    dsn_allow_tokens();
     const bool is_first = read_inbox();
     if (!is_first) runtime_open(read_parameters());
     while ((event = dsn_next(&item)) >= DSN_TRANSACTION)

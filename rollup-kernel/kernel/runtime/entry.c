@@ -25,6 +25,10 @@ void dsn_sandbox_entry(const struct callback *callback)
         (application.deposit != NULL ? application.deposit : refund)(callback->data,
                                                                      callback->amount, context);
         break;
+    case CALLBACK_DEPOSIT_TOKEN:
+        dsn_require(application.deposit_token != NULL, "this rollup takes no tokens");
+        application.deposit_token(callback->deposit, context);
+        break;
     case CALLBACK_CALL:
         application.call(callback->call, context);
         break;

@@ -43,7 +43,7 @@ bool records_open(void)
 static void add_withdrawals(uint64_t before)
 {
     const uint64_t last = storage_read_u64("/stage/withdrawals");
-    uint8_t value[L1_ADDRESS_BYTES + sizeof(uint64_t)];
+    uint8_t value[WITHDRAWAL_BYTES_MAX];
     struct path path;
 
     for (uint64_t number = before + 1; number <= last; number++) {

@@ -92,7 +92,9 @@ static void keep_only(uint32_t tags)
     }
 }
 
-#define KERNEL_TAGS (1u << OUTCOME_SENDER | 1u << OUTCOME_ACTION | 1u << OUTCOME_DEPOSITED)
+#define KERNEL_TAGS                                                          \
+    (1u << OUTCOME_SENDER | 1u << OUTCOME_ACTION | 1u << OUTCOME_DEPOSITED | \
+     1u << OUTCOME_DEPOSITED_TOKEN)
 
 void report_drop_all(void)
 {
@@ -112,7 +114,7 @@ void report_end(enum outcome_status status, enum outcome_cause cause, struct byt
     if (reason.len > 0) append(OUTCOME_REASON, reason, NO_KEY);
 }
 
-/* ---- application/calls.h --------------------------------------------------------------------- */
+/* ---- application/calls.h and tokens.h -------------------------------------------------------- */
 
 void dsn_set_failure(const uint8_t *reason, uint32_t len)
 {
@@ -157,6 +159,16 @@ void dsn_emit_text(const char *field, const uint8_t *text, uint32_t len)
 void dsn_emit_address(const char *field, const struct dsn_address *address)
 {
     add_field(OUTCOME_ADDRESS, field, KEY(*address));
+}
+
+void dsn_emit_token(const char *field, const struct dsn_token *token)
+{
+    add_field(OUTCOME_TOKEN, field, KEY(*token));
+}
+
+void dsn_emit_amount_bytes(const char *field, const uint8_t little_endian[sizeof(dsn_amount)])
+{
+    add_field(OUTCOME_AMOUNT, field, (struct bytes){little_endian, sizeof(dsn_amount)});
 }
 
 void dsn_debug_text(const uint8_t *line, uint32_t len)

@@ -7,6 +7,7 @@
 #include "rollup-kernel/kernel/runtime/journal.h"
 #include "rollup-kernel/kernel/runtime/report.h"
 #include "rollup-kernel/kernel/runtime/spent.h"
+#include "rollup-kernel/kernel/withdrawals.h"
 
 void runtime_open(struct bytes parameters)
 {
@@ -35,10 +36,10 @@ bool runtime_is_fault(const struct outcome *outcome)
 }
 
 /* An item that is one callback. False if it failed. */
-static bool run(const struct runtime_item *item, enum callback_kind kind)
+static bool run(const struct runtime_item *item, struct callback callback)
 {
-    const struct callback callback = {kind, item->data, item->mutez, NULL, &item->context};
-
+    callback.data = item->data;
+    callback.context = &item->context;
     if (item->mode == RUNTIME_TRAPPED) {
         report_end(OUTCOME_FAILED, OUTCOME_CAUSE_TRAP, NO_KEY);
         return false;
@@ -60,10 +61,31 @@ static bool run(const struct runtime_item *item, enum callback_kind kind)
     return false;
 }
 
+static bool deposit_tez(const struct runtime_item *item)
+{
+    const uint64_t mutez = (uint64_t)item->funds->amount;
+
+    report_add(OUTCOME_DEPOSITED, KEY(mutez), item->data);
+    return run(item, (struct callback){.kind = CALLBACK_DEPOSIT, .amount = mutez});
+}
+
+static bool deposit_token(const struct runtime_item *item)
+{
+    const struct dsn_deposit deposit = {item->funds->amount, item->data, item->funds->token};
+    uint8_t head[sizeof deposit.token + sizeof deposit.amount];
+    struct writer writer = writer_make(head, sizeof head);
+
+    writer_copy(&writer, &deposit.token, sizeof deposit.token);
+    amount_write(&writer, deposit.amount);
+    report_add(OUTCOME_DEPOSITED_TOKEN, KEY(head), item->data);
+    return run(item, (struct callback){.kind = CALLBACK_DEPOSIT_TOKEN, .deposit = &deposit});
+}
+
 static void apply_deposit(const struct runtime_item *item)
 {
-    report_add(OUTCOME_DEPOSITED, KEY(item->mutez), item->data);
-    if (!run(item, CALLBACK_DEPOSIT)) (void)dsn_withdraw(dsn_refund_address(), &item->mutez);
+    const bool is_taken = item->funds->is_token ? deposit_token(item) : deposit_tez(item);
+
+    if (!is_taken) (void)withdrawals_add(dsn_refund_address(), item->funds);
 }
 
 static void apply_transaction(const struct runtime_item *item)
@@ -73,9 +95,9 @@ static void apply_transaction(const struct runtime_item *item)
     else if (application.apply == NULL)
         report_end(OUTCOME_REFUSED, OUTCOME_CAUSE_MALFORMED, text_view("expected a wallet call"));
     else if (item->mode != RUNTIME_ADMIT)
-        run(item, CALLBACK_APPLY);
+        run(item, (struct callback){.kind = CALLBACK_APPLY});
     else if (application.admit != NULL)
-        run(item, CALLBACK_ADMIT);
+        run(item, (struct callback){.kind = CALLBACK_ADMIT});
 }
 
 struct outcome *runtime_apply(const struct runtime_item *item)
@@ -88,7 +110,7 @@ struct outcome *runtime_apply(const struct runtime_item *item)
     else if (item->kind != OUTCOME_END_BLOCK)
         apply_transaction(item);
     else if (application.end_block != NULL)
-        run(item, CALLBACK_END_BLOCK);
+        run(item, (struct callback){.kind = CALLBACK_END_BLOCK});
 
     /* A transaction that is not admitted is not ordered, so it is not spent either. */
     struct outcome *outcome = report_outcome();

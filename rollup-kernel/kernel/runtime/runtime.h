@@ -23,8 +23,8 @@ enum runtime_mode {
 struct runtime_item {
     enum outcome_kind kind;
     enum runtime_mode mode;
-    struct bytes data; /* transaction or receiver */
-    uint64_t mutez;
+    struct bytes data;         /* transaction or receiver */
+    const struct funds *funds; /* of a deposit */
     struct application_context context;
 };
 

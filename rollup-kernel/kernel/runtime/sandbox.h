@@ -11,7 +11,7 @@
 #ifndef KERNEL_RUNTIME_SANDBOX_H
 #define KERNEL_RUNTIME_SANDBOX_H
 
-#include "rollup-kernel/application/calls.h"
+#include "rollup-kernel/application/tokens.h"
 #include "rollup-kernel/kernel/runtime/boundary.h"
 
 /* Of one callback. STEP_LIMIT in the application's Makefile sets it. */
@@ -25,6 +25,7 @@ enum callback_kind {
     CALLBACK_ADMIT,
     CALLBACK_END_BLOCK,
     CALLBACK_DEPOSIT,
+    CALLBACK_DEPOSIT_TOKEN,
     CALLBACK_CALL,
     CALLBACK_CHARGE,
     CALLBACK_SPEND, /* signed_call_spend */
@@ -37,6 +38,7 @@ struct callback {
     uint64_t amount;   /* deposit or fee */
     const struct dsn_call *call;
     const struct application_context *context;
+    const struct dsn_deposit *deposit; /* of a token */
 };
 
 struct sandbox_result {

@@ -1,0 +1,72 @@
+/* For applications that hold FA2 tokens and tickets (docs/rollup/tokens.md).
+ *
+ *     static void deposit_token(const struct dsn_deposit *deposit, const struct application_context *context) { ... }
+ *
+ *     const struct application application = {.call = call, .deposit_token = deposit_token};
+ *
+ * Anyone can make a token and deposit any amount of it. The total of each token in the rollup is below 2^120, so no sum of
+ * balances overflows. */
+#ifndef ROLLUP_KERNEL_APPLICATION_TOKENS_H
+#define ROLLUP_KERNEL_APPLICATION_TOKENS_H
+
+#include "rollup-kernel/application/calls.h"
+#include "rollup-kernel/kernel/dsn_kernel.h"
+
+struct dsn_deposit {
+    dsn_amount amount;
+    struct bytes receiver; /* 0 to 256 bytes that the depositor chose */
+    struct dsn_token token;
+};
+
+/* As `withdraw` does for tez. Each withdrawal costs its executor L1 fees, and a token may be worthless: charge for it in tez. */
+static inline bool withdraw_token(const uint8_t address[L1_ADDRESS_BYTES],
+                                  const struct dsn_token *token,
+                                  dsn_amount amount)
+{
+    return dsn_withdraw_token(address, (const uint8_t *)token, (const uint8_t *)&amount);
+}
+
+/* Amounts in the state, as 16 bytes big-endian; 0 when there is none. */
+static inline dsn_amount state_get_amount(const char *name, struct bytes key)
+{
+    dsn_amount value = 0;
+
+    state_get(name, key, &value, sizeof value);
+    return amount_big_endian(value);
+}
+
+static inline void state_put_amount(const char *name, struct bytes key, dsn_amount amount)
+{
+    const dsn_amount value = amount_big_endian(amount);
+
+    state_put(name, key, &value, sizeof value);
+}
+
+/* Fields of an event. */
+void dsn_emit_token(const char *field, const struct dsn_token *token);
+void dsn_emit_amount_bytes(const char *field, const uint8_t little_endian[sizeof(dsn_amount)]);
+
+static inline void dsn_emit_amount(const char *field, dsn_amount amount)
+{
+    dsn_emit_amount_bytes(field, (const uint8_t *)&amount);
+}
+
+/* These two fail the call if something else comes. */
+static inline dsn_amount dsn_take_amount(struct bytes *action)
+{
+    dsn_amount amount;
+
+    dsn_require(amount_parse(&amount, dsn_take_word(action)),
+                "expected a whole number that is not too large");
+    return amount;
+}
+
+static inline struct dsn_token dsn_take_token(struct bytes *action)
+{
+    struct dsn_token token;
+
+    dsn_require(token_parse(&token, dsn_take_word(action)), "expected a token");
+    return token;
+}
+
+#endif

@@ -1,0 +1,53 @@
+//! FA2 tokens and tickets: docs/rollup/tokens.md. Amounts are in a token's smallest unit. The total of each token in the
+//! rollup is below 2^120.
+use crate::{pass, state, Bytes, Passed};
+
+extern "C" {
+    fn token_parse(ret_token: &mut Token, text: Passed) -> bool;
+    fn dsn_deposited_token(ret_token: &mut Token, ret_amount: &mut [u8; 16]) -> bool;
+    fn dsn_withdraw_token(address: &[u8; 22], token: &Token, amount: &[u8; 16]) -> bool;
+}
+
+/// The 41 bytes of `common/wallet/token.h`.
+#[repr(C)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Token(pub [u8; 41]);
+
+impl Token {
+    /// `KT1...:7` or `KT1...:ticket:HEX`.
+    pub fn parse(text: &str) -> Option<Token> {
+        let mut token = Token([0; 41]);
+        unsafe { token_parse(&mut token, pass(&Bytes::of(text.as_bytes()))) }.then_some(token)
+    }
+}
+
+/// As [`crate::withdraw`] does for tez. A token may be worthless, so charge for its withdrawal in tez.
+pub fn withdraw(address: &[u8; 22], token: &Token, amount: u128) -> bool {
+    unsafe { dsn_withdraw_token(address, token, &amount.to_le_bytes()) }
+}
+
+/// In a kernel of your own, during a deposit: its token and amount, or None for tez.
+pub fn deposited() -> Option<(Token, u128)> {
+    let (mut token, mut amount) = (Token([0; 41]), [0; 16]);
+    let is_token = unsafe { dsn_deposited_token(&mut token, &mut amount) };
+    is_token.then_some((token, u128::from_le_bytes(amount)))
+}
+
+/// An amount in the state, as 16 bytes big-endian; 0 when there is none.
+pub fn get_amount(name: &str, key: &[u8]) -> u128 {
+    let mut value = [0; 16];
+    state::get(name, key, &mut value);
+    u128::from_be_bytes(value)
+}
+
+pub fn put_amount(name: &str, key: &[u8], amount: u128) {
+    state::put(name, key, &amount.to_be_bytes())
+}
+
+/// `struct dsn_deposit`.
+#[repr(C, align(16))]
+pub(crate) struct RawDeposit {
+    pub amount: [u8; 16],
+    pub receiver: Bytes,
+    pub token: Token,
+}
