@@ -1,17 +1,21 @@
-//! The payments of examples/payments, without `collect fees`. Balances are in mutez. The actions are
+//! The payments of examples/payments, without `collect fees`. The actions are
 //!
 //! ```text
 //! pay 1.5 tez to ADDRESS
 //! withdraw 2 tez to ADDRESS
+//! pay 500 of TOKEN to ADDRESS
+//! withdraw 500 of TOKEN to ADDRESS
 //! ```
 #![cfg_attr(target_arch = "wasm32", no_std)]
 
 use dsn::outcome::{emit, fail, require};
+use dsn::token::{self, Token};
 use dsn::wallet::{parse_decimal, Address, Application, Call, Fees};
 use dsn::{state, Context};
 
 const DECIMALS: u32 = 6;
 const WITHDRAWAL_MIN: u64 = 1_000_000; // room in the outbox is scarce
+const TOKEN_WITHDRAWAL_FEE: u64 = 100_000; // for the same reason
 
 struct Payments;
 
@@ -26,19 +30,77 @@ fn debit(account: &Address, mutez: u64, reason: &str) {
     state::put_u64("balance", &account.0, left);
 }
 
-fn parse(action: &str) -> Option<(&str, u64, Address)> {
+/// Stores what `change` makes of the account's balance of the token.
+fn update(account: &Address, token: &Token, change: impl FnOnce(u128) -> Option<u128>) {
+    let mut key = [0; 63];
+    key[..22].copy_from_slice(&account.0);
+    key[22..].copy_from_slice(&token.0);
+    require(account.can_sign(), "the receiver cannot sign calls");
+    let balance = change(token::get_amount("token", &key)).unwrap_or_else(|| fail("the balance is too low"));
+    token::put_amount("token", &key, balance);
+}
+
+fn send_tez(from: &Address, to: &Address, mutez: u64, is_payment: bool) {
+    debit(from, mutez, "the balance is too low");
+    if is_payment {
+        credit(to, mutez);
+    } else {
+        require(mutez >= WITHDRAWAL_MIN, "a withdrawal is at least 1 tez");
+        require(dsn::withdraw(&to.0, mutez), "the receiver is no address on Tezos");
+    }
+}
+
+fn send_token(from: &Address, to: &Address, token: &Token, amount: u128, is_payment: bool) {
+    update(from, token, |balance| balance.checked_sub(amount));
+    if is_payment {
+        update(to, token, |balance| balance.checked_add(amount));
+    } else {
+        debit(from, TOKEN_WITHDRAWAL_FEE, "a token's withdrawal costs 0.1 tez");
+        require(token::withdraw(&to.0, token, amount), "the amount is 0, or the receiver is no address on Tezos");
+    }
+}
+
+/// None if the action has other words.
+fn act(from: &Address, action: &str) -> Option<()> {
     let (verb, rest) = action.split_once(' ')?;
     let (amount, rest) = rest.split_once(' ')?;
-    Some((verb, parse_decimal(amount, DECIMALS)?, Address::parse(rest.strip_prefix("tez to ")?)?))
+    let (asset, to) = rest.split_once(" to ")?;
+    let to = Address::parse(to)?;
+    let (is_payment, name) = match verb {
+        "pay" => (true, "payment"),
+        "withdraw" => (false, "withdrawal"),
+        _ => return None,
+    };
+    let event = emit(name).address("from", from).address("to", &to);
+    if asset == "tez" {
+        let mutez = parse_decimal(amount, DECIMALS)?;
+        send_tez(from, &to, mutez, is_payment);
+        event.number("amount", mutez);
+    } else {
+        let (token, amount) = (Token::parse(asset.strip_prefix("of ")?)?, amount.parse().ok()?);
+        send_token(from, &to, &token, amount, is_payment);
+        event.amount("amount", amount).token("token", &token);
+    }
+    Some(())
+}
+
+fn receiver_of(bytes: &[u8]) -> Address {
+    Address(bytes.try_into().unwrap_or_else(|_| fail("the receiver is no address")))
 }
 
 impl Application for Payments {
     const FEES: Option<&'static Fees> = Some(&Fees { call: 20, byte: 1, million_steps: 10 });
 
     fn deposit(receiver: &[u8], mutez: u64, _context: &Context) {
-        let to = Address(receiver.try_into().unwrap_or_else(|_| fail("the receiver is no address")));
+        let to = receiver_of(receiver);
         credit(&to, mutez);
         emit("deposit").address("to", &to).number("amount", mutez);
+    }
+
+    fn deposit_token(receiver: &[u8], token: &Token, amount: u128, _context: &Context) {
+        let to = receiver_of(receiver);
+        update(&to, token, |balance| balance.checked_add(amount));
+        emit("deposit").address("to", &to).amount("amount", amount).token("token", token);
     }
 
     fn charge(call: &Call, fee: u64) {
@@ -46,22 +108,7 @@ impl Application for Payments {
     }
 
     fn call(call: &Call, _context: &Context) {
-        let (verb, mutez, to) = parse(call.action).unwrap_or_else(|| fail("expected VERB AMOUNT tez to ADDRESS"));
-
-        debit(&call.sender, mutez, "the balance is too low");
-        let event = match verb {
-            "pay" => {
-                credit(&to, mutez);
-                "payment"
-            }
-            "withdraw" => {
-                require(mutez >= WITHDRAWAL_MIN, "a withdrawal is at least 1 tez");
-                require(dsn::withdraw(&to.0, mutez), "the receiver is no address on Tezos");
-                "withdrawal"
-            }
-            _ => fail("expected pay or withdraw"),
-        };
-        emit(event).address("from", &call.sender).address("to", &to).number("amount", mutez);
+        require(act(&call.sender, call.action).is_some(), "expected VERB AMOUNT tez to ADDRESS, or of TOKEN to ADDRESS");
     }
 }
 
@@ -69,6 +116,7 @@ dsn::wallet_application!(Payments);
 
 #[cfg(test)]
 mod tests {
+    use dsn::token::Token;
     use dsn::{state, test};
 
     const ALICE: u8 = 0;
@@ -86,5 +134,13 @@ mod tests {
         assert_eq!(test::reason(), "the balance is too low");
         assert!(test::wallet_call(ALICE, &format!("withdraw 2 tez to {alice}")));
         assert_eq!(test::withdrawn(&alice.0), 2_000_000);
+
+        let name = "KT1XnTn74bUtxHfDtBmm2bGZAQfhPbvKWR8o:0";
+        let (token, amount) = (Token::parse(name).unwrap(), 7 << 100);
+        assert!(test::deposit_token(&alice.0, &token, amount));
+        assert!(test::wallet_call(ALICE, &format!("pay {amount} of {name} to {bob}")));
+        assert!(!test::wallet_call(ALICE, &format!("withdraw 1 of {name} to {alice}")));
+        assert!(test::wallet_call(BOB, &format!("withdraw {amount} of {name} to {bob}")));
+        assert_eq!(test::withdrawn_token(&bob.0, &token), amount);
     }
 }

@@ -1,12 +1,15 @@
-/* Payments in tez between wallet accounts. Balances are in mutez. The actions are
+/* Payments between wallet accounts, in tez and in any token. The actions are
  *
- *   pay 1.5 tez to ADDRESS
- *   withdraw 2 tez to ADDRESS
+ *   pay 1.5 tez to ADDRESS        pay 500 of TOKEN to ADDRESS
+ *   withdraw 2 tez to ADDRESS     withdraw 500 of TOKEN to ADDRESS
  *   collect fees                  credits them to the owner, whose 22 bytes are the parameters */
-#include "rollup-kernel/application/calls.h"
+#include "rollup-kernel/application/tokens.h"
 
-#define DECIMALS       6
-#define WITHDRAWAL_MIN 1000000 /* room in the outbox is scarce */
+#define DECIMALS 6
+
+/* In mutez. Room in the outbox is scarce, and anyone can make a worthless token. */
+#define WITHDRAWAL_MIN       1000000
+#define TOKEN_WITHDRAWAL_FEE 100000
 
 static struct bytes owner;
 
@@ -14,6 +17,39 @@ static void init(struct bytes parameters)
 {
     owner = parameters;
 }
+
+static void require_signer(const struct dsn_address *receiver)
+{
+    dsn_require(dsn_can_sign(receiver), "the receiver cannot sign calls");
+}
+
+static struct dsn_address begin_deposit(struct bytes receiver)
+{
+    struct dsn_address to;
+
+    dsn_require(receiver.len == sizeof to, "the receiver is no address");
+    memcpy(&to, receiver.data, sizeof to);
+    require_signer(&to);
+    dsn_emit("deposit");
+    dsn_emit_address("to", &to);
+    return to;
+}
+
+/* Reads the end of the action, and begins the event. */
+static struct dsn_address begin_transfer(const struct dsn_address *from,
+                                         struct bytes rest,
+                                         bool is_payment)
+{
+    dsn_require(dsn_take(&rest, "to"), "expected \"to\" before the address");
+    const struct dsn_address to = dsn_take_address(&rest);
+    dsn_require(rest.len == 0, "expected nothing after the address");
+    dsn_emit(is_payment ? "payment" : "withdrawal");
+    dsn_emit_address("from", from);
+    dsn_emit_address("to", &to);
+    return to;
+}
+
+/* ---- tez ---- */
 
 /* All balances together are tez that exist, so none overflows. */
 static void credit(struct bytes account, uint64_t mutez)
@@ -33,17 +69,82 @@ static void deposit(struct bytes receiver,
                     uint64_t mutez,
                     const struct application_context *context)
 {
-    struct dsn_address to;
+    const struct dsn_address to = begin_deposit(receiver);
 
     (void)context;
-    dsn_require(receiver.len == sizeof to, "the receiver is no address");
-    memcpy(&to, receiver.data, sizeof to);
-    dsn_require(dsn_can_sign(&to), "the receiver cannot sign calls");
     credit(KEY(to), mutez);
-    dsn_emit("deposit");
-    dsn_emit_address("to", &to);
     dsn_emit_number("amount", mutez);
 }
+
+static void send_tez(const struct dsn_address *from, struct bytes action, bool is_payment)
+{
+    const uint64_t mutez = dsn_take_number(&action, DECIMALS);
+    dsn_require(dsn_take(&action, "tez"), "expected \"tez\" or \"of\" after the amount");
+    const struct dsn_address to = begin_transfer(from, action, is_payment);
+
+    debit(KEY(*from), mutez, "the balance is too low");
+    if (is_payment) {
+        require_signer(&to);
+        credit(KEY(to), mutez);
+    } else {
+        dsn_require(mutez >= WITHDRAWAL_MIN, "a withdrawal is at least 1 tez");
+        dsn_require(withdraw(to.bytes, mutez), "the receiver is no address on Tezos");
+    }
+    dsn_emit_number("amount", mutez);
+}
+
+/* ---- tokens ---- */
+
+struct holding {
+    struct dsn_address account;
+    struct dsn_token token;
+};
+
+static void credit_token(struct holding holding, dsn_amount amount)
+{
+    state_put_amount("token", KEY(holding), state_get_amount("token", KEY(holding)) + amount);
+}
+
+static void debit_token(struct holding holding, dsn_amount amount)
+{
+    const dsn_amount balance = state_get_amount("token", KEY(holding));
+
+    dsn_require(amount > 0, "the amount is at least 1");
+    dsn_require(amount <= balance, "the balance is too low");
+    state_put_amount("token", KEY(holding), balance - amount);
+}
+
+static void deposit_token(const struct dsn_deposit *given,
+                          const struct application_context *context)
+{
+    (void)context;
+    credit_token((struct holding){begin_deposit(given->receiver), given->token}, given->amount);
+    dsn_emit_amount("amount", given->amount);
+    dsn_emit_token("token", &given->token);
+}
+
+static void send_token(const struct dsn_address *from, struct bytes action, bool is_payment)
+{
+    const dsn_amount amount = dsn_take_amount(&action);
+    dsn_take(&action, "of");
+    const struct dsn_token token = dsn_take_token(&action);
+    const struct dsn_address to = begin_transfer(from, action, is_payment);
+
+    debit_token((struct holding){*from, token}, amount);
+    if (is_payment) {
+        require_signer(&to);
+        credit_token((struct holding){to, token}, amount);
+    } else {
+        debit(KEY(*from), TOKEN_WITHDRAWAL_FEE, "a token's withdrawal costs 0.1 tez");
+        if (owner.len > 0) credit(owner, TOKEN_WITHDRAWAL_FEE);
+        dsn_require(withdraw_token(to.bytes, &token, amount),
+                    "the receiver is no address on Tezos");
+    }
+    dsn_emit_amount("amount", amount);
+    dsn_emit_token("token", &token);
+}
+
+/* ---- calls ---- */
 
 static void charge(const struct dsn_call *call, uint64_t fee)
 {
@@ -68,23 +169,13 @@ static void call(const struct dsn_call *call, const struct application_context *
     }
     const bool is_payment = dsn_take(&action, "pay");
     dsn_require(is_payment || dsn_take(&action, "withdraw"), "expected pay or withdraw");
-    const uint64_t mutez = dsn_take_number(&action, DECIMALS);
-    dsn_require(dsn_take(&action, "tez to"), "expected \"tez to\" after the amount");
-    const struct dsn_address to = dsn_take_address(&action);
-    dsn_require(action.len == 0, "expected nothing after the address");
 
-    debit(KEY(call->sender), mutez, "the balance is too low");
-    if (is_payment) {
-        dsn_require(dsn_can_sign(&to), "the receiver cannot sign calls");
-        credit(KEY(to), mutez);
-    } else {
-        dsn_require(mutez >= WITHDRAWAL_MIN, "a withdrawal is at least 1 tez");
-        dsn_require(withdraw(to.bytes, mutez), "the receiver is no address on Tezos");
-    }
-    dsn_emit(is_payment ? "payment" : "withdrawal");
-    dsn_emit_address("from", &call->sender);
-    dsn_emit_address("to", &to);
-    dsn_emit_number("amount", mutez);
+    struct bytes unit = action;
+    dsn_take_word(&unit); /* the amount */
+    if (dsn_take(&unit, "of"))
+        send_token(&call->sender, action, is_payment);
+    else
+        send_tez(&call->sender, action, is_payment);
 }
 
 /* L1 takes about one mutez for each byte in its inbox. */
@@ -93,6 +184,7 @@ static const struct dsn_fees fees = {.call = 20, .byte = 1, .million_steps = 10}
 const struct application application = {
     .init = init,
     .deposit = deposit,
+    .deposit_token = deposit_token,
     .call = call,
     .charge = charge,
     .fees = &fees,

@@ -1,5 +1,7 @@
 #include "tests/application/calls.h"
 
+#define TOKEN "KT1XnTn74bUtxHfDtBmm2bGZAQfhPbvKWR8o:0"
+
 enum { ALICE, BOB, OWNER };
 
 static uint64_t balance(uint8_t user)
@@ -32,5 +34,15 @@ int main(void)
     /* Only the fee of the last call is not in a balance yet. */
     CHECK(test_wallet_call(ALICE, "collect fees"));
     CHECK(balance(ALICE) + balance(BOB) + balance(OWNER) + test_outcome()->fee == 3000000);
+
+    struct dsn_deposit deposit = {.amount = 70, .receiver = KEY(alice)};
+    dsn_amount withdrawn;
+
+    CHECK(token_parse(&deposit.token, text_view(TOKEN)) && test_deposit_token(&deposit));
+    CHECK(test_wallet_callf(ALICE, "pay 50 of " TOKEN " to %s", test_address_text(BOB)));
+    CHECK(!test_wallet_callf(BOB, "withdraw 51 of " TOKEN " to %s", test_address_text(ALICE)));
+    CHECK(test_wallet_callf(BOB, "withdraw 50 of " TOKEN " to %s", test_address_text(ALICE)));
+    test_withdrawn_token(&withdrawn, alice.bytes, &deposit.token);
+    CHECK(withdrawn == 50);
     return 0;
 }

@@ -4,7 +4,7 @@
  *
  * A call with a NUMBER adds 1 to /state/app/runs/NUMBER. A fault strikes after the example has moved the tez. The
  * action "fail" fails with control characters in its reason. */
-#include "rollup-kernel/application/calls.h"
+#include "rollup-kernel/application/tokens.h"
 
 /* The example's `const struct application application` gets this type and name. */
 struct example {
@@ -12,6 +12,8 @@ struct example {
     void (*deposit)(struct bytes receiver,
                     uint64_t mutez,
                     const struct application_context *context);
+    void (*deposit_token)(const struct dsn_deposit *deposit,
+                          const struct application_context *context);
     void (*call)(const struct dsn_call *call, const struct application_context *context);
     void (*charge)(const struct dsn_call *call, uint64_t fee);
     const struct dsn_fees *fees;
@@ -56,6 +58,7 @@ static void counted_call(const struct dsn_call *outer, const struct application_
 const struct application application = {
     .init = init,
     .deposit = deposit,
+    .deposit_token = deposit_token,
     .call = counted_call,
     .charge = charge,
     .fees = &fees,
