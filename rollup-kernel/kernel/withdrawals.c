@@ -27,49 +27,60 @@ static bool l1_accepts(const uint8_t address[L1_ADDRESS_BYTES])
                                   : micheline_is_address(address);
 }
 
-/* Where the amount that was deposited and not withdrawn is stored, little-endian. Returns its length. */
-static uint32_t locked_path(struct path *ret_path, const struct funds *funds)
+static void token_path(struct path *ret_path, const struct dsn_token *token)
 {
     char digits[2 * TOKEN_BYTES + 1];
 
-    path_set(ret_path, funds->is_token ? "/stage/tokens/" : "/stage/locked");
-    if (!funds->is_token) return sizeof(uint64_t);
-    hex_encode(digits, (const uint8_t *)&funds->token, TOKEN_BYTES);
+    hex_encode(digits, (const uint8_t *)token, TOKEN_BYTES);
+    path_set(ret_path, "/stage/tokens/");
     path_add(ret_path, digits);
-    return sizeof(dsn_amount);
+}
+
+/* How much of this asset was deposited and not withdrawn. */
+static dsn_amount read_locked(const struct funds *asset)
+{
+    dsn_amount locked = 0;
+    struct path path;
+
+    if (!asset->is_token) return storage_read_u64("/stage/locked");
+    token_path(&path, &asset->token);
+    storage_read_at(&path, 0, &locked, sizeof locked);
+    return locked;
+}
+
+static void write_locked(const struct funds *asset, dsn_amount locked)
+{
+    struct path path;
+
+    if (asset->is_token) {
+        token_path(&path, &asset->token);
+        storage_write_at(&path, 0, &locked, sizeof locked);
+    } else {
+        storage_write_u64("/stage/locked", (uint64_t)locked);
+    }
 }
 
 void withdrawals_fund(const struct funds *funds)
 {
-    struct path path;
-    const uint32_t len = locked_path(&path, funds);
-    dsn_amount locked = 0;
-
-    storage_read_at(&path, 0, &locked, len);
-    locked += funds->amount;
-    storage_write_at(&path, 0, &locked, len);
+    write_locked(funds, read_locked(funds) + funds->amount);
 }
 
 bool withdrawals_add(const uint8_t address[L1_ADDRESS_BYTES], const struct funds *funds)
 {
+    const dsn_amount locked = read_locked(funds);
     const uint64_t number = storage_read_u64("/stage/withdrawals") + 1;
     struct withdrawal_record record = {.funds = *funds};
     uint8_t value[WITHDRAWAL_BYTES_MAX];
     struct writer writer = writer_make(value, sizeof value);
     struct path path;
-    const uint32_t len = locked_path(&path, funds);
-    dsn_amount locked = 0;
 
-    storage_read_at(&path, 0, &locked, len);
     if (funds->amount == 0 || funds->amount > locked || !l1_accepts(address)) return false;
-    locked -= funds->amount;
-    storage_write_at(&path, 0, &locked, len);
-
     memcpy(record.to.bytes, address, sizeof record.to.bytes);
     withdrawal_record_encode(&writer, &record);
     path_set_item(&path, "/withdrawals", number);
     storage_delete(&path); /* an item that was undone may have left a longer record */
     storage_write_at(&path, 0, value, (uint32_t)writer.len);
+    write_locked(funds, locked - funds->amount);
     storage_write_u64("/stage/withdrawals", number);
     return true;
 }

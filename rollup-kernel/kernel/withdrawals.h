@@ -2,7 +2,7 @@
  *
  *   /state/locked              u64: mutez that were deposited and not withdrawn. More is never sent: L1 would refuse the
  *                              message, with the others in it
- *   /state/tokens/TOKEN        u128: the same for a token, which is in hex
+ *   /state/tokens/TOKEN        u128 LE: the same for a token, which is in hex
  *   /state/withdrawals         u64: how many there are; part of the state, so a step that is redone writes the same again
  *   /withdrawals/N             receiver and amount (common/wallet/token.h)
  *   /withdrawals/N/message     struct withdrawals_message, of the one that begins with N
