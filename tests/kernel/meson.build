@@ -182,25 +182,32 @@ kernel_other = custom_target('kernel_other.wasm',
   command: [build_kernel, '@OUTPUT@', libsodium_directory])
 kernel_other_library = custom_target('kernel_other.so', output: 'kernel_other.so', input: kernel_other, build_by_default: true,
   command: [dsn_tool, 'kernel-compile', '--output', '@OUTPUT@', '@INPUT@'])
-kernel_other_args = ['-DKERNEL_OTHER="' + kernel_other.full_path() + '"',
-  '-DKERNEL_OTHER_LIBRARY="' + kernel_other_library.full_path() + '"']
 border = static_library('border', 'border.c', 'bridge_model.c', 'trap.c', include_directories: root, c_args: kernel_bank_args)
 foreach name : ['bundle', 'handover', 'upgrade']
   foreach prefix, rig : {'kernel_': kernel_rig_dep, 'kernel_native_': kernel_native_rig_dep}
     test(prefix + name,
       executable('test_' + prefix + name, 'test_' + name + '.c', include_directories: root, link_whole: border, dependencies: rig,
-        c_args: kernel_other_args),
+        c_args: ['-DKERNEL_OTHER="' + kernel_other.full_path() + '"', '-DKERNEL_OTHER_LIBRARY="' + kernel_other_library.full_path() + '"']),
       depends: [kernel_bank_library, kernel_other_library], suite: 'kernel', timeout: 300)
   endforeach
 endforeach
 
 # FA2 tokens and tickets.
+kernel_token_library = custom_target('kernel_token_library.wasm',
+  output: 'kernel_token_library.wasm',
+  depends: libsodium_source,
+  depend_files: [kernel_sources, kernel_headers, common_format_sources, files('token_library.c')],
+  env: {'KERNEL': meson.current_source_dir() / 'token_library.c'},
+  command: [build_kernel, '@OUTPUT@', libsodium_directory, '-DAPPLICATION_OWN'])
+kernel_token_compiled = custom_target('kernel_token_library.so', output: 'kernel_token_library.so', input: kernel_token_library,
+  build_by_default: true, command: [dsn_tool, 'kernel-compile', '--output', '@OUTPUT@', '@INPUT@'])
 test('kernel_tokens',
   executable('test_kernel_tokens', 'test_tokens.c', 'calls_rig.c', 'bridge_model.c', 'trap.c',
     '../../rollup-kernel/kernel/withdrawal_message.c', dependencies: kernel_rig_dep,
-    c_args: [kernel_calls_args, kernel_bank_args, kernel_other_args,
+    c_args: [kernel_calls_args, kernel_bank_args, '-DKERNEL_OTHER="' + kernel_token_library.full_path() + '"',
+      '-DKERNEL_OTHER_LIBRARY="' + kernel_token_compiled.full_path() + '"',
       '-DGOLDEN_MESSAGE="' + meson.project_source_root() / 'tests/golden/outbox_tokens_v1.bin' + '"']),
-  depends: [kernel_calls_library, kernel_bank_library, kernel_other_library], suite: 'kernel', timeout: 600)
+  depends: [kernel_calls_library, kernel_bank_library, kernel_token_compiled], suite: 'kernel', timeout: 600)
 
 # Small kernels for the machine around kernels.
 wat2wasm = find_program('wat2wasm')

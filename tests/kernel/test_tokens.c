@@ -1,5 +1,5 @@
 /* Goal: the kernel never sends out more of a token than came in, refunds each token deposit that is not taken, and writes outbox
- * messages that fit. Method: the contract's messages, written byte by byte, into calls_application.c and two kernels without tokens. */
+ * messages that fit. Method: the contract's messages, written byte by byte, into calls_application.c and two other kernels. */
 #include <stdio.h>
 
 #include "rollup-kernel/kernel/withdrawal_message.h"
@@ -151,8 +151,8 @@ static void run_levels(struct rig *rig, int count)
     }
 }
 
-/* The deposit is forced. */
-static void expect_refund_by(const char *wasm, const char *library, const char *path)
+/* The deposit is forced. With `allows`, token_library.c takes it and sends back half. */
+static void expect_refund_by(const char *wasm, const char *library, const char *path, bool allows)
 {
     static const uint8_t own = MODEL_OWN;
     static struct rig rig;
@@ -164,22 +164,24 @@ static void expect_refund_by(const char *wasm, const char *library, const char *
     chain_open(&chain, 1, 1);
     chain.timeout = 1;
     rig_open_own(&rig, &chain, NULL, &own, 1, &kernel);
+    if (allows) durable_set_number(pvm_durable(rig.pvm), durable_path("/allow"), 1);
     run_levels(&rig, 1);
     message = calls_route(&chain, &micheline);
     rig_internal(&rig, &message);
     run_levels(&rig, 4);
-    expect_refund(value_at(&rig, path), 1, 70);
+    expect_refund(value_at(&rig, path), 1, allows ? 35 : 70);
     blob_free(&micheline);
     blob_free(&kernel.wasm);
     rig_close(&rig);
     chain_close(&chain);
 }
 
-static void kernels_that_know_no_tokens_refund_them(void **state)
+static void a_kernel_refunds_tokens_unless_it_asks_for_them(void **state)
 {
     (void)state;
-    expect_refund_by(KERNEL_BANK, KERNEL_BANK_LIBRARY, "/withdrawals/1");
-    expect_refund_by(KERNEL_OTHER, KERNEL_OTHER_LIBRARY, "/dsn/withdrawals/1");
+    expect_refund_by(KERNEL_BANK, KERNEL_BANK_LIBRARY, "/withdrawals/1", false);
+    expect_refund_by(KERNEL_OTHER, KERNEL_OTHER_LIBRARY, "/dsn/withdrawals/1", false);
+    expect_refund_by(KERNEL_OTHER, KERNEL_OTHER_LIBRARY, "/dsn/withdrawals/1", true);
 }
 
 /* Each byte of the ticket except those of the token and the amount; an amount that the contract cannot send. */
@@ -242,7 +244,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(only_what_was_deposited_of_a_token_can_leave),
         cmocka_unit_test(a_deposit_that_fails_in_any_way_is_refunded),
-        cmocka_unit_test(kernels_that_know_no_tokens_refund_them),
+        cmocka_unit_test(a_kernel_refunds_tokens_unless_it_asks_for_them),
         cmocka_unit_test(a_damaged_ticket_gives_nothing),
         cmocka_unit_test(a_message_has_one_call_for_each_asset),
         cmocka_unit_test(the_largest_message_fits_into_the_outbox),
