@@ -6,6 +6,11 @@
 #include <sys/eventfd.h>
 #include <unistd.h>
 
+#include "common/clock.h"
+
+/* After so long, the loop's other events get their turn. Senders can return as fast as errands are done. */
+#define TURN_US 1000u
+
 struct errand_desk {
     int fd; /* readable when something is in `sent` */
     struct event *event;
@@ -41,6 +46,7 @@ static struct errand *take(struct errand_desk *desk)
 
 static void on_sent(evutil_socket_t fd, short what, void *context)
 {
+    const uint64_t until_us = clock_now_us() + TURN_US;
     struct errand_desk *desk = context;
     struct errand *errand;
     eventfd_t count;
@@ -50,6 +56,9 @@ static void on_sent(evutil_socket_t fd, short what, void *context)
     while ((errand = take(desk)) != NULL) {
         ring_append(&desk->begun, errand);
         errand->run(errand);
+        if (clock_now_us() < until_us) continue;
+        CHECK(eventfd_write((int)fd, 1) == 0);
+        return;
     }
 }
 

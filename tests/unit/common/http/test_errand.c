@@ -2,12 +2,15 @@
  * Method: real threads. */
 #include <event2/event.h>
 #include <pthread.h>
+#include <sys/eventfd.h>
+#include <unistd.h>
 
 #include "common/http/errand.h"
 #include "tests/unit/unit.h"
 
-#define SENDERS 8
-#define EACH    500
+#define SENDERS   8
+#define EACH      500
+#define SLOW_EACH 3
 
 static struct event_base *base;
 static struct errand_desk *desk;
@@ -48,6 +51,57 @@ static void every_errand_is_done_once(void **state)
         assert_int_equal(event_base_loop(base, EVLOOP_ONCE), 0);
     for (int i = 0; i < SENDERS; i++)
         assert_int_equal(pthread_join(threads[i], NULL), 0);
+    errand_desk_close(desk);
+    errand_desk_free(desk);
+    event_base_free(base);
+}
+
+/* Long enough for the other senders to return. */
+static void add_slowly(struct errand *errand)
+{
+    assert_int_equal(nanosleep(&(struct timespec){0, 5000000}, NULL), 0);
+    add(errand);
+}
+
+static void *send_slow_ones(void *context)
+{
+    (void)context;
+    for (uint32_t i = 0; i < SLOW_EACH; i++) {
+        struct number number = {{.run = add_slowly}, 1};
+        assert_int_equal(errand_send(desk, &number.errand), OK);
+    }
+    return NULL;
+}
+
+static void count_turn(evutil_socket_t fd, short what, void *last_sum)
+{
+    (void)fd;
+    (void)what;
+    assert_in_range(sum - *(uint32_t *)last_sum, 0, 2);
+    *(uint32_t *)last_sum = sum;
+}
+
+static void slow_errands_leave_turns_to_other_events(void **state)
+{
+    pthread_t threads[SENDERS];
+    uint32_t last_sum = 0;
+    const int always_readable = eventfd(1, EFD_CLOEXEC);
+
+    (void)state;
+    base = event_base_new();
+    sum = 0;
+    assert_int_equal(errand_desk_open(&desk, base), OK);
+    struct event *other =
+        event_new(base, always_readable, EV_READ | EV_PERSIST, count_turn, &last_sum);
+    event_add(other, NULL);
+    for (int i = 0; i < SENDERS; i++)
+        assert_int_equal(pthread_create(&threads[i], NULL, send_slow_ones, NULL), 0);
+    while (last_sum < SENDERS * SLOW_EACH)
+        assert_int_equal(event_base_loop(base, EVLOOP_ONCE), 0);
+    for (int i = 0; i < SENDERS; i++)
+        assert_int_equal(pthread_join(threads[i], NULL), 0);
+    event_free(other);
+    close(always_readable);
     errand_desk_close(desk);
     errand_desk_free(desk);
     event_base_free(base);
@@ -99,6 +153,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(every_errand_is_done_once),
+        cmocka_unit_test(slow_errands_leave_turns_to_other_events),
         cmocka_unit_test(a_desk_that_closes_leaves_nobody_asleep),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
