@@ -2,6 +2,8 @@
 """Every endpoint of the sequencer, with good and bad input, on a bare machine: both mocks, so real certificates and
 the real kernel, and nothing else running."""
 
+import contextlib
+import http.client
 import http.server
 import json
 import re
@@ -246,6 +248,20 @@ def refusals(world):
     step("refusals")
 
 
+def behind_proxy(directory, clusters, build):
+    (directory / "proxied").mkdir()
+    clusters.append(world := Sequencer(directory / "proxied", build))
+    world.start_sequencer("--mock-rollup", "--trusted-proxy", "127.0.0.1", "--limit-address-bytes", 1)
+    world.ready()
+    codes = []
+    for client in "192.0.2.1", "192.0.2.1", "192.0.2.2":
+        with contextlib.closing(http.client.HTTPConnection("127.0.0.1", world.api)) as connection:
+            connection.request("POST", "/v1/transactions", b"a" * 600, {"X-Forwarded-For": client})
+            codes.append(connection.getresponse().status)
+    check(codes == [200, 429, 200], f"each client has its own limit: {codes}")
+    step("clients behind a trusted proxy")
+
+
 def test(args, directory, clusters):
     world = Sequencer(directory, args.build)
     clusters.append(world)
@@ -257,6 +273,7 @@ def test(args, directory, clusters):
     health(world)
     refusals(world)
     behind_l1(world, directory, clusters, args.build)
+    behind_proxy(directory, clusters, args.build)
     world.sequencer.signal(signal.SIGTERM)
     check(world.sequencer.wait(5) == 0, f"SIGTERM: {world.sequencer.tail()}")
 
