@@ -24,8 +24,8 @@ from dsn.signers import TezosSigner
 BALANCE_MUTEZ = 10**9
 MAX_FEE = 2000
 LIFETIME_SECONDS = 12 * 3600
-# A sequencer takes 128 from one address.
-CONNECTIONS = 120
+# A sequencer takes 256 from its trusted proxy, and the benchmark also asks for its status.
+CONNECTIONS = 240
 # dsn-rollup holds 20,000 operations that are not final.
 DEPOSITS_AT_ONCE = 5000
 DEPOSIT_CONNECTIONS = 32
