@@ -6,6 +6,7 @@
  *
  *   OUTCOME_REQUEST_PATH     mode u8; for a query also: timestamp in ms u64 | transaction
  *   OUTCOME_FEATURES_PATH    version u8 | flags u8 | schemes u8 | struct dsn_fees       a kernel without outcomes writes none
+ *   OUTCOME_VERIFIED_PATH/H  empty; the kernel has admitted the call whose hash is H, in hex
  *   OUTCOME_RECORDS_PATH/N   the N-th record of the run, from 0
  *
  *   record   version u8 | kind u8 | status u8 | cause u8 | pre-block u64 | position u32 | item u64 | hash 32 | fee u64 |
@@ -20,6 +21,7 @@
 
 #define OUTCOME_REQUEST_PATH  "/host"
 #define OUTCOME_FEATURES_PATH "/host/features"
+#define OUTCOME_VERIFIED_PATH "/host/verified"
 #define OUTCOME_RECORDS_PATH  "/state/outcomes"
 
 #define OUTCOME_HEAD_BYTES    72u

@@ -207,6 +207,19 @@ int32_t durable_move(struct durable *durable, struct bytes from, struct bytes to
     return place(durable, from, to, true);
 }
 
+void durable_set_tree(struct durable *durable, struct bytes path, const struct durable *tree)
+{
+    CHECK(durable != tree);
+    if (tree->root->value == NULL && tree->root->count == 0) {
+        durable_delete(durable, path);
+        return;
+    }
+    struct node **slot = find_slot(durable, path);
+    tree->root->refs++;
+    node_unref(*slot);
+    *slot = tree->root;
+}
+
 size_t durable_list_size(const struct durable *durable, struct bytes path)
 {
     const struct node *node = find(durable, path);

@@ -92,6 +92,9 @@ void durable_delete_value(struct durable *durable, struct bytes path);
 int32_t durable_copy(struct durable *durable, struct bytes from, struct bytes to);
 int32_t durable_move(struct durable *durable, struct bytes from, struct bytes to);
 
+/* All of `tree` to `path`, replacing what was there. The caller keeps the result within the bounds above. */
+void durable_set_tree(struct durable *durable, struct bytes path, const struct durable *tree);
+
 /* Subkeys in order: a value at `path` itself counts first, with an empty name. `ret_name` is alive
  * until the tree changes. */
 size_t durable_list_size(const struct durable *durable, struct bytes path);

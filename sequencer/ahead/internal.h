@@ -9,6 +9,7 @@
 #include "sequencer/ahead/reports.h"
 #include "sequencer/ahead/resume.h"
 #include "sequencer/ahead/state_saver.h"
+#include "sequencer/ahead/verified.h"
 
 /* What failed for a reason that levels do not mend (history that is gone, another kernel) is tried again after so long. */
 #define RETRY_US 30000000u
@@ -30,6 +31,7 @@ struct ahead_recording {
     struct outcomes *outcomes;
     struct pvm *queries; /* runs them; NULL before the first machine */
     struct report report;
+    struct verified verified;
     bool is_resumed;  /* the machine began with the saved state */
     bool is_started;  /* the history knows the machine */
     bool is_reported; /* its kernel reports outcomes, */

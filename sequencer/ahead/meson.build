@@ -7,4 +7,5 @@ sequencer_ahead_sources = files(
   'start.c',
   'state_saver.c',
   'state_store.c',
+  'verified.c',
 )

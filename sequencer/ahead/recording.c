@@ -58,12 +58,16 @@ void ahead_before_run(void *context, struct durable *durable)
     struct ahead *ahead = context;
 
     ahead->recording.is_asked = may_ask(ahead) && reports_ask(durable);
+    if (ahead->recording.is_asked) verified_offer(&ahead->recording.verified, durable);
     ahead->recording.index_before = read_number(durable, "/index");
 }
 
-static void add_outcome(void *outcomes, const struct outcome *outcome, bool is_forced)
+static void add_outcome(void *context, const struct outcome *outcome, bool is_forced)
 {
-    outcomes_add(outcomes, outcome, is_forced);
+    struct ahead_recording *recording = context;
+
+    outcomes_add(recording->outcomes, outcome, is_forced);
+    verified_remove(&recording->verified, &outcome->hash);
 }
 
 void ahead_after_run(void *context, struct durable *durable)
@@ -80,7 +84,7 @@ void ahead_after_run(void *context, struct durable *durable)
     if (!recording->is_started) start_history(ahead); /* after an upgrade */
     outcomes_begin_run(recording->outcomes, read_number(durable, "/forced"),
                        recording->index_before);
-    const uint32_t malformed = reports_drain(durable, add_outcome, recording->outcomes);
+    const uint32_t malformed = reports_drain(durable, add_outcome, recording);
     outcomes_end_run(recording->outcomes, read_number(durable, "/index"));
     if (log_changed(&recording->malformed_logged, malformed > 0) && malformed > 0)
         log_error("outcomes: the kernel's records do not decode as version %u, and are dropped",
@@ -125,6 +129,13 @@ const struct outcome *ahead_query(struct ahead *ahead,
                                   enum outcome_mode mode,
                                   struct bytes transaction)
 {
+    const struct outcome *outcome = &ahead->recording.report.outcome;
+
     if (ahead_features(ahead) == NULL || !run_query(ahead, mode, transaction)) return NULL;
-    return &ahead->recording.report.outcome;
+    /* A dry run takes a signature of zeros. */
+    if (mode == OUTCOME_MODE_ADMIT && outcome->status == OUTCOME_APPLIED &&
+        wallet_is_call(transaction))
+        verified_add(&ahead->recording.verified, optimistic_view(ahead->optimistic),
+                     &outcome->hash);
+    return outcome;
 }

@@ -373,6 +373,7 @@ void ahead_close(struct ahead *ahead)
     event_free(ahead->start.poll);
     outcomes_close(ahead->recording.outcomes);
     pvm_close(ahead->recording.queries);
+    verified_clear(&ahead->recording.verified);
     engine_close(ahead->engine);
     free(ahead);
 }

@@ -419,6 +419,45 @@ static void a_query_predicts_the_outcome(void **state)
     calls_end();
 }
 
+static void list_as_verified(const struct blob *call)
+{
+    char path[sizeof OUTCOME_VERIFIED_PATH + 1 + 2 * sizeof(struct digest)] =
+        OUTCOME_VERIFIED_PATH "/";
+    struct digest hash;
+
+    crypto_hash_one(&hash, call->data, call->len);
+    hex_encode(path + strlen(path), hash.bytes, sizeof hash.bytes);
+    durable_set(pvm_durable(calls_rig.pvm), durable_path(path), text_view(""));
+}
+
+/* calls_end compares with a rollup that verified every signature. */
+static void only_a_listed_call_skips_its_signature(void **state)
+{
+    (void)state;
+    calls_begin();
+    struct blob call = calls_sign((struct call_fields){.action = "keep 1"});
+    struct blob forged = {0};
+
+    blob_add(&forged, call.data, call.len);
+    forged.data[57] ^= 1;
+    list_as_verified(&forged);
+    const struct outcome predicted = *calls_query(OUTCOME_MODE_DRY_RUN, &forged);
+    assert_outcome(&predicted, "applied", "none");
+    durable_delete(pvm_durable(calls_rig.pvm), durable_path(OUTCOME_REQUEST_PATH));
+
+    list_as_verified(&call);
+    calls_order(&forged);
+    calls_order(&call);
+    calls_order(&call);
+    assert_int_equal(calls_apply(CALLS_START), 3);
+    assert_outcome(calls_outcome(0), "refused", "signature");
+    assert_outcome(calls_outcome(1), "applied", "none");
+    assert_outcome(calls_outcome(2), "duplicate", "none");
+    blob_free(&call);
+    blob_free(&forged);
+    calls_end();
+}
+
 /* calls_end compares with a rollup that had no trap. */
 static void one_trap_at_any_host_call_changes_nothing(void **state)
 {
@@ -460,6 +499,7 @@ int main(void)
         cmocka_unit_test(a_quorum_cannot_run_a_call_twice),
         cmocka_unit_test(long_output_is_truncated_and_keeps_its_reason),
         cmocka_unit_test(a_query_predicts_the_outcome),
+        cmocka_unit_test(only_a_listed_call_skips_its_signature),
         cmocka_unit_test(one_trap_at_any_host_call_changes_nothing),
     };
 

@@ -177,6 +177,15 @@ def forced(world: StateWorld, user: User) -> tuple[bytes, Json]:
     return payment, last
 
 
+def unchecked(user: User) -> None:
+    step("a call that the sequencer has seen but not admitted needs its signature")
+    unsigned = user.call(f"pay 0.1 tez to {BOB.address}").encode(CAROL)
+    expect(user.get("/v1/dry-run", unsigned)["outcome"], status="applied")
+    expect_error(user, "/v1/transactions", 422, "refused", unsigned)
+    user.on_l1("force", {"data": unsigned.hex()})
+    expect(user.outcome(digest(unsigned).hex()), status="refused", cause="signature")
+
+
 def copied(world: StateWorld, user: User, payment: bytes, last: Json) -> None:
     step("a copied state has the spent calls, and the missing outcomes are announced")
     world.stop_sequencer()
@@ -228,6 +237,7 @@ def test(args: argparse.Namespace, directory: pathlib.Path, clusters: list[Clust
     world.start_sequencer("--batcher-url", f"http://127.0.0.1:{free_port_base(1)}")  # so nothing becomes final
     user = User(world.api, world.api + 1)
     copied(world, user, *forced(world, user))
+    unchecked(user)
 
 
 if __name__ == "__main__":

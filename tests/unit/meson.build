@@ -30,7 +30,7 @@ unit_tests = {
   'consensus/node': [['hush', 'outbox', 'precheck', 'processors', 'readiness', 'sealing', 'tempo'], consensus_node_dep, 30],
   'observer/archive': [['archive'], [observer_archive_dep, verify_world_dep], 30],
   'sequencer': [['sequencer_status'], sequencer_dep, 30],
-  'sequencer/ahead': [['outcome_reports'], sequencer_dep, 30],
+  'sequencer/ahead': [['outcome_reports', 'verified'], sequencer_dep, 30],
   'sequencer/feeder': [['feeder'], sequencer_dep, 30],
   'sequencer/outcomes': [['outcome_json'], sequencer_dep, 120],
   'sequencer/rollup': [['rollup_copy'], [sequencer_dep, kernel_rig_dep], 120],

@@ -27,11 +27,15 @@ struct pending {
 };
 
 static char rollup[BASE58_TEXT_MAX];
+static bool has_verified; /* never on L1 */
 
 void calls_open(void)
 {
     uint8_t metadata[HOST_ADDRESS_BYTES + sizeof(uint32_t)]; /* the address comes first */
+    struct path path;
 
+    path_set(&path, OUTCOME_VERIFIED_PATH);
+    has_verified = storage_has(&path);
     dsn_charge(WORK_HOST_CALL);
     reveal_metadata(metadata, sizeof metadata);
     base58_encode(rollup, BASE58_ROLLUP, metadata);
@@ -90,13 +94,27 @@ static bool is_zeros(struct bytes bytes)
     return true;
 }
 
+/* By this kernel, in a sequencer's admission check. */
+static bool was_verified(struct bytes call)
+{
+    struct digest hash;
+    struct path path;
+
+    if (!has_verified) return false;
+    crypto_hash_one(&hash, call.data, call.len);
+    path_set(&path, OUTCOME_VERIFIED_PATH);
+    path_add_digest(&path, &hash);
+    return storage_has(&path);
+}
+
 static bool check_signature(struct pending *pending)
 {
     const struct wallet_call *call = &pending->signed_call;
     const bool is_assumed = pending->item->mode == RUNTIME_DRY_RUN && is_zeros(call->signature);
 
     wallets_digest(&pending->digest, call, rollup);
-    if (!is_assumed && !wallets_verify(call, &pending->digest))
+    if (!is_assumed && !was_verified(pending->item->data) &&
+        !wallets_verify(call, &pending->digest))
         return refuse(OUTCOME_CAUSE_SIGNATURE, "the signature is not valid for this rollup");
     wallets_sender(&pending->call.sender, call);
     pending->call.action = call->action;
