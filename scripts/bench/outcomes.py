@@ -67,17 +67,20 @@ def bench(args: argparse.Namespace, directory: pathlib.Path, clusters: list[Stat
         call = {"jsonrpc": "2.0", "id": 1, "method": "sequencer_append", "params": [payments[number].hex()]}
         return post(forwarder, "/", json.dumps(call).encode(), b'"result"')
 
-    begun, sent = time.monotonic(), []
+    begun, sent, intervals = time.monotonic(), [], []
     with concurrent.futures.ThreadPoolExecutor(100) as pool:
         for number in range(len(payments)):
             time.sleep(max(0.0, begun + number / args.rate - time.monotonic()))
             sent.append(pool.submit(send, number))
+            if number % args.rate == args.rate - 1:
+                intervals.append(pool.submit(world.metric, 1, "dsn_beat_seconds"))
     medians = []
     for what, futures in ("outcome", sent[0::2]), ("receipt", sent[1::2]):
         times = [future.result() for future in futures]
         medians.append(statistics.median(times))
         print(f"submit to {what}: p50 {medians[-1]:.1f} ms, p99 {statistics.quantiles(times, n=100)[98]:.1f} ms")
     print(f"ratio at p50: {medians[0] / medians[1]:.2f}, at {len(sent) / (time.monotonic() - begun):.0f} tx/s")
+    print("member 1's batch interval in each second, ms:", *(round(1000 * future.result()) for future in intervals))
     print(f"store: {user.metric('outcome_bytes') / user.metric('outcomes_stored'):.0f} bytes for each outcome")
 
 
