@@ -8,6 +8,7 @@
 
 #include "common/log.h"
 #include "rollup-kernel/host/kernel_imports.h"
+#include "rollup-kernel/host/kernel_memory.h"
 #include "rollup-kernel/host/kernel_scan.h"
 
 #define RUN_EXPORT "kernel_run"
@@ -76,6 +77,7 @@ static void start_wasmtime(void)
     wasmtime_config_memory_reservation_for_growth_set(config, RESERVED_BYTES);
     wasmtime_config_memory_guard_size_set(config, 0);
     wasmtime_config_memory_init_cow_set(config, false);
+    kernel_memory_configure(config);
     if (!may_generate_code()) {
         log_warn("kernel: this process may not generate code, so kernels are interpreted and run "
                  "slowly; under systemd, set MemoryDenyWriteExecute=no");

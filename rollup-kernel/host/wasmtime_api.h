@@ -13,6 +13,7 @@ typedef struct wasm_engine_t wasm_engine_t;
 typedef struct wasm_exporttype_t wasm_exporttype_t;
 typedef struct wasm_externtype_t wasm_externtype_t;
 typedef struct wasm_functype_t wasm_functype_t;
+typedef struct wasm_memorytype_t wasm_memorytype_t;
 typedef struct wasm_trap_t wasm_trap_t;
 typedef struct wasm_valtype_t wasm_valtype_t;
 typedef struct wasmtime_caller wasmtime_caller_t;
@@ -64,6 +65,25 @@ typedef union {
     uint8_t v128[16];
 } wasmtime_val_raw_t;
 
+typedef struct {
+    void *env;
+    uint8_t *(*get_memory)(void *, size_t *, size_t *);
+    wasmtime_error_t *(*grow_memory)(void *, size_t);
+    void (*finalizer)(void *);
+} wasmtime_linear_memory_t;
+
+typedef struct {
+    void *env;
+    wasmtime_error_t *(*new_memory)(void *,
+                                    const wasm_memorytype_t *,
+                                    size_t,
+                                    size_t,
+                                    size_t,
+                                    size_t,
+                                    wasmtime_linear_memory_t *);
+    void (*finalizer)(void *);
+} wasmtime_memory_creator_t;
+
 enum {
     WASM_I32 = 0,
     WASM_I64 = 1,
@@ -76,6 +96,7 @@ enum {
 
 /* Configuration. */
 wasm_config_t *wasm_config_new(void);
+void wasmtime_config_host_memory_creator_set(wasm_config_t *, wasmtime_memory_creator_t *);
 void wasmtime_config_max_wasm_stack_set(wasm_config_t *, size_t);
 void wasmtime_config_memory_guard_size_set(wasm_config_t *, uint64_t);
 void wasmtime_config_memory_init_cow_set(wasm_config_t *, bool);
@@ -99,6 +120,7 @@ wasm_engine_t *wasm_engine_new_with_config(wasm_config_t *);
 
 /* Errors and traps. */
 void wasm_byte_vec_delete(wasm_byte_vec_t *);
+wasmtime_error_t *wasmtime_error_new(const char *);
 void wasmtime_error_message(const wasmtime_error_t *, wasm_byte_vec_t *);
 void wasmtime_error_delete(wasmtime_error_t *);
 wasm_trap_t *wasmtime_trap_new(const char *, size_t);

@@ -129,6 +129,23 @@ static void calls_memory_and_tables_are_limited(void **state)
     expect_end(ENGINE_NODE_ENDS, "(table 10000001 funcref)" KERNEL(""));
 }
 
+/* Reads 0 at an address, and leaves 7 there. */
+#define USE(address)                                                                      \
+    " i32.const " #address " i32.load8_u" EXPECT(0) "i32.const " #address " i32.const 7 " \
+                                                                          "i32.store8 "
+#define GROW(pages) " i32.const " #pages " memory.grow drop "
+
+static void each_run_has_a_fresh_memory(void **state)
+{
+    (void)state;
+    expect_end(ENGINE_RETURNED, KERNEL(USE(0) USE(65535) GROW(2) USE(65536) USE(196607)));
+    expect_end(ENGINE_RETURNED, KERNEL("memory.size" EXPECT(1)));
+    expect_end(ENGINE_TRAPPED, KERNEL(USE(4096) "i32.const 65536 i32.load8_u drop"));
+    expect_end(ENGINE_RETURNED, "(memory (export \"m\") 3)" RUN(USE(4096) USE(196607)));
+    expect_end(ENGINE_RETURNED, KERNEL(USE(9) GROW(4096) USE(0x1000ffff) GROW(
+                                    8192) "i32.const 9 i32.load8_u" EXPECT(7) USE(0x3000ffff)));
+}
+
 static void host_functions_get_arguments_and_memory(void **state)
 {
     (void)state;
@@ -303,6 +320,7 @@ int main(int argc, char **argv)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(traps_and_failures_are_told_apart),
         cmocka_unit_test(calls_memory_and_tables_are_limited),
+        cmocka_unit_test(each_run_has_a_fresh_memory),
         cmocka_unit_test(host_functions_get_arguments_and_memory),
         cmocka_unit_test(a_host_function_cannot_be_the_entry),
         cmocka_unit_test(what_octez_refuses_is_refused),

@@ -1,0 +1,131 @@
+#include "rollup-kernel/host/kernel_memory.h"
+
+#include <errno.h>
+#include <stdatomic.h>
+#include <stdlib.h>
+#include <sys/mman.h>
+
+#include "common/format/format.h"
+
+/* Clearing reads the whole memory, so a larger one is cheaper to map anew. */
+#define KEPT_BYTES_MAX ((size_t)4 << 20)
+
+#define CHUNK_BYTES    4096u /* divides a page of WebAssembly */
+
+/* Invariants: size <= accessible <= capacity, and all bytes from `size` on are zero. */
+struct memory {
+    uint8_t *data;
+    size_t size;
+    size_t accessible;
+    size_t capacity;
+};
+
+static _Atomic(struct memory *) spare;
+
+static void memory_free(struct memory *memory)
+{
+    if (memory != NULL) CHECK(munmap(memory->data, memory->capacity) == 0);
+    free(memory);
+}
+
+static uint8_t *reserve(size_t capacity)
+{
+    void *data = mmap(NULL, capacity, PROT_NONE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
+
+    return data == MAP_FAILED ? NULL : data;
+}
+
+static bool move(struct memory *memory, size_t capacity)
+{
+    uint8_t *data = reserve(capacity);
+
+    if (data == NULL) return false;
+    if (mprotect(data, memory->size, PROT_READ | PROT_WRITE) != 0) {
+        CHECK(munmap(data, capacity) == 0);
+        return false;
+    }
+    memcpy(data, memory->data, memory->size);
+    CHECK(munmap(memory->data, memory->capacity) == 0);
+    *memory = (struct memory){data, memory->size, memory->size, capacity};
+    return true;
+}
+
+static wasmtime_error_t *on_grow(void *context, size_t size)
+{
+    struct memory *memory = context;
+
+    if ((size > memory->capacity && !move(memory, size + memory->capacity)) ||
+        (size > memory->accessible && mprotect(memory->data, size, PROT_READ | PROT_WRITE) != 0))
+        return wasmtime_error_new(strerror(errno));
+    memory->size = size;
+    memory->accessible = u64_max(memory->accessible, size);
+    return NULL;
+}
+
+static uint8_t *on_get(void *context, size_t *ret_size, size_t *ret_capacity)
+{
+    const struct memory *memory = context;
+
+    *ret_size = memory->size;
+    *ret_capacity = memory->capacity;
+    return memory->data;
+}
+
+/* A page that was only read is the system's page of zeros, and takes no memory. */
+static void clear(struct memory *memory)
+{
+    static const uint8_t zeros[CHUNK_BYTES];
+
+    for (uint8_t *chunk = memory->data; chunk < memory->data + memory->size; chunk += CHUNK_BYTES)
+        if (memcmp(chunk, zeros, CHUNK_BYTES) != 0) memset(chunk, 0, CHUNK_BYTES);
+    memory->size = 0;
+}
+
+static void on_release(void *context)
+{
+    struct memory *memory = context;
+
+    if (memory->accessible <= KEPT_BYTES_MAX) {
+        clear(memory);
+        memory = atomic_exchange(&spare, memory);
+    }
+    memory_free(memory);
+}
+
+/* Compiled code may rely on the memory not moving within `reserved` bytes. */
+static wasmtime_error_t *on_new(void *context,
+                                const wasm_memorytype_t *type,
+                                size_t minimum,
+                                size_t maximum,
+                                size_t reserved,
+                                size_t guard,
+                                wasmtime_linear_memory_t *ret_memory)
+{
+    struct memory *memory = atomic_exchange(&spare, NULL);
+
+    (void)context;
+    (void)type;
+    (void)maximum;
+    CHECK(guard == 0);
+    if (memory == NULL) {
+        uint8_t *data = reserve(reserved);
+
+        if (data == NULL) return wasmtime_error_new(strerror(errno));
+        memory = malloc(sizeof *memory);
+        CHECK(memory != NULL);
+        *memory = (struct memory){.data = data, .capacity = reserved};
+    }
+    CHECK(memory->capacity >= reserved);
+    wasmtime_error_t *error = on_grow(memory, minimum);
+    if (error == NULL)
+        *ret_memory = (wasmtime_linear_memory_t){memory, on_get, on_grow, on_release};
+    else
+        memory_free(memory);
+    return error;
+}
+
+void kernel_memory_configure(wasm_config_t *config)
+{
+    wasmtime_config_host_memory_creator_set(config,
+                                            &(wasmtime_memory_creator_t){.new_memory = on_new});
+}
