@@ -51,12 +51,13 @@ fn send_tez(from: &Address, to: &Address, mutez: u64, is_payment: bool) {
 }
 
 fn send_token(from: &Address, to: &Address, token: &Token, amount: u128, is_payment: bool) {
+    require(amount > 0, "the amount is at least 1");
     update(from, token, |balance| balance.checked_sub(amount));
     if is_payment {
         update(to, token, |balance| balance.checked_add(amount));
     } else {
         debit(from, TOKEN_WITHDRAWAL_FEE, "a token's withdrawal costs 0.1 tez");
-        require(token::withdraw(&to.0, token, amount), "the amount is 0, or the receiver is no address on Tezos");
+        require(token::withdraw(&to.0, token, amount), "the receiver is no address on Tezos");
     }
 }
 

@@ -27,6 +27,12 @@ static bool l1_accepts(const uint8_t address[L1_ADDRESS_BYTES])
                                   : micheline_is_address(address);
 }
 
+/* The bridge can never claim a credit of its own. */
+static bool is_bridge(const uint8_t address[L1_ADDRESS_BYTES])
+{
+    return address[0] == 1 && memcmp(address + 1, bridge.contract, L1_HASH_BYTES) == 0;
+}
+
 static void token_path(struct path *ret_path, const struct dsn_token *token)
 {
     char digits[2 * TOKEN_BYTES + 1];
@@ -52,12 +58,15 @@ static void write_locked(const struct funds *asset, dsn_amount locked)
 {
     struct path path;
 
-    if (asset->is_token) {
-        token_path(&path, &asset->token);
-        storage_write_at(&path, 0, &locked, sizeof locked);
-    } else {
+    if (!asset->is_token) {
         storage_write_u64("/stage/locked", (uint64_t)locked);
+        return;
     }
+    token_path(&path, &asset->token);
+    if (locked > 0)
+        storage_write_at(&path, 0, &locked, sizeof locked);
+    else
+        storage_delete(&path); /* a refunded token leaves nothing in the state */
 }
 
 void withdrawals_fund(const struct funds *funds)
@@ -74,7 +83,8 @@ bool withdrawals_add(const uint8_t address[L1_ADDRESS_BYTES], const struct funds
     struct writer writer = writer_make(value, sizeof value);
     struct path path;
 
-    if (funds->amount == 0 || funds->amount > locked || !l1_accepts(address)) return false;
+    if (funds->amount == 0 || funds->amount > locked || !l1_accepts(address) || is_bridge(address))
+        return false;
     memcpy(record.to.bytes, address, sizeof record.to.bytes);
     withdrawal_record_encode(&writer, &record);
     path_set_item(&path, "/withdrawals", number);

@@ -93,6 +93,14 @@ static bool send_token(uint32_t number)
     return withdraw_token(payee, &token, number % 1000);
 }
 
+static bool withdraw_to_bridge(void)
+{
+    uint8_t address[L1_ADDRESS_BYTES] = {1};
+
+    CHECK(store_read("/bridge", 7, 0, address + 1, L1_HASH_BYTES) == L1_HASH_BYTES);
+    return withdraw(address, 1);
+}
+
 static void act(struct bytes *action, const struct dsn_call *call)
 {
     static const char raw[] = "/stage/app/runs";
@@ -106,6 +114,7 @@ static void act(struct bytes *action, const struct dsn_call *call)
     if (dsn_take(&is, "everything")) write_everything(call);
     if (dsn_take(&is, "token")) CHECK(send_token(number));
     if (dsn_take(&is, "tez")) CHECK(withdraw(payee, number));
+    if (dsn_take(&is, "bridge")) CHECK(!withdraw_to_bridge());
     if (dsn_take(&is, "fail")) dsn_fail("on purpose");
     if (dsn_take(&is, "check")) CHECK(number == 1);
     if (dsn_take(&is, "divide")) sink = 100 / number;

@@ -115,6 +115,9 @@ static void only_what_was_deposited_of_a_token_can_leave(void **state)
     assert_int_equal(calls_run("token 1070 token 2001")->status, OUTCOME_APPLIED);
     assert_int_equal(calls_run("token 1001")->status, OUTCOME_FAILED);
     assert_true(locked(1) == 0 && locked(2) == LARGEST - 1);
+    assert_int_equal(durable_list_size(pvm_durable(calls_rig.pvm), durable_path("/state/tokens")),
+                     1);
+    assert_int_equal(calls_run("bridge 0")->status, OUTCOME_APPLIED);
     assert_int_equal(calls_number("/state/locked"), CALLS_POOL - 5);
     calls_end();
 }
