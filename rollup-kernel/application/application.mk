@@ -40,11 +40,17 @@ build/kernel.wasm: application.c $(headers) $(kernel)
 sanitizers = $(shell echo 'int main(void) {}' | clang -x c -fsanitize=address - -o /dev/null 2>/dev/null && \
 	echo -fsanitize=address,undefined -fno-sanitize-recover)
 checked = clang -std=c17 -g -O1 -Wall -Wextra $(sanitizers) -I$(DSN)
+# An application may use any name, as in the kernel: where one of ours is the same, ours gets a prefix.
+names = llvm-nm --quiet --defined-only --extern-only --format=just-symbols $(1) | grep -v ':$$' | grep .
 build/test: application.c test.c $(headers) $(testing)
 	@mkdir -p build
 	@[ -n "$(sanitizers)" ] || echo "testing without sanitizers; install libclang-rt-dev to get them" >&2
 	@$(checked) -include $(DSN)/tests/application/variables.h -c application.c -o build/application.o
-	@$(checked) test.c build/application.o $(testing) -lsodium -o $@
+	@$(checked) -c test.c -o build/test.o
+	@$(call names,$(testing)) > build/ours
+	@$(call names,build/application.o build/test.o) | grep -xFf build/ours | sed 's/.*/& dsn.&/' > build/renamed
+	@llvm-objcopy --redefine-syms build/renamed $(testing) build/testing.a
+	@$(checked) build/test.o build/application.o build/testing.a -lsodium -o $@
 
 test: build/test
 	@WALLETS="$(WALLETS)" build/test && echo passed
