@@ -247,7 +247,7 @@ static const struct openapi_route routes[] = {
      "Rollup"},
     {{"GET", "/v1/outcomes", web_get_outcomes, 0},
      "A list of outcomes, or with `Accept: text/event-stream` a stream",
-     "account event kind preblock:filter after:cursor order limit:outcomes",
+     "account token event kind preblock:filter after:cursor order limit:outcomes",
      "Outcomes"},
     {{"GET", "/v1/outcomes/*", web_get_outcome, 0},
      "The outcome of a transaction, deposit, forced transaction or withdrawal",

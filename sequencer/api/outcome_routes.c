@@ -43,16 +43,22 @@ void api_get_outcome(void *context, struct http_request *request)
 static bool read_filter(struct outcome_filter *filter, struct http_request *request)
 {
     const char *account = http_query(request, "account");
+    const char *asset = http_query(request, "token");
     const char *event = http_query(request, "event");
     const char *kind = http_query(request, "kind");
     const char *problem = NULL;
     struct dsn_address address;
+    struct dsn_token token;
 
     if (account != NULL && wallet_address_parse(&address, text_view(account)))
         filter->tags[filter->count++] =
             tag_make(TAG_ACCOUNT, (struct bytes){address.bytes, sizeof address.bytes});
     else if (account != NULL)
         problem = "account: expected an address such as tz1..., KT1... or 0x...";
+    if (asset != NULL && token_parse(&token, text_view(asset)))
+        filter->tags[filter->count++] = tag_of_token(&token);
+    else if (asset != NULL)
+        problem = "token: expected KT1...:ID or KT1...:ticket:HEX";
     if (event != NULL) filter->tags[filter->count++] = tag_make(TAG_EVENT, text_view(event));
     if (event != NULL && event[0] == '\0') problem = "event: expected the name of an event";
     filter->has_kind = kind != NULL;

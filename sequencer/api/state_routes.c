@@ -7,6 +7,9 @@
 #include "common/json_hex.h"
 #include "sequencer/api/internal.h"
 
+#define TOKENS_PATH       "/state/tokens"
+#define TOKENS_LISTED_MAX 32u
+
 static void name_preblock(struct http_request *request, uint64_t index)
 {
     char text[24];
@@ -208,6 +211,32 @@ static struct bytes kernel_path(char ret[ROLLUP_PATH_BYTES],
     return durable_path(ret);
 }
 
+/* Anyone can add a token, so the list has a limit. Null for a kernel that would lock the deposit of a token. */
+static json_t *tokens_json(const struct http_api *api, const struct durable *view)
+{
+    static const char mark[] = "bridge_v3 token";
+    char path[ROLLUP_PATH_BYTES], child[sizeof TOKENS_PATH + 2 * sizeof(struct dsn_token) + 1];
+    struct bytes kernel, name, value;
+    struct dsn_token token;
+
+    if (!durable_value(&kernel, view, durable_path("/kernel/boot.wasm")) ||
+        memmem(kernel.data, kernel.len, mark, sizeof mark - 1) == NULL)
+        return json_null();
+    json_t *tokens = json_array();
+    for (size_t n = 0; n < TOKENS_LISTED_MAX &&
+                       durable_nth_key(&name, view, kernel_path(path, api, TOKENS_PATH), n);
+         n++) {
+        if (!hex_decode((uint8_t *)&token, sizeof token, (const char *)name.data, name.len))
+            continue;
+        (void)snprintf(child, sizeof child, TOKENS_PATH "/%.*s", (int)name.len, name.data);
+        (void)durable_value(&value, view, kernel_path(path, api, child));
+        struct reader locked = reader_make(value.data, value.len);
+        json_array_append_new(tokens, json_pack("{s:o, s:o}", "token", json_token(&token), "locked",
+                                                json_amount(amount_read(&locked))));
+    }
+    return tokens;
+}
+
 static json_t *bridge_json(const struct http_api *api,
                            const struct durable *view,
                            const struct sequencer_status *status)
@@ -223,9 +252,10 @@ static json_t *bridge_json(const struct http_api *api,
     struct reader items = reader_make(done.data, done.len);
     const uint64_t locked = durable_number(view, kernel_path(path, api, "/state/locked"));
     const uint64_t withdrawals = durable_number(view, kernel_path(path, api, "/state/withdrawals"));
-    return json_pack("{s:s, s:I, s:I, s:o, s:I}", "contract", contract, "items",
+    return json_pack("{s:s, s:I, s:I, s:o, s:I, s:o}", "contract", contract, "items",
                      (json_int_t)status->bridge_items, "applied", (json_int_t)reader_u64(&items),
-                     "locked", json_amount(locked), "withdrawals", (json_int_t)withdrawals);
+                     "locked", json_amount(locked), "withdrawals", (json_int_t)withdrawals,
+                     "tokens", tokens_json(api, view));
 }
 
 void api_get_rollup(void *context, struct http_request *request)

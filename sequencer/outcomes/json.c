@@ -5,9 +5,20 @@
 
 #include "common/json_hex.h"
 
-json_t *json_amount(uint64_t amount)
+json_t *json_amount(dsn_amount amount)
 {
-    return json_sprintf("%" PRIu64, amount);
+    char text[AMOUNT_TEXT_MAX];
+
+    amount_text(text, amount);
+    return json_string(text);
+}
+
+json_t *json_token(const struct dsn_token *token)
+{
+    char text[TOKEN_TEXT_MAX];
+
+    return token_text(text, token) ? json_string(text)
+                                   : json_hex((const uint8_t *)token, sizeof *token);
 }
 
 /* The length of the UTF-8 character that the text begins with (RFC 3629, section 4); 0 if it is invalid or zero. */
@@ -62,38 +73,48 @@ static json_t *address_json(struct bytes bytes)
     return json_hex(bytes.data, bytes.len);
 }
 
+static json_t *field_json(uint8_t tag, struct bytes value)
+{
+    struct reader reader = reader_make(value.data, value.len);
+    struct dsn_token token;
+
+    if (tag == OUTCOME_NUMBER) return json_amount(reader_u64(&reader));
+    if (tag == OUTCOME_AMOUNT) return json_amount(amount_read(&reader));
+    if (tag == OUTCOME_ADDRESS) return address_json(value);
+    if (tag != OUTCOME_TOKEN) return text_json(value);
+    reader_copy(&reader, &token, sizeof token);
+    return json_token(&token);
+}
+
 static void add_field(json_t *events, const struct outcome_entry *entry)
 {
     json_t *fields = json_object_get(json_array_get(events, json_array_size(events) - 1), "fields");
     struct bytes name, value;
 
     if (fields == NULL || !outcome_read_field(&name, &value, entry)) return;
-    struct reader number = reader_make(value.data, value.len);
     json_t *key = text_json(name);
-    json_object_set_new(fields, json_string_value(key),
-                        entry->tag == OUTCOME_NUMBER    ? json_amount(reader_u64(&number))
-                        : entry->tag == OUTCOME_ADDRESS ? address_json(value)
-                                                        : text_json(value));
+    json_object_set_new(fields, json_string_value(key), field_json(entry->tag, value));
     json_decref(key);
 }
 
-static json_t *deposit_json(struct bytes bytes)
+static void add_transfer(json_t *json, const struct outcome_entry *entry)
 {
-    struct reader reader = reader_make(bytes.data, bytes.len);
-    const uint64_t amount = reader_u64(&reader);
+    struct reader number = reader_make(entry->bytes.data, entry->bytes.len);
+    struct bytes receiver;
+    struct funds funds;
 
-    return json_pack("{s:o, s:o}", "amount", json_amount(amount), "receiver",
-                     address_json(reader_view(&reader, reader.left)));
-}
-
-static json_t *withdrawal_json(struct bytes bytes)
-{
-    struct reader reader = reader_make(bytes.data, bytes.len);
-    const uint64_t number = reader_u64(&reader);
-    const struct bytes to = reader_view(&reader, L1_ADDRESS_BYTES);
-
-    return json_pack("{s:o, s:o, s:o}", "id", json_sprintf("withdrawal-%" PRIu64, number), "amount",
-                     json_amount(reader_u64(&reader)), "to", address_json(to));
+    if (!outcome_read_transfer(&funds, &receiver, entry)) return;
+    json_t *amount = json_amount(funds.amount), *to = address_json(receiver);
+    json_t *token = funds.is_token ? json_token(&funds.token) : json_null();
+    if (entry->tag == OUTCOME_WITHDRAWAL)
+        json_array_append_new(json_object_get(json, "withdrawals"),
+                              json_pack("{s:o, s:o, s:o, s:o}", "id",
+                                        json_sprintf("withdrawal-%" PRIu64, reader_u64(&number)),
+                                        "amount", amount, "token", token, "to", to));
+    else
+        json_object_set_new(
+            json, "deposit",
+            json_pack("{s:o, s:o, s:o}", "amount", amount, "token", token, "receiver", to));
 }
 
 static void add_entry(json_t *json, const struct outcome_entry *entry)
@@ -116,10 +137,9 @@ static void add_entry(json_t *json, const struct outcome_entry *entry)
                               json_pack("{s:o, s:{}}", "name", text_json(entry->bytes), "fields"));
         break;
     case OUTCOME_DEPOSITED:
-        json_object_set_new(json, "deposit", deposit_json(entry->bytes));
-        break;
+    case OUTCOME_DEPOSITED_TOKEN:
     case OUTCOME_WITHDRAWAL:
-        json_array_append_new(json_object_get(json, "withdrawals"), withdrawal_json(entry->bytes));
+        add_transfer(json, entry);
         break;
     case OUTCOME_TRUNCATED:
         json_object_set_new(json, "truncated", json_true());

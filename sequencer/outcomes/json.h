@@ -13,6 +13,9 @@ json_t *outcome_json(const struct outcome_row *row, uint64_t finalized);
 json_t *outcome_query_json(const struct outcome *outcome, uint64_t preblock);
 
 /* In decimal, as a string. */
-json_t *json_amount(uint64_t amount);
+json_t *json_amount(dsn_amount amount);
+
+/* Its text, or hex if the bytes are no token. */
+json_t *json_token(const struct dsn_token *token);
 
 #endif

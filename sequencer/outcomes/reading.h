@@ -25,7 +25,7 @@ bool outcomes_find(struct outcome_row *ret_row,
 /* All zeros: every outcome. */
 struct outcome_filter {
     uint32_t count;
-    struct tag tags[2]; /* of an account and an event; the more selective one first */
+    struct tag tags[3]; /* of an account, a token and an event; the more selective one first */
     bool has_kind;
     enum outcome_kind kind;
 };

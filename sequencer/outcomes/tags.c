@@ -23,6 +23,11 @@ struct tag tag_of_number(enum tag_type type, uint64_t number)
     return tag_make(type, writer_view(&writer));
 }
 
+struct tag tag_of_token(const struct dsn_token *token)
+{
+    return tag_make(TAG_TOKEN, (struct bytes){(const uint8_t *)token, sizeof *token});
+}
+
 bool outcome_read_field(struct bytes *ret_name,
                         struct bytes *ret_value,
                         const struct outcome_entry *entry)
@@ -34,7 +39,32 @@ bool outcome_read_field(struct bytes *ret_name,
     return !reader.failed &&
            (entry->tag == OUTCOME_TEXT ||
             (entry->tag == OUTCOME_NUMBER && ret_value->len == sizeof(uint64_t)) ||
+            (entry->tag == OUTCOME_AMOUNT && ret_value->len == sizeof(dsn_amount)) ||
+            (entry->tag == OUTCOME_TOKEN && ret_value->len == TOKEN_BYTES) ||
             (entry->tag == OUTCOME_ADDRESS && ret_value->len == L1_ADDRESS_BYTES));
+}
+
+bool outcome_read_transfer(struct funds *ret_funds,
+                           struct bytes *ret_receiver,
+                           const struct outcome_entry *entry)
+{
+    struct reader reader = reader_make(entry->bytes.data, entry->bytes.len);
+    struct withdrawal_record record;
+
+    if (entry->tag == OUTCOME_WITHDRAWAL) {
+        (void)reader_u64(&reader);
+        const struct bytes value = reader_view(&reader, reader.left);
+        if (reader.failed || !withdrawal_record_decode(&record, value)) return false;
+        *ret_funds = record.funds;
+        *ret_receiver = (struct bytes){value.data, L1_ADDRESS_BYTES};
+        return true;
+    }
+    if (entry->tag != OUTCOME_DEPOSITED && entry->tag != OUTCOME_DEPOSITED_TOKEN) return false;
+    *ret_funds = (struct funds){.is_token = entry->tag == OUTCOME_DEPOSITED_TOKEN};
+    if (ret_funds->is_token) reader_copy(&reader, &ret_funds->token, TOKEN_BYTES);
+    ret_funds->amount = ret_funds->is_token ? amount_read(&reader) : reader_u64(&reader);
+    *ret_receiver = reader_view(&reader, reader.left);
+    return !reader.failed;
 }
 
 static void add(struct tags *tags, struct tag tag)
@@ -58,17 +88,27 @@ static void make_distinct(struct tags *tags)
             add(tags, tags->items[i]);
 }
 
-/* The address in an entry; another length if it has none. */
-static struct bytes account_of(const struct outcome_entry *entry)
+static void add_account(struct tags *tags, struct bytes account)
 {
-    struct reader reader = reader_make(entry->bytes.data, entry->bytes.len);
-    struct bytes name, value;
+    if (account.len == L1_ADDRESS_BYTES) add(tags, tag_make(TAG_ACCOUNT, account));
+}
 
-    if (entry->tag == OUTCOME_SENDER) return entry->bytes;
-    if (entry->tag == OUTCOME_ADDRESS && outcome_read_field(&name, &value, entry)) return value;
-    (void)reader_u64(&reader);
-    if (entry->tag == OUTCOME_DEPOSITED) return reader_view(&reader, reader.left);
-    return reader_view(&reader, entry->tag == OUTCOME_WITHDRAWAL ? L1_ADDRESS_BYTES : 0);
+static void add_subjects(struct tags *tags, const struct outcome_entry *entry)
+{
+    struct bytes name, value;
+    struct funds funds;
+
+    if (entry->tag == OUTCOME_SENDER) {
+        add_account(tags, entry->bytes);
+    } else if (entry->tag == OUTCOME_EVENT) {
+        if (entry->bytes.len > 0) add(tags, tag_make(TAG_EVENT, entry->bytes));
+    } else if (outcome_read_field(&name, &value, entry)) {
+        if (entry->tag == OUTCOME_ADDRESS) add_account(tags, value);
+        if (entry->tag == OUTCOME_TOKEN) add(tags, tag_make(TAG_TOKEN, value));
+    } else if (outcome_read_transfer(&funds, &value, entry)) {
+        add_account(tags, value);
+        if (funds.is_token) add(tags, tag_of_token(&funds.token));
+    }
 }
 
 void tags_of_subjects(struct tags *ret_tags, const struct outcome *outcome)
@@ -77,13 +117,8 @@ void tags_of_subjects(struct tags *ret_tags, const struct outcome *outcome)
     struct outcome_entry entry;
 
     ret_tags->count = 0;
-    while (outcome_next_entry(&entry, &entries)) {
-        const struct bytes account = account_of(&entry);
-
-        if (account.len == L1_ADDRESS_BYTES) add(ret_tags, tag_make(TAG_ACCOUNT, account));
-        if (entry.tag == OUTCOME_EVENT && entry.bytes.len > 0)
-            add(ret_tags, tag_make(TAG_EVENT, entry.bytes));
-    }
+    while (outcome_next_entry(&entry, &entries))
+        add_subjects(ret_tags, &entry);
     make_distinct(ret_tags);
 }
 

@@ -16,6 +16,7 @@ enum tag_type {
     TAG_KIND,       /* u64 LE; not for OUTCOME_TRANSACTION, which nearly all outcomes are */
     TAG_ACCOUNT,    /* address 22 */
     TAG_EVENT,      /* its name */
+    TAG_TOKEN,      /* token 41 */
 };
 
 struct tag {
@@ -24,6 +25,7 @@ struct tag {
 
 struct tag tag_make(enum tag_type type, struct bytes value);
 struct tag tag_of_number(enum tag_type type, uint64_t number);
+struct tag tag_of_token(const struct dsn_token *token);
 
 /* An entry that has a tag takes at least four bytes. */
 #define TAGS_MAX (OUTCOME_BYTES_MAX / 4u)
@@ -34,7 +36,7 @@ struct tags {
     struct tag items[TAGS_MAX];
 };
 
-/* All tags of an outcome; or only its accounts and events. */
+/* All tags of an outcome; or only its accounts, events and tokens. */
 void tags_of_outcome(struct tags *ret_tags, const struct outcome *outcome);
 void tags_of_subjects(struct tags *ret_tags, const struct outcome *outcome);
 
@@ -47,5 +49,10 @@ bool tags_have(struct bytes list, const struct tag *tag);
 bool outcome_read_field(struct bytes *ret_name,
                         struct bytes *ret_value,
                         const struct outcome_entry *entry);
+
+/* What a deposit or a withdrawal moves, and its receiver. False if the entry is neither. */
+bool outcome_read_transfer(struct funds *ret_funds,
+                           struct bytes *ret_receiver,
+                           const struct outcome_entry *entry);
 
 #endif

@@ -40,7 +40,8 @@ def payments(user: User) -> Json:
            fees={"call": "20", "byte": "1", "million_steps": "10"})
     user.deposit(ALICE, 10)
     deposit = user.outcome("item-1")
-    expect(deposit, kind="deposit", status="applied", deposit={"amount": "10000000", "receiver": ALICE.address})
+    expect(deposit, kind="deposit", status="applied",
+           deposit={"amount": "10000000", "token": None, "receiver": ALICE.address})
     left = user.balance(ALICE, deposit["preblock"])
     check(left == 10 * TEZ, f"the deposit is in the state: {left}")
 
@@ -55,11 +56,11 @@ def payments(user: User) -> Json:
         check(int(user.get(f"/state/value?path={balance_path(ALICE)}"), 16) == left, "a read after it is not stale")
     expect(user.submit(user.payment(ALICE, 99, BOB)), status="failed", reason="the balance is too low", events=[])
     out = user.submit(user.call(f"withdraw 2 tez to {CAROL.address}").signed_by(ALICE))
-    expect(out, withdrawals=[{"id": "withdrawal-1", "amount": "2000000", "to": CAROL.address}])
+    expect(out, withdrawals=[{"id": "withdrawal-1", "amount": "2000000", "token": None, "to": CAROL.address}])
     expect(user.outcome("withdrawal-1", "final"), id=out["id"])
     check(summary(stream.take(2)) == [(name, first["id"], "applied") for name in ("optimistic", "final")], "Bob's")
     check(user.balance(BOB, first["preblock"], "&final=true") == 1_500_000, "the final state has the payment")
-    expect(user.get("/v1/rollup")["bridge"], items=1, applied=1, locked="8000000", withdrawals=1)
+    expect(user.get("/v1/rollup")["bridge"], items=1, applied=1, locked="8000000", withdrawals=1, tokens=[])
     return first
 
 

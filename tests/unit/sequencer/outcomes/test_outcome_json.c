@@ -6,7 +6,7 @@
 
 #include "sequencer/outcomes/outcomes.h"
 
-static uint8_t memory[1024];
+static uint8_t memory[2048];
 
 static void add_entry(struct writer *writer, uint8_t tag, const void *data, size_t len)
 {
@@ -61,23 +61,23 @@ static void test_text(void **unused)
 static void test_random_entries(void **unused)
 {
     static struct tags tags;
-    uint64_t random = 3, bytes[8];
+    uint64_t random = 3, bytes[12];
 
     (void)unused;
     for (uint32_t round = 0; round < 3000; round++) {
         struct writer writer = writer_make(memory, sizeof memory);
 
         for (uint32_t entry = 0; entry < 12; entry++) {
-            for (size_t i = 0; i < 8; i++)
+            for (size_t i = 0; i < 12; i++)
                 bytes[i] = unit_random(&random) & (round % 2 ? UINT64_MAX : 0x0301830100ff0103u);
-            add_entry(&writer, (uint8_t)(unit_random(&random) % 13), bytes,
-                      unit_random(&random) % 42);
+            add_entry(&writer, (uint8_t)(unit_random(&random) % 16), bytes,
+                      unit_random(&random) % 96);
         }
         json_t *json = json_of(&writer);
         assert_int_equal(json_object_size(json), 19);
         json_decref(json);
         tags_of_outcome(&tags, &(struct outcome){.entries = writer_view(&writer)});
-        assert_in_range(tags.count, 0, 24);
+        assert_in_range(tags.count, 0, 36);
     }
 }
 
@@ -108,9 +108,59 @@ static void test_object(void **unused)
               "\"hash\":null,\"item\":2,\"sender\":null,\"action\":null,\"fee\":\"3\",\"steps\":4,"
               "\"events\":[{\"name\":\"e\",\"fields\":{\"n\":\"18446744073709551615\","
               "\"\\uFFFDt\":\"<b>\"}}],\"debug\":[\"line\"],\"deposit\":{\"amount\":\"5\","
-              "\"receiver\":\"626f62\"},\"withdrawals\":[],\"truncated\":true}");
+              "\"token\":null,\"receiver\":\"626f62\"},\"withdrawals\":[],\"truncated\":true}");
     free(text);
     json_decref(json);
+}
+
+#define LITERAL(text) ((struct bytes){(const uint8_t *)(text), sizeof(text) - 1})
+
+#define HASH          "\1\2\3\4\5\6\7\1\2\3\4\5\6\7\1\2\3\4\5\6"
+#define ACCOUNT       "\xff\0" HASH
+#define ZEROS_8       "\0\0\0\0\0\0\0\0"
+#define FA2           "\0" HASH ZEROS_8 ZEROS_8 "\0\0\1\7"
+#define TICKET        "\1" HASH HASH
+#define AMOUNT        "\5\0\0\0\0\0\0\0\1\0\0\0\0\0\0\0"
+#define HASH_HEX      "0102030405060701020304050607010203040506"
+#define CONTRACT      "KT18g6ejmStajmPnme8t7HpCUFXupgToYSHQ"
+
+/* The JSON has this text, and a filter finds the outcome by the token, and by the account if the entry has it. */
+static void check_token_entry(uint8_t tag,
+                              struct bytes bytes,
+                              const char *token,
+                              const char *wanted)
+{
+    static struct tags tags;
+    struct writer writer = writer_make(memory, sizeof memory);
+    const struct tag of_token =
+        tag_make(TAG_TOKEN, (struct bytes){(const uint8_t *)token, TOKEN_BYTES});
+    const struct tag of_account = tag_make(TAG_ACCOUNT, LITERAL(ACCOUNT));
+
+    add_entry(&writer, OUTCOME_EVENT, "e", 1);
+    add_entry(&writer, OUTCOME_AMOUNT, "\1n" AMOUNT, 18);
+    add_entry(&writer, tag, bytes.data, bytes.len);
+    json_t *json = json_of(&writer);
+    char *text = json_dumps(json, JSON_COMPACT);
+    assert_non_null(strstr(text, "\"n\":\"18446744073709551621\""));
+    assert_non_null(strstr(text, wanted));
+    free(text);
+    json_decref(json);
+    tags_of_subjects(&tags, &(struct outcome){.entries = writer_view(&writer)});
+    assert_true(tags_have(tags_view(&tags), &of_token));
+    assert_int_equal(tags_have(tags_view(&tags), &of_account), tag != OUTCOME_TOKEN);
+}
+
+static void test_tokens(void **unused)
+{
+    (void)unused;
+    check_token_entry(OUTCOME_TOKEN, LITERAL("\1t" FA2), FA2, "\"t\":\"" CONTRACT ":263\"");
+    check_token_entry(OUTCOME_DEPOSITED_TOKEN, LITERAL(FA2 AMOUNT ACCOUNT), FA2,
+                      "\"deposit\":{\"amount\":\"18446744073709551621\",\"token\":\"" CONTRACT
+                      ":263\",\"receiver\":\"0x" HASH_HEX "\"}");
+    check_token_entry(
+        OUTCOME_WITHDRAWAL, LITERAL("\3\0\0\0\0\0\0\0" ACCOUNT ZEROS_8 TICKET AMOUNT), TICKET,
+        "[{\"id\":\"withdrawal-3\",\"amount\":\"18446744073709551621\",\"token\":\"" CONTRACT
+        ":ticket:" HASH_HEX "\",\"to\":\"0x" HASH_HEX "\"}]");
 }
 
 int main(void)
@@ -119,6 +169,7 @@ int main(void)
         cmocka_unit_test(test_text),
         cmocka_unit_test(test_random_entries),
         cmocka_unit_test(test_object),
+        cmocka_unit_test(test_tokens),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
