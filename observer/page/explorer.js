@@ -1,18 +1,18 @@
 /* Shows the view that the URL names, and keeps it up to date. It polls, because a browser allows few streams to one server. */
 
 import {net} from './facts.js';
-import {ACCOUNT, HASH, OUTCOME_ID, currentRoute} from './links.js';
+import {ACCOUNT, HASH, OUTCOME_ID, TOKEN, currentRoute} from './links.js';
 import {heading, note} from './parts.js';
 import {askIfKnown, messageOf} from './rollup.js';
 import {make} from './text.js';
 import {preblockView} from './view_preblock.js';
-import {accountView, bridgeView, latestView, outcomeView, outcomesView} from './view_rollup.js';
+import {accountView, bridgeView, latestView, outcomeView, outcomesView, tokenView} from './view_rollup.js';
 import {transactionView} from './view_transaction.js';
 
 const REFRESH_MS = 2000;
 const REST = 5;                    // a view that is slow to get rests this many times as long
 const VIEWS = new Map([['', latestView], ['tx', transactionView], ['preblock', preblockView], ['account', accountView],
-  ['outcome', outcomeView], ['outcomes', outcomesView], ['bridge', bridgeView]]);
+  ['outcome', outcomeView], ['outcomes', outcomesView], ['bridge', bridgeView], ['token', tokenView]]);
 
 const [network, explorer, latest] = ['live', 'view', 'latest'].map(id => /** @type {HTMLElement} */ (document.getElementById(id)));
 let visit = 0;                     // counts changes of the URL; the answers for an earlier one are dropped
@@ -78,6 +78,7 @@ export function openExplorer() {
 export async function pathFor(text) {
   const lower = text.toLowerCase(), hex = lower.replace(/^0x/, '');
   if (ACCOUNT.test(text)) return 'account/' + text;
+  if (TOKEN.test(text)) return 'token/' + text;
   if (OUTCOME_ID.test(lower)) return 'outcome/' + lower;
   if (/^sr1\w{33}$/.test(text)) return 'outcomes';
   if (HASH.test(hex)) return (!await askIfKnown('transactions/' + hex) && await askIfKnown('preblocks/' + hex) ? 'preblock/' : 'tx/') + hex;

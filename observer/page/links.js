@@ -1,12 +1,14 @@
 /* The page's URLs. They are fragments, so they also work under a reverse proxy's prefix.
  *
  *   #/tx/HASH[?preblock=&position=]     #/preblock/INDEX[?position=]     #/account/ADDRESS[?after=]
- *   #/outcome/ID                        #/outcomes[?kind=&after=]        #/bridge[?before=] */
+ *   #/outcome/ID                        #/outcomes[?kind=&after=]        #/bridge[?before=]
+ *   #/token/TOKEN[?after=] */
 
 import {make, whole} from './text.js';
 
 export const HASH = /^[0-9a-f]{64}$/;
 export const ACCOUNT = /^((tz[1-5]|KT1)[1-9A-HJ-NP-Za-km-z]{33}|0x[0-9a-fA-F]{40})$/;
+export const TOKEN = /^KT1[1-9A-HJ-NP-Za-km-z]{33}:(\d{1,37}|ticket:[0-9a-f]{40})$/;
 export const OUTCOME_ID = /^(item|withdrawal|end)-\d{1,18}$/;
 
 /** @typedef {{view: string, id: string, query: URLSearchParams}} Route */
@@ -40,6 +42,13 @@ export const shorten = text => text.length > 16 ? `${text.slice(0, 8)}…${text.
 
 /** @param {number} index */
 export const preblockLink = index => index > 0 ? link('preblock/' + index, whole(index)) : 'before the first';
+
+/**
+ * A link if the text is a token.
+ * @param {string} text
+ */
+export const tokenLink = (text, isShort = false) =>
+  TOKEN.test(text) ? link('token/' + text, isShort ? text.split(':').map(shorten).join(':') : text, 'mono') : make('bdi', {textContent: text});
 
 /**
  * A link if the text is an address. An application can put any text here.

@@ -1,7 +1,7 @@
 /* Outcomes as a verdict, in detail and in a table. Only the status `applied` may look like a success. */
 
-import {accountLink, link, preblockLink, shorten, withQuery} from './links.js';
-import {fields, note, section, table, tez, untrusted} from './parts.js';
+import {TOKEN, accountLink, link, preblockLink, shorten, tokenLink, withQuery} from './links.js';
+import {fields, funds, note, section, table, untrusted} from './parts.js';
 import {make, whole} from './text.js';
 
 /** @typedef {import('./rollup.js').Outcome} Outcome */
@@ -59,8 +59,8 @@ export function verdict(outcome) {
     note(isRefunded ? 'The deposit is refunded on L1.' : effect), note(FINALITIES[outcome.finality]));
 }
 
-/** @type {(withdrawal: Outcome['withdrawals'][0], isShort?: boolean) => Part[]} */
-const payout = ({amount, to}, isShort = false) => [tez(amount), ' to ', accountLink(to, isShort)];
+/** @type {(transfer: {amount: string, token: ?string, to: string}, isShort?: boolean) => Part[]} */
+const payout = (transfer, isShort = false) => [...funds(transfer, isShort), ' to ', accountLink(transfer.to, isShort)];
 
 /**
  * The sections below a verdict.
@@ -70,12 +70,12 @@ const payout = ({amount, to}, isShort = false) => [tez(amount), ' to ', accountL
 export function details(outcome) {
   const {sender, action, deposit, item, hash, events, debug, withdrawals} = outcome;
   const event = (/** @type {Outcome['events'][0]} */ {name, fields: values}) => make('li', {}, make('h3', {}, untrusted(name)),
-    fields(Object.entries(values).map(([field, value]) => [untrusted(field), accountLink(value)])));
+    fields(Object.entries(values).map(([field, value]) => [untrusted(field), TOKEN.test(value) ? tokenLink(value) : accountLink(value)])));
   return [
     fields([
       ['Action', action && untrusted(action)],
       ['Sender', sender && accountLink(sender)],
-      ['Deposit', deposit && payout({id: '', amount: deposit.amount, to: deposit.receiver})],
+      ['Deposit', deposit && payout({...deposit, to: deposit.receiver})],
       ['Bridge item', item === null ? null : link('outcome/' + outcome.id, outcome.id)],
       ['Hash', item !== null && hash ? link('tx/' + hash, hash, 'mono') : null],
       ['Pre-block', [preblockLink(outcome.preblock), outcome.position === null ? '' : `, position ${whole(outcome.position)}`]],
@@ -102,7 +102,7 @@ export function outcomeLink({id, kind, status, sender, preblock, position}) {
 
 /** @type {(outcome: Outcome) => Part[]} */
 export function summary({kind, action, deposit}) {
-  if (deposit) return ['Deposit of ', ...payout({id: '', amount: deposit.amount, to: deposit.receiver}, true)];
+  if (deposit) return ['Deposit of ', ...payout({...deposit, to: deposit.receiver}, true)];
   if (!action) return [KINDS[kind]];
   return [kind === 'forced' ? 'Forced: ' : '', untrusted(action.length > 120 ? action.slice(0, 119) + '…' : action)];
 }

@@ -1,6 +1,6 @@
 /* What the explorer's views are built from. A string always becomes a text node. */
 
-import {link} from './links.js';
+import {link, tokenLink} from './links.js';
 import {make} from './text.js';
 
 /** @typedef {Node | string} Part */
@@ -69,6 +69,13 @@ export function tez(mutez) {
   const fraction = mutez.padStart(6, '0').slice(-6).replace(/0+$/, '');
   return `${(BigInt(mutez) / 1000000n).toLocaleString('en')}${fraction && '.' + fraction} tez`;
 }
+
+/**
+ * An amount of tez, or of a token in its smallest unit.
+ * @type {(funds: {amount: string, token?: ?string}, isShort?: boolean) => Part[]}
+ */
+export const funds = ({amount, token}, isShort = false) =>
+  token ? [BigInt(amount).toLocaleString('en'), ' of ', tokenLink(token, isShort)] : [tez(amount)];
 
 /** @param {number} ms */
 export const dateAndTime = ms => new Date(ms).toLocaleString('en-GB', {dateStyle: 'medium', timeStyle: 'long'});

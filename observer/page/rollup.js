@@ -23,8 +23,8 @@ import {ask} from './observer.js';
  * @property {number} steps
  * @property {{name: string, fields: Record<string, string>}[]} events
  * @property {string[]} debug
- * @property {?{amount: string, receiver: string}} deposit
- * @property {{id: string, amount: string, to: string}[]} withdrawals
+ * @property {?{amount: string, token: ?string, receiver: string}} deposit
+ * @property {{id: string, amount: string, token: ?string, to: string}[]} withdrawals
  * @property {boolean} truncated
  */
 
@@ -37,7 +37,8 @@ import {ask} from './observer.js';
  * @property {?number} complete_from
  * @property {string[]} wallets
  * @property {{call: string, byte: string, million_steps: string}} fees
- * @property {?{contract: string, items: number, applied: number, locked: string, withdrawals: number}} bridge
+ * @property {?{contract: string, items: number, applied: number, locked: string, withdrawals: number,
+ *   tokens: ?{token: string, locked: string}[]}} bridge
  */
 
 /* A page of a filtered list can be short or empty, so one list takes up to this many requests. */

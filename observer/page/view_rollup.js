@@ -1,8 +1,8 @@
-/* The views that come from the sequencer alone: outcomes, an account, the bridge and one of its items. */
+/* The views that come from the sequencer alone: outcomes, an account, a token, the bridge and one of its items. */
 
-import {ACCOUNT, OUTCOME_ID, link, withQuery} from './links.js';
+import {ACCOUNT, OUTCOME_ID, TOKEN, link, withQuery} from './links.js';
 import {KINDS, details, outcomeTable, verdict, withdrawalTable} from './outcomes.js';
-import {buttons, fields, heading, note, section, tez} from './parts.js';
+import {buttons, fields, funds, heading, note, section, tez} from './parts.js';
 import {askIfKnown, askOutcomes, askRollup} from './rollup.js';
 import {make, whole} from './text.js';
 
@@ -12,6 +12,7 @@ import {make, whole} from './text.js';
 /** @typedef {(route: import('./links.js').Route) => Promise<Part[]>} View */
 
 const PAGE = 25, EXCERPT = 8;
+const TOKENS_LISTED = 32;           // by /v1/rollup, at most
 const PAYOUT = 'L1 pays a withdrawal after the rollup’s commitment is cemented. This page does not follow that step.';
 
 /** @param {string} text */
@@ -20,7 +21,7 @@ const mono = text => make('span', {className: 'mono', textContent: text});
 /**
  * The newest outcomes that pass the filter, and links to more at `path`.
  * @param {string} path
- * @param {{account?: string, kind?: ?string, after?: ?string}} filter
+ * @param {{account?: string, token?: string, kind?: ?string, after?: ?string}} filter
  * @param {number} count
  * @returns {Promise<Part[]>}
  */
@@ -78,6 +79,17 @@ export async function accountView({id, query}) {
 }
 
 /** @type {View} */
+export async function tokenView({id, query}) {
+  if (!TOKEN.test(id)) throw new Error('A token is KT1…:ID for FA2, or KT1…:ticket:HEX.');
+  const {rollup, trouble} = await askRollup(), head = heading(id.includes(':ticket:') ? 'Ticket' : 'FA2 token', id);
+  if (!rollup || trouble) return [head, note(trouble)];
+  const locked = rollup.bridge?.tokens?.find(({token}) => token === id)?.locked;
+  return [head, fields([['Locked', locked && BigInt(locked).toLocaleString('en')]]), section('Outcomes',
+    note('Its deposits and withdrawals, and events that name it. Amounts are in its smallest unit. Anyone can make a token.'),
+    ...await newest('token/' + id, {token: id, after: query.get('after')}, PAGE), horizon(rollup))];
+}
+
+/** @type {View} */
 export async function outcomeView({id}) {
   if (!OUTCOME_ID.test(id)) throw new Error('An id is item-N, withdrawal-N or end-N.');
   const {trouble} = await askRollup();
@@ -115,8 +127,9 @@ export async function bridgeView({query}) {
   const {rollup, trouble} = await askRollup();
   if (!rollup?.bridge) return [heading('Bridge'), note(rollup ? 'This rollup has no bridge.' : trouble)];
   const {contract, items, applied, locked, withdrawals: total} = rollup.bridge, waiting = Math.max(0, items - applied);
+  const tokens = (rollup.bridge.tokens ?? []).map(({token, locked: amount}) => make('div', {}, ...funds({amount, token}, true)));
   const head = [heading('Bridge', contract), fields([
-    ['Locked', tez(locked)],
+    ['Locked', [tez(locked), ...tokens, tokens.length < TOKENS_LISTED ? '' : note('The rollup may hold more tokens.')]],
     ['Items from L1', `${whole(applied)} executed, ${whole(waiting)} waiting`],
     ['Next item', waiting ? link(`outcome/item-${applied + 1}`, `item-${applied + 1}`, 'mono') : null],
     ['Withdrawals', whole(total)],

@@ -22,13 +22,15 @@ from tests.cluster.observer.scripted_sequencer import Exchange, ScriptedSequence
 Outcome = dict[str, Any]
 
 ALICE, BOB = "tz1Ke2h7sDdakHJQh8WX4Z372du1KChsksyU", "tz2BFTyPeYRzxd5aiBchbXN3WCZhx7BqbMBq"
+CONTRACT = "KT1RJ6PbjHpwc3M5rw5s2Nbmefwbuwbdxton"
+FA2, TICKET = f"{CONTRACT}:7", f"{CONTRACT}:ticket:{'ab' * 20}"
 LONG_NAME = "a-member-with-the-longest-name-that-a-committee-file-will-allow"
 PHONE = {"width": 390, "height": 844, "deviceScaleFactor": 1, "mobile": True}
 ROLLUP = {
     "address": "sr1Ghq66tYK9y3r8CC1Tf8i8m5nxh8nTvZEf", "preblock": 4, "finalized": 2, "outcomes": True,
     "complete_from": 1, "wallets": ["tz1", "tz2"], "fees": {"call": "20", "byte": "1", "million_steps": "10"},
-    "bridge": {"contract": "KT1BEqzn5Wx8uJrZNvuS9DVHmLvG9td3fDLi", "items": 3, "applied": 2, "locked": "3500000",
-               "withdrawals": 1},
+    "bridge": {"contract": "KT1BEqzn5Wx8uJrZNvuS9DVHmLvG9td3fDLi", "items": 5, "applied": 4, "locked": "3500000",
+               "withdrawals": 2, "tokens": [{"token": FA2, "locked": str(2**120 - 1)}]},
 }
 BLANK = {
     "kind": "transaction", "status": "applied", "cause": "none", "reason": None, "finality": "optimistic",
@@ -55,10 +57,16 @@ def make_outcomes(observer: Observer) -> dict[str, Outcome]:
     item = {**BLANK, "preblock": paid["preblock"], "finality": "final"}
     return {
         "deposit": {**item, "id": "item-1", "item": 1, "kind": "deposit", "sender": None,
-                    "deposit": {"amount": "5500000", "receiver": ALICE}},
+                    "deposit": {"amount": "5500000", "token": None, "receiver": ALICE}},
         "forced": {**item, "id": "item-2", "item": 2, "kind": "forced", "hash": "f0" * 32,
                    "action": f"withdraw 2 tez to {ALICE}",
-                   "withdrawals": [{"id": "withdrawal-1", "amount": "2000000", "to": ALICE}]},
+                   "withdrawals": [{"id": "withdrawal-1", "amount": "2000000", "token": None, "to": ALICE}]},
+        "token": {**item, "id": "item-3", "item": 3, "kind": "deposit", "sender": None,
+                  "deposit": {"amount": str(2**120 - 1), "token": FA2, "receiver": ALICE},
+                  "events": [{"name": "deposit", "fields": {"to": ALICE, "token": FA2}}]},
+        "refund": {**item, "id": "item-4", "item": 4, "kind": "deposit", "sender": None, "status": "failed",
+                   "cause": "trap", "deposit": {"amount": "500", "token": TICKET, "receiver": ALICE},
+                   "withdrawals": [{"id": "withdrawal-2", "amount": "500", "token": TICKET, "to": ALICE}]},
         "paid": paid,
         "copy": order(observer, b"paid", status="duplicate", action=paid["action"]),
         "overdraft": order(observer, b"overdraft", status="failed", cause="application",
@@ -77,7 +85,7 @@ def serve(exchange: Exchange, outcomes: list[Outcome]) -> None:
         found = [one for one in outcomes if name in (one["id"], *(paid["id"] for paid in one["withdrawals"]))]
         exchange.reply(*((200, found[0]) if found else (404, {"code": "not_found", "message": "unknown"})))
         return
-    found = [one for one in outcomes if query.get("account", "") in json.dumps(one)
+    found = [one for one in outcomes if all(query.get(key, "") in json.dumps(one) for key in ("account", "token"))
              and all(str(one[key]) == query[key] for key in ("kind", "preblock") if key in query)]
     found, at = found[::-1] if query.get("order") == "desc" else found, int(query.get("after", 0))
     exchange.reply(200, {"outcomes": found[at:at + 1], "cursor": str(at + 1), "more": at + 1 < len(found)})
@@ -129,16 +137,31 @@ def links_lead_on(visit: Visit, outcomes: dict[str, Outcome]) -> None:
     browser.ask("POST", "/back")
     visit.sees("#verdict", "Applied")
     browser.write("#query", str(paid["preblock"]))
-    visit.sees("#view", "1 transaction and 2 other items", "Deposit of 5.5 tez", "Forced: withdraw 2 tez")
+    visit.sees("#view", "1 transaction and 4 other items", "Deposit of 5.5 tez", "Forced: withdraw 2 tez")
     visit.keep("preblock")
     browser.click("nav a[href='#/bridge']")
-    visit.sees("#view", "3.5 tez", "2 executed, 1 waiting", "item-1", "item-2", "withdrawal-1")
+    visit.sees("#view", "3.5 tez", "4 executed, 1 waiting", "item-1", "item-2", "withdrawal-1")
     visit.keep("bridge")
     browser.write("#query", "withdrawal-1")
     visit.sees("#view", "The outcome that made it", "2 tez to")
     visit.open("", "Latest outcomes", ROLLUP["address"], LONG_NAME, "the balance is too low")
     visit.keep("network")
     step("links lead to transactions, accounts, pre-blocks and the bridge, and survive a reload")
+
+
+def tokens_are_not_tez(visit: Visit) -> None:
+    most = f"{2**120 - 1:,}"
+    visit.open("bridge", f"3.5 tez\n{most} of KT1RJ6Pb…dxton:7", "Deposit of 500 of KT1RJ6Pb…dxton:ticket:",
+               "Refund of")
+    visit.open("outcome/withdrawal-2", f"500 of {TICKET} to", "The deposit is refunded")
+    visit.keep("refund")
+    visit.open("outcome/item-3", f"{most} of {FA2} to")
+    visit.browser.click(f"#events a[href='#/token/{FA2}']")
+    check("item-4" not in visit.sees("#view", "FA2 token", f"Locked\n{most}", "item-3"), "another token is shown")
+    visit.keep("token")
+    visit.browser.write("#query", TICKET)
+    visit.sees("#view", "Ticket", "item-4")
+    step("tokens in deposits, withdrawals and events lead to the token's outcomes")
 
 
 def untrusted_text_stays_text(visit: Visit, hostile: Outcome) -> None:
@@ -157,6 +180,7 @@ def on_a_dark_phone(visit: Visit, outcomes: dict[str, Outcome]) -> None:
     visit.browser.command("Emulation.setDeviceMetricsOverride", **PHONE)
     visit.keep("phone-hostile")
     for name, path, text in (("overdraft", f"tx/{outcomes['overdraft']['id']}", "too low"),
+                             ("refund", "outcome/withdrawal-2", TICKET),
                              ("bridge", "bridge", "withdrawal-1"), ("network", "", "too low")):
         visit.open(path, text)
         visit.keep(f"phone-{name}")
@@ -179,6 +203,7 @@ def test(args: argparse.Namespace, directory: pathlib.Path, clusters: list[Any])
     visit.pictures.mkdir(exist_ok=True)
     an_overdraft_is_no_success(visit, outcomes["overdraft"])
     links_lead_on(visit, outcomes)
+    tokens_are_not_tez(visit)
     untrusted_text_stays_text(visit, outcomes["hostile"])
     on_a_dark_phone(visit, outcomes)
     errors = [line for line in browser.log() if line["level"] == "SEVERE"]
