@@ -164,11 +164,17 @@ export class Rollup {
   /** What the application's `state_get_u64(name, key)` returns. A key that is text is an address. */
   stateU64(name: string, key?: string | Uint8Array, options?: StateOptions): Promise<bigint>;
 
+  /** The same for an amount of a token, which has 16 bytes. */
+  stateAmount(name: string, key?: string | Uint8Array, options?: StateOptions): Promise<bigint>;
+
   /** Resolves when the stream is connected, so it misses no later call. */
   events(options?: EventOptions): Promise<Stream>;
 
   /** Sends the operation to L1 once. Resolves with the outcome of the next deposit of this amount to this receiver. */
   deposit(receiver: string, mutez: bigint | number, options?: Wait): Promise<Outcome>;
+
+  /** The same for a token, in its smallest unit. It costs 0.1 tez. On Tezos, pass an FA2 token as text and a ticket as an object. */
+  depositToken(receiver: string, token: string | Ticket, amount: bigint | number, options?: Wait): Promise<Outcome>;
 
   /** Sends signed bytes through L1 once, for 1 tez. Resolves with the outcome of the copy that ran, this one or another. */
   force(transaction: Uint8Array | string, options?: Wait): Promise<Outcome>;
@@ -177,11 +183,11 @@ export class Rollup {
   withdrawal(id: string): Promise<Withdrawal>;
 
   /** Waits until the withdrawal is executable, and executes its message unless someone has. The contract then holds the tez
-   * for `claim`. */
+   * or tokens for `claim`. */
   executeWithdrawal(id: string, options?: Wait): Promise<Withdrawal>;
 
-  /** Has the contract pay an address all its executed withdrawals. */
-  claim(owner: string): Promise<void>;
+  /** Has the contract pay an address all its executed withdrawals of tez, or of this token. */
+  claim(owner: string, token?: string | null): Promise<void>;
 }
 
 /** The signer's account, as outcomes name it. An Ethereum address is in lower case. */
@@ -189,6 +195,24 @@ export function addressOf(signer: Signer): Promise<string>;
 
 /** The 22 bytes of a tz, KT1 or 0x address in a rollup's state. */
 export function addressBytes(address: string): Uint8Array;
+
+/** The text of an FA2 token: `KT1...:7`. */
+export function fa2Token(contract: string, tokenId: bigint | number): string;
+
+/** The text of a ticket: `KT1...:ticket:HEX`. */
+export function ticketToken(ticket: Ticket): string;
+
+/** The 41 bytes of a token in a rollup's state, and the inverse. */
+export function tokenBytes(token: string): Uint8Array;
+export function tokenText(bytes: Uint8Array): string;
+
+/** A ticket of FA2.1. Its contents are `Pair tokenId metadata`, of the type `pair nat (option bytes)`. */
+export interface Ticket {
+  ticketer: string;
+  tokenId: bigint | number;
+  /** Bytes or hex. The default is `None`. */
+  metadata?: Uint8Array | string | null;
+}
 
 export interface RollupOptions {
   token?: string;
@@ -226,6 +250,7 @@ export interface EventOptions {
   account?: string;
   event?: string;
   kind?: Outcome["kind"];
+  token?: string;
   /** A cursor or a pre-block's index. The default is the present. */
   after?: string | number;
   /** The stream fails when no URL has answered for so long. The default is a minute. */
@@ -250,8 +275,19 @@ export interface BeaconClient {
 
 /** The part of Taquito's `TezosToolkit` that the client uses. */
 export interface Toolkit {
-  wallet: { transfer(parameters: any): { send(): Promise<{ opHash: string; confirmation(count: number): Promise<unknown>; status(): Promise<string> }> } };
+  wallet: {
+    transfer(parameters: any): { send(): Promise<WalletOperation> };
+    batch(transfers: any[]): { send(): Promise<WalletOperation> };
+    pkh(options: { forceRefetch: boolean }): Promise<string>;
+  };
+  rpc: { getEntrypoints(contract: string): Promise<{ entrypoints: Record<string, unknown> }> };
   contract: { smartRollupExecuteOutboxMessage(parameters: any): Promise<{ confirmation(count: number): Promise<unknown> }> };
+}
+
+export interface WalletOperation {
+  opHash: string;
+  confirmation(count: number): Promise<unknown>;
+  status(): Promise<string>;
 }
 
 /** The answer of `GET /v1/rollup`: docs/reference/rollup-api.md. */
@@ -264,7 +300,15 @@ export interface Info {
   complete_from: number | null;
   wallets: Scheme[];
   fees: { call: string; byte: string; million_steps: string };
-  bridge: { contract: string; items: number; applied: number; locked: string; withdrawals: number } | null;
+  bridge: {
+    contract: string;
+    items: number;
+    applied: number;
+    locked: string;
+    withdrawals: number;
+    /** Null if the kernel takes no tokens. */
+    tokens: { token: string; locked: string }[] | null;
+  } | null;
   rollup_node_url?: string | null;
 }
 
@@ -287,8 +331,9 @@ export interface Outcome {
   steps: number;
   events: { name: string; fields: Record<string, string> }[];
   debug: string[];
-  deposit: { amount: string; receiver: string } | null;
-  withdrawals: { id: string; amount: string; to: string }[];
+  /** `token` is null for tez, here and below. */
+  deposit: { amount: string; token: string | null; receiver: string } | null;
+  withdrawals: { id: string; amount: string; token: string | null; to: string }[];
   truncated: boolean;
 }
 
@@ -313,8 +358,10 @@ export type Update =
 
 export interface Withdrawal {
   id: string;
-  /** In mutez. */
+  /** In mutez, or in the token's smallest unit. */
   amount: string;
+  /** Null for tez. */
+  token: string | null;
   to: string;
   /** `sent` stands for the four before it, when no rollup node can tell which. */
   status: "queued" | "pending" | "executable" | "expired" | "executed" | "sent";

@@ -5,3 +5,4 @@ export { ProofError, verifyProof } from "./proof.js";
 export { Rollup } from "./rollup.js";
 export { addressOf } from "./signers.js";
 export { Rejected } from "./submission.js";
+export { fa2Token, ticketToken, tokenBytes, tokenText } from "./tokens.js";

@@ -2,13 +2,39 @@
 // once, because a repeated deposit is a second deposit. docs/rollup/bridge.md.
 
 import { bytesToHex } from "@noble/hashes/utils.js";
-import { DsnError } from "./errors.js";
+import { badArgument } from "./arguments.js";
+import { DsnError, Unsure } from "./errors.js";
 import { Server } from "./server.js";
+import { ticketMicheline, tokenBytes } from "./tokens.js";
 
 const LOCAL_SOURCE = "tz1KqTpEZ7Yob7QbPE4Hy4Wo8fHG8LhKxZSx"; // every account of the local L1 has unlimited tez
 const OUTBOX_LEVELS = 151_200; // for which L1 keeps a message executable
+const TOKEN_FEE_MUTEZ = 100_000; // of a token's deposit
+const FAILED_STATUSES = ["failed", "backtracked", "skipped"];
 
 /** @typedef {{ outboxLevel: number, messageIndex: number }} Message */
+/** @typedef {{ token: string, ticket: import("./index.js").Ticket | null, amount: bigint }} Tokens */
+
+/** @param {object[]} args */
+const pair = (...args) => ({ prim: "Pair", args });
+
+/** @param {string} to @param {string} entrypoint @param {object} value @param {number} amount in mutez */
+const transferOf = (to, entrypoint, value, amount = 0) => ({ kind: "transaction", to, amount, mutez: true, parameter: { entrypoint, value } });
+
+/** Throws `Unsure` if it is unknown whether the operation took effect.
+ * @param {string} name @param {import("./index.js").WalletOperation} operation that was sent */
+async function confirm(name, operation) {
+  let status;
+  try {
+    await operation.confirmation(1);
+    status = await operation.status();
+  } catch (error) {
+    throw new Unsure(operation.opHash, error);
+  }
+  if (status === "applied") return;
+  const error = new DsnError(`${name}: the operation ${operation.opHash} has the status ${status} on Tezos`);
+  throw FAILED_STATUSES.includes(status) ? error : new Unsure(operation.opHash, error);
+}
 
 /** An Octez rollup node, or the local one. It never gets the rollup's token. */
 export class RollupNode {
@@ -52,14 +78,19 @@ export class LocalL1 {
     await this.#node.ask(`/l1/${entrypoint}`, Object, { source: LOCAL_SOURCE, data: bytesToHex(data), mutez });
   }
 
+  /** @param {Uint8Array} receiver @param {Tokens} tokens */
+  async depositToken(receiver, { token, amount }) {
+    await this.#node.ask("/l1/deposit", Object, { source: LOCAL_SOURCE, data: bytesToHex(receiver), token, amount: String(amount) });
+  }
+
   /** @param {Message} message */
   async execute({ outboxLevel, messageIndex }) {
     await this.#node.ask("/l1/execute", Object, { outbox_level: outboxLevel, message_index: messageIndex });
   }
 
-  /** @param {string} owner */
-  async claim(owner) {
-    await this.#node.ask("/l1/claim", Object, { source: owner });
+  /** @param {string} owner @param {string | undefined} token */
+  async claim(owner, token) {
+    await this.#node.ask("/l1/claim", Object, { source: owner, token });
   }
 }
 
@@ -77,7 +108,24 @@ export class TezosL1 {
 
   /** @param {"deposit" | "force"} entrypoint @param {Uint8Array} data @param {number} mutez */
   enter(entrypoint, data, mutez) {
-    return this.#transfer(entrypoint, { prim: "Pair", args: [{ string: this.#rollup }, { bytes: bytesToHex(data) }] }, mutez);
+    return this.#transfer(entrypoint, pair({ string: this.#rollup }, { bytes: bytesToHex(data) }), mutez);
+  }
+
+  /** The bridge is an operator of the account's FA2 token only within this batch.
+   * @param {Uint8Array} receiver @param {Tokens} tokens */
+  async depositToken(receiver, { token, ticket, amount }) {
+    if (!ticket && token.includes(":ticket:")) throw badArgument("token", "{ ticketer, tokenId, metadata }, because a ticket's text lacks its contents", token);
+    const { entrypoints } = await this.#tezos.rpc.getEntrypoints(this.#contract);
+    if (!entrypoints.deposit_fa2) throw new DsnError(`the bridge ${this.#contract} takes only tez: tokens need version 3 of the contract`);
+    const owner = { string: await this.#tezos.wallet.pkh({ forceRefetch: true }) };
+    const into = [{ string: this.#rollup }, { bytes: bytesToHex(receiver) }, owner];
+    if (ticket) return this.#transfer("deposit_ticket", pair(...into, ticketMicheline(ticket, amount)), TOKEN_FEE_MUTEZ);
+
+    const [fa2, id] = token.split(":");
+    const operator = pair(owner, { string: this.#contract }, { int: id });
+    const [add, remove] = ["Left", "Right"].map((prim) => transferOf(fa2, "update_operators", [{ prim, args: [operator] }]));
+    const deposit = transferOf(this.#contract, "deposit_fa2", pair(...into, { string: fa2 }, { int: id }, { int: String(amount) }), TOKEN_FEE_MUTEZ);
+    return confirm("deposit_fa2", await this.#tezos.wallet.batch([add, deposit, remove]).send());
   }
 
   /** Taquito's wallet API lacks this operation, so the toolkit needs a signer.
@@ -89,18 +137,15 @@ export class TezosL1 {
     await operation.confirmation(1);
   }
 
-  /** @param {string} owner */
-  claim(owner) {
-    return this.#transfer("claim", { string: owner }, 0);
+  /** @param {string} owner @param {string | undefined} token */
+  claim(owner, token) {
+    if (token === undefined) return this.#transfer("claim", { string: owner }, 0);
+    return this.#transfer("claim_token", pair({ string: owner }, { bytes: bytesToHex(tokenBytes(token)) }), 0);
   }
 
   /** The wallet API uses the toolkit's wallet, or else its signer.
    * @param {string} entrypoint @param {object} value @param {number} amount */
   async #transfer(entrypoint, value, amount) {
-    const transfer = { to: this.#contract, amount, mutez: true, parameter: { entrypoint, value } };
-    const operation = await this.#tezos.wallet.transfer(transfer).send();
-    await operation.confirmation(1);
-    const status = await operation.status();
-    if (status !== "applied") throw new DsnError(`${entrypoint}: the operation ${operation.opHash} has the status ${status} on Tezos`);
+    await confirm(entrypoint, await this.#tezos.wallet.transfer(transferOf(this.#contract, entrypoint, value, amount)).send());
   }
 }

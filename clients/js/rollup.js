@@ -5,7 +5,7 @@ import { addressBytes, addressText } from "./address.js";
 import { badArgument, bytesArgument, durationArgument, integerArgument, textArgument } from "./arguments.js";
 import { NEVER, encodeCall, isCall } from "./call.js";
 import { Endpoints, isFailure, isPermanent, serverWaitMs, withQuery } from "./endpoints.js";
-import { DsnError, Refused, Unsure } from "./errors.js";
+import { DsnError, Refused, Unreachable, Unsure } from "./errors.js";
 import { pause } from "./follow.js";
 import { LocalL1, RollupNode, TezosL1 } from "./l1.js";
 import { readInfo, readOutcome, readState } from "./outcome.js";
@@ -13,9 +13,10 @@ import { digestOf } from "./proof.js";
 import { accountOf } from "./signers.js";
 import { Stream } from "./stream.js";
 import { Submission, isUntaken } from "./submission.js";
+import { AMOUNT_MAX, numberOf, ticketToken, tokenBytes } from "./tokens.js";
 import { readWithdrawal, viewOf } from "./withdrawals.js";
 
-/** @import { CallOptions, EventOptions, Info, Outcome, RollupOptions, Signer, StateOptions, Wait } from "./index.js" */
+/** @import { CallOptions, EventOptions, Info, Outcome, RollupOptions, Signer, StateOptions, Ticket, Wait } from "./index.js" */
 
 const WAIT_MS = 60_000;
 const BRIDGE_WAIT_MS = 300_000;
@@ -44,10 +45,17 @@ function bridgeOf({ bridge }) {
   return bridge;
 }
 
+/** @param {Uint8Array} receiver @param {string | null} token @param {bigint} amount @returns {(outcome: Outcome) => boolean} */
+const isDepositOf = (receiver, token, amount) => ({ deposit }) =>
+  !!deposit && deposit.receiver === addressText(receiver) && deposit.amount === String(amount) && (deposit.token ?? null) === token;
+
 export class Rollup {
   #endpoints;
   #options;
   #seen = 0; // the highest pre-block of an outcome that this object has returned
+  #seenItem = 0;
+  /** @type {Map<import("./server.js").Server, number>} */
+  #itemsApplied = new Map();
   /** @type {{ time: number, answer: Promise<{ info: Info, offsetMs: number }> } | null} */
   #recent = null;
   /** @type {Set<number>} The items that the running calls of deposit and force have taken as theirs. */
@@ -96,7 +104,8 @@ export class Rollup {
   /** @param {Signer} signer @param {string} action @param {CallOptions & Wait} options */
   async dryRun(signer, action, { waitMs = WAIT_MS, ...options } = {}) {
     const { call, account } = await this.#prepare(signer, action, options);
-    return this.#ask("/v1/dry-run", { after: this.#seen }, (said) => readOutcome(said.outcome), waitMs, encodeCall(call, account));
+    return this.#ask("/v1/dry-run", { after: this.#seen }, (said) => readOutcome(said.outcome), waitMs,
+      { body: encodeCall(call, account), item: this.#seenItem });
   }
 
   // ---- reads ------------------------------------------------------------------------------------
@@ -115,27 +124,30 @@ export class Rollup {
   }
 
   /** @param {string} path @param {StateOptions} options */
-  async state(path, { final = false, after = this.#seen, waitMs = WAIT_MS } = {}) {
+  async state(path, { final = false, after: given, waitMs = WAIT_MS } = {}) {
+    const [after, item] = given === undefined ? [this.#seen, final ? 0 : this.#seenItem] : [given, 0];
     textArgument("path", path, /^\//, "a path such as /state/app/NAME");
     integerArgument("after", after, 0n, SAFE_MAX);
-    return this.#ask("/v1/state", { path, after, final: final || undefined }, (said) => readState(said, after, final), waitMs);
+    return this.#ask("/v1/state", { path, after, final: final || undefined }, (said) => readState(said, after, final), waitMs, { item });
   }
 
   /** @param {string} name @param {string | Uint8Array} key @param {StateOptions} options */
-  async stateU64(name, key = new Uint8Array(), options = {}) {
-    const hex = bytesToHex(key instanceof Uint8Array ? key : addressBytes(key, "key"));
-    const path = `/state/app/${textArgument("name", name, /^[\w.-]+$/, "a name in the application's state")}${hex && `/${hex}`}`;
-    const { value } = await this.state(path, options);
-    if (value && value.length !== 8) throw new DsnError(`${path}: expected 8 bytes, got ${value.length}`);
-    return value ? viewOf(value).getBigUint64(0) : 0n;
+  stateU64(name, key = new Uint8Array(), options = {}) {
+    return this.#stateNumber(name, key, 8, options);
+  }
+
+  /** @param {string} name @param {string | Uint8Array} key @param {StateOptions} options */
+  stateAmount(name, key = new Uint8Array(), options = {}) {
+    return this.#stateNumber(name, key, 16, options);
   }
 
   /** @param {EventOptions} options */
-  async events({ account, event, kind, after, patienceMs = WAIT_MS } = {}) {
+  async events({ account, event, kind, token, after, patienceMs = WAIT_MS } = {}) {
+    if (token !== undefined) tokenBytes(token);
     if (account !== undefined) addressBytes(account, "account");
     const cursor = after === undefined ? "" : textArgument("after", String(after), /^[\d.]+$/, "a cursor or a pre-block's index");
     const note = (/** @type {Outcome} */ outcome) => this.#note(outcome);
-    return new Stream(this.#endpoints, { account, event, kind }, cursor, durationArgument("patienceMs", patienceMs), note).connect();
+    return new Stream(this.#endpoints, { account, event, kind, token }, cursor, durationArgument("patienceMs", patienceMs), note).connect();
   }
 
   // ---- the bridge -------------------------------------------------------------------------------
@@ -144,8 +156,17 @@ export class Rollup {
   async deposit(receiver, mutez, { waitMs = BRIDGE_WAIT_MS } = {}) {
     const bytes = addressBytes(receiver, "receiver");
     const amount = integerArgument("mutez", mutez, BigInt(BRIDGE_MUTEZ_MIN), SAFE_MAX);
-    return this.#enter("deposit", bytes, Number(amount), waitMs,
-      ({ deposit }) => deposit?.receiver === addressText(bytes) && deposit.amount === String(amount));
+    return this.#enter("deposit", (l1) => l1.enter("deposit", bytes, Number(amount)), waitMs, isDepositOf(bytes, null, amount));
+  }
+
+  /** @param {string} receiver @param {string | Ticket} what @param {bigint | number} units @param {Wait} options */
+  async depositToken(receiver, what, units, { waitMs = BRIDGE_WAIT_MS } = {}) {
+    const bytes = addressBytes(receiver, "receiver");
+    const [token, ticket] = typeof what === "string" ? [what, null] : [ticketToken(what), what];
+    tokenBytes(token);
+    const amount = integerArgument("amount", units, 1n, AMOUNT_MAX);
+    if (!bridgeOf(await this.info()).tokens) throw new DsnError("this rollup's kernel or sequencer predates tokens, so the deposit could be locked");
+    return this.#enter("deposit", (l1) => l1.depositToken(bytes, { token, ticket, amount }), waitMs, isDepositOf(bytes, token, amount));
   }
 
   /** @param {Uint8Array | string} transaction @param {Wait} options */
@@ -154,8 +175,9 @@ export class Rollup {
     if (bytes.length === 0 || bytes.length > FORCED_BYTES_MAX) throw badArgument("transaction", `1 to ${FORCED_BYTES_MAX} bytes`, bytes.length);
     const hash = bytesToHex(digestOf(bytes));
     try {
-      const outcome = await this.#enter("force", bytes, BRIDGE_MUTEZ_MIN, waitMs, (item) => item.hash === hash);
-      return outcome.status === "duplicate" ? await this.outcome(hash) : outcome;
+      const outcome = await this.#enter("force", (l1) => l1.enter("force", bytes, BRIDGE_MUTEZ_MIN), waitMs, (item) => item.hash === hash);
+      // The kernel refuses an expired copy, also of a call that ran.
+      return ["duplicate", "refused"].includes(outcome.status) ? await this.outcome(hash) : outcome;
     } catch (error) {
       throw error instanceof DsnError ? Object.assign(error, { transaction: bytes }) : error;
     }
@@ -184,29 +206,50 @@ export class Rollup {
     }
   }
 
-  /** @param {string} owner */
-  async claim(owner) {
+  /** @param {string} owner @param {string | null} [token] */
+  async claim(owner, token) {
     if (addressBytes(owner, "owner")[0] > 1) throw badArgument("owner", "an address on Tezos", owner);
-    await (await this.#l1()).claim(owner);
+    if (token != null) tokenBytes(token);
+    await (await this.#l1()).claim(owner, token ?? undefined);
   }
 
   // ---- private ----------------------------------------------------------------------------------
 
-  /** A request with a query can wait at the server.
+  /** A request with a query can wait at the server. It goes only to a server that has applied `item`.
    * @template T
    * @param {string} path @param {import("./endpoints.js").Query | null} query @param {(said: any) => T} read
-   * @param {number} waitMs @param {Uint8Array} [body] @returns {Promise<T>} */
-  #ask(path, query, read, waitMs, body) {
+   * @param {number} waitMs @param {{ body?: Uint8Array, item?: number }} options @returns {Promise<T>} */
+  #ask(path, query, read, waitMs, { body, item = 0 } = {}) {
     /** @param {Error} failure */
     const givesUp = (failure) => isPermanent(failure) || (failure instanceof Refused && failure.status === 404 && !query?.wait);
-    return this.#endpoints.retry(
-      (server, ms) => server.call(query ? withQuery(path, { ...query, timeout_ms: serverWaitMs(ms) }) : path, read, ms, body),
-      durationArgument("waitMs", waitMs), givesUp);
+    return this.#endpoints.retry(async (server, ms) => {
+      await this.#checkItem(server, item, ms);
+      return server.call(query ? withQuery(path, { ...query, timeout_ms: serverWaitMs(ms) }) : path, read, ms, body);
+    }, durationArgument("waitMs", waitMs), givesUp);
+  }
+
+  /** An item can run between two pre-blocks, so `after` does not show that another sequencer has applied it.
+   * @param {import("./server.js").Server} server @param {number} item @param {number} ms */
+  async #checkItem(server, item, ms) {
+    if (item <= (this.#itemsApplied.get(server) ?? 0)) return;
+    const applied = await server.call("/v1/rollup", (/** @type {any} */ said) => said.bridge.applied, ms);
+    if (!(applied >= item)) throw new Unreachable(`${server.url}: it has not applied item-${item} yet`);
+    this.#itemsApplied.set(server, applied);
+  }
+
+  /** @param {string} name @param {string | Uint8Array} key @param {number} size @param {StateOptions} options */
+  async #stateNumber(name, key, size, options) {
+    const hex = bytesToHex(key instanceof Uint8Array ? key : addressBytes(key, "key"));
+    const path = `/state/app/${textArgument("name", name, /^[\w.-]+$/, "a name in the application's state")}${hex && `/${hex}`}`;
+    const { value } = await this.state(path, options);
+    if (value && value.length !== size) throw new DsnError(`${path}: expected ${size} bytes, got ${value.length}`);
+    return value ? numberOf(value) : 0n;
   }
 
   /** @param {Outcome} outcome */
   #note(outcome) {
     this.#seen = Math.max(this.#seen, outcome.preblock);
+    this.#seenItem = Math.max(this.#seenItem, outcome.item ?? 0);
     return outcome;
   }
 
@@ -255,16 +298,16 @@ export class Rollup {
 
   /** An item gets its number only on L1, so this examines the items after the present ones. Concurrent equal operations each
    * take another item.
-   * @param {"deposit" | "force"} entrypoint @param {Uint8Array} data @param {number} mutez @param {number} waitMs
+   * @param {string} name @param {(l1: LocalL1 | TezosL1) => Promise<void>} send @param {number} waitMs
    * @param {(outcome: Outcome) => boolean} matches */
-  async #enter(entrypoint, data, mutez, waitMs, matches) {
+  async #enter(name, send, waitMs, matches) {
     durationArgument("waitMs", waitMs);
     const l1 = await this.#l1();
-    const first = bridgeOf(await this.info()).items + 1;
+    const first = Math.max(bridgeOf(await this.info()).items, this.#seenItem) + 1; // this sequencer may be behind
     let isSent = false;
     this.#searches++;
     try {
-      await l1.enter(entrypoint, data, mutez);
+      await send(l1);
       isSent = true;
       const end = Date.now() + waitMs;
       for (let number = first; ; number++) {
@@ -275,7 +318,7 @@ export class Rollup {
       }
     } catch (failure) {
       if (!isFailure(failure) || (!isSent && isUntaken(failure))) throw failure;
-      const message = `${entrypoint}: sent to L1, and no outcome came; look at item-${first} and later items: ${failure.message}`;
+      const message = `${name}: sent to L1, and no outcome came; look at item-${first} and later items: ${failure.message}`;
       throw Object.assign(new Unsure(`item-${first}`, failure), { message });
     } finally {
       if (--this.#searches === 0) this.#matched.clear();

@@ -3,9 +3,12 @@
 import { addressText } from "./address.js";
 import { textArgument } from "./arguments.js";
 import { DsnError } from "./errors.js";
+import { TOKEN_BYTES, numberOf, tokenText } from "./tokens.js";
 
 const MESSAGE_WITHDRAWALS_MAX = 16;
-const WITHDRAWAL_BYTES = 30;
+const ADDRESS_BYTES = 22;
+const TEZ_BYTES = ADDRESS_BYTES + 8; // a token's withdrawal continues with the token and its amount
+const AMOUNT_BYTES = 16;
 const MESSAGE_BYTES = 12;
 
 /** @typedef {(path: string, final: boolean) => Promise<Uint8Array | null>} Read */
@@ -25,14 +28,23 @@ async function findMessage(number, read) {
   return null;
 }
 
+/** A call that failed leaves its withdrawals behind, with numbers above the count.
+ * @param {number} number @param {Read} read @param {boolean} final */
+async function stored(number, read, final) {
+  const count = numberOf((await read("/state/withdrawals", final)) ?? new Uint8Array());
+  return number <= count ? read(`/withdrawals/${number}`, final) : null;
+}
+
 /** @param {string} id @param {Read} read @param {import("./l1.js").RollupNode | null} node
  * @returns {Promise<import("./index.js").Withdrawal>} */
 export async function readWithdrawal(id, read, node) {
   const number = Number(textArgument("id", id, /^withdrawal-[1-9]\d{0,14}$/, "withdrawal-N").slice("withdrawal-".length));
-  const settled = await read(`/withdrawals/${number}`, true);
-  const bytes = settled ?? (await read(`/withdrawals/${number}`, false));
-  if (bytes?.length !== WITHDRAWAL_BYTES) throw new DsnError(`${id}: the rollup has no such withdrawal`);
-  const withdrawal = { id, amount: String(viewOf(bytes).getBigUint64(22, true)), to: addressText(bytes.slice(0, 22)) };
+  const settled = await stored(number, read, true);
+  const bytes = settled ?? (await stored(number, read, false));
+  const isToken = bytes?.length === TEZ_BYTES + TOKEN_BYTES + AMOUNT_BYTES;
+  if (!isToken && bytes?.length !== TEZ_BYTES) throw new DsnError(`${id}: the rollup has no such withdrawal`);
+  const withdrawal = { id, amount: String(numberOf(bytes.slice(isToken ? -AMOUNT_BYTES : ADDRESS_BYTES).reverse())),
+    token: isToken ? tokenText(bytes.slice(TEZ_BYTES, -AMOUNT_BYTES)) : null, to: addressText(bytes.slice(0, ADDRESS_BYTES)) };
 
   const found = settled && (await findMessage(number, read));
   if (!found) return { ...withdrawal, status: "queued", message: null };

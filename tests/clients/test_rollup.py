@@ -30,7 +30,8 @@ SIGNED = bytes.fromhex(ALICE["transaction"])
 CONTRACT = "KT18amZmM5W7qDWVt2pH6uj7sCEd3kbzLrHT"
 INFO = {"address": VECTORS["rollup"], "preblock": 1, "finalized": 0, "time_ms": 1798481400000, "outcomes": True,
         "wallets": ["tz1"], "fees": {"call": "20", "byte": "1", "million_steps": "10"},
-        "bridge": {"contract": CONTRACT, "items": 0, "applied": 0, "locked": "0", "withdrawals": 0}}
+        "bridge": {"contract": CONTRACT, "items": 0, "applied": 0, "locked": "0", "withdrawals": 0, "tokens": []}}
+TOKEN = f"{CONTRACT}:7"
 HANG_UP = 0, None
 UNCERTAIN = 504, {"code": "uncertain", "message": "no answer"}
 BUSY = 429, {"code": "busy", "message": "busy"}
@@ -203,6 +204,64 @@ class Client(Stubbed):
         self.assertEqual(sent, [{"kind": "transaction", "destination": CONTRACT, "amount": "2000000",
                                  "parameters": {"entrypoint": "deposit", "value": value}}])
         self.assertRaisesRegex(dsn.Error, "names no rollup node", dsn.Rollup(server.url).deposit, CONTRACT, 10**6)
+
+
+class Bridge(Stubbed):
+    def deposits(self, *tokens):
+        deposit = {"amount": "2000000", "receiver": SIGNER.address}
+        return self.stub(**{f"outcomes/item-{number}": [(200, outcome(item=number, deposit=deposit | {"token": token}))]
+                            for number, token in enumerate(tokens, 1)})
+
+    def test_each_deposit_finds_its_own_item(self):
+        """The stub always counts no items, as a sequencer that is behind would."""
+        rollup, sent = dsn.Rollup(self.deposits(None, TOKEN, TOKEN, TOKEN, None).url), []
+        items = [rollup.deposit_token(SIGNER.address, TOKEN, 2_000_000, source=SIGNER.address, send_batch=sent.append)
+                 for _ in range(2)] + [rollup.deposit(SIGNER.address, 2_000_000, send=list)]
+        self.assertEqual(([item.item for item in items], [len(batch) for batch in sent]), ([2, 3, 5], [3, 3]))
+
+    def test_no_token_goes_to_an_older_contract_or_kernel(self):
+        server, sent = self.stub(), []
+        server.routes[f"/chains/main/blocks/head/context/contracts/{CONTRACT}/entrypoints"] = [
+            (200, {"entrypoints": {"deposit": {}}}), (200, {"entrypoints": {"deposit_fa2": {}}})]
+        server.routes["/v1/rollup"].append((200, INFO | {"bridge": INFO["bridge"] | {"tokens": None}}))
+        for message in "takes only tez", "predates tokens":
+            self.assertRaisesRegex(dsn.Error, message, dsn.Rollup(server.url, tezos_url=server.url).deposit_token,
+                                   SIGNER.address, TOKEN, 1, source=SIGNER.address, send_batch=sent.append)
+        self.assertEqual(sent, [])
+
+    def test_bad_tokens_are_named(self):
+        deposit = dsn.Rollup(self.stub().url).deposit_token_operations
+        good = {"receiver": SIGNER.address, "token": TOKEN, "amount": 1, "source": SIGNER.address}
+        for name, value in (("token", CONTRACT), ("token", f"{CONTRACT}:07"), ("token", f"{CONTRACT}:{2**120}"),
+                            ("token", f"{SIGNER.address}:1"), ("token", dsn.Ticket(CONTRACT, 0).token), ("amount", 0),
+                            ("amount", 2**120), ("amount", 1.0), ("source", None), ("source", "0x" + "00" * 20)):
+            self.assertRaisesRegex(ValueError, f"^{name}: expected", deposit, **good | {name: value})
+
+    def test_nothing_goes_to_another_rollup_or_bridge(self):
+        url = self.stub().url
+        dsn.Rollup(url, address=VECTORS["rollup"], bridge=CONTRACT).deposit_operation(SIGNER.address, 10**6)
+        self.assertRaisesRegex(dsn.Error, "expected sr1", dsn.Rollup(url, address="sr1").sign, SIGNER, "pay")
+        self.assertRaisesRegex(dsn.Error, "expected KT1", dsn.Rollup(url, bridge="KT1").deposit, SIGNER.address, 10**6)
+
+    def test_a_deposit_without_an_answer_may_have_been_made(self):
+        server = self.stub()
+        server.routes["/l1/deposit"] = [HANG_UP, (400, {"code": "refused", "message": "no"})]
+        for kind in dsn.Unsure, dsn.Refused:
+            self.assertRaises(kind, dsn.Rollup(server.url, rollup_node_url=server.url).deposit, SIGNER.address, 10**6)
+
+    def test_an_expired_forced_copy_gives_the_outcome_of_the_copy_that_ran(self):
+        expired = outcome(hash=ALICE["hash"], status="refused", cause="expired")
+        server = self.stub(**{"outcomes/item-1": [(200, expired)], f"outcomes/{ALICE['hash']}": [(200, outcome())]})
+        self.assertTrue(dsn.Rollup(server.url).force(SIGNED, send=list).ok)
+
+    def test_a_withdrawal_of_a_token_and_one_that_was_undone(self):
+        amount = (2**64 + 5).to_bytes(16, "little")
+        value = dsn.address_bytes(SIGNER.address) + bytes(8) + dsn.token_bytes(TOKEN) + amount
+        read = {"/state/withdrawals": (2).to_bytes(8, "big"), "/withdrawals/2": value, "/withdrawals/3": value,
+                "/withdrawals/1/message": bytes.fromhex("020000005a00000003000000")}.get
+        self.assertEqual(dsn.bridge.read_withdrawal("withdrawal-2", read, read, None),
+                         dsn.WithdrawalStatus("withdrawal-2", 2**64 + 5, SIGNER.address, "sent", 90, 3, TOKEN))
+        self.assertRaisesRegex(dsn.Error, "no such", dsn.bridge.read_withdrawal, "withdrawal-3", read, read, None)
 
 
 class Command(Stubbed):

@@ -14,6 +14,7 @@ from dsn.rollup import Rollup
 from dsn.signers import EthereumSigner, TezosSigner
 from dsn.stream import Stream, Update
 from dsn.submission import Rejected
+from dsn.tokens import Ticket, fa2_token, token_bytes, token_text
 
 __all__ = [
     "Call",
@@ -39,6 +40,7 @@ __all__ = [
     "State",
     "Stream",
     "TezosSigner",
+    "Ticket",
     "Transaction",
     "Unreachable",
     "Unsure",
@@ -48,6 +50,9 @@ __all__ = [
     "address_bytes",
     "address_of",
     "address_text",
+    "fa2_token",
+    "token_bytes",
+    "token_text",
     "transaction_hash",
     "verify_proof",
 ]

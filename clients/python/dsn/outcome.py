@@ -14,15 +14,17 @@ class Event:
 
 @dataclass(frozen=True)
 class Deposit:
-    amount: int  # in mutez
+    amount: int  # in mutez, or in the token's smallest unit
     receiver: str  # an address, or else hex
+    token: str | None = None  # None for tez
 
 
 @dataclass(frozen=True)
 class Withdrawal:
     id: str  # withdrawal-N
-    amount: int  # in mutez
+    amount: int  # in mutez, or in the token's smallest unit
     to: str
+    token: str | None = None  # None for tez
 
 
 @dataclass(frozen=True)
@@ -71,6 +73,7 @@ class BridgeInfo:
     applied: int
     locked: int  # mutez
     withdrawals: int
+    tokens: dict[str, int] | None = None  # locked amounts; None if the kernel takes no tokens
 
 
 @dataclass(frozen=True)
@@ -102,6 +105,10 @@ def optional(kind: type, value: Any) -> Any:
     return None if value is None else kind(value)
 
 
+def read_deposit(said: Any) -> Deposit:
+    return Deposit(int(said["amount"]), str(said["receiver"]), optional(str, said.get("token")))
+
+
 def read_outcome(said: Any) -> Outcome:
     deposit = said["deposit"]
     return Outcome(
@@ -111,16 +118,19 @@ def read_outcome(said: Any) -> Outcome:
         sender=optional(str, said["sender"]), action=optional(str, said["action"]), fee=int(said["fee"]),
         steps=int(said["steps"]), debug=[str(line) for line in said["debug"]], truncated=bool(said["truncated"]),
         events=[Event(str(event["name"]), dict(event["fields"])) for event in said["events"]],
-        deposit=None if deposit is None else Deposit(int(deposit["amount"]), str(deposit["receiver"])),
-        withdrawals=[Withdrawal(str(item["id"]), int(item["amount"]), str(item["to"])) for item in said["withdrawals"]],
+        deposit=None if deposit is None else read_deposit(deposit),
+        withdrawals=[Withdrawal(str(item["id"]), int(item["amount"]), str(item["to"]), optional(str, item.get("token")))
+                     for item in said["withdrawals"]],
     )
 
 
 def read_info(said: Any) -> Info:
     fees, bridge = said["fees"], said["bridge"]
     if bridge is not None:
-        counts = (int(bridge[name]) for name in ("items", "applied", "locked", "withdrawals"))
-        bridge = BridgeInfo(str(bridge["contract"]), *counts)
+        items, applied, locked, count = (int(bridge[name]) for name in ("items", "applied", "locked", "withdrawals"))
+        listed = bridge.get("tokens")
+        tokens = None if listed is None else {str(entry["token"]): int(entry["locked"]) for entry in listed}
+        bridge = BridgeInfo(str(bridge["contract"]), items, applied, locked, count, tokens)
     return Info(str(said["address"]), int(said["preblock"]), int(said["finalized"]), int(said["time_ms"]),
                 bool(said["outcomes"]), [str(scheme) for scheme in said["wallets"]],
                 Fees(int(fees["call"]), int(fees["byte"]), int(fees["million_steps"])), bridge,

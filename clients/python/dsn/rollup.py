@@ -8,11 +8,12 @@ import threading
 import time
 import urllib.parse
 from collections.abc import Callable
+from functools import partial
 from typing import Any, TypeVar
 
 from dsn import bridge
 from dsn.address import address_bytes, address_text
-from dsn.bridge import Operation, RollupNode, Send, WithdrawalStatus
+from dsn.bridge import Operation, RollupNode, Send, SendBatch, WithdrawalStatus
 from dsn.call import MAGIC, Call, Signer, transaction_hash
 from dsn.endpoints import Endpoints, is_permanent
 from dsn.errors import Error, Refused, Unreachable, Unsure
@@ -20,7 +21,8 @@ from dsn.network import check_index, check_seconds, check_type
 from dsn.outcome import BridgeInfo, Deposit, Info, Outcome, State, read_info, read_outcome, read_state
 from dsn.server import Server
 from dsn.stream import Stream
-from dsn.submission import Submission
+from dsn.submission import Submission, is_untaken
+from dsn.tokens import Ticket
 
 T = TypeVar("T")
 
@@ -34,10 +36,11 @@ POLL_SECONDS = 0.25
 class Rollup:
     """One URL is enough; the others are tried when it fails. `timeout` is for one exchange, and each `wait` for a whole
     method with its retries, both in seconds. Threads can share the object. Its reads reflect every outcome that it has
-    returned."""
+    returned. It signs and deposits nothing if the URL names another `address` or `bridge`."""
 
     def __init__(self, *urls: str, token: str | None = None, timeout: float = 15.0,
-                 rollup_node_url: str | None = None) -> None:
+                 rollup_node_url: str | None = None, tezos_url: str | None = None, address: str | None = None,
+                 bridge: str | None = None) -> None:
         if not urls:
             raise ValueError("expected the URL of at least one observer or sequencer")
         for url in urls:
@@ -45,6 +48,8 @@ class Rollup:
         check_seconds("timeout", timeout)
         self._endpoints = Endpoints(urls, token, timeout)
         self._node = RollupNode(rollup_node_url, timeout) if rollup_node_url else None
+        self._tezos = Server(tezos_url) if tezos_url else None
+        self._address, self._contract = address, bridge
         self._lock = threading.Lock()
         self._seen = 0  # the highest pre-block of an outcome
         self._seen_item = 0
@@ -55,6 +60,11 @@ class Rollup:
 
     def info(self, wait: float = 10.0) -> Info:
         info = self._ask("/v1/rollup", {}, read_info, wait)
+        contract = info.bridge.contract if info.bridge else "none"
+        if self._address not in (None, info.address):
+            raise Error(f"the URL serves the rollup {info.address}, expected {self._address}")
+        if self._contract not in (None, contract):
+            raise Error(f"the URL names the bridge {contract}, expected {self._contract}")
         self._info = info, time.monotonic()
         return info
 
@@ -131,11 +141,12 @@ class Rollup:
         return self._ask("/v1/state", query, read, wait, is_optimistic=not final and after is None)
 
     def events(self, *, account: str | None = None, event: str | None = None, kind: str | None = None,
-               after: str | int | None = None, patience: float = 60.0) -> Stream:
+               token: str | None = None, after: str | int | None = None, patience: float = 60.0) -> Stream:
         """Outcomes from now on, or after a cursor or a pre-block. Raises an Error after `patience` seconds in which no
         endpoint answers."""
         check_seconds("patience", patience)
-        filters = {name: value for name, value in (("account", account), ("event", event), ("kind", kind)) if value}
+        given = {"account": account, "event": event, "kind": kind, "token": token}
+        filters = {name: value for name, value in given.items() if value}
         return Stream(self._endpoints, filters, "" if after is None else str(after), patience, self._note)
 
     # ---- the bridge ----
@@ -143,6 +154,12 @@ class Rollup:
     def deposit_operation(self, receiver: str, mutez: int) -> Operation:
         info, _ = self._recent_info()
         return bridge.deposit_operation(bridge_of(info).contract, info.address, receiver, mutez)
+
+    def deposit_token_operations(self, receiver: str, token: str | Ticket, amount: int, *,
+                                 source: str | None) -> list[Operation]:
+        """For one batch that `source` signs."""
+        info = self._info_for_tokens()
+        return bridge.deposit_token_operations(bridge_of(info).contract, info.address, receiver, token, amount, source)
 
     def force_operation(self, transaction: bytes) -> Operation:
         info, _ = self._recent_info()
@@ -152,14 +169,30 @@ class Rollup:
         """Sends the operation once, by `send` or else to the local L1. Returns the outcome of the next deposit of this
         amount to this receiver."""
         wanted = Deposit(mutez, address_text(address_bytes(receiver)))
-        return self._enter(self.deposit_operation(receiver, mutez), send, lambda item: item.deposit == wanted, wait)
+        operation = self.deposit_operation(receiver, mutez)
+        return self._enter(partial(self._sender(send), operation), lambda item: item.deposit == wanted, wait)
+
+    def deposit_token(self, receiver: str, token: str | Ticket, amount: int, *, source: str | None = None,
+                      send_batch: SendBatch | None = None, wait: float = 300.0) -> Outcome:
+        """Like deposit(), for 0.1 tez. `source` is the account that `send_batch` signs for. It also gets a refund."""
+        text = bridge.deposited_token(token, amount)
+        wanted = Deposit(amount, address_text(address_bytes(receiver)), text)
+        enter: Callable[[], object]
+        if send_batch:
+            enter = partial(send_batch, self.deposit_token_operations(receiver, token, amount, source=source))
+        else:
+            self._info_for_tokens(wait)
+            enter = partial(self._need_node().deposit_token_locally, receiver, text, amount, source)
+        return self._enter(enter, lambda item: item.deposit == wanted, wait)
 
     def force(self, transaction: bytes, *, send: Send | None = None, wait: float = 300.0) -> Outcome:
         """Sends signed bytes through L1, for 1 tez. Returns the outcome of the copy that ran, this one or another."""
         name = transaction_hash(transaction)
         try:
-            outcome = self._enter(self.force_operation(transaction), send, lambda item: item.hash == name, wait)
-            return self.outcome(name, wait=wait) if outcome.status == "duplicate" else outcome
+            operation = self.force_operation(transaction)
+            outcome = self._enter(partial(self._sender(send), operation), lambda item: item.hash == name, wait)
+            # The kernel refuses an expired copy, also of a call that ran.
+            return self.outcome(name, wait=wait) if outcome.status in ("duplicate", "refused") else outcome
         except Error as error:
             error.transaction = transaction
             raise
@@ -171,7 +204,7 @@ class Rollup:
 
     def execute_withdrawal(self, name: str, *, send: Send | None = None, wait: float = 60.0) -> WithdrawalStatus:
         """Waits until the withdrawal is executable, and executes its message unless someone has. The contract then
-        holds the tez for claim()."""
+        holds the tez or tokens for claim()."""
         node, end, is_sent = self._need_node(), time.monotonic() + wait, False
         while (withdrawal := self.withdrawal(name)).status != "executed":
             if withdrawal.status == "expired" or time.monotonic() >= end:
@@ -186,10 +219,10 @@ class Rollup:
             time.sleep(POLL_SECONDS)
         return withdrawal
 
-    def claim(self, owner: str, *, send: Send | None = None) -> None:
-        """Has the contract pay an address all its executed withdrawals."""
-        operation = bridge.claim_operation(bridge_of(self._recent_info()[0]).contract, owner)
-        (send or self._need_node().send_locally)(operation)
+    def claim(self, owner: str, token: str | None = None, *, send: Send | None = None) -> None:
+        """Has the contract pay an address all its executed withdrawals of tez, or of this token."""
+        operation = bridge.claim_operation(bridge_of(self._recent_info()[0]).contract, owner, token)
+        self._sender(send)(operation)
 
     # ---- private ----
 
@@ -232,6 +265,17 @@ class Rollup:
             return self.info(wait), 0.0
         return known[0], time.monotonic() - known[1]
 
+    def _info_for_tokens(self, wait: float = 10.0) -> Info:
+        info = self.info(wait)
+        if self._tezos:
+            bridge.check_takes_tokens(self._tezos, bridge_of(info).contract, self._endpoints.timeout)
+        if bridge_of(info).tokens is None:
+            raise Error("this rollup's kernel or sequencer predates tokens, so the deposit could be locked")
+        return info
+
+    def _sender(self, send: Send | None) -> Send:
+        return send or self._need_node().send_locally
+
     def _find_node(self) -> RollupNode | None:
         if self._node is None and (url := self._recent_info()[0].rollup_node_url):
             return RollupNode(url, self._endpoints.timeout)
@@ -242,17 +286,20 @@ class Rollup:
             return node
         raise Error("this URL names no rollup node: pass rollup_node_url to Rollup; on Tezos, also pass `send`")
 
-    def _enter(self, operation: Operation, send: Send | None, matches: Callable[[Outcome], bool],
-               wait: float) -> Outcome:
+    def _enter(self, send: Callable[[], object], matches: Callable[[Outcome], bool], wait: float) -> Outcome:
         """An item gets its number only on L1, so this examines the items that follow the present ones. Concurrent equal
         operations each take another item."""
         check_seconds("wait", wait)
-        send = send or self._need_node().send_locally
         with self._lock:
             self._searches += 1
         try:
-            number = bridge_of(self.info(wait)).items
-            send(operation)
+            number = max(bridge_of(self.info(wait)).items, self._seen_item)  # this sequencer may be behind
+            try:
+                send()
+            except (Refused, Unreachable) as failure:
+                if is_untaken(failure):
+                    raise
+                raise Unsure(f"item-{number + 1} or a later one", failure) from failure
             end = time.monotonic() + wait
             while True:
                 number += 1

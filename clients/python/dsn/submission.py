@@ -20,6 +20,13 @@ class Rejected(Error):
         self.transaction, self.outcome = transaction, outcome
 
 
+def is_untaken(failure: Error) -> bool:
+    """The request had no effect."""
+    if isinstance(failure, Refused):
+        return failure.status < 500 or failure.code in ("consensus_down", "sequencer_down")
+    return isinstance(failure.__cause__, ConnectionRefusedError)
+
+
 class Submission:
     def __init__(self, transaction: bytes) -> None:
         self.transaction, self.hash = transaction, transaction_hash(transaction)
@@ -37,10 +44,10 @@ class Submission:
         try:
             outcome = server.call("/v1/transactions", self.read, seconds, self.transaction)
         except Unreachable as failure:
-            self.may_run |= not isinstance(failure.__cause__, ConnectionRefusedError)
+            self.may_run |= not is_untaken(failure)
             raise
         except Refused as refusal:
-            self.may_run |= refusal.status >= 500 and refusal.code not in ("consensus_down", "sequencer_down")
+            self.may_run |= not is_untaken(refusal)
             if refusal.status == 422:
                 self.check_rejection(server, refusal)
             raise

@@ -3,3 +3,4 @@ import "./signing.js";
 import "./resending.js";
 import "./reading.js";
 import "./bridging.js";
+import "./tokens.js";

@@ -5,7 +5,7 @@ import { once } from "node:events";
 import { test } from "node:test";
 import { InMemorySigner } from "@taquito/signer";
 import { Rollup } from "dsn";
-import { VECTORS, disconnect, inTurn, ordered, outcomeOf, refuse, serve } from "./mock.js";
+import { INFO, VECTORS, disconnect, inTurn, ordered, outcomeOf, refuse, serve } from "./mock.js";
 
 const { secret_key, transaction, hash, sender, sender_bytes } = VECTORS.calls[0];
 const stateAt = (preblock, value, finality = "optimistic") => () => ({ preblock, finality, value });
@@ -25,6 +25,14 @@ test("a read after a call waits for its pre-block, also at a server that lags", 
   assert.equal(await rollup.stateU64("balance", sender), 0xff00000000000002n);
   const queries = [lagging, other].flatMap((server) => server.seen("/v1/state")).map(({ query }) => `${query.path} ${query.after}`);
   assert.deepEqual(queries, Array(4).fill(`/state/app/balance/${sender_bytes} 41`));
+});
+
+test("a read waits for an item between two pre-blocks", async (t) => {
+  const sequencer = (applied) => serve(t, { "/v1/rollup": () => ({ ...INFO, bridge: { ...INFO.bridge, applied } }),
+    "/v1/state": stateAt(41, `0${applied}`), "/v1/transactions": ordered({ kind: "forced", item: 2, position: null }) });
+  const rollup = new Rollup([(await sequencer(1)).url, (await sequencer(2)).url]);
+  await rollup.send(transaction);
+  assert.deepEqual((await rollup.state("/a")).value, Uint8Array.of(2));
 });
 
 test("every outcome raises `after`, and an older one does not lower it", async (t) => {

@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 """The JavaScript rollup client with real wallet libraries and mock servers. It installs them in the given folder."""
 
+import json
 import pathlib
 import shutil
 import subprocess
@@ -8,6 +9,7 @@ import sys
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[3]))
 from tests.clients.package import ROOT, javascript
+from tests.clients.wallets import python_tokens
 
 VECTORS = ROOT / "tests/golden/wallet_calls_v1.json"
 
@@ -21,6 +23,9 @@ def main(folder):
         shutil.copy(path, folder)
     if subprocess.check_output(["node", "make_vectors.js"], cwd=folder) != VECTORS.read_bytes():
         sys.exit(f"FAILED  Taquito and ethers give other bytes than {VECTORS.name}")
+    vectors = json.loads(VECTORS.read_text())
+    results = python_tokens.results(vectors["rollup"], vectors["calls"][0]["sender"])
+    (folder / "python_tokens.json").write_text(json.dumps(results))
     return subprocess.run(["node", "all.js"], cwd=folder, check=False).returncode
 
 
