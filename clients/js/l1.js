@@ -5,7 +5,7 @@ import { bytesToHex } from "@noble/hashes/utils.js";
 import { badArgument } from "./arguments.js";
 import { DsnError, Unsure } from "./errors.js";
 import { Server } from "./server.js";
-import { ticketMicheline, tokenBytes } from "./tokens.js";
+import { ticketTransfer, tokenBytes } from "./tokens.js";
 
 const LOCAL_SOURCE = "tz1KqTpEZ7Yob7QbPE4Hy4Wo8fHG8LhKxZSx"; // every account of the local L1 has unlimited tez
 const OUTBOX_LEVELS = 151_200; // for which L1 keeps a message executable
@@ -119,7 +119,11 @@ export class TezosL1 {
     if (!entrypoints.deposit_fa2) throw new DsnError(`the bridge ${this.#contract} takes only tez: tokens need version 3 of the contract`);
     const owner = { string: await this.#tezos.wallet.pkh({ forceRefetch: true }) };
     const into = [{ string: this.#rollup }, { bytes: bytesToHex(receiver) }, owner];
-    if (ticket) return this.#transfer("deposit_ticket", pair(...into, ticketMicheline(ticket, amount)), TOKEN_FEE_MUTEZ);
+    if (ticket) {
+      const announce = transferOf(this.#contract, "announce_ticket", pair(...into), TOKEN_FEE_MUTEZ);
+      const transfer = { kind: "transfer_ticket", ...ticketTransfer(ticket, amount), destination: this.#contract, entrypoint: "deposit_ticket" };
+      return confirm("deposit_ticket", await this.#tezos.wallet.batch([announce, transfer]).send());
+    }
 
     const [fa2, id] = token.split(":");
     const operator = pair(owner, { string: this.#contract }, { int: id });

@@ -63,10 +63,11 @@ export function ticketToken(ticket) {
   return `${ticketer}:ticket:${bytesToHex(digest.slice(0, 20))}`;
 }
 
-/** As an account passes it to a contract.
+/** What Taquito's `transferTicket` takes, without the destination. The amount is text, because a number would lose digits.
  * @param {Ticket} ticket @param {bigint} amount */
-export function ticketMicheline(ticket, amount) {
+export function ticketTransfer(ticket, amount) {
   const { ticketer, id, hex } = readTicket(ticket);
   const option = hex === null ? { prim: "None" } : { prim: "Some", args: [{ bytes: hex }] };
-  return { prim: "Ticket", args: [{ string: ticketer }, TICKET_TYPE, { prim: "Pair", args: [{ int: String(id) }, option] }, { int: String(amount) }] };
+  return { ticketContents: { prim: "Pair", args: [{ int: String(id) }, option] }, ticketTy: TICKET_TYPE, ticketTicketer: ticketer,
+    ticketAmount: String(amount) };
 }

@@ -82,7 +82,7 @@ def deposit_token_operations(contract: str, rollup: str, receiver: str, token: s
         return contract_call(contract, entrypoint, TOKEN_FEE_MUTEZ, value)
 
     if isinstance(token, Ticket):
-        return [deposit("deposit_ticket", token.micheline(amount))]
+        return [deposit("announce_ticket"), token.transfer(amount, contract, "deposit_ticket")]
     if token_bytes(text)[:1] == TICKET:
         raise ValueError("token: expected a Ticket, because a ticket's text lacks its contents")
     fa2, token_id = text.split(":")

@@ -71,10 +71,12 @@ class Ticket:
         packed = b"\x05\x07\x07\x00" + packed_number(self.token_id) + option
         return f"{self.ticketer}:ticket:{hashlib.blake2b(packed, digest_size=32).digest()[:20].hex()}"
 
-    def micheline(self, amount: int) -> Any:
-        """As an account passes it to a contract."""
+    def transfer(self, amount: int, contract: str, entrypoint: str) -> dict[str, Any]:
+        """The operation by which an account sends it to a contract."""
         kind = {"prim": "pair", "args": [{"prim": "nat"}, {"prim": "option", "args": [{"prim": "bytes"}]}]}
         data = self.metadata
         option = {"prim": "None"} if data is None else {"prim": "Some", "args": [{"bytes": data.hex()}]}
         contents = {"prim": "Pair", "args": [{"int": str(self.token_id)}, option]}
-        return {"prim": "Ticket", "args": [{"string": self.ticketer}, kind, contents, {"int": str(amount)}]}
+        return {"kind": "transfer_ticket", "ticket_contents": contents, "ticket_ty": kind,
+                "ticket_ticketer": self.ticketer, "ticket_amount": str(amount), "destination": contract,
+                "entrypoint": entrypoint}

@@ -24,7 +24,8 @@ const FA2_CONTRACT = Contract.parse(`parameter (or (unit %other) (list %update_o
 const ticketOf = ({ id, metadata }) => ({ ticketer: ISSUER, tokenId: BigInt(id), metadata });
 const depositOf = (token) => ({ url }) =>
   outcomeOf({ id: url.pathname.split("/").pop(), kind: "deposit", deposit: { amount: String(AMOUNT), token, receiver: sender } });
-const withoutFees = ({ kind, destination, amount, parameters }) => ({ kind, destination, amount, parameters });
+const withoutFees = (content) =>
+  Object.fromEntries(Object.entries(content).filter(([name]) => !["source", "fee", "counter", "gas_limit", "storage_limit"].includes(name)));
 
 test("a token's text and bytes", () => {
   const hash = b58DecodeAddress(ISSUER, "hex").slice(2, 42);
@@ -61,17 +62,21 @@ test("an FA2 deposit is one batch that leaves no operator behind", async (t) => 
 });
 
 test("a ticket's deposit and a claim call the contract", async (t) => {
-  const { tezos, sent } = await tezosNode(t);
+  const { tezos, sent, batches } = await tezosNode(t);
   const ticket = PYTHON.tickets.at(-1);
   const rollup = new Rollup((await serve(t, { "*": depositOf(ticket.token) })).url, { tezos });
   await assert.rejects(rollup.depositToken(sender, ticket.token, AMOUNT), /a ticket's text lacks its contents/);
   await rollup.depositToken(sender, ticketOf(ticket), AMOUNT);
   await rollup.claim(sender, FA2);
-  assert.deepEqual(sent.map(withoutFees), [...ticket.deposit, PYTHON.claim]);
-  assert.deepEqual(sent.map(({ amount, parameters }) => [parameters.entrypoint, amount]), [["deposit_ticket", "100000"], ["claim_token", "0"]]);
-  assert.deepEqual(sent[0].parameters.value.args[3].args[3], { int: String(AMOUNT) });
-  assert.deepEqual(sent[1].parameters.value.args, [{ string: sender }, { bytes: PYTHON.bytes }]);
-  for (const { parameters } of sent) assertTyped(BRIDGE, parameters);
+  assert.deepEqual(batches.map((batch) => batch.map(withoutFees)), [ticket.deposit, [PYTHON.claim]]);
+
+  const [announce, transfer, claim] = sent;
+  assert.deepEqual([announce, claim].map(({ amount, parameters }) => [parameters.entrypoint, amount, parameters.value.args.flatMap(Object.values)]),
+    [["announce_ticket", "100000", [INFO.address, sender_bytes, sender]], ["claim_token", "0", [sender, PYTHON.bytes]]]);
+  for (const { parameters } of [announce, claim]) assertTyped(BRIDGE, parameters);
+  assert.deepEqual([transfer.kind, transfer.destination, transfer.ticket_ticketer, transfer.ticket_amount], ["transfer_ticket", CONTRACT, ISSUER, String(AMOUNT)]);
+  const value = { prim: "Ticket", args: [{ string: ISSUER }, transfer.ticket_ty, transfer.ticket_contents, { int: transfer.ticket_amount }] };
+  assertTyped(BRIDGE, { entrypoint: transfer.entrypoint, value });
 });
 
 test("no token goes to an older contract or kernel", async (t) => {
