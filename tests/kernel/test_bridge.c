@@ -28,6 +28,17 @@ static uint32_t below(uint32_t bound)
     return random_below(&seed, bound);
 }
 
+/* C leaves the order of operands open, so an expression draws at most one number. */
+static uint64_t shifted(uint64_t number, uint32_t bits)
+{
+    return number << below(bits);
+}
+
+static void change_byte(uint8_t *byte)
+{
+    *byte ^= (uint8_t)(1 + below(255));
+}
+
 static uint64_t number_at(const char *path)
 {
     return durable_number(pvm_durable(rig.pvm), durable_path(path));
@@ -124,7 +135,7 @@ static struct blob order_of(char kind)
     blob_u8(&order, wild ? below(3) : 0);
     for (int i = 0; i < 21; i++)
         blob_u8(&order, below(wild ? 5 : 4));
-    blob_little(&order, wild ? (uint64_t)below(100) << below(50) : 1 + below(1000), 8);
+    blob_little(&order, wild ? shifted(below(100), 50) : 1 + below(1000), 8);
     return order;
 }
 
@@ -187,12 +198,13 @@ static void add_forgery(void)
     struct blob message;
 
     bridge_model_transfer(&message, &chain, &item);
-    if (kind == 0) message.data[message.len - ROUTE_BYTES + below(20)] ^= (uint8_t)(1 + below(255));
-    if (kind == 1) message.data[message.len - 1 - below(20)] ^= (uint8_t)(1 + below(255));
+    if (kind == 0) change_byte(&message.data[message.len - ROUTE_BYTES + below(20)]);
+    if (kind == 1) change_byte(&message.data[message.len - 1 - below(20)]);
     if (kind == 2) message.len = 1 + below((uint32_t)message.len - 1);
     if (kind == 3) message.data[1] = (uint8_t)(1 + below(255));
     (kind < 4 ? rig_internal : rig_junk)(&rig, &message);
-    if (kind == 5) ask_again(below(20), below(9));
+    const uint32_t first = below(20);
+    if (kind == 5) ask_again(first, below(9));
     blob_free(&item.data);
 }
 
@@ -243,10 +255,12 @@ static void play(uint32_t forgeries)
         for (uint32_t left = below(3); left > 0; left--) {
             for (uint32_t f = 0; f < forgeries; f++)
                 add_forgery();
-            add_item(order_of(0), below(2) * ((uint64_t)(1 + below(100)) << below(45)));
+            const uint64_t mutez = below(2) == 0 ? 0 : shifted(1 + below(100), 45);
+            add_item(order_of(0), mutez);
         }
         const uint32_t more = season & 1 ? 0 : below((uint32_t)(model.count - chain.delayed) + 1);
-        if (below(3) > 0) add_preblock(chain.delayed + more, below(4), 1 + below(3), 0);
+        const uint32_t batches = below(4);
+        if (below(3) > 0) add_preblock(chain.delayed + more, batches, 1 + below(3), 0);
         while (season != 2 && model.accepted < chain.count && below(5) > 0)
             post_header();
         for (uint64_t index = model.applied + 1; index <= model.accepted; index++) {
