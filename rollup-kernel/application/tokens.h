@@ -10,13 +10,15 @@
 #define ROLLUP_KERNEL_APPLICATION_TOKENS_H
 
 #include "rollup-kernel/application/calls.h"
-#include "rollup-kernel/kernel/dsn_kernel.h"
 
 struct dsn_deposit {
     dsn_amount amount;
     struct bytes receiver; /* 0 to 256 bytes that the depositor chose */
     struct dsn_token token;
 };
+
+/* withdraw_token with the amount as 16 bytes, little-endian. */
+bool dsn_withdraw_token(const uint8_t *address, const uint8_t *token, const uint8_t *amount);
 
 /* As `withdraw` does for tez. Each withdrawal costs its executor L1 fees, and a token may be worthless: charge for it in tez. */
 static inline bool withdraw_token(const uint8_t address[L1_ADDRESS_BYTES],

@@ -16,7 +16,7 @@
 #ifndef KERNEL_BRIDGE_H
 #define KERNEL_BRIDGE_H
 
-#include "common/wallet/token.h"
+#include "common/wallet/wallet.h"
 #include "rollup-kernel/kernel/config.h"
 #include "rollup-kernel/kernel/dsn_kernel.h"
 

@@ -3,7 +3,7 @@
 #ifndef KERNEL_BRIDGE_FORMAT_H
 #define KERNEL_BRIDGE_FORMAT_H
 
-#include "common/wallet/token.h"
+#include "common/wallet/wallet.h"
 
 /* Limits that all versions of the contract enforce. */
 #define BRIDGE_MUTEZ_MIN             1000000u

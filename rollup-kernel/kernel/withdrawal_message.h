@@ -8,7 +8,7 @@
 #ifndef KERNEL_WITHDRAWAL_MESSAGE_H
 #define KERNEL_WITHDRAWAL_MESSAGE_H
 
-#include "common/wallet/token.h"
+#include "common/wallet/wallet.h"
 
 #define WITHDRAWALS_PER_MESSAGE 16u
 
