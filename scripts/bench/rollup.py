@@ -38,6 +38,8 @@ def arguments():
     parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
     parser.add_argument("--mode", choices=("inbox", "dal", "reveal"), default=os.environ.get("MODE", "inbox"))
     parser.add_argument("--rate", type=int, default=0, help="tx/s offered; 0: 10, 2000 or 5000, by mode")
+    parser.add_argument("--step", type=int, default=0,
+                        help="transfers: raise the rate by so much after each sustained run, and report the last of those")
     parser.add_argument("--size", type=int, default=0,
                         help="bytes of a random transaction; 0: transfers, or 512 in mode reveal or with --group")
     parser.add_argument("--accounts", type=int, default=100_000, help="that send and receive transfers")
@@ -55,6 +57,8 @@ def arguments():
     args.transfers = args.size == 0
     if args.transfers and args.accounts < 2:
         parser.error("transfers need at least 2 --accounts")
+    if args.step < 0 or (args.step and not args.transfers):
+        parser.error("--step: expected a positive number, and a load of transfers")
     args.group = 1 if args.transfers else args.group or max(1, args.rate // 200)
     args.output = args.output or f"build/bench/rollup-{args.mode}.json"
     return args
@@ -103,15 +107,12 @@ class World(Network):
         return command
 
     def prepare_transfers(self):
-        """Funds the accounts and signs the whole load."""
-        accounts = transfers.make_accounts(self.args.accounts)
-        rollup = asyncio.run(transfers.fund(accounts, self.ports["rollup"], self.ports["sequencer"]))
-        self.calls = transfers.sign(accounts, rollup, self.args.rate * self.args.duration)
-        self.args.size = len(self.calls[0])
+        """Funds the accounts."""
+        self.accounts = transfers.make_accounts(self.args.accounts)
+        self.address = asyncio.run(transfers.fund(self.accounts, self.ports["rollup"], self.ports["sequencer"]))
         self.is_funding = False
         if not self.processes.end("rollup", signal.SIGTERM, transfers.PATIENCE_SECONDS):
             raise LaunchError("the rollup node does not stop")
-        (self.directory / "rollup.log").unlink()
         self.processes.spawn("rollup", self.rollup_arguments())
         self.wait_ready("rollup")
         self.wait_ready("sequencer")
@@ -206,13 +207,16 @@ def load(world):
 
 def load_transfers(world):
     """The same as `load`. A pre-block's time is that of its last submission."""
-    answers = asyncio.run(transfers.send(world.calls, world.ports["sequencer"], world.args.rate, world.args.duration))
+    calls = transfers.sign(world.accounts, world.address, world.args.rate * world.args.duration)
+    world.args.size = len(calls[0])
+    answers = asyncio.run(transfers.send(calls, world.ports["sequencer"], world.args.rate, world.args.duration))
     if set(answers.statuses) != {"applied"}:
         raise LaunchError(f"expected only applied transfers, got {dict(answers.statuses)}")
     rows = sorted(answers.sent_by_preblock.items())
     preblocks = [{"id": index, "txs": len(sent), "timestamp": 1000 * max(sent)} for index, sent in rows]
     summary = {"acknowledged": len(answers.seconds), "transfers": {
         "accounts": world.args.accounts,
+        "unsent": len(calls) - len(answers.seconds),
         "outcome_p50_ms": round(1000 * percentile(answers.seconds, 0.5)),
         "outcome_p99_ms": round(1000 * percentile(answers.seconds, 0.99))}}
     return answers.begun, summary, preblocks, [at for _, sent in rows for at in sent]
@@ -276,10 +280,10 @@ def curves(begun, found, heads, preblocks):
 # ---- all of it -------------------------------------------------------------------------------------
 
 
-def measure(world):
+def measure(world, heads):
     args = world.args
-    heads = Heads(world)
-    heads.start()
+    heads.waits.clear()
+    (log := world.directory / "rollup.log").write_text("")
     while heads.applied() is not None and len(heads.seen) < 3:
         time.sleep(0.1)
     pids = world.processes.running()
@@ -296,7 +300,7 @@ def measure(world):
     status = world.status()
     rows = list(heads.seen)
     found = delays(preblocks, stamps, rows)
-    kernel = [float(ms) for ms in re.findall(r"messages, ([0-9.]+) ms", (world.directory / "rollup.log").read_text())]
+    kernel = [float(ms) for ms in re.findall(r"messages, ([0-9.]+) ms", log.read_text())]
     megabytes = len(found) * args.size / 1e6
     steady = steady_rate(found)
     tez = status["fees_tez_total"] - fees["fees_tez_total"]
@@ -319,6 +323,31 @@ def measure(world):
     return result, curves(begun, found, rows, preblocks)
 
 
+def is_sustained(result):
+    """The clients kept up within 1 %, and the delay to the rollup grew by less than a level."""
+    first, _, last = result["p50_s_by_third"]
+    return (result["unsent"] * 100 <= result["acknowledged"] and result["applied"] == result["ordered"]
+            and last - first < result["block_time_s"])
+
+
+def measure_steps(world):
+    """One run, or with --step the last sustained one. If there is none, the first."""
+    heads = Heads(world)
+    heads.start()
+    best = None
+    while True:
+        result, series = measure(world, heads)
+        if world.args.transfers:
+            result["sustained"] = is_sustained(result)
+            print(f"bench: {world.args.rate:,} tx/s offered, {result['acknowledged'] / world.args.duration:,.0f} sent, "
+                  f"outcome p50 {result['outcome_p50_ms']:,} ms: {'' if result['sustained'] else 'not '}sustained",
+                  file=sys.stderr)
+        if not world.args.step or not result["sustained"]:
+            return best or (result, series)
+        best = result, series
+        world.args.rate += world.args.step
+
+
 def main():
     args = arguments()
     os.chdir(ROOT)
@@ -330,12 +359,12 @@ def main():
         world.start_services()
         if args.transfers:
             world.prepare_transfers()
-        result, series = measure(world)
+        result, series = measure_steps(world)
     finally:
         world.processes.stop()
     output = ROOT / args.output
     output.write_text(json.dumps(result, indent=2) + "\n", encoding="ascii")
-    title = f"mode {args.mode}: {args.rate:,} tx/s of {args.size} bytes offered, a level each {args.block_time:g} s"
+    title = f"mode {args.mode}: {result['offered_tps']:,} tx/s of {args.size} bytes offered, a level each {args.block_time:g} s"
     plot(output.with_suffix(".svg"), title, series, max(second for _, points in series for second, _ in points))
     for name, value in result.items():
         print(f"{name:26} {value}")

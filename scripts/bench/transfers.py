@@ -106,7 +106,7 @@ async def fund(accounts: list[TezosSigner], rollup_port: int, sequencer_port: in
 
 def sign(accounts: list[TezosSigner], rollup: str, count: int) -> list[bytes]:
     """Sender and receiver are uniformly random."""
-    chance, expires = random.Random(1), int(time.time()) + LIFETIME_SECONDS
+    chance, expires = random.Random(count), int(time.time()) + LIFETIME_SECONDS
     pairs = (chance.sample(accounts, 2) for _ in range(count))
     return [Call(rollup, f"pay 1.5 tez to {to.address}", chance.getrandbits(64), expires, MAX_FEE).signed_by(sender)
             for sender, to in pairs]
@@ -116,27 +116,30 @@ def sign(accounts: list[TezosSigner], rollup: str, count: int) -> list[bytes]:
 class Answers:
     begun: float
     sent_by_preblock: dict[int, list[float]] = field(default_factory=lambda: collections.defaultdict(list))
-    seconds: list[float] = field(default_factory=list)  # from sending to the outcome
+    seconds: list[float] = field(default_factory=list)  # to the outcome
     statuses: collections.Counter[str] = field(default_factory=collections.Counter)
 
 
 async def send(calls: Iterable[bytes], port: int, rate: int, duration: int) -> Answers:
-    """At the rate, or as fast as the connections are answered. Calls that are left after the duration are not sent."""
+    """At the rate, or as fast as the connections are answered. Calls that are left after the duration are not sent.
+
+    Times count from when a call is due, so they include its wait for a connection."""
     answers = Answers(time.time())
 
     async def serve(queue: Iterator[tuple[int, bytes]]) -> None:
         connection = Connection(port)
         for number, call in queue:
-            await asyncio.sleep(answers.begun + number / rate - time.time())
-            if (sent := time.time()) > answers.begun + duration:
+            due = answers.begun + number / rate
+            await asyncio.sleep(due - time.time())
+            if time.time() > answers.begun + duration:
                 break
             status, answer = await connection.insist("/v1/transactions", call)
             if status == 200 and answer["outcome"] is None:
                 status, answer["outcome"] = await connection.insist(f"/v1/outcomes/{answer['hash']}?wait=optimistic")
             answers.statuses[answer["outcome"]["status"] if status == 200 else f"http {status}"] += 1
             if status == 200:
-                answers.seconds.append(time.time() - sent)
-                answers.sent_by_preblock[answer["outcome"]["preblock"]].append(sent)
+                answers.seconds.append(time.time() - due)
+                answers.sent_by_preblock[answer["outcome"]["preblock"]].append(due)
         connection.close()
 
     queue = enumerate(calls)
