@@ -338,7 +338,8 @@ void members_submit(struct members *members,
 
 /* ---- life ------------------------------------------------------------------------------------ */
 
-/* One event, which may have a thousand batches, and then everything else on the loop: nodes may send faster than we take. */
+/* One event, which may have a thousand batches, and then everything else on the loop: nodes may send faster than we take.
+ * Answers to submissions are small and few, and go together, so that they do not hold up the pre-block behind them. */
 static void on_readable(evutil_socket_t fd, short what, void *context)
 {
     struct members *members = context;
@@ -346,16 +347,18 @@ static void on_readable(evutil_socket_t fd, short what, void *context)
     (void)fd;
     (void)what;
     client_drain_fd(members->client);
-    struct client_event *event = client_take(members->client);
+    struct client_event *event;
+    while ((event = client_take(members->client)) != NULL &&
+           event->kind == CLIENT_EVENT_SUBMITTED) {
+        on_submitted(event->user, event);
+        client_event_free(members->client, event);
+    }
     if (event == NULL) return;
     event_add(members->more, &(struct timeval){0, 0});
-    if (event->kind == CLIENT_EVENT_SUBMITTED) {
-        on_submitted(event->user, event);
-    } else if (!tips_take(members->tips, event)) {
+    if (tips_take(members->tips, event))
+        client_event_free(members->client, event);
+    else
         stream_take(event->user, event);
-        return;
-    }
-    client_event_free(members->client, event);
 }
 
 bool members_is_up(const struct members *members)
