@@ -2,9 +2,10 @@
 #ifndef CONSENSUS_TOOLS_ROLLUP_CALL_SETTINGS_H
 #define CONSENSUS_TOOLS_ROLLUP_CALL_SETTINGS_H
 
-#include "consensus/tools/rollup/ask.h"
+#include "consensus/tools/rollup/outcome_flags.h"
 
 struct call_settings {
+    struct outcome_flags outcome;
     char *sign_key;
     char *action;
     char *max_fee;
@@ -12,19 +13,8 @@ struct call_settings {
     bool dry_run;
     bool sign_only;
     char *signed_hex;
-    bool is_final;
-    bool json;
-    char *sequencer_url;
-    uint64_t timeout;
-    char *tls_ca;
-    char *token_file;
 };
-
-static inline struct server call_server(const struct call_settings *settings)
-{
-    return (struct server){"--sequencer-url", settings->sequencer_url, settings->tls_ca,
-                           settings->token_file, settings->timeout};
-}
+_Static_assert(offsetof(struct call_settings, outcome) == 0, "OUTCOME_FIELDS needs that");
 
 /* For --action or --signed. Prints everything, and returns the exit code. */
 int wallet_call_run(const struct call_settings *settings);

@@ -4,7 +4,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "common/access/access.h"
 #include "common/clock.h"
 #include "consensus/tools/dsn.h"
 #include "consensus/tools/rollup/call_settings.h"
@@ -35,15 +34,9 @@ static const struct config_field fields[] = {
      "print the signed --action in hex, for --signed or dsn bridge force, and send nothing", 0},
     {"signed", CONFIG_STRING, FIELD(signed_hex), "", 0, 0, NULL,
      "send this signed call (hex); it runs at most once, however often you send it", 0},
-    {"final", CONFIG_BOOL, FIELD(is_final), "false", 0, 0, NULL, "wait until the outcome is final",
-     0},
-    {"json", CONFIG_BOOL, FIELD(json), "false", 0, 0, NULL, "print the outcome as one JSON object",
-     0},
-    {"sequencer_url", CONFIG_STRING, FIELD(sequencer_url), "http://127.0.0.1:8080", 0, 0, NULL,
-     "sequencer of the rollup; with --action or --signed, an observer works too", 0},
-    {"timeout", CONFIG_DURATION, FIELD(timeout), "30s", 1000, 600000000, NULL,
-     "give up after this time", 0},
-    CLIENT_ACCESS_FIELDS(struct call_settings),
+    OUTCOME_FIELDS("sequencer of the rollup; with --action or --signed, an observer works too",
+                   600000000,
+                   "give up after this time"),
 };
 
 static const struct config_program program = {
@@ -68,7 +61,7 @@ static json_t *request(bool *ret_may_run,
                        json_t *params,
                        struct error_line *error)
 {
-    const struct server server = call_server(settings);
+    const struct server server = outcome_server(&settings->outcome);
     int code;
     json_t *answer = ask_with_code(&code, &server, "/",
                                    json_pack("{s:s, s:i, s:s, s:o}", "jsonrpc", "2.0", "id", 1,
@@ -124,7 +117,7 @@ enum status dsn_sign_call(const char **ret_hex,
 static void warn_of_failure(const struct call_settings *settings, const char *hex)
 {
     static uint8_t transaction[TRANSACTION_BYTES_MAX];
-    const struct server server = call_server(settings);
+    const struct server server = outcome_server(&settings->outcome);
     struct error_line ignored;
     struct digest hash;
     char id[2 * sizeof hash + 1], path[128];
@@ -180,9 +173,9 @@ static const char *check_flags(const struct call_settings *settings, bool has_da
     if (!is_signed && settings->sign_key[0] == '\0') return "--sign-key: required";
     if (!has_action && (settings->sign_only || settings->max_fee[0] != '\0'))
         return "--sign-only and --max-fee: only with --action";
-    if (has_data && (settings->dry_run || settings->is_final))
+    if (has_data && (settings->dry_run || settings->outcome.is_final))
         return "--dry-run and --final: only with --action or --signed";
-    if (settings->dry_run + settings->sign_only + settings->is_final > 1)
+    if (settings->dry_run + settings->sign_only + settings->outcome.is_final > 1)
         return "expected at most one of --dry-run, --sign-only and --final";
     return NULL;
 }

@@ -1,33 +1,17 @@
 /* dsn outcome: what a transaction, a deposit or a forced transaction did (docs/rollup/outcomes.md). */
 #include <stdlib.h>
 
-#include "common/access/access.h"
 #include "consensus/tools/dsn.h"
+#include "consensus/tools/rollup/outcome_flags.h"
 #include "consensus/tools/rollup/outcome_text.h"
 #include "consensus/tools/rollup/sequencer_api.h"
 
 #define ID_BYTES_MAX 64u
 
-struct outcome_settings {
-    bool is_final;
-    bool json;
-    char *sequencer_url;
-    uint64_t timeout;
-    char *tls_ca;
-    char *token_file;
-};
-
-#define FIELD(name) offsetof(struct outcome_settings, name)
 static const struct config_field fields[] = {
-    {"final", CONFIG_BOOL, FIELD(is_final), "false", 0, 0, NULL, "wait until the outcome is final",
-     0},
-    {"json", CONFIG_BOOL, FIELD(json), "false", 0, 0, NULL, "print the outcome as one JSON object",
-     0},
-    {"sequencer_url", CONFIG_STRING, FIELD(sequencer_url), "http://127.0.0.1:8080", 0, 0, NULL,
-     "sequencer or observer of the rollup", 0},
-    {"timeout", CONFIG_DURATION, FIELD(timeout), "30s", 1000, 172800000000, NULL,
-     "how long to wait for the outcome", 0},
-    CLIENT_ACCESS_FIELDS(struct outcome_settings),
+    OUTCOME_FIELDS("sequencer or observer of the rollup",
+                   172800000000,
+                   "how long to wait for the outcome"),
 };
 
 static const struct config_program program = {
@@ -41,11 +25,9 @@ static const struct config_program program = {
     .fields_count = sizeof fields / sizeof fields[0],
 };
 
-static int show(const struct outcome_settings *settings, const char *id)
+static int show(const struct outcome_flags *settings, const char *id)
 {
-    const struct sequencer_api api = sequencer_api_make(
-        (struct server){"--sequencer-url", settings->sequencer_url, settings->tls_ca,
-                        settings->token_file, settings->timeout});
+    const struct sequencer_api api = sequencer_api_make(outcome_server(settings));
     struct error_line error;
     json_t *outcome = NULL;
     enum status status = error_line_set(
@@ -64,7 +46,7 @@ static int show(const struct outcome_settings *settings, const char *id)
 
 int dsn_outcome(int argc, char **argv)
 {
-    struct outcome_settings settings;
+    struct outcome_flags settings;
     struct config_arguments arguments;
     int code = config_start(&settings, &arguments, &program, argc, argv);
 

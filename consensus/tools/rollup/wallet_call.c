@@ -91,7 +91,7 @@ static enum status sign(char ret_hex[TZ1_CALL_HEX_BYTES],
                         const struct call_settings *settings,
                         struct error_line *error)
 {
-    const struct server server = call_server(settings);
+    const struct server server = outcome_server(&settings->outcome);
     struct answer answer;
     enum status status = ask_bytes(&answer, &server, "/v1/rollup", no_body, error);
 
@@ -107,13 +107,13 @@ static enum status sign(char ret_hex[TZ1_CALL_HEX_BYTES],
 
 static int report(const struct call_settings *settings, const json_t *outcome, const char *note)
 {
-    outcome_text_print(outcome, note, settings->json);
+    outcome_text_print(outcome, note, settings->outcome.json);
     return outcome_text_is_success(outcome) ? EXIT_SUCCESS : EXIT_FAILURE;
 }
 
 static int dry_run(const struct call_settings *settings, struct bytes transaction)
 {
-    const struct server server = call_server(settings);
+    const struct server server = outcome_server(&settings->outcome);
     struct error_line error = {"--sequencer-url: the answer has no outcome"};
     struct answer answer;
     const enum status status = ask_bytes(&answer, &server, "/v1/dry-run", transaction, &error);
@@ -137,18 +137,21 @@ static int report_ordered(const struct call_settings *settings,
     struct digest hash;
     char id[2 * sizeof hash + 1];
 
-    if (json_is_object(outcome) && !settings->is_final) return report(settings, outcome, NULL);
+    if (json_is_object(outcome) && !settings->outcome.is_final)
+        return report(settings, outcome, NULL);
     crypto_hash_one(&hash, transaction.data, transaction.len);
     hex_encode(id, hash.bytes, sizeof hash);
-    const enum status status = sequencer_api_outcome(&outcome, api, id, settings->is_final, &error);
+    const enum status status =
+        sequencer_api_outcome(&outcome, api, id, settings->outcome.is_final, &error);
     int code = outcome == NULL ? EXIT_SUCCESS : report(settings, outcome, NULL);
     if (outcome == NULL)
-        printf(settings->json ? "{\"preblock\":%lld}\n" : "pre-block %lld\n",
+        printf(settings->outcome.json ? "{\"preblock\":%lld}\n" : "pre-block %lld\n",
                json_integer_value(json_object_get(answer, "preblock")));
     json_decref(outcome);
     fflush(stdout);
     /* As with DATA, a transaction for a kernel without outcomes succeeds when it is ordered. */
-    if (status == ERR_IO && !wallet_is_call(transaction) && !settings->is_final) return code;
+    if (status == ERR_IO && !wallet_is_call(transaction) && !settings->outcome.is_final)
+        return code;
     if (status != OK) {
         fprintf(stderr, COMMAND ": %s\n" COMMAND ": the call is ordered; see dsn outcome %s\n",
                 error.text, id);
@@ -159,7 +162,7 @@ static int report_ordered(const struct call_settings *settings,
 
 static int submit(const struct call_settings *settings, struct bytes transaction, const char *hex)
 {
-    const struct sequencer_api api = sequencer_api_make(call_server(settings));
+    const struct sequencer_api api = sequencer_api_make(outcome_server(&settings->outcome));
     struct error_line error;
     json_t *answer;
     int code = EXIT_FAILURE;
