@@ -1,10 +1,7 @@
 /* dsn bridge: into a rollup and out of it, by L1 alone (docs/rollup/bridge.md). A rollup node is asked what there is;
  * operations go to Tezos through octez-client, or to dsn-rollup, which is its own L1. */
 #include <inttypes.h>
-#include <spawn.h>
 #include <stdlib.h>
-#include <sys/wait.h>
-#include <unistd.h>
 
 #include "common/access/access.h"
 #include "common/tezos/tezos.h"
@@ -12,31 +9,11 @@
 #include "consensus/tools/rollup/ask.h"
 #include "consensus/tools/rollup/bridge_execute.h"
 #include "consensus/tools/rollup/bridge_item.h"
+#include "consensus/tools/rollup/bridge_session.h"
 #include "consensus/tools/rollup/outcome_text.h"
 #include "consensus/tools/rollup/tez_text.h"
 #include "consensus/tools/rollup/tz1_key.h"
 #include "rollup-kernel/host/host.h"
-
-/* Three days before a message expires. */
-#define WARNING_LEVELS 43200
-
-/* Withdrawals that are listed at once, and those of a message (rollup-kernel/kernel/withdrawals.h). */
-#define LISTED_MAX  100u
-#define MESSAGE_MAX 16u
-
-struct bridge_settings {
-    char *rollup_node_url;
-    char *source;
-    char *octez_client;
-    char *sign_key;
-    char *action;
-    char *max_fee;
-    uint64_t timeout;
-    char *prefix;
-    uint32_t outbox_levels;
-    char *tls_ca;
-    char *token_file;
-};
 
 #define FIELD(name) offsetof(struct bridge_settings, name)
 static const struct config_field fields[] = {
@@ -89,63 +66,6 @@ static const struct config_program program = {
     .fields_count = sizeof fields / sizeof fields[0],
 };
 
-/* After the first failure nothing more is asked or done, and what is read is empty. */
-struct session {
-    struct bridge_settings settings;
-    enum status status;
-    bool is_sent; /* so a failure is no reason to repeat the command */
-    struct error_line error;
-    uint8_t address[L1_HASH_BYTES];
-    char rollup[BASE58_TEXT_MAX];
-    char contract[BASE58_TEXT_MAX];
-    struct config_bridge bridge;
-};
-
-static bool require(struct session *session, bool condition, enum status status, const char *text)
-{
-    if (session->status == OK && !condition)
-        session->status = error_line_set(&session->error, status, "%s", text);
-    return session->status == OK;
-}
-
-/* ---- the rollup node ------------------------------------------------------------------------- */
-
-static struct server node_of(const struct bridge_settings *settings)
-{
-    return (struct server){"--rollup-node-url", settings->rollup_node_url, settings->tls_ca,
-                           settings->token_file, 60000000};
-}
-
-static json_t *ask_node(struct session *session, const char *path, json_t *body)
-{
-    const struct server node = node_of(&session->settings);
-
-    if (session->status != OK) {
-        json_decref(body);
-        return NULL;
-    }
-    json_t *answer = ask(&node, path, body, &session->error);
-    if (answer == NULL) session->status = ERR_IO;
-    return answer;
-}
-
-static json_t *ask_value(struct session *session, const char *key)
-{
-    char path[TEZOS_PATH_BYTES];
-
-    tezos_durable_path(path, TEZOS_VALUE, "head", "%.100s%s", session->settings.prefix, key);
-    return ask_node(session, path, NULL);
-}
-
-/* False when the kernel has no value of this length there. */
-static bool read_value(struct session *session, void *ret, size_t len, const char *key)
-{
-    json_t *json = ask_value(session, key);
-    const bool found = hex_decode(ret, len, json_string_value(json), json_string_length(json));
-    json_decref(json);
-    return found;
-}
-
 static void find_bridge(struct session *session)
 {
     json_t *name = ask_node(session, "/global/smart_rollup_address", NULL);
@@ -161,63 +81,7 @@ static void find_bridge(struct session *session)
     base58_encode(session->contract, BASE58_CONTRACT, session->bridge.contract);
 }
 
-static json_int_t number_of(const json_t *object, const char *name)
-{
-    return json_integer_value(json_object_get(object, name));
-}
-
-static const char *text_of(const json_t *object, const char *name)
-{
-    const char *text = json_string_value(json_object_get(object, name));
-
-    return text == NULL ? "" : text;
-}
-
-/* The oldest outbox level that has not expired. */
-static json_int_t oldest_outbox(struct session *session)
-{
-    const struct server node = node_of(&session->settings);
-    struct error_line ignored;
-    json_t *json = ask(&node, "/global/last_cemented_commitment", NULL, &ignored);
-    const json_t *cemented = rollup_cemented_level(json);
-    json_int_t level = json_integer_value(cemented);
-
-    if (cemented == NULL) {
-        json_decref(json);
-        json = ask_node(session, "/global/block/cemented/level", NULL);
-        level = json_integer_value(json);
-    }
-    json_decref(json);
-    return level - session->settings.outbox_levels + 1;
-}
-
 /* ---- operations ------------------------------------------------------------------------------ */
-
-static bool is_local(const struct session *session)
-{
-    return session->settings.octez_client[0] == '\0';
-}
-
-static bool has_source(struct session *session)
-{
-    return require(session, session->settings.source[0] != '\0', ERR_CONFIG, "--source: required");
-}
-
-/* `words` begin with the program and end with NULL. It says for itself what it does. */
-static void run_client(struct session *session, const char *const *words)
-{
-    pid_t child;
-    int end = 0;
-
-    if (!has_source(session)) return;
-    fflush(stdout);
-    if (require(session,
-                posix_spawnp(&child, words[0], NULL, NULL, (char *const *)(uintptr_t)words,
-                             environ) == 0,
-                ERR_CONFIG, "--octez-client: cannot be run"))
-        require(session, waitpid(child, &end, 0) == child && end == 0, ERR_IO,
-                "--octez-client has failed");
-}
 
 /* `argument` is what Tezos is told, `body` what dsn-rollup is; it takes both. */
 static void call_contract(struct session *session,
@@ -459,175 +323,6 @@ static void execute(struct session *session, const char *const *arguments)
         session->status = bridge_execute(&execution, &session->error);
 }
 
-/* ---- withdrawals ----------------------------------------------------------------------------- */
-
-struct message {
-    uint32_t count; /* these three as the kernel has them */
-    int32_t level;
-    uint32_t index;
-    uint64_t first;
-};
-
-/* The one that has this withdrawal, unless `message` is it already. False: it has not left. */
-static bool find_message(struct session *session, struct message *message, uint64_t number)
-{
-    char key[64];
-
-    for (uint64_t first = number; number - message->first >= message->count; first--) {
-        if (first == 0 || number - first == MESSAGE_MAX) return false;
-        snprintf(key, sizeof key, "/withdrawals/%" PRIu64 "/message", first);
-        if (read_value(session, message, 3 * sizeof(uint32_t), key)) message->first = first;
-    }
-    return true;
-}
-
-static const char *fate_of(const struct message *message, const json_t *pending, json_int_t oldest)
-{
-    const json_t *outbox, *waiting;
-    size_t i, j;
-
-    json_array_foreach(pending, i, outbox)
-    {
-        if (number_of(outbox, "outbox_level") != message->level) continue;
-        json_array_foreach(json_object_get(outbox, "messages"), j, waiting)
-        {
-            const char *status = text_of(outbox, "status");
-
-            if (number_of(waiting, "message_index") != message->index) continue;
-            if (strcmp(status, "pending") == 0) return "not cemented yet";
-            return strcmp(status, "lost") == 0 ? "expired: resend it" : "executable";
-        }
-    }
-    return message->level < oldest ? "executed, or expired: resending cannot pay twice"
-                                   : "executed";
-}
-
-/* Asks for one level: Octez checks out a state for each level that it lists. */
-static const char *ask_fate(struct session *session,
-                            const struct message *message,
-                            json_int_t oldest)
-{
-    char path[64];
-    int32_t paid_at;
-
-    snprintf(path, sizeof path, "/withdrawals/%" PRIu64 "/paid", message->first);
-    if (read_value(session, &paid_at, sizeof paid_at, path)) return "executed";
-    snprintf(path, sizeof path, "/local/outbox/pending?outbox_level=%d", message->level);
-    json_t *pending = ask_node(session, path, NULL);
-    const char *fate = fate_of(message, pending, oldest);
-    json_decref(pending);
-    return fate;
-}
-
-static void warn_of_expiry(struct session *session, json_int_t oldest)
-{
-    const struct server node = node_of(&session->settings);
-    json_t *pending = bridge_list_executable(&node, 0, &session->error);
-    const json_t *outbox;
-    size_t i;
-
-    json_array_foreach(pending, i, outbox)
-    {
-        const json_int_t level = number_of(outbox, "outbox_level");
-
-        if (level - oldest < WARNING_LEVELS)
-            fprintf(stderr,
-                    "dsn bridge: the messages of level %lld expire in about %lld levels: execute "
-                    "them\n",
-                    level, level - oldest);
-    }
-    if (pending == NULL) session->status = ERR_IO;
-    json_decref(pending);
-}
-
-static uint64_t read_number(struct session *session, const char *key)
-{
-    uint64_t number = 0;
-
-    (void)read_value(session, &number, sizeof number, key);
-    return __builtin_bswap64(number);
-}
-
-static uint64_t number_argument(struct session *session, const char *text)
-{
-    char *end;
-    const uint64_t number = strtoull(text, &end, 10);
-
-    require(session, number > 0 && *end == '\0', ERR_CONFIG,
-            "expected the number of a withdrawal, from 1 on");
-    return number;
-}
-
-static void withdrawals(struct session *session, const char *const *arguments)
-{
-    const uint64_t count = read_number(session, "/state/withdrawals");
-    const uint64_t first = arguments[0] != NULL ? number_argument(session, arguments[0])
-                                                : u64_minus(count, LISTED_MAX) + 1;
-    const json_int_t oldest = oldest_outbox(session);
-    json_t *head = ask_node(session, "/global/block/head/level",
-                            NULL); /* later messages may be missing in the list */
-    const char *fate = "";
-    uint64_t fate_first = 0;
-    struct message message = {0};
-    uint8_t value[L1_ADDRESS_BYTES + sizeof(uint64_t)];
-    char key[64], receiver[BASE58_TEXT_MAX];
-
-    for (uint64_t number = first; number <= count && number - first < LISTED_MAX; number++) {
-        struct reader mutez = reader_make(value + L1_ADDRESS_BYTES, sizeof(uint64_t));
-        const bool has_left =
-            find_message(session, &message, number) && message.level <= json_integer_value(head);
-
-        if (has_left && fate_first != message.first) {
-            fate = ask_fate(session, &message, oldest);
-            fate_first = message.first;
-        }
-        snprintf(key, sizeof key, "/withdrawals/%" PRIu64, number);
-        if (!read_value(session, value, sizeof value, key)) break;
-        if (!micheline_is_address(value) && !bridge_is_tz5(value)) break;
-        pack_write_address(receiver, value);
-        printf("%" PRIu64 ": %s tez to %s, %s\n", number, tez_of(reader_u64(&mutez)).text, receiver,
-               has_left ? fate : "waits for the outbox");
-    }
-    if (count == 0 && session->status == OK) printf("none so far\n");
-    if (session->status == OK) warn_of_expiry(session, oldest);
-    json_decref(head);
-}
-
-static void resend(struct session *session, const char *const *arguments)
-{
-    uint8_t bytes[INBOX_FRAME_BYTES + 9];
-    struct writer writer = writer_make(bytes, sizeof bytes);
-    struct message message = {0};
-    char hex[2 * sizeof bytes + 1], text[128];
-    json_t *head = ask_node(session, "/global/block/head/level", NULL);
-
-    require(session, find_message(session, &message, number_argument(session, arguments[0])),
-            ERR_IO, "no such withdrawal has reached the outbox");
-    int32_t paid_at;
-    snprintf(text, sizeof text, "/withdrawals/%" PRIu64 "/paid", message.first);
-    require(session, !read_value(session, &paid_at, sizeof paid_at, text), ERR_IO,
-            "its message is paid already");
-    const json_int_t from = message.level + (json_int_t)config_again_levels(&session->bridge);
-    snprintf(text, sizeof text, "its message can be sent again from level %lld on", from);
-    require(session, json_integer_value(head) >= from, ERR_IO, text);
-    json_decref(head);
-    writer_u8(&writer, 0);
-    writer_copy(&writer, session->address, sizeof session->address);
-    writer_u8(&writer, BRIDGE_TAG_AGAIN);
-    writer_u64(&writer, message.first);
-    hex_encode(hex, bytes, sizeof bytes);
-    snprintf(text, sizeof text, "hex:[\"%s\"]", hex);
-    if (is_local(session))
-        json_decref(ask_node(session, "/local/batcher/injection", json_pack("[s]", hex)));
-    else
-        run_client(session,
-                   (const char *[]){session->settings.octez_client, "send", "smart", "rollup",
-                                    "message", text, "from", session->settings.source, NULL});
-    if (session->status == OK)
-        printf("asked for withdrawals %" PRIu64 " to %" PRIu64 " again\n", message.first,
-               message.first + message.count - 1);
-}
-
 static void address(struct session *session, const char *const *arguments)
 {
     struct dsn_address parsed;
@@ -645,8 +340,8 @@ static const struct {
     size_t arguments_min, arguments_max;
     void (*run)(struct session *session, const char *const *arguments);
 } commands[] = {
-    {"deposit", 2, 2, deposit}, {"force", 0, 1, force}, {"withdrawals", 0, 1, withdrawals},
-    {"execute", 0, 1, execute}, {"claim", 0, 1, claim}, {"resend", 1, 1, resend},
+    {"deposit", 2, 2, deposit}, {"force", 0, 1, force}, {"withdrawals", 0, 1, bridge_withdrawals},
+    {"execute", 0, 1, execute}, {"claim", 0, 1, claim}, {"resend", 1, 1, bridge_resend},
     {"address", 1, 1, address},
 };
 

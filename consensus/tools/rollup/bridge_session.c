@@ -1,0 +1,86 @@
+#include "consensus/tools/rollup/bridge_session.h"
+
+#include <spawn.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "common/tezos/tezos.h"
+
+bool require(struct session *session, bool condition, enum status status, const char *text)
+{
+    if (session->status == OK && !condition)
+        session->status = error_line_set(&session->error, status, "%s", text);
+    return session->status == OK;
+}
+
+struct server node_of(const struct bridge_settings *settings)
+{
+    return (struct server){"--rollup-node-url", settings->rollup_node_url, settings->tls_ca,
+                           settings->token_file, 60000000};
+}
+
+json_t *ask_node(struct session *session, const char *path, json_t *body)
+{
+    const struct server node = node_of(&session->settings);
+
+    if (session->status != OK) {
+        json_decref(body);
+        return NULL;
+    }
+    json_t *answer = ask(&node, path, body, &session->error);
+    if (answer == NULL) session->status = ERR_IO;
+    return answer;
+}
+
+json_t *ask_value(struct session *session, const char *key)
+{
+    char path[TEZOS_PATH_BYTES];
+
+    tezos_durable_path(path, TEZOS_VALUE, "head", "%.100s%s", session->settings.prefix, key);
+    return ask_node(session, path, NULL);
+}
+
+bool read_value(struct session *session, void *ret, size_t len, const char *key)
+{
+    json_t *json = ask_value(session, key);
+    const bool found = hex_decode(ret, len, json_string_value(json), json_string_length(json));
+    json_decref(json);
+    return found;
+}
+
+json_int_t number_of(const json_t *object, const char *name)
+{
+    return json_integer_value(json_object_get(object, name));
+}
+
+const char *text_of(const json_t *object, const char *name)
+{
+    const char *text = json_string_value(json_object_get(object, name));
+
+    return text == NULL ? "" : text;
+}
+
+bool is_local(const struct session *session)
+{
+    return session->settings.octez_client[0] == '\0';
+}
+
+bool has_source(struct session *session)
+{
+    return require(session, session->settings.source[0] != '\0', ERR_CONFIG, "--source: required");
+}
+
+void run_client(struct session *session, const char *const *words)
+{
+    pid_t child;
+    int end = 0;
+
+    if (!has_source(session)) return;
+    fflush(stdout);
+    if (require(session,
+                posix_spawnp(&child, words[0], NULL, NULL, (char *const *)(uintptr_t)words,
+                             environ) == 0,
+                ERR_CONFIG, "--octez-client: cannot be run"))
+        require(session, waitpid(child, &end, 0) == child && end == 0, ERR_IO,
+                "--octez-client has failed");
+}
