@@ -1,11 +1,12 @@
-/* What L1 does around a rollup with a bridge: the contract (rollup-kernel/contracts/bridge.tz or bridge_v2.tz, here in C; the tests hold them
- * against each other), the rollup's tickets, and outbox messages until they are executed. Accounts have all the tez they want.
+/* What L1 does around a rollup with a bridge: operations on the contract (contract.h), and outbox messages until they are
+ * executed. Accounts have all the tez, tokens and tickets that they want.
  *
  * Operations wait, are taken into the next block, and wait again when that is undone. What they change is in the block's own
  * tree, under /readonly/l1: so it is stored, and undone, with it. */
 #ifndef ROLLUP_KERNEL_NODE_LEDGER_H
 #define ROLLUP_KERNEL_NODE_LEDGER_H
 
+#include "rollup-kernel/node/contract.h"
 #include "rollup-kernel/node/rollup_store.h"
 
 /* Operations that wait or are not final, and of one block. */
@@ -21,7 +22,7 @@ struct ledger_options {
     uint32_t cement_levels; /* from an outbox to the cemented commitment that has it */
     uint32_t outbox_levels; /* that its messages can be executed from then on; 0: as on Tezos */
     const char *journal;    /* file of all transfers, which a new rollup gets again; NULL: none */
-    bool is_version_2;      /* of the contract */
+    uint32_t version;       /* of the contract; 0: 3 if the kernel supports that, else 1 */
     bool executes;          /* withdrawals, as Octez does with execute-outbox-messages-filter */
 };
 #define LEDGER_OUTBOX_LEVELS 151200u
@@ -37,14 +38,8 @@ void ledger_close(struct ledger *ledger); /* NULL is fine */
 /* Operations, tried on what `head` and those before them make. Each returns why it is refused, or NULL. ledger_transfer is any
  * contract's, as the whole inbox message. */
 const char *ledger_deposit(struct ledger *ledger,
-                           const uint8_t source[L1_ACCOUNT_BYTES],
-                           struct bytes receiver,
-                           uint64_t mutez);
-const char *ledger_deposit_with_refund(struct ledger *ledger,
-                                       const uint8_t source[L1_ACCOUNT_BYTES],
-                                       struct bytes receiver,
-                                       uint64_t mutez,
-                                       const uint8_t refund[L1_ADDRESS_BYTES]);
+                           const struct rollup_block *head,
+                           const struct contract_deposit *deposit);
 const char *ledger_force(struct ledger *ledger,
                          const uint8_t source[L1_ACCOUNT_BYTES],
                          struct bytes transaction);
@@ -54,7 +49,7 @@ const char *ledger_execute(struct ledger *ledger,
                            int32_t level,
                            uint32_t index);
 const char *ledger_claim(struct ledger *ledger,
-                         uint64_t *ret_mutez,
+                         struct funds *funds, /* names the asset, and gets the amount */
                          const struct rollup_block *head,
                          const uint8_t address[L1_ADDRESS_BYTES]);
 
@@ -72,16 +67,10 @@ void ledger_pending(const struct ledger *ledger,
                     ledger_visit *visit,
                     void *context);
 
-struct ledger_withdrawal {
-    const uint8_t *contract; /* L1_HASH_BYTES */
-    bool is_pair;            /* the ticket is written with `Pair` */
-    uint64_t mutez;
-    uint64_t first;
-    struct bytes receivers; /* Micheline, not checked */
-};
+const struct contract *ledger_contract(const struct ledger *ledger);
 
 /* A message that ledger_pending lists, as views into `head`. False when it is not a withdrawal from the bridge. */
-bool ledger_find_withdrawal(struct ledger_withdrawal *ret,
+bool ledger_find_withdrawal(struct contract_batch *ret_batch,
                             const struct ledger *ledger,
                             const struct rollup_block *head,
                             int32_t level,

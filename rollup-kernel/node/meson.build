@@ -1,6 +1,8 @@
 # The local rollup node. ../meson.build makes the library and the program.
 rollup_node_sources = files(
   'batcher.c',
+  'contract_messages.c',
+  'contract_storage.c',
   'dal.c',
   'faults.c',
   'ledger.c',

@@ -323,6 +323,7 @@ static const struct http_route routes[] = {
     {"GET", "/local/outbox/pending", rpc_get_pending, 0},
     {"GET", "/local/outbox/pending/executable", rpc_get_pending, 0},
     {"GET", "/local/outbox/pending/unexecutable", rpc_get_pending, 0},
+    {"GET", "/l1/credit", rpc_get_credit, 0},
     {"POST", "/l1/*", rpc_post_operation, 4 * INBOX_MESSAGE_BYTES_MAX},
     {"GET", "/health", rpc_get_health, 0},
     {"GET", "/version", get_version, 0},

@@ -1,5 +1,4 @@
 /* Outbox messages that wait, as a rollup node lists them; and operations that a client would send to Tezos itself. */
-#include <inttypes.h>
 #include <stdlib.h>
 
 #include "rollup-kernel/host/host.h"
@@ -10,51 +9,72 @@ static json_t *pair_json(json_t *left, json_t *right)
     return json_pack("{s:s, s:[o, o]}", "prim", "Pair", "args", left, right);
 }
 
-static json_t *nat_json(uint64_t value)
+static json_t *amount_json(dsn_amount amount)
 {
-    return json_pack("{s:o}", "int", json_sprintf("%" PRIu64, value));
+    char text[AMOUNT_TEXT_MAX];
+
+    amount_text(text, amount);
+    return json_string(text);
 }
 
-static json_t *address_json(const uint8_t address[L1_ADDRESS_BYTES])
+static json_t *nat_json(dsn_amount value)
 {
-    char hex[2 * L1_ADDRESS_BYTES + 1];
+    return json_pack("{s:o}", "int", amount_json(value));
+}
 
-    hex_encode(hex, address, L1_ADDRESS_BYTES);
+/* An address or a token. */
+static json_t *bytes_json(const void *data, size_t len)
+{
+    char hex[2 * TOKEN_BYTES + 1];
+
+    CHECK(len <= TOKEN_BYTES);
+    hex_encode(hex, data, len);
     return json_pack("{s:s}", "bytes", hex);
 }
 
-static json_t *ticket_json(const struct ledger_withdrawal *call)
+static json_t *ticket_json(const struct contract *contract, const struct contract_call *call)
 {
-    json_t *contents = pair_json(nat_json(0), json_pack("{s:s}", "prim", "None"));
-    uint8_t ticketer[L1_ADDRESS_BYTES];
+    const struct funds *funds = &call->funds;
+    json_t *token = funds->is_token ? json_pack("{s:s, s:[o]}", "prim", "Some", "args",
+                                                bytes_json(&funds->token, sizeof funds->token))
+                                    : json_pack("{s:s}", "prim", "None");
+    json_t *contents = pair_json(nat_json(funds->is_token), token);
+    uint8_t address[L1_ADDRESS_BYTES];
 
-    micheline_contract(ticketer, call->contract);
-    if (call->is_pair)
-        return pair_json(address_json(ticketer), pair_json(contents, nat_json(call->mutez)));
+    micheline_contract(address, contract->hash);
+    json_t *ticketer = bytes_json(address, sizeof address);
+    if (call->is_pair) return pair_json(ticketer, pair_json(contents, nat_json(funds->amount)));
     json_t *type = json_pack("{s:s, s:[{s:s}, {s:s, s:[{s:s}]}]}", "prim", "pair", "args", "prim",
                              "nat", "prim", "option", "args", "prim", "bytes");
-    return json_pack("{s:s, s:[o, o, o, o]}", "prim", "Ticket", "args", address_json(ticketer),
-                     type, contents, nat_json(call->mutez));
+    return json_pack("{s:s, s:[o, o, o, o]}", "prim", "Ticket", "args", ticketer, type, contents,
+                     nat_json(funds->amount));
 }
 
-/* Octez' summary of an outbox message. */
-static json_t *withdrawal_json(const struct ledger_withdrawal *call)
+static json_t *call_json(const struct contract *contract, const struct contract_call *call)
 {
     struct reader reader = reader_make(call->receivers.data, call->receivers.len);
     json_t *receivers = json_array();
-    char contract[BASE58_TEXT_MAX];
+    char destination[BASE58_TEXT_MAX];
+    struct dsn_address address;
+    dsn_amount amount;
 
-    while (reader.left > 0) {
-        micheline_expect(&reader, MICHELINE_PAIR);
-        const struct bytes address = micheline_read_list(&reader, MICHELINE_BYTES);
-        const uint64_t mutez = micheline_read_nat(&reader);
-        if (reader.failed || address.len != L1_ADDRESS_BYTES) break;
-        json_array_append_new(receivers, pair_json(address_json(address.data), nat_json(mutez)));
-    }
-    base58_encode(contract, BASE58_CONTRACT, call->contract);
-    return json_pack("{s:[{s:s, s:s, s:o}]}", "transactions", "destination", contract, "entrypoint",
-                     "withdraw", "parameters",
-                     pair_json(ticket_json(call), pair_json(nat_json(call->first), receivers)));
+    while (contract_read_receiver(&address, &amount, &reader))
+        json_array_append_new(receivers,
+                              pair_json(bytes_json(&address, sizeof address), nat_json(amount)));
+    base58_encode(destination, BASE58_CONTRACT, contract->hash);
+    return json_pack(
+        "{s:s, s:s, s:o}", "destination", destination, "entrypoint", "withdraw", "parameters",
+        pair_json(ticket_json(contract, call), pair_json(nat_json(call->first), receivers)));
+}
+
+/* Octez' summary of an outbox message. */
+static json_t *withdrawal_json(const struct contract *contract, const struct contract_batch *batch)
+{
+    json_t *calls = json_array();
+
+    for (size_t i = 0; i < batch->count; i++)
+        json_array_append_new(calls, call_json(contract, &batch->calls[i]));
+    return json_pack("{s:o}", "transactions", calls);
 }
 
 struct listing {
@@ -69,7 +89,8 @@ static void add_pending(void *context, int32_t level, uint32_t index, const char
 {
     const struct listing *listing = context;
     json_t *last = json_array_get(listing->levels, json_array_size(listing->levels) - 1);
-    struct ledger_withdrawal call;
+    const struct ledger *ledger = rollup_node_ledger(listing->node);
+    struct contract_batch batch;
 
     if (listing->has_level && level != listing->level) return;
     if (listing->status != NULL && strcmp(status, listing->status) != 0) return;
@@ -78,11 +99,12 @@ static void add_pending(void *context, int32_t level, uint32_t index, const char
                          listing->status == NULL ? status : NULL);
         json_array_append_new(listing->levels, last);
     }
-    const bool found = ledger_find_withdrawal(&call, rollup_node_ledger(listing->node),
-                                              rollup_node_head(listing->node), level, index);
-    json_array_append_new(json_object_get(last, "messages"),
-                          json_pack("{s:i, s:o*}", "message_index", (int)index, "message",
-                                    found ? withdrawal_json(&call) : NULL));
+    const bool found =
+        ledger_find_withdrawal(&batch, ledger, rollup_node_head(listing->node), level, index);
+    json_array_append_new(
+        json_object_get(last, "messages"),
+        json_pack("{s:i, s:o*}", "message_index", (int)index, "message",
+                  found ? withdrawal_json(ledger_contract(ledger), &batch) : NULL));
 }
 
 void rpc_get_pending(void *context, struct http_request *request)
@@ -107,38 +129,86 @@ void rpc_get_pending(void *context, struct http_request *request)
     http_reply_json(request, 200, listing.levels);
 }
 
-/* Why it is refused, or NULL. */
-static const char *operate(struct rollup_node *node,
-                           uint64_t *ret_mutez,
-                           const char *name,
-                           json_t *body)
+/* Why it is refused, or NULL. Either text may be NULL: without a token, the funds are tez. */
+static const char *read_funds(struct funds *funds, const char *token, const char *amount)
+{
+    funds->is_token = token != NULL;
+    if (token != NULL && !token_parse(&funds->token, text_view(token)))
+        return "token: expected KT1...:ID with an ID below 2^120, or KT1...:ticket:HEX with 40 "
+               "digits";
+    if (amount != NULL && !amount_parse(&funds->amount, text_view(amount)))
+        return "amount: expected a decimal string below 2^128";
+    return NULL;
+}
+
+void rpc_get_credit(void *context, struct http_request *request)
+{
+    struct rpc *rpc = context;
+    const char *text = http_query(request, "owner");
+    uint8_t owner[L1_ADDRESS_BYTES];
+    struct funds funds = {0};
+    const char *refusal = text == NULL || pack_read_address(owner, text) != OK
+                              ? "owner: expected an address"
+                              : read_funds(&funds, http_query(request, "token"), NULL);
+
+    if (refusal != NULL) {
+        http_fail(request, 400, "refused", "%s", refusal);
+        return;
+    }
+    contract_credit(rollup_node_head(rpc->node)->state, &funds, owner);
+    http_reply_json(request, 200, json_pack("{s:o}", "amount", amount_json(funds.amount)));
+}
+
+struct order {
+    const char *source;
+    const char *refund; /* or NULL */
+    struct funds funds;
+    int level, index;
+    size_t len;
+    uint8_t data[PVM_MESSAGE_BYTES_MAX];
+};
+
+/* Why it is refused, or NULL. The order has views into the body. */
+static const char *read_order(struct order *order, json_t *body)
+{
+    const char *hex = "", *token = NULL, *amount = NULL;
+    json_int_t mutez = 0;
+
+    if (json_is_null(json_object_get(body, "token"))) json_object_del(body, "token");
+    if (json_unpack(body, "{s?s, s?s, s?I, s?s, s?s, s?i, s?i, s?s !}", "source", &order->source,
+                    "data", &hex, "mutez", &mutez, "token", &token, "amount", &amount,
+                    "outbox_level", &order->level, "message_index", &order->index, "refund",
+                    &order->refund) != 0)
+        return "expected an object of source, data, token, amount and refund (strings), or mutez, "
+               "outbox_level and message_index (numbers)";
+    order->len = strlen(hex) / 2;
+    if (order->len > sizeof order->data || !hex_decode(order->data, order->len, hex, strlen(hex)))
+        return "data: expected hex of at most 4096 bytes";
+    if (mutez != 0 && (token != NULL || amount != NULL))
+        return "mutez: expected neither token nor amount with it";
+    order->funds.amount = (uint64_t)mutez;
+    return read_funds(&order->funds, token, amount);
+}
+
+/* Why it is refused, or NULL. A claim puts what it got into the order's funds. */
+static const char *operate(struct rollup_node *node, struct order *order, const char *name)
 {
     struct ledger *ledger = rollup_node_ledger(node);
-    uint8_t source[L1_ADDRESS_BYTES], refund[L1_ADDRESS_BYTES], memory[PVM_MESSAGE_BYTES_MAX];
-    const char *account = "", *hex = "", *refund_text = NULL;
-    json_int_t mutez = 0;
-    int level = 0, index = 0;
+    const struct rollup_block *head = rollup_node_head(node);
+    const struct bytes data = {order->data, order->len};
+    uint8_t source[L1_ADDRESS_BYTES], refund[L1_ADDRESS_BYTES];
 
-    if (json_unpack(body, "{s?s, s?s, s?I, s?i, s?i, s?s !}", "source", &account, "data", &hex,
-                    "mutez", &mutez, "outbox_level", &level, "message_index", &index, "refund",
-                    &refund_text) != 0)
-        return "expected an object of source, data, mutez, refund, outbox_level or message_index";
-    const struct bytes data = {memory, strlen(hex) / 2};
-    if (data.len > sizeof memory || !hex_decode(memory, data.len, hex, strlen(hex)))
-        return "data: expected hex of at most 4096 bytes";
     if (strcmp(name, "transfer") == 0) return ledger_transfer(ledger, data);
     if (strcmp(name, "execute") == 0)
-        return ledger_execute(ledger, rollup_node_head(node), level, (uint32_t)index);
-    if (pack_read_address(source, account) != OK) return "source: expected an address";
-    if (strcmp(name, "claim") == 0)
-        return ledger_claim(ledger, ret_mutez, rollup_node_head(node), source);
+        return ledger_execute(ledger, head, order->level, (uint32_t)order->index);
+    if (pack_read_address(source, order->source) != OK) return "source: expected an address";
+    if (strcmp(name, "claim") == 0) return ledger_claim(ledger, &order->funds, head, source);
     if (source[0] != 0) return "source: expected a tz address";
-    if (strcmp(name, "deposit") == 0 && refund_text == NULL)
-        return ledger_deposit(ledger, source + 1, data, (uint64_t)mutez);
-    if (refund_text != NULL && pack_read_address(refund, refund_text) != OK)
+    if (pack_read_address(refund, order->refund != NULL ? order->refund : order->source) != OK)
         return "refund: expected an address";
     if (strcmp(name, "deposit") == 0)
-        return ledger_deposit_with_refund(ledger, source + 1, data, (uint64_t)mutez, refund);
+        return ledger_deposit(ledger, head,
+                              &(struct contract_deposit){source + 1, refund, data, order->funds});
     if (strcmp(name, "force") == 0) return ledger_force(ledger, source + 1, data);
     return "expected deposit, force, execute, claim or transfer";
 }
@@ -147,15 +217,20 @@ void rpc_post_operation(void *context, struct http_request *request)
 {
     struct rpc *rpc = context;
     char name[RPC_PART_BYTES];
-    uint64_t mutez = 0;
+    struct order order = {.source = ""};
 
     if (!rpc_is_local(request)) return;
     json_t *body = json_loadb((const char *)request->body.data, request->body.len, 0, NULL);
     rpc_part(name, request, 2);
-    const char *refusal = operate(rpc->node, &mutez, name, body);
+    const char *refusal = read_order(&order, body);
+    if (refusal == NULL) refusal = operate(rpc->node, &order, name);
     json_decref(body);
+    const dsn_amount claimed = strcmp(name, "claim") == 0 ? order.funds.amount : 0;
     if (refusal != NULL)
         http_fail(request, 400, "refused", "%s", refusal);
     else
-        http_reply_json(request, 200, json_pack("{s:I}", "received", (json_int_t)mutez));
+        http_reply_json(request, 200,
+                        json_pack("{s:I, s:o}", "received",
+                                  order.funds.is_token ? 0 : (json_int_t)claimed, "amount",
+                                  amount_json(claimed)));
 }

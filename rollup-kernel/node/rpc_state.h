@@ -81,6 +81,7 @@ void rpc_get_published(void *context, struct http_request *request);
 
 /* Handlers of rpc_ledger.c. */
 void rpc_get_pending(void *context, struct http_request *request);
+void rpc_get_credit(void *context, struct http_request *request);
 void rpc_post_operation(void *context, struct http_request *request);
 
 /* True for a client of this machine; otherwise the reply is made. */
