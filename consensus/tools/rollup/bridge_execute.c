@@ -1,9 +1,6 @@
 #include "consensus/tools/rollup/bridge_execute.h"
 
-#include <ctype.h>
-#include <fcntl.h>
 #include <inttypes.h>
-#include <spawn.h>
 #include <stdlib.h>
 #include <sys/mman.h>
 #include <sys/prctl.h>
@@ -11,10 +8,10 @@
 #include <unistd.h>
 
 #include "common/tezos/tezos.h"
+#include "consensus/tools/rollup/octez_client.h"
 #include "rollup-kernel/host/host.h"
 
-#define OUTPUT_BYTES 256u
-#define ATTEMPTS     3u
+#define ATTEMPTS 3u
 
 enum job_outcome { FAILED, EXECUTED, PAID_ALREADY, OUTCOMES };
 
@@ -63,17 +60,30 @@ json_t *bridge_list_executable(const struct server *node, uint64_t level, struct
     return list;
 }
 
-/* FIRST of a single call `withdraw (Pair TICKET (Pair FIRST RECEIVERS))` to the contract; else NULL. */
-static const char *first_withdrawal(json_t *message, const char *contract)
+/* FIRST of a call `withdraw (Pair TICKET (Pair FIRST RECEIVERS))` to the contract; else NULL. */
+static const char *first_of_call(json_t *call, const char *contract)
 {
     const char *destination, *entrypoint, *first;
     json_t *ticket;
 
-    if (json_unpack(message, "{s:{s:[{s:s, s:s, s:{s:[o, {s:[{s:s}]}]}}!]}}", "message",
-                    "transactions", "destination", &destination, "entrypoint", &entrypoint,
-                    "parameters", "args", &ticket, "args", "int", &first) != 0)
+    if (json_unpack(call, "{s:s, s:s, s:{s:[o, {s:[{s:s}]}]}}", "destination", &destination,
+                    "entrypoint", &entrypoint, "parameters", "args", &ticket, "args", "int",
+                    &first) != 0)
         return NULL;
     return strcmp(destination, contract) == 0 && strcmp(entrypoint, "withdraw") == 0 ? first : NULL;
+}
+
+/* L1 executes all calls of a message or none, so the first call stands for them. NULL unless all are such calls. */
+static const char *first_withdrawal(json_t *message, const char *contract)
+{
+    json_t *calls = json_object_get(json_object_get(message, "message"), "transactions"), *call;
+    size_t i;
+
+    json_array_foreach(calls, i, call)
+    {
+        if (first_of_call(call, contract) == NULL) return NULL;
+    }
+    return first_of_call(json_array_get(calls, 0), contract);
 }
 
 static void fill_queue(struct queue *queue, json_t *list, const char *contract)
@@ -103,48 +113,6 @@ static void fill_queue(struct queue *queue, json_t *list, const char *contract)
 
 /* ---- L1 -------------------------------------------------------------------------------------- */
 
-/* `words` end with NULL. With `ret_output`, of OUTPUT_BYTES, the client prints there and not to the user. ERR_CONFIG: it did not
- * start. ERR_IO: it failed. */
-static enum status run_client(char *ret_output, const char *const *words)
-{
-    const int output = memfd_create("client", MFD_CLOEXEC);
-    posix_spawn_file_actions_t actions;
-    enum status status = ERR_CONFIG;
-    pid_t child;
-    int end;
-
-    if (output < 0) return ERR_CONFIG;
-    posix_spawn_file_actions_init(&actions);
-    if (ret_output != NULL) {
-        posix_spawn_file_actions_adddup2(&actions, output, STDOUT_FILENO);
-        posix_spawn_file_actions_addopen(&actions, STDERR_FILENO, "/dev/null", O_WRONLY, 0);
-    }
-    if (posix_spawnp(&child, words[0], &actions, NULL, (char *const *)(uintptr_t)words, environ) ==
-        0)
-        status = waitpid(child, &end, 0) == child && end == 0 ? OK : ERR_IO;
-    if (ret_output != NULL) {
-        const ssize_t len = pread(output, ret_output, OUTPUT_BYTES - 1, 0);
-        ret_output[len > 0 ? len : 0] = '\0';
-    }
-    posix_spawn_file_actions_destroy(&actions);
-    close(output);
-    return status;
-}
-
-/* In both versions of the contract, the storage ends with this map. */
-static enum status find_paid_map(uint64_t *ret_id, const struct bridge_execution *execution)
-{
-    char storage[OUTPUT_BYTES];
-    const enum status status =
-        run_client(storage, (const char *[]){execution->octez_client, "get", "contract", "storage",
-                                             "for", execution->contract, NULL});
-    const char *last = status == OK ? strrchr(storage, ' ') : NULL;
-
-    *ret_id =
-        last == NULL || !isdigit((unsigned char)last[1]) ? UINT64_MAX : strtoull(last, NULL, 10);
-    return status;
-}
-
 /* The hash of the packed key `Pair ROLLUP FIRST`. */
 static void hash_paid_key(char ret[BASE58_TEXT_MAX], const char *rollup, uint64_t first)
 {
@@ -164,7 +132,7 @@ static void hash_paid_key(char ret[BASE58_TEXT_MAX], const char *rollup, uint64_
 /* False also when L1 does not answer: trying a paid message costs nothing, as the client simulates it first. */
 static bool is_paid(const struct bridge_execution *execution, uint64_t map, uint64_t first)
 {
-    char key[BASE58_TEXT_MAX], text[TEZOS_PATH_BYTES], value[OUTPUT_BYTES];
+    char key[BASE58_TEXT_MAX], text[TEZOS_PATH_BYTES], value[OCTEZ_CLIENT_OUTPUT_BYTES];
 
     if (first == 0 || map == UINT64_MAX) return false;
     if (is_local(execution)) {
@@ -178,8 +146,8 @@ static bool is_paid(const struct bridge_execution *execution, uint64_t map, uint
     }
     hash_paid_key(key, execution->rollup, first);
     snprintf(text, sizeof text, "%" PRIu64, map);
-    return run_client(value, (const char *[]){execution->octez_client, "get", "element", key, "of",
-                                              "big", "map", text, NULL}) == OK &&
+    return octez_client_run(value, (const char *[]){execution->octez_client, "get", "element", key,
+                                                    "of", "big", "map", text, NULL}) == OK &&
            strcmp(value, "Unit\n") == 0;
 }
 
@@ -216,10 +184,10 @@ static enum status execute_job(const struct bridge_execution *execution,
     }
     json_t *proof = json_sprintf("0x%s", hex);
     /* clang-format off */
-    const enum status status = run_client(NULL, (const char *[]){
+    const enum status status = octez_client_run(NULL, (const char *[]){
         execution->octez_client, "execute", "outbox", "message", "of", "smart", "rollup",
         execution->rollup, "from", payer, "for", "commitment", "hash", commitment,
-        "and", "output", "proof", json_string_value(proof), "--burn-cap", "1", NULL});
+        "and", "output", "proof", json_string_value(proof), "--burn-cap", "2", NULL});
     /* clang-format on */
     json_decref(proof);
     json_decref(found);
@@ -292,12 +260,15 @@ static enum status run_workers(const struct bridge_execution *execution,
 {
     const char *payers[BRIDGE_PAYERS_MAX];
     char *text = strdup(execution->payers);
+    struct bridge_storage storage = {.paid_map = UINT64_MAX};
     size_t count = 0;
 
     CHECK(text != NULL);
     enum status status = split_payers(payers, &count, text, error);
-    if (status == OK && find_paid_map(&queue->paid_map, execution) == ERR_CONFIG)
-        status = error_line_set(error, ERR_CONFIG, "--octez-client: cannot be run");
+    if (status == OK && octez_client_bridge_storage(&storage, execution->octez_client,
+                                                    execution->contract, error) == ERR_CONFIG)
+        status = ERR_CONFIG;
+    queue->paid_map = storage.paid_map;
     for (size_t i = 0; status == OK && i < count; i++) {
         const pid_t worker = fork();
 

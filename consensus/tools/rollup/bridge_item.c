@@ -54,8 +54,11 @@ static bool matches(const struct bridge_item_search *search, struct bytes item)
     }
     if (is_deposit) micheline_expect(&reader, MICHELINE_PAIR);
     const struct bytes data = micheline_read_list(&reader, MICHELINE_BYTES);
-    const uint64_t mutez = is_deposit ? bridge_read_ticket(&reader, search->contract) : 0;
-    return !reader.failed && mutez == search->mutez && data.len == search->data.len &&
+    const struct funds funds =
+        is_deposit ? bridge_read_funds(&reader, search->contract) : (struct funds){0};
+    return !reader.failed && funds.amount == search->funds.amount &&
+           memcmp(&funds.token, &search->funds.token, sizeof funds.token) == 0 &&
+           funds.is_token == search->funds.is_token && data.len == search->data.len &&
            memcmp(data.data, search->data.data, data.len) == 0;
 }
 

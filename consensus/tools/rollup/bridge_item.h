@@ -2,6 +2,7 @@
 #ifndef CONSENSUS_TOOLS_ROLLUP_BRIDGE_ITEM_H
 #define CONSENSUS_TOOLS_ROLLUP_BRIDGE_ITEM_H
 
+#include "common/wallet/wallet.h"
 #include "consensus/tools/rollup/ask.h"
 
 struct bridge_item_search {
@@ -9,7 +10,7 @@ struct bridge_item_search {
     const char *prefix;      /* of the kernel's storage */
     const uint8_t *contract; /* its hash */
     struct bytes data;       /* the receiver, or the transaction */
-    uint64_t mutez;          /* 0: a forced transaction */
+    struct funds funds;      /* an amount of 0: a forced transaction */
     uint64_t after;          /* the length of the log before the operation was sent */
     uint64_t timeout_us;
 };

@@ -1,10 +1,7 @@
 #include "consensus/tools/rollup/bridge_session.h"
 
-#include <spawn.h>
-#include <sys/wait.h>
-#include <unistd.h>
-
 #include "common/tezos/tezos.h"
+#include "consensus/tools/rollup/octez_client.h"
 
 bool require(struct session *session, bool condition, enum status status, const char *text)
 {
@@ -72,15 +69,8 @@ bool has_source(struct session *session)
 
 void run_client(struct session *session, const char *const *words)
 {
-    pid_t child;
-    int end = 0;
-
     if (!has_source(session)) return;
-    fflush(stdout);
-    if (require(session,
-                posix_spawnp(&child, words[0], NULL, NULL, (char *const *)(uintptr_t)words,
-                             environ) == 0,
-                ERR_CONFIG, "--octez-client: cannot be run"))
-        require(session, waitpid(child, &end, 0) == child && end == 0, ERR_IO,
-                "--octez-client has failed");
+    const enum status status = octez_client_run(NULL, words);
+    require(session, status == OK, status,
+            status == ERR_CONFIG ? "--octez-client: cannot be run" : "--octez-client has failed");
 }

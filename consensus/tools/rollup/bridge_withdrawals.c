@@ -5,7 +5,7 @@
 #include "common/tezos/tezos.h"
 #include "consensus/tools/rollup/bridge_execute.h"
 #include "consensus/tools/rollup/bridge_session.h"
-#include "consensus/tools/rollup/tez_text.h"
+#include "consensus/tools/rollup/bridge_token.h"
 
 /* Three days before a message expires. */
 #define WARNING_LEVELS 43200
@@ -129,6 +129,20 @@ static uint64_t number_argument(struct session *session, const char *text)
     return number;
 }
 
+static bool read_withdrawal(struct session *session, struct withdrawal_record *ret, uint64_t number)
+{
+    uint8_t value[WITHDRAWAL_BYTES_MAX];
+    char key[64];
+    size_t len;
+
+    snprintf(key, sizeof key, "/withdrawals/%" PRIu64, number);
+    json_t *hex = ask_value(session, key);
+    const bool found = rollup_read_hex(value, &len, sizeof value, hex) &&
+                       withdrawal_record_decode(ret, (struct bytes){value, len});
+    json_decref(hex);
+    return found && (micheline_is_address(ret->to.bytes) || bridge_is_tz5(ret->to.bytes));
+}
+
 void bridge_withdrawals(struct session *session, const char *const *arguments)
 {
     const uint64_t count = read_number(session, "/state/withdrawals");
@@ -140,11 +154,10 @@ void bridge_withdrawals(struct session *session, const char *const *arguments)
     const char *fate = "";
     uint64_t fate_first = 0;
     struct message message = {0};
-    uint8_t value[L1_ADDRESS_BYTES + sizeof(uint64_t)];
-    char key[64], receiver[BASE58_TEXT_MAX];
+    struct withdrawal_record record;
+    char receiver[BASE58_TEXT_MAX];
 
     for (uint64_t number = first; number <= count && number - first < LISTED_MAX; number++) {
-        struct reader mutez = reader_make(value + L1_ADDRESS_BYTES, sizeof(uint64_t));
         const bool has_left =
             find_message(session, &message, number) && message.level <= json_integer_value(head);
 
@@ -152,11 +165,9 @@ void bridge_withdrawals(struct session *session, const char *const *arguments)
             fate = ask_fate(session, &message, oldest);
             fate_first = message.first;
         }
-        snprintf(key, sizeof key, "/withdrawals/%" PRIu64, number);
-        if (!read_value(session, value, sizeof value, key)) break;
-        if (!micheline_is_address(value) && !bridge_is_tz5(value)) break;
-        pack_write_address(receiver, value);
-        printf("%" PRIu64 ": %s tez to %s, %s\n", number, tez_of(reader_u64(&mutez)).text, receiver,
+        if (!read_withdrawal(session, &record, number)) break;
+        pack_write_address(receiver, record.to.bytes);
+        printf("%" PRIu64 ": %s to %s, %s\n", number, funds_text(&record.funds).text, receiver,
                has_left ? fate : "waits for the outbox");
     }
     if (count == 0 && session->status == OK) printf("none so far\n");

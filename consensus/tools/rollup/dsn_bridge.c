@@ -10,6 +10,8 @@
 #include "consensus/tools/rollup/bridge_execute.h"
 #include "consensus/tools/rollup/bridge_item.h"
 #include "consensus/tools/rollup/bridge_session.h"
+#include "consensus/tools/rollup/bridge_token.h"
+#include "consensus/tools/rollup/octez_client.h"
 #include "consensus/tools/rollup/outcome_text.h"
 #include "consensus/tools/rollup/tez_text.h"
 #include "consensus/tools/rollup/tz1_key.h"
@@ -48,17 +50,24 @@ static const struct config_field fields[] = {
 static const struct config_program program = {
     .name = "dsn bridge",
     .arguments = "COMMAND",
-    .arguments_max = 3,
+    .arguments_max = 4,
     .about =
-        "Moves tez and transactions between L1 and a rollup, without the committee. COMMAND is one "
-        "of:\n\n"
+        "Moves tez, tokens and transactions between L1 and a rollup, without the committee. "
+        "COMMAND "
+        "is one of:\n\n"
         "    deposit TEZ RECEIVER   deposit tez for a tz or 0x address, or for an account in hex\n"
+        "    deposit AMOUNT RECEIVER TOKEN\n"
+        "                           deposit a token, counted in its smallest unit, for 0.1 tez\n"
         "    force [DATA]           send a transaction (hex) or --action through L1, for 1 tez\n"
         "    withdrawals [FIRST]    list the withdrawals, from number FIRST\n"
         "    execute [LEVEL]        execute the cemented outbox messages, of one level or all\n"
         "    claim [ADDRESS]        pay out an address's executed withdrawals (default: --source)\n"
+        "    claim [ADDRESS] TOKEN  the same for a token\n"
         "    resend NUMBER          send a withdrawal again after its message has expired\n"
         "    address ADDRESS        print a tz, KT1 or 0x address in hex, as the state has it\n\n"
+        "TOKEN is KT1...:ID for FA2. A ticket is KT1...:ticket:NUMBER:none or "
+        "KT1...:ticket:NUMBER:0xBYTES by its contents, or KT1...:ticket:HASH as the rollup names "
+        "it.\n\n"
         "A deposit to an address and a forced wallet call wait until their L1 block is final, and "
         "print an id for dsn outcome. Exit code 3 means that the operation was sent, and no id was "
         "found in time.",
@@ -83,28 +92,29 @@ static void find_bridge(struct session *session)
 
 /* ---- operations ------------------------------------------------------------------------------ */
 
-/* `argument` is what Tezos is told, `body` what dsn-rollup is; it takes both. */
 static void call_contract(struct session *session,
                           const char *entrypoint,
                           uint64_t mutez,
-                          json_t *argument,
-                          json_t *body)
+                          json_t *argument)
 {
     const struct bridge_settings *settings = &session->settings;
-    char path[32];
 
-    snprintf(path, sizeof path, "/l1/%s", entrypoint);
-    json_t *answer = is_local(session) ? ask_node(session, path, json_incref(body)) : NULL;
-    if (!is_local(session))
-        run_client(session, (const char *[]){settings->octez_client, "transfer", tez_of(mutez).text,
-                                             "from", settings->source, "to", session->contract,
-                                             "--entrypoint", entrypoint, "--arg",
-                                             json_string_value(argument), "--burn-cap", "1", NULL});
-    if (number_of(answer, "received") > 0)
-        printf("%s tez claimed\n", tez_of((uint64_t)number_of(answer, "received")).text);
-    json_decref(answer);
+    run_client(session, (const char *[]){settings->octez_client, "transfer", tez_of(mutez).text,
+                                         "from", settings->source, "to", session->contract,
+                                         "--entrypoint", entrypoint, "--arg",
+                                         json_string_value(argument), "--burn-cap", "1", NULL});
     json_decref(argument);
-    json_decref(body);
+}
+
+/* False unless the text is hex that may be sent. */
+static bool can_send(struct session *session, const char *hex)
+{
+    uint8_t data[BRIDGE_TRANSACTION_BYTES_MAX];
+
+    require(session,
+            strlen(hex) <= 2 * sizeof data && hex_decode(data, strlen(hex) / 2, hex, strlen(hex)),
+            ERR_CONFIG, "expected hex of at most 4000 bytes");
+    return has_source(session);
 }
 
 static void send_in(struct session *session,
@@ -113,16 +123,55 @@ static void send_in(struct session *session,
                     const char *text)
 {
     const char *hex = text_hex_digits(text);
-    uint8_t data[BRIDGE_TRANSACTION_BYTES_MAX];
+    char path[32];
 
-    require(session,
-            strlen(hex) <= 2 * sizeof data && hex_decode(data, strlen(hex) / 2, hex, strlen(hex)),
-            ERR_CONFIG, "expected hex of at most 4000 bytes");
-    if (has_source(session))
+    if (!can_send(session, hex)) return;
+    snprintf(path, sizeof path, "/l1/%s", entrypoint);
+    if (is_local(session))
+        json_decref(ask_node(session, path,
+                             json_pack("{s:s, s:s, s:I}", "source", session->settings.source,
+                                       "data", hex, "mutez", (json_int_t)mutez)));
+    else
         call_contract(session, entrypoint, mutez,
-                      json_sprintf("Pair \"%s\" 0x%s", session->rollup, hex),
-                      json_pack("{s:s, s:s, s:I}", "source", session->settings.source, "data", hex,
-                                "mutez", (json_int_t)mutez));
+                      json_sprintf("Pair \"%s\" 0x%s", session->rollup, hex));
+}
+
+static void send_token(struct session *session,
+                       const struct bridge_token *token,
+                       dsn_amount amount,
+                       const char *hex)
+{
+    const struct bridge_settings *settings = &session->settings;
+    char digits[AMOUNT_TEXT_MAX];
+    const struct bridge_token_deposit deposit = {settings->octez_client,
+                                                 settings->source,
+                                                 session->contract,
+                                                 session->rollup,
+                                                 hex,
+                                                 digits,
+                                                 token};
+
+    if (!can_send(session, hex)) return;
+    amount_text(digits, amount);
+    if (is_local(session))
+        json_decref(ask_node(session, "/l1/deposit",
+                             json_pack("{s:s, s:s, s:s, s:s}", "source", settings->source, "data",
+                                       hex, "token", token->text, "amount", digits)));
+    else
+        session->status = bridge_token_deposit(&deposit, &session->error);
+}
+
+/* Without text, the funds are tez. */
+static bool read_token(struct session *session,
+                       struct bridge_token *ret_token,
+                       struct funds *ret_funds,
+                       const char *text)
+{
+    *ret_funds = (struct funds){.is_token = text != NULL};
+    if (text == NULL) return true;
+    session->status = bridge_token_read(ret_token, text, &session->error);
+    if (session->status == OK) ret_funds->token = ret_token->token;
+    return session->status == OK;
 }
 
 static bool read_address(struct session *session, uint8_t ret[L1_ADDRESS_BYTES], const char *text)
@@ -176,13 +225,13 @@ static void warn_of_changes(struct session *session)
 /* Before the operation is sent. */
 static struct bridge_item_search begin_search(struct session *session,
                                               struct bytes data,
-                                              uint64_t mutez)
+                                              struct funds funds)
 {
     struct bridge_item_search search = {.node = node_of(&session->settings),
                                         .prefix = session->settings.prefix,
                                         .contract = session->bridge.contract,
                                         .data = data,
-                                        .mutez = mutez,
+                                        .funds = funds,
                                         .timeout_us = session->settings.timeout};
 
     if (session->status == OK)
@@ -206,18 +255,6 @@ static void print_id(struct session *session, const struct bridge_item_search *s
             "sent, but no id within --timeout (%s); check L1 before you repeat it", reason.text);
 }
 
-static void deposit_to_address(struct session *session, uint64_t mutez, struct dsn_address receiver)
-{
-    const struct bridge_item_search search =
-        begin_search(session, (struct bytes){receiver.bytes, sizeof receiver}, mutez);
-    char hex[2 * sizeof receiver + 1];
-
-    hex_encode(hex, receiver.bytes, sizeof receiver);
-    send_in(session, "deposit", mutez, hex);
-    if (session->status == OK) printf("%s tez deposited\n", tez_of(mutez).text);
-    print_id(session, &search);
-}
-
 /* `0x` with 40 digits is also 20 bytes in hex. It keeps that meaning for a rollup without Ethereum accounts. */
 static bool read_receiver(struct session *session, struct dsn_address *ret, const char *text)
 {
@@ -229,25 +266,48 @@ static bool read_receiver(struct session *session, struct dsn_address *ret, cons
     return (schemes >> WALLET_ETHEREUM & 1) != 0;
 }
 
+static dsn_amount read_amount(struct session *session, const char *text, bool is_token)
+{
+    dsn_amount amount = is_token ? 0 : mutez_of(text);
+
+    if (is_token)
+        require(
+            session,
+            amount_parse(&amount, text_view(text)) && amount > 0 && amount < TOKEN_AMOUNT_LIMIT,
+            ERR_CONFIG,
+            "AMOUNT: expected a whole number of the token's smallest unit, from 1 to 2^120 - 1");
+    else
+        require(session, amount >= BRIDGE_MUTEZ_MIN, ERR_CONFIG,
+                "TEZ: expected 1 or more, with at most six places, as in 2.5");
+    return amount;
+}
+
 static void deposit(struct session *session, const char *const *arguments)
 {
-    const uint64_t mutez = mutez_of(arguments[0]);
-    const char *digits = text_hex_digits(arguments[1]);
+    const char *hex = text_hex_digits(arguments[1]);
     struct dsn_address receiver;
+    char address_hex[2 * sizeof receiver + 1];
+    struct bridge_item_search search;
+    struct bridge_token token;
+    struct funds funds;
 
-    require(session, mutez >= BRIDGE_MUTEZ_MIN, ERR_CONFIG,
-            "TEZ: expected 1 or more, with at most six places, as in 2.5");
+    if (!read_token(session, &token, &funds, arguments[2])) return;
+    funds.amount = read_amount(session, arguments[0], funds.is_token);
     const bool is_address = read_receiver(session, &receiver, arguments[1]);
-    require(session, is_address || digits[strspn(digits, "0123456789abcdefABCDEF")] == '\0',
-            ERR_CONFIG,
+    require(session, is_address || hex[strspn(hex, "0123456789abcdefABCDEF")] == '\0', ERR_CONFIG,
             "RECEIVER: expected a tz address with a valid checksum, a 0x address, or hex");
     warn_of_changes(session);
     if (is_address) {
-        deposit_to_address(session, mutez, receiver);
-        return;
+        search = begin_search(session, (struct bytes){receiver.bytes, sizeof receiver}, funds);
+        hex_encode(address_hex, receiver.bytes, sizeof receiver);
+        hex = address_hex;
     }
-    send_in(session, "deposit", mutez, arguments[1]);
-    if (session->status == OK) printf("%s tez deposited\n", tez_of(mutez).text);
+    if (funds.is_token)
+        send_token(session, &token, funds.amount, hex);
+    else
+        send_in(session, "deposit", (uint64_t)funds.amount, hex);
+    if (session->status == OK) printf("%s deposited\n", funds_text(&funds).text);
+    if (is_address) print_id(session, &search);
 }
 
 /* Needs no sequencer, so it works when the committee is hostile or gone. */
@@ -286,7 +346,7 @@ static void force(struct session *session, const char *const *arguments)
     const struct bytes call = {memory, strlen(text_hex_digits(hex)) / 2};
     const bool is_call = call.len <= sizeof memory &&
                          text_hex_decode(memory, call.len, text_view(hex)) && wallet_is_call(call);
-    if (is_call) search = begin_search(session, call, 0);
+    if (is_call) search = begin_search(session, call, (struct funds){0});
     send_in(session, "force", BRIDGE_MUTEZ_MIN, hex);
     if (session->status == OK)
         printf("submitted; usually takes a few L1 blocks, and is applied within %" PRIu64
@@ -295,14 +355,41 @@ static void force(struct session *session, const char *const *arguments)
     if (is_call) print_id(session, &search);
 }
 
+static void claim_locally(struct session *session,
+                          const char *owner,
+                          const char *token,
+                          struct funds funds)
+{
+    json_t *answer =
+        ask_node(session, "/l1/claim", json_pack("{s:s, s:s*}", "source", owner, "token", token));
+
+    /* An older dsn-rollup has only `received`. */
+    if (!amount_parse(&funds.amount, text_view(text_of(answer, "amount"))))
+        funds.amount = (uint64_t)number_of(answer, "received");
+    if (funds.amount > 0) printf("%s claimed\n", funds_text(&funds).text);
+    json_decref(answer);
+}
+
 static void claim(struct session *session, const char *const *arguments)
 {
-    const char *owner = arguments[0] != NULL ? arguments[0] : session->settings.source;
+    const bool has_owner =
+        arguments[0] != NULL && (arguments[1] != NULL || strchr(arguments[0], ':') == NULL);
+    const char *owner = has_owner ? arguments[0] : session->settings.source;
     uint8_t bytes[L1_ADDRESS_BYTES];
+    char hex[2 * TOKEN_BYTES + 1];
+    struct bridge_token token;
+    struct funds funds;
 
-    if (read_address(session, bytes, owner))
-        call_contract(session, "claim", 0, json_sprintf("\"%s\"", owner),
-                      json_pack("{s:s}", "source", owner));
+    if (!read_token(session, &token, &funds, arguments[has_owner]) ||
+        !read_address(session, bytes, owner))
+        return;
+    hex_encode(hex, (const uint8_t *)&funds.token, sizeof funds.token);
+    if (is_local(session))
+        claim_locally(session, owner, funds.is_token ? token.text : NULL, funds);
+    else if (funds.is_token)
+        call_contract(session, "claim_token", 0, json_sprintf("Pair \"%s\" 0x%s", owner, hex));
+    else
+        call_contract(session, "claim", 0, json_sprintf("\"%s\"", owner));
     if (session->status != OK && strstr(session->error.text, "no credit") != NULL)
         (void)error_line_set(
             &session->error, session->status,
@@ -340,8 +427,8 @@ static const struct {
     size_t arguments_min, arguments_max;
     void (*run)(struct session *session, const char *const *arguments);
 } commands[] = {
-    {"deposit", 2, 2, deposit}, {"force", 0, 1, force}, {"withdrawals", 0, 1, bridge_withdrawals},
-    {"execute", 0, 1, execute}, {"claim", 0, 1, claim}, {"resend", 1, 1, bridge_resend},
+    {"deposit", 2, 3, deposit}, {"force", 0, 1, force}, {"withdrawals", 0, 1, bridge_withdrawals},
+    {"execute", 0, 1, execute}, {"claim", 0, 2, claim}, {"resend", 1, 1, bridge_resend},
     {"address", 1, 1, address},
 };
 
@@ -357,10 +444,10 @@ static void run(struct session *session, struct config_arguments *words)
         if (session->status == OK) commands[i].run(session, words->items + 1);
         return;
     }
-    require(
-        session, false, ERR_CONFIG,
-        "expected deposit TEZ RECEIVER, force DATA, withdrawals [FIRST], execute [LEVEL], claim "
-        "[ADDRESS], resend NUMBER or address ADDRESS");
+    require(session, false, ERR_CONFIG,
+            "expected deposit AMOUNT RECEIVER [TOKEN], force DATA, withdrawals [FIRST], execute "
+            "[LEVEL], claim "
+            "[ADDRESS] [TOKEN], resend NUMBER or address ADDRESS");
 }
 
 int dsn_bridge(int argc, char **argv)

@@ -77,21 +77,31 @@ static void print_event(const json_t *event)
     }
 }
 
+/* Of a deposit or a withdrawal, up to its receiver. */
+static void print_funds(const char *before, const json_t *object)
+{
+    print_member(before, object, "amount");
+    if (json_is_string(json_object_get(object, "token")))
+        print_member(" of ", object, "token");
+    else
+        (void)fputs(" mutez", stdout);
+}
+
 static void print_lists(const json_t *outcome)
 {
     const json_t *deposit = json_object_get(outcome, "deposit"), *item;
     size_t i;
 
     if (json_is_object(deposit)) {
-        print_member("\ndeposit     ", deposit, "amount");
-        print_member(" mutez to ", deposit, "receiver");
+        print_funds("\ndeposit     ", deposit);
+        print_member(" to ", deposit, "receiver");
     }
     json_array_foreach(json_object_get(outcome, "events"), i, item) print_event(item);
     json_array_foreach(json_object_get(outcome, "withdrawals"), i, item)
     {
         print_member("\nwithdrawal  ", item, "id");
-        print_member(": ", item, "amount");
-        print_member(" mutez to ", item, "to");
+        print_funds(": ", item);
+        print_member(" to ", item, "to");
     }
     json_array_foreach(json_object_get(outcome, "debug"), i, item)
         print_value("\ndebug       ", item);

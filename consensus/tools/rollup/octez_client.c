@@ -1,0 +1,84 @@
+#include "consensus/tools/rollup/octez_client.h"
+
+#include <fcntl.h>
+#include <spawn.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <sys/mman.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+enum status octez_client_run(char *ret_output, const char *const *words)
+{
+    const int output = memfd_create("client", MFD_CLOEXEC);
+    posix_spawn_file_actions_t actions;
+    enum status status = ERR_CONFIG;
+    pid_t child;
+    int end;
+
+    if (output < 0) return ERR_CONFIG;
+    (void)fflush(stdout);
+    posix_spawn_file_actions_init(&actions);
+    if (ret_output != NULL) {
+        posix_spawn_file_actions_adddup2(&actions, output, STDOUT_FILENO);
+        posix_spawn_file_actions_addopen(&actions, STDERR_FILENO, "/dev/null", O_WRONLY, 0);
+    }
+    if (posix_spawnp(&child, words[0], &actions, NULL, (char *const *)(uintptr_t)words, environ) ==
+        0)
+        status = waitpid(child, &end, 0) == child && end == 0 ? OK : ERR_IO;
+    if (ret_output != NULL) {
+        const ssize_t len = pread(output, ret_output, OCTEZ_CLIENT_OUTPUT_BYTES - 1, 0);
+        ret_output[len > 0 ? len : 0] = '\0';
+    }
+    posix_spawn_file_actions_destroy(&actions);
+    close(output);
+    return status;
+}
+
+enum status octez_client_address(char ret_address[WALLET_ADDRESS_TEXT_MAX],
+                                 const char *program,
+                                 const char *name,
+                                 struct error_line *error)
+{
+    static const char label[] = "Hash: ";
+    char output[OCTEZ_CLIENT_OUTPUT_BYTES];
+    struct dsn_address address;
+    bool is_known = wallet_address_parse(&address, text_view(name));
+
+    if (!is_known &&
+        octez_client_run(output, (const char *[]){program, "show", "address", name, NULL}) == OK &&
+        strncmp(output, label, strlen(label)) == 0) {
+        output[strcspn(output, "\n")] = '\0';
+        is_known = wallet_address_parse(&address, text_view(output + strlen(label)));
+    }
+    if (!is_known || address.bytes[0] != 0)
+        return error_line_set(
+            error, ERR_CONFIG,
+            "--source: expected a tz address, or an alias that --octez-client knows");
+    CHECK(wallet_address_text(ret_address, &address));
+    return OK;
+}
+
+/* The words of digits alone are the ids of big maps. Versions 1 and 2 have `credits` and `paid`, and version 3 adds others. */
+enum status octez_client_bridge_storage(struct bridge_storage *ret_storage,
+                                        const char *program,
+                                        const char *contract,
+                                        struct error_line *error)
+{
+    char output[OCTEZ_CLIENT_OUTPUT_BYTES], *rest = output;
+    const enum status status = octez_client_run(
+        output, (const char *[]){program, "get", "contract", "storage", "for", contract, NULL});
+    uint64_t paid_map = 0, id;
+    size_t maps = 0;
+
+    if (status == ERR_CONFIG) return error_line_set(error, status, "--octez-client: cannot be run");
+    while (status == OK && rest != NULL)
+        if (text_read_decimal(&id, text_view(strsep(&rest, " \n()")), 0) && ++maps == 2)
+            paid_map = id;
+    if (maps < 2)
+        return error_line_set(
+            error, ERR_IO, "--octez-client cannot read the bridge %s: check its node and network",
+            contract);
+    *ret_storage = (struct bridge_storage){paid_map, maps > 2};
+    return OK;
+}
