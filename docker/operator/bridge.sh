@@ -58,7 +58,11 @@ inspect_bridge() {
     *) return 0 ;; # version 1
     esac
     grep -q "$(printf 'bridge_v2 paid' | hex_of)" "$home/packed.hex" ||
-        fail "$kernel is too old for bridge_v2.tz and would lose deposits: rebuild it, or run deploy_bridge with BRIDGE_VERSION=1" 2
+        fail "$kernel is too old for the bridge $bridge and would lose deposits: rebuild it, or run deploy_bridge with BRIDGE_VERSION=1" 2
+    # Version 2 has two big maps, and version 3 has more.
+    [ "$(echo "$storage" | tr ' ' '\n' | grep -c '^[0-9][0-9]*$')" -le 2 ] ||
+        grep -q "$(printf 'bridge_v3 token' | hex_of)" "$home/packed.hex" ||
+        fail "$kernel is too old for bridge_v3.tz and would lock tokens: rebuild it, or run deploy_bridge with BRIDGE_VERSION=2" 2
     rollup_type="or bytes (or (pair address bytes $ticket) nat)"
     unbound=$bridge
 }
@@ -76,6 +80,6 @@ bind_bridge() {
         fail "the last deploy_rollup did not originate a rollup with $kernel" 2
     fi
     inspect_bridge
-    [ -n "$unbound" ] || fail "$kernel names no bridge_v2.tz" 2
+    [ -n "$unbound" ] || fail "$kernel names no bridge that needs binding" 2
     bind_to "$(cat "$home/rollup-address")"
 }

@@ -4,7 +4,7 @@
 #   generate_key             make the keys that are missing; print the operator's address
 #   fund_keys TEZ            create a key for each job, and top each up to TEZ from the operator's account
 #   account_info             address and balance of each key
-#   deploy_bridge            originate bridge_v2.tz, or else bridge.tz, from beside the kernel; print its address
+#   deploy_bridge            originate the newest bridge contract that is beside the kernel; print its address
 #   deploy_rollup [--force]  originate the rollup with the packed kernel; --force: although there is one
 #   bind_bridge              bind the bridge to the rollup, if deploy_rollup was interrupted before it did
 #   run_node [FLAG...]       run the rollup node as operator, RPC on port 8932; the flags go to Octez
@@ -22,7 +22,7 @@
 #   RPC_ADDR        address that the node listens on (default 127.0.0.1; 0.0.0.0 inside the container)
 #   RPC_PORT        port of run_node; PUBLISHER_PORT: port of run_publisher
 #   ROLLUP_ADDRESS  sr1... of the rollup; default: the one that deploy_rollup made here
-#   BRIDGE_VERSION  1 or 2: the contract that deploy_bridge originates
+#   BRIDGE_VERSION  1, 2 or 3: the contract that deploy_bridge originates
 #   ROLLUP_TYPE     Michelson type for deploy_rollup of a kernel without a bridge (default bytes)
 #   LOG_CONFIG      logging of the octez programs (their TEZOS_LOG), such as "* -> info"
 #   KERNEL          packed kernel (default /kernel/kernel.wasm, see dsn pack-kernel), or an installer with its pages beside it
@@ -166,13 +166,15 @@ account_info() {
 
 deploy_bridge() {
     need_key
-    case ${BRIDGE_VERSION:-2} in
-    1 | 2) ;;
-    *) fail "BRIDGE_VERSION: expected 1 or 2" 2 ;;
+    beside=$(dirname "$kernel")
+    [ ! -r "$beside/bridge_v3.tz" ] || : "${BRIDGE_VERSION:=3}"
+    [ ! -r "$beside/bridge_v2.tz" ] || : "${BRIDGE_VERSION:=2}"
+    case ${BRIDGE_VERSION:-1} in
+    1) contract=$beside/bridge.tz storage='Pair {} {}' ;;
+    2) contract=$beside/bridge_v2.tz storage="Pair (Left \"$(address)\") {} {}" ;;
+    3) contract=$beside/bridge_v3.tz storage="Pair (Left \"$(address)\") {} {} {} {} {}" ;;
+    *) fail "BRIDGE_VERSION: expected 1, 2 or 3" 2 ;;
     esac
-    contract=$(dirname "$kernel")/bridge_v2.tz storage="Pair (Left \"$(address)\") {} {}"
-    [ -r "$contract" ] || : "${BRIDGE_VERSION:=1}"
-    [ "${BRIDGE_VERSION:-2}" = 2 ] || contract=$(dirname "$kernel")/bridge.tz storage='Pair {} {}'
     [ -r "$contract" ] || fail "$contract: not there (see rollup-kernel/contracts)" 2
     client --wait 1 originate contract "bridge-$(date +%s)" transferring 0 from "$alias" running "file:$contract" \
         --init "$storage" --burn-cap 2 | tee "$home/bridge.log"
