@@ -3,22 +3,22 @@
 #include "common/tezos/tezos.h"
 #include "consensus/tools/rollup/octez_client.h"
 
-bool require(struct session *session, bool condition, enum status status, const char *text)
+bool session_require(struct session *session, bool condition, enum status status, const char *text)
 {
     if (session->status == OK && !condition)
         session->status = error_line_set(&session->error, status, "%s", text);
     return session->status == OK;
 }
 
-struct server node_of(const struct bridge_settings *settings)
+struct server session_node(const struct bridge_settings *settings)
 {
     return (struct server){"--rollup-node-url", settings->rollup_node_url, settings->tls_ca,
                            settings->token_file, 60000000};
 }
 
-json_t *ask_node(struct session *session, const char *path, json_t *body)
+json_t *session_ask(struct session *session, const char *path, json_t *body)
 {
-    const struct server node = node_of(&session->settings);
+    const struct server node = session_node(&session->settings);
 
     if (session->status != OK) {
         json_decref(body);
@@ -29,48 +29,50 @@ json_t *ask_node(struct session *session, const char *path, json_t *body)
     return answer;
 }
 
-json_t *ask_value(struct session *session, const char *key)
+json_t *session_ask_value(struct session *session, const char *key)
 {
     char path[TEZOS_PATH_BYTES];
 
     tezos_durable_path(path, TEZOS_VALUE, "head", "%.100s%s", session->settings.prefix, key);
-    return ask_node(session, path, NULL);
+    return session_ask(session, path, NULL);
 }
 
-bool read_value(struct session *session, void *ret, size_t len, const char *key)
+bool session_read_value(struct session *session, void *ret, size_t len, const char *key)
 {
-    json_t *json = ask_value(session, key);
+    json_t *json = session_ask_value(session, key);
     const bool found = hex_decode(ret, len, json_string_value(json), json_string_length(json));
     json_decref(json);
     return found;
 }
 
-json_int_t number_of(const json_t *object, const char *name)
+json_int_t member_number(const json_t *object, const char *name)
 {
     return json_integer_value(json_object_get(object, name));
 }
 
-const char *text_of(const json_t *object, const char *name)
+const char *member_text(const json_t *object, const char *name)
 {
     const char *text = json_string_value(json_object_get(object, name));
 
     return text == NULL ? "" : text;
 }
 
-bool is_local(const struct session *session)
+bool session_is_local(const struct session *session)
 {
     return session->settings.octez_client[0] == '\0';
 }
 
-bool has_source(struct session *session)
+bool session_has_source(struct session *session)
 {
-    return require(session, session->settings.source[0] != '\0', ERR_CONFIG, "--source: required");
+    return session_require(session, session->settings.source[0] != '\0', ERR_CONFIG,
+                           "--source: required");
 }
 
-void run_client(struct session *session, const char *const *words)
+void session_run_client(struct session *session, const char *const *words)
 {
-    if (!has_source(session)) return;
+    if (!session_has_source(session)) return;
     const enum status status = octez_client_run(NULL, words);
-    require(session, status == OK, status,
-            status == ERR_CONFIG ? "--octez-client: cannot be run" : "--octez-client has failed");
+    session_require(session, status == OK, status,
+                    status == ERR_CONFIG ? "--octez-client: cannot be run"
+                                         : "--octez-client has failed");
 }

@@ -31,27 +31,32 @@ struct session {
     struct config_bridge bridge;
 };
 
-bool require(struct session *session, bool condition, enum status status, const char *text);
+/* Records the failure unless the condition holds. False if the session has failed, now or earlier. */
+bool session_require(struct session *session, bool condition, enum status status, const char *text);
 
-struct server node_of(const struct bridge_settings *settings);
+struct server session_node(const struct bridge_settings *settings);
 
-json_t *ask_node(struct session *session, const char *path, json_t *body);
+/* As `ask`. */
+json_t *session_ask(struct session *session, const char *path, json_t *body);
 
-json_t *ask_value(struct session *session, const char *key);
+/* A value of the kernel at the head, in hex. */
+json_t *session_ask_value(struct session *session, const char *key);
 
 /* False when the kernel has no value of this length there. */
-bool read_value(struct session *session, void *ret, size_t len, const char *key);
+bool session_read_value(struct session *session, void *ret, size_t len, const char *key);
 
-json_int_t number_of(const json_t *object, const char *name);
+/* Of a JSON object; 0 or "" if it has no such member. */
+json_int_t member_number(const json_t *object, const char *name);
 
-const char *text_of(const json_t *object, const char *name);
+const char *member_text(const json_t *object, const char *name);
 
-bool is_local(const struct session *session);
+/* True if operations go to a dsn-rollup. */
+bool session_is_local(const struct session *session);
 
-bool has_source(struct session *session);
+bool session_has_source(struct session *session);
 
 /* `words` begin with the program and end with NULL. It says for itself what it does. */
-void run_client(struct session *session, const char *const *words);
+void session_run_client(struct session *session, const char *const *words);
 
 /* The commands of bridge_withdrawals.c. */
 void bridge_withdrawals(struct session *session, const char *const *arguments);

@@ -17,7 +17,7 @@
 /* The oldest outbox level that has not expired. */
 static json_int_t oldest_outbox(struct session *session)
 {
-    const struct server node = node_of(&session->settings);
+    const struct server node = session_node(&session->settings);
     struct error_line ignored;
     json_t *json = ask(&node, "/global/last_cemented_commitment", NULL, &ignored);
     const json_t *cemented = rollup_cemented_level(json);
@@ -25,7 +25,7 @@ static json_int_t oldest_outbox(struct session *session)
 
     if (cemented == NULL) {
         json_decref(json);
-        json = ask_node(session, "/global/block/cemented/level", NULL);
+        json = session_ask(session, "/global/block/cemented/level", NULL);
         level = json_integer_value(json);
     }
     json_decref(json);
@@ -47,7 +47,7 @@ static bool find_message(struct session *session, struct message *message, uint6
     for (uint64_t first = number; number - message->first >= message->count; first--) {
         if (first == 0 || number - first == MESSAGE_MAX) return false;
         snprintf(key, sizeof key, "/withdrawals/%" PRIu64 "/message", first);
-        if (read_value(session, message, 3 * sizeof(uint32_t), key)) message->first = first;
+        if (session_read_value(session, message, 3 * sizeof(uint32_t), key)) message->first = first;
     }
     return true;
 }
@@ -59,12 +59,12 @@ static const char *fate_of(const struct message *message, const json_t *pending,
 
     json_array_foreach(pending, i, outbox)
     {
-        if (number_of(outbox, "outbox_level") != message->level) continue;
+        if (member_number(outbox, "outbox_level") != message->level) continue;
         json_array_foreach(json_object_get(outbox, "messages"), j, waiting)
         {
-            const char *status = text_of(outbox, "status");
+            const char *status = member_text(outbox, "status");
 
-            if (number_of(waiting, "message_index") != message->index) continue;
+            if (member_number(waiting, "message_index") != message->index) continue;
             if (strcmp(status, "pending") == 0) return "not cemented yet";
             return strcmp(status, "lost") == 0 ? "expired: resend it" : "executable";
         }
@@ -82,9 +82,9 @@ static const char *ask_fate(struct session *session,
     int32_t paid_at;
 
     snprintf(path, sizeof path, "/withdrawals/%" PRIu64 "/paid", message->first);
-    if (read_value(session, &paid_at, sizeof paid_at, path)) return "executed";
+    if (session_read_value(session, &paid_at, sizeof paid_at, path)) return "executed";
     snprintf(path, sizeof path, "/local/outbox/pending?outbox_level=%d", message->level);
-    json_t *pending = ask_node(session, path, NULL);
+    json_t *pending = session_ask(session, path, NULL);
     const char *fate = fate_of(message, pending, oldest);
     json_decref(pending);
     return fate;
@@ -92,14 +92,14 @@ static const char *ask_fate(struct session *session,
 
 static void warn_of_expiry(struct session *session, json_int_t oldest)
 {
-    const struct server node = node_of(&session->settings);
+    const struct server node = session_node(&session->settings);
     json_t *pending = bridge_list_executable(&node, 0, &session->error);
     const json_t *outbox;
     size_t i;
 
     json_array_foreach(pending, i, outbox)
     {
-        const json_int_t level = number_of(outbox, "outbox_level");
+        const json_int_t level = member_number(outbox, "outbox_level");
 
         if (level - oldest < WARNING_LEVELS)
             fprintf(stderr,
@@ -115,7 +115,7 @@ static uint64_t read_number(struct session *session, const char *key)
 {
     uint64_t number = 0;
 
-    (void)read_value(session, &number, sizeof number, key);
+    (void)session_read_value(session, &number, sizeof number, key);
     return __builtin_bswap64(number);
 }
 
@@ -124,8 +124,8 @@ static uint64_t number_argument(struct session *session, const char *text)
     char *end;
     const uint64_t number = strtoull(text, &end, 10);
 
-    require(session, number > 0 && *end == '\0', ERR_CONFIG,
-            "expected the number of a withdrawal, from 1 on");
+    session_require(session, number > 0 && *end == '\0', ERR_CONFIG,
+                    "expected the number of a withdrawal, from 1 on");
     return number;
 }
 
@@ -136,7 +136,7 @@ static bool read_withdrawal(struct session *session, struct withdrawal_record *r
     size_t len;
 
     snprintf(key, sizeof key, "/withdrawals/%" PRIu64, number);
-    json_t *hex = ask_value(session, key);
+    json_t *hex = session_ask_value(session, key);
     const bool found = rollup_read_hex(value, &len, sizeof value, hex) &&
                        withdrawal_record_decode(ret, (struct bytes){value, len});
     json_decref(hex);
@@ -149,8 +149,8 @@ void bridge_withdrawals(struct session *session, const char *const *arguments)
     const uint64_t first = arguments[0] != NULL ? number_argument(session, arguments[0])
                                                 : u64_minus(count, LISTED_MAX) + 1;
     const json_int_t oldest = oldest_outbox(session);
-    json_t *head = ask_node(session, "/global/block/head/level",
-                            NULL); /* later messages may be missing in the list */
+    json_t *head = session_ask(session, "/global/block/head/level",
+                               NULL); /* later messages may be missing in the list */
     const char *fate = "";
     uint64_t fate_first = 0;
     struct message message = {0};
@@ -181,17 +181,18 @@ void bridge_resend(struct session *session, const char *const *arguments)
     struct writer writer = writer_make(bytes, sizeof bytes);
     struct message message = {0};
     char hex[2 * sizeof bytes + 1], text[128];
-    json_t *head = ask_node(session, "/global/block/head/level", NULL);
+    json_t *head = session_ask(session, "/global/block/head/level", NULL);
 
-    require(session, find_message(session, &message, number_argument(session, arguments[0])),
-            ERR_IO, "no such withdrawal has reached the outbox");
+    session_require(session,
+                    find_message(session, &message, number_argument(session, arguments[0])), ERR_IO,
+                    "no such withdrawal has reached the outbox");
     int32_t paid_at;
     snprintf(text, sizeof text, "/withdrawals/%" PRIu64 "/paid", message.first);
-    require(session, !read_value(session, &paid_at, sizeof paid_at, text), ERR_IO,
-            "its message is paid already");
+    session_require(session, !session_read_value(session, &paid_at, sizeof paid_at, text), ERR_IO,
+                    "its message is paid already");
     const json_int_t from = message.level + (json_int_t)config_again_levels(&session->bridge);
     snprintf(text, sizeof text, "its message can be sent again from level %lld on", from);
-    require(session, json_integer_value(head) >= from, ERR_IO, text);
+    session_require(session, json_integer_value(head) >= from, ERR_IO, text);
     json_decref(head);
     writer_u8(&writer, 0);
     writer_copy(&writer, session->address, sizeof session->address);
@@ -199,12 +200,12 @@ void bridge_resend(struct session *session, const char *const *arguments)
     writer_u64(&writer, message.first);
     hex_encode(hex, bytes, sizeof bytes);
     snprintf(text, sizeof text, "hex:[\"%s\"]", hex);
-    if (is_local(session))
-        json_decref(ask_node(session, "/local/batcher/injection", json_pack("[s]", hex)));
+    if (session_is_local(session))
+        json_decref(session_ask(session, "/local/batcher/injection", json_pack("[s]", hex)));
     else
-        run_client(session,
-                   (const char *[]){session->settings.octez_client, "send", "smart", "rollup",
-                                    "message", text, "from", session->settings.source, NULL});
+        session_run_client(session, (const char *[]){session->settings.octez_client, "send",
+                                                     "smart", "rollup", "message", text, "from",
+                                                     session->settings.source, NULL});
     if (session->status == OK)
         printf("asked for withdrawals %" PRIu64 " to %" PRIu64 " again\n", message.first,
                message.first + message.count - 1);

@@ -77,16 +77,17 @@ static const struct config_program program = {
 
 static void find_bridge(struct session *session)
 {
-    json_t *name = ask_node(session, "/global/smart_rollup_address", NULL);
+    json_t *name = session_ask(session, "/global/smart_rollup_address", NULL);
 
     snprintf(session->rollup, sizeof session->rollup, "%s",
              json_is_string(name) ? json_string_value(name) : "");
     json_decref(name);
-    require(session, base58_decode(session->address, BASE58_ROLLUP, session->rollup) == OK, ERR_IO,
-            "--rollup-node-url: no rollup node");
-    require(session, read_value(session, &session->bridge, sizeof session->bridge, "/bridge"),
-            ERR_CONFIG,
-            "the rollup has no bridge (dsn pack-kernel --bridge), or has it under a --prefix");
+    session_require(session, base58_decode(session->address, BASE58_ROLLUP, session->rollup) == OK,
+                    ERR_IO, "--rollup-node-url: no rollup node");
+    session_require(
+        session, session_read_value(session, &session->bridge, sizeof session->bridge, "/bridge"),
+        ERR_CONFIG,
+        "the rollup has no bridge (dsn pack-kernel --bridge), or has it under a --prefix");
     base58_encode(session->contract, BASE58_CONTRACT, session->bridge.contract);
 }
 
@@ -99,10 +100,11 @@ static void call_contract(struct session *session,
 {
     const struct bridge_settings *settings = &session->settings;
 
-    run_client(session, (const char *[]){settings->octez_client, "transfer", tez_of(mutez).text,
-                                         "from", settings->source, "to", session->contract,
-                                         "--entrypoint", entrypoint, "--arg",
-                                         json_string_value(argument), "--burn-cap", "1", NULL});
+    session_run_client(session,
+                       (const char *[]){settings->octez_client, "transfer", tez_of(mutez).text,
+                                        "from", settings->source, "to", session->contract,
+                                        "--entrypoint", entrypoint, "--arg",
+                                        json_string_value(argument), "--burn-cap", "1", NULL});
     json_decref(argument);
 }
 
@@ -111,10 +113,11 @@ static bool can_send(struct session *session, const char *hex)
 {
     uint8_t data[BRIDGE_TRANSACTION_BYTES_MAX];
 
-    require(session,
-            strlen(hex) <= 2 * sizeof data && hex_decode(data, strlen(hex) / 2, hex, strlen(hex)),
-            ERR_CONFIG, "expected hex of at most 4000 bytes");
-    return has_source(session);
+    session_require(session,
+                    strlen(hex) <= 2 * sizeof data &&
+                        hex_decode(data, strlen(hex) / 2, hex, strlen(hex)),
+                    ERR_CONFIG, "expected hex of at most 4000 bytes");
+    return session_has_source(session);
 }
 
 static void send_in(struct session *session,
@@ -127,10 +130,10 @@ static void send_in(struct session *session,
 
     if (!can_send(session, hex)) return;
     snprintf(path, sizeof path, "/l1/%s", entrypoint);
-    if (is_local(session))
-        json_decref(ask_node(session, path,
-                             json_pack("{s:s, s:s, s:I}", "source", session->settings.source,
-                                       "data", hex, "mutez", (json_int_t)mutez)));
+    if (session_is_local(session))
+        json_decref(session_ask(session, path,
+                                json_pack("{s:s, s:s, s:I}", "source", session->settings.source,
+                                          "data", hex, "mutez", (json_int_t)mutez)));
     else
         call_contract(session, entrypoint, mutez,
                       json_sprintf("Pair \"%s\" 0x%s", session->rollup, hex));
@@ -153,10 +156,10 @@ static void send_token(struct session *session,
 
     if (!can_send(session, hex)) return;
     amount_text(digits, amount);
-    if (is_local(session))
-        json_decref(ask_node(session, "/l1/deposit",
-                             json_pack("{s:s, s:s, s:s, s:s}", "source", settings->source, "data",
-                                       hex, "token", token->text, "amount", digits)));
+    if (session_is_local(session))
+        json_decref(session_ask(session, "/l1/deposit",
+                                json_pack("{s:s, s:s, s:s, s:s}", "source", settings->source,
+                                          "data", hex, "token", token->text, "amount", digits)));
     else
         session->status = bridge_token_deposit(&deposit, &session->error);
 }
@@ -176,8 +179,8 @@ static bool read_token(struct session *session,
 
 static bool read_address(struct session *session, uint8_t ret[L1_ADDRESS_BYTES], const char *text)
 {
-    return require(session, pack_read_address(ret, text) == OK, ERR_CONFIG,
-                   "ADDRESS: expected tz1 to tz5, or KT1");
+    return session_require(session, pack_read_address(ret, text) == OK, ERR_CONFIG,
+                           "ADDRESS: expected tz1 to tz5, or KT1");
 }
 
 /* An announcement stays after its kernel is activated. */
@@ -185,8 +188,8 @@ static bool is_running(struct session *session, const struct digest *announced)
 {
     static uint8_t kernel[UPGRADE_BYTES_MAX];
     char path[TEZOS_PATH_BYTES];
-    json_t *hex =
-        ask_node(session, tezos_durable_path(path, TEZOS_VALUE, "head", "/kernel/boot.wasm"), NULL);
+    json_t *hex = session_ask(
+        session, tezos_durable_path(path, TEZOS_VALUE, "head", "/kernel/boot.wasm"), NULL);
     size_t len;
     struct digest root = {{0}};
 
@@ -201,7 +204,7 @@ static void warn_of_changes(struct session *session)
 {
     struct announcement announced;
     char root[2 * sizeof announced.root + 1], when[48] = "at any time";
-    json_t *settings = ask_value(session, "/settings/next");
+    json_t *settings = session_ask_value(session, "/settings/next");
     uint32_t level;
 
     if (json_string_length(settings) > 2 * sizeof level &&
@@ -211,7 +214,7 @@ static void warn_of_changes(struct session *session)
                 "cannot follow them cannot defend deposits\n",
                 level);
     json_decref(settings);
-    if (!read_value(session, &announced, sizeof announced, "/upgrade") ||
+    if (!session_read_value(session, &announced, sizeof announced, "/upgrade") ||
         digest_is_zero(&announced.root) || is_running(session, &announced.root))
         return;
     hex_encode(root, announced.root.bytes, sizeof announced.root);
@@ -227,7 +230,7 @@ static struct bridge_item_search begin_search(struct session *session,
                                               struct bytes data,
                                               struct funds funds)
 {
-    struct bridge_item_search search = {.node = node_of(&session->settings),
+    struct bridge_item_search search = {.node = session_node(&session->settings),
                                         .prefix = session->settings.prefix,
                                         .contract = session->bridge.contract,
                                         .data = data,
@@ -262,7 +265,7 @@ static bool read_receiver(struct session *session, struct dsn_address *ret, cons
 
     if (!wallet_address_parse(ret, text_view(text))) return false;
     if (ret->bytes[0] != WALLET_ADDRESS_ETHEREUM) return true;
-    (void)read_value(session, &schemes, sizeof schemes, "/wallets");
+    (void)session_read_value(session, &schemes, sizeof schemes, "/wallets");
     return (schemes >> WALLET_ETHEREUM & 1) != 0;
 }
 
@@ -271,14 +274,14 @@ static dsn_amount read_amount(struct session *session, const char *text, bool is
     dsn_amount amount = is_token ? 0 : mutez_of(text);
 
     if (is_token)
-        require(
+        session_require(
             session,
             amount_parse(&amount, text_view(text)) && amount > 0 && amount < TOKEN_AMOUNT_LIMIT,
             ERR_CONFIG,
             "AMOUNT: expected a whole number of the token's smallest unit, from 1 to 2^120 - 1");
     else
-        require(session, amount >= BRIDGE_MUTEZ_MIN, ERR_CONFIG,
-                "TEZ: expected 1 or more, with at most six places, as in 2.5");
+        session_require(session, amount >= BRIDGE_MUTEZ_MIN, ERR_CONFIG,
+                        "TEZ: expected 1 or more, with at most six places, as in 2.5");
     return amount;
 }
 
@@ -294,8 +297,9 @@ static void deposit(struct session *session, const char *const *arguments)
     if (!read_token(session, &token, &funds, arguments[2])) return;
     funds.amount = read_amount(session, arguments[0], funds.is_token);
     const bool is_address = read_receiver(session, &receiver, arguments[1]);
-    require(session, is_address || hex[strspn(hex, "0123456789abcdefABCDEF")] == '\0', ERR_CONFIG,
-            "RECEIVER: expected a tz address with a valid checksum, a 0x address, or hex");
+    session_require(session, is_address || hex[strspn(hex, "0123456789abcdefABCDEF")] == '\0',
+                    ERR_CONFIG,
+                    "RECEIVER: expected a tz address with a valid checksum, a 0x address, or hex");
     warn_of_changes(session);
     if (is_address) {
         search = begin_search(session, (struct bytes){receiver.bytes, sizeof receiver}, funds);
@@ -317,11 +321,11 @@ static void sign_action(char ret_hex[TZ1_CALL_HEX_BYTES], struct session *sessio
     struct tz1_order order = {
         .key_file = settings->sign_key, .rollup = session->rollup, .action = settings->action};
 
-    if (require(session, settings->sign_key[0] != '\0' && settings->max_fee[0] != '\0', ERR_CONFIG,
-                "--action: needs --sign-key and --max-fee"))
+    if (session_require(session, settings->sign_key[0] != '\0' && settings->max_fee[0] != '\0',
+                        ERR_CONFIG, "--action: needs --sign-key and --max-fee"))
         session->status = tz1_read_max_fee(&order.max_fee, settings->max_fee, &session->error);
     if (session->status == OK) session->status = tz1_key_sign(ret_hex, &order, &session->error);
-    if (has_source(session))
+    if (session_has_source(session))
         fprintf(stderr, "dsn bridge: to repeat this call safely, force these bytes: %s\n", ret_hex);
 }
 
@@ -333,8 +337,8 @@ static void force(struct session *session, const char *const *arguments)
     uint8_t memory[WALLET_CALL_BYTES_MAX];
     struct bridge_item_search search;
 
-    if (!require(session, (hex == NULL) != (settings->action[0] == '\0'), ERR_CONFIG,
-                 "force: expected either DATA or --action"))
+    if (!session_require(session, (hex == NULL) != (settings->action[0] == '\0'), ERR_CONFIG,
+                         "force: expected either DATA or --action"))
         return;
     if (hex == NULL) {
         sign_action(signed_hex, session);
@@ -360,12 +364,12 @@ static void claim_locally(struct session *session,
                           const char *token,
                           struct funds funds)
 {
-    json_t *answer =
-        ask_node(session, "/l1/claim", json_pack("{s:s, s:s*}", "source", owner, "token", token));
+    json_t *answer = session_ask(session, "/l1/claim",
+                                 json_pack("{s:s, s:s*}", "source", owner, "token", token));
 
     /* An older dsn-rollup has only `received`. */
-    if (!amount_parse(&funds.amount, text_view(text_of(answer, "amount"))))
-        funds.amount = (uint64_t)number_of(answer, "received");
+    if (!amount_parse(&funds.amount, text_view(member_text(answer, "amount"))))
+        funds.amount = (uint64_t)member_number(answer, "received");
     if (funds.amount > 0) printf("%s claimed\n", funds_text(&funds).text);
     json_decref(answer);
 }
@@ -384,7 +388,7 @@ static void claim(struct session *session, const char *const *arguments)
         !read_address(session, bytes, owner))
         return;
     hex_encode(hex, (const uint8_t *)&funds.token, sizeof funds.token);
-    if (is_local(session))
+    if (session_is_local(session))
         claim_locally(session, owner, funds.is_token ? token.text : NULL, funds);
     else if (funds.is_token)
         call_contract(session, "claim_token", 0, json_sprintf("Pair \"%s\" 0x%s", owner, hex));
@@ -401,12 +405,12 @@ static void execute(struct session *session, const char *const *arguments)
     const struct bridge_settings *settings = &session->settings;
     char *end = NULL;
     const uint64_t level = arguments[0] == NULL ? 0 : strtoull(arguments[0], &end, 10);
-    const struct bridge_execution execution = {node_of(settings), settings->octez_client,
-                                               settings->source,  session->rollup,
-                                               session->contract, level};
+    const struct bridge_execution execution = {session_node(settings), settings->octez_client,
+                                               settings->source,       session->rollup,
+                                               session->contract,      level};
 
-    if (require(session, end == NULL || (*end == '\0' && level > 0 && level <= INT32_MAX),
-                ERR_CONFIG, "LEVEL: expected the level of an outbox, from 1 on"))
+    if (session_require(session, end == NULL || (*end == '\0' && level > 0 && level <= INT32_MAX),
+                        ERR_CONFIG, "LEVEL: expected the level of an outbox, from 1 on"))
         session->status = bridge_execute(&execution, &session->error);
 }
 
@@ -415,8 +419,8 @@ static void address(struct session *session, const char *const *arguments)
     struct dsn_address parsed;
     char hex[2 * sizeof parsed + 1];
 
-    if (!require(session, wallet_address_parse(&parsed, text_view(arguments[0])), ERR_CONFIG,
-                 "ADDRESS: expected tz1 to tz5, KT1 or 0x"))
+    if (!session_require(session, wallet_address_parse(&parsed, text_view(arguments[0])),
+                         ERR_CONFIG, "ADDRESS: expected tz1 to tz5, KT1 or 0x"))
         return;
     hex_encode(hex, parsed.bytes, sizeof parsed);
     puts(hex);
@@ -444,10 +448,11 @@ static void run(struct session *session, struct config_arguments *words)
         if (session->status == OK) commands[i].run(session, words->items + 1);
         return;
     }
-    require(session, false, ERR_CONFIG,
-            "expected deposit AMOUNT RECEIVER [TOKEN], force DATA, withdrawals [FIRST], execute "
-            "[LEVEL], claim "
-            "[ADDRESS] [TOKEN], resend NUMBER or address ADDRESS");
+    session_require(
+        session, false, ERR_CONFIG,
+        "expected deposit AMOUNT RECEIVER [TOKEN], force DATA, withdrawals [FIRST], execute "
+        "[LEVEL], claim "
+        "[ADDRESS] [TOKEN], resend NUMBER or address ADDRESS");
 }
 
 int dsn_bridge(int argc, char **argv)
