@@ -36,6 +36,7 @@ def test(args, directory, clusters):
     cluster.run(*pack, directory / "plain.wasm")
     cluster.run(*pack, directory / "packed.wasm", "--bridge", CONTRACT)
     (directory / "old.wasm").write_bytes((directory / "packed.wasm").read_bytes().replace(b"bridge_v2", b"123456789"))
+    (directory / "tez.wasm").write_bytes((directory / "packed.wasm").read_bytes().replace(b"bridge_v3", b"123456789"))
     shutil.copytree(ROOT / "rollup-kernel/contracts", directory, dirs_exist_ok=True)
 
     def expect(text, kernel, *variables, command="deploy_rollup", code=0):
@@ -47,9 +48,10 @@ def test(args, directory, clusters):
         check(code == 0 or not done.stdout, f"a refusal sends nothing: {done.stdout}")
         return done.stdout
 
-    expect('bridge_v2.tz --init Pair (Left "tz1abc") {} {}', "packed", command="deploy_bridge")
+    expect('bridge_v3.tz --init Pair (Left "tz1abc") {} {} {} {} {} --', "packed", command="deploy_bridge")
+    expect('bridge_v2.tz --init Pair (Left "tz1abc") {} {} --', "packed", "BRIDGE_VERSION=2", command="deploy_bridge")
     expect("bridge.tz --init Pair {} {}", "packed", "BRIDGE_VERSION=1", command="deploy_bridge")
-    expect("expected 1 or 2", "packed", "BRIDGE_VERSION=3", command="deploy_bridge", code=2)
+    expect("expected 1, 2 or 3", "packed", "BRIDGE_VERSION=4", command="deploy_bridge", code=2)
     check(BIND not in expect("of type bytes with", "plain"), "no bridge")
     expect("of type nat with", "plain", "ROLLUP_TYPE=nat")
     expect("did not originate", "packed", command="bind_bridge", code=2)
@@ -59,9 +61,16 @@ def test(args, directory, clusters):
     expect(BIND, "installer", command="bind_bridge")
     expect("of type or bytes (pair bytes", "old", "STORAGE=Pair 4 5")
     expect("too old", "old", code=2)
+    version_3 = 'STORAGE=Pair (Left "tz1abc")\n     4 5 6 7 8'
+    check(BIND in expect("of type or bytes (or (pair address bytes", "installer", version_3), "version 3")
+    check(BIND in expect("of type or bytes (or (pair address bytes", "tez"), "a kernel without tokens, and version 2")
+    expect("too old for bridge_v3.tz", "tez", version_3, code=2)
     expect("not on this network", "packed", "STORAGE=", code=2)
     expect("bound already", "packed", f'STORAGE=Pair (Right "{ROLLUP}") 4 5', code=2)
     expect("another account", "packed", 'STORAGE=Pair (Left "tz1def") 4 5', code=2)
+    (directory / "bridge_v3.tz").unlink()
+    expect("bridge_v2.tz --init", "packed", command="deploy_bridge")
+    expect("bridge_v3.tz: not there", "packed", "BRIDGE_VERSION=3", command="deploy_bridge", code=2)
     for page in directory.glob("00*"):
         if page.read_bytes()[0] == 0:
             page.unlink()

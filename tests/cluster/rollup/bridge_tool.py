@@ -10,10 +10,12 @@ import threading
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[3]))
 from tests.cluster.lib.harness import Cluster, check, main, step
-from tests.cluster.rollup.bridge import BRIDGE
+from tests.cluster.rollup.bridge import BRIDGE, USER
 
 ROLLUP = "sr16gW4duQ14BRJ1Yj4HzGxgxUsZXhU8j2S2"
 PAID_KEY = "expru4AszexH3MkrMrh4HhwLVQFmFbazkQexMonGoqN8opu6WpooDv"  # the hash of `Pair ROLLUP 100`
+ISSUER, ISSUER_HASH = "KT1BEqzn5Wx8uJrZNvuS9DVHmLvG9td3fDLi", "1d23c1d3d2f8a4ea5e8784b8f7ecf2ad304c0fe6"
+TICKET_HASH = "e5c5c9b72110c091da61a016c8155d36b897d4aa"  # the contract's id for `Pair 7 (Some 0xabcd)`
 VALUE = "/global/block/head/durable/wasm_2_0_0/value?key="
 EXECUTABLE = "/local/outbox/pending/executable"
 
@@ -21,7 +23,9 @@ EXECUTABLE = "/local/outbox/pending/executable"
 CLIENT = f"""#!/bin/sh
 cd "$(dirname "$0")"
 case "$*" in
-"get contract storage for {BRIDGE}") echo 'Pair (Right "{ROLLUP}") 6 7' ;;
+"get contract storage for {BRIDGE}") cat storage ;;
+"show address a") echo "Hash: {USER}" ;;
+"multiple transfers from a using "*) echo "$6" >transfers ;;
 "get element {PAID_KEY} of big map 7") echo Unit ;;
 "get element "*) rm "applied-$PPID" && echo Unit ;;
 transfer*) echo "$*" >transfer ;;
@@ -59,12 +63,13 @@ class Node(http.server.BaseHTTPRequestHandler):
         pass
 
 
-def outbox(level, first, destination=BRIDGE):
+def outbox(level, first, destination=BRIDGE, more=()):
     proof = {"commitment": "src1", "proof": f"{level:02}"}
     routes[f"/global/block/head/helpers/proofs/outbox/{level}/messages?index=0"] = proof
-    parameters = {"prim": "Pair", "args": [{}, {"prim": "Pair", "args": [{"int": str(first)}, []]}]}
-    call = {"destination": destination, "entrypoint": "withdraw", "parameters": parameters}
-    return {"outbox_level": level, "messages": [{"message_index": 0, "message": {"transactions": [call]}}]}
+    calls = [{"destination": to, "entrypoint": "withdraw",
+              "parameters": {"prim": "Pair", "args": [{}, {"prim": "Pair", "args": [{"int": str(first + i)}, []]}]}}
+             for i, to in enumerate([destination, *more])]
+    return {"outbox_level": level, "messages": [{"message_index": 0, "message": {"transactions": calls}}]}
 
 
 def executes(dsn, directory):
@@ -91,6 +96,43 @@ def executes(dsn, directory):
     routes["/local/outbox/pending"] = [outbox(1, 1) | {"status": "lost"}, outbox(2, 2) | {"status": "executable"}]
     check(dsn("e", "execute") == "1 executed" and sent("e") == ["0x02"], "a node without the route")
     step("execute")
+
+
+def moves_tokens(dsn, directory):
+    def calls():
+        return [tuple(call.values()) for call in json.loads((directory / "transfers").read_text())]
+
+    fa2, ticket = f"{ISSUER}:7", f"{ISSUER}:ticket:{TICKET_HASH}"
+    check("carries only tez" in dsn("a", "deposit", 5, "61", fa2, code=1), "version 2")
+    (directory / "storage").write_text("")
+    check("cannot read the bridge" in dsn("a", "deposit", 5, "61", fa2, code=1), "another network")
+    (directory / "storage").write_text(f'Pair (Right "{ROLLUP}")\n     6\n     7\n     8\n     9\n     10\n')
+    for why, source, amount, token in (
+            ("AMOUNT: expected", "a", 0, fa2), ("AMOUNT: expected", "a", 1.5, fa2),
+            ("AMOUNT: expected", "a", 2**120, fa2), ("TOKEN: expected", "a", 1, ISSUER),
+            ("TOKEN: expected", "a", 1, f"{USER}:ticket:7:none"),
+            ("TOKEN: expected", "a", 1, f"{ISSUER}:ticket:7:0xa"),
+            ("TOKEN: expected", "a", 1, f"{ISSUER}:ticket::none"),
+            ("TOKEN: expected", "a", 1, f"{ISSUER}:ticket:7:0x{'00' * 1025}"), ("contents", "a", 1, ticket),
+            ("--source: expected", "unknown", 1, fa2)):
+        check(why in dsn(source, "deposit", amount, "61", token, code=2), f"{source} {amount} {token}")
+    check(not (directory / "transfers").exists(), "a refusal sends nothing")
+
+    amount, operator = 2**120 - 1, f'(Pair "{USER}" "{BRIDGE}" 7)'
+    check(dsn("a", "deposit", amount, "61", fa2) == f"{amount} of {fa2} deposited", "FA2")
+    check(calls() == [(ISSUER, "0", "update_operators", f"{{ Left {operator} }}"),
+                      (BRIDGE, "0.1", "deposit_fa2", f'Pair "{ROLLUP}" 0x61 "{USER}" "{ISSUER}" 7 {amount}'),
+                      (ISSUER, "0", "update_operators", f"{{ Right {operator} }}")], str(calls()))
+    check(dsn("a", "deposit", 5, "61", f"{ISSUER}:ticket:7:0xabcd") == f"5 of {ticket} deposited", "a ticket")
+    dsn("a", "claim", USER, ticket)
+    said = (directory / "transfer").read_text()
+    check(f'claim_token --arg Pair "{USER}" 0x01{ISSUER_HASH}{TICKET_HASH} ' in said, said)
+
+    routes[EXECUTABLE] = [outbox(6, 100, more=[BRIDGE]), outbox(7, 7, more=[BRIDGE, BRIDGE]),
+                          outbox(8, 100, more=["KT1other"])]
+    said = dsn("f", "execute")
+    check(said.startswith("2 executed") and "level 6: paid already" in said, f"messages with several calls: {said}")
+    step("tokens")
 
 
 def warns(dsn, cluster):
@@ -134,6 +176,7 @@ def test(args, directory, clusters):
     client = directory / "client"
     client.write_text(CLIENT)
     client.chmod(0o755)
+    (directory / "storage").write_text(f'Pair (Right "{ROLLUP}") 6 7\n')
     node = http.server.ThreadingHTTPServer(("127.0.0.1", 0), Node)
     threading.Thread(target=node.serve_forever, daemon=True).start()
     flags = "--rollup-node-url", f"http://127.0.0.1:{node.server_port}", "--octez-client", client
@@ -143,6 +186,7 @@ def test(args, directory, clusters):
         return (done.stdout + done.stderr).strip()
 
     executes(dsn, directory)
+    moves_tokens(dsn, directory)
     reads_receivers(dsn, directory)
     warns(dsn, cluster)
     explains_refusals(cluster, flags[1])

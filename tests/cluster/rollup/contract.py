@@ -1,22 +1,28 @@
 #!/usr/bin/env python3
-"""rollup-kernel/contracts/bridge.tz and bridge_v2.tz in PyTezos' interpreter, around dsn-rollup: what the contract sends is what the kernel gets,
+"""rollup-kernel/contracts/bridge*.tz in PyTezos' interpreter, around dsn-rollup: what the contract sends is what the kernel gets,
 what the kernel sends is what the contract pays, and dsn-rollup's own bridge does and refuses the same. Messages expire, and are
 sent again."""
 
+import hashlib
+import json
 import os
 import pathlib
+import shutil
 import sys
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[3]))
 from tests.cluster.lib.harness import ROOT, Cluster, check, main, step, until
 from tests.cluster.lib.pypi import install
-from tests.cluster.rollup.bridge import BRIDGE, USER, Rollup, ask
+from tests.cluster.rollup.bridge import BRIDGE, USER, Rollup, ask, unbase58
 
 PACKAGE = "pytezos==3.20.0"
 OTHER = "KT1BEqzn5Wx8uJrZNvuS9DVHmLvG9td3fDLi"
 OTHER_ROLLUP = "sr16gW4duQ14BRJ1Yj4HzGxgxUsZXhU8j2S2"
+TZ2 = "tz2BFTyPeYRzxd5aiBchbXN3WCZhx7BqbMBq"
 TZ5 = "tz5MUbvw3ozyhmR8Bqkk1Ne8FFAVV3gZ88yM"
 TEZ = 1_000_000
+FEE = TEZ // 10
+LIMIT = 2**120
 
 if "pytezos" in sys.prefix:
     from pytezos.context.impl import ExecutionContext
@@ -25,6 +31,15 @@ if "pytezos" in sys.prefix:
     from pytezos.michelson.parse import michelson_to_micheline as parse
     from pytezos.michelson.program import MichelsonProgram
     from pytezos.michelson.stack import MichelsonStack
+    from pytezos.michelson.types import TicketType
+
+    # The results of JOIN_TICKETS and SPLIT_TICKET lack the type of their contents.
+    def typed(ticket):
+        return TicketType.create(ticket.ticketer, ticket.item, ticket.amount)
+
+    join, split = TicketType.join, TicketType.split
+    TicketType.join = staticmethod(lambda left, right: typed(join(left, right)))
+    TicketType.split = lambda *arguments: tuple(map(typed, split(*arguments)))
 
 
 class Contract:
@@ -140,7 +155,7 @@ def version_2_is_bound_once(contract, address):
     for entrypoint in "deposit", "force":
         refuses("not a rollup for this bridge", entrypoint, f'Pair "{OTHER_ROLLUP}" 0x61', amount=TEZ)
     for refund in address, OTHER + "%entry":
-        refuses("cannot receive tez", "deposit_with_refund", f'Pair "{address}" 0x61 "{refund}"', amount=TEZ)
+        refuses("the refund address", "deposit_with_refund", f'Pair "{address}" 0x61 "{refund}"', amount=TEZ)
 
 
 def version_2_refunds(rollup, contract, address):
@@ -162,6 +177,146 @@ def version_2_refunds(rollup, contract, address):
     step("refunds")
 
 
+class Asset:
+    """Tez, an FA2 token of OTHER, or a ticket of OTHER."""
+
+    def __init__(self, token_id=None, contents=None):
+        self.token_id, self.contents, self.text, self.hex = token_id, contents, None, None
+        if token_id is not None:
+            self.text, self.hex = f"{OTHER}:{token_id}", f"00{unbase58(OTHER).hex()}{token_id:040x}"
+        if contents is not None:
+            digest = hashlib.blake2b(b"\5" + forge_micheline(parse(contents)), digest_size=32).hexdigest()[:40]
+            self.text, self.hex = f"{OTHER}:ticket:{digest}", f"01{unbase58(OTHER).hex()}{digest}"
+
+    def deposit(self, contract, address, amount, refund=USER, receiver="72", fee=FEE):
+        route = f'"{address}" 0x{receiver} "{refund}"'
+        if self.text is None:
+            return contract.call("deposit_with_refund", parse(f"Pair {route}"), amount=amount)
+        if self.contents is None:
+            return contract.call("deposit_fa2", parse(f'Pair {route} "{OTHER}" {self.token_id} {amount}'), amount=fee)
+        return contract.call("deposit_ticket", parse(f'Pair {route} (Pair "{OTHER}" ({self.contents}) {amount})'), amount=fee)
+
+    def claim(self, contract, owner):
+        if self.text is None:
+            return contract.call("claim", {"string": owner})
+        return contract.call("claim_token", parse(f'Pair "{owner}" 0x{self.hex}'))
+
+
+def deposit_locally(rollup, asset, amount, refund=USER, receiver="72"):
+    """Why dsn-rollup refuses it, or None."""
+    body = {"source": USER, "refund": refund, "data": receiver, "token": asset.text, "amount": str(amount)}
+    return json.loads(ask(rollup.url + "/l1/deposit", body)[1]).get("message")
+
+
+def calls_of(rollup, first):
+    """How many withdrawals the message has, where it is, and the parameters of its calls, checked against the listing."""
+    value = until(lambda: rollup.value(f"/withdrawals/{first}/message"), 60, f"withdrawal {first} leaves")
+    count, level, index = (int.from_bytes(value[at:at + 4], "little") for at in (0, 4, 8))
+    listed = rollup.get(f"/local/outbox/pending?outbox_level={level}")[0]["messages"][index]["message"]["transactions"]
+    check(all((call["destination"], call["entrypoint"]) == (BRIDGE, "withdraw") for call in listed), f"listed: {listed}")
+    batch = b"".join(forge_micheline(call["parameters"]) + b"\1" + bytes(21) + b"\0\0\0\x08withdraw" for call in listed)
+    sent = rollup.get(f"/global/block/head/outbox/{level}/messages")[index]["message"]["serialized"]
+    check(sent == f"00{len(batch):08x}{batch.hex()}", f"{listed} is not {sent}")
+    return count, {"outbox_level": level, "message_index": index}, [call["parameters"] for call in listed]
+
+
+def refund_together(rollup, deposit, count, calls):
+    """Repeats `count` deposits until their refunds share one message of so many calls. Returns calls_of each message."""
+    messages, first = {}, rollup.number("/state/withdrawals") + 1
+    for _ in range(20):
+        deposit()
+        end = first + count
+        while first < end:
+            messages[first] = last = calls_of(rollup, first)
+            first += last[0]
+        if (last[0], len(last[2])) == (count, calls):
+            return messages
+    return check(False, f"the refunds never shared a message: {messages}")
+
+
+def version_3_carries_tokens(rollup, contract, address):
+    """The bank takes no tokens, so the kernel refunds each."""
+    tez, fa2, ticket = Asset(), Asset(token_id=LIMIT - 1), Asset(contents="Pair 7 (Some 0xabcd)")
+    deposits = [(fa2, 2**100, USER), (tez, 2 * TEZ, USER), (ticket, 5, USER), (fa2, 1, OTHER), (ticket, 2**64, TZ2)]
+    items = rollup.number("/log", "head")
+    messages = refund_together(rollup, lambda: [deposit_locally(rollup, *each) for each in deposits], 5, 3)
+    rounds, first = (rollup.number("/log") - items) // len(deposits), max(messages)
+    for number, (asset, *order) in enumerate(rounds * deposits, items + 1):
+        done, logged = asset.deposit(contract, address, *order), rollup.value(f"/log/{number}")[25:]
+        check(done[0] == (address, 0, logged), f"the contract sends {done}, the kernel got {logged}")
+    for why, asset, *order in (("at least 1", fa2, 0), ("less than 2^120", fa2, LIMIT - 2**100), ("less than 2^120", ticket, LIMIT),
+                               ("at most 256 bytes", fa2, 1, USER, "72" * 257)):
+        refusals = deposit_locally(rollup, asset, *order), asset.deposit(contract, address, *order)
+        check(why in str(refusals[0]) and refusals[0] in refusals[1], f"both refuse {order} alike: {refusals}")
+    check("the fee is" in fa2.deposit(contract, address, 1, fee=0), "no deposit without its fee")
+
+    until(lambda: ask_again(rollup, first), 60, "the message can be resent")
+    until(lambda: calls_of(rollup, first)[1] != messages[first][1], 60, "it leaves again")
+    copy = calls_of(rollup, first)[1]
+    until(lambda: "not cemented" not in rollup.dsn("withdrawals"), 60, "all are cemented")
+    said = rollup.dsn("execute")
+    check(said.startswith(f"{len(messages)} executed") and "paid already" in said, f"the copy is skipped: {said}")
+    check(ask(rollup.url + "/l1/execute", copy)[0] == 400, "dsn-rollup refuses the copy")
+    for parameters in (call for _, _, calls in messages.values() for call in calls):
+        number = parameters["args"][1]["args"][0]
+        check(contract.call("withdraw", parameters, address) == [(address, 0, b"\5\10\5\10" + forge_micheline(number))], "acknowledged")
+        check("paid already" in contract.call("withdraw", parameters, address), "once")
+        until(lambda number=number: rollup.value(f"/withdrawals/{number['int']}/paid"), 60, "dsn-rollup acknowledges each call")
+    check(f"{first + 3}: 1 of {fa2.text} to {OTHER}, executed" in rollup.dsn("withdrawals"), rollup.dsn("withdrawals"))
+
+    for asset, amount, owner in deposits:
+        credit = f"/l1/credit?owner={owner}" + (f"&token={asset.text}" if asset.text else "")
+        check(rollup.get(credit) == {"amount": str(rounds * amount)}, f"{credit}: {rollup.get(credit)}")
+        [(destination, mutez, parameters)] = asset.claim(contract, owner)
+        check(destination == (OTHER if asset is fa2 else owner), f"the contract calls {destination}")
+        check(mutez == rounds * amount or parameters.endswith(forge_micheline({"int": str(rounds * amount)})), f"it pays {parameters}")
+        words = ["claim", owner] + [asset.text] * (asset is not tez)
+        check(rollup.dsn(*words) == (f"{rounds * amount} of {asset.text} claimed" if asset.text else f"{2 * rounds} tez claimed"), "and dsn")
+        check("no credit" in asset.claim(contract, owner) and "nothing to claim" in rollup.dsn(*words, code=1), "once")
+    step(f"tokens, in {len(messages)} messages")
+
+
+def ask_again(rollup, first):
+    level = int.from_bytes(rollup.value(f"/withdrawals/{first}/message")[4:8], "little")
+    return rollup.get("/global/block/head/level") >= level + 20 and rollup.dsn("resend", first)
+
+
+def a_message_is_atomic(rollup, contract, address):
+    """A transfer that only looks like a deposit gives the rollup no tickets, so the second call of its refund fails."""
+    token = Asset(token_id=0)
+    fake = b"\0\0" + Asset().deposit(contract, address, 5000 * TEZ)[0][2] + bytes(41) + unbase58(address)
+
+    def deposit():
+        deposit_locally(rollup, token, 9)
+        ask(rollup.url + "/l1/transfer", {"data": fake.hex()})
+
+    first, (_, place, _) = refund_together(rollup, deposit, 2, 2).popitem()
+    until(lambda: "the rollup has fewer tickets" in ask(rollup.url + "/l1/execute", place)[1], 60, "L1 refuses the message")
+    check("nothing to claim" in rollup.dsn("claim", token.text, code=1), "its first call is not paid")
+    check(f"{first}: 9 of {token.text} to {USER}, executable" in rollup.dsn("withdrawals"), rollup.dsn("withdrawals"))
+
+
+def refuses_bad_tokens(rollup):
+    token = f"{OTHER}:7"
+    for why, more in (("token: expected", {"token": f"{OTHER}:{LIMIT}"}), ("token: expected", {"token": f"{USER}:7"}),
+                      ("token: expected", {"token": f"{OTHER}:ticket:00"}), ("amount: expected", {"amount": "-1"}),
+                      ("amount: expected", {"amount": str(2**128)}), ("(strings)", {"amount": 5}), ("mutez: expected", {"mutez": TEZ})):
+        code, text = ask(rollup.url + "/l1/deposit", {"source": USER, "data": "72", "token": token, "amount": "1"} | more)
+        check(code == 400 and why in text, f"{more}: {text}")
+    for why, query in ("owner: expected", f"token={token}"), ("token: expected", f"owner={USER}&token=7"):
+        check(why in ask(f"{rollup.url}/l1/credit?{query}")[1], query)
+
+
+def restart(rollup, directory, *flags):
+    """A new rollup, whose kernel is compiled already."""
+    rollup.process.kill()
+    (directory / "rollup/kernels").rename(directory / "kernels")
+    shutil.rmtree(directory / "rollup")
+    (directory / "rollup").mkdir()
+    (directory / "kernels").rename(directory / "rollup/kernels")
+    rollup.start("--block-time", "100ms", *flags)
+
+
 def test(args, directory, clusters):
     if "pytezos" not in sys.prefix:
         python = install(args.build, PACKAGE) / "python"
@@ -176,15 +331,20 @@ def test(args, directory, clusters):
     the_way_in(rollup, contract, address)
     a_message_expires(rollup, contract, the_way_out(rollup, contract, address))
 
-    rollup.process.kill()
-    (directory / "rollup").rename(directory / "rollup-1")
-    (directory / "rollup").mkdir()
-    (directory / "rollup-1/kernels").rename(directory / "rollup/kernels")  # compiled once
-    rollup.start("--block-time", "100ms", "--bridge-version", 2, "--execute-outbox")
+    restart(rollup, directory, "--bridge-version", 2, "--execute-outbox")
     contract = Contract("bridge_v2.tz", f'Pair (Left "{USER}") {{}} {{}}')
     version_2_is_bound_once(contract, address)
     the_way_in(rollup, contract, address)
     version_2_refunds(rollup, contract, address)
+    check("tokens need --bridge-version 3" in rollup.dsn("deposit", 1, "72", f"{OTHER}:7", code=1), "version 2 has no tokens")
+
+    restart(rollup, directory, "--bridge-version", 3)
+    contract = Contract("bridge_v3.tz", f'Pair (Left "{USER}")' + " {}" * 5)
+    version_2_is_bound_once(contract, address)
+    the_way_in(rollup, contract, address)
+    version_3_carries_tokens(rollup, contract, address)
+    a_message_is_atomic(rollup, contract, address)
+    refuses_bad_tokens(rollup)
 
 
 main(__doc__, test)
