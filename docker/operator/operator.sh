@@ -172,7 +172,7 @@ deploy_bridge() {
     case ${BRIDGE_VERSION:-1} in
     1) contract=$beside/bridge.tz storage='Pair {} {}' ;;
     2) contract=$beside/bridge_v2.tz storage="Pair (Left \"$(address)\") {} {}" ;;
-    3) contract=$beside/bridge_v3.tz storage="Pair (Left \"$(address)\") {} {} {} {} {}" ;;
+    3) contract=$beside/bridge_v3.tz storage="Pair (Left \"$(address)\") {} {} {} {} {} {}" ;;
     *) fail "BRIDGE_VERSION: expected 1, 2 or 3" 2 ;;
     esac
     [ -r "$contract" ] || fail "$contract: not there (see rollup-kernel/contracts)" 2

@@ -19,10 +19,16 @@ static void write_route(struct writer *writer,
     CHECK(!writer->failed);
 }
 
-static const char *check_deposit(uint32_t version, const struct contract_deposit *deposit)
+static const char *check_deposit(const struct contract *contract,
+                                 const struct contract_deposit *deposit)
 {
     const struct funds *funds = &deposit->funds;
+    const uint32_t version = contract->version;
+    uint8_t self[L1_ADDRESS_BYTES];
 
+    micheline_contract(self, contract->hash);
+    if (version > 2 && memcmp(deposit->refund, self, sizeof self) == 0)
+        return "the refund address is the bridge";
     if (version < 3 && funds->is_token) return "tokens need --bridge-version 3";
     if (version < 2 && (deposit->refund[0] != 0 ||
                         memcmp(deposit->refund + 1, deposit->source, L1_ACCOUNT_BYTES) != 0))
@@ -40,7 +46,7 @@ const char *contract_write_deposit(const struct contract *contract,
                                    struct writer *writer,
                                    const struct contract_deposit *deposit)
 {
-    const char *refusal = check_deposit(contract->version, deposit);
+    const char *refusal = check_deposit(contract, deposit);
 
     if (refusal != NULL) return refusal;
     writer_u16(writer, TRANSFER);

@@ -7,6 +7,7 @@
 #include "rollup-kernel/host/host.h"
 
 #define TICKET_MARK ":ticket:"
+#define TICKET_TYPE "pair nat (option bytes)"
 
 /* Begins what PACK makes. */
 #define PACKED 5u
@@ -99,39 +100,98 @@ static json_t *call(const char *contract, const char *entrypoint, uint64_t mutez
                      "entrypoint", entrypoint, "arg", argument);
 }
 
-static json_t *list_calls(const struct bridge_token_deposit *deposit, const char *owner)
+static enum status operate(const char *const *words, struct error_line *error)
 {
-    const struct bridge_token *token = deposit->token;
-    char issuer[BASE58_TEXT_MAX];
+    return octez_client_run(NULL, words) == OK
+               ? OK
+               : error_line_set(error, ERR_IO, "--octez-client has failed");
+}
 
-    base58_encode(issuer, BASE58_CONTRACT, token->token.contract);
-    if (token->token.kind == TOKEN_TICKET)
-        return json_pack("[o]",
-                         call(deposit->contract, "deposit_ticket", BRIDGE_TOKEN_FEE_MUTEZ,
-                              json_sprintf("Pair \"%s\" 0x%s \"%s\" "
-                                           "(Ticket \"%s\" (pair nat (option bytes)) (%s) %s)",
-                                           deposit->rollup, deposit->receiver, owner, issuer,
-                                           token->contents, deposit->amount)));
-
-    /* The bridge is the owner's operator only within this operation. */
-    const char *id = token->text + strlen(issuer) + 1;
+/* The bridge is the owner's operator only within this one operation. */
+static enum status deposit_fa2(const struct bridge_token_deposit *deposit,
+                               const char *owner,
+                               const char *issuer,
+                               struct error_line *error)
+{
+    const char *id = deposit->token->text + strlen(issuer) + 1;
     json_t *add = json_sprintf("{ Left (Pair \"%s\" \"%s\" %s) }", owner, deposit->contract, id);
     json_t *end = json_sprintf("{ Right (Pair \"%s\" \"%s\" %s) }", owner, deposit->contract, id);
     json_t *move = json_sprintf("Pair \"%s\" 0x%s \"%s\" \"%s\" %s %s", deposit->rollup,
                                 deposit->receiver, owner, issuer, id, deposit->amount);
-    return json_pack("[o, o, o]", call(issuer, "update_operators", 0, add),
-                     call(deposit->contract, "deposit_fa2", BRIDGE_TOKEN_FEE_MUTEZ, move),
-                     call(issuer, "update_operators", 0, end));
+    json_t *calls = json_pack("[o, o, o]", call(issuer, "update_operators", 0, add),
+                              call(deposit->contract, "deposit_fa2", BRIDGE_TOKEN_FEE_MUTEZ, move),
+                              call(issuer, "update_operators", 0, end));
+    char *text = json_dumps(calls, JSON_COMPACT);
+
+    CHECK(text != NULL);
+    /* clang-format off */
+    const enum status status = operate((const char *[]){
+        deposit->octez_client, "multiple", "transfers", "from", deposit->source, "using", text,
+        "--burn-cap", "1", NULL}, error);
+    /* clang-format on */
+    free(text);
+    json_decref(calls);
+    return status;
+}
+
+/* The announcement burns the fee, so it must not be followed by a transfer that is sure to fail. */
+static enum status check_tickets(const struct bridge_token_deposit *deposit,
+                                 const char *owner,
+                                 const char *issuer,
+                                 struct error_line *error)
+{
+    char output[OCTEZ_CLIENT_OUTPUT_BYTES];
+    dsn_amount held, amount;
+
+    /* clang-format off */
+    if (octez_client_run(output, (const char *[]){
+            deposit->octez_client, "get", "ticket", "balance", "for", owner, "with", "ticketer",
+            issuer, "and", "type", TICKET_TYPE, "and", "content", deposit->token->contents,
+            NULL}) != OK)
+        return error_line_set(error, ERR_IO, "--octez-client cannot read the tickets of %s", owner);
+    /* clang-format on */
+    output[strcspn(output, "\n")] = '\0';
+    CHECK(amount_parse(&amount, text_view(deposit->amount)));
+    if (amount_parse(&held, text_view(output)) && held < amount)
+        return error_line_set(error, ERR_IO, "%s holds only %.40s of this ticket", owner, output);
+    return OK;
+}
+
+/* An account can send a ticket only alone, so the route comes first. The mempool refuses the account's next operation until
+ * the first is a block deep. */
+static enum status deposit_ticket(const struct bridge_token_deposit *deposit,
+                                  const char *owner,
+                                  const char *issuer,
+                                  struct error_line *error)
+{
+    enum status status = check_tickets(deposit, owner, issuer, error);
+
+    if (status != OK) return status;
+    json_t *route =
+        json_sprintf("Pair \"%s\" 0x%s \"%s\"", deposit->rollup, deposit->receiver, owner);
+    /* clang-format off */
+    status = operate((const char *[]){
+        deposit->octez_client, "--wait", "1", "transfer", tez_of(BRIDGE_TOKEN_FEE_MUTEZ).text,
+        "from", deposit->source, "to", deposit->contract, "--entrypoint", "announce_ticket",
+        "--arg", json_string_value(route), "--burn-cap", "1", NULL}, error);
+    json_decref(route);
+    return status != OK ? status : operate((const char *[]){
+        deposit->octez_client, "transfer", deposit->amount, "tickets", "from", deposit->source,
+        "to", deposit->contract, "with", "entrypoint", "deposit_ticket", "and", "contents",
+        deposit->token->contents, "and", "type", TICKET_TYPE, "and", "ticketer", issuer,
+        "--burn-cap", "1", NULL}, error);
+    /* clang-format on */
 }
 
 enum status bridge_token_deposit(const struct bridge_token_deposit *deposit,
                                  struct error_line *error)
 {
     const char *client = deposit->octez_client;
-    char owner[WALLET_ADDRESS_TEXT_MAX];
+    const bool is_ticket = deposit->token->token.kind == TOKEN_TICKET;
+    char owner[WALLET_ADDRESS_TEXT_MAX], issuer[BASE58_TEXT_MAX];
     struct bridge_storage storage;
 
-    if (deposit->token->token.kind == TOKEN_TICKET && deposit->token->contents[0] == '\0')
+    if (is_ticket && deposit->token->contents[0] == '\0')
         return error_line_set(error, ERR_CONFIG,
                               "TOKEN: Tezos needs the ticket's contents: expected "
                               "KT1...:ticket:NUMBER:none or KT1...:ticket:NUMBER:0xBYTES");
@@ -143,14 +203,7 @@ enum status bridge_token_deposit(const struct bridge_token_deposit *deposit,
             deposit->contract);
     status = octez_client_address(owner, client, deposit->source, error);
     if (status != OK) return status;
-
-    json_t *calls = list_calls(deposit, owner);
-    char *text = json_dumps(calls, JSON_COMPACT);
-    CHECK(text != NULL);
-    status = octez_client_run(NULL, (const char *[]){client, "multiple", "transfers", "from",
-                                                     deposit->source, "using", text, "--burn-cap",
-                                                     "1", NULL});
-    free(text);
-    json_decref(calls);
-    return status == OK ? OK : error_line_set(error, ERR_IO, "--octez-client has failed");
+    base58_encode(issuer, BASE58_CONTRACT, deposit->token->token.contract);
+    return is_ticket ? deposit_ticket(deposit, owner, issuer, error)
+                     : deposit_fa2(deposit, owner, issuer, error);
 }

@@ -39,7 +39,7 @@ struct bridge_token_deposit {
     const struct bridge_token *token;
 };
 
-/* Sends one operation, which L1 applies wholly or not at all. ERR_CONFIG or ERR_IO with a line. */
+/* Sends one operation for an FA2 token, and two for a ticket. ERR_CONFIG or ERR_IO with a line. */
 enum status bridge_token_deposit(const struct bridge_token_deposit *deposit,
                                  struct error_line *error);
 

@@ -48,7 +48,7 @@ def test(args, directory, clusters):
         check(code == 0 or not done.stdout, f"a refusal sends nothing: {done.stdout}")
         return done.stdout
 
-    expect('bridge_v3.tz --init Pair (Left "tz1abc") {} {} {} {} {} --', "packed", command="deploy_bridge")
+    expect('bridge_v3.tz --init Pair (Left "tz1abc") {} {} {} {} {} {} --', "packed", command="deploy_bridge")
     expect('bridge_v2.tz --init Pair (Left "tz1abc") {} {} --', "packed", "BRIDGE_VERSION=2", command="deploy_bridge")
     expect("bridge.tz --init Pair {} {}", "packed", "BRIDGE_VERSION=1", command="deploy_bridge")
     expect("expected 1, 2 or 3", "packed", "BRIDGE_VERSION=4", command="deploy_bridge", code=2)
@@ -61,7 +61,7 @@ def test(args, directory, clusters):
     expect(BIND, "installer", command="bind_bridge")
     expect("of type or bytes (pair bytes", "old", "STORAGE=Pair 4 5")
     expect("too old", "old", code=2)
-    version_3 = 'STORAGE=Pair (Left "tz1abc")\n     4 5 6 7 8'
+    version_3 = 'STORAGE=Pair (Left "tz1abc")\n     4 5 6 7 8 9'
     check(BIND in expect("of type or bytes (or (pair address bytes", "installer", version_3), "version 3")
     check(BIND in expect("of type or bytes (or (pair address bytes", "tez"), "a kernel without tokens, and version 2")
     expect("too old for bridge_v3.tz", "tez", version_3, code=2)

@@ -25,6 +25,8 @@ cd "$(dirname "$0")"
 case "$*" in
 "get contract storage for {BRIDGE}") cat storage ;;
 "show address a") echo "Hash: {USER}" ;;
+"get ticket balance for {USER} "*) echo 5 ;;
+"--wait 1 transfer "*) echo "$*" >announcement ;;
 "multiple transfers from a using "*) echo "$6" >transfers ;;
 "get element {PAID_KEY} of big map 7") echo Unit ;;
 "get element "*) rm "applied-$PPID" && echo Unit ;;
@@ -123,7 +125,13 @@ def moves_tokens(dsn, directory):
     check(calls() == [(ISSUER, "0", "update_operators", f"{{ Left {operator} }}"),
                       (BRIDGE, "0.1", "deposit_fa2", f'Pair "{ROLLUP}" 0x61 "{USER}" "{ISSUER}" 7 {amount}'),
                       (ISSUER, "0", "update_operators", f"{{ Right {operator} }}")], str(calls()))
+    check("holds only 5" in dsn("a", "deposit", 6, "61", f"{ISSUER}:ticket:7:0xabcd", code=1), "too few tickets")
+    check(not (directory / "announcement").exists(), "and no fee is paid")
     check(dsn("a", "deposit", 5, "61", f"{ISSUER}:ticket:7:0xabcd") == f"5 of {ticket} deposited", "a ticket")
+    said = (directory / "announcement").read_text() + (directory / "transfer").read_text()
+    check(f'0.1 from a to {BRIDGE} --entrypoint announce_ticket --arg Pair "{ROLLUP}" 0x61 "{USER}"' in said, said)
+    check(f"5 tickets from a to {BRIDGE} with entrypoint deposit_ticket and contents Pair 7 (Some 0xabcd)" in said,
+          said)
     dsn("a", "claim", USER, ticket)
     said = (directory / "transfer").read_text()
     check(f'claim_token --arg Pair "{USER}" 0x01{ISSUER_HASH}{TICKET_HASH} ' in said, said)

@@ -194,7 +194,8 @@ class Asset:
             return contract.call("deposit_with_refund", parse(f"Pair {route}"), amount=amount)
         if self.contents is None:
             return contract.call("deposit_fa2", parse(f'Pair {route} "{OTHER}" {self.token_id} {amount}'), amount=fee)
-        return contract.call("deposit_ticket", parse(f'Pair {route} (Pair "{OTHER}" ({self.contents}) {amount})'), amount=fee)
+        contract.call("announce_ticket", parse(f"Pair {route}"), amount=fee)
+        return contract.call("deposit_ticket", parse(f'Pair "{OTHER}" ({self.contents}) {amount}'))
 
     def claim(self, contract, owner):
         if self.text is None:
@@ -245,7 +246,7 @@ def version_3_carries_tokens(rollup, contract, address):
         done, logged = asset.deposit(contract, address, *order), rollup.value(f"/log/{number}")[25:]
         check(done[0] == (address, 0, logged), f"the contract sends {done}, the kernel got {logged}")
     for why, asset, *order in (("at least 1", fa2, 0), ("less than 2^120", fa2, LIMIT - 2**100), ("less than 2^120", ticket, LIMIT),
-                               ("at most 256 bytes", fa2, 1, USER, "72" * 257)):
+                               ("is the bridge", fa2, 1, BRIDGE), ("at most 256 bytes", fa2, 1, USER, "72" * 257)):
         refusals = deposit_locally(rollup, asset, *order), asset.deposit(contract, address, *order)
         check(why in str(refusals[0]) and refusals[0] in refusals[1], f"both refuse {order} alike: {refusals}")
     check("the fee is" in fa2.deposit(contract, address, 1, fee=0), "no deposit without its fee")
@@ -339,7 +340,7 @@ def test(args, directory, clusters):
     check("tokens need --bridge-version 3" in rollup.dsn("deposit", 1, "72", f"{OTHER}:7", code=1), "version 2 has no tokens")
 
     restart(rollup, directory, "--bridge-version", 3)
-    contract = Contract("bridge_v3.tz", f'Pair (Left "{USER}")' + " {}" * 5)
+    contract = Contract("bridge_v3.tz", f'Pair (Left "{USER}")' + " {}" * 6)
     version_2_is_bound_once(contract, address)
     the_way_in(rollup, contract, address)
     version_3_carries_tokens(rollup, contract, address)
