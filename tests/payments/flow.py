@@ -57,8 +57,8 @@ def commands(shell, rollup):
     shell.run("dsn outcome item-99 --timeout 100ms", "dsn outcome: ", code=3)
     shell.run("dsn outcome nonsense", "expected", code=2)
     shell.run(f"dsn bridge deposit 1 {BOB[:-1]}y --source {BOB}", "valid checksum", code=2)
-    shell.run(f"dsn bridge deposit 1 {ETHEREUM} --source {BOB}", "id item-4")
-    shell.run("dsn outcome item-4", f"1000000 mutez to {ETHEREUM.lower()}")
+    shell.run(f"dsn bridge deposit 1 {ETHEREUM} --source {BOB}", "id item-5")
+    shell.run("dsn outcome item-5", f"1000000 mutez to {ETHEREUM.lower()}")
     step("failures and an Ethereum receiver")
 
 

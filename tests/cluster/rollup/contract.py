@@ -308,6 +308,19 @@ def refuses_bad_tokens(rollup):
         check(why in ask(f"{rollup.url}/l1/credit?{query}")[1], query)
 
 
+def a_mock_rollup_suits_its_kernel(cluster, rollup):
+    """It takes tokens only if the kernel supports them."""
+    rollup.process.kill()
+    kernel = cluster.directory / "older.wasm"
+    kernel.write_bytes((cluster.build / "tests/kernel/kernel_bank.wasm").read_bytes().replace(b"bridge_v3", b"123456789"))
+    sequencer = cluster.spawn([cluster.build / "sequencer/dsn-sequencer", "--mock-consensus", "--mock-rollup", "--kernel", kernel,
+                               "--mock-rollup-port", rollup.port, "--rpc-port", rollup.port + 1, "--data-dir", cluster.directory / "mock"],
+                              "sequencer")
+    until(lambda: rollup.get("/global/tezos_level"), 120, sequencer.tail)
+    check(deposit_locally(rollup, Asset(token_id=7), 1) == "tokens need --bridge-version 3", "an older kernel gets no token")
+    check(deposit_locally(rollup, Asset(), TEZ) is None, "but tez")
+
+
 def restart(rollup, directory, *flags):
     """A new rollup, whose kernel is compiled already."""
     rollup.process.kill()
@@ -346,6 +359,7 @@ def test(args, directory, clusters):
     version_3_carries_tokens(rollup, contract, address)
     a_message_is_atomic(rollup, contract, address)
     refuses_bad_tokens(rollup)
+    a_mock_rollup_suits_its_kernel(cluster, rollup)
 
 
 main(__doc__, test)
