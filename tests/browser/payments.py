@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """The page of examples/payments in Chromium, started as docs/build-a-dapp.md says, against `dsn dev`. Each key type
-and an Ethereum wallet deposit, pay, overdraw and withdraw. Meanwhile Node runs the example of docs/rollup/javascript.md
-and dapp/calls.js.
+and an Ethereum wallet deposit, pay, overdraw and withdraw, and one does so with a token. Meanwhile Node runs the
+example of docs/rollup/javascript.md and dapp/calls.js.
 
 Pictures are in BUILD/browser."""
 
@@ -22,6 +22,7 @@ PAGE = "examples/payments/page"
 DEFAULT_URL = "http://127.0.0.1:64000"
 WALLETS = ["tz1", "tz2", "tz3", "ethereum"]
 OUTSIDER = "tz1VSUr8wwNhLAzempoch5d6hLRiTh8Cjcjb"
+TOKEN, SHORT_TOKEN = "KT1RJ6PbjHpwc3M5rw5s2Nbmefwbuwbdxton:7", "KT1RJ6P…xton:7"
 PHONE = {"width": 390, "height": 844, "deviceScaleFactor": 2, "mobile": True}
 MARKUP = '<img src="x" onerror="alert(1)">'
 # Node 18 has no global `crypto`.
@@ -98,18 +99,19 @@ class Visit:
         self.browser.click(f"[data-wallet={wallet}]")
         return self.sees("#address", rf"^{'0x' if wallet == 'ethereum' else wallet}\w+$")[0]
 
-    def submit(self, verb, amount, to=None):
-        for selector, text in ("#amount", amount), ("#to", to):
+    def submit(self, verb, amount, to=None, token=""):
+        for selector, text in ("#amount", amount), ("#token", token), ("#to", to):
             if text is not None:
                 field = f"/element/{self.browser.element(selector)}"
                 self.browser.ask("POST", f"{field}/clear")
                 self.browser.ask("POST", f"{field}/value", {"text": text})
         self.browser.click(f"button[value={verb}]")
 
-    def call(self, verb, amount, to, result):
+    def call(self, verb, amount, to, result, token=""):
         """Returns the fee."""
-        self.submit(verb, amount, to)
-        row = self.sees("#activity li", rf"(?s)^{verb} {amount} tez to .*\n{result} · fee ([\d.]+) tez")
+        self.submit(verb, amount, to, token)
+        unit = f"of {SHORT_TOKEN}" if token else "tez"
+        row = self.sees("#activity li", rf"(?s)^{verb} {amount} {unit} to .*\n{result} · fee ([\d.]+) tez")
         self.sees("#message", f"^{result}")
         return Decimal(row[1])
 
@@ -135,6 +137,29 @@ def claim(visit, wallet, balance, rows):
     visit.browser.click("#activity button:not([hidden])")
     visit.sees("#message", r"^2 tez paid to tz\w+ on Tezos")
     step(f"{wallet} has its withdrawal on L1")
+
+
+def use_token(visit, addresses, pictures):
+    """The amounts exceed 64 bits. Fees are in tez."""
+    unit = 10**20
+    visit.submit("deposit", "1.5", token=TOKEN)
+    visit.sees("#message", "a whole number")
+    visit.submit("deposit", str(9 * unit), token=TOKEN)
+    visit.sees("#tokens", f"^{9 * unit} of {SHORT_TOKEN}$")
+    visit.sees("#activity li", f"(?s)^deposit {9 * unit} of {SHORT_TOKEN}.*Applied")
+    visit.sees("#message", "^Applied")
+    visit.call("pay", str(2 * unit + 1), addresses["tz1"], "Applied", TOKEN)
+    visit.call("pay", str(7 * unit), addresses["tz1"], "Failed: the balance is too low", TOKEN)
+    visit.call("withdraw", str(4 * unit), OUTSIDER, "Applied", TOKEN)
+    visit.sees("#tokens", f"^{3 * unit - 1} of {SHORT_TOKEN}$")
+    visit.sees("#activity li", "Claim on Tezos")
+    visit.browser.picture(pictures / "payments-token.png")
+    visit.browser.click("#activity button:not([hidden])")
+    visit.sees("#message", f"^{4 * unit} of {SHORT_TOKEN} paid to {OUTSIDER} on Tezos")
+    visit.choose("tz1")
+    visit.sees("#tokens", f"^{2 * unit + 1} of {SHORT_TOKEN}$")
+    visit.sees("#activity li", f"^receive {2 * unit + 1} of {SHORT_TOKEN} from ")
+    step("a token is deposited, paid, overdrawn, withdrawn and claimed")
 
 
 def shows_markup_as_text(visit):
@@ -174,6 +199,7 @@ def use_page(visit, ethereum_wallet, pictures):
     pictures.mkdir(exist_ok=True)
     visit.call("pay", "0.25", addresses["tz1"], "Applied")
     browser.picture(pictures / "payments.png")
+    use_token(visit, addresses, pictures)
     shows_markup_as_text(visit)
     browser.command("Emulation.setDeviceMetricsOverride", **PHONE)
     browser.command("Emulation.setEmulatedMedia", features=[{"name": "prefers-color-scheme", "value": "dark"}])

@@ -1,12 +1,12 @@
 // A payment page for ../application.c. docs/build-a-dapp.md explains it step by step.
 
-import { Rollup, Unsure, addressOf } from "dsn";
-import { find, mutezOf, say, showAccount, showBalance, showOutcome, tez } from "./view.js";
+import { Rollup, Unsure, addressBytes, addressOf, tokenBytes } from "dsn";
+import { find, fundsText, say, showAccount, showBalance, showOutcome, unitsOf } from "./view.js";
 import { keys, signerOf } from "./wallets.js";
 
 const rollup = new Rollup("http://127.0.0.1:64000");
 
-/** @type {{ signer: import("dsn").Signer, address: string, updates: import("dsn").Stream }} */
+/** @type {{ signer: import("dsn").Signer, address: string, updates: import("dsn").Stream, tokens: Set<string> }} */
 let account;
 const claimed = new Set();
 
@@ -17,7 +17,7 @@ async function choose(name) {
   const others = (await Promise.all(Object.values(keys).map(addressOf))).filter((other) => other !== address);
   const updates = await rollup.events({ account: address, after: 0 });
   account?.updates.close();
-  account = { signer, address, updates };
+  account = { signer, address, updates, tokens: new Set() };
   showAccount(name, address, others);
   say("");
   await readBalance(address);
@@ -31,34 +31,41 @@ async function choose(name) {
 async function readBalance(address) {
   const optimistic = await rollup.stateU64("balance", address);
   const final = await rollup.stateU64("balance", address, { final: true, after: 0 });
-  if (address === account.address) showBalance(optimistic, final);
+  const tokens = [];
+  for (const token of account.tokens) {
+    const amount = await rollup.stateAmount("token", Uint8Array.of(...addressBytes(address), ...tokenBytes(token)));
+    tokens.push({ amount, token });
+  }
+  if (address === account.address) showBalance(optimistic, final, tokens);
 }
 
 /** @param {import("dsn").Outcome} outcome */
 function show(outcome) {
   const button = showOutcome(outcome, account.address);
+  for (const { fields } of outcome.events) if (fields.token) account.tokens.add(fields.token);
   const [withdrawal] = outcome.withdrawals;
   button.hidden = !withdrawal || outcome.finality !== "final" || claimed.has(withdrawal.id);
   button.onclick = () => claim(withdrawal).then(() => (button.hidden = true), report);
 }
 
-/** @param {string} verb pay, withdraw or deposit @param {string} amount in tez @param {string} to */
-async function submit(verb, amount, to) {
+/** @param {string} verb pay, withdraw or deposit @param {string} amount @param {string} token or "" for tez @param {string} to */
+async function submit(verb, amount, token, to) {
+  const units = unitsOf(amount, token);
   say(verb === "deposit" ? "Waiting for the deposit to be final on Tezos…" : "Signing…");
   const outcome = verb === "deposit"
-    ? await rollup.deposit(account.address, mutezOf(amount))
-    : await rollup.call(account.signer, `${verb} ${amount} tez to ${to}`);
+    ? await (token ? rollup.depositToken(account.address, token, units) : rollup.deposit(account.address, units))
+    : await rollup.call(account.signer, `${verb} ${amount} ${token ? `of ${token}` : "tez"} to ${to}`);
   if (outcome.status === "applied") say(`Applied in pre-block ${outcome.preblock}.`);
   else say(`Failed: ${outcome.reason ?? outcome.cause}.`, true);
 }
 
-/** @param {{ id: string, amount: string, to: string }} withdrawal */
-async function claim({ id, amount, to }) {
+/** @param {{ id: string, amount: string, token: string | null, to: string }} withdrawal */
+async function claim({ id, amount, token, to }) {
   say("Waiting for Tezos to release the withdrawal…");
   await rollup.executeWithdrawal(id);
-  await rollup.claim(to);
+  await rollup.claim(to, token);
   claimed.add(id);
-  say(`${tez(amount)} paid to ${to} on Tezos.`);
+  say(`${fundsText({ amount, token })} paid to ${to} on Tezos.`);
 }
 
 /** @param {Error} error */
@@ -74,7 +81,8 @@ find("form").onsubmit = (event) => {
   if (!account) return;
   const button = /** @type {HTMLButtonElement} */ (event.submitter);
   button.disabled = true; // a second click would be a second payment
-  submit(button.value, find("#amount").value, find("#to").value.trim()).catch(report).finally(() => (button.disabled = false));
+  const [amount, token, to] = ["#amount", "#token", "#to"].map((field) => find(field).value.trim());
+  submit(button.value, amount, token, to).catch(report).finally(() => (button.disabled = false));
 };
 say("Connecting. The rollup starts with `make run` in examples/payments.");
 choose("tz1").catch(report);

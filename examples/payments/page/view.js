@@ -6,14 +6,18 @@ export const find = (selector, parent = document) => /** @type {HTMLInputElement
 /** @param {bigint | string} mutez */
 export const tez = (mutez) => `${String(mutez).padStart(7, "0").replace(/\d{6}$/, ".$&").replace(/\.?0*$/, "")} tez`;
 
-/** @param {string} amount in tez, with at most six decimals */
-export function mutezOf(amount) {
+/** @param {{ amount?: bigint | string, token?: string | null }} funds in mutez, or in the token's smallest unit */
+export const fundsText = ({ amount = 0n, token }) => (token ? shorten(`${amount} of ${token}`) : tez(amount));
+
+/** @param {string} amount in tez with at most six decimals, or of a token @param {string} token */
+export function unitsOf(amount, token) {
   const [whole, fraction = ""] = amount.split(".");
-  return BigInt(whole + fraction.padEnd(6, "0"));
+  if (token && fraction) throw new Error("A token's amount is a whole number of its smallest unit.");
+  return BigInt(token ? whole : whole + fraction.padEnd(6, "0"));
 }
 
 /** @param {string} text */
-const shorten = (text) => text.replace(/\b(tz\d|KT1|0x)(\w{4})\w{25,}(\w{4})\b/g, "$1$2…$3");
+const shorten = (text) => text.replace(/\b(tz\d|KT1|0x|ticket:)(\w{4})\w{25,}(\w{4})\b/g, "$1$2…$3");
 
 /** @param {string} text */
 export function say(text, isProblem = false) {
@@ -28,13 +32,16 @@ export function showAccount(name, address, others) {
   }
   find("#address").textContent = address;
   find("#balance").textContent = "–";
+  find("#tokens").hidden = true;
   find("#to").value = others[0];
   find("#accounts").replaceChildren(...others.map((other) => new Option(other)));
   find("#activity").replaceChildren();
 }
 
-/** @param {bigint} optimistic @param {bigint} final */
-export function showBalance(optimistic, final) {
+/** @param {bigint} optimistic @param {bigint} final @param {{ amount: bigint, token: string }[]} tokens */
+export function showBalance(optimistic, final, tokens) {
+  find("#tokens").textContent = tokens.map(fundsText).join("\n");
+  find("#tokens").hidden = tokens.length === 0;
   find("#balance").textContent = tez(optimistic);
   find("#final").textContent = `Final balance: ${tez(final)}`;
 }
@@ -42,8 +49,8 @@ export function showBalance(optimistic, final) {
 /** @param {import("dsn").Outcome} outcome @param {string} address */
 function titleOf({ id, sender, action, deposit, events }, address) {
   const payment = events.find(({ name }) => name === "payment");
-  if (deposit) return `deposit ${tez(deposit.amount)}`;
-  if (payment && sender !== address) return `receive ${tez(payment.fields.amount)} from ${sender}`;
+  if (deposit) return `deposit ${fundsText(deposit)}`;
+  if (payment && sender !== address) return `receive ${fundsText(payment.fields)} from ${sender}`;
   return action ?? id;
 }
 
