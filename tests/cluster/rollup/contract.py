@@ -284,6 +284,8 @@ def ask_again(rollup, first):
 
 def a_message_is_atomic(rollup, contract, address):
     """A transfer that only looks like a deposit gives the rollup no tickets, so the second call of its refund fails."""
+    rollup.process.kill()
+    rollup.start("--block-time", "100ms", "--bridge-version", 3, "--execute-outbox")
     token = Asset(token_id=0)
     fake = b"\0\0" + Asset().deposit(contract, address, 5000 * TEZ)[0][2] + bytes(41) + unbase58(address)
 
@@ -293,7 +295,9 @@ def a_message_is_atomic(rollup, contract, address):
 
     first, (_, place, _) = refund_together(rollup, deposit, 2, 2).popitem()
     until(lambda: "the rollup has fewer tickets" in ask(rollup.url + "/l1/execute", place)[1], 60, "L1 refuses the message")
-    check("nothing to claim" in rollup.dsn("claim", token.text, code=1), "its first call is not paid")
+    level = rollup.get("/global/block/head/level")
+    until(lambda: rollup.get("/global/block/head/level") > level + 1, 60, "the node has tried it too")
+    check(not rollup.value(f"/readonly/l1/paid/{first}", "head"), "its first call is not paid")
     check(f"{first}: 9 of {token.text} to {USER}, executable" in rollup.dsn("withdrawals"), rollup.dsn("withdrawals"))
 
 
