@@ -129,11 +129,10 @@ static void calls_memory_and_tables_are_limited(void **state)
     expect_end(ENGINE_NODE_ENDS, "(table 10000001 funcref)" KERNEL(""));
 }
 
-/* Reads 0 at an address, and leaves 7 there. */
-#define USE(address)                                                                      \
-    " i32.const " #address " i32.load8_u" EXPECT(0) "i32.const " #address " i32.const 7 " \
-                                                                          "i32.store8 "
-#define GROW(pages) " i32.const " #pages " memory.grow drop "
+#define LOAD(address) " i32.const " #address " i32.load8_u"
+#define MARK(address) " i32.const " #address " i32.const 7 i32.store8 "
+#define USE(address)  LOAD(address) EXPECT(0) MARK(address)
+#define GROW(pages)   " i32.const " #pages " memory.grow drop "
 
 static void each_run_has_a_fresh_memory(void **state)
 {
@@ -142,8 +141,8 @@ static void each_run_has_a_fresh_memory(void **state)
     expect_end(ENGINE_RETURNED, KERNEL("memory.size" EXPECT(1)));
     expect_end(ENGINE_TRAPPED, KERNEL(USE(4096) "i32.const 65536 i32.load8_u drop"));
     expect_end(ENGINE_RETURNED, "(memory (export \"m\") 3)" RUN(USE(4096) USE(196607)));
-    expect_end(ENGINE_RETURNED, KERNEL(USE(9) GROW(4096) USE(0x1000ffff) GROW(
-                                    8192) "i32.const 9 i32.load8_u" EXPECT(7) USE(0x3000ffff)));
+    expect_end(ENGINE_RETURNED, KERNEL(USE(9) GROW(4096) USE(0x1000ffff) GROW(8192) LOAD(9)
+                                           EXPECT(7) USE(0x3000ffff)));
 }
 
 static void host_functions_get_arguments_and_memory(void **state)
