@@ -2,8 +2,8 @@
  *
  *   [NUMBER [trap|divide|loop|recurse]] ACTION OF THE EXAMPLE
  *
- * A call with a NUMBER adds 1 to /state/app/runs/NUMBER. A fault strikes after the example has moved the tez. The
- * action "fail" fails with control characters in its reason. */
+ * A call with a NUMBER adds 1 to /state/app/runs/NUMBER. A fault strikes after the example has moved the funds. The
+ * action "fail" fails with control characters in its reason. A deposit of 13 units of a token traps after it is credited. */
 #include "rollup-kernel/application/tokens.h"
 
 /* The example's `const struct application application` gets this type and name. */
@@ -55,10 +55,17 @@ static void counted_call(const struct dsn_call *outer, const struct application_
         continue;
 }
 
+static void unlucky_deposit(const struct dsn_deposit *given,
+                            const struct application_context *context)
+{
+    example.deposit_token(given, context);
+    CHECK(given->amount != 13);
+}
+
 const struct application application = {
     .init = init,
     .deposit = deposit,
-    .deposit_token = deposit_token,
+    .deposit_token = unlucky_deposit,
     .call = counted_call,
     .charge = charge,
     .fees = &fees,

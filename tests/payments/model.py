@@ -12,6 +12,8 @@ FEES = dsn.Fees(call=20, byte=1, million_steps=10)
 STEP_LIMIT = 20_000_000  # as in meson.build
 PAYMENT_STEPS_MAX = 2_000_000
 CAUSES = {"trap": "trap", "divide": "trap", "recurse": "stack_limit"}
+TRAPPING_DEPOSIT = 13  # of a token, as in application.c
+TOKEN_WITHDRAWAL_FEE = 100_000
 
 
 @dataclass
@@ -19,7 +21,8 @@ class Payment:
     number: int
     sender: str
     verb: str  # pay or withdraw
-    mutez: int
+    amount: int
+    token: str | None  # None for tez
     to: str
     fault: str  # "", or a word of application.c
     max_fee: int
@@ -27,25 +30,35 @@ class Payment:
     transaction: bytes = b""
 
     def action(self):
-        words = self.number, self.fault, self.verb, f"{self.mutez // 10**6}.{self.mutez % 10**6:06}", "tez to", self.to
+        tez = f"{self.amount // 10**6}.{self.amount % 10**6:06} tez"
+        funds = f"{self.amount} of {self.token}" if self.token else tez
+        words = self.number, self.fault, self.verb, funds, "to", self.to
         return " ".join(str(word) for word in words if word != "")
 
 
+def event(name, amount, token, **accounts):
+    return dsn.Event(name, {**accounts, "amount": str(amount), **({"token": token} if token else {})})
+
+
 class Model:
+    """The token None is tez."""
+
     def __init__(self):
-        self.balances = collections.Counter()
-        self.fees = self.deposited = 0
-        self.withdrawals = []  # (receiver, mutez)
+        self.balances = collections.Counter()  # by (account, token)
+        self.deposited = collections.Counter()  # by token
+        self.fees = self.withdrawal_fees = 0  # the rollup has no owner, so nobody gets the latter
+        self.withdrawals = []
         self.results = {}  # the outcome of each spent call, by its number
 
     def deposit(self, outcome, refund_to):
-        mutez, receiver = outcome.deposit.amount, outcome.deposit.receiver
-        self.deposited += mutez
-        if receiver.startswith("KT1"):
-            self.expect(outcome, "failed", "application", 0, [], [self.withdraw(refund_to, mutez)])
+        amount, token, receiver = outcome.deposit.amount, outcome.deposit.token, outcome.deposit.receiver
+        self.deposited[token] += amount
+        if receiver.startswith("KT1") or amount == TRAPPING_DEPOSIT:
+            cause = "application" if receiver.startswith("KT1") else "trap"
+            self.expect(outcome, "failed", cause, 0, [], [self.withdraw(refund_to, amount, token)])
         else:
-            self.balances[receiver] += mutez
-            self.expect(outcome, "applied", "none", 0, [dsn.Event("deposit", {"to": receiver, "amount": str(mutez)})])
+            self.balances[receiver, token] += amount
+            self.expect(outcome, "applied", "none", 0, [event("deposit", amount, token, to=receiver)])
 
     def call(self, outcome, payment):
         """Only the steps, and with them up to 20 mutez of a payment's fee, are taken from the outcome."""
@@ -54,40 +67,46 @@ class Model:
             self.expect(outcome, "duplicate", first.cause, 0)
             return
         self.results[payment.number] = outcome
-        balance = self.balances[payment.sender]
+        balance = self.balances[payment.sender, None]
         if balance < payment.max_fee:
             self.expect(outcome, "failed", "fee", 0)
             return
         fee = FEES.price(len(payment.transaction), outcome.steps)
-        cause = "application" if payment.mutez > balance else CAUSES.get(payment.fault, "none")
+        mutez = TOKEN_WITHDRAWAL_FEE * (payment.verb == "withdraw") if payment.token else payment.amount
+        is_overdraft = payment.amount > self.balances[payment.sender, payment.token]
+        cause = "application" if is_overdraft or mutez > balance else CAUSES.get(payment.fault, "none")
         if cause == "none" and payment.fault == "loop":
             fee = min(payment.max_fee, FEES.price(len(payment.transaction), STEP_LIMIT))
             cause = "fee" if fee == payment.max_fee else "step_limit"
         else:
             check(0 < outcome.steps < PAYMENT_STEPS_MAX, f"{payment}: {outcome}")
-        if cause == "none" and balance - payment.mutez < fee:
+        if cause == "none" and balance - mutez < fee:
             cause = "fee"
-        self.balances[payment.sender] -= fee
+        self.balances[payment.sender, None] -= fee
         self.fees += fee
         if cause == "none":
             self.apply(outcome, payment, fee)
         else:
             self.expect(outcome, "failed", cause, fee)
-            check(cause != "application" or outcome.reason == "the balance is too low", f"the reason of {outcome}")
+            reason = "the balance is too low" if is_overdraft else "a token's withdrawal costs 0.1 tez"
+            check(cause != "application" or outcome.reason == reason, f"the reason of {outcome}")
 
     def apply(self, outcome, payment, fee):
-        fields = {"from": payment.sender, "to": payment.to, "amount": str(payment.mutez)}
-        self.balances[payment.sender] -= payment.mutez
+        amount, token, accounts = payment.amount, payment.token, {"from": payment.sender, "to": payment.to}
+        self.balances[payment.sender, token] -= amount
         if payment.verb == "pay":
-            self.balances[payment.to] += payment.mutez
-            self.expect(outcome, "applied", "none", fee, [dsn.Event("payment", fields)])
-        else:
-            self.expect(outcome, "applied", "none", fee, [dsn.Event("withdrawal", fields)],
-                        [self.withdraw(payment.to, payment.mutez)])
+            self.balances[payment.to, token] += amount
+            self.expect(outcome, "applied", "none", fee, [event("payment", amount, token, **accounts)])
+            return
+        if token:
+            self.balances[payment.sender, None] -= TOKEN_WITHDRAWAL_FEE
+            self.withdrawal_fees += TOKEN_WITHDRAWAL_FEE
+        self.expect(outcome, "applied", "none", fee, [event("withdrawal", amount, token, **accounts)],
+                    [self.withdraw(payment.to, amount, token)])
 
-    def withdraw(self, receiver, mutez):
-        self.withdrawals.append((receiver, mutez))
-        return dsn.Withdrawal(f"withdrawal-{len(self.withdrawals)}", mutez, receiver)
+    def withdraw(self, receiver, amount, token):
+        self.withdrawals.append(dsn.Withdrawal(f"withdrawal-{len(self.withdrawals) + 1}", amount, receiver, token))
+        return self.withdrawals[-1]
 
     @staticmethod
     def expect(outcome, status, cause, fee, events=(), withdrawals=()):

@@ -1,5 +1,6 @@
 """Four members, a local rollup node, two sequencers and an observer, each of which can be killed and started again."""
 
+import contextlib
 import json
 import signal
 
@@ -30,7 +31,8 @@ class Network(Cluster):
                                        *(["--bridge-node-url", self.urls["rollup"]] if self.reads_bridge else []))
         if name == "rollup":
             return [self.build / "rollup-kernel/dsn-rollup", "--kernel", self.kernel, "--data-dir", home,
-                    "--rpc-port", self.ports[name], "--block-time", "300ms", "--batching-keys", 4]
+                    "--rpc-port", self.ports[name], "--block-time", "300ms", "--batching-keys", 4,
+                    "--bridge-version", 3]
         if name == "observer":
             return [self.build / "observer/dsn-observer", "--committee", self.committee, "--data-dir", home,
                     "--http-port", self.ports[name], "--export-listen", f"127.0.0.1:{self.ports[name] + 1}",
@@ -67,6 +69,17 @@ class Network(Cluster):
             until(lambda n=n: self.check_alive() or self.get(n, "/readyz")[0] == 200, 30, f"node {n} is ready again")
         self.running["rollup"].signal(signal.SIGCONT)
 
+    @contextlib.contextmanager
+    def paused(self):
+        """Meanwhile nothing is ordered or forced."""
+        for name in "rollup", *MEMBERS:
+            self.running[name].signal(signal.SIGSTOP)
+        try:
+            yield
+        finally:
+            for name in *MEMBERS, "rollup":
+                self.running[name].signal(signal.SIGCONT)
+
     def check_alive(self):
         for name, process in self.running.items():
             check(process.is_alive(), f"{name} has exited with {process.child.returncode}: {process.tail()}")
@@ -81,5 +94,6 @@ class Network(Cluster):
     def number_on_l1(self, key):
         return int(self.on_l1(key) or "0", 16)
 
-    def table_on_l1(self, key):
-        return {entry["key"].rpartition("/")[2]: int(entry["value"], 16) for entry in self.on_l1(key, "values")}
+    def table_on_l1(self, key, order="big"):
+        return {entry["key"].rpartition("/")[2]: int.from_bytes(bytes.fromhex(entry["value"]), order)
+                for entry in self.on_l1(key, "values")}

@@ -1,8 +1,9 @@
 #!/usr/bin/env python3
-"""Payments from four senders, 100 at a time each, with timeouts, resends, forced copies, traps and killed programs.
+"""Payments of tez and tokens from four senders, 100 at a time each, with timeouts, resends, forced copies, traps,
+failed deposits and killed programs.
 
-Each call runs once, each final outcome is the model's, no read after a call is stale, and on the rollup node balances
-plus fees equal deposits less withdrawals. The seed fixes the payments and the kills, but not their timing."""
+Each call runs once, each final outcome is the model's, and no read after a call is stale. For tez and each token,
+balances plus fees equal deposits less withdrawals. The seed fixes the payments and the kills, but not their timing."""
 
 import collections
 import concurrent.futures
@@ -18,9 +19,9 @@ import traceback
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2]))
 from tests.cluster.lib.harness import check, main, step, until
-from tests.payments.model import Model
+from tests.payments.model import TRAPPING_DEPOSIT, Model
 from tests.payments.network import BRIDGE, MEMBERS, PROGRAMS, Network
-from tests.payments.traffic import AT_ONCE, TEZ, WAIT, Traffic, plan
+from tests.payments.traffic import AT_ONCE, TEZ, TOKENS, UNITS, WAIT, Traffic, plan
 
 import dsn  # isort: skip
 
@@ -48,7 +49,7 @@ class Watcher:
 def wait_for_payments(network, traffic, count):
     """Fails only if they stop advancing."""
     while (done := traffic.counts["done"]) < count:
-        until(lambda: network.check_alive() or traffic.counts["done"] > done, 30,
+        until(lambda: network.check_alive() or traffic.counts["done"] > done, 60,
               lambda: f"more than {done} payments: {dict(traffic.counts)}")
         if traffic.counts["errors"]:
             return
@@ -60,6 +61,9 @@ def pay_and_kill(network, traffic, rng, payments):
     count = len(payments)
     rounds = -(-count // (PAYMENTS_PER_KILL * len(PROGRAMS)))
     kills = [name for _ in range(rounds) for name in rng.sample(PROGRAMS, len(PROGRAMS))]
+    with network.paused():  # else a fast network answers a burst's first call before its last is sent
+        traffic.start(payments[:2 * AT_ONCE])
+        until(lambda: traffic.peaks[0] == traffic.peaks[1] == AT_ONCE, 60, lambda: f"full bursts: {traffic.peaks}")
     for i, name in enumerate(kills, 1):
         due = i * (count - 2 * AT_ONCE) // len(kills)
         traffic.start(payments[len(traffic.futures):due + 2 * AT_ONCE])
@@ -77,10 +81,16 @@ def pay_and_kill(network, traffic, rng, payments):
     wait_for_payments(network, traffic, count)
 
 
+def failing_deposits(account):
+    refused = [(BRIDGE, token, unit) for token, unit in UNITS.items()]
+    return refused + [(account, token, TRAPPING_DEPOSIT) for token in TOKENS]
+
+
 def force_one(network, traffic):
-    """However fast the payments were, L1 forces at least this copy."""
+    """However fast the payments were, L1 forces at least this copy and these deposits."""
     payment = next(future.result()[0] for future in traffic.futures if future.done())
     traffic.send_to_l1(traffic.clients[0].force_operation(payment.transaction))
+    traffic.deposit(failing_deposits(payment.sender))
     until(lambda: network.number_on_l1("/forced") > 0, 60, "L1 forces the log")
 
 
@@ -117,22 +127,51 @@ def replay(network, final, transactions, payments):
     return model
 
 
-def check_l1(network, model, deposited):
+def check_state(network, model):
+    """The rollup node's state is the model's."""
     runs = {int(key, 16): count for key, count in network.table_on_l1("/state/app/runs").items()}
     check(runs == {number: 1 for number, outcome in model.results.items() if outcome.ok}, "the runs on L1 differ")
-    balances = {dsn.address_text(bytes.fromhex(key)): mutez
-                for key, mutez in network.table_on_l1("/state/app/balance").items()}
-    check(collections.Counter(balances) == model.balances, f"balances {balances}; the model has {model.balances}")
-    values = (bytes.fromhex(network.on_l1(f"/withdrawals/{number + 1}"))
-              for number in range(network.number_on_l1("/state/withdrawals")))
-    withdrawals = [(dsn.address_text(value[:22]), int.from_bytes(value[22:], "little")) for value in values]
-    check(withdrawals == model.withdrawals, f"withdrawals {withdrawals}; the model has {model.withdrawals}")
+    balances = collections.Counter()
+    for table in "balance", "token":
+        for text, amount in network.table_on_l1(f"/state/app/{table}").items():
+            key = bytes.fromhex(text)
+            balances[dsn.address_text(key[:22]), dsn.token_text(key[22:]) if key[22:] else None] = amount
+    check(balances == model.balances, f"balances {balances}; the model has {model.balances}")
     fees = int.from_bytes(bytes.fromhex(network.on_l1("/state/calls"))[8:16], "little")
-    held, withdrawn = sum(balances.values()), sum(mutez for _, mutez in withdrawals)
-    text = f"balances {held} + fees {fees} = deposits {deposited} - withdrawals {withdrawn}"
-    check(fees == model.fees and deposited == model.deposited, f"{text}; the model: {model.fees}, {model.deposited}")
-    check(held + fees == deposited - withdrawn == network.number_on_l1("/state/locked"), f"not: {text}")
-    step(text)
+    check(fees == model.fees, f"fees {fees}; the model has {model.fees}")
+    check(network.number_on_l1("/state/withdrawals") == len(model.withdrawals), "the number of withdrawals differs")
+
+
+def check_conservation(network, client, model, deposited):
+    check(deposited == model.deposited, f"deposits {deposited}; the model has {model.deposited}")
+    tokens = {dsn.token_text(bytes.fromhex(key)): amount
+              for key, amount in network.table_on_l1("/state/tokens", "little").items()}
+    check((listed := client.info(WAIT).bridge.tokens) == tokens, f"the API lists {listed}, and L1 has {tokens}")
+    for token, locked in ({None: network.number_on_l1("/state/locked")} | tokens).items():
+        held = sum(amount for (_, asset), amount in model.balances.items() if asset == token)
+        fees = 0 if token else model.fees + model.withdrawal_fees
+        withdrawn = sum(withdrawal.amount for withdrawal in model.withdrawals if withdrawal.token == token)
+        text = f"balances {held} + fees {fees} = deposits {deposited[token]} - withdrawals {withdrawn}"
+        check(held + fees == deposited[token] - withdrawn == locked, f"{token}: not {text} = {locked} locked")
+        step(f"{token or 'tez'}: {text}")
+    check(set(tokens) == set(TOKENS), f"L1 has the tokens {tokens}")
+
+
+def check_payouts(network, client, model):
+    """The contract credits each withdrawal and refund once. Messages mix tez and tokens."""
+    credits = collections.Counter()
+    client.execute_withdrawal(model.withdrawals[-1].id, wait=WAIT)  # now each is in a message
+    with concurrent.futures.ThreadPoolExecutor(16) as pool:
+        found = list(pool.map(client.withdrawal, [wanted.id for wanted in model.withdrawals]))
+        messages = {(one.outbox_level, one.message_index): one.id for one in found}
+        list(pool.map(lambda name: client.execute_withdrawal(name, wait=WAIT), messages.values()))
+    for one, wanted in zip(found, model.withdrawals, strict=True):
+        check((one.amount, one.token, one.to) == (wanted.amount, wanted.token, wanted.to), f"{one} is not {wanted}")
+        credits[wanted.to, wanted.token] += wanted.amount
+    for (owner, token), amount in credits.items():
+        url = f"{network.urls['rollup']}/l1/credit?owner={owner}" + (f"&token={token}" if token else "")
+        check((credit := network.read(url)["amount"]) == str(amount), f"{url}: {credit}; the model has {amount}")
+    step(f"{len(model.withdrawals)} withdrawals in {len(messages)} messages are credited on L1")
 
 
 def check_answers(results, model, poor):
@@ -152,6 +191,10 @@ def check_lookups(network, rng, model):
         for outcome in rng.sample(list(model.results.values()), 100):
             found = client.outcome(outcome.hash, final=True, wait=WAIT)
             check(found == dataclasses.replace(outcome, finality="final"), f"{name} has {found}, the stream {outcome}")
+    for token in TOKENS:
+        listed = network.read(f"{network.urls['observer']}/v1/outcomes?kind=deposit&token={token}")["outcomes"]
+        amounts = [int(outcome["deposit"]["amount"]) for outcome in listed]
+        check(sum(amounts) == model.deposited[token], f"the deposits of {token} are listed as {amounts}")
     for name in "sequencer-1", "sequencer-2":
         check(network.read(network.urls[name] + "/status")["divergences_total"] == 0, f"{name} has diverged")
 
@@ -170,23 +213,23 @@ def test(args, directory, clusters):
 
     client = dsn.Rollup(network.urls["observer"])
     watcher = Watcher(network.urls["observer"], network.urls["sequencer-2"])
-    deposits = [*((sender, args.payments * TEZ) for sender in senders[:-1]), (senders[-1], 20 * TEZ), (BRIDGE, TEZ)]
-    traffic = Traffic(network, signers, int(time.time()) + 12 * 3600)
+    traffic = Traffic(network, signers, int(time.time()) + 12 * 3600, args.payments)
     clusters.insert(0, traffic)
-    list(traffic.pools[0].map(lambda deposit: client.deposit(*deposit, wait=WAIT), deposits))
-    for other in traffic.clients:
-        other.outcome(f"item-{len(deposits)}", wait=WAIT)
+    traffic.deposit([(sender, token, (20 if sender == senders[-1] else args.payments) * unit)
+                     for sender in senders for token, unit in UNITS.items()] + failing_deposits(senders[0]))
     step("deposited")
 
     pay_and_kill(network, traffic, rng, payments)
     for future in concurrent.futures.as_completed(traffic.futures):
         future.result()  # the first failure ends the test
     results = [future.result() for future in traffic.futures]
-    step(f"all answered: {dict(traffic.counts)}")
+    step(f"all answered: {dict(traffic.counts)}; most calls in flight, by burst: {list(traffic.peaks.values())}")
     transactions = settle(network, watcher, client, receivers[0], max(outcome.preblock for _, outcome, _ in results))
     final = list(watcher.final)
     model = replay(network, final, transactions, payments)
-    check_l1(network, model, sum(mutez for _, mutez in deposits) + TEZ)
+    check_state(network, model)
+    check_conservation(network, client, model, traffic.deposited + collections.Counter({None: TEZ}))
+    check_payouts(network, client, model)
     check_answers(results, model, senders[-1])
     check_lookups(network, rng, model)
 

@@ -11,7 +11,13 @@ from tests.payments.model import FEES, STEP_LIMIT, Payment
 import dsn  # isort: skip
 
 AT_ONCE = 100  # for each sender
+STRAGGLERS = 20  # a burst starts when at most so many calls of the burst before it are unanswered
 TEZ = 1_000_000
+ISSUER = "KT1BEqzn5Wx8uJrZNvuS9DVHmLvG9td3fDLi"
+# A typical amount of tez and of each token.
+UNITS = {None: TEZ, dsn.fa2_token(ISSUER, 0): 1000, dsn.fa2_token(ISSUER, 2**100): 10**30,
+         dsn.Ticket(ISSUER, 0).token: 10**18}
+TOKENS = [token for token in UNITS if token]
 WAIT = 600
 DELIVERIES = {"once": 85, "after_timeout": 6, "again": 3, "twice_at_once": 4, "forced": 1, "forced_copy": 1}
 FAULTS = {"": 96, "trap": 1, "divide": 1, "loop": 1, "recurse": 1}
@@ -29,10 +35,12 @@ def plan(random, senders, receivers, count):
     for number, fault, delivery in zip(range(count), draw(random, FAULTS, count), draw(random, DELIVERIES, count),
                                        strict=True):
         sender = senders[number // AT_ONCE % len(senders)]
-        withdraws = random.random() < 0.02
-        mutez = random.randrange(1, 3 * TEZ if sender == senders[-1] else TEZ) + withdraws * TEZ
+        withdraws = random.random() < 0.03
+        token = random.choice(TOKENS) if random.random() < 0.4 else None
+        amount = random.randrange(1, (3 if sender == senders[-1] else 1) * UNITS[token]) + withdraws * UNITS[token]
         to = random.choice(receivers + ([] if withdraws else senders))
-        payments.append(Payment(number, sender, "withdraw" if withdraws else "pay", mutez, to, fault, 300, delivery))
+        payments.append(Payment(number, sender, "withdraw" if withdraws else "pay", amount, token, to, fault, 400,
+                                delivery))
     for endless in [payment for payment in payments if payment.fault == "loop"][::2]:
         endless.max_fee += FEES.price(0, STEP_LIMIT)
     return payments
@@ -43,22 +51,49 @@ def lane(payment):
 
 
 class Traffic:
-    def __init__(self, network, signers, expires):
+    def __init__(self, network, signers, expires, count):
         urls = network.urls["observer"], network.urls["sequencer-2"]
         self.node = dsn.bridge.RollupNode(network.urls["rollup"], 60)
         self.signers, self.expires = {signer.address: signer for signer in signers}, expires
         # Two bursts run at a time, each at another URL: a server takes 128 connections from one address.
-        self.clients = [dsn.Rollup(*order) for order in (urls, urls[::-1])]
+        self.clients = [dsn.Rollup(*order, rollup_node_url=network.urls["rollup"]) for order in (urls, urls[::-1])]
         self.readers = [dsn.Rollup(url) for url in urls]
         self.hasty = dsn.Rollup(urls[0], timeout=0.005)
-        self.pools = [concurrent.futures.ThreadPoolExecutor(AT_ONCE) for _ in self.clients]
+        self.pools = [concurrent.futures.ThreadPoolExecutor(AT_ONCE + STRAGGLERS) for _ in self.clients]
+        # The calls of a burst are signed first, and then sent together.
+        self.bursts = [threading.Barrier(min(AT_ONCE, count - first)) for first in range(0, count, AT_ONCE)]
         self.lock = threading.Lock()
         self.counts = collections.Counter()
         self.futures = []
+        self.deposited = collections.Counter()  # by token
+        self.unanswered, self.peaks = collections.Counter(), collections.Counter()  # calls, by burst
 
     def count(self, name):
         with self.lock:
             self.counts[name] += 1
+
+    @contextlib.contextmanager
+    def in_flight(self, burst):
+        self.bursts[burst].wait()
+        with self.lock:
+            self.unanswered[burst] += 1
+            self.peaks[burst] = max(self.peaks[burst], self.unanswered[burst])
+        yield
+        with self.lock:
+            self.unanswered[burst] -= 1
+
+    def deposit(self, deposits):
+        """Each is (receiver, token, amount). Returns when both clients have seen them all."""
+        def send(receiver, token, amount):
+            if token:
+                return self.clients[0].deposit_token(receiver, token, amount, wait=WAIT)
+            return self.clients[0].deposit(receiver, amount, wait=WAIT)
+
+        with concurrent.futures.ThreadPoolExecutor(len(deposits)) as pool:
+            last = max(outcome.item for outcome in pool.map(lambda deposit: send(*deposit), deposits))
+        self.clients[1].outcome(f"item-{last}", wait=WAIT)
+        for _, token, amount in deposits:
+            self.deposited[token] += amount
 
     def start(self, payments):
         self.futures += [self.pools[lane(payment)].submit(self.pay, payment) for payment in payments]
@@ -69,7 +104,8 @@ class Traffic:
         try:
             payment.transaction = client.sign(self.signers[payment.sender], payment.action(), max_fee=payment.max_fee,
                                               expires=self.expires, wait=WAIT)
-            outcome = getattr(self, payment.delivery)(client, payment.transaction)
+            with self.in_flight(payment.number // AT_ONCE):
+                outcome = getattr(self, payment.delivery)(client, payment.transaction)
             check(outcome.hash == dsn.transaction_hash(payment.transaction), f"{payment}: {outcome}")
             return payment, outcome, self.read_runs(client, payment, outcome)
         except Exception:
@@ -88,9 +124,9 @@ class Traffic:
 
     def once(self, client, transaction):
         """A call whose sender cannot pay the fee is not ordered, so it goes through L1."""
-        for _ in range(WAIT // 20):
+        for _ in range(WAIT // 10):
             try:
-                return client.send(transaction, wait=20)
+                return client.send(transaction, wait=10)
             except dsn.Rejected as rejection:
                 check(rejection.outcome.cause == "fee", f"refused: {rejection.outcome}")
                 break
