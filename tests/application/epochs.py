@@ -20,6 +20,8 @@ def test(args, directory, worlds):
     terminal = Terminal(args.build, folder)
     worlds.append(terminal)
     dsn = args.build / "consensus/tools/dsn"
+    with open(folder / "application.c", "a", encoding="utf-8") as source:  # names that DSN has too
+        source.write("int token_parse, report_add;\nint *const used[] = {&token_parse, &report_add};\n")
     terminal.expect("make test", "passed")
     administrator = terminal.type(f"{dsn} keygen --output administrator.key")
     terminal.run(f"make run PARAMETERS={administrator}{SECONDS:08x}")
