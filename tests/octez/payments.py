@@ -1,10 +1,7 @@
 """Wallet calls on Octez, through the Python client."""
 
-import concurrent.futures
 import decimal
 import json
-import os
-import pathlib
 
 from sandbox import get
 
@@ -14,24 +11,37 @@ from tests.cluster.lib.harness import check, step
 
 import dsn  # isort: skip
 
+KERNEL = "tests/payments/kernel_payments.wasm"
 WAIT = 300
 FAULTS = {"trap": "trap", "divide": "trap", "loop": "step_limit", "recurse": "stack_limit"}
 
 
-def start(world, keys=1):
-    """Returns the client, and a function that sends the client's operations with octez-client."""
-    world.prepare("inbox", keys=keys)
+def start(world):
+    """Returns the client, and a function that sends the client's operations as one batch with octez-client."""
+    world.prepare("inbox")
     contract = world.operator.run("deploy_bridge").split()[-1]
     world.originate("--application", "own", "--bridge", contract, "--bridge-timeout", 10, installer=True,
-                    kernel="tests/payments/kernel_payments.wasm")
+                    kernel=KERNEL)
     world.start(member_flags=("--bridge-node-url", world.url))
 
-    def send(operation):
-        parameters = operation["parameters"]
-        value = world.l1.client("convert", "data", json.dumps(parameters["value"]), "from", "json", "to", "michelson")
-        world.l1.client("transfer", decimal.Decimal(operation["amount"]) / 10**6, "from", "user", "to",
-                        operation["destination"], "--entrypoint", parameters["entrypoint"], "--arg", value,
-                        "--burn-cap", 1)
+    def michelson(value, kind="data"):
+        return world.l1.client("convert", kind, json.dumps(value), "from", "json", "to", "michelson")
+
+    def transfer(operation):
+        return {"destination": operation["destination"], "amount": str(decimal.Decimal(operation["amount"]) / 10**6),
+                "entrypoint": operation["parameters"]["entrypoint"], "arg": michelson(operation["parameters"]["value"])}
+
+    def send(*operations):
+        batch = json.dumps([transfer(each) for each in operations if each["kind"] == "transaction"])
+        said = world.l1.client("multiple", "transfers", "from", "user", "using", batch, "--burn-cap", 2)
+        if (last := operations[-1])["kind"] == "transfer_ticket":  # octez-client cannot batch it
+            level = world.l1.level()
+            world.l1.wait(lambda: world.l1.level() > level, "the next block")
+            said += world.l1.client(
+                "transfer", last["ticket_amount"], "tickets", "from", "user", "to", last["destination"], "with",
+                "entrypoint", last["entrypoint"], "and", "contents", michelson(last["ticket_contents"]), "and", "type",
+                michelson(last["ticket_ty"]), "and", "ticketer", last["ticket_ticketer"], "--burn-cap", 1)
+        return said
     return dsn.Rollup(*world.sequencers, rollup_node_url=world.url), send
 
 
@@ -98,44 +108,3 @@ def payments(world):
     rollup.claim(l1.user, send=send)
     check(l1.balance(l1.user) > owned + 7.9e6, "the claim pays 8 tez")
     step("a withdrawal was forced while all members were down, and the claim paid 8 tez")
-
-
-def cpu_seconds(process):
-    """Of the process and its children."""
-    ticks = 0
-    for path in pathlib.Path("/proc").glob("[0-9]*/stat"):
-        try:
-            fields = path.read_text().rpartition(")")[2].split()
-        except OSError:
-            continue
-        ticks += int(fields[11]) + int(fields[12]) if int(fields[3]) == process.child.pid else 0
-    return ticks / os.sysconf("SC_CLK_TCK")
-
-
-def transfers(world):
-    """2,000 tz1 transfers to new accounts through the inbox. It reports the rollup node's CPU time for each."""
-    count = 2000
-    rollup, send = start(world, keys=6)
-    node = next(process for process in world.l1.processes if process.log.stem == "operator-run_node")
-    sender = dsn.TezosSigner(bytes(32))
-    rollup.deposit(sender.address, 100 * 10**6, send=send, wait=WAIT)
-    signed = [rollup.sign(sender, f"pay 0.001 tez to {dsn.TezosSigner(os.urandom(32)).address}") for _ in range(count)]
-
-    def measure(work):
-        level, used = world.l1.level(), cpu_seconds(node)
-        work()
-        return world.l1.level() - level, cpu_seconds(node) - used
-
-    def apply_all():
-        with concurrent.futures.ThreadPoolExecutor(100) as pool:
-            outcomes = list(pool.map(lambda transaction: rollup.send(transaction, WAIT), signed))
-        check(all(outcome.ok for outcome in outcomes), "a transfer failed")
-        world.wait_applied(max(outcome.preblock for outcome in outcomes))
-
-    last = world.l1.level() + 5
-    idle_levels, idle = measure(lambda: world.l1.wait(lambda: world.l1.level() >= last, "five idle levels"))
-    levels, busy = measure(apply_all)
-    check(len(world.node.durable("subkeys", "/state/app/balance")) == count + 1, "Octez lacks an account")
-    each = (busy - idle / idle_levels * levels) / count
-    step(f"{count} transfers in {levels} levels: {1000 * each:.2f} ms of the rollup node's CPU for each, "
-         f"beyond {idle / idle_levels:.2f} s for an idle level")

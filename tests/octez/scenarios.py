@@ -8,9 +8,11 @@ from contracts import contracts
 from deployment import RollupNode
 from tests.cluster.lib.harness import check, step
 from liar import TICKS_PER_RUN, Liar
-from payments import payments, transfers
+from payments import payments
 from sandbox import COMMITMENT_LEVELS, get, request
 from tests.cluster.rollup.upgrade import Quorum
+from tokens import tokens
+from transfers import transfers
 
 LOG_STATE = "/state", "/blocks", "/head", "/index", "/epoch", "/authorities"
 # Past the decoding, linking and initialization of the kernel, and early enough for Octez to replay quickly.
@@ -256,4 +258,5 @@ def refutation(world):
 
 
 SCENARIOS = {each.__name__: each
-             for each in (inbox, sustained, reveal, dal, bridge, contracts, payments, transfers, upgrade, refutation)}
+             for each in (inbox, sustained, reveal, dal, bridge, contracts, payments, tokens, transfers, upgrade,
+                          refutation)}

@@ -3,7 +3,8 @@
  *   [NUMBER [trap|divide|loop|recurse]] ACTION OF THE EXAMPLE
  *
  * A call with a NUMBER adds 1 to /state/app/runs/NUMBER. A fault strikes after the example has moved the funds. The
- * action "fail" fails with control characters in its reason. A deposit of 13 units of a token traps after it is credited. */
+ * action "fail" fails with control characters in its reason. A deposit of 13 units of a token traps after it is credited.
+ * "mint ADDRESS..." is free, and gives each address 1,000 tez, for rollups without a bridge. */
 #include "rollup-kernel/application/tokens.h"
 
 /* The example's `const struct application application` gets this type and name. */
@@ -32,10 +33,30 @@ static uint64_t recurse(uint64_t depth) /* NOLINT(misc-no-recursion) */
     return zero != 0 ? 0 : recurse(depth + 1) + kept;
 }
 
+static void charge_unless_minting(const struct dsn_call *given, uint64_t fee)
+{
+    struct bytes action = given->action;
+
+    if (!dsn_take(&action, "mint")) charge(given, fee);
+}
+
+static void mint(struct bytes addresses)
+{
+    while (addresses.len > 0) {
+        const struct dsn_address address = dsn_take_address(&addresses);
+
+        credit(KEY(address), 1000000000);
+    }
+}
+
 static void counted_call(const struct dsn_call *outer, const struct application_context *context)
 {
     struct dsn_call inner = *outer;
 
+    if (dsn_take(&inner.action, "mint")) {
+        mint(inner.action);
+        return;
+    }
     if (inner.action.data[0] <= '9') {
         const uint64_t number = __builtin_bswap64(dsn_take_number(&inner.action, 0));
 
@@ -67,6 +88,6 @@ const struct application application = {
     .deposit = deposit,
     .deposit_token = unlucky_deposit,
     .call = counted_call,
-    .charge = charge,
+    .charge = charge_unless_minting,
     .fees = &fees,
 };

@@ -23,6 +23,7 @@
 struct settings {
     struct config_list endpoint;
     char *prefix;
+    char *file;
     uint32_t level;
     uint32_t window;
     uint64_t interval;
@@ -37,6 +38,8 @@ static const char *const levels[] = {"default", "accepted", "certified", "commit
 static const struct config_field fields[] = {
     {"endpoint", CONFIG_LIST, FIELD(endpoint), NULL, 0, 0, NULL, "transaction ports", 'e'},
     {"prefix", CONFIG_STRING, FIELD(prefix), "t", 0, 0, NULL, "how every transaction begins", 'p'},
+    {"file", CONFIG_STRING, FIELD(file), "", 0, 0, NULL,
+     "send --count records of --size bytes from it", 0},
     {"level", CONFIG_CHOICE, FIELD(level), "committed", 0, 0, levels, "what to wait for", 'l'},
     {"window", CONFIG_U32, FIELD(window), "8", 1, 1000, NULL, "on their way at once", 'w'},
     {"interval", CONFIG_DURATION, FIELD(interval), "1ms", 0, 0, NULL, "least time between two", 0},
@@ -55,6 +58,7 @@ struct submitter {
     struct settings settings;
     struct client *client;
     struct client_channel *channels[CONFIG_LIST_MAX];
+    FILE *file;
     uint64_t next;
     uint32_t outstanding;
     uint64_t sent_us;
@@ -93,6 +97,9 @@ static void send_one(struct submitter *submitter)
     CHECK(len > 0 && (size_t)len < sizeof text);
     memset(transaction, '.', settings->size);
     memcpy(transaction, text, u64_min((uint64_t)len, settings->size));
+    if (submitter->file != NULL)
+        CHECK(fseek(submitter->file, (long)(number * settings->size), SEEK_SET) == 0 &&
+              fread(transaction, settings->size, 1, submitter->file) == 1);
     if (client_submit(channel, (enum client_level)settings->level, transaction, settings->size,
                       ANSWER_MS, (void *)(uintptr_t)number) != OK)
         return;
@@ -142,6 +149,10 @@ int main(int argc, char **argv)
     sigaction(SIGINT, &action, NULL);
     sigaction(SIGTERM, &action, NULL);
     setvbuf(stdout, NULL, _IOLBF, 0);
+    if (submitter.settings.file[0] != '\0') {
+        submitter.file = fopen(submitter.settings.file, "rb");
+        CHECK(submitter.file != NULL);
+    }
     CHECK(client_open(&submitter.client, 0) == OK);
     for (size_t i = 0; i < endpoints->count; i++)
         CHECK(client_channel_open(&submitter.channels[i], submitter.client, endpoints->items[i]) ==
@@ -150,6 +161,7 @@ int main(int argc, char **argv)
     for (size_t i = 0; i < endpoints->count; i++)
         client_channel_close(submitter.channels[i]);
     client_close(submitter.client);
+    if (submitter.file != NULL) fclose(submitter.file);
     config_free(&submitter.settings, &program);
     return EXIT_SUCCESS;
 }
