@@ -155,18 +155,16 @@ static void run_levels(struct rig *rig, int count)
 }
 
 /* The deposit is forced. With `allows`, token_library.c takes it and sends back half. */
-static void expect_refund_by(const char *wasm, const char *library, const char *path, bool allows)
+static void expect_refund_by(const struct rig_kernel *kernel, const char *path, bool allows)
 {
     static const uint8_t own = MODEL_OWN;
     static struct rig rig;
     static struct chain chain;
-    struct rig_kernel kernel;
     struct blob micheline = deposit("", 1, 70), message;
 
-    rig_kernel_load(&kernel, wasm, library);
     chain_open(&chain, 1, 1);
     chain.timeout = 1;
-    rig_open_own(&rig, &chain, NULL, &own, 1, &kernel);
+    rig_open_own(&rig, &chain, NULL, &own, 1, kernel);
     if (allows) durable_set_number(pvm_durable(rig.pvm), durable_path("/allow"), 1);
     run_levels(&rig, 1);
     message = calls_route(&chain, &micheline);
@@ -174,17 +172,20 @@ static void expect_refund_by(const char *wasm, const char *library, const char *
     run_levels(&rig, 4);
     expect_refund(value_at(&rig, path), 1, allows ? 35 : 70);
     blob_free(&micheline);
-    blob_free(&kernel.wasm);
     rig_close(&rig);
     chain_close(&chain);
 }
 
 static void a_kernel_refunds_tokens_unless_it_asks_for_them(void **state)
 {
+    static struct rig_kernel bank, other;
+
     (void)state;
-    expect_refund_by(KERNEL_BANK, KERNEL_BANK_LIBRARY, "/withdrawals/1", false);
-    expect_refund_by(KERNEL_OTHER, KERNEL_OTHER_LIBRARY, "/dsn/withdrawals/1", false);
-    expect_refund_by(KERNEL_OTHER, KERNEL_OTHER_LIBRARY, "/dsn/withdrawals/1", true);
+    rig_kernel_load(&bank, KERNEL_BANK, KERNEL_BANK_LIBRARY);
+    rig_kernel_load(&other, KERNEL_OTHER, KERNEL_OTHER_LIBRARY);
+    expect_refund_by(&bank, "/withdrawals/1", false);
+    expect_refund_by(&other, "/dsn/withdrawals/1", false);
+    expect_refund_by(&other, "/dsn/withdrawals/1", true);
 }
 
 /* Each byte of the ticket except those of the token and the amount; an amount that the contract cannot send. */

@@ -84,7 +84,7 @@ def transfers(world):
          f"the rollup node used {busy / seconds:.2f} cores, or {1000 * busy / count:.2f} ms for each")
 
     rollup = dsn.Rollup(*world.sequencers)
-    for call, pair in chance.sample(list(zip(signed, pairs)), 100):
+    for call, pair in chance.sample(list(zip(signed, pairs, strict=True)), 100):
         check(rollup.outcome(dsn.transaction_hash(call), wait=300).ok, "a transfer failed")
         for account in pair:
             path = f"/state/app/balance/{dsn.address_bytes(account.address).hex()}"
