@@ -1,6 +1,7 @@
 subdir('format')
 subdir('wallet')
 subdir('crypto')
+subdir('key_tables')
 subdir('legacy')
 subdir('config')
 subdir('membership')

@@ -29,6 +29,7 @@ ROOMS = [
     ("agreed", "common/wallet", "wallet.h", "common/format"),
     ("shared", "common", "*.h", "agreed"),
     ("shared", "common/crypto", "hash_pages.h", "agreed"),
+    ("shared", "common/key_tables", "key_tables.h", "agreed"),
     ("shared", "common/legacy", "legacy.h", "agreed"),
     ("shared", "common/config", "config.h", "agreed common"),
     ("shared", "common/membership", "membership.h", "agreed common common/config"),

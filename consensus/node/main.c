@@ -9,6 +9,7 @@
 #include "common/config/config.h"
 #include "common/format/format.h"
 #include "common/http/http.h"
+#include "common/key_tables/key_tables.h"
 #include "common/log.h"
 #include "consensus/api/api.h"
 #include "consensus/node/node.h"
@@ -93,6 +94,7 @@ int main(int argc, char **argv)
     (void)mallopt(M_MMAP_THRESHOLD, MMAP_BYTES_MIN);
     (void)mallopt(M_TRIM_THRESHOLD, TRIM_BYTES_MIN);
     buffer_reserve(RESERVE_BYTES);
+    crypto_set_recall(key_tables_recall, NULL);
     (void)api_accept_bound();
     status = settings_apply(&options, &network, error, &settings);
     code = status == OK ? run(&options) : fail(error, exit_code(status));

@@ -51,6 +51,6 @@ consensus_node = static_library('consensus_node',
   'status/snapshot.c',
   c_args: '-DDSN_VERSION="' + meson.project_version() + '"', include_directories: root,
   dependencies: [consensus_api_dep, consensus_migration_dep, consensus_mesh_dep, consensus_signer_dep, consensus_store_dep, consensus_succession_dep, consensus_worker_dep, common_dep, libevent, jansson])
-consensus_node_dep = declare_dependency(link_with: consensus_node, include_directories: root,
+consensus_node_dep = declare_dependency(link_with: [consensus_node, common_key_tables], include_directories: root,
   dependencies: [consensus_api_dep, consensus_migration_dep, consensus_mesh_dep, consensus_signer_dep, consensus_store_dep, consensus_succession_dep, consensus_worker_dep, common_dep, libevent, jansson])
 dsn_node = executable('dsn-node', commit_source, 'main.c', include_directories: root, dependencies: consensus_node_dep, install: true)

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <time.h>
 
+#include "common/key_tables/key_tables.h"
 #include "consensus/core/core.h"
 
 enum stage { STAGE_EMPTY, STAGE_WAITING, STAGE_BEGUN, STAGE_DONE };
@@ -118,7 +119,7 @@ static bool recall(bool *ret_valid, const struct crypto_claim *claim, void *cont
     }
     if (place != NULL && place->stage != STAGE_BEGUN) place->stage = STAGE_EMPTY;
     pthread_mutex_unlock(&precheck->lock);
-    return is_known;
+    return is_known || key_tables_recall(ret_valid, claim, NULL);
 }
 
 /* True when the place is empty now; it stays so until the loop fills it. */
@@ -249,7 +250,7 @@ struct precheck *precheck_open(void)
 void precheck_close(struct precheck *precheck)
 {
     if (precheck == NULL) return;
-    crypto_set_recall(NULL, NULL);
+    crypto_set_recall(key_tables_recall, NULL);
     pthread_mutex_lock(&precheck->lock);
     precheck->is_closing = true;
     pthread_mutex_unlock(&precheck->lock);
