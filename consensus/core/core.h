@@ -28,6 +28,7 @@
 #include "common/format/format.h"
 #include "consensus/core/checkpoint.h"
 #include "consensus/core/records.h"
+#include "consensus/core/short_refs.h"
 #include "consensus/core/wire.h"
 
 struct core;

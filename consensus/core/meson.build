@@ -14,6 +14,7 @@ consensus_core_sources = files(
   'pending.c',
   'proposer.c',
   'records.c',
+  'short_refs.c',
   'synchronizer.c',
   'trace.c',
   'voter.c',

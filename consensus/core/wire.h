@@ -43,6 +43,8 @@
  *   35 HISTORY, 36 NO_HISTORY                         answers to 27
  *   both
  *   64 PING            time u64   65 PONG  time u64   answered by the mesh itself
+ *   control, between the core and the link
+ *   69 SHORT, 70 ALLOW                              consensus/core/short_refs.h
  *
  * Kinds are never reused. An unknown kind is counted and dropped. docs/protocol/network.md. */
 #ifndef CONSENSUS_CORE_WIRE_H
@@ -90,6 +92,8 @@ enum wire_kind {
     WIRE_NO_HISTORY = 36,
     WIRE_PING = 64,
     WIRE_PONG = 65,
+    WIRE_SHORT = 69,
+    WIRE_ALLOW = 70,
 };
 
 /* Bytes of a CERTIFICATES answer at the most, and certificates in it. */

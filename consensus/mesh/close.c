@@ -77,5 +77,6 @@ void mesh_close(struct mesh *mesh)
     mesh_stream_pool_close(&mesh->pool);
     mesh_tls_close(mesh->tls);
     explicit_bzero(mesh->options.network_seed, sizeof mesh->options.network_seed);
+    free(mesh->refs);
     free(mesh);
 }

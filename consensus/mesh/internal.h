@@ -20,6 +20,7 @@
 
 #include <sys/queue.h>
 
+#include "consensus/core/core.h"
 #include "consensus/mesh/frame.h"
 #include "consensus/mesh/hello.h"
 #include "consensus/mesh/lookup.h"
@@ -142,6 +143,7 @@ struct mesh {
     struct mesh_tls *tls;
     struct mesh_stream_pool pool;
     struct mesh_slot *slots; /* count x MESH_LINKS */
+    struct short_refs *refs; /* NULL: the committee is too small for short references */
     struct gate *gate;       /* its own; NULL: it is behind its owner's */
     struct event *tick_event;
     uint32_t silent_ticks_max; /* `idle_us_max` in ticks */
@@ -239,6 +241,8 @@ void mesh_transfer_receive(struct mesh_connection *connection);
 void mesh_transfer_send(struct mesh_connection *connection);
 /* Queues with the slot's delay; false: bound met. */
 bool mesh_transfer_queue(struct mesh_connection *connection, struct buffer *frame);
+/* The same for a frame of the owner, with short references if the peer allows them. */
+bool mesh_transfer_queue_short(struct mesh_connection *connection, struct buffer *frame);
 size_t mesh_transfer_unsent(const struct mesh_connection *connection);
 void mesh_transfer_ping(struct mesh_connection *connection, uint64_t now_us);
 

@@ -176,6 +176,11 @@ enum status mesh_open(struct mesh **ret_mesh,
     explicit_bzero(mesh->options.network_seed, sizeof mesh->options.network_seed);
     if (!options->is_behind_gate) status = open_gate(mesh, error, error_len);
     if (status != OK) goto fail;
+    if (options->committee->count >= SHORT_REFS_MEMBERS_MIN) {
+        mesh->refs = malloc(sizeof *mesh->refs);
+        CHECK(mesh->refs != NULL);
+        short_refs_init(mesh->refs, options->committee->count, options->self);
+    }
     make_slots(mesh);
     mesh->options.peers = NULL; /* copied */
     for (uint32_t i = 0; i < options->committee->count * MESH_LINKS; i++) {
@@ -195,7 +200,7 @@ bool mesh_send(struct mesh *mesh, authority_t peer, enum mesh_link link, struct 
     CHECK(frame->len > MESH_PREFIX_BYTES);
     CHECK(frame->len <= FRAME_BYTES_MAX + MESH_PREFIX_BYTES);
     if (connection == NULL) return false;
-    if (mesh_transfer_queue(connection, frame)) return true;
+    if (mesh_transfer_queue_short(connection, frame)) return true;
     mesh_connection_kill(connection, "it does not keep up: its queue is full");
     return false;
 }
@@ -205,6 +210,11 @@ void mesh_broadcast(struct mesh *mesh, enum mesh_link link, struct buffer *frame
     for (authority_t peer = 0; peer < mesh->options.committee->count; peer++) {
         if (peer != mesh->options.self) (void)mesh_send(mesh, peer, link, frame);
     }
+}
+
+void mesh_use_short_refs(struct mesh *mesh, authority_t peer)
+{
+    if (mesh->refs != NULL) short_refs_support(mesh->refs, peer);
 }
 
 bool mesh_is_up(const struct mesh *mesh, authority_t peer, enum mesh_link link)

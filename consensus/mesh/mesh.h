@@ -137,6 +137,10 @@ bool mesh_send(struct mesh *mesh, authority_t peer, enum mesh_link link, struct 
 /* mesh_send to every peer whose link is up, sharing the one frame. */
 void mesh_broadcast(struct mesh *mesh, enum mesh_link link, struct buffer *frame);
 
+/* The peer has said on its present control link that it knows short references (consensus/core/short_refs.h). The owner
+ * still sends and gets full frames. One of its headers or vote lists may then come after later frames, or be lost. */
+void mesh_use_short_refs(struct mesh *mesh, authority_t peer);
+
 bool mesh_is_up(const struct mesh *mesh, authority_t peer, enum mesh_link link);
 
 /* Bytes queued here and not yet taken by the kernel. 0 when the link is down. */
@@ -167,7 +171,9 @@ struct mesh_link_status {
     uint64_t rests; /* times that it was not read for its budget */
     uint64_t frames_in;
     uint64_t frames_out;
-    uint64_t connections; /* times the link came up */
+    uint64_t shorts_in;     /* frames with short references */
+    uint64_t shorts_missed; /* those that could not be expanded */
+    uint64_t connections;   /* times the link came up */
     size_t queued_bytes;
 };
 

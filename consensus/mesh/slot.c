@@ -198,6 +198,7 @@ void mesh_slot_adopt(struct mesh_slot *slot, struct mesh_connection *connection)
         mesh_connection_kill(slot->current, "a newer connection replaces it");
     CHECK(slot->current == NULL);
     slot->current = connection;
+    if (mesh->refs != NULL && slot->kind == MESH_CONTROL) short_refs_reset(mesh->refs, slot->peer);
     /* What died before, the connection just replaced included, is told before what came up. */
     mesh_sweep(mesh);
 

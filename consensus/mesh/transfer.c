@@ -54,10 +54,56 @@ void mesh_transfer_ping(struct mesh_connection *connection, uint64_t now_us)
     if (say(connection, WIRE_PING, now_us)) connection->slot->ping_us = now_us;
 }
 
+/* NULL for a link without short references. */
+static struct short_refs *refs_of(const struct mesh_connection *connection)
+{
+    return connection->kind == MESH_CONTROL ? connection->mesh->refs : NULL;
+}
+
+static struct bytes body_of(const struct buffer *frame)
+{
+    return (struct bytes){frame->data + frame->begin + MESH_PREFIX_BYTES,
+                          frame->len - MESH_PREFIX_BYTES};
+}
+
+static bool queue_copy(struct mesh_connection *connection, struct bytes body)
+{
+    struct buffer *frame = buffer_frame(body);
+    const bool is_queued = mesh_transfer_queue(connection, frame);
+
+    buffer_unref(frame);
+    return is_queued;
+}
+
+/* Gives a frame to the owner, with its short references expanded. */
+static void deliver(struct mesh_connection *connection, struct buffer *frame)
+{
+    const struct mesh_options *options = &connection->mesh->options;
+    struct short_refs *refs = refs_of(connection);
+    struct mesh_slot *slot = connection->slot;
+    const struct bytes body = body_of(frame);
+    struct short_refs_received received = {.message = body};
+
+    if (refs != NULL) received = short_refs_receive(refs, slot->peer, body);
+    if (refs != NULL && body.data[0] == WIRE_SHORT) {
+        slot->status.shorts_in++;
+        slot->status.shorts_missed += received.message.len == 0;
+    }
+    if (received.reply.len > 0 && !queue_copy(connection, received.reply)) {
+        mesh_connection_kill(connection, "it does not keep up: its queue is full");
+    } else if (received.message.len > 0) {
+        struct buffer *full =
+            received.message.data == body.data ? buffer_ref(frame) : buffer_frame(received.message);
+
+        options->on_frame(options->context, slot->peer, slot->kind, full, body_of(full).data,
+                          received.message.len);
+        buffer_unref(full);
+    }
+}
+
 /* A whole frame is here. */
 static void dispatch(struct mesh_connection *connection, struct buffer *frame)
 {
-    struct mesh *mesh = connection->mesh;
     struct mesh_slot *slot = connection->slot;
     struct bytes body = {frame->data + MESH_BODY, frame->len - MESH_PREFIX_BYTES};
 
@@ -77,8 +123,7 @@ static void dispatch(struct mesh_connection *connection, struct buffer *frame)
         mesh_connection_kill(connection, "it greets twice");
         break;
     default: /* a byte of the peer's, not an enum: everything else is the owner's */
-        mesh->options.on_frame(mesh->options.context, slot->peer, slot->kind, frame, body.data,
-                               body.len);
+        deliver(connection, frame);
         break;
     }
 }
@@ -261,6 +306,17 @@ bool mesh_transfer_queue(struct mesh_connection *connection, struct buffer *fram
     if (!mesh_queue_push(&connection->queue, frame, due_us)) return false;
     if (!connection->write_armed) mark_dirty(connection);
     return true;
+}
+
+bool mesh_transfer_queue_short(struct mesh_connection *connection, struct buffer *frame)
+{
+    struct short_refs *refs = refs_of(connection);
+    const struct bytes full = body_of(frame);
+    const struct bytes body =
+        refs == NULL ? full : short_refs_send(refs, connection->slot->peer, full);
+
+    return body.data == full.data ? mesh_transfer_queue(connection, frame)
+                                  : queue_copy(connection, body);
 }
 
 size_t mesh_transfer_unsent(const struct mesh_connection *connection)

@@ -13,6 +13,7 @@ if get_option('b_sanitize') == 'none'
     'data': ['test_data.py', ['--live']],
     'rollups': ['test_rollups.py', []],
     'gaps': ['../cluster/epochs/gaps.py', ['--live']],
+    'short_refs': ['../cluster/node/short_refs.py', ['--mixed']],
     'versions': ['../cluster/epochs/versions.py', ['--live']],
   }
     test('compat_live_' + name, find_program(command[0]), args: compat_args + command[1],

@@ -50,6 +50,7 @@ fuzz_drivers = {
   'saved': tools_dep,
   'sequencer_http': sequencer_dep,
   'micheline': common_dep,
+  'short_refs': [consensus_core_dep, common_dep],
   'signed_call': common_dep,
   'signer_request': consensus_signer_dep,
   'store_row': consensus_store_dep,
@@ -96,6 +97,7 @@ fuzz_changes = {
   'recovery': 100,
   'rollup_rpc': 200,
   'sequencer_http': 200,
+  'short_refs': 1000,
   'tls_files': 200,
   'wallet_call': 200,
 }

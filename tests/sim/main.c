@@ -22,6 +22,7 @@ static const char help[] =
     "  --prune 0|1     forget what checkpoints allow\n"
     "  --bridge 0|1    a log on L1 that members report\n"
     "  --signer 0|1    members ask a signer, which must never have to refuse\n"
+    "  --short-links 0|1  honest members send each other short references\n"
     "  --handover 0|1  the epoch follows another one, and ends\n"
     "  --bug NAME      put a bug in on purpose    --check N       core_check every N steps, 0 "
     "never (1)\n"

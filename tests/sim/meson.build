@@ -30,6 +30,7 @@ sim_sources = files(
   'registry.c',
   'restore.c',
   'rot.c',
+  'short_links.c',
   'slot_map.c',
   'table.c',
   'votes.c',
@@ -56,7 +57,7 @@ sim_mains = {
   'scenario_sparse': [['scenario_sparse.c', crypto_fast_source], consensus_history_dep],
 }
 foreach name : ['blows', 'closing', 'cost', 'fast_commit', 'handover', 'heal', 'hole', 'idle', 'latency', 'orphan', 'phantom',
-    'recovery', 'return', 'shunned', 'slow', 'withheld']
+    'recovery', 'return', 'short_refs', 'shunned', 'slow', 'withheld']
   sim_mains += {'scenario_' + name: ['scenario_' + name + '.c', []]}
 endforeach
 sim_programs = {}
@@ -79,7 +80,7 @@ mutated_files = [
   'consensus/order/reports.c', 'consensus/order/schedule.c', 'consensus/core/voter.c',
   'consensus/order/closing.c', 'consensus/order/preblock_cutter.c', 'consensus/core/step/epoch.c',
   'consensus/core/batch_table.c', 'consensus/core/batch_fetch.c',
-  'consensus/core/step/peer_checks.c', 'consensus/core/step/rounds.c',
+  'consensus/core/step/peer_checks.c', 'consensus/core/step/rounds.c', 'consensus/core/short_refs.c',
   'consensus/succession/carry.c', 'consensus/succession/marks.c', 'consensus/succession/outcome.c',
   'consensus/succession/retirement.c', 'consensus/core/wire.c', 'consensus/core/synchronizer.c',
   'tests/sim/check_order.c', 'tests/sim/check_progress.c', 'tests/sim/check_signing.c', 'tests/sim/disk.c',
@@ -170,6 +171,7 @@ sim_searches = {
   'sim_signer': ['sim', 4, 40, '--signer 1'],
   'sim_signer_without_power': ['sim', 6, 60, '--signer 1 --nodes 4 --handover 1 --faults power,crash,dead,slow-disk'],
   'sim_bridge': ['sim', 3, 20, '--bridge 1'],
+  'sim_short_links': ['sim', 4, 60, '--short-links 1 --delay-min 1000 --delay-mean 5000 --seconds 10'],
 }
 # Members prune all that checkpoints allow and rounds pass quickly, so a member that was away starts from a checkpoint.
 forgetful = '--seconds 30 --prune 1 --delay-min 1000 --delay-mean 2000 --sync 300 --faults '
@@ -205,6 +207,7 @@ sim_scenarios = {
   'sim_one_member_attests_sparsely': ['sparse', 'short', ''],
   'sim_closing_with_faulty_members': ['closing', ''],
   'sim_phantom': ['phantom', ''],
+  'sim_short_refs': ['short_refs', ''],
   'sim_a_hole_below_the_quorum_round': ['hole', ''],
   'sim_a_hole_and_slow_answers': ['hole', 'slow'],
   'sim_a_hole_that_peers_have_pruned': ['hole', 'pruned'],

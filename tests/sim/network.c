@@ -143,6 +143,7 @@ static void launch(struct world *world,
     bool ordered = bulk || !sim_options_has(&world->options, FAULT_REORDER) || world->healed;
     uint64_t at_us = world->now_us + delay;
 
+    packet = bulk ? packet_ref(packet) : short_links_send(world, from, to, packet);
     if (ordered) {
         at_us = u64_max(at_us, link->last_us[bulk]);
         if (!bulk && delay > STALL_US) link->burst_us = at_us;
@@ -154,7 +155,7 @@ static void launch(struct world *world,
                                                  .peer = (uint8_t)from,
                                                  .life = world->nodes[to].life,
                                                  .value = world->network.links[from][to].seen,
-                                                 .packet = packet_ref(packet)});
+                                                 .packet = packet});
 }
 
 /* One list for each time at which votes of this one come. */

@@ -193,6 +193,7 @@ static const struct number_option numbers[] = {
     NUMBER("--prune", prune, 0, 1),
     NUMBER("--bridge", bridge, 0, 1),
     NUMBER("--signer", signer, 0, 1),
+    NUMBER("--short-links", short_links, 0, 1),
     NUMBER("--handover", handover, 0, 1),
     NUMBER("--check", check_every, 0, 1000000),
     NUMBER("--delay-min", delay_us_min, 1, 10000000),
@@ -252,11 +253,12 @@ void sim_options_text(char *ret, size_t len, const struct sim_options *options)
         "--prune %d --bridge %d --handover %d --faults %s --bug %s --check %u --delay-min %llu "
         "--delay-mean %llu "
         "--sync %llu "
-        "--rate %u --bytes %u%s",
+        "--rate %u --bytes %u%s%s",
         (unsigned long long)options->seed, options->nodes, options->seconds, options->heal_seconds,
         options->stride, options->fast, options->every, options->unequal, options->prune,
         options->bridge, options->handover, faults[0] != '\0' ? faults : "none",
         bug_names[options->bug], options->check_every, (unsigned long long)options->delay_us_min,
         (unsigned long long)options->delay_us_mean, (unsigned long long)options->sync_us_mean,
-        options->batches_per_minute, options->batch_bytes, options->signer ? " --signer 1" : "");
+        options->batches_per_minute, options->batch_bytes, options->signer ? " --signer 1" : "",
+        options->short_links ? " --short-links 1" : "");
 }

@@ -76,6 +76,7 @@ struct sim_options {
     int unequal;           /* stakes differ; -1: drawn */
     int bridge;            /* L1 has a log that grows, and members report it */
     int signer;            /* cores are without their keys */
+    int short_links;       /* honest members send each other short references */
     int handover;          /* the epoch follows another one, and members come to wish for its end */
     int prune;             /* forget all that checkpoints allow; -1: drawn */
     uint32_t faults;       /* bit per enum sim_fault */

@@ -37,6 +37,8 @@ static void run_beats(uint32_t beats)
     }
     core_get_status(world.nodes[0].core, &status);
     counts[ROUNDS] = status.anchor_round;
+    counts[BYTES] -= world.short_links.saved_bytes;
+    world.short_links.saved_bytes = 0;
     check_work_signatures(&counts[CHECKS], &counts[SIGNATURES]);
 }
 
@@ -47,6 +49,7 @@ static bool measure(uint32_t nodes, uint32_t down)
     double each[COUNTS]; /* round and node */
 
     options.nodes = nodes;
+    options.short_links = nodes >= SHORT_REFS_MEMBERS_MIN;
     options.batch_bytes = BEAT_BYTES / (nodes - down);
     options.check_every = 100000;
     world_open(&world, &options, NULL);
@@ -67,7 +70,7 @@ static bool measure(uint32_t nodes, uint32_t down)
            each[SIGNATURES], each[MESSAGES], each[BYTES], rounds * 1e6 / (BEATS * BEAT_BYTES));
     world_close(&world);
     return rounds < 2.2 * BEATS && each[CHECKS] < 1.35 * nodes - 1 && each[SIGNATURES] < 2.6 &&
-           each[MESSAGES] < 3.0 * nodes;
+           each[MESSAGES] < 3.0 * nodes && (!options.short_links || each[BYTES] < 400.0 * nodes);
 }
 
 int main(int count, char **words)

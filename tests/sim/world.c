@@ -203,6 +203,7 @@ void world_close(struct world *world)
     for (authority_t i = 0; i < world->options.nodes; i++)
         node_close(&world->nodes[i]);
     adversary_close(world);
+    short_links_close(&world->short_links);
     queue_close(&world->queue);
     registry_close(&world->registry);
     checkers_close(&world->checkers);
@@ -266,6 +267,8 @@ static void handle(struct world *world, const struct sim_event *event)
     case SIM_REPAIR:
         if (node->byzantine)
             on_byzantine(world, event);
+        else if (event->kind == SIM_CONTROL && world->options.short_links)
+            short_links_receive(world, event);
         else
             node_handle(node, event);
         return;

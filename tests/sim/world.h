@@ -22,6 +22,7 @@
 #include "tests/sim/queue.h"
 #include "tests/sim/random.h"
 #include "tests/sim/registry.h"
+#include "tests/sim/short_links.h"
 #include "tests/sim/votes.h"
 
 /* Wall clock at simulated time 0, ms since the Unix epoch. */
@@ -62,6 +63,7 @@ struct world {
     struct registry registry;
     struct clients clients;
     struct faults faults;
+    struct short_links short_links;
     struct adversary adversary;
     struct checkers checkers;
     bool healed;                  /* the liveness phase has begun */

@@ -63,7 +63,8 @@ static size_t write_about(char ret[ABOUT_BYTES_MAX], const struct epoch *epoch)
     return (size_t)snprintf(
         ret, ABOUT_BYTES_MAX,
         "version %s\ncommit_rule %s\ngc_depth %u\nschedule_window "
-        "%u\nexecuted_window %u\npreblock_batches %u\npreblock_bytes %u\nhistory 1\n",
+        "%u\nexecuted_window %u\npreblock_batches %u\npreblock_bytes %u\nhistory 1\n"
+        "short_refs 1\n",
         DSN_VERSION, commit_rule_names[epoch->rules.commit_rule], GC_DEPTH, SCHEDULE_WINDOW,
         EXECUTED_WINDOW, PREBLOCK_BATCHES_MAX, PREBLOCK_BYTES_MAX);
 }
@@ -107,6 +108,7 @@ void rules_compare(struct epoch *epoch, authority_t peer, struct bytes about)
         authority_set_add(&epoch->rules.suppliers, peer);
     else
         authority_set_remove(&epoch->rules.suppliers, peer);
+    if (value_of(about, META_KEY("short_refs")).len > 0) mesh_use_short_refs(epoch->mesh, peer);
     while (text_lines_next(&line, &lines) == OK) {
         const struct bytes its = value_of(about, line.words[0]);
 

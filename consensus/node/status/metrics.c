@@ -266,6 +266,14 @@ static void write_peers(FILE *out, const struct snapshot *snapshot, const struct
         if (i != epoch->seat.self)
             fprintf(out, "dsn_peer_rtt_seconds{peer=\"%u\"} %g\n", i + 1,
                     (double)snapshot->peers[i].rtt_us / 1e6);
+
+    uint64_t shorts = 0, missed = 0;
+    for (uint32_t i = 0; i < count; i++) {
+        shorts += snapshot->peers[i].links[MESH_CONTROL].shorts_in;
+        missed += snapshot->peers[i].links[MESH_CONTROL].shorts_missed;
+    }
+    counter(out, "dsn_short_messages_total", shorts, "Messages received with short references.");
+    counter(out, "dsn_short_messages_missed_total", missed, "Those that were requested in full.");
 }
 
 static void write_backpressure(FILE *out, const struct snapshot *snapshot)

@@ -13,7 +13,7 @@
 
 #include "consensus/mesh/mesh.h"
 
-#define WORLD_MAX 7u
+#define WORLD_MAX 10u
 
 struct world;
 
