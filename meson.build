@@ -17,10 +17,6 @@ root = include_directories('.')
 
 sodium = dependency('libsodium')
 openssl = dependency('openssl')
-ipsec_mb = cc.find_library('IPSec_MB', has_headers: 'intel-ipsec-mb.h', required: false) # x86 only
-if ipsec_mb.found()
-  ipsec_mb = declare_dependency(dependencies: ipsec_mb, compile_args: '-DHAVE_IPSEC_MB')
-endif
 gnutls = dependency('gnutls')
 microhttpd = dependency('libmicrohttpd', version: '>= 0.9.71')
 libcurl = dependency('libcurl', version: '>= 7.87')

@@ -26,7 +26,6 @@ libraries=(
     librocksdb-dev libjansson-dev libgrpc-dev libprotobuf-c-dev
 )
 build_packages+=("${libraries[@]}")
-[ "$(uname -m)" != x86_64 ] || build_packages+=(libipsec-mb-dev)
 
 test_packages=(
     libcmocka-dev libclang-rt-dev

@@ -1,7 +1,6 @@
 # TLS links between the members.
 consensus_mesh = static_library('consensus_mesh',
   'accept.c',
-  'cipher.c',
   'close.c',
   'connection.c',
   'frame.c',
@@ -14,6 +13,6 @@ consensus_mesh = static_library('consensus_mesh',
   'stream.c',
   'tls.c',
   'transfer.c',
-  include_directories: root, dependencies: [openssl, ipsec_mb, libevent, threads])
+  include_directories: root, dependencies: [openssl, libevent, threads])
 consensus_mesh_dep = declare_dependency(link_with: consensus_mesh, include_directories: root,
-  dependencies: [consensus_core_dep, common_dep, openssl, ipsec_mb, libevent])
+  dependencies: [consensus_core_dep, common_dep, openssl, libevent])

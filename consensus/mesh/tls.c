@@ -6,8 +6,6 @@
 #include <openssl/evp.h>
 #include <openssl/x509.h>
 
-#include "consensus/mesh/cipher.h"
-
 #define CIPHERS "TLS_AES_128_GCM_SHA256:TLS_CHACHA20_POLY1305_SHA256"
 
 /* One self-signed Ed25519 certificate is below 400 bytes; a peer that is not proven yet gets no
@@ -104,7 +102,7 @@ static int verify_peer(X509_STORE_CTX *store, void *unused)
 
 static SSL_CTX *make_context(const SSL_METHOD *method, X509 *certificate, EVP_PKEY *key)
 {
-    SSL_CTX *context = SSL_CTX_new_ex(mesh_cipher_library(), MESH_CIPHER_QUERY, method);
+    SSL_CTX *context = SSL_CTX_new(method);
     char groups[] = "X25519"; /* not literals: OpenSSL's macros take the const away */
     char algorithms[] = "ed25519";
 

@@ -19,7 +19,7 @@ unit_tests = {
   'consensus/core': [['batch_table', 'batch_table_owed', 'certifier', 'checkpoint', 'core_genesis', 'core_hostile', 'core_proofs', 'pending',
     'proposer'], core_world_dep, 120],
   'consensus/migration': [['migration'], consensus_migration_dep, 60],
-  'consensus/mesh': [['mesh', 'mesh_cipher', 'mesh_hello', 'mesh_hostile', 'mesh_queue', 'mesh_short_refs', 'mesh_stream'], mesh_world_dep, 90],
+  'consensus/mesh': [['mesh', 'mesh_hello', 'mesh_hostile', 'mesh_queue', 'mesh_short_refs', 'mesh_stream'], mesh_world_dep, 90],
   'consensus/store': [['batch_index', 'batch_log', 'batch_recover', 'disk_faults', 'history', 'storage', 'store', 'store_tail',
     'store_unreadable'],
     [storage_world_dep, proto_messages], 240],
