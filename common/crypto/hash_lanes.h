@@ -1,4 +1,4 @@
-/* BLAKE2b-256 of up to LANES neighbouring content pages at once. Both files
+/* BLAKE2b-256 of up to LANES neighbouring content pages at once. The files
  * are the same algorithm over different registers; each is compiled for its own instruction set
  * (meson.build) and called only where that was found. Source: RFC 7693. */
 #ifndef COMMON_CRYPTO_HASH_LANES_H
@@ -8,11 +8,13 @@
 
 #define HASH_LANES_AVX512 8u
 #define HASH_LANES_AVX2   4u
+#define HASH_LANES_NEON   2u
 
 /* Digests of the content pages that `data` is cut into: `len` is 1 .. lanes x
  * PAGE_CONTENT_BYTES_MAX. */
 void hash_lanes_avx512(struct digest *ret_digests, const uint8_t *data, size_t len);
 void hash_lanes_avx2(struct digest *ret_digests, const uint8_t *data, size_t len);
+void hash_lanes_neon(struct digest *ret_digests, const uint8_t *data, size_t len);
 
 #define BLAKE2B_BLOCK_BYTES 128u
 #define BLAKE2B_WORDS       16u

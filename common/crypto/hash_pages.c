@@ -14,6 +14,8 @@ enum hash_pages_way hash_pages_best(void)
 #if defined(__x86_64__)
     if (__builtin_cpu_supports("avx512f")) return HASH_PAGES_AVX512;
     if (__builtin_cpu_supports("avx2")) return HASH_PAGES_AVX2;
+#elif defined(__AARCH64EL__)
+    return HASH_PAGES_NEON;
 #endif
     return HASH_PAGES_SCALAR;
 }
@@ -24,23 +26,24 @@ static size_t hash_group(enum hash_pages_way way,
                          const uint8_t *data,
                          size_t len)
 {
+    void (*hash)(struct digest *, const uint8_t *, size_t) = hash_lanes_neon;
+    size_t lanes = HASH_LANES_NEON;
+
 #if defined(__x86_64__)
     /* Half-empty wide registers are slower than full narrow ones. */
-    if (len <= HASH_LANES_AVX2 * PAGE_CONTENT_BYTES_MAX) way = HASH_PAGES_AVX2;
-    size_t lanes = way == HASH_PAGES_AVX512 ? HASH_LANES_AVX512 : HASH_LANES_AVX2;
-    size_t part = len < lanes * PAGE_CONTENT_BYTES_MAX ? len : lanes * PAGE_CONTENT_BYTES_MAX;
-    if (way == HASH_PAGES_AVX512) {
-        hash_lanes_avx512(ret_digests, data, part);
-    } else {
-        hash_lanes_avx2(ret_digests, data, part);
+    if (way == HASH_PAGES_AVX512 && len > HASH_LANES_AVX2 * PAGE_CONTENT_BYTES_MAX) {
+        hash = hash_lanes_avx512;
+        lanes = HASH_LANES_AVX512;
+    } else if (way != HASH_PAGES_NEON) {
+        hash = hash_lanes_avx2;
+        lanes = HASH_LANES_AVX2;
     }
-    return part;
 #else
     (void)way;
-    (void)ret_digests;
-    (void)data;
-    return len;
 #endif
+    size_t part = len < lanes * PAGE_CONTENT_BYTES_MAX ? len : lanes * PAGE_CONTENT_BYTES_MAX;
+    hash(ret_digests, data, part);
+    return part;
 }
 
 /* The hash page over `count` content pages names them all. */

@@ -11,6 +11,10 @@ in_our_order = cc.get_supported_arguments('-fno-tree-vectorize', '-fno-schedule-
 hash_lanes_options = ['optimization=3'] + (get_option('fuzz') ? ['b_sanitize=none'] : [])
 # ASan checks their reads of the pages. Checks of the stack and of arithmetic would keep the state out of registers.
 lighter_checks = get_option('b_sanitize') == 'none' ? [] : cc.get_supported_arguments('-fno-sanitize=undefined', '--param=asan-stack=0')
+# Without SSSE3's byte shuffle, compiling this for x86 takes half a minute.
+hash_lanes += static_library('hash_lanes_neon', 'hash_lanes_neon.c',
+  c_args: [host_machine.cpu_family() == 'x86_64' ? '-mssse3' : [], lighter_checks],
+  include_directories: root, override_options: hash_lanes_options)
 if host_machine.cpu_family() == 'x86_64'
   foreach source, option : {'hash_lanes_avx2.c': '-mavx2', 'hash_lanes_avx512.c': '-mavx512f'}
     hash_lanes += static_library('hash_lanes' + option, source,
