@@ -202,6 +202,7 @@ struct bytes short_refs_send(struct short_refs *refs, authority_t peer, struct b
     const uint64_t *may_omit = refs->links[peer].may_omit.words;
     const struct authority_set authors = {
         {sent->known.words[0] & may_omit[0], sent->known.words[1] & may_omit[1]}};
+    if (authority_set_is_empty(&authors)) return body;
     omit(&message, sent, &authors);
     writer_u8(&writer, WIRE_SHORT);
     writer_copy(&writer, &sent->digest, sizeof sent->digest);
@@ -281,35 +282,26 @@ static void add_parent(struct header *header, const struct digest *parent)
 
 /* The full body, or an empty one after a miss. */
 static struct bytes expand(struct short_refs *refs,
-                           struct short_refs_link *link,
                            struct message *message,
                            const struct authority_set *authors,
                            const struct digest *expected)
 {
     const round_t round = message->kind == WIRE_VOTES ? message->round : message->round - 1;
     struct writer writer = writer_make(refs->expanded, sizeof refs->expanded);
-    bool is_complete = true;
 
     for (authority_t author = 0; author < refs->members; author++) {
         if (!authority_set_has(authors, author)) continue;
         const struct digest *known = find_header(refs, round, author);
 
-        if (known == NULL) {
-            pause_author(link, author);
-            is_complete = false;
-        } else if (message->kind == WIRE_VOTES) {
+        if (known == NULL) return (struct bytes){0};
+        if (message->kind == WIRE_VOTES)
             message->list.headers[author] = *known;
-        } else {
+        else
             add_parent(&message->header, known);
-        }
     }
-    if (!is_complete) return (struct bytes){0};
     write_message(&writer, message);
     const struct digest digest = digest_of(writer_view(&writer));
-    if (digest_equal(&digest, expected)) return writer_view(&writer);
-    for (authority_t author = 0; author < refs->members; author++)
-        pause_author(link, author);
-    return (struct bytes){0};
+    return digest_equal(&digest, expected) ? writer_view(&writer) : (struct bytes){0};
 }
 
 static struct short_refs_received receive_short(struct short_refs *refs,
@@ -326,11 +318,14 @@ static struct short_refs_received receive_short(struct short_refs *refs,
     if (!read_message(&message, &reader, peer)) return received;
     /* Also after a miss, or the references to this header would miss as well. */
     if (message.kind == WIRE_HEADER) note_header(refs, message.round, peer, &digest);
-    received.message = expand(refs, &refs->links[peer], &message, &authors, &digest);
-    if (received.message.len == 0)
+    received.message = expand(refs, &message, &authors, &digest);
+    if (received.message.len == 0) {
+        for (authority_t author = 0; author < refs->members; author++)
+            pause_author(&refs->links[peer], author);
         received.reply = write_allow(refs, peer, message.kind, message.round);
-    else if (message.kind == WIRE_VOTES)
+    } else if (message.kind == WIRE_VOTES) {
         received.reply = observe_list(refs, peer, &message.list);
+    }
     return received;
 }
 

@@ -13,9 +13,9 @@
  * differ from the sender's. But the result is delivered only if it has `digest`, so it is the sender's message, or the
  * hash has a collision. A message that is not delivered is a lost message to the core, which is safe under any loss.
  *
- * Liveness. A miss costs one round trip. The receiver then withdraws the authors that it lacked, or all after a wrong
- * digest, for SHORT_REFS_PAUSE_LISTS vote lists. Each vote that would have been a miss starts its author's pause again.
- * So a slow or faulty author stays withdrawn, and at worst all messages travel in full. */
+ * Liveness. A miss costs one round trip. The receiver then pauses all authors for SHORT_REFS_PAUSE_LISTS vote lists of
+ * that link, which bounds the rate of misses. Each vote that would have been a miss starts its author's pause again. So a
+ * slow or faulty author stays paused while the others return, and at worst all messages travel in full. */
 #ifndef CONSENSUS_CORE_SHORT_REFS_H
 #define CONSENSUS_CORE_SHORT_REFS_H
 

@@ -6,8 +6,8 @@
  *   turns     twins in one round, as soon as each pause has ended
  *   detours   no attack, but jitter, and a link of honest members that is five times as slow as a detour
  *
- * No message is expanded to other bytes (short_links.c), rounds are about as frequent as with full messages, and most
- * messages stay short unless the attacks take turns. An argument chooses one case. */
+ * No message is expanded to other bytes (short_links.c), rounds are about as frequent as with full messages, and many
+ * messages stay short. An argument chooses one case. */
 #include <stdio.h>
 
 #include "consensus/core/core.h"
@@ -95,10 +95,10 @@ int main(int count, char **words)
         printf("%s: %llu rounds, %llu with full messages; %llu messages short, %llu missed\n",
                names[attack], (unsigned long long)rounds, (unsigned long long)full,
                (unsigned long long)links.shortened, (unsigned long long)links.missed);
-        is_good = is_good && full > SHORT_REFS_PAUSE_LISTS && rounds * 100 >= full * 97 &&
+        is_good = is_good && full > SHORT_REFS_PAUSE_LISTS && rounds * 100 >= full * 94 &&
                   (attack == DETOURS || links.missed > 0) &&
                   (attack > WITHHELD || links.missed <= LINKS) && links.missed * 50 < messages &&
-                  (attack == TURNS || links.shortened * 2 > messages);
+                  links.shortened * 4 > messages;
     }
     return is_good ? 0 : FAILURE_LIVENESS;
 }

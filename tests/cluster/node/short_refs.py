@@ -32,8 +32,8 @@ def test(args: argparse.Namespace, directory: pathlib.Path, clusters: list[Clust
         return float(received - cluster.metric(n, "dsn_short_messages_missed_total"))
 
     cluster.spawn([cluster.tool("dsn-spammer"), "--endpoint", cluster.url(1, TRANSACTIONS), "--rate", 50], "spammer")
-    until(lambda: all(expanded(n) >= 100 for n, build in builds.items() if build == args.build), 300,
-          "each member has expanded 100 messages")
+    until(lambda: all(expanded(n) >= 20 for n, build in builds.items() if build == args.build), 300,
+          "each member has expanded 20 messages")
     step("short references are in use")
 
     index = cluster.submit([2], "last", "--count", 1).finish()[0].index

@@ -98,6 +98,9 @@ static void frames_are_those_of_the_golden_file(void **state)
     (void)state;
     link_log.len = 0;
     run_round(LATE, SHORT, MISSED);
+    const size_t first_part = link_log.len;
+    run_rounds(SHORT_REFS_PAUSE_LISTS - 1, LATE, FULL);
+    link_log.len = first_part;
     run_round(NONE, SHORT, SHORT);
     FILE *file = fopen(golden_path, "rb");
     assert_non_null(file);
@@ -111,7 +114,8 @@ static void a_late_author_causes_one_miss_and_is_omitted_again_after_its_pause(v
 {
     (void)state;
     run_round(LATE, SHORT, MISSED);
-    run_rounds(2 * SHORT_REFS_PAUSE_LISTS, LATE, SHORT);
+    run_rounds(SHORT_REFS_PAUSE_LISTS - 1, LATE, FULL);
+    run_rounds(SHORT_REFS_PAUSE_LISTS, LATE, SHORT);
     run_rounds(SHORT_REFS_PAUSE_LISTS - 1, NONE, SHORT);
     assert_false(is_omitted(OTHER));
     run_rounds(SHORT_REFS_ALLOW_LISTS, NONE, SHORT);

@@ -92,6 +92,8 @@ static void lists_shrink_where_allowed_and_always_arrive_whole(void **state)
     assert_in_range(run_round(OLD, false), full, 2 * full);
     assert_in_range(run_round(NEW, false), 1, full / 2);
     assert_in_range(run_round(NEW, true), full + full / 4, 2 * full);
+    for (unsigned i = 0; i < SHORT_REFS_PAUSE_LISTS + SHORT_REFS_ALLOW_LISTS; i++)
+        (void)run_round(NEW, true);
     assert_in_range(run_round(NEW, true), 1, full / 2);
 
     mesh_cut(world.meshes[SENDER], NEW, MESH_CONTROL, "a test");
