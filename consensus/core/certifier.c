@@ -154,6 +154,24 @@ static void note_checked(struct certifier_slot *voter)
     voter->unchecked = (struct certifier_list){.tree = unused};
 }
 
+/* Most members vote for the same headers, so a checked list of the round usually has the tree already. */
+static void hash_unchecked(const struct certifier *certifier, struct certifier_slot *voter)
+{
+    struct digest *tree = voter->unchecked.tree;
+    const size_t inner = VOTE_TREE_LEAF(certifier->depth, 0); /* as many as there are leaves */
+
+    CHECK(voter->unchecked.count > 0);
+    for (authority_t a = 0; a < certifier->committee->count; a++) {
+        const struct certifier_slot *other = certifier_slot(certifier, voter->round, a);
+
+        if (other == NULL || other->checked.count != voter->unchecked.count) continue;
+        if (memcmp(other->checked.tree + inner, tree + inner, inner * sizeof *tree) != 0) continue;
+        memcpy(tree, other->checked.tree, inner * sizeof *tree);
+        return;
+    }
+    vote_tree_hash(tree, certifier->depth, voter->round);
+}
+
 enum status certifier_sign_list(struct certifier *certifier,
                                 const struct vote_list *list,
                                 const struct secret_key *key)
@@ -162,7 +180,7 @@ enum status certifier_sign_list(struct certifier *certifier,
     const enum status status = certifier_add_list(certifier, list);
 
     if (status != OK) return status;
-    vote_tree_hash(voter->unchecked.tree, certifier->depth, voter->round);
+    hash_unchecked(certifier, voter);
     if (key != NULL)
         crypto_sign(&voter->unchecked.signature, SCOPE_VOTES,
                     &voter->unchecked.tree[VOTE_TREE_DIGEST], key);
@@ -177,7 +195,7 @@ static void check_list(struct certifier *certifier,
 {
     struct certifier_list *list = &voter->unchecked;
 
-    vote_tree_hash(list->tree, certifier->depth, voter->round);
+    hash_unchecked(certifier, voter);
     if (verify(certifier, SCOPE_VOTES, &list->tree[VOTE_TREE_DIGEST], voter->author,
                &list->signature)) {
         note_checked(voter);

@@ -207,6 +207,28 @@ static void bad_vote_is_reported_and_makes_room_for_the_real_one(void **state)
     assert_int_equal(certificate.paths.count, 2);
 }
 
+/* Member 3 sends as many votes as a checked list has, but other ones, with its signature on that list. */
+static void only_an_equal_list_shares_a_checked_tree(void **state)
+{
+    struct fixture *fixture = *state;
+    struct digest digests[NODES], root;
+    struct vote_list list = {.round = 1, .voter = 3};
+
+    add_round(fixture, digests);
+    assert_int_equal(add_list(fixture, 0, 0, digests), OK);
+    assert_int_equal(add_list(fixture, 1, 1, digests), OK);
+    memcpy(list.headers, digests, sizeof digests);
+    vote_list_digest(&root, &list, &fixture->committee);
+    crypto_sign(&list.signature, SCOPE_VOTES, &root, &fixture->keys[3]);
+    list.headers[NODES - 1].bytes[31] ^= 1;
+    assert_int_equal(certifier_add_list(&fixture->certifier, &list), OK);
+    assert_false(certify(fixture, 0, digests));
+    assert_true(authority_set_has(&bad, 3));
+    assert_int_equal(add_list(fixture, 3, 3, list.headers), OK);
+    assert_true(certify(fixture, 0, digests));
+    assert_int_equal(certificate.paths.count, 2);
+}
+
 /* The thief speaks on member 2's link, and all the others vote for what he says. */
 static void a_stolen_network_key_gets_nothing_certified(void **state)
 {
@@ -407,6 +429,8 @@ int main(void)
                                         fixture_close),
         cmocka_unit_test_setup_teardown(bad_vote_is_reported_and_makes_room_for_the_real_one,
                                         fixture_open, fixture_close),
+        cmocka_unit_test_setup_teardown(only_an_equal_list_shares_a_checked_tree, fixture_open,
+                                        fixture_close),
         cmocka_unit_test_setup_teardown(second_header_enters_only_when_honest_votes_name_it,
                                         fixture_open, fixture_close),
         cmocka_unit_test_setup_teardown(voter_never_votes_for_two_headers, fixture_open,
