@@ -30,7 +30,7 @@ jansson = dependency('jansson')
 threads = dependency('threads')
 libm = cc.find_library('m')
 
-foreach folder : ['common', 'proto', 'consensus/order', 'consensus/core', 'consensus/succession', 'consensus/mesh', 'consensus/store',
+foreach folder : ['common', 'proto', 'consensus/order', 'consensus/core', 'consensus/pacing', 'consensus/succession', 'consensus/mesh', 'consensus/store',
     'consensus/api', 'consensus/worker', 'consensus/history', 'consensus/migration', 'consensus/signer', 'consensus/node', 'rollup-kernel', 'sequencer', 'observer', 'consensus/tools', 'clients/c', 'packaging']
   subdir(folder)
 endforeach

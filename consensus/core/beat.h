@@ -18,21 +18,16 @@
 /* Beats are numbered by the wall clock. */
 struct beat {
     uint64_t length_ms;
-    uint64_t grace_ms; /* so long its own batch is waited for: a quarter, of a stretched one half */
-    uint64_t stored;   /* in this one an own batch became durable last */
-    uint64_t named;    /* and an own header named all there was */
+    uint64_t
+        named; /* in this one an own header was in a round with payload, and named all there was */
 };
 
 /* Before anything else. Lengths count in whole milliseconds, one at least. */
 void beat_set_length(struct beat *beat, uint64_t length_us, uint32_t doublings);
 
-void beat_note_stored(struct beat *beat, uint64_t wall_ms);
 void beat_note_named(struct beat *beat, uint64_t wall_ms);
 
 /* How long until payload may be named; 0: now. */
 uint64_t beat_payload_wait_us(const struct beat *beat, uint64_t wall_ms);
-
-/* How long any header waits at the most for this beat's batch, since the last beat had one; 0: not. */
-uint64_t beat_batch_wait_us(const struct beat *beat, uint64_t wall_ms);
 
 #endif

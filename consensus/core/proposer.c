@@ -64,6 +64,12 @@ uint64_t proposer_delay_us(const struct proposer *proposer)
                    parameters->anchor_wait_us_min);
 }
 
+uint64_t proposer_retry_us(const struct proposer *proposer)
+{
+    return u64_max(proposer->parameters->retry_delay_us,
+                   PROPOSER_RETRY_DELAYS * proposer_delay_us(proposer));
+}
+
 void proposer_note_round(struct proposer *proposer, round_t round, uint64_t now_us)
 {
     CHECK(round >= proposer->round);

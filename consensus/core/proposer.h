@@ -58,6 +58,9 @@ _Static_assert(PROPOSER_NUMBERS_PER_ROUND > EXECUTED_WINDOW,
 /* Nameable batches looked at for one header. */
 #define PROPOSER_SCAN_MAX 1024u
 
+/* A retransmission waits for at least so many message delays: three rounds. */
+#define PROPOSER_RETRY_DELAYS 6u
+
 /* Own headers that may follow one without a pause. */
 #define PROPOSER_BURST 2u
 
@@ -143,6 +146,10 @@ void proposer_note_proposed(struct proposer *proposer,
 /* One message delay, as rounds went lately, but header_delay_us_min at least, doubled as the beat is: below that,
  * schedulers and disks differ more than networks. In [anchor_wait_us_min, header_delay_us_max]. */
 uint64_t proposer_delay_us(const struct proposer *proposer);
+
+/* The first retransmission timeout. One that expires in every round makes each peer answer with certificates, which makes
+ * rounds longer still. */
+uint64_t proposer_retry_us(const struct proposer *proposer);
 
 /* How long our votes of a round wait for those still missing, to share a signature with them. Those for the first quorum
  * do not leave at once: it is another one at each voter, so few headers would have enough. */

@@ -10,7 +10,6 @@
 #include "consensus/node/gate/knocks.h"
 #include "consensus/node/l1/backlog.h"
 #include "consensus/node/l1/bridge_watch.h"
-#include "consensus/node/pacing/cpu.h"
 #include "consensus/node/preblocks/history.h"
 #include "consensus/node/runtime.h"
 #include "consensus/node/status/publish.h"
@@ -19,7 +18,6 @@
 struct node {
     struct runtime runtime;
     struct server_access access; /* api has copies, or borrows */
-    struct cpu cpu;
 
     struct epoch_list epochs;
     struct succession succession;

@@ -64,7 +64,6 @@ static void on_housekeeping(evutil_socket_t fd, short what, void *context)
 
     (void)fd;
     (void)what;
-    cpu_turn(&node->cpu);
     bridge_watch_ask(&node->bridge, node->runtime.base);
     for (struct epoch *epoch = node->epochs.oldest; epoch != NULL; epoch = epoch->next)
         if (epoch->core != NULL) epoch_turn(epoch);
@@ -183,7 +182,6 @@ static void open_parts(struct node *node)
                            node->runtime.options.retain_for_count);
     hold_expect(node->hold, &node->runtime.network->first.committee);
     history_serve(&node->history, node->hold);
-    cpu_open(&node->cpu, &node->runtime);
 }
 
 /* By default timers go by a clock that ticks every few milliseconds, which is as long as a round may take. */
@@ -234,7 +232,6 @@ enum status node_open(struct node **ret_node, char *ret_error, const struct node
         node_close(node);
         return status;
     }
-    cpu_turn(&node->cpu);
     node->supervisor = supervisor_open(node->runtime.base);
     *ret_node = node;
     return OK;
@@ -277,7 +274,6 @@ void node_close(struct node *node)
     bridge_watch_close(&node->bridge);
     backlog_close(&node->backlog);
     hold_close(node->hold);
-    cpu_close(&node->cpu);
     server_access_close(&node->access);
     publish_close(node->publisher);
     snapshot_board_free(node->board);

@@ -4,7 +4,6 @@
  *
  *   loop thread      this file, mesh, worker, HTTP; the only one that touches the core
  *   storage thread   batch log and RocksDB commits, reads (consensus/store/storage.h)
- *   precheck thread  signatures, ahead of the core (precheck.h)
  *   gRPC thread      clients and subscribers (consensus/api/api.h)
  *
  * A turn: every PERSIST of the loop turn goes into one store batch, which the storage thread makes
@@ -27,9 +26,6 @@
 
 #define NODE_ERROR_BYTES 512u
 
-/* When signatures are checked off the loop (precheck.h). AUTO: while a second processor is free. */
-enum precheck_mode { PRECHECK_AUTO, PRECHECK_ALWAYS, PRECHECK_NEVER };
-
 struct node_options {
     struct network *network; /* outlives the node, which adds handovers to it */
     struct keyring keyring;
@@ -39,7 +35,6 @@ struct node_options {
     enum store_mode mode;
     struct authority_set migrate_without; /* other members of the first committee */
     enum sync_mode sync;
-    enum precheck_mode precheck;
     struct core_parameters parameters; /* but the rule, */
     const char *commit_rule;           /* which is this where a committee names none */
     struct api_options api;            /* of `access` only the limits: the node fills the rest */

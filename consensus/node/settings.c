@@ -13,8 +13,7 @@
 #define FIELD(member) .offset = offsetof(struct settings, member)
 
 static const char *const sync_choices[] = {"always", "process", NULL};
-static const char *const precheck_choices[] = {"auto", "always", "never",
-                                               NULL}; /* enum precheck_mode */
+static const char *const precheck_choices[] = {"auto", "always", "never", NULL};
 static const char *const level_choices[] = {"accepted", "certified", "committed", NULL};
 
 static const struct config_field fields[] = {
@@ -126,8 +125,8 @@ static const struct config_field fields[] = {
      "TCP congestion control between members; empty: the system's, but reno replaces bbr if the "
      "round trip is below 1 ms",
      0},
-    {"precheck", CONFIG_CHOICE, FIELD(precheck), "auto", 0, 0, precheck_choices,
-     "verify incoming signatures on a second thread; auto: only while a CPU is free", 0},
+    {"precheck", CONFIG_CHOICE, FIELD(precheck), "auto", 0, 0, precheck_choices, "has no effect",
+     0},
     {"tls_certificate", CONFIG_STRING, FIELD(tls_certificate), "", 0, 0, NULL,
      "PEM certificate chain that enables TLS on the gRPC and HTTP ports; reloaded on SIGHUP", 0},
     {"tls_key", CONFIG_STRING, FIELD(tls_key), "", 0, 0, NULL,
@@ -513,7 +512,6 @@ enum status settings_apply(struct node_options *ret_options,
                         : settings->rejoin ? STORE_REJOIN
                                            : STORE_EXISTING;
     ret_options->sync = settings->sync == 0 ? SYNC_ALWAYS : SYNC_PROCESS;
-    ret_options->precheck = (enum precheck_mode)settings->precheck;
     apply_core(&ret_options->parameters, settings);
     apply_api(&ret_options->api, settings, self);
     ret_options->api.access.network = ret_network->first.committee.digest;

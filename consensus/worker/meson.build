@@ -1,7 +1,6 @@
 # Batches, between clients, the disk, peers and the core.
 consensus_worker_needs = [consensus_api_dep, consensus_mesh_dep, consensus_store_dep, common_dep, libevent]
 consensus_worker = static_library('consensus_worker',
-  'company.c',
   'frame.c',
   'repairs.c',
   'tickets.c',

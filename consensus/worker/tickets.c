@@ -16,7 +16,6 @@ struct tickets {
     struct api *api;
     struct digest_index *all; /* malloc'ed struct ticket: of each batch */
     struct ticket_times times;
-    uint64_t accept_us;
 };
 
 struct tickets *tickets_open(struct api *api)
@@ -71,7 +70,6 @@ void tickets_accepted(struct tickets *tickets, const struct digest *digest)
     struct ticket *ticket = digest_index_get(tickets->all, digest);
     if (ticket == NULL || ticket->accepted_us != 0) return;
     note_step(&tickets->times.accepted, &ticket->accepted_us, ticket->sealed_us);
-    tickets->accept_us = (7 * tickets->accept_us + ticket->accepted_us - ticket->sealed_us) / 8;
     if (tickets->api != NULL) api_post_accepted(tickets->api, ticket->number, digest);
 }
 
@@ -121,11 +119,6 @@ void tickets_stop(struct tickets *tickets)
 struct ticket_times tickets_times(const struct tickets *tickets)
 {
     return tickets->times;
-}
-
-uint64_t tickets_accept_us(const struct tickets *tickets)
-{
-    return tickets->accept_us;
 }
 
 size_t tickets_count(const struct tickets *tickets)

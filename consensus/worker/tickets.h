@@ -45,9 +45,6 @@ void tickets_stop(struct tickets *tickets);
 
 struct ticket_times tickets_times(const struct tickets *tickets);
 
-/* From sealed to accepted, in the mean of the last batches. */
-uint64_t tickets_accept_us(const struct tickets *tickets);
-
 /* Batches that are waited for. */
 size_t tickets_count(const struct tickets *tickets);
 

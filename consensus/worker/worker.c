@@ -2,11 +2,8 @@
 
 #include <stdlib.h>
 
-#include "common/clock.h"
 #include "common/crypto/hash_pages.h"
 #include "common/log.h"
-#include "common/timer.h"
-#include "consensus/worker/company.h"
 #include "consensus/worker/frame.h"
 #include "consensus/worker/repairs.h"
 #include "consensus/worker/tickets.h"
@@ -35,9 +32,6 @@ struct worker {
     size_t appending_count;
     uint64_t number; /* of the newest own batch */
     bool is_closing;
-    bool is_hurried; /* the next own batch */
-    struct company company;
-    struct event *company_timer;
     struct worker_counters counters;
 };
 
@@ -54,14 +48,6 @@ static void repair_give_up(void *context, const struct digest *digest)
     worker->options.on_repaired(worker->options.context, digest, false);
 }
 
-static void on_company_timer(evutil_socket_t fd, short what, void *context)
-{
-    const struct worker *worker = context;
-
-    (void)fd, (void)what;
-    storage_cork(worker->options.storage, false);
-}
-
 struct worker *worker_open(const struct worker_options *options)
 {
     struct worker *worker = calloc(1, sizeof *worker);
@@ -74,8 +60,6 @@ struct worker *worker_open(const struct worker_options *options)
                                                              .give_up = repair_give_up,
                                                              .context = worker});
     worker->tickets = options->tickets;
-    worker->company_timer = evtimer_new(options->base, on_company_timer, worker);
-    CHECK(worker->company_timer != NULL);
     return worker;
 }
 
@@ -83,7 +67,6 @@ void worker_close(struct worker *worker)
 {
     if (worker == NULL) return;
     storage_cork(worker->options.storage, false);
-    event_free(worker->company_timer);
     wanted_close(worker->wanted);
     repairs_close(worker->repairs);
     free(worker);
@@ -135,56 +118,16 @@ static void worker_measure(struct worker *worker)
         worker_pause(worker, false);
 }
 
-void worker_set_tempo(struct worker *worker, uint64_t stretched_beat_us, bool is_starved)
-{
-    worker->company.beat_us = stretched_beat_us;
-    worker->company.is_starved = is_starved;
-}
-
-void worker_note_round(struct worker *worker, uint64_t end_us)
-{
-    company_note_round(&worker->company, end_us, clock_now_us());
-}
-
-void worker_hurry(struct worker *worker)
-{
-    worker->is_hurried = true;
-}
-
-/* How long an append may wait for others. */
-static uint64_t company_us(struct worker *worker,
-                           const struct batch_record *record,
-                           authority_t from)
-{
-    const bool is_hurried = record->own && worker->is_hurried;
-
-    if (is_hurried) worker->is_hurried = false;
-    if (is_hurried && record->bytes < COMPANY_LARGE_BYTES) return 0; /* nor is it waited for */
-    return company_note_batch(&worker->company, from, record->bytes, clock_now_us());
-}
-
-/* Appends that wait are written after `wait_us` at the latest. */
-static void write_within(struct worker *worker, uint64_t wait_us)
-{
-    if (wait_us == 0)
-        evtimer_del(worker->company_timer);
-    else if (!evtimer_pending(worker->company_timer, NULL))
-        timer_arm(worker->company_timer, clock_now_us() + wait_us);
-    storage_cork(worker->options.storage, wait_us > 0);
-}
-
 static bool worker_append(struct worker *worker,
                           struct buffer *buffer,
                           const struct batch_record *record,
                           enum request_context what,
                           authority_t peer)
 {
-    const uint64_t wait_us = what == CONTEXT_FETCHED ? 0 : company_us(worker, record, peer);
-
     storage_cork(worker->options.storage, true);
     const bool is_taken =
         storage_submit_append(worker->options.storage, buffer, record, context_make(what, peer));
-    write_within(worker, wait_us);
+    worker->options.on_appending(worker->options.context, record, what == CONTEXT_FETCHED);
     if (!is_taken) return false;
     worker->appending[peer] = record->digest;
     worker->counters.appending += record->bytes;
@@ -520,14 +463,6 @@ enum status worker_completed(struct worker *worker, struct storage_request *requ
     }
     storage_request_free(request);
     return status;
-}
-
-struct worker_batches worker_own_batches(const struct worker *worker)
-{
-    const struct worker_counters *counters = &worker->counters;
-
-    return (struct worker_batches){.sealed = counters->own_batches,
-                                   .stored = counters->own_batches - counters->own_appending};
 }
 
 void worker_get_counters(const struct worker *worker, struct worker_counters *ret_counters)

@@ -43,10 +43,11 @@ enum worker_stored {
 struct worker_options {
     const struct committee *committee; /* outlives the worker */
     authority_t self;
-    struct event_base *base;
     struct mesh *mesh;
     struct tickets *tickets; /* of all epochs */
     struct storage_client *storage;
+    /* A batch goes to the log. The worker has corked `storage`, and the owner uncorks it. */
+    void (*on_appending)(void *context, const struct batch_record *record, bool is_fetched);
     /* A batch is durable: feed the core. */
     void (*on_stored)(void *context, const struct batch_record *record, enum worker_stored how);
     /* The repair of a batch ended: it is in the log again (`back`), or nobody has it. */
@@ -74,15 +75,6 @@ void worker_carry(struct worker *worker,
 
 /* While the epoch closes nobody is told that a batch is accepted: it may yet get another digest. */
 void worker_set_closing(struct worker *worker, bool closing);
-
-/* The beat while it is stretched, else 0, and whether the node is starved (tempo.h): batches share writes then (company.h). */
-void worker_set_tempo(struct worker *worker, uint64_t stretched_beat_us, bool is_starved);
-
-/* The next own batch is sealed for a header that is about to be made (sealing.h): if it is small, it waits for no company. */
-void worker_hurry(struct worker *worker);
-
-/* A long round begins, and is expected to end at `end_us` (of clock_now_us): its small batches share a write. */
-void worker_note_round(struct worker *worker, uint64_t end_us);
 
 /* An own batch found at start. Feeds on_stored. */
 void worker_restore(struct worker *worker, const struct batch_record *record);
@@ -118,13 +110,6 @@ void worker_delivered(struct worker *worker, const struct preblock_record *recor
 /* An answer from the storage thread to one of the worker's requests (APPEND, FIND_BATCH,
  * READ_BATCH). Takes the request over. ERR_IO: the storage failed, stop the process. */
 enum status worker_completed(struct worker *worker, struct storage_request *request);
-
-/* How many were sealed, and how many of those are not on their way to the disk any more. */
-struct worker_batches {
-    uint64_t sealed;
-    uint64_t stored;
-};
-struct worker_batches worker_own_batches(const struct worker *worker);
 
 struct worker_counters {
     uint64_t own_batches;

@@ -5,9 +5,9 @@
 set -uo pipefail
 cd "$(dirname "$0")/../.." || exit 1
 build=build/tsan
-export LOCAL=build/tsan-local BUILD=$build NODES=4 PORT_BASE=63000 NODE_ARGS="--precheck always"
+export LOCAL=build/tsan-local BUILD=$build NODES=4 PORT_BASE=63000
 tests=(test_mailbox test_buffer test_log test_errand test_storage test_history test_http_server test_http_client
-    test_http_access test_mesh test_mesh_hostile test_intake test_api test_api_export test_api_access test_precheck)
+    test_http_access test_mesh test_mesh_hostile test_intake test_api test_api_export test_api_access)
 seconds=${1:-20}
 failed=0
 

@@ -15,7 +15,7 @@ void check_bounds_node(struct sim_node *node)
     if (status.unnamed_bytes > UNNAMED_BATCH_BYTES_MAX)
         world_fail(node->world, FAILURE_SAFETY, "node %u holds %llu unnamed bytes", node->index,
                    (unsigned long long)status.unnamed_bytes);
-    if (node->held_count > HELD_MAX)
+    if (node->pacer.outbox.count > HELD_MAX)
         world_fail(node->world, FAILURE_SAFETY, "node %u: %llu actions wait for a sync",
-                   node->index, (unsigned long long)node->held_count);
+                   node->index, (unsigned long long)node->pacer.outbox.count);
 }

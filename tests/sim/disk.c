@@ -73,10 +73,11 @@ bool disk_is_clean(const struct disk *disk)
     return disk->operations_count == 0;
 }
 
-uint64_t disk_begin_sync(struct disk *disk)
+uint64_t disk_begin_sync(struct disk *disk, uint64_t unit)
 {
-    if (disk->syncing != 0 || disk->operations_count == 0) return 0;
-    disk->syncing = disk_last_unit(disk);
+    if (disk->syncing != 0 || disk->operations_count == 0 || disk->operations[0].unit > unit)
+        return 0;
+    disk->syncing = u64_min(unit, disk_last_unit(disk));
     return disk->syncing;
 }
 

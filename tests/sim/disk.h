@@ -73,9 +73,9 @@ uint64_t disk_last_unit(const struct disk *disk);
 /* Nothing waits. */
 bool disk_is_clean(const struct disk *disk);
 
-/* Begins a sync of all units so far, or returns 0 when one is in flight or nothing waits. Returns
+/* Begins a sync of the units up to `unit`, or returns 0 when one is in flight or none of them waits. Returns
  * the unit to hand to disk_finish_sync. */
-uint64_t disk_begin_sync(struct disk *disk);
+uint64_t disk_begin_sync(struct disk *disk, uint64_t unit);
 void disk_finish_sync(struct disk *disk, uint64_t unit);
 
 /* Loses the waiting units, all but those that `keeps` names. */

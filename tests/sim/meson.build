@@ -48,7 +48,7 @@ test('sim_parts',
 
 count_checks = '-Wl,--wrap=crypto_verify,--wrap=crypto_sign' # check_work.c
 sim_link = declare_dependency(link_with: [sim_parts, sim_crypto_fast], include_directories: root, link_args: count_checks,
-  dependencies: consensus_core_dep)
+  dependencies: [consensus_core_dep, consensus_pacing_dep])
 
 # name: [sources, further dependencies]
 sim_mains = {
@@ -66,7 +66,7 @@ foreach name, main : sim_mains
 endforeach
 # With real hashes and signatures.
 sim_programs += {'sim_sodium': executable('sim_sodium', 'main.c', link_with: sim_parts, link_args: count_checks,
-  dependencies: [consensus_core_dep, common_sodium_dep])}
+  dependencies: [consensus_core_dep, consensus_pacing_dep, common_sodium_dep])}
 
 # ---- The same programs with the bugs of mutations.ini in them, each behind a switch ----
 
@@ -81,6 +81,7 @@ mutated_files = [
   'consensus/order/closing.c', 'consensus/order/preblock_cutter.c', 'consensus/core/step/epoch.c',
   'consensus/core/batch_table.c', 'consensus/core/batch_fetch.c',
   'consensus/core/step/peer_checks.c', 'consensus/core/step/rounds.c', 'consensus/core/short_refs.c',
+  'consensus/pacing/pacing.c',
   'consensus/succession/carry.c', 'consensus/succession/marks.c', 'consensus/succession/outcome.c',
   'consensus/succession/retirement.c', 'consensus/core/wire.c', 'consensus/core/synchronizer.c',
   'tests/sim/check_order.c', 'tests/sim/check_progress.c', 'tests/sim/check_signing.c', 'tests/sim/disk.c',
@@ -102,7 +103,7 @@ if sim_is_plain
   mutated_driver = []
   foreach i : range(mutated_files.length())
     mutated_copies += {mutated_files[i]: mutated_sources[i + 1]}
-    if mutated_files[i].startswith('tests/')
+    if mutated_files[i].startswith('tests/') or mutated_files[i].startswith('consensus/pacing/')
       mutated_driver += mutated_sources[i + 1]
     else
       mutated_core += mutated_sources[i + 1]
@@ -123,6 +124,9 @@ if sim_is_plain
       link_whole: sim_mutated_core, dependencies: [core_world_dep, consensus_succession_dep, cmocka])
   endforeach
 
+  mutated_programs += executable('test_orderer_mutated', '../unit/consensus/order/test_orderer.c',
+    link_whole: sim_mutated_core, dependencies: [dag_testing_dep, consensus_core_dep, consensus_succession_dep, cmocka])
+
   # Cores with small limits, so that runs reach them all the time. In `narrow` an author may have 64 batch numbers open.
   # In `shallow` the DAG keeps six rounds and the schedule twelve. Each is compiled once, with the switches.
   small_core = mutation_switch
@@ -134,7 +138,7 @@ if sim_is_plain
   endforeach
   foreach name, variant : {'sim_narrow': [['-DEXECUTED_WINDOW=64u'], []],
       'sim_shallow': [['-DGC_DEPTH=6u', '-DSCHEDULE_WINDOW=12u'], sim_sources]}
-    small = declare_dependency(link_with: [sim_parts, sim_crypto_fast], link_args: count_checks, dependencies: common_format_dep,
+    small = declare_dependency(link_with: [sim_parts, sim_crypto_fast], link_args: count_checks, dependencies: consensus_pacing_dep,
       link_whole: static_library(name, 'main.c', small_core, variant[1], c_args: variant[0], kwargs: mutated_settings))
     sim_programs += {name: executable(name, dependencies: small)}
     mutated_programs += executable(name + '_mutated', dependencies: small)

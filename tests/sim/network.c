@@ -206,6 +206,7 @@ void network_send(struct world *world,
     CHECK(to < world->options.nodes);
     world->network.sent++;
     if (!world->network.links[from][to].seen_up) return;
+    if (world->model != NULL) delay = world->model->send(world, from, to, packet, bulk);
     if (world->route != NULL && !bulk) delay = world->route(world, from, to, packet);
     if (delay == ROUTE_DROP || (delay == ROUTE_USUAL && is_lost(world, link, bulk))) {
         world->network.lost++;

@@ -28,7 +28,7 @@ uint64_t node_wall_ms(const struct sim_node *node)
     return (uint64_t)now;
 }
 
-static uint64_t node_now_us(const struct sim_node *node)
+uint64_t node_now_us(const struct sim_node *node)
 {
     return drifted_us(node) + node->clock_us;
 }
@@ -65,97 +65,81 @@ void node_note_life(const struct sim_node *node, const char *what)
            node->life);
 }
 
-/* ---- held actions ---------------------------------------------------------------------------- */
+/* ---- the pacer's driver ---------------------------------------------------------------------- */
 
-static void *copy_of(const void *data, size_t len)
-{
-    void *copy = malloc(len + 1);
-
-    CHECK(copy != NULL);
-    if (len > 0) memcpy(copy, data, len);
-    return copy;
-}
-
-static void release_action(struct held_action *held)
-{
-    packet_unref(held->packet);
-    free((void *)(uintptr_t)held->action.refs);
-    free((void *)(uintptr_t)held->action.record.data);
-    free((void *)(uintptr_t)held->action.message.data);
-    free(held);
-}
-
-static void hold_action(struct sim_node *node, const struct core_action *action, uint64_t unit)
-{
-    struct held_action *held = calloc(1, sizeof *held);
-    bool is_sent = action->kind == CORE_ACTION_SEND || action->kind == CORE_ACTION_BROADCAST;
-
-    CHECK(held != NULL);
-    held->action = *action;
-    held->unit = unit;
-    held->action.key = held->action.value = (struct bytes){NULL, 0};
-    held->action.preblock = NULL;
-    if (is_sent) held->packet = packet_new(action->message.data, action->message.len);
-    held->action.refs = copy_of(action->refs, action->refs_count * sizeof *action->refs);
-    held->action.record.data = copy_of(action->record.data, action->record.len);
-    held->action.message.data = is_sent ? NULL : copy_of(action->message.data, action->message.len);
-    if (node->held_last == NULL)
-        node->held_first = held;
-    else
-        node->held_last->next = held;
-    node->held_last = held;
-    node->held_count++;
-}
-
-static void drop_held(struct sim_node *node)
-{
-    while (node->held_first != NULL) {
-        struct held_action *held = node->held_first;
-        node->held_first = held->next;
-        release_action(held);
-    }
-    node->held_last = NULL;
-    node->held_count = 0;
-}
-
-static void release_durable(struct sim_node *node)
-{
-    uint32_t life = node->life;
-
-    while (node->held_first != NULL && node->held_first->unit <= node->disk.durable) {
-        struct held_action *held = node->held_first;
-        node->held_first = held->next;
-        if (node->held_first == NULL) node->held_last = NULL;
-        node->held_count--;
-        node_perform(node, &held->action, held->packet);
-        release_action(held);
-        CHECK(node->life == life);
-    }
-}
-
-/* ---- steps ----------------------------------------------------------------------------------- */
-
+/* One sync takes all writes that were begun since the last. */
 static void begin_sync(struct sim_node *node)
 {
     struct world *world = node->world;
-    uint64_t unit = disk_begin_sync(&node->disk);
+    struct sim_event done = {.kind = SIM_SYNC, .node = (uint8_t)node->index, .life = node->life};
 
-    if (unit == 0) return;
+    if (node->syncing.number > 0 || node->written.number == node->pacer.durable) return;
+    node->syncing = node->written;
+    done.value = disk_begin_sync(&node->disk, node->syncing.unit);
+    if (world->model != NULL) {
+        world->model->write(world, done);
+        return;
+    }
     uint64_t delay =
         world->options.steady
             ? 0
             : world->options.sync_us_mean / 2 +
                   random_exponential(&world->random, world->options.sync_us_mean / 2 + 1);
-    queue_push(&world->queue, (struct sim_event){.time_us = world->now_us + delay * node->slow_disk,
-                                                 .kind = SIM_SYNC,
-                                                 .node = (uint8_t)node->index,
-                                                 .life = node->life,
-                                                 .value = unit});
+    done.time_us = world->now_us + delay * node->slow_disk;
+    queue_push(&world->queue, done);
 }
 
-static void arm_timer(struct sim_node *node)
+static void finish_sync(struct sim_node *node, uint64_t unit)
 {
-    uint64_t deadline = core_deadline_us(node->core);
+    if (unit > 0) disk_finish_sync(&node->disk, unit);
+    pacer_note_durable(&node->pacer, node->syncing.number, node_now_us(node));
+    node->syncing.number = 0;
+    check_agreement_durable(node);
+    begin_sync(node);
+    node_arm_timer(node);
+}
+
+static bool on_write(void *context, uint64_t number)
+{
+    struct sim_node *node = context;
+
+    node->written = (struct sim_write){number, disk_last_unit(&node->disk)};
+    begin_sync(node);
+    return true;
+}
+
+static void on_perform(void *context, const struct core_action *action)
+{
+    const struct sim_node *node = context;
+
+    if (node->world->model != NULL) node->world->model->perform(node->world, node->index, action);
+    node_perform(context, action);
+}
+
+static void on_append(void *node)
+{
+    node_append(node);
+}
+
+/* Without a model, clients seal their batches on a schedule of their own. */
+static void on_seal(void *context)
+{
+    const struct sim_node *node = context;
+
+    if (node->world->model != NULL) node->world->model->seal(node->world, node->index);
+}
+
+static void on_hold(void *context, uint64_t until_us)
+{
+    const struct sim_node *node = context;
+
+    if (node->world->model != NULL)
+        node->world->model->hold(node->world, node->index, instant_of(node, until_us));
+}
+
+void node_arm_timer(struct sim_node *node)
+{
+    uint64_t deadline = u64_min(core_deadline_us(node->core), pacer_deadline_us(&node->pacer));
 
     if (deadline == UINT64_MAX) return;
     uint64_t at_us = u64_max(instant_of(node, deadline), node->world->now_us);
@@ -169,8 +153,9 @@ static void arm_timer(struct sim_node *node)
 
 /* One record towards the disk. The checkers see ordering records and pre-blocks when they are made.
  */
-static void write_record(struct sim_node *node, const struct core_action *action)
+static void on_record(void *context, const struct core_action *action)
 {
+    struct sim_node *node = context;
     enum disk_operation_kind kind = action->kind == CORE_ACTION_PERSIST ? DISK_PUT
                                     : action->kind == CORE_ACTION_ERASE ? DISK_ERASE
                                                                         : DISK_ERASE_BELOW;
@@ -183,32 +168,40 @@ static void write_record(struct sim_node *node, const struct core_action *action
         node_prune(node, action->value);
 }
 
-static bool is_record(enum core_action_kind kind)
-{
-    return kind == CORE_ACTION_PERSIST || kind == CORE_ACTION_ERASE ||
-           kind == CORE_ACTION_ERASE_BELOW;
-}
+/* ---- steps ----------------------------------------------------------------------------------- */
 
 static void take_actions(struct sim_node *node, struct core_actions actions)
 {
-    for (size_t i = 0; i < actions.count; i++)
-        if (actions.items[i].kind == CORE_ACTION_ALARM) node->alarmed = true;
+    const struct world *world = node->world;
+    /* A scenario that seals batches itself would only make headers wait. */
+    const bool seals_in_time =
+        world->model != NULL || !(world->options.steady || world->clients.stopped);
+    const struct pacer_facts facts = {
+        .round = core_quorum_round(node->core),
+        .header_us = seals_in_time ? core_header_expected_us(node->core) : UINT64_MAX,
+        .is_closing = core_closing(node->core)->decided > 0,
+    };
+
     for (size_t i = 0; i < actions.count; i++) {
         const struct core_action *action = &actions.items[i];
+
+        if (action->kind == CORE_ACTION_ALARM) node->alarmed = true;
         world_note(node->world, (uint64_t)action->kind << 48 ^ action->round << 8 ^ action->index);
-        if (is_record(action->kind)) {
-            write_record(node, action);
-            continue;
-        }
-        bool free_to_go = disk_is_clean(&node->disk) && node->held_first == NULL;
-        if (free_to_go || node->world->options.bug == BUG_SYNC)
-            node_perform(node, action, NULL);
-        else
-            hold_action(node, action, disk_last_unit(&node->disk));
     }
+    pacer_after_step(&node->pacer, actions, facts, node_now_us(node));
     disk_commit(&node->disk);
-    begin_sync(node);
-    release_durable(node);
+}
+
+/* With slow nodes, each member's loop is busy for two seconds in eight, so members differ in their batch interval. */
+static void feign_usage(struct sim_node *node)
+{
+    const uint64_t now_us = node_now_us(node);
+    struct pacer_usage usage = node->pacer.usage;
+
+    if (now_us < usage.at_us + 1000000) return;
+    if ((node->world->now_us / 1000000 + node->index) % 8 < 2) usage.run_us += now_us - usage.at_us;
+    usage.at_us = now_us;
+    pacer_note_usage(&node->pacer, usage);
 }
 
 static void count_step(struct sim_node *node)
@@ -234,18 +227,15 @@ static void node_step(struct sim_node *node, struct core_event *event)
     event->wish = world_wish(node->world, node->index);
     event->approved = core_closing(node->core)->change;
     if (node->world->edit_event != NULL) node->world->edit_event(node, event);
-    /* With slow nodes, each changes its tempo every second, and a sixth of the time its header waits for a batch. */
-    if (sim_options_has(&node->world->options, FAULT_SLOW_NODE)) {
-        event->slower = (uint32_t)((node->world->now_us / 1000000 + node->index) % 4);
-        event->batch_due_us = event->now_us / 96000 * 96000 + 16000;
-    }
+    if (sim_options_has(&node->world->options, FAULT_SLOW_NODE)) feign_usage(node);
+    pacer_before_step(&node->pacer, event);
     struct work_step work = check_work_begin(node, event);
     struct core_actions actions = core_step(node->core, event);
     check_work_end(node, &work);
     take_actions(node, actions);
     if (every > 0 && node->steps % every == 0) core_check(node->core);
     if (node->steps % 256 == 0) check_bounds_node(node);
-    arm_timer(node);
+    node_arm_timer(node);
 }
 
 /* ---- life ------------------------------------------------------------------------------------ */
@@ -347,6 +337,12 @@ void node_start(struct sim_node *node)
     map_memory(node, core_bytes(&options));
     if (core_init(&node->core, node->memory, &options) != OK)
         world_fail(world, FAILURE_CRASH, "node %u: core_init refused", node->index);
+    node->pacer = (struct pacer){
+        .driver = {on_record, on_write, on_perform, on_append, on_seal, on_hold, node},
+        .members = world->committee.count,
+        .interval_us_min = node->parameters.beat_us,
+    };
+    node->written = node->syncing = (struct sim_write){0};
     node->life++;
     node->up = true;
     node->ready = false;
@@ -365,6 +361,12 @@ void node_start(struct sim_node *node)
     node_step(node, &event);
     offer_own_batches(node);
     network_node_up(world, node->index);
+}
+
+static void drop_held(struct sim_node *node)
+{
+    pacer_close(&node->pacer);
+    queue_close(&node->appends);
 }
 
 void node_crash(struct sim_node *node)
@@ -422,10 +424,9 @@ static void on_timer(struct sim_node *node)
     struct core_event step = {.kind = CORE_EVENT_TIMER, .peer = node->index};
 
     node->timer_us = UINT64_MAX;
-    if (core_deadline_us(node->core) <= node_now_us(node))
-        node_step(node, &step);
-    else
-        arm_timer(node);
+    if (core_deadline_us(node->core) <= node_now_us(node)) node_step(node, &step);
+    pacer_tick(&node->pacer, node_now_us(node));
+    node_arm_timer(node);
 }
 
 static void on_batch_stored(struct sim_node *node, const struct sim_event *event)
@@ -530,10 +531,7 @@ void node_handle(struct sim_node *node, const struct sim_event *event)
         on_batch_stored(node, event);
         return;
     case SIM_SYNC:
-        disk_finish_sync(&node->disk, event->value);
-        release_durable(node);
-        check_agreement_durable(node);
-        begin_sync(node);
+        finish_sync(node, event->value);
         return;
     case SIM_BATCH_SYNC:
         node_batch_synced(node, event);
@@ -555,6 +553,7 @@ void node_handle(struct sim_node *node, const struct sim_event *event)
     case SIM_RESTART:
     case SIM_STORE_FAULT:
     case SIM_ADVERSARY:
+    case SIM_MODEL:
         CHECK(false);
     }
 }

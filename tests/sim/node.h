@@ -1,17 +1,15 @@
-/* One member: the production core and a driver that performs its actions over simulated parts, with
- * the same order of durability as the real one. Actions behind a PERSIST wait until a sync covers
- * it. */
+/* One member: the production core and pacer, and a driver that performs their actions over simulated parts. */
 #ifndef TESTS_SIM_NODE_H
 #define TESTS_SIM_NODE_H
 
 #include "consensus/core/core.h"
 #include "consensus/order/executed.h"
+#include "consensus/pacing/pacing.h"
 #include "tests/sim/disk.h"
+#include "tests/sim/queue.h"
 
 struct sim_batch;
 struct world;
-struct packet;
-struct sim_event;
 
 /* A copy of a member's store, and what its driver keeps beside it. */
 struct old_copy {
@@ -21,12 +19,10 @@ struct old_copy {
     uint64_t delivered;
 };
 
-/* An action that waits for the sync of `unit`. Owns its packet, refs and record. */
-struct held_action {
-    struct core_action action;
-    uint64_t unit;
-    struct packet *packet;
-    struct held_action *next;
+/* A write that the pacer has begun. */
+struct sim_write {
+    uint64_t number; /* the pacer's */
+    uint64_t unit;   /* the disk's last one in it */
 };
 
 struct sim_node {
@@ -49,11 +45,12 @@ struct sim_node {
     struct core_parameters parameters;
     struct disk disk;
     struct old_copy old_copy;
-    struct held_action *held_first;
-    struct held_action *held_last;
-    uint64_t held_count;
-    uint64_t timer_us; /* earliest timer event queued; UINT64_MAX: none */
-    uint64_t clock_us; /* added to simulated time for the monotonic clock of this life */
+    struct pacer pacer;
+    struct sim_write written; /* the newest one */
+    struct sim_write syncing; /* the newest one of the running sync; number 0: none runs */
+    struct queue appends;     /* SIM_BATCH_SYNC events of the batches that the pacer holds */
+    uint64_t timer_us;        /* earliest timer event queued; UINT64_MAX: none */
+    uint64_t clock_us;        /* added to simulated time for the monotonic clock of this life */
     int64_t wall_skew_ms;
     int32_t drift_ppm;  /* both clocks run this much too fast */
     uint32_t slow_disk; /* sync delays are multiplied by this */
@@ -99,6 +96,10 @@ void node_sign(struct sim_node *node, const struct core_action *action);
 /* Tells the core that nobody has this batch, which has rotted here. */
 void node_lose_batch(struct sim_node *node, const struct digest *digest);
 
+/* Sets the timer. Call it after the pacer. */
+void node_arm_timer(struct sim_node *node);
+
+uint64_t node_now_us(const struct sim_node *node);
 uint64_t node_wall_ms(const struct sim_node *node);
 
 void node_close(struct sim_node *node);

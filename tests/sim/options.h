@@ -53,7 +53,6 @@ enum sim_fault {
     X(HEADERS, "headers")           /* own headers are never written */                    \
     X(ATTESTATIONS, "attestations") /* "signed i as D" is never written */                 \
     X(CERTIFICATES, "certificates") /* accepted certificates are never written */          \
-    X(SYNC, "sync")                 /* sends do not wait for the sync */                   \
     X(LOG, "log")                   /* batches are called durable before they are */       \
     X(NUMBERS, "numbers") /* numbers of batches that only the log knows are given again */ \
     X(ROT, "rot")         /* what has rotted is served as it is */

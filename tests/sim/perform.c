@@ -45,12 +45,9 @@ static void serve(struct sim_node *node, authority_t peer, size_t rows, struct b
     send_bytes(node, peer, body);
 }
 
-static void send_message(struct sim_node *node,
-                         const struct core_action *action,
-                         struct packet *held)
+static void send_message(struct sim_node *node, const struct core_action *action)
 {
-    struct packet *packet =
-        held != NULL ? packet_ref(held) : packet_new(action->message.data, action->message.len);
+    struct packet *packet = packet_new(action->message.data, action->message.len);
 
     note_sent(node, packet);
     if (action->kind == CORE_ACTION_SEND) {
@@ -178,9 +175,16 @@ void node_post_batch(struct sim_node *node, uint64_t batch, authority_t author, 
                                                        .value = batch});
 }
 
-static void store_batch(struct sim_node *node, uint64_t batch, authority_t author, bool streamed)
+void node_append(struct sim_node *node)
 {
     struct world *world = node->world;
+    struct sim_event done;
+
+    if (world->model != NULL) {
+        while (queue_pop(&done, &node->appends))
+            world->model->write(world, done);
+        return;
+    }
     uint64_t delay = world->options.steady
                          ? 0
                          : world->options.sync_us_mean / 2 +
@@ -188,13 +192,27 @@ static void store_batch(struct sim_node *node, uint64_t batch, authority_t autho
 
     /* The log appends in order, which the numbers of own batches rest on. */
     node->append_us = u64_max(node->append_us, world->now_us + delay * node->slow_disk);
-    queue_push(&world->queue, (struct sim_event){.time_us = node->append_us,
-                                                 .kind = SIM_BATCH_SYNC,
-                                                 .node = (uint8_t)node->index,
-                                                 .peer = (uint8_t)author,
-                                                 .flag = streamed,
-                                                 .life = node->life,
-                                                 .value = batch});
+    while (queue_pop(&done, &node->appends)) {
+        done.time_us = node->append_us;
+        queue_push(&world->queue, done);
+    }
+}
+
+static void store_batch(struct sim_node *node, uint64_t batch, authority_t author, bool streamed)
+{
+    struct world *world = node->world;
+    const struct sim_batch *content = registry_batch(&world->registry, batch);
+    const enum pacer_source source = streamed ? PACER_STREAMED : PACER_FETCHED;
+
+    queue_push(&node->appends, (struct sim_event){.kind = SIM_BATCH_SYNC,
+                                                  .node = (uint8_t)node->index,
+                                                  .peer = (uint8_t)author,
+                                                  .flag = streamed,
+                                                  .life = node->life,
+                                                  .value = batch});
+    pacer_note_batch(&node->pacer, author == node->index ? PACER_SEALED : source, &content->id,
+                     content->bytes, node_now_us(node));
+    node_arm_timer(node);
     if (world->options.bug == BUG_LOG) node_post_batch(node, batch, author, streamed);
 }
 
@@ -353,7 +371,7 @@ static void take_alarm(struct sim_node *node, const char *reason)
     node_post_stop(node, true);
 }
 
-void node_perform(struct sim_node *node, const struct core_action *action, struct packet *packet)
+void node_perform(struct sim_node *node, const struct core_action *action)
 {
     switch (action->kind) {
     case CORE_ACTION_PERSIST:
@@ -362,7 +380,7 @@ void node_perform(struct sim_node *node, const struct core_action *action, struc
         CHECK(false);
     case CORE_ACTION_SEND:
     case CORE_ACTION_BROADCAST:
-        send_message(node, action, packet);
+        send_message(node, action);
         return;
     case CORE_ACTION_SERVE_CERTIFICATES:
         serve_certificates(node, action);

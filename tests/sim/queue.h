@@ -10,7 +10,7 @@ struct packet;
 enum sim_event_kind {
     SIM_CONTROL,     /* packet from peer on the control link of node */
     SIM_BULK,        /* packet from peer on the bulk link of node */
-    SIM_TIMER,       /* core_deadline_us of node */
+    SIM_TIMER,       /* the deadline of node's core or pacer */
     SIM_STEP,        /* a batch event for node's core: value is the batch, flag: streamed */
     SIM_SYNC,        /* node's metadata disk has synced group `value` */
     SIM_BATCH_SYNC,  /* node's batch log has synced batch `value`, flag: streamed */
@@ -24,6 +24,7 @@ enum sim_event_kind {
     SIM_STOP,        /* node stops: for good after an alarm (flag), or with a corrupt store */
     SIM_SIGNED,      /* packet from node's signer: signature | what was asked */
     SIM_REPAIR,      /* node asks peer for the rotten batch `value` again */
+    SIM_MODEL,       /* an event of the world's model; value: which */
 };
 
 struct sim_event {

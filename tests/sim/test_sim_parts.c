@@ -36,7 +36,7 @@ static void crash_keeps_a_prefix_of_whole_steps(void **state)
             put(&disk, (uint8_t)(2 * step));
             put(&disk, (uint8_t)(2 * step + 1));
             disk_commit(&disk);
-            if (step == 3) disk_finish_sync(&disk, disk_begin_sync(&disk));
+            if (step == 3) disk_finish_sync(&disk, disk_begin_sync(&disk, UINT64_MAX));
         }
         assert_false(disk_is_clean(&disk));
         disk_crash(&disk, &random);
@@ -60,15 +60,15 @@ static void sync_covers_only_what_was_there_when_it_began(void **state)
     disk_open(&disk);
     put(&disk, 1);
     disk_commit(&disk);
-    uint64_t unit = disk_begin_sync(&disk);
-    assert_int_equal(disk_begin_sync(&disk), 0);
+    uint64_t unit = disk_begin_sync(&disk, UINT64_MAX);
+    assert_int_equal(disk_begin_sync(&disk, UINT64_MAX), 0);
     put(&disk, 2);
     disk_commit(&disk);
     uint64_t later = disk_last_unit(&disk);
     disk_finish_sync(&disk, unit);
     assert_int_equal(disk.tables[TABLE_META].count, 1);
     assert_true(disk.durable < later);
-    disk_finish_sync(&disk, disk_begin_sync(&disk));
+    disk_finish_sync(&disk, disk_begin_sync(&disk, UINT64_MAX));
     assert_int_equal(disk.tables[TABLE_META].count, 2);
     assert_true(disk.durable >= later);
     disk_close(&disk);
@@ -85,7 +85,7 @@ static void copy_has_what_was_durable_and_goes_its_own_way(void **state)
     disk.dropped_tables = 1u << TABLE_VOTES;
     put(&disk, 1);
     disk_commit(&disk);
-    disk_finish_sync(&disk, disk_begin_sync(&disk));
+    disk_finish_sync(&disk, disk_begin_sync(&disk, UINT64_MAX));
     put(&disk, 2);
     disk_commit(&disk);
     disk_put_batch(&disk, 7, 3, 0);
@@ -103,7 +103,7 @@ static void copy_has_what_was_durable_and_goes_its_own_way(void **state)
     put(&copy, 3);
     disk_commit(&copy);
     assert_false(disk_is_clean(&copy));
-    disk_finish_sync(&copy, disk_begin_sync(&copy));
+    disk_finish_sync(&copy, disk_begin_sync(&copy, UINT64_MAX));
     assert_int_equal(copy.tables[TABLE_META].count, 2);
     disk_close(&disk);
     disk_close(&copy);

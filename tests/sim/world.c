@@ -141,7 +141,6 @@ static uint32_t dropped_tables(enum sim_bug bug)
     case BUG_CERTIFICATES:
         return 1u << TABLE_CERTIFICATES;
     case BUG_NONE:
-    case BUG_SYNC:
     case BUG_LOG:
     case BUG_NUMBERS:
     case BUG_ROT:
@@ -251,6 +250,8 @@ static void handle(struct world *world, const struct sim_event *event)
     case SIM_STORE_FAULT:
         faults_turn_stores(world);
         return;
+    case SIM_MODEL:
+        CHECK(false);
     case SIM_RESTART:
         if (!node->up && !node->dead && node->life == event->life) node_start(node);
         return;
@@ -286,7 +287,7 @@ void world_run(struct world *world, uint64_t until_us)
         world->events++;
         world_note(world, event.time_us ^ (uint64_t)event.kind << 60 ^ (uint64_t)event.node << 52 ^
                               (event.packet != NULL ? event.packet->fingerprint : 0));
-        handle(world, &event);
+        (world->model != NULL ? world->model->take : handle)(world, &event);
         packet_unref(event.packet);
     }
     world->now_us = until_us;

@@ -45,6 +45,24 @@ typedef uint64_t world_route_vote(authority_t to, round_t round, authority_t aut
 /* And about what a member's driver tells its core with each event. */
 typedef void world_edit_event(const struct sim_node *node, struct core_event *event);
 
+/* Replaces the drawn delays and the clients with a model of machines (deployment/). */
+struct world_model {
+    /* Takes every event of the queue, and passes those of a node to node_handle when its loop has the time. */
+    void (*take)(struct world *world, const struct sim_event *event);
+    /* The delay of a packet that is sent now. */
+    uint64_t (*send)(struct world *world,
+                     authority_t from,
+                     authority_t to,
+                     const struct packet *packet,
+                     bool bulk);
+    /* A write of records or of a batch begins. The node gets `done` when it is durable. */
+    void (*write)(struct world *world, struct sim_event done);
+    /* What a node's pacer tells its driver. */
+    void (*perform)(struct world *world, authority_t node, const struct core_action *action);
+    void (*seal)(struct world *world, authority_t node);
+    void (*hold)(struct world *world, authority_t node, uint64_t until_us);
+};
+
 struct world {
     struct sim_options options;
     struct random random; /* network and disks */
@@ -66,10 +84,11 @@ struct world {
     struct short_links short_links;
     struct adversary adversary;
     struct checkers checkers;
-    bool healed;                  /* the liveness phase has begun */
-    world_route *route;           /* may be NULL */
-    world_route_vote *route_vote; /* may be NULL */
-    world_edit_event *edit_event; /* may be NULL */
+    bool healed;                     /* the liveness phase has begun */
+    world_route *route;              /* may be NULL */
+    world_route_vote *route_vote;    /* may be NULL */
+    world_edit_event *edit_event;    /* may be NULL */
+    const struct world_model *model; /* may be NULL */
     void *route_context;
 };
 

@@ -167,7 +167,6 @@ void core_batch_stored(struct core *core, const struct core_event *event)
     enum status status;
 
     if (stored.streamed) acknowledge_soon(core, event);
-    if (stored.sealed) beat_note_stored(&core->beat, core->wall_ms);
     if (stored.streamed && !is_open)
         batch_table_note_late(&core->batches, batch_member(&stored.info.id), due_us);
     if (number == BATCH_NONE && !is_open) return;

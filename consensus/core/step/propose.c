@@ -183,7 +183,7 @@ static void fill_payload(struct core *core, struct header *header)
         return;
     if (!may_name_payload(core)) return;
     proposer_fill(&core->proposer, header, &core->batches, core->orderer, core->now_us);
-    if (header->payload_count > 0 && !has_payload(core))
+    if ((header->payload_count > 0 || round_has_payload(core, header->round)) && !has_payload(core))
         beat_note_named(&core->beat, core->wall_ms);
 }
 
@@ -287,8 +287,6 @@ uint64_t core_propose(struct core *core)
         return wait_us > 0 && has_payload(core) ? u64_min(deadline, core->now_us + wait_us)
                                                 : deadline;
     }
-    if (!rounds_outlast_beats(core) && beat_batch_wait_us(&core->beat, core->wall_ms) > 0)
-        return core->now_us + beat_batch_wait_us(&core->beat, core->wall_ms);
     if (core->now_us < core->batch_due_us) return core->batch_due_us;
     recover_lost(core);
     learn_time(core, round);

@@ -41,6 +41,6 @@ round_t core_range_after(const struct core *core)
 
 void core_restart_retry(struct core *core)
 {
-    core->retry_delay_us = core->options.parameters.retry_delay_us;
+    core->retry_delay_us = proposer_retry_us(&core->proposer);
     core->retry_at_us = core->now_us + core->retry_delay_us;
 }

@@ -80,7 +80,7 @@ static uint64_t repeat_attestation(struct core *core)
     if (attestor->certified == attestor->made) return UINT64_MAX;
     if (core->attest_index != attestor->made) {
         core->attest_index = attestor->made;
-        core->attest_delay_us = core->options.parameters.retry_delay_us;
+        core->attest_delay_us = proposer_retry_us(&core->proposer);
         core->attest_at_us = core->now_us + core->attest_delay_us;
     }
     if (core->now_us < core->attest_at_us) return core->attest_at_us;

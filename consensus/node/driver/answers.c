@@ -68,7 +68,6 @@ static void on_storage(evutil_socket_t fd, short what, void *context)
             break;
         }
     }
-    if (driver->journal != NULL) journal_schedule(driver->journal);
 }
 
 void answers_open(struct epoch *epoch)

@@ -11,7 +11,8 @@
 
 /* Shared by the drivers of all epochs. */
 struct drivers {
-    bool pressed; /* api_set_pressed */
+    bool pressed;       /* api_set_pressed */
+    uint32_t doublings; /* api_set_slower */
     uint64_t steps;
     struct preblock_latency preblocks;
     struct gaps_counters gaps;

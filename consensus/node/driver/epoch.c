@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <sys/mman.h>
 
+#include "common/clock.h"
 #include "common/log.h"
 #include "common/timer.h"
 #include "consensus/node/driver/internal.h"
@@ -33,6 +34,17 @@ static void on_stored(void *context, const struct batch_record *record, enum wor
     event.batch.sealed = record->own;
     if (how != WORKER_FOUND) on_found(context, record);
     epoch_feed(context, &event);
+}
+
+static void on_appending(void *context, const struct batch_record *record, bool is_fetched)
+{
+    const struct epoch *epoch = context;
+    struct journal *journal = epoch->driver->journal;
+    const enum pacer_source source = is_fetched ? PACER_FETCHED : PACER_STREAMED;
+
+    pacer_note_batch(&journal->pacer, record->own ? PACER_SEALED : source, &record->id,
+                     record->bytes, clock_now_us());
+    journal_schedule(journal);
 }
 
 static bool is_useless(void *context, const struct batch_record *record)
@@ -102,10 +114,10 @@ static void open_parts(struct epoch *epoch)
     const struct worker_options options = {
         .committee = &epoch->file.committee,
         .self = epoch->seat.self,
-        .base = epoch->runtime->base,
         .mesh = epoch->mesh,
         .tickets = epoch->runtime->tickets,
         .storage = epoch->client,
+        .on_appending = on_appending,
         .on_stored = on_stored,
         .is_useless = is_useless,
         .on_repaired = on_repaired,
@@ -115,8 +127,6 @@ static void open_parts(struct epoch *epoch)
     epoch->worker = worker_open(&options);
     driver->serve = serve_open(epoch->mesh, epoch->client, &epoch->file.committee);
     driver->timer = evtimer_new(epoch->runtime->base, on_timer, epoch);
-    driver->in_time =
-        in_time_open(epoch->runtime, &driver->node->cpu, epoch->core, epoch->mesh, epoch->worker);
 }
 
 /* What there is for subscribers. After a start from a checkpoint none may be here, though the next is not the first. */
@@ -140,6 +150,17 @@ static void read_tip(struct epoch *epoch)
     epoch->preblocks.made = status.preblock_index;
     epoch->preblocks.certified = status.certified_index;
     epoch->preblocks.last = status.handover_index;
+}
+
+static enum status open_journal(struct epoch *epoch, char *ret_error)
+{
+    struct journal *journal = journal_open(epoch, epoch->driver->node->drivers.doublings);
+    const enum status status = rules_keep(epoch, journal->batch, ret_error);
+
+    epoch->driver->journal = journal;
+    if (store_batch_count(journal->batch) > 0)
+        pacer_note_record(&journal->pacer, store_batch_bytes(journal->batch), clock_now_us());
+    return status;
 }
 
 enum status epoch_open(struct epoch *epoch,
@@ -168,8 +189,7 @@ enum status epoch_open(struct epoch *epoch,
     driver->node = node;
     epoch->driver = driver;
     answers_open(epoch);
-    if (runs) driver->journal = journal_open(epoch, &node->cpu);
-    if (runs) status = rules_keep(epoch, journal_batch(driver->journal), ret_error);
+    if (runs) status = open_journal(epoch, ret_error);
     if (runs && status == OK) status = open_core(epoch, ret_error);
     if (status == OK) read_tip(epoch);
     if (runs && status == OK) epoch->gaps = gaps_open(epoch, &node->drivers.gaps);
@@ -184,7 +204,23 @@ enum status epoch_start(struct epoch *epoch, char *ret_error)
     open_parts(epoch);
     epoch_feed(epoch, &(struct core_event){.kind = CORE_EVENT_START});
     epoch_restore_batches(epoch);
+    journal_measure(epoch->driver->journal);
     return OK;
+}
+
+/* The gRPC thread, and the next epoch at its start, follow the newest epoch. */
+static void adapt_interval(struct epoch *epoch)
+{
+    struct drivers *drivers = &epoch->driver->node->drivers;
+    const struct pacer *pacer = &epoch->driver->journal->pacer;
+    const uint64_t share_bytes = pacer->ordered_bytes / pacer->members;
+
+    journal_measure(epoch->driver->journal);
+    if (epoch->next != NULL) return;
+    api_set_share(epoch->runtime->api, share_bytes);
+    if (drivers->doublings == pacer->doublings) return;
+    drivers->doublings = pacer->doublings;
+    api_set_slower(epoch->runtime->api, drivers->doublings);
 }
 
 void epoch_turn(struct epoch *epoch)
@@ -192,16 +228,15 @@ void epoch_turn(struct epoch *epoch)
     struct node *node = epoch->driver->node;
 
     if (migrator_is_waiting(node->history.migrator)) return;
-    worker_set_tempo(epoch->worker, cpu_stretched_beat_us(&node->cpu), node->cpu.tempo.is_starved);
+    adapt_interval(epoch);
     worker_turn(epoch->worker);
     motions_turn(node->motions, epoch);
     gaps_turn(epoch->gaps);
-    journal_submit(epoch->driver->journal);
 }
 
 size_t epoch_held_actions(const struct epoch *epoch)
 {
-    return journal_held_actions(epoch->driver->journal);
+    return epoch->driver->journal->pacer.outbox.count;
 }
 
 bool epoch_is_signer_stalled(const struct epoch *epoch)
@@ -218,7 +253,6 @@ void epoch_stop(struct epoch *epoch)
     if (epoch->worker != NULL && epoch->runtime->result == OK) journal_flush(driver->journal);
     journal_close(driver->journal);
     timer_free(driver->timer);
-    in_time_close(driver->in_time);
     worker_close(epoch->worker);
     serve_close(driver->serve);
     gaps_close(epoch->gaps);

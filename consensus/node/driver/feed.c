@@ -25,6 +25,20 @@ static void pass_round(struct epoch *epoch)
     storage_note_round(epoch->storage, epoch->round);
 }
 
+static void pass_actions(struct epoch *epoch, struct core_actions actions)
+{
+    const struct driver *driver = epoch->driver;
+    const bool takes_batches = epoch == submissions_taker(driver->node->submissions);
+    const struct pacer_facts facts = {
+        .round = epoch->round,
+        .header_us = takes_batches ? core_header_expected_us(epoch->core) : UINT64_MAX,
+        .is_closing = epoch->is_closing,
+    };
+
+    pacer_after_step(&driver->journal->pacer, actions, facts, clock_now_us());
+    journal_schedule(driver->journal);
+}
+
 void epoch_feed(struct epoch *epoch, struct core_event *event)
 {
     const struct driver *driver = epoch->driver;
@@ -35,18 +49,16 @@ void epoch_feed(struct epoch *epoch, struct core_event *event)
     event->now_us = clock_now_us();
     event->wall_ms = clock_wall_ms();
     event->report = node->bridge.count;
-    event->batch_due_us = in_time_batch_due_us(driver->in_time, event->now_us);
-    event->slower = node->cpu.tempo.doublings;
     if (epoch->end == NULL) event->wish = motions_wish(node->motions, epoch);
     event->approved = motions_approved(node->motions, epoch);
+    pacer_before_step(&driver->journal->pacer, event);
     actions = core_step(epoch->core, event);
     node->drivers.steps++;
     pass_round(epoch);
-    journal_take(driver->journal, actions);
+    pass_actions(epoch, actions);
     if (core_closing(epoch->core)->decided > 0 && !epoch->is_closing) runtime_wake(epoch->runtime);
     pass_pressure(epoch);
     timer_arm(driver->timer, core_deadline_us(epoch->core));
-    in_time_plan(driver->in_time, epoch == submissions_taker(node->submissions));
     if (!event_pending(epoch->runtime->publishing, EV_TIMEOUT, NULL)) {
         const struct timeval delay = {.tv_usec = SNAPSHOT_DELAY_US};
         event_add(epoch->runtime->publishing, &delay);
@@ -55,12 +67,7 @@ void epoch_feed(struct epoch *epoch, struct core_event *event)
 
 void epoch_feed_message(struct epoch *epoch, authority_t peer, struct bytes message)
 {
-    struct node *node = epoch->driver->node;
-
-    if (journal_is_full(epoch->driver->journal)) return;
-    if (cpu_prechecks(&node->cpu))
-        precheck_message(node->cpu.precheck, &epoch->file.committee, epoch->seat.self, peer,
-                         message, clock_now_us());
+    if (epoch_held_actions(epoch) >= OUTBOX_ACTIONS_MAX) return;
     epoch_feed(epoch,
                &(struct core_event){.kind = CORE_EVENT_MESSAGE, .peer = peer, .message = message});
 }

@@ -4,7 +4,6 @@
 
 #include "consensus/node/driver/journal.h"
 #include "consensus/node/internal.h"
-#include "consensus/node/pacing/in_time.h"
 #include "consensus/signer/signer.h"
 
 struct driver {
@@ -16,7 +15,6 @@ struct driver {
     size_t core_bytes;
     struct event *timer; /* core_deadline_us */
     struct journal *journal;
-    struct in_time *in_time;
     struct serve *serve;
     struct signer_line *signer; /* NULL: nothing was asked */
 };
@@ -32,9 +30,6 @@ void epoch_feed_message(struct epoch *epoch, authority_t peer, struct bytes mess
 
 /* Performs one action now. */
 void epoch_perform(struct epoch *epoch, const struct core_action *action);
-
-/* A SEND or BROADCAST whose message is in `frame` already. */
-void epoch_send(struct epoch *epoch, const struct core_action *action, struct buffer *frame);
 
 /* Feeds every wanted record of the store to the core. */
 enum status epoch_recover(struct epoch *epoch, char *ret_error);

@@ -1,209 +1,128 @@
 #include "consensus/node/driver/journal.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 
 #include "common/clock.h"
 #include "common/timer.h"
 #include "consensus/node/driver/internal.h"
-#include "consensus/node/driver/outbox.h"
-#include "consensus/node/pacing/hush.h"
 
-/* Records that nothing urgent waits for (others' certificates, most of all) go with the next ones that
- * something urgent waits for, or alone when they are so old or so many: a synced write costs the same whatever
- * is in it. */
-#define LAZY_US    100000u
-#define LAZY_BYTES (256u * 1024u)
-
-struct journal {
-    struct epoch *epoch;
-    const struct cpu *cpu;
-
-    struct store_batch *batch; /* records of the next write */
-    uint64_t batch_since_us;   /* when its first record came */
-    bool batch_awaited;        /* the outbox holds something urgent for it */
-    uint64_t token;            /* of that batch; commits are numbered from 1 */
-    uint64_t durable;          /* highest commit known durable */
-    struct event *turn_end;    /* submits the batch */
-
-    struct outbox *outbox;
-    struct hush hush;
-    struct event *hush_timer; /* hush.until_us */
-};
-
-static bool is_record(const struct core_action *action)
+static void on_record(void *context, const struct core_action *action)
 {
-    return action->kind == CORE_ACTION_PERSIST || action->kind == CORE_ACTION_ERASE ||
-           action->kind == CORE_ACTION_ERASE_BELOW;
+    const struct journal *journal = context;
+
+    store_batch_add(journal->batch, action);
 }
 
-/* They are about the batch log alone, and are not worth a synced write. */
-static bool rests_on_no_record(const struct core_action *action)
+static bool on_write(void *context, uint64_t number)
 {
-    return action->kind == CORE_ACTION_LOOK_UP_BATCH ||
-           action->kind == CORE_ACTION_ACKNOWLEDGE_BATCH;
+    struct journal *journal = context;
+
+    if (!storage_submit_commit(journal->epoch->client, journal->batch, number)) return false;
+    journal->batch = store_batch_new();
+    return true;
 }
 
-/* While processors are short, the news of a pre-block's certificate goes with the next beat's first write. An epoch that
- * is closing may have no next one. */
-static bool is_urgent(const struct journal *journal, const struct core_action *action)
+static void on_perform(void *context, const struct core_action *action)
 {
-    return action->kind != CORE_ACTION_CERTIFY || cpu_stretched_beat_us(journal->cpu) == 0 ||
-           journal->epoch->is_closing;
+    const struct journal *journal = context;
+
+    if (!journal->epoch->runtime->stopping) epoch_perform(journal->epoch, action);
 }
 
-/* The durability contract in one place: a record goes into the next write; what follows one waits, also
- * for records whose own step had nothing to say. */
-static void take_action(struct journal *journal, const struct core_action *action)
+static void on_append(void *context)
 {
-    if (is_record(action)) {
-        if (store_batch_count(journal->batch) == 0) journal->batch_since_us = clock_now_us();
-        store_batch_add(journal->batch, action);
-        /* NOLINTNEXTLINE(bugprone-branch-clone): the order of the conditions is the contract. */
-    } else if (rests_on_no_record(action) && !journal->batch_awaited) {
-        epoch_perform(journal->epoch, action);
-    } else if (store_batch_count(journal->batch) > 0) {
-        outbox_hold(journal->outbox, action, journal->token);
-        if (is_urgent(journal, action)) journal->batch_awaited = true;
-    } else if (journal->token - 1 > journal->durable || outbox_count(journal->outbox) > 0) {
-        outbox_hold(journal->outbox, action, journal->token - 1);
-    } else {
-        epoch_perform(journal->epoch, action);
-    }
+    const struct journal *journal = context;
+
+    storage_cork(journal->epoch->client, false);
 }
 
-void journal_take(struct journal *journal, struct core_actions actions)
+static void on_seal(void *context)
 {
-    for (size_t i = 0; i < actions.count; i++)
-        take_action(journal, &actions.items[i]);
-    journal_schedule(journal);
+    const struct journal *journal = context;
+
+    api_post_seal(journal->epoch->runtime->api);
+}
+
+static void on_hold(void *context, uint64_t until_us)
+{
+    const struct journal *journal = context;
+
+    api_post_hold(journal->epoch->runtime->api, u64_minus(until_us, clock_now_us()));
 }
 
 void journal_schedule(struct journal *journal)
 {
-    if (store_batch_count(journal->batch) > 0) event_active(journal->turn_end, EV_TIMEOUT, 0);
+    const uint64_t deadline_us = pacer_deadline_us(&journal->pacer);
+
+    if (deadline_us <= clock_now_us())
+        event_active(journal->timer, EV_TIMEOUT, 0); /* at the end of this loop iteration */
+    else
+        timer_arm(journal->timer, deadline_us);
 }
 
-/* True when the batch may grow on; then its time to go is set. What is awaited goes at once, but for a hush, and unless
- * the next header lacks nothing but its batch: that would wait for two synced writes. */
-static bool batch_may_wait(struct journal *journal)
+static void on_timer(evutil_socket_t fd, short what, void *context)
 {
-    const struct in_time *in_time = journal->epoch->driver->in_time;
-    const uint64_t now_us = clock_now_us();
-    uint64_t until_us = journal->batch_since_us + LAZY_US;
+    struct journal *journal = context;
 
-    if (journal->batch_awaited)
-        until_us = in_time_is_round_over(in_time) ? in_time_batch_due_us(in_time, now_us) : 0;
-    until_us = u64_max(until_us, journal->hush.until_us);
-    if (until_us <= now_us || store_batch_bytes(journal->batch) >= LAZY_BYTES) return false;
-    timer_arm(journal->turn_end, until_us);
-    return true;
-}
-
-void journal_submit(struct journal *journal)
-{
-    if (store_batch_count(journal->batch) == 0 || batch_may_wait(journal)) return;
-    /* No room: the storage thread is behind; its next answer brings us back here. */
-    if (!storage_submit_commit(journal->epoch->client, journal->batch, journal->token)) return;
-    journal->batch = store_batch_new();
-    journal->batch_awaited = false;
-    journal->token++;
-}
-
-static void on_turn_end(evutil_socket_t fd, short what, void *journal)
-{
     (void)fd, (void)what;
-    journal_submit(journal);
-}
-
-void journal_flush(struct journal *journal)
-{
-    if (store_batch_count(journal->batch) > 0 &&
-        storage_submit_commit(journal->epoch->client, journal->batch, journal->token))
-        journal->batch = store_batch_new();
-}
-
-/* True when the next action is a broadcast that has to wait; then its time to go is set. */
-static bool is_hushed(struct journal *journal)
-{
-    const struct outbox_item *next = outbox_first(journal->outbox);
-
-    if (next == NULL || next->action.kind != CORE_ACTION_BROADCAST) return false;
-    if (journal->hush.until_us <= clock_now_us()) return false;
-    timer_arm(journal->hush_timer, journal->hush.until_us);
-    return true;
-}
-
-/* Performs what has waited for records that are durable now. */
-static void release(struct journal *journal)
-{
-    struct outbox_item *item;
-
     api_cork(journal->epoch->runtime->api);
-    while (!journal->epoch->runtime->stopping && !is_hushed(journal) &&
-           (item = outbox_take(journal->outbox, journal->durable)) != NULL) {
-        if (item->frame != NULL)
-            epoch_send(journal->epoch, &item->action, item->frame);
-        else
-            epoch_perform(journal->epoch, &item->action);
-        outbox_free(item);
-    }
+    pacer_tick(&journal->pacer, clock_now_us());
     api_uncork(journal->epoch->runtime->api);
-}
-
-static void on_hush_timer(evutil_socket_t fd, short what, void *journal)
-{
-    (void)fd, (void)what;
-    release(journal);
+    journal_schedule(journal);
 }
 
 void journal_committed(struct journal *journal, uint64_t token)
 {
-    CHECK(token > journal->durable);
-    journal->durable = token;
-    release(journal);
+    api_cork(journal->epoch->runtime->api);
+    pacer_note_durable(&journal->pacer, token, clock_now_us());
+    api_uncork(journal->epoch->runtime->api);
+    journal_schedule(journal);
 }
 
-void journal_note_preblock(struct journal *journal, round_t round)
+void journal_flush(struct journal *journal)
 {
-    hush_note_preblock(&journal->hush, round, cpu_stretched_beat_us(journal->cpu), clock_now_us());
+    if (store_batch_count(journal->batch) > 0) (void)on_write(journal, journal->pacer.written + 1);
 }
 
-struct store_batch *journal_batch(struct journal *journal)
+/* The file begins with the nanoseconds on a CPU and those waiting for one (Linux, Documentation/scheduler/sched-stats).
+ * Without it, the batch interval stays as configured. */
+void journal_measure(struct journal *journal)
 {
-    return journal->batch;
+    FILE *file = fopen("/proc/thread-self/schedstat", "re");
+    struct pacer_usage usage = {.at_us = clock_now_us()};
+    char line[128], *rest;
+
+    if (file != NULL && fgets(line, sizeof line, file) != NULL) {
+        usage.run_us = strtoull(line, &rest, 10) / 1000;
+        usage.wait_us = strtoull(rest, NULL, 10) / 1000;
+    }
+    if (file != NULL) (void)fclose(file);
+    pacer_note_usage(&journal->pacer, usage);
 }
 
-size_t journal_held_actions(const struct journal *journal)
-{
-    return outbox_count(journal->outbox);
-}
-
-bool journal_is_full(const struct journal *journal)
-{
-    return outbox_is_full(journal->outbox);
-}
-
-struct journal *journal_open(struct epoch *epoch, const struct cpu *cpu)
+struct journal *journal_open(struct epoch *epoch, uint32_t doublings)
 {
     struct journal *journal = calloc(1, sizeof *journal);
 
     CHECK(journal != NULL);
     journal->epoch = epoch;
-    journal->cpu = cpu;
+    journal->pacer = (struct pacer){
+        .driver = {on_record, on_write, on_perform, on_append, on_seal, on_hold, journal},
+        .members = epoch->file.committee.count,
+        .interval_us_min = epoch->runtime->options.parameters.beat_us,
+        .doublings = doublings,
+    };
     journal->batch = store_batch_new();
-    journal->token = 1;
-    journal->turn_end = evtimer_new(epoch->runtime->base, on_turn_end, journal);
-    journal->outbox = outbox_open();
-    journal->hush_timer = evtimer_new(epoch->runtime->base, on_hush_timer, journal);
+    journal->timer = evtimer_new(epoch->runtime->base, on_timer, journal);
     return journal;
 }
 
 void journal_close(struct journal *journal)
 {
     if (journal == NULL) return;
-    timer_free(journal->hush_timer);
-    timer_free(journal->turn_end);
-    outbox_close(journal->outbox);
+    timer_free(journal->timer);
+    pacer_close(&journal->pacer);
     store_batch_free(journal->batch);
     free(journal);
 }

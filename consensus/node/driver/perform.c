@@ -2,18 +2,14 @@
 #include "consensus/core/core.h"
 #include "consensus/node/driver/internal.h"
 
-void epoch_send(struct epoch *epoch, const struct core_action *action, struct buffer *frame)
-{
-    if (action->kind == CORE_ACTION_SEND)
-        (void)mesh_send(epoch->mesh, action->peer, MESH_CONTROL, frame);
-    else
-        in_time_broadcast(epoch->driver->in_time, frame);
-}
-
 static void perform_send(struct epoch *epoch, const struct core_action *action)
 {
     struct buffer *frame = buffer_frame(action->message);
-    epoch_send(epoch, action, frame);
+
+    if (action->kind == CORE_ACTION_SEND)
+        (void)mesh_send(epoch->mesh, action->peer, MESH_CONTROL, frame);
+    else
+        mesh_broadcast(epoch->mesh, MESH_CONTROL, frame);
     buffer_unref(frame);
 }
 
@@ -37,8 +33,6 @@ static void perform_deliver(struct epoch *epoch, const struct core_action *actio
 
     CHECK(preblock_record_open(&record, action->record) == OK);
     CHECK(record.header.index == action->index);
-    node->cpu.tempo.transactions += record.header.transactions;
-    node->cpu.tempo.share_bytes += record.header.bytes / epoch->file.committee.count;
     backlog_add(&node->backlog, &record.header);
     worker_delivered(epoch->worker, &record);
     if (epoch->next == NULL)
@@ -46,7 +40,6 @@ static void perform_deliver(struct epoch *epoch, const struct core_action *actio
     CHECK(action->index == epoch->preblocks.made + 1);
     if (preblock_is_handover(&record.header)) epoch->preblocks.last = action->index;
     epoch->preblocks.made = action->index;
-    journal_note_preblock(epoch->driver->journal, record.header.round);
     history_post_tip(&node->history);
 }
 

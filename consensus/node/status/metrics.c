@@ -157,12 +157,10 @@ static void write_batches(FILE *out, const struct worker_counters *worker)
           "Peers' batches on their way to the disk.");
 }
 
-static void write_prechecks(FILE *out, const struct precheck_counters *prechecked)
+static void write_prechecks(FILE *out)
 {
-    counter(out, "dsn_prechecks_total", prechecked->checked,
-            "Signatures of vote lists and attestations checked off the loop.");
-    counter(out, "dsn_prechecks_used_total", prechecked->recalled,
-            "Background signature checks that the core used.");
+    counter(out, "dsn_prechecks_total", 0, "Always 0.");
+    counter(out, "dsn_prechecks_used_total", 0, "Always 0.");
 }
 
 static void write_backfill(FILE *out, const struct backfill_counters *backfilled)
@@ -312,7 +310,7 @@ char *node_metrics(struct snapshot_board *board,
     write_rounds(out, &snapshot.core);
     write_core(out, &snapshot);
     write_batches(out, &snapshot.worker);
-    write_prechecks(out, &snapshot.prechecked);
+    write_prechecks(out);
     write_backfill(out, &snapshot.backfilled);
     write_recertify(out, &snapshot.recertified);
     write_times(out, &snapshot);

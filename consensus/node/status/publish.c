@@ -173,7 +173,6 @@ void publish_now(struct publisher *publisher)
     snapshot.storage.log.bytes += past_view(node->history.stores.past)->bytes.log;
     snapshot.readiness =
         judge(publisher, &snapshot.core, snapshot.spare_members, transfer.under_way);
-    if (node->cpu.precheck != NULL) snapshot.prechecked = precheck_get_counters(node->cpu.precheck);
     api_get_counters(node->runtime.api, &snapshot.api);
     snapshot_publish(node->board, &snapshot);
 }

@@ -8,7 +8,6 @@
 #include "consensus/history/history.h"
 #include "consensus/mesh/mesh.h"
 #include "consensus/node/epochs/list.h"
-#include "consensus/node/pacing/precheck.h"
 #include "consensus/node/status/readiness.h"
 #include "consensus/store/storage.h"
 #include "consensus/worker/worker.h"
@@ -35,7 +34,6 @@ struct snapshot {
     struct worker_counters worker;
     struct backfill_counters backfilled;
     struct recertify_counters recertified;
-    struct precheck_counters prechecked;
     struct api_counters api;
     struct pressure_view pressure;
     struct storage_stats storage;

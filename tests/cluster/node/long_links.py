@@ -1,8 +1,7 @@
 #!/usr/bin/env python3
 """Where rounds are much longer than beats, batches go by rounds, and all is committed and certified as elsewhere.
 
-Four members are 100 ms apart. Single calls come at a fixed rate, and wait until they are committed. Signatures are
-checked off the loop, however busy the machine is.
+Four members are 100 ms apart. Single calls come at a fixed rate, and wait until they are committed.
 """
 
 import json
@@ -16,7 +15,6 @@ from tests.cluster.lib.harness import TRANSACTIONS, Cluster, check, check_dense,
 DELAY_MS = 100
 BEATS_A_SECOND = 62.5
 BATCHES = "narwhal_worker_batches_created_total"
-PRECHECKS = ("dsn_prechecks_total", "dsn_prechecks_used_total")
 SOON_CERTIFIED = 'dsn_preblock_certify_seconds_bucket{le="0.16"}'
 
 
@@ -31,7 +29,7 @@ def spam(cluster, seconds):
 
 def test(args, directory, clusters):
     delays = ",".join(f"{n}:{DELAY_MS}" for n in range(1, 5))
-    cluster = Cluster(directory, args.build, 4, ("--link-delay", delays, "--precheck", "always"))
+    cluster = Cluster(directory, args.build, 4, ("--link-delay", delays))
     clusters.append(cluster)
     cluster.make_committee()
     cluster.start_all("--init")
@@ -45,12 +43,7 @@ def test(args, directory, clusters):
     check(batches < beats / 4, f"{batches:.0f} batches in {beats:.0f} beats")
     step(f"{summary['sent']} calls, p50 {summary['p50_ms']} ms; {batches:.0f} batches in {beats:.0f} beats")
 
-    # One delay and 16 ms. Attestations that stayed until the next ones push them out would take a round more.
     check(cluster.metric(1, SOON_CERTIFIED) > soon, "no pre-block was certified within 160 ms")
-
-    made, used = (sum(cluster.metric(n, name) for n in range(1, 5)) for name in PRECHECKS)
-    check(used > 0, f"of {made:.0f} signatures checked off the loop none was of use")
-    step(f"{made:.0f} signatures checked off the loop, {used:.0f} of them used")
 
     listener.reach(cluster.submit([1], "last", "--count", 1).finish()[0].index)
     check_dense(listener.stop())

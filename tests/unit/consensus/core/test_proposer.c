@@ -152,6 +152,22 @@ static void who_is_short_of_processors_waits_a_whole_delay(void **state)
     fixture_close(&fixture);
 }
 
+static void nothing_is_sent_again_within_three_rounds(void **state)
+{
+    struct fixture fixture;
+
+    (void)state;
+    fixture_open(&fixture);
+    fixture.proposer.delay_us = 3000;
+    assert_int_equal(proposer_retry_us(&fixture.proposer), fixture.parameters.retry_delay_us);
+    fixture.parameters.header_delay_us_max = 150000;
+    fixture.proposer.delay_us = 140000;
+    assert_int_equal(proposer_retry_us(&fixture.proposer), 840000);
+    fixture.proposer.delay_us = 5000000; /* after a partition */
+    assert_int_equal(proposer_retry_us(&fixture.proposer), 900000);
+    fixture_close(&fixture);
+}
+
 static void one_member_cannot_drive_rounds_on(void **state)
 {
     struct fixture fixture;
@@ -438,6 +454,7 @@ int main(void)
         cmocka_unit_test(a_slow_member_costs_one_message_delay),
         cmocka_unit_test(who_is_short_of_processors_waits_a_whole_delay),
         cmocka_unit_test(a_beats_own_batch_does_not_make_the_links_lag),
+        cmocka_unit_test(nothing_is_sent_again_within_three_rounds),
         cmocka_unit_test(one_member_cannot_drive_rounds_on),
         cmocka_unit_test(a_member_with_half_the_beat_has_its_rounds),
         cmocka_unit_test(who_is_overtaken_proposes_all_the_same),

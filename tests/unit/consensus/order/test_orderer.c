@@ -234,6 +234,45 @@ static void a_round_waits_for_what_was_ordered_below_it(void **state)
     close_node(&node);
 }
 
+/* Only member 3 references its own vertices, until `finder` does in the last round of the chain. That slot orders the
+ * chain down to the floor of its round, wherever in the round it stands. */
+static void order_a_late_chain(const struct run *run, authority_t finder)
+{
+    const round_t found = GC_DEPTH + 10;
+    struct run node = {.committee = run->committee, .options = run->options};
+    struct commit_decision decision;
+    struct ordering_record record;
+    struct header header;
+    struct digest digest;
+
+    open_node(&node);
+    for (round_t round = 1; round <= found + 2; round++)
+        for (authority_t a = 0; a < 4; a++) {
+            const bool all = a == 3 || (a == finder && round == found);
+
+            test_header_make(&header, &digest, node.dag, round, a,
+                             &(struct authority_set){{all ? 15 : 7, 0}}, 1, 0);
+            assert_int_equal(dag_insert(node.dag, &header, &digest), OK);
+        }
+    test_insert_rounds(node.dag, found + 3, found + 9, 1);
+    round_t floor = 0;
+    while (!dag_get(node.dag, found - 1, 3)->ordered) {
+        assert_true(orderer_decide(node.orderer, &decision, node.dag));
+        floor = orderer_gc_round(node.orderer);
+        dag_collect(node.dag, floor);
+        orderer_order(node.orderer, &record, node.dag, &decision);
+    }
+    assert_true(floor > 0);
+    assert_true(dag_get(node.dag, floor + 1, 3)->ordered);
+    close_node(&node);
+}
+
+static void all_slots_of_a_round_have_one_floor(void **state)
+{
+    for (authority_t finder = 0; finder < 3; finder++)
+        order_a_late_chain(*state, finder);
+}
+
 static void sizes_are_known(void **state)
 {
     (void)state;
@@ -257,6 +296,7 @@ int main(void)
         cmocka_unit_test(another_committees_records_are_refused),
         cmocka_unit_test(other_exclusions_are_noticed_at_the_end),
         cmocka_unit_test(a_round_waits_for_what_was_ordered_below_it),
+        cmocka_unit_test(all_slots_of_a_round_have_one_floor),
         cmocka_unit_test(sizes_are_known),
     };
     return cmocka_run_group_tests(tests, run_setup, run_teardown);
