@@ -145,6 +145,7 @@ if sim_is_plain
   endforeach
 endif
 
+subdir('deployment')
 subdir('succession')
 
 if sim_is_plain

@@ -1,0 +1,63 @@
+#!/usr/bin/env python3
+"""Checks the pacing rules on simulated deployments, and that the simulator obeys the limits of links and CPUs."""
+
+import json
+import subprocess
+import sys
+import unittest
+
+PROGRAM = sys.argv.pop(1)
+
+
+def run(flags: str) -> subprocess.CompletedProcess[str]:
+    return subprocess.run([PROGRAM, "--warm-up", "3", "--duration", "2", *flags.split()],
+                          capture_output=True, text=True, check=False)
+
+
+def predict(flags: str) -> dict[str, float]:
+    done = run(flags)
+    if done.returncode != 0:
+        raise AssertionError(done.stderr)
+    return dict(json.loads(done.stdout))
+
+
+class Deployment(unittest.TestCase):
+    def test_a_run_repeats_exactly(self) -> None:
+        flags = "--nodes 4 --shared-cpus 1"
+        self.assertEqual(predict(flags), predict(flags))
+        self.assertNotEqual(predict(flags), predict(flags + " --seed 2"))
+
+    def test_cpu_use_does_not_fall_as_load_rises(self) -> None:
+        most = 0.0
+        for rate in (1, 10, 20, 50, 100, 2000, 20000):
+            result = predict(f"--shared-cpus 2 --rate {rate} --warm-up 4")
+            self.assertGreater(result["cores"], 0.85 * most, f"{rate} tx/s: {result}")
+            self.assertLess(result["p50_ms"], 80, f"{rate} tx/s: {result}")
+            most = max(most, result["cores"])
+
+    def test_members_with_their_own_cpus_keep_the_shortest_interval(self) -> None:
+        result = predict("--nodes 4")
+        self.assertEqual(result["interval_ms"], 16)
+        self.assertLess(result["p50_ms"], 16)
+
+    def test_a_large_committee_on_few_cpus_keeps_up(self) -> None:
+        result = predict("--nodes 25 --shared-cpus 2 --warm-up 9")
+        self.assertLess(result["p50_ms"], 1000)
+        self.assertLess(result["control_bytes_per_round"], 70000)
+
+    def test_a_commit_takes_three_to_five_link_delays(self) -> None:
+        self.assertTrue(150 < predict("--link-delay 50")["p50_ms"] < 250)
+
+    def test_bandwidth_limits_throughput(self) -> None:
+        limit = 7 * 100e6 / 8 / 6 / 512
+        result = predict("--bandwidth 100 --link-delay 10 --rate 50000 --duration 4")
+        self.assertTrue(0.7 * limit < result["tps"] < 1.05 * limit, result)
+
+    def test_a_bad_flag_gets_one_line(self) -> None:
+        for flags in ("--nodes 51", "--rate x", "--rate", "--speed 1"):
+            done = run(flags)
+            self.assertEqual((done.returncode, done.stderr.count("\n")), (2, 1), flags)
+
+
+if __name__ == "__main__":
+    unittest.main()
