@@ -58,7 +58,7 @@ struct crypto_claim {
 typedef bool crypto_recall(bool *ret_valid, const struct crypto_claim *claim, void *context);
 
 /* Has crypto_verify ask `recall` first, on the calling thread alone; NULL: no more. Callers cannot tell but by the time it
- * takes, so the core gains by a thread that it does not know of (consensus/node/pacing/precheck.h). Only in programs. */
+ * takes, so the core gains by tables that it does not know of (common/key_tables/key_tables.h). Only in programs. */
 void crypto_set_recall(crypto_recall *recall, void *context);
 
 /* Derives a key pair from a 32-byte seed. Not present in the kernel. */
