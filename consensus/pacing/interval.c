@@ -16,6 +16,19 @@ struct round_cost {
     uint64_t fixed_us; /* running and waiting, without the part of its payload */
 };
 
+/* With less than a round in each interval, the load or the links set the pace, and the loop's time is mostly other work. Dividing
+ * it by extended intervals would let each doubling cause the next. Only a loop that is busy for three quarters of the time may
+ * itself be what delays the rounds. */
+static uint64_t least_rounds(const struct pacer *pacer, struct pacer_usage usage, uint64_t busy_us)
+{
+    const uint64_t elapsed_us = usage.at_us - pacer->usage.at_us;
+    const uint64_t intervals = elapsed_us / pacer_interval_us(pacer);
+    const bool are_rare = u64_minus(pacer->facts.round, pacer->usage_round) < intervals;
+
+    return are_rare && 4 * busy_us < 3 * elapsed_us ? elapsed_us / pacer->interval_us_min
+                                                    : intervals;
+}
+
 static struct round_cost measure(const struct pacer *pacer, struct pacer_usage usage)
 {
     const uint64_t run_us = u64_minus(usage.run_us, pacer->usage.run_us);
@@ -25,9 +38,7 @@ static struct round_cost measure(const struct pacer *pacer, struct pacer_usage u
     const uint64_t rounds = u64_max(u64_minus(pacer->facts.round, pacer->usage_round), 1);
     const uint64_t fixed_bytes = rounds * pacer->members * MEMBER_ROUND_BYTES;
     const uint64_t percent = 100 * fixed_bytes / (fixed_bytes + pacer->ordered_bytes);
-    /* With less than a round in each interval, the load or the links set the pace. */
-    const uint64_t count =
-        u64_max(rounds, (usage.at_us - pacer->usage.at_us) / pacer_interval_us(pacer));
+    const uint64_t count = u64_max(rounds, least_rounds(pacer, usage, run_us + wait_us));
 
     return (struct round_cost){wait_us / count, (run_us + wait_us) * percent / 100 / count};
 }

@@ -365,7 +365,8 @@ static void the_interval_stays_short_where_a_longer_one_would_save_nothing(void 
     assert_int_equal(settle((struct load){.run_us = 2500, .wait_us = 6000, .rounds = 4}), 16);
     assert_int_equal(settle((struct load){.run_us = 7500, .bytes = 300000000}), 16);
     assert_int_equal(settle((struct load){.run_us = 300, .wait_us = 50000}),
-                     16); /* other programs */
+                     16);                                                       /* other programs */
+    assert_int_equal(settle((struct load){.run_us = 110000, .rounds = 4}), 32); /* other work */
 }
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, open_pacer, open_pacer)
