@@ -67,7 +67,7 @@ uint64_t proposer_delay_us(const struct proposer *proposer)
 uint64_t proposer_retry_us(const struct proposer *proposer)
 {
     return u64_max(proposer->parameters->retry_delay_us,
-                   PROPOSER_RETRY_DELAYS * proposer_delay_us(proposer));
+                   u64_min(PROPOSER_RETRY_DELAYS * proposer_delay_us(proposer), CORE_RETRY_US_MAX));
 }
 
 void proposer_note_round(struct proposer *proposer, round_t round, uint64_t now_us)

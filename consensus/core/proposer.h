@@ -61,6 +61,9 @@ _Static_assert(PROPOSER_NUMBERS_PER_ROUND > EXECUTED_WINDOW,
 /* A retransmission waits for at least so many message delays: three rounds. */
 #define PROPOSER_RETRY_DELAYS 6u
 
+/* Longest retransmission delay. */
+#define CORE_RETRY_US_MAX 5000000u
+
 /* Own headers that may follow one without a pause. */
 #define PROPOSER_BURST 2u
 

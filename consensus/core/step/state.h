@@ -48,9 +48,6 @@
  * only 20 under one certificate. */
 #define CORE_ATTEST_EVERY 8u
 
-/* Longest retransmission delay. */
-#define CORE_RETRY_US_MAX 5000000u
-
 /* An unknown header that votes name is asked for after this: it is usually under way. */
 #define CORE_HEADER_ASK_US 30000u
 
