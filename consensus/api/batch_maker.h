@@ -5,7 +5,7 @@
  * begins: at the multiples of delay_us_max on the wall clock (consensus/core/beat.h). A batch that comes after a pause of
  * two beats is sealed after delay_us_min, so a single transaction is not kept waiting; a full one at once.
  *
- * Where rounds are longer than beats, batches are held for the next header (consensus/node/pacing/sealing.h).
+ * Where rounds are longer than beats, batches are held for the next header (consensus/pacing/batches.c).
  *
  * While the core is pressed (its own payload is not being ordered fast enough) batches grow instead
  * of multiplying: the size goes to BATCH_ENTRIES_BYTES_MAX and the delay to its maximum. */

@@ -15,7 +15,7 @@
  *
  * Liveness. A miss costs one round trip. The receiver then pauses all authors for SHORT_REFS_PAUSE_LISTS vote lists of
  * that link, which bounds the rate of misses. Each vote that would have been a miss starts its author's pause again. So a
- * slow or faulty author stays paused while the others return, and at worst all messages travel in full. */
+ * slow author stays paused while the others return. A faulty member can make nearly all messages travel in full. */
 #ifndef CONSENSUS_CORE_SHORT_REFS_H
 #define CONSENSUS_CORE_SHORT_REFS_H
 

@@ -4,7 +4,8 @@
  *     pacer_note_batch, pacer_note_durable, pacer_tick   --> write, append, perform, seal, hold
  *
  * It keeps the core's durability contract: an action is performed only when the records before it are durable, and actions
- * keep their order. Every other decision here affects speed alone.
+ * keep their order. The exceptions are ACKNOWLEDGE_BATCH and LOOK_UP_BATCH, which depend on no record. Every other
+ * decision here affects speed alone.
  *
  * It has no clock and does no I/O. Times are monotonic, in microseconds. After each call, the driver sets its timer to
  * pacer_deadline_us. */
