@@ -83,12 +83,6 @@ static bool needs_no_record(const struct core_action *action)
            action->kind == CORE_ACTION_ACKNOWLEDGE_BATCH;
 }
 
-/* In an extended interval, a pre-block's certificate waits for the next write. A closing epoch may have none. */
-static bool is_urgent(const struct pacer *pacer, const struct core_action *action)
-{
-    return action->kind != CORE_ACTION_CERTIFY || pacer->doublings == 0 || pacer->facts.is_closing;
-}
-
 static void take_action(struct pacer *pacer, const struct core_action *action, uint64_t now_us)
 {
     const uint64_t write = pacer->written + (pacer->record_bytes > 0);
@@ -101,7 +95,7 @@ static void take_action(struct pacer *pacer, const struct core_action *action, u
         perform(pacer, action, now_us);
     } else {
         outbox_push(&pacer->outbox, action, write);
-        if (write > pacer->written && is_urgent(pacer, action)) pacer->is_awaited = true;
+        if (write > pacer->written) pacer->is_awaited = true;
     }
 }
 

@@ -52,7 +52,6 @@ struct pacer_usage {
 struct pacer_facts {
     round_t round;      /* core_quorum_round */
     uint64_t header_us; /* core_header_expected_us; UINT64_MAX if clients' batches go elsewhere */
-    bool is_closing;    /* the end of the epoch is decided */
 };
 
 /* The driver sets the first group of fields and zeroes the rest. */

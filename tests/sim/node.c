@@ -179,7 +179,6 @@ static void take_actions(struct sim_node *node, struct core_actions actions)
     const struct pacer_facts facts = {
         .round = core_quorum_round(node->core),
         .header_us = seals_in_time ? core_header_expected_us(node->core) : UINT64_MAX,
-        .is_closing = core_closing(node->core)->decided > 0,
     };
 
     for (size_t i = 0; i < actions.count; i++) {

@@ -32,7 +32,6 @@ static void pass_actions(struct epoch *epoch, struct core_actions actions)
     const struct pacer_facts facts = {
         .round = epoch->round,
         .header_us = takes_batches ? core_header_expected_us(epoch->core) : UINT64_MAX,
-        .is_closing = epoch->is_closing,
     };
 
     pacer_after_step(&driver->journal->pacer, actions, facts, clock_now_us());

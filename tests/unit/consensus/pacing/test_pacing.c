@@ -173,16 +173,14 @@ static void a_held_action_has_its_own_memory(void **state)
     assert_memory_equal(held->record.data, "\3\4\5", 3);
 }
 
-static void a_certificate_waits_for_the_next_write_only_in_an_extended_interval(void **state)
+/* Outcomes and certified streams wait for it. */
+static void a_certificate_begins_a_write_at_once(void **state)
 {
-    for (int i = 0; i < 3; i++) {
-        (void)open_pacer(state);
-        pacer.doublings = i > 0;
-        facts.is_closing = i == 2;
-        act(CORE_ACTION_PERSIST, 0);
-        act(CORE_ACTION_CERTIFY, 1);
-        assert_int_equal(pacer_deadline_us(&pacer), i == 1 ? NOW_US + PACER_LAZY_US : 0);
-    }
+    (void)state;
+    pacer.doublings = 1;
+    act(CORE_ACTION_PERSIST, 0);
+    act(CORE_ACTION_CERTIFY, 1);
+    assert_int_equal(pacer_deadline_us(&pacer), 0);
 }
 
 static void subscribers_come_first_in_an_extended_interval(void **state)
@@ -378,7 +376,7 @@ int main(void)
         TEST(records_that_nothing_waits_for_are_written_when_old_or_large),
         TEST(a_write_without_room_is_tried_again_later),
         TEST(a_held_action_has_its_own_memory),
-        TEST(a_certificate_waits_for_the_next_write_only_in_an_extended_interval),
+        TEST(a_certificate_begins_a_write_at_once),
         TEST(subscribers_come_first_in_an_extended_interval),
         TEST(small_batches_share_a_write_in_an_extended_interval),
         TEST(small_batches_share_a_write_in_a_long_round),
