@@ -234,11 +234,6 @@ void epoch_turn(struct epoch *epoch)
     gaps_turn(epoch->gaps);
 }
 
-size_t epoch_held_actions(const struct epoch *epoch)
-{
-    return epoch->driver->journal->pacer.outbox.count;
-}
-
 bool epoch_is_signer_stalled(const struct epoch *epoch)
 {
     return signer_line_is_stalled(epoch->driver->signer);

@@ -85,6 +85,11 @@ void journal_flush(struct journal *journal)
     if (store_batch_count(journal->batch) > 0) (void)on_write(journal, journal->pacer.written + 1);
 }
 
+size_t epoch_held_actions(const struct epoch *epoch)
+{
+    return epoch->driver->journal->pacer.outbox.count;
+}
+
 /* The file begins with the nanoseconds on a CPU and those waiting for one (Linux, Documentation/scheduler/sched-stats).
  * Without it, the batch interval stays as configured. */
 void journal_measure(struct journal *journal)
