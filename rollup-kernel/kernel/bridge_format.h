@@ -130,21 +130,4 @@ static inline struct funds bridge_read_funds(struct reader *reader,
     return funds;
 }
 
-/* The same for tez alone. */
-static inline void bridge_write_ticket(struct writer *writer,
-                                       const uint8_t contract[L1_HASH_BYTES],
-                                       uint64_t mutez)
-{
-    bridge_write_funds(writer, contract, &(struct funds){.amount = mutez}, false);
-}
-
-static inline uint64_t bridge_read_ticket(struct reader *reader,
-                                          const uint8_t contract[L1_HASH_BYTES])
-{
-    const struct funds funds = bridge_read_funds(reader, contract);
-
-    if (funds.is_token) reader_fail(reader);
-    return (uint64_t)funds.amount;
-}
-
 #endif
