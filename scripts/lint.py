@@ -44,7 +44,7 @@ ROOMS = [
     ("decisions", "consensus/succession", "succession.h", "agreed consensus/order"),
     ("adapters", "consensus/mesh", "mesh.h", "agreed shared consensus/core"),
     ("adapters", "consensus/store", "storage.h", "agreed shared decisions"),
-    ("adapters", "consensus/api", "api.h", "agreed shared"),
+    ("adapters", "consensus/api", "api.h", "agreed shared consensus/pacing"),
     ("adapters", "consensus/signer", "signer.h", "agreed shared consensus/core"),
     ("adapters", "proto/client", "client.h", "agreed shared"),
     ("adapters", "proto/members", "members.h", "agreed shared proto/client"),

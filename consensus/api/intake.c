@@ -4,8 +4,7 @@
 #include <time.h>
 
 #include "common/format/format.h"
-#include "consensus/api/allowance.h"
-#include "consensus/api/batch_maker.h"
+#include "consensus/pacing/pacing.h"
 
 /* Reached by nothing yet. */
 #define LEVEL_NONE (-1)

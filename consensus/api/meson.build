@@ -3,11 +3,9 @@ proxy_rules = custom_target('proxy_rules', input: '../../docker/grpc-proxy.cfg',
   command: [find_program('../../scripts/embed.py'), '@OUTPUT@', 'consensus/api/proxy.h', 'proxy_rules=@INPUT@'])
 consensus_api = static_library('consensus_api',
   'accept.c',
-  'allowance.c',
   'answer.c',
   'api.c',
   'backpressure.c',
-  'batch_maker.c',
   'call.c',
   'door.c',
   'export.c',
@@ -26,4 +24,4 @@ consensus_api = static_library('consensus_api',
   'window.c',
   include_directories: root, dependencies: [grpc, proto_messages, common_dep])
 consensus_api_dep = declare_dependency(link_with: consensus_api, include_directories: root,
-  dependencies: [proto_queue, proto_verify, proto_wire, proto_messages, common_dep, threads])
+  dependencies: [consensus_pacing_dep, proto_queue, proto_verify, proto_wire, proto_messages, common_dep, threads])

@@ -5,7 +5,7 @@
  *     rounds    |    names them | orders that | (quiet)  |    names them | ...
  *
  * A round costs the same whatever is in it, and one with payload needs one more to be ordered. So all members under load
- * seal a batch when a beat begins (consensus/api/batch_maker.h) and name payload once in it: the payload of all meets in
+ * seal a batch when a beat begins (consensus/pacing/batch_maker.h) and name payload once in it: the payload of all meets in
  * one round, the next one follows at the speed of the network, and then it is quiet.
  *
  * Clocks only make members meet; nobody can move another's beat. Where they differ, or jump, it costs rounds and nothing

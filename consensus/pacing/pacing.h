@@ -13,6 +13,8 @@
 #define CONSENSUS_PACING_PACING_H
 
 #include "consensus/core/core.h"
+#include "consensus/pacing/allowance.h"
+#include "consensus/pacing/batch_maker.h"
 #include "consensus/pacing/outbox.h"
 
 /* The batch interval doubles at most so often. */

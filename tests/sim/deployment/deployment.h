@@ -8,9 +8,9 @@
 #ifndef TESTS_SIM_DEPLOYMENT_DEPLOYMENT_H
 #define TESTS_SIM_DEPLOYMENT_DEPLOYMENT_H
 
-#include "consensus/api/allowance.h"
 #include "consensus/api/api.h"
-#include "consensus/api/batch_maker.h"
+#include "consensus/pacing/allowance.h"
+#include "consensus/pacing/batch_maker.h"
 #include "tests/sim/world.h"
 
 struct settings {

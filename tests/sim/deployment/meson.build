@@ -1,6 +1,6 @@
 # Predicts the latency, throughput and CPU use of a deployment (docs/development/deployments.md).
 sim_deployment = executable('sim_deployment', 'cpus.c', 'intake.c', 'machines.c', 'main.c', 'regions.c',
-  files('../../../consensus/api/allowance.c', '../../../consensus/api/batch_maker.c'), dependencies: sim_link)
+  dependencies: sim_link)
 if sim_is_plain
   test('sim_deployment', find_program('test_deployment.py'), args: sim_deployment, suite: 'sim', timeout: 600)
 endif

@@ -9,7 +9,7 @@
 
 #include "common/clock.h"
 #include "common/format/batch.h"
-#include "consensus/api/allowance.h"
+#include "consensus/pacing/allowance.h"
 
 /* ---- submission ------------------------------------------------------------------------------ */
 

@@ -10,7 +10,7 @@
 #include <cmocka.h>
 
 #include "common/format/batch.h"
-#include "consensus/api/allowance.h"
+#include "consensus/pacing/allowance.h"
 
 #define POSTED_MAX 8192u
 

@@ -1,6 +1,6 @@
 /* Goal: a node that is offered everything keeps the network busy and its queues short. Method: a network that takes its
  * way's time, or longer when it is given more than it orders in that. */
-#include "consensus/api/allowance.h"
+#include "consensus/pacing/allowance.h"
 
 #include "tests/unit/unit.h"
 

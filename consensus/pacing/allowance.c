@@ -1,4 +1,4 @@
-#include "consensus/api/allowance.h"
+#include "consensus/pacing/allowance.h"
 
 struct allowance allowance_make(uint64_t bytes_max)
 {

@@ -1,4 +1,4 @@
-#include "consensus/api/batch_maker.h"
+#include "consensus/pacing/batch_maker.h"
 
 enum status batch_maker_init(struct batch_maker *maker,
                              size_t batch_bytes,

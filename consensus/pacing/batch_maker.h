@@ -9,8 +9,8 @@
  *
  * While the core is pressed (its own payload is not being ordered fast enough) batches grow instead
  * of multiplying: the size goes to BATCH_ENTRIES_BYTES_MAX and the delay to its maximum. */
-#ifndef CONSENSUS_API_BATCH_MAKER_H
-#define CONSENSUS_API_BATCH_MAKER_H
+#ifndef CONSENSUS_PACING_BATCH_MAKER_H
+#define CONSENSUS_PACING_BATCH_MAKER_H
 
 #include "common/format/format.h"
 

@@ -7,7 +7,7 @@
 
 #include <cmocka.h>
 
-#include "consensus/api/batch_maker.h"
+#include "consensus/pacing/batch_maker.h"
 
 #define KB 1000u
 

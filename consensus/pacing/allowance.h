@@ -13,8 +13,8 @@
  * What is still late when it yields and has the least allowance is no queue: the way has become longer.
  *
  * Decisions only, no clock. */
-#ifndef CONSENSUS_API_ALLOWANCE_H
-#define CONSENSUS_API_ALLOWANCE_H
+#ifndef CONSENSUS_PACING_ALLOWANCE_H
+#define CONSENSUS_PACING_ALLOWANCE_H
 
 #include "common/format/format.h"
 
