@@ -176,7 +176,8 @@ static uint64_t intended_ms(const struct load *load)
     const double rate = (double)load->options.rate;
 
     if (load->options.rate == 0) return clock_wall_ms();
-    const uint64_t due_us = load->started_us + (uint64_t)((double)load->counters.sent * 1e6 / rate);
+    const uint64_t due_us =
+        load->started_us + (uint64_t)((double)(load->counters.sent + 1) * 1e6 / rate);
     return clock_wall_ms() - u64_minus(clock_now_us(), due_us) / 1000;
 }
 

@@ -45,8 +45,14 @@ def test(args, directory, clusters):
 
     check(cluster.metric(1, SOON_CERTIFIED) > soon, "no pre-block was certified within 160 ms")
 
+    launched_ms = 1000 * time.time()
+    cluster.run_until(lambda done: json.loads(done.stdout)["acknowledged"] > 0, cluster.tool("dsn-spammer"), "--endpoint",
+                      cluster.url(1, TRANSACTIONS), "--rate", 1, "--size", 77, "--duration", "1500ms", "--json")
     listener.reach(cluster.submit([1], "last", "--count", 1).finish()[0].index)
-    check_dense(listener.stop())
+    items = listener.stop()
+    check_dense(items)
+    stamps = [int.from_bytes(sent[:16], "big") for item in items for sent in item.transactions if len(sent) == 77]
+    check(min(stamps) > launched_ms + 990, "the spammer's first transaction is stamped before it is due")
     step("the last pre-block is certified")
 
 
