@@ -94,7 +94,7 @@ bench: build ## load the local cluster, print SUMMARY, write build/bench/summary
 	@./scripts/bench/ordering.py $(ARGS)
 
 bench-sweep: build ## latency against throughput, in build/bench/sweep.csv; updates docs/performance.md
-	@./scripts/bench/ordering.py --duration 20 --sweep 100,500,2000,10000,20000,40000 $(ARGS)
+	@./scripts/bench/ordering.py --sweep 1,10,100,500,2000,10000,20000,40000 $(ARGS)
 	@./scripts/bench/performance.py
 
 bench-rollup: build ## signed transfers from clients to rollup at a fixed rate (MODE=inbox|dal|reveal ARGS="--rate 2000"): JSON and a plot in build/bench

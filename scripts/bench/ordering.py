@@ -55,6 +55,7 @@ def arguments():
     parser.add_argument("--runs", type=int, default=4, help="of each build, with --against")
     parser.add_argument("--sweep", default="", metavar="RATE,..", help="one run for each rate, then one with all that is taken")
     args = parser.parse_args()
+    args.clients = args.build  # also for the nodes of --against, so that both builds are measured alike
     if args.receipts and not args.rate:
         parser.error("--receipts needs --rate")
     needed = [(args.build, name) for name in (*PROGRAMS, YARDSTICK)] + [(args.against, name) for name in PROGRAMS if args.against]
@@ -124,7 +125,7 @@ def measure(args, cluster):
     live = args.nodes - args.faults
     for node in range(live, args.nodes):
         cluster.processes.end(f"node-{node + 1}", signal.SIGKILL)
-    tools = f"{args.build}/consensus/tools"
+    tools = f"{args.clients}/consensus/tools"
     endpoints = [cluster.url(n, TRANSACTIONS) for n in range(1, live + 1)]
     total = args.warm_up + args.duration
     listeners = [start(
@@ -309,7 +310,7 @@ def sweep(args):
     series = [(label, [(row["tps"], row[name]) for row in rows])
               for label, name in (("latency, p50, ms", "p50_ms"), ("latency, p99, ms", "p99_ms"), ("processors", "cores"))]
     title = f"{args.nodes} nodes on {os.cpu_count()} processors, {args.size} bytes a transaction, sync={args.sync}"
-    plot(path.with_suffix(".svg"), title, series, rows[-1]["tps"], "tx/s")
+    plot(path.with_suffix(".svg"), title, series, rows[-1]["tps"], "tx/s", is_logarithmic=True)
     print(f"written: {path.relative_to(ROOT)} and {path.with_suffix('.svg').relative_to(ROOT)}")
     return {"runs": rows}
 

@@ -50,7 +50,7 @@ def simulated_cost():
 
 def main():
     sweep = json.loads((ROOT / "build/bench/summary.json").read_text(encoding="ascii"))
-    sweep["runs"][-1]["offered_tps"] = "unlimited (burst)"
+    sweep["runs"][-1]["offered_tps"] = "unlimited"
     for run in sweep["runs"]:
         run["checks_per_tx"] = run["cpu_us_per_tx"] / sweep["machine"]["ed25519_check_us"]
     cost = simulated_cost()
