@@ -1,3 +1,4 @@
+#include <stdatomic.h>
 #include <stdlib.h>
 
 #include "proto/client/internal.h"
@@ -22,6 +23,9 @@ struct client_stream {
     size_t window;
     uint32_t timeout_ms;
     void *user;
+    /* Messages that the client thread has not seen, newest first. Only the oldest posts its tag, because a post costs as much as
+     * a send. */
+    struct message *_Atomic incoming;
     /* program */
     size_t used;   /* of the window */
     bool refused;  /* a send found the window full: say when it is not */
@@ -207,14 +211,19 @@ static void run_start(struct queue_tag *tag, bool ok)
 static void run_message(struct queue_tag *tag, bool ok)
 {
     (void)ok;
-    struct message *message = QUEUE_ITEM(tag, struct message, tag);
-    struct client_stream *stream = message->stream;
-    if (stream->done) {
-        free_message(message);
-        return;
+    struct message *oldest = QUEUE_ITEM(tag, struct message, tag);
+    struct client_stream *stream = oldest->stream;
+    struct message *newest = atomic_exchange(&stream->incoming, NULL);
+    for (struct message *message = newest, *older; message != NULL; message = older) {
+        older = message->next;
+        message->next = *stream->last;
+        if (stream->done)
+            free_message(message);
+        else
+            *stream->last = message;
     }
-    *stream->last = message;
-    stream->last = &message->next;
+    if (stream->done) return;
+    stream->last = &newest->next;
     send_next(stream);
 }
 
@@ -342,7 +351,11 @@ enum status client_stream_send(struct client_stream *stream, const uint8_t *data
     message->stream = stream;
     message->tag.run = run_message;
     stream->used += size;
-    queue_post(stream->client->queue, &message->tag);
+    struct message *older = atomic_load(&stream->incoming);
+    do {
+        message->next = older;
+    } while (!atomic_compare_exchange_weak(&stream->incoming, &older, message));
+    if (older == NULL) queue_post(stream->client->queue, &message->tag);
     return OK;
 }
 
