@@ -23,6 +23,12 @@ struct open_vertex {
     struct digest *parents;
 };
 
+/* How far the batches of a vertex have come. */
+struct progress {
+    struct digest vertex;
+    uint32_t named; /* entries of its header */
+};
+
 struct verify {
     struct lineage *lineage;
     struct lineage *own;               /* the same, unless it is borrowed */
@@ -35,6 +41,8 @@ struct verify {
     bool skipped; /* the next item need not follow the last one */
     struct preblock last;
     struct digest last_digest;
+    struct progress last_progress; /* at the end of the last item */
+    struct progress progress;      /* in the item being checked */
 
     struct open_vertex *open; /* pieces of the sub-DAG in progress, in order */
     size_t open_count;
@@ -199,7 +207,7 @@ static enum status check_payload(struct verify *verify, struct bytes payload, ui
     const struct header *header = &verify->certificate.header;
     struct reader cursor = reader_make(payload.data, payload.len);
     struct bytes batch;
-    uint32_t named = 0;
+    uint32_t named = verify->progress.named;
     size_t bytes = 0;
 
     while (subdag_next_batch(&batch, &cursor)) {
@@ -229,6 +237,7 @@ static enum status check_payload(struct verify *verify, struct bytes payload, ui
     if (!reader_done(&cursor)) return wrong(verify, ERR_MALFORMED, "payload %u: malformed", number);
     if (bytes != payload.len)
         return wrong(verify, ERR_MALFORMED, "payload %u: holds more than batches", number);
+    verify->progress.named = named;
     return OK;
 }
 
@@ -239,6 +248,17 @@ static void judge_signers(const struct verify *verify,
 {
     item->is_forgeable |= verify->contents_only ||
                           lineage_is_forgeable(verify->lineage, &item->preblock, &vertex->quorum);
+}
+
+/* A vertex that exceeds a pre-block ends one item and begins the next, which has further batches of it. */
+static bool is_continued(const struct verify *verify,
+                         const struct preblock *preblock,
+                         const struct digest *vertex,
+                         struct bytes payload)
+{
+    return !verify->items_apart && !verify->is_legacy && verify->last_progress.named > 0 &&
+           payload.len > 0 && digest_equal(vertex, &verify->last_progress.vertex) &&
+           digest_equal(&preblock->leader, &verify->last.leader);
 }
 
 static enum status check_vertices(struct verify *verify,
@@ -262,12 +282,17 @@ static enum status check_vertices(struct verify *verify,
         struct digest digest;
         enum status status =
             check_certificate(verify, &verify->certificate, &digest, bytes, "certificate", number);
-        if (status == OK) status = open_vertex(verify, &digest, item->preblock.round, number);
         if (status != OK) return status;
         if (!item->certified) judge_signers(verify, item, &verify->certificate);
         if (!subdag_next_payload(&payload, &payloads))
             return wrong(verify, ERR_MALFORMED, "payload %u: malformed", number);
-        status = check_payload(verify, payload, number);
+        if (number == 0 && is_continued(verify, &item->preblock, &digest, payload)) {
+            verify->progress = verify->last_progress;
+        } else {
+            verify->progress = (struct progress){.vertex = digest};
+            status = open_vertex(verify, &digest, item->preblock.round, number);
+        }
+        if (status == OK) status = check_payload(verify, payload, number);
         if (status != OK) return status;
         number++;
     }
@@ -377,8 +402,12 @@ static enum status check_leader(struct verify *verify,
     for (size_t i = verify->open_kept; i + 1 < verify->open_count; i++)
         if (digest_equal(&verify->open[i].digest, &digest))
             return wrong(verify, ERR_CONFLICT, "leader: is not the last certificate");
-    *ret_is_last = digest_equal(&verify->open[verify->open_count - 1].digest, &digest);
-    return *ret_is_last ? check_reach(verify, preblock->round) : OK;
+    *ret_is_last = digest_equal(&verify->progress.vertex, &digest);
+    if (!*ret_is_last && !verify->items_apart &&
+        digest_equal(&verify->last_progress.vertex, &digest))
+        return wrong(verify, ERR_CONFLICT, "leader: is not the last certificate");
+    /* Nothing is open in an item that only continues the leader. */
+    return *ret_is_last && verify->open_count > 0 ? check_reach(verify, preblock->round) : OK;
 }
 
 /* Whose pre-block it is. */
@@ -519,6 +548,7 @@ enum status verify_next(struct verify *verify,
     verify->skipped = false;
     verify->last = item.preblock;
     verify->last_digest = item.digest;
+    verify->last_progress = verify->progress;
     *ret_item = item;
     return OK;
 }

@@ -4,7 +4,7 @@
  *   the sub-DAG         comes in groups: each ends with a vertex of the pre-block's round, which reaches the others
  *                       of its group through parents; (round, author) ascends in it. The leader is the last of all. No
  *                       vertex comes twice within the window that is remembered. (One that was cut is judged with its
- *                       last piece.)
+ *                       last piece, and a vertex may continue from one piece into the next.)
  *   the batches         canonical; each is named by its certificate's header, in the header's order
  *   the pre-block       manifest root, counts and bytes; leader, round; index and chain; timestamp ascending
  *   its certificate     signers of stake >= Q, every signature over the pre-block's digest

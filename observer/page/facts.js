@@ -117,7 +117,11 @@ export function onPreblock({index, epoch, handover, round, learnt, transactions,
   blocks.push(block);
   trim(blocks, 8000);
   if (!isPresent(block)) return;
-  for (const [r, a, , , batches, count, bytes] of vertices) openRound(r).contents[a] = {block, batches, count, bytes};
+  for (const [r, a, , , batches, count, bytes] of vertices) {
+    // A large vertex continues in the next pre-block.
+    const {contents} = openRound(r), part = contents[a]?.block.index === index - 1 ? contents[a] : {batches: 0, count: 0, bytes: 0};
+    contents[a] = {block, batches: part.batches + batches, count: part.count + count, bytes: part.bytes + bytes};
+  }
   /* Where members do not tell of the DAG, pre-blocks show some of it. */
   const authors = vertices.filter(([r]) => r === round).map(([, a]) => a);
   if (ours() - net.withoutDag > 15000) grow({learnt, vertices, anchors: [[round, authors, []]]});

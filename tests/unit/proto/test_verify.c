@@ -582,10 +582,64 @@ static void every_lie_is_refused_by_name(void **state)
     }
 }
 
+/* ---- a vertex in two pre-blocks -------------------------------------------------------------- */
+
+static enum status next_part(struct verify *verify, struct world_item *part)
+{
+    verify_world_count(part);
+    verify_world_sign_preblock(part, 0);
+    return next(verify, verify_world_encode(part), true);
+}
+
+/* Splits the item after the first of the two batches of vertex `at`. */
+static void check_split(const struct world_item *whole, uint32_t at, bool apart)
+{
+    static struct world_item first, second, lie;
+    struct verify *verify = verify_before((uint32_t)whole->id);
+
+    if (apart) verify_items_apart(verify);
+    first = second = *whole;
+    first.count = at + 1;
+    first.batches[at] = 1;
+    assert_int_equal(next_part(verify, &first), OK);
+    for (uint32_t i = 0; i < at; i++)
+        drop_certificate(&second);
+    second.id = ++second.preblock.index;
+    second.preblock.timestamp++;
+    preblock_digest(&second.preblock.previous, &first.preblock);
+    if (!apart) assert_int_equal(next_part(verify, &second), ERR_MISSING); /* repeats a batch */
+    second.payloads[0][0] = second.payloads[0][1];
+    second.batches[0] = 1;
+    lie = second;
+    lie.batches[0] = 0;
+    if (!apart) assert_int_not_equal(next_part(verify, &lie), OK);
+    lie = second;
+    insert(&lie, lie.count, verify_world_vertex(whole->preblock.round, 3));
+    assert_int_equal(next_part(verify, &lie), ERR_CONFLICT); /* a vertex after the leader */
+    assert_int_equal(next_part(verify, &second), OK);
+    verify_close(verify);
+}
+
+static void a_vertex_continues_only_with_further_batches(void **state)
+{
+    static struct world_item of_leader;
+
+    (void)state;
+    of_leader = *verify_world_item(4);
+    of_leader.payloads[1][1] = of_leader.payloads[1][0];
+    of_leader.payloads[1][0] = verify_world_item(2)->payloads[0][0];
+    of_leader.batches[1] = 2;
+    for (int apart = 0; apart <= 1; apart++) {
+        check_split(verify_world_item(1), 2, apart);
+        check_split(&of_leader, 1, apart);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_stream_is_accepted_from_every_item_on),
+        cmocka_unit_test(a_vertex_continues_only_with_further_batches),
         cmocka_unit_test(what_was_found_is_told),
         cmocka_unit_test(every_changed_byte_is_refused_by_name),
         cmocka_unit_test(a_repeated_vertex_does_not_stop_a_reader_of_contents),
