@@ -22,6 +22,7 @@ _Static_assert(AUTHORITIES_MAX <= 1u << VOTE_DEPTH_MAX, "each member has a leaf"
 /* Batches one header names, and their bytes together. */
 #define HEADER_BATCHES_MAX       64u
 #define HEADER_PAYLOAD_BYTES_MAX (2u * 1024u * 1024u)
+#define HEADER_RAISED_BYTES_MAX  (8u * 1024u * 1024u) /* with an epoch's `header_bytes` */
 
 /* Of them those of other members, who may be gone: each costs its voters a proof. */
 #define HEADER_ADOPTED_MAX 16u
@@ -30,8 +31,7 @@ _Static_assert(AUTHORITIES_MAX <= 1u << VOTE_DEPTH_MAX, "each member has a leaf"
 #define PREBLOCK_BATCHES_MAX 256u
 #define PREBLOCK_BYTES_MAX   (3u * 1024u * 1024u)
 
-/* Rounds kept below the last ordered one. A slower peer can still fetch them. Narwhal, garbage
- * collection; every peer system uses 50. */
+/* Rounds kept below the last ordered one. A slower peer can still fetch them. Narwhal, garbage collection; every peer system uses 50. */
 #ifndef GC_DEPTH /* the simulator plays the edge of it, and of the next, with less */
 #define GC_DEPTH 50u
 #endif

@@ -2,17 +2,19 @@
 
 #include "consensus/order/orderer.h"
 
+/* Pre-blocks of the largest record. */
+#define CUTS_MAX(count) (PREBLOCK_PARTS_MAX * ORDERING_ROUNDS_MAX * (size_t)(count))
+
 /* Others than persists in one step, for a committee of `count`: three for each pre-block of the
- * largest record, which has at most one for each of its vertices, and what other work may add. */
-#define OTHERS_MAX(count) (8192u + 3u * ORDERING_ROUNDS_MAX * (size_t)(count))
+ * largest record, and what other work may add. */
+#define OTHERS_MAX(count) (8192u + 3u * CUTS_MAX(count))
 
 /* Persists: the pre-blocks of the largest record, with what belongs to each, and other work. */
-#define PERSISTS_MAX(count) (16384u + 4u * ORDERING_ROUNDS_MAX * (size_t)(count))
+#define PERSISTS_MAX(count) (16384u + 4u * CUTS_MAX(count))
 
 /* Step memory: the same rows and records. */
-#define ARENA_BYTES(count)                                         \
-    (16u * 1024u * 1024u + ORDERING_ROUNDS_MAX * (size_t)(count) * \
-                               (HEADER_BATCHES_MAX * 96u + 1536u + QUORUM_BYTES_MAX))
+#define ARENA_BYTES(count) \
+    (16u * 1024u * 1024u + CUTS_MAX(count) * (HEADER_BATCHES_MAX * 96u + 1536u + QUORUM_BYTES_MAX))
 
 void action_list_place(struct action_list *list, struct region *region, size_t members)
 {

@@ -26,12 +26,12 @@ void preblock_cutter_begin(struct preblock_cutter *cutter,
     cutter->record = record;
     cutter->sizes = sizes;
     cutter->cursor = ordering_record_begin(record);
+    cutter->taken = 0;
     cutter->next_batch = 0;
     cutter->vertices_left = record->vertices_count;
 }
 
-/* True when the new batches of `vertex` do not fit behind what the pre-block has. A vertex on its
- * own always fits: nothing that is certified can fail here. */
+/* True when the new batches of `vertex` do not fit behind what the pre-block has. */
 static bool preblock_cutter_is_full(const struct preblock_cutter *cutter,
                                     const struct preblock *header,
                                     const struct ordering_vertex *vertex)
@@ -45,18 +45,25 @@ static bool preblock_cutter_is_full(const struct preblock_cutter *cutter,
     return bytes > PREBLOCK_BYTES_MAX;
 }
 
-static void preblock_cutter_take(struct preblock_cutter *cutter, struct preblock *header)
+/* False when the vertex has more batches than fit. */
+static bool preblock_cutter_take(struct preblock_cutter *cutter, struct preblock *header)
 {
     struct batch_info batch;
 
-    while (ordering_record_next_batch(&cutter->cursor, &batch)) {
+    for (uint32_t i = 0; ordering_record_next_batch(&cutter->cursor, &batch); i++) {
+        if (i < cutter->taken) continue;
         CHECK(header->batches < PREBLOCK_BATCHES_MAX);
         CHECK(cutter->next_batch < cutter->record->batches_count);
-        const struct batch_size *size = &cutter->sizes[cutter->next_batch++];
+        const struct batch_size *size = &cutter->sizes[cutter->next_batch];
+        if (header->bytes + size->bytes > PREBLOCK_BYTES_MAX) return false;
+        cutter->next_batch++;
+        cutter->taken++;
         cutter->manifest[header->batches++] = batch.digest;
         header->bytes += size->bytes;
         header->transactions += size->transactions;
     }
+    cutter->taken = 0;
+    return true;
 }
 
 /* Takes vertices until one does not fit or none is left; returns how many. */
@@ -73,9 +80,12 @@ static uint32_t preblock_cutter_fill(struct preblock_cutter *cutter, struct preb
             cutter->cursor = before;
             break;
         }
-        preblock_cutter_take(cutter, header);
-        cutter->vertices_left--;
         vertices++;
+        if (!preblock_cutter_take(cutter, header)) {
+            cutter->cursor = before;
+            break;
+        }
+        cutter->vertices_left--;
     }
     return vertices;
 }
@@ -93,7 +103,8 @@ bool preblock_cutter_next(struct preblock_cutter *cutter,
         return false;
     CHECK(!hands_over || record->batches_count == 0);
 
-    struct preblock_cut cut = {.cursor = cutter->cursor, .first_batch = cutter->next_batch};
+    struct preblock_cut cut = {
+        .cursor = cutter->cursor, .taken = cutter->taken, .first_batch = cutter->next_batch};
     struct preblock *header = &cut.header;
     header->epoch = chain->epoch;
     header->index = chain->index + 1;
@@ -113,5 +124,17 @@ bool preblock_cutter_next(struct preblock_cutter *cutter,
     *chain = preblock_chain_after(header);
     CHECK(chain->index == header->index);
     *ret_cut = cut;
+    return true;
+}
+
+bool preblock_cut_pop(struct preblock_cut *rest, struct ordering_vertex *ret_vertex)
+{
+    if (rest->vertices == 0) return false;
+    CHECK(ordering_record_next(&rest->cursor, ret_vertex));
+    ret_vertex->batches =
+        (uint32_t)u64_min(ret_vertex->batches - rest->taken, rest->header.batches);
+    rest->header.batches -= ret_vertex->batches;
+    rest->taken = 0;
+    rest->vertices--;
     return true;
 }

@@ -9,6 +9,9 @@
  *   vertices   v1   v2   v3   v4   v5 (leader)      batches of v1+v2+v3 fit, with v4 they would not
  *              [--- i ------]  [-- i+1 --]
  *
+ * A vertex that exceeds PREBLOCK_BYTES_MAX alone is split: the pre-block takes the batches that fit, and the next one begins
+ * with the same vertex and its other batches. Only an epoch with a raised `header_bytes` certifies such a vertex.
+ *
  * index and previous chain on; timestamp = max(previous timestamp + 1, created_at of the record);
  * payload = manifest root of the new digests in order. A pre-block depends on the records and the
  * sizes of the batches they name, and on nothing else. Source: docs/protocol/ordering.md; common/format/preblock.h. */
@@ -17,6 +20,9 @@
 
 #include "common/format/format.h"
 #include "consensus/order/ordering_record.h"
+
+/* Pre-blocks that one vertex can be in. */
+#define PREBLOCK_PARTS_MAX (HEADER_RAISED_BYTES_MAX / (PREBLOCK_BYTES_MAX - BATCH_BYTES_MAX) + 1u)
 
 /* The last pre-block made; what the next one needs of it. */
 struct preblock_chain {
@@ -39,25 +45,28 @@ struct batch_size {
     uint32_t transactions;
 };
 
-/* One pre-block of a record. `cursor` is at its first vertex: read `vertices` of them with
- * ordering_record_next and their batches. Batch i of this pre-block is batch first_batch + i of the
- * record. */
+/* One pre-block of a record. Batch i of this pre-block is batch first_batch + i of the record. */
 struct preblock_cut {
     struct preblock header;
-    struct ordering_cursor cursor;
+    struct ordering_cursor cursor; /* at its first vertex, */
+    uint32_t taken;                /* of whose batches earlier pre-blocks have so many */
     uint32_t vertices;
     uint32_t first_batch;
     bool last; /* the last pre-block of the record */
 };
+
+/* Removes the first vertex from `rest`, a copy of a cut. `batches` counts only those in this pre-block. False: none is left. */
+bool preblock_cut_pop(struct preblock_cut *rest, struct ordering_vertex *ret_vertex);
 
 /* Where a record has been cut so far. About 8 KB. */
 struct preblock_cutter {
     const struct ordering_record *record;
     const struct batch_size *sizes;
     struct ordering_cursor cursor;
+    uint32_t taken; /* batches of the vertex at the cursor */
     uint32_t next_batch;
     uint32_t vertices_left;
-    struct digest manifest[PREBLOCK_BATCHES_MAX];
+    struct digest manifest[PREBLOCK_BATCHES_MAX]; /* of the last cut */
 };
 
 /* `record` and `sizes` (one per new batch of the record, same order) outlive the cutter. */

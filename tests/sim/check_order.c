@@ -97,6 +97,18 @@ static void check_chain(struct sim_node *node, const struct preblock *next)
     *last = *next;
 }
 
+static void check_size(struct sim_node *node, const struct preblock_record *record)
+{
+    uint32_t batches = 0;
+
+    for (uint32_t i = 0; i < record->vertices_count; i++)
+        batches += preblock_record_vertex(record, i).batches;
+    if (batches != record->batches_count)
+        fail(node, record->header.index, "batches and vertices of a pre-block differ");
+    if (record->header.bytes > PREBLOCK_BYTES_MAX)
+        fail(node, record->header.index, "a pre-block over its limit");
+}
+
 void check_order_preblock(struct sim_node *node, uint64_t index, struct bytes bytes)
 {
     struct world *world = node->world;
@@ -104,6 +116,7 @@ void check_order_preblock(struct sim_node *node, uint64_t index, struct bytes by
 
     if (preblock_record_open(&record, bytes) != OK) fail(node, index, "a broken pre-block record");
     check_chain(node, &record.header);
+    check_size(node, &record);
     if (digest_is_zero(&record.header.payload) && record.header.delayed == world->checkers.delayed)
         fail(node, index, "a pre-block with nothing new");
     if (record.header.delayed < world->checkers.delayed) fail(node, index, "delayed goes back");

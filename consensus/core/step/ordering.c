@@ -124,27 +124,21 @@ static struct bytes persist_preblock(struct core *core,
                                      const struct preblock_cut *cut)
 {
     struct writer writer = core_writer(core, cut_bytes_max(cut));
-    struct ordering_cursor cursor = cut->cursor;
+    struct preblock_cut rest = *cut;
     struct ordering_vertex vertex;
-    struct batch_info batch;
     struct bytes record;
 
     preblock_record_write_begin(&writer, &cut->header, &ordering->leader, cut->vertices);
-    for (uint32_t i = 0; i < cut->vertices; i++) {
-        CHECK(ordering_record_next(&cursor, &vertex));
+    while (preblock_cut_pop(&rest, &vertex))
         preblock_record_write_vertex(&writer, &vertex.ref, vertex.batches);
-    }
     preblock_record_write_batches_count(&writer, cut->header.batches);
-    cursor = cut->cursor;
-    for (uint32_t i = 0, n = 0; i < cut->vertices; i++) {
-        CHECK(ordering_record_next(&cursor, &vertex));
-        while (ordering_record_next_batch(&cursor, &batch)) {
-            const struct batch_size *size = &core->sizes[cut->first_batch + n++];
-            struct preblock_batch row = {
-                .digest = batch.digest, .bytes = size->bytes, .transactions = size->transactions};
+    for (uint32_t i = 0; i < cut->header.batches; i++) {
+        const struct batch_size *size = &core->sizes[cut->first_batch + i];
+        struct preblock_batch row = {.digest = core->cutter.manifest[i],
+                                     .bytes = size->bytes,
+                                     .transactions = size->transactions};
 
-            preblock_record_write_batch(&writer, &row);
-        }
+        preblock_record_write_batch(&writer, &row);
     }
     record = core_written(core, &writer);
     core_persist_number(core, TABLE_PREBLOCKS, cut->header.index, record);
@@ -325,7 +319,7 @@ static void unpin_all(struct core *core, const struct ordering_record *record)
 static bool has_room_for_record(const struct core *core, const struct ordering_record *record)
 {
     size_t batches = record->batches_count;
-    size_t cuts = u64_min(u64_max(batches, 1), record->vertices_count);
+    size_t cuts = u64_min(u64_max(batches, 1), PREBLOCK_PARTS_MAX * record->vertices_count);
     size_t bytes = batches * PREBLOCK_RECORD_BATCH_BYTES +
                    record->vertices_count * PREBLOCK_RECORD_VERTEX_BYTES +
                    cuts * (1024 + QUORUM_BYTES_MAX);

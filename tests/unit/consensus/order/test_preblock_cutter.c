@@ -18,7 +18,7 @@ struct sample {
     struct digest digests[VERTICES * HEADER_BATCHES_MAX];
 };
 
-static void sample_make(struct sample *sample, struct prng *prng)
+static void sample_make(struct sample *sample, struct prng *prng, uint32_t vertex_bytes)
 {
     struct ordering_encoder encoder;
     struct ordering_record head = {.round = VERTICES};
@@ -38,7 +38,8 @@ static void sample_make(struct sample *sample, struct prng *prng)
             uint64_t name = prng_next(prng);
             crypto_hash_one(&batches[i].digest, &name, sizeof name);
             sample->digests[batch] = batches[i].digest;
-            sample->sizes[batch].bytes = 1 + prng_below(prng, HEADER_PAYLOAD_BYTES_MAX / count);
+            sample->sizes[batch].bytes =
+                1 + prng_below(prng, (uint32_t)u64_min(vertex_bytes / count, BATCH_BYTES_MAX));
             if (even > 0) sample->sizes[batch].bytes = even;
             sample->sizes[batch].transactions = 1 + prng_below(prng, 1000);
         }
@@ -100,7 +101,7 @@ static void cuts_chain_fit_and_lose_nothing(void **state)
         struct preblock_cut cut = {.last = true};
         uint32_t batches = 0;
         uint32_t vertices = 0;
-        sample_make(sample, &prng);
+        sample_make(sample, &prng, HEADER_PAYLOAD_BYTES_MAX);
         preblock_cutter_begin(&cutter, &sample->record, sample->sizes);
         struct preblock_chain before = chain;
         while (preblock_cutter_next(&cutter, &cut, &chain)) {
@@ -129,10 +130,61 @@ static void cuts_chain_fit_and_lose_nothing(void **state)
     free(sample);
 }
 
+/* The sample's vertex v has round v. Returns how many pre-blocks begin with a vertex of the one before. */
+static uint32_t assert_parts(const struct sample *sample, struct preblock_chain *chain)
+{
+    uint32_t batches[VERTICES + 1] = {0}, parts[VERTICES + 1] = {0}, first = 0, splits = 0;
+    struct ordering_cursor cursor = ordering_record_begin(&sample->record);
+    struct preblock_cutter cutter;
+    struct ordering_vertex vertex;
+    struct preblock_cut cut;
+
+    preblock_cutter_begin(&cutter, &sample->record, sample->sizes);
+    while (preblock_cutter_next(&cutter, &cut, chain)) {
+        assert_header_is(sample, &cut.header, first);
+        first += cut.header.batches;
+        splits += cut.taken > 0;
+        if (cutter.taken > 0)
+            assert_true(cut.header.bytes + sample->sizes[first].bytes > PREBLOCK_BYTES_MAX);
+        while (preblock_cut_pop(&cut, &vertex)) {
+            batches[vertex.ref.round] += vertex.batches;
+            parts[vertex.ref.round]++;
+        }
+    }
+    assert_int_equal(first, sample->record.batches_count);
+    for (first = 0; ordering_record_next(&cursor, &vertex);) {
+        uint64_t bytes = 0;
+
+        for (uint32_t i = 0; i < vertex.batches; i++)
+            bytes += sample->sizes[first++].bytes;
+        assert_int_equal(batches[vertex.ref.round], vertex.batches);
+        assert_int_equal(parts[vertex.ref.round] > 1, bytes > PREBLOCK_BYTES_MAX);
+        if (bytes <= HEADER_RAISED_BYTES_MAX)
+            assert_true(parts[vertex.ref.round] <= PREBLOCK_PARTS_MAX);
+    }
+    return splits;
+}
+
+static void only_a_vertex_that_exceeds_a_preblock_is_split(void **state)
+{
+    static struct sample sample;
+    struct preblock_chain chain = {0};
+    struct prng prng = {22};
+    uint32_t splits = 0;
+
+    (void)state;
+    for (uint32_t round = 0; round < 60; round++) {
+        sample_make(&sample, &prng, (1 + round % 2) * HEADER_RAISED_BYTES_MAX);
+        splits += assert_parts(&sample, &chain);
+    }
+    assert_true(splits > 200);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(cuts_chain_fit_and_lose_nothing),
+        cmocka_unit_test(only_a_vertex_that_exceeds_a_preblock_is_split),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
