@@ -14,7 +14,6 @@ struct mailbox {
     size_t capacity;
     size_t first;
     size_t count;
-    bool is_told; /* the receiver, since the mailbox was empty */
     void *ring[];
 };
 
@@ -33,12 +32,11 @@ enum status mailbox_open(struct mailbox **ret, size_t capacity)
     mailbox->capacity = capacity;
     mailbox->first = 0;
     mailbox->count = 0;
-    mailbox->is_told = false;
     *ret = mailbox;
     return OK;
 }
 
-bool mailbox_leave(struct mailbox *mailbox, void *item)
+bool mailbox_post(struct mailbox *mailbox, void *item)
 {
     CHECK(item != NULL);
 
@@ -48,26 +46,11 @@ bool mailbox_leave(struct mailbox *mailbox, void *item)
         mailbox->ring[(mailbox->first + mailbox->count) % mailbox->capacity] = item;
         mailbox->count++;
     }
-    pthread_mutex_unlock(&mailbox->lock);
-    return room;
-}
-
-void mailbox_wake(struct mailbox *mailbox)
-{
-    pthread_mutex_lock(&mailbox->lock);
-    const bool wake = mailbox->count > 0 && !mailbox->is_told;
-    if (wake) mailbox->is_told = true;
+    const bool wake = room && mailbox->count == 1;
     pthread_mutex_unlock(&mailbox->lock);
 
     /* Cannot fail: the counter would need 2^64 - 1 wake-ups that nobody drained. */
     if (wake) CHECK(eventfd_write(mailbox->fd, 1) == 0);
-}
-
-bool mailbox_post(struct mailbox *mailbox, void *item)
-{
-    const bool room = mailbox_leave(mailbox, item);
-
-    mailbox_wake(mailbox);
     return room;
 }
 
@@ -79,7 +62,7 @@ void *mailbox_take(struct mailbox *mailbox)
     if (mailbox->count > 0) {
         item = mailbox->ring[mailbox->first];
         mailbox->first = (mailbox->first + 1) % mailbox->capacity;
-        if (--mailbox->count == 0) mailbox->is_told = false;
+        mailbox->count--;
     }
     pthread_mutex_unlock(&mailbox->lock);
     return item;

@@ -17,10 +17,6 @@ enum status mailbox_open(struct mailbox **ret, size_t capacity);
 /* Hands over an item (not NULL). False when full: the item stays the caller's. Any thread. */
 bool mailbox_post(struct mailbox *mailbox, void *item);
 
-/* Its two halves: what is left is taken when the receiver looks anyway, or is woken. */
-bool mailbox_leave(struct mailbox *mailbox, void *item);
-void mailbox_wake(struct mailbox *mailbox);
-
 /* The oldest item, NULL when there is none. Receiver only. */
 void *mailbox_take(struct mailbox *mailbox);
 

@@ -51,10 +51,11 @@ static enum status fail_integer(const struct place *place,
     return fail(place, field, why);
 }
 
-/* Refuses keys that are not in `fields`, a list that ends with NULL. The first may be missing. */
+/* Refuses keys that are not in `fields`, a list that ends with NULL. The first `optional` may be missing. */
 static enum status check_fields(const struct place *place,
                                 json_t *object,
-                                const char *const *fields)
+                                const char *const *fields,
+                                size_t optional)
 {
     const char *key;
     json_t *value;
@@ -67,7 +68,7 @@ static enum status check_fields(const struct place *place,
         }
         if (fields[i] == NULL) return fail(place, key, "unknown field");
     }
-    for (size_t i = 1; fields[i] != NULL; i++) {
+    for (size_t i = optional; fields[i] != NULL; i++) {
         if (json_object_get(object, fields[i]) == NULL) return fail(place, fields[i], "missing");
     }
     return OK;
@@ -152,7 +153,7 @@ static enum status read_authority(const struct place *place,
     enum status status;
 
     if (!json_is_object(object)) return fail(place, "", "expected an object");
-    if ((status = check_fields(place, object, fields)) != OK) return status;
+    if ((status = check_fields(place, object, fields, 1)) != OK) return status;
     if ((status = read_name(place, object, entry->name)) != OK) return status;
     if ((status = read_key(place, object, "key", &member->key)) != OK) return status;
     if ((status = read_key(place, object, "network_key", &member->network_key)) != OK) {
@@ -227,7 +228,8 @@ static enum status check_distinct(const struct place *place, const struct commit
 
 static enum status read_root(struct place *place, json_t *root, struct committee_file *file)
 {
-    static const char *const fields[] = {"commit_rule", "network", "epoch", "authorities", NULL};
+    static const char *const fields[] = {"commit_rule", "header_bytes", "network",
+                                         "epoch",       "authorities",  NULL};
     enum status status;
 
     if (!json_is_object(root)) return fail(place, "top level", "expected an object");
@@ -236,7 +238,7 @@ static enum status read_root(struct place *place, json_t *root, struct committee
         return fail(place, "network",
                     "missing; this is a file of the Narwhal-based DSN, which cannot be converted: "
                     "make new keys and a new file with dsn committee new, or join and propose");
-    if ((status = check_fields(place, root, fields)) != OK) return status;
+    if ((status = check_fields(place, root, fields, 2)) != OK) return status;
     if ((status = read_hex(place, root, "network", file->committee.network)) != OK) return status;
 
     const json_t *epoch = json_object_get(root, "epoch");
@@ -249,6 +251,12 @@ static enum status read_root(struct place *place, json_t *root, struct committee
     file->commit_rule = commit_rule_named(json_string_value(rule));
     if (rule != NULL && file->commit_rule == NULL)
         return fail(place, "commit_rule", "expected " COMMIT_RULE_EXPECTED);
+
+    const json_t *header = json_object_get(root, "header_bytes");
+    if (header != NULL && (json_integer_value(header) <= HEADER_PAYLOAD_BYTES_MAX ||
+                           json_integer_value(header) > HEADER_RAISED_BYTES_MAX))
+        return fail_integer(place, "header_bytes", header, "expected 2097153..8388608");
+    file->header_bytes = (uint32_t)json_integer_value(header);
 
     const json_t *authorities = json_object_get(root, "authorities");
     size_t count = json_array_size(authorities);
@@ -371,6 +379,8 @@ char *committee_file_text(const struct committee_file *file)
     json_object_set_new(root, "epoch", json_integer((json_int_t)file->committee.epoch));
     if (file->commit_rule != NULL)
         json_object_set_new(root, "commit_rule", json_string(file->commit_rule));
+    if (file->header_bytes > HEADER_PAYLOAD_BYTES_MAX)
+        json_object_set_new(root, "header_bytes", json_integer(file->header_bytes));
     for (uint32_t i = 0; i < file->committee.count; i++) {
         json_array_append_new(authorities, authority_json(file, i));
     }

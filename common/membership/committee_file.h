@@ -10,8 +10,7 @@
  *         "http_address": "127.0.0.1:64014" }, ... ] }
  *
  * Each of these is required. A member may have an "offline_key" (motion.h), the file a "commit_rule" for all its nodes.
- * The order of the list is the order of the
- * indexes. */
+ * The file of a later epoch may have "header_bytes". The order of the list is the order of the indexes. */
 #ifndef COMMON_MEMBERSHIP_COMMITTEE_FILE_H
 #define COMMON_MEMBERSHIP_COMMITTEE_FILE_H
 
@@ -43,8 +42,14 @@ const char *commit_rule_named(const char *name);
 struct committee_file {
     struct committee committee;
     const char *commit_rule; /* one of commit_rule_names; NULL: each node is told */
+    uint32_t header_bytes;   /* raised limit on the payload of a DAG header; 0: not raised */
     struct authority_entry entries[AUTHORITIES_MAX];
 };
+
+static inline uint32_t committee_file_header_bytes(const struct committee_file *file)
+{
+    return file->header_bytes > 0 ? file->header_bytes : HEADER_PAYLOAD_BYTES_MAX;
+}
 
 /* Reads a file. ERR_IO, ERR_MALFORMED (not JSON) or ERR_CONFIG, with a line that names file and
  * field. */

@@ -43,7 +43,8 @@ static bool is_own(const struct committee_file *now,
                    const struct committee_file *next,
                    uint32_t member)
 {
-    if (now->committee.count != next->committee.count || now->commit_rule != next->commit_rule)
+    if (now->committee.count != next->committee.count || now->commit_rule != next->commit_rule ||
+        now->header_bytes != next->header_bytes)
         return false;
     for (authority_t i = 0; i < now->committee.count; i++)
         if (committee_file_same(now, i, next, i) == (i == member)) return false;

@@ -15,6 +15,12 @@ enum status network_load(struct network *ret, const char *path, struct error_lin
 
     ret->lineage = NULL;
     if (status != OK) return status;
+    /* The committee's digest does not cover this field, so only a handover makes it equal at all members. */
+    if (ret->first.header_bytes > 0)
+        return error_line_set(
+            error, ERR_CONFIG,
+            "%s: header_bytes: not allowed in the first epoch; set it with dsn committee next",
+            path);
     ret->newest = ret->first;
     ret->lineage = lineage_new(&ret->first.committee);
     snprintf(beside, sizeof beside, "%s" HANDOVERS_SUFFIX, path);

@@ -57,6 +57,8 @@ static void turn(struct api *api, uint64_t deadline_us)
     submit_tick(api);
     submit_resume(api);
     window_report(&api->window_meter, api->now_us, api->streams, !link_is_alone(&api->blocked));
+    atomic_store_explicit(&api->batch_deadline_us, intake_deadline_us(api->intake),
+                          memory_order_release);
     publish_counters(api);
 }
 
@@ -123,6 +125,7 @@ static enum status prepare(struct api *api, const struct api_options *options)
     api->options = *options;
     if (api->options.export_stall_us == 0) api->options.export_stall_us = 30000000;
     if (api->options.exports_max == 0) api->options.exports_max = API_EXPORTS_MAX;
+    api->batch_deadline_us = UINT64_MAX;
     link_init(&api->blocked);
     link_init(&api->slowed);
     link_init(&api->watchers);

@@ -5,7 +5,7 @@
  *   640N2     narwhal.Transactions, dsn.Transactions, and the same health and reflection
  *
  * One thread of its own owns gRPC's completion queue and everything behind it. It shares nothing
- * with the loop thread but reference-counted buffers. What goes between them:
+ * with the loop thread but reference-counted buffers and atomic counters. What goes between them:
  *
  *      loop thread                                       gRPC thread
  *      -----------                                       -----------
@@ -14,7 +14,7 @@
  *      api_post_accepted, certified, committed, failed --->  waiting calls are answered
  *      api_post_tip (oldest, made, certified) ------------>  what subscribers may want
  *      api_post_item or _pieces, api_post_gone ----------->  the answer to a want
- *      api_set_ready, api_set_serving, api_set_pressed --->  intake and health
+ *      api_set_ready, api_set_serving, api_set_pace ------>  intake and health
  *
  * Rules for the loop side:
  *
@@ -51,12 +51,8 @@
 #include "common/rope.h"
 #include "consensus/api/accept.h"
 
-/* Sealed batches that are not ordered, and their bytes: 256 buffers of 256 KiB. */
+/* Sealed batches that are not ordered. The admission window bounds their bytes. */
 #define API_BATCHES_IN_FLIGHT_MAX 256u
-#define API_BYTES_IN_FLIGHT_MAX   (3u * 1024u * 1024u)
-
-/* In-flight bytes at which intake stops while the core is pressed. */
-#define API_PRESSED_BYTES_MAX (2u * 1024u * 1024u)
 
 /* Tickets whose end (COMMITTED or FAILED) is awaited, as a span of numbers. Beyond it intake stops
  * as well. */
@@ -192,6 +188,9 @@ void api_drain_fd(struct api *api);
 /* The next request, or NULL. The caller owns it; it may take the buffer over by setting it to NULL.
  */
 struct api_request *api_take(struct api *api);
+
+/* When api_take is due to return the next batch, on the monotonic clock. UINT64_MAX: no transaction waits. */
+uint64_t api_next_batch_us(const struct api *api);
 void api_request_free(struct api_request *request); /* NULL is fine */
 
 /* The batch is durable here. */
@@ -266,14 +265,13 @@ void api_set_pressure(struct api *api,
                       uint32_t members,
                       uint32_t self);
 
-/* core_is_pressed changed. */
-void api_set_pressed(struct api *api, bool pressed);
-
-/* Bytes a second that were ordered lately for each member, in the mean (allowance.h). */
-void api_set_share(struct api *api, uint64_t rate);
-
-/* The beat is batch_delay_us_max, doubled so often; so is the size of a batch. */
-void api_set_slower(struct api *api, uint32_t doublings);
+/* What the batch maker and the admission window learn from the loop, once a second. */
+struct api_pace {
+    uint64_t share_rate;   /* bytes ordered in that second, for each member in the mean */
+    uint32_t doublings;    /* of the batch interval */
+    uint32_t header_bytes; /* of the newest epoch */
+};
+void api_set_pace(struct api *api, struct api_pace pace);
 
 /* What is posted between the two goes to the gRPC thread at the second, in order, and wakes it once. Not nested. */
 void api_cork(struct api *api);

@@ -35,7 +35,6 @@ struct intake {
     uint64_t oldest; /* no ticket below it is used */
     size_t bytes_in_flight;
     uint32_t batches_in_flight;
-    bool pressed;
     struct intake_counters counters;
     struct ticket tickets[API_TICKETS_MAX];
 };
@@ -52,7 +51,7 @@ enum status intake_open(struct intake **ret_intake,
     struct intake *intake = calloc(1, sizeof *intake);
     CHECK(intake != NULL);
     intake->maker = maker;
-    intake->allowance = allowance_make(API_BYTES_IN_FLIGHT_MAX);
+    intake->allowance = allowance_make(ALLOWANCE_HEADERS * HEADER_PAYLOAD_BYTES_MAX);
     intake->post = post;
     intake->context = context;
     intake->next = 1;
@@ -72,9 +71,8 @@ void intake_close(struct intake *intake)
 
 bool intake_has_room(const struct intake *intake)
 {
-    size_t bytes_max = intake->pressed ? API_PRESSED_BYTES_MAX : API_BYTES_IN_FLIGHT_MAX;
     /* A message is cut into at most API_MESSAGE_BATCHES_MAX batches. */
-    return intake->bytes_in_flight < u64_min(bytes_max, intake->allowance.bytes) &&
+    return intake->bytes_in_flight < intake->allowance.bytes &&
            intake->batches_in_flight < API_BATCHES_IN_FLIGHT_MAX &&
            intake->next - intake->oldest + API_MESSAGE_BATCHES_MAX <= API_TICKETS_MAX;
 }
@@ -254,20 +252,11 @@ void intake_hurry(struct intake *intake, uint64_t ticket)
     if (intake->open_transactions > 0 && ticket == intake->next - 1) intake->maker.hurried = true;
 }
 
-void intake_set_pressed(struct intake *intake, bool pressed)
+void intake_set_pace(struct intake *intake, struct api_pace pace)
 {
-    intake->pressed = pressed;
-    batch_maker_set_pressed(&intake->maker, pressed);
-}
-
-void intake_set_share(struct intake *intake, uint64_t rate)
-{
-    intake->allowance.share_rate = rate;
-}
-
-void intake_set_slower(struct intake *intake, uint32_t doublings)
-{
-    intake->maker.doublings = doublings;
+    intake->allowance.share_rate = pace.share_rate;
+    intake->allowance.bytes_max = ALLOWANCE_HEADERS * pace.header_bytes;
+    intake->maker.doublings = pace.doublings;
 }
 
 /* ---- what became of it ----------------------------------------------------------------------- */

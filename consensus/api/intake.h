@@ -95,9 +95,7 @@ void intake_hold(struct intake *intake, uint64_t until_us);
 /* The batch of this ticket is not held, if it is still open. */
 void intake_hurry(struct intake *intake, uint64_t ticket);
 
-void intake_set_pressed(struct intake *intake, bool pressed);
-void intake_set_slower(struct intake *intake, uint32_t doublings);
-void intake_set_share(struct intake *intake, uint64_t rate);
+void intake_set_pace(struct intake *intake, struct api_pace pace);
 
 /* ---- what became of it ----------------------------------------------------------------------- */
 

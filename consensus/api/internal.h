@@ -146,7 +146,9 @@ struct api {
     struct api_options options;
     struct secret_key signer_key; /* options.key after api_set_signer */
     struct queue *queue;
-    struct mailbox *requests; /* to the loop thread */
+    _Atomic uint32_t batches_posted;    /* that wait in `requests` */
+    _Atomic uint64_t batch_deadline_us; /* intake_deadline_us */
+    struct mailbox *requests;           /* to the loop thread */
     pthread_t thread;
     struct intake *intake;
     struct port export_port;

@@ -19,10 +19,8 @@ enum command_kind {
     COMMAND_SERVING,
     COMMAND_SEAL,
     COMMAND_HOLD,
-    COMMAND_PRESSED,
     COMMAND_PRESSURE,
-    COMMAND_SLOWER,
-    COMMAND_SHARE,
+    COMMAND_PACE,
     COMMAND_ACCESS,
     COMMAND_STOP,
     COMMAND_CLOSE,
@@ -43,9 +41,8 @@ struct command {
     bool certified;
     struct rope *subdag;
     bool on;
-    uint64_t rate;
     uint64_t span_us;
-    uint32_t doublings;
+    struct api_pace pace;
     struct api_pressure pressure;
     struct api_door *door;
     const struct handover *handover;
@@ -136,17 +133,11 @@ static void run_command(struct command *command)
     case COMMAND_HOLD:
         intake_hold(api->intake, api->now_us + command->span_us);
         break;
-    case COMMAND_PRESSED:
-        intake_set_pressed(api->intake, command->on);
-        break;
     case COMMAND_PRESSURE:
         api->pressure = command->pressure;
         break;
-    case COMMAND_SLOWER:
-        intake_set_slower(api->intake, command->doublings);
-        break;
-    case COMMAND_SHARE:
-        intake_set_share(api->intake, command->rate);
+    case COMMAND_PACE:
+        intake_set_pace(api->intake, command->pace);
         break;
     case COMMAND_ACCESS:
         api_door_inherit(command->door, api->door);
@@ -356,13 +347,6 @@ void api_post_hold(struct api *api, uint64_t span_us)
     post(command);
 }
 
-void api_set_pressed(struct api *api, bool pressed)
-{
-    struct command *command = make_command(api, COMMAND_PRESSED);
-    command->on = pressed;
-    post(command);
-}
-
 void api_set_pressure(struct api *api,
                       const struct pressure_view *view,
                       uint32_t members,
@@ -373,17 +357,10 @@ void api_set_pressure(struct api *api,
     post(command);
 }
 
-void api_set_share(struct api *api, uint64_t rate)
+void api_set_pace(struct api *api, struct api_pace pace)
 {
-    struct command *command = make_command(api, COMMAND_SHARE);
-    command->rate = rate;
-    post(command);
-}
-
-void api_set_slower(struct api *api, uint32_t doublings)
-{
-    struct command *command = make_command(api, COMMAND_SLOWER);
-    command->doublings = doublings;
+    struct command *command = make_command(api, COMMAND_PACE);
+    command->pace = pace;
     post(command);
 }
 

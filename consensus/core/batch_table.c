@@ -21,7 +21,6 @@ void batch_table_place(struct batch_table *table,
     digest_map_place(&table->map, region, table->capacity, seed);
     table->unnamed_bytes = region_take(region, sizeof *table->unnamed_bytes * committee->count);
     table->owed_bytes = region_take(region, sizeof *table->owed_bytes * committee->count);
-    table->lag_bytes = region_take(region, sizeof *table->lag_bytes * committee->count);
     table->streams = region_take(region, sizeof *table->streams * committee->count);
     for (unsigned i = 0; i < BATCH_LISTS; i++) {
         table->lists[i] = (struct batch_queue){.first = BATCH_NONE, .last = BATCH_NONE, .count = 0};
@@ -205,22 +204,11 @@ static uint32_t entry_new(struct batch_table *table, const struct digest *digest
     return number;
 }
 
-/* Peers that never acknowledged a forgotten own batch no longer lag because of it. */
-static void entry_settle_lag(struct batch_table *table, const struct batch_entry *entry)
-{
-    if (!entry->sealed) return;
-    for (authority_t peer = 0; peer < table->committee->count; peer++) {
-        if (peer == table->self || authority_set_has(&entry->holders, peer)) continue;
-        table->lag_bytes[peer] = u64_minus(table->lag_bytes[peer], entry->bytes);
-    }
-}
-
 void batch_table_forget(struct batch_table *table, uint32_t number)
 {
     struct batch_entry *entry = batch_table_entry(table, number);
 
     CHECK(entry->pins == 0);
-    entry_settle_lag(table, entry);
     digest_map_remove(&table->map, &entry->digest);
     batch_entry_move(table, number, BATCH_LIST_FREE, true);
     CHECK(entry->list == BATCH_LIST_FREE);
@@ -265,22 +253,19 @@ static void entry_arrive(struct batch_table *table,
     CHECK(batch_entry_is_held(entry));
 }
 
-static void own_start_lag(struct batch_table *table, const struct batch_entry *entry)
+static void own_note_quorum(struct batch_table *table, struct batch_entry *entry)
 {
-    for (authority_t peer = 0; peer < table->committee->count; peer++) {
-        if (peer == table->self || authority_set_has(&entry->holders, peer)) continue;
-        table->lag_bytes[peer] += entry->bytes;
-    }
+    entry->acknowledged = true;
+    table->acked_bytes += entry->bytes;
+    table->acked_number = u64_max(table->acked_number, entry->id.number);
 }
 
 /* Stake Q may be ourselves alone. */
 static void own_note_stored(struct batch_table *table, struct batch_entry *entry)
 {
-    own_start_lag(table, entry);
     if (entry->acknowledged) return;
     if (table->committee->members[table->self].stake < table->committee->quorum) return;
-    entry->acknowledged = true;
-    table->acked_bytes += entry->bytes;
+    own_note_quorum(table, entry);
 }
 
 /* What a peer gave us was sealed here, and is stored only now: it is ours from now on. A peer can guess the next
@@ -336,7 +321,6 @@ enum status batch_table_store(struct batch_table *table,
         }
         entry->stored = round;
         entry_arrive(table, number, stored, due_us);
-        if (stored->sealed) own_start_lag(table, &table->entries[number]);
         *ret_entry = number;
         return OK;
     }
@@ -492,37 +476,12 @@ bool batch_table_acknowledge(struct batch_table *table, uint32_t number, authori
     if (authority_set_has(&entry->holders, peer)) return false;
     authority_set_add(&entry->holders, peer);
     if (!entry->sealed) return false;
-    table->lag_bytes[peer] = u64_minus(table->lag_bytes[peer], entry->bytes);
     with_self = entry->holders;
     authority_set_add(&with_self, table->self);
     if (entry->acknowledged) return false;
     if (committee_stake(table->committee, &with_self) < table->committee->quorum) return false;
-    entry->acknowledged = true;
-    table->acked_bytes += entry->bytes;
+    own_note_quorum(table, entry);
     return true;
-}
-
-uint64_t batch_table_quorum_lag(const struct batch_table *table)
-{
-    const struct committee *committee = table->committee;
-    struct authority_set fast = {{0, 0}};
-    uint64_t lag = 0;
-
-    authority_set_add(&fast, table->self);
-    while (committee_stake(committee, &fast) < committee->quorum) {
-        authority_t best = committee->count == 1 ? 0 : (authority_t)committee->count;
-
-        for (authority_t peer = 0; peer < committee->count; peer++) {
-            if (authority_set_has(&fast, peer)) continue;
-            if (best == committee->count || table->lag_bytes[peer] < table->lag_bytes[best]) {
-                best = peer;
-            }
-        }
-        CHECK(best < committee->count);
-        authority_set_add(&fast, best);
-        lag = u64_max(lag, table->lag_bytes[best]);
-    }
-    return lag;
 }
 
 uint64_t batch_table_take_acked(struct batch_table *table)
@@ -687,5 +646,4 @@ void batch_table_check(const struct batch_table *table)
     CHECK(counted == table->used_max);
     CHECK(counted - table->lists[BATCH_LIST_FREE].count == table->map.used);
     CHECK(table->lists[BATCH_LIST_FETCHING].count <= BATCH_FETCHES_MAX + 1);
-    CHECK(table->lag_bytes[table->self] == 0);
 }

@@ -32,8 +32,7 @@
  * - What is *sealed* here our own clients wait for, and it is named until it is executed. Others' batches we owe
  *   when we have a *proof*: a stored header of the author, or a certificate, that names it. Somebody may have been
  *   told that it is certified, so its author, or each holder in turn, names it again.
- * - Acknowledgements tell who else has an own batch. What was made and is not acknowledged by a
- *   peer is that peer's bulk lag; the proposer reads the lag of the fastest quorum.
+ * - Acknowledgements tell who else has an own batch. The proposer reads how many bytes reached a quorum.
  *
  * Theory: docs/protocol/batches.md. */
 #ifndef CONSENSUS_CORE_BATCH_TABLE_H
@@ -86,7 +85,7 @@
 #define BATCH_RENAME_TURN_US 200000u
 
 /* Batches of one author that are owed here and wait to be named again, each counted as at least one 4 KiB record. An
- * honest author has at most OWN_UNORDERED_BYTES_MAX and one header's payload named and not ordered, and twice that
+ * honest author has at most proposer_unordered_bytes_max and one header's payload named and not ordered, and twice that
  * for a while after it lost its store: to one with more nothing is owed. */
 #define BATCH_OWED_BYTES_MAX (64u * 1024u * 1024u)
 
@@ -163,11 +162,11 @@ struct batch_table {
     uint32_t fetched_bytes;       /* mean size of the batches fetched lately */
     uint64_t *unnamed_bytes;      /* per author: charged bytes in UNNAMED, own: new in NAMEABLE */
     uint64_t *owed_bytes;         /* per author: charged bytes of others in RENAME and NAMEABLE */
-    uint64_t *lag_bytes;          /* per peer: own bulk bytes it has not acknowledged */
     struct batch_stream *streams; /* per author */
     uint32_t missing_pinned;      /* missing batches that are pinned */
     uint32_t urgent;              /* the one that the next pre-block waits for, or BATCH_NONE */
     uint64_t urgent_due_us;       /* BATCH_URGENT_US after it became that */
+    uint64_t acked_number;        /* the highest own number that reached stake Q */
     uint64_t acked_bytes;         /* own bytes that reached stake Q since batch_table_take_acked */
     uint64_t lowest_sealed;       /* no batch sealed here and not ordered has a lower number */
 };
@@ -196,7 +195,7 @@ struct batch_stored {
 };
 
 /* A batch became durable here while the node was in `round`. One sealed here becomes nameable, at
- * `due_us` though the links lag; a streamed one says that its author's stream moves, until `due_us`; an ordered
+ * `due_us` without acknowledgements; a streamed one says that its author's stream moves, until `due_us`; an ordered
  * one that was asked for and is not streamed, that it is lacking, as long.
  * OK; ERR_DUPLICATE when it was held already; ERR_FULL when its author's share or the table is
  * full: the caller lets it be forgotten. `ret_entry` on OK. */
@@ -241,9 +240,6 @@ void batch_table_unpin(struct batch_table *table, uint32_t entry);
 
 /* The peer has the own batch. True when this made stake Q (self included). */
 bool batch_table_acknowledge(struct batch_table *table, uint32_t entry, authority_t peer);
-
-/* Own bulk lag of the peer that completes a quorum of the fastest, bytes; self has none. */
-uint64_t batch_table_quorum_lag(const struct batch_table *table);
 
 /* Own bytes acknowledged by stake Q since the last call. */
 uint64_t batch_table_take_acked(struct batch_table *table);

@@ -6,6 +6,7 @@
 struct core_parameters core_parameters_default(void)
 {
     return (struct core_parameters){.rule = {.stride = 1, .fast = true, .every = true},
+                                    .header_bytes = HEADER_PAYLOAD_BYTES_MAX,
                                     .header_delay_us_min = 6000,
                                     .beat_us = 16000,
                                     .header_delay_us_max = 150000,
@@ -111,6 +112,7 @@ enum status core_init(struct core **ret_core, void *memory, const struct core_op
     struct core *core;
 
     if (!key_belongs(options)) return ERR_CONFIG;
+    CHECK(options->parameters.header_bytes <= HEADER_RAISED_BYTES_MAX);
     CHECK((uintptr_t)memory % REGION_ALIGN == 0);
     region = region_make(memory, core_bytes(options));
     check_zeroed(memory, region.capacity);
@@ -354,13 +356,6 @@ void core_get_status(const struct core *core, struct core_status *ret_status)
     status->beat_ms = core->beat.length_ms;
     status->ready = core->ready;
     status->syncing = status->peer_round > status->quorum_round + SYNC_AHEAD_ROUNDS;
-}
-
-bool core_is_pressed(const struct core *core)
-{
-    if (core->batches.unnamed_bytes[core->self] > 2 * OWN_UNORDERED_BYTES_MAX) return true;
-    return proposer_unordered_bytes(&core->proposer, core->dag, &core->batches) >
-           OWN_UNORDERED_BYTES_MAX;
 }
 
 bool core_is_open(const struct core *core, const struct batch_id *id)

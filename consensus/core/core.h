@@ -38,6 +38,7 @@ struct core;
 /* All times in microseconds. Defaults: core_parameters_default(). */
 struct core_parameters {
     struct commit_parameters rule;
+    uint32_t header_bytes; /* limit on the payload of a header; equal at all members of an epoch */
     uint64_t header_delay_us_min; /* least mean time between two own headers */
     uint64_t beat_us;             /* payload is named once in so long (beat.h) */
     uint64_t
@@ -267,10 +268,6 @@ const struct closing *core_closing(const struct core *core);
 bool core_get_handover(const struct core *core,
                        struct preblock *ret_last,
                        struct quorum *ret_quorum);
-
-/* True while own unordered payload is over its bound: the worker should seal larger batches and
- * slow its intake. */
-bool core_is_pressed(const struct core *core);
 
 /* True when the batch would be executed if it were ordered now; false for ever after. */
 bool core_is_open(const struct core *core, const struct batch_id *id);

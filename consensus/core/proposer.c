@@ -231,41 +231,19 @@ bool proposer_is_due(const struct proposer *proposer,
 
 /* ---- payload --------------------------------------------------------------------------------- */
 
-/* While the links to a quorum lag more than twice the most that was transferred lately, only acknowledged batches are
- * named. */
-static bool links_lag(const struct proposer *proposer, const struct batch_table *batches)
-{
-    return batch_table_quorum_lag(batches) >
-           u64_max(PROPOSER_LAG_BYTES_MAX, 2 * proposer->transfer_bytes);
-}
-
 /* Acknowledgements can be lost with a link: after a while a batch is named without, and who misses it
- * fetches it. */
-static bool entry_may_be_named(const struct batch_entry *entry, bool lagging, uint64_t now_us)
-{
-    if (!lagging || entry->acknowledged || entry->due_us <= now_us) return true;
-    return !entry->sealed || entry->was_named;
-}
-
-bool proposer_has_payload(const struct proposer *proposer,
-                          const struct batch_table *batches,
+ * fetches it. Links keep their order, so an acknowledgement also stands for the earlier batches. */
+static bool is_in_transit(const struct batch_table *batches,
+                          const struct batch_entry *entry,
                           uint64_t now_us)
 {
-    uint32_t number = batches->lists[BATCH_LIST_NAMEABLE].first;
-    bool lagging = number != BATCH_NONE && links_lag(proposer, batches);
-
-    for (uint32_t scanned = 0; number != BATCH_NONE && scanned < PROPOSER_SCAN_MAX; scanned++) {
-        const struct batch_entry *entry = batch_table_entry(batches, number);
-
-        if (entry_may_be_named(entry, lagging, now_us)) return true;
-        number = entry->next;
-    }
-    return false;
+    return entry->sealed && !entry->was_named && entry->id.number > batches->acked_number &&
+           entry->due_us > now_us;
 }
 
 /* What a header names so far. */
 struct filling {
-    uint64_t bytes;
+    uint64_t bytes_left;
     uint64_t adopted_bytes;
     uint32_t adopted;
 };
@@ -273,7 +251,7 @@ struct filling {
 /* True when the header takes the batch, too. */
 static bool entry_fits(struct filling *filling, const struct batch_entry *entry, authority_t self)
 {
-    if (entry->bytes > HEADER_PAYLOAD_BYTES_MAX - filling->bytes) return false;
+    if (entry->bytes > filling->bytes_left) return false;
     if (entry->author != self) {
         if (filling->adopted == HEADER_ADOPTED_MAX) return false;
         if (filling->adopted > 0 &&
@@ -282,7 +260,7 @@ static bool entry_fits(struct filling *filling, const struct batch_entry *entry,
         filling->adopted_bytes += entry->bytes;
         filling->adopted++;
     }
-    filling->bytes += entry->bytes;
+    filling->bytes_left -= entry->bytes;
     return true;
 }
 
@@ -303,8 +281,8 @@ void proposer_fill(struct proposer *proposer,
                    uint64_t now_us)
 {
     uint32_t number = batches->lists[BATCH_LIST_NAMEABLE].first;
-    bool lagging = links_lag(proposer, batches);
-    struct filling filling = {0};
+    uint64_t transit_left = u64_max(batch_table_take_acked(batches), PROPOSER_TRANSIT_BYTES_MIN);
+    struct filling filling = {.bytes_left = proposer->parameters->header_bytes};
 
     CHECK(header->author == proposer->self);
     header->payload_count = 0;
@@ -317,7 +295,7 @@ void proposer_fill(struct proposer *proposer,
         if (header->payload_count == HEADER_BATCHES_MAX) break;
         if (!orderer_is_open(orderer, &entry->id)) {
             batch_table_forget(batches, number);
-        } else if (entry_may_be_named(entry, lagging, now_us)) {
+        } else if (transit_left > 0 || !is_in_transit(batches, entry, now_us)) {
             if (!number_may_begin(batches, entry, header->round)) break;
             if (!entry_fits(&filling, entry, proposer->self)) {
                 if (entry->author == proposer->self) break;
@@ -325,6 +303,8 @@ void proposer_fill(struct proposer *proposer,
                 number = next;
                 continue;
             }
+            if (is_in_transit(batches, entry, now_us))
+                transit_left = u64_minus(transit_left, entry->bytes);
             info->digest = entry->digest;
             info->id = entry->id;
             header->payload_count++;
@@ -333,9 +313,6 @@ void proposer_fill(struct proposer *proposer,
         }
         number = next;
     }
-    /* Not what came since the last header alone: two of one beat have no acknowledgement between them. */
-    proposer->transfer_bytes =
-        u64_max(batch_table_take_acked(batches), proposer->transfer_bytes / 8 * 7);
     CHECK(header->payload_count <= HEADER_BATCHES_MAX);
 }
 

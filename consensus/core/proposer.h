@@ -1,4 +1,4 @@
-/* When to propose, and what (docs/protocol/pacing.md).
+/* When to propose, and what (docs/protocol/rounds.md).
  *
  * R is the highest round whose certificates in the DAG reach Q. A header of R+1 is proposed, if no
  * own header >= R+1 exists, when the wait is over and there is a reason:
@@ -21,7 +21,7 @@
  * More than gc_depth rounds past the last ordered one somebody keeps leaders back. The wait for one that could decide
  * grows with the rounds then: up to PROPOSER_DELAY_US_MAX at once, and on by PROPOSER_STUCK_ROUNDS for each
  * doubling, so that rounds grow with the logarithm of the time. The DAG's ring would hold 40 years of it; when the
- * network is good again the leader comes, and nobody waits. Why: docs/protocol/pacing.md. */
+ * network is good again the leader comes, and nobody waits. Why: docs/protocol/rounds.md. */
 #ifndef CONSENSUS_CORE_PROPOSER_H
 #define CONSENSUS_CORE_PROPOSER_H
 
@@ -39,9 +39,8 @@
 #define PROPOSER_SAMPLES 16u
 #define PROPOSER_ROUNDS  16u
 
-/* Bulk bytes a peer may lag before batches wait for acknowledgements: one round's transfer at
- * least. */
-#define PROPOSER_LAG_BYTES_MAX (256u * 1024u)
+/* A header may always reference so many bytes that no quorum has acknowledged. */
+#define PROPOSER_TRANSIT_BYTES_MIN (256u * 1024u)
 
 /* Of others' batches a header names no more than so many bytes, and HEADER_ADOPTED_MAX. */
 #define PROPOSER_ADOPTED_BYTES_MAX (512u * 1024u)
@@ -96,7 +95,6 @@ struct proposer {
     uint64_t delay_us;                   /* half their median */
     uint64_t shortest_us;                /* the shortest of them */
     struct proposer_lag *lags;           /* per author */
-    uint64_t transfer_bytes; /* the most own bytes that Q acknowledged between two headers lately */
 };
 
 /* What a decision rests on, gathered by the caller. */
@@ -172,8 +170,10 @@ bool proposer_is_due(const struct proposer *proposer,
 bool proposer_is_stuck(const struct proposer *proposer, round_t anchor_round);
 
 /* Fills the payload of `header` from the nameable batches and moves them to NAMED: at most
- * HEADER_BATCHES_MAX and HEADER_PAYLOAD_BYTES_MAX. While the bulk links lag only batches that stake
- * Q acknowledged. Batches that `orderer` executed are forgotten instead.
+ * HEADER_BATCHES_MAX and `header_bytes`. Batches that `orderer` executed are forgotten instead.
+ *
+ * Of own batches that no quorum has acknowledged, it takes as many bytes as were acknowledged since the last call. That is what
+ * the links carry in a round. Further batches are still in the send queue, and voters would have to wait for them.
  *
  * A number is named for the first time only while that can close none that is sealed here and not ordered
  * (batch_table_may_begin), and none above what its round allows (PROPOSER_NUMBERS_PER_ROUND). */
@@ -183,15 +183,18 @@ void proposer_fill(struct proposer *proposer,
                    const struct orderer *orderer,
                    uint64_t now_us);
 
-/* True when proposer_fill would name something. */
-bool proposer_has_payload(const struct proposer *proposer,
-                          const struct batch_table *batches,
-                          uint64_t now_us);
-
 /* Own payload certified but not ordered, and not named again since, bytes. */
 uint64_t proposer_unordered_bytes(const struct proposer *proposer,
                                   const struct dag *dag,
                                   const struct batch_table *batches);
+
+/* Beyond this, headers have no payload. It allows for two full headers that wait to be ordered. */
+static inline uint64_t proposer_unordered_bytes_max(const struct proposer *proposer)
+{
+    return u64_max(OWN_UNORDERED_BYTES_MAX, 2 * (uint64_t)proposer->parameters->header_bytes);
+}
+_Static_assert(2 * 3 * HEADER_RAISED_BYTES_MAX <= BATCH_OWED_BYTES_MAX,
+               "members re-propose all batches of an honest author");
 
 void proposer_check(const struct proposer *proposer);
 

@@ -118,7 +118,7 @@ static enum vote_verdict judge_batches(const struct vote_context *context,
             verdict == VOTE_GIVE)
             verdict = VOTE_WAIT_PROOF;
     }
-    return bytes > HEADER_PAYLOAD_BYTES_MAX ? VOTE_NEVER_SIZE : verdict;
+    return bytes > context->header_bytes ? VOTE_NEVER_SIZE : verdict;
 }
 
 enum vote_verdict voter_judge(const struct voter *voter,

@@ -9,7 +9,7 @@
  *     after h;
  *   - created_at <= max(own clock + tolerance, greatest parent created_at), else it waits;
  *   - every batch that is not executed yet is durable here and says itself what the header says of it; at
- *     most HEADER_PAYLOAD_BYTES_MAX of them. Of one that is not the header's author's own there is a proof that
+ *     most `header_bytes` of them. Of one that is not the header's author's own there is a proof that
  *     its author named it, too. Else the header waits;
  *   - no other header of the same (author, round) was voted for.
  * What is executed here needs no check: wherever the header will be ordered, that was before, and the name is skipped.
@@ -61,6 +61,7 @@ struct vote_context {
     const struct authority_set
         *implied; /* by round mod DAG_ROUNDS: vertices with unchecked signatures */
     round_t floor;
+    uint32_t header_bytes;
     uint64_t wall_ms;
     uint64_t tolerance_ms;
 };

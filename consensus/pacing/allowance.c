@@ -15,13 +15,12 @@ static uint64_t growth(const struct allowance *allowance, uint64_t bound_us)
     const uint64_t most = allowance->bytes / 2, least = allowance->bytes / 20;
     const uint64_t room_us = u64_minus(bound_us, allowance->shortest_us);
 
-    if (allowance->longest_us < bound_us) return most;
     return u64_min(u64_max(allowance->bytes * room_us / bound_us, least), most);
 }
 
 static void end_period(struct allowance *allowance, uint64_t now_us)
 {
-    const uint64_t bound_us = allowance->way_us * 4 / 3 + ALLOWANCE_QUEUE_US;
+    const uint64_t bound_us = allowance->way_us * 2 + ALLOWANCE_QUEUE_US;
     const uint64_t share_bytes = allowance->share_rate / 1000 * (allowance->shortest_us / 1000);
 
     if (allowance->shortest_us > bound_us && allowance->bytes >= share_bytes * 3 / 4) {
@@ -34,7 +33,6 @@ static void end_period(struct allowance *allowance, uint64_t now_us)
     allowance->turn_us = allowance->shortest_us;
     allowance->period_us = now_us;
     allowance->shortest_us = UINT64_MAX;
-    allowance->longest_us = 0;
     allowance->used_up = false;
 }
 
@@ -46,7 +44,6 @@ void allowance_note_ordered(struct allowance *allowance,
     const uint64_t took_us = u64_minus(now_us, sealed_us);
 
     allowance->shortest_us = u64_min(allowance->shortest_us, took_us);
-    allowance->longest_us = u64_max(allowance->longest_us, took_us);
     allowance->way_us = u64_min(allowance->way_us, took_us);
     allowance->used_up = allowance->used_up || in_flight >= allowance->bytes;
     if (now_us >= allowance->period_us + ALLOWANCE_PERIOD_US && sealed_us >= allowance->period_us)

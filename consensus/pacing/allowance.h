@@ -4,9 +4,12 @@
  * from sealing a batch to its pre-block is watched, in periods. The shortest of a period tells a standing queue from a
  * hiccup (CoDel, RFC 8289); the shortest ever is what the way itself takes.
  *
- *     shortest > 4/3 x the way + ALLOWANCE_QUEUE_US     the allowance falls by a fifth
+ *     shortest > 2 x the way + ALLOWANCE_QUEUE_US       the allowance falls by a fifth
  *     else, when it was used up                         it grows by the share of that bound that was left: a twentieth
- *                                                       to a half; by half if the longest was within the bound too
+ *                                                       to a half
+ *
+ * The window therefore settles at the ordered rate times that bound. Commits free it once a round, so the links stay busy only
+ * if it holds a round's payload for the send queue, and another for batches that wait for a header.
  *
  * The queues are everybody's, so a member with less than three quarters of an equal share does not yield. Else it would
  * be pushed down to its least, take the others' queue for the way, and push them down in turn, until all queues are full.
@@ -27,15 +30,17 @@
 /* One batch of the usual size. */
 #define ALLOWANCE_BYTES_MIN (256u * 1024u)
 
+/* The window holds at most the payload of so many DAG headers. More would only wait for a header. */
+#define ALLOWANCE_HEADERS 3u
+
 struct allowance {
-    uint64_t bytes; /* ALLOWANCE_BYTES_MIN .. bytes_max */
-    uint64_t bytes_max;
+    uint64_t bytes;      /* ALLOWANCE_BYTES_MIN .. bytes_max */
+    uint64_t bytes_max;  /* the owner may change it; `bytes` follows when it next grows */
     uint64_t share_rate; /* bytes a second ordered for each member, in the mean: set by the owner */
     uint64_t way_us;     /* UINT64_MAX: not known */
     uint64_t turn_us;    /* in which `bytes` are ordered: the shortest time of the last period */
     uint64_t period_us;  /* when this one began */
     uint64_t shortest_us; /* in it; UINT64_MAX: nothing was ordered */
-    uint64_t longest_us;  /* in it */
     bool used_up;         /* in it */
 };
 

@@ -18,7 +18,6 @@ enum status batch_maker_init(struct batch_maker *maker,
 
 size_t batch_maker_target(const struct batch_maker *maker)
 {
-    if (maker->pressed) return BATCH_ENTRIES_BYTES_MAX;
     return (size_t)u64_min(maker->batch_bytes << maker->doublings, BATCH_ENTRIES_BYTES_MAX);
 }
 
@@ -33,7 +32,6 @@ static uint64_t delay_us(const struct batch_maker *maker, uint64_t now_us)
 {
     const uint64_t beat_us = maker->delay_us_max << maker->doublings;
 
-    if (maker->pressed) return beat_us;
     if (!maker->any || now_us - maker->opened_us >= 2 * beat_us) return maker->delay_us_min;
     return u64_max(maker->delay_us_min, beat_us - (now_us + maker->wall_ahead_us) % beat_us);
 }
@@ -50,7 +48,8 @@ void batch_maker_add(struct batch_maker *maker, uint64_t now_us, size_t bytes)
         maker->opened_us = now_us;
     }
     maker->open_bytes += bytes;
-    if (maker->open_bytes >= batch_maker_target(maker)) {
+    /* If the next message had to seal this batch, it could be left alone in a new one when the admission window closes. */
+    if (batch_maker_would_overflow(maker, bytes)) {
         maker->deadline_us = maker->opened_us;
         maker->hurried = true;
     }
@@ -79,11 +78,6 @@ void batch_maker_seal(struct batch_maker *maker)
 void batch_maker_set_clock(struct batch_maker *maker, uint64_t now_us, uint64_t wall_us)
 {
     maker->wall_ahead_us = wall_us - now_us;
-}
-
-void batch_maker_set_pressed(struct batch_maker *maker, bool pressed)
-{
-    maker->pressed = pressed;
 }
 
 void batch_maker_check(const struct batch_maker *maker)

@@ -5,10 +5,7 @@
  * begins: at the multiples of delay_us_max on the wall clock (consensus/core/beat.h). A batch that comes after a pause of
  * two beats is sealed after delay_us_min, so a single transaction is not kept waiting; a full one at once.
  *
- * Where rounds are longer than beats, batches are held for the next header (consensus/pacing/batches.c).
- *
- * While the core is pressed (its own payload is not being ordered fast enough) batches grow instead
- * of multiplying: the size goes to BATCH_ENTRIES_BYTES_MAX and the delay to its maximum. */
+ * Where rounds are longer than beats, batches are held for the next header (consensus/pacing/batches.c). */
 #ifndef CONSENSUS_PACING_BATCH_MAKER_H
 #define CONSENSUS_PACING_BATCH_MAKER_H
 
@@ -21,10 +18,9 @@ struct batch_maker {
     size_t batch_bytes;
     uint64_t delay_us_min;
     uint64_t delay_us_max;
-    uint32_t doublings; /* of delay_us_max and batch_bytes: set by the owner */
-    uint64_t held_us;   /* no deadline is before this: set by the owner */
-    bool hurried;       /* but that of the open batch: set by the owner, until it is sealed */
-    bool pressed;
+    uint32_t doublings;     /* of delay_us_max and batch_bytes: set by the owner */
+    uint64_t held_us;       /* no deadline is before this: set by the owner */
+    bool hurried;           /* but that of the open batch: set by the owner, until it is sealed */
     size_t open_bytes;      /* of the open batch; 0: none is open */
     uint64_t opened_us;     /* of the open batch, or of the last one */
     uint64_t deadline_us;   /* of the open batch */
@@ -52,7 +48,7 @@ bool batch_maker_would_overflow(const struct batch_maker *maker, size_t bytes);
  * BATCH_ENTRIES_BYTES_MAX, checked. `now_us` never goes back. */
 void batch_maker_add(struct batch_maker *maker, uint64_t now_us, size_t bytes);
 
-/* When the open batch must be sealed: at once when it is full; UINT64_MAX when none is open. */
+/* When the open batch must be sealed: at once when its last message would not fit again; UINT64_MAX when none is open. */
 uint64_t batch_maker_deadline_us(const struct batch_maker *maker);
 bool batch_maker_is_due(const struct batch_maker *maker, uint64_t now_us);
 
@@ -61,8 +57,6 @@ void batch_maker_seal(struct batch_maker *maker);
 
 /* Both clocks at one moment. */
 void batch_maker_set_clock(struct batch_maker *maker, uint64_t now_us, uint64_t wall_us);
-
-void batch_maker_set_pressed(struct batch_maker *maker, bool pressed);
 
 void batch_maker_check(const struct batch_maker *maker);
 

@@ -10,7 +10,9 @@ static inline uint64_t pacer_interval_us(const struct pacer *pacer)
 }
 
 /* Notes an own batch that is durable. Returns the event's `batch_due_us`. */
-uint64_t pacer_batches_before_step(struct pacer *pacer, const struct core_event *event);
+uint64_t pacer_batches_before_step(struct pacer *pacer,
+                                   const struct core_event *event,
+                                   uint64_t next_batch_us);
 
 /* After a step: plans when to seal the batch for the next header. */
 void pacer_plan(struct pacer *pacer, uint64_t now_us);

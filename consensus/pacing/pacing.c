@@ -58,10 +58,10 @@ void pacer_note_durable(struct pacer *pacer, uint64_t number, uint64_t now_us)
 
 /* ---- steps ----------------------------------------------------------------------------------- */
 
-void pacer_before_step(struct pacer *pacer, struct core_event *event)
+void pacer_before_step(struct pacer *pacer, struct core_event *event, uint64_t next_batch_us)
 {
     event->slower = pacer->doublings;
-    event->batch_due_us = pacer_batches_before_step(pacer, event);
+    event->batch_due_us = pacer_batches_before_step(pacer, event, next_batch_us);
 }
 
 void pacer_note_record(struct pacer *pacer, size_t bytes, uint64_t now_us)

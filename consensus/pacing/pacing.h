@@ -1,7 +1,7 @@
 /* Decides when a member seals a batch, writes to its disk and performs the actions of its core (docs/protocol/pacing.md).
  *
  *     pacer_before_step -> core_step -> pacer_after_step --> record, perform
- *     pacer_note_batch, pacer_note_durable, pacer_tick   --> write, append, perform, seal, hold
+ *     pacer_note_durable, pacer_tick                     --> write, perform, seal, hold
  *
  * It keeps the core's durability contract: an action is performed only when the records before it are durable, and actions
  * keep their order. The exceptions are ACKNOWLEDGE_BATCH and LOOK_UP_BATCH, which depend on no record. Every other
@@ -28,16 +28,11 @@
 #define PACER_SEAL_LEAD_US 2000u
 #define PACER_SEAL_WAIT_US 8000u
 
-/* In long rounds, a batch waits so long to share a write. A large one never waits. */
-#define PACER_GROUP_WAIT_US     3000u
-#define PACER_LARGE_BATCH_BYTES (64u * 1024u)
-
 /* What the pacer tells its driver to do. Pointers are valid during the call. */
 struct pacer_driver {
     void (*record)(void *context, const struct core_action *action); /* add it to the next write */
     bool (*write)(void *context, uint64_t number); /* begin that write; false: no room yet */
     void (*perform)(void *context, const struct core_action *action);
-    void (*append)(void *context);                  /* write the batches that wait for the log */
     void (*seal)(void *context);                    /* seal the open batch */
     void (*hold)(void *context, uint64_t until_us); /* until then, seal only full batches */
     void *context;
@@ -82,20 +77,15 @@ struct pacer {
     round_t delivered;     /* the round of the last pre-block */
 
     /* batches.c. */
-    uint64_t append_us;                 /* when the waiting batches are written; 0: none waits */
-    uint64_t batch_us[AUTHORITIES_MAX]; /* by member: when its last batch came; 0: never */
-    uint64_t sealed;                    /* number of the newest own batch, */
-    uint64_t sealed_us;                 /* and when it was sealed */
-    uint64_t stored;                    /* number of the newest own batch that is durable */
-    uint64_t stored_ms;                 /* when that was, on the wall clock */
-    uint64_t store_us;                  /* moving average of the time between the two */
+    uint64_t sealed;    /* number of the newest own batch, */
+    uint64_t sealed_us; /* and when it was sealed */
+    uint64_t stored;    /* number of the newest own batch that is durable */
+    uint64_t stored_ms; /* when that was, on the wall clock */
+    uint64_t store_us;  /* moving average of the time between the two */
     struct pacer_plan {
         uint64_t header_us; /* when the next own header is expected; 0: there is no plan */
-        uint64_t round_us;  /* how long after the last one that is */
         uint64_t seal_us;
-        uint64_t made_after;   /* pacer.sealed when the plan was made, */
-        uint64_t sealed_after; /* and when it asked to seal */
-        bool is_loaded;        /* the round before had an own batch */
+        uint64_t sealed_after; /* pacer.sealed when the plan asked to seal */
         bool has_sealed;
     } plan;
 };
@@ -103,8 +93,9 @@ struct pacer {
 /* Drops the actions that wait. */
 void pacer_close(struct pacer *pacer);
 
-/* Sets `slower` and `batch_due_us` of an event that is otherwise complete. */
-void pacer_before_step(struct pacer *pacer, struct core_event *event);
+/* Sets `slower` and `batch_due_us` of an event that is otherwise complete. `next_batch_us` is when the batch maker hands over
+ * its next batch, or UINT64_MAX if it has none. */
+void pacer_before_step(struct pacer *pacer, struct core_event *event, uint64_t next_batch_us);
 
 /* Records, holds or performs each action. */
 void pacer_after_step(struct pacer *pacer,
@@ -118,14 +109,8 @@ void pacer_note_record(struct pacer *pacer, size_t bytes, uint64_t now_us);
 /* All writes up to `number` are durable. */
 void pacer_note_durable(struct pacer *pacer, uint64_t number, uint64_t now_us);
 
-enum pacer_source { PACER_SEALED, PACER_STREAMED, PACER_FETCHED };
-
-/* A batch waits for the log, until the pacer calls `append`. */
-void pacer_note_batch(struct pacer *pacer,
-                      enum pacer_source source,
-                      const struct batch_id *id,
-                      uint32_t bytes,
-                      uint64_t now_us);
+/* The own batch with this number is being written. */
+void pacer_note_sealed(struct pacer *pacer, uint64_t number, uint64_t now_us);
 
 /* Adapts `doublings`. Call it about once a second. */
 void pacer_note_usage(struct pacer *pacer, struct pacer_usage usage);

@@ -52,7 +52,7 @@ static bool is_idle(const struct storage *storage)
     return storage->appends.first == NULL && !storage->retain_segments;
 }
 
-/* Takes what it is woken for, and waits for that when it is idle. So appends of a corked client stay where they are. */
+/* Takes what it is woken for, and waits for that when it is idle. */
 static void take_work(struct storage *storage)
 {
     struct pollfd poll_fds[] = {
@@ -149,7 +149,7 @@ void *storage_batches_main(void *argument)
 
     while (!storage->batches.stopping || !is_idle(storage)) {
         take_work(storage);
-        if (is_idle(storage) || !storage_may_begin(&storage->batches)) continue;
+        if (is_idle(storage)) continue;
         do_appends(storage);
         retain_segments(storage);
     }

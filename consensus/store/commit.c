@@ -159,7 +159,6 @@ void *storage_records_main(void *argument)
     for (;;) {
         gather(storage);
         if (!is_idle(storage)) {
-            if (!storage_may_begin(&storage->records)) continue;
             storage_retain_slice(storage);
             do_commits(storage);
             storage_retain_committed(storage);

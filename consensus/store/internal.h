@@ -36,7 +36,6 @@ struct storage_client {
     struct mailbox *mailbox;
     size_t requests_max;
     size_t in_flight; /* submitter's thread only */
-    bool is_corked;
 };
 
 /* A thread and the mailbox before it. */
@@ -45,8 +44,7 @@ struct storage_lane {
     pthread_t thread;
     struct storage_request *stop; /* posting it ends the thread */
     bool running;
-    bool stopping;     /* the thread's own, */
-    uint64_t group_us; /* and when its last group began */
+    bool stopping; /* the thread's own */
 };
 
 /* What the records thread has to say to the batches thread: a commit that made pre-blocks, or (batch
@@ -104,9 +102,6 @@ struct storage {
 
 /* Answers a request. */
 void storage_complete(struct storage *storage, struct storage_request *request, enum status status);
-
-/* True: the lane's next group begins now. False: it was too soon, and this has waited; more may have come. */
-bool storage_may_begin(struct storage_lane *lane);
 
 /* Keeps the longest time from submission to now of this request in `max_us`. */
 void storage_note_latency(uint64_t *max_us, const struct storage_request *request, uint64_t now_us);

@@ -64,16 +64,9 @@ bool storage_submit(struct storage_client *client, struct storage_request *reque
     request->client = client;
     request->submitted_us = clock_now_us();
     struct mailbox *mailbox = lane_of(client->storage, request->kind)->mailbox;
-    const bool waits = client->is_corked && request->kind == STORAGE_APPEND;
-    if (!(waits ? mailbox_leave : mailbox_post)(mailbox, request)) return false;
+    if (!mailbox_post(mailbox, request)) return false;
     client->in_flight++;
     return true;
-}
-
-void storage_cork(struct storage_client *client, bool is_corked)
-{
-    if (client->is_corked && !is_corked) mailbox_wake(client->storage->batches.mailbox);
-    client->is_corked = is_corked;
 }
 
 bool storage_submit_append(struct storage_client *client,

@@ -174,9 +174,6 @@ bool storage_request_add_key(struct storage_request *request, struct bytes key);
 /* Hands the request to its thread. False: no room now, it stays the caller's. */
 bool storage_submit(struct storage_client *client, struct storage_request *request);
 
-/* While the client is corked its appends do not wake the thread that writes them, so that they share a write. */
-void storage_cork(struct storage_client *client, bool is_corked);
-
 /* Shorthands: a request is made and submitted; on false nothing was kept. Append takes its own
  * reference to the buffer; commit takes the batch over on true. */
 bool storage_submit_append(struct storage_client *client,

@@ -66,7 +66,6 @@ struct worker *worker_open(const struct worker_options *options)
 void worker_close(struct worker *worker)
 {
     if (worker == NULL) return;
-    storage_cork(worker->options.storage, false);
     wanted_close(worker->wanted);
     repairs_close(worker->repairs);
     free(worker);
@@ -124,11 +123,8 @@ static bool worker_append(struct worker *worker,
                           enum request_context what,
                           authority_t peer)
 {
-    storage_cork(worker->options.storage, true);
-    const bool is_taken =
-        storage_submit_append(worker->options.storage, buffer, record, context_make(what, peer));
-    worker->options.on_appending(worker->options.context, record, what == CONTEXT_FETCHED);
-    if (!is_taken) return false;
+    if (!storage_submit_append(worker->options.storage, buffer, record, context_make(what, peer)))
+        return false;
     worker->appending[peer] = record->digest;
     worker->counters.appending += record->bytes;
     worker->appending_count++;
@@ -184,6 +180,7 @@ static void seal(struct worker *worker,
         tickets_failed(worker->tickets, &record.digest, "the disk is behind");
         return;
     }
+    worker->options.on_sealed(worker->options.context, record.id.number);
     mesh_broadcast(worker->options.mesh, MESH_BULK, buffer);
     worker->counters.own_batches++;
     worker->counters.own_bytes += record.bytes;

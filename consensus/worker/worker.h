@@ -46,8 +46,8 @@ struct worker_options {
     struct mesh *mesh;
     struct tickets *tickets; /* of all epochs */
     struct storage_client *storage;
-    /* A batch goes to the log. The worker has corked `storage`, and the owner uncorks it. */
-    void (*on_appending)(void *context, const struct batch_record *record, bool is_fetched);
+    /* An own batch goes to the log. */
+    void (*on_sealed)(void *context, uint64_t number);
     /* A batch is durable: feed the core. */
     void (*on_stored)(void *context, const struct batch_record *record, enum worker_stored how);
     /* The repair of a batch ended: it is in the log again (`back`), or nobody has it. */

@@ -27,7 +27,7 @@ foreach mode : cluster_modes
     depends: [dsn_node, dsn_listener, dsn_spammer, dsn_tool, cluster_submit, dsn_rollup, dsn_sequencer, dsn_feeder, withhold],
     suite: ['cluster', 'plain'], timeout: 800)
 endforeach
-cluster_long = get_option('b_sanitize') == 'none' ? ['chaos/netns', 'chaos/power', 'observer/openapi', 'node/doctor', 'rollup/contract', 'rollup/upgrade', 'epochs/epochs', 'epochs/versions', 'epochs/operations', 'chaos/power_handovers'] : []
+cluster_long = get_option('b_sanitize') == 'none' ? ['chaos/netns', 'chaos/power', 'observer/openapi', 'node/doctor', 'rollup/contract', 'rollup/upgrade', 'epochs/epochs', 'epochs/versions', 'epochs/large_headers', 'epochs/operations', 'chaos/power_handovers'] : []
 foreach path : ['node/happy', 'chaos/faults', 'node/config', 'node/strangers', 'rollup/rollup', 'node/retain', 'node/stores', 'node/stored_data', 'node/checkpoint', 'node/access', 'rollup/repeats', 'node/proxy', 'observer/observer', 'observer/observer_api', 'node/monitoring', 'rollup/bridge', 'rollup/bridge_tool', 'rollup/bridge_operator', 'epochs/handovers', 'epochs/history', 'node/backfill', 'node/long_links'] + cluster_long
   name = path.split('/')[1]
   test('cluster_' + name, find_program(path + '.py'),

@@ -23,6 +23,7 @@
 #include "consensus/mesh/queue.h"
 #include "consensus/order/ordering_record.h"
 #include "consensus/order/schedule.h"
+#include "consensus/pacing/pacing.h"
 #include "tests/lib/certify.h"
 
 #define MEMBERS    4u
@@ -523,6 +524,7 @@ static void show_limits(const struct world *world)
     printf("| transaction; batch, bytes | %u; %u |\n", TRANSACTION_BYTES_MAX, BATCH_BYTES_MAX);
     printf("| header: batches; bytes of them | %u; %u |\n", HEADER_BATCHES_MAX,
            HEADER_PAYLOAD_BYTES_MAX);
+    printf("| bytes of a header with the largest header_bytes | %u |\n", HEADER_RAISED_BYTES_MAX);
     printf("| pre-block: batches; bytes of them | %u; %u |\n", PREBLOCK_BATCHES_MAX,
            PREBLOCK_BYTES_MAX);
     printf("| gc_depth, rounds; batch numbers remembered below the highest | %u; %u |\n", GC_DEPTH,
@@ -542,8 +544,8 @@ static void show_limits(const struct world *world)
            WIRE_ANSWER_BYTES_MAX);
     printf("| send queue of a link: control; bulk, bytes; frames | %u; %u; %u |\n",
            MESH_CONTROL_QUEUE_BYTES_MAX, MESH_BULK_QUEUE_BYTES_MAX, MESH_QUEUE_FRAMES_MAX);
-    printf("| submissions not ordered: batches; bytes | %u; %u |\n", API_BATCHES_IN_FLIGHT_MAX,
-           API_BYTES_IN_FLIGHT_MAX);
+    printf("| submissions not ordered: batches; bytes, in full headers | %u; %u |\n",
+           API_BATCHES_IN_FLIGHT_MAX, ALLOWANCE_HEADERS);
     printf("| calls per port; waiting submissions; export streams | %u; %u; %u |\n", API_CALLS_MAX,
            API_WAITING_CALLS_MAX, API_EXPORTS_MAX);
     printf("| inbox: message; operation; level, bytes | %u; %u; %u |\n", INBOX_MESSAGE_BYTES_MAX,

@@ -42,6 +42,16 @@ void clients_number_after(struct world *world, authority_t node, uint64_t number
     world->clients.numbers[node] = number;
 }
 
+/* As with the largest admission window. */
+static bool is_window_full(const struct sim_node *node)
+{
+    struct core_status status;
+
+    core_get_status(node->core, &status);
+    return status.unnamed_bytes + status.unordered_bytes >=
+           ALLOWANCE_HEADERS * HEADER_RAISED_BYTES_MAX;
+}
+
 void clients_turn(struct world *world, authority_t index)
 {
     struct sim_node *node = &world->nodes[index];
@@ -49,7 +59,7 @@ void clients_turn(struct world *world, authority_t index)
 
     if (clients->stopped) return;
     schedule(world, index);
-    if (!node->up || !node->ready || core_is_pressed(node->core)) return;
+    if (!node->up || !node->ready || is_window_full(node)) return;
     uint64_t batch = clients_seal(world, index);
     clients->submitted++;
     node_submit(node, batch);

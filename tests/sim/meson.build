@@ -170,6 +170,7 @@ sim_searches = {
   'sim_twice': ['sim', 3, 10, '--seconds 10 --twice'],
   'sim_one_member_keeps_others_busy': ['sim', 2, 10, '--faults flood,crash'],
   'sim_narrow': ['sim_narrow', 3, 40, '--rate 3000 --bytes 500 --faults crash,power,partition,equivocate,withhold'],
+  'sim_large_headers': ['sim', 6, 60, '--header-bytes 8388608 --rate 3000 --bytes 400000 --seconds 15'],
   'sim_shallow': ['sim_shallow', 10, 100, ''],
   'sim_handover': ['sim', 4, 60, '--handover 1'],
   'sim_handover_shallow': ['sim_shallow', 4, 60, '--handover 1 --bridge 1'],

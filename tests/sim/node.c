@@ -116,11 +116,6 @@ static void on_perform(void *context, const struct core_action *action)
     node_perform(context, action);
 }
 
-static void on_append(void *node)
-{
-    node_append(node);
-}
-
 /* Without a model, clients seal their batches on a schedule of their own. */
 static void on_seal(void *context)
 {
@@ -135,6 +130,15 @@ static void on_hold(void *context, uint64_t until_us)
 
     if (node->world->model != NULL)
         node->world->model->hold(node->world, node->index, instant_of(node, until_us));
+}
+
+static uint64_t next_batch_us(const struct sim_node *node)
+{
+    const struct world_model *model = node->world->model;
+    const uint64_t at_us =
+        model == NULL ? UINT64_MAX : model->next_batch_us(node->world, node->index);
+
+    return at_us == UINT64_MAX ? at_us : node_now_us(node) + u64_minus(at_us, node->world->now_us);
 }
 
 void node_arm_timer(struct sim_node *node)
@@ -227,7 +231,7 @@ static void node_step(struct sim_node *node, struct core_event *event)
     event->approved = core_closing(node->core)->change;
     if (node->world->edit_event != NULL) node->world->edit_event(node, event);
     if (sim_options_has(&node->world->options, FAULT_SLOW_NODE)) feign_usage(node);
-    pacer_before_step(&node->pacer, event);
+    pacer_before_step(&node->pacer, event, next_batch_us(node));
     struct work_step work = check_work_begin(node, event);
     struct core_actions actions = core_step(node->core, event);
     check_work_end(node, &work);
@@ -337,7 +341,7 @@ void node_start(struct sim_node *node)
     if (core_init(&node->core, node->memory, &options) != OK)
         world_fail(world, FAILURE_CRASH, "node %u: core_init refused", node->index);
     node->pacer = (struct pacer){
-        .driver = {on_record, on_write, on_perform, on_append, on_seal, on_hold, node},
+        .driver = {on_record, on_write, on_perform, on_seal, on_hold, node},
         .members = world->committee.count,
         .interval_us_min = node->parameters.beat_us,
     };
@@ -365,7 +369,6 @@ void node_start(struct sim_node *node)
 static void drop_held(struct sim_node *node)
 {
     pacer_close(&node->pacer);
-    queue_close(&node->appends);
 }
 
 void node_crash(struct sim_node *node)

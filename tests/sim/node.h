@@ -48,7 +48,6 @@ struct sim_node {
     struct pacer pacer;
     struct sim_write written; /* the newest one */
     struct sim_write syncing; /* the newest one of the running sync; number 0: none runs */
-    struct queue appends;     /* SIM_BATCH_SYNC events of the batches that the pacer holds */
     uint64_t timer_us;        /* earliest timer event queued; UINT64_MAX: none */
     uint64_t clock_us;        /* added to simulated time for the monotonic clock of this life */
     int64_t wall_skew_ms;

@@ -201,6 +201,7 @@ static const struct number_option numbers[] = {
     NUMBER("--sync", sync_us_mean, 1, 10000000),
     NUMBER("--rate", batches_per_minute, 1, 60000),
     NUMBER("--bytes", batch_bytes, 1, 480000),
+    NUMBER("--header-bytes", header_bytes, 0, HEADER_RAISED_BYTES_MAX),
 };
 
 static int parse_one_number(struct sim_options *options, const char *name, const char *text)
@@ -253,12 +254,12 @@ void sim_options_text(char *ret, size_t len, const struct sim_options *options)
         "--prune %d --bridge %d --handover %d --faults %s --bug %s --check %u --delay-min %llu "
         "--delay-mean %llu "
         "--sync %llu "
-        "--rate %u --bytes %u%s%s",
+        "--rate %u --bytes %u --header-bytes %u%s%s",
         (unsigned long long)options->seed, options->nodes, options->seconds, options->heal_seconds,
         options->stride, options->fast, options->every, options->unequal, options->prune,
         options->bridge, options->handover, faults[0] != '\0' ? faults : "none",
         bug_names[options->bug], options->check_every, (unsigned long long)options->delay_us_min,
         (unsigned long long)options->delay_us_mean, (unsigned long long)options->sync_us_mean,
-        options->batches_per_minute, options->batch_bytes, options->signer ? " --signer 1" : "",
-        options->short_links ? " --short-links 1" : "");
+        options->batches_per_minute, options->batch_bytes, options->header_bytes,
+        options->signer ? " --signer 1" : "", options->short_links ? " --short-links 1" : "");
 }

@@ -91,7 +91,8 @@ struct sim_options {
     uint64_t sync_us_mean;
     uint32_t batches_per_minute; /* per node */
     uint32_t batch_bytes;
-    bool steady; /* fixed delays, instant disk, no draws: latency measurements */
+    uint32_t header_bytes; /* 0: the default */
+    bool steady;           /* fixed delays, instant disk, no draws: latency measurements */
 };
 
 struct sim_options sim_options_default(void);

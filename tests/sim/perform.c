@@ -175,14 +175,12 @@ void node_post_batch(struct sim_node *node, uint64_t batch, authority_t author, 
                                                        .value = batch});
 }
 
-void node_append(struct sim_node *node)
+static void append(struct sim_node *node, struct sim_event done)
 {
     struct world *world = node->world;
-    struct sim_event done;
 
     if (world->model != NULL) {
-        while (queue_pop(&done, &node->appends))
-            world->model->write(world, done);
+        world->model->write(world, done);
         return;
     }
     uint64_t delay = world->options.steady
@@ -192,27 +190,23 @@ void node_append(struct sim_node *node)
 
     /* The log appends in order, which the numbers of own batches rest on. */
     node->append_us = u64_max(node->append_us, world->now_us + delay * node->slow_disk);
-    while (queue_pop(&done, &node->appends)) {
-        done.time_us = node->append_us;
-        queue_push(&world->queue, done);
-    }
+    done.time_us = node->append_us;
+    queue_push(&world->queue, done);
 }
 
 static void store_batch(struct sim_node *node, uint64_t batch, authority_t author, bool streamed)
 {
     struct world *world = node->world;
     const struct sim_batch *content = registry_batch(&world->registry, batch);
-    const enum pacer_source source = streamed ? PACER_STREAMED : PACER_FETCHED;
 
-    queue_push(&node->appends, (struct sim_event){.kind = SIM_BATCH_SYNC,
-                                                  .node = (uint8_t)node->index,
-                                                  .peer = (uint8_t)author,
-                                                  .flag = streamed,
-                                                  .life = node->life,
-                                                  .value = batch});
-    pacer_note_batch(&node->pacer, author == node->index ? PACER_SEALED : source, &content->id,
-                     content->bytes, node_now_us(node));
-    node_arm_timer(node);
+    append(node, (struct sim_event){.kind = SIM_BATCH_SYNC,
+                                    .node = (uint8_t)node->index,
+                                    .peer = (uint8_t)author,
+                                    .flag = streamed,
+                                    .life = node->life,
+                                    .value = batch});
+    if (author == node->index)
+        pacer_note_sealed(&node->pacer, content->id.number, node_now_us(node));
     if (world->options.bug == BUG_LOG) node_post_batch(node, batch, author, streamed);
 }
 

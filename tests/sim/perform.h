@@ -8,9 +8,6 @@
 /* Performs one action now. */
 void node_perform(struct sim_node *node, const struct core_action *action);
 
-/* Writes the batches that the pacer has held. */
-void node_append(struct sim_node *node);
-
 /* Hands a batch that is durable here to the core, in a step of its own. */
 void node_post_batch(struct sim_node *node, uint64_t batch, authority_t author, bool streamed);
 

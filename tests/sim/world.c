@@ -157,6 +157,7 @@ static void prepare_nodes(struct world *world, void (*adjust)(struct core_parame
     parameters.rule = (struct commit_parameters){.stride = world->options.stride,
                                                  .fast = world->options.fast > 0,
                                                  .every = world->options.every > 0};
+    if (world->options.header_bytes > 0) parameters.header_bytes = world->options.header_bytes;
     if (adjust != NULL) adjust(&parameters);
     for (authority_t i = 0; i < world->options.nodes; i++) {
         struct sim_node *node = &world->nodes[i];

@@ -61,6 +61,7 @@ struct world_model {
     void (*perform)(struct world *world, authority_t node, const struct core_action *action);
     void (*seal)(struct world *world, authority_t node);
     void (*hold)(struct world *world, authority_t node, uint64_t until_us);
+    uint64_t (*next_batch_us)(struct world *world, authority_t node); /* as api_next_batch_us */
 };
 
 struct world {

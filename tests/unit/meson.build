@@ -8,7 +8,7 @@ unit_tests = {
   'common/crypto': [['crypto', 'hash_pages'], common_dep, 120],
   'common/key_tables': [['key_tables'], [declare_dependency(link_with: common_key_tables), common_dep], 120],
   'common/config': [['address', 'config', 'key_file', 'value'], common_dep, 30],
-  'common/membership': [['committee_file', 'motion'], common_dep, 30],
+  'common/membership': [['motion'], common_dep, 30],
   'common/access': [['access_files', 'rate_limit', 'replay_window'], [common_dep, pki_dep], 30],
   'common/http': [['errand', 'http_access', 'http_client', 'http_server'], [common_dep, pki_dep], 60],
   'proto': [['certified', 'epochs', 'long_runs', 'proof', 'receipt', 'subdag', 'verify'], [proto_verify, proto_messages, verify_world_dep], 180],
@@ -70,9 +70,9 @@ test('outcome_history',
     include_directories: root, dependencies: [sequencer_dep, cmocka]),
   args: files('../golden/outcome_store_v1.records'), suite: 'unit', timeout: 120)
 
-foreach name : ['catalog', 'fetch']
+foreach name, folder : {'catalog': 'consensus/history', 'fetch': 'consensus/history', 'committee_file': 'common/membership'}
   test(name,
-    executable('test_' + name, 'consensus/history/test_' + name + '.c',
+    executable('test_' + name, folder / 'test_' + name + '.c',
       c_args: '-DGOLDEN="' + meson.project_source_root() / 'tests/golden' + '"',
       include_directories: root, dependencies: [consensus_history_dep, verify_world_dep, cmocka]),
     suite: 'unit', timeout: 120)

@@ -142,6 +142,7 @@ void core_adopt_passed_by(struct core *core)
 {
     const round_t reached = reached_round(core);
 
+    if (dag_unordered_payload(core->dag) == 0) return;
     for (round_t round = dag_gc_round(core->dag) + 1; round <= reached; round++) {
         for (authority_t a = 0; a < core->committee->count; a++) {
             const struct dag_vertex *vertex = dag_get(core->dag, round, a);

@@ -154,13 +154,12 @@ static bool may_name_payload(const struct core *core)
     if (core_closing(core)->ended > 0) return false;
     if (execution_lags(core)) return false;
     return proposer_unordered_bytes(&core->proposer, core->dag, &core->batches) <=
-           OWN_UNORDERED_BYTES_MAX;
+           proposer_unordered_bytes_max(&core->proposer);
 }
 
 static bool has_payload(const struct core *core)
 {
-    return proposer_has_payload(&core->proposer, &core->batches, core->now_us) &&
-           may_name_payload(core);
+    return core->batches.lists[BATCH_LIST_NAMEABLE].first != BATCH_NONE && may_name_payload(core);
 }
 
 /* Somebody's header of the round has payload, so that ours costs no round more. */

@@ -106,6 +106,7 @@ static bool judge_candidate(struct core *core, struct core_candidate *candidate)
                                    .orderer = core->orderer,
                                    .implied = core->synchronizer.implied,
                                    .floor = core->floor,
+                                   .header_bytes = core->options.parameters.header_bytes,
                                    .wall_ms = core->wall_ms,
                                    .tolerance_ms = core->options.parameters.clock_tolerance_ms};
     enum vote_verdict verdict;

@@ -11,8 +11,7 @@
 
 /* Shared by the drivers of all epochs. */
 struct drivers {
-    bool pressed;       /* api_set_pressed */
-    uint32_t doublings; /* api_set_slower */
+    uint32_t doublings; /* of the batch interval */
     uint64_t steps;
     struct preblock_latency preblocks;
     struct gaps_counters gaps;

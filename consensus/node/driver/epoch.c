@@ -36,15 +36,11 @@ static void on_stored(void *context, const struct batch_record *record, enum wor
     epoch_feed(context, &event);
 }
 
-static void on_appending(void *context, const struct batch_record *record, bool is_fetched)
+static void on_sealed(void *context, uint64_t number)
 {
     const struct epoch *epoch = context;
-    struct journal *journal = epoch->driver->journal;
-    const enum pacer_source source = is_fetched ? PACER_FETCHED : PACER_STREAMED;
 
-    pacer_note_batch(&journal->pacer, record->own ? PACER_SEALED : source, &record->id,
-                     record->bytes, clock_now_us());
-    journal_schedule(journal);
+    pacer_note_sealed(&epoch->driver->journal->pacer, number, clock_now_us());
 }
 
 static bool is_useless(void *context, const struct batch_record *record)
@@ -88,6 +84,7 @@ static enum status open_core(struct epoch *epoch, char *ret_error)
     };
 
     options.parameters.rule = rules_commit_parameters(epoch);
+    options.parameters.header_bytes = committee_file_header_bytes(&epoch->file);
     if (epoch->begin != NULL) options.after = epoch->begin->last;
     if (epoch->begin == NULL) migrator_set_start(driver->node->history.migrator, &options);
     size_t bytes = core_bytes(&options);
@@ -117,7 +114,7 @@ static void open_parts(struct epoch *epoch)
         .mesh = epoch->mesh,
         .tickets = epoch->runtime->tickets,
         .storage = epoch->client,
-        .on_appending = on_appending,
+        .on_sealed = on_sealed,
         .on_stored = on_stored,
         .is_useless = is_useless,
         .on_repaired = on_repaired,
@@ -217,10 +214,9 @@ static void adapt_interval(struct epoch *epoch)
 
     journal_measure(epoch->driver->journal);
     if (epoch->next != NULL) return;
-    api_set_share(epoch->runtime->api, share_bytes);
-    if (drivers->doublings == pacer->doublings) return;
     drivers->doublings = pacer->doublings;
-    api_set_slower(epoch->runtime->api, drivers->doublings);
+    api_set_pace(epoch->runtime->api, (struct api_pace){share_bytes, pacer->doublings,
+                                                        committee_file_header_bytes(&epoch->file)});
 }
 
 void epoch_turn(struct epoch *epoch)

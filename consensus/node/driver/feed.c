@@ -5,17 +5,12 @@
 
 static void pass_pressure(struct epoch *epoch)
 {
-    struct node *node = epoch->driver->node;
-
     for (uint32_t peer = 0; peer < epoch->file.committee.count; peer++) {
         if (peer == epoch->seat.self) continue;
         worker_set_full(epoch->worker, (authority_t)peer,
                         core_is_full(epoch->core, (authority_t)peer));
     }
     worker_set_closing(epoch->worker, core_closing(epoch->core)->decided > 0);
-    if (epoch->next != NULL || node->drivers.pressed == core_is_pressed(epoch->core)) return;
-    node->drivers.pressed = !node->drivers.pressed;
-    api_set_pressed(epoch->runtime->api, node->drivers.pressed);
 }
 
 static void pass_round(struct epoch *epoch)
@@ -25,13 +20,17 @@ static void pass_round(struct epoch *epoch)
     storage_note_round(epoch->storage, epoch->round);
 }
 
+static bool takes_batches(const struct epoch *epoch)
+{
+    return epoch == submissions_taker(epoch->driver->node->submissions);
+}
+
 static void pass_actions(struct epoch *epoch, struct core_actions actions)
 {
     const struct driver *driver = epoch->driver;
-    const bool takes_batches = epoch == submissions_taker(driver->node->submissions);
     const struct pacer_facts facts = {
         .round = epoch->round,
-        .header_us = takes_batches ? core_header_expected_us(epoch->core) : UINT64_MAX,
+        .header_us = takes_batches(epoch) ? core_header_expected_us(epoch->core) : UINT64_MAX,
     };
 
     pacer_after_step(&driver->journal->pacer, actions, facts, clock_now_us());
@@ -50,7 +49,8 @@ void epoch_feed(struct epoch *epoch, struct core_event *event)
     event->report = node->bridge.count;
     if (epoch->end == NULL) event->wish = motions_wish(node->motions, epoch);
     event->approved = motions_approved(node->motions, epoch);
-    pacer_before_step(&driver->journal->pacer, event);
+    pacer_before_step(&driver->journal->pacer, event,
+                      takes_batches(epoch) ? api_next_batch_us(epoch->runtime->api) : UINT64_MAX);
     actions = core_step(epoch->core, event);
     node->drivers.steps++;
     pass_round(epoch);

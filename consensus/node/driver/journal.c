@@ -30,13 +30,6 @@ static void on_perform(void *context, const struct core_action *action)
     if (!journal->epoch->runtime->stopping) epoch_perform(journal->epoch, action);
 }
 
-static void on_append(void *context)
-{
-    const struct journal *journal = context;
-
-    storage_cork(journal->epoch->client, false);
-}
-
 static void on_seal(void *context)
 {
     const struct journal *journal = context;
@@ -113,7 +106,7 @@ struct journal *journal_open(struct epoch *epoch, uint32_t doublings)
     CHECK(journal != NULL);
     journal->epoch = epoch;
     journal->pacer = (struct pacer){
-        .driver = {on_record, on_write, on_perform, on_append, on_seal, on_hold, journal},
+        .driver = {on_record, on_write, on_perform, on_seal, on_hold, journal},
         .members = epoch->file.committee.count,
         .interval_us_min = epoch->runtime->options.parameters.beat_us,
         .doublings = doublings,

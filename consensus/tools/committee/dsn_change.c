@@ -23,6 +23,7 @@ struct flags {
     struct config_list add;
     struct config_list remove;
     char *commit_rule;
+    uint64_t header_bytes;
     char *rollup;
     char *kernel;
     char *dir;
@@ -77,6 +78,11 @@ PROGRAM(
          "member.json files of the members to add; one with an existing name replaces that member"),
     FLAG(remove, CONFIG_LIST, "", "names of the members to remove"),
     FLAG(commit_rule, CONFIG_STRING, "", "commit rule of the next epoch; empty: unchanged"),
+    FLAG(header_bytes,
+         CONFIG_SIZE,
+         "0",
+         "limit on the payload of a DAG header in the next epoch, from 2MiB to 8MiB; upgrade all "
+         "members and readers first; 0: unchanged"),
     FLAG(rollup,
          CONFIG_STRING,
          "",
@@ -195,10 +201,15 @@ static enum status next(const struct flags *flags, struct error_line *error)
     const char *rule = commit_rule_named(flags->commit_rule);
     if (flags->commit_rule[0] != '\0' && rule == NULL)
         return error_line_set(error, ERR_CONFIG, "--commit-rule: expected " COMMIT_RULE_EXPECTED);
+    if (flags->header_bytes > 0 && (flags->header_bytes < HEADER_PAYLOAD_BYTES_MAX ||
+                                    flags->header_bytes > HEADER_RAISED_BYTES_MAX))
+        return error_line_set(error, ERR_CONFIG,
+                              "--header-bytes: expected a size from 2MiB to 8MiB");
 
     enum status status = petition_update(&petition, error);
     petition.next = petition.network.newest;
     if (rule != NULL) petition.next.commit_rule = rule;
+    if (flags->header_bytes > 0) petition.next.header_bytes = (uint32_t)flags->header_bytes;
     for (size_t i = 0; status == OK && i < flags->remove.count; i++)
         status = remove_member(&petition.next, flags->remove.items[i], error);
     for (size_t i = 0; status == OK && i < flags->add.count; i++)

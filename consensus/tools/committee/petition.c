@@ -125,6 +125,9 @@ void petition_print(const struct petition *petition)
     if (next->commit_rule != now->commit_rule)
         printf("commit rule: %s\n",
                next->commit_rule != NULL ? next->commit_rule : "as each node is told");
+    if (committee_file_header_bytes(next) != committee_file_header_bytes(now))
+        printf("header bytes: %u (programs of release 74df9e1 cannot follow this change)\n",
+               committee_file_header_bytes(next));
     hex_encode(hex, &motion->change.upgrade.kernel, sizeof(struct digest));
     base58_encode(rollup, BASE58_ROLLUP, motion->change.upgrade.rollup);
     if (!digest_is_zero(&motion->change.upgrade.kernel))
@@ -190,7 +193,7 @@ static enum status ask_for_keys(const struct authority_entry **ret_entry,
 }
 
 /* ERR_CONFLICT when the node at `running` could not sign or listen as that member of the next committee. A node that does
- * not know KNOCK_TRIAL gives no answer, so for it only the names are checked. */
+ * not know KNOCK_TRIAL gives no answer, so for it only the names are checked. Such a node cannot run an epoch with `header_bytes`. */
 static enum status try_change(const struct petition *petition,
                               authority_t member,
                               const struct authority_entry *running,
@@ -204,8 +207,9 @@ static enum status try_change(const struct petition *petition,
     struct sockaddr_storage resolved;
     socklen_t len;
     authority_t before;
+    const bool needs_trial = committee_file_header_bytes(next) > HEADER_PAYLOAD_BYTES_MAX;
 
-    if (committee_file_named(&before, now, entry->name) == OK &&
+    if (!needs_trial && committee_file_named(&before, now, entry->name) == OK &&
         committee_file_same(now, before, next, member))
         return OK;
     for (size_t i = 0; running != entry && i < 2; i++)
@@ -215,7 +219,13 @@ static enum status try_change(const struct petition *petition,
     writer_u8(&writer, running == entry);
     motion_encode(&writer, &petition->motion);
     const struct knock knock = {KNOCK_TRIAL, now->committee.digest, writer_view(&writer)};
-    return ask_member(running, &knock, error) == ERR_CONFLICT ? ERR_CONFLICT : OK;
+    const enum status status = ask_member(running, &knock, error);
+    if (status == ERR_IO && needs_trial)
+        return error_line_set(
+            error, ERR_CONFLICT,
+            "%s: no node that supports header_bytes answers at its address, so upgrade it",
+            entry->name);
+    return status == ERR_CONFLICT ? ERR_CONFLICT : OK;
 }
 
 static enum status refuse_unseating(struct error_line *error)

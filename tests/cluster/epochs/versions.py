@@ -47,6 +47,8 @@ def test(args, directory, clusters):
         roll(ALL, old)
         roll((1, 2, 3), new)
         step("over, back, and three over again")
+        said = cluster.operate("submit", cluster.motion("--header-bytes", "8MiB"), code=1)
+        check("node-4: no node that supports header_bytes" in said, said)
 
     clients[1].reach(1)  # a node that has ordered nothing may still change its rule
     cluster.terminate(1)

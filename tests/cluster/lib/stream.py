@@ -60,16 +60,18 @@ class Item:
                 self.certified = True
 
 
-def read_saved(path):
+def read_saved(path, is_growing=False):
     """The items that dsn-listener --save wrote: u32 LE length and SubDag, again and again."""
     data = pathlib.Path(path).read_bytes()
     items = []
     at = 0
     while at + 4 <= len(data):
         length = int.from_bytes(data[at : at + 4], "little")
+        if is_growing and at + 4 + length > len(data):
+            break
         items.append(Item(data[at + 4 : at + 4 + length]))
         at += 4 + length
-    check(at == len(data), f"{path} ends in the middle of an item")
+    check(is_growing or at == len(data), f"{path} ends in the middle of an item")
     return items
 
 

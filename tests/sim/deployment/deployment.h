@@ -8,7 +8,6 @@
 #ifndef TESTS_SIM_DEPLOYMENT_DEPLOYMENT_H
 #define TESTS_SIM_DEPLOYMENT_DEPLOYMENT_H
 
-#include "consensus/api/api.h"
 #include "consensus/pacing/allowance.h"
 #include "consensus/pacing/batch_maker.h"
 #include "tests/sim/world.h"
@@ -26,7 +25,7 @@ struct settings {
     uint64_t link_delay;  /* ms, one way, between members that are not in different regions */
     uint64_t bandwidth;   /* Mbit/s that a member sends; 0: no limit */
     uint64_t disk;        /* MB/s that a machine writes */
-    uint64_t in_flight;   /* upper bound of the admission window, bytes */
+    uint64_t header_bytes;
     /* The yardstick of scripts/bench.py, in microseconds. */
     uint64_t check_us;
     uint64_t hash_mb_us;
@@ -84,6 +83,7 @@ struct intake {
     uint64_t admitted;
     uint64_t sealed;
     uint64_t in_flight; /* bytes */
+    uint64_t posted;    /* sealed batches that the loop has not taken yet */
     uint64_t timer_us;  /* of the JOB_BATCH_TIMER that was posted last */
 };
 

@@ -52,7 +52,7 @@ void intake_open(struct deployment *deployment)
         CHECK(batch_maker_init(&intake->maker, BATCH_BYTES, BATCH_DELAY_US_MIN,
                                deployment->world.nodes[node].parameters.beat_us) == OK);
         batch_maker_set_clock(&intake->maker, 0, 1000 * WORLD_WALL_MS);
-        intake->allowance = allowance_make(deployment->settings.in_flight);
+        intake->allowance = allowance_make(ALLOWANCE_HEADERS * deployment->settings.header_bytes);
     }
     cpus_post(deployment, 0, JOB_OFFER, 0, BEGIN_US);
 }
@@ -86,6 +86,7 @@ static void seal(struct deployment *deployment, authority_t node)
     intake->sealed = intake->admitted;
     intake->in_flight += batch->bytes;
     batch_maker_seal(&intake->maker);
+    intake->posted++;
     cpus_post(deployment, node, JOB_SUBMIT, number, 0);
 }
 
@@ -96,11 +97,9 @@ static void admit(struct deployment *deployment, authority_t node)
     struct batch_maker *maker = &intake->maker;
     const uint64_t bytes = message_bytes(&deployment->settings);
     const uint64_t now_us = deployment->world.now_us;
-    const uint64_t window =
-        u64_min(intake->allowance.bytes, maker->pressed ? API_PRESSED_BYTES_MAX : UINT64_MAX);
 
     if (batch_maker_is_due(maker, now_us)) seal(deployment, node);
-    while (intake->admitted < intake->received && intake->in_flight < window) {
+    while (intake->admitted < intake->received && intake->in_flight < intake->allowance.bytes) {
         spend_on_message(deployment, bytes);
         if (batch_maker_would_overflow(maker, bytes)) seal(deployment, node);
         batch_maker_add(maker, now_us, bytes);

@@ -152,6 +152,13 @@ static void on_hold(struct world *world, authority_t node, uint64_t until_us)
     cpus_post(deployment_of(world), node, JOB_HOLD, until_us, 0);
 }
 
+static uint64_t next_batch_us(struct world *world, authority_t node)
+{
+    const struct intake *intake = &deployment_of(world)->members[node].intake;
+
+    return intake->posted > 0 ? 0 : batch_maker_deadline_us(&intake->maker);
+}
+
 static void keep_house(struct deployment *deployment, const struct thread *loop)
 {
     struct sim_node *node = &deployment->world.nodes[loop->node];
@@ -184,7 +191,6 @@ static void handle(struct deployment *deployment, const struct sim_event *event)
                                   settings->check_us * 1000 / 3);
     cpus_spend_reference_ns(deployment,
                             (node->steps - steps) * (STEP_NS + settings->nodes * STEP_MEMBER_NS));
-    deployment->members[event->node].intake.maker.pressed = core_is_pressed(node->core);
 }
 
 static void run_loop(struct deployment *deployment,
@@ -207,6 +213,7 @@ static void run_loop(struct deployment *deployment,
         const uint64_t bytes = registry_batch(&deployment->world.registry, job->value)->bytes;
 
         cpus_spend_ns(deployment, bytes * deployment->settings.hash_mb_us / 1000);
+        member->intake.posted--;
         node_submit(&deployment->world.nodes[loop->node], job->value);
     }
 }
@@ -253,12 +260,14 @@ static void take(struct world *world, const struct sim_event *event)
 
 void machines_open(struct deployment *deployment)
 {
-    static const struct world_model model = {take, on_send, on_write, on_perform, on_seal, on_hold};
+    static const struct world_model model = {take,    on_send, on_write,     on_perform,
+                                             on_seal, on_hold, next_batch_us};
     const struct settings *settings = &deployment->settings;
     struct sim_options options = sim_options_steady(1);
 
     options.seed = settings->seed;
     options.nodes = (uint32_t)settings->nodes;
+    options.header_bytes = (uint32_t)settings->header_bytes;
     options.check_every = 0;
     options.short_links = settings->nodes >= SHORT_REFS_MEMBERS_MIN;
     world_open(&deployment->world, &options, NULL);

@@ -53,6 +53,13 @@ class Deployment(unittest.TestCase):
         result = predict("--bandwidth 100 --link-delay 10 --rate 50000 --duration 4")
         self.assertTrue(0.7 * limit < result["tps"] < 1.05 * limit, result)
 
+    def test_long_links_are_filled(self) -> None:
+        for mbit, share, flags in ((1000, 0.88, "--link-delay 50"), (100, 0.7, "--regions 7 --duration 40"),
+                                   (1000, 0.85, "--regions 7 --header-bytes 8388608")):
+            limit = 7 * mbit * 1e6 / 8 / 6 / 512
+            result = predict(f"--bandwidth {mbit} --rate {400 * mbit} --warm-up 12 --duration 8 {flags}")
+            self.assertGreater(result["tps"], share * limit, flags)
+
     def test_a_bad_flag_gets_one_line(self) -> None:
         for flags in ("--nodes 51", "--rate x", "--rate", "--speed 1"):
             done = run(flags)

@@ -40,26 +40,6 @@ static void items_leave_in_order_and_a_full_mailbox_refuses(void **state)
     mailbox_close(mailbox);
 }
 
-static void what_is_left_waits_for_the_next_post(void **state)
-{
-    (void)state;
-    struct mailbox *mailbox;
-    int item;
-    assert_int_equal(mailbox_open(&mailbox, 2), OK);
-
-    for (int lap = 0; lap < 2; lap++) {
-        assert_true(mailbox_leave(mailbox, &item));
-        assert_false(is_readable(mailbox, 0));
-        assert_true(mailbox_post(mailbox, &item));
-        assert_true(is_readable(mailbox, 0));
-        mailbox_drain_fd(mailbox);
-        while (mailbox_take(mailbox) != NULL)
-            continue;
-        mailbox_wake(mailbox);
-    }
-    mailbox_close(mailbox);
-}
-
 static void the_descriptor_tells_of_items(void **state)
 {
     (void)state;
@@ -141,7 +121,6 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(items_leave_in_order_and_a_full_mailbox_refuses),
         cmocka_unit_test(the_descriptor_tells_of_items),
-        cmocka_unit_test(what_is_left_waits_for_the_next_post),
         cmocka_unit_test(threads_lose_nothing),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

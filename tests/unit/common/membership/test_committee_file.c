@@ -233,6 +233,27 @@ static void files_of_editors_and_of_the_predecessor_are_recognized(void **state)
     assert_non_null(strstr(problem.text, "Narwhal-based"));
 }
 
+static void header_bytes_are_written_only_when_raised(void **state)
+{
+    struct error_line problem;
+    struct text_file golden;
+
+    (void)state;
+    assert_int_equal(text_file_read(&golden, GOLDEN "/committee_v3.json", 4096, false, &problem),
+                     OK);
+    assert_int_equal(committee_file_parse(&file, "golden", golden.text, golden.len, &problem), OK);
+    assert_int_equal(committee_file_header_bytes(&file), 8388608);
+    char *text = committee_file_text(&file);
+    assert_int_equal(strlen(text), golden.len);
+    assert_memory_equal(text, golden.text, golden.len);
+    free(text);
+    file.header_bytes = HEADER_PAYLOAD_BYTES_MAX;
+    text = committee_file_text(&file);
+    assert_null(strstr(text, "header_bytes"));
+    free(text);
+    text_file_free(&golden);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -242,6 +263,7 @@ int main(void)
         cmocka_unit_test(each_mistake_is_named),
         cmocka_unit_test(text_that_is_not_json_is_malformed),
         cmocka_unit_test(a_stake_above_f_is_warned_of),
+        cmocka_unit_test(header_bytes_are_written_only_when_raised),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -104,7 +104,7 @@ static void intake_seals_by_time_and_by_size(void **unused)
     struct intake_place place = add(fixture, 10, 400);
     assert_int_equal(place.ticket, 1);
     assert_int_equal(place.offset, 0);
-    place = add(fixture, 20, 400);
+    place = add(fixture, 20, 200);
     assert_int_equal(place.ticket, 1);
     assert_int_equal(place.offset, 1);
     assert_int_equal(intake_deadline_us(fixture->intake), 1010);
@@ -241,24 +241,22 @@ static void intake_has_room_up_to_its_bounds(void **unused)
 {
     (void)unused;
     struct fixture *fixture = open_fixture(BATCH_BYTES_MAX);
+    intake_set_pace(fixture->intake, (struct api_pace){.header_bytes = 4u << 20});
     uint64_t sealed = fill(fixture);
     assert_int_equal(sealed, 1);
-    for (uint64_t turn = 0, ticket = 1; turn < 10; turn++) {
+    for (uint64_t turn = 0, ticket = 1; turn < 20; turn++) {
         fixture->now_us += ALLOWANCE_PERIOD_US;
         while (ticket <= sealed)
             level(fixture, ticket++, API_LEVEL_COMMITTED);
         sealed = fill(fixture);
     }
     uint64_t bytes = intake_get_counters(fixture->intake).bytes_in_flight;
-    assert_in_range(bytes, API_BYTES_IN_FLIGHT_MAX, API_BYTES_IN_FLIGHT_MAX + BATCH_BYTES_MAX);
+    assert_in_range(bytes, 12u << 20, (12u << 20) + BATCH_BYTES_MAX);
     level(fixture, sealed, API_LEVEL_CERTIFIED);
     assert_false(intake_has_room(fixture->intake));
     level(fixture, sealed, API_LEVEL_COMMITTED);
     level(fixture, sealed - 1, API_LEVEL_COMMITTED);
     assert_true(intake_has_room(fixture->intake));
-    intake_set_pressed(fixture->intake, true);
-    assert_false(intake_has_room(fixture->intake));
-    intake_set_pressed(fixture->intake, false);
     for (uint64_t ticket = 1; ticket <= sealed; ticket++)
         give_up(fixture, ticket);
     assert_int_equal(intake_get_counters(fixture->intake).bytes_in_flight, 0);

@@ -12,7 +12,6 @@ static void own_batch_waits_to_be_named(void **state)
     entry = store(&fixture, &stored, 3);
     assert_int_equal(batch_table_entry(&fixture.table, entry)->list, BATCH_LIST_NAMEABLE);
     assert_int_equal(fixture.table.unnamed_bytes[0], BATCH_CHARGE_BYTES_MIN);
-    assert_int_equal(fixture.table.lag_bytes[2], 100);
     assert_int_equal(name(&fixture, &stored, 0, 4), entry);
     assert_int_equal(batch_table_entry(&fixture.table, entry)->list, BATCH_LIST_NAMED);
     assert_int_equal(fixture.table.unnamed_bytes[0], 0);
@@ -20,7 +19,6 @@ static void own_batch_waits_to_be_named(void **state)
     assert_int_equal(batch_table_entry(&fixture.table, entry)->list, BATCH_LIST_PINNED);
     batch_table_unpin(&fixture.table, entry);
     assert_int_equal(batch_table_find(&fixture.table, &stored.info.digest), BATCH_NONE);
-    assert_int_equal(fixture.table.lag_bytes[2], 0);
     fixture_close(&fixture);
 }
 
@@ -63,11 +61,9 @@ static void a_batch_that_somebody_guessed_is_ours(void **state)
     guessed.sealed = false;
     number = store(&fixture, &guessed, 3);
     assert_int_equal(batch_table_entry(&fixture.table, number)->list, BATCH_LIST_NAMED);
-    assert_int_equal(fixture.table.lag_bytes[2], 0);
     guessed.sealed = true;
     assert_int_equal(store(&fixture, &guessed, 3), number);
     assert_int_equal(batch_table_entry(&fixture.table, number)->list, BATCH_LIST_NAMEABLE);
-    assert_int_equal(fixture.table.lag_bytes[2], 100);
     fixture_close(&fixture);
 }
 
@@ -499,7 +495,7 @@ static void an_entry_that_is_used_again_is_not_urgent(void **state)
     fixture_close(&fixture);
 }
 
-static void lag_is_that_of_the_slowest_in_the_fastest_quorum(void **state)
+static void bytes_count_once_when_a_quorum_has_them(void **state)
 {
     struct fixture fixture;
     struct batch_stored first = stored_make(1, 0, 1000);
@@ -511,15 +507,14 @@ static void lag_is_that_of_the_slowest_in_the_fastest_quorum(void **state)
     fixture_open(&fixture, 4);
     a = store(&fixture, &first, 1);
     b = store(&fixture, &second, 1);
-    assert_int_equal(batch_table_quorum_lag(&fixture.table), 1500);
     assert_false(batch_table_acknowledge(&fixture.table, a, 1));
-    assert_int_equal(batch_table_quorum_lag(&fixture.table), 1500);
+    assert_int_equal(batch_table_take_acked(&fixture.table), 0);
     assert_true(batch_table_acknowledge(&fixture.table, a, 2));
-    assert_int_equal(batch_table_quorum_lag(&fixture.table), 500);
+    assert_false(batch_table_acknowledge(&fixture.table, a, 3));
     assert_int_equal(batch_table_take_acked(&fixture.table), 1000);
     assert_false(batch_table_acknowledge(&fixture.table, b, 1));
     assert_false(batch_table_acknowledge(&fixture.table, b, 1)); /* twice counts once */
-    assert_int_equal(batch_table_quorum_lag(&fixture.table), 500);
+    assert_int_equal(batch_table_take_acked(&fixture.table), 0);
     fixture_close(&fixture);
 }
 
@@ -642,7 +637,7 @@ int main(void)
         cmocka_unit_test(a_stream_that_lacks_an_ordered_batch_is_not_waited_for),
         cmocka_unit_test(a_stream_that_is_late_is_waited_for),
         cmocka_unit_test(an_entry_that_is_used_again_is_not_urgent),
-        cmocka_unit_test(lag_is_that_of_the_slowest_in_the_fastest_quorum),
+        cmocka_unit_test(bytes_count_once_when_a_quorum_has_them),
         cmocka_unit_test(unnamed_share_of_an_author_is_bounded),
         cmocka_unit_test(stale_batches_are_found_oldest_first),
         cmocka_unit_test(pinned_missing_batches_are_counted_and_never_stale),

@@ -311,6 +311,7 @@ static void voter_never_votes_for_two_headers(void **state)
 {
     struct fixture *fixture = *state;
     struct vote_context context = {.dag = fixture->dag,
+                                   .header_bytes = HEADER_PAYLOAD_BYTES_MAX,
                                    .batches = &fixture->batches,
                                    .orderer = fixture->orderer,
                                    .implied = fixture->implied,
@@ -337,6 +338,7 @@ static void voter_keeps_every_rule(void **state)
 {
     struct fixture *fixture = *state;
     struct vote_context context = {.dag = fixture->dag,
+                                   .header_bytes = HEADER_PAYLOAD_BYTES_MAX,
                                    .batches = &fixture->batches,
                                    .orderer = fixture->orderer,
                                    .implied = fixture->implied,
@@ -365,6 +367,10 @@ static void voter_keeps_every_rule(void **state)
     stored.info.digest = digest;
     assert_int_equal(batch_table_store(&fixture->batches, &entry, &stored, 1, 0), OK);
     assert_int_equal(voter_judge(&fixture->voter, &context, &changed, &digest), VOTE_GIVE);
+    context.header_bytes = stored.bytes;
+    assert_int_equal(voter_judge(&fixture->voter, &context, &changed, &digest), VOTE_GIVE);
+    context.header_bytes--;
+    assert_int_equal(voter_judge(&fixture->voter, &context, &changed, &digest), VOTE_NEVER_SIZE);
     changed.payload[0].id.number = 2; /* its bytes say otherwise */
     assert_int_equal(voter_judge(&fixture->voter, &context, &changed, &digest), VOTE_NEVER_BATCHES);
     context.floor = 1;
@@ -396,6 +402,7 @@ static void voter_wants_a_quorum_of_checked_parents(void **state)
 {
     struct fixture *fixture = *state;
     struct vote_context context = {.dag = fixture->dag,
+                                   .header_bytes = HEADER_PAYLOAD_BYTES_MAX,
                                    .batches = &fixture->batches,
                                    .orderer = fixture->orderer,
                                    .implied = fixture->implied,

@@ -1,4 +1,4 @@
-/* When a header is due (docs/protocol/pacing.md): by the clock and by what is in, no cluster around it. */
+/* When a header is due (docs/protocol/rounds.md): by the clock and by what is in, no cluster around it. */
 #include "consensus/core/proposer.h"
 
 #include <stdlib.h>
@@ -419,8 +419,13 @@ static void others_batches_leave_room_for_own_ones(void **state)
     fixture_close(&fixture);
 }
 
-/* Each beat has a large batch, a header, the acknowledgements, and two more headers. Three such batches are too many. */
-static void a_beats_own_batch_does_not_make_the_links_lag(void **state)
+static void acknowledge(struct stock *stock, uint32_t entry)
+{
+    for (authority_t peer = 1; peer < COUNT; peer++)
+        (void)batch_table_acknowledge(&stock->batches, entry, peer);
+}
+
+static void a_header_takes_what_the_links_carry_in_a_round(void **state)
 {
     struct fixture fixture;
     struct stock stock;
@@ -432,18 +437,23 @@ static void a_beats_own_batch_does_not_make_the_links_lag(void **state)
     for (authority_t a = 0; a < COUNT; a++)
         fixture.committee.members[a].stake = 1;
     stock_open(&stock, &fixture.committee);
-    for (uint64_t beat = 1; beat <= 6; beat++) {
-        const uint32_t entry = add_batch(&stock, beat, 0, 400000);
+    uint32_t entries[61];
+    fixture.parameters.header_bytes = HEADER_RAISED_BYTES_MAX;
+    for (uint64_t number = 1; number <= 60; number++)
+        entries[number] = add_batch(&stock, number, 0, 400000);
+    assert_int_equal(filled(&fixture, &stock, 1).payload_count, 1);
+    for (uint64_t number = 1; number <= 3; number++)
+        acknowledge(&stock, entries[number]);
+    assert_int_equal(filled(&fixture, &stock, 2).payload_count, 2 + 3);
+    assert_int_equal(filled(&fixture, &stock, 3).payload_count, 1);
 
-        assert_int_equal(filled(&fixture, &stock, 3 * beat).payload_count, beat > 1);
-        for (authority_t peer = 1; peer < COUNT; peer++)
-            (void)batch_table_acknowledge(&stock.batches, entry, peer);
-        assert_int_equal(filled(&fixture, &stock, 3 * beat + 1).payload_count, beat == 1);
-        assert_int_equal(filled(&fixture, &stock, 3 * beat + 2).payload_count, 0);
-    }
-    for (uint64_t number = 7; number <= 9; number++)
-        (void)add_batch(&stock, number, 0, 400000);
-    assert_int_equal(filled(&fixture, &stock, 21).payload_count, 0);
+    acknowledge(&stock, entries[60]); /* the earlier acknowledgements are lost */
+    const struct header header = filled(&fixture, &stock, 4);
+    assert_int_equal(header.payload_count, HEADER_RAISED_BYTES_MAX / 400000);
+    for (uint32_t i = 0; i < header.payload_count; i++)
+        assert_int_equal(header.payload[i].id.number, 8 + i);
+    fixture.parameters = core_parameters_default();
+    assert_int_equal(filled(&fixture, &stock, 5).payload_count, HEADER_PAYLOAD_BYTES_MAX / 400000);
     stock_close(&stock);
     fixture_close(&fixture);
 }
@@ -453,7 +463,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_slow_member_costs_one_message_delay),
         cmocka_unit_test(who_is_short_of_processors_waits_a_whole_delay),
-        cmocka_unit_test(a_beats_own_batch_does_not_make_the_links_lag),
+        cmocka_unit_test(a_header_takes_what_the_links_carry_in_a_round),
         cmocka_unit_test(nothing_is_sent_again_within_three_rounds),
         cmocka_unit_test(one_member_cannot_drive_rounds_on),
         cmocka_unit_test(a_member_with_half_the_beat_has_its_rounds),

@@ -106,7 +106,8 @@ static void batch_maker_is_due_at_once_when_full(void **unused)
 {
     (void)unused;
     struct batch_maker maker = make();
-    batch_maker_add(&maker, 5, 150 * KB);
+    batch_maker_add(&maker, 5, 100 * KB);
+    batch_maker_add(&maker, 5, 50 * KB);
     assert_false(batch_maker_is_due(&maker, 6));
     assert_true(batch_maker_would_overflow(&maker, 50 * KB + 1));
     assert_false(batch_maker_would_overflow(&maker, 50 * KB));
@@ -120,17 +121,14 @@ static void batch_maker_is_due_at_once_when_full(void **unused)
     assert_true(batch_maker_is_due(&maker, 7));
 }
 
-static void batch_maker_grows_batches_while_pressed(void **unused)
+static void batch_maker_is_due_when_its_last_message_would_not_fit_again(void **unused)
 {
     (void)unused;
     struct batch_maker maker = make();
-    batch_maker_set_pressed(&maker, true);
-    assert_int_equal(batch_maker_target(&maker), BATCH_ENTRIES_BYTES_MAX);
-    batch_maker_add(&maker, 1000, 200 * KB);
-    assert_false(batch_maker_is_due(&maker, 1000 + 24999));
-    assert_true(batch_maker_is_due(&maker, 1000 + 25000));
-    batch_maker_set_pressed(&maker, false);
-    assert_true(batch_maker_would_overflow(&maker, 1));
+    for (uint32_t i = 1; i <= 3; i++) {
+        batch_maker_add(&maker, 1000, 60 * KB);
+        assert_int_equal(batch_maker_is_due(&maker, 1000), i == 3);
+    }
 }
 
 static void batch_maker_grows_batches_with_the_beat(void **unused)
@@ -180,7 +178,7 @@ int main(void)
         cmocka_unit_test(batch_maker_waits_longer_under_load),
         cmocka_unit_test(batch_maker_forgets_load_after_a_pause),
         cmocka_unit_test(batch_maker_is_due_at_once_when_full),
-        cmocka_unit_test(batch_maker_grows_batches_while_pressed),
+        cmocka_unit_test(batch_maker_is_due_when_its_last_message_would_not_fit_again),
         cmocka_unit_test(batch_maker_grows_batches_with_the_beat),
         cmocka_unit_test(batch_maker_holds_what_is_neither_full_nor_hurried),
         cmocka_unit_test(batch_maker_refuses_bad_options),

@@ -8,10 +8,11 @@
 #define HEADER_US   (NOW_US + 100000u)
 #define SEAL_US     (HEADER_US - PACER_SEAL_LEAD_US)
 
-/* r: a record; w: a write; a: an append; s: seal; h: hold; a digit: the action with this index. */
+/* r: a record; w: a write; s: seal; h: hold; a digit: the action with this index. */
 static char told[64];
 static bool has_room;
 static uint64_t held_us;
+static uint64_t next_batch_us;
 static struct pacer pacer;
 static struct pacer_facts facts;
 
@@ -49,12 +50,6 @@ static void on_perform(void *context, const struct core_action *action)
     tell((char)('0' + action->index));
 }
 
-static void on_append(void *context)
-{
-    (void)context;
-    tell('a');
-}
-
 static void on_seal(void *context)
 {
     (void)context;
@@ -72,12 +67,12 @@ static int open_pacer(void **state)
 {
     (void)state;
     pacer_close(&pacer);
-    pacer = (struct pacer){
-        .driver = {on_record, on_write, on_perform, on_append, on_seal, on_hold, NULL},
-        .members = 7,
-        .interval_us_min = INTERVAL_US};
+    pacer = (struct pacer){.driver = {on_record, on_write, on_perform, on_seal, on_hold, NULL},
+                           .members = 7,
+                           .interval_us_min = INTERVAL_US};
     facts = (struct pacer_facts){.header_us = UINT64_MAX};
     has_room = true;
+    next_batch_us = UINT64_MAX;
     told[0] = 0;
     return 0;
 }
@@ -206,16 +201,9 @@ static void subscribers_come_first_in_an_extended_interval(void **state)
 
 /* ---- batches --------------------------------------------------------------------------------- */
 
-static void stream(authority_t member, uint32_t bytes, uint64_t now_us)
-{
-    pacer_note_batch(&pacer, PACER_STREAMED, &(struct batch_id){batch_author(member, 1), 1}, bytes,
-                     now_us);
-}
-
 static void seal(uint64_t number, uint64_t now_us)
 {
-    pacer_note_batch(&pacer, PACER_SEALED, &(struct batch_id){batch_author(0, 1), number}, 100,
-                     now_us);
+    pacer_note_sealed(&pacer, number, now_us);
 }
 
 /* How long a header waits for its batch, in a step that tells that own batch `stored` is durable; 0: none is. */
@@ -226,40 +214,8 @@ static uint64_t header_wait_us(uint64_t stored, uint64_t now_us)
                                .wall_ms = now_us / 1000,
                                .batch = {.info.id.number = stored, .sealed = true}};
 
-    pacer_before_step(&pacer, &event);
+    pacer_before_step(&pacer, &event, next_batch_us);
     return u64_minus(event.batch_due_us, now_us);
-}
-
-static void small_batches_share_a_write_in_an_extended_interval(void **state)
-{
-    (void)state;
-    pacer.doublings = 2;
-    stream(1, 100, NOW_US);
-    stream(2, 100, NOW_US);
-    assert_told("aa");
-    stream(1, 100, NOW_US + 64000);
-    assert_told("");
-    stream(2, 100, NOW_US + 65000);
-    assert_told("a");
-    stream(1, 100, NOW_US + 128000); /* member 2 has none this time */
-    assert_int_equal(pacer_deadline_us(&pacer), NOW_US + 136000);
-    pacer_tick(&pacer, NOW_US + 136000);
-    assert_told("a");
-    stream(3, PACER_LARGE_BATCH_BYTES, NOW_US + 137000);
-    assert_told("a");
-    pacer.doublings = 0;
-    stream(1, 100, NOW_US + 150000);
-    assert_told("a");
-}
-
-static void small_batches_share_a_write_in_a_long_round(void **state)
-{
-    (void)state;
-    stream(1, 100, NOW_US - 5000);
-    expect_header(HEADER_US, NOW_US);
-    stream(2, 100, NOW_US + 90000);
-    assert_told("ah");
-    assert_int_equal(pacer_deadline_us(&pacer), NOW_US + 90000 + PACER_GROUP_WAIT_US);
 }
 
 static void a_header_waits_for_the_batch_of_its_interval(void **state)
@@ -272,8 +228,11 @@ static void a_header_waits_for_the_batch_of_its_interval(void **state)
     seal(2, NOW_US + 3000); /* a second one does not hold it up */
     assert_int_equal(header_wait_us(0, NOW_US + 3000), 0);
     assert_int_equal(header_wait_us(2, NOW_US + 4000), 0);
-    assert_int_equal(header_wait_us(0, NOW_US + INTERVAL_US), INTERVAL_US / 4);
-    assert_int_equal(header_wait_us(0, NOW_US + 2 * INTERVAL_US), 0);
+    assert_int_equal(header_wait_us(0, NOW_US + INTERVAL_US), 0); /* no transaction waits */
+    next_batch_us = NOW_US + INTERVAL_US;
+    assert_int_equal(header_wait_us(0, NOW_US + INTERVAL_US), INTERVAL_US / 2);
+    next_batch_us += INTERVAL_US;
+    assert_int_equal(header_wait_us(0, NOW_US + INTERVAL_US), 0);
 }
 
 static void a_long_round_seals_one_batch_in_time_for_its_header(void **state)
@@ -282,13 +241,13 @@ static void a_long_round_seals_one_batch_in_time_for_its_header(void **state)
     seal(1, NOW_US - 1000);
     expect_header(HEADER_US, NOW_US);
     expect_header(HEADER_US, NOW_US + 1000);
-    assert_told("ah");
+    assert_told("h");
     assert_in_range(held_us, HEADER_US, HEADER_US + 2 * PACER_SEAL_WAIT_US);
     assert_int_equal(pacer_deadline_us(&pacer), SEAL_US);
     assert_int_equal(header_wait_us(0, NOW_US + 50000), 0); /* it catches up */
     pacer_tick(&pacer, SEAL_US);
     seal(2, SEAL_US);
-    assert_told("sa");
+    assert_told("s");
     assert_int_equal(header_wait_us(1, SEAL_US), PACER_SEAL_WAIT_US);
     assert_int_equal(header_wait_us(2, SEAL_US + 800), 0);
     expect_header(HEADER_US + 100000, HEADER_US);
@@ -378,8 +337,6 @@ int main(void)
         TEST(a_held_action_has_its_own_memory),
         TEST(a_certificate_begins_a_write_at_once),
         TEST(subscribers_come_first_in_an_extended_interval),
-        TEST(small_batches_share_a_write_in_an_extended_interval),
-        TEST(small_batches_share_a_write_in_a_long_round),
         TEST(a_header_waits_for_the_batch_of_its_interval),
         TEST(a_long_round_seals_one_batch_in_time_for_its_header),
         TEST(a_member_without_clients_does_not_wait),

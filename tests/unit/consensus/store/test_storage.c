@@ -8,6 +8,7 @@
 #include <sys/resource.h>
 #include <unistd.h>
 
+#include "consensus/store/internal.h"
 #include "tests/unit/consensus/store/storage_fixture.h"
 
 /* ---- writes ---------------------------------------------------------------------------------- */
@@ -107,37 +108,6 @@ static void reads_go_on_while_batches_are_appended(void **state)
 }
 
 /* While one group is written, the next one gathers: far fewer writes and syncs than requests. */
-static void corked_appends_wait_and_share_a_write(void **state)
-{
-    (void)state;
-    struct fixture fixture = fixture_open();
-    struct pollfd answers = {.fd = storage_client_fd(fixture.client), .events = POLLIN};
-    struct storage_stats stats;
-
-    /* Again and again: a thread that is awake for another reason takes what it finds. */
-    for (uint64_t tries = 0;; tries++) {
-        assert_true(tries < 100);
-        storage_get_stats(fixture.storage, &stats);
-        const uint64_t groups = stats.log.groups;
-        bool waited = true;
-
-        storage_client_drain_fd(fixture.client);
-        storage_cork(fixture.client, true);
-        for (uint64_t i = 0; i < 3; i++) {
-            struct batch_log_item item = world_batch(3 * tries + i, BATCH_BYTES);
-            assert_true(storage_submit_append(fixture.client, item.buffer, &item.record, NULL));
-            buffer_unref(item.buffer);
-            waited = poll(&answers, 1, 20) == 0 && waited;
-        }
-        storage_cork(fixture.client, false);
-        for (uint64_t i = 0; i < 3; i++)
-            assert_int_equal(fixture_take_status(fixture.client), OK);
-        storage_get_stats(fixture.storage, &stats);
-        if (waited && stats.log.groups == groups + 1) break;
-    }
-    fixture_close(&fixture);
-}
-
 static void groups_form_by_themselves(void **state)
 {
     (void)state;
@@ -147,19 +117,21 @@ static void groups_form_by_themselves(void **state)
 
     for (uint64_t i = 0; i < 40; i++)
         items[i] = world_batch(i, 400000);
+    pthread_mutex_lock(&fixture.storage->stats_lock); /* each thread stops after its first group */
     for (uint64_t i = 0; i < 40; i++) {
         struct store_batch *batch = store_batch_new();
         fixture_put(batch, TABLE_VOTES, i, i);
         assert_true(storage_submit_append(fixture.client, items[i].buffer, &items[i].record, NULL));
         assert_true(storage_submit_commit(fixture.client, batch, i));
     }
+    pthread_mutex_unlock(&fixture.storage->stats_lock);
     for (uint64_t i = 0; i < 80; i++)
         assert_int_equal(fixture_take_status(fixture.client), OK);
     storage_get_stats(fixture.storage, &stats);
     assert_int_equal(stats.log.batches, 40);
-    assert_in_range(stats.log.groups, 1, 30);
+    assert_in_range(stats.log.groups, 1, 3);
     assert_int_equal(stats.commits_merged, 40);
-    assert_in_range(stats.commits, 1, 30);
+    assert_in_range(stats.commits, 1, 2);
     for (uint64_t i = 0; i < 40; i++)
         buffer_unref(items[i].buffer);
     fixture_close(&fixture);
@@ -449,7 +421,6 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(appends_are_answered_in_order_and_found_again),
         cmocka_unit_test(reads_go_on_while_batches_are_appended),
-        cmocka_unit_test(corked_appends_wait_and_share_a_write),
         cmocka_unit_test(groups_form_by_themselves),
         cmocka_unit_test(commits_are_answered_in_order_and_kept),
         cmocka_unit_test(a_client_is_refused_beyond_its_bound_and_goes_on_later),
