@@ -18,7 +18,7 @@ from scripts.bench.plot import plot
 PAGE = ROOT / "docs/performance.md"
 SETUP = """Measured on {date} with {nodes} nodes, transactions of {tx_bytes} bytes and `sync={sync}`, for {duration_s} s a row:
 
-    make bench-sweep ARGS="--duration {duration_s}"
+    make bench-sweep ARGS="--duration {duration_s} --sweep {rates}"
 """
 MACHINE = ("The machine had {cores} CPU cores. It took {ed25519_check_us:.0f} us for an Ed25519 check, {hash_mb_us:.0f} us to hash "
            "1 MB, {encrypt_mb_us:.0f} us to encrypt 1 MB, and {synced_4k_us:.0f} us to write and fsync 4 KB.")
@@ -57,7 +57,8 @@ def main():
     series = [(label, [(row["nodes"], row[name]) for row in cost if not row["down"]]) for name, label in PER_MB.items()]
     plot(ROOT / "docs/performance-growth.svg", "Work of one node for a committed megabyte", series, cost[-1]["nodes"], "nodes")
     shutil.copy(ROOT / "build/bench/sweep.svg", ROOT / "docs/performance-sweep.svg")
-    setup = SETUP.format(date=datetime.date.today(), **sweep["runs"][0])
+    rates = ",".join(str(run["offered_tps"]) for run in sweep["runs"][:-1])
+    setup = SETUP.format(rates=rates, date=datetime.date.today(), **sweep["runs"][0])
     machine = textwrap.fill(MACHINE.format_map(sweep["machine"] | {"cores": os.cpu_count()}), 120)
     page = replace_block(PAGE.read_text(encoding="ascii"), "sweep", f"{setup}\n{machine}\n\n{table(SWEEP, sweep['runs'])}")
     PAGE.write_text(replace_block(page, "cost", table(COST | PER_MB, cost)), encoding="ascii")
