@@ -9,8 +9,11 @@ static void signed_digest(struct digest *ret,
 {
     uint8_t memory[3 * sizeof(struct digest) + 1 + 8 + 4 + 4];
     struct writer writer = writer_make(memory, sizeof memory);
+    const struct bytes parts[] = {{committee->bytes, sizeof *committee}, {&receipt->namespace, 1}};
+    struct digest chain = *committee;
 
-    writer_copy(&writer, committee->bytes, sizeof committee->bytes);
+    if (receipt->namespace > 0) crypto_hash(&chain, parts, 2);
+    writer_copy(&writer, chain.bytes, sizeof chain.bytes);
     writer_copy(&writer, receipt->hash.bytes, sizeof receipt->hash.bytes);
     writer_copy(&writer, receipt->digest.bytes, sizeof receipt->digest.bytes);
     writer_u8(&writer, (uint8_t)receipt->level);
@@ -89,6 +92,7 @@ const char *receipt_contradiction(const struct receipt *a,
     const bool same_place = a->index == b->index && a->position == b->position;
 
     if (of_a == NULL || of_b == NULL || memcmp(of_a, of_b, sizeof *of_a) != 0) return NULL;
+    if (a->namespace != b->namespace) return NULL;
     if (same_entry && !digest_equal(&a->hash, &b->hash))
         return "two transactions in one entry of one batch";
     if (both_placed && same_entry && !same_place) return "one transaction at two places";

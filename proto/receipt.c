@@ -12,6 +12,7 @@ enum {
     RECEIPT_SIGNER = 7,
     RECEIPT_SIGNATURE = 8,
     RECEIPT_EPOCH = 9,
+    RECEIPT_NAMESPACE = 10,
     SUMMARY_ACCEPTED = 1,
     SUMMARY_BYTES = 2,
 };
@@ -57,6 +58,7 @@ void receipt_write(struct writer *writer, const struct receipt *receipt)
     write_bytes(writer, RECEIPT_SIGNATURE, receipt->signature.bytes,
                 sizeof receipt->signature.bytes);
     pb_write_uint(writer, RECEIPT_EPOCH, receipt->epoch);
+    pb_write_uint(writer, RECEIPT_NAMESPACE, receipt->namespace);
 }
 
 /* A number of 32 bits; larger ones fail the reader. */
@@ -81,6 +83,9 @@ enum status receipt_read(struct receipt *ret_receipt, struct bytes bytes)
         if (field.number == RECEIPT_LEVEL) receipt.level = narrow(&reader, field.value);
         if (field.number == RECEIPT_OFFSET) receipt.offset = narrow(&reader, field.value);
         if (field.number == RECEIPT_SIGNER) receipt.signer = narrow(&reader, field.value);
+        if (field.number != RECEIPT_NAMESPACE) continue;
+        if (field.value > UINT8_MAX) return ERR_MALFORMED;
+        receipt.namespace = (uint8_t)field.value;
     }
     if (!reader_done(&reader)) return ERR_MALFORMED;
     *ret_receipt = receipt;

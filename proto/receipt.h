@@ -1,13 +1,16 @@
 /* The answers to submissions (dsn.proto), as bytes: what the node writes and what a client reads.
  *
  *   Receipt         digest 1 | index 2 | position 3 | level 4 | offset 5 | hash 6 | signer 7 | signature 8 | epoch 9
+ *                   | namespace 10
  *   SubmitSummary   accepted 1 | bytes 2
  *
  * Fields that are 0 are not written, fields that are not known are skipped.
  *
  * A receipt is a promise, signed by the member that gave it: over BLAKE2b-256 of
  *
- *   first committee's digest 32 | hash 32 | digest 32 | level u8 | index u64 | position u32 | offset u32
+ *   chain id 32 | hash 32 | digest 32 | level u8 | index u64 | position u32 | offset u32
+ *
+ * The chain id of namespace 0 is the first committee's digest.
  *
  * Two of one current key that cannot both be true are evidence against it, for everybody who has the committee record. */
 #ifndef PROTO_RECEIPT_H
@@ -35,6 +38,7 @@ struct receipt {
     struct signature signature;
     uint64_t
         epoch; /* whose committee has the signer at that place; not signed: it says where to find the key */
+    uint8_t namespace;
 };
 
 void receipt_write(struct writer *writer, const struct receipt *receipt);
@@ -44,7 +48,7 @@ enum status receipt_read(struct receipt *ret_receipt, struct bytes bytes);
 
 /* ---- as promises ----------------------------------------------------------------------------- */
 
-/* `committee`: digest of the committee record. */
+/* `committee`: digest of the first committee's record, in every namespace. */
 void receipt_sign(struct receipt *receipt,
                   const struct digest *committee,
                   uint32_t signer,

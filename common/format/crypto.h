@@ -24,6 +24,7 @@ enum crypto_scope {
     SCOPE_SETTINGS = 15,   /* other settings of a rollup (rollup-kernel/kernel/settings.h) */
     SCOPE_RECEIPT = 16,    /* a receipt's digest: the member that gave it (proto/receipt.h) */
     SCOPE_CALL = 17,       /* a call's digest: its sender (common/format/signed_call.h) */
+    SCOPE_BOND = 18,       /* network, bond contract and owner: the key that is bonded */
 };
 
 #define INTENT_BYTES 3u

@@ -21,6 +21,7 @@ static void check_receipt(struct bytes bytes)
     CHECK(again.offset == receipt.offset);
     CHECK(digest_equal(&again.hash, &receipt.hash));
     CHECK(again.epoch == receipt.epoch);
+    CHECK(again.namespace == receipt.namespace);
     CHECK(again.signer == receipt.signer);
     CHECK(memcmp(&again.signature, &receipt.signature, sizeof again.signature) == 0);
 }

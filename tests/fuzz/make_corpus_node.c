@@ -170,7 +170,7 @@ static void save_wire(void)
 
 static void save_receipts(void)
 {
-    const struct receipt receipt = {{{5}}, 300, 2, 3, 1, {{6}}, 4, {{7}}, 0};
+    const struct receipt receipt = {{{5}}, 300, 2, 3, 1, {{6}}, 4, {{7}}, 0, 0};
     const struct summary summary = {1000, UINT64_MAX};
     struct writer writer = writer_make(memory, sizeof memory);
 
