@@ -9,10 +9,8 @@ static void signed_digest(struct digest *ret,
 {
     uint8_t memory[3 * sizeof(struct digest) + 1 + 8 + 4 + 4];
     struct writer writer = writer_make(memory, sizeof memory);
-    const struct bytes parts[] = {{committee->bytes, sizeof *committee}, {&receipt->namespace, 1}};
-    struct digest chain = *committee;
+    const struct digest chain = namespace_chain_id(committee, receipt->namespace);
 
-    if (receipt->namespace > 0) crypto_hash(&chain, parts, 2);
     writer_copy(&writer, chain.bytes, sizeof chain.bytes);
     writer_copy(&writer, receipt->hash.bytes, sizeof receipt->hash.bytes);
     writer_copy(&writer, receipt->digest.bytes, sizeof receipt->digest.bytes);

@@ -84,8 +84,8 @@ enum status receipt_read(struct receipt *ret_receipt, struct bytes bytes)
         if (field.number == RECEIPT_OFFSET) receipt.offset = narrow(&reader, field.value);
         if (field.number == RECEIPT_SIGNER) receipt.signer = narrow(&reader, field.value);
         if (field.number != RECEIPT_NAMESPACE) continue;
-        if (field.value > UINT8_MAX) return ERR_MALFORMED;
-        receipt.namespace = (uint8_t)field.value;
+        if (field.value >= NAMESPACES_MAX) return ERR_MALFORMED;
+        receipt.namespace = (namespace_t)field.value;
     }
     if (!reader_done(&reader)) return ERR_MALFORMED;
     *ret_receipt = receipt;

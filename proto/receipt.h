@@ -8,9 +8,7 @@
  *
  * A receipt is a promise, signed by the member that gave it: over BLAKE2b-256 of
  *
- *   chain id 32 | hash 32 | digest 32 | level u8 | index u64 | position u32 | offset u32
- *
- * The chain id of namespace 0 is the first committee's digest.
+ *   chain id 32 (common/format/namespace.h) | hash 32 | digest 32 | level u8 | index u64 | position u32 | offset u32
  *
  * Two of one current key that cannot both be true are evidence against it, for everybody who has the committee record. */
 #ifndef PROTO_RECEIPT_H
@@ -38,7 +36,7 @@ struct receipt {
     struct signature signature;
     uint64_t
         epoch; /* whose committee has the signer at that place; not signed: it says where to find the key */
-    uint8_t namespace;
+    namespace_t namespace;
 };
 
 void receipt_write(struct writer *writer, const struct receipt *receipt);
@@ -48,7 +46,7 @@ enum status receipt_read(struct receipt *ret_receipt, struct bytes bytes);
 
 /* ---- as promises ----------------------------------------------------------------------------- */
 
-/* `committee`: digest of the first committee's record, in every namespace. */
+/* `committee`: digest of the committee record. */
 void receipt_sign(struct receipt *receipt,
                   const struct digest *committee,
                   uint32_t signer,

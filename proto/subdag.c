@@ -128,7 +128,7 @@ static void write_certificate(struct writer *writer,
 void subdag_write_start(struct writer *writer, uint64_t id, const struct certificate *leader)
 {
     pb_write_uint(writer, SUBDAG_ID, id);
-    write_certificate(writer, SUBDAG_LEADER, leader);
+    if (leader != NULL) write_certificate(writer, SUBDAG_LEADER, leader);
 }
 
 void subdag_write_certificate(struct writer *writer, const struct certificate *certificate)

@@ -10,6 +10,7 @@
  * and subdag_write_batch        for each of them (or subdag_begin_batch, then its bytes)
  *     subdag_write_end            pre-block header and certificate
  *
+ * (above namespace 0: a NULL leader, no certificates, and one payload with all batches)
  * into memory of at least subdag_bytes_max bytes plus subdag_certificate_bytes of every
  * certificate, the leader counted twice. The result is byte-identical to what protobuf writes. */
 #ifndef PROTO_SUBDAG_H

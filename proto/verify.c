@@ -207,6 +207,7 @@ static enum status check_payload(struct verify *verify, struct bytes payload, ui
     const struct header *header = &verify->certificate.header;
     struct reader cursor = reader_make(payload.data, payload.len);
     struct bytes batch;
+    const namespace_t ns = lineage_namespace(verify->lineage);
     uint32_t named = verify->progress.named;
     size_t bytes = 0;
 
@@ -220,11 +221,14 @@ static enum status check_payload(struct verify *verify, struct bytes payload, ui
                                                                          batch.len) != OK)
             return wrong(verify, ERR_MALFORMED, "payload %u: batch %u is not canonical", number,
                          verify->batches_count);
+        if (!verify->is_legacy && batch_get_namespace(batch.data, batch.len) != ns)
+            return wrong(verify, ERR_CONFLICT, "payload %u: batch %u is of another namespace",
+                         number, verify->batches_count);
         hash_pages_root(&digest, batch.data, batch.len);
-        while (named < header->payload_count &&
+        while (ns == 0 && named < header->payload_count &&
                !digest_equal(&header->payload[named].digest, &digest))
             named++;
-        if (named == header->payload_count)
+        if (ns == 0 && named == header->payload_count)
             return wrong(verify, ERR_MISSING,
                          "payload %u: batch %u is not named by its certificate's header", number,
                          verify->batches_count);
@@ -271,9 +275,6 @@ static enum status check_vertices(struct verify *verify,
     struct bytes payload;
     uint32_t number = 0;
 
-    verify->batches_count = 0;
-    verify->transactions = 0;
-    verify->bytes = 0;
     if (subdag->certificates_count == 0) return wrong(verify, ERR_MISSING, "no certificates");
     if (subdag->payloads_count != subdag->certificates_count)
         return wrong(verify, ERR_MALFORMED, "%u payloads for %u certificates",
@@ -315,13 +316,21 @@ static enum status check_link(struct verify *verify, const struct preblock *preb
     return OK;
 }
 
+static bool is_genesis(const struct verify *verify, const struct preblock *first)
+{
+    const struct digest id =
+        first->namespace == 0 ? verify->committee->digest : lineage_chain_id(verify->lineage);
+
+    return digest_equal(&first->previous, &id);
+}
+
 static enum status check_chain(struct verify *verify, const struct preblock *preblock)
 {
     const struct preblock *last = &verify->last;
     enum status status;
 
     if (preblock->index == 0) return wrong(verify, ERR_CHAIN, "pre-block: index 0");
-    if (preblock->index == 1 && !digest_equal(&preblock->previous, &verify->committee->digest))
+    if (preblock->index == 1 && !is_genesis(verify, preblock))
         return wrong(verify, ERR_CHAIN, "pre-block 1: previous is not the committee digest");
     if (!verify->begun) return OK;
     status = check_link(verify, preblock);
@@ -416,7 +425,9 @@ static enum status check_epoch(struct verify *verify, struct verify_item *item)
     const struct committee *committee = lineage_signers(verify->lineage, &item->preblock);
     const bool hands_over = preblock_is_handover(&item->preblock);
 
-    item->handover = hands_over ? lineage_end(verify->lineage, item->preblock.epoch) : NULL;
+    item->handover =
+        hands_over ? lineage_end_of(verify->lineage, item->preblock.epoch, item->preblock.namespace)
+                   : NULL;
     if (committee == NULL)
         return wrong(verify, ERR_EPOCH, "pre-block: epoch %llu",
                      (unsigned long long)item->preblock.epoch);
@@ -441,6 +452,9 @@ static enum status check_preblock(struct verify *verify,
 
     preblock_decode(&item->preblock, &header);
     if (!reader_done(&header)) return wrong(verify, ERR_MALFORMED, "pre-block: malformed header");
+    if (item->preblock.namespace != lineage_namespace(verify->lineage))
+        return wrong(verify, ERR_CONFLICT, "pre-block: of namespace %u; expected namespace %u",
+                     item->preblock.namespace, lineage_namespace(verify->lineage));
     preblock_digest(&item->digest, &item->preblock);
     if (subdag->id != item->preblock.index)
         return wrong(verify, ERR_CONFLICT, "id: %llu, but the pre-block's index is %llu",
@@ -498,6 +512,22 @@ static bool is_legacy(const struct verify *verify,
            subdag_next_certificate(&first, &cursor) && subdag_is_legacy(first);
 }
 
+/* Above namespace 0. Nobody has signed such an item unless it has a pre-block certificate. */
+static enum status check_without_vertices(struct verify *verify,
+                                          struct verify_item *item,
+                                          const struct subdag *subdag)
+{
+    struct reader cursor = reader_make(subdag->bytes.data, subdag->bytes.len);
+    struct bytes payload;
+
+    if (subdag->leader.len > 0 || subdag->certificates_count > 0 || subdag->payloads_count != 1 ||
+        !subdag_next_payload(&payload, &cursor))
+        return wrong(verify, ERR_MALFORMED, "item: expected one payload and no vertices");
+    item->is_forgeable |= !item->certified;
+    const enum status status = check_payload(verify, payload, 0);
+    return status == OK ? check_contents(verify, &item->preblock) : status;
+}
+
 static enum status check_item(struct verify *verify,
                               struct verify_item *item,
                               bool *ret_is_last,
@@ -513,6 +543,11 @@ static enum status check_item(struct verify *verify,
     status = check_preblock(verify, item, &subdag, require_certificate);
     verify->is_legacy = is_legacy(verify, &item->preblock, &subdag);
     if (status == OK) status = check_chain(verify, &item->preblock);
+    verify->batches_count = 0;
+    verify->transactions = 0;
+    verify->bytes = 0;
+    if (status == OK && item->preblock.namespace > 0)
+        return check_without_vertices(verify, item, &subdag);
     if (status == OK) status = check_continues(verify, &item->preblock);
     if (status == OK) status = check_vertices(verify, item, &subdag);
     if (status == OK) status = check_contents(verify, &item->preblock);

@@ -9,6 +9,8 @@
  *   the pre-block       manifest root, counts and bytes; leader, round; index and chain; timestamp ascending
  *   its certificate     signers of stake >= Q, every signature over the pre-block's digest
  *
+ * An item must be of the lineage's namespace. Above namespace 0 it has no vertices, and one payload with all its batches.
+ *
  * That these were the slots to order follows from the quorum on the pre-block. A stream
  * that begins in the middle is checked from its first item on; the first item's `previous` is taken
  * as given. Rules: docs/protocol/verification.md. */

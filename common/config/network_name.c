@@ -113,3 +113,37 @@ enum status network_check_rollup(const char *hex,
     const struct network_name found = network_name_of(&committee), own = network_name_of(expected);
     return network_name_check(&found, &own, "the rollup", error);
 }
+
+void network_rollup_key(char ret[ROLLUP_IDENTITY_KEY_BYTES],
+                        const struct committee *first,
+                        namespace_t ns)
+{
+    if (ns == 0)
+        (void)snprintf(ret, ROLLUP_IDENTITY_KEY_BYTES, ROLLUP_COMMITTEE_KEY,
+                       (unsigned long long)first->epoch);
+    else
+        (void)snprintf(ret, ROLLUP_IDENTITY_KEY_BYTES, ROLLUP_NAMESPACE_KEY);
+}
+
+enum status network_check_rollup_of(const char *hex,
+                                    const struct committee *first,
+                                    namespace_t ns,
+                                    struct error_line *error)
+{
+    const struct digest id = namespace_chain_id(&first->digest, ns);
+    const struct network_name own = network_name_of(first);
+    uint8_t value[sizeof id + 1];
+    char ours[DESCRIPTION_BYTES];
+
+    if (ns == 0) return network_check_rollup(hex, first, error);
+    if (hex == NULL || !hex_decode(value, sizeof value, hex, strlen(hex)))
+        return error_line_set(error, ERR_NOT_FOUND,
+                              "the rollup names no namespace; expected namespace %u", ns);
+    if (value[sizeof id] != ns)
+        return error_line_set(error, ERR_CONFIG,
+                              "the rollup belongs to namespace %u; expected namespace %u",
+                              value[sizeof id], ns);
+    if (memcmp(value, id.bytes, sizeof id) == 0) return OK;
+    return error_line_set(error, ERR_CONFIG, "the rollup belongs to another network; expected %s",
+                          describe(ours, &own));
+}

@@ -46,4 +46,17 @@ enum status network_check_rollup(const char *hex,
                                  const struct committee *expected,
                                  struct error_line *error);
 
+/* A kernel above namespace 0 starts in a later epoch, and stores: chain id 32 | namespace u8. */
+#define ROLLUP_NAMESPACE_KEY "/namespace"
+
+/* The key under which a rollup of this namespace names its network, and network_check_rollup for that value. */
+#define ROLLUP_IDENTITY_KEY_BYTES 40u
+void network_rollup_key(char ret[ROLLUP_IDENTITY_KEY_BYTES],
+                        const struct committee *first,
+                        namespace_t ns);
+enum status network_check_rollup_of(const char *hex,
+                                    const struct committee *first,
+                                    namespace_t ns,
+                                    struct error_line *error);
+
 #endif

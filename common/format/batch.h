@@ -9,10 +9,14 @@
 #define COMMON_FORMAT_BATCH_H
 
 #include "common/format/bytes.h"
+#include "common/format/namespace.h"
 #include "common/format/types.h"
 
 /* Bytes of it: key u8 | author u32 | key u8 | number u64. */
 #define BATCH_ID_BYTES 14u
+
+/* Above namespace 0, `fixed32 namespace = 13` precedes the identity, and counts among the entries' bytes. */
+#define BATCH_NAMESPACE_BYTES 5u
 
 /* Most bytes that the transactions of a batch take in it. */
 #define BATCH_ENTRIES_BYTES_MAX (BATCH_BYTES_MAX - BATCH_ID_BYTES)
@@ -38,11 +42,17 @@ enum status batch_validate(uint32_t *ret_transactions, const uint8_t *data, size
 /* The identity of a batch that was validated. */
 struct batch_id batch_get_id(const uint8_t *data, size_t len);
 
+/* The namespace of a batch that was validated. */
+namespace_t batch_get_namespace(const uint8_t *data, size_t len);
+
 /* Bytes one transaction of `len` bytes takes in a batch. */
 size_t batch_entry_bytes(size_t len);
 
 /* Appends one transaction of 1 .. TRANSACTION_BYTES_MAX bytes. */
 void batch_append(struct writer *writer, const uint8_t *transaction, size_t len);
+
+/* After the last transaction. Writes nothing for namespace 0. */
+void batch_append_namespace(struct writer *writer, namespace_t ns);
 
 /* Ends a batch: nothing may follow. */
 void batch_finish(struct writer *writer, const struct batch_id *id);

@@ -6,6 +6,7 @@
  *   committee.h  who signs, with what stake; the thresholds     votes.h      what makes a certificate valid
  *   batch.h      transactions as they travel and are stored     page.h       and as pages named by their hash
  *   preblock.h   one numbered, chained, signed item of the sequence
+ *   namespace.h  which of the committee's sequences it is in
  *   change.h     what the last one of an epoch hands over to
  *   envelope.h   a transaction with its sender's signature      signed_call.h  and one that applications open
  *   micheline.h  what a rollup and its bridge on L1 send each other
@@ -27,6 +28,7 @@
 #include "common/format/envelope.h"
 #include "common/format/limits.h"
 #include "common/format/micheline.h"
+#include "common/format/namespace.h"
 #include "common/format/page.h"
 #include "common/format/preblock.h"
 #include "common/format/signed_call.h"

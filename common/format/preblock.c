@@ -5,8 +5,10 @@
 
 void preblock_encode(struct writer *writer, const struct preblock *preblock)
 {
-    writer_u8(writer, PREBLOCK_VERSION);
-    writer_u64(writer, preblock->epoch);
+    const namespace_t ns = preblock->namespace;
+
+    writer_u8(writer, ns == 0 ? PREBLOCK_VERSION : PREBLOCK_VERSION_NAMESPACE);
+    writer_u64(writer, ns == 0 ? preblock->epoch : preblock->epoch << 8 | ns);
     writer_u64(writer, preblock->index);
     writer_copy(writer, preblock->previous.bytes, sizeof preblock->previous.bytes);
     writer_copy(writer, preblock->leader.bytes, sizeof preblock->leader.bytes);
@@ -21,8 +23,19 @@ void preblock_encode(struct writer *writer, const struct preblock *preblock)
 
 void preblock_decode(struct preblock *ret_preblock, struct reader *reader)
 {
-    if (reader_u8(reader) != PREBLOCK_VERSION) reader_fail(reader);
+    const uint8_t version = reader_u8(reader);
+
     ret_preblock->epoch = reader_u64(reader);
+    ret_preblock->namespace = 0;
+    if (version != PREBLOCK_VERSION) {
+        const namespace_t ns = (namespace_t)ret_preblock->epoch;
+
+        if (version != PREBLOCK_VERSION_NAMESPACE || ns == 0 || ns >= NAMESPACES_MAX)
+            reader_fail(reader);
+        else
+            ret_preblock->namespace = ns;
+        ret_preblock->epoch >>= 8;
+    }
     ret_preblock->index = reader_u64(reader);
     reader_copy(reader, ret_preblock->previous.bytes, sizeof ret_preblock->previous.bytes);
     reader_copy(reader, ret_preblock->leader.bytes, sizeof ret_preblock->leader.bytes);

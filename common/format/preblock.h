@@ -6,6 +6,8 @@
  *     | timestamp u64 ms | payload digest 32 (manifest root) | batches u32 | transactions u32
  *     | bytes u64 | delayed u64
  *
+ * In a namespace above 0 the first nine bytes are: version u8 (2) | namespace u8 | epoch u56.
+ *
  * Indexes start at 1 and are dense. `previous` of 1 is the committee digest. The manifest is the
  * batch digests in execution order, 32 bytes each, as a page tree; `bytes` is the sum of the
  * canonical batch sizes. The digest is BLAKE2b-256 of the 153 bytes; each node signs it (scope 10);
@@ -15,10 +17,12 @@
 #define COMMON_FORMAT_PREBLOCK_H
 
 #include "common/format/bytes.h"
+#include "common/format/namespace.h"
 #include "common/format/types.h"
 
-#define PREBLOCK_VERSION      1u
-#define PREBLOCK_HEADER_BYTES 153u
+#define PREBLOCK_VERSION           1u
+#define PREBLOCK_VERSION_NAMESPACE 2u
+#define PREBLOCK_HEADER_BYTES      153u
 
 struct preblock {
     uint64_t epoch;
@@ -32,7 +36,13 @@ struct preblock {
     uint32_t transactions;
     uint64_t bytes;
     uint64_t delayed; /* the bridge's log up to this item comes before the first batch */
+    namespace_t namespace;
 };
+
+static inline uint64_t preblock_tagged_index(const struct preblock *preblock)
+{
+    return tagged(preblock->namespace, preblock->index);
+}
 
 /* True for the last one of an epoch: its payload is the root of a change (change.h). */
 static inline bool preblock_is_handover(const struct preblock *preblock)

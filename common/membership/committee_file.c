@@ -228,7 +228,7 @@ static enum status check_distinct(const struct place *place, const struct commit
 
 static enum status read_root(struct place *place, json_t *root, struct committee_file *file)
 {
-    static const char *const fields[] = {"commit_rule", "header_bytes", "network",
+    static const char *const fields[] = {"commit_rule", "header_bytes", "namespaces", "network",
                                          "epoch",       "authorities",  NULL};
     enum status status;
 
@@ -238,7 +238,7 @@ static enum status read_root(struct place *place, json_t *root, struct committee
         return fail(place, "network",
                     "missing; this is a file of the Narwhal-based DSN, which cannot be converted: "
                     "make new keys and a new file with dsn committee new, or join and propose");
-    if ((status = check_fields(place, root, fields, 2)) != OK) return status;
+    if ((status = check_fields(place, root, fields, 3)) != OK) return status;
     if ((status = read_hex(place, root, "network", file->committee.network)) != OK) return status;
 
     const json_t *epoch = json_object_get(root, "epoch");
@@ -257,6 +257,13 @@ static enum status read_root(struct place *place, json_t *root, struct committee
                            json_integer_value(header) > HEADER_RAISED_BYTES_MAX))
         return fail_integer(place, "header_bytes", header, "expected 2097153..8388608");
     file->header_bytes = (uint32_t)json_integer_value(header);
+
+    const json_t *namespaces = json_object_get(root, "namespaces");
+    const json_int_t last_namespace =
+        json_integer_value(namespaces) > 1 ? json_integer_value(namespaces) - 1 : 0;
+    if (namespaces != NULL && (last_namespace == 0 || last_namespace >= NAMESPACES_MAX))
+        return fail_integer(place, "namespaces", namespaces, "expected 2..32");
+    file->last_namespace = (namespace_t)last_namespace;
 
     const json_t *authorities = json_object_get(root, "authorities");
     size_t count = json_array_size(authorities);
@@ -325,6 +332,18 @@ enum status committee_file_of_change(struct committee_file *ret,
     return error_line_set(error, ERR_CONFIG, "%s: its file and its record differ", name);
 }
 
+namespace_t committee_file_last_namespace(const struct change *change)
+{
+    struct committee_file *file = malloc(sizeof *file);
+    struct error_line unused;
+
+    CHECK(file != NULL);
+    const namespace_t last =
+        committee_file_of_change(file, change, &unused) == OK ? file->last_namespace : 0;
+    free(file);
+    return last;
+}
+
 enum status committee_file_load(struct committee_file *ret,
                                 const char *path,
                                 struct error_line *error)
@@ -381,6 +400,8 @@ char *committee_file_text(const struct committee_file *file)
         json_object_set_new(root, "commit_rule", json_string(file->commit_rule));
     if (file->header_bytes > HEADER_PAYLOAD_BYTES_MAX)
         json_object_set_new(root, "header_bytes", json_integer(file->header_bytes));
+    if (file->last_namespace > 0)
+        json_object_set_new(root, "namespaces", json_integer(file->last_namespace + 1));
     for (uint32_t i = 0; i < file->committee.count; i++) {
         json_array_append_new(authorities, authority_json(file, i));
     }

@@ -10,7 +10,8 @@
  *         "http_address": "127.0.0.1:64014" }, ... ] }
  *
  * Each of these is required. A member may have an "offline_key" (motion.h), the file a "commit_rule" for all its nodes.
- * The file of a later epoch may have "header_bytes". The order of the list is the order of the indexes. */
+ * The file of a later epoch may have "header_bytes", and "namespaces", their count.
+ * The order of the list is the order of the indexes. */
 #ifndef COMMON_MEMBERSHIP_COMMITTEE_FILE_H
 #define COMMON_MEMBERSHIP_COMMITTEE_FILE_H
 
@@ -43,6 +44,7 @@ struct committee_file {
     struct committee committee;
     const char *commit_rule; /* one of commit_rule_names; NULL: each node is told */
     uint32_t header_bytes;   /* raised limit on the payload of a DAG header; 0: not raised */
+    namespace_t last_namespace;
     struct authority_entry entries[AUTHORITIES_MAX];
 };
 
@@ -68,6 +70,9 @@ enum status committee_file_parse(struct committee_file *ret,
 enum status committee_file_of_change(struct committee_file *ret,
                                      const struct change *change,
                                      struct error_line *error);
+
+/* Of the file of a change, as lineage_last_namespace; 0 if it cannot be read. */
+namespace_t committee_file_last_namespace(const struct change *change);
 
 /* The file's text, two spaces of indentation, with a final newline. To be freed with free(). */
 char *committee_file_text(const struct committee_file *file);

@@ -1,4 +1,5 @@
 #include "common/membership/motion.h"
+#include "common/membership/knock.h"
 
 #include <stdlib.h>
 
@@ -44,7 +45,7 @@ static bool is_own(const struct committee_file *now,
                    uint32_t member)
 {
     if (now->committee.count != next->committee.count || now->commit_rule != next->commit_rule ||
-        now->header_bytes != next->header_bytes)
+        now->header_bytes != next->header_bytes || now->last_namespace != next->last_namespace)
         return false;
     for (authority_t i = 0; i < now->committee.count; i++)
         if (committee_file_same(now, i, next, i) == (i == member)) return false;
@@ -84,6 +85,27 @@ static bool is_padded(const struct change *change, const struct committee_file *
     return change->file.len > needed;
 }
 
+static enum status judge_namespaces(const struct committee_file *now,
+                                    const struct committee_file *next,
+                                    const struct change *change,
+                                    struct error_line *error)
+{
+    const size_t signers = u64_max(now->committee.count, next->committee.count);
+    const size_t head_bytes = PREBLOCK_HEADER_BYTES + 4 + signers * (1 + sizeof(struct signature));
+
+    if (next->last_namespace < now->last_namespace)
+        return error_line_set(error, ERR_CONFIG,
+                              "namespaces: expected at least %u, because none can be removed",
+                              now->last_namespace + 1u);
+    if (change->bytes.len + (next->last_namespace + 1u) * head_bytes > KNOCK_BYTES_MAX)
+        return error_line_set(error, ERR_TOO_LARGE,
+                              "namespaces: the handovers of %u, with %zu members, exceed %u bytes",
+                              next->last_namespace + 1u, signers, KNOCK_BYTES_MAX);
+    if (next->last_namespace > 0 && next->committee.epoch > TAGGED_NUMBER_MAX)
+        return error_line_set(error, ERR_CONFIG, "namespaces: expected an epoch below 2^56");
+    return OK;
+}
+
 static enum status judge_change(uint32_t *ret_mover,
                                 struct committee_file *files,
                                 const struct motion *motion,
@@ -93,8 +115,9 @@ static enum status judge_change(uint32_t *ret_mover,
 {
     const struct committee_file *now = &network->newest;
     const uint32_t first = motion->signatures.signers[0];
-    const enum status status = committee_file_of_change(&files[0], &motion->change, error);
+    enum status status = committee_file_of_change(&files[0], &motion->change, error);
 
+    if (status == OK) status = judge_namespaces(now, &files[0], &motion->change, error);
     if (status != OK) return status;
     if (is_padded(&motion->change, &files[0]))
         return error_line_set(error, ERR_TOO_LARGE,

@@ -15,12 +15,12 @@ enum status network_load(struct network *ret, const char *path, struct error_lin
 
     ret->lineage = NULL;
     if (status != OK) return status;
-    /* The committee's digest does not cover this field, so only a handover makes it equal at all members. */
-    if (ret->first.header_bytes > 0)
+    /* The committee's digest does not cover these fields, so only a handover makes them equal at all members. */
+    if (ret->first.header_bytes > 0 || ret->first.last_namespace > 0)
         return error_line_set(
             error, ERR_CONFIG,
-            "%s: header_bytes: not allowed in the first epoch; set it with dsn committee next",
-            path);
+            "%s: %s: not allowed in the first epoch; set it with dsn committee next", path,
+            ret->first.header_bytes > 0 ? "header_bytes" : "namespaces");
     ret->newest = ret->first;
     ret->lineage = lineage_new(&ret->first.committee);
     snprintf(beside, sizeof beside, "%s" HANDOVERS_SUFFIX, path);
@@ -57,7 +57,7 @@ enum status network_write(const struct network *network, const char *path, struc
     struct writer writer = writer_make(malloc(bytes + 1), bytes);
 
     CHECK(writer.data != NULL);
-    lineage_encode(&writer, network->lineage, network->first.committee.epoch);
+    lineage_encode_whole(&writer, network->lineage, network->first.committee.epoch);
     const enum status status = file_replace(path, writer_view(&writer), error);
     free(writer.data);
     return status;
@@ -95,7 +95,9 @@ static stake_t ask_members(struct network *network)
         struct text_file answer;
 
         if (knock_ask(&answer, &network->newest.entries[i].primary, &knock) != OK) continue;
-        (void)lineage_add(network->lineage, (struct bytes){(uint8_t *)answer.text, answer.len});
+        (void)lineage_add_whole(network->lineage,
+                                (struct bytes){(uint8_t *)answer.text, answer.len},
+                                committee_file_last_namespace);
         text_file_free(&answer);
         answered += committee->members[i].stake;
         if (lineage_newest(network->lineage) != committee) break;

@@ -60,8 +60,9 @@ void scout_collect(struct scout *scout, struct lineage *lineage)
 
         if (question == NULL || !atomic_load(&question->has_one_owner)) continue;
         if (question->status == OK)
-            (void)lineage_add(
-                lineage, (struct bytes){(uint8_t *)question->answer.text, question->answer.len});
+            (void)lineage_add_whole(
+                lineage, (struct bytes){(uint8_t *)question->answer.text, question->answer.len},
+                committee_file_last_namespace);
         let_go(question);
         scout->questions[i] = NULL;
     }

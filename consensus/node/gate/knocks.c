@@ -65,7 +65,7 @@ static bool answer_knock(void *context, struct writer *answer, const struct knoc
         committee = lineage_committee(lineage, committee->epoch - 1);
     if (committee == NULL) return false;
     if (knock->kind == KNOCK_HANDOVERS)
-        lineage_encode(answer, lineage, committee->epoch);
+        lineage_encode_whole(answer, lineage, committee->epoch);
     else if (knock->kind == KNOCK_KEYS && migrator_may_have_old_rollup(knocks->migrator))
         status = error_line_set(&error, ERR_CONFLICT,
                                 "a committee change permanently stops each rollup with a kernel "

@@ -24,6 +24,7 @@ struct flags {
     struct config_list remove;
     char *commit_rule;
     uint64_t header_bytes;
+    uint64_t namespaces;
     char *rollup;
     char *kernel;
     char *dir;
@@ -83,6 +84,11 @@ PROGRAM(
          "0",
          "limit on the payload of a DAG header in the next epoch, from 2MiB to 8MiB; upgrade all "
          "members and readers first; 0: unchanged"),
+    FLAG(namespaces,
+         CONFIG_U64,
+         "0",
+         "number of namespaces in the next epoch, with namespace 0; at most 32, and it cannot "
+         "fall; upgrade all members and readers first; 0: unchanged"),
     FLAG(rollup,
          CONFIG_STRING,
          "",
@@ -173,6 +179,18 @@ static enum status add_member(struct committee_file *file,
     return OK;
 }
 
+static enum status set_namespaces(struct committee_file *next,
+                                  uint64_t count,
+                                  struct error_line *error)
+{
+    if (count <= next->last_namespace || count > NAMESPACES_MAX)
+        return error_line_set(error, ERR_CONFIG,
+                              "--namespaces: expected %u (the present number) to %u",
+                              next->last_namespace + 1u, NAMESPACES_MAX);
+    next->last_namespace = (namespace_t)(count - 1);
+    return OK;
+}
+
 static enum status remove_member(struct committee_file *file,
                                  const char *name,
                                  struct error_line *error)
@@ -210,6 +228,8 @@ static enum status next(const struct flags *flags, struct error_line *error)
     petition.next = petition.network.newest;
     if (rule != NULL) petition.next.commit_rule = rule;
     if (flags->header_bytes > 0) petition.next.header_bytes = (uint32_t)flags->header_bytes;
+    if (status == OK && flags->namespaces > 0)
+        status = set_namespaces(&petition.next, flags->namespaces, error);
     for (size_t i = 0; status == OK && i < flags->remove.count; i++)
         status = remove_member(&petition.next, flags->remove.items[i], error);
     for (size_t i = 0; status == OK && i < flags->add.count; i++)

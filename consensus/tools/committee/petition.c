@@ -128,6 +128,9 @@ void petition_print(const struct petition *petition)
     if (committee_file_header_bytes(next) != committee_file_header_bytes(now))
         printf("header bytes: %u (programs of release 74df9e1 cannot follow this change)\n",
                committee_file_header_bytes(next));
+    if (next->last_namespace != now->last_namespace)
+        printf("namespaces: 0 to %u (programs of release 74df9e1 cannot follow this change)\n",
+               next->last_namespace);
     hex_encode(hex, &motion->change.upgrade.kernel, sizeof(struct digest));
     base58_encode(rollup, BASE58_ROLLUP, motion->change.upgrade.rollup);
     if (!digest_is_zero(&motion->change.upgrade.kernel))
@@ -193,7 +196,8 @@ static enum status ask_for_keys(const struct authority_entry **ret_entry,
 }
 
 /* ERR_CONFLICT when the node at `running` could not sign or listen as that member of the next committee. A node that does
- * not know KNOCK_TRIAL gives no answer, so for it only the names are checked. Such a node cannot run an epoch with `header_bytes`. */
+ * not know KNOCK_TRIAL gives no answer, so for it only the names are checked. Such a node cannot run an epoch with `header_bytes`
+ * or `namespaces`. */
 static enum status try_change(const struct petition *petition,
                               authority_t member,
                               const struct authority_entry *running,
@@ -207,7 +211,8 @@ static enum status try_change(const struct petition *petition,
     struct sockaddr_storage resolved;
     socklen_t len;
     authority_t before;
-    const bool needs_trial = committee_file_header_bytes(next) > HEADER_PAYLOAD_BYTES_MAX;
+    const bool needs_trial =
+        committee_file_header_bytes(next) > HEADER_PAYLOAD_BYTES_MAX || next->last_namespace > 0;
 
     if (!needs_trial && committee_file_named(&before, now, entry->name) == OK &&
         committee_file_same(now, before, next, member))
@@ -221,10 +226,10 @@ static enum status try_change(const struct petition *petition,
     const struct knock knock = {KNOCK_TRIAL, now->committee.digest, writer_view(&writer)};
     const enum status status = ask_member(running, &knock, error);
     if (status == ERR_IO && needs_trial)
-        return error_line_set(
-            error, ERR_CONFLICT,
-            "%s: no node that supports header_bytes answers at its address, so upgrade it",
-            entry->name);
+        return error_line_set(error, ERR_CONFLICT,
+                              "%s: no node that supports %s answers at its address, so upgrade it",
+                              entry->name,
+                              next->last_namespace > 0 ? "namespaces" : "header_bytes");
     return status == ERR_CONFLICT ? ERR_CONFLICT : OK;
 }
 
