@@ -35,8 +35,10 @@ struct certified *certified_open(const struct certified_options *options)
 
     CHECK(certified != NULL);
     certified->options = *options;
-    if (options->lineage == NULL)
+    if (options->lineage == NULL) {
         certified->options.lineage = certified->own = lineage_new(options->committee);
+        lineage_set_namespace(certified->own, options->namespace);
+    }
     certified->spool.memory_max =
         options->memory_bytes > 0 ? options->memory_bytes : CERTIFIED_MEMORY_BYTES;
     certified->spool.disk_max = CERTIFIED_DISK_BYTES;

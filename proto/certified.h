@@ -23,6 +23,7 @@ struct certified;
 struct certified_options {
     const struct committee *committee; /* outlives it */
     struct lineage *lineage;           /* verify_use_lineage; NULL: one of its own */
+    namespace_t namespace;             /* of its own lineage */
     uint64_t from;                     /* the last index that the reader has; 0: none */
     const struct digest *previous;     /* of that one, copied; NULL: not known */
     bool contents_only;                /* verify_contents_only */

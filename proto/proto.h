@@ -21,6 +21,7 @@
 
 /* Keys of gRPC metadata: docs/reference/grpc.md. */
 #define METADATA_NETWORK   "dsn-network"
+#define METADATA_NAMESPACE "dsn-namespace"
 #define METADATA_NEWEST    "dsn-newest-id"
 #define METADATA_CERTIFIED "dsn-certified-id"
 

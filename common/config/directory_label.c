@@ -9,6 +9,7 @@
 #include "common/config/text_file.h"
 
 #define LABEL_BYTES_MAX 4096u
+#define KIND_BYTES      64u
 #define HEX_BYTES       (2 * sizeof(struct digest) + 1)
 
 static enum status malformed(const struct label_file *label, struct error_line *error)
@@ -78,16 +79,21 @@ enum status label_file_write(const struct label_file *label,
     return file_replace(label->path, (struct bytes){(const uint8_t *)text, strlen(text)}, error);
 }
 
-static struct label_file file_of(char path[PATH_MAX], const struct directory_label *label)
+static struct label_file file_of(char path[PATH_MAX],
+                                 char kind[KIND_BYTES],
+                                 const struct directory_label *label)
 {
+    const namespace_t ns = lineage_namespace(label->lineage);
+
+    (void)snprintf(kind, KIND_BYTES, "%s of namespace %u", label->kind, ns);
     (void)snprintf(path, PATH_MAX, "%s/" DIRECTORY_LABEL_FILE, label->directory);
-    return (struct label_file){path, label->kind, label->version};
+    return (struct label_file){path, ns > 0 ? kind : label->kind, label->version};
 }
 
 enum status directory_label_check(const struct directory_label *expected, struct error_line *error)
 {
-    char path[PATH_MAX];
-    const struct label_file file = file_of(path, expected);
+    char path[PATH_MAX], kind[KIND_BYTES];
+    const struct label_file file = file_of(path, kind, expected);
     struct network_name found;
     struct error_line line;
 
@@ -101,8 +107,8 @@ enum status directory_label_check(const struct directory_label *expected, struct
 
 enum status directory_label_write(const struct directory_label *label, struct error_line *error)
 {
-    char path[PATH_MAX];
-    const struct label_file file = file_of(path, label);
+    char path[PATH_MAX], kind[KIND_BYTES];
+    const struct label_file file = file_of(path, kind, label);
     const struct network_name name = network_name_of(lineage_first(label->lineage));
 
     return label_file_write(&file, &name, error);

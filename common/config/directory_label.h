@@ -3,7 +3,8 @@
  *     {"kind": "archive", "version": 1, "network": HEX, "epoch": 0, "committee": HEX}
  *
  * `committee` is the digest of the committee of `epoch`, the first that the writer knew. A reader that does not know that
- * epoch, because its committee file is a later one, compares `network` alone. */
+ * epoch, because its committee file is a later one, compares `network` alone.
+ * Above namespace 0, the kind names the lineage's namespace: "archive of namespace 3". */
 #ifndef COMMON_CONFIG_DIRECTORY_LABEL_H
 #define COMMON_CONFIG_DIRECTORY_LABEL_H
 
@@ -18,7 +19,7 @@ struct directory_label {
     const struct lineage *lineage;
 };
 
-/* Changes nothing. ERR_NOT_FOUND, without a line: there is no label. With a line: ERR_CONFIG for another kind, version or
+/* Changes nothing. ERR_NOT_FOUND, without a line: there is no label. With a line: ERR_CONFIG for another kind, namespace, version or
  * network, ERR_CORRUPT or ERR_IO for a label that cannot be read. */
 enum status directory_label_check(const struct directory_label *expected, struct error_line *error);
 

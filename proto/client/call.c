@@ -64,6 +64,23 @@ static bool has_key(const grpc_metadata_array *metadata, const char *key)
     return false;
 }
 
+bool client_namespace_is_confirmed(const struct client *client, const grpc_metadata_array *initial)
+{
+    return client->namespace == 0 || number_of(initial, METADATA_NAMESPACE, 3) == client->namespace;
+}
+
+void client_check_namespace(const struct client *client,
+                            struct client_event *event,
+                            const grpc_metadata_array *initial)
+{
+    if (event->code != CLIENT_OK || client_namespace_is_confirmed(client, initial)) return;
+    event->code = CLIENT_FAILED_PRECONDITION;
+    (void)snprintf(
+        event->text, sizeof event->text,
+        "the server ignored namespace %u and accepted the submission for namespace 0; upgrade it",
+        client->namespace);
+}
+
 void client_read_tip(struct client_event *event, const grpc_metadata_array *initial)
 {
     event->has_tip = has_key(initial, METADATA_NEWEST);
@@ -93,7 +110,8 @@ void ending_take(struct client_event *event, struct ending *ending)
     event->retry_ms = (uint32_t)number_of(&ending->trailing, "retry-after-ms", 9);
     event->oldest_id = number_of(&ending->trailing, "dsn-oldest-id", 19);
     event->is_foreign =
-        event->code == CLIENT_PERMISSION_DENIED && has_key(&ending->trailing, METADATA_NETWORK);
+        event->code == CLIENT_NOT_FOUND ||
+        (event->code == CLIENT_PERMISSION_DENIED && has_key(&ending->trailing, METADATA_NETWORK));
     grpc_slice_unref(ending->details);
     grpc_metadata_array_destroy(&ending->trailing);
     ending->details = grpc_empty_slice();
@@ -140,6 +158,8 @@ grpc_op client_greeting(const struct client *client, grpc_metadata metadata[GREE
         metadata[count++] = static_metadata("authorization", client->authorization);
     if (client->network[0] != '\0')
         metadata[count++] = static_metadata(METADATA_NETWORK, client->network);
+    if (client->namespace > 0)
+        metadata[count++] = static_metadata(METADATA_NAMESPACE, client->namespace_text);
     op.data.send_initial_metadata.metadata = metadata;
     op.data.send_initial_metadata.count = count;
     return op;

@@ -178,6 +178,14 @@ void client_expect(struct client *client, const struct committee *committee)
     network_name_format(client->network, &name);
 }
 
+void client_set_namespace(struct client *client, namespace_t ns)
+{
+    if (ns == client->namespace) return;
+    CHECK(client->channels == 0);
+    client->namespace = ns;
+    (void)snprintf(client->namespace_text, sizeof client->namespace_text, "%u", ns);
+}
+
 enum status client_expect_file(struct client *client, const char *path, struct error_line *error)
 {
     struct error_line line;

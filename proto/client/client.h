@@ -23,7 +23,7 @@
  * channels in a row (INVALID_ARGUMENT, UNIMPLEMENTED, OUT_OF_RANGE, UNAUTHENTICATED, PERMISSION_DENIED)
  * end it, with EXPORT_DONE, or those of most of them for ten seconds while the others cannot be reached: so no single node can
  * end it, or keep it from ending by being down. When that is for pre-blocks that are not kept any more, `oldest_id`
- * says where another export can go on.
+ * says where another export can go on. NOT_FOUND is a refusal too, but even from all channels it must last over a second.
  *
  * Channels of an export must stay open until its EXPORT_DONE was taken. All functions but
  * client_open are for one thread, the program's. Names are resolved by gRPC; a host `localhost`
@@ -60,6 +60,7 @@ enum client_code {
     CLIENT_UNKNOWN = 2,
     CLIENT_INVALID_ARGUMENT = 3,
     CLIENT_DEADLINE_EXCEEDED = 4,
+    CLIENT_NOT_FOUND = 5, /* the server does not serve the namespace */
     CLIENT_ALREADY_EXISTS = 6,
     CLIENT_PERMISSION_DENIED = 7,
     CLIENT_RESOURCE_EXHAUSTED = 8,
@@ -124,7 +125,7 @@ struct client_event {
     struct bytes subdag;
     /* EXPORT_UP, EXPORT_DOWN, SUBDAG: which channel, in the order they were given */
     uint32_t channel;
-    bool is_foreign; /* with PERMISSION_DENIED: the server belongs to another network */
+    bool is_foreign; /* the server belongs to another network, or does not serve the namespace */
     bool has_tip;    /* EXPORT_UP; false if the server is not ready, or of an earlier release */
     struct client_tip tip;
 };
@@ -159,6 +160,10 @@ void client_expect(struct client *client, const struct committee *committee);
 
 /* The same for the value of --committee, which may be empty. ERR_CONFIG with a line. */
 enum status client_expect_file(struct client *client, const char *path, struct error_line *error);
+
+/* The namespace of all calls; 0 at first. Before the first channel. roster_open calls it with the namespace of its lineage.
+ * If a server ignores the namespace, a submission ends with FAILED_PRECONDITION and an export with NOT_FOUND. */
+void client_set_namespace(struct client *client, namespace_t ns);
 
 /* A connection to one server, made when it is first needed and again whenever it broke. `url` is
  * "http://host:port", "https://host:port", "host:port" or "http://[::1]:port". ERR_CONFIG: not such

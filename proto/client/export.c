@@ -36,7 +36,7 @@ static bool is_refusal(int code)
 {
     return code == CLIENT_OUT_OF_RANGE || code == CLIENT_UNAUTHENTICATED ||
            code == CLIENT_PERMISSION_DENIED || code == CLIENT_INVALID_ARGUMENT ||
-           code == CLIENT_UNIMPLEMENTED;
+           code == CLIENT_UNIMPLEMENTED || code == CLIENT_NOT_FOUND;
 }
 
 static uint32_t count_of(uint64_t places)
@@ -79,7 +79,10 @@ static void forget_refusals(struct client_export *export)
 static bool is_final(const struct client_export *export, int code)
 {
     if (export->ending || export->client->closing) return true;
-    if (export->cut_text[0] != '\0') return false;
+    if (export->cut_text[0] != '\0' && !export->ignores_namespace) return false;
+    if (code == CLIENT_NOT_FOUND &&
+        export->refused <= NAMESPACE_ROUNDS * count_of(export->refusers))
+        return false;
     return is_refusal(code) && is_refused(export);
 }
 
@@ -132,6 +135,7 @@ static void finish_connection(struct client_export *export)
     grpc_byte_buffer_destroy(export->request);
     grpc_call_unref(export->call);
     export->call = NULL;
+    if (export->ignores_namespace) result.code = CLIENT_NOT_FOUND;
     note_refusal(export, &result);
     bool final = is_final(export, result.code);
     struct event *event =
@@ -169,6 +173,13 @@ void export_receive(struct client_export *export)
     start(export, &op, 1, &export->receive_tag);
 }
 
+/* Only items of namespace 0 have a leader. */
+static bool ignores_namespace(const struct client_export *export, const struct subdag *subdag)
+{
+    return subdag->leader.len > 0 &&
+           !client_namespace_is_confirmed(export->client, &export->initial);
+}
+
 /* Hands a sub-DAG to the program, if it is the one that follows. */
 static void take_subdag(struct client_export *export, grpc_slice slice)
 {
@@ -176,6 +187,13 @@ static void take_subdag(struct client_export *export, grpc_slice slice)
     struct bytes bytes = {GRPC_SLICE_START_PTR(slice), GRPC_SLICE_LENGTH(slice)};
     if (subdag_open(&subdag, bytes) != OK) {
         export_cut(export, "the server sent a malformed sub-DAG");
+    } else if (ignores_namespace(export, &subdag)) {
+        char text[TEXT_BYTES];
+        (void)snprintf(text, sizeof text,
+                       "the server ignored namespace %u and sent namespace 0; upgrade it",
+                       export->client->namespace);
+        export->ignores_namespace = true;
+        export_cut(export, text);
     } else if (subdag.id != export->last_id + 1) {
         char text[TEXT_BYTES];
         (void)snprintf(text, sizeof text, "the server sent sub-DAG %" PRIu64 " after %" PRIu64,
@@ -227,7 +245,8 @@ static void on_greeted(struct queue_tag *tag, bool ok)
     /* A call that fails at once has no metadata from a server. */
     if (ok && !export->status_came) {
         struct event *event = export_make_event(export, CLIENT_EVENT_EXPORT_UP);
-        client_read_tip(&event->event, &export->initial);
+        if (client_namespace_is_confirmed(export->client, &export->initial))
+            client_read_tip(&event->event, &export->initial);
         client_event_post(export->client, event);
     }
     ended(export);
@@ -269,6 +288,7 @@ void export_connect(struct client_export *export)
         next_channel(export);
     export->state = EXPORT_RUNNING;
     export->status_came = false;
+    export->ignores_namespace = false;
     export->call =
         client_make_call(export->route.channels[export->current], "/exporter.Exporter/Export", 0);
     export->request = make_request(export);

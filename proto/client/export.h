@@ -13,7 +13,10 @@
 /* So many rounds, eleven seconds, those who cannot be reached are waited for while the others refuse. */
 #define PATIENT_ROUNDS 7u
 
-#define EXPORT_PLACES  64u
+/* Rounds of NOT_FOUND, 1.5 s, before an export ends. A roster uses them to learn of the members that have the namespace. */
+#define NAMESPACE_ROUNDS 4u
+
+#define EXPORT_PLACES    64u
 
 /* The channels that an export goes round. Sets have a bit for each place. */
 struct route {
@@ -60,6 +63,7 @@ struct client_export {
     uint32_t out;              /* sub-DAGs the program holds */
     bool ending;               /* client_export_close was called */
     char cut_text[TEXT_BYTES]; /* why we broke the connection; else empty */
+    bool ignores_namespace;    /* the server of this connection */
     grpc_call *call;
     unsigned pending;
     bool receiving;

@@ -39,6 +39,8 @@ struct client {
     /* both, unchanged once there are channels */
     char *authorization;                   /* "Bearer TOKEN"; NULL: none */
     char network[NETWORK_NAME_TEXT_BYTES]; /* "": any */
+    namespace_t namespace;
+    char namespace_text[sizeof "255"];
     /* client */
     bool closing;
     uint64_t operations;                 /* in gRPC's hands */
@@ -94,10 +96,18 @@ void client_operation_ended(struct client *client);
 /* The one slice a message is read into. */
 grpc_slice client_read_message(grpc_byte_buffer *message);
 
-/* The first operation of a call, with the token and the network if there are any; `metadata` lives until the
+/* The first operation of a call, with the token, the network and the namespace if there are any; `metadata` lives until the
  * operations were started. */
-#define GREETING_ENTRIES 2u
+#define GREETING_ENTRIES 3u
 grpc_op client_greeting(const struct client *client, grpc_metadata metadata[GREETING_ENTRIES]);
+
+/* A server confirms a namespace above 0 in its initial metadata. */
+bool client_namespace_is_confirmed(const struct client *client, const grpc_metadata_array *initial);
+
+/* Turns the success of a submission into a failure if its namespace is not confirmed. */
+void client_check_namespace(const struct client *client,
+                            struct client_event *event,
+                            const grpc_metadata_array *initial);
 
 /* From the initial metadata of an export. */
 void client_read_tip(struct client_event *event, const grpc_metadata_array *initial);

@@ -11,6 +11,8 @@ static enum retry_outcome classify(const struct retry *retry, const struct clien
     case CLIENT_FAILED_PRECONDITION:
     case CLIENT_ALREADY_EXISTS:
         return RETRY_REJECTED;
+    case CLIENT_NOT_FOUND:
+        return RETRY_DENIED;
     case CLIENT_UNAUTHENTICATED:
     case CLIENT_PERMISSION_DENIED:
         return roster_is_extra(retry->roster, retry->place) ? RETRY_UNREACHABLE : RETRY_DENIED;
@@ -41,8 +43,10 @@ bool retry_judge(struct retry *retry, const struct client_event *answer)
 {
     const enum retry_outcome outcome = classify(retry, answer);
 
-    /* A server that is down must not hide that another is only busy. */
-    if (retry->outcome != RETRY_BUSY || is_final(outcome) ||
+    /* A server that is down must not hide that another is only busy, or lacks the namespace. */
+    const bool keeps_answer = retry->outcome == RETRY_BUSY ||
+                              (retry->code == CLIENT_NOT_FOUND && outcome == RETRY_UNREACHABLE);
+    if (!keeps_answer || is_final(outcome) ||
         (outcome == RETRY_BUSY && answer->retry_ms < retry->retry_ms)) {
         retry->outcome = outcome;
         retry->url = roster_url(retry->roster, retry->place);

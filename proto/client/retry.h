@@ -11,7 +11,7 @@ struct client_event;
 
 enum retry_outcome {
     RETRY_UNREACHABLE, /* no server has accepted it */
-    RETRY_DENIED,      /* the same, and the last one does not admit this client */
+    RETRY_DENIED,      /* the same, and the last one does not admit this client or namespace */
     RETRY_BUSY,        /* the same, and at least one applies backpressure */
     RETRY_REJECTED,    /* final: it is invalid, expired or a replay */
     RETRY_UNCERTAIN,   /* final: a server may have accepted it */

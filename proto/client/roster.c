@@ -95,6 +95,19 @@ static bool may_ask(const struct roster *roster, const struct committee *committ
            roster->options.client->authorization == NULL;
 }
 
+/* The senders of one namespace prefer the same member, so that their transactions share batches. */
+static void prefer_member(struct roster *roster, const struct committee *committee)
+{
+    const namespace_t ns = roster->options.client->namespace;
+
+    if (ns == 0 || roster->options.port != ROSTER_TRANSACTIONS) return;
+    for (uint32_t i = 1; i < AUTHORITIES_MAX; i++) {
+        if (roster->order[i] != ns % committee->count) continue;
+        roster->order[i] = roster->order[0];
+        roster->order[0] = ns % committee->count;
+    }
+}
+
 static void take_committee(struct roster *roster, const struct committee *committee)
 {
     if (committee == roster->taken) return;
@@ -104,6 +117,7 @@ static void take_committee(struct roster *roster, const struct committee *commit
     roster->taken = committee;
     if (file == NULL) return;
     roster->turn++;
+    prefer_member(roster, committee);
     for (uint32_t i = 0, chosen = 0; i < AUTHORITIES_MAX && chosen < CHOSEN_MAX; i++) {
         if (roster->order[i] >= committee->count) continue;
         take_member(roster, &file->entries[roster->order[i]]);
@@ -151,7 +165,8 @@ static const struct committee *committee_after(const struct lineage *lineage, ui
     uint64_t epoch = lineage_newest(lineage)->epoch;
     const struct handover *begin;
 
-    while ((begin = lineage_end(lineage, epoch - 1)) != NULL && begin->last.index > last)
+    while ((begin = lineage_end_of(lineage, epoch - 1, lineage_namespace(lineage))) != NULL &&
+           begin->last.index > last)
         epoch--;
     return lineage_committee(lineage, epoch);
 }
@@ -257,6 +272,8 @@ enum status roster_open(struct roster **ret,
     CHECK(roster != NULL);
     roster->options = *options;
     roster->options.tls = options->tls || client_access_any_tls(options->urls);
+    if (options->lineage != NULL && lineage_namespace(options->lineage) > 0)
+        client_set_namespace(options->client, lineage_namespace(options->lineage));
     shuffle(roster->order);
     const enum status status = take_named(roster, error);
     if (status == OK)

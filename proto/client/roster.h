@@ -1,7 +1,7 @@
 /* Whom a follower asks while members come and go: the servers that its user named, and behind them the members at the
  * addresses that certified handovers name. Without named servers it begins with the first committee's file.
  *
- *   transactions   named, then the newest members
+ *   transactions   named, then the newest members; above namespace 0 they begin with member (namespace mod n)
  *   an export      named, then the members that ordered what comes next (later ones do not have it), then the newest
  *
  * A bearer token goes only where the user said: with a token and named servers nobody else is asked. Who names none has left

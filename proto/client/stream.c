@@ -107,6 +107,7 @@ static void ended(struct client_stream *stream)
     struct event *event = client_event_new(CLIENT_EVENT_STREAM_DONE, stream->user);
     event->stream = stream;
     ending_take(&event->event, &stream->ending);
+    client_check_namespace(stream->client, &event->event, &stream->initial);
     read_summary(&event->event, stream);
     grpc_byte_buffer_destroy(stream->response);
     grpc_metadata_array_destroy(&stream->initial);

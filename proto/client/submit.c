@@ -42,11 +42,11 @@ static void list_remove(struct submission *submission)
         submission->client->submissions_list = submission->next;
 }
 
-static bool read_receipt(struct client_event *event, grpc_slice slice)
+static bool read_receipt(struct client_event *event, grpc_slice slice, namespace_t ns)
 {
     struct bytes bytes = {GRPC_SLICE_START_PTR(slice), GRPC_SLICE_LENGTH(slice)};
 
-    if (receipt_read(&event->receipt, bytes) != OK) return false;
+    if (receipt_read(&event->receipt, bytes) != OK || event->receipt.namespace != ns) return false;
     const uint32_t level = event->receipt.level;
     if (level >= CLIENT_LEVEL_ACCEPTED && level <= CLIENT_LEVEL_COMMITTED)
         event->level = (enum client_level)level;
@@ -58,13 +58,15 @@ static void finish(struct submission *submission)
     struct client *client = submission->client;
     struct event *event = client_event_new(CLIENT_EVENT_SUBMITTED, submission->user);
     ending_take(&event->event, &submission->ending);
+    client_check_namespace(client, &event->event, &submission->initial);
     event->event.sent = submission->sent;
     event->event.elapsed_us = clock_now_us() - submission->started_us;
     event->event.level = submission->level;
     if (event->event.code == CLIENT_OK && submission->level != CLIENT_LEVEL_PLAIN) {
         grpc_slice slice = grpc_empty_slice();
         if (submission->response != NULL) slice = client_read_message(submission->response);
-        if (!read_receipt(&event->event, slice)) event->event.code = CLIENT_INTERNAL;
+        if (!read_receipt(&event->event, slice, client->namespace))
+            event->event.code = CLIENT_INTERNAL;
         grpc_slice_unref(slice);
     }
     list_remove(submission);

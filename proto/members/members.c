@@ -33,6 +33,7 @@ struct members {
     struct lineage *own; /* the same, unless it is a network's */
     bool contents_only;
     bool trusts_retired;
+    bool lack_namespace;
     struct members_stream *streams;
     struct pending *pendings;
     struct tips *tips;
@@ -111,6 +112,7 @@ static void on_notice(void *context, const struct follower_notice *notice)
         log_info("consensus: pre-block %llu: " CERTIFIED_RETIRED_TEXT, index);
         break;
     case FOLLOWER_ENDED:
+        stream->members->lack_namespace = notice->code == CLIENT_NOT_FOUND;
         stream->follow.on_ended(stream->follow.context, notice->text, notice->oldest);
         break;
     }
@@ -303,8 +305,9 @@ static void on_submitted(struct pending *pending, const struct client_event *eve
         pending->members->worker = retry->place;
         pending_end(pending, SUBMITTED_OK, &event->receipt, "");
     } else {
-        /* A node of another network is the operator's mistake, not the sender's. */
-        const bool is_foreign = retry->outcome == RETRY_DENIED && event->is_foreign;
+        /* A node of another network or namespace is the operator's mistake, not the sender's. */
+        const bool is_foreign = retry->outcome == RETRY_DENIED &&
+                                (event->is_foreign || retry->code == CLIENT_NOT_FOUND);
 
         if (retry->outcome == RETRY_UNCERTAIN) pending->members->worker = retry->place + 1;
         pending_end(pending, is_foreign ? SUBMITTED_DOWN : results[retry->outcome], NULL,
@@ -359,6 +362,11 @@ static void on_readable(evutil_socket_t fd, short what, void *context)
         client_event_free(members->client, event);
     else
         stream_take(event->user, event);
+}
+
+bool members_lack_namespace(const struct members *members)
+{
+    return members->lack_namespace;
 }
 
 bool members_is_up(const struct members *members)
@@ -434,7 +442,10 @@ enum status members_open(struct members **ret,
         return error_line_set(error, status, "gRPC client: %s", status_text(status));
     }
     client_secure(members->client, options->access->roots, options->access->token);
-    if (options->network == NULL) members->own = lineage_new(options->committee);
+    if (options->network == NULL) {
+        members->own = lineage_new(options->committee);
+        lineage_set_namespace(members->own, options->namespace);
+    }
     members->lineage = options->network != NULL ? options->network->lineage : members->own;
     client_expect(members->client, lineage_first(members->lineage));
     members->tips = tips_new(base);

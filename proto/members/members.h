@@ -35,7 +35,8 @@ struct members_options {
     /* In place of `committee`, and it outlives the members: its handovers are known from the start, those that come are added
      * to its lineage, and empty lists of URLs stand for its members. */
     const struct network *network;
-    bool tls; /* with members that no URL names; implied by one with https */
+    bool tls;              /* with members that no URL names; implied by one with https */
+    namespace_t namespace; /* with `committee`; a network's lineage has its own */
 };
 
 /* ERR_CONFIG or ERR_IO with a line. */
@@ -85,6 +86,9 @@ void members_leave(struct members_stream *stream);
 
 /* Asks a member for handovers, and takes earlier answers. Streams do that by themselves. */
 void members_scout(struct members *members);
+
+/* For on_ended: the reason is that the servers do not serve the namespace. */
+bool members_lack_namespace(const struct members *members);
 
 /* Some stream is connected. */
 bool members_is_up(const struct members *members);

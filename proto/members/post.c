@@ -30,13 +30,17 @@ void submission_reply_busy(void *request, const char *text, uint32_t retry_ms)
 static json_t *receipt_json(const struct receipt *receipt)
 {
     if (receipt->level == 0) return json_null();
-    return json_pack("{s:o, s:s, s:o, s:I, s:I, s:I, s:I, s:I, s:o}", "hash",
-                     json_hex(receipt->hash.bytes, sizeof receipt->hash), "level", "committed",
-                     "batch", json_hex(receipt->digest.bytes, sizeof receipt->digest), "offset",
-                     (json_int_t)receipt->offset, "index", (json_int_t)receipt->index, "position",
-                     (json_int_t)receipt->position, "epoch", (json_int_t)receipt->epoch, "signer",
-                     (json_int_t)receipt->signer, "signature",
-                     json_hex(receipt->signature.bytes, sizeof receipt->signature));
+    json_t *json =
+        json_pack("{s:o, s:s, s:o, s:I, s:I, s:I, s:I, s:I, s:o}", "hash",
+                  json_hex(receipt->hash.bytes, sizeof receipt->hash), "level", "committed",
+                  "batch", json_hex(receipt->digest.bytes, sizeof receipt->digest), "offset",
+                  (json_int_t)receipt->offset, "index", (json_int_t)receipt->index, "position",
+                  (json_int_t)receipt->position, "epoch", (json_int_t)receipt->epoch, "signer",
+                  (json_int_t)receipt->signer, "signature",
+                  json_hex(receipt->signature.bytes, sizeof receipt->signature));
+    if (receipt->namespace > 0)
+        json_object_set_new(json, "namespace", json_integer(receipt->namespace));
+    return json;
 }
 
 json_t *submission_json(struct bytes transaction, const struct receipt *receipt)
