@@ -14,6 +14,7 @@ subdir('service')
 common_shelf = static_library('common_shelf',
   'buffer.c',
   'check.c',
+  'cid.c',
   'clock.c',
   'congestion.c',
   'digest_index.c',

@@ -19,6 +19,8 @@ struct settings {
     char *from_id;
     uint64_t keep_bytes;
     uint64_t keep;
+    char *ipfs_api;
+    char *ipfs_token_file;
     char *export_listen;
     bool grpc_proxy;
     uint32_t readers;
@@ -60,6 +62,12 @@ static const struct config_field fields[] = {
      "delete the oldest pre-blocks when the archive exceeds this size; 0: no limit", 0},
     {"keep", CONFIG_DURATION, FIELD(keep), "0s", 0, 0, NULL,
      "delete pre-blocks older than this; 0: no limit", 0},
+    {"ipfs_api", CONFIG_STRING, FIELD(ipfs_api), "", 0, 0, NULL,
+     "URL of a Kubo node's RPC API to publish and pin pages at; unpublished pre-blocks are never "
+     "deleted; empty: none",
+     0},
+    {"ipfs_token_file", CONFIG_STRING, FIELD(ipfs_token_file), "", 0, 0, NULL,
+     "file (mode 0600) with the bearer token to send to --ipfs-api; empty: none", 0},
     {"export_listen", CONFIG_STRING, FIELD(export_listen), "127.0.0.1:64001", 0, 0, NULL,
      "gRPC address that streams pre-blocks, like a member's export port", 0},
     {"grpc_proxy", CONFIG_BOOL, FIELD(grpc_proxy), "false", 0, 0, NULL,
@@ -115,6 +123,7 @@ struct program {
     struct client_access sequencer_access;
     struct members *members;
     struct archive *archive;
+    struct publisher *publisher;
     struct relay *relay;
     struct observer *observer;
     struct web *web;
@@ -170,6 +179,18 @@ static enum status open_archive(struct program *program, struct error_line *erro
                       settings->grpc_proxy, settings->readers, &access, error);
 }
 
+static enum status open_publisher(struct program *program, struct error_line *error)
+{
+    const struct publisher_options options = {
+        .archive = program->archive,
+        .lineage = program->network.lineage,
+        .url = program->settings.ipfs_api,
+        .token_file = program->settings.ipfs_token_file,
+        .tls_ca = program->settings.tls_ca,
+    };
+    return publisher_open(&program->publisher, program->base, &options, error);
+}
+
 static enum status read_from(uint64_t *ret, const char *text, struct error_line *error)
 {
     char *end;
@@ -219,12 +240,14 @@ static enum status open_program(void *context, struct event_base *base, struct e
     if (status == OK) status = open_access(program, tls, error);
     if (status == OK) status = open_members(program, error);
     if (status == OK) status = open_archive(program, error);
+    if (status == OK) status = open_publisher(program, error);
     if (status != OK) return status;
     const struct observer_options options = {
         .network = &program->network,
         .members = program->members,
         .archive = program->archive,
         .relay = program->relay,
+        .publisher = program->publisher,
         .sequencer = has_sequencer ? &program->sequencer : NULL,
         .to_members = {program->members_tls ? program->client_access.roots : NULL,
                        program->client_access.token},
@@ -247,6 +270,7 @@ static void close_program(void *context)
     observer_close(program->observer);
     members_close(program->members);
     relay_close(program->relay);
+    publisher_close(program->publisher);
     archive_close(program->archive);
     server_access_close(&program->access);
     client_access_clear(&program->client_access);

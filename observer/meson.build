@@ -1,4 +1,5 @@
 subdir('archive')
+subdir('ipfs')
 
 # What everybody may see of a network: followed, kept, indexed, served.
 observer_embedded = custom_target('observer_embedded', input: 'schemas.json', output: 'embedded.c',
@@ -45,6 +46,7 @@ observer_lib = static_library('observer',
   'web_rollup.c',
   'web_transactions.c',
   observer_embedded,
+  link_with: observer_ipfs,
   c_args: '-DDSN_VERSION="' + meson.project_version() + '"',
   include_directories: root, dependencies: [observer_archive_dep, proto_members, consensus_api_dep, common_dep, libevent, jansson])
 observer_dep = declare_dependency(link_with: observer_lib, include_directories: root,

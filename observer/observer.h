@@ -10,6 +10,7 @@
 #define OBSERVER_OBSERVER_H
 
 #include "observer/archive/archive.h"
+#include "observer/ipfs/publisher.h"
 #include "observer/relay.h"
 #include "observer/watch.h"
 #include "proto/members/members.h"
@@ -21,7 +22,8 @@ struct observer_options {
     struct members *members;
     struct archive *archive;
     struct relay *relay;
-    const struct address *sequencer; /* of a rollup, for its state; NULL: none */
+    const struct publisher *publisher; /* NULL: none */
+    const struct address *sequencer;   /* of a rollup, for its state; NULL: none */
     struct watch_access to_members;
     struct watch_access to_sequencer;
     uint64_t from; /* an empty archive begins after this pre-block, or at OBSERVER_TIP */

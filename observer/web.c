@@ -196,6 +196,7 @@ static void get_metrics(void *context, struct http_request *request)
          "Requests that the sequencer did not answer, or refused because of the observer's token."},
     };
     metrics_write(out, "dsn_observer_", figures, sizeof figures / sizeof figures[0]);
+    publisher_write_metrics(observer_parts(web->observer)->publisher, out);
     metrics_write_process(out, archive_directory(web->archive));
     CHECK(fclose(out) == 0);
     http_reply(request, 200, METRICS_TYPE, text);

@@ -226,11 +226,16 @@ static void add_header(struct http_call *call, const char *line)
 
 static void add_headers(struct http_call *call, const struct http_call_options *options)
 {
-    for (size_t i = 0; options->headers != NULL && options->headers[i] != NULL; i++)
+    bool has_type = false;
+
+    for (size_t i = 0; options->headers != NULL && options->headers[i] != NULL; i++) {
         add_header(call, options->headers[i]);
+        has_type = has_type || strncasecmp(options->headers[i], "Content-Type:", 13) == 0;
+    }
     if (strcmp(options->method, "POST") != 0) return;
-    add_header(call, options->is_binary ? "Content-Type: application/octet-stream"
-                                        : "Content-Type: application/json");
+    if (!has_type)
+        add_header(call, options->is_binary ? "Content-Type: application/octet-stream"
+                                            : "Content-Type: application/json");
     add_header(call, "Expect:"); /* none: large bodies do not wait for a 100 Continue */
 }
 

@@ -424,11 +424,17 @@ const char *archive_directory(const struct archive *archive)
 
 /* ---- forgetting ------------------------------------------------------------------------------ */
 
+void archive_hold(struct archive *archive, uint64_t index)
+{
+    archive->held = index;
+}
+
 static bool is_too_much(struct archive *archive, uint64_t index, uint64_t now_ms)
 {
     const struct archive_options *options = &archive->options;
     struct archive_block block;
 
+    if (archive->held != 0 && index >= archive->held) return false;
     if (options->bytes_max != 0 && archive_bytes(archive) > options->bytes_max) return true;
     return options->age_ms_max != 0 && archive_block(archive, &block, index) &&
            block.learnt_ms + options->age_ms_max < now_ms;

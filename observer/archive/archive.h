@@ -60,6 +60,9 @@ bool archive_add(struct archive *archive,
                  struct bytes subdag,
                  uint64_t now_ms);
 
+/* Keeps the pre-blocks from `index` on, even beyond the bounds. 0: none. */
+void archive_hold(struct archive *archive, uint64_t index);
+
 /* Once in a while: what is new begins to reach the disk, and the oldest go. Waits for no flush or compaction. */
 void archive_tend(struct archive *archive, uint64_t now_ms);
 

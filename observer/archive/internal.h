@@ -30,6 +30,7 @@ struct archive {
     uint64_t last;
     uint64_t bytes_before; /* of all before `first` */
     uint64_t bytes_all;    /* of all up to `last` */
+    uint64_t held;         /* archive_hold */
     uint64_t flushed_ms;
     bool has_dropped; /* pre-blocks whose files are still there */
     bool is_dirty;

@@ -31,6 +31,7 @@ def made_metrics():
     made = set(re.findall(r'"((?:narwhal|dsn|process)_[a-z0-9_]+)"',
                           read(ROOT / "consensus/node/status/metrics.c") + read(ROOT / "common/metrics.c")))
     for program, source in (("sequencer", "sequencer/api/http_api.c"), ("feeder", "sequencer/feeder/main.c"),
+                            ("observer", "observer/ipfs/publisher.c"),
                             ("observer", "observer/web.c")):
         text = read(ROOT / source)
         made |= {f"dsn_{program}_{name}" for name in re.findall(r'\{"([a-z_]+)", "(?:gauge|counter)"', text)}
