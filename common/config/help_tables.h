@@ -11,7 +11,7 @@ static const struct help_group {
     const char *patterns[HELP_PATTERNS_MAX];
 } help_groups[] = {
     {"listening addresses", {"*_listen", "grpc_proxy", "*_addr", "rpc_port", "http_port"}},
-    {"connections to other programs", {"*_url", "bridge_log"}},
+    {"connections to other programs", {"*_url", "bridge_log", "ipfs_api", "ipfs_gateway"}},
     {"retention", {"retain*", "keep*"}},
     {"L1 capacity and fees", {"backlog_*", "*fee_*", "batching_keys"}},
     {"access control",
@@ -34,6 +34,7 @@ static const struct help_example {
     {"dsn-sequencer", "--committee committee.json --kernel packed.wasm --data-dir sequencer "
                       "--rollup-node-url http://127.0.0.1:8932"},
     {"dsn-feeder", "--committee committee.json --pages-dir rollup/preimages --data-dir feeder"},
+    {"dsn-feeder", "--ipfs-gateway http://127.0.0.1:8080"},
     {"dsn-observer", "--committee committee.json --data-dir archive"},
     {"dsn-rollup", "--kernel packed.wasm --data-dir rollup --block-time 6s"},
     {"dsn-listener", "--from-id tip --json"},

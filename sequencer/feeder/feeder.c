@@ -13,6 +13,7 @@
 #include "common/http/http.h"
 #include "common/log.h"
 #include "rollup-kernel/host/host.h"
+#include "sequencer/feeder/gateways.h"
 #include "sequencer/feeder/page_index.h"
 #include "sequencer/rollup/rollup.h"
 
@@ -56,6 +57,7 @@ struct wait {
     bool is_gone;           /* its pre-block is kept by no consensus node any more */
     uint32_t peer;          /* asked next */
     struct http_call *call; /* to a peer */
+    struct gateways_fetch *fetch;
 };
 
 struct feeder {
@@ -99,6 +101,12 @@ struct feeder {
 /* ---- pages in ---------------------------------------------------------------------------------- */
 
 static void serve_waits(struct feeder *feeder);
+
+/* Such a feeder has no stream, index or directory. */
+static bool is_ipfs_only(const struct feeder *feeder)
+{
+    return feeder->options.consensus == NULL;
+}
 
 static uint64_t disk_bytes(const struct feeder *feeder)
 {
@@ -188,7 +196,7 @@ static void follow(struct feeder *feeder)
     const struct consensus_follow follow = {
         .from = feeder->last, .on_preblock = on_preblock, .on_ended = on_ended, .context = feeder};
 
-    if (feeder->stream != NULL) return;
+    if (feeder->stream != NULL || is_ipfs_only(feeder)) return;
     feeder->paused = false;
     log_info("feeder: from pre-block %" PRIu64 " on", feeder->last + 1);
     feeder->stream = consensus_open_stream(feeder->options.consensus, &follow);
@@ -379,7 +387,7 @@ static void reply(struct feeder *feeder, struct http_request *request, const voi
 static bool serve(struct feeder *feeder, struct http_request *request, const struct digest *digest)
 {
     uint8_t page[PAGE_BYTES];
-    const size_t len = preimages_get(feeder->pages, page, digest);
+    const size_t len = is_ipfs_only(feeder) ? 0 : preimages_get(feeder->pages, page, digest);
 
     if (len > 0) reply(feeder, request, page, len);
     return len > 0;
@@ -393,6 +401,7 @@ static void wait_end(struct wait **at)
     wait->feeder->waits_count--;
     wait->feeder->remote_count -= wait->is_remote;
     http_call_cancel(wait->call);
+    gateways_cancel(wait->fetch);
     free(wait);
 }
 
@@ -408,6 +417,23 @@ static void serve_waits(struct feeder *feeder)
     }
 }
 
+static void wait_answer(struct wait *wait, struct bytes page)
+{
+    reply(wait->feeder, wait->request, page.data, page.len);
+    struct wait **at = &wait->feeder->waits;
+    while (*at != wait)
+        at = &(*at)->next;
+    wait_end(at);
+}
+
+static void on_gateway(void *context, struct bytes page)
+{
+    struct wait *wait = context;
+
+    wait->fetch = NULL;
+    wait_answer(wait, page);
+}
+
 static void on_peer(void *context, const struct http_response *response)
 {
     struct wait *wait = context;
@@ -417,11 +443,7 @@ static void on_peer(void *context, const struct http_response *response)
     if (response->code != 200) return;
     crypto_hash_one(&digest, response->body.data, response->body.len);
     if (!digest_equal(&digest, &wait->digest)) return;
-    reply(wait->feeder, wait->request, response->body.data, response->body.len);
-    struct wait **at = &wait->feeder->waits;
-    while (*at != wait)
-        at = &(*at)->next;
-    wait_end(at);
+    wait_answer(wait, response->body);
 }
 
 static void ask_peer(struct feeder *feeder, struct wait *wait)
@@ -452,8 +474,8 @@ void feeder_get(struct feeder *feeder,
                 bool waits)
 {
     if (serve(feeder, request, digest)) return;
-    page_index_clear_read_error(feeder->index);
-    if (!waits && page_index_find(feeder->index, digest) == 0) {
+    if (!is_ipfs_only(feeder)) page_index_clear_read_error(feeder->index);
+    if (!waits && !is_ipfs_only(feeder) && page_index_find(feeder->index, digest) == 0) {
         if (page_index_read_failed(feeder->index))
             http_fail(request, 500, "internal", "the page index cannot be read; the log says why");
         else
@@ -477,6 +499,8 @@ void feeder_get(struct feeder *feeder,
     *at = wait;
     feeder->waits_count++;
     feeder->remote_count += wait->is_remote;
+    if (feeder->options.gateways != NULL)
+        wait->fetch = gateways_fetch(feeder->options.gateways, digest, on_gateway, wait);
 }
 
 /* What else can be done for those that wait. */
@@ -487,7 +511,8 @@ static void look_at_waits(struct feeder *feeder)
     serve_waits(feeder);
     while (*at != NULL) {
         struct wait *wait = *at;
-        const uint64_t preblock = page_index_find(feeder->index, &wait->digest);
+        const uint64_t preblock =
+            is_ipfs_only(feeder) ? 0 : page_index_find(feeder->index, &wait->digest);
         if (++wait->ticks > wait->ticks_max) {
             http_fail(wait->request, 504, "timeout", "nobody has this page yet");
             wait_end(at);
@@ -536,7 +561,7 @@ static void on_tick(evutil_socket_t fd, short what, void *context)
 
     (void)fd;
     (void)what;
-    sweep(feeder);
+    if (!is_ipfs_only(feeder)) sweep(feeder);
     keep_pace(feeder);
     look_at_waits(feeder);
     if (feeder->stream == NULL && ++feeder->idle_ticks > IDLE_TICKS) follow(feeder);
@@ -576,6 +601,21 @@ static void resume(struct feeder *feeder)
     if (first <= feeder->last && !has_header(feeder, feeder->last)) feeder->last = first - 1;
 }
 
+static enum status open_storage(struct feeder *feeder, struct error_line *error)
+{
+    const struct feeder_options *options = &feeder->options;
+
+    enum status status = preimages_open(&feeder->pages, options->pages_directory, NULL, error);
+    if (status == OK)
+        status = page_index_open(&feeder->index, options->data_directory, options->lineage, error);
+    if (status == OK) resume(feeder);
+    if (status == OK && page_index_read_failed(feeder->index))
+        status =
+            error_line_set(error, ERR_IO, "%s: the page index cannot be read; the log says why",
+                           options->data_directory);
+    return status;
+}
+
 enum status feeder_open(struct feeder **ret,
                         struct event_base *base,
                         const struct feeder_options *options,
@@ -586,14 +626,7 @@ enum status feeder_open(struct feeder **ret,
     CHECK(feeder != NULL);
     feeder->base = base;
     feeder->options = *options;
-    enum status status = preimages_open(&feeder->pages, options->pages_directory, NULL, error);
-    if (status == OK)
-        status = page_index_open(&feeder->index, options->data_directory, options->lineage, error);
-    if (status == OK) resume(feeder);
-    if (status == OK && page_index_read_failed(feeder->index))
-        status =
-            error_line_set(error, ERR_IO, "%s: the page index cannot be read; the log says why",
-                           options->data_directory);
+    const enum status status = is_ipfs_only(feeder) ? OK : open_storage(feeder, error);
     if (status != OK) {
         page_index_close(feeder->index);
         preimages_close(feeder->pages);
@@ -648,7 +681,7 @@ struct feeder_status feeder_get_status(const struct feeder *feeder)
         .served = feeder->served,
         .read_again = feeder->read_again,
         .waiting = feeder->waits_count,
-        .consensus_up = consensus_is_up(feeder->options.consensus),
+        .consensus_up = is_ipfs_only(feeder) || consensus_is_up(feeder->options.consensus),
         .rollup_up = feeder->rollup == NULL || rollup_client_is_up(feeder->rollup),
         .rollup_is_foreign = feeder->rollup_is_foreign,
         .full = feeder->paused,

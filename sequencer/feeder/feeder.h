@@ -17,6 +17,7 @@
 
 struct event_base;
 struct feeder;
+struct gateways;
 struct http_request;
 struct lineage;
 struct tls_roots;
@@ -39,6 +40,10 @@ struct feeder_options {
         bool tls;
     } peers[FEEDER_PEERS_MAX];
     uint32_t peers_count;
+
+    /* Asked for every page that is not on disk. Outlives the feeder; NULL: none. Without `consensus` they are the only
+     * source, and all other options are zero. */
+    struct gateways *gateways;
 };
 
 /* Begins to work. ERR_IO or ERR_CONFIG with a line. */

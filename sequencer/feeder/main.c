@@ -11,12 +11,14 @@
 #include "common/metrics.h"
 #include "common/service/service.h"
 #include "sequencer/feeder/feeder.h"
+#include "sequencer/feeder/gateways.h"
 #include "sequencer/source/source.h"
 
 struct settings {
     char *rollup_node_url;
     struct config_list primary_node_url;
     struct config_list peer_url;
+    struct config_list ipfs_gateway;
     char *committee;
     char *pages_dir;
     char *data_dir;
@@ -39,14 +41,16 @@ static const struct config_field fields[] = {
      "export ports of members, in failover order", 0},
     {"peer_url", CONFIG_LIST, FIELD(peer_url), "", 0, 0, NULL,
      "other feeders, asked in turn for pages that are not known here", 0},
-    {"committee", CONFIG_STRING, FIELD(committee), NULL, 0, 0, NULL,
-     "committee.json of the network", 0},
-    {"pages_dir", CONFIG_STRING, FIELD(pages_dir), NULL, 0, 0, NULL,
+    {"ipfs_gateway", CONFIG_LIST, FIELD(ipfs_gateway), "", 0, 0, NULL,
+     "URLs of IPFS gateways, asked in turn for pages that are not on disk", 0},
+    {"committee", CONFIG_STRING, FIELD(committee), "", 0, 0, NULL,
+     "committee.json of the network; required, unless all pages come from --ipfs-gateway", 0},
+    {"pages_dir", CONFIG_STRING, FIELD(pages_dir), "", 0, 0, NULL,
      "directory that the rollup node reveals from: DATA/wasm_2_0_0 of octez-smart-rollup-node, "
-     "DATA/preimages of dsn-rollup",
+     "DATA/preimages of dsn-rollup; required with --committee",
      0},
-    {"data_dir", CONFIG_STRING, FIELD(data_dir), NULL, 0, 0, NULL,
-     "directory of the page index; created if missing", 0},
+    {"data_dir", CONFIG_STRING, FIELD(data_dir), "", 0, 0, NULL,
+     "directory of the page index; created if missing; required with --committee", 0},
     {"rpc_addr", CONFIG_STRING, FIELD(rpc_addr), "127.0.0.1", 0, 0, NULL,
      "address that pages are served on", 0},
     {"rpc_port", CONFIG_U32, FIELD(rpc_port), "8090", 0, 65535, NULL,
@@ -74,9 +78,15 @@ struct program {
     struct network network;
     struct client_access access;
     struct consensus *consensus;
+    struct gateways gateways;
     struct feeder *feeder;
     struct http_server *server;
 };
+
+static bool is_ipfs_only(const struct settings *settings)
+{
+    return settings->committee[0] == '\0';
+}
 
 /* ---- HTTP ------------------------------------------------------------------------------------ */
 
@@ -120,6 +130,20 @@ static void get_status(void *context, struct http_request *request)
                               "headers", true, "unready", unready(&status)));
 }
 
+static void write_ipfs_metrics(FILE *out, const struct gateways *gateways)
+{
+    const struct metric metrics[] = {
+        {"ipfs_pages_total", "counter", (double)gateways->pages,
+         "Verified pages from IPFS gateways."},
+        {"ipfs_refused_total", "counter", (double)gateways->refused,
+         "Answers of gateways that had another hash."},
+        {"ipfs_failures_total", "counter", (double)gateways->failures,
+         "Other requests to gateways that gave no page."},
+    };
+
+    metrics_write(out, "dsn_feeder_", metrics, sizeof metrics / sizeof metrics[0]);
+}
+
 static void get_metrics(void *context, struct http_request *request)
 {
     const struct program *program = context;
@@ -142,7 +166,9 @@ static void get_metrics(void *context, struct http_request *request)
 
     CHECK(out != NULL);
     metrics_write(out, "dsn_feeder_", figures, sizeof figures / sizeof figures[0]);
-    metrics_write_process(out, program->settings.pages_dir);
+    if (program->gateways.count > 0) write_ipfs_metrics(out, &program->gateways);
+    metrics_write_process(out,
+                          is_ipfs_only(&program->settings) ? NULL : program->settings.pages_dir);
     CHECK(fclose(out) == 0);
     http_reply(request, 200, METRICS_TYPE, text);
     free(text);
@@ -178,15 +204,8 @@ static enum status open_consensus(struct program *program, struct error_line *er
         .contents_only = true,
         .access = &program->access,
     };
-    const bool tls = client_access_any_tls(&settings->primary_node_url) ||
-                     client_access_any_tls(&settings->peer_url) ||
-                     strncmp(settings->rollup_node_url, "https://", 8) == 0;
 
-    enum status status = network_load(&program->network, settings->committee, error);
-    if (status != OK) return ERR_CONFIG;
-    status = client_access_load(&program->access, tls, settings->tls_ca, "--token-file",
-                                settings->token_file, error);
-    if (status != OK) return status;
+    if (network_load(&program->network, settings->committee, error) != OK) return ERR_CONFIG;
     return consensus_client_open(&program->consensus, program->base, &options, error);
 }
 
@@ -202,6 +221,7 @@ static enum status open_feeder(struct program *program, struct error_line *error
         .roots = program->access.roots,
         .keep_ms = settings->keep / 1000,
         .bytes_max = settings->disk,
+        .gateways = program->gateways.count > 0 ? &program->gateways : NULL,
     };
     enum status status = OK;
 
@@ -220,6 +240,45 @@ static enum status open_feeder(struct program *program, struct error_line *error
     return status == OK ? feeder_open(&program->feeder, program->base, &options, error) : status;
 }
 
+static enum status check_sources(const struct settings *settings, struct error_line *error)
+{
+    const bool has_pages = settings->pages_dir[0] != '\0', has_data = settings->data_dir[0] != '\0';
+
+    if (!is_ipfs_only(settings)) {
+        if (has_pages && has_data) return OK;
+        return error_line_set(error, ERR_CONFIG, "%s: required",
+                              has_pages ? "--data-dir" : "--pages-dir");
+    }
+    if (settings->ipfs_gateway.count == 0)
+        return error_line_set(error, ERR_CONFIG, "--committee: required");
+    if (has_pages || has_data || settings->peer_url.count > 0)
+        return error_line_set(error, ERR_CONFIG,
+                              "--pages-dir, --data-dir and --peer-url: only with --committee");
+    return OK;
+}
+
+static enum status open_sources(struct program *program, struct error_line *error)
+{
+    const struct settings *settings = &program->settings;
+    const bool tls = client_access_any_tls(&settings->primary_node_url) ||
+                     client_access_any_tls(&settings->peer_url) ||
+                     client_access_any_tls(&settings->ipfs_gateway) ||
+                     strncmp(settings->rollup_node_url, "https://", 8) == 0;
+
+    enum status status = client_access_load(&program->access, tls, settings->tls_ca, "--token-file",
+                                            settings->token_file, error);
+    if (status == OK)
+        status = gateways_init(&program->gateways, program->base, &settings->ipfs_gateway,
+                               program->access.roots, error);
+    if (status != OK) return status;
+    if (is_ipfs_only(settings)) {
+        const struct feeder_options options = {.gateways = &program->gateways};
+        return feeder_open(&program->feeder, program->base, &options, error);
+    }
+    status = open_consensus(program, error);
+    return status == OK ? open_feeder(program, error) : status;
+}
+
 static enum status open_program(void *context, struct event_base *base, struct error_line *error)
 {
     struct program *program = context;
@@ -235,8 +294,8 @@ static enum status open_program(void *context, struct event_base *base, struct e
     program->base = base;
     enum status status =
         service_read_address(&address, "--rpc-addr", settings->rpc_addr, settings->rpc_port, error);
-    if (status == OK) status = open_consensus(program, error);
-    if (status == OK) status = open_feeder(program, error);
+    if (status == OK) status = check_sources(settings, error);
+    if (status == OK) status = open_sources(program, error);
     if (status != OK) return status;
     return http_server_open(&program->server, &address, &options, error) == OK ? OK : ERR_IO;
 }

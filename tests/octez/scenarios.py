@@ -7,6 +7,7 @@ from tests.cluster.lib import release
 from contracts import contracts
 from deployment import RollupNode
 from tests.cluster.lib.harness import check, step
+from ipfs import ipfs
 from liar import TICKS_PER_RUN, Liar
 from payments import payments
 from sandbox import COMMITMENT_LEVELS, get, request
@@ -258,5 +259,5 @@ def refutation(world):
 
 
 SCENARIOS = {each.__name__: each
-             for each in (inbox, sustained, reveal, dal, bridge, contracts, payments, tokens, transfers, upgrade,
+             for each in (inbox, sustained, reveal, ipfs, dal, bridge, contracts, payments, tokens, transfers, upgrade,
                           refutation)}
