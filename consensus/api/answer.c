@@ -44,12 +44,13 @@ static bool write_receipt(struct writer *writer,
     const bool committed = result->level == API_LEVEL_COMMITTED;
     struct receipt receipt = {
         .digest = result->digest,
-        .index = committed ? result->index : 0,
+        .index = committed ? tagged_number(result->index) : 0,
         .position = committed ? result->position + submit->offset : 0,
         .level = (uint32_t)result->level + 1,
         .offset = submit->offset,
         .hash = submit->hash,
         .epoch = options->epoch,
+        .namespace = submit->call->namespace,
     };
 
     if (options->key != NULL && options->sign != NULL) {
@@ -107,7 +108,8 @@ void submit_wait_for(struct submit *submit, const struct intake_place *place)
     if (submit_is_unary(submit)) {
         submit->offset = place->offset;
         submit->waiter.tell = answer_unary;
-        if (submit->level == API_LEVEL_ACCEPTED) intake_hurry(api->intake, place->ticket);
+        if (submit->level == API_LEVEL_ACCEPTED)
+            intake_hurry(call_intake(submit->call), place->ticket);
         intake_wait(api->intake, &submit->waiter, place->ticket, submit->level);
         return;
     }

@@ -166,6 +166,7 @@ static void destroy(struct api *api)
             api_request_free(request);
     }
     mailbox_close(api->requests);
+    epoch_ends_close(&api->ends);
     intake_close(api->intake);
     api_door_free(api->door);
     api_tls_close(api->tls);

@@ -29,6 +29,9 @@
  *   - `made` and `certified` never decrease; each new pre-block needs an api_post_tip after it is
  *     durable.
  *
+ *   - Every pre-block index is tagged with its namespace (common/format/namespace.h), also an index of 0.
+ *     A sealed batch ends with its namespace. Tickets of different namespaces come in any order.
+ *
  * Acknowledgement levels: `accepted`: in a batch that is durable here; `certified`: the batch is
  * named by a header with a certificate; `committed`: executed by pre-block `index`.
  *
@@ -216,10 +219,11 @@ void api_post_failed(struct api *api, uint64_t ticket, const char *reason);
 void api_post_tip(struct api *api, uint64_t oldest, uint64_t made, uint64_t certified);
 
 /* The next handover of the network, from the first on, before a tip reaches it. It outlives the API. Each stream gets it
- * with that pre-block, or with its first one if that is later. */
+ * with that pre-block, or with its first one if that is later. Post those of all namespaces, epoch by epoch, namespace 0 first. */
 void api_post_handover(struct api *api, const struct handover *handover);
 
-/* No pre-block after this one is to be expected here: who waits for one is sent away. At first UINT64_MAX. */
+/* No pre-block after this one is to be expected here: who waits for one is sent away. At first there is no end:
+ * tagged(ns, TAGGED_NUMBER_MAX), or UINT64_MAX for namespace 0. */
 void api_post_last(struct api *api, uint64_t index);
 
 /* Pre-blocks below `end` are being fetched, so a reader of a missing one is told to retry. 0: none are. */
@@ -242,6 +246,9 @@ void api_post_gone(struct api *api, uint64_t index, bool certified, uint64_t old
 /* A wanted pre-block is not here, though earlier ones may be. `next` is the first one after it that is. */
 void api_post_hole(struct api *api, uint64_t index, bool certified, uint64_t next);
 
+/* The namespaces that are served; at first only 0. A server that takes submissions may only raise `last`. */
+void api_set_namespaces(struct api *api, namespace_t first, namespace_t last);
+
 /* Whether submissions are taken. Export names the tip only while the server is both ready and serving. */
 void api_set_ready(struct api *api, bool ready);
 
@@ -263,7 +270,8 @@ void api_post_hold(struct api *api, uint64_t span_us);
 void api_set_pressure(struct api *api,
                       const struct pressure_view *view,
                       uint32_t members,
-                      uint32_t self);
+                      uint32_t self,
+                      namespace_t ns);
 
 /* What the batch maker and the admission window learn from the loop, once a second. */
 struct api_pace {

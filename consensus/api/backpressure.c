@@ -8,19 +8,20 @@
 bool backpressure_admit(struct submit *submit, struct refusal *refusal, size_t len)
 {
     struct api *api = submit->call->api;
+    const struct api_pressure *pressure = &call_chain(submit->call)->pressure;
 
-    if (api->pressure.members == 0) return true;
+    if (pressure->members == 0) return true;
     if (submit->judged_us == 0) submit->judged_us = api->now_us;
     const struct pressure_request request = {
         /* A single transaction that is larger is refused later, as invalid. */
         .bytes = submit->kind == SUBMIT_BATCHES ? len : u64_min(len, TRANSACTION_BYTES_MAX),
-        .unordered_bytes = intake_unordered_bytes(api->intake),
-        .members = api->pressure.members,
-        .self = api->pressure.self,
+        .unordered_bytes = intake_unordered_bytes(call_intake(submit->call)),
+        .members = pressure->members,
+        .self = pressure->self,
         .wall_ms = clock_wall_ms(),
         .delayed_ms = (api->now_us - submit->judged_us) / 1000u,
     };
-    const struct pressure_verdict verdict = pressure_judge(&api->pressure.view, &request);
+    const struct pressure_verdict verdict = pressure_judge(&pressure->view, &request);
 
     if (verdict.action == PRESSURE_ADMIT) {
         submit->judged_us = 0;

@@ -17,6 +17,8 @@ static void release(struct call *call)
     CHECK(call->finished);
     CHECK(call->port->calls_count >= 1);
     call->port->calls_count--;
+    call->port->calls_share.used[call->namespace]--;
+    if (call->namespace > 0) grpc_slice_unref(call->confirmation.value);
     link_remove(&call->link);
     grpc_byte_buffer_destroy(call->message);
     grpc_byte_buffer_destroy(call->sending_message);
@@ -121,7 +123,10 @@ static grpc_op initial_metadata(struct call *call)
 {
     CHECK(!call->greeted);
     call->greeted = true;
-    return (grpc_op){.op = GRPC_OP_SEND_INITIAL_METADATA};
+    grpc_op op = {.op = GRPC_OP_SEND_INITIAL_METADATA};
+    op.data.send_initial_metadata.metadata = &call->confirmation;
+    op.data.send_initial_metadata.count = call->namespace > 0 ? 1 : 0;
+    return op;
 }
 
 static grpc_op send_message(grpc_byte_buffer *message)
@@ -190,15 +195,17 @@ static grpc_metadata network_metadata(const struct api *api)
 void call_greet(struct call *call)
 {
     const struct api *api = call->api;
-    grpc_metadata metadata[3];
+    grpc_metadata metadata[4];
     size_t count = 0;
 
     if (call->finished || call->greeted) return;
     if (!digest_is_zero(&api->options.network.id)) metadata[count++] = network_metadata(api);
+    if (call->namespace > 0)
+        metadata[count++] = number_metadata(METADATA_NAMESPACE, call->namespace);
     /* Any other server may be far behind. */
     if (api->ready && api->serving) {
-        metadata[count++] = number_metadata(METADATA_NEWEST, api->made);
-        metadata[count++] = number_metadata(METADATA_CERTIFIED, api->certified);
+        metadata[count++] = number_metadata(METADATA_NEWEST, call_chain(call)->made);
+        metadata[count++] = number_metadata(METADATA_CERTIFIED, call_chain(call)->certified);
     }
     grpc_op op = initial_metadata(call);
     op.data.send_initial_metadata.metadata = metadata;
@@ -275,7 +282,8 @@ void call_cut(struct call *call, grpc_status_code code, const char *text)
 void call_start(struct port *port,
                 grpc_call *grpc,
                 const struct method *method,
-                const struct rate_address *forwarded_for)
+                const struct rate_address *forwarded_for,
+                namespace_t ns)
 {
     struct call *call = calloc(1, sizeof *call);
     CHECK(call != NULL);
@@ -284,6 +292,8 @@ void call_start(struct port *port,
     call->grpc = grpc;
     call->method = method;
     call->forwarded_for = *forwarded_for;
+    call->namespace = ns;
+    if (ns > 0) call->confirmation = number_metadata(METADATA_NAMESPACE, ns);
     call->references = 1; /* unfinished */
     call->receive_tag.run = on_received;
     call->send_tag.run = on_sent;
@@ -293,5 +303,6 @@ void call_start(struct port *port,
     link_init(&call->link);
     link_append(&port->calls, &call->link);
     port->calls_count++;
+    port->calls_share.used[ns]++;
     method->start(call);
 }

@@ -41,6 +41,8 @@ struct call {
     const struct method *method;
     grpc_call *grpc;
     struct rate_address forwarded_for; /* the client, if the API has a proxy */
+    namespace_t namespace;
+    grpc_metadata confirmation; /* of a namespace above 0, in the initial metadata */
     unsigned references;
     bool finished; /* a status was sent or the call was cut */
     bool ended;
@@ -73,7 +75,8 @@ struct call {
 void call_start(struct port *port,
                 grpc_call *grpc,
                 const struct method *method,
-                const struct rate_address *forwarded_for);
+                const struct rate_address *forwarded_for,
+                namespace_t ns);
 
 /* Asks for the next message; `received` is called with it, owned by the service, or with NULL once
  * the client has closed its side. One at a time. */

@@ -188,9 +188,9 @@ static bool judge_claim(struct api_door *door,
     const struct envelope *envelope = &item->envelope;
     uint64_t latest_ms = wall_ms + door->access.envelope_life_ms + CLOCK_TOLERANCE_MS;
 
-    if (!digest_equal(&envelope->network, &door->access.network))
+    if (!digest_equal(&envelope->network, item->chain_id))
         return door_refuse(ret_refusal, GRPC_STATUS_INVALID_ARGUMENT, API_REFUSED_NETWORK,
-                           "the envelope is for another network");
+                           "the envelope is for another network or namespace");
     if (envelope->expiry_ms <= wall_ms)
         return door_refuse(ret_refusal, GRPC_STATUS_FAILED_PRECONDITION, API_REFUSED_EXPIRED,
                            "the envelope expired %llu ms ago",

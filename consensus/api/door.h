@@ -67,7 +67,8 @@ bool api_door_wants_envelopes(const struct api_door *door);
 
 struct door_item {
     struct envelope envelope;
-    struct submitter *submitter; /* the door's */
+    const struct digest *chain_id; /* that it must be for */
+    struct submitter *submitter;   /* the door's */
 };
 
 /* Judges the envelopes of one message. True: their nonces are used, their keys charged. */

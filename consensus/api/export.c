@@ -46,9 +46,9 @@ struct exported {
     struct rope *places[API_EXPORT_AHEAD_MAX];
 };
 
-static uint64_t tip_of(const struct api *api, bool certified)
+static uint64_t tip_of(const struct api_chain *chain, bool certified)
 {
-    return certified ? api->certified : api->made;
+    return certified ? chain->certified : chain->made;
 }
 
 /* ---- wants ----------------------------------------------------------------------------------- */
@@ -63,8 +63,12 @@ static bool want(struct api *api, uint64_t index, bool certified)
         if (entry->index == index && entry->certified == certified) return true;
         if (entry->index == 0) free_entry = entry;
     }
-    if (free_entry == NULL) api->wants_missed = true;
-    if (free_entry == NULL) return false;
+    if (free_entry == NULL ||
+        !share_allows(&api->wants_share, api->served, tagged_namespace(index), 1, API_WANTS_MAX)) {
+        api->wants_missed = true;
+        return false;
+    }
+    api->wants_share.used[tagged_namespace(index)]++;
     *free_entry = (struct want){index, certified};
     struct api_request *request = calloc(1, sizeof *request);
     CHECK(request != NULL);
@@ -79,7 +83,9 @@ static void want_answered(struct api *api, uint64_t index, bool certified)
 {
     for (size_t i = 0; i < API_WANTS_MAX; i++) {
         struct want *entry = &api->wants[i];
-        if (entry->index == index && entry->certified == certified) entry->index = 0;
+        if (entry->index != index || entry->certified != certified) continue;
+        entry->index = 0;
+        api->wants_share.used[tagged_namespace(index)]--;
     }
 }
 
@@ -106,8 +112,9 @@ static void let_go(struct exported *export, const struct rope *subdag)
 /* False before the request was read, too: `next_want` is 0. */
 static bool has_more_to_want(const struct exported *export)
 {
-    const struct api *api = export->call->api;
-    return export->next_want >= api->oldest && export->next_want <= tip_of(api, export->certified);
+    const struct api_chain *chain = call_chain(export->call);
+    return export->next_want >= chain->oldest &&
+           export->next_want <= tip_of(chain, export->certified);
 }
 
 /* Whether one more unanswered want is in its share. Sharers are counted anew, as a tip changes many at
@@ -139,7 +146,7 @@ static bool has_room(const struct exported *export)
 static void refuse_below(struct exported *export, uint64_t oldest)
 {
     char text[TEXT_BYTES];
-    if (export->was_fetching || export->next_send < export->call->api->fetching_end) {
+    if (export->was_fetching || export->next_send < call_chain(export->call)->fetching_end) {
         (void)snprintf(text, sizeof text, "pre-block %" PRIu64 " is still being fetched from peers",
                        export->next_send);
         call_finish(export->call, GRPC_STATUS_UNAVAILABLE, text, NULL);
@@ -157,7 +164,8 @@ static void want_more(struct exported *export)
 {
     struct api *api = export->call->api;
     while (has_more_to_want(export) && has_room(export)) {
-        if (!want(api, export->next_want, export->certified)) return;
+        if (!want(api, tagged(export->call->namespace, export->next_want), export->certified))
+            return;
         *place_of(export, export->next_want) = NULL;
         export->next_want++;
         export->unanswered++;
@@ -209,16 +217,18 @@ static grpc_slice slice_of(const struct rope_piece *piece)
 static void add_handovers(struct exported *export, grpc_slice_buffer *message)
 {
     const struct api *api = export->call->api;
+    const struct handover *due;
 
-    while (export->handovers < api->handovers_count &&
-           api->handovers[export->handovers]->last.index < export->next_send) {
-        const struct bytes handover = api->handovers[export->handovers++]->bytes;
+    while ((due = epoch_ends_due(&api->ends, export->call->namespace, export->handovers,
+                                 export->next_send - 1)) != NULL) {
+        const struct bytes handover = due->bytes;
         grpc_slice slice = grpc_slice_malloc(pb_bytes_bytes(handover.len));
         struct writer writer = writer_make(GRPC_SLICE_START_PTR(slice), GRPC_SLICE_LENGTH(slice));
 
         subdag_write_handover(&writer, handover);
         CHECK(writer.len == GRPC_SLICE_LENGTH(slice));
         grpc_slice_buffer_add(message, slice);
+        export->handovers++;
     }
 }
 
@@ -252,13 +262,13 @@ static void send_next(struct exported *export)
         struct rope **place = place_of(export, export->next_send);
         if (export->next_send < export->next_want && *place != NULL) {
             send_subdag(export, place);
-        } else if (export->next_send < export->call->api->oldest) {
-            refuse_below(export, export->call->api->oldest);
+        } else if (export->next_send < call_chain(export->call)->oldest) {
+            refuse_below(export, call_chain(export->call)->oldest);
             return;
         } else if (export->next_send == export->hole) {
             refuse_below(export, export->after_hole);
             return;
-        } else if (export->next_send > export->call->api->last) {
+        } else if (export->next_send > call_chain(export->call)->last) {
             call_finish(export->call, GRPC_STATUS_UNAVAILABLE,
                         "this node is no member of the present committee", NULL);
             return;
@@ -299,7 +309,8 @@ static void on_request(struct call *call, grpc_byte_buffer *message)
     export->opened = true;
     export->next_send = from_id + 1;
     export->next_want = from_id + 1;
-    if (export->next_send >= call->api->oldest && export->next_send <= call->api->last)
+    if (export->next_send >= call_chain(call)->oldest &&
+        export->next_send <= call_chain(call)->last)
         call_greet(call);
     send_next(export);
 }
@@ -312,13 +323,15 @@ static void on_end(struct call *call)
     CHECK(export->unanswered == 0);
     link_remove(&export->link);
     call->api->exports_count--;
+    call->api->exports_share.used[call->namespace]--;
     free(export);
 }
 
 static void start_export(struct call *call)
 {
     struct api *api = call->api;
-    if (api->exports_count >= api->options.exports_max) {
+    if (!share_allows(&api->exports_share, api->served, call->namespace, 1,
+                      api->options.exports_max)) {
         api->counters.refused_exhausted++;
         call_finish(call, GRPC_STATUS_RESOURCE_EXHAUSTED, "too many export streams are open", NULL);
         return;
@@ -329,6 +342,7 @@ static void start_export(struct call *call)
     link_init(&export->link);
     link_append(&api->exports, &export->link);
     api->exports_count++;
+    api->exports_share.used[call->namespace]++;
     call->state = export;
     call->end = on_end;
     call->received = on_request;
@@ -342,8 +356,10 @@ static void start_export(struct call *call)
 void exports_init(struct api *api)
 {
     link_init(&api->exports);
-    api->oldest = 1;
-    api->last = UINT64_MAX;
+    for (namespace_t ns = 0; ns < NAMESPACES_MAX; ns++) {
+        api->chains[ns].oldest = 1;
+        api->chains[ns].last = UINT64_MAX;
+    }
 }
 
 /* Runs for each subscriber; it may end its own call, and no other. */
@@ -370,6 +386,7 @@ void exports_on_tip(struct api *api)
 }
 
 struct answer {
+    namespace_t ns;
     uint64_t index;
     bool certified;
     struct rope *subdag; /* NULL: gone */
@@ -379,14 +396,14 @@ struct answer {
 static void give(struct exported *export, const void *argument)
 {
     const struct answer *answer = argument;
-    if (export->certified != answer->certified) return;
+    if (export->call->namespace != answer->ns || export->certified != answer->certified) return;
     if (answer->index < export->next_send || answer->index >= export->next_want) return;
     if (export->hole > 0 && answer->index >= export->hole) return;
     if (*place_of(export, answer->index) != NULL) return;
     if (answer->after_hole > answer->index) { /* send_next ends it in its turn */
         export->hole = answer->index;
         export->after_hole = answer->after_hole;
-        export->was_fetching = answer->index < export->call->api->fetching_end;
+        export->was_fetching = answer->index < call_chain(export->call)->fetching_end;
         return;
     }
     if (answer->subdag == NULL) {
@@ -402,7 +419,7 @@ static void give(struct exported *export, const void *argument)
 void exports_on_item(struct api *api, uint64_t index, bool certified, struct rope *subdag)
 {
     want_answered(api, index, certified);
-    struct answer answer = {index, certified, subdag, 0};
+    struct answer answer = {tagged_namespace(index), tagged_number(index), certified, subdag, 0};
     for_each(api, give, &answer);
     if (!api->wants_missed) return;
     api->wants_missed = false;
@@ -412,7 +429,7 @@ void exports_on_item(struct api *api, uint64_t index, bool certified, struct rop
 void exports_on_gone(struct api *api, uint64_t index, bool certified, uint64_t next)
 {
     want_answered(api, index, certified);
-    struct answer answer = {index, certified, NULL, next};
+    struct answer answer = {tagged_namespace(index), tagged_number(index), certified, NULL, next};
     for_each(api, give, &answer);
     for_each(api, wake, NULL);
 }

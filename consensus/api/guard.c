@@ -1,4 +1,4 @@
-/* What the door asks of calls and messages, in gRPC's terms. Only guard_network runs when the door is
+/* What the door asks of calls and messages, in gRPC's terms. Only guard_network and guard_namespace run when the door is
  * open to everybody (api->door is NULL). */
 #include <grpc/support/alloc.h>
 #include <stdlib.h>
@@ -82,6 +82,72 @@ const struct method *guard_network(struct api *api,
     return network_name_check(own, &wanted, "the server", &api->foreign) == OK ? method : &foreign;
 }
 
+static void refuse_unreadable_namespace(struct call *call)
+{
+    call_finish(call, GRPC_STATUS_INVALID_ARGUMENT,
+                METADATA_NAMESPACE ": expected a number of 1 to 9 decimal digits", NULL);
+}
+
+static void refuse_unserved(struct call *call)
+{
+    /* A server that is not ready may not know yet of the handover that added the namespace. */
+    if (!call->api->ready && call->api->served.first == 0) {
+        call->api->counters.refused_unavailable++;
+        call_finish(call, GRPC_STATUS_UNAVAILABLE, ANSWER_NOT_READY, NULL);
+        return;
+    }
+    call->api->counters.refused_access[API_REFUSED_NETWORK]++;
+    call_finish(call, GRPC_STATUS_NOT_FOUND, call->api->foreign.text, NULL);
+}
+
+static void refuse_over_share(struct call *call)
+{
+    call->api->counters.refused_exhausted++;
+    call_finish(call, GRPC_STATUS_RESOURCE_EXHAUSTED, "too many calls of this namespace are open",
+                NULL);
+}
+
+static bool parse_namespace(uint32_t *ret, struct bytes text)
+{
+    *ret = 0;
+    if (text.len > 9 || (text.len == 0 && text.data != NULL)) return false;
+    for (size_t at = 0; at < text.len; at++) {
+        if (text.data[at] < '0' || text.data[at] > '9') return false;
+        *ret = *ret * 10 + (uint32_t)(text.data[at] - '0');
+    }
+    return true;
+}
+
+const struct method *guard_namespace(struct port *port,
+                                     namespace_t *ret_ns,
+                                     const struct method *method,
+                                     const grpc_metadata_array *metadata)
+{
+    static const struct method unreadable = {"", refuse_unreadable_namespace, TOKEN_OPEN};
+    static const struct method unserved = {"", refuse_unserved, TOKEN_OPEN};
+    static const struct method over_share = {"", refuse_over_share, TOKEN_OPEN};
+    const struct namespace_range served = port->api->served;
+    uint32_t ns;
+
+    *ret_ns = 0;
+    if (method->right != TOKEN_SUBMIT && method != exporter_methods) return method;
+    if (!parse_namespace(&ns, find_metadata(metadata, METADATA_NAMESPACE))) return &unreadable;
+    if (ns >= served.first && ns <= served.last) {
+        *ret_ns = (namespace_t)ns;
+        return share_allows(&port->calls_share, served, *ret_ns, 1, API_CALLS_MAX) ? method
+                                                                                   : &over_share;
+    }
+    if (served.first == served.last)
+        (void)error_line_set(&port->api->foreign, ERR_NOT_FOUND,
+                             "unknown namespace %u: this server has only namespace %u", ns,
+                             served.first);
+    else
+        (void)error_line_set(&port->api->foreign, ERR_NOT_FOUND,
+                             "unknown namespace %u: this server has namespaces %u to %u", ns,
+                             served.first, served.last);
+    return &unserved;
+}
+
 /* DSN's programs use gRPC's C core directly. A language binding puts its own name first, and may not repeat a request. */
 const struct method *guard_release(const struct api *api,
                                    const struct method *method,
@@ -157,6 +223,8 @@ bool guard_peel(struct writer *ret_payloads,
     struct door_item *items = calloc(count, sizeof *items);
 
     CHECK(items != NULL);
+    for (size_t i = 0; i < count; i++)
+        items[i].chain_id = call_chain_id(submit->call);
     bool good =
         open_envelopes(items, refusal, canonical) &&
         api_door_admit(api->door, refusal, items, count, api->now_us * 1000u, clock_wall_ms());

@@ -11,6 +11,7 @@
 
 struct ticket {
     uint64_t number; /* 0: the slot is free */
+    namespace_t ns;
     bool sealed;
     uint64_t sealed_us;
     int level; /* reached, or LEVEL_NONE */
@@ -19,25 +20,37 @@ struct ticket {
     struct link waiters;
 };
 
-/* Invariants: tickets number oldest .. next - 1 lie in slots number % API_TICKETS_MAX, ended ones
- * are free; `open` is NULL or holds entries of ticket next - 1, which is not sealed; the counters
- * in flight are sums over sealed tickets. */
+/* Invariant: `open` is NULL or holds entries of `open_ticket`, which is not sealed. */
 struct intake {
-    struct batch_maker maker;
+    struct intakes *all;
+    namespace_t ns;
+    struct seal_source *source;
+    struct buffer *open;
+    uint64_t open_ticket;
+    uint32_t open_transactions;
+    size_t reserved; /* by intake_reserve, for intake_commit */
+    bool
+        is_overdrawn; /* it sealed out of turn and beyond the limits, so its next batch counts as full */
+};
+
+/* Invariants: tickets number oldest .. next - 1 lie in slots number % API_TICKETS_MAX, ended ones
+ * are free; the counters in flight are sums over sealed tickets. */
+struct intakes {
+    struct intake of[NAMESPACES_MAX];
+    struct seal_order order;
     struct allowance allowance;
     uint64_t now_us; /* as it was told last */
     intake_post *post;
     void *context;
-    struct buffer *open;
-    uint32_t open_transactions;
-    size_t reserved; /* by intake_reserve, for intake_commit */
     uint64_t next;   /* ticket to be given */
     uint64_t oldest; /* no ticket below it is used */
-    size_t bytes_in_flight;
-    uint32_t batches_in_flight;
     struct intake_counters counters;
     struct ticket tickets[API_TICKETS_MAX];
 };
+
+_Static_assert(SEAL_BATCHES_SHARED + NAMESPACES_MAX * (SEAL_BATCHES_RESERVED + 1) <
+                   API_BATCHES_IN_FLIGHT_MAX,
+               "every namespace has tickets for its reserved batches and its open one");
 
 enum status intake_open(struct intake **ret_intake,
                         const struct api_options *options,
@@ -48,72 +61,110 @@ enum status intake_open(struct intake **ret_intake,
     enum status status = batch_maker_init(&maker, options->batch_bytes, options->batch_delay_us_min,
                                           options->batch_delay_us_max);
     if (status != OK) return status;
-    struct intake *intake = calloc(1, sizeof *intake);
-    CHECK(intake != NULL);
-    intake->maker = maker;
-    intake->allowance = allowance_make(ALLOWANCE_HEADERS * HEADER_PAYLOAD_BYTES_MAX);
-    intake->post = post;
-    intake->context = context;
-    intake->next = 1;
-    intake->oldest = 1;
-    *ret_intake = intake;
+    struct intakes *all = calloc(1, sizeof *all);
+    CHECK(all != NULL);
+    for (namespace_t ns = 0; ns < NAMESPACES_MAX; ns++) {
+        all->of[ns] = (struct intake){.all = all, .ns = ns, .source = &all->order.sources[ns]};
+        all->order.sources[ns].maker = maker;
+    }
+    all->order.count = 1;
+    all->allowance = allowance_make(ALLOWANCE_HEADERS * HEADER_PAYLOAD_BYTES_MAX);
+    all->post = post;
+    all->context = context;
+    all->next = 1;
+    all->oldest = 1;
+    *ret_intake = &all->of[0];
     return OK;
 }
 
 void intake_close(struct intake *intake)
 {
     if (intake == NULL) return;
-    buffer_unref(intake->open);
-    free(intake);
+    for (namespace_t ns = 0; ns < NAMESPACES_MAX; ns++)
+        buffer_unref(intake->all->of[ns].open);
+    free(intake->all);
+}
+
+void intake_add_namespaces(struct intake *intake, namespace_t last)
+{
+    CHECK(last < NAMESPACES_MAX);
+    intake->all->order.count = (uint32_t)u64_max(intake->all->order.count, last + 1u);
+}
+
+struct intake *intake_of(struct intake *intake, namespace_t ns)
+{
+    CHECK(ns < intake->all->order.count);
+    return &intake->all->of[ns];
+}
+
+static bool is_shared(const struct intake *intake)
+{
+    return intake->all->order.count > 1;
 }
 
 /* ---- taking in ------------------------------------------------------------------------------- */
 
 bool intake_has_room(const struct intake *intake)
 {
+    const struct intakes *all = intake->all;
+
     /* A message is cut into at most API_MESSAGE_BATCHES_MAX batches. */
-    return intake->bytes_in_flight < intake->allowance.bytes &&
-           intake->batches_in_flight < API_BATCHES_IN_FLIGHT_MAX &&
-           intake->next - intake->oldest + API_MESSAGE_BATCHES_MAX <= API_TICKETS_MAX;
+    if (all->next - all->oldest + API_MESSAGE_BATCHES_MAX > API_TICKETS_MAX) return false;
+    if (is_shared(intake))
+        return !intake->source->is_full && all->counters.tickets < API_BATCHES_IN_FLIGHT_MAX;
+    return all->order.in_flight.bytes < all->allowance.bytes &&
+           all->order.in_flight.batches < API_BATCHES_IN_FLIGHT_MAX;
+}
+
+static size_t namespace_bytes(const struct intake *intake)
+{
+    return intake->ns > 0 ? BATCH_NAMESPACE_BYTES : 0;
+}
+
+size_t intake_entries_bytes_max(const struct intake *intake)
+{
+    return BATCH_ENTRIES_BYTES_MAX - namespace_bytes(intake);
 }
 
 uint32_t intake_retry_ms(const struct intake *intake, uint64_t waiting_bytes)
 {
-    return allowance_time_ms(&intake->allowance,
-                             u64_minus(intake->bytes_in_flight, intake->allowance.bytes) +
-                                 waiting_bytes);
+    return allowance_time_ms(&intake->all->allowance, u64_minus(intake->all->order.in_flight.bytes,
+                                                                intake->all->allowance.bytes) +
+                                                          waiting_bytes);
 }
 
 static struct ticket *ticket_slot(struct intake *intake, uint64_t number)
 {
-    return &intake->tickets[number % API_TICKETS_MAX];
+    return &intake->all->tickets[number % API_TICKETS_MAX];
 }
 
 static void batch_open(struct intake *intake, size_t capacity)
 {
     CHECK(intake->open == NULL);
-    intake->open = buffer_new(BUFFER_BATCH + capacity + BATCH_ID_BYTES);
+    intake->open = buffer_new(BUFFER_BATCH + capacity + namespace_bytes(intake) + BATCH_ID_BYTES);
     intake->open->begin = BUFFER_BATCH;
     intake->open->len = 0;
     intake->open_transactions = 0;
 }
 
 /* For transactions: behind them the identity follows. */
-static size_t room_left(const struct buffer *open)
+static size_t room_left(const struct intake *intake)
 {
-    return open->capacity - BUFFER_BATCH - BATCH_ID_BYTES - open->len;
+    const size_t capacity = intake->open->capacity - BUFFER_BATCH - BATCH_ID_BYTES;
+
+    return u64_min(capacity, BATCH_ENTRIES_BYTES_MAX) - namespace_bytes(intake) - intake->open->len;
 }
 
 /* The ticket of the open batch, given with its first entry. */
 static void ticket_open(struct intake *intake)
 {
-    CHECK(intake->next - intake->oldest < API_TICKETS_MAX);
-    struct ticket *ticket = ticket_slot(intake, intake->next);
+    CHECK(intake->all->next - intake->all->oldest < API_TICKETS_MAX);
+    struct ticket *ticket = ticket_slot(intake, intake->all->next);
     CHECK(ticket->number == 0);
-    *ticket = (struct ticket){.number = intake->next, .level = LEVEL_NONE};
+    *ticket = (struct ticket){.number = intake->all->next, .ns = intake->ns, .level = LEVEL_NONE};
     link_init(&ticket->waiters);
-    intake->next++;
-    intake->counters.tickets++;
+    intake->open_ticket = intake->all->next++;
+    intake->all->counters.tickets++;
 }
 
 static void batch_seal(struct intake *intake)
@@ -121,14 +172,22 @@ static void batch_seal(struct intake *intake)
     struct buffer *buffer = intake->open;
     CHECK(buffer != NULL);
     CHECK(intake->open_transactions > 0);
-    struct ticket *ticket = ticket_slot(intake, intake->next - 1);
+    struct ticket *ticket = ticket_slot(intake, intake->open_ticket);
     CHECK(!ticket->sealed);
+    struct writer end =
+        writer_make(buffer->data + BUFFER_BATCH + buffer->len, namespace_bytes(intake));
+    batch_append_namespace(&end, intake->ns);
+    CHECK(!end.failed);
+    buffer->len += end.len;
     ticket->sealed = true;
-    ticket->sealed_us = intake->now_us;
+    ticket->sealed_us = intake->all->now_us;
     ticket->bytes = buffer->len;
-    intake->bytes_in_flight += buffer->len;
-    intake->batches_in_flight++;
-    intake->counters.batches++;
+    intake->all->order.in_flight.bytes += buffer->len;
+    intake->all->order.in_flight.batches++;
+    intake->source->in_flight.bytes += buffer->len;
+    intake->source->in_flight.batches++;
+    intake->source->is_full = false;
+    intake->all->counters.batches++;
 
     struct api_request *request = calloc(1, sizeof *request);
     CHECK(request != NULL);
@@ -136,26 +195,58 @@ static void batch_seal(struct intake *intake)
     request->ticket = ticket->number;
     request->buffer = buffer;
     request->transactions = intake->open_transactions;
-    batch_maker_seal(&intake->maker);
+    batch_maker_seal(&intake->source->maker);
     intake->open = NULL;
     intake->open_transactions = 0;
-    intake->post(intake->context, request);
+    intake->all->post(intake->all->context, request);
+}
+
+static void seal_in_turn(struct intakes *all)
+{
+    namespace_t ns;
+
+    seal_order_tick(&all->order, all->now_us,
+                    all->now_us + all->order.sources[0].maker.wall_ahead_us);
+    while (seal_order_take(&all->order, &ns, all->allowance.bytes, all->now_us))
+        batch_seal(&all->of[ns]);
+}
+
+static void seal_out_of_turn(struct intake *intake)
+{
+    if (is_shared(intake))
+        intake->is_overdrawn =
+            !seal_order_force(&intake->all->order, intake->ns, intake->all->allowance.bytes);
+    batch_seal(intake);
+}
+
+/* After a message of `len` bytes. */
+static void seal_if_full(struct intake *intake, size_t len)
+{
+    const struct batch_maker *maker = &intake->source->maker;
+
+    if (!is_shared(intake)) {
+        if (intake->open->len >= batch_maker_target(maker)) batch_seal(intake);
+    } else if (intake->is_overdrawn || batch_maker_would_overflow(maker, len)) {
+        intake->is_overdrawn = false;
+        intake->source->is_full = true;
+        seal_in_turn(intake->all);
+    }
 }
 
 uint8_t *intake_reserve(struct intake *intake, size_t len)
 {
     intake->reserved = 0;
-    if (len == 0 || len > BATCH_ENTRIES_BYTES_MAX) return NULL;
+    if (len == 0 || len > intake_entries_bytes_max(intake)) return NULL;
     if (intake->open_transactions > 0) {
-        if (len > room_left(intake->open) || batch_maker_would_overflow(&intake->maker, len))
-            batch_seal(intake);
+        if (len > room_left(intake) || batch_maker_would_overflow(&intake->source->maker, len))
+            seal_out_of_turn(intake);
     }
-    if (intake->open != NULL && len > room_left(intake->open)) {
+    if (intake->open != NULL && len > room_left(intake)) {
         buffer_unref(intake->open); /* reserved before, but nothing was taken */
         intake->open = NULL;
     }
     if (intake->open == NULL) {
-        batch_open(intake, (size_t)u64_max(len, batch_maker_target(&intake->maker)));
+        batch_open(intake, (size_t)u64_max(len, batch_maker_target(&intake->source->maker)));
     }
     intake->reserved = len;
     return intake->open->data + BUFFER_BATCH + intake->open->len;
@@ -169,10 +260,10 @@ static void take_reserved(struct intake *intake,
                           uint32_t transactions,
                           uint64_t bytes)
 {
-    intake->now_us = now_us;
+    intake->all->now_us = now_us;
     if (intake->open_transactions == 0) ticket_open(intake);
     *ret_place = (struct intake_place){
-        .ticket = intake->next - 1,
+        .ticket = intake->open_ticket,
         .offset = intake->open_transactions,
         .transactions = transactions,
         .bytes = bytes,
@@ -180,10 +271,10 @@ static void take_reserved(struct intake *intake,
     intake->open->len += len;
     intake->open_transactions += transactions;
     intake->reserved = 0;
-    intake->counters.transactions += transactions;
-    intake->counters.transaction_bytes += bytes;
-    batch_maker_add(&intake->maker, now_us, len);
-    if (intake->open->len >= batch_maker_target(&intake->maker)) batch_seal(intake);
+    intake->all->counters.transactions += transactions;
+    intake->all->counters.transaction_bytes += bytes;
+    batch_maker_add(&intake->source->maker, now_us, len);
+    seal_if_full(intake, len);
 }
 
 enum status intake_commit(struct intake *intake,
@@ -226,37 +317,69 @@ enum status intake_add(struct intake *intake,
 
 uint64_t intake_deadline_us(const struct intake *intake)
 {
-    return batch_maker_deadline_us(&intake->maker);
+    if (is_shared(intake))
+        return seal_order_deadline_us(&intake->all->order, intake->all->allowance.bytes);
+    return batch_maker_deadline_us(&intake->source->maker);
 }
 
 void intake_tick(struct intake *intake, uint64_t now_us, uint64_t wall_us)
 {
-    intake->now_us = now_us;
-    batch_maker_set_clock(&intake->maker, now_us, wall_us);
-    if (batch_maker_is_due(&intake->maker, now_us)) batch_seal(intake);
+    struct intakes *all = intake->all;
+
+    all->now_us = now_us;
+    for (namespace_t ns = 0; ns < all->order.count; ns++)
+        batch_maker_set_clock(&all->order.sources[ns].maker, now_us, wall_us);
+    if (is_shared(intake))
+        seal_in_turn(all);
+    else if (batch_maker_is_due(&intake->source->maker, now_us))
+        batch_seal(intake);
 }
 
 void intake_flush(struct intake *intake, uint64_t now_us)
 {
-    intake->now_us = now_us;
-    if (intake->open_transactions > 0) batch_seal(intake);
+    struct intakes *all = intake->all;
+
+    all->now_us = now_us;
+    for (namespace_t ns = 0; ns < all->order.count; ns++)
+        if (all->of[ns].open_transactions > 0) batch_seal(&all->of[ns]);
+}
+
+void intake_seal_for_header(struct intake *intake, uint64_t now_us)
+{
+    struct intakes *all = intake->all;
+
+    if (!is_shared(intake)) {
+        intake_flush(intake, now_us);
+        return;
+    }
+    all->now_us = now_us;
+    for (namespace_t ns = 0; ns < all->order.count; ns++) {
+        struct batch_maker *maker = &all->order.sources[ns].maker;
+
+        maker->deadline_us = maker->opened_us;
+        maker->hurried = maker->open_bytes > 0;
+    }
+    seal_in_turn(all);
 }
 
 void intake_hold(struct intake *intake, uint64_t until_us)
 {
-    intake->maker.held_us = until_us;
+    for (namespace_t ns = 0; ns < intake->all->order.count; ns++)
+        intake->all->order.sources[ns].maker.held_us = until_us;
 }
 
 void intake_hurry(struct intake *intake, uint64_t ticket)
 {
-    if (intake->open_transactions > 0 && ticket == intake->next - 1) intake->maker.hurried = true;
+    if (intake->open_transactions > 0 && ticket == intake->open_ticket)
+        intake->source->maker.hurried = true;
 }
 
 void intake_set_pace(struct intake *intake, struct api_pace pace)
 {
-    intake->allowance.share_rate = pace.share_rate;
-    intake->allowance.bytes_max = ALLOWANCE_HEADERS * pace.header_bytes;
-    intake->maker.doublings = pace.doublings;
+    intake->all->allowance.share_rate = pace.share_rate;
+    intake->all->allowance.bytes_max = ALLOWANCE_HEADERS * pace.header_bytes;
+    for (namespace_t ns = 0; ns < NAMESPACES_MAX; ns++)
+        intake->all->order.sources[ns].maker.doublings = pace.doublings;
 }
 
 /* ---- what became of it ----------------------------------------------------------------------- */
@@ -284,10 +407,12 @@ void intake_unwait(struct intake_waiter *waiter)
 
 static void leave_flight(struct intake *intake, struct ticket *ticket)
 {
-    CHECK(intake->bytes_in_flight >= ticket->bytes);
-    CHECK(intake->batches_in_flight >= 1);
-    intake->bytes_in_flight -= ticket->bytes;
-    intake->batches_in_flight--;
+    CHECK(intake->all->order.in_flight.bytes >= ticket->bytes);
+    CHECK(intake->all->order.in_flight.batches >= 1);
+    intake->all->order.in_flight.bytes -= ticket->bytes;
+    intake->all->order.in_flight.batches--;
+    intake->all->order.sources[ticket->ns].in_flight.bytes -= ticket->bytes;
+    intake->all->order.sources[ticket->ns].in_flight.batches--;
 }
 
 /* Tells those whose level is reached, or all of them when the batch failed. Waiters that are told
@@ -318,7 +443,7 @@ void intake_event(struct intake *intake,
                   const struct intake_result *result,
                   uint64_t now_us)
 {
-    CHECK(ticket_number < intake->next);
+    CHECK(ticket_number < intake->all->next);
     struct ticket *ticket = ticket_slot(intake, ticket_number);
     if (ticket->number != ticket_number) return; /* it has ended */
     CHECK(ticket->sealed);
@@ -333,25 +458,26 @@ void intake_event(struct intake *intake,
     if (!failed && result->level < API_LEVEL_COMMITTED) return;
     CHECK(link_is_alone(&ticket->waiters));
     if (!failed)
-        allowance_note_ordered(&intake->allowance, ticket->sealed_us, now_us,
-                               intake->bytes_in_flight);
+        allowance_note_ordered(&intake->all->allowance, ticket->sealed_us, now_us,
+                               intake->all->order.in_flight.bytes);
     leave_flight(intake, ticket);
     ticket->number = 0;
-    intake->counters.tickets--;
-    while (intake->oldest < intake->next && ticket_slot(intake, intake->oldest)->number == 0) {
-        intake->oldest++;
+    intake->all->counters.tickets--;
+    while (intake->all->oldest < intake->all->next &&
+           ticket_slot(intake, intake->all->oldest)->number == 0) {
+        intake->all->oldest++;
     }
 }
 
 uint64_t intake_unordered_bytes(const struct intake *intake)
 {
-    return intake->bytes_in_flight + intake->maker.open_bytes;
+    return intake->source->in_flight.bytes + intake->source->maker.open_bytes;
 }
 
 struct intake_counters intake_get_counters(const struct intake *intake)
 {
-    struct intake_counters counters = intake->counters;
-    counters.bytes_in_flight = intake->bytes_in_flight;
-    counters.allowance = intake->allowance.bytes;
+    struct intake_counters counters = intake->all->counters;
+    counters.bytes_in_flight = intake->all->order.in_flight.bytes;
+    counters.allowance = intake->all->allowance.bytes;
     return counters;
 }

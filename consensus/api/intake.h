@@ -9,6 +9,9 @@
  * before it is sealed. Bounds: allowance.h, API_*_MAX in api.h; intake_has_room says whether to
  * read on. One message may go over them, by at most its own size.
  *
+ * Each namespace has an intake with its own open batch. They share tickets, the admission window, time and counters, and
+ * seal in turn (consensus/pacing/seal_order.h). So batches may be posted in another order than that of their tickets.
+ *
  * Owned by one thread. */
 #ifndef CONSENSUS_API_INTAKE_H
 #define CONSENSUS_API_INTAKE_H
@@ -38,7 +41,7 @@ struct intake_waiter {
 /* Takes over the request. */
 typedef void intake_post(void *context, struct api_request *request);
 
-/* ERR_CONFIG: batch options out of range. */
+/* Gives the intake of namespace 0. ERR_CONFIG: batch options out of range. */
 enum status intake_open(struct intake **ret_intake,
                         const struct api_options *options,
                         intake_post *post,
@@ -47,15 +50,20 @@ enum status intake_open(struct intake **ret_intake,
 /* Waiters that are left are not told. NULL is fine. */
 void intake_close(struct intake *intake);
 
+void intake_add_namespaces(struct intake *intake, namespace_t last);
+struct intake *intake_of(struct intake *intake, namespace_t ns);
+
 /* ---- taking in ------------------------------------------------------------------------------- */
 
 bool intake_has_room(const struct intake *intake);
+
+size_t intake_entries_bytes_max(const struct intake *intake);
 
 /* When there will be room behind so many bytes that wait for it, at the present rate. */
 uint32_t intake_retry_ms(const struct intake *intake, uint64_t waiting_bytes);
 
 /* Room for `len` bytes behind the open batch, to be filled before anything else is called; seals a
- * batch they would not fit. NULL when `len` is 0 or over BATCH_ENTRIES_BYTES_MAX. */
+ * batch they would not fit. NULL when `len` is 0 or over intake_entries_bytes_max. */
 uint8_t *intake_reserve(struct intake *intake, size_t len);
 
 /* Where something was put. */
@@ -86,8 +94,11 @@ uint64_t intake_deadline_us(const struct intake *intake);
 /* Seals the open batch when it is due. */
 void intake_tick(struct intake *intake, uint64_t now_us, uint64_t wall_us);
 
-/* Seals the open batch, if any. */
+/* Seals all open batches. */
 void intake_flush(struct intake *intake, uint64_t now_us);
+
+/* The same, but several namespaces still wait for their turns. */
+void intake_seal_for_header(struct intake *intake, uint64_t now_us);
 
 /* Batches that are not full stay open until then, unless they are flushed or hurried. */
 void intake_hold(struct intake *intake, uint64_t until_us);
@@ -128,7 +139,7 @@ struct intake_counters {
 };
 struct intake_counters intake_get_counters(const struct intake *intake);
 
-/* In flight, and in the open batch. */
+/* Of this namespace: in flight, and in the open batch. */
 uint64_t intake_unordered_bytes(const struct intake *intake);
 
 #endif

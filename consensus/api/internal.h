@@ -9,8 +9,10 @@
 #include "consensus/api/api.h"
 #include "consensus/api/call.h"
 #include "consensus/api/door.h"
+#include "consensus/api/epoch_ends.h"
 #include "consensus/api/intake.h"
 #include "consensus/api/proxy.h"
+#include "consensus/api/share.h"
 #include "consensus/api/tls.h"
 #include "consensus/api/window.h"
 #include "proto/proto.h"
@@ -39,6 +41,7 @@ struct port {
     const char *const *service_names;     /* for health and reflection, NULL-terminated */
     struct link calls;
     unsigned calls_count;
+    struct share calls_share;
     unsigned accepting;
     struct accept accepts[PORT_ACCEPTS];
     struct queue_tag shutdown_tag;
@@ -123,11 +126,17 @@ const struct method *guard_network(struct api *api,
                                    const struct method *method,
                                    const grpc_metadata_array *metadata);
 
+/* The same for a namespace that is not served, or has no room for another call. `*ret_ns` is 0 if the call uses none. */
+const struct method *guard_namespace(struct port *port,
+                                     namespace_t *ret_ns,
+                                     const struct method *method,
+                                     const grpc_metadata_array *metadata);
+
 /* ---- the whole ------------------------------------------------------------------------------- */
 
 /* A pre-block asked of the loop and not answered yet. */
 struct want {
-    uint64_t index; /* 0: the entry is free */
+    uint64_t index; /* tagged; 0: the entry is free */
     bool certified;
 };
 
@@ -136,6 +145,19 @@ struct api_pressure {
     struct pressure_view view;
     uint32_t members;
     uint32_t self;
+};
+
+/* One namespace. Its indexes are not tagged. */
+struct api_chain {
+    struct digest id; /* above namespace 0 */
+    struct api_pressure pressure;
+    unsigned blocked_calls; /* in api->blocked */
+    uint64_t waiting_bytes; /* of the messages of the unary ones */
+    uint64_t oldest;
+    uint64_t made;
+    uint64_t certified;
+    uint64_t last;         /* api_post_last */
+    uint64_t fetching_end; /* api_post_fetching */
 };
 
 struct api {
@@ -161,14 +183,15 @@ struct api {
     bool serving;
     bool stopping;
     bool closing;
-    struct api_pressure pressure;
+    struct namespace_range served;
+    struct api_chain chains[NAMESPACES_MAX];
     /* submit.c */
-    struct link blocked;    /* struct submit, in order of arrival */
-    unsigned waiting_calls; /* unary ones among them */
-    uint64_t waiting_bytes; /* of their messages */
-    struct link slowed;     /* struct submit: calls that a limit holds back */
-    size_t held_bytes;      /* of slowed messages, and of streams' blocked ones */
-    uint32_t streams;       /* open streams of submissions */
+    struct link blocked;        /* struct submit, in order of arrival */
+    struct share waiting_calls; /* unary ones among them */
+    struct link slowed;         /* struct submit: calls that a limit holds back */
+    size_t held_bytes;          /* of slowed messages, and of streams' blocked ones */
+    struct share held_share;
+    uint32_t streams; /* open streams of submissions */
     struct window_meter window_meter;
     /* export.c */
     struct link exports;
@@ -177,21 +200,32 @@ struct api {
     struct notice notices[API_NOTICES_MAX];
     struct want wants[API_WANTS_MAX];
     bool wants_missed; /* some want found no entry */
-    uint64_t oldest;
-    uint64_t made;
-    uint64_t certified;
-    uint64_t last;         /* api_post_last */
-    uint64_t fetching_end; /* api_post_fetching */
-    const struct handover *handovers[LINEAGE_HANDOVERS_MAX];
-    uint32_t handovers_count;
+    struct share exports_share;
+    struct share wants_share;
+    struct epoch_ends ends;
     /* guard.c */
-    struct error_line foreign; /* why guard_network refused its last call */
+    struct error_line foreign; /* why guard_network or guard_namespace refused the last call */
     /* health.c */
     struct link watchers;
     struct api_counters counters;
     /* The same counters for other threads: relaxed stores once a turn. */
     _Atomic uint64_t published[sizeof(struct api_counters) / sizeof(uint64_t)];
 };
+
+static inline struct api_chain *call_chain(const struct call *call)
+{
+    return &call->api->chains[call->namespace];
+}
+
+static inline const struct digest *call_chain_id(const struct call *call)
+{
+    return call->namespace == 0 ? &call->api->options.access.network : &call_chain(call)->id;
+}
+
+static inline struct intake *call_intake(const struct call *call)
+{
+    return intake_of(call->api->intake, call->namespace);
+}
 
 /* Loop thread: has the ports closed. */
 void api_post_close(struct api *api);

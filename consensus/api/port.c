@@ -64,6 +64,8 @@ static void on_accepted(struct queue_tag *tag, bool ok)
     if (ok && port->api->door != NULL)
         method = guard_method(port->api->door, method, &accept->metadata);
     if (ok) method = guard_network(port->api, method, &accept->metadata);
+    namespace_t ns = 0;
+    if (ok) method = guard_namespace(port, &ns, method, &accept->metadata);
     if (ok) method = guard_release(port->api, method, &accept->metadata);
     grpc_call *call = accept->call;
     struct rate_address forwarded_for = {0};
@@ -75,7 +77,7 @@ static void on_accepted(struct queue_tag *tag, bool ok)
     if (!port->api->closing) request_call(accept);
     if (port->api->closing) method = &method_closing;
     if (port->calls_count >= API_CALLS_MAX) method = &method_full;
-    call_start(port, call, method, &forwarded_for);
+    call_start(port, call, method, &forwarded_for, ns);
 }
 
 /* ---- life ------------------------------------------------------------------------------------ */

@@ -15,6 +15,7 @@ enum command_kind {
     COMMAND_SIGNER,
     COMMAND_ITEM,
     COMMAND_GONE,
+    COMMAND_NAMESPACES,
     COMMAND_READY,
     COMMAND_SERVING,
     COMMAND_SEAL,
@@ -44,6 +45,8 @@ struct command {
     uint64_t span_us;
     struct api_pace pace;
     struct api_pressure pressure;
+    namespace_t ns;
+    struct namespace_range served;
     struct api_door *door;
     const struct handover *handover;
     uint64_t epoch;
@@ -53,12 +56,46 @@ struct command {
 
 /* ---- on the gRPC thread ---------------------------------------------------------------------- */
 
+static struct api_chain *chain_of(struct api *api, uint64_t tagged_index)
+{
+    CHECK(tagged_namespace(tagged_index) < NAMESPACES_MAX);
+    return &api->chains[tagged_namespace(tagged_index)];
+}
+
 static void move_tip(struct api *api, const struct command *command)
 {
-    api->oldest = u64_max(command->oldest, 1);
-    api->made = u64_max(api->made, command->made);
-    api->certified = u64_max(api->certified, command->certified_tip);
+    struct api_chain *chain = chain_of(api, command->made);
+
+    chain->oldest = u64_max(tagged_number(command->oldest), 1);
+    chain->made = u64_max(chain->made, tagged_number(command->made));
+    chain->certified = u64_max(chain->certified, tagged_number(command->certified_tip));
     exports_on_tip(api);
+}
+
+static void set_last(struct api *api, uint64_t index)
+{
+    const uint64_t last = tagged_number(index);
+
+    chain_of(api, index == UINT64_MAX ? 0 : index)->last =
+        last == TAGGED_NUMBER_MAX ? UINT64_MAX : last;
+    exports_on_tip(api);
+}
+
+static void take_gone(struct api *api, const struct command *command)
+{
+    struct api_chain *chain = chain_of(api, command->index);
+
+    chain->oldest = u64_max(chain->oldest, tagged_number(command->oldest));
+    exports_on_gone(api, command->index, command->certified,
+                    u64_max(tagged_number(command->after_hole), chain->oldest));
+}
+
+static void set_namespaces(struct api *api, struct namespace_range served)
+{
+    api->served = served;
+    intake_add_namespaces(api->intake, served.last);
+    for (namespace_t ns = 1; ns <= served.last; ns++)
+        api->chains[ns].id = namespace_chain_id(&api->options.access.network, ns);
 }
 
 static void set_signer(struct api *api, const struct command *command)
@@ -98,15 +135,13 @@ static void run_command(struct command *command)
         move_tip(api, command);
         break;
     case COMMAND_HANDOVER:
-        CHECK(api->handovers_count < LINEAGE_HANDOVERS_MAX);
-        api->handovers[api->handovers_count++] = command->handover;
+        epoch_ends_add(&api->ends, command->handover);
         break;
     case COMMAND_LAST:
-        api->last = command->index;
-        exports_on_tip(api);
+        set_last(api, command->index);
         break;
     case COMMAND_FETCHING:
-        api->fetching_end = command->index;
+        chain_of(api, command->index)->fetching_end = tagged_number(command->index);
         break;
     case COMMAND_SIGNER:
         set_signer(api, command);
@@ -116,9 +151,10 @@ static void run_command(struct command *command)
         rope_unref(command->subdag);
         break;
     case COMMAND_GONE:
-        api->oldest = u64_max(api->oldest, command->oldest);
-        exports_on_gone(api, command->index, command->certified,
-                        u64_max(command->after_hole, api->oldest));
+        take_gone(api, command);
+        break;
+    case COMMAND_NAMESPACES:
+        set_namespaces(api, command->served);
         break;
     case COMMAND_READY:
         api->ready = command->on;
@@ -128,13 +164,13 @@ static void run_command(struct command *command)
         health_on_change(api);
         break;
     case COMMAND_SEAL:
-        intake_flush(api->intake, api->now_us);
+        intake_seal_for_header(api->intake, api->now_us);
         break;
     case COMMAND_HOLD:
         intake_hold(api->intake, api->now_us + command->span_us);
         break;
     case COMMAND_PRESSURE:
-        api->pressure = command->pressure;
+        api->chains[command->ns].pressure = command->pressure;
         break;
     case COMMAND_PACE:
         intake_set_pace(api->intake, command->pace);
@@ -321,6 +357,15 @@ void api_post_hole(struct api *api, uint64_t index, bool certified, uint64_t nex
     post(command);
 }
 
+void api_set_namespaces(struct api *api, namespace_t first, namespace_t last)
+{
+    CHECK(first <= last);
+    CHECK(last < NAMESPACES_MAX);
+    struct command *command = make_command(api, COMMAND_NAMESPACES);
+    command->served = (struct namespace_range){first, last};
+    post(command);
+}
+
 void api_set_ready(struct api *api, bool ready)
 {
     struct command *command = make_command(api, COMMAND_READY);
@@ -350,10 +395,13 @@ void api_post_hold(struct api *api, uint64_t span_us)
 void api_set_pressure(struct api *api,
                       const struct pressure_view *view,
                       uint32_t members,
-                      uint32_t self)
+                      uint32_t self,
+                      namespace_t ns)
 {
+    CHECK(ns < NAMESPACES_MAX);
     struct command *command = make_command(api, COMMAND_PRESSURE);
     command->pressure = (struct api_pressure){*view, members, self};
+    command->ns = ns;
     post(command);
 }
 

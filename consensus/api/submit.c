@@ -10,35 +10,44 @@
 static void block(struct submit *submit)
 {
     link_append(&submit->call->api->blocked, &submit->blocked);
+    call_chain(submit->call)->blocked_calls++;
     if (!submit_is_unary(submit)) return;
-    submit->call->api->waiting_calls++;
-    submit->call->api->waiting_bytes += grpc_byte_buffer_length(submit->held);
+    submit->call->api->waiting_calls.used[submit->call->namespace]++;
+    call_chain(submit->call)->waiting_bytes += grpc_byte_buffer_length(submit->held);
 }
 
 static void unblock(struct submit *submit)
 {
     if (link_is_alone(&submit->blocked)) return;
     link_remove(&submit->blocked);
+    call_chain(submit->call)->blocked_calls--;
     if (!submit_is_unary(submit)) return;
-    CHECK(submit->call->api->waiting_calls >= 1);
-    submit->call->api->waiting_calls--;
-    submit->call->api->waiting_bytes -= grpc_byte_buffer_length(submit->held);
+    CHECK(submit->call->api->waiting_calls.used[submit->call->namespace] >= 1);
+    submit->call->api->waiting_calls.used[submit->call->namespace]--;
+    call_chain(submit->call)->waiting_bytes -= grpc_byte_buffer_length(submit->held);
 }
 
 /* Room, and nobody who came earlier waits for it. */
-static bool may_go_on(const struct api *api)
+static bool may_go_on(const struct call *call)
 {
-    return intake_has_room(api->intake) && link_is_alone(&api->blocked);
+    return intake_has_room(call_intake(call)) && call_chain(call)->blocked_calls == 0;
 }
 
 /* Large calls do not take the places of those that stay below a quarter of an equal share. Whole shares would add up to
  * 7.5 allowances (1 + 1/2 + .. + 1/1,024). */
-static bool may_wait(const struct api *api, size_t len)
+static bool may_wait(const struct call *call, size_t len)
 {
+    const struct api *api = call->api;
     const uint64_t allowance = intake_get_counters(api->intake).allowance;
+    const uint64_t calls = api->waiting_calls.used[call->namespace];
+    uint64_t sharers = 1;
 
-    if (api->waiting_calls == API_WAITING_CALLS_MAX) return false;
-    return api->waiting_bytes < allowance || len <= allowance / (4 * (api->waiting_calls + 1u));
+    if (!share_allows(&api->waiting_calls, api->served, call->namespace, 1, API_WAITING_CALLS_MAX))
+        return false;
+    for (namespace_t ns = api->served.first; ns <= api->served.last; ns++)
+        sharers += ns != call->namespace && api->waiting_calls.used[ns] > 0;
+    return call_chain(call)->waiting_bytes < allowance / sharers ||
+           len <= allowance / sharers / (4 * (calls + 1));
 }
 
 /* True when submissions are taken; else the call is finished. */
@@ -59,7 +68,9 @@ static void refuse_for_now(struct submit *submit, grpc_byte_buffer *message)
 {
     const struct api *api = submit->call->api;
     grpc_byte_buffer_destroy(message);
-    submit->call->retry_ms = intake_retry_ms(api->intake, api->waiting_bytes + api->held_bytes);
+    submit->call->retry_ms =
+        intake_retry_ms(api->intake, call_chain(submit->call)->waiting_bytes +
+                                         api->held_share.used[submit->call->namespace]);
     submit_fail(submit, GRPC_STATUS_RESOURCE_EXHAUSTED, "too much is in flight, try again later");
 }
 
@@ -86,9 +97,9 @@ static void on_unary_message(struct call *call, grpc_byte_buffer *message)
     }
     if (!is_open(submit)) {
         grpc_byte_buffer_destroy(message);
-    } else if (may_go_on(call->api)) {
+    } else if (may_go_on(call)) {
         take_unary(submit, message);
-    } else if (may_wait(call->api, grpc_byte_buffer_length(message))) {
+    } else if (may_wait(call, grpc_byte_buffer_length(message))) {
         submit->held = message;
         block(submit);
     } else {
@@ -98,7 +109,7 @@ static void on_unary_message(struct call *call, grpc_byte_buffer *message)
 
 static void read_on(struct submit *submit)
 {
-    if (may_go_on(submit->call->api)) {
+    if (may_go_on(submit->call)) {
         call_receive(submit->call);
     } else {
         block(submit);
@@ -110,8 +121,11 @@ static bool hold(struct submit *submit, grpc_byte_buffer *message)
 {
     struct api *api = submit->call->api;
     size_t len = grpc_byte_buffer_length(message);
-    if (len > API_HELD_BYTES_MAX - api->held_bytes) return false;
+    if (!share_allows(&api->held_share, api->served, submit->call->namespace, len,
+                      API_HELD_BYTES_MAX))
+        return false;
     api->held_bytes += len;
+    api->held_share.used[submit->call->namespace] += len;
     submit->held = message;
     return true;
 }
@@ -127,6 +141,7 @@ static grpc_byte_buffer *release(struct submit *submit)
     if (message == NULL || !is_counted) return message;
     CHECK(api->held_bytes >= grpc_byte_buffer_length(message));
     api->held_bytes -= grpc_byte_buffer_length(message);
+    api->held_share.used[submit->call->namespace] -= grpc_byte_buffer_length(message);
     return message;
 }
 
@@ -152,7 +167,7 @@ static void take_of_stream(struct submit *submit, grpc_byte_buffer *message)
     struct refusal refusal;
     bool good = is_open(submit);
     /* The room that there was when it was asked for may have gone to others. */
-    if (good && !intake_has_room(submit->call->api->intake)) {
+    if (good && !intake_has_room(call_intake(submit->call))) {
         if (hold(submit, message))
             block(submit);
         else
@@ -240,10 +255,19 @@ static void start_batches(struct call *call)
     read_on(submit);
 }
 
-void submit_resume(struct api *api)
+/* True if it resumed a call. */
+static bool resume_namespace(struct api *api, namespace_t ns)
 {
-    while (!link_is_alone(&api->blocked) && intake_has_room(api->intake)) {
-        struct submit *submit = LINK_ITEM(api->blocked.next, struct submit, blocked);
+    struct link *passed = &api->blocked; /* up to here, all calls are of other namespaces */
+    bool any = false;
+
+    while (api->chains[ns].blocked_calls > 0 && intake_has_room(intake_of(api->intake, ns))) {
+        struct submit *submit = LINK_ITEM(passed->next, struct submit, blocked);
+        if (submit->call->namespace != ns) {
+            passed = passed->next;
+            continue;
+        }
+        any = true;
         unblock(submit);
         grpc_byte_buffer *message = release(submit);
         if (message == NULL)
@@ -252,6 +276,17 @@ void submit_resume(struct api *api)
             take_unary(submit, message);
         else
             take_of_stream(submit, message);
+    }
+    return any;
+}
+
+/* A message of one namespace can seal another's batch, and so make room there. */
+void submit_resume(struct api *api)
+{
+    for (bool any = true; any && !link_is_alone(&api->blocked);) {
+        any = false;
+        for (namespace_t ns = api->served.first; ns <= api->served.last; ns++)
+            any |= resume_namespace(api, ns);
     }
 }
 

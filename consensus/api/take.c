@@ -85,9 +85,9 @@ static void take_chunk(struct submit *submit, const uint8_t *data, size_t len)
 {
     struct api *api = submit->call->api;
     struct intake_place place;
-    memcpy(intake_reserve(api->intake, len), data, len);
+    memcpy(intake_reserve(call_intake(submit->call), len), data, len);
     /* Canonical: we wrote it, or walked over it. */
-    CHECK(intake_commit(api->intake, &place, api->now_us, len, UINT32_MAX) == OK);
+    CHECK(intake_commit(call_intake(submit->call), &place, api->now_us, len, UINT32_MAX) == OK);
     submit_wait_for(submit, &place);
 }
 
@@ -98,10 +98,11 @@ static void take_canonical(struct submit *submit, struct bytes canonical)
     struct bytes transaction;
     const uint8_t *begin = canonical.data;
     const uint8_t *end = begin;
+    const size_t bytes_max = intake_entries_bytes_max(call_intake(submit->call));
 
     if (submit->kind == SUBMIT_WAIT) note_hash(submit, canonical);
     while (batch_next_entry(&transaction, &reader)) {
-        if ((size_t)(reader.next - begin) > BATCH_ENTRIES_BYTES_MAX) {
+        if ((size_t)(reader.next - begin) > bytes_max) {
             take_chunk(submit, begin, (size_t)(end - begin));
             begin = end;
         }
@@ -117,21 +118,21 @@ static bool wants_envelopes(const struct api *api)
 }
 
 /* True for an envelope of this network where none are opened: it would be ordered as it is. */
-static bool is_stray_envelope(const struct api *api, struct bytes transaction)
+static bool is_stray_envelope(const struct call *call, struct bytes transaction)
 {
-    const struct digest *network = &api->options.access.network;
+    const struct digest *network = call_chain_id(call);
 
     return transaction.len > ENVELOPE_OVERHEAD_BYTES_MIN &&
            transaction.data[0] == ENVELOPE_VERSION &&
            memcmp(transaction.data + 1, network->bytes, sizeof network->bytes) == 0;
 }
 
-static bool begins_with_envelope(const struct api *api, struct bytes canonical)
+static bool begins_with_envelope(const struct call *call, struct bytes canonical)
 {
     struct reader reader = reader_make(canonical.data, canonical.len);
     struct bytes first;
 
-    return batch_next_entry(&first, &reader) && is_stray_envelope(api, first);
+    return batch_next_entry(&first, &reader) && is_stray_envelope(call, first);
 }
 
 static bool has_call_of(struct bytes canonical, const struct public_key *key)
@@ -154,7 +155,7 @@ static bool take_checked(struct submit *submit, struct refusal *refusal, struct 
     if (options->censors && has_call_of(canonical, &options->censored))
         return refuse(refusal, "censored");
     if (!wants_envelopes(submit->call->api)) {
-        if (begins_with_envelope(submit->call->api, canonical))
+        if (begins_with_envelope(submit->call, canonical))
             return refuse(refusal,
                           "a signed envelope, but this node keeps no list of submitters: send "
                           "the transaction as it is");
@@ -195,7 +196,7 @@ static bool take_message(struct submit *submit, struct refusal *refusal, grpc_by
     struct api *api = submit->call->api;
     size_t len = grpc_byte_buffer_length(message);
     bool slowly = submit->kind == SUBMIT_WAIT || wants_envelopes(api) || api->options.censors;
-    uint8_t *room = slowly ? NULL : intake_reserve(api->intake, len);
+    uint8_t *room = slowly ? NULL : intake_reserve(call_intake(submit->call), len);
     if (room == NULL) return take_slowly(submit, refusal, message);
 
     grpc_byte_buffer_reader reader;
@@ -212,11 +213,11 @@ static bool take_message(struct submit *submit, struct refusal *refusal, grpc_by
     }
     grpc_byte_buffer_reader_destroy(&reader);
     CHECK(filled == len);
-    if (begins_with_envelope(api, (struct bytes){room, len}))
+    if (begins_with_envelope(submit->call, (struct bytes){room, len}))
         return take_slowly(submit, refusal, message);
     struct intake_place place;
-    enum status status =
-        intake_commit(api->intake, &place, api->now_us, len, transactions_max(submit));
+    enum status status = intake_commit(call_intake(submit->call), &place, api->now_us, len,
+                                       transactions_max(submit));
     if (status != OK) return take_slowly(submit, refusal, message);
     submit_wait_for(submit, &place);
     return true;

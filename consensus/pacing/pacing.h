@@ -16,6 +16,7 @@
 #include "consensus/pacing/allowance.h"
 #include "consensus/pacing/batch_maker.h"
 #include "consensus/pacing/outbox.h"
+#include "consensus/pacing/seal_order.h"
 
 /* The batch interval doubles at most so often. */
 #define PACER_DOUBLINGS_MAX 5u

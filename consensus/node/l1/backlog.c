@@ -16,7 +16,7 @@ static void publish(struct backlog *backlog)
     backlog->view.is_stale = !rollup_watch_is_current(backlog->watch);
     if (epoch != NULL && backlog->view.level_bytes > 0)
         api_set_pressure(backlog->runtime->api, &backlog->view, epoch->file.committee.count,
-                         epoch->seat.self);
+                         epoch->seat.self, 0);
 }
 
 static void on_poll(void *context, const struct pressure_head *head)

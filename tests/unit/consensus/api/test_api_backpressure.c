@@ -34,7 +34,7 @@ static void a_large_transaction_waits_for_the_turn(void **state)
 
     (void)state;
     for (uint32_t self = 0; self < 3; self++) {
-        api_set_pressure(world.api, &empty, 4, self);
+        api_set_pressure(world.api, &empty, 4, self, 0);
         assert_int_equal(submit_until_judged(&world, TRANSACTION_BYTES_MAX), CLIENT_OK);
     }
     assert_int_equal(submit_until_judged(&world, TRANSACTION_BYTES_MAX + 1),
@@ -49,7 +49,7 @@ static void a_refusal_has_a_reason_and_a_retry_time(void **state)
 
     (void)state;
     view.backlog_bytes = view.limit_bytes + 2 * view.level_bytes;
-    api_set_pressure(world.api, &view, 4, 0);
+    api_set_pressure(world.api, &view, 4, 0, 0);
     submit_bytes(&world, 144);
     struct client_event *event = expect(&world, CLIENT_EVENT_SUBMITTED, CLIENT_RESOURCE_EXHAUSTED);
     assert_int_equal(event->retry_ms, 18000);

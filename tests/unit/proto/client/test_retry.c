@@ -46,7 +46,8 @@ static void only_a_certain_refusal_is_retried(void **state)
     (void)state;
     for (int code = 0; code < 20; code++) {
         const bool is_refusal = code == CLIENT_RESOURCE_EXHAUSTED || code == CLIENT_UNIMPLEMENTED ||
-                                code == CLIENT_UNAUTHENTICATED || code == CLIENT_PERMISSION_DENIED;
+                                code == CLIENT_UNAUTHENTICATED ||
+                                code == CLIENT_PERMISSION_DENIED || code == CLIENT_NOT_FOUND;
         assert_int_equal(first_answer((struct client_event){.code = code, .sent = true}),
                          is_refusal);
     }
@@ -97,9 +98,20 @@ static void a_denial_counts_only_from_a_named_server(void **state)
     assert_int_equal(retry.outcome, RETRY_UNREACHABLE);
 }
 
+static void a_server_that_is_down_does_not_hide_an_unknown_namespace(void **state)
+{
+    (void)state;
+    assert_true(first_answer((struct client_event){.code = CLIENT_NOT_FOUND, .sent = true}));
+    assert_false(answer((struct client_event){.code = CLIENT_UNAVAILABLE}));
+    assert_int_equal(retry.outcome, RETRY_DENIED);
+    assert_int_equal(retry.code, CLIENT_NOT_FOUND);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup_teardown(a_server_that_is_down_does_not_hide_an_unknown_namespace,
+                                        set_up, tear_down),
         cmocka_unit_test_setup_teardown(only_a_certain_refusal_is_retried, set_up, tear_down),
         cmocka_unit_test_setup_teardown(busy_yields_only_to_a_final_answer_or_an_earlier_time,
                                         set_up, tear_down),
