@@ -130,7 +130,10 @@ bool lineage_is_forgeable(const struct lineage *lineage,
     const struct committee *now = lineage_newest(lineage);
     struct authority_set current = {0};
 
-    if (then == now || preblock_is_handover(preblock)) return false;
+    if (then == now) return false;
+    if (preblock_is_handover(preblock) &&
+        lineage_end_of(lineage, preblock->epoch, preblock->namespace) != NULL)
+        return false;
     for (uint32_t i = 0; i < quorum->count; i++)
         for (authority_t member = 0; member < now->count; member++)
             if (memcmp(&then->members[quorum->signers[i]].key, &now->members[member].key,

@@ -39,15 +39,20 @@ void content_read(struct bytes subdag, const struct content_reader *reader)
     struct walk walk = {.reader = reader};
     struct bytes vertex, payload;
 
-    while (!walk.ended && subdag_next_certificate(&vertex, &certificates)) {
+    while (!walk.ended) {
+        const bool has_vertex =
+            subdag_next_certificate(&vertex, &certificates); /* only in namespace 0 */
+        const bool has_payload = subdag_next_payload(&payload, &payloads);
         struct sums sums = {0, 0, 0};
         struct bytes batch;
-        if (subdag_next_payload(&payload, &payloads)) {
+        if (!has_vertex && !has_payload) break;
+        if (has_payload) {
             struct reader batches = reader_make(payload.data, payload.len);
             while (!walk.ended && subdag_next_batch(&batch, &batches))
                 read_batch(&walk, &sums, batch);
         }
-        if (reader->on_vertex != NULL && subdag_read_certificate(&certificate, vertex) == OK)
+        if (has_vertex && reader->on_vertex != NULL &&
+            subdag_read_certificate(&certificate, vertex) == OK)
             reader->on_vertex(reader->context, &certificate, sums.batches, sums.transactions,
                               sums.bytes);
     }

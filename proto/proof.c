@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "common/format/format.h"
+#include "proto/handovers.h"
 
 /* A tree that is longer than this is none of ours. */
 #define CONTENT_BYTES_MAX BATCH_BYTES_MAX
@@ -47,7 +48,7 @@ static enum status check_headers(struct preblock *ret_preblock,
 /* Each header, and not only the certified one: the first is what the proof is about. */
 static enum status check_epochs(char *ret_text, const struct proof *proof, struct lineage *lineage)
 {
-    const enum status status = lineage_add(lineage, proof->handovers);
+    const enum status status = handovers_add_of_proof(lineage, proof->handovers);
     struct preblock preblock;
 
     if (status != OK) return wrong(ret_text, status, "handovers: not those of this network");
@@ -55,6 +56,11 @@ static enum status check_epochs(char *ret_text, const struct proof *proof, struc
         struct reader reader = reader_make(proof->headers[i].data, proof->headers[i].len);
 
         preblock_decode(&preblock, &reader);
+        if (preblock.namespace != lineage_namespace(lineage)) {
+            snprintf(ret_text, PROOF_TEXT_BYTES, "headers: of namespace %u; expected namespace %u",
+                     preblock.namespace, lineage_namespace(lineage));
+            return ERR_CONFLICT;
+        }
         if (lineage_signers(lineage, &preblock) == NULL)
             return wrong(ret_text, ERR_EPOCH,
                          "headers: an index or timestamp is outside of the epochs that are known");
@@ -153,6 +159,13 @@ static enum status check_content(char *ret_text, struct tree *tree, const struct
     return OK;
 }
 
+/* Of a header that lineage_signers accepts. */
+static bool is_known_end(const struct preblock *header, const struct lineage *lineage)
+{
+    return preblock_is_handover(header) &&
+           lineage_end_of(lineage, header->epoch, header->namespace) != NULL;
+}
+
 enum status proof_check(struct proven *ret,
                         char *ret_text,
                         const struct proof *proof,
@@ -164,7 +177,7 @@ enum status proof_check(struct proven *ret,
     if (status == OK) status = check_certificate(ret, ret_text, proof, lineage);
     if (status != OK) return status;
     ret->is_retired =
-        lineage_end(lineage, ret->last.epoch) != NULL && !preblock_is_handover(&ret->last);
+        lineage_end(lineage, ret->last.epoch) != NULL && !is_known_end(&ret->last, lineage);
     if (proof->pages_count > PROOF_PAGES_MAX)
         return wrong(ret_text, ERR_MALFORMED, "pages: more than 1000");
     struct tree tree = {.proof = proof,
@@ -186,9 +199,10 @@ bool proof_link(struct proven *proven, const struct preblock *next, const struct
     CHECK(proven->is_retired);
     preblock_digest(&before, &proven->last);
     if (!digest_equal(&next->previous, &before) || next->index != proven->last.index + 1 ||
-        next->epoch != proven->last.epoch || lineage_signers(lineage, next) == NULL)
+        next->epoch != proven->last.epoch || next->namespace != proven->last.namespace ||
+        lineage_signers(lineage, next) == NULL)
         return false;
     proven->last = *next;
-    if (preblock_is_handover(next)) proven->is_retired = proven->is_forgeable = false;
+    if (is_known_end(next, lineage)) proven->is_retired = proven->is_forgeable = false;
     return true;
 }

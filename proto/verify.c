@@ -8,6 +8,7 @@
 #include "common/digest_index.h"
 #include "common/format/format.h"
 #include "common/legacy/legacy.h"
+#include "proto/handovers.h"
 #include "proto/pb.h"
 #include "proto/subdag.h"
 
@@ -455,6 +456,8 @@ static enum status check_preblock(struct verify *verify,
     if (item->preblock.namespace != lineage_namespace(verify->lineage))
         return wrong(verify, ERR_CONFLICT, "pre-block: of namespace %u; expected namespace %u",
                      item->preblock.namespace, lineage_namespace(verify->lineage));
+    status = verify_learn(verify->lineage, subdag->bytes);
+    if (status != OK) return wrong(verify, status, "handover: %s", status_text(status));
     preblock_digest(&item->digest, &item->preblock);
     if (subdag->id != item->preblock.index)
         return wrong(verify, ERR_CONFLICT, "id: %llu, but the pre-block's index is %llu",
@@ -538,8 +541,6 @@ static enum status check_item(struct verify *verify,
     enum status status = subdag_open(&subdag, bytes);
 
     if (status != OK) return wrong(verify, status, "item: malformed");
-    status = verify_learn(verify->lineage, bytes);
-    if (status != OK) return wrong(verify, status, "handover: %s", status_text(status));
     status = check_preblock(verify, item, &subdag, require_certificate);
     verify->is_legacy = is_legacy(verify, &item->preblock, &subdag);
     if (status == OK) status = check_chain(verify, &item->preblock);
@@ -595,7 +596,7 @@ enum status verify_learn(struct lineage *lineage, struct bytes subdag)
     enum status status = OK;
 
     while (status == OK && subdag_next_handover(&handover, &cursor))
-        status = lineage_add(lineage, handover);
+        status = handovers_add_of_stream(lineage, handover);
     return status;
 }
 

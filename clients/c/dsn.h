@@ -77,6 +77,13 @@ enum dsn_result dsn_open(struct dsn **ret_client,
                          const struct dsn_options *options,
                          struct dsn_error *error);
 
+/* The same for one of the committee's chains, 0 to 31; dsn_open takes 0. The client submits to that chain and follows it.
+ * If the servers do not have it, dsn_submit and dsn_next return DSN_INVALID. */
+enum dsn_result dsn_open_namespace(struct dsn **ret_client,
+                                   const struct dsn_options *options,
+                                   uint32_t ns,
+                                   struct dsn_error *error);
+
 /* After its streams. NULL is fine. */
 void dsn_close(struct dsn *client);
 

@@ -30,8 +30,9 @@ struct dsn {
     struct tls_roots *roots;
     char token[TOKEN_BYTES_MAX + 1];
     struct link link;
-    uint32_t current;  /* the server that is asked first */
-    uint32_t retry_ms; /* of the last submission */
+    uint32_t current;     /* the server that is asked first */
+    uint32_t retry_ms;    /* of the last submission */
+    bool lacks_namespace; /* its servers did; a later committee may have it */
 };
 
 /* Writes the line, unless `error` is NULL, and returns `result`. */

@@ -58,6 +58,7 @@ enum dsn_result link_open(struct link *ret_link,
     client_secure(link.client, dsn->roots, dsn->token);
     client_expect(link.client, &dsn->network.first.committee);
     link.lineage = lineage_new(&dsn->network.first.committee);
+    lineage_set_namespace(link.lineage, lineage_namespace(dsn->network.lineage));
     link_share(&link, dsn);
     const struct roster_options options = {
         .client = link.client,

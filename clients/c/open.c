@@ -2,6 +2,7 @@
 #include <stdlib.h>
 
 #include "clients/c/internal.h"
+#include "proto/handovers.h"
 
 static const char *or_empty(const char *text)
 {
@@ -39,11 +40,16 @@ static void free_urls(struct config_list *urls)
 
 static enum dsn_result read_committee(struct dsn *dsn,
                                       const struct dsn_options *options,
+                                      namespace_t ns,
                                       struct dsn_error *error)
 {
     struct error_line line;
-    const enum status status = network_load(&dsn->network, options->committee_file, &line);
+    enum status status = network_load(&dsn->network, options->committee_file, &line);
 
+    if (status == OK) {
+        lineage_set_namespace(dsn->network.lineage, ns);
+        status = handovers_check_own(dsn->network.lineage, options->committee_file, &line);
+    }
     return status == OK ? DSN_OK : fail(error, DSN_INVALID, "%s", line.text);
 }
 
@@ -65,6 +71,16 @@ enum dsn_result dsn_open(struct dsn **ret_client,
                          const struct dsn_options *options,
                          struct dsn_error *error)
 {
+    return dsn_open_namespace(ret_client, options, 0, error);
+}
+
+enum dsn_result dsn_open_namespace(struct dsn **ret_client,
+                                   const struct dsn_options *options,
+                                   uint32_t ns,
+                                   struct dsn_error *error)
+{
+    if (ns >= NAMESPACES_MAX)
+        return fail(error, DSN_INVALID, "namespace %u: expected 0 to %u", ns, NAMESPACES_MAX - 1);
     if (or_empty(options->committee_file)[0] == '\0')
         return fail(error, DSN_INVALID, "options.committee_file: missing");
     struct dsn *dsn = calloc(1, sizeof *dsn);
@@ -74,7 +90,7 @@ enum dsn_result dsn_open(struct dsn **ret_client,
     enum dsn_result result = read_urls(&dsn->preblocks, or_empty(options->preblock_urls), error);
     if (result == DSN_OK)
         result = read_urls(&dsn->transactions, or_empty(options->transaction_urls), error);
-    if (result == DSN_OK) result = read_committee(dsn, options, error);
+    if (result == DSN_OK) result = read_committee(dsn, options, (namespace_t)ns, error);
     if (result == DSN_OK) result = read_access(dsn, options, error);
     if (result == DSN_OK) result = link_open(&dsn->link, dsn, ROSTER_TRANSACTIONS, error);
     if (result != DSN_OK) {

@@ -23,8 +23,8 @@ static enum dsn_result report_failure(const struct retry *retry, struct dsn_erro
         [RETRY_REJECTED] = DSN_REFUSED,
         [RETRY_UNCERTAIN] = DSN_UNCERTAIN,
     };
-    const bool is_invalid =
-        retry->code == CLIENT_INVALID_ARGUMENT || retry->code == CLIENT_UNIMPLEMENTED;
+    const bool is_invalid = retry->code == CLIENT_INVALID_ARGUMENT ||
+                            retry->code == CLIENT_UNIMPLEMENTED || retry->code == CLIENT_NOT_FOUND;
 
     return fail(error, is_invalid ? DSN_INVALID : results[retry->outcome], "%s: %s: %s", retry->url,
                 client_code_text(retry->code), retry->text);
@@ -105,7 +105,8 @@ static bool is_retired(const struct receipt *receipt, const struct lineage *line
 {
     const struct handover *end = receipt_key_retirement(receipt, lineage);
 
-    return end != NULL && (end->last.epoch < epoch || receipt->index >= end->last.index);
+    return end != NULL && (end->last.epoch < epoch || end->last.namespace != receipt->namespace ||
+                           receipt->index >= end->last.index);
 }
 
 /* One round through the servers. */
@@ -133,7 +134,12 @@ static enum dsn_result try_servers(struct dsn *client,
     } while (may_retry && link_left_ms(deadline_us) > 0);
     client->current = retry.place;
     client->retry_ms = retry.retry_ms;
+    client->lacks_namespace = retry.code == CLIENT_NOT_FOUND;
     if (retry.outcome != RETRY_ACCEPTED) return report_failure(&retry, error);
+    if (receipt.namespace != lineage_namespace(link->lineage))
+        return fail(error, DSN_UNCERTAIN,
+                    "%s: the receipt is of namespace %u; expected namespace %u", retry.url,
+                    receipt.namespace, lineage_namespace(link->lineage));
     learn_epoch(client, &receipt, deadline_us);
     if (is_retired(&receipt, link->lineage, epoch))
         return fail(error, DSN_UNCERTAIN, "%s: the receipt is of a retired key", retry.url);
@@ -168,8 +174,8 @@ enum dsn_result dsn_submit(struct dsn *client,
     do {
         result = try_servers(client, ret_receipt, bytes, level, deadline_us, error);
         if (result != DSN_OK) client->current++;
-    } while (result == DSN_UNREACHABLE && find_successors(client, deadline_us) &&
-             link_left_ms(deadline_us) > 0);
+    } while ((result == DSN_UNREACHABLE || client->lacks_namespace) &&
+             find_successors(client, deadline_us) && link_left_ms(deadline_us) > 0);
     return result;
 }
 

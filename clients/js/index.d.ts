@@ -102,7 +102,7 @@ export interface Proven {
  * its known end. A proof that retired keys could have forged is refused, unless `trustRetiredKeys` is set. `strict` refuses
  * every proof that would be `retired`. `proof` and `committee` may be the bytes of their files. */
 export function verifyProof(proof: Proof | Uint8Array, committee: Committee | Uint8Array, known?: Uint8Array,
-  options?: { strict?: boolean; trustRetiredKeys?: boolean }): Proven;
+  options?: { strict?: boolean; trustRetiredKeys?: boolean; /** that the proof must belong to; default: 0 */ namespace?: number }): Proven;
 
 export class ProofError extends Error {}
 

@@ -8,6 +8,8 @@ import { bytesToHex, concatBytes, hexToBytes } from "@noble/hashes/utils.js";
 
 const ORDER = 2n ** 252n + 27742317777372353535851937790883648493n;
 const HEADER_BYTES = 153;
+const NAMESPACES_MAX = 32;
+const GROUP_TAG = 0xff;
 const SCOPE_PREBLOCK = [10, 0, 1];
 
 export class ProofError extends Error {
@@ -117,9 +119,19 @@ class Content {
 
 // ---- whose turn was it? -------------------------------------------------------------------------
 
+function namespaceOf([version, namespace]) {
+  need(version === 1 || (version === 2 && namespace > 0 && namespace < NAMESPACES_MAX), "headers: of an unknown version or namespace");
+  return version === 2 ? namespace : 0;
+}
+
+export function checkNamespace(value) {
+  if (Number.isInteger(value) && value >= 0 && value < NAMESPACES_MAX) return;
+  throw new TypeError(`namespace: expected 0 to ${NAMESPACES_MAX - 1}, got ${typeof value === "number" ? value : typeof value}`);
+}
+
 const indexOf = (header) => number(header.slice(9, 17));
 const timestampOf = (header) => number(header.slice(89, 97));
-const epochOf = (header) => Number(number(header.slice(1, 9)));
+const epochOf = (header) => Number(number(header.slice(namespaceOf(header) ? 2 : 1, 9)));
 const hasBatches = (header) => number(header.slice(129, 133)) > 0n;
 const split = (data, size) => Array.from({ length: Math.ceil(data.length / size) }, (_, i) => data.slice(i * size, (i + 1) * size));
 
@@ -136,16 +148,37 @@ const committeeOf = (body) => ({
     ({ name: `member ${i + 1}`, key: bytesToHex(member.slice(0, 32)), stake: Number(number(member.slice(64))) })),
 });
 
+/** [header, certificate, body] of each handover, also of those in a group. */
+function* readHandovers(data) {
+  const stream = new Content([data].values(), "handovers: one is cut");
+  for (let left = data; left.length > 0; left = stream.piece) {
+    const others = left[0] === GROUP_TAG ? stream.take(2)[1] : 0;
+    need(left[0] !== GROUP_TAG || (others > 0 && others < NAMESPACES_MAX), "handovers: a group has a wrong count");
+    const heads = Array.from({ length: others + 1 }, () => {
+      const [header, count] = [stream.take(HEADER_BYTES), stream.take(1)];
+      return [header, concatBytes(count, stream.take(1 + 65 * count[0]))];
+    });
+    const [body, file] = [stream.takeVector(), stream.takeVector()];
+    for (const [header, certificate] of heads) {
+      need(!hasBatches(header) && isEqual(header.slice(97, 129), rootOf(body)) && isEqual(body.slice(52, 84), digestOf(file)),
+        "handovers: one is none");
+      yield [header, certificate, body];
+    }
+  }
+}
+
 /** The committees from the trusted one on, and the header that ended each but the last. */
 class Lineage {
-  constructor(first) {
+  constructor(first, namespace) {
+    this.namespace = namespace;
     this.committees = [first];
-    this.ends = [];
+    this.ends = []; // has holes where only the handover of another namespace is known
+    this.bodies = [];
   }
 
   signers(header) {
     const at = epochOf(header) - this.committees[0].epoch;
-    const [begin, end] = [this.ends[at - 1], this.ends[at]];
+    const [begin, end] = namespaceOf(header) === this.namespace ? [this.ends[at - 1], this.ends[at]] : [];
     need(this.committees[at], "headers: of another epoch than the committee and its handovers");
     if (begin) {
       const behind = indexOf(header) - indexOf(begin);
@@ -166,25 +199,25 @@ class Lineage {
     return stakeOf(members.filter(({ key }) => keys.has(key))) <= Math.floor((stakeOf(members) - 1) / 3);
   }
 
+  /** Retired keys can sign a handover of any namespace, so an epoch that had ended before this call gains none. */
   add(handovers) {
-    const stream = new Content([handovers].values(), "handovers: one is cut");
-    for (let left = handovers.length; left > 0; left = stream.piece.length) {
-      const [header, count] = [stream.take(HEADER_BYTES), stream.take(1)];
-      this.addOne(header, concatBytes(count, stream.take(1 + 65 * count[0])), stream.takeVector(), stream.takeVector());
-    }
+    const ended = this.bodies.length;
+    for (const [header, certificate, body] of readHandovers(handovers)) this.addOne(header, certificate, body, ended);
   }
 
-  addOne(header, certificate, body, file) {
-    need(!hasBatches(header) && isEqual(header.slice(97, 129), rootOf(body)) && isEqual(body.slice(52, 84), digestOf(file)),
-      "handovers: one is none");
-    if (this.ends.some((end) => isEqual(end, header)) || epochOf(header) < this.committees[0].epoch) return;
+  addOne(header, certificate, body, ended) {
+    const at = epochOf(header) - this.committees[0].epoch;
+    const [isNew, isOwn, end] = [at === this.bodies.length, namespaceOf(header) === this.namespace, this.ends[at]];
+    if (at < 0 || (end && isEqual(end, header))) return;
     const old = this.signers(header);
-    need(old === this.committees.at(-1), "handovers: two ends of one epoch");
+    need(isNew || (isEqual(body, this.bodies[at]) && !(isOwn && end)), "handovers: two ends of one epoch");
+    if (!isNew && (at < ended || !isOwn)) return;
     checkCertificate(certificate, digestOf(header), old);
     const next = committeeOf(body);
     need(next.network === old.network && next.epoch === old.epoch + 1, "handovers: one does not follow");
-    this.committees.push(next);
-    this.ends.push(header);
+    this.committees[at + 1] = next;
+    this.bodies[at] = body;
+    if (isOwn) this.ends[at] = header;
   }
 }
 
@@ -221,7 +254,8 @@ function readCommittee(document) {
 /** The header of an item of GET /v1/preblocks. */
 export function headerOf(item) {
   const uint = (value, size) => hexToBytes(BigInt(value).toString(16).padStart(2 * size, "0")).reverse();
-  return concatBytes(uint(1, 1), uint(item.epoch, 8), uint(item.index, 8), hexToBytes(item.previous), hexToBytes(item.leader),
+  const begin = item.namespace ? [uint(2, 1), uint(item.namespace, 1), uint(item.epoch, 7)] : [uint(1, 1), uint(item.epoch, 8)];
+  return concatBytes(...begin, uint(item.index, 8), hexToBytes(item.previous), hexToBytes(item.leader),
     uint(item.round, 8), uint(item.timestamp, 8), hexToBytes(item.payload), uint(item.batches, 4), uint(item.transactions, 4),
     uint(item.bytes, 8), uint(item.delayed, 8));
 }
@@ -242,8 +276,10 @@ function read(proof) {
   }
 }
 
-function checkHeaders(headers) {
+function checkHeaders(headers, namespace) {
   need(headers.length > 0 && headers.every((header) => header.length === HEADER_BYTES), "headers: expected 153 bytes each");
+  for (const theirs of headers.map(namespaceOf))
+    need(theirs === namespace, `headers: of namespace ${theirs}; expected namespace ${namespace}`);
   headers.slice(1).forEach((header, i) => {
     const before = headers[i];
     need(isEqual(header.slice(17, 49), digestOf(before)) && indexOf(header) === indexOf(before) + 1n,
@@ -252,18 +288,25 @@ function checkHeaders(headers) {
   need(hasBatches(headers[0]), "headers: the first has no batches");
 }
 
-export function verifyProof(proof, committee, known = new Uint8Array(), { strict = false, trustRetiredKeys = false } = {}) {
-  const { proven, isForgeable } = checkProof(parse(proof, "proof"), readCommittee(committee), known);
+const needEnd = (end, namespace) =>
+  need(end, `a retired committee signed it, and no known handover of namespace ${namespace} ends its epoch`);
+
+export function verifyProof(proof, committee, known = new Uint8Array(), options = {}) {
+  const { strict = false, trustRetiredKeys = false, namespace = 0 } = options;
+  checkNamespace(namespace);
+  const { proven, end, isForgeable } = checkProof(parse(proof, "proof"), readCommittee(committee), known, namespace);
+  if (strict ? !proven.retired : !isForgeable || trustRetiredKeys) return proven;
+  needEnd(end, namespace);
   const waiver = strict ? "" : "; if you saved it before the handover, set trustRetiredKeys";
-  need(strict ? !proven.retired : !isForgeable || trustRetiredKeys,
+  throw new ProofError(
     `a retired committee signed it, and its headers do not reach the handover; use Network.verify, or get the proof with ?linked=1${waiver}`);
-  return proven;
 }
 
 /** Follows the hash chain from a proof of an ended epoch to the handover. `fetchPage` gives the headers after an index. */
-export async function verifyLinked(proof, committee, known, strict, fetchPage) {
-  const { proven, last, end, isForgeable } = checkProof(proof, readCommittee(committee), known);
+export async function verifyLinked(proof, committee, known, strict, fetchPage, namespace = 0) {
+  const { proven, last, end, isForgeable } = checkProof(proof, readCommittee(committee), known, namespace);
   if (!(strict ? proven.retired : isForgeable)) return proven;
+  needEnd(end, namespace);
   let [header, index] = [last, indexOf(last)];
   while (index < indexOf(end)) {
     const page = (await fetchPage(index)).slice(0, Number(indexOf(end) - index));
@@ -278,12 +321,12 @@ export async function verifyLinked(proof, committee, known, strict, fetchPage) {
   return { ...proven, retired: false };
 }
 
-function checkProof(proof, committee, known) {
+function checkProof(proof, committee, known, namespace) {
   const { transaction, headers, certificate, handovers, pages } = read(proof);
   const { batch, offset } = proof;
   need(isIndex(batch) && isIndex(offset), "batch, offset: expected integers from 0, without quotes or a point");
-  checkHeaders(headers);
-  const lineage = new Lineage(committee);
+  checkHeaders(headers, namespace);
+  const lineage = new Lineage(committee, namespace);
   lineage.add(known);
   lineage.add(handovers);
   const signers = headers.map((header) => lineage.signers(header)).at(-1); // each header must lie within its epoch
@@ -303,7 +346,7 @@ function checkProof(proof, committee, known) {
     batch,
     offset,
     timestamp: Number(timestampOf(headers[0])),
-    retired: end !== undefined && !isEqual(last, end),
+    retired: signers !== lineage.committees.at(-1) && !(end && isEqual(last, end)),
   };
   return { proven, last, end, isForgeable: proven.retired && lineage.isForgeable(certificate, signers) };
 }

@@ -25,7 +25,8 @@ def entry(transaction):
 class Network:
     """Members with these stakes, and the pre-blocks that they would certify."""
 
-    def __init__(self, *stakes, epoch=0):
+    def __init__(self, *stakes, epoch=0, namespace=0):
+        self.version = bytes([2, namespace]) if namespace else b"\1"
         self.seeds = [bytes([1 + i, epoch]) * 16 for i in range(len(stakes))]
         self.committee = {"network": bytes(range(32)).hex(), "epoch": epoch, "authorities": [
             {"name": f"node-{i + 1}", "key": formats.public_key(seed).hex(), "stake": stake}
@@ -36,16 +37,17 @@ class Network:
         return formats.vec([bytes([i]) for i in signers]) + formats.vec(signatures)
 
     def header(self, index, previous, payload, batches, timestamp=None):
-        return (b"\1" + formats.uint(self.committee["epoch"], 8) + formats.uint(index, 8) + previous + bytes(32)
+        return (self.version + formats.uint(self.committee["epoch"], 9 - len(self.version))
+                + formats.uint(index, 8) + previous + bytes(32)
                 + formats.uint(index + 2, 8) + formats.uint(timestamp or START_MS + index, 8) + payload
                 + formats.uint(batches, 24))
 
-    def hand_over(self, heirs, index, signers=(0, 1, 2), batches=0):
+    def hand_over(self, heirs, index, signers=(0, 1, 2), batches=0, previous=bytes(32)):
         """As hex."""
         file, to = b"{}", heirs.committee
         members = [2 * bytes.fromhex(member["key"]) + formats.uint(member["stake"], 4) for member in to["authorities"]]
         body = bytes(52) + formats.digest(file) + bytes.fromhex(to["network"]) + formats.uint(to["epoch"], 8) + formats.vec(members)
-        header = self.header(index, bytes(32), formats.page_tree(body)[1], batches)
+        header = self.header(index, previous, formats.page_tree(body)[1], batches)
         return (header + self.certify(header, signers) + b"".join(formats.uleb(len(part)) + part for part in (body, file))).hex()
 
     def prove(self, batches, batch, offset, signers, later=0, is_handover=False, timestamp=None, **options):

@@ -103,6 +103,39 @@ def retired_keys() -> Iterator[tuple[str, dict, dict, bool]]:
             yield f"{name}, two handovers", proof, dict(committee, known=later), False
 
 
+def namespaces() -> Iterator[tuple[str, dict, dict, bool]]:
+    """Namespace 1 begins with epoch 1. Proofs are of pre-block 7, and no key is kept."""
+    chains = {(epoch, ns): proofs.Network(1, 1, 1, 1, epoch=epoch, namespace=ns) for epoch in range(3) for ns in (0, 1, 2, 32)}
+    made = {key: chain.prove([[b"hello"]], 0, 0, [0, 1, 2]) for key, chain in chains.items()}
+    head = 2 * (153 + 2 + 3 * 65)  # hex digits of a handover before its change
+
+    def end(epoch: int, ns: int, index: int) -> str:
+        previous = formats.digest(bytes.fromhex(made[epoch, ns]["headers"][0]))
+        return chains[epoch, ns].hand_over(chains[epoch + 1, 0], index, previous=previous)
+
+    def linked(epoch: int, ns: int) -> dict:
+        last = end(epoch, ns, 8)
+        return dict(made[epoch, ns], headers=[*made[epoch, ns]["headers"], last[:306]], certificate=last[306:head], handovers=last)
+
+    first = end(0, 0, 50)
+    whole = first + "ff02" + end(1, 1, 8)[:head] + end(1, 2, 3)[:head] + end(1, 0, 60)
+    for name, proof, ns, known, holds in (
+            ("namespace 0 bounds no index of namespace 1", dict(made[1, 1], handovers=first), 1, "", True),
+            ("namespace 1 for 0", made[1, 1], 0, first, False), ("namespace 0 for 1", made[0, 0], 1, "", False),
+            ("namespace 2 for 1", made[1, 2], 1, first, False), ("namespace 32", made[1, 32], 0, first, False),
+            ("linked to its handover in a group", linked(1, 1), 1, whole, True),
+            ("not linked to it", made[1, 1], 1, whole, False), ("linked to another end", linked(1, 2), 2, whole, False),
+            ("after its handover in a group", made[2, 2], 2, whole, True), ("before it", made[2, 1], 1, whole, False),
+            ("before the last handover of a group", made[2, 0], 0, whole, False),
+            ("a wrong signature in a group", made[2, 2], 2, proofs.flipped(whole, len(first) // 2 + head), False),
+            ("a group is cut", made[2, 2], 2, whole[: len(first) + 4 + head], False),
+            ("a group of one", made[1, 1], 1, "ff00" + first, False),
+            ("retired keys end an epoch before the namespace", linked(0, 1), 1, first, False),
+            ("retired keys end it for another namespace", linked(1, 1), 1, first + end(1, 2, 3), False),
+            ("retired keys end it for namespace 0", linked(1, 0), 0, end(0, 0, 2) + end(1, 2, 3), False)):
+        yield name, proof, dict(chains[0, 0].committee, known=known, namespace=ns), holds
+
+
 def files() -> Iterator[tuple[str, dict, dict, bool]]:
     """"files" of a committee: the bytes that the verifier gets for the proof and the committee."""
     network = proofs.Network(1, 1, 1, 1)
@@ -134,7 +167,7 @@ def by_python(proof, committee):
     try:
         given = map(bytes.fromhex, committee["files"]) if "files" in committee else (proof, committee)
         proven = verifier.verify_proof(*given, bytes.fromhex(committee.get("known", "")), strict="strict" in committee,
-                                       trust_retired_keys="trust" in committee)
+                                       trust_retired_keys="trust" in committee, namespace=committee.get("namespace", 0))
         return f"ok {proven.hash} {proven.preblock} {'retired' if proven.retired else 'current'}"
     except verifier.ProofError as error:
         return f"no {error}"
@@ -182,7 +215,7 @@ def check_signatures():
 
 def main():
     check_signatures()
-    asked = [example(), *cases(), *epochs(), *retired_keys(), *files()]
+    asked = [example(), *cases(), *epochs(), *retired_keys(), *namespaces(), *files()]
     answers = {"python": [by_python(proof, committee) for _, proof, committee, _ in asked]}
     package = javascript(sys.argv[1])
     answers["javascript"] = by_javascript(package, asked)

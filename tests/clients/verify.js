@@ -12,7 +12,7 @@ for await (const line of createInterface({ input: process.stdin })) {
   const [known, options] = [Buffer.from(committee.known ?? "", "hex"), { trustRetiredKeys: committee.trust, strict: committee.strict }];
   const given = committee.files?.map((hex) => Buffer.from(hex, "hex")) ?? [proof, committee];
   try {
-    const { hash, preblock, retired } = verifyProof(...given, known, options);
+    const { hash, preblock, retired } = verifyProof(...given, known, { ...options, namespace: committee.namespace });
     console.log(`ok ${hash} ${preblock} ${retired ? "retired" : "current"}`);
   } catch (error) {
     if (!(error instanceof ProofError)) throw error;

@@ -6,7 +6,7 @@
  *   libdsn_probe COMMITTEE submit PREFIX URLS MS   PREFIX-0, PREFIX-1, .. one after the other: "TEXT RESULT PREBLOCK
  *                                                  POSITION HASH LINE"; URLs of pre-blocks may follow
  *
- * Until it is killed, or a stream has ended. */
+ * Until it is killed, or a stream has ended. PROBE_NAMESPACE in the environment selects a namespace. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -78,7 +78,11 @@ int main(int argc, char **argv)
     (void)setvbuf(stdout, NULL, _IOLBF, 0);
     *(follows ? &options.preblock_urls : &options.transaction_urls) = argv[4];
     if (argc > 6) options.preblock_urls = argv[6];
-    if (dsn_open(&dsn, &options, &error) != DSN_OK) {
+    const char *ns = getenv("PROBE_NAMESPACE");
+    const enum dsn_result opened =
+        ns == NULL ? dsn_open(&dsn, &options, &error)
+                   : dsn_open_namespace(&dsn, &options, (uint32_t)strtoul(ns, NULL, 10), &error);
+    if (opened != DSN_OK) {
         fprintf(stderr, "%s\n", error.text);
         return 1;
     }

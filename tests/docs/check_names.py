@@ -18,7 +18,7 @@ TARGETS = "docs/development/make-targets.md"
 TREE = "docs/development/source-tree.md"
 METRIC = re.compile(r"\b((?:narwhal|dsn|process)_[a-z][a-z0-9_]*[a-z0-9])")
 # Words of that shape that are no metrics.
-NOT_METRICS = {"dsn_retry_after_ms", "dsn_some_name", "dsn_trust_retired_keys"}
+NOT_METRICS = {"dsn_open_namespace", "dsn_retry_after_ms", "dsn_some_name", "dsn_trust_retired_keys"}
 PATH = re.compile(r"`((?:common|proto|consensus|sequencer|rollup-kernel|tests|scripts|docker|monitoring|packaging|docs)/[\w./-]*)`")
 findings = []
 

@@ -25,6 +25,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     }
     CHECK(reader_done(&reader));
     const struct batch_id id = batch_get_id(data, size);
+    batch_append_namespace(&writer, batch_get_namespace(data, size));
     batch_finish(&writer, &id);
     CHECK(taken == count);
     CHECK(count >= 1);

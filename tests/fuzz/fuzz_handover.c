@@ -49,7 +49,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     if (size >= KNOCK_HEAD_BYTES) check_knock(data);
     fuzz_round_trip(data, size, MOTION_BYTES_MAX, decode, encode);
     (void)lineage_add(lineage, (struct bytes){data, size});
-    CHECK(lineage_bytes(lineage) <= size);
+    CHECK(lineage_bytes(lineage) <= size * NAMESPACES_MAX); /* a group has its change once */
     check_signed(lineage_newest(lineage));
     lineage_free(lineage);
     return 0;

@@ -99,6 +99,7 @@ static void save_fixed(void)
     corpus_save_writer("vote", "author_too_large", &writer);
 
     memset(&preblock, 0x42, sizeof preblock);
+    preblock.namespace = 0;
     writer = writer_make(memory, sizeof memory);
     preblock_encode(&writer, &preblock);
     corpus_save_writer("preblock", "usual", &writer);

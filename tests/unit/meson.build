@@ -82,6 +82,12 @@ test('short_refs',
   executable('test_short_refs', 'consensus/core/test_short_refs.c', dependencies: [consensus_core_dep, common_dep, cmocka]),
   args: files('../golden/short_refs_v1.bin'), suite: 'unit')
 
+foreach name : ['namespace_formats', 'namespace_readers']
+  test(name,
+    executable('test_' + name, 'proto/test_' + name + '.c', dependencies: [proto_verify, verify_world_dep, cmocka]),
+    args: files('../golden/namespace_v1.bin'), suite: 'unit', timeout: 120)
+endforeach
+
 test('epoch_files',
   executable('test_epoch_files', 'consensus/node/test_epoch_files.c',
     c_args: '-DGOLDEN="' + meson.project_source_root() / 'tests/golden' + '"',

@@ -155,6 +155,25 @@ def take_transaction(stream: Iterator[int]) -> bytes:
 
 # ---- whose turn was it? ----------------------------------------------------------------------------------------------
 # A header: version | epoch 1..9 | index 9..17 | previous 17..49 | .. | time 89..97 | payload 97..129 | batches 129..133 | ..
+# Above namespace 0 it begins: version 2 | namespace | epoch 2..9
+
+NAMESPACES_MAX = 32
+
+
+def namespace_of(header: bytes) -> int:
+    need(header[0] == 1 or header[0] == 2 and 0 < header[1] < NAMESPACES_MAX, "headers: of an unknown version or namespace")
+    return header[1] if header[0] == 2 else 0
+
+
+def epoch_of(header: bytes) -> int:
+    return number(header[2:9] if namespace_of(header) else header[1:9])
+
+
+def check_namespace(namespace: int) -> None:
+    if type(namespace) is not int:
+        raise TypeError(f"namespace: expected int, got {type(namespace).__name__}")
+    if not 0 <= namespace < NAMESPACES_MAX:
+        raise ValueError(f"namespace: expected 0 to {NAMESPACES_MAX - 1}, got {namespace}")
 
 
 def root_of(body: bytes) -> bytes:
@@ -174,22 +193,43 @@ def committee_of(body: bytes) -> Dict[str, Any]:
     return {"network": body[84:116].hex(), "epoch": number(body[116:124]), "authorities": members}
 
 
+def read_handovers(data: bytes) -> Iterator[Tuple[bytes, bytes, bytes]]:
+    """Header, certificate and body of each. A handover is header | certificate | length | body | length | file. In a
+    group, 255 | count | (header | certificate)... of other namespaces precedes it."""
+    rest, cut = iter(data), "handovers: one is cut"
+    for tag in rest:
+        others = take(rest, 1, cut)[0] if tag == 255 else 0
+        need(tag != 255 or 0 < others < NAMESPACES_MAX, "handovers: a group has a wrong count")
+        stream, heads = rest if others else itertools.chain([tag], rest), []
+        for _ in range(others + 1):
+            header, count = take(stream, 153, cut), take(stream, 1, cut)
+            heads.append((header, count + take(stream, 1 + 65 * count[0], cut)))
+        body, file = take_vector(stream, cut), take_vector(stream, cut)
+        for header, certificate in heads:
+            need(header[97:133] == root_of(body) + bytes(4) and body[52:84] == digest_of(file), "handovers: one is none")
+            yield header, certificate, body
+
+
 class Lineage:
     """The committees from the trusted one on, and the header that ended each but the last."""
 
-    def __init__(self, first: Dict[str, Any]):
+    def __init__(self, first: Dict[str, Any], namespace: int = 0):
+        self.namespace = namespace
         self.committees = [first]
-        self.ends: List[bytes] = []
+        self.ends: List[bytes] = []  # empty where only the handover of another namespace is known
+        self.bodies: List[bytes] = []
 
     def signers(self, header: bytes) -> Dict[str, Any]:
-        at, index = number(header[1:9]) - self.committees[0]["epoch"], number(header[9:17])
+        at, index = epoch_of(header) - self.committees[0]["epoch"], number(header[9:17])
         need(0 <= at < len(self.committees), "headers: of another epoch than the committee and its handovers")
+        if namespace_of(header) != self.namespace:
+            return self.committees[at]
         timestamp, is_empty = number(header[89:97]), number(header[129:133]) == 0
-        if at > 0:
+        if at > 0 and self.ends[at - 1]:
             behind = index - number(self.ends[at - 1][9:17])
             need(behind > 1 or behind == 1 and header[17:49] == digest_of(self.ends[at - 1]), "headers: before their epoch began")
             need(is_empty or timestamp > number(self.ends[at - 1][89:97]), "headers: dated before their epoch began")
-        if at < len(self.ends):
+        if at < len(self.ends) and self.ends[at]:
             need(index < number(self.ends[at][9:17]) or header == self.ends[at], "headers: behind the end of their epoch")
             need(is_empty or timestamp < number(self.ends[at][89:97]), "headers: dated after the end of their epoch")
         return self.committees[at]
@@ -202,21 +242,25 @@ class Lineage:
         return bool(current <= (sum(member["stake"] for member in members) - 1) // 3)
 
     def add(self, handovers: bytes) -> None:
-        """(header | certificate | length | body | length | file)..."""
-        stream, cut = iter(handovers), "handovers: one is cut"
-        for version in stream:
-            header, count = bytes([version]) + take(stream, 152, cut), take(stream, 1, cut)
-            certificate = count + take(stream, 1 + 65 * count[0], cut)
-            body, file = take_vector(stream, cut), take_vector(stream, cut)
-            need(header[97:133] == root_of(body) + bytes(4) and body[52:84] == digest_of(file), "handovers: one is none")
-            if header in self.ends or number(header[1:9]) < self.committees[0]["epoch"]:
+        """Retired keys can sign a handover of any namespace, so an epoch that had ended before this call gains none."""
+        ended = len(self.ends)
+        for header, certificate, body in read_handovers(handovers):
+            at, is_own = epoch_of(header) - self.committees[0]["epoch"], namespace_of(header) == self.namespace
+            if header in self.ends or at < 0:
                 continue
             old, new = self.signers(header), committee_of(body)
-            need(old is self.committees[-1], "handovers: two ends of one epoch")
+            is_new = at == len(self.ends)
+            need(is_new or body == self.bodies[at] and not (is_own and self.ends[at]), "handovers: two ends of one epoch")
+            if not is_new and (at < ended or not is_own):
+                continue
             need((new["network"], new["epoch"]) == (old["network"], old["epoch"] + 1), "handovers: one does not follow")
             check_certificate(certificate, digest_of(header), old)
-            self.committees.append(new)
-            self.ends.append(header)
+            if is_new:
+                self.committees.append(new)
+                self.bodies.append(body)
+                self.ends.append(b"")
+            if is_own:
+                self.ends[at] = header
 
 
 class ProvenFields(NamedTuple):
@@ -248,12 +292,16 @@ def check_link(header: bytes, end: bytes, fetch: Callable[[int], List[bytes]]) -
 
 def read_headers(page: Any) -> List[bytes]:
     """Of an answer to GET /v1/preblocks."""
+
+    def begin(item: Any) -> Tuple[int, int]:
+        return (2, item["epoch"] << 8 | item["namespace"]) if item.get("namespace") else (1, item["epoch"])
+
     try:
-        return [struct.pack("<BQQ32s32sQQ32sIIQQ", 1, item["epoch"], item["index"], unhexlify(item["previous"]),
+        return [struct.pack("<BQQ32s32sQQ32sIIQQ", *begin(item), item["index"], unhexlify(item["previous"]),
                             unhexlify(item["leader"]), item["round"], item["timestamp"], unhexlify(item["payload"]),
                             item["batches"], item["transactions"], item["bytes"], item["delayed"])
                 for item in page["items"]]  # fmt: skip
-    except (KeyError, TypeError, struct.error) as error:
+    except (AttributeError, KeyError, TypeError, struct.error) as error:
         raise ValueError(f"no headers that link the proof to the handover of its epoch: {error!r}") from error
 
 
@@ -292,13 +340,14 @@ def read_committee(document: Document) -> Dict[str, Any]:
 
 
 # ---- the proof -------------------------------------------------------------------------------------------------------
-def verify_proof(proof: Document, committee: Document, known: bytes = b"", *, strict: bool = False,
+def verify_proof(proof: Document, committee: Document, known: bytes = b"", *, strict: bool = False, namespace: int = 0,
                  trust_retired_keys: bool = False, fetch: Optional[Callable[[int], List[bytes]]] = None) -> Proven:  # fmt: skip
     """`proof` as an observer gives it, `committee` as in the first committee.json, `known` as in
     committee.json.handovers. A ProofError says what does not hold.
 
     A proof that retired keys could have forged must be linked to the handover: by its own headers, or by those that
     `fetch` returns after a given index. `trust_retired_keys` waives that; `strict` asks it for every ended epoch."""
+    check_namespace(namespace)
     committee, fields = read_committee(committee), parse(proof, "proof")
     try:
         batch, offset, transaction = fields["batch"], fields["offset"], unhex(fields["transaction"])
@@ -309,11 +358,13 @@ def verify_proof(proof: Document, committee: Document, known: bytes = b"", *, st
         raise ProofError(f"not a proof: {error!r}") from error
     need(type(batch) is type(offset) is int and min(batch, offset) >= 0, "batch, offset: expected integers from 0, without quotes or a point")
     need(len(headers) > 0 and all(len(header) == 153 for header in headers), "headers: expected 153 bytes each")
+    for theirs in map(namespace_of, headers):
+        need(theirs == namespace, f"headers: of namespace {theirs}; expected namespace {namespace}")
 
     for before, header in zip(headers, headers[1:]):
         follows = header[17:49] == digest_of(before) and number(header[9:17]) == number(before[9:17]) + 1
         need(follows, f"headers: pre-block {number(header[9:17])} does not follow {number(before[9:17])}")
-    lineage = Lineage(committee)
+    lineage = Lineage(committee, namespace)
     lineage.add(known)
     lineage.add(handovers)
     signers = [lineage.signers(header) for header in headers][-1]  # each header must lie within its epoch
@@ -328,11 +379,13 @@ def verify_proof(proof: Document, committee: Document, known: bytes = b"", *, st
     proven = Proven(transaction, digest_of(transaction).hex(), index, batch, offset, timestamp)
     proven.retired = signers is not lineage.committees[-1] and headers[-1] not in lineage.ends
     if proven.retired and (strict or not trust_retired_keys and lineage.is_forgeable(certificate, signers)):
+        end = lineage.ends[epoch_of(headers[-1]) - committee["epoch"]]
+        need(end != b"", f"a retired committee signed it, and no known handover of namespace {namespace} ends its epoch")
         if fetch is None:
             waiver = "" if strict else "; if you saved it before the handover, set trust_retired_keys (--trust-retired-keys)"
             raise ProofError("a retired committee signed it, and its headers do not reach the handover; "
                              f"use Network.verify (--observer-url), or get the proof with ?linked=1{waiver}")  # fmt: skip
-        check_link(headers[-1], lineage.ends[number(headers[-1][1:9]) - committee["epoch"]], fetch)
+        check_link(headers[-1], end, fetch)
         proven.retired = False
     return proven
 
@@ -349,12 +402,14 @@ def main() -> int:
     parser = argparse.ArgumentParser(description="Checks that a DSN network ordered a transaction.",
                                      usage="%(prog)s --committee committee.json [OPTIONS] [PROOF.json]")  # fmt: skip
     parser.add_argument("--committee", required=True, metavar="committee.json", help="from somebody you trust")
+    parser.add_argument("--namespace", type=int, default=0, metavar="N", help="that the proof must belong to; default: 0")
     parser.add_argument("--strict", action="store_true", help="every proof of an ended epoch must be linked to the handover")
     parser.add_argument("--trust-retired-keys", action="store_true", help="for a proof that you saved before they were retired")
     parser.add_argument("--observer-url", metavar="URL", help="where to fetch the headers that link a proof to the handover")
     parser.add_argument("proof", nargs="?", default="-", metavar="PROOF.json", help="-: standard input")
     arguments = parser.parse_args()
     try:
+        check_namespace(arguments.namespace)
         committee = read_committee(pathlib.Path(arguments.committee).read_bytes())
         beside = pathlib.Path(arguments.committee + ".handovers")
         known = beside.read_bytes() if beside.exists() else b""
@@ -363,7 +418,7 @@ def main() -> int:
         parser.error(str(error))
     fetch = functools.partial(fetch_headers, arguments.observer_url) if arguments.observer_url else None
     try:
-        proven = verify_proof(proof, committee, known, strict=arguments.strict,
+        proven = verify_proof(proof, committee, known, strict=arguments.strict, namespace=arguments.namespace,
                               trust_retired_keys=arguments.trust_retired_keys, fetch=fetch)  # fmt: skip
     except (ValueError, RecursionError) as error:
         print(f"not proven: {error}", file=sys.stderr)

@@ -17,6 +17,7 @@
 
 struct proof_settings {
     char *committee;
+    uint32_t namespace;
     bool strict;
     bool trust_retired_keys;
     struct server observer;
@@ -25,6 +26,8 @@ struct proof_settings {
 static const struct config_field fields[] = {
     {"committee", CONFIG_STRING, offsetof(struct proof_settings, committee), NULL, 0, 0, NULL,
      "committee.json of the network", 0},
+    {"namespace", CONFIG_U32, offsetof(struct proof_settings, namespace), "0", 0,
+     NAMESPACES_MAX - 1, NULL, "namespace that the proof must belong to", 0},
     {"strict", CONFIG_BOOL, offsetof(struct proof_settings, strict), "false", 0, 0, NULL,
      "refuse a proof of an ended epoch unless it is linked to the handover, even if current keys "
      "signed it",
@@ -83,6 +86,7 @@ static struct preblock header_of(const json_t *item)
         .transactions = (uint32_t)number_of(item, "transactions"),
         .bytes = number_of(item, "bytes"),
         .delayed = number_of(item, "delayed"),
+        .namespace = (namespace_t)number_of(item, "namespace"),
     };
 }
 
@@ -128,6 +132,11 @@ static enum status check_proof(struct proven *ret,
     const bool needs_link =
         settings->strict ? ret->is_retired : ret->is_forgeable && !settings->trust_retired_keys;
     if (!needs_link) return OK;
+    if (lineage_end_of(lineage, ret->last.epoch, ret->last.namespace) == NULL)
+        return error_line_set(error, ERR_CHAIN,
+                              "not proven: a retired committee signed it, and no known handover of "
+                              "namespace %u ends its epoch",
+                              ret->last.namespace);
     if (settings->observer.url[0] != '\0')
         return fetch_link(ret, &settings->observer, lineage, error);
     return error_line_set(
@@ -184,8 +193,10 @@ int dsn_verify_proof(int argc, char **argv)
     settings.observer.flag = "--observer-url";
     settings.observer.timeout_us = OBSERVER_TIMEOUT_US;
     code = EXIT_USAGE;
-    if (network_load(&network, settings.committee, &error) == OK)
+    if (network_load(&network, settings.committee, &error) == OK) {
+        lineage_set_namespace(network.lineage, (namespace_t)settings.namespace);
         code = check(path, &settings, network.lineage, &error);
+    }
     if (code != EXIT_SUCCESS) fprintf(stderr, "dsn verify-proof: %s\n", error.text);
     network_close(&network);
     config_free(&settings, &program);

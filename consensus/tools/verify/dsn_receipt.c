@@ -15,12 +15,15 @@
 
 struct receipt_settings {
     char *committee;
+    uint32_t namespace;
     char *proof;
 };
 
 static const struct config_field fields[] = {
     {"committee", CONFIG_STRING, offsetof(struct receipt_settings, committee), NULL, 0, 0, NULL,
      "committee.json of the network", 0},
+    {"namespace", CONFIG_U32, offsetof(struct receipt_settings, namespace), "0", 0,
+     NAMESPACES_MAX - 1, NULL, "namespace that the receipts must belong to", 0},
     {"proof", CONFIG_STRING, offsetof(struct receipt_settings, proof), "", 0, 0, NULL,
      "proof of a transaction that contains both receipts; keeps them evidence after their key is "
      "retired",
@@ -92,7 +95,7 @@ static bool read_level(uint32_t *ret, const struct source *source)
 
 static bool read_receipt(struct receipt *ret, const struct source *source)
 {
-    uint64_t position, offset, signer;
+    uint64_t position, offset, signer, ns;
 
     *ret = (struct receipt){.level = 0};
     if (!read_hex(ret->hash.bytes, sizeof ret->hash.bytes, source, "hash") ||
@@ -105,11 +108,13 @@ static bool read_receipt(struct receipt *ret, const struct source *source)
         !read_number(&position, source, "position", UINT32_MAX, is_committed) ||
         !read_number(&offset, source, "offset", UINT32_MAX, true) ||
         !read_number(&signer, source, "signer", UINT32_MAX, true) ||
+        !read_number(&ns, source, "namespace", NAMESPACES_MAX - 1, false) ||
         !read_number(&ret->epoch, source, "epoch", INT64_MAX, false))
         return false;
     ret->position = (uint32_t)position;
     ret->offset = (uint32_t)offset;
     ret->signer = (uint32_t)signer;
+    ret->namespace = (namespace_t)ns;
     return true;
 }
 
@@ -173,13 +178,23 @@ static enum status check_promise(const struct receipt *receipt,
                                  struct network *network,
                                  struct error_line *error)
 {
-    const enum status status = learn_epoch(network, receipt->epoch, error);
+    const namespace_t ns = lineage_namespace(network->lineage);
 
+    if (receipt->namespace != ns)
+        return error_line_set(error, ERR_CONFLICT,
+                              "%s: a receipt of namespace %u; expected namespace %u", path,
+                              receipt->namespace, ns);
+    const enum status status = learn_epoch(network, receipt->epoch, error);
     if (status != OK) return status;
     if (!receipt_is_signed(receipt, network->lineage))
         return error_line_set(error, ERR_SIGNATURE, "%s: no member of this committee signed it",
                               path);
     const struct handover *retirement = receipt_key_retirement(receipt, network->lineage);
+    if (retirement != NULL && retirement->last.namespace != ns)
+        return error_line_set(error, ERR_EPOCH,
+                              "%s: its key was retired with epoch %" PRIu64
+                              ", and no known handover of namespace %u ends that epoch",
+                              path, retirement->last.epoch, ns);
     if (!is_dated && retirement != NULL && receipt->index >= retirement->last.index)
         return error_line_set(error, ERR_EPOCH,
                               "%s: its key was retired at pre-block %" PRIu64
@@ -299,8 +314,10 @@ int dsn_verify_receipt(int argc, char **argv)
 
     if (code != CONFIG_RUN) return code;
     code = EXIT_USAGE;
-    if (network_load(&network, settings.committee, &error) == OK)
+    if (network_load(&network, settings.committee, &error) == OK) {
+        lineage_set_namespace(network.lineage, (namespace_t)settings.namespace);
         code = check(&arguments, settings.proof, &network, &error);
+    }
     if (code != EXIT_SUCCESS) fprintf(stderr, "dsn verify-receipt: %s\n", error.text);
     network_close(&network);
     config_free(&settings, &program);

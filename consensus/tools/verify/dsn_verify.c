@@ -8,6 +8,7 @@
 
 struct verify_settings {
     char *committee;
+    uint32_t namespace;
     bool require_certificate;
     bool trust_retired_keys;
 };
@@ -15,6 +16,8 @@ struct verify_settings {
 static const struct config_field fields[] = {
     {"committee", CONFIG_STRING, offsetof(struct verify_settings, committee), NULL, 0, 0, NULL,
      "committee.json of the network", 0},
+    {"namespace", CONFIG_U32, offsetof(struct verify_settings, namespace), "0", 0,
+     NAMESPACES_MAX - 1, NULL, "namespace that the stream must belong to", 0},
     {"require_certificate", CONFIG_BOOL, offsetof(struct verify_settings, require_certificate),
      "false", 0, 0, NULL, "fail if a pre-block lacks its certificate", 0},
     {"trust_retired_keys", CONFIG_BOOL, offsetof(struct verify_settings, trust_retired_keys),
@@ -59,7 +62,8 @@ static int check_stream(struct saved *saved,
     uint64_t count = 0;
     uint64_t last = 0;
     uint64_t gaps = 0;
-    uint64_t forgeable = 0; /* the first pre-block that rests on retired keys alone */
+    uint64_t forgeable = 0;      /* the first pre-block that rests on retired keys alone */
+    uint64_t unsigned_count = 0; /* at the end; above namespace 0, no vertex is signed either */
     enum status status;
 
     verify_use_lineage(verify, lineage);
@@ -73,9 +77,16 @@ static int check_stream(struct saved *saved,
         count++;
         last = item.preblock.index;
         if (item.is_forgeable && forgeable == 0) forgeable = last;
-        if (!item.is_forgeable && (item.certified || item.handover != NULL)) forgeable = 0;
+        if (item.handover != NULL || (item.certified && !item.is_forgeable)) forgeable = 0;
+        const bool is_signed =
+            item.preblock.namespace == 0 || item.certified || item.handover != NULL;
+        unsigned_count = is_signed ? 0 : unsigned_count + 1;
     }
-    if (status == ERR_NOT_FOUND && forgeable > 0 && !settings->trust_retired_keys) {
+    if (status == ERR_NOT_FOUND && unsigned_count > 0) {
+        printf("not verified from pre-block %llu on: no certificate in the stream covers it; save "
+               "the stream with --certified\n",
+               (unsigned long long)last - unsigned_count + 1);
+    } else if (status == ERR_NOT_FOUND && forgeable > 0 && !settings->trust_retired_keys) {
         printf("not verified from pre-block %llu on: retired keys signed it, and the stream ends "
                "before their handover; if you saved it before the handover, add "
                "--trust-retired-keys\n",
@@ -105,6 +116,7 @@ int dsn_verify(int argc, char **argv)
 
     if (code != CONFIG_RUN) return code;
     status = network_load(&network, settings.committee, &error);
+    if (status == OK) lineage_set_namespace(network.lineage, (namespace_t)settings.namespace);
     if (status == OK && arguments.count != 1)
         status = error_line_set(&error, ERR_CONFIG, "expected one FILE; see --help");
     if (status == OK) status = saved_open(&saved, arguments.items[0], &error);

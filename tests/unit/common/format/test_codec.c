@@ -122,6 +122,8 @@ static void get_vote(union value *value, struct reader *reader)
 static void fill_preblock(uint64_t *seed, union value *value)
 {
     unit_random_bytes(seed, &value->preblock, sizeof value->preblock);
+    value->preblock.namespace %= NAMESPACES_MAX;
+    if (value->preblock.index % 2 == 0) value->preblock.namespace = 0;
 }
 static void put_preblock(struct writer *writer, const union value *value)
 {

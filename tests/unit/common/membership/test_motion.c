@@ -163,6 +163,25 @@ static void motion_has_no_more_bytes_than_it_needs(void **state)
     padding = 0;
 }
 
+static void only_a_quorum_adds_namespaces_and_nobody_removes_one(void **state)
+{
+    (void)state;
+    begin();
+    for (unsigned signers = 1; signers <= 7; signers += 6) {
+        next.entries[0].primary.port++;
+        next.last_namespace = 2;
+        assert_int_equal(judge(signers, offline_keys), signers == 1 ? ERR_QUORUM : OK);
+    }
+    hand_over();
+    for (namespace_t last = 0; last < 4; last++) {
+        next.last_namespace = last;
+        assert_int_equal(judge(7, offline_keys), last < 2 ? ERR_CONFIG : OK);
+        if (last < 2) assert_non_null(strstr(error.text, "namespaces: expected at least 3"));
+    }
+    next.entries[0].primary.port++;
+    assert_int_equal(judge(1, offline_keys), OK);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -170,6 +189,7 @@ int main(void)
         cmocka_unit_test(motion_is_for_one_epoch_and_by_offline_keys),
         cmocka_unit_test(motion_of_one_member_comes_only_so_often),
         cmocka_unit_test(motion_has_no_more_bytes_than_it_needs),
+        cmocka_unit_test(only_a_quorum_adds_namespaces_and_nobody_removes_one),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,0 +1,24 @@
+/* Which handovers a reader of one namespace takes from a server.
+ *
+ * Retired keys can sign a handover of any namespace with the true change, even for an epoch before that namespace began. A
+ * reader that already knew the end of that epoch must not take it as the end of its own chain, because it would vouch for
+ * the forged pre-blocks before it. docs/protocol/verification.md#namespaces. */
+#ifndef PROTO_HANDOVERS_H
+#define PROTO_HANDOVERS_H
+
+#include "common/config/error_line.h"
+#include "common/lineage.h"
+
+/* lineage_add without groups. It adds nothing to an epoch whose end was known before the call. */
+enum status handovers_add_of_proof(struct lineage *lineage, struct bytes handovers);
+
+/* lineage_add without groups. ERR_QUORUM: retired keys add to an epoch whose end is known. ERR_MISSING: another namespace's
+ * handover stands in for the reader's own, which the first rule could then refuse. */
+enum status handovers_add_of_stream(struct lineage *lineage, struct bytes handovers);
+
+/* ERR_CONFIG with a line if the lineage lacks its namespace's handover of an ended epoch. `committee_path` is for that line. */
+enum status handovers_check_own(const struct lineage *lineage,
+                                const char *committee_path,
+                                struct error_line *error);
+
+#endif
