@@ -10,6 +10,7 @@
 #include "common/access/access.h"
 #include "common/clock.h"
 #include "common/config/config.h"
+#include "common/config/namespace_flag.h"
 #include "common/log.h"
 #include "common/membership/membership.h"
 #include "consensus/tools/output.h"
@@ -31,6 +32,7 @@ struct settings {
     bool complete;
     bool verify;
     char *committee;
+    uint32_t namespace;
     char *save;
     uint64_t count;
     uint64_t duration;
@@ -80,6 +82,7 @@ static const struct config_field fields[] = {
     {"idle", CONFIG_DURATION, FIELD(idle), "0us", 0, 0, NULL,
      "warn when no pre-block arrives for this time; 0: never", 0},
     CLIENT_ACCESS_FIELDS(struct settings),
+    NAMESPACE_FIELD(struct settings),
 };
 
 static const struct config_program program = {
@@ -289,6 +292,7 @@ static void on_notice(void *context, const struct follower_notice *notice)
 
     switch (notice->kind) {
     case FOLLOWER_LOST:
+        if (notice->code == CLIENT_NOT_FOUND) break; /* reported once, if the servers agree */
         log_warn("%s: %s: %s; reconnecting", notice->url, client_code_text(notice->code),
                  notice->text);
         break;
@@ -317,6 +321,7 @@ static bool take_subdag(struct listener *listener, const struct client_event *ev
         log_info("no pre-block for %u s; going on with %s", FOLLOWER_SILENCE_US / 1000000u,
                  roster_url(listener->roster, event->channel));
     listener->is_rotating = false;
+    listener->reached = true;
     listener->now_ms = clock_wall_ms();
     if (is_history(listener, event) || is_warming_up(listener)) {
         pass_over(listener, event->subdag);
@@ -356,6 +361,7 @@ static int open_verify(struct listener *listener)
     CHECK(listener->network != NULL);
     if (network_load(listener->network, listener->settings.committee, &error) != OK)
         return fail("%s", error.text);
+    lineage_set_namespace(listener->network->lineage, (namespace_t)listener->settings.namespace);
     return CONFIG_RUN;
 }
 
@@ -423,6 +429,7 @@ static int open_stream(struct listener *listener)
     client_access_clear(&access);
     if (client_expect_file(listener->client, settings->committee, &error) != OK)
         return fail("%s", error.text);
+    client_set_namespace(listener->client, (namespace_t)settings->namespace);
     const struct roster_options roster = {.client = listener->client,
                                           .port = ROSTER_PREBLOCKS,
                                           .urls = &settings->endpoint,

@@ -9,6 +9,7 @@
 #include "common/access/access.h"
 #include "common/clock.h"
 #include "common/config/config.h"
+#include "common/config/namespace_flag.h"
 #include "common/format/format.h"
 #include "common/log.h"
 #include "common/membership/membership.h"
@@ -37,6 +38,7 @@ struct settings {
     char *token_file;
     char *sign_key;
     char *committee;
+    uint32_t namespace;
 };
 
 #define FIELD(member) .offset = offsetof(struct settings, member)
@@ -80,6 +82,7 @@ static const struct config_field fields[] = {
      "key file from dsn keygen that signs each transaction's envelope; needs --committee", 0},
     {"committee", CONFIG_STRING, FIELD(committee), "", 0, 0, NULL,
      "committee.json; a node of another network then refuses the calls", 0},
+    NAMESPACE_FIELD(struct settings),
 };
 
 static const struct config_program program = {
@@ -162,6 +165,7 @@ static int run_load(const struct settings *settings, struct presence *presence)
         .size_max = (uint32_t)(settings->size > 0 ? settings->size : settings->max_size),
         .group = settings->group,
         .window_bytes = settings->window,
+        .namespace = (namespace_t)settings->namespace,
         .access = &presence->access,
         .committee = presence->committee,
         .signer = presence->signs ? &presence->signer : NULL,
@@ -172,7 +176,7 @@ static int run_load(const struct settings *settings, struct presence *presence)
     if (getrandom(&options.seed, sizeof options.seed, 0) != sizeof options.seed) options.seed = 1;
     if (load_open(&load, &bad, &options) != OK)
         return fail("--endpoint: %s: expected http://host:port or https://host:port", bad);
-    while (!is_over(settings, started_us)) {
+    while (!is_over(settings, started_us) && !load_lacks_namespace(load)) {
         load_run(load, 250);
         load_get_counters(load, &counters);
         if (isatty(STDERR_FILENO)) {
@@ -186,6 +190,7 @@ static int run_load(const struct settings *settings, struct presence *presence)
     print_load(load, started_us, settings->json);
     load_get_counters(load, &counters);
     load_close(load);
+    if (settings->namespace > 0 && counters.sent == 0) return EXIT_FAILURE;
     return counters.sent > 0 && counters.failed == counters.sent ? EXIT_FAILURE : EXIT_SUCCESS;
 }
 
@@ -201,6 +206,7 @@ struct single {
     uint64_t sent;
     uint64_t acknowledged;
     uint64_t failed;
+    uint64_t lacking; /* answers in a row from servers that do not have the namespace */
 };
 
 /* A line for each step, as for a person who watches. */
@@ -270,6 +276,7 @@ static void take_answer(struct single *single, const struct settings *settings, 
     struct client_event *event = client_wait(single->client, timeout_ms);
 
     if (event == NULL) return;
+    single->lacking = client_lacks_namespace(event) ? single->lacking + 1 : 0;
     if (event->code == CLIENT_OK) {
         single->acknowledged++;
         stats_add(&single->latency, (uintptr_t)event->user + event->elapsed_us);
@@ -300,6 +307,7 @@ static void send_in_turn(struct single *single,
     while (!is_over(settings, started_us)) {
         submit(single, settings, single->channels[0], clock_now_us());
         await_answers(single, settings);
+        if (single->lacking > 0) break;
         if (settings->count > 0 && single->sent >= settings->count) break;
         sleep_ms(settings, started_us);
     }
@@ -311,6 +319,11 @@ static void send_at_rate(struct single *single,
                          uint64_t started_us)
 {
     while (!is_over(settings, started_us)) {
+        /* Refusals come faster than acknowledgements, so only an idle client knows that all servers refuse. */
+        if (single->acknowledged == 0 && single->lacking >= settings->endpoint.count) {
+            await_answers(single, settings);
+            if (single->acknowledged == 0) break;
+        }
         const uint64_t due_us = started_us + single->sent * 1000000 / settings->rate;
         const uint64_t wait_us = u64_minus(due_us, clock_now_us());
 
@@ -364,6 +377,7 @@ static int run_single(const struct settings *settings, struct presence *presence
     if (client_open(&single.client, 0) != OK) return fail("cannot start the client%s", "");
     client_secure(single.client, presence->access.roots, presence->access.token);
     if (presence->committee != NULL) client_expect(single.client, presence->committee);
+    client_set_namespace(single.client, (namespace_t)settings->namespace);
     int code = open_channels(&single, &settings->endpoint);
     if (code == CONFIG_RUN) {
         const uint64_t started_us = clock_now_us();
@@ -398,6 +412,7 @@ static int open_presence(struct presence *presence, const struct settings *setti
         return fail("--size, --max-size: at most 261996 bytes with --sign-key%s", "");
     if (signer_open(&presence->signer, settings->sign_key, settings->committee, &error) != OK)
         return fail("%s", error.text);
+    signer_set_namespace(&presence->signer, (namespace_t)settings->namespace);
     return CONFIG_RUN;
 }
 

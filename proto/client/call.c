@@ -75,9 +75,10 @@ void client_check_namespace(const struct client *client,
 {
     if (event->code != CLIENT_OK || client_namespace_is_confirmed(client, initial)) return;
     event->code = CLIENT_FAILED_PRECONDITION;
+    event->is_foreign = true;
     (void)snprintf(
         event->text, sizeof event->text,
-        "the server ignored namespace %u and accepted the submission for namespace 0; upgrade it",
+        "the server ignores namespace %u and orders submissions in namespace 0; upgrade it",
         client->namespace);
 }
 

@@ -130,6 +130,11 @@ struct client_event {
     struct client_tip tip;
 };
 
+static inline bool client_lacks_namespace(const struct client_event *event)
+{
+    return event->is_foreign && event->code != CLIENT_PERMISSION_DENIED;
+}
+
 /* ---- life ------------------------------------------------------------------------------------ */
 
 /* Starts the thread. `submissions_max` bounds client_submit; 0: 1024. ERR_IO when the thread or the

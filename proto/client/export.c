@@ -243,10 +243,10 @@ static void on_greeted(struct queue_tag *tag, bool ok)
 {
     struct client_export *export = QUEUE_ITEM(tag, struct client_export, greet_tag);
     /* A call that fails at once has no metadata from a server. */
-    if (ok && !export->status_came) {
+    if (ok && !export->status_came &&
+        client_namespace_is_confirmed(export->client, &export->initial)) {
         struct event *event = export_make_event(export, CLIENT_EVENT_EXPORT_UP);
-        if (client_namespace_is_confirmed(export->client, &export->initial))
-            client_read_tip(&event->event, &export->initial);
+        client_read_tip(&event->event, &export->initial);
         client_event_post(export->client, event);
     }
     ended(export);

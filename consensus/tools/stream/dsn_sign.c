@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "common/config/config.h"
+#include "common/config/namespace_flag.h"
 #include "common/format/format.h"
 #include "consensus/tools/dsn.h"
 #include "consensus/tools/stream/signer.h"
@@ -11,6 +12,7 @@
 struct sign_settings {
     char *sign_key;
     char *committee;
+    uint32_t namespace;
     char *text;
 };
 
@@ -21,6 +23,7 @@ static const struct config_field fields[] = {
      "committee.json of the network", 0},
     {"text", CONFIG_STRING, offsetof(struct sign_settings, text), NULL, 0, 0, NULL,
      "the transaction's bytes", 't'},
+    NAMESPACE_FIELD(struct sign_settings),
 };
 
 static const struct config_program program = {
@@ -43,6 +46,7 @@ static enum status print_envelope(const struct sign_settings *settings, struct e
                               SIGNER_PAYLOAD_BYTES_MAX);
     enum status status = signer_open(&signer, settings->sign_key, settings->committee, error);
     if (status != OK) return status;
+    signer_set_namespace(&signer, (namespace_t)settings->namespace);
     hex_encode(hex, envelope, signer_wrap(&signer, envelope, payload));
     printf("%s\n", hex);
     return OK;

@@ -11,6 +11,7 @@
 #include "common/access/access.h"
 #include "common/clock.h"
 #include "common/config/config.h"
+#include "common/config/namespace_flag.h"
 #include "common/format/format.h"
 #include "consensus/tools/dsn.h"
 #include "consensus/tools/stream/signer.h"
@@ -27,6 +28,7 @@ struct submit_settings {
     char *token_file;
     char *sign_key;
     char *committee;
+    uint32_t namespace;
 };
 
 static const char *const levels[] = {"default", "accepted", "certified", "committed", NULL};
@@ -49,6 +51,7 @@ static const struct config_field fields[] = {
      "key file from dsn keygen that signs the transaction's envelope; needs --committee", 0},
     {"committee", CONFIG_STRING, offsetof(struct submit_settings, committee), "", 0, 0, NULL,
      "committee.json; a node of another network then refuses the call", 0},
+    NAMESPACE_FIELD(struct submit_settings),
 };
 
 static const struct config_program program = {
@@ -140,6 +143,7 @@ static int print_receipt(const struct submit *submit)
     if (own->level == CLIENT_LEVEL_COMMITTED)
         printf(", \"index\": %" PRIu64 ", \"position\": %" PRIu32, receipt->index,
                receipt->position);
+    if (receipt->namespace > 0) printf(", \"namespace\": %u", receipt->namespace);
     printf(", \"epoch\": %" PRIu64, receipt->epoch);
     printf(", \"signer\": %" PRIu32 ", \"signature\": \"%s\"", receipt->signer,
            to_hex(hex, receipt->signature.bytes, sizeof receipt->signature.bytes));
@@ -162,6 +166,7 @@ static enum status open_client(struct submit *submit, struct error_line *error)
     if (status != OK) return status;
     if (settings->sign_key[0] != '\0') {
         status = signer_open(&signer, settings->sign_key, settings->committee, error);
+        signer_set_namespace(&signer, (namespace_t)settings->namespace);
         submit->signer = &signer;
     }
     if (status == OK) status = client_open(&submit->client, 0);
@@ -169,6 +174,7 @@ static enum status open_client(struct submit *submit, struct error_line *error)
     if (status == OK) status = client_expect_file(submit->client, settings->committee, error);
     client_access_clear(&access);
     if (status != OK) return status;
+    client_set_namespace(submit->client, (namespace_t)settings->namespace);
     if (client_channel_open(&submit->channel, submit->client, settings->endpoint) == OK) return OK;
     return error_line_set(error, ERR_CONFIG,
                           "--endpoint: %s: expected http://host:port or https://host:port",

@@ -17,6 +17,8 @@ struct load_stream {
     uint32_t channel;
     struct client_stream *stream; /* NULL: to be opened at reopen_us */
     bool writable;
+    bool has_namespace; /* its server has confirmed it */
+    bool lacks_namespace;
     uint64_t reopen_us;
     uint64_t sent; /* transactions since it was opened */
 };
@@ -83,6 +85,7 @@ enum status load_open(struct load **ret_load,
     status = client_open(&load->client, 0);
     if (status == OK) client_secure(load->client, options->access->roots, options->access->token);
     if (status == OK && options->committee != NULL) client_expect(load->client, options->committee);
+    if (status == OK) client_set_namespace(load->client, options->namespace);
     if (status == OK) status = open_channels(load, ret_bad);
     if (status != OK) {
         load_close(load);
@@ -120,24 +123,33 @@ static void reopen(struct load *load, struct load_stream *stream, uint64_t now)
     stream->sent = 0;
     stream->writable = client_stream_open(&stream->stream, load->channels[stream->channel], kind,
                                           load->options.window_bytes, 0, stream) == OK;
+    /* The first stream is empty, because a server of an earlier release would put the load into namespace 0. */
+    if (stream->writable && load->options.namespace > 0 && !stream->has_namespace) {
+        client_stream_finish(stream->stream);
+        stream->writable = false;
+    }
 }
 
 static void stream_done(struct load *load, const struct client_event *event)
 {
     struct load_stream *stream = event->user;
 
+    stream->lacks_namespace = client_lacks_namespace(event);
     if (event->code == CLIENT_OK) {
+        stream->has_namespace = true;
         load->counters.acknowledged += stream->sent;
     } else {
         load->counters.failed += stream->sent;
         load->counters.stream_errors++;
         snprintf(load->error, sizeof load->error, "%s: %s", client_code_text(event->code),
                  event->text);
-        if (load->counters.stream_errors == 1) log_warn("spammer: first error: %s", load->error);
+        if (load->counters.stream_errors == 1 && !stream->lacks_namespace)
+            log_warn("spammer: first error: %s", load->error);
     }
     stream->stream = NULL;
     stream->writable = false;
     stream->reopen_us = clock_now_us() + u64_max(REOPEN_US, (uint64_t)event->retry_ms * 1000u);
+    if (event->code == CLIENT_OK && stream->sent == 0) stream->reopen_us = 0;
 }
 
 static void take_events(struct load *load, int timeout_ms)
@@ -283,6 +295,13 @@ void load_finish(struct load *load, uint32_t ms)
 void load_get_counters(const struct load *load, struct load_counters *ret_counters)
 {
     *ret_counters = load->counters;
+}
+
+bool load_lacks_namespace(const struct load *load)
+{
+    for (uint32_t i = 0; i < load->options.streams; i++)
+        if (!load->streams[i].lacks_namespace) return false;
+    return true;
 }
 
 const char *load_last_error(const struct load *load)

@@ -23,6 +23,7 @@ struct load_options {
     uint32_t group;        /* transactions per message; 1: single-transaction streams */
     uint64_t window_bytes; /* in flight per stream */
     uint64_t seed;
+    namespace_t namespace;
     const struct client_access *access; /* used by load_open */
     const struct committee *committee;  /* of the network; NULL: any */
     struct signer *signer;              /* NULL: bare transactions; else sizes are of payloads */
@@ -51,6 +52,9 @@ void load_run(struct load *load, uint32_t ms);
 void load_finish(struct load *load, uint32_t ms);
 
 void load_get_counters(const struct load *load, struct load_counters *ret_counters);
+
+/* No stream's server has the namespace. load_last_error names it. */
+bool load_lacks_namespace(const struct load *load);
 
 /* Text of the last stream error; empty when there was none. */
 const char *load_last_error(const struct load *load);

@@ -36,6 +36,11 @@ enum status signer_open(struct signer *ret_signer,
     return error_line_set(error, ERR_CONFIG, "--committee: %s", line.text);
 }
 
+void signer_set_namespace(struct signer *signer, namespace_t ns)
+{
+    signer->network = namespace_chain_id(&signer->network, ns);
+}
+
 size_t signer_wrap(struct signer *signer, uint8_t *memory, struct bytes payload)
 {
     struct writer writer = writer_make(memory, ENVELOPE_BYTES_MAX);

@@ -24,6 +24,9 @@ enum status signer_open(struct signer *ret_signer,
                         const char *committee_file,
                         struct error_line *error);
 
+/* Once, after signer_open: envelopes are for that namespace's chain. */
+void signer_set_namespace(struct signer *signer, namespace_t ns);
+
 /* The envelope of `payload` into `memory`, which takes ENVELOPE_BYTES_MAX bytes; its length. */
 size_t signer_wrap(struct signer *signer, uint8_t *memory, struct bytes payload);
 
