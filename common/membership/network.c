@@ -84,6 +84,25 @@ enum status network_refresh(struct network *network, struct error_line *error)
     return network_file(&network->newest, network, epoch, error);
 }
 
+enum status network_check_whole(const struct network *network, struct error_line *error)
+{
+    if (network->newest.last_namespace == 0) return OK;
+    for (uint64_t epoch = network->first.committee.epoch + 1;
+         epoch < network->newest.committee.epoch; epoch++) {
+        const namespace_t last =
+            committee_file_last_namespace(&lineage_end(network->lineage, epoch - 1)->change);
+
+        for (namespace_t ns = 0; ns <= last; ns++)
+            if (lineage_end_of(network->lineage, epoch, ns) == NULL)
+                return error_line_set(
+                    error, ERR_CONFIG,
+                    "the handovers of epoch %llu lack namespace %u; delete the " HANDOVERS_SUFFIX
+                    " file beside the committee file, and run dsn committee update",
+                    (unsigned long long)epoch, ns);
+    }
+    return OK;
+}
+
 /* One member after the other, until one has news. Returns the stake that answered. */
 static stake_t ask_members(struct network *network)
 {

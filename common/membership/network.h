@@ -40,6 +40,9 @@ enum status network_file(struct committee_file *ret,
 /* After handovers were added to the lineage: `newest` follows. Errors of network_file. */
 enum status network_refresh(struct network *network, struct error_line *error);
 
+/* A node needs the handovers of all namespaces, while a reader's file may have those of one. ERR_CONFIG. */
+enum status network_check_whole(const struct network *network, struct error_line *error);
+
 /* Asks the newest members known for later handovers, until those of stake V, or all that answer, know of none. Blocks.
  * ERR_IO: nobody answers. */
 enum status network_ask(struct network *network, struct error_line *error);

@@ -2,28 +2,31 @@
 
 #include "consensus/order/orderer.h"
 
-/* Pre-blocks of the largest record. */
-#define CUTS_MAX(count) (PREBLOCK_PARTS_MAX * ORDERING_ROUNDS_MAX * (size_t)(count))
-
-/* Others than persists in one step, for a committee of `count`: three for each pre-block of the
+/* Others than persists in one step, where `cuts` counts pre-blocks: three for each one of the
  * largest record, and what other work may add. */
-#define OTHERS_MAX(count) (8192u + 3u * CUTS_MAX(count))
+#define OTHERS_MAX(cuts) (8192u + 3u * (cuts))
 
 /* Persists: the pre-blocks of the largest record, with what belongs to each, and other work. */
-#define PERSISTS_MAX(count) (16384u + 4u * CUTS_MAX(count))
+#define PERSISTS_MAX(cuts) (16384u + 4u * (cuts))
 
 /* Step memory: the same rows and records. */
-#define ARENA_BYTES(count) \
-    (16u * 1024u * 1024u + CUTS_MAX(count) * (HEADER_BATCHES_MAX * 96u + 1536u + QUORUM_BYTES_MAX))
+#define ARENA_BYTES(cuts) \
+    (16u * 1024u * 1024u + (cuts) * (HEADER_BATCHES_MAX * 96u + 1536u + QUORUM_BYTES_MAX))
 
-void action_list_place(struct action_list *list, struct region *region, size_t members)
+void action_list_place(struct action_list *list,
+                       struct region *region,
+                       size_t members,
+                       namespace_t last_namespace)
 {
-    list->others_max = OTHERS_MAX(members);
-    list->persists_max = PERSISTS_MAX(members);
+    const size_t cuts =
+        preblock_cuts_per_vertex(last_namespace) * ORDERING_ROUNDS_MAX * members + last_namespace;
+
+    list->others_max = OTHERS_MAX(cuts);
+    list->persists_max = PERSISTS_MAX(cuts);
     list->items =
         region_take(region, sizeof *list->items * (list->persists_max + list->others_max));
     list->others = region_take(region, sizeof *list->others * list->others_max);
-    list->arena_capacity = ARENA_BYTES(members);
+    list->arena_capacity = ARENA_BYTES(cuts);
     list->arena = region_take(region, list->arena_capacity);
     action_list_clear(list);
 }

@@ -26,7 +26,10 @@ struct action_list {
     size_t arena_capacity;
 };
 
-void action_list_place(struct action_list *list, struct region *region, size_t members);
+void action_list_place(struct action_list *list,
+                       struct region *region,
+                       size_t members,
+                       namespace_t last_namespace);
 
 /* Drops the actions and frees the arena. */
 void action_list_clear(struct action_list *list);

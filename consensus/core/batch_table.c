@@ -222,6 +222,7 @@ static void entry_fill(struct batch_entry *entry, const struct batch_stored *sto
     entry->author = batch_member(&entry->id);
     entry->bytes = stored->bytes;
     entry->transactions = stored->transactions;
+    entry->namespace = stored->namespace;
     entry->sealed = stored->sealed;
 }
 

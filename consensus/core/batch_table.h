@@ -119,6 +119,7 @@ struct batch_entry {
         owing; /* FETCHING: who was asked for it and has not said that it lacks it */
     uint32_t bytes;
     uint32_t transactions;
+    namespace_t namespace;
     uint32_t pins;     /* ordering records that wait for it */
     uint32_t previous; /* neighbours in its list */
     uint32_t next;
@@ -190,6 +191,7 @@ struct batch_stored {
     struct batch_info info; /* as its bytes say */
     uint32_t bytes;
     uint32_t transactions;
+    namespace_t namespace;
     bool streamed; /* by its author */
     bool sealed;   /* here */
 };

@@ -8,6 +8,8 @@
  *   record     digest of the record, and so, by its chain, of all before it
  *   pre-block  the last one made of the records up to it
  *
+ * An epoch with namespaces has version 3, which continues: last namespace u8 | such a header for each one above 0.
+ *
  * Whoever has made all pre-blocks up to that record signs the digest (scope 11); signatures of stake >= Q
  * make it final. The state that a node starts from is not in the checkpoint: it is a function of the last W
  * ordering records (see orderer.h), which are fetched from any peer and checked by the chain that ends in
@@ -29,14 +31,18 @@
 #define CHECKPOINT_RECORDS SCHEDULE_WINDOW
 _Static_assert(CHECKPOINT_INTERVAL >= CHECKPOINT_RECORDS, "the first one has enough records");
 
-#define CHECKPOINT_VERSION 2u
-#define CHECKPOINT_BYTES   (1u + 8u + 8u + 32u + PREBLOCK_HEADER_BYTES)
+#define CHECKPOINT_VERSION            2u
+#define CHECKPOINT_BYTES              (1u + 8u + 8u + 32u + PREBLOCK_HEADER_BYTES)
+
+#define CHECKPOINT_VERSION_NAMESPACES 3u
+#define CHECKPOINT_BYTES_MAX          (CHECKPOINT_BYTES + 1u + (NAMESPACES_MAX - 1u) * PREBLOCK_HEADER_BYTES)
 
 struct checkpoint {
     uint64_t epoch;
     round_t round;
     struct digest record;
-    struct preblock preblock; /* index 0: none, and all of it zero */
+    namespace_t last_namespace;
+    struct preblock heads[NAMESPACES_MAX]; /* index 0: none, and all of it zero */
 };
 
 void checkpoint_encode(struct writer *writer, const struct checkpoint *checkpoint);
@@ -56,7 +62,7 @@ struct checkpoint_proof {
 
 /* The rows of TABLE_CHECKPOINTS: checkpoint | quorum, the quorum empty while it is only signed here.
  * ERR_CORRUPT. */
-#define CHECKPOINT_ROW_BYTES_MAX (CHECKPOINT_BYTES + QUORUM_BYTES_MAX)
+#define CHECKPOINT_ROW_BYTES_MAX (CHECKPOINT_BYTES_MAX + QUORUM_BYTES_MAX)
 void checkpoint_row_write(struct writer *writer, const struct checkpoint_proof *proof);
 enum status checkpoint_row_read(struct checkpoint_proof *ret_proof, struct bytes value);
 

@@ -36,7 +36,24 @@ static struct orderer_options order_options(const struct core_options *options)
         orderer_options_default(options->committee, &options->parameters.rule);
 
     order.genesis_round = options->genesis_round;
+    order.last_namespace = options->last_namespace;
     return order;
+}
+
+static void place_chains(struct core *core,
+                         struct region *region,
+                         const struct core_options *options)
+{
+    const size_t count = options->last_namespace + 1u;
+    const bool measures = region->base == NULL;
+    struct attestor unused;
+
+    CHECK(count <= NAMESPACES_MAX);
+    core->chains = region_take(region, sizeof *core->chains * count);
+    core->chains_end = measures ? NULL : core->chains + count;
+    for (size_t i = 0; i < count; i++)
+        attestor_place(measures ? &unused : &core->chains[i].attestor, region, options->committee,
+                       options->self);
 }
 
 static void place_modules(struct core *core,
@@ -54,7 +71,7 @@ static void place_modules(struct core *core,
     voter_place(&core->voter, region, committee);
     proposer_place(&core->proposer, region, committee, &core->options.parameters, options->self);
     synchronizer_place(&core->synchronizer, region, committee, options->self, seed);
-    attestor_place(&core->attestor, region, committee, options->self);
+    place_chains(core, region, options);
     checkpointer_place(&core->checkpointer, region, committee, options->self);
     if (region->base == NULL) return;
     dag_init(&core->dag, dag, committee, DAG_ROUNDS);
@@ -62,8 +79,12 @@ static void place_modules(struct core *core,
     orderer_init(&core->orderer, orderer, &order);
 }
 
-static void place_buffers(struct core *core, struct region *region, size_t count)
+static void place_buffers(struct core *core,
+                          struct region *region,
+                          const struct core_options *options)
 {
+    const size_t count = options->committee->count;
+
     core->candidates =
         region_take(region, sizeof *core->candidates * (CERTIFIER_ROUNDS * count + 1));
     pending_place(&core->pending, region, ORDERING_RECORD_BYTES_MAX(count, ORDERING_ROUNDS_MAX));
@@ -75,7 +96,7 @@ static void place_buffers(struct core *core, struct region *region, size_t count
     core->proofs_due = region_take(region, sizeof *core->proofs_due * count);
     core->restore.capacity = ORDERING_RECORD_BYTES_MAX(count, ORDERING_ROUNDS_MAX);
     core->restore.record = region_take(region, core->restore.capacity);
-    action_list_place(&core->actions, region, count);
+    action_list_place(&core->actions, region, count, options->last_namespace);
 }
 
 size_t core_bytes(const struct core_options *options)
@@ -85,7 +106,7 @@ size_t core_bytes(const struct core_options *options)
 
     (void)region_take(&region, sizeof(struct core));
     place_modules(&measure, &region, options);
-    place_buffers(&measure, &region, options->committee->count);
+    place_buffers(&measure, &region, options);
     return region.used;
 }
 
@@ -121,7 +142,7 @@ enum status core_init(struct core **ret_core, void *memory, const struct core_op
     core->committee = options->committee;
     core->self = options->self;
     place_modules(core, &region, &core->options);
-    place_buffers(core, &region, core->committee->count);
+    place_buffers(core, &region, options);
     CHECK(region.used == region.capacity);
     core_begin_epoch(core);
     core->retry_at_us = UINT64_MAX;
@@ -241,14 +262,17 @@ static uint64_t clock_deadline(const struct core *core)
 
 static void flush_meta(struct core *core)
 {
-    if (core->meta_preblock_dirty) {
-        core_persist_meta(core, META_PREBLOCK, core->attestor.made);
-        core_persist_meta(core, META_CUT, core->cut);
+    for (struct chain *chain = core->chains; chain < core->chains_end; chain++) {
+        if (core->meta_preblock_dirty && chain->stored_made < chain->attestor.made) {
+            chain->stored_made = chain->attestor.made;
+            core_persist_chain_meta(core, chain, META_PREBLOCK, chain->stored_made);
+        }
+        if (chain->meta_certified_dirty)
+            core_persist_chain_meta(core, chain, META_CERTIFIED, chain->attestor.certified);
+        chain->meta_certified_dirty = false;
     }
-    if (core->meta_certified_dirty)
-        core_persist_meta(core, META_CERTIFIED, core->attestor.certified);
+    if (core->meta_preblock_dirty) core_persist_meta(core, META_CUT, core->cut);
     core->meta_preblock_dirty = false;
-    core->meta_certified_dirty = false;
 }
 
 /* Everything that became possible. Long work waits for a step of its own: messages come many at a time, and behind them
@@ -267,7 +291,8 @@ static uint64_t advance(struct core *core, bool is_message)
     core_cast_lists(core);
     core_order(core);
     core_make_preblocks(core);
-    core_attest_newest(core);
+    for (struct chain *chain = core->chains; chain < core->chains_end; chain++)
+        core_attest_newest(core, chain);
     core_order(core);
     core_sweep_batches(core);
     deadline = batch_table_rename_due(&core->batches, core->now_us);
@@ -290,7 +315,8 @@ static void begin(struct core *core, const struct core_event *event)
     CHECK(core->started || event->kind == CORE_EVENT_START);
     core->now_us = event->now_us;
     core->wall_ms = event->wall_ms;
-    core->report = event->report;
+    for (namespace_t ns = 0; ns <= core->options.last_namespace; ns++)
+        core->chains[ns].report = event->reports != NULL ? event->reports[ns] : 0;
     core->wish = event->wish;
     core->approved = event->approved;
     core->batch_due_us = event->batch_due_us;
@@ -321,9 +347,25 @@ uint64_t core_deadline_us(const struct core *core)
 
 /* ---- looking in ------------------------------------------------------------------------------ */
 
+struct chain_status core_chain_status(const struct core *core, namespace_t ns)
+{
+    const struct chain *chain = core_find_chain(core, ns);
+    const round_t ended = core_closing(core)->ended;
+
+    CHECK(chain != NULL);
+    return (struct chain_status){
+        .made = chain->attestor.made,
+        .certified = chain->attestor.certified,
+        .handover = ended > 0 && core->cut >= ended ? chain->attestor.made : 0,
+        .network = attestor_network(&chain->attestor),
+        .delayed = u64_max(orderer_reports(core->orderer)[ns].delayed, chain->head.delayed),
+    };
+}
+
 void core_get_status(const struct core *core, struct core_status *ret_status)
 {
     struct core_status *status = ret_status;
+    const struct chain_status chain = core_chain_status(core, 0);
 
     memset(status, 0, sizeof *status);
     status->round = core->proposer.highest;
@@ -331,14 +373,13 @@ void core_get_status(const struct core *core, struct core_status *ret_status)
     status->anchor_round = orderer_round(core->orderer);
     status->gc_round = dag_gc_round(core->dag);
     status->floor = core->floor;
-    status->report = core->report;
-    status->delayed = u64_max(orderer_reports(core->orderer)->delayed, core->chain.delayed);
+    status->report = core->chains[0].report;
+    status->delayed = chain.delayed;
     status->peer_round = synchronizer_target(&core->synchronizer);
-    status->preblock_index = core->attestor.made;
-    status->certified_index = core->attestor.certified;
-    if (core_closing(core)->ended > 0 && core->cut >= core_closing(core)->ended)
-        status->handover_index = core->attestor.made;
-    status->network_index = attestor_network(&core->attestor);
+    status->preblock_index = chain.made;
+    status->certified_index = chain.certified;
+    status->handover_index = chain.handover;
+    status->network_index = chain.network;
     status->checkpoint = core->checkpointer.newest.checkpoint.round;
     memcpy(status->slots, core->counts.slots, sizeof status->slots);
     status->certificates = core->counts.certificates;
@@ -363,9 +404,10 @@ bool core_is_open(const struct core *core, const struct batch_id *id)
     return orderer_is_open(core->orderer, id);
 }
 
-const struct preblock_chain *core_chain(const struct core *core)
+const struct preblock_chain *core_chain(const struct core *core, namespace_t ns)
 {
-    return &core->chain;
+    CHECK(ns <= core->options.last_namespace);
+    return &core->chains[ns].head;
 }
 
 const struct executed *core_executed(const struct core *core)
@@ -403,13 +445,15 @@ void core_check(const struct core *core)
     certifier_check(&core->certifier);
     voter_check(&core->voter);
     synchronizer_check(&core->synchronizer);
-    attestor_check(&core->attestor);
+    for (const struct chain *chain = core->chains; chain < core->chains_end; chain++) {
+        attestor_check(&chain->attestor);
+        CHECK(chain->attestor.made == chain->head.index);
+    }
     checkpointer_check(&core->checkpointer);
     pending_check(&core->pending);
     if (core->started) proposer_check(&core->proposer);
     CHECK(dag_gc_round(core->dag) == orderer_gc_round(core->orderer));
     CHECK(core->proposer.round == dag_quorum_round(core->dag) || !core->started);
-    CHECK(core->attestor.made == core->chain.index);
     CHECK(core->cut <= orderer_round(core->orderer));
     CHECK(core->cut + core->pending.count == orderer_round(core->orderer));
     CHECK(core->own_header.round <= core->proposer.highest || !core->started);

@@ -62,7 +62,10 @@ struct core_options {
     struct secret_key key;
     bool has_signer; /* the secret half of `key` is any secret, and signs nothing */
     struct core_parameters parameters;
-    struct preblock after; /* the handover that began this epoch; index 0: it is the first */
+    namespace_t last_namespace;
+    struct digest network; /* of the first committee; needed only with namespaces */
+    /* The handovers that began this epoch. Index 0: it is the first epoch of that namespace. */
+    struct preblock after[NAMESPACES_MAX];
     /* 0, except in a migrated epoch (docs/protocol/migration.md). `after` is its last old pre-block then. */
     round_t genesis_round;
     bool rejoin;         /* the store was lost: sign nothing until the floor is known (rejoin.c) */
@@ -90,7 +93,8 @@ struct core_event {
     uint64_t wall_ms;      /* wall clock, ms since the Unix epoch; may jump */
     uint32_t slower;       /* doublings of beat_us (and of the pace), while processors are short */
     uint64_t batch_due_us; /* no header is made before: a batch for it is being stored */
-    uint64_t report;       /* items of the bridge's log that are known to be final on L1 */
+    const uint64_t
+        *reports; /* by namespace: items of its bridge's log that are final on L1; NULL: none */
     struct digest
         wish; /* root of the change that this member would end the epoch with; zeros: none */
     struct digest
@@ -102,6 +106,7 @@ struct core_event {
         struct batch_info info; /* the identity is that in its bytes, of a member in this epoch */
         uint32_t bytes;         /* canonical size */
         uint32_t transactions;  /* counted by the driver with batch_validate */
+        namespace_t namespace;  /* the driver refuses any that the epoch lacks */
         bool streamed;          /* came on its author's bulk stream (not fetched, not found) */
         bool sealed; /* by this node, now or before it started: in the order of their numbers */
     } batch;
@@ -145,7 +150,7 @@ struct core_action {
     struct bytes message; /* SEND, BROADCAST: a frame body for consensus/core/wire.h */
     struct digest digest;
     round_t round;
-    uint64_t index;
+    uint64_t index;  /* of a pre-block: tagged */
     uint32_t offset; /* SERVE_RECORDS */
     const struct vertex_ref *refs;
     size_t refs_count;
@@ -223,6 +228,7 @@ enum core_refusal {
         CORE_REFUSALS
 };
 
+/* Its pre-blocks and reports are those of namespace 0. */
 struct core_status {
     round_t round;        /* of the newest own header */
     round_t quorum_round; /* highest round with a certificate quorum in the DAG */
@@ -258,6 +264,16 @@ struct core_status {
 
 void core_get_status(const struct core *core, struct core_status *ret_status);
 
+/* The same for the chain of any namespace of the epoch. */
+struct chain_status {
+    uint64_t made;
+    uint64_t certified;
+    uint64_t handover;
+    uint64_t network;
+    uint64_t delayed;
+};
+struct chain_status core_chain_status(const struct core *core, namespace_t ns);
+
 /* A header that a vote list names; NULL when its round is too long ago. Valid until the next step. */
 const struct header *core_get_header(const struct core *core, const struct vertex_ref *ref);
 
@@ -266,6 +282,7 @@ const struct closing *core_closing(const struct core *core);
 
 /* True once the epoch's last pre-block is certified: then it, and its certificate. */
 bool core_get_handover(const struct core *core,
+                       namespace_t ns,
                        struct preblock *ret_last,
                        struct quorum *ret_quorum);
 
@@ -276,7 +293,7 @@ bool core_is_open(const struct core *core, const struct batch_id *id);
 const struct executed *core_executed(const struct core *core);
 
 /* The last pre-block that was made, or from which the core started. */
-const struct preblock_chain *core_chain(const struct core *core);
+const struct preblock_chain *core_chain(const struct core *core, namespace_t ns);
 
 /* True when the batch is held already, or will never be executed any more and no pre-block waits for it. */
 bool core_is_useless(const struct core *core, const struct batch_info *batch);

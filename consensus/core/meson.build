@@ -21,6 +21,7 @@ consensus_core_sources = files(
   'wire.c')
 consensus_core_step_sources = files(
   'step/actions.c',
+  'step/attesting.c',
   'step/batches.c',
   'step/certificates.c',
   'step/checkpoints.c',

@@ -174,3 +174,11 @@ enum status certificate_row_read(struct certificate *ret_certificate,
     *ret_verified = flag == 1;
     return OK;
 }
+
+struct bytes meta_key_of(uint8_t memory[CORE_KEY_BYTES_MAX], struct bytes name, namespace_t ns)
+{
+    CHECK(name.len < CORE_KEY_BYTES_MAX);
+    memcpy(memory, name.data, name.len);
+    memory[name.len] = ns;
+    return (struct bytes){memory, name.len + (ns > 0)};
+}

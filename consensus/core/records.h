@@ -23,6 +23,9 @@
  *                      was stored in a round below it is needed for what is owed, "floor" nothing
  *                      is signed at or below this round, "rejoining" 1 while the floor is not known
  *
+ * A pre-block's index is tagged in keys (common/format/namespace.h). Above namespace 0 its record has no vertices, and the
+ * names "preblock" and "certified" are followed by the namespace as one byte.
+ *
  * One file knows these bytes: recovery, export, verify and the simulator all come here. */
 #ifndef CONSENSUS_CORE_RECORDS_H
 #define CONSENSUS_CORE_RECORDS_H
@@ -135,5 +138,15 @@ enum status slot_of_key(round_t *ret_round, authority_t *ret_author, struct byte
 #define META_FLOOR     META_KEY("floor")
 #define META_REJOINING META_KEY("rejoining")
 #define META_PROPOSAL  META_KEY("proposal") /* no number: the header that a signer got last */
+
+/* META_PREBLOCK or META_CERTIFIED of a namespace, in `memory`. */
+struct bytes meta_key_of(uint8_t memory[CORE_KEY_BYTES_MAX], struct bytes name, namespace_t ns);
+
+/* True when its keys are tagged indexes. Erasing below such a key stays within its namespace. */
+static inline bool table_is_by_index(enum core_table table)
+{
+    return table == TABLE_PREBLOCKS || table == TABLE_PREBLOCK_CERTIFICATES ||
+           table == TABLE_ATTESTATIONS;
+}
 
 #endif

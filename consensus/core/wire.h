@@ -46,6 +46,8 @@
  *   control, between the core and the link
  *   69 SHORT, 70 ALLOW                              consensus/core/short_refs.h
  *
+ * The indexes of 4, 10, 27, 35 and 36 are tagged (common/format/namespace.h).
+ *
  * Kinds are never reused. An unknown kind is counted and dropped. docs/protocol/network.md. */
 #ifndef CONSENSUS_CORE_WIRE_H
 #define CONSENSUS_CORE_WIRE_H

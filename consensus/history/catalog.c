@@ -21,11 +21,11 @@ struct catalog {
     struct range *runs;
     size_t runs_count;
     size_t runs_capacity;
-    uint64_t runs_bytes;
+    uint64_t runs_bytes[NAMESPACES_MAX];
 
     struct closed_store *stores;
     uint64_t uses;
-    uint64_t pruned; /* the mark that was applied last */
+    struct chain_marks pruned; /* the marks that were applied last */
 };
 
 /* ---- run files ------------------------------------------------------------------------------- */
@@ -56,7 +56,7 @@ static void insert_run(struct catalog *catalog, size_t place, struct range range
     memmove(&catalog->runs[place + 1], &catalog->runs[place],
             (catalog->runs_count++ - place) * sizeof range);
     catalog->runs[place] = range;
-    catalog->runs_bytes += run_file_bytes(catalog->directory, range);
+    catalog->runs_bytes[tagged_namespace(range.begin)] += run_file_bytes(catalog->directory, range);
 }
 
 static int descending(const void *left, const void *right)
@@ -87,7 +87,7 @@ static enum status scan_runs(struct catalog *catalog, struct error_line *error)
 void catalog_list_runs(const struct catalog *catalog, struct ranges *held)
 {
     for (size_t i = 0; i < catalog->runs_count; i++)
-        ranges_add(held, catalog->runs[i]);
+        ranges_add(&held[tagged_namespace(catalog->runs[i].begin)], catalog->runs[i]);
 }
 
 struct range catalog_run_of(const struct catalog *catalog, uint64_t index)
@@ -129,20 +129,21 @@ enum status catalog_add_run(struct catalog *catalog,
     return OK;
 }
 
-/* Of the runs from the place `first` on, keeps those whose last pre-block is in `lasts`. */
-static void keep_runs(struct catalog *catalog, size_t first, struct range lasts)
+/* Of the runs from the place `first` on, deletes those whose last pre-block is in `lasts`. */
+static void remove_runs(struct catalog *catalog, size_t first, struct range lasts)
 {
     size_t kept = first;
 
     for (size_t i = kept; i < catalog->runs_count; i++) {
         const struct range range = catalog->runs[i];
 
-        if (range_has(lasts, range.end - 1)) {
+        if (!range_has(lasts, range.end - 1)) {
             catalog->runs[kept++] = range;
             continue;
         }
-        catalog->runs_bytes =
-            u64_minus(catalog->runs_bytes, run_file_bytes(catalog->directory, range));
+        catalog->runs_bytes[tagged_namespace(range.begin)] =
+            u64_minus(catalog->runs_bytes[tagged_namespace(range.begin)],
+                      run_file_bytes(catalog->directory, range));
         run_file_remove(catalog->directory, range);
     }
     catalog->runs_count = kept;
@@ -150,7 +151,7 @@ static void keep_runs(struct catalog *catalog, size_t first, struct range lasts)
 
 void catalog_remove_runs_above(struct catalog *catalog, uint64_t index)
 {
-    keep_runs(catalog, 0, (struct range){0, index + 1});
+    remove_runs(catalog, 0, (struct range){index + 1, UINT64_MAX});
 }
 
 /* ---- closed stores --------------------------------------------------------------------------- */
@@ -180,24 +181,52 @@ static enum status use_store(struct catalog *catalog,
     return closed_store_open(store, error);
 }
 
+/* Deletes the run file that has this pre-block with another digest, and returns its range. */
+static struct range drop_forked_run(struct catalog *catalog,
+                                    uint64_t index,
+                                    const struct digest *expected)
+{
+    const struct range range = catalog_run_of(catalog, index);
+    struct error_line unused;
+    struct digest digest;
+    struct rope *subdag;
+
+    if (range_size(range) == 0 || run_file_read(&subdag, catalog->directory, catalog->network,
+                                                range, index, true, &unused) != OK)
+        return (struct range){0};
+    const struct preblock header = run_item_header(subdag);
+    rope_unref(subdag);
+    preblock_digest(&digest, &header);
+    if (digest_equal(&digest, expected)) return (struct range){0};
+    log_error("history: pre-block %s is not on the certified chain; its run file is deleted",
+              index_text(index).text);
+    remove_runs(catalog, find_run(catalog, index), (struct range){range.end - 1, range.end});
+    return range;
+}
+
 enum status catalog_drop_fork(struct catalog *catalog,
                               const struct run *run,
-                              struct range *ret_lost,
+                              struct chain_ranges *ret_lost,
                               struct error_line *error)
 {
     const uint64_t below = run->range.begin - 1;
+    const namespace_t ns = tagged_namespace(below);
+    const struct range copied = drop_forked_run(catalog, below, &run->previous);
     struct closed_store **link = &catalog->stores, *store;
 
-    while ((store = *link) != NULL && !range_has(store->range, below))
+    ret_lost->of[ns] = copied;
+    while ((store = *link) != NULL && !closed_store_has(store, below))
         link = &store->next;
     if (store == NULL || use_store(catalog, store, error) != OK ||
         !closed_store_contradicts(store, below, &run->previous))
         return OK;
-    log_error("history: %s: pre-block %" PRIu64
-              " is not on the certified chain; the store is kept as meta.forked",
-              store->directory, below);
+    log_error(
+        "history: %s: pre-block %s is not on the certified chain; the store is kept as meta.forked",
+        store->directory, index_text(below).text);
     const enum status status = closed_store_set_aside(store, error);
-    *ret_lost = store->range;
+    *ret_lost = store->ranges;
+    if (range_size(copied) > 0)
+        ret_lost->of[ns].begin = u64_min(ret_lost->of[ns].begin, copied.begin);
     *link = store->next;
     closed_store_free(store);
     return status;
@@ -212,11 +241,69 @@ static void prune_store(struct catalog *catalog, struct closed_store *store, uin
                  store->committee->epoch, error.text);
 }
 
-void catalog_turn(struct catalog *catalog, uint64_t mark)
+/* The pre-blocks of a namespace for which the store is still needed. */
+static struct range retained(const struct catalog *catalog,
+                             const struct closed_store *store,
+                             namespace_t ns)
 {
-    keep_runs(catalog, find_run(catalog, mark), (struct range){mark, UINT64_MAX});
+    struct range range = store->ranges.of[ns], run;
+
+    range.begin = u64_max(range.begin, catalog->pruned.of[ns]);
+    while (range_size(range) > 0 && closed_store_is_shared(store) &&
+           range_size(run = catalog_run_of(catalog, range.begin)) > 0)
+        range.begin = run.end;
+    return range;
+}
+
+/* An estimate, because a store cannot prune its last rounds. */
+static uint64_t retained_bytes(const struct catalog *catalog,
+                               const struct closed_store *store,
+                               namespace_t ns)
+{
+    const uint64_t count = range_size(retained(catalog, store, ns));
+
+    if (count == 0) return 0;
+    if (!closed_store_is_shared(store)) return store->log_bytes;
+    return store->chain_bytes[ns] / range_size(store->ranges.of[ns]) * count;
+}
+
+static bool is_needed(const struct catalog *catalog, const struct closed_store *store)
+{
+    bool prunes = false;
+
+    for (namespace_t ns = 0; ns < NAMESPACES_MAX; ns++) {
+        if (range_size(retained(catalog, store, ns)) > 0) return true;
+        prunes |= tagged_number(catalog->pruned.of[ns]) > 1;
+    }
+    return !prunes;
+}
+
+struct chain_ranges catalog_movable(const struct catalog *catalog)
+{
+    for (const struct closed_store *store = catalog->stores; store != NULL; store = store->next) {
+        struct chain_ranges ranges;
+        uint64_t bytes = 0;
+
+        for (namespace_t ns = 0; ns < NAMESPACES_MAX; ns++) {
+            ranges.of[ns] = retained(catalog, store, ns);
+            bytes += retained_bytes(catalog, store, ns);
+        }
+        if (closed_store_is_shared(store) && 2 * bytes < store->log_bytes) return ranges;
+    }
+    return (struct chain_ranges){0};
+}
+
+void catalog_turn(struct catalog *catalog, const struct chain_marks *marks)
+{
+    const struct chain_marks before = catalog->pruned;
+
+    catalog->pruned = *marks;
+    for (namespace_t ns = 0; ns < NAMESPACES_MAX; ns++)
+        if (tagged_number(marks->of[ns]) > 1)
+            remove_runs(catalog, find_run(catalog, marks->of[ns]),
+                        (struct range){tagged(ns, 0), marks->of[ns]});
     for (struct closed_store **link = &catalog->stores, *store; (store = *link) != NULL;) {
-        if (mark > 1 && store->range.end <= mark) {
+        if (!is_needed(catalog, store)) {
             *link = store->next;
             closed_store_remove(store);
             log_info("retention: the store of epoch %" PRIu64 " is deleted",
@@ -224,12 +311,16 @@ void catalog_turn(struct catalog *catalog, uint64_t mark)
             closed_store_free(store);
             continue;
         }
-        if (mark > u64_max(store->range.begin, catalog->pruned)) prune_store(catalog, store, mark);
+        for (namespace_t ns = 0; ns < NAMESPACES_MAX; ns++) {
+            const struct range range = store->ranges.of[ns];
+
+            if (u64_min(marks->of[ns], range.end) > u64_max(range.begin, before.of[ns]))
+                prune_store(catalog, store, marks->of[ns]);
+        }
         if (store->storage != NULL) closed_store_measure(store);
         if (++store->idle_turns > CATALOG_IDLE_TURNS) closed_store_close(store);
         link = &store->next;
     }
-    catalog->pruned = mark;
 }
 
 /* ---- both ------------------------------------------------------------------------------------ */
@@ -253,11 +344,12 @@ struct rope *catalog_read(struct catalog *catalog,
         if (status == ERR_NOT_FOUND) *ret_damaged = catalog->runs[i];
     }
     for (struct closed_store *store = catalog->stores; store != NULL; store = store->next) {
-        if (!range_has(store->range, index)) continue;
+        if (!closed_store_has(store, index)) continue;
         enum status status = use_store(catalog, store, error);
 
         /* ERR_IO may pass, as a lack of descriptors does. It is no reason to fetch a whole epoch. */
-        if (status != OK && status != ERR_IO) *ret_damaged = store->range;
+        if (status != OK && status != ERR_IO)
+            *ret_damaged = store->ranges.of[tagged_namespace(index)];
         if (status != OK) continue;
         status = closed_store_read(&subdag, store, index, certified);
         if (status == OK) return subdag;
@@ -268,11 +360,18 @@ struct rope *catalog_read(struct catalog *catalog,
 
 struct catalog_bytes catalog_bytes(const struct catalog *catalog)
 {
-    struct catalog_bytes bytes = {.log = catalog->runs_bytes};
+    struct catalog_bytes bytes = {0};
+
+    for (namespace_t ns = 0; ns < NAMESPACES_MAX; ns++) {
+        bytes.of[ns] = catalog->runs_bytes[ns];
+        bytes.log += bytes.of[ns];
+    }
 
     for (const struct closed_store *store = catalog->stores; store != NULL; store = store->next) {
         bytes.meta += store->meta_bytes;
         bytes.log += store->log_bytes;
+        for (namespace_t ns = 0; ns < NAMESPACES_MAX; ns++)
+            bytes.of[ns] += retained_bytes(catalog, store, ns);
     }
     return bytes;
 }

@@ -19,7 +19,7 @@ enum status catalog_open(struct catalog **ret,
                          struct error_line *error);
 void catalog_close(struct catalog *catalog); /* NULL is fine */
 
-/* Adds the pre-blocks of the run files to `held`. */
+/* Adds the pre-blocks of the run files to `held`, which has a set for each namespace. */
 void catalog_list_runs(const struct catalog *catalog, struct ranges *held);
 
 /* The run file that catalog_read tries first for this pre-block; empty: there is none. */
@@ -31,10 +31,11 @@ void catalog_remove_runs_above(struct catalog *catalog, uint64_t index);
 void catalog_take_store(struct catalog *catalog, struct closed_store *store);
 
 /* Before catalog_add_run. Retired keys can show a late member another history of an ended epoch. If the store just below
- * the run is not on the run's chain, it is set aside, and `ret_lost` gets its range. ERR_IO with a line. */
+ * the run is not on the run's chain, it is set aside, and `ret_lost` gets its ranges. So is a run file that
+ * was copied from such a store. ERR_IO with a line. */
 enum status catalog_drop_fork(struct catalog *catalog,
                               const struct run *run,
-                              struct range *ret_lost,
+                              struct chain_ranges *ret_lost,
                               struct error_line *error);
 
 /* Durably. ERR_IO with a line. */
@@ -50,13 +51,18 @@ struct rope *catalog_read(struct catalog *catalog,
                           struct range *ret_damaged,
                           struct error_line *error);
 
-/* Deletes what only pre-blocks below `mark` need, and closes unused stores. */
-void catalog_turn(struct catalog *catalog, uint64_t mark);
+/* Deletes what only pre-blocks below the marks need, and closes unused stores. */
+void catalog_turn(struct catalog *catalog, const struct chain_marks *marks);
+
+/* The retained pre-blocks of a shared store whose log is mostly pruned. It is deleted once run files have them. All empty:
+ * there is no such store. */
+struct chain_ranges catalog_movable(const struct catalog *catalog);
 
 /* Allocated on disk. Run files count as batch log. */
 struct catalog_bytes {
     uint64_t meta;
     uint64_t log;
+    uint64_t of[NAMESPACES_MAX]; /* the part of `log` that each namespace retains */
 };
 struct catalog_bytes catalog_bytes(const struct catalog *catalog);
 

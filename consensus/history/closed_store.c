@@ -9,9 +9,10 @@
 
 #include "common/log.h"
 
-#define RANGE_VERSION    1u
-#define RANGE_HEAD_BYTES (1u + 32u)
-#define RANGE_BYTES      (RANGE_HEAD_BYTES + 8u + 8u + 32u)
+#define RANGE_VERSION        1u
+#define RANGE_VERSION_SHARED 2u
+#define RANGE_HEAD_BYTES     (1u + 32u)
+#define RANGE_BYTES          (RANGE_HEAD_BYTES + NAMESPACES_MAX * 24u + 32u) /* at most */
 
 /* Readers of old pre-blocks seldom want the same one. */
 #define CACHE_BYTES (1u << 20)
@@ -40,17 +41,29 @@ void closed_store_free(struct closed_store *store)
     free(store);
 }
 
-static void encode_range(uint8_t ret[RANGE_BYTES], const struct closed_store *store)
+bool closed_store_is_shared(const struct closed_store *store)
+{
+    for (namespace_t ns = 1; ns < NAMESPACES_MAX; ns++)
+        if (tagged_number(store->ranges.of[ns].end) > 1) return true;
+    return false;
+}
+
+static size_t encode_range(uint8_t ret[RANGE_BYTES], const struct closed_store *store)
 {
     struct writer writer = writer_make(ret, RANGE_BYTES);
+    const bool is_shared = closed_store_is_shared(store);
     struct digest checksum;
 
-    writer_u8(&writer, RANGE_VERSION);
+    writer_u8(&writer, is_shared ? RANGE_VERSION_SHARED : RANGE_VERSION);
     writer_copy(&writer, &store->committee->digest, sizeof(struct digest));
-    writer_u64(&writer, store->range.begin);
-    writer_u64(&writer, store->range.end);
+    for (namespace_t ns = 0; ns < (is_shared ? NAMESPACES_MAX : 1); ns++) {
+        writer_u64(&writer, store->ranges.of[ns].begin);
+        writer_u64(&writer, store->ranges.of[ns].end);
+        if (is_shared) writer_u64(&writer, store->chain_bytes[ns]);
+    }
     crypto_hash(&checksum, (struct bytes[]){writer_view(&writer)}, 1);
     writer_copy(&writer, &checksum, sizeof checksum);
+    return writer.len;
 }
 
 bool closed_store_load_range(struct closed_store *store)
@@ -64,13 +77,17 @@ bool closed_store_load_range(struct closed_store *store)
         OK)
         return false;
     struct reader reader = reader_make(file.text, file.len);
-    (void)reader_view(&reader, RANGE_HEAD_BYTES);
-    store->range.begin = reader_u64(&reader);
-    store->range.end = reader_u64(&reader);
-    encode_range(expected, store);
-    const bool is_intact = file.len == RANGE_BYTES && memcmp(file.text, expected, RANGE_BYTES) == 0;
+    const bool is_shared = reader_u8(&reader) == RANGE_VERSION_SHARED;
+    (void)reader_view(&reader, sizeof(struct digest));
+    for (namespace_t ns = 0; ns < (is_shared ? NAMESPACES_MAX : 1); ns++) {
+        store->ranges.of[ns].begin = reader_u64(&reader);
+        store->ranges.of[ns].end = reader_u64(&reader);
+        if (is_shared) store->chain_bytes[ns] = reader_u64(&reader);
+    }
+    const bool is_intact =
+        file.len == encode_range(expected, store) && memcmp(file.text, expected, file.len) == 0;
     text_file_free(&file);
-    if (!is_intact) store->range = (struct range){0};
+    if (!is_intact) store->ranges = (struct chain_ranges){0};
     return is_intact;
 }
 
@@ -80,9 +97,9 @@ void closed_store_save_range(const struct closed_store *store)
     struct error_line error;
     char path[PATH_MAX];
 
-    encode_range(content, store);
-    if (file_replace(path_of(path, store, "meta/RANGE"), (struct bytes){content, sizeof content},
-                     &error) != OK)
+    const size_t len = encode_range(content, store);
+    if (file_replace(path_of(path, store, "meta/RANGE"), (struct bytes){content, len}, &error) !=
+        OK)
         log_warn("history: %s", error.text);
 }
 
@@ -104,15 +121,24 @@ void closed_store_measure(struct closed_store *store)
 
 static void refresh_range(struct closed_store *store)
 {
-    const uint64_t certified = store_number(storage_store(store->storage), META_CERTIFIED);
+    const struct chain_ranges before = store->ranges;
+    uint8_t key[CORE_KEY_BYTES_MAX];
     struct storage_stats stats;
 
     storage_get_stats(store->storage, &stats);
-    const struct range range = {u64_max(stats.oldest_index, 1),
-                                u64_min(stats.newest_index, certified) + 1};
-    if (range.begin == store->range.begin && range.end == store->range.end) return;
-    store->range = range;
-    closed_store_save_range(store);
+    for (namespace_t ns = 0; ns < NAMESPACES_MAX; ns++) {
+        const struct stored_chain *chain = &stats.chains[ns];
+        const uint64_t certified = tagged(
+            ns, store_number(storage_store(store->storage), meta_key_of(key, META_CERTIFIED, ns)));
+
+        store->ranges.of[ns] =
+            chain->oldest > 0 ? (struct range){chain->oldest, u64_min(chain->newest, certified) + 1}
+                              : (struct range){certified + 1, certified + 1};
+        store->chain_bytes[ns] = chain->bytes;
+    }
+    if (memcmp(&before, &store->ranges,
+               closed_store_is_shared(store) ? sizeof before : sizeof before.of[0]) != 0)
+        closed_store_save_range(store);
 }
 
 enum status closed_store_open(struct closed_store *store, struct error_line *error)

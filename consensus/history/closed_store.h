@@ -3,6 +3,7 @@
  * The file meta/RANGE says which pre-blocks it has, so that a start need not open it:
  *
  *     version u8 (1) | committee digest 32 | begin u64 | end u64 | BLAKE2b-256 of all that
+ *     version u8 (2) | committee digest 32 | for all 32 namespaces: begin u64 | end u64 | bytes u64 | ... | BLAKE2b-256
  *
  * That file is a cache. If it is missing or damaged, it is written again. */
 #ifndef CONSENSUS_HISTORY_CLOSED_STORE_H
@@ -15,8 +16,9 @@
 struct closed_store {
     char *directory;                   /* owned */
     const struct committee *committee; /* outlives it */
-    struct range range;
-    uint64_t meta_bytes; /* allocated on disk */
+    struct chain_ranges ranges;
+    uint64_t chain_bytes[NAMESPACES_MAX]; /* of its log, for these ranges */
+    uint64_t meta_bytes;                  /* allocated on disk */
     uint64_t log_bytes;
     struct storage *storage; /* NULL: not open */
     struct storage_client *client;
@@ -31,6 +33,14 @@ void closed_store_free(struct closed_store *store);
 /* Sets the range from meta/RANGE; false when that is not possible. */
 bool closed_store_load_range(struct closed_store *store);
 void closed_store_save_range(const struct closed_store *store);
+
+/* True when its epoch has several namespaces. */
+bool closed_store_is_shared(const struct closed_store *store);
+
+static inline bool closed_store_has(const struct closed_store *store, uint64_t index)
+{
+    return range_has(store->ranges.of[tagged_namespace(index)], index);
+}
 
 void closed_store_measure(struct closed_store *store);
 

@@ -4,6 +4,7 @@
 
 #include "common/clock.h"
 #include "common/log.h"
+#include "consensus/history/ranges.h"
 
 /* Repairs for one want; a pre-block has no more batches, so further ones mend nothing. */
 #define WANT_REPAIRS_MAX PREBLOCK_BATCHES_MAX
@@ -21,9 +22,11 @@ struct want {
 /* Wants being read, and those that found no room with the storage thread and are tried again. */
 struct exports {
     struct exports_options options;
-    uint64_t oldest;
-    uint64_t made;
-    uint64_t certified;
+    struct tip {
+        uint64_t oldest;
+        uint64_t made;
+        uint64_t certified;
+    } tips[NAMESPACES_MAX];
     struct want wants[API_WANTS_MAX];
     size_t wants_count;
     struct latency handed_out;
@@ -34,7 +37,8 @@ struct exports *exports_open(const struct exports_options *options)
     struct exports *exports = calloc(1, sizeof *exports);
     CHECK(exports != NULL);
     exports->options = *options;
-    exports->oldest = 1;
+    for (namespace_t ns = 0; ns < NAMESPACES_MAX; ns++)
+        exports->tips[ns].oldest = tagged(ns, 1);
     return exports;
 }
 
@@ -45,18 +49,17 @@ void exports_close(struct exports *exports)
 
 void exports_set_tip(struct exports *exports, uint64_t oldest, uint64_t made, uint64_t certified)
 {
-    CHECK(oldest >= 1);
-    if (oldest == exports->oldest && made == exports->made && certified == exports->certified)
-        return;
-    exports->oldest = oldest;
-    exports->made = made;
-    exports->certified = certified;
+    struct tip *tip = &exports->tips[tagged_namespace(oldest)];
+
+    CHECK(tagged_number(oldest) >= 1);
+    if (oldest == tip->oldest && made == tip->made && certified == tip->certified) return;
+    *tip = (struct tip){oldest, made, certified};
     api_post_tip(exports->options.api, oldest, made, certified);
 }
 
-uint64_t exports_oldest(const struct exports *exports)
+uint64_t exports_oldest(const struct exports *exports, namespace_t ns)
 {
-    return exports->oldest;
+    return exports->tips[ns].oldest;
 }
 
 struct latency exports_handed_out(const struct exports *exports)
@@ -93,7 +96,8 @@ void exports_want(struct exports *exports, uint64_t index, bool certified)
         return;
     }
     if (exports->wants_count == API_WANTS_MAX) {
-        api_post_gone(exports->options.api, index, certified, exports->oldest);
+        api_post_gone(exports->options.api, index, certified,
+                      exports_oldest(exports, tagged_namespace(index)));
         return;
     }
     exports->wants[exports->wants_count++] =
@@ -123,8 +127,9 @@ static void drop_want(struct exports *exports, struct want *want)
 
 static void give_up(struct exports *exports, struct want *want, const char *why)
 {
-    log_warn("export: pre-block %llu cannot be read: %s", (unsigned long long)want->index, why);
-    api_post_gone(exports->options.api, want->index, want->certified, exports->oldest);
+    log_warn("export: pre-block %s cannot be read: %s", index_text(want->index).text, why);
+    api_post_gone(exports->options.api, want->index, want->certified,
+                  exports_oldest(exports, tagged_namespace(want->index)));
     drop_want(exports, want);
 }
 
@@ -136,7 +141,9 @@ static bool begin_repair(struct exports *exports,
     const struct exports_options *options = &exports->options;
 
     if (request->status != ERR_MISSING || !request->lacks_batch) return false;
-    if (want->index < exports->oldest || want->repairs == WANT_REPAIRS_MAX) return false;
+    if (want->index < exports_oldest(exports, tagged_namespace(want->index)) ||
+        want->repairs == WANT_REPAIRS_MAX)
+        return false;
     want->reading = false;
     want->lacks_batch = true;
     want->lacking = request->record.digest;

@@ -29,10 +29,10 @@ struct exports_options {
 struct exports *exports_open(const struct exports_options *options);
 void exports_close(struct exports *exports); /* NULL is fine */
 
-/* What is there after recovery, and afterwards each step. `oldest` is 1 when nothing was pruned. */
+/* What is there after recovery, and afterwards each step. All three are tagged; `oldest` is 1 when nothing was pruned. */
 void exports_set_tip(struct exports *exports, uint64_t oldest, uint64_t made, uint64_t certified);
 
-uint64_t exports_oldest(const struct exports *exports);
+uint64_t exports_oldest(const struct exports *exports, namespace_t ns);
 
 /* From a want to its answer. */
 struct latency exports_handed_out(const struct exports *exports);

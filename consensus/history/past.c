@@ -13,27 +13,26 @@
 #include "common/log.h"
 #include "common/mailbox.h"
 
-/* Beside the reads there can be a store for each epoch, one run, one turn and the stop. */
+/* Beside the reads there can be a store for each epoch, two runs, one turn and the stop. */
 #define READS_MAX       1024u
-#define JOBS_MAX        (READS_MAX + LINEAGE_HANDOVERS_MAX + 3u)
+#define JOBS_MAX        (READS_MAX + LINEAGE_HANDOVERS_MAX + 4u)
 
 #define FLOOR_PATH      "%s/retained"
-#define FLOOR_HEAD      "version 1\nfrom "
-#define FLOOR_BYTES_MAX 64u
+#define FLOOR_BYTES_MAX (32u * NAMESPACES_MAX)
 
-enum job_kind { JOB_READ, JOB_STORE, JOB_RUN, JOB_TURN, JOB_STOP };
+enum job_kind { JOB_READ, JOB_STORE, JOB_RUN, JOB_KEEP, JOB_TURN, JOB_STOP };
 
 struct job {
     enum job_kind kind;
     struct storage_request *request; /* READ */
     struct closed_store *store;      /* STORE */
-    struct buffer *run;              /* RUN */
+    struct buffer *run;              /* RUN, KEEP */
     struct digest anchor;            /* RUN */
     uint32_t handovers;              /* RUN: how many of past.handovers are set */
     struct range range;              /* RUN: asked, then stored. READ: damaged */
-    struct range lost;               /* RUN, out: no longer held */
-    uint64_t mark;                   /* TURN */
-    uint64_t floor;                  /* TURN */
+    struct chain_ranges ranges;      /* RUN, out: no longer held. TURN, out: movable */
+    struct chain_marks marks;        /* TURN */
+    struct chain_marks floors;       /* TURN */
     struct catalog_bytes bytes;      /* TURN, out */
     enum status status;
     struct error_line error;
@@ -46,12 +45,13 @@ struct past {
     struct mailbox *done;
     pthread_t thread;
     atomic_bool is_closing;
-    const struct handover *handovers[LINEAGE_HANDOVERS_MAX]; /* the loop appends */
+    const struct handover *handovers[LINEAGE_HANDOVERS_MAX * NAMESPACES_MAX]; /* the loop appends */
 
     /* The loop's. */
     struct event *done_in; /* NULL: the thread does not run */
     struct past_view view;
     uint32_t handovers_count;
+    uint32_t epochs_count; /* that they end */
     uint32_t reads;
     bool is_turning;
 
@@ -59,19 +59,50 @@ struct past {
     struct catalog *catalog;
     struct lineage *lineage;
     uint32_t learnt; /* of `handovers` */
-    uint64_t saved_floor;
+    struct chain_marks saved_floors;
     struct run run;
 };
 
 /* ---- DATA/retained --------------------------------------------------------------------------- */
 
-enum status past_write_floor(const char *data_directory, uint64_t floor, struct error_line *error)
+static size_t format_floors(char ret[FLOOR_BYTES_MAX], const struct chain_marks *floors)
+{
+    namespace_t last = NAMESPACES_MAX - 1;
+
+    while (last > 0 && tagged_number(floors->of[last]) <= 1)
+        last--;
+    size_t len = (size_t)snprintf(ret, FLOOR_BYTES_MAX, "version %d\n", last > 0 ? 2 : 1);
+    for (namespace_t ns = 0; ns <= last; ns++)
+        len += (size_t)snprintf(ret + len, FLOOR_BYTES_MAX - len, "from %" PRIu64 "\n",
+                                tagged_number(floors->of[ns]));
+    return len;
+}
+
+static enum status write_floors(const char *data_directory,
+                                const struct chain_marks *floors,
+                                struct error_line *error)
 {
     char path[PATH_MAX], text[FLOOR_BYTES_MAX];
-    const int len = snprintf(text, sizeof text, FLOOR_HEAD "%" PRIu64 "\n", floor);
 
     snprintf(path, sizeof path, FLOOR_PATH, data_directory);
-    return file_replace(path, (struct bytes){(uint8_t *)text, (size_t)len}, error);
+    return file_replace(path, (struct bytes){(uint8_t *)text, format_floors(text, floors)}, error);
+}
+
+enum status past_write_floor(const char *data_directory, uint64_t floor, struct error_line *error)
+{
+    return write_floors(data_directory, &(struct chain_marks){{floor}}, error);
+}
+
+/* Changes nothing unless format_floors gives the same text. */
+static void parse_floors(struct chain_marks *floors, char *text)
+{
+    struct chain_marks found = *floors;
+    char expected[FLOOR_BYTES_MAX], *rest = text;
+
+    for (namespace_t ns = 0; ns < NAMESPACES_MAX && (rest = strstr(rest, "from ")) != NULL; ns++)
+        found.of[ns] = tagged(ns, u64_max(strtoull(rest + strlen("from "), &rest, 10), 1));
+    (void)format_floors(expected, &found);
+    if (strcmp(text, expected) == 0) *floors = found;
 }
 
 /* A damaged file costs only a fetch of what was pruned. */
@@ -79,19 +110,18 @@ static void read_floor(struct past *past)
 {
     struct error_line unused;
     struct text_file file;
-    char *rest = NULL;
 
+    for (namespace_t ns = 1; ns < NAMESPACES_MAX; ns++)
+        past->view.floors.of[ns] = tagged(ns, 1);
     if (access(past->floor_path, F_OK) != 0) return;
     if (text_file_read(&file, past->floor_path, FLOOR_BYTES_MAX, false, &unused) == OK) {
-        if (strncmp(file.text, FLOOR_HEAD, strlen(FLOOR_HEAD)) == 0)
-            past->view.floor = strtoull(file.text + strlen(FLOOR_HEAD), &rest, 10);
-        if (rest != NULL && strcmp(rest, "\n") != 0) past->view.floor = 0;
+        parse_floors(&past->view.floors, file.text);
         text_file_free(&file);
     }
-    if (past->view.floor > 0) return;
+    if (past->view.floors.of[0] > 0) return;
     log_warn("history: %s: expected the lines \"version 1\" and \"from N\"; assuming from 1",
              past->floor_path);
-    past->view.floor = 1;
+    past->view.floors.of[0] = 1;
 }
 
 /* ---- the thread ------------------------------------------------------------------------------ */
@@ -106,7 +136,8 @@ static enum status store_run(struct past *past, struct job *job)
         run_check(&past->run, bytes, job->range, &job->anchor, past->lineage, &job->error);
     if (status != OK) return status;
     job->range = past->run.range;
-    if (catalog_drop_fork(past->catalog, &past->run, &job->lost, &job->error) != OK) return ERR_IO;
+    if (catalog_drop_fork(past->catalog, &past->run, &job->ranges, &job->error) != OK)
+        return ERR_IO;
     return catalog_add_run(past->catalog, &past->run, &job->error);
 }
 
@@ -128,11 +159,16 @@ static void work(struct past *past, struct job *job)
     case JOB_RUN:
         if (!past->is_closing) job->status = store_run(past, job);
         break;
+    case JOB_KEEP:
+        CHECK(run_split(&past->run, (struct bytes){job->run->data, job->run->len}, job->range));
+        job->status = catalog_add_run(past->catalog, &past->run, &job->error);
+        break;
     case JOB_TURN:
-        if (job->floor > past->saved_floor)
-            job->status = past_write_floor(past->options.data_directory, job->floor, &job->error);
-        past->saved_floor = job->floor;
-        if (!past->is_closing) catalog_turn(past->catalog, job->mark);
+        if (memcmp(&job->floors, &past->saved_floors, sizeof job->floors) != 0)
+            job->status = write_floors(past->options.data_directory, &job->floors, &job->error);
+        past->saved_floors = job->floors;
+        if (!past->is_closing) catalog_turn(past->catalog, &job->marks);
+        job->ranges = catalog_movable(past->catalog);
         job->bytes = catalog_bytes(past->catalog);
         break;
     case JOB_STOP:
@@ -186,13 +222,26 @@ static void finish_read(struct past *past, struct job *job)
     past->reads--;
     if (request->status == OK) {
         ranges_remove(&view->damaged, (struct range){request->index, request->index + 1});
-    } else if (ranges_have(&view->held, request->index) &&
+    } else if (ranges_have(&view->held[tagged_namespace(request->index)], request->index) &&
                !ranges_have(&view->damaged, request->index)) {
-        log_error("history: pre-block %" PRIu64 " cannot be read: %s", request->index,
+        log_error("history: pre-block %s cannot be read: %s", index_text(request->index).text,
                   job->error.text);
         ranges_add(&view->damaged, job->range);
     }
     past->options.on_read(past->options.context, request);
+}
+
+static void add_held(struct past *past, struct range range)
+{
+    ranges_add(&past->view.held[tagged_namespace(range.begin)], range);
+}
+
+static void forget_below(struct past_view *view, const struct chain_marks *marks)
+{
+    for (namespace_t ns = 0; ns < NAMESPACES_MAX; ns++) {
+        ranges_remove(&view->held[ns], (struct range){tagged(ns, 0), marks->of[ns]});
+        ranges_remove(&view->damaged, (struct range){tagged(ns, 0), marks->of[ns]});
+    }
 }
 
 static void finish(struct past *past, struct job *job)
@@ -202,13 +251,18 @@ static void finish(struct past *past, struct job *job)
     } else if (job->kind == JOB_READ) {
         finish_read(past, job);
     } else if (job->kind == JOB_RUN) {
-        ranges_remove(&past->view.held, job->lost);
-        if (job->status == OK) ranges_add(&past->view.held, job->range);
+        for (namespace_t ns = 0; ns < NAMESPACES_MAX; ns++)
+            ranges_remove(&past->view.held[ns], job->ranges.of[ns]);
+        if (job->status == OK) add_held(past, job->range);
         if (job->status == OK) ranges_remove(&past->view.damaged, job->range);
         past->options.on_run(past->options.context, job->status == OK ? NULL : job->error.text);
+    } else if (job->kind == JOB_KEEP) {
+        add_held(past, job->range);
+        past->view.movable = (struct chain_ranges){0};
+        past->options.on_kept(past->options.context);
     } else if (job->kind == JOB_TURN) {
-        ranges_remove(&past->view.held,
-                      (struct range){0, job->mark}); /* a run may have come meanwhile */
+        past->view.movable = job->ranges;
+        forget_below(&past->view, &job->marks); /* a run may have come meanwhile */
         past->view.bytes = job->bytes;
         past->is_turning = false;
     }
@@ -245,12 +299,19 @@ static struct closed_store *new_store(const struct past *past,
     return closed_store_new(directory, committee);
 }
 
-void past_add_store(struct past *past, const char *directory, uint64_t epoch, struct range range)
+void past_add_store(struct past *past,
+                    const char *directory,
+                    uint64_t epoch,
+                    const struct chain_ranges *ranges,
+                    const struct storage_stats *stats)
 {
     struct closed_store *store = new_store(past, directory, epoch);
 
-    store->range = range;
-    ranges_add(&past->view.held, range);
+    store->ranges = *ranges;
+    for (namespace_t ns = 0; ns < NAMESPACES_MAX; ns++) {
+        store->chain_bytes[ns] = stats->chains[ns].bytes;
+        add_held(past, ranges->of[ns]);
+    }
     post(past, &(struct job){.kind = JOB_STORE, .store = store});
 }
 
@@ -273,11 +334,14 @@ void past_take_run(struct past *past,
                    const struct digest *anchor)
 {
     const struct lineage *lineage = past->options.lineage;
-    const struct handover *next;
+    const uint64_t first = lineage_first(lineage)->epoch;
 
-    while ((next = lineage_end(lineage, lineage_first(lineage)->epoch + past->handovers_count)) !=
-           NULL)
-        past->handovers[past->handovers_count++] = next;
+    for (; first + past->epochs_count < lineage_newest(lineage)->epoch; past->epochs_count++)
+        for (namespace_t ns = 0; ns < NAMESPACES_MAX; ns++) {
+            const struct handover *end = lineage_end_of(lineage, first + past->epochs_count, ns);
+
+            if (end != NULL) past->handovers[past->handovers_count++] = end;
+        }
     post(past, &(struct job){.kind = JOB_RUN,
                              .run = run,
                              .range = asked,
@@ -285,14 +349,21 @@ void past_take_run(struct past *past,
                              .handovers = past->handovers_count});
 }
 
-void past_turn(struct past *past, uint64_t mark)
+void past_keep_run(struct past *past, struct buffer *run, struct range range)
 {
-    past->view.floor = u64_max(past->view.floor, mark);
+    post(past, &(struct job){.kind = JOB_KEEP, .run = run, .range = range});
+}
+
+void past_turn(struct past *past, const struct chain_marks *marks)
+{
+    struct chain_marks *floors = &past->view.floors;
+
+    for (namespace_t ns = 0; ns < NAMESPACES_MAX; ns++)
+        floors->of[ns] = u64_max(floors->of[ns], marks->of[ns]);
     if (past->is_turning) return;
-    ranges_remove(&past->view.held, (struct range){0, mark});
-    ranges_remove(&past->view.damaged, (struct range){0, mark});
+    forget_below(&past->view, marks);
     past->is_turning = true;
-    post(past, &(struct job){.kind = JOB_TURN, .mark = mark, .floor = past->view.floor});
+    post(past, &(struct job){.kind = JOB_TURN, .marks = *marks, .floors = *floors});
 }
 
 /* ---- opening and closing --------------------------------------------------------------------- */
@@ -314,7 +385,7 @@ enum status past_open(struct past **ret,
         return status;
     }
     read_floor(past);
-    catalog_list_runs(past->catalog, &past->view.held);
+    catalog_list_runs(past->catalog, past->view.held);
     *ret = past;
     return OK;
 }
@@ -335,22 +406,23 @@ enum status past_find_store(struct past *past,
         return status;
     }
     closed_store_close(store);
-    ranges_add(&past->view.held, store->range);
+    for (namespace_t ns = 0; ns < NAMESPACES_MAX; ns++)
+        add_held(past, store->ranges.of[ns]);
     catalog_take_store(past->catalog, store);
     return OK;
 }
 
 enum status past_ensure_floor(struct past *past, uint64_t floor, struct error_line *error)
 {
-    if (past->view.floor > 0) return OK;
-    past->view.floor = floor;
+    if (past->view.floors.of[0] > 0) return OK;
+    past->view.floors.of[0] = floor;
     return past_write_floor(past->options.data_directory, floor, error);
 }
 
 enum status past_start(struct past *past, struct error_line *error)
 {
-    CHECK(past->view.floor > 0);
-    past->saved_floor = past->view.floor;
+    CHECK(past->view.floors.of[0] > 0);
+    past->saved_floors = past->view.floors;
     past->view.bytes = catalog_bytes(past->catalog);
     if (mailbox_open(&past->jobs, JOBS_MAX) != OK || mailbox_open(&past->done, JOBS_MAX) != OK ||
         (errno = pthread_create(&past->thread, NULL, thread_main, past)) != 0)

@@ -2,7 +2,7 @@
  * work, in the order of the calls. All calls and callbacks are on the loop's thread.
  *
  * The file DATA/retained records how far retention has come, so that a node does not fetch what it has pruned. Its two
- * lines are "version 1" and "from N". */
+ * lines are "version 1" and "from N". Version 2 has one such line for each namespace, in order. */
 #ifndef CONSENSUS_HISTORY_PAST_H
 #define CONSENSUS_HISTORY_PAST_H
 
@@ -20,15 +20,18 @@ struct past_options {
     void (*on_read)(void *context, struct storage_request *request);
     /* Ends past_take_run. `refusal` is NULL when the run is durable. */
     void (*on_run)(void *context, const char *refusal);
+    /* Ends past_keep_run. */
+    void (*on_kept)(void *context);
     /* A write failed: stop the process. */
     void (*on_failure)(void *context, const char *why);
     void *context;
 };
 
 struct past_view {
-    struct ranges held;
-    struct ranges damaged; /* held, but a read has failed */
-    uint64_t floor;        /* N of DATA/retained; 0: there is no such file */
+    struct ranges held[NAMESPACES_MAX];
+    struct ranges damaged;       /* held, but a read has failed */
+    struct chain_marks floors;   /* of DATA/retained; the first is 0 if there is no such file */
+    struct chain_ranges movable; /* catalog_movable */
     struct catalog_bytes bytes;
 };
 
@@ -60,7 +63,11 @@ enum status past_write_floor(const char *data_directory, uint64_t floor, struct 
 enum status past_start(struct past *past, struct error_line *error);
 
 /* Adds a store that the caller has just closed. */
-void past_add_store(struct past *past, const char *directory, uint64_t epoch, struct range range);
+void past_add_store(struct past *past,
+                    const char *directory,
+                    uint64_t epoch,
+                    const struct chain_ranges *ranges,
+                    const struct storage_stats *stats);
 
 /* As storage_submit_export. False: no room until the next on_read. */
 bool past_read(struct past *past, uint64_t index, bool certified, void *request_context);
@@ -71,7 +78,10 @@ void past_take_run(struct past *past,
                    struct range asked,
                    const struct digest *anchor);
 
-/* Once a second. Pre-blocks below `mark` are no longer held. */
-void past_turn(struct past *past, uint64_t mark);
+/* Stores a run of this node's own pre-blocks, and takes the caller's reference. One at a time. */
+void past_keep_run(struct past *past, struct buffer *run, struct range range);
+
+/* Once a second. Pre-blocks below the marks are no longer held. */
+void past_turn(struct past *past, const struct chain_marks *marks);
 
 #endif

@@ -1,5 +1,8 @@
 #include "consensus/history/ranges.h"
 
+#include <inttypes.h>
+#include <stdio.h>
+
 /* `range` lies above all members. */
 static void append(struct ranges *set, struct range range)
 {
@@ -56,4 +59,23 @@ uint64_t ranges_next(const struct ranges *set, uint64_t index)
     for (uint32_t i = 0; i < set->count; i++)
         if (index < set->items[i].end) return u64_max(index, set->items[i].begin);
     return 0;
+}
+
+uint64_t ranges_skip(const struct ranges *set, uint64_t index)
+{
+    for (uint32_t i = 0; i < set->count; i++)
+        if (range_has(set->items[i], index)) return set->items[i].end;
+    return index;
+}
+
+struct index_text index_text(uint64_t index)
+{
+    struct index_text ret;
+
+    if (tagged_namespace(index) == 0)
+        snprintf(ret.text, sizeof ret.text, "%" PRIu64, index);
+    else
+        snprintf(ret.text, sizeof ret.text, "%" PRIu64 " of namespace %u", tagged_number(index),
+                 tagged_namespace(index));
+    return ret;
 }

@@ -1,4 +1,4 @@
-/* Sets of pre-block indexes. */
+/* Sets of pre-block indexes. In this module every index is tagged (common/format/namespace.h). */
 #ifndef CONSENSUS_HISTORY_RANGES_H
 #define CONSENSUS_HISTORY_RANGES_H
 
@@ -42,5 +42,22 @@ static inline bool ranges_have(const struct ranges *set, uint64_t index)
 {
     return index > 0 && ranges_next(set, index) == index;
 }
+
+/* One index, or one range, for each namespace. */
+struct chain_marks {
+    uint64_t of[NAMESPACES_MAX];
+};
+struct chain_ranges {
+    struct range of[NAMESPACES_MAX];
+};
+
+/* The lowest index from `index` on that is not a member. */
+uint64_t ranges_skip(const struct ranges *set, uint64_t index);
+
+/* For messages: "7", or "7 of namespace 2". */
+struct index_text {
+    char text[40];
+};
+struct index_text index_text(uint64_t index);
 
 #endif

@@ -9,6 +9,7 @@
 
 #include "common/config/config.h"
 #include "common/lineage.h"
+#include "common/rope.h"
 #include "consensus/history/ranges.h"
 
 #define RUN_ITEMS_MAX 1024u
@@ -23,6 +24,9 @@ struct run {
     struct bytes items[RUN_ITEMS_MAX]; /* views; items[0] is pre-block range.end - 1 */
 };
 
+/* Sets the range and the items, and verifies nothing. False when the list is malformed. */
+bool run_split(struct run *run, struct bytes bytes, struct range asked);
+
 /* Takes a peer's answer for `asked` apart and verifies it. `anchor` is the trusted digest of pre-block asked.end - 1.
  * ERR_MALFORMED, ERR_CHAIN and the errors of verify_next, with a line. */
 enum status run_check(struct run *ret,
@@ -31,5 +35,8 @@ enum status run_check(struct run *ret,
                       const struct digest *anchor,
                       struct lineage *lineage,
                       struct error_line *error);
+
+/* The header of a pre-block that this node has stored. */
+struct preblock run_item_header(const struct rope *subdag);
 
 #endif

@@ -27,7 +27,8 @@ bool run_file_range(struct range *ret, const char *name)
     if (*rest != '-') return false;
     ret->end = strtoull(rest + 1, NULL, 10) + 1;
     snprintf(expected, sizeof expected, NAME_FORM, ret->begin, ret->end - 1);
-    return strcmp(name, expected) == 0 && ret->begin > 0 && range_size(*ret) > 0 &&
+    return strcmp(name, expected) == 0 && tagged_number(ret->begin) > 0 &&
+           tagged_namespace(ret->begin) < NAMESPACES_MAX && range_size(*ret) > 0 &&
            range_size(*ret) <= RUN_ITEMS_MAX;
 }
 

@@ -183,8 +183,20 @@ enum status data_dir_begin_epoch(struct node *node, uint64_t number, struct erro
 /* The newest one stays, because it tells where this member's history ends. */
 static bool is_unused(const struct node *node, const struct epoch *epoch)
 {
-    return epoch->core == NULL && epoch->next != NULL && epoch->preblocks.reads == 0 &&
+    return epoch->core == NULL && epoch->next != NULL && epoch->reads == 0 &&
            !epoch->carry.progress.is_reading && !submissions_need_epoch(node->submissions, epoch);
+}
+
+static void pass_to_history(struct node *node, struct epoch *epoch)
+{
+    struct storage_stats stats;
+    struct chain_ranges held;
+
+    storage_get_stats(epoch->storage, &stats);
+    epoch_close(epoch);
+    for (namespace_t ns = 0; ns < NAMESPACES_MAX; ns++)
+        held.of[ns] = epoch_held(epoch, ns);
+    past_add_store(node->history.stores.past, epoch->directory, epoch->number, &held, &stats);
 }
 
 void data_dir_close_stopped(struct node *node)
@@ -199,9 +211,7 @@ void data_dir_close_stopped(struct node *node)
         snapshot_lock_epochs(node->board);
         *link = epoch->next;
         snapshot_unlock_epochs(node->board);
-        epoch_close(epoch);
-        past_add_store(node->history.stores.past, epoch->directory, epoch->number,
-                       epoch_held(epoch));
+        pass_to_history(node, epoch);
         free(epoch);
     }
 }

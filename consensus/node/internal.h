@@ -8,8 +8,7 @@
 #include "consensus/node/epochs/motions.h"
 #include "consensus/node/epochs/submissions.h"
 #include "consensus/node/gate/knocks.h"
-#include "consensus/node/l1/backlog.h"
-#include "consensus/node/l1/bridge_watch.h"
+#include "consensus/node/l1/rollups.h"
 #include "consensus/node/preblocks/history.h"
 #include "consensus/node/runtime.h"
 #include "consensus/node/status/publish.h"
@@ -27,9 +26,7 @@ struct node {
     struct node_history history;
     struct knocks knocks;
 
-    struct hold *hold;
-    struct bridge_watch bridge;
-    struct backlog backlog;
+    struct rollups rollups;
 
     struct snapshot_board *board;
     struct publisher *publisher;

@@ -64,10 +64,10 @@ static void on_housekeeping(evutil_socket_t fd, short what, void *context)
 
     (void)fd;
     (void)what;
-    bridge_watch_ask(&node->bridge, node->runtime.base);
+    rollups_turn(&node->rollups, node->runtime.base);
     for (struct epoch *epoch = node->epochs.oldest; epoch != NULL; epoch = epoch->next)
         if (epoch->core != NULL) epoch_turn(epoch);
-    retention_turn(&node->history, node->hold);
+    retention_turn(&node->history, &node->rollups.holds);
     runtime_wake(&node->runtime);
     publish_now(node->publisher);
 }
@@ -171,17 +171,8 @@ static void open_events(struct node *node)
 static void open_parts(struct node *node)
 {
     node->runtime.tickets = tickets_open(node->runtime.api);
-    node->bridge = (struct bridge_watch){.node = node->runtime.options.bridge_node,
-                                         .path = node->runtime.options.bridge_log,
-                                         .prefix = node->runtime.options.rollup_prefix,
-                                         .committee = &node->runtime.network->first.committee,
-                                         .on_more = on_bridge,
-                                         .context = node};
-    backlog_open(&node->backlog, &node->runtime, &node->epochs);
-    node->hold = hold_open(node->runtime.base, node->runtime.options.retain_for,
-                           node->runtime.options.retain_for_count);
-    hold_expect(node->hold, &node->runtime.network->first.committee);
-    history_serve(&node->history, node->hold);
+    rollups_open(&node->rollups, &node->runtime, &node->epochs, on_bridge, node);
+    history_serve(&node->history, &node->rollups.holds);
 }
 
 /* By default timers go by a clock that ticks every few milliseconds, which is as long as a round may take. */
@@ -271,9 +262,7 @@ void node_close(struct node *node)
     succession_close(node);
     motions_close(node->motions);
     tickets_close(node->runtime.tickets);
-    bridge_watch_close(&node->bridge);
-    backlog_close(&node->backlog);
-    hold_close(node->hold);
+    rollups_close(&node->rollups);
     server_access_close(&node->access);
     publish_close(node->publisher);
     snapshot_board_free(node->board);

@@ -109,6 +109,10 @@ static const struct config_field fields[] = {
      0},
     {"rollup_node_url", CONFIG_STRING, FIELD(rollup_node_url), "", 0, 0, NULL,
      "rollup node for backpressure; default: --bridge-node-url, or else a single --retain-for", 0},
+    {"namespace_rollups", CONFIG_LIST, FIELD(namespace_rollups), "", 0, 0, NULL,
+     "N=URL: this member's own rollup node for namespace N above 0, for retention, deposits and "
+     "backpressure",
+     0},
     {"backlog_levels", CONFIG_U32, FIELD(pressure.backlog_levels), PRESSURE_LEVELS_DEFAULT, 0,
      PRESSURE_LEVELS_MAX, NULL, PRESSURE_LEVELS_HELP, 0},
     {"daily_fee_budget", CONFIG_U32, FIELD(pressure.budget_tez), "0", 0, UINT32_MAX, NULL,
@@ -452,6 +456,30 @@ static enum status apply_bridge(struct node_options *options,
     return problem == NULL ? OK : ERR_CONFIG;
 }
 
+static enum status apply_namespace_rollups(struct node_options *options,
+                                           const struct config_list *entries,
+                                           char *ret_error)
+{
+    for (size_t i = 0; i < entries->count; i++) {
+        char *rest;
+        const unsigned long ns = strtoul(entries->items[i], &rest, 10);
+
+        rest += strspn(rest, " ");
+        if (*rest != '=' || ns == 0 || ns >= NAMESPACES_MAX ||
+            options->rollup_nodes[ns].port != 0) {
+            snprintf(ret_error, NODE_ERROR_BYTES,
+                     "--namespace-rollups: entry %zu: expected N=URL, with each N from 1 to %u at "
+                     "most once",
+                     i + 1, NAMESPACES_MAX - 1);
+            return ERR_CONFIG;
+        }
+        if (read_url(&options->rollup_nodes[ns], "--namespace-rollups",
+                     rest + 1 + strspn(rest + 1, " "), ret_error) != OK)
+            return ERR_CONFIG;
+    }
+    return OK;
+}
+
 /* After the two flags that it defaults to. */
 static enum status apply_pressure(struct node_options *options,
                                   const struct settings *settings,
@@ -466,10 +494,10 @@ static enum status apply_pressure(struct node_options *options,
     if (url[0] == '\0') url = settings->bridge_node_url;
     if (url[0] == '\0' && settings->retain_for.count == 1) url = settings->retain_for.items[0];
     if (url[0] == '\0') {
-        if (settings->pressure.budget_tez > 0)
+        if (settings->pressure.budget_tez > 0 && settings->namespace_rollups.count == 0)
             problem = "--daily-fee-budget needs --rollup-node-url";
     } else {
-        return read_url(&options->rollup_node, "--rollup-node-url", url, ret_error);
+        return read_url(&options->rollup_nodes[0], "--rollup-node-url", url, ret_error);
     }
     if (problem != NULL) snprintf(ret_error, NODE_ERROR_BYTES, "%s", problem);
     return problem == NULL ? OK : ERR_CONFIG;
@@ -527,5 +555,7 @@ enum status settings_apply(struct node_options *ret_options,
         return ERR_CONFIG;
     if (apply_bridge(ret_options, settings, ret_error) != OK) return ERR_CONFIG;
     if (apply_retain_for(ret_options, &settings->retain_for, ret_error) != OK) return ERR_CONFIG;
+    if (apply_namespace_rollups(ret_options, &settings->namespace_rollups, ret_error) != OK)
+        return ERR_CONFIG;
     return apply_pressure(ret_options, settings, ret_error);
 }

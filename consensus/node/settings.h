@@ -40,6 +40,7 @@ struct settings {
     uint64_t retain_bytes;
     struct config_list retain_for;
     char *rollup_node_url;
+    struct config_list namespace_rollups;
     struct pressure_options pressure;
     char *bridge_node_url;
     char *bridge_log;

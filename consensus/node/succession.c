@@ -49,13 +49,17 @@ static void take_own_handover(struct node *node)
     struct preblock last;
     struct quorum quorum;
 
-    if (epoch == NULL || !core_get_handover(epoch->core, &last, &quorum) ||
-        epoch->preblocks.certified < last.index)
-        return;
+    if (epoch == NULL) return;
+    for (namespace_t ns = 0; ns <= epoch->file.last_namespace; ns++)
+        if (!core_get_handover(epoch->core, ns, &last, &quorum) ||
+            epoch->preblocks[ns].certified < preblock_tagged_index(&last))
+            return;
     const struct change *change = motions_change(node->motions, &last.payload);
-    if (change != NULL)
+    for (namespace_t ns = 0; change != NULL && ns <= epoch->file.last_namespace; ns++) {
+        CHECK(core_get_handover(epoch->core, ns, &last, &quorum));
         CHECK(lineage_add_parts(node->runtime.network->lineage, &last, &quorum, change->bytes) ==
               OK);
+    }
 }
 
 static void note_end(struct node *node, struct epoch *epoch)
@@ -93,8 +97,13 @@ static enum status take_handovers(struct node *node, struct error_line *error)
     enum status status = network_refresh(node->runtime.network, error);
     if (status == OK) status = data_dir_write_handovers(node, error);
     if (status != OK) return status;
-    while (node->succession.told < epochs_newest_number(&node->epochs))
-        api_post_handover(node->runtime.api, lineage_end(lineage, node->succession.told++));
+    for (; node->succession.told < epochs_newest_number(&node->epochs); node->succession.told++)
+        for (namespace_t ns = 0; ns < NAMESPACES_MAX; ns++) {
+            const struct handover *end = lineage_end_of(lineage, node->succession.told, ns);
+
+            if (end != NULL) api_post_handover(node->runtime.api, end);
+        }
+    api_set_namespaces(node->runtime.api, 0, epochs_last_namespace(&node->epochs));
     motions_clear(node->motions);
     log_info("node: epoch %" PRIu64 " has %u members, from pre-block %" PRIu64 " on",
              node->succession.told, lineage_newest(lineage)->count,
@@ -139,10 +148,13 @@ static bool is_to_retire(struct epoch *epoch, uint64_t carried)
     struct core_status status;
 
     core_get_status(epoch->core, &status);
+    uint64_t made = 0;
+    for (namespace_t ns = 0; ns <= epoch->file.last_namespace; ns++)
+        made += core_chain_status(epoch->core, ns).made;
     const struct ended_epoch ended = {
         .number = epoch->number,
         .newest = epochs_newest_number(epoch->list),
-        .progress = status.quorum_round + status.preblock_index + carried,
+        .progress = status.quorum_round + made + carried,
         .is_whole = epoch_is_whole(epoch),
         .can_carry = !epoch->carry.progress.is_done && carry_has_successor(epoch),
         .has_alarm = epoch->alarm != NULL,
@@ -161,7 +173,7 @@ static enum status retire(struct node *node, struct epoch *epoch, struct error_l
     if (epoch_is_whole(epoch) || epoch->next == NULL) return OK;
     log_warn("node: epoch %" PRIu64 " is given up at pre-block %" PRIu64
              ", before its end at %" PRIu64,
-             epoch->number, epoch->preblocks.made, epoch->end->last.index);
+             epoch->number, epoch->preblocks[0].made, epoch->end->last.index);
     node->epochs.marks.from = u64_max(node->epochs.marks.from, epoch->number + 1);
     return marks_write(&node->epochs.marks, node->runtime.options.data_directory, error);
 }
@@ -181,7 +193,9 @@ static bool is_expected(const struct node *node)
 /* Who is no member any more may hold the only copy of what a rollup has not applied. */
 static void leave(struct node *node)
 {
-    const bool may_end = node->runtime.options.retain_for_count > 0 && !is_expected(node);
+    const bool may_end = node->epochs.newest != NULL &&
+                         rollups_are_named(&node->rollups, node->epochs.newest) &&
+                         !is_expected(node);
 
     if (node->epochs.newest == NULL || node->epochs.newest->end == NULL) {
         node->epochs.left_us = 0;
@@ -192,8 +206,10 @@ static void leave(struct node *node)
                  epochs_newest_number(&node->epochs), node->epochs.newest->end->last.index,
                  may_end             ? "the rollups have finalized them"
                  : is_expected(node) ? "the new keys of this member are beside the old ones"
-                                     : "it is stopped, as no --retain-for names a rollup");
-    } else if (may_end && hold_last_free(node->hold) >= node->epochs.newest->end->last.index &&
+                 : node->rollups.holds.of[0] != NULL
+                     ? "it is stopped, as --namespace-rollups lacks a namespace"
+                     : "it is stopped, as no --retain-for names a rollup");
+    } else if (may_end && rollups_have_passed(&node->rollups, node->epochs.newest) &&
                clock_now_us() - node->epochs.left_us >= LEAVING_US_MIN) {
         runtime_stop(&node->runtime, OK,
                      "it is no member any more, and the rollups have finalized its last pre-block");
@@ -204,7 +220,8 @@ static void leave(struct node *node)
 static void look_ahead(struct node *node)
 {
     const struct epoch *present = epochs_present(&node->epochs);
-    const bool awaits = present == NULL ? node->epochs.newest == NULL : present->preblocks.last > 0;
+    const bool awaits =
+        present == NULL ? node->epochs.newest == NULL : present->preblocks[0].last > 0;
     const uint64_t period_us =
         awaits ? SCOUT_US_EAGER
         : !publish_is_ready(node->publisher) || present == NULL || present->is_closing
@@ -273,7 +290,8 @@ enum status succession_open(struct node *node, char *ret_error)
     node->runtime.succession = evtimer_new(node->runtime.base, on_succession, node);
     node->succession.told = epochs_first_number(&node->epochs);
     node->succession.scout.turn = (uint32_t)clock_now_us();
-    enum status status = history_open(&node->history, &node->epochs, &error);
+    enum status status = network_check_whole(node->runtime.network, &error);
+    if (status == OK) status = history_open(&node->history, &node->epochs, &error);
     if (status == OK) status = data_dir_open(node, &error);
     if (status == OK) status = history_start(&node->history, &error);
     return tell(status, ret_error, &error);

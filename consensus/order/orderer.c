@@ -16,7 +16,8 @@ struct orderer {
     uint8_t *record;     /* bytes of the last record made */
     size_t record_capacity;
     struct schedule schedule;
-    struct reports reports;
+    struct reports reports[NAMESPACES_MAX];
+    uint8_t reports_list[REPORTS_LIST_BYTES_MAX(AUTHORITIES_MAX)];
     struct closing closing;
     bool is_drained; /* before the record that is being made */
 };
@@ -151,6 +152,28 @@ static uint32_t orderer_take_batches(struct orderer *orderer,
     return count;
 }
 
+/* A report is a tagged number only in an epoch with namespaces: release 74df9e1 counts all 64 bits. */
+static void orderer_add_report(struct orderer *orderer, authority_t author, uint64_t report)
+{
+    const namespace_t last = orderer->options.last_namespace;
+    const namespace_t ns = last > 0 ? tagged_namespace(report) : 0;
+
+    if (ns <= last)
+        reports_add(&orderer->reports[ns], orderer->options.committee, author,
+                    report - tagged(ns, 0));
+}
+
+static void orderer_finish_reports(struct orderer *orderer, struct ordering_record *head)
+{
+    struct writer list = writer_make(orderer->reports_list, sizeof orderer->reports_list);
+
+    for (namespace_t ns = 0; ns <= orderer->options.last_namespace; ns++)
+        if (head->round % orderer->options.window == 0) reports_forget(&orderer->reports[ns]);
+    reports_encode_list(&list, orderer->reports, orderer->options.last_namespace);
+    head->reports_list = writer_view(&list);
+    head->reports = orderer->reports[0];
+}
+
 /* Orders the group of one slot, whose vertex is the last of it. */
 static void orderer_take_group(struct orderer *orderer,
                                struct ordering_encoder *encoder,
@@ -168,7 +191,7 @@ static void orderer_take_group(struct orderer *orderer,
         uint32_t count = orderer->is_drained ? 0 : orderer_take_batches(orderer, batches, vertex);
         ordering_encoder_vertex(encoder, &ref, batches, count);
         delta->ordered[ref.author]++;
-        reports_add(&orderer->reports, orderer->options.committee, ref.author, vertex->report);
+        orderer_add_report(orderer, ref.author, vertex->report);
         closing_count_drained(&orderer->closing, vertex);
         enum status status = dag_mark_ordered(dag, &ref);
         CHECK(status == OK);
@@ -184,7 +207,7 @@ static void orderer_update_closing(struct orderer *orderer, const struct dag *da
     closing_count_wishes(closing, orderer->options.committee, dag, round);
     if (orderer->is_drained && closing->ended == 0) closing->ended = round;
     if (closing->decided > 0)
-        orderer->reports.members =
+        orderer->reports[0].members =
             orderer->options.committee->count; /* in a record it stands behind them */
 }
 
@@ -216,10 +239,9 @@ void orderer_order(struct orderer *orderer,
     /* What is ordered names a quorum of the round before. */
     if (encoder.vertices > 0) head.weak = orderer_find_weak(orderer, dag, head.round);
     orderer_update_schedule(orderer, &delta, &head);
-    if (head.round % orderer->options.window == 0) reports_forget(&orderer->reports);
     if (encoder.vertices != 0) orderer_update_closing(orderer, dag, head.round);
     head.closing = orderer->closing;
-    head.reports = orderer->reports;
+    orderer_finish_reports(orderer, &head);
     head.excluded = orderer->schedule.excluded;
 
     const uint32_t members =
@@ -309,7 +331,8 @@ enum status orderer_replay(struct orderer *orderer, struct dag *dag, struct byte
     if (status != OK) return status;
 
     orderer_update_schedule(orderer, &delta, &record);
-    orderer->reports = record.reports;
+    for (namespace_t ns = 0; ns <= orderer->options.last_namespace; ns++)
+        orderer->reports[ns] = ordering_record_reports(&record, ns);
     orderer->closing = record.closing;
     orderer->recorded_exclusions = record.excluded;
     orderer_advance(orderer, &record);
@@ -353,7 +376,7 @@ const struct schedule *orderer_schedule(const struct orderer *orderer)
 
 const struct reports *orderer_reports(const struct orderer *orderer)
 {
-    return &orderer->reports;
+    return orderer->reports;
 }
 
 const struct closing *orderer_closing(const struct orderer *orderer)

@@ -40,6 +40,7 @@ struct orderer_options {
     uint32_t window;       /* W: SCHEDULE_WINDOW; smaller only in tests; >= 2 gc_depth */
     uint32_t dag_rounds;   /* rounds of the DAG's ring: DAG_ROUNDS */
     round_t genesis_round; /* the DAG's; a multiple of `window` */
+    namespace_t last_namespace;
 };
 
 /* GC_DEPTH, SCHEDULE_WINDOW, DAG_ROUNDS. */
@@ -89,7 +90,7 @@ round_t orderer_round(const struct orderer *orderer);        /* of the last reco
 round_t orderer_gc_round(const struct orderer *orderer);     /* max(0, that - gc_depth) */
 struct digest orderer_digest(const struct orderer *orderer); /* of the last record */
 const struct closing *orderer_closing(const struct orderer *orderer);
-const struct reports *orderer_reports(const struct orderer *orderer);
+const struct reports *orderer_reports(const struct orderer *orderer); /* by namespace */
 const struct schedule *orderer_schedule(const struct orderer *orderer);
 
 /* True when the batch would be executed if a header that names it were ordered now; false for ever after.

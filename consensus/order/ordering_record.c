@@ -55,7 +55,8 @@ static void ordering_write_head(struct ordering_encoder *encoder,
     struct writer writer = writer_make(encoder->writer.data, ORDERING_HEAD_BYTES);
 
     CHECK(head->round >= 1);
-    writer_u8(&writer, ORDERING_RECORD_VERSION);
+    writer_u8(&writer, head->reports_list.len > 0 ? ORDERING_RECORD_VERSION_NAMESPACES
+                                                  : ORDERING_RECORD_VERSION);
     writer_u64(&writer, head->round);
     writer_copy(&writer, head->previous.bytes, sizeof head->previous.bytes);
     writer_u64(&writer, head->created_at);
@@ -77,6 +78,8 @@ struct bytes ordering_encoder_finish(struct ordering_encoder *encoder,
     bcs_write_length(&encoder->writer, members);
     for (uint32_t i = 0; i < members; i++)
         executed_encode(&encoder->writer, &executed[i]);
+    if (head->reports_list.len > 0)
+        writer_copy(&encoder->writer, head->reports_list.data, head->reports_list.len);
     reports_encode(&encoder->writer, &head->reports);
     CHECK(head->closing.decided == 0 || head->reports.members > 0);
     closing_encode(&encoder->writer, &head->closing);
@@ -112,7 +115,10 @@ static struct authority_set ordering_read_set(struct reader *reader)
 
 static void ordering_read_head(struct ordering_record *record, struct reader *reader)
 {
-    if (reader_u8(reader) != ORDERING_RECORD_VERSION) reader_fail(reader);
+    const uint8_t version = reader_u8(reader);
+
+    if (version != ORDERING_RECORD_VERSION && version != ORDERING_RECORD_VERSION_NAMESPACES)
+        reader_fail(reader);
     record->round = reader_u64(reader);
     ordering_read_digest(reader, &record->previous);
     record->created_at = reader_u64(reader);
@@ -168,6 +174,11 @@ static bool ordering_read_tail(struct ordering_record *record, struct reader *re
         executed_decode(&executed, reader);
     }
     record->executed.len -= reader->left;
+    if (record->bytes.data[0] == ORDERING_RECORD_VERSION_NAMESPACES) {
+        record->reports_list = (struct bytes){reader->next, reader->left};
+        reports_decode_list(&record->reports, reader, 0);
+        record->reports_list.len -= reader->left;
+    }
     reports_decode(&record->reports, reader);
     closing_decode(&record->closing, reader);
     return reader_done(reader);
@@ -186,6 +197,16 @@ enum status ordering_record_open(struct ordering_record *ret_record, struct byte
     if (!ordering_read_tail(&record, &reader)) return ERR_CORRUPT;
     *ret_record = record;
     return OK;
+}
+
+struct reports ordering_record_reports(const struct ordering_record *record, namespace_t ns)
+{
+    if (ns == 0) return record->reports;
+    struct reader reader = reader_make(record->reports_list.data, record->reports_list.len);
+    struct reports reports = {0};
+
+    if (reader.left > 0) reports_decode_list(&reports, &reader, ns);
+    return reports;
 }
 
 void ordering_record_digest(struct digest *ret_digest, const struct ordering_record *record)

@@ -20,6 +20,8 @@
  *   executed        in each record whose round the schedule's window divides: which numbers were executed up to
  *                   and with it; else none. So the last W records tell what came before them, too
  *
+ * Once a namespace above 0 has a report, the version is 4, and the list of such reports follows `executed`.
+ *
  * Records are equal on all nodes: nothing local (how or when a slot was decided, batch sizes) is in them. The index and
  * timestamp of the pre-blocks are not either, as the cut needs batch sizes, and ordering never waits for batches:
  * preblock_cutter.h makes them from the record. docs/protocol/ordering.md. */
@@ -31,15 +33,16 @@
 #include "consensus/order/executed.h"
 #include "consensus/order/reports.h"
 
-#define ORDERING_RECORD_VERSION 3u
-#define ORDERING_HEAD_BYTES     (1u + 8u + 32u + 8u + 3u * 16u + 4u + 4u)
-#define ORDERING_VERTEX_BYTES   (8u + 2u + 32u + 1u) /* without its new batches */
-#define ORDERING_BATCH_BYTES    (32u + 4u + 8u)
+#define ORDERING_RECORD_VERSION            3u
+#define ORDERING_RECORD_VERSION_NAMESPACES 4u
+#define ORDERING_HEAD_BYTES                (1u + 8u + 32u + 8u + 3u * 16u + 4u + 4u)
+#define ORDERING_VERTEX_BYTES              (8u + 2u + 32u + 1u) /* without its new batches */
+#define ORDERING_BATCH_BYTES               (32u + 4u + 8u)
 
 /* Bytes of the largest record of a committee of n when it orders vertices of `rounds` rounds. */
 #define ORDERING_RECORD_BYTES_MAX(n, rounds)                                    \
     (ORDERING_HEAD_BYTES + 1u + (n)*EXECUTED_BYTES_MAX + REPORTS_BYTES_MAX(n) + \
-     CLOSING_BYTES_MAX +                                                        \
+     REPORTS_LIST_BYTES_MAX(n) + CLOSING_BYTES_MAX +                            \
      (size_t)(rounds) * (n) * (ORDERING_VERTEX_BYTES + HEADER_BATCHES_MAX * ORDERING_BATCH_BYTES))
 
 /* Rounds that one record orders vertices of, at the most: what is below is collected. */
@@ -60,6 +63,7 @@ struct ordering_record {
     struct bytes vertices;      /* encoded, with their new batches */
     uint32_t executed_count;    /* 0, or one for each member */
     struct bytes executed;      /* encoded */
+    struct bytes reports_list;  /* encoded; of the namespaces above 0 */
     struct reports reports;
     struct closing closing;
     struct bytes bytes; /* the whole record */
@@ -68,6 +72,8 @@ struct ordering_record {
 /* Checks the whole record strictly: groups and their order, counts, nothing left over. ERR_CORRUPT.
  * Does not check it against a committee or the chain; orderer_replay does. */
 enum status ordering_record_open(struct ordering_record *ret_record, struct bytes bytes);
+
+struct reports ordering_record_reports(const struct ordering_record *record, namespace_t ns);
 
 /* Digest of the record's bytes: `previous` of the next. */
 void ordering_record_digest(struct digest *ret_digest, const struct ordering_record *record);

@@ -12,6 +12,8 @@
  * A vertex that exceeds PREBLOCK_BYTES_MAX alone is split: the pre-block takes the batches that fit, and the next one begins
  * with the same vertex and its other batches. Only an epoch with a raised `header_bytes` certifies such a vertex.
  *
+ * The cutter runs over a record once for each namespace, and sees only the batches and reports of that namespace.
+ *
  * index and previous chain on; timestamp = max(previous timestamp + 1, created_at of the record);
  * payload = manifest root of the new digests in order. A pre-block depends on the records and the
  * sizes of the batches they name, and on nothing else. Source: docs/protocol/ordering.md; common/format/preblock.h. */
@@ -24,6 +26,13 @@
 /* Pre-blocks that one vertex can be in. */
 #define PREBLOCK_PARTS_MAX (HEADER_RAISED_BYTES_MAX / (PREBLOCK_BYTES_MAX - BATCH_BYTES_MAX) + 1u)
 
+/* A record makes at most so many pre-blocks for each vertex, and one more for each namespace above 0. With namespaces, every
+ * second pre-block of a chain can be almost empty. */
+static inline size_t preblock_cuts_per_vertex(namespace_t last_namespace)
+{
+    return last_namespace > 0 ? 2 * PREBLOCK_PARTS_MAX : PREBLOCK_PARTS_MAX;
+}
+
 /* The last pre-block made; what the next one needs of it. */
 struct preblock_chain {
     uint64_t epoch;
@@ -31,6 +40,7 @@ struct preblock_chain {
     struct digest digest; /* of the last pre-block; none yet: the committee digest */
     uint64_t timestamp;   /* ms; 0: none yet */
     uint64_t delayed;
+    namespace_t namespace;
 };
 
 /* At the start of a network. */
@@ -43,13 +53,15 @@ struct preblock_chain preblock_chain_after(const struct preblock *preblock);
 struct batch_size {
     uint32_t bytes; /* canonical size */
     uint32_t transactions;
+    namespace_t namespace;
 };
 
-/* One pre-block of a record. Batch i of this pre-block is batch first_batch + i of the record. */
+/* One pre-block of a record. Its batches are those of its namespace from the record's batch first_batch on. */
 struct preblock_cut {
     struct preblock header;
-    struct ordering_cursor cursor; /* at its first vertex, */
-    uint32_t taken;                /* of whose batches earlier pre-blocks have so many */
+    struct ordering_cursor cursor;  /* at its first vertex, */
+    uint32_t taken;                 /* of whose batches, in all namespaces, so many lie before it */
+    const struct batch_size *sizes; /* the cutter's */
     uint32_t vertices;
     uint32_t first_batch;
     bool last; /* the last pre-block of the record */

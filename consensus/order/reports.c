@@ -56,3 +56,32 @@ void reports_decode(struct reports *ret_reports, struct reader *reader)
     for (uint32_t a = 0; a < ret_reports->members; a++)
         ret_reports->highest[a] = reader_u64(reader);
 }
+
+void reports_encode_list(struct writer *writer, const struct reports *all, namespace_t last)
+{
+    uint32_t count = 0;
+
+    for (namespace_t ns = 1; ns <= last; ns++)
+        count += all[ns].members > 0;
+    if (count > 0) bcs_write_length(writer, count);
+    for (namespace_t ns = 1; ns <= last; ns++) {
+        if (all[ns].members == 0) continue;
+        writer_u8(writer, ns);
+        reports_encode(writer, &all[ns]);
+    }
+}
+
+void reports_decode_list(struct reports *ret_reports, struct reader *reader, namespace_t wanted)
+{
+    namespace_t before = 0;
+    struct reports other;
+
+    for (uint32_t left = bcs_read_length(reader, NAMESPACES_MAX); left > 0; left--) {
+        const namespace_t ns = reader_u8(reader);
+
+        if (ns <= before || ns >= NAMESPACES_MAX || reader->left == 0) reader_fail(reader);
+        reports_decode(ns == wanted ? ret_reports : &other, reader);
+        before = ns;
+    }
+    if (before == 0) reader_fail(reader);
+}

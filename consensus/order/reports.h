@@ -32,4 +32,12 @@ bool reports_is_news(const struct reports *reports, authority_t author, uint64_t
 void reports_encode(struct writer *writer, const struct reports *reports);
 void reports_decode(struct reports *ret_reports, struct reader *reader);
 
+/* The reports of the namespaces above 0 that have any: vec<namespace u8 | reports>, ascending. No bytes if none has. `all` is
+ * indexed by namespace. */
+#define REPORTS_LIST_BYTES_MAX(members) (NAMESPACES_MAX * (1u + REPORTS_BYTES_MAX(members)))
+void reports_encode_list(struct writer *writer, const struct reports *all, namespace_t last);
+
+/* Reads a whole list, and sets `ret_reports` if it has the namespace `wanted`. */
+void reports_decode_list(struct reports *ret_reports, struct reader *reader, namespace_t wanted);
+
 #endif

@@ -86,8 +86,8 @@ static void read_checkpoint(struct request *request, struct reader *reader)
 
     checkpoint_decode(&checkpoint, reader);
     if (reader->failed) return;
-    preblock_digest(&request->digest, &checkpoint.preblock);
-    if (checkpoint.preblock.index > 0) claim(request, CLAIM_PREBLOCK, 0, checkpoint.preblock.index);
+    preblock_digest(&request->digest, &checkpoint.heads[0]);
+    if (checkpoint.heads[0].index > 0) claim(request, CLAIM_PREBLOCK, 0, checkpoint.heads[0].index);
     checkpoint_digest(&request->digest, &checkpoint);
     claim(request, CLAIM_CHECKPOINT, checkpoint.epoch, checkpoint.round);
 }

@@ -25,7 +25,6 @@ static void take_news(struct storage *storage)
             store_batch_free(news->batch);
         } else {
             storage->retain_segments = true;
-            storage->segments_index = news->oldest_index;
             storage->segments_round = news->oldest_round;
         }
         free(news);
@@ -114,7 +113,7 @@ static void retain_segments(struct storage *storage)
     bool deleted = false;
 
     if (!storage->retain_segments) return;
-    if (!storage->failed && batch_log_retain(storage->log, &deleted, storage->segments_index,
+    if (!storage->failed && batch_log_retain(storage->log, &deleted, storage->segments_round,
                                              storage->segments_round) != OK) {
         storage->failed = true;
     }

@@ -45,6 +45,7 @@ struct batch_record {
     struct batch_id id; /* as in its bytes */
     uint32_t bytes;     /* canonical size */
     uint32_t transactions;
+    namespace_t namespace;
     bool own; /* sealed by this node's worker */
 };
 
@@ -117,7 +118,8 @@ void batch_log_drop_ring(struct batch_log *log);
 void batch_log_note_round(struct batch_log *log, round_t round);
 
 /* Pre-block `index` of leader round `round` executes this batch: its segment is kept while
- * pre-block `index` is. To be told for every kept pre-block at start, and for each new one. */
+ * pre-block `index` is. To be told for every kept pre-block at start, and for each new one. `index`
+ * may be any number that never falls along the order; the storage uses the round, which all namespaces share. */
 void batch_log_note_executed(struct batch_log *log,
                              const struct digest *digest,
                              uint64_t index,

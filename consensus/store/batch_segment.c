@@ -14,7 +14,7 @@
 #define SEGMENT_VERSION       1u
 #define SEGMENT_HEADER_BYTES  (8u + 4u + 4u + 8u + SEGMENT_SALT_BYTES)
 #define RECORD_MAGIC          0x54414244u /* "DBAT" */
-#define RECORD_VERSION        1u
+#define RECORD_VERSION(ns)    ((ns) == 0 ? 1u : 2u)
 #define RECORD_FLAG_OWN       1u
 #define RECORD_CHECKSUM_BYTES 8u
 
@@ -272,8 +272,9 @@ void segment_record_encode(uint8_t *ret,
     struct writer writer = writer_make(ret, SEGMENT_RECORD_BYTES);
 
     writer_u32(&writer, RECORD_MAGIC);
-    writer_u16(&writer, RECORD_VERSION);
-    writer_u16(&writer, record->own ? RECORD_FLAG_OWN : 0);
+    writer_u16(&writer, RECORD_VERSION(record->namespace));
+    writer_u8(&writer, record->own ? RECORD_FLAG_OWN : 0);
+    writer_u8(&writer, record->namespace);
     writer_u32(&writer, record->bytes);
     writer_u32(&writer, record->transactions);
     writer_u32(&writer, record->id.author);
@@ -295,8 +296,11 @@ bool segment_record_decode(struct batch_record *ret_record,
     uint8_t checksum[RECORD_CHECKSUM_BYTES];
 
     /* The magic first: scanning for records looks at many pages that are none. */
-    if (reader_u32(&reader) != RECORD_MAGIC || reader_u16(&reader) != RECORD_VERSION) return false;
-    record.own = reader_u16(&reader) == RECORD_FLAG_OWN;
+    if (reader_u32(&reader) != RECORD_MAGIC) return false;
+    const uint16_t version = reader_u16(&reader);
+    record.own = reader_u8(&reader) == RECORD_FLAG_OWN;
+    record.namespace = reader_u8(&reader);
+    if (version != RECORD_VERSION(record.namespace)) return false;
     record.bytes = reader_u32(&reader);
     record.transactions = reader_u32(&reader);
     record.id.author = reader_u32(&reader);

@@ -4,6 +4,7 @@
  *   (4096 bytes)     | salt 32 | checksum 32 | zeros
  *   log header       magic u32 | version u16 | flags u16 (1: own) | length u32 | transactions u32
  *   (76 bytes)       | author u32 | number u64 | synced below u64 | digest 32 | checksum u64
+ *                    version 2, above namespace 0: the high byte of the flags is the namespace
  *
  * The log header's checksum is the first 8 bytes of BLAKE2b(salt | number u32 | offset u64 | header
  * without checksum): unknown to who does not read this disk. */

@@ -36,7 +36,7 @@ void storage_tell(struct storage *storage, struct store_batch *batch)
 
     CHECK(news != NULL);
     *news = (struct storage_news){.batch = batch,
-                                  .oldest_index = storage->now.oldest_index,
+
                                   .oldest_round = storage->oldest_round};
     if (storage->news_last == NULL) {
         storage->news_first = news;
@@ -140,8 +140,8 @@ void storage_publish_commits(struct storage *storage)
     stats->commits_merged = now->commits_merged;
     stats->commit_us_max = now->commit_us_max;
     stats->store_bytes = now->store_bytes;
-    stats->oldest_index = now->oldest_index;
-    stats->newest_index = now->newest_index;
+    memcpy(stats->chains, now->chains, sizeof stats->chains);
+    stats->prunable_round = now->prunable_round;
     stats->failed = storage->failed;
     pthread_mutex_unlock(&storage->stats_lock);
     if (now_us - storage->commits_window_us >= STATS_WINDOW_US) {

@@ -60,7 +60,8 @@ enum status history_begin(struct history **ret_history,
                                 .record_bytes = record_bytes};
     status = preblock_record_open(&history->record, (struct bytes){record_bytes, len});
     if (status == OK &&
-        (history->record.header.index != index || history->record.vertices_count == 0 ||
+        (preblock_tagged_index(&history->record.header) != index ||
+         (history->record.vertices_count == 0) != (tagged_namespace(index) > 0) ||
          history->record.vertices_count > PREBLOCK_VERTICES_MAX ||
          history->record.header.bytes > PREBLOCK_BYTES_MAX + HEADER_PAYLOAD_BYTES_MAX)) {
         status = ERR_CORRUPT;
@@ -128,6 +129,18 @@ static enum status history_read_row(struct history *history,
     return status;
 }
 
+/* Above namespace 0 there are no vertices, and one payload holds all batches. */
+static uint32_t payloads_count(const struct preblock_record *record)
+{
+    return record->header.namespace > 0 ? 1 : record->vertices_count;
+}
+
+static uint32_t payload_batches(const struct preblock_record *record, uint32_t payload)
+{
+    return record->header.namespace > 0 ? record->batches_count
+                                        : preblock_record_vertex(record, payload).batches;
+}
+
 static void history_make_room(struct history *history)
 {
     const struct preblock_record *record = &history->record;
@@ -142,7 +155,7 @@ static void history_make_room(struct history *history)
         large++;
     }
     history->buffer =
-        buffer_new(subdag_bytes_max(record->vertices_count, record->batches_count, copied) +
+        buffer_new(subdag_bytes_max(payloads_count(record), record->batches_count, copied) +
                    history->certificates_bytes);
     history->writer = writer_make(history->buffer->data, history->buffer->capacity);
     history->rope = rope_new(2 * large + 1);
@@ -153,6 +166,12 @@ static enum status history_step_read(struct history *history)
 {
     const struct preblock_record *record = &history->record;
 
+    if (record->header.namespace > 0) {
+        history_make_room(history);
+        subdag_write_start(&history->writer, record->header.index, NULL);
+        history->phase = PHASE_BATCHES;
+        return OK;
+    }
     for (uint32_t i = 0; i < STEP_CERTIFICATES; i++) {
         const uint32_t at = history->vertex;
         const struct vertex_ref ref =
@@ -234,9 +253,9 @@ static enum status history_write_batch(struct history *history, const struct pre
 /* Begins the payload of the present vertex: the sizes of its batches come first. */
 static enum status history_write_payload(struct history *history, uint32_t count)
 {
-    uint32_t sizes[HEADER_BATCHES_MAX];
+    uint32_t sizes[PREBLOCK_BATCHES_MAX];
 
-    if (count > HEADER_BATCHES_MAX) return ERR_CORRUPT;
+    if (count > PREBLOCK_BATCHES_MAX) return ERR_CORRUPT;
     if (count > history->record.batches_count - history->batch) return ERR_CORRUPT;
     for (uint32_t i = 0; i < count; i++) {
         sizes[i] = preblock_record_batch(&history->record, history->batch + i).bytes;
@@ -249,7 +268,7 @@ static enum status history_finish(struct history *history)
 {
     const struct preblock_record *record = &history->record;
     uint8_t key[CORE_KEY_BYTES_MAX];
-    const size_t key_len = key_of_number(key, record->header.index);
+    const size_t key_len = key_of_number(key, preblock_tagged_index(&record->header));
     struct quorum *quorum = NULL;
     uint8_t *row = NULL;
     size_t len = 0;
@@ -284,8 +303,8 @@ static enum status history_step_batches(struct history *history)
 {
     const struct preblock_record *record = &history->record;
 
-    while (history->vertex < record->vertices_count) {
-        const uint32_t count = preblock_record_vertex(record, history->vertex).batches;
+    while (history->vertex < payloads_count(record)) {
+        const uint32_t count = payload_batches(record, history->vertex);
         if (history->vertex_batch == 0) {
             const enum status status = history_write_payload(history, count);
             if (status != OK) return status;

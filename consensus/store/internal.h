@@ -48,10 +48,9 @@ struct storage_lane {
 };
 
 /* What the records thread has to say to the batches thread: a commit that made pre-blocks, or (batch
- * NULL) that pre-blocks below `oldest_index` are gone. */
+ * NULL) that pre-blocks below `oldest_round` are gone. */
 struct storage_news {
     struct store_batch *batch; /* owned */
-    uint64_t oldest_index;
     round_t oldest_round;
     struct storage_news *next;
 };
@@ -72,6 +71,7 @@ struct storage {
     struct store_batch *retain_batch; /* goes with the next commit */
     round_t oldest_round;             /* of the oldest and newest pre-block; indexes are in `now` */
     round_t newest_round;
+    bool is_shared;                  /* it has had a pre-block above namespace 0 */
     bool retain_done;                /* the first of `retains` is, once retain_batch is committed */
     struct storage_news *news_first; /* not posted yet, the oldest first */
     struct storage_news *news_last;
@@ -80,8 +80,7 @@ struct storage {
 
     /* ---- the batches thread's own after start: appends ---- */
     struct request_queue appends;
-    bool retain_segments; /* a segment may be deletable, with the two below */
-    uint64_t segments_index;
+    bool retain_segments; /* a segment may be deletable, with the round below */
     round_t segments_round;
     uint64_t appends_window_us;
 

@@ -62,12 +62,22 @@ static int key_compare(const void *a, size_t a_len, const void *b, size_t b_len)
     return a_len < b_len ? -1 : a_len > b_len;
 }
 
+static struct store_floor *floor_of(struct store *store, const struct store_change *change)
+{
+    const namespace_t first = change->key.data[0];
+    const namespace_t ns = table_is_by_index(change->table) && first < NAMESPACES_MAX ? first : 0;
+    struct store_floor *floor = &store->floors[change->table][ns];
+
+    if (ns > 0 && floor->len == 0) floor->bytes[floor->len++] = ns;
+    return floor;
+}
+
 /* Deletes from the table's floor up to the key, and moves the floor there. A key at or below the
  * floor has nothing below it. */
 static void store_apply_delete_below(struct store *store, const struct store_change *change)
 {
-    uint8_t *floor = store->floors[change->table].bytes;
-    size_t *floor_len = &store->floors[change->table].len;
+    uint8_t *floor = floor_of(store, change)->bytes;
+    size_t *floor_len = &floor_of(store, change)->len;
 
     CHECK(change->key.len <= CORE_KEY_BYTES_MAX);
     if (key_compare(change->key.data, change->key.len, floor, *floor_len) <= 0) return;
@@ -81,14 +91,14 @@ static void store_apply_delete_below(struct store *store, const struct store_cha
 static void store_apply(struct store *store, const struct store_change *change)
 {
     const char *key = (const char *)change->key.data;
+    struct store_floor *floor = floor_of(store, change);
 
     switch (change->kind) {
     case STORE_PUT:
         /* A row below the floor: the next delete_below has to look there again. */
-        if (key_compare(key, change->key.len, store->floors[change->table].bytes,
-                        store->floors[change->table].len) < 0) {
-            memcpy(store->floors[change->table].bytes, key, change->key.len);
-            store->floors[change->table].len = change->key.len;
+        if (key_compare(key, change->key.len, floor->bytes, floor->len) < 0) {
+            memcpy(floor->bytes, key, change->key.len);
+            floor->len = change->key.len;
         }
         rocksdb_writebatch_put_cf(store->write_batch, store->families[change->table], key,
                                   change->key.len, (const char *)change->value.data,

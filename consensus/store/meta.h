@@ -108,7 +108,7 @@ void store_batch_put(struct store_batch *batch,
                      struct bytes value);
 void store_batch_delete(struct store_batch *batch, enum core_table table, struct bytes key);
 
-/* Deletes every key of the table below `key`. */
+/* Deletes every key of the table below `key`, within its namespace (table_is_by_index). */
 void store_batch_delete_below(struct store_batch *batch, enum core_table table, struct bytes key);
 
 /* A core action: PERSIST, ERASE or ERASE_BELOW (checked). */

@@ -37,10 +37,10 @@ struct store {
     /* Everything below this key was deleted already, per table; length 0: nothing known. Lets
      * repeated delete_below become disjoint ranges instead of a pile of nested ones, which RocksDB
      * reads slowly. */
-    struct {
+    struct store_floor {
         size_t len;
         uint8_t bytes[CORE_KEY_BYTES_MAX];
-    } floors[CORE_TABLES];
+    } floors[CORE_TABLES][NAMESPACES_MAX];
 };
 
 /* store_refuse for RocksDB's error text, which is freed. */

@@ -141,6 +141,13 @@ static enum status read_rows(struct storage *storage, struct storage_request *re
     return OK;
 }
 
+/* A scan from a tagged index ends with its namespace. */
+static bool is_in_scan(const struct storage_request *request, struct bytes key)
+{
+    return !table_is_by_index(request->table) || request->keys_count == 0 ||
+           key.data[0] == request->keys[0].bytes[0];
+}
+
 static enum status scan_rows(struct storage *storage, struct storage_request *request)
 {
     struct gathering gathering = rows_begin(request, request->rows_max);
@@ -152,7 +159,7 @@ static enum status scan_rows(struct storage *storage, struct storage_request *re
     if (request->keys_count > 0) key = (struct bytes){request->keys[0].bytes, request->keys[0].len};
     struct store_cursor *cursor = store_cursor_open(storage->store, request->table, key);
     while (!full && more) {
-        more = store_cursor_next(cursor, &key, &value);
+        more = store_cursor_next(cursor, &key, &value) && is_in_scan(request, key);
         if (more) full = !rows_add(&gathering, key, value);
         full = full || request->rows_count == request->rows_max;
     }

@@ -40,25 +40,50 @@ static enum status read_record(struct storage *storage,
 
 /* ---- what is there --------------------------------------------------------------------------- */
 
+/* The lowest round whose certificates the oldest kept pre-block or a later one needs. */
+static round_t lowest_round(const struct preblock_record *record)
+{
+    round_t lowest = u64_minus(record->header.round, GC_DEPTH);
+
+    for (uint32_t i = 0; i < record->vertices_count; i++) {
+        lowest = u64_min(lowest, preblock_record_vertex(record, i).ref.round);
+    }
+    return lowest;
+}
+
+static uint64_t log_bytes(const struct preblock_record *record)
+{
+    uint64_t pages = 0;
+
+    for (uint32_t i = 0; i < record->batches_count; i++)
+        pages += (BUFFER_BATCH + preblock_record_batch(record, i).bytes + BUFFER_ALIGN - 1) /
+                 BUFFER_ALIGN;
+    return pages * BUFFER_ALIGN;
+}
+
+static void set_oldest(struct stored_chain *chain, const struct preblock_record *record)
+{
+    chain->oldest = preblock_tagged_index(&record->header);
+    chain->oldest_round = record->header.round;
+    chain->lowest_round = lowest_round(record);
+}
+
 static void note_record(struct storage *storage, const struct preblock_record *record)
 {
-    const uint64_t index = record->header.index;
+    struct stored_chain *chain = &storage->now.chains[record->header.namespace];
 
-    if (storage->now.oldest_index == 0) {
-        storage->now.oldest_index = index;
-        storage->oldest_round = record->header.round;
-    }
-    if (index > storage->now.newest_index) {
-        storage->now.newest_index = index;
-        storage->newest_round = record->header.round;
-    }
+    if (stored_chain_is_empty(chain)) set_oldest(chain, record);
+    chain->newest = u64_max(chain->newest, preblock_tagged_index(&record->header));
+    chain->bytes += log_bytes(record);
+    storage->newest_round = u64_max(storage->newest_round, record->header.round);
+    storage->is_shared |= record->header.namespace > 0;
 }
 
 static void note_executed(struct batch_log *log, const struct preblock_record *record)
 {
     for (uint32_t i = 0; i < record->batches_count; i++) {
         const struct preblock_batch batch = preblock_record_batch(record, i);
-        batch_log_note_executed(log, &batch.digest, record->header.index, record->header.round);
+        batch_log_note_executed(log, &batch.digest, record->header.round, record->header.round);
     }
 }
 
@@ -68,6 +93,7 @@ enum status storage_retain_start(struct storage *storage, char *ret_error)
         store_cursor_open(storage->store, TABLE_PREBLOCKS, (struct bytes){NULL, 0});
     struct bytes key;
     struct bytes value;
+    uint64_t last = 0;
     enum status status = OK;
 
     while (status == OK && store_cursor_next(cursor, &key, &value)) {
@@ -76,12 +102,13 @@ enum status storage_retain_start(struct storage *storage, char *ret_error)
         if (status != OK) break;
         note_record(storage, &record);
         note_executed(storage->log, &record);
+        last = record.header.index;
     }
     const enum status cursor_status = store_cursor_close(cursor);
     if (status == OK) status = cursor_status;
     if (status == OK) return OK;
-    return store_refuse(ret_error, status, "pre-block %llu: %s%s",
-                        (unsigned long long)storage->now.newest_index + 1, status_text(status),
+    return store_refuse(ret_error, status, "pre-block %llu: %s%s", (unsigned long long)last + 1,
+                        status_text(status),
                         status == ERR_IO ? ": the reason is in the log" : ", start with --rejoin");
 }
 
@@ -128,33 +155,37 @@ bool storage_has_retain(const struct storage *storage)
     return storage->retains.first != NULL;
 }
 
-/* The lowest round whose certificates the oldest kept pre-block or a later one needs. */
-static round_t lowest_round(const struct preblock_record *record)
+/* Sets the round below which no namespace needs the log, and returns the same for the certificates of vertices. */
+static round_t update_oldest_round(struct storage *storage)
 {
-    round_t lowest = u64_minus(record->header.round, GC_DEPTH);
+    round_t oldest = storage->is_shared ? storage->now.prunable_round : storage->newest_round;
+    round_t lowest = u64_minus(oldest, GC_DEPTH);
 
-    for (uint32_t i = 0; i < record->vertices_count; i++) {
-        lowest = u64_min(lowest, preblock_record_vertex(record, i).ref.round);
+    for (namespace_t ns = 0; ns < NAMESPACES_MAX; ns++) {
+        const struct stored_chain *chain = &storage->now.chains[ns];
+
+        if (stored_chain_is_empty(chain)) continue;
+        oldest = u64_min(oldest, chain->oldest_round);
+        lowest = u64_min(lowest, chain->lowest_round);
     }
+    storage->oldest_round = oldest;
     return lowest;
 }
 
-/* `record` is to be the oldest pre-block. */
-static void forget_below(struct storage *storage, const struct preblock_record *record)
+/* Deletes the pre-blocks below `index`, and the certificates of vertices below `round`. */
+static void forget_below(struct storage *storage, uint64_t index, round_t round)
 {
     static const enum core_table by_index[] = {TABLE_PREBLOCKS, TABLE_PREBLOCK_CERTIFICATES,
                                                TABLE_ATTESTATIONS};
     uint8_t memory[CORE_KEY_BYTES_MAX];
-    const struct bytes key = number_key(memory, record->header.index);
+    const struct bytes key = number_key(memory, index);
 
     for (size_t i = 0; i < sizeof by_index / sizeof by_index[0]; i++) {
         store_batch_delete_below(storage->retain_batch, by_index[i], key);
     }
-    const size_t len = key_of_slot(memory, lowest_round(record), 0);
+    const size_t len = key_of_slot(memory, round, 0);
     store_batch_delete_below(storage->retain_batch, TABLE_CERTIFICATES,
                              (struct bytes){memory, len});
-    storage->now.oldest_index = record->header.index;
-    storage->oldest_round = record->header.round;
 }
 
 /* Round of the oldest final checkpoint; 0 when there is none. A node that starts from it needs
@@ -181,47 +212,54 @@ static round_t needed_round(struct storage *storage)
     return u64_min(checkpoint_round(storage), store_number(storage->store, META_OWED));
 }
 
-/* May the pre-block with this index become the oldest? `needed`: see needed_round. */
-static bool may_be_oldest(const struct storage *storage,
-                          const struct preblock_record *record,
-                          round_t needed)
+/* Moves past the chain's oldest pre-block, which is `record`. `next` follows it; NULL: none does. An idle namespace must not
+ * keep the shared log, so there a chain can lose its last pre-block, which the checkpoint has. */
+static bool pass_oldest(struct storage *storage,
+                        const struct preblock_record *record,
+                        const struct preblock_record *next)
 {
-    return record->header.round <= needed &&
-           record->header.round + RETAIN_ROUNDS_MIN <= storage->newest_round;
+    struct stored_chain *chain = &storage->now.chains[record->header.namespace];
+    const round_t limit = storage->now.prunable_round;
+
+    if (storage->is_shared ? record->header.round >= limit
+                           : next == NULL || next->header.round > limit)
+        return false;
+    chain->bytes = u64_minus(chain->bytes, log_bytes(record));
+    chain->oldest++;
+    if (next != NULL) set_oldest(chain, next);
+    return true;
 }
 
 /* Goes from the oldest pre-block towards the mark for about SLICE_BATCHES batches. True when there
  * is nothing more to do for this mark. */
-static bool forget_some(struct storage *storage, uint64_t mark)
+static bool forget_some(struct storage *storage, const struct stored_chain *chain, uint64_t mark)
 {
-    uint64_t index = storage->now.oldest_index;
-    round_t needed = needed_round(storage);
     struct preblock_record record;
     uint8_t *bytes = NULL;
-    uint32_t batches = 0;
-    bool done = false;
+    bool done = stored_chain_is_empty(chain) || mark <= chain->oldest ||
+                read_record(storage, &record, &bytes, chain->oldest) != OK;
 
-    if (index == 0 || mark <= index || read_record(storage, &record, &bytes, index) != OK)
-        return true;
-    while (!done && batches < SLICE_BATCHES) {
-        struct preblock_record next;
+    for (uint32_t batches = 0; !done && batches < SLICE_BATCHES;) {
+        const bool is_last = chain->oldest == chain->newest;
+        struct preblock_record next = {0};
         uint8_t *next_bytes = NULL;
-        done = index >= mark || index >= storage->now.newest_index ||
-               read_record(storage, &next, &next_bytes, index + 1) != OK;
-        if (!done && !may_be_oldest(storage, &next, needed)) {
-            free(next_bytes);
-            done = true;
-        }
-        if (done) break;
+
+        done = (!is_last && read_record(storage, &next, &next_bytes, chain->oldest + 1) != OK) ||
+               !pass_oldest(storage, &record, is_last ? NULL : &next) || is_last ||
+               chain->oldest >= mark;
         batches += record.batches_count + 1;
         free(bytes);
         bytes = next_bytes;
         record = next;
-        index++;
     }
-    if (index > storage->now.oldest_index) forget_below(storage, &record);
     free(bytes);
-    return done || index >= mark;
+    return done;
+}
+
+static const struct stored_chain *chain_of(const struct storage *storage, uint64_t index)
+{
+    CHECK(tagged_namespace(index) < NAMESPACES_MAX);
+    return &storage->now.chains[tagged_namespace(index)];
 }
 
 void storage_retain_slice(struct storage *storage)
@@ -229,7 +267,14 @@ void storage_retain_slice(struct storage *storage)
     struct storage_request *request = storage->retains.first;
 
     if (request == NULL || storage->failed) return;
-    storage->retain_done = forget_some(storage, request->index);
+    const struct stored_chain *chain = chain_of(storage, request->index);
+    const uint64_t before = chain->oldest;
+
+    storage->now.prunable_round =
+        u64_min(needed_round(storage), u64_minus(storage->newest_round, RETAIN_ROUNDS_MIN));
+    storage->retain_done = forget_some(storage, chain, request->index);
+    const round_t lowest = update_oldest_round(storage);
+    if (chain->oldest > before) forget_below(storage, chain->oldest, lowest);
 }
 
 void storage_retain_committed(struct storage *storage)
@@ -238,7 +283,7 @@ void storage_retain_committed(struct storage *storage)
     struct storage_request *request = request_queue_pop(&storage->retains);
     storage->retain_done = false;
     storage_tell(storage, NULL);
-    request->index = storage->now.oldest_index;
+    request->index = chain_of(storage, request->index)->oldest;
     storage_publish_commits(storage);
     storage_complete(storage, request, storage->failed ? ERR_IO : OK);
 }

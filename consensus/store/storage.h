@@ -109,9 +109,9 @@ enum storage_kind {
     STORAGE_READ_BATCH, /* `record.digest`: fills `buffer` (a private copy, batch at BUFFER_BATCH)
                            and `record` */
     STORAGE_READ_ROWS,  /* `table`, `keys`: the rows that exist, in the order of the keys */
-    STORAGE_SCAN_ROWS,  /* `table`, from `keys`[0] (or all), up to `rows_max` and `bytes_max` */
-    STORAGE_EXPORT,     /* pre-block `index` as serialized exporter.SubDag in `subdag` */
-    STORAGE_RETAIN,     /* forget pre-blocks below `index` (at most the last certified one) and what
+    STORAGE_SCAN_ROWS, /* `table`, from `keys`[0] (or all), up to `rows_max` and `bytes_max`, within a namespace */
+    STORAGE_EXPORT, /* pre-block `index` as serialized exporter.SubDag in `subdag` */
+    STORAGE_RETAIN, /* forget pre-blocks below `index` (at most the last certified one) and what
      only     they need, but never what consensus may still need; background work */
     STORAGE_KINDS
 };
@@ -142,7 +142,7 @@ struct storage_request {
     struct rope *subdag;        /* EXPORT: out */
     struct batch_record record; /* APPEND: in; FIND_BATCH, READ_BATCH: in digest, out all */
     struct store_batch *batch;  /* COMMIT */
-    uint64_t index; /* EXPORT, RETAIN; RETAIN out: the oldest kept, 0 when there is none */
+    uint64_t index; /* EXPORT, RETAIN: tagged; RETAIN out: the oldest kept, 0 when there is none */
     bool certified; /* EXPORT: include the pre-block certificate when it is stored; out: it is in */
     bool
         lacks_batch; /* EXPORT, ERR_MISSING: `record` has the digest of a batch that is gone or rotten */
@@ -193,6 +193,15 @@ bool storage_submit_retain(struct storage_client *client, uint64_t index);
 
 /* ---- looking in ------------------------------------------------------------------------------ */
 
+/* The pre-blocks of one namespace in a store. Indexes are tagged, and both are 0 if it has had none since it was opened. */
+struct stored_chain {
+    uint64_t oldest; /* newest + 1: all are pruned */
+    uint64_t newest;
+    uint64_t bytes; /* that their batches take in the log */
+    round_t oldest_round;
+    round_t lowest_round; /* of the vertices that they need */
+};
+
 /* Figures for /metrics and /status, as of the last turns of the threads: who was answered finds it in them. From any thread. */
 struct storage_stats {
     struct batch_log_stats log;
@@ -201,13 +210,18 @@ struct storage_stats {
     uint64_t commits_merged; /* requests in them */
     uint64_t exports;
     uint64_t export_cache_hits;
-    uint64_t oldest_index; /* oldest pre-block kept, 0 when there is none */
-    uint64_t newest_index;
+    struct stored_chain chains[NAMESPACES_MAX];
+    round_t prunable_round; /* consensus needs no pre-block below it, as of the last RETAIN */
     uint64_t
         commit_us_max; /* longest from submission to durability in the last ten seconds or so */
     uint64_t append_us_max;
     bool failed; /* a write failed */
 };
 void storage_get_stats(struct storage *storage, struct storage_stats *ret_stats);
+
+static inline bool stored_chain_is_empty(const struct stored_chain *chain)
+{
+    return chain->oldest == 0 || chain->oldest > chain->newest;
+}
 
 #endif

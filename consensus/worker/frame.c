@@ -37,6 +37,7 @@ const char *worker_frame_read_batch(struct batch_record *ret_record,
     if (batch_validate(&record.transactions, reader.next, reader.left) != OK)
         return "not a canonical batch";
     record.id = batch_get_id(reader.next, reader.left);
+    record.namespace = batch_get_namespace(reader.next, reader.left);
     *ret_record = record;
     *ret_fetched = fetched == 1;
     *ret_batch = (struct bytes){reader.next, reader.left};

@@ -168,6 +168,8 @@ static void seal(struct worker *worker,
         .transactions = transactions,
         .own = true,
     };
+    record.namespace = batch_get_namespace(buffer->data + BUFFER_BATCH, buffer->len);
+    CHECK(record.namespace <= worker->options.last_namespace);
     hash_pages_root(&record.digest, buffer->data + BUFFER_BATCH, buffer->len);
     if (was != NULL)
         tickets_move(worker->tickets, was, &record.digest);
@@ -248,6 +250,10 @@ static bool worker_receive(struct worker *worker,
     if (!is_of_member(worker->options.committee, &record.id) ||
         (!fetched && batch_member(&record.id) != peer)) {
         worker_refuse(worker, peer, "not of its author");
+        return false;
+    }
+    if (record.namespace > worker->options.last_namespace) {
+        worker_refuse(worker, peer, "of an unknown namespace");
         return false;
     }
     const bool asked = wanted_remove(worker->wanted, &record.digest);
@@ -379,7 +385,8 @@ void worker_delivered(struct worker *worker, const struct preblock_record *recor
 
     for (uint32_t i = 0; i < record->batches_count; i++) {
         struct preblock_batch batch = preblock_record_batch(record, i);
-        tickets_committed(worker->tickets, &batch.digest, record->header.index, position);
+        tickets_committed(worker->tickets, &batch.digest, preblock_tagged_index(&record->header),
+                          position);
         (void)wanted_remove(worker->wanted, &batch.digest);
         position += batch.transactions;
     }

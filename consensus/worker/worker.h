@@ -43,6 +43,7 @@ enum worker_stored {
 struct worker_options {
     const struct committee *committee; /* outlives the worker */
     authority_t self;
+    namespace_t last_namespace;
     struct mesh *mesh;
     struct tickets *tickets; /* of all epochs */
     struct storage_client *storage;

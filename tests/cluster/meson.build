@@ -39,6 +39,10 @@ if get_option('b_sanitize') == 'none'
   test('cluster_power_steps', find_program('chaos/power_steps.py'), args: ['--build', meson.project_build_root()],
     depends: [dsn_node, dsn_listener, dsn_tool, cluster_submit, volatile_disk], suite: 'cluster', timeout: 400)
 endif
+foreach name, suites : {'members': ['cluster'], 'disk': ['cluster', 'plain']}
+  test('namespace_' + name, find_program('namespaces' / name + '.py'), args: ['--build', meson.project_build_root(), '--slow', cluster_slow],
+    depends: [dsn_node, dsn_listener, dsn_spammer, dsn_tool, cluster_submit], suite: suites, timeout: 800)
+endforeach
 test('cluster_short_refs', find_program('node/short_refs.py'), args: ['--build', meson.project_build_root(), '--slow', cluster_slow],
   depends: [dsn_node, dsn_listener, dsn_spammer, dsn_tool, cluster_submit], suite: ['cluster', 'plain'], timeout: 800)
 test('cluster_networks', find_program('node/networks.py'), args: ['--build', meson.project_build_root(), '--slow', cluster_slow],

@@ -486,7 +486,7 @@ static void show_checkpoint(const struct world *world)
     static uint8_t memory[CHECKPOINT_ROW_BYTES_MAX];
     struct writer writer = writer_make(memory, sizeof memory);
     struct checkpoint checkpoint = {
-        .epoch = world->committee.epoch, .round = CHECKPOINT_INTERVAL, .preblock = world->preblock};
+        .epoch = world->committee.epoch, .round = CHECKPOINT_INTERVAL, .heads[0] = world->preblock};
     struct wire_attestation signature = {.index = CHECKPOINT_INTERVAL};
     struct bytes part = {(const uint8_t *)"record", 6};
 

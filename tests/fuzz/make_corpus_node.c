@@ -128,10 +128,10 @@ static void save_checkpoints(void)
     struct bytes body;
 
     proof.checkpoint =
-        (struct checkpoint){.epoch = 1, .round = 200, .preblock = {.epoch = 1, .index = 9}};
+        (struct checkpoint){.epoch = 1, .round = 200, .heads[0] = {.epoch = 1, .index = 9}};
     checkpoint_row_write(&writer, &proof);
     corpus_save_writer("checkpoint", "signed", &writer);
-    proof.checkpoint.preblock = (struct preblock){0};
+    proof.checkpoint.heads[0] = (struct preblock){0};
     proof.quorum.count = 3;
     for (uint8_t i = 0; i < 3; i++)
         proof.quorum.signers[i] = i;

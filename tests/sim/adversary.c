@@ -205,6 +205,9 @@ struct packet *adversary_header(struct world *world,
     header = (struct header){.author = author, .round = round, .epoch = world->committee.epoch};
     header.created_at = WORLD_WALL_MS + world->now_us / 1000;
     header.report = world_log_items(world, 0) * (round % 3); /* nothing, the truth, or a lie */
+    if (world_last_namespace(world) > 0) /* also for a namespace that does not exist */
+        header.report =
+            tagged((namespace_t)(round / 3 % (world->options.namespaces + 1)), header.report);
     header.wish.bytes[0] = world->options.handover ? WORLD_BAD_WISH : 0;
     header.drained =
         world->options.handover && world->options.seed % 2 == 0; /* at once, or never */

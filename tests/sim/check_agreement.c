@@ -7,25 +7,17 @@
 #include "consensus/core/records.h"
 #include "tests/sim/world.h"
 
-static void grow(struct checkers *checkers)
-{
-    checkers->preblocks_capacity = checkers->preblocks_capacity * 2 + 1024;
-    checkers->preblocks =
-        realloc(checkers->preblocks, checkers->preblocks_capacity * sizeof *checkers->preblocks);
-    CHECK(checkers->preblocks != NULL);
-}
-
 /* Pre-blocks come without gaps; after a restart some may come again, after a wipe all do. */
-static void check_sequence(struct sim_node *node, uint64_t index)
+static void check_sequence(struct sim_node *node, namespace_t ns, uint64_t index)
 {
-    if (index == node->delivered + 1) {
-        node->delivered = index;
+    if (index == node->delivered[ns] + 1) {
+        node->delivered[ns] = index;
         node->read_again = false;
         return;
     }
-    if (index <= node->delivered) return;
+    if (index <= node->delivered[ns]) return;
     world_fail(node->world, FAILURE_SAFETY, "node %u delivers pre-block %llu after %llu",
-               node->index, (unsigned long long)index, (unsigned long long)node->delivered);
+               node->index, (unsigned long long)index, (unsigned long long)node->delivered[ns]);
 }
 
 void check_agreement_preblock(struct sim_node *node, uint64_t index, struct bytes record)
@@ -34,18 +26,15 @@ void check_agreement_preblock(struct sim_node *node, uint64_t index, struct byte
     struct preblock_record opened;
     struct digest digest;
 
-    if (preblock_record_open(&opened, record) != OK || opened.header.index != index)
+    if (preblock_record_open(&opened, record) != OK ||
+        preblock_tagged_index(&opened.header) != index)
         world_fail(node->world, FAILURE_SAFETY, "node %u: record of pre-block %llu is broken",
                    node->index, (unsigned long long)index);
     crypto_hash_one(&digest, record.data, record.len);
-    check_sequence(node, index);
-    if (index == checkers->preblocks_count + 1) {
-        while (checkers->preblocks_count >= checkers->preblocks_capacity)
-            grow(checkers);
-        checkers->preblocks[checkers->preblocks_count++] = digest;
-        check_order_preblock(node, index, record);
-    }
-    if (!digest_equal(&digest, &checkers->preblocks[index - 1]))
+    struct checked_chain *chain = &checkers->chains[opened.header.namespace];
+    check_sequence(node, opened.header.namespace, opened.header.index);
+    if (opened.header.index == chain->last.index + 1) check_order_preblock(node, index, record);
+    if (!digest_equal(&digest, slot_map_add(&chain->records, opened.header.index, &digest)))
         world_fail(node->world, FAILURE_SAFETY, "fork: node %u has another pre-block %llu",
                    node->index, (unsigned long long)index);
 }
@@ -126,7 +115,8 @@ void check_agreement_durable(struct sim_node *node)
 
 void checkers_close(struct checkers *checkers)
 {
-    free(checkers->preblocks);
+    for (size_t i = 0; i < SIM_NAMESPACES_MAX; i++)
+        slot_map_close(&checkers->chains[i].records);
     slot_map_close(&checkers->orderings);
     for (size_t i = 0; i < SIM_NODES_MAX; i++)
         slot_map_close(&checkers->signed_slots[i]);

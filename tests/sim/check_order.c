@@ -86,8 +86,8 @@ void check_order_ordering(struct sim_node *node, struct bytes key, struct bytes 
 /* One chain through all epochs, and nothing of this one behind its handover. */
 static void check_chain(struct sim_node *node, const struct preblock *next)
 {
-    struct preblock *last = &node->world->checkers.last;
-    struct digest digest = node->world->committee.digest;
+    struct preblock *last = &node->world->checkers.chains[next->namespace].last;
+    struct digest digest = namespace_chain_id(&node->world->committee.digest, next->namespace);
 
     if (last->index > 0) preblock_digest(&digest, last);
     if (!digest_equal(&next->previous, &digest) || next->timestamp <= last->timestamp)
@@ -103,7 +103,7 @@ static void check_size(struct sim_node *node, const struct preblock_record *reco
 
     for (uint32_t i = 0; i < record->vertices_count; i++)
         batches += preblock_record_vertex(record, i).batches;
-    if (batches != record->batches_count)
+    if (batches != (record->header.namespace == 0 ? record->batches_count : 0))
         fail(node, record->header.index, "batches and vertices of a pre-block differ");
     if (record->header.bytes > PREBLOCK_BYTES_MAX)
         fail(node, record->header.index, "a pre-block over its limit");
@@ -115,14 +115,16 @@ void check_order_preblock(struct sim_node *node, uint64_t index, struct bytes by
     struct preblock_record record;
 
     if (preblock_record_open(&record, bytes) != OK) fail(node, index, "a broken pre-block record");
+    const namespace_t ns = record.header.namespace;
+    const uint64_t delayed = world->checkers.chains[ns].last.delayed;
     check_chain(node, &record.header);
     check_size(node, &record);
-    if (digest_is_zero(&record.header.payload) && record.header.delayed == world->checkers.delayed)
+    if (digest_is_zero(&record.header.payload) && record.header.delayed == delayed)
         fail(node, index, "a pre-block with nothing new");
-    if (record.header.delayed < world->checkers.delayed) fail(node, index, "delayed goes back");
-    if (record.header.delayed > u64_max(world_log_items(world, 0), world->after.delayed))
+    if (record.header.delayed < delayed) fail(node, index, "delayed goes back");
+    if (record.header.delayed >
+        u64_max(world_namespace_items(world, ns, 0), world->after[ns].delayed))
         fail(node, index, "an item that L1 does not have");
-    world->checkers.delayed = record.header.delayed;
     for (uint32_t i = 0; i < record.batches_count; i++) {
         struct preblock_batch executed = preblock_record_batch(&record, i);
         uint64_t number = registry_find_batch(&world->registry, &executed.digest);
@@ -136,6 +138,8 @@ void check_order_preblock(struct sim_node *node, uint64_t index, struct bytes by
         }
         if (batch->bytes != executed.bytes || batch->transactions != executed.transactions)
             fail(node, index, "size of a batch");
+        if (world_batch_namespace(world, batch) != ns)
+            fail(node, index, "a batch of another namespace");
         batch->executed = index;
         world->checkers.executed++;
     }

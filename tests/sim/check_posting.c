@@ -14,6 +14,13 @@ static _Noreturn void fail(const struct sim_node *node, uint64_t index, const ch
                node->index, (unsigned long long)index, why);
 }
 
+/* The newest certificate may still wait for its sync. */
+static void check_covered(struct sim_node *node, uint64_t last, uint64_t uncovered)
+{
+    if (uncovered > 0 && disk_is_clean(&node->disk))
+        fail(node, last, "no stored certificate covers it");
+}
+
 uint64_t check_posting_node(struct sim_node *node)
 {
     const struct table *preblocks = &node->disk.tables[TABLE_PREBLOCKS];
@@ -26,8 +33,13 @@ uint64_t check_posting_node(struct sim_node *node)
             table_get(&node->disk.tables[TABLE_PREBLOCK_CERTIFICATES], table_key(preblocks, i));
 
         CHECK(preblock_record_open(&record, table_value(preblocks, i)) == OK);
-        last = record.header.index;
-        if (i > 0 && !digest_equal(&record.header.previous, &previous))
+        const bool continues = i > 0 && record.header.namespace == tagged_namespace(last);
+        if (!continues) {
+            check_covered(node, last, uncovered);
+            uncovered = 0;
+        }
+        last = preblock_tagged_index(&record.header);
+        if (continues && !digest_equal(&record.header.previous, &previous))
             fail(node, last, "the chain is broken");
         preblock_digest(&previous, &record.header);
         uncovered++;
@@ -39,9 +51,7 @@ uint64_t check_posting_node(struct sim_node *node)
         gaps += segment_bytes(uncovered, signers) > INBOX_MESSAGE_BYTES_MAX;
         uncovered = 0;
     }
-    /* The newest certificate may still wait for its sync. */
-    if (uncovered > 0 && disk_is_clean(&node->disk))
-        fail(node, last, "no stored certificate covers it");
+    check_covered(node, last, uncovered);
     return gaps;
 }
 

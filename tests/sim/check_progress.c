@@ -52,6 +52,26 @@ static void print_open(const struct world *world)
     }
 }
 
+static bool has_all_certified(const struct world *world, const struct sim_node *node)
+{
+    for (namespace_t ns = 0; ns <= world_last_namespace(world); ns++) {
+        const struct chain_status chain = core_chain_status(node->core, ns);
+        const uint64_t last = world->checkers.chains[ns].last.index;
+
+        if (node->delivered[ns] != last || chain.made != last || chain.certified != last)
+            return false;
+    }
+    return true;
+}
+
+static bool are_logs_ordered(const struct world *world)
+{
+    for (namespace_t ns = 0; ns <= world_last_namespace(world); ns++)
+        if (world->checkers.chains[ns].last.delayed != world_namespace_items(world, ns, 0))
+            return false;
+    return true;
+}
+
 static bool nodes_agree(const struct world *world)
 {
     for (authority_t i = 0; i < world->options.nodes; i++) {
@@ -60,9 +80,7 @@ static bool nodes_agree(const struct world *world)
         if (!is_expected(node)) continue;
         if (!node->up || node->wiped) return false;
         core_get_status(node->core, &status);
-        if (node->delivered != world->checkers.preblocks_count) return false;
-        if (status.preblock_index != world->checkers.preblocks_count) return false;
-        if (status.certified_index != world->checkers.preblocks_count) return false;
+        if (!has_all_certified(world, node)) return false;
         /* Batches that a Byzantine header names and nobody has stay missing until they are too old. */
         if (status.missing_batches > 0 && world->adversary.count == 0) return false;
         if (status.syncing || !status.ready) return false;
@@ -83,8 +101,9 @@ static bool has_handed_over(const struct world *world)
         const struct sim_node *node = &world->nodes[i];
 
         if (!is_expected(node) || (node->up && node->wiped)) continue;
-        if (!node->up || node->delivered != world->checkers.preblocks_count) return false;
-        if (!core_get_handover(node->core, &last, &quorum)) return false;
+        if (!node->up || !has_all_certified(world, node)) return false;
+        for (namespace_t ns = 0; ns <= world_last_namespace(world); ns++)
+            if (!core_get_handover(node->core, ns, &last, &quorum)) return false;
         stake += world->committee.members[i].stake;
     }
     return stake >= world->committee.validity;
@@ -98,7 +117,7 @@ static bool is_at_rest(const struct world *world)
 bool check_progress_reached(struct world *world)
 {
     return is_at_rest(world) && batches_open(world) == 0 &&
-           (world->options.handover || world->checkers.delayed == world_log_items(world, 0));
+           (world->options.handover || are_logs_ordered(world));
 }
 
 void check_progress_fail(struct world *world)
@@ -108,6 +127,7 @@ void check_progress_fail(struct world *world)
     print_open(world);
     world_fail(world, FAILURE_LIVENESS,
                "no common state %u s after healing: %llu pre-blocks, %llu batches open",
-               world->options.heal_seconds, (unsigned long long)world->checkers.preblocks_count,
+               world->options.heal_seconds,
+               (unsigned long long)world->checkers.chains[0].last.index,
                (unsigned long long)batches_open(world));
 }

@@ -102,7 +102,7 @@ void check_signing_request(struct sim_node *node, const struct core_action *acti
         record(node, SIGNED_VOTE, header.round, header.author, &action->digest);
     } else if (scope == SCOPE_PREBLOCK) {
         preblock_decode(&preblock, &reader);
-        record(node, SIGNED_ATTESTATION, preblock.index, 0, &action->digest);
+        record(node, SIGNED_ATTESTATION, preblock_tagged_index(&preblock), 0, &action->digest);
     } else if (scope == SCOPE_VOTES) {
         vote_list_decode(&list, &reader);
         for (authority_t a = 0; a < node->world->committee.count; a++)

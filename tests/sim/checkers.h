@@ -55,11 +55,15 @@ struct work_step {
     uint64_t verified;
 };
 
+/* The pre-blocks of one namespace, as first seen. */
+struct checked_chain {
+    struct slot_map records; /* their digests, by index */
+    struct preblock last;
+};
+
 struct checkers {
     /* agreement */
-    struct digest *preblocks; /* digest of record by index - 1, as first seen */
-    uint64_t preblocks_count;
-    uint64_t preblocks_capacity;
+    struct checked_chain chains[SIM_NAMESPACES_MAX];
     round_t ordered_count; /* rounds whose ordering record is durable anywhere */
     round_t made_count;    /* or made: what the adversary sees */
     struct slot_map orderings;
@@ -69,9 +73,7 @@ struct checkers {
         known_slots[SIM_NODES_MAX]; /* what the store of one that was restored knows of it */
     /* order */
     struct authority_set excluded; /* from the schedule, after the last record */
-    uint64_t delayed;              /* of the last pre-block */
-    struct preblock last;
-    struct closing closing; /* after the last record */
+    struct closing closing;        /* after the last record */
     uint64_t vertices_ordered;
     uint64_t executed;
     struct work_done work[SIM_NODES_MAX][SIM_NODES_MAX]; /* by whom, for whom */
@@ -82,7 +84,7 @@ struct checkers {
     uint64_t recovered_us; /* how long healing took */
 };
 
-/* A pre-block was delivered, or read from the store after a restart. */
+/* A pre-block was delivered, or read from the store after a restart. Indexes are tagged here and below. */
 void check_agreement_preblock(struct sim_node *node, uint64_t index, struct bytes record);
 
 /* A quorum for a pre-block was announced. */

@@ -95,7 +95,8 @@ static void apply(struct disk *disk, const struct disk_operation *operation)
         table_erase(table, key);
         break;
     case DISK_ERASE_BELOW:
-        table_erase_below(table, key);
+        table_erase_between(table, (struct bytes){key.data, table_is_by_index(operation->table)},
+                            key);
         break;
     }
 }

@@ -149,6 +149,13 @@ static size_t almost_right_header(struct world *world, authority_t member)
     return finish_header(world, member, &header);
 }
 
+/* Also in one that does not exist. */
+static uint64_t in_any_namespace(const struct world *world, struct random *random, uint64_t index)
+{
+    if (world_last_namespace(world) == 0) return index;
+    return tagged((namespace_t)random_below(random, world->options.namespaces + 1), index);
+}
+
 static size_t wrong_attestation(struct world *world, authority_t member)
 {
     struct random *random = &world->adversary.random;
@@ -159,7 +166,9 @@ static size_t wrong_attestation(struct world *world, authority_t member)
     random_bytes(random, digest.bytes, sizeof digest.bytes);
     crypto_sign(&signature, SCOPE_PREBLOCK, &digest, &world->keys[member]);
     writer_u8(&writer, WIRE_ATTESTATION);
-    writer_u64(&writer, world->checkers.preblocks_count + random_below(random, 1500));
+    writer_u64(&writer,
+               in_any_namespace(world, random,
+                                world->checkers.chains[0].last.index + random_below(random, 1500)));
     writer_copy(&writer, digest.bytes, sizeof digest.bytes);
     writer_u16(&writer, member);
     writer_copy(&writer, signature.bytes, sizeof signature.bytes);
@@ -218,7 +227,9 @@ static size_t question(struct world *world)
         break;
     case 3:
         writer_u8(&writer, WIRE_WANT_PREBLOCK_CERTIFICATE);
-        writer_u64(&writer, random_below(random, world->checkers.preblocks_count + 3));
+        writer_u64(&writer, in_any_namespace(
+                                world, random,
+                                random_below(random, world->checkers.chains[0].last.index + 3)));
         break;
     default:
         writer_u8(&writer, WIRE_REJOIN_QUERY);

@@ -51,7 +51,7 @@ static void write_preblock_certificate(struct writer *writer,
                                        authority_t member)
 {
     struct preblock preblock = {.epoch = world->committee.epoch,
-                                .index = world->checkers.preblocks_count + 1000};
+                                .index = world->checkers.chains[0].last.index + 1000};
     struct digest digest;
 
     preblock_digest(&digest, &preblock);

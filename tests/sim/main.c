@@ -20,6 +20,7 @@ static const char help[] =
     "  --unequal 0|1   stakes 1..5                --faults LIST   all, none, drawn, or names with "
     "commas\n"
     "  --prune 0|1     forget what checkpoints allow\n"
+    "  --namespaces N  chains of pre-blocks; each has half the traffic of the one before\n"
     "  --bridge 0|1    a log on L1 that members report\n"
     "  --signer 0|1    members ask a signer, which must never have to refuse\n"
     "  --short-links 0|1  honest members send each other short references\n"
@@ -55,7 +56,7 @@ static void add_totals(struct totals *totals)
     totals->simulated_us += world.now_us;
     totals->recovered_us_max = u64_max(totals->recovered_us_max, world.checkers.recovered_us);
     totals->vertices += world.checkers.vertices_ordered;
-    totals->preblocks += world.checkers.preblocks_count;
+    totals->preblocks += world.checkers.chains[0].last.index;
     totals->crashes += world.faults.crashes;
     totals->power_losses += world.faults.power_losses;
     totals->wipes += world.faults.wipes;
@@ -81,7 +82,7 @@ static uint64_t play(const struct sim_options *options, struct totals *totals)
         sim_options_text(text, sizeof text, &world.options);
         printf("%016llx pre-blocks %llu recovered %llu ms: %s\n",
                (unsigned long long)world.trace_hash,
-               (unsigned long long)world.checkers.preblocks_count,
+               (unsigned long long)world.checkers.chains[0].last.index,
                (unsigned long long)(world.checkers.recovered_us / 1000), text);
     }
     uint64_t hash = world.trace_hash;

@@ -81,7 +81,7 @@ mutated_files = [
   'consensus/order/closing.c', 'consensus/order/preblock_cutter.c', 'consensus/core/step/epoch.c',
   'consensus/core/batch_table.c', 'consensus/core/batch_fetch.c',
   'consensus/core/step/peer_checks.c', 'consensus/core/step/rounds.c', 'consensus/core/short_refs.c',
-  'consensus/pacing/pacing.c',
+  'consensus/pacing/pacing.c', 'consensus/core/step/attesting.c',
   'consensus/succession/carry.c', 'consensus/succession/marks.c', 'consensus/succession/outcome.c',
   'consensus/succession/retirement.c', 'consensus/core/wire.c', 'consensus/core/synchronizer.c',
   'tests/sim/check_order.c', 'tests/sim/check_progress.c', 'tests/sim/check_signing.c', 'tests/sim/disk.c',
@@ -176,6 +176,9 @@ sim_searches = {
   'sim_handover_shallow': ['sim_shallow', 4, 60, '--handover 1 --bridge 1'],
   'sim_signer': ['sim', 4, 40, '--signer 1'],
   'sim_signer_without_power': ['sim', 6, 60, '--signer 1 --nodes 4 --handover 1 --faults power,crash,dead,slow-disk'],
+  'sim_namespaces': ['sim', 3, 20, '--namespaces 4 --bridge 1'],
+  'sim_namespaces_shallow': ['sim_shallow', 4, 60, '--namespaces 8 --prune 1 --signer 1'],
+  'sim_namespaces_handover': ['sim_shallow', 4, 60, '--namespaces 3 --handover 1 --bridge 1'],
   'sim_bridge': ['sim', 3, 20, '--bridge 1'],
   'sim_short_links': ['sim', 4, 60, '--short-links 1 --delay-min 1000 --delay-mean 5000 --seconds 10'],
 }

@@ -226,7 +226,9 @@ static void node_step(struct sim_node *node, struct core_event *event)
     count_step(node);
     event->now_us = node_now_us(node);
     event->wall_ms = node_wall_ms(node);
-    event->report = world_log_items(node->world, node->index * 90000u);
+    for (namespace_t ns = 0; ns <= world_last_namespace(node->world); ns++)
+        node->reports[ns] = world_namespace_items(node->world, ns, node->index * 90000u);
+    event->reports = node->reports;
     event->wish = world_wish(node->world, node->index);
     event->approved = core_closing(node->core)->change;
     if (node->world->edit_event != NULL) node->world->edit_event(node, event);
@@ -274,7 +276,8 @@ static void read_delivered(struct sim_node *node)
     for (size_t i = 0; i < records->count; i++) {
         struct reader reader = reader_make(table_key(records, i).data, table_key(records, i).len);
         uint64_t index = reader_u64_be(&reader);
-        if (index > node->delivered) check_agreement_preblock(node, index, table_value(records, i));
+        if (tagged_number(index) > node->delivered[tagged_namespace(index)])
+            check_agreement_preblock(node, index, table_value(records, i));
     }
 }
 
@@ -330,13 +333,15 @@ void node_start(struct sim_node *node)
                                    .key = world->keys[node->index],
                                    .has_signer = world->options.signer,
                                    .parameters = node->parameters,
-                                   .after = world->after,
+                                   .last_namespace = world_last_namespace(world),
+                                   .network = world->committee.digest,
                                    .rejoin = node->wiped,
                                    .tracer = on_trace,
                                    .tracer_context = node};
 
     CHECK(!node->byzantine);
     CHECK(!node->up);
+    memcpy(options.after, world->after, sizeof world->after);
     map_memory(node, core_bytes(&options));
     if (core_init(&node->core, node->memory, &options) != OK)
         world_fail(world, FAILURE_CRASH, "node %u: core_init refused", node->index);
@@ -439,6 +444,7 @@ static void on_batch_stored(struct sim_node *node, const struct sim_event *event
     step.batch.info = (struct batch_info){batch->digest, batch->id};
     step.batch.bytes = batch->bytes;
     step.batch.transactions = batch->transactions;
+    step.batch.namespace = world_batch_namespace(node->world, batch);
     step.batch.streamed = event->flag && event->peer != node->index;
     step.batch.sealed = event->peer == node->index;
     node_step(node, &step);

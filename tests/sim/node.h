@@ -6,6 +6,7 @@
 #include "consensus/order/executed.h"
 #include "consensus/pacing/pacing.h"
 #include "tests/sim/disk.h"
+#include "tests/sim/options.h"
 #include "tests/sim/queue.h"
 
 struct sim_batch;
@@ -16,7 +17,7 @@ struct old_copy {
     bool taken;
     struct disk disk;
     bool wiped;
-    uint64_t delivered;
+    uint64_t delivered[SIM_NAMESPACES_MAX];
 };
 
 /* A write that the pacer has begun. */
@@ -57,10 +58,12 @@ struct sim_node {
     uint64_t stuck_us;  /* time of the last step, and how many steps had that time */
     uint64_t stuck_steps;
     uint64_t steps;
-    uint64_t fetches;   /* questions for a batch */
-    uint64_t ordered;   /* last ordering record of this store that was checked */
-    uint64_t delivered; /* index of the last pre-block delivered, over all lives */
-    bool read_again;    /* delivery starts again below `delivered` after a wipe */
+    uint64_t fetches; /* questions for a batch */
+    uint64_t ordered; /* last ordering record of this store that was checked */
+    uint64_t
+        delivered[SIM_NAMESPACES_MAX]; /* index of the last pre-block delivered, over all lives */
+    uint64_t reports[SIM_NAMESPACES_MAX];
+    bool read_again; /* delivery starts again below `delivered` after a wipe */
 };
 
 /* Starts the node from its disk: init, recover, START, links up. */

@@ -5,8 +5,8 @@
 void old_copy_take(struct sim_node *node)
 {
     disk_close(&node->old_copy.disk);
-    node->old_copy =
-        (struct old_copy){.taken = true, .wiped = node->wiped, .delivered = node->delivered};
+    node->old_copy = (struct old_copy){.taken = true, .wiped = node->wiped};
+    memcpy(node->old_copy.delivered, node->delivered, sizeof node->delivered);
     disk_copy(&node->old_copy.disk, &node->disk);
     node_note_life(node, "its store is copied");
 }
@@ -35,7 +35,7 @@ void old_copy_put_back(struct sim_node *node)
     disk_close(&node->disk);
     node->disk = copy.disk;
     node->wiped = copy.wiped;
-    node->delivered = copy.delivered;
+    memcpy(node->delivered, copy.delivered, sizeof node->delivered);
     node->ordered = 0;
     node->restored = true;
     give_up_forgotten(node);

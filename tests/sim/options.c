@@ -191,6 +191,7 @@ static const struct number_option numbers[] = {
     NUMBER("--every", every, 0, 1),
     NUMBER("--unequal", unequal, 0, 1),
     NUMBER("--prune", prune, 0, 1),
+    NUMBER("--namespaces", namespaces, 0, SIM_NAMESPACES_MAX),
     NUMBER("--bridge", bridge, 0, 1),
     NUMBER("--signer", signer, 0, 1),
     NUMBER("--short-links", short_links, 0, 1),
@@ -251,15 +252,17 @@ void sim_options_text(char *ret, size_t len, const struct sim_options *options)
         ret, len,
         "--seed %llu --nodes %u --seconds %u --heal %u --stride %u --fast %d --every %d --unequal "
         "%d "
-        "--prune %d --bridge %d --handover %d --faults %s --bug %s --check %u --delay-min %llu "
+        "--prune %d --namespaces %u --bridge %d --handover %d --faults %s --bug %s --check %u "
+        "--delay-min %llu "
         "--delay-mean %llu "
         "--sync %llu "
         "--rate %u --bytes %u --header-bytes %u%s%s",
         (unsigned long long)options->seed, options->nodes, options->seconds, options->heal_seconds,
         options->stride, options->fast, options->every, options->unequal, options->prune,
-        options->bridge, options->handover, faults[0] != '\0' ? faults : "none",
-        bug_names[options->bug], options->check_every, (unsigned long long)options->delay_us_min,
-        (unsigned long long)options->delay_us_mean, (unsigned long long)options->sync_us_mean,
-        options->batches_per_minute, options->batch_bytes, options->header_bytes,
-        options->signer ? " --signer 1" : "", options->short_links ? " --short-links 1" : "");
+        options->namespaces, options->bridge, options->handover,
+        faults[0] != '\0' ? faults : "none", bug_names[options->bug], options->check_every,
+        (unsigned long long)options->delay_us_min, (unsigned long long)options->delay_us_mean,
+        (unsigned long long)options->sync_us_mean, options->batches_per_minute,
+        options->batch_bytes, options->header_bytes, options->signer ? " --signer 1" : "",
+        options->short_links ? " --short-links 1" : "");
 }

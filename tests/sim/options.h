@@ -7,7 +7,8 @@
 #include "common/format/base.h"
 #include "consensus/order/commit_rule.h"
 
-#define SIM_NODES_MAX 50u
+#define SIM_NODES_MAX      50u
+#define SIM_NAMESPACES_MAX 8u
 
 /* Faults and adversaries name members by the bits of one word. */
 #define SIM_FAULTY_NODES_MAX 32u
@@ -73,6 +74,7 @@ struct sim_options {
     int fast;              /* -1: drawn */
     int every;             /* -1: drawn */
     int unequal;           /* stakes differ; -1: drawn */
+    uint32_t namespaces;   /* 0: one */
     int bridge;            /* L1 has a log that grows, and members report it */
     int signer;            /* cores are without their keys */
     int short_links;       /* honest members send each other short references */

@@ -54,30 +54,35 @@ static bool is_owed_above(const struct sim_node *node, round_t round)
     return reader_u64(&reader) >= round && !reader.failed;
 }
 
-void node_prune(struct sim_node *node, struct bytes value)
+static void prune_chain(struct sim_node *node, namespace_t ns, uint64_t checkpointed)
 {
     const struct table *preblocks = &node->disk.tables[TABLE_PREBLOCKS];
-    struct checkpoint_proof written;
-    struct checkpoint oldest;
-    struct core_status status;
-    uint64_t index;
+    const uint64_t certified = core_chain_status(node->core, ns).certified;
+    const uint64_t index = tagged(ns, u64_min(checkpointed, u64_minus(certified, 1)));
 
-    CHECK(checkpoint_row_read(&written, value) == OK);
-    /* The durable one of before is the older of two now. */
-    if (written.quorum.count == 0 || !oldest_kept(node, &oldest)) return;
-    if (!is_owed_above(node, oldest.round)) return;
-    core_get_status(node->core, &status);
-    index = u64_min(oldest.preblock.index, u64_minus(status.certified_index, 1));
     for (size_t i = 0; i < preblocks->count; i++) {
         uint64_t number = 0;
 
         CHECK(number_of_key(&number, table_key(preblocks, i)) == OK);
         if (number > index) break;
-        forget_batches(node, table_value(preblocks, i));
+        if (tagged_namespace(number) == ns) forget_batches(node, table_value(preblocks, i));
     }
     erase_below(node, TABLE_PREBLOCKS, index + 1);
     erase_below(node, TABLE_PREBLOCK_CERTIFICATES, index + 1);
     erase_below(node, TABLE_ATTESTATIONS, index + 1);
+}
+
+void node_prune(struct sim_node *node, struct bytes value)
+{
+    struct checkpoint_proof written;
+    struct checkpoint oldest;
+
+    CHECK(checkpoint_row_read(&written, value) == OK);
+    /* The durable one of before is the older of two now. */
+    if (written.quorum.count == 0 || !oldest_kept(node, &oldest)) return;
+    if (!is_owed_above(node, oldest.round)) return;
+    for (namespace_t ns = 0; ns <= world_last_namespace(node->world); ns++)
+        prune_chain(node, ns, oldest.heads[ns].index);
     erase_below(node, TABLE_CERTIFICATES, u64_minus(oldest.round, GC_DEPTH) + 1);
 }
 
@@ -93,7 +98,8 @@ void node_restore(struct sim_node *node)
     node->disk.keeps = DISK_KEEPS_ALL;
     node_crash(node);
     node->disk.keeps = DISK_KEEPS_SOME;
-    node->delivered = u64_max(node->delivered, proof.checkpoint.preblock.index);
+    for (namespace_t ns = 0; ns <= world_last_namespace(node->world); ns++)
+        node->delivered[ns] = u64_max(node->delivered[ns], proof.checkpoint.heads[ns].index);
     node->world->faults.restores++;
     node_start(node);
 }

@@ -90,10 +90,10 @@ static void play_unsigned(void)
 {
     open_world(7, 0x07, 0);
     run_for(3000000);
-    const uint64_t preblocks = world.checkers.preblocks_count;
+    const uint64_t preblocks = world.checkers.chains[0].last.index;
     CHECK(world.checkers.closing.decided > 0);
     run_for(1000000);
-    if (world.checkers.closing.ended > 0 || world.checkers.preblocks_count == preblocks)
+    if (world.checkers.closing.ended > 0 || world.checkers.chains[0].last.index == preblocks)
         world_fail(&world, FAILURE_LIVENESS, "a change without a motion stops the network");
     world.clients.stopped = true;
     run_for(30000000);
@@ -127,7 +127,8 @@ static void play_distant(uint32_t nodes, uint32_t faulty, uint32_t delay_ms)
         world.network.links[nodes - 1][i].slow = world.network.links[i][nodes - 1].slow = delay_ms;
     world.wish_us = 1500000;
     run_until_made((authority_t)faulty);
-    CHECK(world.checkers.delayed > world.after.delayed); /* bridge reports are ordered too */
+    CHECK(world.checkers.chains[0].last.delayed >
+          world.after[0].delayed); /* bridge reports are ordered too */
     printf("%u members, one %u ms away: decided in round %llu, ended in round %llu at %llu ms\n",
            nodes, delay_ms, (unsigned long long)world.checkers.closing.decided,
            (unsigned long long)world.checkers.closing.ended,

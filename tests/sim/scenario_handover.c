@@ -31,8 +31,8 @@ static bool is_at(enum step step)
     case STEPS:
         break;
     }
-    return world.checkers.last.index > world.after.index &&
-           preblock_is_handover(&world.checkers.last);
+    return world.checkers.chains[0].last.index > world.after[0].index &&
+           preblock_is_handover(&world.checkers.chains[0].last);
 }
 
 static void play(enum step step, unsigned instant, authority_t dead, enum disk_keeps keeps)

@@ -143,7 +143,7 @@ static void run_turns(uint32_t count)
     for (uint32_t turn = 0; turn < count; turn++) {
         for (authority_t i = 0; i <= sparse; i++) {
             late_attest_turn(drivers[i].late);
-            recertify_turn(drivers[i].recertify, 1, world.checkers.preblocks_count);
+            recertify_turn(drivers[i].recertify, 1, world.checkers.chains[0].last.index);
         }
         while (jobs_count > 0) {
             const size_t at = random_below(&world.random, jobs_count);
@@ -168,7 +168,7 @@ static void open_driver(authority_t member)
     driver->recertify = recertify_open(&(struct recertify_options){
         .committee = &world.committee,
         .counters = &driver->counters,
-        .certified = member % 2 * world.checkers.preblocks_count,
+        .certified = member % 2 * world.checkers.chains[0].last.index,
         .send = send_body,
         .charge = charge,
         .submit = submit_for_recertify,
@@ -184,7 +184,7 @@ static void expect_gaps(uint64_t expected, const char *when)
         const uint64_t gaps = check_posting_node(&world.nodes[i]);
         const uint64_t dense = recertify_dense(drivers[i].recertify);
 
-        if (gaps != expected || dense != (gaps > 0 ? 0 : world.checkers.preblocks_count))
+        if (gaps != expected || dense != (gaps > 0 ? 0 : world.checkers.chains[0].last.index))
             world_fail(&world, FAILURE_LIVENESS,
                        "%s: node %u has %llu gaps, expected %llu; dense up to %llu", when, i,
                        (unsigned long long)gaps, (unsigned long long)expected,
@@ -203,7 +203,7 @@ static void play(uint32_t nodes, uint64_t gaps)
     charges = 0;
     world_open(&world, &options, NULL);
     world.route = route;
-    while (world.checkers.preblocks_count <= unheard_up_to) {
+    while (world.checkers.chains[0].last.index <= unheard_up_to) {
         if (world.now_us > 1000000 * unheard_up_to)
             world_fail(&world, FAILURE_LIVENESS, "the sparse member stops consensus");
         world_run(&world, world.now_us + 100000);

@@ -118,14 +118,17 @@ void table_erase(struct table *table, struct bytes key)
     table->count--;
 }
 
-void table_erase_below(struct table *table, struct bytes key)
+void table_erase_between(struct table *table, struct bytes from, struct bytes key)
 {
-    size_t position = table_seek(table, key);
+    const size_t first = from.len > 0 ? table_seek(table, from) : 0, end = table_seek(table, key);
 
-    for (size_t i = 0; i < position; i++)
+    if (first >= end) return;
+    for (size_t i = first; i < end; i++)
         free(table->entries[table->begin + i]);
-    table->begin += position;
-    table->count -= position;
+    for (size_t i = 1; i <= first; i++)
+        table->entries[table->begin + end - i] = table->entries[table->begin + first - i];
+    table->begin += end - first;
+    table->count -= end - first;
 }
 
 void table_copy(struct table *ret_copy, const struct table *table)

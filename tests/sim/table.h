@@ -21,7 +21,7 @@ struct table {
 
 void table_put(struct table *table, struct bytes key, struct bytes value);
 void table_erase(struct table *table, struct bytes key);
-void table_erase_below(struct table *table, struct bytes key);
+void table_erase_between(struct table *table, struct bytes from, struct bytes key);
 void table_close(struct table *table);
 
 /* Position of the first entry with a key >= `key`; table->count when there is none. */

@@ -189,7 +189,7 @@ static void table_agrees_with_a_model(void **state)
             table_erase(&table, key);
             model[number] = false;
         } else {
-            table_erase_below(&table, key);
+            table_erase_between(&table, (struct bytes){NULL, 0}, key);
             memset(model, 0, number);
         }
         size_t position = 0;

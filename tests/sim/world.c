@@ -118,15 +118,20 @@ static void follow_an_epoch(struct world *world)
 {
     struct random random = random_make(world->options.seed, 9);
 
-    world->after = (struct preblock){.index = random_between(&random, 1, 3000),
-                                     .round = 777,
-                                     .timestamp = WORLD_WALL_MS + 2000,
-                                     .payload = {{1}},
-                                     .delayed = world->options.bridge ? 2 : 0};
+    world->after[0] = (struct preblock){.index = random_between(&random, 1, 3000),
+                                        .round = 777,
+                                        .timestamp = WORLD_WALL_MS + 2000,
+                                        .payload = {{1}},
+                                        .delayed = world->options.bridge ? 2 : 0};
     world->wish_us = random_below(&random, world->options.seconds * 500000ull + 1);
-    world->checkers.preblocks_count = world->after.index;
-    world->checkers.delayed = world->after.delayed;
-    world->checkers.last = world->after;
+    /* The last namespace begins with this epoch. */
+    for (namespace_t ns = 1; ns < world_last_namespace(world); ns++) {
+        world->after[ns] = world->after[0];
+        world->after[ns].namespace = ns;
+        world->after[ns].index = random_between(&random, 1, 3000);
+    }
+    for (namespace_t ns = 0; ns <= world_last_namespace(world); ns++)
+        world->checkers.chains[ns].last = world->after[ns];
 }
 
 static uint32_t dropped_tables(enum sim_bug bug)
@@ -165,7 +170,8 @@ static void prepare_nodes(struct world *world, void (*adjust)(struct core_parame
         node->index = i;
         node->parameters = parameters;
         node->slow_disk = 1;
-        node->delivered = world->after.index;
+        for (namespace_t ns = 0; ns <= world_last_namespace(world); ns++)
+            node->delivered[ns] = world->after[ns].index;
         if (sim_options_has(&world->options, FAULT_CLOCK))
             node->wall_skew_ms = (int64_t)random_below(&world->random, 1000) - 500;
         if (sim_options_has(&world->options, FAULT_DRIFT))

@@ -73,9 +73,9 @@ struct world {
     uint64_t events;     /* handled */
     uint64_t steps;      /* of cores */
     struct committee committee;
-    stake_t quorum;        /* N - F, by the simulator's own arithmetic */
-    struct preblock after; /* the handover before this epoch; index 0: none */
-    uint64_t wish_us;      /* from when on members wish for the end */
+    stake_t quorum;                            /* N - F, by the simulator's own arithmetic */
+    struct preblock after[SIM_NAMESPACES_MAX]; /* the handover before this epoch; index 0: none */
+    uint64_t wish_us;                          /* from when on members wish for the end */
     struct secret_key keys[SIM_NODES_MAX];
     struct sim_node nodes[SIM_NODES_MAX];
     struct network network;
@@ -157,6 +157,26 @@ static inline uint64_t world_log_items(const struct world *world, uint64_t ago_u
         u64_min(u64_minus(world->now_us, ago_us), world->options.seconds * 1000000ull);
 
     return world->options.bridge ? at_us / 333333 : 0;
+}
+
+static inline namespace_t world_last_namespace(const struct world *world)
+{
+    return (namespace_t)u64_minus(world->options.namespaces, 1);
+}
+
+/* The logs differ in length, so a report that counts in the wrong namespace is detected. */
+static inline uint64_t world_namespace_items(const struct world *world,
+                                             namespace_t ns,
+                                             uint64_t ago_us)
+{
+    return world_log_items(world, ago_us) >> ns;
+}
+
+/* Half of the batches are of namespace 0, a quarter of namespace 1, and so on. */
+static inline namespace_t world_batch_namespace(const struct world *world,
+                                                const struct sim_batch *batch)
+{
+    return (namespace_t)__builtin_ctz(batch->digest.bytes[0] | 1u << world_last_namespace(world));
 }
 
 #endif

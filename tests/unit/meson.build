@@ -70,7 +70,8 @@ test('outcome_history',
     include_directories: root, dependencies: [sequencer_dep, cmocka]),
   args: files('../golden/outcome_store_v1.records'), suite: 'unit', timeout: 120)
 
-foreach name, folder : {'catalog': 'consensus/history', 'fetch': 'consensus/history', 'committee_file': 'common/membership'}
+foreach name, folder : {'catalog': 'consensus/history', 'fetch': 'consensus/history', 'namespace_records': 'consensus/core',
+    'committee_file': 'common/membership'}
   test(name,
     executable('test_' + name, folder / 'test_' + name + '.c',
       c_args: '-DGOLDEN="' + meson.project_source_root() / 'tests/golden' + '"',

@@ -28,6 +28,15 @@ void core_persist_meta(struct core *core, struct bytes name, uint64_t value)
     core_persist(core, TABLE_META, name, encoded);
 }
 
+void core_persist_chain_meta(struct core *core,
+                             const struct chain *chain,
+                             struct bytes name,
+                             uint64_t value)
+{
+    core_persist_meta(
+        core, meta_key_of(core_take(core, CORE_KEY_BYTES_MAX), name, chain->head.namespace), value);
+}
+
 void core_erase_below(struct core *core, enum core_table table, round_t round)
 {
     struct core_action *action = action_list_add_persist(&core->actions, CORE_ACTION_ERASE_BELOW);

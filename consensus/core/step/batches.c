@@ -159,6 +159,7 @@ void core_batch_stored(struct core *core, const struct core_event *event)
     struct batch_stored stored = {.info = event->batch.info,
                                   .bytes = event->batch.bytes,
                                   .transactions = event->batch.transactions,
+                                  .namespace = event->batch.namespace,
                                   .streamed = event->batch.streamed,
                                   .sealed = event->batch.sealed};
     uint32_t number = batch_table_find(&core->batches, &stored.info.digest);

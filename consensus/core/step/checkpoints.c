@@ -86,7 +86,9 @@ void core_persist_owed(struct core *core)
 
 void core_make_checkpoint(struct core *core, const struct ordering_record *record)
 {
-    struct checkpoint checkpoint = {.epoch = core->committee->epoch, .round = record->round};
+    struct checkpoint checkpoint = {.epoch = core->committee->epoch,
+                                    .round = record->round,
+                                    .last_namespace = core->options.last_namespace};
     struct wire_attestation signature;
 
     CHECK(core->cut + 1 == record->round);
@@ -95,9 +97,12 @@ void core_make_checkpoint(struct core *core, const struct ordering_record *recor
     if (record->closing.ended > 0)
         return; /* it would stand in for the certificate of the handover */
     ordering_record_digest(&checkpoint.record, record);
-    if (core->attestor.made > core->options.after.index) {
-        checkpoint.preblock = core->attestor.headers[core->attestor.made % ATTESTOR_RING];
-        CHECK(checkpoint.preblock.index == core->attestor.made);
+    for (namespace_t ns = 0; ns <= checkpoint.last_namespace; ns++) {
+        const struct attestor *attestor = &core->chains[ns].attestor;
+
+        if (attestor->made == core->options.after[ns].index) continue;
+        checkpoint.heads[ns] = attestor->headers[attestor->made % ATTESTOR_RING];
+        CHECK(checkpoint.heads[ns].index == attestor->made);
     }
     checkpointer_make(&core->checkpointer, &checkpoint);
     core_persist_owed(core);
@@ -179,7 +184,8 @@ void core_recv_checkpoint(struct core *core, authority_t peer, struct reader *re
     bool is_ours;
 
     if (checkpoint_row_read(proof, reader_view(reader, reader->left)) != OK ||
-        proof->checkpoint.epoch != core->committee->epoch) {
+        proof->checkpoint.epoch != core->committee->epoch ||
+        proof->checkpoint.last_namespace != core->options.last_namespace) {
         core_refuse(core, REFUSED_MALFORMED, peer);
         return;
     }

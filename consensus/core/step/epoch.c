@@ -21,18 +21,28 @@
 #define FULL_SPEED_ROUNDS 256u
 #define PAUSE_STEP_US     1000u
 
-void core_begin_epoch(struct core *core)
+static void begin_chain(struct core *core, namespace_t ns)
 {
-    const struct preblock *after = &core->options.after;
+    const struct preblock *after = &core->options.after[ns];
+    struct chain *chain = &core->chains[ns];
 
-    core->chain = preblock_chain_start(core->committee);
-    core->cut = core->stored.ordering_last = core->options.genesis_round;
+    chain->head = preblock_chain_start(core->committee);
+    chain->head.namespace = ns;
+    if (ns > 0) chain->head.digest = namespace_chain_id(&core->options.network, ns);
     if (after->index == 0) return;
+    CHECK(after->namespace == ns);
     CHECK(preblock_is_handover(after) == (core->options.genesis_round == 0));
     CHECK(after->epoch + preblock_is_handover(after) == core->committee->epoch);
-    core->chain = preblock_chain_after(after);
-    core->chain.epoch = core->committee->epoch;
-    core->attestor.made = core->attestor.certified = core->stored.preblock_last = after->index;
+    chain->head = preblock_chain_after(after);
+    chain->head.epoch = core->committee->epoch;
+    chain->attestor.made = chain->attestor.certified = chain->stored_made = after->index;
+}
+
+void core_begin_epoch(struct core *core)
+{
+    core->cut = core->stored.ordering_last = core->options.genesis_round;
+    for (namespace_t ns = 0; ns <= core->options.last_namespace; ns++)
+        begin_chain(core, ns);
 }
 
 const struct closing *core_closing(const struct core *core)
@@ -114,10 +124,11 @@ bool core_is_over(const struct core *core)
 }
 
 bool core_get_handover(const struct core *core,
+                       namespace_t ns,
                        struct preblock *ret_last,
                        struct quorum *ret_quorum)
 {
-    const struct preblock_proof *newest = &core->attestor.newest;
+    const struct preblock_proof *newest = &core->chains[ns].attestor.newest;
 
     if (newest->index == 0 || !preblock_is_handover(&newest->header)) return false;
     CHECK(newest->header.round == core_closing(core)->ended);

@@ -144,8 +144,10 @@ static void learn_time(struct core *core, round_t round)
 /* Ordering is ahead of the batches, here or at so many others that pre-blocks are not certified. */
 static bool execution_lags(const struct core *core)
 {
-    return core->attestor.made > core->attestor.certified + UNCERTIFIED_PREBLOCKS_MAX ||
-           batch_table_missing(&core->batches) > MISSING_BATCHES_MAX;
+    for (const struct chain *chain = core->chains; chain < core->chains_end; chain++)
+        if (chain->attestor.made > chain->attestor.certified + UNCERTIFIED_PREBLOCKS_MAX)
+            return true;
+    return batch_table_missing(&core->batches) > MISSING_BATCHES_MAX;
 }
 
 static bool may_name_payload(const struct core *core)
@@ -186,15 +188,25 @@ static void fill_payload(struct core *core, struct header *header)
         beat_note_named(&core->beat, core->wall_ms);
 }
 
-static bool has_report(const struct core *core)
+/* A header has room for one report, so the namespaces take turns. 0: none has news. */
+static uint64_t next_report(const struct core *core)
 {
-    return reports_is_news(orderer_reports(core->orderer), core->self, core->report);
+    const struct reports *ordered = orderer_reports(core->orderer);
+    const uint32_t count = core->options.last_namespace + 1u;
+
+    for (uint32_t i = 0; i < count; i++) {
+        const namespace_t ns = (namespace_t)((core_quorum_round(core) + i) % count);
+        const uint64_t report = core->chains[ns].report;
+
+        if (reports_is_news(&ordered[ns], core->self, report)) return tagged(ns, report);
+    }
+    return 0;
 }
 
 /* Something here that only further rounds can finish. */
 static bool has_work(const struct core *core)
 {
-    if (dag_unordered_payload(core->dag) > 0 || has_report(core)) return true;
+    if (dag_unordered_payload(core->dag) > 0 || next_report(core) > 0) return true;
     if (core_ending_due_us(core) <= core->now_us) return true;
     if (batch_table_passed_by(&core->batches, core_quorum_round(core), 0) != BATCH_NONE)
         return true;
@@ -293,7 +305,7 @@ uint64_t core_propose(struct core *core)
     header.round = round + 1;
     header.epoch = core->committee->epoch;
     header.created_at = u64_minus(core->wall_ms, core->clock_fast_ms);
-    header.report = has_report(core) ? core->report : 0;
+    header.report = next_report(core);
     core_speak_of_end(core, &header);
     fill_parents(core, &header);
     fill_payload(core, &header);

@@ -10,13 +10,20 @@ static uint64_t first_ordering(const struct core *core)
     return u64_max(1, u64_min(window, core->cut + 1));
 }
 
-static uint64_t first_preblock(const struct core *core)
+static uint64_t first_preblock(const struct chain *chain)
 {
-    uint64_t first = u64_min(core->stored.certified_last, core->stored.preblock_last);
+    uint64_t first = u64_min(chain->stored_certified, chain->stored_made);
 
-    first = u64_max(first, core->attestor.certified); /* by a checkpoint */
-    first = u64_max(first, u64_minus(core->stored.preblock_last, ATTESTOR_RING - 1));
+    first = u64_max(first, chain->attestor.certified); /* by a checkpoint */
+    first = u64_max(first, u64_minus(chain->stored_made, ATTESTOR_RING - 1));
     return u64_max(1, first);
+}
+
+static uint64_t first_index(const struct chain *chain, enum core_table table)
+{
+    if (table == TABLE_PREBLOCKS) return first_preblock(chain);
+    if (table == TABLE_ATTESTATIONS) return chain->attestor.certified + 1;
+    return u64_max(1, chain->stored_certified);
 }
 
 size_t core_recover_first(const struct core *core, enum core_table table, uint8_t *ret_key)
@@ -26,11 +33,9 @@ size_t core_recover_first(const struct core *core, enum core_table table, uint8_
     case TABLE_ORDERING:
         return key_of_number(ret_key, first_ordering(core));
     case TABLE_PREBLOCKS:
-        return key_of_number(ret_key, first_preblock(core));
     case TABLE_PREBLOCK_CERTIFICATES:
-        return key_of_number(ret_key, u64_max(1, core->stored.certified_last));
     case TABLE_ATTESTATIONS:
-        return key_of_number(ret_key, core->attestor.certified + 1);
+        return key_of_number(ret_key, first_index(&core->chains[0], table));
     case TABLE_CERTIFICATES:
         return key_of_slot(ret_key, u64_min(core->owed, dag_gc_round(core->dag) + 1), 0);
     case TABLE_META:
@@ -65,6 +70,23 @@ static enum status recover_proposal(struct core *core, struct bytes value)
     return OK;
 }
 
+/* False when the row is of no chain. */
+static bool recover_chain_meta(struct core *core, struct bytes key, uint64_t number)
+{
+    uint8_t memory[CORE_KEY_BYTES_MAX];
+
+    for (namespace_t ns = 0; ns <= core->options.last_namespace; ns++) {
+        if (key_is(key, meta_key_of(memory, META_PREBLOCK, ns)))
+            core->chains[ns].stored_made = u64_max(number, core->options.after[ns].index);
+        else if (key_is(key, meta_key_of(memory, META_CERTIFIED, ns)))
+            core->chains[ns].stored_certified = number;
+        else
+            continue;
+        return true;
+    }
+    return false;
+}
+
 /* Names that are not ours belong to the driver. */
 static enum status recover_meta(struct core *core, struct bytes key, struct bytes value)
 {
@@ -78,17 +100,13 @@ static enum status recover_meta(struct core *core, struct bytes key, struct byte
         core->stored.ordering_last = number;
     else if (key_is(key, META_CUT))
         core->cut = number;
-    else if (key_is(key, META_PREBLOCK))
-        core->stored.preblock_last = u64_max(number, core->options.after.index);
-    else if (key_is(key, META_CERTIFIED))
-        core->stored.certified_last = number;
     else if (key_is(key, META_OWED))
         core->owed = number;
     else if (key_is(key, META_FLOOR))
         core->floor = number;
     else if (key_is(key, META_REJOINING))
         core->rejoin.active = number != 0;
-    else
+    else if (!recover_chain_meta(core, key, number))
         return OK;
     return is_number ? OK : ERR_CORRUPT;
 }
@@ -124,13 +142,12 @@ static enum status recover_ordering(struct core *core, struct bytes value)
 
 /* The pre-block that a final checkpoint certifies. After a start from that one it is in no other table, though some
  * were made since. */
-static void recover_checkpointed_preblock(struct core *core, const struct preblock *preblock)
+static void recover_checkpointed_preblock(struct chain *chain, const struct preblock *preblock)
 {
-    if (preblock->index <= core->attestor.made || preblock->index > core->stored.preblock_last)
-        return;
-    attestor_note_made(&core->attestor, preblock);
-    core->chain = preblock_chain_after(preblock);
-    core->attestor.certified = preblock->index;
+    if (preblock->index <= chain->attestor.made || preblock->index > chain->stored_made) return;
+    attestor_note_made(&chain->attestor, preblock);
+    chain->head = preblock_chain_after(preblock);
+    chain->attestor.certified = preblock->index;
 }
 
 static enum status recover_checkpoint(struct core *core, struct bytes value)
@@ -140,72 +157,94 @@ static enum status recover_checkpoint(struct core *core, struct bytes value)
     if (checkpoint_row_read(&proof, value) != OK) return ERR_CORRUPT;
     if (proof.checkpoint.round <= core->checkpointer.made.checkpoint.round) return ERR_CORRUPT;
     if (proof.checkpoint.round > core->cut) return ERR_CORRUPT;
+    if (proof.checkpoint.last_namespace != core->options.last_namespace) return ERR_CORRUPT;
     checkpointer_recover(&core->checkpointer, &proof);
-    if (proof.quorum.count > 0) recover_checkpointed_preblock(core, &proof.checkpoint.preblock);
+    for (namespace_t ns = 0; proof.quorum.count > 0 && ns <= core->options.last_namespace; ns++)
+        recover_checkpointed_preblock(&core->chains[ns], &proof.checkpoint.heads[ns]);
     return OK;
 }
 
-static bool is_checkpointed(const struct core *core, const struct preblock *preblock)
+static bool is_checkpointed(const struct chain *chain, const struct preblock *preblock)
 {
     struct digest digest;
 
     preblock_digest(&digest, preblock);
-    return digest_equal(&digest, &core->chain.digest);
+    return digest_equal(&digest, &chain->head.digest);
 }
 
-static enum status recover_preblock(struct core *core, struct bytes value)
+static enum status recover_preblock(struct chain *chain, struct bytes value)
 {
     struct preblock_record record;
 
     if (preblock_record_open(&record, value) != OK) return ERR_CORRUPT;
-    if (record.header.index == core->attestor.certified && is_checkpointed(core, &record.header))
+    if (record.header.namespace != chain->head.namespace) return ERR_CORRUPT;
+    if (record.header.index == chain->attestor.certified && is_checkpointed(chain, &record.header))
         return OK;
-    if (record.header.index <= core->attestor.made) return ERR_CORRUPT;
-    attestor_note_made(&core->attestor, &record.header);
-    core->chain = preblock_chain_after(&record.header);
+    if (record.header.index <= chain->attestor.made) return ERR_CORRUPT;
+    attestor_note_made(&chain->attestor, &record.header);
+    chain->head = preblock_chain_after(&record.header);
     return OK;
 }
 
-static enum status recover_preblock_certificate(struct core *core,
-                                                struct bytes key,
+static enum status recover_preblock_certificate(struct chain *chain,
+                                                uint64_t index,
                                                 struct bytes value)
 {
     struct reader reader = reader_make(value.data, value.len);
-    struct preblock_proof *newest = &core->attestor.newest;
-    uint64_t index;
+    struct preblock_proof *newest = &chain->attestor.newest;
 
-    if (number_of_key(&index, key) != OK) return ERR_CORRUPT;
     quorum_decode(&newest->quorum, &reader);
-    if (!reader_done(&reader) || index > core->attestor.made) return ERR_CORRUPT;
-    core->attestor.certified = u64_max(core->attestor.certified, index);
-    if (core->attestor.headers[index % ATTESTOR_RING].index != index) return OK;
+    if (!reader_done(&reader) || index > chain->attestor.made) return ERR_CORRUPT;
+    chain->attestor.certified = u64_max(chain->attestor.certified, index);
+    if (chain->attestor.headers[index % ATTESTOR_RING].index != index) return OK;
     newest->index = index;
-    newest->header = core->attestor.headers[index % ATTESTOR_RING];
-    newest->digest = core->attestor.digests[index % ATTESTOR_RING];
+    newest->header = chain->attestor.headers[index % ATTESTOR_RING];
+    newest->digest = chain->attestor.digests[index % ATTESTOR_RING];
     return OK;
 }
 
-static enum status recover_attestation(struct core *core, struct bytes key, struct bytes value)
+static enum status recover_attestation(struct core *core,
+                                       struct chain *chain,
+                                       uint64_t index,
+                                       struct bytes value)
 {
-    struct wire_attestation attestation = {.authority = core->self};
+    struct wire_attestation attestation = {.index = index, .authority = core->self};
     enum status status;
 
-    if (number_of_key(&attestation.index, key) != OK) return ERR_CORRUPT;
     if (value.len != sizeof attestation.digest.bytes) return ERR_CORRUPT;
     memcpy(attestation.digest.bytes, value.data, value.len);
-    if (attestation.index > core->attestor.made) return ERR_CORRUPT;
-    if (attestation.index + ATTESTOR_RING <= core->attestor.made) return OK;
+    if (attestation.index > chain->attestor.made) return ERR_CORRUPT;
+    if (attestation.index + ATTESTOR_RING <= chain->attestor.made) return OK;
     if (!digest_equal(&attestation.digest,
-                      &core->attestor.digests[attestation.index % ATTESTOR_RING])) {
+                      &chain->attestor.digests[attestation.index % ATTESTOR_RING])) {
         return ERR_CORRUPT;
     }
     if (core->options.has_signer) return OK; /* core_ask_again */
-    if (preblock_is_handover(&core->attestor.headers[attestation.index % ATTESTOR_RING]))
+    if (preblock_is_handover(&chain->attestor.headers[attestation.index % ATTESTOR_RING]))
         return OK; /* core_attest_newest */
-    core->attested = attestation.index;
+    chain->attested = attestation.index;
     crypto_sign(&attestation.signature, SCOPE_PREBLOCK, &attestation.digest, &core->options.key);
-    status = attestor_add(&core->attestor, &attestation, true);
+    status = attestor_add(&chain->attestor, &attestation, true);
     return status == OK || status == ERR_STALE ? OK : ERR_CORRUPT;
+}
+
+/* The driver skips the old rows of namespace 0 only. */
+static enum status recover_by_index(struct core *core,
+                                    enum core_table table,
+                                    struct bytes key,
+                                    struct bytes value)
+{
+    uint64_t number;
+
+    if (number_of_key(&number, key) != OK) return ERR_CORRUPT;
+    struct chain *chain = core_find_chain(core, tagged_namespace(number));
+    const uint64_t index = tagged_number(number);
+
+    if (chain == NULL) return ERR_CORRUPT;
+    if (index < first_index(chain, table)) return OK;
+    if (table == TABLE_PREBLOCKS) return recover_preblock(chain, value);
+    if (table == TABLE_ATTESTATIONS) return recover_attestation(core, chain, index, value);
+    return recover_preblock_certificate(chain, index, value);
 }
 
 /* A header at or below gc_round, certified or voted for. What of its payload was not executed is owed to its clients: it
@@ -346,11 +385,9 @@ enum status core_recover(struct core *core,
     case TABLE_ORDERING:
         return recover_ordering(core, value);
     case TABLE_PREBLOCKS:
-        return recover_preblock(core, value);
     case TABLE_PREBLOCK_CERTIFICATES:
-        return recover_preblock_certificate(core, key, value);
     case TABLE_ATTESTATIONS:
-        return recover_attestation(core, key, value);
+        return recover_by_index(core, table, key, value);
     case TABLE_CERTIFICATES:
         return recover_certificate(core, value);
     case TABLE_OWN_HEADERS:
@@ -441,8 +478,9 @@ void core_start(struct core *core)
         core_alarm(core,
                    "what was cut into pre-blocks and what waits are not the ordering records");
     }
-    if (core->attestor.made != core->stored.preblock_last) {
-        core_alarm(core, "the last pre-block is missing");
+    for (const struct chain *chain = core->chains; chain < core->chains_end; chain++) {
+        if (chain->attestor.made != chain->stored_made)
+            core_alarm(core, "the last pre-block is missing");
     }
     if (core->own_header.round > core->proposer.highest) {
         core->proposer.highest = core->own_header.round;

@@ -79,11 +79,14 @@ void core_restore_note_absent(struct core *core, authority_t peer, const struct 
 
 /* ---- the new begin --------------------------------------------------------------------------- */
 
-static void erase_executed(struct core *core, uint64_t index)
+static void replace_chain(struct core *core, struct chain *chain, uint64_t index)
 {
-    core_erase_below(core, TABLE_PREBLOCKS, index + 1);
-    core_erase_below(core, TABLE_PREBLOCK_CERTIFICATES, index + 1);
-    core_erase_below(core, TABLE_ATTESTATIONS, index + 1);
+    core_erase_below(core, TABLE_PREBLOCKS, chain_tagged(chain, index + 1));
+    core_erase_below(core, TABLE_PREBLOCK_CERTIFICATES, chain_tagged(chain, index + 1));
+    core_erase_below(core, TABLE_ATTESTATIONS, chain_tagged(chain, index + 1));
+    core_persist_chain_meta(core, chain, META_PREBLOCK, index);
+    core_persist_chain_meta(core, chain, META_CERTIFIED, index);
+    chain->meta_certified_dirty = false;
 }
 
 /* The commit state becomes that of the checkpoint. Headers and certificates stay as far as they prove what we owe: the
@@ -110,14 +113,12 @@ static void install(struct core *core)
     CHECK(checkpoint->round > core->cut);
     if (checkpoint->round > orderer_round(core->orderer)) replace_order(core, checkpoint);
     core_erase_below(core, TABLE_ORDERING, checkpoint->round - CHECKPOINT_RECORDS + 1);
-    erase_executed(core, checkpoint->preblock.index);
+    for (namespace_t ns = 0; ns <= checkpoint->last_namespace; ns++)
+        replace_chain(core, &core->chains[ns], checkpoint->heads[ns].index);
     core_erase_below(core, TABLE_CHECKPOINTS, checkpoint->round);
     core_persist_checkpoint(core, target);
     core_persist_meta(core, META_CUT, checkpoint->round);
-    core_persist_meta(core, META_PREBLOCK, checkpoint->preblock.index);
-    core_persist_meta(core, META_CERTIFIED, checkpoint->preblock.index);
     core->meta_preblock_dirty = false;
-    core->meta_certified_dirty = false;
     core_note(core, TRACE_RESTORED, core->restore.peer, checkpoint->round, 0, &target->digest);
     (void)core_act(core, CORE_ACTION_RESTART);
     core->replaced = true;

@@ -20,7 +20,7 @@ static void take_signature(struct core *core,
         preblock_decode(&preblock, &reader);
         preblock_digest(&own.digest, &preblock);
         own.index = preblock.index;
-        core_preblock_signed(core, &own);
+        core_preblock_signed(core, &core->chains[preblock.namespace], &own);
     } else {
         CHECK(scope == SCOPE_CHECKPOINT);
         checkpoint_decode(&checkpoint, &reader);

@@ -52,42 +52,48 @@ void core_ask_for_list(struct core *core, struct vote_list *list)
     vote_list_digest(&ask(core, &writer)->digest, list, core->committee);
 }
 
-void core_ask_for_preblock(struct core *core, uint64_t index)
+void core_ask_for_preblock(struct core *core, const struct chain *chain, uint64_t index)
 {
-    const struct preblock *preblock = &core->attestor.headers[index % ATTESTOR_RING];
+    const struct preblock *preblock = &chain->attestor.headers[index % ATTESTOR_RING];
     struct writer writer = begin(core, SCOPE_PREBLOCK, PREBLOCK_HEADER_BYTES);
 
     CHECK(preblock->index == index);
     preblock_encode(&writer, preblock);
-    ask(core, &writer)->digest = core->attestor.digests[index % ATTESTOR_RING];
+    ask(core, &writer)->digest = chain->attestor.digests[index % ATTESTOR_RING];
 }
 
 void core_ask_for_checkpoint(struct core *core)
 {
     if (core->rejoin.active) return;
-    struct writer writer = begin(core, SCOPE_CHECKPOINT, CHECKPOINT_BYTES);
+    struct writer writer = begin(core, SCOPE_CHECKPOINT, CHECKPOINT_BYTES_MAX);
 
     checkpoint_encode(&writer, &core->checkpointer.made.checkpoint);
     ask(core, &writer)->digest = core->checkpointer.made.digest;
 }
 
-void core_ask_again(struct core *core)
+static void ask_for_uncertified(struct core *core, struct chain *chain)
 {
-    const struct attestor *attestor = &core->attestor;
+    const struct attestor *attestor = &chain->attestor;
     uint64_t index =
         u64_max(attestor->certified, u64_minus(attestor->made, UNCERTIFIED_PREBLOCKS_MAX));
 
-    if (core->proposal.round <= core->own_header.round ||
-        !core_may_sign(core, core->proposal.round))
-        core->proposal.round = 0;
-    if (!core->options.has_signer || core->rejoin.active || core->halted) return;
-    if (core->proposal.round > 0) core_ask_for_proposal(core);
     while (++index <= attestor->made) {
         const struct preblock *header = &attestor->headers[index % ATTESTOR_RING];
 
         /* core_attest_newest decides about a handover. */
         if (header->index != index || preblock_is_handover(header)) continue;
-        core->attested = index;
-        core_ask_for_preblock(core, index);
+        chain->attested = index;
+        core_ask_for_preblock(core, chain, index);
     }
+}
+
+void core_ask_again(struct core *core)
+{
+    if (core->proposal.round <= core->own_header.round ||
+        !core_may_sign(core, core->proposal.round))
+        core->proposal.round = 0;
+    if (!core->options.has_signer || core->rejoin.active || core->halted) return;
+    if (core->proposal.round > 0) core_ask_for_proposal(core);
+    for (struct chain *chain = core->chains; chain < core->chains_end; chain++)
+        ask_for_uncertified(core, chain);
 }

@@ -9,7 +9,8 @@
  *   votes.c         our votes
  *   headers.c       HEADER: first-seen headers, evidence
  *   lists.c         VOTES, out and in: certificates out of them, asking for unknown headers
- *   ordering.c      ordering records, pre-blocks, attestations and their certificates
+ *   ordering.c      ordering records and pre-blocks
+ *   attesting.c     attestations of pre-blocks, and their certificates
  *   certificates.c  certificates into the DAG, suspended ones, garbage collection
  *   proofs.c        that a batch which somebody else names was named by its author
  *   batches.c       batches stored, acknowledged, missing, dropped
@@ -129,6 +130,25 @@ struct core_restore {
     uint64_t due_us;              /* when somebody else is asked */
 };
 
+/* The pre-blocks of one namespace. Its indexes are not tagged. */
+struct chain {
+    struct preblock_chain head;
+    struct attestor attestor;
+    uint64_t attested;     /* last pre-block signed, or given to the signer, since the start */
+    uint64_t report;       /* of the last event */
+    uint64_t attest_at_us; /* when the newest attestation is sent again */
+    uint64_t attest_delay_us;
+    uint64_t attest_index;     /* pre-block that the two times are about */
+    uint64_t stored_made;      /* as in META_PREBLOCK */
+    uint64_t stored_certified; /* recovery only */
+    bool meta_certified_dirty;
+};
+
+static inline uint64_t chain_tagged(const struct chain *chain, uint64_t index)
+{
+    return tagged(chain->head.namespace, index);
+}
+
 struct core {
     struct core_options options;
     const struct committee *committee;
@@ -145,17 +165,15 @@ struct core {
     struct certifier certifier;
     struct voter voter;
     struct proposer proposer;
-    uint64_t report;        /* of the last event */
-    struct digest wish;     /* likewise */
+    struct digest wish;     /* of the last event */
     struct digest approved; /* likewise */
     bool knows_debts;       /* batch_table_mark_debts was called */
     uint64_t batch_due_us;  /* of the event */
     struct beat beat;
     struct synchronizer synchronizer;
-    struct attestor attestor;
-    uint64_t attested; /* last pre-block signed, or given to the signer, since the start */
     struct checkpointer checkpointer;
-    struct preblock_chain chain;
+    struct chain *chains; /* by namespace */
+    struct chain *chains_end;
     struct core_rejoin rejoin;
     struct core_restore restore;
 
@@ -195,9 +213,6 @@ struct core {
         proved_us; /* per peer: when it was sent our newest checkpoint last, for its late signature */
     uint64_t retry_at_us;
     uint64_t retry_delay_us;
-    uint64_t attest_at_us; /* when the newest attestation is sent again */
-    uint64_t attest_delay_us;
-    uint64_t attest_index; /* pre-block that the two times are about */
     uint64_t header_ask_at_us;
     round_t release_round; /* letting suspended certificates in was cut here; UINT64_MAX: not */
     bool dag_dirty;        /* the commit rule may have something new */
@@ -205,7 +220,6 @@ struct core {
     bool broadcasts;       /* the step sends something to everybody */
     bool ready;
     bool meta_preblock_dirty;
-    bool meta_certified_dirty;
     uint64_t deadline_us;
 
     struct action_list actions;
@@ -222,10 +236,14 @@ struct core {
 
     struct { /* recovery only */
         uint64_t ordering_last;
-        uint64_t preblock_last;
-        uint64_t certified_last;
     } stored;
 };
+
+/* NULL when the epoch has no such namespace. */
+static inline struct chain *core_find_chain(const struct core *core, namespace_t ns)
+{
+    return ns <= core->options.last_namespace ? &core->chains[ns] : NULL;
+}
 
 /* ---- actions.c ------------------------------------------------------------------------------- */
 
@@ -258,6 +276,10 @@ void core_persist_number(struct core *core,
                          uint64_t key,
                          struct bytes value);
 void core_persist_meta(struct core *core, struct bytes name, uint64_t value);
+void core_persist_chain_meta(struct core *core,
+                             const struct chain *chain,
+                             struct bytes name,
+                             uint64_t value);
 void core_erase_below(struct core *core, enum core_table table, round_t round);
 
 /* A zeroed action of this kind among the others. */
@@ -383,13 +405,21 @@ void core_collect(struct core *core, round_t old_gc_round);
 
 void core_order(struct core *core);
 void core_make_preblocks(struct core *core);
-void core_attest_newest(struct core *core);
-void core_recv_attestation(struct core *core, authority_t peer, struct reader *reader);
-void core_recv_preblock_certificate(struct core *core, authority_t peer, struct reader *reader);
-void core_send_attestations(struct core *core, authority_t peer);
 
 /* Puts a record at the end of the pending ring and pins its batches. */
 void core_pend(struct core *core, const struct ordering_record *record);
+
+/* ---- attesting.c ----------------------------------------------------------------------------- */
+
+/* A new own pre-block: settle what peers already proved, else sign it, unless the next one follows at once. */
+void core_settle_preblock(struct core *core, struct chain *chain, const struct preblock_cut *cut);
+void core_attest_newest(struct core *core, struct chain *chain);
+void core_recv_attestation(struct core *core, authority_t peer, struct reader *reader);
+void core_recv_preblock_certificate(struct core *core, authority_t peer, struct reader *reader);
+
+/* Each to `peer`, or to all when peer is self. */
+void core_send_attestations(struct core *core, const struct chain *chain, authority_t peer);
+void core_want_preblock_certificate(struct core *core, const struct chain *chain, authority_t peer);
 
 /* ---- checkpoints.c --------------------------------------------------------------------------- */
 
@@ -535,7 +565,7 @@ uint64_t core_synchronize(struct core *core);
 /* With a signer: each asks for a signature. */
 void core_ask_for_proposal(struct core *core);
 void core_ask_for_list(struct core *core, struct vote_list *list);
-void core_ask_for_preblock(struct core *core, uint64_t index);
+void core_ask_for_preblock(struct core *core, const struct chain *chain, uint64_t index);
 void core_ask_for_checkpoint(struct core *core);
 
 /* At START: for the header and the pre-blocks whose answers a crash may have cost. */
@@ -547,7 +577,9 @@ void core_ask_again(struct core *core);
 void core_signed(struct core *core, struct bytes message, const struct signature *signature);
 void core_header_signed(struct core *core, const struct signature *signature);
 void core_list_signed(struct core *core, const struct vote_list *list);
-void core_preblock_signed(struct core *core, const struct wire_attestation *attestation);
+void core_preblock_signed(struct core *core,
+                          struct chain *chain,
+                          const struct wire_attestation *attestation);
 void core_checkpoint_signed(struct core *core, const struct wire_attestation *signature);
 
 /* ---- recovery.c, rejoin.c -------------------------------------------------------------------- */

@@ -10,7 +10,7 @@ static void send_position(struct core *core, authority_t peer)
     round_t round = u64_max(core_quorum_round(core), dag_gc_round(core->dag));
     struct wire_position position = {.quorum_round = round,
                                      .anchor_round = orderer_round(core->orderer),
-                                     .certified_index = core->attestor.certified,
+                                     .certified_index = core->chains[0].attestor.certified,
                                      .rejoining = core->rejoin.active};
     struct writer writer = core_writer(core, 32);
 
@@ -35,7 +35,8 @@ static void send_state(struct core *core, authority_t peer)
     }
     core_send_list(core, peer, round);
     core_send_list(core, peer, round + 1);
-    core_send_attestations(core, peer);
+    for (const struct chain *chain = core->chains; chain < core->chains_end; chain++)
+        core_send_attestations(core, chain, peer);
     core_send_checkpoint_signature(core, peer);
 }
 
@@ -53,7 +54,8 @@ static bool is_waiting(const struct core *core)
 {
     if (core->committee->count == 1) return false;
     if (core->rejoin.active || !core_may_sign(core, core_quorum_round(core) + 1)) return true;
-    if (core->attestor.certified < core->attestor.made) return true;
+    for (const struct chain *chain = core->chains; chain < core->chains_end; chain++)
+        if (chain->attestor.certified < chain->attestor.made) return true;
     return core->proposer.highest > core_quorum_round(core) || is_passed_by(core);
 }
 
@@ -70,25 +72,28 @@ static uint64_t retransmit(struct core *core)
 
 /* The newest attestation has a timer of its own: rounds go on while a pre-block waits for its
  * certificate, and each one would put the other timer off. A peer that has the certificate answers the
- * position with it. */
-static uint64_t repeat_attestation(struct core *core)
+ * position with it. A position names only namespace 0. */
+static uint64_t repeat_attestation(struct core *core, struct chain *chain)
 {
-    const struct attestor *attestor = &core->attestor;
+    const struct attestor *attestor = &chain->attestor;
 
     CHECK(attestor->certified <= attestor->made);
     if (core->committee->count == 1 || core->rejoin.active) return UINT64_MAX;
     if (attestor->certified == attestor->made) return UINT64_MAX;
-    if (core->attest_index != attestor->made) {
-        core->attest_index = attestor->made;
-        core->attest_delay_us = proposer_retry_us(&core->proposer);
-        core->attest_at_us = core->now_us + core->attest_delay_us;
+    if (chain->attest_index != attestor->made) {
+        chain->attest_index = attestor->made;
+        chain->attest_delay_us = proposer_retry_us(&core->proposer);
+        chain->attest_at_us = core->now_us + chain->attest_delay_us;
     }
-    if (core->now_us < core->attest_at_us) return core->attest_at_us;
-    send_position(core, core->self);
-    core_send_attestations(core, core->self);
-    core->attest_delay_us = u64_min(2 * core->attest_delay_us, CORE_RETRY_US_MAX);
-    core->attest_at_us = core->now_us + core->attest_delay_us;
-    return core->attest_at_us;
+    if (core->now_us < chain->attest_at_us) return chain->attest_at_us;
+    if (chain->head.namespace == 0)
+        send_position(core, core->self);
+    else
+        core_want_preblock_certificate(core, chain, core->self);
+    core_send_attestations(core, chain, core->self);
+    chain->attest_delay_us = u64_min(2 * chain->attest_delay_us, CORE_RETRY_US_MAX);
+    chain->attest_at_us = core->now_us + chain->attest_delay_us;
+    return chain->attest_at_us;
 }
 
 void core_peer_up(struct core *core, authority_t peer)
@@ -188,9 +193,11 @@ void core_recv_want_header(struct core *core, authority_t peer, struct reader *r
     core_send(core, peer, core_written(core, &writer));
 }
 
-static void send_preblock_certificate(struct core *core, authority_t peer)
+static void send_preblock_certificate(struct core *core,
+                                      const struct chain *chain,
+                                      authority_t peer)
 {
-    const struct preblock_proof *proof = &core->attestor.newest;
+    const struct preblock_proof *proof = &chain->attestor.newest;
     struct writer writer;
 
     if (proof->index == 0) return;
@@ -202,19 +209,21 @@ static void send_preblock_certificate(struct core *core, authority_t peer)
 void core_recv_want_preblock_certificate(struct core *core, authority_t peer, struct reader *reader)
 {
     uint64_t index = reader_u64(reader);
+    const struct chain *chain = core_find_chain(core, tagged_namespace(index));
 
-    if (!reader_done(reader)) {
+    if (!reader_done(reader) || chain == NULL) {
         core_refuse(core, REFUSED_MALFORMED, peer);
         return;
     }
-    if (index < core->attestor.certified) send_preblock_certificate(core, peer);
+    if (tagged_number(index) < chain->attestor.certified)
+        send_preblock_certificate(core, chain, peer);
 }
 
 void core_recv_position(struct core *core, authority_t peer, struct reader *reader)
 {
     struct sync_peer *known = &core->synchronizer.peers[peer];
     struct wire_position position;
-    struct writer writer;
+    struct chain *chain = &core->chains[0];
 
     wire_read_position(&position, reader);
     if (!reader_done(reader)) {
@@ -226,17 +235,15 @@ void core_recv_position(struct core *core, authority_t peer, struct reader *read
     if (!position.rejoining || position.quorum_round > 0) {
         synchronizer_note_claim(&core->synchronizer, peer, position.quorum_round);
     }
-    attestor_note_claim(&core->attestor, peer, position.certified_index);
+    attestor_note_claim(&chain->attestor, peer, position.certified_index);
     if (position.quorum_round < core_quorum_round(core)) {
         serve_range(core, peer, u64_minus(position.quorum_round, 1));
     }
-    if (position.certified_index < core->attestor.certified) {
-        send_preblock_certificate(core, peer);
+    if (position.certified_index < chain->attestor.certified) {
+        send_preblock_certificate(core, chain, peer);
     } else if (position.certified_index >
-               u64_max(core->attestor.certified, core->attestor.ahead.index)) {
-        writer = core_writer(core, 9);
-        wire_write_want_preblock_certificate(&writer, core->attestor.certified);
-        core_send(core, peer, core_written(core, &writer));
+               u64_max(chain->attestor.certified, chain->attestor.ahead.index)) {
+        core_want_preblock_certificate(core, chain, peer);
     }
 }
 
@@ -529,6 +536,7 @@ uint64_t core_synchronize(struct core *core)
     deadline = u64_min(deadline, want_for_candidates(core));
     deadline = u64_min(deadline, request_range(core));
     deadline = u64_min(deadline, core_restore_turn(core));
-    deadline = u64_min(deadline, repeat_attestation(core));
+    for (struct chain *chain = core->chains; chain < core->chains_end; chain++)
+        deadline = u64_min(deadline, repeat_attestation(core, chain));
     return u64_min(deadline, retransmit(core));
 }

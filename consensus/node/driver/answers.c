@@ -4,6 +4,14 @@
 /* Answers of the storage thread outstanding at once. */
 #define STORAGE_REQUESTS 4000u
 
+static void note_pruned(struct epoch *epoch, uint64_t oldest)
+{
+    const namespace_t ns = tagged_namespace(oldest);
+
+    epoch->preblocks[ns].oldest = u64_max(epoch->preblocks[ns].oldest, oldest);
+    history_post_chain(&epoch->driver->node->history, ns);
+}
+
 static enum status take_answer(struct epoch *epoch, struct storage_request *request)
 {
     struct node *node = epoch->driver->node;
@@ -30,15 +38,13 @@ static enum status take_answer(struct epoch *epoch, struct storage_request *requ
     case STORAGE_SCAN_ROWS:
         return serve_completed(epoch->driver->serve, request);
     case STORAGE_EXPORT:
-        epoch->preblocks.reads--;
+        epoch->reads--;
         return history_completed(&node->history, request);
     case STORAGE_COMMIT:
         if (status == OK) journal_committed(epoch->driver->journal, request->token);
         break;
     case STORAGE_RETAIN:
-        if (status == OK)
-            epoch->preblocks.oldest = u64_max(epoch->preblocks.oldest, request->index);
-        history_post_tip(&node->history);
+        if (status == OK) note_pruned(epoch, request->index);
         break;
     case STORAGE_KINDS:
         CHECK(false);

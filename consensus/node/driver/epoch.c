@@ -30,6 +30,7 @@ static void on_stored(void *context, const struct batch_record *record, enum wor
     event.batch.info = (struct batch_info){record->digest, record->id};
     event.batch.bytes = record->bytes;
     event.batch.transactions = record->transactions;
+    event.batch.namespace = record->namespace;
     event.batch.streamed = how == WORKER_STREAMED;
     event.batch.sealed = record->own;
     if (how != WORKER_FOUND) on_found(context, record);
@@ -70,6 +71,15 @@ static void log_decision(void *context, const struct core_trace *trace)
     log_trace("core: %s", text);
 }
 
+/* Zero-filled in the first epoch of the namespace. */
+static struct preblock handover_before(const struct epoch *epoch, namespace_t ns)
+{
+    const struct handover *begin =
+        lineage_end_of(epoch->runtime->network->lineage, epoch->number - 1, ns);
+
+    return begin != NULL ? begin->last : (struct preblock){0};
+}
+
 static enum status open_core(struct epoch *epoch, char *ret_error)
 {
     struct driver *driver = epoch->driver;
@@ -79,13 +89,16 @@ static enum status open_core(struct epoch *epoch, char *ret_error)
         .key = epoch->seat.key,
         .has_signer = epoch->runtime->options.keyring.signer != NULL,
         .parameters = epoch->runtime->options.parameters,
+        .last_namespace = epoch->file.last_namespace,
+        .network = epoch->runtime->network->first.committee.digest,
         .tracer = log_decision,
         .rejoin = store_is_rejoined(storage_store(epoch->storage)),
     };
 
     options.parameters.rule = rules_commit_parameters(epoch);
     options.parameters.header_bytes = committee_file_header_bytes(&epoch->file);
-    if (epoch->begin != NULL) options.after = epoch->begin->last;
+    for (namespace_t ns = 0; ns <= options.last_namespace; ns++)
+        options.after[ns] = handover_before(epoch, ns);
     if (epoch->begin == NULL) migrator_set_start(driver->node->history.migrator, &options);
     size_t bytes = core_bytes(&options);
     enum status status;
@@ -111,6 +124,7 @@ static void open_parts(struct epoch *epoch)
     const struct worker_options options = {
         .committee = &epoch->file.committee,
         .self = epoch->seat.self,
+        .last_namespace = epoch->file.last_namespace,
         .mesh = epoch->mesh,
         .tickets = epoch->runtime->tickets,
         .storage = epoch->client,
@@ -126,27 +140,37 @@ static void open_parts(struct epoch *epoch)
     driver->timer = evtimer_new(epoch->runtime->base, on_timer, epoch);
 }
 
+static struct chain_status read_chain(const struct epoch *epoch, namespace_t ns)
+{
+    uint8_t key[CORE_KEY_BYTES_MAX];
+
+    if (ns > epoch->file.last_namespace) return (struct chain_status){0};
+    if (epoch->core != NULL) return core_chain_status(epoch->core, ns);
+    const uint64_t before = epoch->begin != NULL
+                                ? handover_before(epoch, ns).index
+                                : migrator_target(epoch->driver->node->history.migrator, NULL);
+    const uint64_t certified = u64_max(
+        before, store_number(storage_store(epoch->storage), meta_key_of(key, META_CERTIFIED, ns)));
+    return (struct chain_status){.made = certified, .certified = certified};
+}
+
 /* What there is for subscribers. After a start from a checkpoint none may be here, though the next is not the first. */
 static void read_tip(struct epoch *epoch)
 {
     struct storage_stats stats;
-    struct core_status status = {0};
 
     storage_get_stats(epoch->storage, &stats);
-    if (epoch->core != NULL) {
-        core_get_status(epoch->core, &status);
-    } else {
-        status.preblock_index = epoch->begin != NULL
-                                    ? epoch->begin->last.index
-                                    : migrator_target(epoch->driver->node->history.migrator, NULL);
-        status.certified_index = status.preblock_index = u64_max(
-            status.preblock_index, store_number(storage_store(epoch->storage), META_CERTIFIED));
+    for (namespace_t ns = 0; ns < NAMESPACES_MAX; ns++) {
+        const struct chain_status chain = read_chain(epoch, ns);
+        const uint64_t oldest = stats.chains[ns].oldest;
+
+        epoch->preblocks[ns] = (struct epoch_preblocks){
+            .oldest = oldest > 0 ? oldest : tagged(ns, chain.made + 1),
+            .made = tagged(ns, chain.made),
+            .certified = tagged(ns, chain.certified),
+            .last = chain.handover > 0 ? tagged(ns, chain.handover) : 0,
+        };
     }
-    epoch->preblocks.oldest =
-        stats.oldest_index > 0 ? stats.oldest_index : status.preblock_index + 1;
-    epoch->preblocks.made = status.preblock_index;
-    epoch->preblocks.certified = status.certified_index;
-    epoch->preblocks.last = status.handover_index;
 }
 
 static enum status open_journal(struct epoch *epoch, char *ret_error)

@@ -41,17 +41,21 @@ void epoch_feed(struct epoch *epoch, struct core_event *event)
 {
     const struct driver *driver = epoch->driver;
     struct node *node = driver->node;
+    uint64_t reports[NAMESPACES_MAX];
     struct core_actions actions;
 
     if (epoch->runtime->stopping || migrator_is_waiting(node->history.migrator)) return;
     event->now_us = clock_now_us();
     event->wall_ms = clock_wall_ms();
-    event->report = node->bridge.count;
+    for (namespace_t ns = 0; ns <= epoch->file.last_namespace; ns++)
+        reports[ns] = node->rollups.bridges[ns].count;
+    event->reports = reports;
     if (epoch->end == NULL) event->wish = motions_wish(node->motions, epoch);
     event->approved = motions_approved(node->motions, epoch);
     pacer_before_step(&driver->journal->pacer, event,
                       takes_batches(epoch) ? api_next_batch_us(epoch->runtime->api) : UINT64_MAX);
     actions = core_step(epoch->core, event);
+    event->reports = NULL;
     node->drivers.steps++;
     pass_round(epoch);
     pass_actions(epoch, actions);

@@ -29,18 +29,34 @@ static void perform_acknowledge(struct epoch *epoch, const struct core_action *a
 static void perform_deliver(struct epoch *epoch, const struct core_action *action)
 {
     struct node *node = epoch->driver->node;
+    const namespace_t ns = tagged_namespace(action->index);
+    struct epoch_preblocks *chain = &epoch->preblocks[ns];
     struct preblock_record record;
 
     CHECK(preblock_record_open(&record, action->record) == OK);
-    CHECK(record.header.index == action->index);
-    backlog_add(&node->backlog, &record.header);
+    CHECK(preblock_tagged_index(&record.header) == action->index);
+    backlog_add(&node->rollups.backlogs[ns], &record.header);
     worker_delivered(epoch->worker, &record);
-    if (epoch->next == NULL)
+    if (epoch->next == NULL && ns == 0)
         preblock_latency_made(&node->drivers.preblocks, action->index, clock_now_us());
-    CHECK(action->index == epoch->preblocks.made + 1);
-    if (preblock_is_handover(&record.header)) epoch->preblocks.last = action->index;
-    epoch->preblocks.made = action->index;
-    history_post_tip(&node->history);
+    CHECK(action->index == chain->made + 1);
+    if (preblock_is_handover(&record.header)) chain->last = action->index;
+    chain->made = action->index;
+    history_post_chain(&node->history, ns);
+}
+
+static void perform_certify(struct epoch *epoch, const struct core_action *action)
+{
+    struct node *node = epoch->driver->node;
+    const namespace_t ns = tagged_namespace(action->index);
+    struct epoch_preblocks *chain = &epoch->preblocks[ns];
+
+    if (epoch->next == NULL && ns == 0)
+        preblock_latency_certified(&node->drivers.preblocks, action->index, clock_now_us());
+    chain->certified = u64_max(chain->certified, action->index);
+    if (ns == 0) gaps_note_certified(epoch->gaps, action->index);
+    history_post_chain(&node->history, ns);
+    if (chain->certified == chain->last) runtime_wake(epoch->runtime);
 }
 
 static void on_signed(void *epoch, struct core_event *event)
@@ -85,8 +101,6 @@ static void perform_alarm(struct epoch *epoch, const char *reason)
 
 void epoch_perform(struct epoch *epoch, const struct core_action *action)
 {
-    struct node *node = epoch->driver->node;
-
     switch (action->kind) {
     case CORE_ACTION_PERSIST:
     case CORE_ACTION_ERASE:
@@ -121,12 +135,7 @@ void epoch_perform(struct epoch *epoch, const struct core_action *action)
         perform_deliver(epoch, action);
         break;
     case CORE_ACTION_CERTIFY:
-        if (epoch->next == NULL)
-            preblock_latency_certified(&node->drivers.preblocks, action->index, clock_now_us());
-        epoch->preblocks.certified = u64_max(epoch->preblocks.certified, action->index);
-        gaps_note_certified(epoch->gaps, action->index);
-        history_post_tip(&node->history);
-        if (epoch->preblocks.certified == epoch->preblocks.last) runtime_wake(epoch->runtime);
+        perform_certify(epoch, action);
         break;
     case CORE_ACTION_READY:
         epoch->ready = true;

@@ -161,7 +161,7 @@ void carry_receive(struct epoch *link, authority_t peer, struct bytes body)
 /* NULL: not known yet. */
 static const struct executed *own_executed(const struct epoch *epoch)
 {
-    if (epoch->preblocks.last > 0) return &core_executed(epoch->core)[epoch->seat.self];
+    if (epoch->preblocks[0].last > 0) return &core_executed(epoch->core)[epoch->seat.self];
     return epoch->carry.outcome != NULL && epoch->carry.outcome->is_known
                ? &epoch->carry.outcome->executed
                : NULL;
@@ -244,7 +244,7 @@ enum status carry_save(struct epoch_list *epochs, const char *directory, struct 
     const uint32_t before = epochs->marks.open_count;
 
     for (struct epoch *epoch = epochs->oldest; epoch != NULL; epoch = epoch->next) {
-        if (epoch->core == NULL || epoch->preblocks.last == 0 || epoch->carry.is_executed_saved)
+        if (epoch->core == NULL || epoch->preblocks[0].last == 0 || epoch->carry.is_executed_saved)
             continue;
         const enum status status = executed_file_write(directory, &epoch->file.committee,
                                                        core_executed(epoch->core), error);

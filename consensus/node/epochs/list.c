@@ -18,16 +18,32 @@ struct epoch *epochs_present(const struct epoch_list *epochs)
                : NULL;
 }
 
-bool epoch_is_whole(const struct epoch *epoch)
+namespace_t epochs_last_namespace(const struct epoch_list *epochs)
 {
-    return epoch->end != NULL && epoch->preblocks.certified == epoch->end->last.index;
+    return epochs->network->newest.last_namespace;
 }
 
-struct range epoch_held(const struct epoch *epoch)
+uint64_t epoch_end_index(const struct epoch *epoch, namespace_t ns)
 {
-    return (struct range){
-        epoch->preblocks.oldest,
-        (epoch->core != NULL ? epoch->preblocks.made : epoch->preblocks.certified) + 1};
+    const struct handover *end = lineage_end_of(epoch->list->network->lineage, epoch->number, ns);
+
+    return tagged(ns, end != NULL ? end->last.index : 0);
+}
+
+bool epoch_is_whole(const struct epoch *epoch)
+{
+    if (epoch->end == NULL) return false;
+    for (namespace_t ns = 0; ns <= epoch->file.last_namespace; ns++)
+        if (epoch->preblocks[ns].certified != epoch_end_index(epoch, ns)) return false;
+    return true;
+}
+
+struct range epoch_held(const struct epoch *epoch, namespace_t ns)
+{
+    const struct epoch_preblocks *chain = &epoch->preblocks[ns];
+
+    return (struct range){chain->oldest,
+                          (epoch->core != NULL ? chain->made : chain->certified) + 1};
 }
 
 /* The log forgets executed batches, but the core knows their numbers. */

@@ -14,13 +14,12 @@
 #include "consensus/node/runtime.h"
 #include "consensus/worker/worker.h"
 
-/* An epoch's durable pre-blocks. */
+/* An epoch's durable pre-blocks in one namespace, as tagged indexes. One that the epoch lacks has made none. */
 struct epoch_preblocks {
     uint64_t oldest;
     uint64_t made;
     uint64_t certified;
-    uint64_t last;  /* the handover; 0: not made */
-    uint32_t reads; /* in progress */
+    uint64_t last; /* the handover; 0: not made */
 };
 
 struct epoch {
@@ -42,7 +41,8 @@ struct epoch {
     struct worker *worker;
 
     /* Its progress. */
-    struct epoch_preblocks preblocks;
+    struct epoch_preblocks preblocks[NAMESPACES_MAX];
+    uint32_t reads;  /* of pre-blocks, in progress */
     round_t round;   /* as the storage was told */
     bool ready;      /* the core said so, once */
     bool is_closing; /* its end is decided */
@@ -71,14 +71,20 @@ struct epoch_list {
 uint64_t epochs_first_number(const struct epoch_list *epochs);
 uint64_t epochs_newest_number(const struct epoch_list *epochs);
 
+/* Of the newest epoch. */
+namespace_t epochs_last_namespace(const struct epoch_list *epochs);
+
 /* That of the newest committee; NULL: we are no member of it. */
 struct epoch *epochs_present(const struct epoch_list *epochs);
+
+/* The tagged index of its handover, once `end` is known. */
+uint64_t epoch_end_index(const struct epoch *epoch, namespace_t ns);
 
 /* True when all its pre-blocks are made and certified here. */
 bool epoch_is_whole(const struct epoch *epoch);
 
 /* The pre-blocks that its store serves. */
-struct range epoch_held(const struct epoch *epoch);
+struct range epoch_held(const struct epoch *epoch, namespace_t ns);
 
 /* No batch that this member may have named has a higher number. Of a store that was lost: once the core is ready. */
 uint64_t epoch_last_number(const struct epoch *epoch);

@@ -16,7 +16,7 @@ static void publish(struct backlog *backlog)
     backlog->view.is_stale = !rollup_watch_is_current(backlog->watch);
     if (epoch != NULL && backlog->view.level_bytes > 0)
         api_set_pressure(backlog->runtime->api, &backlog->view, epoch->file.committee.count,
-                         epoch->seat.self, 0);
+                         epoch->seat.self, backlog->namespace);
 }
 
 static void on_poll(void *context, const struct pressure_head *head)
@@ -37,10 +37,12 @@ void backlog_add(struct backlog *backlog, const struct preblock *header)
 /* The first poll removes the pre-blocks that the rollup has applied. */
 static void recover(struct backlog *backlog, const struct epoch *epoch)
 {
-    const uint64_t first = u64_max(
-        epoch->preblocks.oldest, u64_minus(backlog->epochs->newest->preblocks.made, RECOVERED_MAX));
+    const namespace_t ns = backlog->namespace;
+    const uint64_t first =
+        u64_max(epoch->preblocks[ns].oldest,
+                u64_minus(backlog->epochs->newest->preblocks[ns].made, RECOVERED_MAX));
 
-    for (uint64_t index = first; index <= epoch->preblocks.made; index++) {
+    for (uint64_t index = first; index <= epoch->preblocks[ns].made; index++) {
         uint8_t memory[CORE_KEY_BYTES_MAX], *row;
         const struct bytes key = {memory, key_of_number(memory, index)};
         struct preblock_record record;
@@ -49,18 +51,21 @@ static void recover(struct backlog *backlog, const struct epoch *epoch)
         if (store_get(storage_store(epoch->storage), &row, &len, TABLE_PREBLOCKS, key) != OK)
             continue;
         if (preblock_record_open(&record, (struct bytes){row, len}) == OK)
-            pressure_note_ordered(backlog->pressure, index, record.header.bytes, clock_now_us());
+            pressure_note_ordered(backlog->pressure, record.header.index, record.header.bytes,
+                                  clock_now_us());
         free(row);
     }
 }
 
 void backlog_open(struct backlog *backlog,
                   const struct runtime *runtime,
-                  const struct epoch_list *epochs)
+                  const struct epoch_list *epochs,
+                  namespace_t ns)
 {
     const struct rollup_watch_options options = {
-        .node = runtime->options.rollup_node,
-        .prefix = runtime->options.rollup_prefix,
+        .node = runtime->options.rollup_nodes[ns],
+        .prefix = ns == 0 ? runtime->options.rollup_prefix : (struct bytes){(const uint8_t *)"", 0},
+        .namespace = ns,
         .committee = &runtime->network->first.committee,
         .on_poll = on_poll,
         .context = backlog,
@@ -69,6 +74,7 @@ void backlog_open(struct backlog *backlog,
     if (options.node.port == 0) return;
     backlog->runtime = runtime;
     backlog->epochs = epochs;
+    backlog->namespace = ns;
     backlog->pressure = pressure_new(&runtime->options.pressure);
     for (const struct epoch *epoch = backlog->epochs->oldest; epoch != NULL; epoch = epoch->next)
         recover(backlog, epoch);

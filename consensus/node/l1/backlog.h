@@ -9,6 +9,7 @@
 struct backlog {
     const struct runtime *runtime;
     const struct epoch_list *epochs;
+    namespace_t namespace;
     struct pressure *pressure; /* NULL: no rollup node */
     struct rollup_watch *watch;
     struct pressure_view view; /* the latest */
@@ -17,7 +18,8 @@ struct backlog {
 /* After the stores and the API are open. */
 void backlog_open(struct backlog *backlog,
                   const struct runtime *runtime,
-                  const struct epoch_list *epochs);
+                  const struct epoch_list *epochs,
+                  namespace_t ns);
 void backlog_close(struct backlog *backlog);
 
 /* Call before the pre-block's tickets end, so that its bytes always count as unordered or as backlog. */

@@ -30,7 +30,8 @@ static void on_committee(void *context, const struct tezos_reply *reply)
     const json_t *json = reply->json;
     struct error_line problem = {""};
 
-    if (network_check_rollup(json_string_value(json), watch->committee, &problem) == OK)
+    if (network_check_rollup_of(json_string_value(json), watch->committee, watch->namespace,
+                                &problem) == OK)
         watch->count = watch->claimed;
     note_problem(watch, &problem);
     if (watch->count > before) watch->on_more(watch->context);
@@ -45,13 +46,13 @@ static void on_count(void *context, const struct tezos_reply *reply)
     const bool good = json_is_null(json) || hex_decode(bytes, sizeof bytes, json_string_value(json),
                                                        json_string_length(json));
     struct error_line problem = {""};
-    char key[300];
+    char key[300], identity[ROLLUP_IDENTITY_KEY_BYTES];
 
     watch->claimed = reader_u64_be(&reader);
     if (good && watch->claimed != watch->count) {
-        (void)snprintf(key, sizeof key, "%.*s" ROLLUP_COMMITTEE_KEY, (int)watch->prefix.len,
-                       (const char *)watch->prefix.data,
-                       (unsigned long long)watch->committee->epoch);
+        network_rollup_key(identity, watch->committee, watch->namespace);
+        (void)snprintf(key, sizeof key, "%.*s%s", (int)watch->prefix.len,
+                       (const char *)watch->prefix.data, identity);
         ask_value(watch, on_committee, key);
         return;
     }

@@ -9,12 +9,13 @@
 
 struct event_base;
 
-/* Begins zero-filled but for the first six, which the caller sets. */
+/* Begins zero-filled but for the first seven, which the caller sets. */
 struct bridge_watch {
     struct address node;
     const char *path;    /* of the log in the rollup's storage; NULL: nobody is asked */
     struct bytes prefix; /* of the kernel's paths */
     const struct committee *committee; /* the network's first */
+    namespace_t namespace;
     void (*on_more)(void *context);
     void *context;
 

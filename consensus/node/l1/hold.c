@@ -20,6 +20,7 @@ enum { LOGGED_GOOD, LOGGED_SILENT, LOGGED_FOREIGN };
 struct rollup {
     struct tezos_client client;
     const struct committee *committee;
+    namespace_t namespace;
     struct tezos_call call;
     void (*next)(struct rollup *rollup, const json_t *json);
     long long cemented; /* level of the last cemented commitment; 0: there is none */
@@ -76,8 +77,8 @@ static void ask_value(struct rollup *rollup, on_answer *next, bool cemented, con
 static void on_committee(struct rollup *rollup, const json_t *json)
 {
     struct error_line error;
-    const enum status status =
-        network_check_rollup(json_string_value(json), rollup->committee, &error);
+    const enum status status = network_check_rollup_of(json_string_value(json), rollup->committee,
+                                                       rollup->namespace, &error);
 
     if (status == OK)
         ask(rollup, on_cemented, "/global/last_cemented_commitment");
@@ -88,10 +89,9 @@ static void on_committee(struct rollup *rollup, const json_t *json)
 
 static void ask_committee(struct rollup *rollup)
 {
-    char key[40];
+    char key[ROLLUP_IDENTITY_KEY_BYTES];
 
-    (void)snprintf(key, sizeof key, ROLLUP_COMMITTEE_KEY,
-                   (unsigned long long)rollup->committee->epoch);
+    network_rollup_key(key, rollup->committee, rollup->namespace);
     ask_value(rollup, on_committee, false, key);
 }
 
@@ -187,18 +187,23 @@ static void on_timer(evutil_socket_t fd, short what, void *context)
         if (!tezos_call_is_active(&hold->rollups[i].call)) ask_committee(&hold->rollups[i]);
 }
 
-struct hold *hold_open(struct event_base *base, const struct address *rollups, size_t count)
+struct hold *hold_open(struct event_base *base,
+                       namespace_t ns,
+                       const struct address *rollups,
+                       size_t count)
 {
     struct hold *hold = calloc(1, sizeof *hold);
 
     CHECK(hold != NULL);
     CHECK(count <= HOLD_ROLLUPS_MAX);
     hold->count = count;
-    for (size_t i = 0; i < count; i++)
+    for (size_t i = 0; i < count; i++) {
+        hold->rollups[i].namespace = ns;
         hold->rollups[i].client = (struct tezos_client){.base = base,
                                                         .address = rollups[i],
                                                         .timeout_ms = ANSWER_MS_MAX,
                                                         .reply_bytes_max = RESPONSE_BYTES_MAX};
+    }
     hold->timer = event_new(base, -1, EV_PERSIST, on_timer, hold);
     CHECK(hold->timer != NULL);
     return hold;
@@ -221,20 +226,23 @@ void hold_close(struct hold *hold)
     free(hold);
 }
 
-uint64_t hold_last_free(const struct hold *hold)
+uint64_t hold_last_free(const struct holds *holds, namespace_t ns)
 {
+    const struct hold *hold = holds->of[ns];
     uint64_t last = UINT64_MAX;
 
-    for (size_t i = 0; i < hold->count; i++)
-        last = u64_min(last, hold->rollups[i].is_known ? hold->rollups[i].applied : 0);
+    for (size_t i = 0; hold != NULL && i < hold->count; i++)
+        last = u64_min(last, tagged(ns, hold->rollups[i].is_known ? hold->rollups[i].applied : 0));
     return last;
 }
 
-uint64_t hold_first_reported(const struct hold *hold)
+uint64_t hold_first_reported(const struct holds *holds, namespace_t ns)
 {
+    const struct hold *hold = holds->of[ns];
     uint64_t last_free = UINT64_MAX - 1;
 
-    for (size_t i = 0; i < hold->count; i++)
-        if (hold->rollups[i].is_known) last_free = u64_min(last_free, hold->rollups[i].applied);
+    for (size_t i = 0; hold != NULL && i < hold->count; i++)
+        if (hold->rollups[i].is_known)
+            last_free = u64_min(last_free, tagged(ns, hold->rollups[i].applied));
     return last_free + 1;
 }

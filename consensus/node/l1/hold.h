@@ -18,17 +18,25 @@
 struct event_base;
 struct hold;
 
-/* `count` may be 0. */
-struct hold *hold_open(struct event_base *base, const struct address *rollups, size_t count);
+/* `count` may be 0. The rollups are those of one namespace. */
+struct hold *hold_open(struct event_base *base,
+                       namespace_t ns,
+                       const struct address *rollups,
+                       size_t count);
 void hold_close(struct hold *hold); /* NULL is fine */
 
 /* Begins to ask. The committee is the network's first, and outlives the hold. */
 void hold_expect(struct hold *hold, const struct committee *committee);
 
+/* One for each namespace; NULL: no rollup node is named. The indexes below are tagged. */
+struct holds {
+    struct hold *of[NAMESPACES_MAX];
+};
+
 /* The last pre-block that no rollup needs any more; UINT64_MAX: there are none. */
-uint64_t hold_last_free(const struct hold *hold);
+uint64_t hold_last_free(const struct holds *holds, namespace_t ns);
 
 /* The first pre-block that a rollup is known to need. UINT64_MAX: none has answered. */
-uint64_t hold_first_reported(const struct hold *hold);
+uint64_t hold_first_reported(const struct holds *holds, namespace_t ns);
 
 #endif

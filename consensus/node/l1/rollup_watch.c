@@ -37,8 +37,8 @@ static bool is_our_rollup(struct rollup_watch *watch, const json_t *json)
 {
     const struct address *node = &watch->options.node;
     struct error_line error;
-    const enum status status =
-        network_check_rollup(json_string_value(json), watch->options.committee, &error);
+    const enum status status = network_check_rollup_of(
+        json_string_value(json), watch->options.committee, watch->options.namespace, &error);
 
     if (log_changed(&watch->foreign_logged, status == ERR_CONFIG) && status == ERR_CONFIG)
         log_warn("backpressure: %s:%u: %s", node->host, node->port, error.text);
@@ -124,7 +124,7 @@ static void on_answer(void *context, const struct tezos_reply *reply)
 static void ask(struct rollup_watch *watch, enum step step)
 {
     const struct bytes prefix = watch->options.prefix;
-    char committee[40], block[16], value[TEZOS_PATH_BYTES];
+    char committee[ROLLUP_IDENTITY_KEY_BYTES], block[16], value[TEZOS_PATH_BYTES];
     const char *const paths[] = {
         [HEALTH] = "/health",    [LEVEL] = "/global/block/head/level",
         [COMMITTEE] = committee, [SETTINGS] = "/settings",
@@ -132,8 +132,7 @@ static void ask(struct rollup_watch *watch, enum step step)
         [INDEX] = "/index",
     };
 
-    (void)snprintf(committee, sizeof committee, ROLLUP_COMMITTEE_KEY,
-                   (unsigned long long)watch->options.committee->epoch);
+    network_rollup_key(committee, watch->options.committee, watch->options.namespace);
     (void)snprintf(block, sizeof block, "%" PRId32, watch->head.level);
     tezos_durable_path(value, TEZOS_VALUE, block, "%.*s%s", (int)prefix.len,
                        (const char *)prefix.data, paths[step]);

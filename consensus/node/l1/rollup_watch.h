@@ -13,6 +13,7 @@ struct rollup_watch_options {
     struct address node;
     struct bytes prefix;               /* of the kernel's paths */
     const struct committee *committee; /* the network's first */
+    namespace_t namespace;
     /* After each poll. `head` is NULL if the poll failed or found no new level. */
     void (*on_poll)(void *context, const struct pressure_head *head);
     void *context;

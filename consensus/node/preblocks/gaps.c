@@ -80,7 +80,8 @@ static bool may_sign(void *context, uint64_t index)
     const struct gaps *gaps = context;
 
     return gaps->epoch->ready && gaps->epoch->alarm == NULL &&
-           index >= gaps->epoch->preblocks.oldest && index <= gaps->epoch->preblocks.certified;
+           index >= gaps->epoch->preblocks[0].oldest &&
+           index <= gaps->epoch->preblocks[0].certified;
 }
 
 static void on_signed(void *context, struct core_event *event)
@@ -145,7 +146,7 @@ static void open_backfill(struct gaps *gaps, struct gaps_counters *counters)
         .committee = &gaps->epoch->file.committee,
         .counters = &counters->backfilled,
         .self = gaps->epoch->seat.self,
-        .covered = u64_max(marked, gaps->epoch->preblocks.oldest - 1),
+        .covered = u64_max(marked, gaps->epoch->preblocks[0].oldest - 1),
         .send = send_control,
         .charge = charge,
         .submit = submit_for_backfill,
@@ -153,7 +154,7 @@ static void open_backfill(struct gaps *gaps, struct gaps_counters *counters)
     };
 
     gaps->backfill = backfill_open(&options);
-    backfill_note_certified(gaps->backfill, gaps->epoch->preblocks.certified);
+    backfill_note_certified(gaps->backfill, gaps->epoch->preblocks[0].certified);
 }
 
 static void open_recertification(struct gaps *gaps, struct gaps_counters *counters)
@@ -162,7 +163,7 @@ static void open_recertification(struct gaps *gaps, struct gaps_counters *counte
         .committee = &gaps->epoch->file.committee,
         .counters = &counters->recertified,
         .dense = store_number(storage_store(gaps->epoch->storage), META_DENSE),
-        .certified = gaps->epoch->preblocks.certified,
+        .certified = gaps->epoch->preblocks[0].certified,
         .send = send_body,
         .charge = charge,
         .submit = submit_for_recertify,
@@ -219,8 +220,8 @@ enum status gaps_completed(struct gaps *gaps,
 void gaps_turn(struct gaps *gaps)
 {
     late_attest_turn(gaps->late);
-    recertify_turn(gaps->recertify, gaps->epoch->preblocks.oldest,
-                   gaps->epoch->preblocks.certified);
+    recertify_turn(gaps->recertify, gaps->epoch->preblocks[0].oldest,
+                   gaps->epoch->preblocks[0].certified);
     /* The backfill stops asking for a gap that recertification has closed. */
     backfill_turn(gaps->backfill, recertify_dense(gaps->recertify) + 1);
 }

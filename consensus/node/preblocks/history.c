@@ -4,39 +4,49 @@
 
 /* A handover is shown with its certificate and its change, or not at all. Certified ones end at the first gap that is being
  * filled. */
-void history_post_tip(struct node_history *history)
+void history_post_chain(struct node_history *history, namespace_t ns)
 {
     const struct epoch_list *epochs = history->stores.epochs;
     const struct epoch *tip = stores_tip_epoch(&history->stores);
-    uint64_t made = 0, certified = 0, limit = migrator_certified_limit(history->migrator);
+    struct api *api = history->runtime->api;
+    uint64_t made = tagged(ns, 0), certified = made;
+    uint64_t limit = ns == 0 ? migrator_certified_limit(history->migrator) : UINT64_MAX;
 
     if (tip != NULL) {
-        made = tip->preblocks.last > 0 && !epoch_is_whole(tip) ? tip->preblocks.last - 1
-                                                               : tip->preblocks.made;
-        certified = u64_min(tip->preblocks.certified, made);
+        const struct epoch_preblocks *chain = &tip->preblocks[ns];
+
+        made = chain->last > 0 && !epoch_is_whole(tip) ? chain->last - 1 : chain->made;
+        certified = u64_min(chain->certified, made);
         for (const struct epoch *epoch = epochs->oldest; epoch != tip->next; epoch = epoch->next)
-            if (epoch->gaps != NULL) limit = u64_min(limit, gaps_limit(epoch->gaps));
+            if (ns == 0 && epoch->gaps != NULL) limit = u64_min(limit, gaps_limit(epoch->gaps));
     }
     /* In this order, no reader sees a pre-block as neither held nor being fetched. */
-    const uint64_t fetching_end = transfer_status(history->transfer).fetching_end;
-    if (fetching_end > history->fetching_end)
-        api_post_fetching(history->runtime->api, fetching_end);
-    exports_set_tip(history->exports, stores_next(&history->stores, 1), made,
+    const uint64_t fetching_end =
+        tagged_number(transfer_status(history->transfer, ns).fetching_end);
+    if (fetching_end > history->fetching_end[ns]) api_post_fetching(api, tagged(ns, fetching_end));
+    exports_set_tip(history->exports, stores_next(&history->stores, tagged(ns, 1)), made,
                     u64_min(certified, limit));
-    if (fetching_end < history->fetching_end)
-        api_post_fetching(history->runtime->api, fetching_end);
-    history->fetching_end = fetching_end;
+    if (fetching_end < history->fetching_end[ns]) api_post_fetching(api, tagged(ns, fetching_end));
+    history->fetching_end[ns] = fetching_end;
 
-    const uint64_t last = epochs->newest == NULL || epochs->left_us > 0 ? certified : UINT64_MAX;
-    if (last != history->last) api_post_last(history->runtime->api, last);
-    history->last = last;
+    const uint64_t last =
+        epochs->newest == NULL || epochs->left_us > 0 ? certified : tagged(ns, TAGGED_NUMBER_MAX);
+    if (last != history->last[ns]) api_post_last(api, last);
+    history->last[ns] = last;
+}
+
+void history_post_tip(struct node_history *history)
+{
+    for (namespace_t ns = 0; ns <= epochs_last_namespace(history->stores.epochs); ns++)
+        history_post_chain(history, ns);
 }
 
 enum status history_completed(struct node_history *history, struct storage_request *request)
 {
     const enum status status = request->status;
 
-    if (!transfer_take_read(history->transfer, request))
+    if (!transfer_take_read(history->transfer, request) &&
+        !compaction_take_read(&history->compaction, request))
         return exports_completed(history->exports, request);
     if (request->lacks_batch)
         (void)stores_repair(&history->stores, request->index, &request->record.digest);
@@ -59,6 +69,13 @@ static void on_past_run(void *context, const char *refusal)
     history->on_fetched(history->context);
 }
 
+static void on_past_kept(void *context)
+{
+    struct node_history *history = context;
+
+    compaction_kept(&history->compaction);
+}
+
 static void on_past_failure(void *context, const char *why)
 {
     const struct node_history *history = context;
@@ -76,12 +93,15 @@ enum status history_open(struct node_history *history,
         .lineage = history->runtime->network->lineage,
         .on_read = on_past_read,
         .on_run = on_past_run,
+        .on_kept = on_past_kept,
         .on_failure = on_past_failure,
         .context = history,
     };
 
     history->stores.epochs = epochs;
-    history->last = UINT64_MAX;
+    history->compaction.stores = &history->stores;
+    for (namespace_t ns = 0; ns < NAMESPACES_MAX; ns++)
+        history->last[ns] = tagged(ns, TAGGED_NUMBER_MAX);
     const enum status status = migrator_open(&history->migrator, history->runtime, epochs, error);
     return status == OK ? past_open(&history->stores.past, &options, error) : status;
 }
@@ -96,7 +116,7 @@ enum status history_start(struct node_history *history, struct error_line *error
     return status == OK ? past_start(history->stores.past, error) : status;
 }
 
-void history_serve(struct node_history *history, const struct hold *hold)
+void history_serve(struct node_history *history, const struct holds *holds)
 {
     const struct exports_options exports = {
         .api = history->runtime->api,
@@ -107,7 +127,7 @@ void history_serve(struct node_history *history, const struct hold *hold)
     };
 
     history->exports = exports_open(&exports);
-    history->transfer = transfer_open(history->runtime, &history->stores, history->migrator, hold);
+    history->transfer = transfer_open(history->runtime, &history->stores, history->migrator, holds);
 }
 
 void history_close(struct node_history *history)
@@ -116,4 +136,5 @@ void history_close(struct node_history *history)
     past_close(history->stores.past);
     exports_close(history->exports);
     transfer_close(history->transfer);
+    compaction_close(&history->compaction);
 }

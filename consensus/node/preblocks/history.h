@@ -2,6 +2,7 @@
 #ifndef CONSENSUS_NODE_PREBLOCKS_HISTORY_H
 #define CONSENSUS_NODE_PREBLOCKS_HISTORY_H
 
+#include "consensus/node/preblocks/compaction.h"
 #include "consensus/node/preblocks/migrator.h"
 #include "consensus/node/preblocks/stores.h"
 #include "consensus/node/preblocks/transfer.h"
@@ -16,8 +17,9 @@ struct node_history {
     struct migrator *migrator;
     struct transfer *transfer;
     struct exports *exports;
-    uint64_t last;         /* api_post_last */
-    uint64_t fetching_end; /* api_post_fetching */
+    struct compaction compaction;
+    uint64_t last[NAMESPACES_MAX];         /* api_post_last */
+    uint64_t fetching_end[NAMESPACES_MAX]; /* api_post_fetching */
 };
 
 /* Startup has three steps: before the epochs' stores are opened, after that, and after the API is open. */
@@ -25,13 +27,14 @@ enum status history_open(struct node_history *history,
                          const struct epoch_list *epochs,
                          struct error_line *error);
 enum status history_start(struct node_history *history, struct error_line *error);
-void history_serve(struct node_history *history, const struct hold *hold);
+void history_serve(struct node_history *history, const struct holds *holds);
 
 /* After the epochs are closed, whichever steps of the startup have run. */
 void history_close(struct node_history *history);
 
 /* Tells subscribers what all epochs together have for them. */
 void history_post_tip(struct node_history *history);
+void history_post_chain(struct node_history *history, namespace_t ns); /* in one namespace */
 
 /* Takes the answer to a stores_read over. ERR_IO and ERR_CORRUPT stop the process. */
 enum status history_completed(struct node_history *history, struct storage_request *request);

@@ -185,7 +185,7 @@ bool migrator_take_frame(struct migrator *migrator,
     if (epoch->begin != NULL || is_decided(migrator)) return true;
     mesh_charge(epoch->mesh, peer, link, MESSAGE_US);
     /* A node with pre-blocks of its own is on another chain. */
-    if (!migrator_is_waiting(migrator) && epoch->preblocks.made > 0) return true;
+    if (!migrator_is_waiting(migrator) && epoch->preblocks[0].made > 0) return true;
     if (kind == WIRE_END_VOTES)
         take_votes(migrator, epoch, peer, &reader);
     else
@@ -316,8 +316,8 @@ void migrator_set_start(const struct migrator *migrator, struct core_options *op
     const struct migration *migration = &migrator->migration;
 
     if (migration->stage == MIGRATION_NONE) return;
-    options->after = migrator_is_waiting(migrator) ? migration->own.last : migration->votes.end;
-    options->genesis_round = end_genesis_round(&options->after);
+    options->after[0] = migrator_is_waiting(migrator) ? migration->own.last : migration->votes.end;
+    options->genesis_round = end_genesis_round(&options->after[0]);
 }
 
 bool migrator_holds_history(const struct migrator *migrator)

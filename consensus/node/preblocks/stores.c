@@ -2,12 +2,12 @@
 
 #include "consensus/node/preblocks/gaps.h"
 
-struct ranges stores_held(const struct stores *stores)
+struct ranges stores_held(const struct stores *stores, namespace_t ns)
 {
-    struct ranges held = past_view(stores->past)->held;
+    struct ranges held = past_view(stores->past)->held[ns];
 
     for (const struct epoch *epoch = stores->epochs->oldest; epoch != NULL; epoch = epoch->next)
-        ranges_add(&held, epoch_held(epoch));
+        ranges_add(&held, epoch_held(epoch, ns));
     return held;
 }
 
@@ -20,25 +20,26 @@ const struct epoch *stores_tip_epoch(const struct stores *stores)
     return epoch;
 }
 
-uint64_t stores_oldest(const struct stores *stores)
+uint64_t stores_oldest(const struct stores *stores, namespace_t ns)
 {
     const struct epoch *epoch = stores_tip_epoch(stores);
-    const struct ranges held = stores_held(stores);
+    const struct ranges held = stores_held(stores, ns);
 
-    if (epoch == NULL) return 1;
+    if (epoch == NULL) return tagged(ns, 1);
     for (uint32_t i = 0; i < held.count; i++)
-        if (range_has(held.items[i], epoch->preblocks.oldest - 1)) return held.items[i].begin;
-    return epoch->preblocks.oldest;
+        if (range_has(held.items[i], epoch->preblocks[ns].oldest - 1)) return held.items[i].begin;
+    return epoch->preblocks[ns].oldest;
 }
 
 uint64_t stores_next(void *context, uint64_t index)
 {
+    const namespace_t ns = tagged_namespace(index);
     const struct stores *stores = context;
-    struct ranges held = stores_held(stores);
+    struct ranges held = stores_held(stores, ns);
 
     ranges_add(&held, (struct range){stores->epochs->newest != NULL
-                                         ? stores_tip_epoch(stores)->preblocks.oldest
-                                         : 1,
+                                         ? stores_tip_epoch(stores)->preblocks[ns].oldest
+                                         : tagged(ns, 1),
                                      UINT64_MAX});
     return ranges_next(&held, index);
 }
@@ -46,19 +47,22 @@ uint64_t stores_next(void *context, uint64_t index)
 /* NULL: no open store has it. */
 static struct epoch *epoch_of(const struct stores *stores, uint64_t index)
 {
+    const namespace_t ns = tagged_namespace(index);
     struct epoch *epoch = stores->epochs->oldest;
 
-    while (epoch != NULL && (index < epoch->preblocks.oldest || index > epoch->preblocks.made))
+    while (epoch != NULL &&
+           (index < epoch->preblocks[ns].oldest || index > epoch->preblocks[ns].made))
         epoch = epoch->next;
     return epoch;
 }
 
 bool stores_awaits_certificate(const struct stores *stores, uint64_t index)
 {
+    const namespace_t ns = tagged_namespace(index);
     const struct epoch *epoch = epoch_of(stores, index);
 
     return epoch != NULL && epoch->gaps != NULL &&
-           index > u64_min(epoch->preblocks.certified, gaps_limit(epoch->gaps));
+           (index > epoch->preblocks[ns].certified || (ns == 0 && index > gaps_limit(epoch->gaps)));
 }
 
 bool stores_read(void *context, uint64_t index, bool certified, void *request_context)
@@ -68,7 +72,7 @@ bool stores_read(void *context, uint64_t index, bool certified, void *request_co
 
     if (epoch == NULL) return past_read(stores->past, index, certified, request_context);
     const bool reads = storage_submit_export(epoch->client, index, certified, request_context);
-    epoch->preblocks.reads += reads;
+    epoch->reads += reads;
     return reads;
 }
 

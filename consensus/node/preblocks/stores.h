@@ -1,4 +1,4 @@
-/* Finds and reads a pre-block by its index, in the open stores, the closed stores and the run files. */
+/* Finds and reads a pre-block by its tagged index, in the open stores, the closed stores and the run files. */
 #ifndef CONSENSUS_NODE_PREBLOCKS_STORES_H
 #define CONSENSUS_NODE_PREBLOCKS_STORES_H
 
@@ -9,13 +9,13 @@ struct stores {
     struct past *past; /* closed stores and run files */
 };
 
-struct ranges stores_held(const struct stores *stores);
+struct ranges stores_held(const struct stores *stores, namespace_t ns);
 
 /* The first epoch that still catches up, else the newest. Subscribers get nothing of later ones. NULL: there is none. */
 const struct epoch *stores_tip_epoch(const struct stores *stores);
 
 /* The first pre-block from which on there is no hole. */
-uint64_t stores_oldest(const struct stores *stores);
+uint64_t stores_oldest(const struct stores *stores, namespace_t ns);
 
 /* True while the epoch that has this pre-block may still get a certificate for it. */
 bool stores_awaits_certificate(const struct stores *stores, uint64_t index);

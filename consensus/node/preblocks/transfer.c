@@ -7,7 +7,6 @@
 #include "common/log.h"
 #include "common/timer.h"
 #include "consensus/node/preblocks/migrator.h"
-#include "proto/proto.h"
 
 /* Of a link's budget: for a frame that is malformed or was not asked for, and for a run that fails verification. */
 #define USELESS_BYTES_PER_US 16u
@@ -17,7 +16,7 @@ struct transfer {
     const struct runtime *runtime;
     struct stores *stores;
     const struct migrator *migrator;
-    const struct hold *hold;
+    const struct holds *holds;
 
     uint64_t epoch; /* by whose committee the two below number the peers */
     struct fetch fetch;
@@ -51,35 +50,36 @@ static void send_on(const struct transfer *transfer,
 /* ---- what is missing ------------------------------------------------------------------------- */
 
 /* What the epochs that have ended, but still run, have yet to order and certify here. */
-static struct ranges catching_up(const struct transfer *transfer)
+static struct ranges catching_up(const struct transfer *transfer, namespace_t ns)
 {
     struct ranges ranges = {0};
 
     for (const struct epoch *epoch = transfer->stores->epochs->oldest; epoch != NULL;
          epoch = epoch->next)
         if (epoch->core != NULL && epoch->end != NULL)
-            ranges_add(&ranges,
-                       (struct range){epoch->preblocks.certified + 1, epoch->end->last.index + 1});
+            ranges_add(&ranges, (struct range){epoch->preblocks[ns].certified + 1,
+                                               epoch_end_index(epoch, ns) + 1});
     return ranges;
 }
 
 /* The oldest pre-block that this node should have. */
-static uint64_t first_wanted(const struct transfer *transfer)
+static uint64_t first_wanted(const struct transfer *transfer, namespace_t ns)
 {
-    return u64_min(past_view(transfer->stores->past)->floor, hold_first_reported(transfer->hold));
+    return u64_min(past_view(transfer->stores->past)->floors.of[ns],
+                   hold_first_reported(transfer->holds, ns));
 }
 
 /* What retention says to keep, and only a fetch can bring. */
-static struct ranges lacking(const struct transfer *transfer)
+static struct ranges lacking(const struct transfer *transfer, namespace_t ns)
 {
     const struct epoch *present = epochs_present(transfer->stores->epochs);
-    const struct ranges coming = catching_up(transfer);
-    struct ranges readable = stores_held(transfer->stores), ranges = {0};
+    const struct ranges coming = catching_up(transfer, ns);
+    struct ranges readable = stores_held(transfer->stores, ns), ranges = {0};
 
     if (present == NULL) return ranges;
     ranges_subtract(&readable, &past_view(transfer->stores->past)->damaged);
-    ranges_add(&ranges, (struct range){first_wanted(transfer),
-                                       u64_max(present->preblocks.oldest,
+    ranges_add(&ranges, (struct range){first_wanted(transfer, ns),
+                                       u64_max(present->preblocks[ns].oldest,
                                                migrator_target(transfer->migrator, NULL) + 1)});
     ranges_subtract(&ranges, &readable);
     ranges_subtract(&ranges, &coming);
@@ -87,20 +87,20 @@ static struct ranges lacking(const struct transfer *transfer)
 }
 
 /* Without those that no peer has and no rollup needs. */
-static struct ranges missing(const struct transfer *transfer)
+static struct ranges missing(const struct transfer *transfer, namespace_t ns)
 {
-    const uint64_t last_free = hold_last_free(transfer->hold);
-    struct ranges ranges = lacking(transfer), needless = transfer->fetch.denied;
+    const uint64_t last_free = hold_last_free(transfer->holds, ns);
+    struct ranges ranges = lacking(transfer, ns), needless = transfer->fetch.denied;
 
     if (last_free < UINT64_MAX) ranges_remove(&needless, (struct range){last_free + 1, UINT64_MAX});
     ranges_subtract(&ranges, &needless);
     return ranges;
 }
 
-struct transfer_status transfer_status(const struct transfer *transfer)
+struct transfer_status transfer_status(const struct transfer *transfer, namespace_t ns)
 {
-    const struct ranges coming = catching_up(transfer);
-    struct ranges ranges = missing(transfer);
+    const struct ranges coming = catching_up(transfer, ns);
+    struct ranges ranges = missing(transfer, ns);
     struct transfer_status status = {.missing = ranges_size(&ranges) + ranges_size(&coming)};
 
     ranges_subtract(&ranges, &transfer->fetch.stalled);
@@ -114,15 +114,30 @@ bool transfer_has_all(const struct transfer *transfer, struct range range)
     struct ranges rest = {0};
 
     ranges_add(&rest, range);
-    ranges_subtract(&rest, &past_view(transfer->stores->past)->held);
+    ranges_subtract(&rest, &past_view(transfer->stores->past)->held[tagged_namespace(range.begin)]);
     ranges_subtract(&rest, &transfer->fetch.denied);
     return rest.count == 0 && transfer->fetch.phase != FETCH_STORING;
+}
+
+static struct ranges in_all_namespaces(const struct transfer *transfer,
+                                       struct ranges (*of)(const struct transfer *, namespace_t))
+{
+    struct ranges all = {0};
+
+    for (namespace_t ns = 0; ns <= epochs_last_namespace(transfer->stores->epochs); ns++) {
+        const struct ranges part = of(transfer, ns);
+
+        for (uint32_t i = 0; i < part.count; i++)
+            ranges_add(&all, part.items[i]);
+    }
+    return all;
 }
 
 static void log_state(struct transfer *transfer)
 {
     enum { COMPLETE, FETCHING, UNANSWERED, PRUNED, LOST } state = COMPLETE;
-    const struct ranges all = lacking(transfer), needed = missing(transfer);
+    const struct ranges all = in_all_namespaces(transfer, lacking);
+    const struct ranges needed = in_all_namespaces(transfer, missing);
     const struct ranges *shown = needed.count > 0 ? &needed : &all;
     const struct range hole = shown->items[u64_minus(shown->count, 1)];
     static const char *const texts[] = {
@@ -142,8 +157,8 @@ static void log_state(struct transfer *transfer)
         log_info("history: no pre-block is missing any more");
     else
         log_at(state == UNANSWERED || state == LOST ? LOG_LEVEL_WARN : LOG_LEVEL_INFO,
-               "history: pre-blocks %" PRIu64 " to %" PRIu64 " are missing here: %s", hole.begin,
-               hole.end - 1, texts[state]);
+               "history: pre-blocks %" PRIu64 " to %s are missing here: %s",
+               tagged_number(hole.begin), index_text(hole.end - 1).text, texts[state]);
 }
 
 /* ---- fetching -------------------------------------------------------------------------------- */
@@ -154,7 +169,7 @@ static void step_fetch(struct transfer *transfer)
     const bool migrates = migrator_is_waiting(transfer->migrator);
 
     if (epoch == NULL || !(epoch->ready || migrates) || transfer->runtime->stopping) return;
-    const struct ranges ranges = lacking(transfer);
+    const struct ranges ranges = in_all_namespaces(transfer, lacking);
     struct fetch_peers peers = {.count = epoch->file.committee.count - 1};
 
     for (authority_t peer = 0; peer < epoch->file.committee.count; peer++)
@@ -171,38 +186,44 @@ static void step_fetch(struct transfer *transfer)
 /* The one that ends the epoch of this pre-block; NULL: it is of the newest epoch. */
 static const struct handover *next_handover(const struct transfer *transfer, uint64_t index)
 {
-    uint64_t number = lineage_first(transfer->runtime->network->lineage)->epoch;
-    const struct handover *end;
+    const struct lineage *lineage = transfer->runtime->network->lineage;
 
-    while ((end = lineage_end(transfer->runtime->network->lineage, number)) != NULL &&
-           end->last.index < index)
-        number++;
-    return end;
+    for (uint64_t number = lineage_first(lineage)->epoch; number < lineage_newest(lineage)->epoch;
+         number++) {
+        const struct handover *end = lineage_end_of(lineage, number, tagged_namespace(index));
+
+        if (end != NULL && preblock_tagged_index(&end->last) >= index) return end;
+    }
+    return NULL;
 }
 
 /* Of a migration's end, a handover, or the checkpoint from which a core has started and not yet gone on. Else NULL. */
 static const struct digest *known_digest(const struct transfer *transfer, uint64_t index)
 {
+    const namespace_t ns = tagged_namespace(index);
     const struct handover *end = next_handover(transfer, index);
     const struct digest *migrated;
 
     if (end == NULL && migrator_target(transfer->migrator, &migrated) == index) return migrated;
-    if (end != NULL && end->last.index == index) return &end->digest;
+    if (end != NULL && preblock_tagged_index(&end->last) == index) return &end->digest;
     for (const struct epoch *epoch = transfer->stores->epochs->oldest; epoch != NULL;
          epoch = epoch->next)
-        if (epoch->core != NULL && core_chain(epoch->core)->index == index)
-            return &core_chain(epoch->core)->digest;
+        if (epoch->core != NULL && ns <= epoch->file.last_namespace &&
+            core_chain(epoch->core, ns)->index == tagged_number(index))
+            return &core_chain(epoch->core, ns)->digest;
     return NULL;
 }
 
 /* True inside an ended epoch whose pre-blocks here do not reach its handover yet: retired keys could have made them. */
 static bool is_unlinked(const struct transfer *transfer, uint64_t index)
 {
-    const struct ranges held = stores_held(transfer->stores);
+    const namespace_t ns = tagged_namespace(index);
+    const struct ranges held = stores_held(transfer->stores, ns);
     const struct handover *end = next_handover(transfer, index);
     struct ranges rest = {0};
 
-    if (end != NULL) ranges_add(&rest, (struct range){index + 1, end->last.index + 1});
+    if (end != NULL)
+        ranges_add(&rest, (struct range){index + 1, preblock_tagged_index(&end->last) + 1});
     ranges_subtract(&rest, &held);
     return rest.count > 0;
 }
@@ -221,20 +242,9 @@ static void find_anchor(void *context, uint64_t index)
 /* `successor`: the pre-block above the hole; NULL: it could not be read. */
 static void take_anchor(struct transfer *transfer, const struct rope *successor)
 {
-    struct preblock header;
-    struct subdag subdag;
+    const struct preblock header =
+        successor != NULL ? run_item_header(successor) : (struct preblock){0};
 
-    if (successor != NULL) {
-        struct writer whole = writer_make(malloc(successor->len), successor->len);
-
-        CHECK(whole.data != NULL);
-        rope_write(&whole, successor);
-        CHECK(subdag_open(&subdag, writer_view(&whole)) == OK);
-        struct reader reader = reader_make(subdag.preblock_header.data, subdag.preblock_header.len);
-        preblock_decode(&header, &reader);
-        CHECK(reader_done(&reader));
-        free(whole.data);
-    }
     fetch_set_anchor(&transfer->fetch, successor != NULL ? &header.previous : NULL, clock_now_us());
 }
 
@@ -284,7 +294,11 @@ static void on_supply_timer(evutil_socket_t fd, short what, void *transfer)
 static enum supply_read read_for_peer(void *context, uint64_t index)
 {
     struct transfer *transfer = context;
-    const struct ranges held = stores_held(transfer->stores), coming = catching_up(transfer);
+    const namespace_t ns = tagged_namespace(index);
+
+    if (ns >= NAMESPACES_MAX) return SUPPLY_NOT_HELD;
+    const struct ranges held = stores_held(transfer->stores, ns),
+                        coming = catching_up(transfer, ns);
 
     if (ranges_have(&coming, index) || stores_awaits_certificate(transfer->stores, index))
         return SUPPLY_UNREADABLE;
@@ -355,7 +369,7 @@ bool transfer_take_read(struct transfer *transfer, const struct storage_request 
 struct transfer *transfer_open(const struct runtime *runtime,
                                struct stores *stores,
                                const struct migrator *migrator,
-                               const struct hold *hold)
+                               const struct holds *holds)
 {
     struct transfer *transfer = calloc(1, sizeof *transfer);
 
@@ -363,7 +377,7 @@ struct transfer *transfer_open(const struct runtime *runtime,
     transfer->runtime = runtime;
     transfer->stores = stores;
     transfer->migrator = migrator;
-    transfer->hold = hold;
+    transfer->holds = holds;
     transfer->fetch.options =
         (struct fetch_options){find_anchor, send_question, take_run, transfer};
     transfer->supply.options = (struct supply_options){read_for_peer, send_answer, transfer};

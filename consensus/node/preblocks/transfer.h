@@ -11,7 +11,7 @@ struct transfer;
 struct transfer *transfer_open(const struct runtime *runtime,
                                struct stores *stores,
                                const struct migrator *migrator,
-                               const struct hold *hold);
+                               const struct holds *holds);
 void transfer_close(struct transfer *transfer); /* NULL is fine */
 
 /* After a handover, and about once a second. */
@@ -42,6 +42,6 @@ struct transfer_status {
     uint64_t under_way;    /* of those: the ones whose fetch has not stalled */
     uint64_t fetching_end; /* above the highest one that is being fetched; 0: none */
 };
-struct transfer_status transfer_status(const struct transfer *transfer);
+struct transfer_status transfer_status(const struct transfer *transfer, namespace_t ns);
 
 #endif

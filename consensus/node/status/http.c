@@ -127,6 +127,26 @@ static json_t *submissions_json(const struct api_counters *api)
     return json_pack("{s:o, s:o}", "accepted", json_number(api->transactions), "refused", refused);
 }
 
+static json_t *namespaces_json(const struct snapshot *snapshot)
+{
+    json_t *list = json_array();
+
+    for (uint32_t ns = 0; ns < snapshot->namespaces_count; ns++) {
+        const struct namespace_status *status = &snapshot->namespaces[ns];
+        json_t *json = json_object();
+
+        put(json, "namespace", ns);
+        put(json, "preblock_index", status->chain.made);
+        put(json, "certified_index", status->chain.certified);
+        put(json, "oldest_index", status->oldest_index);
+        put(json, "delayed", status->chain.delayed);
+        put(json, "retained_bytes", status->retained_bytes);
+        put(json, "backlog_bytes", status->backlog_bytes);
+        json_array_append_new(list, json);
+    }
+    return list;
+}
+
 static void get_status(void *context, struct http_request *request)
 {
     struct node_http *http = context;
@@ -179,6 +199,8 @@ static void get_status(void *context, struct http_request *request)
         json, "sync",
         json_string(http->runtime->options.sync == SYNC_ALWAYS ? "always" : "process"));
     json_object_set_new(json, "submissions", submissions_json(&snapshot.api));
+    if (snapshot.namespaces_count > 0)
+        json_object_set_new(json, "namespaces", namespaces_json(&snapshot));
     json_object_set_new(json, "peers", peers);
     http_reply_json(request, 200, json);
 }

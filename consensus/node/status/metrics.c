@@ -294,6 +294,26 @@ static void write_backpressure(FILE *out, const struct snapshot *snapshot)
             "Calls refused because of the fee budget.");
 }
 
+static void write_namespaces(FILE *out, const struct snapshot *snapshot)
+{
+    static const char *const gauges[][2] = {
+        {"dsn_namespace_certified_index", "Last certified pre-block of the namespace."},
+        {"dsn_namespace_retained_bytes", "Stored bytes of its retained pre-blocks."},
+        {"dsn_namespace_backlog_bytes", "Ordered bytes that its rollup has not applied."},
+    };
+
+    for (size_t i = 0; i < sizeof gauges / sizeof gauges[0]; i++) {
+        metrics_head(out, gauges[i][0], "gauge", gauges[i][1]);
+        for (uint32_t ns = 0; ns < snapshot->namespaces_count; ns++) {
+            const struct namespace_status *status = &snapshot->namespaces[ns];
+            const unsigned long long values[] = {status->chain.certified, status->retained_bytes,
+                                                 status->backlog_bytes};
+
+            fprintf(out, "%s{namespace=\"%u\"} %llu\n", gauges[i][0], ns, values[i]);
+        }
+    }
+}
+
 char *node_metrics(struct snapshot_board *board,
                    const char *data_directory,
                    struct access_guard *guard)
@@ -316,6 +336,7 @@ char *node_metrics(struct snapshot_board *board,
     write_times(out, &snapshot);
     write_api(out, &snapshot.api);
     write_backpressure(out, &snapshot);
+    if (snapshot.namespaces_count > 0) write_namespaces(out, &snapshot);
     write_machine(out, &snapshot);
     gauge(out, "dsn_epoch", (double)snapshot.newest_epoch, "The newest epoch that is known here.");
     gauge(out, "dsn_epoch_closing", snapshot.is_closing,

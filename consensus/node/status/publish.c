@@ -7,6 +7,7 @@
 #include "common/clock.h"
 #include "common/log.h"
 #include "consensus/node/internal.h"
+#include "consensus/node/preblocks/retention.h"
 
 /* Headers that wait for our clock (core_status.clock_waits). */
 struct clock_watch {
@@ -114,6 +115,20 @@ static uint64_t watch_clock(struct publisher *publisher, const struct core_statu
     return status->clock_ahead_ms;
 }
 
+static void look_at_namespaces(const struct node *node, struct snapshot *snapshot)
+{
+    const struct catalog_bytes bytes = retention_bytes(&node->history);
+
+    snapshot->namespaces_count = snapshot->epoch->file.last_namespace + 1u;
+    for (namespace_t ns = 0; ns < snapshot->namespaces_count; ns++)
+        snapshot->namespaces[ns] = (struct namespace_status){
+            .chain = core_chain_status(snapshot->epoch->core, ns),
+            .oldest_index = tagged_number(stores_oldest(&node->history.stores, ns)),
+            .retained_bytes = bytes.of[ns],
+            .backlog_bytes = node->rollups.backlogs[ns].view.backlog_bytes,
+        };
+}
+
 static void look_at_epoch(struct publisher *publisher,
                           struct snapshot *snapshot,
                           struct epoch *epoch)
@@ -127,6 +142,7 @@ static void look_at_epoch(struct publisher *publisher,
         u64_min(snapshot->core.certified_index,
                 migrator_certified_limit(publisher->node->history.migrator));
     storage_get_stats(epoch->storage, &snapshot->storage);
+    if (epoch->file.last_namespace > 0) look_at_namespaces(publisher->node, snapshot);
     if (epoch->mesh == NULL) return; /* not started yet */
 
     memcpy(snapshot->versions, epoch->rules.versions, sizeof snapshot->versions);
@@ -144,7 +160,6 @@ static void look_at_epoch(struct publisher *publisher,
 void publish_now(struct publisher *publisher)
 {
     const struct node *node = publisher->node;
-    const struct transfer_status transfer = transfer_status(node->history.transfer);
     struct snapshot snapshot = {
         .taken_us = clock_now_us(),
         .newest_epoch = node->runtime.network->newest.committee.epoch,
@@ -153,10 +168,9 @@ void publish_now(struct publisher *publisher)
         .handed_out = exports_handed_out(node->history.exports),
         .backfilled = node->drivers.gaps.backfilled,
         .recertified = node->drivers.gaps.recertified,
-        .oldest_index = stores_oldest(&node->history.stores),
-        .missing_preblocks = transfer.missing,
+        .oldest_index = stores_oldest(&node->history.stores, 0),
         .mesh_refused = gate_refused(node->knocks.gate),
-        .pressure = node->backlog.view,
+        .pressure = node->rollups.backlogs[0].view,
         .steps = node->drivers.steps,
     };
     struct storage_stats stats;
@@ -171,8 +185,14 @@ void publish_now(struct publisher *publisher)
     }
     snapshot.storage.store_bytes += past_view(node->history.stores.past)->bytes.meta;
     snapshot.storage.log.bytes += past_view(node->history.stores.past)->bytes.log;
-    snapshot.readiness =
-        judge(publisher, &snapshot.core, snapshot.spare_members, transfer.under_way);
+    uint64_t under_way = 0;
+    for (namespace_t ns = 0; ns <= epochs_last_namespace(&node->epochs); ns++) {
+        const struct transfer_status transfer = transfer_status(node->history.transfer, ns);
+
+        snapshot.missing_preblocks += transfer.missing;
+        under_way += transfer.under_way;
+    }
+    snapshot.readiness = judge(publisher, &snapshot.core, snapshot.spare_members, under_way);
     api_get_counters(node->runtime.api, &snapshot.api);
     snapshot_publish(node->board, &snapshot);
 }

@@ -18,6 +18,14 @@
 /* A loop that has not published for so long hangs: the node is neither healthy nor ready. */
 #define SNAPSHOT_AGE_US_MAX 10000000u
 
+/* Indexes are not tagged. */
+struct namespace_status {
+    struct chain_status chain;
+    uint64_t oldest_index;
+    uint64_t retained_bytes;
+    uint64_t backlog_bytes;
+};
+
 struct snapshot {
     const struct epoch *epoch; /* that the figures are of, for its file and seat; NULL: none runs */
     uint64_t newest_epoch;     /* of the network */
@@ -38,6 +46,8 @@ struct snapshot {
     struct pressure_view pressure;
     struct storage_stats storage;
     uint64_t oldest_index;
+    uint32_t namespaces_count; /* 0 if there is only namespace 0 */
+    struct namespace_status namespaces[NAMESPACES_MAX];
     uint64_t missing_preblocks;
     uint64_t outbox_actions;
     uint64_t mesh_refused;

@@ -15,6 +15,7 @@
 #include <time.h>
 
 #include "common/config/config.h"
+#include "common/config/namespace_flag.h"
 #include "proto/client/client.h"
 
 #define SIZE_MAX_BYTES 65536u
@@ -26,6 +27,7 @@ struct settings {
     char *file;
     uint32_t level;
     uint32_t window;
+    uint32_t namespace;
     uint64_t interval;
     uint64_t count;
     uint64_t size;
@@ -45,6 +47,7 @@ static const struct config_field fields[] = {
     {"interval", CONFIG_DURATION, FIELD(interval), "1ms", 0, 0, NULL, "least time between two", 0},
     {"count", CONFIG_U64, FIELD(count), "0", 0, 0, NULL, "stop after so many; 0: never", 'n'},
     {"size", CONFIG_SIZE, FIELD(size), "64", 32, SIZE_MAX_BYTES, NULL, "bytes of each", 's'},
+    NAMESPACE_FIELD(struct settings),
 };
 
 static const struct config_program program = {
@@ -154,6 +157,7 @@ int main(int argc, char **argv)
         CHECK(submitter.file != NULL);
     }
     CHECK(client_open(&submitter.client, 0) == OK);
+    client_set_namespace(submitter.client, (namespace_t)submitter.settings.namespace);
     for (size_t i = 0; i < endpoints->count; i++)
         CHECK(client_channel_open(&submitter.channels[i], submitter.client, endpoints->items[i]) ==
               OK);

@@ -41,7 +41,7 @@ static struct checkpoint sample(round_t round)
     return (struct checkpoint){.epoch = 3,
                                .round = round,
                                .record = {{7}},
-                               .preblock = {.epoch = 3, .index = 5, .round = round - 9}};
+                               .heads[0] = {.epoch = 3, .index = 5, .round = round - 9}};
 }
 
 static struct wire_attestation sign(const struct signing *signing,
@@ -89,19 +89,19 @@ static void only_what_can_be_made_decodes(void **state)
     struct checkpoint bad = good;
 
     assert_true(decodes(&good));
-    good.preblock = (struct preblock){0};
+    good.heads[0] = (struct preblock){0};
     assert_true(decodes(&good));
-    good.preblock.timestamp = 1; /* none, but not all zero */
+    good.heads[0].timestamp = 1; /* none, but not all zero */
     assert_false(decodes(&good));
     bad.round = 0;
     assert_false(decodes(&bad));
     bad.round = ROUND + 1;
     assert_false(decodes(&bad));
     bad = sample(ROUND);
-    bad.preblock.round = bad.round + 1;
+    bad.heads[0].round = bad.round + 1;
     assert_false(decodes(&bad));
     bad = sample(ROUND);
-    bad.preblock.epoch = 4;
+    bad.heads[0].epoch = 4;
     assert_false(decodes(&bad));
 }
 

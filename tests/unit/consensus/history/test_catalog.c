@@ -112,10 +112,10 @@ static void runs_survive_a_restart_until_they_are_pruned(void **state)
     assert_int_equal(ranges_size(&held), 6);
     for (uint64_t index = 1; index < 10; index++)
         assert_int_equal(reads(index, index % 2), ranges_have(&held, index));
-    catalog_turn(catalog, 4);
+    catalog_turn(catalog, &(struct chain_marks){{4}});
     assert_false(reads(2, true));
     assert_true(reads(4, true));
-    catalog_turn(catalog, 9);
+    catalog_turn(catalog, &(struct chain_marks){{9}});
     assert_int_equal(catalog_bytes(catalog).log, 0);
     assert_int_equal(run_file_bytes(path_of("history"), (struct range){7, 9}), 0);
 }
@@ -153,14 +153,14 @@ static void a_cached_range_is_used_only_when_intact(void **state)
 
     (void)state;
     assert_int_equal(mkdir(path_of("meta"), 0700), 0);
-    store->range = (struct range){3, 500};
+    store->ranges.of[0] = (struct range){3, 500};
     closed_store_save_range(store);
     const char *path = path_of("meta/RANGE");
     assert_golden(path, GOLDEN "/range_v1.bin");
     for (long offset = 0; flip(path, offset); flip(path, offset++))
         assert_false(closed_store_load_range(store));
     assert_true(closed_store_load_range(store));
-    assert_int_equal(store->range.end, 500);
+    assert_int_equal(store->ranges.of[0].end, 500);
     store->committee = epoch_committee(2);
     assert_false(closed_store_load_range(store));
     closed_store_free(store);
@@ -200,18 +200,64 @@ static struct closed_store *add_store(void)
 static void a_store_of_another_history_is_set_aside(void **state)
 {
     static struct run run = {.range = {2, 3}};
-    struct range lost = {0};
+    struct chain_ranges lost = {0};
     struct stat found;
 
     (void)state;
     (void)add_store();
     run.previous = epoch_preblock(2).previous;
     assert_int_equal(catalog_drop_fork(catalog, &run, &lost, &error), OK);
-    assert_int_equal(range_size(lost), 0);
+    assert_int_equal(range_size(lost.of[0]), 0);
     run.previous.bytes[0] ^= 1;
     assert_int_equal(catalog_drop_fork(catalog, &run, &lost, &error), OK);
-    assert_true(range_has(lost, 1));
+    assert_true(range_has(lost.of[0], 1));
     assert_int_equal(stat(path_of("meta.forked"), &found), 0);
+}
+
+static void a_run_of_another_history_is_deleted(void **state)
+{
+    static struct run run = {.range = {3, 4}};
+    struct chain_ranges lost = {0};
+
+    (void)state;
+    add_run(1, 3);
+    struct rope *last = catalog_read(catalog, 2, true, &damaged, &error);
+    const struct preblock header = run_item_header(last);
+    rope_unref(last);
+    preblock_digest(&run.previous, &header);
+    assert_int_equal(catalog_drop_fork(catalog, &run, &lost, &error), OK);
+    assert_true(reads(2, true));
+    run.previous.bytes[0] ^= 1;
+    assert_int_equal(catalog_drop_fork(catalog, &run, &lost, &error), OK);
+    assert_int_equal(range_size(lost.of[0]), 2);
+    assert_false(reads(2, true));
+}
+
+static void a_shared_store_stays_until_each_namespace_has_left_it(void **state)
+{
+    struct closed_store *store = closed_store_new(directory, epoch_committee(1));
+
+    (void)state;
+    assert_int_equal(mkdir(path_of("meta"), 0700), 0);
+    store->ranges = (struct chain_ranges){{{1, 3}, {tagged(1, 5), tagged(1, 900)}}};
+    store->chain_bytes[0] = 8192;
+    store->chain_bytes[1] = 1 << 30;
+    closed_store_save_range(store);
+    assert_golden(path_of("meta/RANGE"), GOLDEN "/range_v2.bin");
+    store->ranges = (struct chain_ranges){0};
+    assert_true(closed_store_load_range(store));
+    catalog_take_store(catalog, store);
+    store->log_bytes = 1 << 30;
+    assert_int_equal(range_size(catalog_movable(catalog).of[0]), 0);
+
+    const struct chain_marks marks = {{1, tagged(1, 900)}};
+    catalog_turn(catalog, &marks);
+    assert_int_equal(range_size(catalog_movable(catalog).of[0]), 2);
+    assert_int_equal(range_size(catalog_movable(catalog).of[1]), 0);
+    add_run(1, 3);
+    catalog_turn(catalog, &marks);
+    assert_true(catalog_bytes(catalog).log < 1 << 20);
+    assert_true(reads(1, true));
 }
 
 static void a_broken_store_loses_its_cached_range(void **state)
@@ -234,6 +280,9 @@ int main(void)
                                         tear_down),
         cmocka_unit_test_setup_teardown(a_store_of_another_history_is_set_aside, set_up, tear_down),
         cmocka_unit_test_setup_teardown(a_broken_store_loses_its_cached_range, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(a_run_of_another_history_is_deleted, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(a_shared_store_stays_until_each_namespace_has_left_it,
+                                        set_up, tear_down),
         cmocka_unit_test_setup_teardown(another_network_refuses_the_runs, set_up, tear_down),
         cmocka_unit_test_setup_teardown(a_cached_range_is_used_only_when_intact, set_up, tear_down),
     };

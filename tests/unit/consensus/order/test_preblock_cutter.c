@@ -88,7 +88,7 @@ static void assert_full(const struct sample *sample,
 static void cuts_chain_fit_and_lose_nothing(void **state)
 {
     (void)state;
-    struct sample *sample = malloc(sizeof *sample);
+    struct sample *sample = calloc(1, sizeof *sample);
     struct committee committee;
     struct prng prng = {21};
     uint32_t cuts = 0;
@@ -180,10 +180,58 @@ static void only_a_vertex_that_exceeds_a_preblock_is_split(void **state)
     assert_true(splits > 200);
 }
 
+/* Checks that the chain gets exactly its batches, in order and each under its vertex. Returns its pre-blocks. */
+static uint32_t assert_own_batches(const struct sample *sample, namespace_t ns)
+{
+    struct ordering_cursor cursor = ordering_record_begin(&sample->record);
+    uint32_t own[VERTICES * HEADER_BATCHES_MAX], count = 0, taken = 0;
+    round_t rounds[VERTICES * HEADER_BATCHES_MAX];
+    struct preblock_chain chain = {.namespace = ns};
+    struct preblock_cutter cutter;
+    struct ordering_vertex vertex;
+    struct preblock_cut cut;
+
+    for (uint32_t batch = 0; ordering_record_next(&cursor, &vertex);)
+        for (uint32_t i = 0; i < vertex.batches; i++, batch++) {
+            own[count] = batch;
+            rounds[count] = vertex.ref.round;
+            count += sample->sizes[batch].namespace == ns;
+        }
+    preblock_cutter_begin(&cutter, &sample->record, sample->sizes);
+    while (preblock_cutter_next(&cutter, &cut, &chain)) {
+        assert_int_equal(cut.header.namespace, ns);
+        assert_in_range(cut.header.bytes, 1, PREBLOCK_BYTES_MAX);
+        for (uint32_t place = 0; preblock_cut_pop(&cut, &vertex);)
+            for (uint32_t i = 0; i < vertex.batches; i++, taken++) {
+                assert_true(taken < count && rounds[taken] == vertex.ref.round);
+                assert_memory_equal(&cutter.manifest[place++], &sample->digests[own[taken]], 32);
+            }
+    }
+    assert_int_equal(taken, count);
+    return (uint32_t)chain.index;
+}
+
+static void each_namespace_gets_exactly_its_batches(void **state)
+{
+    static struct sample sample;
+    struct prng prng = {23};
+
+    (void)state;
+    for (uint32_t round = 0; round < 60; round++) {
+        sample_make(&sample, &prng, 2 * HEADER_RAISED_BYTES_MAX);
+        for (uint32_t i = 0; i < sample.record.batches_count; i++)
+            sample.sizes[i].namespace = prng_chance(&prng, round) ? 0 : 2;
+        assert_true(assert_own_batches(&sample, 0) + assert_own_batches(&sample, 2) <=
+                    preblock_cuts_per_vertex(2) * VERTICES + 2);
+        assert_int_equal(assert_own_batches(&sample, 1), 0);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(cuts_chain_fit_and_lose_nothing),
+        cmocka_unit_test(each_namespace_gets_exactly_its_batches),
         cmocka_unit_test(only_a_vertex_that_exceeds_a_preblock_is_split),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

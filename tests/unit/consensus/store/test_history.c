@@ -353,8 +353,8 @@ static void forgetting_takes_what_only_old_preblocks_need(void **state)
     check_kept(&fixture, 200, true);
     assert_int_equal(retain(&fixture, 100), 200); /* never back */
     storage_get_stats(fixture.storage, &stats);
-    assert_int_equal(stats.oldest_index, 200);
-    assert_int_equal(stats.newest_index, 300);
+    assert_int_equal(stats.chains[0].oldest, 200);
+    assert_int_equal(stats.chains[0].newest, 300);
     /* Batches of pre-blocks below 100 (their segments were last used 4 gc_depth before round 400)
      * are gone. */
     wait_for_segments(&fixture, segments - segments / 4);
@@ -366,8 +366,8 @@ static void forgetting_takes_what_only_old_preblocks_need(void **state)
         fixture_restart(&fixture);
     }
     storage_get_stats(fixture.storage, &stats);
-    assert_int_equal(stats.oldest_index, 200);
-    assert_int_equal(stats.newest_index, 300);
+    assert_int_equal(stats.chains[0].oldest, 200);
+    assert_int_equal(stats.chains[0].newest, 300);
     fixture_close(&fixture);
 }
 

@@ -1,0 +1,32 @@
+/* All that a member learns from rollup nodes, for each namespace: what to retain, the bridge's log, and the backlog. */
+#ifndef CONSENSUS_NODE_L1_ROLLUPS_H
+#define CONSENSUS_NODE_L1_ROLLUPS_H
+
+#include "consensus/node/l1/backlog.h"
+#include "consensus/node/l1/bridge_watch.h"
+
+/* Begins zero-filled. */
+struct rollups {
+    struct holds holds;
+    struct bridge_watch bridges[NAMESPACES_MAX];
+    struct backlog backlogs[NAMESPACES_MAX];
+};
+
+/* After the stores and the API are open. `on_more`: a bridge's log has grown. */
+void rollups_open(struct rollups *rollups,
+                  const struct runtime *runtime,
+                  const struct epoch_list *epochs,
+                  void (*on_more)(void *context),
+                  void *context);
+void rollups_close(struct rollups *rollups);
+
+/* Once a second. */
+void rollups_turn(struct rollups *rollups, struct event_base *base);
+
+/* True when a rollup node is named for each namespace of the epoch. */
+bool rollups_are_named(const struct rollups *rollups, const struct epoch *epoch);
+
+/* True when no rollup needs a pre-block of this ended epoch any more. */
+bool rollups_have_passed(const struct rollups *rollups, const struct epoch *epoch);
+
+#endif
