@@ -38,6 +38,7 @@ ROOMS = [
     ("shared", "common/tezos", "tezos.h", "agreed common common/config common/http"),
     ("shared", "common/service", "service.h", "agreed common common/http"),
     ("shared", "proto", "proto.h", "agreed common common/crypto common/legacy"),
+    ("shared", "proto/bond", "bond.h", "agreed common common/config proto"),
     ("decisions", "consensus/order", "orderer.h", "agreed"),
     ("decisions", "consensus/core", "core.h", "agreed consensus/order"),
     ("decisions", "consensus/pacing", "pacing.h", "agreed consensus/core"),

@@ -148,7 +148,7 @@ bool signer_sign_receipt(struct signer_caller *caller,
     struct writer writer = writer_make(memory, sizeof memory);
     struct request_answer answer;
 
-    request_begin(&writer, SCOPE_RECEIPT, key);
+    request_begin(&writer, receipt->namespace > 0 ? REQUEST_RECEIPT : SCOPE_RECEIPT, key);
     writer_copy(&writer, network->bytes, sizeof network->bytes);
     receipt_write(&writer, receipt);
     /* Twice: the connection may be that to a signer which was restarted since. */

@@ -8,17 +8,21 @@
 #include "common/log.h"
 
 #define CELL_BYTES 64u
-#define CELLS      (GUARD_PREBLOCKS + GUARD_EPOCHS * GUARD_ROUNDS * CLAIM_PREBLOCK)
-#define FILE_BYTES (CELLS * CELL_BYTES)
 
-static off_t place_of(const struct claim *claim)
+static uint64_t cell_of(const struct claim *claim)
 {
     const uint64_t row = claim->epoch % GUARD_EPOCHS * GUARD_ROUNDS + claim->number % GUARD_ROUNDS;
 
     CHECK(claim->subject <= CLAIM_PREBLOCK);
-    if (claim->subject == CLAIM_PREBLOCK)
-        return (off_t)(claim->number % GUARD_PREBLOCKS) * CELL_BYTES;
-    return (off_t)(GUARD_PREBLOCKS + row * CLAIM_PREBLOCK + claim->subject) * CELL_BYTES;
+    if (claim->namespace > 0)
+        return claim->namespace * GUARD_CHAIN_PREBLOCKS + claim->number % GUARD_CHAIN_PREBLOCKS;
+    if (claim->subject == CLAIM_PREBLOCK) return claim->number % GUARD_PREBLOCKS;
+    return GUARD_PREBLOCKS + row * CLAIM_PREBLOCK + claim->subject;
+}
+
+static int file_of(const struct guard *guard, const struct claim *claim)
+{
+    return claim->namespace > 0 ? guard->chains : guard->main;
 }
 
 static void make_cell(uint8_t *ret, const struct claim *claim, off_t place)
@@ -36,26 +40,37 @@ static void make_cell(uint8_t *ret, const struct claim *claim, off_t place)
 }
 
 /* Empty cells have their hash, too: a sector of zeros is damage. */
-static enum status create(const char *path, struct error_line *error)
+static enum status create(const char *path, off_t len, struct error_line *error)
 {
-    uint8_t *cells = malloc(FILE_BYTES);
+    uint8_t *cells = malloc((size_t)len);
 
     CHECK(cells != NULL);
-    for (off_t place = 0; place < FILE_BYTES; place += CELL_BYTES)
+    for (off_t place = 0; place < len; place += CELL_BYTES)
         make_cell(cells + place, &(struct claim){0}, place);
-    const enum status status = file_replace(path, (struct bytes){cells, FILE_BYTES}, error);
+    const enum status status = file_replace(path, (struct bytes){cells, (size_t)len}, error);
     free(cells);
     if (status == OK) log_info("signer: %s is new: it knows of no signature so far", path);
     return status;
 }
 
-enum status guard_open(int *ret_fd, const char *path, struct error_line *error)
+enum status guard_open(int *ret_fd,
+                       const char *path,
+                       uint32_t cells,
+                       bool may_create,
+                       struct error_line *error)
 {
-    if (access(path, F_OK) != 0 && errno == ENOENT && create(path, error) != OK) return ERR_IO;
+    const off_t len = (off_t)cells * CELL_BYTES;
+    const bool is_missing = access(path, F_OK) != 0 && errno == ENOENT;
+
+    if (is_missing && !may_create)
+        return error_line_set(
+            error, ERR_CORRUPT,
+            "%s: is missing, and its key is bonded; check --data-dir, or replace the key", path);
+    if (is_missing && create(path, len, error) != OK) return ERR_IO;
     const int fd = open(path, O_RDWR | O_CLOEXEC);
 
     if (fd < 0) return error_line_set(error, ERR_IO, "%s: %s", path, strerror(errno));
-    if (lseek(fd, 0, SEEK_END) != FILE_BYTES) {
+    if (lseek(fd, 0, SEEK_END) != len) {
         (void)close(fd);
         return error_line_set(error, ERR_CORRUPT, "%s: has not the size of a guard", path);
     }
@@ -63,35 +78,48 @@ enum status guard_open(int *ret_fd, const char *path, struct error_line *error)
     return OK;
 }
 
-static enum status judge(int fd, const struct claim *claim)
+enum status guard_read(int fd, struct claim *ret, uint64_t cell)
 {
-    uint8_t cell[CELL_BYTES] = {0}, whole[CELL_BYTES];
-    struct reader reader = reader_make(cell, sizeof cell);
-    struct claim held;
+    const off_t place = (off_t)cell * CELL_BYTES;
+    uint8_t found[CELL_BYTES] = {0}, whole[CELL_BYTES];
+    struct reader reader = reader_make(found, sizeof found);
 
-    if (pread(fd, cell, sizeof cell, place_of(claim)) != sizeof cell) return ERR_IO;
-    held.epoch = reader_u64(&reader);
-    held.number = reader_u64(&reader);
-    reader_copy(&reader, held.digest.bytes, sizeof held.digest.bytes);
-    make_cell(whole, &held, place_of(claim));
-    if (memcmp(cell, whole, sizeof cell) != 0) return ERR_CORRUPT;
+    if (pread(fd, found, sizeof found, place) != sizeof found) return ERR_IO;
+    ret->epoch = reader_u64(&reader);
+    ret->number = reader_u64(&reader);
+    reader_copy(&reader, ret->digest.bytes, sizeof ret->digest.bytes);
+    make_cell(whole, ret, place);
+    return memcmp(found, whole, sizeof found) == 0 ? OK : ERR_CORRUPT;
+}
+
+enum status guard_write(int fd, const struct claim *claim, uint64_t cell)
+{
+    const off_t place = (off_t)cell * CELL_BYTES;
+    uint8_t whole[CELL_BYTES];
+
+    make_cell(whole, claim, place);
+    return pwrite(fd, whole, sizeof whole, place) == sizeof whole ? OK : ERR_IO;
+}
+
+static enum status judge(const struct guard *guard, const struct claim *claim)
+{
+    struct claim held;
+    const enum status status = guard_read(file_of(guard, claim), &held, cell_of(claim));
+
+    if (status != OK) return status;
     if (claim->epoch != held.epoch) return claim->epoch > held.epoch ? OK : ERR_STALE;
     if (claim->number != held.number) return claim->number > held.number ? OK : ERR_STALE;
     return digest_equal(&claim->digest, &held.digest) ? OK : ERR_CONFLICT;
 }
 
 /* What is there already is written again: a sync that failed may have left it in memory alone. */
-enum status guard_take(int fd, const struct claim *claims, size_t count)
+enum status guard_take(const struct guard *guard, const struct claim *claims, size_t count)
 {
-    uint8_t cell[CELL_BYTES];
+    enum status status = OK;
 
-    for (size_t i = 0; i < count; i++) {
-        const enum status status = judge(fd, &claims[i]);
-        if (status != OK) return status;
-    }
-    for (size_t i = 0; i < count; i++) {
-        make_cell(cell, &claims[i], place_of(&claims[i]));
-        if (pwrite(fd, cell, sizeof cell, place_of(&claims[i])) != sizeof cell) return ERR_IO;
-    }
-    return OK;
+    for (size_t i = 0; status == OK && i < count; i++)
+        status = judge(guard, &claims[i]);
+    for (size_t i = 0; status == OK && i < count; i++)
+        status = guard_write(file_of(guard, &claims[i]), &claims[i], cell_of(&claims[i]));
+    return status;
 }

@@ -21,6 +21,7 @@ struct settings {
     char *key;
     char *data_dir;
     char *socket;
+    bool bonded;
 };
 
 #define FIELD(member) offsetof(struct settings, member)
@@ -33,6 +34,8 @@ static const struct config_field fields[] = {
      "directory that records what was signed; never restore it from a backup", 0},
     {"socket", CONFIG_STRING, FIELD(socket), NULL, 0, 0, NULL,
      "UNIX socket to create, accessible to this user and group", 0},
+    {"bonded", CONFIG_BOOL, FIELD(bonded), "false", 0, 0, NULL,
+     "also refuse contradictory committed receipts; required for a key with a bond", 0},
 };
 
 static const struct config_program program = {
@@ -116,7 +119,7 @@ int main(int argc, char **argv)
 
     if (code != CONFIG_RUN) return code;
     if (take_directory(settings.data_dir, &error) != OK) return fail(&error, EXIT_FAILURE);
-    if (vault_init(&vault, settings.key, settings.data_dir, &error) != OK)
+    if (vault_init(&vault, settings.key, settings.data_dir, settings.bonded, &error) != OK)
         return fail(&error, EXIT_USAGE);
     if (take_socket(&listener, settings.socket, &error) != OK) return fail(&error, EXIT_FAILURE);
 

@@ -23,7 +23,7 @@ static void claim(struct request *request, uint32_t subject, uint64_t epoch, uin
 {
     CHECK(request->claims_count < AUTHORITIES_MAX);
     request->claims[request->claims_count++] =
-        (struct claim){subject, epoch, number, request->digest};
+        (struct claim){subject, epoch, number, request->digest, 0};
 }
 
 /* In a certificate anybody's signature on the header counts as a vote for it. */
@@ -69,39 +69,49 @@ static void read_votes(struct request *request, struct reader *reader)
 }
 
 /* Indexes go on from epoch to epoch. */
+static void claim_preblock(struct request *request, const struct preblock *preblock)
+{
+    preblock_digest(&request->digest, preblock);
+    claim(request, CLAIM_PREBLOCK, 0, preblock->index);
+    request->claims[request->claims_count - 1].namespace = preblock->namespace;
+}
+
 static void read_preblock(struct request *request, struct reader *reader)
 {
     struct preblock preblock;
 
     preblock_decode(&preblock, reader);
     if (reader->failed) return;
-    preblock_digest(&request->digest, &preblock);
-    claim(request, CLAIM_PREBLOCK, 0, preblock.index);
+    claim_preblock(request, &preblock);
 }
 
-/* Among members it stands in for the certificate of its pre-block. */
+/* Among members it stands in for the certificates of its pre-blocks. */
 static void read_checkpoint(struct request *request, struct reader *reader)
 {
     struct checkpoint checkpoint;
 
     checkpoint_decode(&checkpoint, reader);
     if (reader->failed) return;
-    preblock_digest(&request->digest, &checkpoint.heads[0]);
-    if (checkpoint.heads[0].index > 0) claim(request, CLAIM_PREBLOCK, 0, checkpoint.heads[0].index);
+    _Static_assert(NAMESPACES_MAX < AUTHORITIES_MAX, "a request has a claim for each head");
+    for (namespace_t ns = 0; ns <= checkpoint.last_namespace; ns++)
+        if (checkpoint.heads[ns].index > 0) claim_preblock(request, &checkpoint.heads[ns]);
     checkpoint_digest(&request->digest, &checkpoint);
     claim(request, CLAIM_CHECKPOINT, checkpoint.epoch, checkpoint.round);
 }
 
 static void read_receipt(struct request *request, struct reader *reader)
 {
-    struct receipt receipt;
-    struct digest network;
+    struct receipt *receipt = &request->receipt;
 
-    reader_copy(reader, network.bytes, sizeof network.bytes);
-    if (!reader->failed && receipt_read(&receipt, reader_view(reader, reader->left)) == OK)
-        receipt_digest(&request->digest, &receipt, &network);
+    reader_copy(reader, request->first_committee.bytes, sizeof request->first_committee);
+    /* Only a level's low byte is signed, so a larger one could pass the guard as not committed. */
+    if (!reader->failed && receipt_read(receipt, reader_view(reader, reader->left)) == OK &&
+        receipt->level <= UINT8_MAX &&
+        (receipt->namespace > 0) == (request->scope == REQUEST_RECEIPT))
+        receipt_digest(&request->digest, receipt, &request->first_committee);
     else
         reader_fail(reader);
+    request->scope = SCOPE_RECEIPT;
 }
 
 static void read_network(struct request *request, struct reader *reader)
@@ -115,6 +125,7 @@ enum status request_read(struct request *ret_request, struct bytes bytes)
         [SCOPE_HEADER] = read_header,     [SCOPE_VOTES] = read_votes,
         [SCOPE_PREBLOCK] = read_preblock, [SCOPE_CHECKPOINT] = read_checkpoint,
         [SCOPE_RECEIPT] = read_receipt,   [REQUEST_NETWORK] = read_network,
+        [REQUEST_RECEIPT] = read_receipt,
     };
     struct reader reader = reader_make(bytes.data, bytes.len);
 

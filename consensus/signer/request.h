@@ -11,7 +11,9 @@
  *   SCOPE_VOTES         depth of the tree u8 | the headers voted for, of one epoch and round, authors ascending
  *   SCOPE_PREBLOCK      pre-block header
  *   SCOPE_CHECKPOINT    checkpoint
- *   SCOPE_RECEIPT       digest of the first committee 32 | Receipt
+ *   SCOPE_RECEIPT       digest of the first committee 32 | Receipt of namespace 0
+ *   REQUEST_RECEIPT     the same for any other namespace. Earlier signers skip a receipt's unknown fields, and would sign it
+ *                       for namespace 0; they refuse this scope
  *
  * A vote list's signed bytes name no epoch. If it came as digests, a node could claim another epoch and vote twice in a
  * round, or claim less depth and pass a subtree off as a leaf. So it comes as headers, which say themselves where they
@@ -20,10 +22,12 @@
 #define CONSENSUS_SIGNER_REQUEST_H
 
 #include "consensus/signer/guard.h"
+#include "proto/proto.h"
 
 #define REQUEST_FIRST_KEY  0u
 #define REQUEST_HAS_KEY    1u
 #define REQUEST_NETWORK    2u
+#define REQUEST_RECEIPT    3u
 #define REQUEST_HEAD_BYTES (4u + 1u + 32u)
 #define REQUEST_BYTES_MAX  (REQUEST_HEAD_BYTES + 1u + AUTHORITIES_MAX * HEADER_BYTES_MAX)
 
@@ -31,8 +35,10 @@ struct request {
     uint8_t scope;
     struct public_key key;
     struct network_name network; /* of REQUEST_NETWORK */
-    struct digest digest;        /* to be signed, */
-    size_t claims_count;         /* and what that would say */
+    struct receipt receipt;      /* of SCOPE_RECEIPT, which also stands for REQUEST_RECEIPT here */
+    struct digest first_committee; /* of the same */
+    struct digest digest;          /* to be signed, */
+    size_t claims_count;           /* and what that would say */
     struct claim claims[AUTHORITIES_MAX];
 };
 

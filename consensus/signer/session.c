@@ -10,7 +10,9 @@
 #include <unistd.h>
 
 #include "common/log.h"
+#include "consensus/signer/bonded.h"
 #include "consensus/signer/request.h"
+#include "proto/bond/bond.h"
 
 /* Behind one sync. */
 #define ANSWERS_MAX 64u
@@ -18,8 +20,10 @@
 struct held_key {
     struct public_key key;
     struct secret_key secret;
-    int guard; /* -1: none is held */
+    struct guard guard; /* main is -1: none is held */
+    bool has_bond;
     char guard_path[PATH_MAX];
+    char chains_path[PATH_MAX];
     char label_path[PATH_MAX];
 };
 
@@ -28,6 +32,7 @@ struct session {
     int fd;
     struct held_key held; /* that of the last request */
     bool is_dirty;        /* its guard */
+    bool are_chains_dirty;
     enum status failure;
     struct error_line *error;
     time_t logged;
@@ -53,6 +58,19 @@ static struct label_file label_of(const struct held_key *held)
     return (struct label_file){held->label_path, "signer guard", GUARD_VERSION};
 }
 
+/* Under the vault's lock. */
+static enum status open_chains(struct held_key *held, struct error_line *error)
+{
+    if (held->guard.chains >= 0) return OK;
+    return guard_open(&held->guard.chains, held->chains_path, GUARD_CHAINS_CELLS, !held->has_bond,
+                      error);
+}
+
+static struct receipts_guard receipts_of(const struct held_key *held, struct vault *vault)
+{
+    return (struct receipts_guard){&vault->run, held->guard_path, held->guard.chains};
+}
+
 static enum status open_guard(struct held_key *held, struct vault *vault, struct error_line *error)
 {
     const struct label_file label = label_of(held);
@@ -61,33 +79,47 @@ static enum status open_guard(struct held_key *held, struct vault *vault, struct
 
     snprintf(stem, sizeof stem, "%s/label", vault->directory);
     key_file_beside(held->label_path, sizeof held->label_path, stem, &held->key);
-    snprintf(stem, sizeof stem, "%s/guard", vault->directory);
-    key_file_beside(held->guard_path, sizeof held->guard_path, stem, &held->key);
+    bonded_guard_path(held->guard_path, vault->directory, &held->key, "");
+    bonded_guard_path(held->chains_path, vault->directory, &held->key, ".chains");
+    held->has_bond = signer_is_key_bonded(vault->key_path, &held->key);
+    if (held->has_bond && !vault->is_bonded)
+        return error_line_set(error, ERR_CONFIG,
+                              "--bonded: required, because the key of %s is bonded",
+                              held->guard_path);
     pthread_mutex_lock(&vault->lock);
     enum status status = label_file_read(&network, &label, error);
     if (status == OK || status == ERR_NOT_FOUND)
-        status = guard_open(&held->guard, held->guard_path, error);
+        status = guard_open(&held->guard.main, held->guard_path, GUARD_MAIN_CELLS, !held->has_bond,
+                            error);
+    if (status == OK && vault->is_bonded) status = open_chains(held, error);
     pthread_mutex_unlock(&vault->lock);
+    if (status == OK && vault->is_bonded)
+        status = receipts_prepare(receipts_of(held, vault), error);
     return status;
 }
 
 static void drop_key(struct held_key *held)
 {
-    if (held->guard >= 0) (void)close(held->guard);
-    held->guard = -1;
+    if (held->guard.main >= 0) (void)close(held->guard.main);
+    if (held->guard.chains >= 0) (void)close(held->guard.chains);
+    held->guard = (struct guard){-1, -1};
     explicit_bzero(&held->secret, sizeof held->secret);
 }
 
 enum status vault_init(struct vault *ret_vault,
                        const char *key_path,
                        const char *directory,
+                       bool is_bonded,
                        struct error_line *error)
 {
-    struct held_key held = {.guard = -1};
+    struct held_key held = {.guard = {-1, -1}};
     char found[PATH_MAX];
     enum status status = read_key(&held, key_file_or_heir(found, sizeof found, key_path), error);
 
-    *ret_vault = (struct vault){key_path, directory, held.key, PTHREAD_MUTEX_INITIALIZER};
+    *ret_vault = (struct vault){key_path,  directory,
+                                held.key,  PTHREAD_MUTEX_INITIALIZER,
+                                is_bonded, {.lock = PTHREAD_MUTEX_INITIALIZER}};
+    key_seed_random(ret_vault->run.id.bytes);
     if (status == OK) status = open_guard(&held, ret_vault, error);
     drop_key(&held);
     return status;
@@ -95,10 +127,14 @@ enum status vault_init(struct vault *ret_vault,
 
 static void sync_guard(struct session *session)
 {
-    if (session->is_dirty && fdatasync(session->held.guard) != 0)
+    if (session->is_dirty && fdatasync(session->held.guard.main) != 0)
         session->failure = error_line_set(session->error, ERR_IO, "%s: %s",
                                           session->held.guard_path, strerror(errno));
+    if (session->are_chains_dirty && fdatasync(session->held.guard.chains) != 0)
+        session->failure = error_line_set(session->error, ERR_IO, "%s: %s",
+                                          session->held.chains_path, strerror(errno));
     session->is_dirty = false;
+    session->are_chains_dirty = false;
 }
 
 static enum status hold_key(struct session *session, const struct public_key *key)
@@ -108,7 +144,7 @@ static enum status hold_key(struct session *session, const struct public_key *ke
     const bool is_first = memcmp(key, &vault->first, sizeof *key) == 0;
     char path[PATH_MAX];
 
-    if (held->guard >= 0 && memcmp(key, &held->key, sizeof *key) == 0) return OK;
+    if (held->guard.main >= 0 && memcmp(key, &held->key, sizeof *key) == 0) return OK;
     sync_guard(session);
     if (session->failure != OK) return session->failure;
     drop_key(held);
@@ -129,20 +165,40 @@ static enum status pass_guard(struct session *session, const struct request *req
                                         [SCOPE_VOTES] = "votes of round",
                                         [SCOPE_PREBLOCK] = "pre-block",
                                         [SCOPE_CHECKPOINT] = "checkpoint"};
+    struct held_key *held = &session->held;
+    bool has_main = false, has_chains = false;
 
     if (request->claims_count == 0) return OK;
+    for (size_t i = 0; i < request->claims_count; i++) {
+        has_main |= request->claims[i].namespace == 0;
+        has_chains |= request->claims[i].namespace > 0;
+    }
     pthread_mutex_lock(&session->vault->lock);
-    const enum status status =
-        guard_take(session->held.guard, request->claims, request->claims_count);
+    if (has_chains) session->failure = open_chains(held, session->error);
+    enum status status = session->failure;
+    if (status == OK) status = guard_take(&held->guard, request->claims, request->claims_count);
     pthread_mutex_unlock(&session->vault->lock);
+    if (session->failure != OK) return status;
     if (status == OK) {
-        session->is_dirty = true;
+        session->is_dirty |= has_main;
+        session->are_chains_dirty |= has_chains;
         return OK;
     }
     if (status == ERR_IO || status == ERR_CORRUPT) session->failure = status;
     return error_line_set(session->error, status, "%s: %s %" PRIu64 ": %s",
-                          session->held.guard_path, names[request->scope],
+                          has_main ? held->guard_path : held->chains_path, names[request->scope],
                           request->claims[request->claims_count - 1].number, status_text(status));
+}
+
+static enum status pass_receipt(struct session *session, const struct request *request)
+{
+    if (!session->vault->is_bonded || request->receipt.level != STATEMENT_COMMITTED) return OK;
+    const enum status status =
+        receipts_take(receipts_of(&session->held, session->vault), &request->receipt,
+                      &request->first_committee, session->error);
+
+    if (status == ERR_IO || status == ERR_CORRUPT) session->failure = status;
+    return status;
 }
 
 /* The first node that names a network labels the guard. Only the id counts, so that a mistyped committee file can be mended. */
@@ -184,6 +240,7 @@ static enum status sign(struct session *session,
     if (status == OK && request.scope == REQUEST_NETWORK)
         return check_network(session, ret_signature, &request.network);
     if (status == OK) status = pass_guard(session, &request);
+    if (status == OK && request.scope == SCOPE_RECEIPT) status = pass_receipt(session, &request);
     if (status == OK)
         crypto_sign(ret_signature, request.scope, &request.digest, &session->held.secret);
     return status;
@@ -237,7 +294,7 @@ enum status session_serve(struct vault *vault, int fd, struct error_line *error)
     session->vault = vault;
     session->fd = fd;
     session->error = error;
-    session->held.guard = -1;
+    session->held.guard = (struct guard){-1, -1};
     while (take_request(session)) {
         const bool has_more = recv(fd, session->input, 1, MSG_PEEK | MSG_DONTWAIT) > 0;
 

@@ -6,6 +6,7 @@
 #include <pthread.h>
 
 #include "common/config/config.h"
+#include "consensus/signer/receipts.h"
 
 /* What all sessions share. */
 struct vault {
@@ -14,12 +15,15 @@ struct vault {
     const char *directory; /* of the guards, one for each key */
     struct public_key first;
     pthread_mutex_t lock; /* of the guards */
+    bool is_bonded;       /* --bonded */
+    struct receipts_run run;
 };
 
 /* Reads the first key, and opens its guard once. Errors of key_file_read and guard_open. */
 enum status vault_init(struct vault *ret_vault,
                        const char *key_path,
                        const char *directory,
+                       bool is_bonded,
                        struct error_line *error);
 
 /* Answers until the caller goes. ERR_IO, ERR_CORRUPT: a guard has failed, and the process must end. */

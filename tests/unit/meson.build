@@ -26,7 +26,7 @@ unit_tests = {
     [storage_world_dep, proto_messages], 240],
   'consensus/api': [['api', 'api_accept', 'api_access', 'api_backpressure', 'api_compressed', 'api_export', 'api_health',
     'intake', 'window'], api_world_dep, 120],
-  'consensus/signer': [['guard'], [consensus_signer_dep, declare_dependency(link_args: '-Wl,--wrap=fdatasync')], 120],
+  'consensus/signer': [['guard'], [consensus_signer_dep, proto_bond, declare_dependency(link_args: '-Wl,--wrap=fdatasync')], 120],
   'consensus/worker': [['repairs', 'tickets', 'wanted'], consensus_worker_dep, 30],
   'consensus/history': [['backfill', 'recertify'], consensus_history_dep, 30],
   'consensus/node': [['readiness'], consensus_node_dep, 30],

@@ -4,6 +4,7 @@
 #include <unistd.h>
 
 #include "common/log.h"
+#include "consensus/signer/signer.h"
 
 enum status keyring_read(struct keyring_key *ret, const char *path, struct error_line *error)
 {
@@ -13,6 +14,9 @@ enum status keyring_read(struct keyring_key *ret, const char *path, struct error
 
     ret->path = path;
     if (status == OK) crypto_key_pair(&ret->key, &(struct secret_key){{0}}, ret->seed);
+    if (status == OK && signer_is_key_bonded(path, &ret->key))
+        return error_line_set(error, ERR_CONFIG,
+                              "%s: is bonded, so only dsn-signer may use it; pass --signer", found);
     return status;
 }
 

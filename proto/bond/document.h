@@ -1,0 +1,13 @@
+/* The statements in a receipt of `dsn submit`, an answer of POST /v1/transactions, or a transaction proof. */
+#ifndef PROTO_BOND_DOCUMENT_H
+#define PROTO_BOND_DOCUMENT_H
+
+#include "proto/bond/detector.h"
+
+#define DOCUMENT_EXPECTED \
+    "expected a committed receipt or a proof, signed by a member of a known epoch"
+
+/* Gives them to the detector, and returns the number of valid ones. Any other JSON has none. */
+uint32_t document_add(struct detector *detector, json_t *json);
+
+#endif
