@@ -2,6 +2,7 @@
  *
  *   check_agreement   pre-blocks and ordering records are equal at all nodes, by number, for ever
  *   check_signing     one header, one vote, one attestation per slot in a member's whole life
+ *   check_slashing    no two statements of a member cost its bond, also after a restore
  *   check_shown       what is passed on holds before a third party
  *   check_memory      who is shown a signature of its own that its store does not know stops
  *   check_votes       votes only for headers that keep the rules of voting
@@ -71,6 +72,7 @@ struct checkers {
     struct slot_map signed_slots[SIM_NODES_MAX];
     struct slot_map
         known_slots[SIM_NODES_MAX]; /* what the store of one that was restored knows of it */
+    struct slot_map statements[SIM_NODES_MAX]; /* slashing: by subject */
     /* order */
     struct authority_set excluded; /* from the schedule, after the last record */
     struct closing closing;        /* after the last record */
@@ -99,6 +101,9 @@ void check_agreement_durable(struct sim_node *node);
 /* A control message leaves the machine of an honest member. */
 void check_signing_message(struct sim_node *node, const struct packet *packet);
 void check_signing_request(struct sim_node *node, const struct core_action *action);
+
+/* Before an action is performed. */
+void check_slashing_action(struct sim_node *node, const struct core_action *action);
 
 /* A member that was restored starts, and writes a record. */
 void check_memory_start(struct sim_node *node);

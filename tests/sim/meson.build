@@ -12,6 +12,7 @@ sim_sources = files(
   'check_rot.c',
   'check_shown.c',
   'check_signing.c',
+  'check_slashing.c',
   'check_votes.c',
   'check_work.c',
   'clients.c',
@@ -36,7 +37,7 @@ sim_sources = files(
   'votes.c',
   'world.c',
 )
-sim_parts = static_library('sim_parts', sim_sources, include_directories: root)
+sim_parts = static_library('sim_parts', sim_sources, proto_bond_rule, include_directories: root)
 sim_crypto_fast = static_library('sim_crypto_fast', crypto_fast_source, include_directories: root)
 
 test('sim_parts',

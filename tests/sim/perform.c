@@ -367,6 +367,7 @@ static void take_alarm(struct sim_node *node, const char *reason)
 
 void node_perform(struct sim_node *node, const struct core_action *action)
 {
+    check_slashing_action(node, action);
     switch (action->kind) {
     case CORE_ACTION_PERSIST:
     case CORE_ACTION_ERASE:
