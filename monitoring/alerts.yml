@@ -249,6 +249,13 @@ groups:
           summary: "{{ $labels.instance }} does not have what the members have ordered."
           runbook: docs/runbook.md#observerbehind
 
+      - alert: ConflictingStatements
+        expr: dsn_observer_accused_keys > 0
+        labels: {severity: page}
+        annotations:
+          summary: "{{ $labels.instance }} has evidence that {{ $value }} keys signed conflicting statements."
+          runbook: docs/runbook.md#conflictingstatements
+
   - name: backpressure
     rules:
       - alert: SubmissionsRefused

@@ -29,6 +29,7 @@ struct settings {
     bool allow_any_host;
     struct service_access_flags access;
     bool trust_retired_keys;
+    bool detect_conflicts;
     char *tls_ca;
     bool members_tls;
     char *node_token_file;
@@ -58,6 +59,10 @@ static const struct config_field fields[] = {
      "start an empty archive after this pre-block; tip: start at the newest one", 0},
     {"trust_retired_keys", CONFIG_BOOL, FIELD(trust_retired_keys), "false", 0, 0, NULL,
      "accept pre-blocks that retired keys could have forged; only with servers that you trust", 0},
+    {"detect_conflicts", CONFIG_BOOL, FIELD(detect_conflicts), "false", 0, 0, NULL,
+     "compare the servers' pre-blocks and the receipts of submissions, and keep evidence for dsn "
+     "bond slash",
+     0},
     {"keep_bytes", CONFIG_SIZE, FIELD(keep_bytes), "64GiB", 0, 0, NULL,
      "delete the oldest pre-blocks when the archive exceeds this size; 0: no limit", 0},
     {"keep", CONFIG_DURATION, FIELD(keep), "0s", 0, 0, NULL,
@@ -122,6 +127,8 @@ struct program {
     struct client_access client_access;
     struct client_access sequencer_access;
     struct members *members;
+    struct members_options servers;
+    struct evidence *evidence;
     struct archive *archive;
     struct publisher *publisher;
     struct relay *relay;
@@ -142,6 +149,7 @@ static enum status open_members(struct program *program, struct error_line *erro
         .tls = program->members_tls,
         .access = &program->client_access,
     };
+    program->servers = options;
     return members_open(&program->members, program->base, &options, error);
 }
 
@@ -189,6 +197,14 @@ static enum status open_publisher(struct program *program, struct error_line *er
         .tls_ca = program->settings.tls_ca,
     };
     return publisher_open(&program->publisher, program->base, &options, error);
+}
+
+static enum status open_evidence(struct program *program, struct error_line *error)
+{
+    const struct evidence_options options = {program->base, program->archive, program->members,
+                                             program->servers, program->settings.detect_conflicts};
+
+    return evidence_open(&program->evidence, &options, error);
 }
 
 static enum status read_from(uint64_t *ret, const char *text, struct error_line *error)
@@ -241,11 +257,13 @@ static enum status open_program(void *context, struct event_base *base, struct e
     if (status == OK) status = open_members(program, error);
     if (status == OK) status = open_archive(program, error);
     if (status == OK) status = open_publisher(program, error);
+    if (status == OK) status = open_evidence(program, error);
     if (status != OK) return status;
     const struct observer_options options = {
         .network = &program->network,
         .members = program->members,
         .archive = program->archive,
+        .evidence = program->evidence,
         .relay = program->relay,
         .publisher = program->publisher,
         .sequencer = has_sequencer ? &program->sequencer : NULL,
@@ -268,6 +286,7 @@ static void close_program(void *context)
 
     web_close(program->web);
     observer_close(program->observer);
+    evidence_close(program->evidence);
     members_close(program->members);
     relay_close(program->relay);
     publisher_close(program->publisher);

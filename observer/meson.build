@@ -1,5 +1,6 @@
 subdir('archive')
 subdir('ipfs')
+subdir('evidence')
 
 # What everybody may see of a network: followed, kept, indexed, served.
 observer_embedded = custom_target('observer_embedded', input: 'schemas.json', output: 'embedded.c',
@@ -41,6 +42,7 @@ observer_lib = static_library('observer',
   'relay.c',
   'watch.c',
   'web.c',
+  'web_evidence.c',
   'web_preblocks.c',
   'web_proof.c',
   'web_rollup.c',
@@ -50,5 +52,5 @@ observer_lib = static_library('observer',
   c_args: '-DDSN_VERSION="' + meson.project_version() + '"',
   include_directories: root, dependencies: [observer_archive_dep, proto_members, consensus_api_dep, common_dep, libevent, jansson])
 observer_dep = declare_dependency(link_with: observer_lib, include_directories: root,
-  dependencies: [observer_archive_dep, proto_members, consensus_api_dep, common_dep, libevent, jansson])
+  dependencies: [observer_archive_dep, observer_evidence_dep, proto_members, consensus_api_dep, common_dep, libevent, jansson])
 dsn_observer = executable('dsn-observer', commit_source, 'main.c', include_directories: root, dependencies: observer_dep, install: true)

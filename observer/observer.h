@@ -10,6 +10,7 @@
 #define OBSERVER_OBSERVER_H
 
 #include "observer/archive/archive.h"
+#include "observer/evidence/evidence.h"
 #include "observer/ipfs/publisher.h"
 #include "observer/relay.h"
 #include "observer/watch.h"
@@ -21,6 +22,7 @@ struct observer_options {
     struct network *network; /* outlives the observer, as all below */
     struct members *members;
     struct archive *archive;
+    struct evidence *evidence;
     struct relay *relay;
     const struct publisher *publisher; /* NULL: none */
     const struct address *sequencer;   /* of a rollup, for its state; NULL: none */

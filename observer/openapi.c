@@ -19,6 +19,7 @@ static const struct parameter {
     {"time", "up to the first one of this time or later, ms since the Unix epoch", NULL, INT64_MAX},
     {"limit", "items of a page", NULL, 100},
     {"position", "from this place in the pre-block on", NULL, INT32_MAX},
+    {"position:evidence", "from this item on", NULL, INT32_MAX},
     {"data", "1: with the bytes", NULL, 1},
     {"linked", "1: with the headers up to the handover, if at most 10,000", NULL, 1},
     {"link_after", "adds `link`, a page of the headers after this pre-block", NULL, INT64_MAX},
@@ -140,8 +141,14 @@ static json_t *operation(const struct openapi_route *route, json_t *list, const 
 {
     json_t *json = json_pack("{s:s, s:o, s:o}", "summary", route->summary, "parameters", list,
                              "responses", answers(route, schemas));
+    /* The answer's schema has `x-request` if the request's body is JSON. */
+    json_t *body = json_object_get(json_object_get(schemas, route->answer), "x-request");
 
-    if (route->http.body_bytes_max > 0)
+    if (body != NULL)
+        json_object_set_new(json, "requestBody",
+                            json_pack("{s:b, s:o}", "required", 1, "content",
+                                      content("application/json", json_incref(body))));
+    else if (route->http.body_bytes_max > 0)
         json_object_set_new(
             json, "requestBody",
             json_pack("{s:b, s:o}", "required", 1, "content",

@@ -63,6 +63,14 @@ void web_get_transaction_events(void *context, struct http_request *request);
 /* events_options.learn: hash, size and bytes of a transaction, and its places. */
 bool web_learn(void *context, struct story *story, bool with_stages);
 
+/* ---- web_evidence.c -------------------------------------------------------------------------- */
+
+void web_get_evidence(void *context, struct http_request *request);
+void web_post_evidence(void *context, struct http_request *request);
+
+/* gateway_options.amend of a submission. */
+void web_check_receipt(void *context, json_t *answer);
+
 /* ---- web_proof.c ----------------------------------------------------------------------------- */
 
 void web_get_proof(void *context, struct http_request *request);

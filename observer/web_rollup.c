@@ -78,7 +78,11 @@ void web_post_transaction(void *context, struct http_request *request)
                                    !sequencer->is_foreign &&
                                    sequencer->outcomes == WATCH_OUTCOMES_UNKNOWN;
     const struct gateway_options options = {
-        .is_submission = true, .fall_back = is_required ? NULL : submit_to_members, .context = web};
+        .is_submission = true,
+        .amend =
+            evidence_is_active(observer_parts(web->observer)->evidence) ? web_check_receipt : NULL,
+        .fall_back = is_required ? NULL : submit_to_members,
+        .context = web};
 
     if (is_required || may_have_outcomes)
         gateway_forward(web->gateway, request, options);

@@ -43,6 +43,16 @@ static const struct help_example {
     {"dsn dev", "--data-dir net"},
     {"dsn dev", "--kernel build/kernel.wasm --block-time 200ms"},
     {"dsn keygen", "--output alice.key"},
+    {"dsn bond originate", "--committee committee.json --source alice"},
+    {"dsn bond prove", "--committee committee.json --contract KT1... --owner tz1... --key "
+                       "signer/key --signer-data-dir signer/data"},
+    {"dsn bond deposit",
+     "--committee committee.json --contract KT1... --source alice --tez 10000 --proof HEX"},
+    {"dsn bond status", "--committee committee.json --contract KT1... --tez 10000"},
+    {"dsn bond notice", "--committee committee.json --contract KT1... --source alice KEY"},
+    {"dsn bond withdraw", "--committee committee.json --contract KT1... --source alice KEY"},
+    {"dsn bond slash", "--committee committee.json --contract KT1... --source bob --observer-url "
+                       "http://127.0.0.1:64000"},
     {"dsn committee new", "--nodes 4 --dir net"},
     {"dsn committee join", "--name acme --host dsn.acme.example --dir acme"},
     {"dsn committee propose", "acme.json bolt.json corp.json dyna.json"},

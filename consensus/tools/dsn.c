@@ -7,6 +7,7 @@
 
 #include "common/config/config.h"
 #include "common/version.h"
+#include "consensus/tools/bond/commands.h"
 
 struct command {
     const char *words[2];
@@ -50,6 +51,16 @@ static const struct command commands[] = {
     {{"snapshot", "export"}, dsn_snapshot_export, "write certified pre-blocks to a file"},
     {{"snapshot", "import"}, dsn_snapshot_import, "load a snapshot into an observer's archive"},
     {{"snapshot", "info"}, dsn_snapshot_info, "show what a snapshot contains"},
+    {{NULL, NULL}, NULL, "bonds on Tezos"},
+    {{"bond", "originate"},
+     dsn_bond_originate,
+     "create the contract that holds the members' bonds"},
+    {{"bond", "prove"}, dsn_bond_prove, "mark a signer's key as bonded, and prove possession"},
+    {{"bond", "deposit"}, dsn_bond_deposit, "make or increase a bond"},
+    {{"bond", "status"}, dsn_bond_status, "check the bonds of a committee"},
+    {{"bond", "notice"}, dsn_bond_notice, "start a bond's notice period"},
+    {{"bond", "withdraw"}, dsn_bond_withdraw, "take a bond back after that period"},
+    {{"bond", "slash"}, dsn_bond_slash, "submit evidence of conflicting statements"},
     {{NULL, NULL}, NULL, "submitting and verifying"},
     {{"submit", NULL}, dsn_submit, "submit one transaction and print its receipt"},
     {{"sign", NULL}, dsn_sign, "wrap one transaction in a signed envelope"},

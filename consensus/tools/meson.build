@@ -6,7 +6,10 @@ tools_dep = declare_dependency(link_with: tools_common,
 
 dsn_listener = executable('dsn-listener', commit_source, 'listener.c', include_directories: root, dependencies: tools_dep, install: true)
 dsn_spammer = executable('dsn-spammer', commit_source, 'spammer.c', include_directories: root, dependencies: tools_dep, install: true)
+bonds_embedded = custom_target('bonds_embedded', input: '../../rollup-kernel/contracts/bonds.tz', output: 'bonds_embedded.c',
+  command: [find_program('../../scripts/embed.py'), '@OUTPUT@', 'consensus/tools/bond/contract.h', 'bonds=@INPUT@'])
 dsn_tool = executable('dsn', commit_source,
+  'bond/contract.c', 'bond/owner.c', 'bond/slash.c', 'bond/status.c', bonds_embedded,
   'rollup/ask.c',
   'rollup/bridge_execute.c',
   'rollup/bridge_item.c',
@@ -50,4 +53,4 @@ dsn_tool = executable('dsn', commit_source,
   'committee/petition.c',
   'committee/roll_call.c',
   c_args: '-DDSN_VERSION="' + meson.project_version() + '"',
-  include_directories: root, dependencies: [tools_dep, consensus_signer_dep, proto_members, observer_archive_dep, rollup_host_dep, libevent, jansson], install: true)
+  include_directories: root, dependencies: [tools_dep, consensus_signer_dep, proto_bond, proto_members, observer_archive_dep, rollup_host_dep, libevent, jansson], install: true)

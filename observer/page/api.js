@@ -53,7 +53,8 @@ const withNames = text => text.split('`').map((part, i) => i % 2 ? make('span', 
 /* One request of the description. */
 function describe(path, method, {summary, parameters, requestBody}, values) {
   const fields = parameters.map(parameter => fieldOf(parameter, values));
-  const body = requestBody && make('input', {name: 'body', value: 'hello', autocomplete: 'off', required: true});
+  const example = requestBody?.content['application/json'] ? '[]' : 'hello';
+  const body = requestBody && make('input', {name: 'body', value: example, autocomplete: 'off', required: true});
   const form = make('form', {}, ...[...fields, ...(body ? [body] : [])].map(field => make('label', {}, field.name, field)),
     make('button', {textContent: 'Try', className: 'blue'}));
   const line = make('code'), output = make('pre', {tabIndex: 0});

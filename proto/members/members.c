@@ -37,6 +37,8 @@ struct members {
     struct members_stream *streams;
     struct pending *pendings;
     struct tips *tips;
+    members_on_receipt *watch;
+    void *watch_context;
 };
 
 struct pending;
@@ -303,6 +305,8 @@ static void on_submitted(struct pending *pending, const struct client_event *eve
         pending_try(pending);
     } else if (retry->outcome == RETRY_ACCEPTED) {
         pending->members->worker = retry->place;
+        if (pending->members->watch != NULL)
+            pending->members->watch(pending->members->watch_context, &event->receipt);
         pending_end(pending, SUBMITTED_OK, &event->receipt, "");
     } else {
         /* A node of another network or namespace is the operator's mistake, not the sender's. */
@@ -313,6 +317,12 @@ static void on_submitted(struct pending *pending, const struct client_event *eve
         pending_end(pending, is_foreign ? SUBMITTED_DOWN : results[retry->outcome], NULL,
                     retry->text[0] != '\0' ? retry->text : client_code_text(retry->code));
     }
+}
+
+void members_watch_receipts(struct members *members, members_on_receipt *watch, void *context)
+{
+    members->watch = watch;
+    members->watch_context = context;
 }
 
 void members_submit(struct members *members,

@@ -138,6 +138,10 @@ void members_submit(struct members *members,
                     size_t len,
                     const struct submission *submission);
 
+/* Shows each receipt to `watch` too; NULL: no more. */
+typedef void members_on_receipt(void *context, const struct receipt *receipt);
+void members_watch_receipts(struct members *members, members_on_receipt *watch, void *context);
+
 /* ---- transactions over HTTP ------------------------------------------------------------------ */
 
 /* The submission that answers a POST /v1/transactions, whose body is the transaction, with {"hash", "preblock", "receipt"}.

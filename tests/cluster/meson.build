@@ -57,6 +57,12 @@ test('cluster_gateway', find_program('observer/gateway.py'), args: ['--build', m
   depends: [dsn_node, dsn_tool, dsn_observer], suite: 'cluster', timeout: 400)
 test('cluster_signer', find_program('node/signer.py'), args: ['--build', meson.project_build_root(), '--slow', cluster_slow],
   depends: [dsn_node, dsn_signer, dsn_listener, dsn_tool, cluster_submit], suite: 'cluster', timeout: 400)
+test('cluster_bonds_fork', find_program('bonds/fork.py'), args: ['--build', meson.project_build_root(), '--slow', cluster_slow],
+  depends: [dsn_node, dsn_signer, dsn_tool, dsn_observer, cluster_submit], suite: 'cluster', timeout: 400)
+foreach name : get_option('b_sanitize') == 'none' ? ['honest', 'rules', 'signatures'] : []
+  test('cluster_bonds_' + name, find_program('bonds' / name + '.py'), args: ['--build', meson.project_build_root()],
+    depends: [dsn_node, dsn_signer, dsn_tool, dsn_observer], suite: 'cluster', timeout: 800)
+endforeach
 drop_certificates = executable('drop_certificates', 'programs/drop_certificates.c',
   include_directories: root, dependencies: [consensus_store_dep, common_dep])
 foreach path : ['epochs/absence', 'node/outputs', 'epochs/moves', 'node/failover', 'epochs/receipts']

@@ -12,6 +12,7 @@ if get_option('b_sanitize') == 'none'
   foreach name, command : {
     'data': ['test_data.py', ['--live']],
     'rollups': ['test_rollups.py', []],
+    'signer': ['test_signer.py', []],
     'gaps': ['../cluster/epochs/gaps.py', ['--live']],
     'short_refs': ['../cluster/node/short_refs.py', ['--mixed']],
     'versions': ['../cluster/epochs/versions.py', ['--live']],

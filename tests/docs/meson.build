@@ -20,7 +20,7 @@ docs_operations = [meson.project_source_root() / 'docs/reference/flags-node.md',
   'observer=' + dsn_observer.full_path() + ',--help-markdown',
   'listener=' + dsn_listener.full_path() + ',--help-markdown',
   'spammer=' + dsn_spammer.full_path() + ',--help-markdown']
-foreach page : ['reference/flags-committee.md', 'reference/flags-client.md', 'reference/flags-rollup.md']
+foreach page : ['reference/flags-committee.md', 'reference/flags-bonds.md', 'reference/flags-client.md', 'reference/flags-rollup.md']
   docs_operations += ['--', meson.project_source_root() / 'docs' / page, docs_dsn]
 endforeach
 docs_programs = [protocol_examples, dsn_node, dsn_signer, dsn_sequencer, dsn_feeder, dsn_observer, dsn_rollup, dsn_listener, dsn_spammer, dsn_tool]

@@ -35,6 +35,7 @@ GOOD = {
     "dsn_sequencer_published_age_levels": 160, "dsn_sequencer_cemented_age_levels": 201800, "dsn_sequencer_disputes": 0,
     "dsn_sequencer_settings_pending_levels": -1, "dsn_sequencer_upgrade_pending_levels": -1, "dsn_sequencer_rollup_up": 1,
     "dsn_feeder_ready": 1, "dsn_feeder_requests_waiting": 0, "dsn_observer_members_up": 1, "dsn_observer_last_index": "+60",
+    "dsn_observer_accused_keys": 0,
 }
 
 
@@ -80,6 +81,7 @@ FAULTS = {
     "BridgeNotSeen": {node("dsn_bridge_items_seen"): "+0"},
     "FeederNotReady": {"dsn_feeder_requests_waiting": 2},
     "ObserverBehind": {"dsn_observer_last_index": "+0"},
+    "ConflictingStatements": {"dsn_observer_accused_keys": 1},
     "SubmissionsRefused": {"dsn_backlog_refusals_total": "+1"},
     "BacklogUnknown": {"dsn_backlog_stale": 1},
     "FeeBudgetLow": {"dsn_fee_spent_tez": 81},

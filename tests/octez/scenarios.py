@@ -4,6 +4,7 @@ import re
 import time
 
 from tests.cluster.lib import release
+from bonds import bonds
 from contracts import contracts
 from deployment import RollupNode
 from tests.cluster.lib.harness import check, step
@@ -260,4 +261,4 @@ def refutation(world):
 
 SCENARIOS = {each.__name__: each
              for each in (inbox, sustained, reveal, ipfs, dal, bridge, contracts, payments, tokens, transfers, upgrade,
-                          refutation)}
+                          refutation, bonds)}

@@ -89,6 +89,9 @@ def read_everything(user: RecordingUser, paid: Json) -> None:
     for path, status in (("/v1/outcomes/item-9", 404), ("/v1/outcomes?kind=x", 400), ("/state/value?path=/none", 404),
                          ("/v1/state?path=/none&after=99999&timeout_ms=1", 503)):
         check(user.ask(path)[0] == status, f"{path}: {user.answers[-1]}")
+    proof = user.get(f"/v1/transactions/{digest}/proof")
+    check(user.get("/v1/evidence", json.dumps([proof]).encode())["valid"][0] > 0, "a proof has attestations")
+    check(user.get("/v1/evidence?position=0")["items"] == [], "nobody is accused")
     user.stream_until("/v1/events", "state")
     user.stream_until(f"/v1/transactions/{digest}/events", "transaction")
 
