@@ -227,11 +227,12 @@ static void on_applied(void *context, const json_t *json, const char *failure)
 static void on_committee(void *context, const json_t *json, const char *failure)
 {
     struct feeder *feeder = context;
+    const struct lineage *lineage = feeder->options.lineage;
     struct error_line error;
 
     if (failure != NULL) return;
-    const enum status status = network_check_rollup(json_string_value(json),
-                                                    lineage_first(feeder->options.lineage), &error);
+    const enum status status = network_check_rollup_of(
+        json_string_value(json), lineage_first(lineage), lineage_namespace(lineage), &error);
     if (status == ERR_CONFIG && !feeder->rollup_is_foreign)
         log_error("feeder: --rollup-node-url: %s; its progress is ignored", error.text);
     feeder->rollup_is_foreign = status == ERR_CONFIG;
@@ -244,12 +245,12 @@ static void on_committee(void *context, const json_t *json, const char *failure)
 static void on_head(void *context, int32_t level, const char *hash)
 {
     struct feeder *feeder = context;
-    char key[40];
+    const struct lineage *lineage = feeder->options.lineage;
+    char key[ROLLUP_IDENTITY_KEY_BYTES];
 
     (void)level;
     (void)hash;
-    (void)snprintf(key, sizeof key, ROLLUP_COMMITTEE_KEY,
-                   (unsigned long long)lineage_first(feeder->options.lineage)->epoch);
+    network_rollup_key(key, lineage_first(lineage), lineage_namespace(lineage));
     rollup_get_value(feeder->rollup, on_committee, feeder, "finalized", key);
 }
 
@@ -583,7 +584,8 @@ static bool has_header(struct feeder *feeder, uint64_t preblock)
     const size_t len =
         list.count > 0 ? preimages_get(feeder->pages, page, &list.digests[list.count - 1]) : 0;
     free(list.digests);
-    return len == PREBLOCK_HEADER_BYTES && page[0] == PREBLOCK_VERSION;
+    return len == PREBLOCK_HEADER_BYTES &&
+           (page[0] == PREBLOCK_VERSION || page[0] == PREBLOCK_VERSION_NAMESPACE);
 }
 
 /* Where it was when it ended, and what is on disk since then. */

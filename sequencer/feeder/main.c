@@ -6,6 +6,7 @@
 
 #include "common/access/access.h"
 #include "common/config/config.h"
+#include "common/config/namespace_flag.h"
 #include "common/http/http.h"
 #include "common/log.h"
 #include "common/metrics.h"
@@ -20,6 +21,7 @@ struct settings {
     struct config_list peer_url;
     struct config_list ipfs_gateway;
     char *committee;
+    uint32_t namespace;
     char *pages_dir;
     char *data_dir;
     char *rpc_addr;
@@ -45,6 +47,7 @@ static const struct config_field fields[] = {
      "URLs of IPFS gateways, asked in turn for pages that are not on disk", 0},
     {"committee", CONFIG_STRING, FIELD(committee), "", 0, 0, NULL,
      "committee.json of the network; required, unless all pages come from --ipfs-gateway", 0},
+    NAMESPACE_FIELD(struct settings),
     {"pages_dir", CONFIG_STRING, FIELD(pages_dir), "", 0, 0, NULL,
      "directory that the rollup node reveals from: DATA/wasm_2_0_0 of octez-smart-rollup-node, "
      "DATA/preimages of dsn-rollup; required with --committee",
@@ -112,7 +115,7 @@ static const char *unready(const struct feeder_status *status)
         return "no consensus node gives pre-blocks of this committee; the log says why";
     if (!status->rollup_up) return "the rollup node does not answer";
     if (status->rollup_is_foreign)
-        return "the rollup belongs to another network; the log names both";
+        return "the rollup belongs to another network or namespace; the log names both";
     return status->full ? "no room for more pages until the rollup has applied some" : NULL;
 }
 
@@ -206,6 +209,7 @@ static enum status open_consensus(struct program *program, struct error_line *er
     };
 
     if (network_load(&program->network, settings->committee, error) != OK) return ERR_CONFIG;
+    lineage_set_namespace(program->network.lineage, (namespace_t)settings->namespace);
     return consensus_client_open(&program->consensus, program->base, &options, error);
 }
 

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "common/directory.h"
+#include "common/lineage.h"
 #include "common/log.h"
 
 #define PAGE_KEY      'P'
@@ -90,6 +91,11 @@ enum status page_index_open(struct page_index **ret,
     enum status status = lineage != NULL ? directory_label_check(&label, error) : OK;
     const bool lacks_label = status == ERR_NOT_FOUND;
     if (status == OK || lacks_label) status = open_database(&index, directory, error);
+    /* Releases that wrote no label had only namespace 0. */
+    if (status == OK && lacks_label && lineage_namespace(lineage) > 0 && page_index_last(index) > 0)
+        status = error_line_set(error, ERR_CONFIG,
+                                "%s: the page index belongs to namespace 0; expected namespace %u",
+                                directory, lineage_namespace(lineage));
     if (status == OK && lacks_label) status = directory_label_write(&label, error);
     if (status == OK)
         *ret = index;
