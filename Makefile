@@ -68,12 +68,12 @@ run-dsn: programs ## a fresh local committee of 7 nodes in the foreground; Ctrl-
 kill-dsn: ## stop exactly what run-dsn, run-rollup, run-sequencer and demo started
 	@./scripts/cluster.sh kill
 
-run-listener: programs ## print pre-blocks (ENDPOINT=http://127.0.0.1:64011 FROM_ID=0 ARGS=...)
-	@$(BUILD)/consensus/tools/dsn-listener --endpoint $(ENDPOINT) --from-id $(FROM_ID) $(ARGS)
+run-listener: programs ## print pre-blocks (ENDPOINT=http://127.0.0.1:64011 FROM_ID=0 NAMESPACE=0 ARGS=...)
+	@$(BUILD)/consensus/tools/dsn-listener --endpoint $(ENDPOINT) --from-id $(FROM_ID) $(if $(NAMESPACE),--namespace $(NAMESPACE)) $(ARGS)
 
-run-spammer: programs ## send transactions (ENDPOINT=http://127.0.0.1:64012 SLEEP=1000 ARGS=...)
+run-spammer: programs ## send transactions (ENDPOINT=http://127.0.0.1:64012 SLEEP=1000 NAMESPACE=0 ARGS=...)
 	@$(BUILD)/consensus/tools/dsn-spammer --endpoint $(if $(filter command environment,$(origin ENDPOINT)),$(ENDPOINT),$(TX_ENDPOINT)) \
-		--sleep $(SLEEP) $(ARGS)
+		--sleep $(SLEEP) $(if $(NAMESPACE),--namespace $(NAMESPACE)) $(ARGS)
 
 run-rollup: programs ## a local rollup node with the packed kernel of the local committee
 	@./scripts/cluster.sh rollup $(ARGS)
@@ -130,6 +130,10 @@ bench-state: build ## restart time and memory of a sequencer with 1,000,000 keys
 
 bench-outcomes: build ## submit to outcome against submit to receipt, at 200 payments a second (ARGS)
 	@python3 scripts/bench/outcomes.py $(ARGS)
+
+.PHONY: bench-namespaces
+bench-namespaces: build ## throughput of 16 namespaces against one, and a light namespace beside a saturating one (ARGS)
+	@./scripts/bench/namespaces.py --build $(BUILD) $(ARGS)
 
 power-loss: build ## seven nodes on disks that forget what was not synced, killed under load (ROUNDS=20, ARGS)
 	@./tests/cluster/chaos/power.py --build $(BUILD) --rounds $(or $(ROUNDS),20) $(ARGS)

@@ -71,6 +71,8 @@ foreach path : ['epochs/absence', 'node/outputs', 'epochs/moves', 'node/failover
     depends: [dsn_node, dsn_listener, dsn_tool, dsn_sequencer, dsn_observer, cluster_submit, kernel_bank],
     suite: name in cluster_plain ? ['cluster', 'plain'] : 'cluster', timeout: 400)
 endforeach
+test('cluster_neighbours', find_program('node/neighbours.py'), args: ['--build', meson.project_build_root(), '--slow', cluster_slow],
+  depends: [dsn_node, dsn_listener, dsn_spammer, dsn_tool], suite: ['cluster', 'plain'], timeout: 400)
 test('cluster_own_proxy', find_program('node/own_proxy.py'), args: ['--build', meson.project_build_root(), '--slow', cluster_slow],
   depends: [dsn_node, dsn_listener, dsn_tool, make_certificate], suite: 'cluster', timeout: 400)
 test('cluster_launcher', find_program('node/launcher.py'), args: ['--build', meson.project_build_root(), '--slow', cluster_slow],

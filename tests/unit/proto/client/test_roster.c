@@ -110,9 +110,27 @@ static void a_reader_behind_asks_those_who_ordered_what_comes_next(void **state)
     end();
 }
 
+static void a_namespace_prefers_one_member(void **state)
+{
+    struct error_line error;
+
+    (void)state;
+    for (namespace_t ns = 1; ns < 10; ns++) {
+        begin(ROSTER_TRANSACTIONS, false, NULL);
+        roster_close(roster);
+        lineage_set_namespace(options.lineage, ns);
+        assert_int_equal(roster_open(&roster, &options, &error), OK);
+        assert_int_equal(roster_count(roster), 4);
+        assert_int_equal(atoi(strrchr(roster_url(roster, 0), ':') + 1),
+                         epoch_file(0)->entries[ns % 4].transactions.port);
+        end();
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_namespace_prefers_one_member),
         cmocka_unit_test(transactions_go_to_the_named_and_the_newest),
         cmocka_unit_test(a_token_stays_with_the_servers_that_were_named),
         cmocka_unit_test(a_reader_behind_asks_those_who_ordered_what_comes_next),
