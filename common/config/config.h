@@ -116,4 +116,11 @@ void config_print_markdown(FILE *stream, const struct config_program *program);
 void config_format_duration(char *ret, uint64_t microseconds);
 void config_format_size(char *ret, uint64_t bytes);
 
+/* The flag --namespace, for a table of config_field. `type` has a member `uint32_t namespace`. */
+/* clang-format off */
+#define NAMESPACE_FIELD(type)                                                              \
+    {"namespace", CONFIG_U32, offsetof(type, namespace), "0", 0, NAMESPACES_MAX - 1, NULL, \
+     "the rollup's namespace, if the committee serves several", 0}
+/* clang-format on */
+
 #endif

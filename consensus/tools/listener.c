@@ -10,7 +10,6 @@
 #include "common/access/access.h"
 #include "common/clock.h"
 #include "common/config/config.h"
-#include "common/config/namespace_flag.h"
 #include "common/log.h"
 #include "common/membership/membership.h"
 #include "consensus/tools/output.h"

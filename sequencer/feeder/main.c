@@ -6,7 +6,6 @@
 
 #include "common/access/access.h"
 #include "common/config/config.h"
-#include "common/config/namespace_flag.h"
 #include "common/http/http.h"
 #include "common/log.h"
 #include "common/metrics.h"

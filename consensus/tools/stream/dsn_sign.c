@@ -4,7 +4,6 @@
 #include <stdlib.h>
 
 #include "common/config/config.h"
-#include "common/config/namespace_flag.h"
 #include "common/format/format.h"
 #include "consensus/tools/dsn.h"
 #include "consensus/tools/stream/signer.h"

@@ -11,7 +11,6 @@
 #include "common/access/access.h"
 #include "common/clock.h"
 #include "common/config/config.h"
-#include "common/config/namespace_flag.h"
 #include "common/format/format.h"
 #include "consensus/tools/dsn.h"
 #include "consensus/tools/stream/signer.h"

@@ -15,7 +15,6 @@
 #include <time.h>
 
 #include "common/config/config.h"
-#include "common/config/namespace_flag.h"
 #include "proto/client/client.h"
 
 #define SIZE_MAX_BYTES 65536u
