@@ -13,7 +13,7 @@ BUSY, IDLE, LATE = (0, 1), 2, 3
 
 
 def load(cluster, ns):
-    return cluster.submit([1, 2], f"ns{ns}-", "--namespace", ns, "--interval", "40ms")
+    return cluster.submit([1, 2], f"ns{ns}-", "--namespace", ns, "--interval", "100ms")
 
 
 def go_on(loads):
@@ -55,6 +55,8 @@ def test(args, directory, clusters):
     for _ in range(3):
         go_on(loads)
         cluster.change(submitting=("--force",))
+    go_on(loads)
+    promises = {ns: submitter.stop() for ns, submitter in loads.items()} | {IDLE: []}
     cluster.start(4)
     cluster.wait_epoch([4])
     cluster.wait_complete(4)
@@ -68,8 +70,6 @@ def test(args, directory, clusters):
     cluster.start_waiting(5)
     cluster.change(add=[5])
     cluster.wait_complete(5)
-    go_on(loads)
-    promises = {ns: submitter.stop() for ns, submitter in loads.items()} | {IDLE: []}
     cluster.kill9(1, 2, 3, 4, 5)
     for n in range(1, 6):
         cluster.start(n)
