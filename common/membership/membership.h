@@ -2,6 +2,7 @@
  *
  *   committee_file.h   one committee with its addresses
  *   network.h          the committees of all known epochs, and the handovers between them
+ *   namespace_start.h  the committee with which a namespace began
  *   motion.h           a signed reconfiguration proposal
  *   knock.h            a pre-TLS request to a member's mesh port
  *   scout.h            asks the members for later handovers */
@@ -11,6 +12,7 @@
 #include "common/membership/committee_file.h"
 #include "common/membership/knock.h"
 #include "common/membership/motion.h"
+#include "common/membership/namespace_start.h"
 #include "common/membership/network.h"
 #include "common/membership/scout.h"
 

@@ -2,6 +2,7 @@ common_membership = static_library('common_membership',
   'committee_file.c',
   'knock.c',
   'motion.c',
+  'namespace_start.c',
   'network.c',
   'scout.c',
   include_directories: root, dependencies: [jansson, libevent, sodium])

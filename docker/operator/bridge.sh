@@ -30,7 +30,8 @@ packed_bridge() {
         {
             end = length($0) / 2 - 4
             at = end - byte(end) - 256 * byte(end + 1)
-            if (at < 7 || substr($0, 2 * at - 13, 16) != "06636f6e66696701") exit # "config", version 1
+            if (at < 7 || substr($0, 2 * at - 13, 16) !~ /^06636f6e6669670[12]$/) exit # "config", version 1 or 2
+            if (byte(at) == 2) at += 33 # chain id, namespace
             at += 41 # version, network, epoch
             at += 1 + 68 * byte(at) # members
             at += 1 + 20 * byte(at) # governance

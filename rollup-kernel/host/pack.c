@@ -66,6 +66,17 @@ bool pack_takes_first_layout(struct bytes wasm)
     return reads_config(wasm) && has_text(wasm, "/mode") && !has_text(wasm, "/settings/next");
 }
 
+bool pack_lacks_namespaces(struct bytes wasm)
+{
+    return reads_config(wasm) && !has_text(wasm, "/namespace");
+}
+
+struct config_namespace pack_namespace(const struct committee *first, namespace_t ns)
+{
+    if (ns == 0) return (struct config_namespace){.number = 0};
+    return (struct config_namespace){namespace_chain_id(&first->digest, ns), ns};
+}
+
 /* An installer carries a copy of its kernel's configuration, in either layout. */
 static enum status decode_body(struct config *ret_config, struct bytes body, struct bytes wasm)
 {
@@ -118,6 +129,7 @@ enum status pack_kernel(uint8_t **ret_packed,
     enum status status = find_section(&section, &found, wasm);
     if (status != OK) return status;
     if (found) return ERR_CONFLICT;
+    if (config->namespace.number > 0 && pack_lacks_namespaces(wasm)) return ERR_VERSION;
     if (pack_takes_first_layout(wasm))
         first_layout_encode(&encoded, config);
     else

@@ -12,9 +12,15 @@
 /* True for a kernel built from release 5b4c319, packed or not (first_layout.h). */
 bool pack_takes_first_layout(struct bytes wasm);
 
+/* True for a DSN kernel, packed or not, that can only follow namespace 0. */
+bool pack_lacks_namespaces(struct bytes wasm);
+
+/* What a kernel of that namespace is packed with; `first` is the network's first committee. */
+struct config_namespace pack_namespace(const struct committee *first, namespace_t ns);
+
 /* The kernel with the section behind it, from malloc. ERR_CONFLICT when it is packed already,
  * ERR_MALFORMED when it is not a module, ERR_CONFIG when the configuration is not one a kernel
- * takes. */
+ * takes, ERR_VERSION when it lacks namespaces and needs them. */
 enum status pack_kernel(uint8_t **ret_packed,
                         size_t *ret_len,
                         struct bytes wasm,

@@ -131,11 +131,9 @@ uint64_t apply_index(void)
 bool apply_wanted(void)
 {
     const uint64_t applied = apply_index();
-    struct path path;
 
-    path_set(&path, "/run");
     return applied < chain_accepted.index || slots_may_wait() || upgrade_is_due(applied) ||
-           storage_has(&path) || (HAS_BRIDGE && bridge_has_forcing());
+           storage_has_at("/run") || (HAS_BRIDGE && bridge_has_forcing());
 }
 
 void apply_force(int32_t level)
@@ -267,13 +265,9 @@ static void end_batch(void)
 /* What follows from a cursor behind a pre-block. */
 static void settle(const struct cursor *cursor)
 {
-    struct path path;
-
     if (cursor->skipped + cursor->faulty != applier.faults_published) publish_faults(cursor);
-    path_set_item(&path, "/pages", cursor->index);
-    storage_delete(&path);
-    path_set_item(&path, "/pending", cursor->index);
-    storage_delete(&path);
+    storage_delete_item("/pages", cursor->index);
+    storage_delete_item("/pending", cursor->index);
 }
 
 /* What follows the handover that names a kernel is that kernel's. */

@@ -1,5 +1,6 @@
 #include "rollup-kernel/kernel/bridge.h"
 
+#include "rollup-kernel/kernel/chain.h"
 #include "rollup-kernel/kernel/host.h"
 #include "rollup-kernel/kernel/storage.h"
 #include "rollup-kernel/kernel/withdrawals.h"
@@ -17,6 +18,10 @@ static struct {
     uint64_t forcings;
     struct preblock header;
 } done;
+
+/* The header's namespace, and the padding after it, are not stored. */
+#define DONE_BYTES (2 * sizeof(uint64_t) + offsetof(struct preblock, namespace))
+_Static_assert(DONE_BYTES == 168, "the size of /state/bridge");
 
 static struct forcing forcing; /* the next one; `until` 0: none */
 
@@ -42,7 +47,8 @@ void bridge_open(void)
     bridge_is_set = storage_read("/bridge", &bridge, sizeof bridge) > 0;
     if (!bridge_is_set) return;
     memset(&done, 0, sizeof done);
-    storage_read("/state/bridge", &done, sizeof done);
+    storage_read("/state/bridge", &done, DONE_BYTES);
+    done.header.namespace = chain_namespace.number;
     read_forcing();
 }
 
@@ -204,5 +210,5 @@ void bridge_advance(void)
 
 void bridge_save(void)
 {
-    storage_write("/stage/bridge", &done, sizeof done);
+    storage_write("/stage/bridge", &done, DONE_BYTES);
 }

@@ -52,7 +52,7 @@ static bool read_bundle(struct bundle *bundle, uint64_t epoch, uint64_t store_af
 {
     static struct quorum quorum;
     struct reader reader = reader_make(bundle->body.data, bundle->body.len);
-    struct preblock header = {.epoch = epoch};
+    struct preblock header = {.epoch = epoch, .namespace = chain_namespace.number};
 
     quorum_decode(&quorum, &reader);
     bundle->quorum_bytes = (uint32_t)(bundle->body.len - reader.left);

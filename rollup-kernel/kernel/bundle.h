@@ -6,7 +6,8 @@
  *            n = 0:  payload root 32 | batches | bytes
  *
  * Numbers are ULEB128. Round, timestamp and delayed are differences to the record before, modulo
- * 2^64. The epoch is the present one. The kernel rebuilds every header, so the last digest commits
+ * 2^64. The epoch is the present one, and the namespace the kernel's.
+ * The kernel rebuilds every header, so the last digest commits
  * to the whole bundle. The bundle is certified if the stored chain names that digest (chain.h) or
  * if the quorum signs it. The quorum may be empty. */
 #ifndef KERNEL_BUNDLE_H

@@ -5,6 +5,7 @@
 #include "rollup-kernel/kernel/storage.h"
 
 struct accepted chain_accepted;
+struct config_namespace chain_namespace;
 
 static uint32_t advanced;                        /* headers, in this run */
 static uint8_t last_read[PREBLOCK_HEADER_BYTES]; /* by chain_read */
@@ -12,6 +13,8 @@ static uint8_t last_read[PREBLOCK_HEADER_BYTES]; /* by chain_read */
 void chain_load(void)
 {
     advanced = 0;
+    chain_namespace.number = 0;
+    storage_read("/namespace", &chain_namespace, sizeof chain_namespace);
     chain_accepted.index = storage_read_u64("/accepted");
     storage_read("/accepted/digest", &chain_accepted.digest, sizeof chain_accepted.digest);
 }
@@ -79,11 +82,8 @@ bool chain_is_closed(uint64_t epoch)
 
 void chain_record_fork(uint64_t index, const uint8_t header[PREBLOCK_HEADER_BYTES])
 {
-    struct path path;
-
-    path_set(&path, "/fault/fork");
-    if (storage_has(&path)) return;
-    storage_write_at(&path, 0, header, PREBLOCK_HEADER_BYTES);
+    if (storage_has_at("/fault/fork")) return;
+    storage_write("/fault/fork", header, PREBLOCK_HEADER_BYTES);
     debug_number("fork at", index);
 }
 

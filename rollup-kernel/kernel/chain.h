@@ -12,11 +12,12 @@
 #define KERNEL_CHAIN_H
 
 #include "common/format/format.h"
+#include "rollup-kernel/kernel/config.h"
 
 /* Headers that one run connects. The next level continues. */
 #define CHAIN_ADVANCE_MAX 16384u
 
-/* The last accepted pre-block; index 0 and the committee digest at the start. */
+/* The last accepted pre-block; index 0 and the chain id at the start. */
 struct accepted {
     uint64_t index;
     struct digest digest;
@@ -24,6 +25,10 @@ struct accepted {
 
 /* The value of /accepted, from chain_load on. */
 extern struct accepted chain_accepted;
+
+/* The value of /namespace, likewise. The same keys certify the other namespaces, so a header of another one must be dropped
+ * before its certificate counts: it is neither a part of this chain nor evidence of a fork. */
+extern struct config_namespace chain_namespace;
 
 /* At the beginning of each run. */
 void chain_load(void);

@@ -31,7 +31,10 @@ enum status config_parse(struct config_view *ret_view, struct bytes body)
     struct reader reader = reader_make(body.data, body.len);
     struct config_settings settings;
 
-    if (reader_u8(&reader) != CONFIG_VERSION) return ERR_VERSION;
+    const uint8_t version = reader_u8(&reader);
+    if (version != CONFIG_VERSION && version != CONFIG_VERSION_NAMESPACE) return ERR_VERSION;
+    ret_view->namespace =
+        reader_view(&reader, version == CONFIG_VERSION ? 0 : CONFIG_NAMESPACE_BYTES);
     const uint8_t *record = reader.next;
     reader_view(&reader, NETWORK_BYTES);
     ret_view->epoch = reader_u64(&reader);
@@ -61,6 +64,12 @@ enum status config_decode(struct config *ret_config, struct bytes body)
     status = committee_decode(&ret_config->committee, &reader);
     if (status != OK) return status;
 
+    ret_config->namespace = (struct config_namespace){.number = 0};
+    if (view.namespace.len > 0) {
+        memcpy(&ret_config->namespace, view.namespace.data, view.namespace.len);
+        if (ret_config->namespace.number == 0 || ret_config->namespace.number >= NAMESPACES_MAX)
+            return ERR_CONFIG;
+    }
     reader = reader_make(view.settings.data, view.settings.len);
     config_settings_decode(&ret_config->settings, &reader);
     ret_config->has_governance = view.governance.len > 0;
@@ -97,7 +106,10 @@ void config_settings_encode(struct writer *writer, const struct config_settings 
 
 void config_encode(struct writer *writer, const struct config *config)
 {
-    writer_u8(writer, CONFIG_VERSION);
+    const bool has_namespace = config->namespace.number > 0;
+
+    writer_u8(writer, has_namespace ? CONFIG_VERSION_NAMESPACE : CONFIG_VERSION);
+    if (has_namespace) writer_copy(writer, &config->namespace, sizeof config->namespace);
     committee_encode(writer, &config->committee);
     write_option(writer, config->has_governance, config->governance, sizeof config->governance);
     write_option(writer, config->has_bridge, &config->bridge, sizeof config->bridge);

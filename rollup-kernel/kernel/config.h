@@ -7,6 +7,9 @@
  *             | application vec<u8>
  *   settings  mode u8 | publishers vec<21> | slots 32 | from u64 | notice u32 | number u64
  *
+ * Above namespace 0 the body begins with: version u8 (2) | chain id 32 | namespace u8. The committee is then that of the
+ * namespace's first epoch.
+ *
  * The body is BCS. The section is the last of the file: the kernel finds the body from the end. The committee record is
  * that of common/format/committee.h. */
 #ifndef KERNEL_CONFIG_H
@@ -16,7 +19,16 @@
 #include "rollup-kernel/kernel/bridge_format.h"
 #include "rollup-kernel/kernel/module.h"
 
-#define CONFIG_VERSION 1u
+#define CONFIG_VERSION           1u
+#define CONFIG_VERSION_NAMESPACE 2u
+
+/* As it is packed, and at /namespace. Neither has it in namespace 0, where it is all zero. */
+struct config_namespace {
+    struct digest chain_id;
+    namespace_t number;
+};
+#define CONFIG_NAMESPACE_BYTES 33u
+_Static_assert(sizeof(struct config_namespace) == CONFIG_NAMESPACE_BYTES, "it has no padding");
 
 /* The value of /format: what a poster may send. A kernel without that value takes format 1. */
 #define POSTING_FORMAT_SEGMENTS 1u /* segments, pages and DSN1 slots */
@@ -71,9 +83,10 @@ enum config_application {
 
 #define CONFIG_CONTRACT_BYTES        20u
 #define CONFIG_APPLICATION_BYTES_MAX 64u
-#define CONFIG_BYTES_MAX                                                        \
-    (1u + COMMITTEE_RECORD_BYTES_MAX + 2u * (1u + CONFIG_CONTRACT_BYTES) + 4u + \
-     SETTINGS_BYTES_MAX + 1u + CONFIG_APPLICATION_BYTES_MAX)
+#define CONFIG_BYTES_MAX                                                \
+    (1u + CONFIG_NAMESPACE_BYTES + COMMITTEE_RECORD_BYTES_MAX +         \
+     2u * (1u + CONFIG_CONTRACT_BYTES) + 4u + SETTINGS_BYTES_MAX + 1u + \
+     CONFIG_APPLICATION_BYTES_MAX)
 
 /* As it is packed, and at /bridge: little-endian. */
 struct config_bridge {
@@ -125,6 +138,7 @@ struct config {
     struct config_bridge bridge;
     uint32_t application_len; /* at least 1 */
     uint8_t application[CONFIG_APPLICATION_BYTES_MAX];
+    struct config_namespace namespace;
 };
 
 /* A body taken apart. All views are into its memory. */
@@ -135,6 +149,7 @@ struct config_view {
     struct bytes bridge;
     struct bytes settings;
     struct bytes application;
+    struct bytes namespace; /* none in namespace 0 */
 };
 
 /* Takes a body apart. The members are only counted: whoever packs a kernel has

@@ -70,6 +70,10 @@ static bool install(void)
         storage_write("/bridge", config.bridge.data, (uint32_t)config.bridge.len);
     storage_write("/application", config.application.data, (uint32_t)config.application.len);
     crypto_hash_one(&accepted.digest, config.record.data, config.record.len);
+    if (config.namespace.len > 0) {
+        storage_write("/namespace", config.namespace.data, CONFIG_NAMESPACE_BYTES);
+        memcpy(&accepted.digest, config.namespace.data, sizeof accepted.digest);
+    }
     apply_install(&accepted.digest);
     accepted_write(&accepted); /* last: this says that all is there */
     return true;
@@ -77,19 +81,16 @@ static bool install(void)
 
 bool dsn_open(const char *prefix)
 {
-    struct path path;
-
     storage_prefix = prefix;
     pages_visits = 0;
     work_reset();
-    path_set(&path, "/accepted");
-    if (!storage_has(&path) && !install()) {
+    if (!storage_has_at("/accepted") && !install()) {
         debug_number("no config", 0);
         return false;
     }
+    chain_load();
     if (has_application(CONFIG_APPLICATION_OWN)) bridge_open();
     storage_write("/format", &(uint8_t){POSTING_FORMAT_BUNDLES}, 1);
-    chain_load();
     upgrade_open(false);
     inbox_open(kernel_arena);
     is_applying = false;

@@ -58,6 +58,14 @@ bool storage_has(const struct path *path)
     return store_has(path->text, path->len) > 0;
 }
 
+bool storage_has_at(const char *text)
+{
+    struct path path;
+
+    path_set(&path, text);
+    return storage_has(&path);
+}
+
 uint32_t storage_size(const struct path *path)
 {
     dsn_charge(WORK_HOST_CALL);
@@ -133,6 +141,14 @@ void storage_delete_at(const char *text)
     struct path path;
 
     path_set(&path, text);
+    storage_delete(&path);
+}
+
+void storage_delete_item(const char *list, uint64_t number)
+{
+    struct path path;
+
+    path_set_item(&path, list, number);
     storage_delete(&path);
 }
 

@@ -34,6 +34,7 @@ void path_add_digest(struct path *path, const struct digest *digest);
 void path_set_item(struct path *ret_path, const char *list, uint64_t number);
 
 bool storage_has(const struct path *path);
+bool storage_has_at(const char *text);
 
 /* Bytes of the value, 0 when there is none. */
 uint32_t storage_size(const struct path *path);
@@ -56,6 +57,7 @@ void storage_replace(const struct path *path, const void *data, uint32_t len);
 /* Value and subtree. */
 void storage_delete(const struct path *path);
 void storage_delete_at(const char *text);
+void storage_delete_item(const char *list, uint64_t number);
 
 void storage_copy(const char *from, const char *to);
 void storage_move(const char *from, const struct path *to);

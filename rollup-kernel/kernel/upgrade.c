@@ -51,15 +51,13 @@ static uint64_t notice_levels(void)
 void upgrade_take(struct bytes body, const struct committee *committee, int32_t level)
 {
     struct reader reader = reader_make(body.data, body.len);
-    struct path path;
 
     if (!allowed || reader_u64(&reader) != announced.number + 1) return;
     if (reader_u32(&reader) < (uint32_t)level) return;
     const struct bytes root = reader_view(&reader, sizeof announced.root);
     if (!decision_is_signed(&reader, body.data, committee, UPGRADE_TAG, SCOPE_UPGRADE)) return;
 
-    path_set_item(&path, "/pages", UPGRADE_INDEX);
-    storage_delete(&path);
+    storage_delete_item("/pages", UPGRADE_INDEX);
     announced.number++;
     announced.from = (uint32_t)level + notice_levels();
     memcpy(announced.root.bytes, root.data, root.len);

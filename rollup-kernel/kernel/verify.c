@@ -33,6 +33,7 @@ bool segment_parse(struct segment *ret_segment, struct bytes body, uint64_t epoc
     for (uint32_t i = 0; i < ret_segment->count; i++) {
         struct preblock header;
         preblock_decode(&header, &reader);
+        if (header.namespace != chain_namespace.number) return false;
         if (i == 0) ret_segment->first = header.index;
         if (header.epoch != epoch || header.index - i != ret_segment->first) return false;
         ret_segment->last = header.index;

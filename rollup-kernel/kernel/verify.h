@@ -48,7 +48,7 @@ bool decision_is_signed(struct reader *reader,
                         uint8_t tag,
                         enum crypto_scope scope);
 
-/* Takes a message body apart: sizes, versions, consecutive indexes and the epoch, nothing that
+/* Takes a message body apart: sizes, versions, consecutive indexes, namespace and epoch, nothing that
  * costs. */
 bool segment_parse(struct segment *ret_segment, struct bytes body, uint64_t epoch);
 

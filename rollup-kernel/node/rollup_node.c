@@ -184,9 +184,19 @@ static enum status check_network(const struct rollup_node *node,
     char key[40];
 
     if (pack_read_config(&config, kernel) != OK) return OK;
+    const struct durable *state = rollup_node_head(node)->state;
+    struct config_namespace held = {.number = 0};
+    if (durable_value(&value, state, durable_path(ROLLUP_NAMESPACE_KEY)) &&
+        value.len == sizeof held)
+        memcpy(&held, value.data, sizeof held);
+    if (durable_value(&value, state, durable_path("/accepted/digest")) &&
+        held.number != config.namespace.number)
+        return error_line_set(error, ERR_CONFIG,
+                              "%s: holds a rollup of namespace %u; expected namespace %u",
+                              directory, held.number, config.namespace.number);
     (void)snprintf(key, sizeof key, ROLLUP_COMMITTEE_KEY,
                    (unsigned long long)config.committee.epoch);
-    if (!durable_value(&value, rollup_node_head(node)->state, durable_path(key))) return OK;
+    if (!durable_value(&value, state, durable_path(key))) return OK;
     struct reader reader = reader_make(value.data, value.len);
     if (committee_decode(&stored, &reader) != OK) return OK;
     const struct network_name found = network_name_of(&stored),

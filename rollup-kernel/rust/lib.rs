@@ -42,6 +42,7 @@ pub struct Preblock {
     pub transactions: u32,
     pub bytes: u64,
     pub delayed: u64,
+    pub namespace: u8,
 }
 
 /// Where a transaction is.

@@ -10,7 +10,13 @@ struct chain chain;
 
 void begin(unsigned mode)
 {
+    begin_in(0, mode);
+}
+
+void begin_in(uint8_t ns, unsigned mode)
+{
     chain_open(&chain, 1, 4);
+    chain_set_namespace(&chain, ns);
     rig_open(&rig, &chain, MODEL_COUNTER, mode, NULL);
     levels(1);
 }

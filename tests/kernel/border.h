@@ -10,6 +10,7 @@ extern struct chain chain;
 
 /* With the counter, in a mode; with bank.c and a bridge of this timeout (always compiled). The first level is run. */
 void begin(unsigned mode);
+void begin_in(uint8_t ns, unsigned mode);
 void begin_bridge(uint32_t timeout);
 void end(void);
 

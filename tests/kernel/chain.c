@@ -113,6 +113,15 @@ void chain_open(struct chain *ret_chain, uint64_t seed, uint32_t members)
     must(ret_chain->preblocks != NULL);
 }
 
+void chain_set_namespace(struct chain *chain, uint8_t ns)
+{
+    uint8_t name[33] = {[32] = ns};
+
+    chain->namespace = ns;
+    memcpy(name, chain->genesis, 32);
+    if (ns > 0) hash(chain->genesis, name, sizeof name);
+}
+
 void chain_close(struct chain *chain)
 {
     for (uint32_t i = 0; i < chain->count; i++) {
@@ -160,7 +169,11 @@ void chain_config(struct blob *ret_body,
                   size_t len)
 {
     memset(ret_body, 0, sizeof *ret_body);
-    blob_u8(ret_body, 1);
+    blob_u8(ret_body, chain->namespace > 0 ? 2 : 1);
+    if (chain->namespace > 0) {
+        blob_add(ret_body, chain->genesis, 32);
+        blob_u8(ret_body, chain->namespace);
+    }
     blob_add(ret_body, chain->record.data, chain->record.len);
     blob_u8(ret_body, 0);
     blob_u8(ret_body, chain->timeout > 0);
@@ -249,6 +262,7 @@ static void finish_batch(struct blob *batch, const struct chain *chain, uint32_t
         [5] = 0x79,          [6] = (uint8_t)chain->count, [7] = (uint8_t)(chain->count >> 8),
         [8] = (uint8_t)place};
 
+    if (chain->namespace > 0) blob_add(batch, (uint8_t[5]){0x6d, chain->namespace}, 5);
     blob_add(batch, id, sizeof id);
 }
 
@@ -284,8 +298,9 @@ struct chain_preblock *chain_append(struct chain *chain,
     struct blob header = {0};
     uint8_t leader[32];
     memset(leader, (int)chain->count, sizeof leader);
-    blob_u8(&header, 1);
-    blob_little(&header, chain->epoch, 8);
+    blob_u8(&header, chain->namespace > 0 ? 2 : 1);
+    if (chain->namespace > 0) blob_u8(&header, chain->namespace);
+    blob_little(&header, chain->epoch, chain->namespace > 0 ? 7 : 8);
     blob_little(&header, preblock->index, 8);
     blob_add(&header, chain->count == 1 ? chain->genesis : preblock[-1].digest, 32);
     blob_add(&header, leader, 32);

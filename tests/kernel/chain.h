@@ -69,6 +69,7 @@ struct chain {
     uint8_t network_keys[CHAIN_MEMBERS_MAX][32];
     struct blob record; /* the committee record */
     uint8_t genesis[32];
+    uint8_t namespace;
     uint64_t interval_ms; /* between pre-blocks */
     uint64_t delayed;     /* of those that are appended from now on */
     uint32_t timeout;     /* of the bridge, whose bytes are all CHAIN_BRIDGE; 0: there is none */
@@ -78,6 +79,9 @@ struct chain {
 
 void chain_open(struct chain *ret_chain, uint64_t seed, uint32_t members);
 void chain_close(struct chain *chain);
+
+/* Once, before the first pre-block. */
+void chain_set_namespace(struct chain *chain, uint8_t ns);
 
 /* In mode 2: who may publish slots, and on which indexes of each eight. */
 #define CHAIN_PUBLISHERS 3u

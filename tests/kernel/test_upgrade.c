@@ -127,6 +127,23 @@ static void the_handover_waits_for_the_notice(void **state)
     end();
 }
 
+static void the_next_kernel_keeps_the_namespace(void **state)
+{
+    (void)state;
+    begin_in(2, 0);
+    use_kernel(60000);
+    make_ready(1);
+    hand_over(chain.address);
+    levels(1);
+    expect(1, true);
+    change_committee();
+    append();
+    post(2);
+    levels(1);
+    assert_int_equal(number_at("/counter"), 1);
+    end();
+}
+
 static void and_for_the_last_page_which_is_never_revealed(void **state)
 {
     (void)state;
@@ -375,6 +392,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_handover_waits_for_the_notice),
+        cmocka_unit_test(the_next_kernel_keeps_the_namespace),
         cmocka_unit_test(and_for_the_last_page_which_is_never_revealed),
         cmocka_unit_test(only_the_present_quorum_announces_and_once),
         cmocka_unit_test(only_the_last_root_counts_and_only_for_the_named_rollup),

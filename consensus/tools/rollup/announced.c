@@ -67,6 +67,23 @@ static enum status read_tree(struct writer *content,
     return content->failed ? ERR_MALFORMED : status;
 }
 
+/* A kernel without namespaces would never accept another pre-block above namespace 0. */
+static enum status check_namespace(const struct announced_source *source,
+                                   struct bytes wasm,
+                                   struct error_line *error)
+{
+    struct config_namespace held = {.number = 0};
+    struct writer value = writer_make(&held, sizeof held);
+
+    if (!pack_lacks_namespaces(wasm)) return OK;
+    if (read_value(&value, source, ROLLUP_NAMESPACE_KEY, error) == ERR_IO) return ERR_IO;
+    if (held.number == 0) return OK;
+    return error_line_set(
+        error, ERR_CONFIG,
+        "that kernel is too old for namespace %u, and would stop the rollup permanently",
+        held.number);
+}
+
 static enum status read_kernel(const struct announced_source *source,
                                const struct digest *root,
                                const char *output,
@@ -74,7 +91,7 @@ static enum status read_kernel(const struct announced_source *source,
 {
     static uint8_t bytes[UPGRADE_BYTES_MAX];
     struct writer wasm = writer_make(bytes, sizeof bytes);
-    const enum status status = read_tree(&wasm, source, root->bytes, 2, error);
+    enum status status = read_tree(&wasm, source, root->bytes, 2, error);
 
     if (status == ERR_IO) return status;
     if (status == ERR_MISSING)
@@ -82,7 +99,8 @@ static enum status read_kernel(const struct announced_source *source,
     if (status != OK || !module_is_kernel(writer_view(&wasm)))
         return error_line_set(error, ERR_MISSING, "that is no kernel, and will not be activated");
     printf("complete, %zu bytes\n", wasm.len);
-    return output[0] == '\0' ? OK : output_write(output, OUTPUT_KERNEL, writer_view(&wasm), error);
+    if (output[0] != '\0') status = output_write(output, OUTPUT_KERNEL, writer_view(&wasm), error);
+    return status == OK ? check_namespace(source, writer_view(&wasm), error) : status;
 }
 
 enum status announced_show(struct digest *ret_root,

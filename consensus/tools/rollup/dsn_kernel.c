@@ -32,6 +32,7 @@ static enum status write_file(const char *path,
 struct pack_settings {
     char *kernel;
     char *committee;
+    uint32_t namespace;
     char *output;
     char *installer;
     uint32_t mode;
@@ -53,6 +54,8 @@ static const struct config_field pack_fields[] = {
      "unpacked kernel.wasm; empty: the one installed with this program", 0},
     {"committee", CONFIG_STRING, offsetof(struct pack_settings, committee), NULL, 0, 0, NULL,
      "committee.json of the network", 0},
+    {"namespace", CONFIG_U32, offsetof(struct pack_settings, namespace), "0", 0, NAMESPACES_MAX - 1,
+     NULL, "namespace whose transactions the rollup applies; the committee must have added it", 0},
     {"output", CONFIG_STRING, offsetof(struct pack_settings, output), NULL, 0, 0, NULL,
      "file to write", 'o'},
     {"installer", CONFIG_STRING, offsetof(struct pack_settings, installer), "", 0, 0, NULL,
@@ -276,17 +279,35 @@ static enum status check_application(struct bytes wasm,
                                    "own, expected a --kernel that is built with yours");
 }
 
+static enum status set_committee(struct config *config,
+                                 const struct pack_settings *settings,
+                                 struct error_line *error)
+{
+    static struct network network; /* large */
+    const namespace_t ns = (namespace_t)settings->namespace;
+    const struct committee *start;
+    enum status status = ns == 0 ? committee_file_load(&network.first, settings->committee, error)
+                                 : network_load(&network, settings->committee, error);
+
+    if (status == OK) status = namespace_start(&start, &network, ns, error);
+    if (status == OK) {
+        config->committee = *start;
+        config->namespace = pack_namespace(&network.first.committee, ns);
+    }
+    network_close(&network);
+    return status;
+}
+
 static enum status pack(const struct pack_settings *settings,
                         size_t *ret_len,
                         struct error_line *error)
 {
-    static struct committee_file file; /* large */
     static struct config config;
     char path[PATH_MAX + 32];
     uint8_t *wasm = NULL;
     uint8_t *packed = NULL;
     size_t len = 0;
-    enum status status = committee_file_load(&file, settings->committee, error);
+    enum status status = set_committee(&config, settings, error);
 
     if (status == OK)
         status = dsn_read_payload(&config.settings, settings->mode, &settings->publishers,
@@ -298,13 +319,16 @@ static enum status pack(const struct pack_settings *settings,
     if (status == OK) status = set_bridge(&config, settings, error);
     if (status == OK) status = kernel_file_read(&wasm, &len, path, error);
     if (status != OK) return status;
-    config.committee = file.committee;
     status = pack_kernel(&packed, ret_len, (struct bytes){wasm, len}, &config);
     if (status == ERR_CONFIG && pack_takes_first_layout((struct bytes){wasm, len}))
         (void)error_line_set(error, ERR_CONFIG,
                              "%s: is built from release 5b4c319; expected --mode inbox or reveal, "
                              "and --application log or counter",
                              path);
+    else if (status == ERR_VERSION)
+        (void)error_line_set(error, ERR_CONFIG,
+                             "%s: is too old for namespace %u; rebuild it with this release", path,
+                             settings->namespace);
     else if (status != OK)
         (void)error_line_set(error, ERR_CONFIG, "%s: cannot be packed: %s", path,
                              status == ERR_CONFLICT ? "it is packed already" : status_text(status));

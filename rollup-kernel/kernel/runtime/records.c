@@ -1,5 +1,6 @@
 #include "rollup-kernel/kernel/runtime/records.h"
 
+#include "rollup-kernel/kernel/chain.h"
 #include "rollup-kernel/kernel/runtime/calls.h"
 #include "rollup-kernel/kernel/runtime/report.h"
 #include "rollup-kernel/kernel/storage.h"
@@ -92,7 +93,7 @@ void records_answer_query(uint64_t index, uint8_t *memory)
     struct reader reader =
         reader_make(memory, storage_read(OUTCOME_REQUEST_PATH, memory,
                                          QUERY_HEAD_BYTES + TRANSACTION_BYTES_MAX));
-    struct preblock preblock = {.index = index};
+    struct preblock preblock = {.index = index, .namespace = chain_namespace.number};
     struct path state;
 
     reader_u8(&reader);

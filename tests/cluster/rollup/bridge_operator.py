@@ -59,6 +59,11 @@ def test(args, directory, clusters):
         check(BIND not in expect("of type or bytes (pair bytes", kernel, "STORAGE=Pair 4 5"), "version 1")
         check(BIND in expect("of type or bytes (or (pair address bytes", kernel, "ROLLUP_ADDRESS=sr1x"), "version 2")
     expect(BIND, "installer", command="bind_bridge")
+    packed = (directory / "packed.wasm").read_bytes()
+    size = int.from_bytes(packed[-4:], "little")
+    body = (ROOT / "tests/golden/kernel_config_v2.bin").read_bytes()[:34] + packed[-3 - size:-4]
+    (directory / "namespace.wasm").write_bytes(packed[:-4 - size] + body + len(body).to_bytes(4, "little"))
+    check(BIND in expect("of type or bytes (or (pair address bytes", "namespace"), "a configuration with a namespace")
     expect("of type or bytes (pair bytes", "old", "STORAGE=Pair 4 5")
     expect("too old", "old", code=2)
     version_3 = 'STORAGE=Pair (Left "tz1abc")\n     4 5 6 7 8 9'
