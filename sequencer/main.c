@@ -25,6 +25,7 @@ struct program {
     struct settings settings;
     struct event_base *base;
     struct network network;
+    const struct committee *start; /* of the namespace; NULL if no member could be asked */
     struct consensus *consensus;
     struct balance *balance;
     struct sequencer *sequencer;
@@ -71,9 +72,10 @@ static bool is_set(const char *text)
     return text[0] != '\0';
 }
 
-/* The packed kernel must have been made for this committee. */
+/* The packed kernel must have been made for this committee and namespace. */
 static enum status check_kernel(const char *path,
                                 const struct committee *committee,
+                                namespace_t ns,
                                 struct error_line *error)
 {
     static struct config config;
@@ -89,10 +91,18 @@ static enum status check_kernel(const char *path,
         return error_line_set(error, ERR_CONFIG, "--kernel: %s: %s", path,
                               status == ERR_NOT_FOUND ? "not packed (dsn pack-kernel)"
                                                       : status_text(status));
+    if (config.namespace.number != ns)
+        return error_line_set(error, ERR_CONFIG,
+                              "--kernel: %s: packed for namespace %u; expected namespace %u", path,
+                              config.namespace.number, ns);
+    const struct digest id = namespace_chain_id(&committee->digest, ns);
+    const bool is_same_chain = ns == 0 ? config.committee.epoch == committee->epoch
+                                       : digest_equal(&config.namespace.chain_id, &id);
     const struct network_name found = network_name_of(&config.committee),
                               own = network_name_of(committee);
     struct error_line line = {"it is of another epoch"};
-    if (network_name_check(&found, &own, "it", &line) == OK && found.epoch == own.epoch) return OK;
+    if (ns > 0) line = (struct error_line){"it has another chain id"};
+    if (network_name_check(&found, &own, "it", &line) == OK && is_same_chain) return OK;
     return error_line_set(error, ERR_CONFIG, "--kernel: %s: packed for another committee: %s", path,
                           line.text);
 }
@@ -130,6 +140,18 @@ static int remove_one(const char *path, const struct stat *status, int kind, str
     return remove(path);
 }
 
+/* Only a mock rollup needs the members' answer. Otherwise their gRPC ports refuse an unknown namespace later. */
+static enum status open_namespace(struct program *program, struct error_line *error)
+{
+    const namespace_t ns = (namespace_t)program->settings.namespace;
+
+    lineage_set_namespace(program->network.lineage, ns);
+    const enum status status = namespace_start(&program->start, &program->network, ns, error);
+    if (status != ERR_IO || program->settings.mock_rollup) return status;
+    log_warn("%s; continuing", error->text);
+    return OK;
+}
+
 static enum status open_consensus(struct program *program, struct error_line *error)
 {
     const struct settings *settings = &program->settings;
@@ -142,13 +164,22 @@ static enum status open_consensus(struct program *program, struct error_line *er
         .access = &program->client_access,
     };
 
-    if (settings->mock_consensus)
+    if (settings->mock_consensus && settings->namespace > 0)
+        return error_line_set(
+            error, ERR_CONFIG,
+            "--namespace: unknown namespace %u; --mock-consensus has only namespace 0",
+            settings->namespace);
+    if (settings->mock_consensus) {
+        program->start = &program->network.first.committee;
         return mock_consensus_open(&program->consensus, &program->network.first, program->base,
                                    program->directory, error);
+    }
     if (!is_set(settings->committee))
         return error_line_set(error, ERR_CONFIG, "--committee: required without --mock-consensus");
     enum status status = network_load(&program->network, settings->committee, error);
     if (status != OK) return ERR_CONFIG;
+    status = open_namespace(program, error);
+    if (status != OK) return status;
     return consensus_client_open(&program->consensus, program->base, &options, error);
 }
 
@@ -180,6 +211,7 @@ static enum status open_kernel(struct program *program, struct error_line *error
 {
     const struct settings *settings = &program->settings;
     const struct committee *committee = &program->network.first.committee;
+    const namespace_t ns = (namespace_t)settings->namespace;
     enum status status = OK;
 
     if (is_set(program->directory))
@@ -195,9 +227,10 @@ static enum status open_kernel(struct program *program, struct error_line *error
         if (!settings->mock_consensus && !settings->mock_rollup) return OK;
         snprintf(program->kernel, sizeof program->kernel, "%s/kernel.wasm", program->directory);
         status = mock_kernel_pack(program->kernel, program->is_built ? settings->kernel : NULL,
-                                  settings->parameters, committee, error);
+                                  settings->parameters, program->start,
+                                  pack_namespace(committee, ns), error);
     }
-    if (status == OK) status = check_kernel(program->kernel, committee, error);
+    if (status == OK) status = check_kernel(program->kernel, committee, ns, error);
     return status == OK ? compile_kernel(program, "--kernel", program->kernel, error) : status;
 }
 
@@ -223,8 +256,12 @@ static enum status open_mock_rollup(struct program *program,
 
     snprintf(directory, sizeof directory, "%s/rollup", program->directory);
     if (program->is_built) { /* another kernel, but the same rollup to who signs for it */
+        /* Calls are signed for an address, so each namespace needs its own. */
+        const struct digest id =
+            namespace_chain_id(&options->committee->digest, options->namespace);
+
         nftw(directory, remove_one, 16, FTW_DEPTH | FTW_PHYS);
-        base58_encode(address, BASE58_ROLLUP, program->network.first.committee.digest.bytes);
+        base58_encode(address, BASE58_ROLLUP, id.bytes);
         mock.node.rollup_address = address;
         snprintf(journal, sizeof journal, "%s/transfers.log", program->directory);
         mock.node.ledger.journal = journal;
@@ -309,6 +346,7 @@ static enum status open_program(void *context, struct event_base *base, struct e
     const struct settings *settings = &program->settings;
     struct sequencer_options options = {
         .committee = &program->network.first.committee,
+        .namespace = (namespace_t)settings->namespace,
         .batching_keys = settings->batching_keys,
         .pressure = {settings->backlog_levels, settings->budget_tez, settings->batching_keys},
         .kernel_state = settings->kernel_state,

@@ -44,7 +44,8 @@ static enum status write_packed(const char *packed,
 
     if (status != OK)
         return error_line_set(error, ERR_CONFIG, "--kernel: cannot be packed: %s",
-                              status_text(status));
+                              status == ERR_VERSION ? "it is too old for --namespace"
+                                                    : status_text(status));
     const enum status written = file_replace(packed, (struct bytes){data, len}, error);
     free(data);
     return written;
@@ -54,12 +55,15 @@ enum status mock_kernel_pack(const char *packed,
                              const char *kernel,
                              const char *parameters,
                              const struct committee *committee,
+                             struct config_namespace ns,
                              struct error_line *error)
 {
     static struct config config;
 
-    config = (struct config){
-        .committee = *committee, .application_len = 1, .application = {CONFIG_APPLICATION_LOG}};
+    config = (struct config){.committee = *committee,
+                             .namespace = ns,
+                             .application_len = 1,
+                             .application = {CONFIG_APPLICATION_LOG}};
     if (kernel == NULL) {
         if (access(packed, F_OK) == 0) return OK;
         return write_packed(packed, engine_builtin_wasm(), &config, error);

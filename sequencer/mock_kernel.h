@@ -6,6 +6,7 @@
 #define SEQUENCER_MOCK_KERNEL_H
 
 #include "common/config/config.h"
+#include "rollup-kernel/host/host.h"
 
 struct event_base;
 struct mock_kernel;
@@ -19,6 +20,7 @@ enum status mock_kernel_pack(const char *packed,
                              const char *kernel,
                              const char *parameters,
                              const struct committee *committee,
+                             struct config_namespace ns,
                              struct error_line *error);
 
 /* From now on `on_changed` comes whenever there is another file `kernel`. Never NULL. */

@@ -65,11 +65,38 @@ static void use_state(struct sequencer *sequencer)
 
 static void ask_committee(struct sequencer *sequencer, rollup_done *done, const char *block)
 {
+    char key[ROLLUP_IDENTITY_KEY_BYTES], path[ROLLUP_PATH_BYTES];
+
+    network_rollup_key(key, sequencer->options.committee, sequencer->options.namespace);
+    (void)snprintf(path, sizeof path, "%s%s", sequencer->rollup.prefix, key);
+    rollup_get_value(sequencer->rollup.client, done, sequencer, block, path);
+}
+
+static void on_foreign_namespace(void *context, const json_t *json, const char *failure)
+{
+    struct sequencer *sequencer = context;
+    struct error_line line = {"the rollup's kernel was packed for another committee"};
+    struct config_namespace found = {.number = 0};
+    const bool is_known =
+        failure == NULL &&
+        (!json_is_string(json) || hex_decode((uint8_t *)&found, sizeof found,
+                                             json_string_value(json), json_string_length(json)));
+
+    if (is_known && found.number != sequencer->options.namespace)
+        (void)error_line_set(&line, ERR_CONFIG,
+                             "the rollup belongs to namespace %u; expected namespace %u",
+                             found.number, sequencer->options.namespace);
+    sequencer_alarm(sequencer, line.text);
+}
+
+/* The kernel has run, and lacks the key that would name our chain. One more read gives the alarm its cause. */
+static void refuse_rollup(struct sequencer *sequencer)
+{
     char path[ROLLUP_PATH_BYTES];
 
-    (void)snprintf(path, sizeof path, "%s" ROLLUP_COMMITTEE_KEY, sequencer->rollup.prefix,
-                   (unsigned long long)sequencer->options.committee->epoch);
-    rollup_get_value(sequencer->rollup.client, done, sequencer, block, path);
+    (void)snprintf(path, sizeof path, "%s" ROLLUP_NAMESPACE_KEY, sequencer->rollup.prefix);
+    rollup_get_value(sequencer->rollup.client, on_foreign_namespace, sequencer,
+                     sequencer->read_hash, path);
 }
 
 static void on_state(void *context, const struct rollup_state *state, const char *failure)
@@ -79,6 +106,10 @@ static void on_state(void *context, const struct rollup_state *state, const char
     if (log_changed(&sequencer->read_logged, failure != NULL) && failure != NULL)
         log_warn("rollup: state cannot be read: %s; trying again at each level", failure);
     if (sequencer->rollup.stopped) return;
+    if (failure == NULL && state->installed && !sequencer->knows_committee) {
+        refuse_rollup(sequencer);
+        return;
+    }
     if (failure != NULL || !chain_check_state(sequencer->chain, state)) {
         end_head(sequencer);
         return;
@@ -89,10 +120,8 @@ static void on_state(void *context, const struct rollup_state *state, const char
     sequencer->rollup.state = *state;
     if (sequencer->knows_committee)
         use_state(sequencer);
-    else if (!state->installed)
-        end_head(sequencer); /* the kernel's first run is in the next level */
     else
-        sequencer_alarm(sequencer, "the rollup's kernel was packed for another committee");
+        end_head(sequencer); /* the kernel's first run is in the next level */
 }
 
 /* At every head: another rollup node may have taken over the address. */
@@ -107,8 +136,9 @@ static void on_committee(void *context, const json_t *json, const char *failure)
         return;
     }
     const enum status status =
-        network_check_rollup(json_string_value(json), sequencer->options.committee, &error);
-    sequencer->knows_committee |= status == OK;
+        network_check_rollup_of(json_string_value(json), sequencer->options.committee,
+                                sequencer->options.namespace, &error);
+    sequencer->knows_committee = status == OK;
     if (status == ERR_CONFIG)
         sequencer_alarm(sequencer, error.text);
     else
@@ -217,6 +247,7 @@ static void open_modules(struct sequencer *sequencer)
 
     sequencer->chain = chain_new(&(struct chain_options){
         .committee = options->committee,
+        .namespace = options->namespace,
         .rollup = &sequencer->rollup,
         .on_preblock = on_preblock,
         .on_fork = sequencer_alarm,
@@ -241,6 +272,7 @@ static void open_modules(struct sequencer *sequencer)
         .chain = sequencer->chain,
         .consensus = options->consensus,
         .committee = options->committee,
+        .namespace = options->namespace,
         .rollup_node = options->rollup_node,
         .rollup_node_tls = options->rollup_node_tls,
         .kernel_state = options->kernel_state,

@@ -24,6 +24,7 @@ struct sequencer;
 struct sequencer_options {
     const struct committee *committee; /* the first one; outlives the sequencer */
     struct consensus *consensus;       /* likewise */
+    namespace_t namespace;
     struct address rollup_node;
     struct address batcher;
     const struct tls_roots *rollup_node_tls; /* NULL: plain HTTP; outlives the sequencer */
@@ -74,6 +75,7 @@ void sequencer_submit(struct sequencer *sequencer,
                       const struct submission *submission);
 
 const struct committee *sequencer_committee(const struct sequencer *sequencer);
+namespace_t sequencer_namespace(const struct sequencer *sequencer);
 struct rollup_client *sequencer_rollup(struct sequencer *sequencer);
 
 /* The rollup's state at the last head that was read; NULL before the first. */

@@ -48,6 +48,8 @@ static const struct config_field fields[] = {
      "RPC port of --mock-rollup; 0 picks a free one", 0},
     {"committee", CONFIG_STRING, FIELD(committee), "", 0, 0, NULL,
      "committee.json of the network; required without --mock-consensus", 0},
+    {"namespace", CONFIG_U32, FIELD(namespace), "0", 0, NAMESPACES_MAX - 1, NULL,
+     "namespace that the rollup's kernel was packed for", 0},
     {"trust_retired_keys", CONFIG_BOOL, FIELD(trust_retired_keys), "false", 0, 0, NULL,
      "let sequencer_read serve pre-blocks that retired keys could have forged; only with servers "
      "that you trust",

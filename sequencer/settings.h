@@ -24,6 +24,7 @@ struct settings {
     bool mock_rollup;
     uint32_t mock_rollup_port;
     char *committee;
+    uint32_t namespace;
     char *kernel;
     char *next_kernel;
     struct config_list kernel_state;

@@ -51,6 +51,11 @@ const struct committee *sequencer_committee(const struct sequencer *sequencer)
     return sequencer->options.committee;
 }
 
+namespace_t sequencer_namespace(const struct sequencer *sequencer)
+{
+    return sequencer->options.namespace;
+}
+
 struct rollup_client *sequencer_rollup(struct sequencer *sequencer)
 {
     return sequencer->rollup.client;

@@ -154,7 +154,8 @@ static void begin_copy(struct ahead *ahead)
 struct state_identity ahead_identity(const struct ahead *ahead)
 {
     const struct config_list *paths = &ahead->options.kernel_state;
-    struct state_identity identity = {.network = ahead->options.committee->digest};
+    struct state_identity identity = {
+        .network = namespace_chain_id(&ahead->options.committee->digest, ahead->options.namespace)};
 
     memcpy(identity.rollup, ahead->rollup->address, sizeof identity.rollup);
     for (size_t i = 0; i < paths->count; i++) {
@@ -217,7 +218,7 @@ static void on_resume_poll(evutil_socket_t fd, short what, void *context)
         event_add(start->poll, &resume_poll);
 }
 
-/* The store names its network by the committee's digest alone. */
+/* The store names its network and namespace by the chain id alone. */
 static void reject_foreign(struct ahead *ahead,
                            const struct digest *found,
                            const struct digest *own)
@@ -229,6 +230,14 @@ static void reject_foreign(struct ahead *ahead,
     (void)snprintf(reason, sizeof reason,
                    "it belongs to another network: committee %.16s; expected committee %.16s",
                    theirs, ours);
+    for (namespace_t ns = 0; ns < NAMESPACES_MAX; ns++) {
+        const struct digest id = namespace_chain_id(&ahead->options.committee->digest, ns);
+
+        if (digest_equal(&id, found))
+            (void)snprintf(reason, sizeof reason,
+                           "it belongs to namespace %u; expected namespace %u", ns,
+                           ahead->options.namespace);
+    }
     ahead_reject_saved(ahead, reason);
 }
 

@@ -19,7 +19,7 @@ struct durable;
 struct state_store;
 
 struct state_identity {
-    struct digest network; /* digest of the first committee */
+    struct digest network; /* the chain id */
     uint8_t rollup[DA_ADDRESS_BYTES];
     struct digest paths; /* of --kernel-state; zeros without that flag */
 };

@@ -328,6 +328,9 @@ static void read_preblocks(struct json_rpc *rpc, struct call *call, const json_t
 static void info(struct json_rpc *rpc, struct call *call)
 {
     const struct committee *committee = sequencer_committee(rpc->sequencer);
+    const namespace_t ns = sequencer_namespace(rpc->sequencer);
+    const struct digest id = namespace_chain_id(&committee->digest, ns);
+    char chain_id[2 * sizeof id + 1];
     struct sequencer_status status;
     char network[2 * sizeof committee->network + 1];
     char digest[2 * sizeof(struct digest) + 1];
@@ -337,12 +340,14 @@ static void info(struct json_rpc *rpc, struct call *call)
     if (status.address != NULL) base58_encode(rollup, BASE58_ROLLUP, status.address);
     hex_encode(network, committee->network, sizeof committee->network);
     hex_encode(digest, committee->digest.bytes, sizeof committee->digest.bytes);
-    call_result(call, json_pack("{s:I, s:I, s:I, s:I, s:i, s:s, s:I, s:s, s:s}", "count",
-                                (json_int_t)status.tip, "accepted", (json_int_t)status.accepted,
-                                "applied", (json_int_t)status.applied, "optimistic",
-                                (json_int_t)status.ahead.optimistic, "level", (int)status.level,
-                                "network", network, "epoch", (json_int_t)status.epoch, "committee",
-                                digest, "rollup", rollup));
+    hex_encode(chain_id, id.bytes, sizeof id.bytes);
+    call_result(call,
+                json_pack("{s:I, s:I, s:I, s:I, s:i, s:s, s:I, s:s, s:s, s:i, s:s}", "count",
+                          (json_int_t)status.tip, "accepted", (json_int_t)status.accepted,
+                          "applied", (json_int_t)status.applied, "optimistic",
+                          (json_int_t)status.ahead.optimistic, "level", (int)status.level,
+                          "network", network, "epoch", (json_int_t)status.epoch, "committee",
+                          digest, "rollup", rollup, "namespace", (int)ns, "chain_id", chain_id));
 }
 
 /* ---- requests -------------------------------------------------------------------------------- */

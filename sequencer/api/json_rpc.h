@@ -6,7 +6,8 @@
  *                     pre-blocks from .. to, both included, read from consensus; the list is shorter when `to` is
  *                     beyond the last one, and after JSON_RPC_READ_MAX pre-blocks or JSON_RPC_READ_BYTES_MAX bytes
  *   sequencer_info    []                                 -> {"count", "accepted", "applied", "optimistic", "level",
- *                                                            "network", "epoch", "committee", "rollup": "sr1..." or ""}
+ *                                                            "network", "epoch", "committee", "rollup": "sr1..." or "",
+ *                                                            "namespace", "chain_id"}
  *                                                           the present epoch, and the digest of the first committee
  *
  * Errors: -32700 not JSON, -32600 not a request, -32601 no such method, -32602 wrong parameters; -32001 the transaction was

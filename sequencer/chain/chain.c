@@ -15,6 +15,7 @@ struct own_digest {
 
 struct chain {
     struct chain_options options;
+    struct digest id;
     struct own_digest digests[CHAIN_KEPT];
     uint64_t tip;
     uint64_t epoch;      /* of the pre-block after it */
@@ -30,6 +31,7 @@ struct chain *chain_new(const struct chain_options *options)
 
     CHECK(chain != NULL);
     chain->options = *options;
+    chain->id = namespace_chain_id(&options->committee->digest, options->namespace);
     chain->epoch = options->committee->epoch;
     chain->rate_us = clock_now_us();
     return chain;
@@ -82,7 +84,7 @@ bool chain_check_preblock(const struct chain *chain, const struct da_preblock *p
     const struct digest *expected = NULL;
 
     if (before == 0) {
-        expected = &chain->options.committee->digest;
+        expected = &chain->id;
     } else if (state->installed && state->applied == before) {
         expected = &state->applied_digest;
     } else if (state->installed && state->accepted == before) {
@@ -97,7 +99,7 @@ static bool is_own(const struct chain *chain, uint64_t index, const struct diges
 {
     const struct own_digest *own = &chain->digests[index % CHAIN_KEPT];
 
-    if (index == 0) return digest_equal(digest, &chain->options.committee->digest);
+    if (index == 0) return digest_equal(digest, &chain->id);
     return own->index != index || digest_equal(digest, &own->digest);
 }
 

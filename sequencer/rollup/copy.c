@@ -19,10 +19,10 @@
 
 /* What is under the root of our kernel's storage (docs/rollup/storage.md); of others the first alone. */
 static const char *const roots[] = {
-    "/kernel", "/accepted",    "/index",   "/digest",   "/head",   "/pending",
-    "/pages",  "/authorities", "/epoch",   "/settings", "/state",  "/application",
-    "/run",    "/blocks",      "/counter", "/fault",    "/bridge", "/log",
-    "/forced", "/boot",        "/format",  "/mode",
+    "/kernel", "/accepted",    "/index",   "/digest",   "/head",      "/pending",
+    "/pages",  "/authorities", "/epoch",   "/settings", "/state",     "/application",
+    "/run",    "/blocks",      "/counter", "/fault",    "/bridge",    "/log",
+    "/forced", "/boot",        "/format",  "/mode",     "/namespace",
 };
 
 /* Below these every name is a value without children. */
