@@ -97,8 +97,8 @@ static const struct config_field fields[] = {
     {"limit_address_bytes", CONFIG_SIZE, FIELD(access.limit_address_bytes), "0", 0, RATE_MAX, NULL,
      "bytes of POST requests per second of one client address; 0: no limit", 0},
     {"trusted_proxy", CONFIG_STRING, FIELD(access.trusted_proxy), "", 0, 0, NULL,
-     "IP address of an observer or a reverse proxy; limits then apply to the last address in its "
-     "X-Forwarded-For header; empty: none",
+     "IP address or subnet of observers or a reverse proxy; limits then apply to the last address "
+     "in its X-Forwarded-For header; empty: none",
      0},
     {"tls_ca", CONFIG_STRING, FIELD(tls_ca), "", 0, 0, NULL,
      "PEM file of the certificate authorities to trust for https; empty: the system's", 0},

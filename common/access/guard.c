@@ -15,6 +15,7 @@ struct access_guard {
     struct access_refusals refusals;
     bool has_proxy;
     struct in6_addr proxy;
+    uint32_t proxy_bits; /* the prefix of `proxy` that a peer must share */
 };
 
 struct access_guard *access_guard_new(const struct rates *rates)
@@ -61,14 +62,44 @@ static bool parse_ip(struct in6_addr *ret, const char *text)
     return true;
 }
 
+/* ADDRESS or ADDRESS/BITS. */
+static bool parse_subnet(struct in6_addr *ret, uint32_t *ret_bits, const char *text)
+{
+    const size_t len = strcspn(text, "/");
+    const uint32_t width = strchr(text, ':') != NULL ? 128 : 32;
+    char address[INET6_ADDRSTRLEN] = "";
+    unsigned long bits = width;
+
+    if (len >= sizeof address) return false;
+    memcpy(address, text, len);
+    if (text[len] == '/') {
+        const char *digits = text + len + 1;
+        if (digits[0] == '\0' || digits[strspn(digits, "0123456789")] != '\0') return false;
+        bits = strtoul(digits, NULL, 10);
+    }
+    if (bits > width || !parse_ip(ret, address)) return false;
+    *ret_bits = 128 - width + (uint32_t)bits;
+    return true;
+}
+
+static bool shares_prefix(const struct in6_addr *a, const struct in6_addr *b, uint32_t bits)
+{
+    const uint32_t whole = bits / 8, rest = bits % 8;
+
+    return memcmp(a, b, whole) == 0 &&
+           (rest == 0 || (a->s6_addr[whole] ^ b->s6_addr[whole]) >> (8 - rest) == 0);
+}
+
 bool access_guard_trust_proxy(struct access_guard *guard, const char *address)
 {
     struct in6_addr proxy;
+    uint32_t bits;
 
-    if (!parse_ip(&proxy, address)) return false;
+    if (!parse_subnet(&proxy, &bits, address)) return false;
     pthread_mutex_lock(&guard->lock);
     guard->has_proxy = true;
     guard->proxy = proxy;
+    guard->proxy_bits = bits;
     pthread_mutex_unlock(&guard->lock);
     return true;
 }
@@ -82,7 +113,8 @@ bool access_guard_is_proxy(struct access_guard *guard, const struct sockaddr *pe
                                         ? ((const struct sockaddr_in6 *)any)->sin6_addr
                                         : map_ip4(((const struct sockaddr_in *)any)->sin_addr);
     pthread_mutex_lock(&guard->lock);
-    const bool is_proxy = guard->has_proxy && IN6_ARE_ADDR_EQUAL(&address, &guard->proxy);
+    const bool is_proxy =
+        guard->has_proxy && shares_prefix(&address, &guard->proxy, guard->proxy_bits);
     pthread_mutex_unlock(&guard->lock);
     return is_proxy;
 }

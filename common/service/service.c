@@ -90,7 +90,9 @@ enum status service_open_access(struct server_access *access,
     if (proxy != NULL && proxy[0] != '\0' && !access_guard_trust_proxy(access->guard, proxy))
         return error_line_set(
             error, ERR_CONFIG,
-            "--trusted-proxy: %s: expected an IP address, such as 127.0.0.1 or ::1", proxy);
+            "--trusted-proxy: %s: expected an IP address, such as 127.0.0.1 or ::1, or a "
+            "subnet, such as 10.0.0.0/8",
+            proxy);
     server_access_warn(access, listen);
     return OK;
 }

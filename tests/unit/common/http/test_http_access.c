@@ -154,6 +154,16 @@ static void only_a_trusted_proxy_names_the_client(void **state)
     /* Without a usable address the request counts as the proxy's. */
     assert_int_equal(submit_for("X-Forwarded-For: unknown"), 429);
     assert_int_equal(submit_for("X-Forwarded-For: 192.0.2.1,192.0.2.3"), 200);
+
+    assert_false(access_guard_trust_proxy(guard, "127.0.0.0/"));
+    assert_false(access_guard_trust_proxy(guard, "127.0.0.0/33"));
+    assert_false(access_guard_trust_proxy(guard, "127.0.0.0/8x"));
+    assert_true(access_guard_trust_proxy(guard, "127.0.0.2/31"));
+    assert_int_equal(submit_for("X-Forwarded-For: 192.0.2.4"), 429);
+    assert_true(access_guard_trust_proxy(guard, "fd00::/8"));
+    assert_int_equal(submit_for("X-Forwarded-For: 192.0.2.4"), 429);
+    assert_true(access_guard_trust_proxy(guard, "127.0.0.2/30"));
+    assert_int_equal(submit_for("X-Forwarded-For: 192.0.2.4"), 200);
     close_server();
 }
 
