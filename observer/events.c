@@ -11,6 +11,8 @@
 /* Events for one listener in a turn of the loop: who reads history fast holds nobody up. */
 #define TURN_EVENTS 16u
 
+#define NO_ID       UINT64_MAX
+
 struct listener {
     struct events *events;
     int stream;
@@ -84,14 +86,14 @@ void events_close(struct events *events)
     free(events);
 }
 
-/* An event as it goes out. `id` 0: none. `data` is taken over. */
+/* An event as it goes out. `data` is taken over. */
 static struct buffer *make_text(const char *name, uint64_t id, json_t *data)
 {
     char *json = json_dumps(data, JSON_COMPACT | JSON_REAL_PRECISION(9));
     char number[40] = "", *text = NULL;
 
     CHECK(json != NULL);
-    if (id != 0) snprintf(number, sizeof number, "id: %llu\n", (unsigned long long)id);
+    if (id != NO_ID) snprintf(number, sizeof number, "id: %llu\n", (unsigned long long)id);
     const int len = asprintf(&text, "%sevent: %s\ndata: %s\n\n", number, name, json);
     CHECK(len > 0);
     struct buffer *buffer = buffer_new((size_t)len);
@@ -198,7 +200,7 @@ void events_listen(struct events *events,
                    uint64_t from,
                    bool wants_news)
 {
-    struct buffer *text = make_text("state", 0, state);
+    struct buffer *text = make_text("state", events->options.state_has_id ? from : NO_ID, state);
     struct listener *listener = listen_to(events, request);
 
     if (listener == NULL) {
@@ -218,7 +220,7 @@ static bool tell_transaction(struct listener *listener, bool with_stages)
 
     if (listener->text != NULL || !options->learn(options->context, &listener->story, with_stages))
         return false;
-    listener->text = make_text("transaction", 0, json_incref(listener->story.json));
+    listener->text = make_text("transaction", NO_ID, json_incref(listener->story.json));
     serve(listener);
     return true;
 }
@@ -258,7 +260,7 @@ void events_news(struct events *events, json_t *data, uint64_t epoch, uint64_t r
         forget_news(events);
     events->news_epoch = epoch;
     if (events->news_end - events->news_first == EVENTS_NEWS_MAX) forget_news(events);
-    *news_at(events, events->news_end++) = (struct news){make_text("dag", 0, data), round};
+    *news_at(events, events->news_end++) = (struct news){make_text("dag", NO_ID, data), round};
     while (news_at(events, events->news_first)->round < u64_minus(round, EVENTS_NEWS_ROUNDS))
         forget_news(events);
     for (uint32_t i = events->count; i-- > 0;)
@@ -274,7 +276,7 @@ bool events_are_news_wanted(const struct events *events)
 
 void events_second(struct events *events, json_t *data)
 {
-    struct buffer *second = make_text("second", 0, data);
+    struct buffer *second = make_text("second", NO_ID, data);
 
     for (uint32_t i = events->count; i-- > 0;) {
         struct listener *listener = events->listeners[i];

@@ -38,6 +38,7 @@ struct events_options {
     /* Adds new places and, if asked, how far the rollup is with the known ones. True: there is news. */
     bool (*learn)(void *context, struct story *story, bool with_stages);
     void *context;
+    bool state_has_id; /* so that a stream that breaks before its first pre-block resumes too */
 };
 
 struct events *events_open(const struct events_options *options); /* never NULL */

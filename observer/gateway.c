@@ -6,6 +6,7 @@
 
 #include "common/log.h"
 #include "observer/gateway_stream.h"
+#include "observer/session.h"
 
 /* A sequencer allows 128 connections from one address, and the observer's polls need some. */
 #define PENDING_MAX 120u
@@ -36,6 +37,7 @@ struct forward {
 struct gateway {
     struct event_base *base;
     const struct observer *observer;
+    const struct sessions *sessions;
     struct forward *pending[PENDING_MAX];
     uint32_t count;
     uint32_t count_max;
@@ -86,6 +88,16 @@ static bool pass_value(struct http_request *request, struct bytes body)
     return is_hex;
 }
 
+/* The pre-block that an answer reflects; 0: it names none. */
+static uint64_t preblock_of(const struct http_response *response)
+{
+    if (response->header != NULL) return strtoull(response->header, NULL, 10);
+    json_t *json = json_loadb((const char *)response->body.data, response->body.len, 0, NULL);
+    const json_int_t index = json_integer_value(json_object_get(json, "preblock"));
+    json_decref(json);
+    return index > 0 ? (uint64_t)index : 0;
+}
+
 /* False if the body does not have the route's form. */
 static bool pass_on(const struct forward *forward, const struct http_response *response)
 {
@@ -95,6 +107,8 @@ static bool pass_on(const struct forward *forward, const struct http_response *r
     if (response->header != NULL &&
         strspn(response->header, "0123456789") == strlen(response->header))
         http_set_header(forward->request, PREBLOCK_HEADER, response->header);
+    if (forward->gateway->sessions != NULL && response->code == 200)
+        sessions_stamp(forward->gateway->sessions, forward->request, preblock_of(response));
     if (options->is_value && response->code == 200) return pass_value(forward->request, body);
     if (body.len == 0 || (body.data[0] != '{' && body.data[0] != '[')) return false;
     if (response->code != 429 && (response->code != 200 || options->amend == NULL)) {
@@ -184,13 +198,27 @@ static void on_chunk(void *context, const uint8_t *data, size_t len)
 
 /* ---- requests -------------------------------------------------------------------------------- */
 
+/* The caller frees it. Of two parameters with one name, the sequencer reads the first. */
+static char *target_of(const struct forward *forward)
+{
+    char *given = http_target(forward->request), *target;
+    const int path_len = (int)strcspn(given, "?");
+
+    if (forward->options.after == 0) return given;
+    CHECK(asprintf(&target, "%.*s?after=%llu&%s", path_len, given,
+                   (unsigned long long)forward->options.after,
+                   given[path_len] == '?' ? given + path_len + 1 : "") > 0);
+    free(given);
+    return target;
+}
+
 static void start(struct forward *forward)
 {
     const struct observer_options *parts = observer_parts(forward->gateway->observer);
     const struct http_request *request = forward->request;
     const bool is_stream = forward->options.is_stream;
     const char *event_id = http_header(request, "Last-Event-ID");
-    char *target = http_target(request);
+    char *target = target_of(forward);
     char forwarded[100], resumed[EVENT_ID_BYTES_MAX + 20];
 
     (void)snprintf(forwarded, sizeof forwarded, "X-Forwarded-For: %s", forward->client);
@@ -281,7 +309,9 @@ void gateway_forward(struct gateway *gateway,
 
 /* ---- life ------------------------------------------------------------------------------------ */
 
-struct gateway *gateway_open(struct event_base *base, const struct observer *observer)
+struct gateway *gateway_open(struct event_base *base,
+                             const struct observer *observer,
+                             const struct sessions *sessions)
 {
     struct gateway *gateway = calloc(1, sizeof *gateway);
     struct rlimit descriptors;
@@ -289,6 +319,7 @@ struct gateway *gateway_open(struct event_base *base, const struct observer *obs
     CHECK(gateway != NULL && getrlimit(RLIMIT_NOFILE, &descriptors) == 0);
     gateway->base = base;
     gateway->observer = observer;
+    gateway->sessions = sessions;
     gateway->count_max = (uint32_t)u64_min(PENDING_MAX, descriptors.rlim_cur / DESCRIPTORS_EACH);
     return gateway;
 }

@@ -8,12 +8,14 @@
 #include "observer/observer.h"
 
 struct gateway;
+struct sessions;
 
 struct gateway_options {
     bool is_stream;     /* asks for server-sent events */
     bool is_value;      /* the answer is plain hex instead of JSON */
     bool waits;         /* may take long, so it cannot have the last places */
     bool is_submission; /* has an effect even if its answer is lost */
+    uint64_t after;     /* overrides the query's `after`; 0: does not */
 
     /* Takes the request if the sequencer certainly did not. NULL: the client gets an error. */
     void (*fall_back)(void *context, struct http_request *request);
@@ -23,8 +25,10 @@ struct gateway_options {
     void *context;
 };
 
-/* The observer outlives it. Never NULL. */
-struct gateway *gateway_open(struct event_base *base, const struct observer *observer);
+/* The observer and the sessions (or NULL) outlive it. Never NULL. */
+struct gateway *gateway_open(struct event_base *base,
+                             const struct observer *observer,
+                             const struct sessions *sessions);
 void gateway_close(struct gateway *gateway); /* answers what is pending; NULL is fine */
 
 /* Answers the request, now or later. */

@@ -24,6 +24,7 @@ struct settings {
     char *export_listen;
     bool grpc_proxy;
     uint32_t readers;
+    bool replica;
     char *http_addr;
     uint32_t http_port;
     bool allow_any_host;
@@ -79,6 +80,10 @@ static const struct config_field fields[] = {
      "run HAProxy in front of --export-listen, unless that is on loopback", 0},
     {"readers", CONFIG_U32, FIELD(readers), "1000", 1, 100000, NULL,
      "maximum number of concurrent gRPC streams", 0},
+    {"replica", CONFIG_BOOL, FIELD(replica), "false", 0, 0, NULL,
+     "run as one of several behind a load balancer: be ready only when caught up, and never answer "
+     "from before what a client has seen",
+     0},
     {"http_addr", CONFIG_STRING, FIELD(http_addr), "127.0.0.1", 0, 0, NULL,
      "address that the page and its API listen on", 0},
     {"http_port", CONFIG_U32, FIELD(http_port), "64000", 0, 65535, NULL,
@@ -96,8 +101,8 @@ static const struct config_field fields[] = {
     {"limit_address_tps", CONFIG_U64, FIELD(access.limit_address_tps), "0", 0, RATE_MAX, NULL,
      "transactions per second of one client address; 0: no limit", 0},
     {"trusted_proxy", CONFIG_STRING, FIELD(access.trusted_proxy), "", 0, 0, NULL,
-     "IP address of a reverse proxy for the HTTP port; limits then apply to the last address in "
-     "its X-Forwarded-For header; empty: none",
+     "IP address or subnet of a reverse proxy for the HTTP port; limits then apply to the last "
+     "address in its X-Forwarded-For header; empty: none",
      0},
     {"tls_ca", CONFIG_STRING, FIELD(tls_ca), "", 0, 0, NULL,
      "PEM file of the certificate authorities to trust for https; empty: the system's", 0},
@@ -266,6 +271,7 @@ static enum status open_program(void *context, struct event_base *base, struct e
         .evidence = program->evidence,
         .relay = program->relay,
         .publisher = program->publisher,
+        .is_replica = settings->replica,
         .sequencer = has_sequencer ? &program->sequencer : NULL,
         .to_members = {program->members_tls ? program->client_access.roots : NULL,
                        program->client_access.token},

@@ -8,6 +8,7 @@
 #include "common/clock.h"
 #include "common/log.h"
 #include "common/stats.h"
+#include "observer/lag.h"
 
 /* A stream that has ended is tried again after this. */
 static const struct timeval retry = {.tv_sec = 10};
@@ -28,6 +29,7 @@ struct observer {
     uint64_t certified;
     bool has_tip; /* false again when the stream is down */
     uint64_t tip; /* certified, as the pre-block ports claimed */
+    struct lag lag;
     uint32_t ask_in_s;
     uint32_t waited_s; /* for the first pre-block of --from-id tip */
     struct observer_second now;
@@ -191,7 +193,11 @@ static void track_tip(struct observer *observer)
     const bool is_current = observer->has_tip && observer->certified >= observer->tip;
     relay_set_current(observer->options.relay, is_current);
     if (observer->ask_in_s > 0) observer->ask_in_s--;
-    if (!is_current && observer->ask_in_s == 0 && members_ask_tip(members, on_tip, observer))
+    const uint64_t backed = watch_certified(observer->watch);
+    if (backed > 0 || observer->has_tip)
+        lag_note_tip(&observer->lag, backed > 0 ? backed : observer->tip);
+    const bool needs_tip = !is_current || (observer->options.is_replica && backed == 0);
+    if (needs_tip && observer->ask_in_s == 0 && members_ask_tip(members, on_tip, observer))
         observer->ask_in_s = TIP_ASK_S;
 }
 
@@ -246,6 +252,7 @@ struct observer *observer_open(struct event_base *base, const struct observer_op
     observer->watch = watch_open(base, &watch);
     observer->epoch = options->network->first.committee.epoch;
     take_handovers(observer);
+    if (options->is_replica) relay_serve_empty(options->relay);
     if (observer->certified > 0) relay_tip(options->relay, observer->certified);
     observer->from = observer->certified > 0 ? 0 : options->from;
     if (observer->from == OBSERVER_TIP)
@@ -279,6 +286,8 @@ void observer_get_status(const struct observer *observer, struct observer_status
         .bytes = archive_bytes(archive),
         .transactions = observer->transactions,
         .is_up = members_is_up(observer->options.members),
+        .is_catching_up =
+            observer->options.is_replica && !lag_is_caught_up(&observer->lag, observer->certified),
     };
     memcpy(ret->seconds, observer->seconds, sizeof ret->seconds);
 }

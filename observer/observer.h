@@ -28,7 +28,8 @@ struct observer_options {
     const struct address *sequencer;   /* of a rollup, for its state; NULL: none */
     struct watch_access to_members;
     struct watch_access to_sequencer;
-    uint64_t from; /* an empty archive begins after this pre-block, or at OBSERVER_TIP */
+    bool is_replica; /* one of several behind a load balancer */
+    uint64_t from;   /* an empty archive begins after this pre-block, or at OBSERVER_TIP */
 };
 
 struct observer;
@@ -62,6 +63,7 @@ struct observer_status {
     uint64_t bytes;
     uint64_t transactions;                            /* since the start of the program */
     bool is_up;                                       /* some member gives pre-blocks */
+    bool is_catching_up;                              /* only a replica is: observer/lag.h */
     struct observer_second seconds[OBSERVER_SECONDS]; /* the oldest first */
 };
 void observer_get_status(const struct observer *observer, struct observer_status *ret);

@@ -23,6 +23,7 @@ static const struct parameter {
     {"data", "1: with the bytes", NULL, 1},
     {"linked", "1: with the headers up to the handover, if at most 10,000", NULL, 1},
     {"link_after", "adds `link`, a page of the headers after this pre-block", NULL, INT64_MAX},
+    {"seen", "the highest DSN-Seen header of earlier answers", "^[0-9a-f]{8}\\.[0-9]{1,18}$", 0},
     {"dag", "1: with news of the DAG, before it is ordered", NULL, 1},
     {"id", "a transaction's hash, item-N, withdrawal-N or end-N",
      "^([0-9a-f]{64}|(item|withdrawal|end)-[0-9]{1,18})$", 0},
@@ -157,6 +158,22 @@ static json_t *operation(const struct openapi_route *route, json_t *list, const 
                                         "binary", "minLength", 1, "maxLength",
                                         (json_int_t)route->http.body_bytes_max))));
     return json;
+}
+
+void openapi_add_to_all(json_t *description, const char *name)
+{
+    const struct parameter *parameter = find(name, (int)strlen(name));
+    const char *path, *method;
+    json_t *methods, *described;
+
+    json_object_foreach(json_object_get(description, "paths"), path, methods)
+    {
+        json_object_foreach(methods, method, described)
+        {
+            json_array_append_new(json_object_get(described, "parameters"),
+                                  parameter_json(parameter, false));
+        }
+    }
 }
 
 json_t *openapi_make(const struct openapi_route *routes, size_t count)

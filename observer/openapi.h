@@ -17,4 +17,7 @@ struct openapi_route {
 /* The description; the caller's. */
 json_t *openapi_make(const struct openapi_route *routes, size_t count);
 
+/* Gives every operation of a description one more query parameter. */
+void openapi_add_to_all(json_t *description, const char *name);
+
 #endif

@@ -7,6 +7,7 @@ struct relay {
     struct api *api;
     struct archive *archive;
     struct event *readable;
+    bool serves_empty;
 };
 
 static void answer(struct relay *relay, const struct api_request *request)
@@ -93,7 +94,12 @@ void relay_tip(struct relay *relay, uint64_t certified)
     const uint64_t first = archive_first(relay->archive);
 
     api_post_tip(relay->api, first == 0 ? 1 : first, certified, certified);
-    api_set_serving(relay->api, certified > 0);
+    api_set_serving(relay->api, certified > 0 || relay->serves_empty);
+}
+
+void relay_serve_empty(struct relay *relay)
+{
+    relay->serves_empty = true;
 }
 
 void relay_set_current(struct relay *relay, bool is_current)

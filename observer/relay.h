@@ -28,6 +28,9 @@ void relay_handover(struct relay *relay, const struct handover *handover);
 /* The archive has more, up to `certified` under a certificate, or less. */
 void relay_tip(struct relay *relay, uint64_t certified);
 
+/* An empty archive names its tip too, so that replicas can start before the first pre-block. */
+void relay_serve_empty(struct relay *relay);
+
 /* Whether the archive has caught up with the network. Only then do readers get its end as the tip. */
 void relay_set_current(struct relay *relay, bool is_current);
 

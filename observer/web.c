@@ -161,6 +161,9 @@ static void get_readyz(void *context, struct http_request *request)
     observer_get_status(web->observer, &status);
     if (archive_is_damaged(web->archive))
         http_fail(request, 503, "not_ready", "the archive is damaged; the log says where");
+    else if (status.is_up && status.is_catching_up)
+        http_fail(request, 503, "not_ready", "catching up with the members, at pre-block %llu",
+                  (unsigned long long)status.last);
     else if (status.is_up)
         http_reply(request, 200, "text/plain", "ready");
     else
@@ -193,6 +196,10 @@ static void get_metrics(void *context, struct http_request *request)
         {"readers_cut_total", "counter", (double)relay.exports_cut,
          "Stalled export streams closed."},
         {"listeners", "gauge", events_listeners(web->events), "Streams of events."},
+        {"reads_waited_total", "counter", (double)sessions_counters(web->sessions).waited,
+         "Reads that waited for a pre-block that their client had seen."},
+        {"reads_behind_total", "counter", (double)sessions_counters(web->sessions).refused,
+         "Reads that were refused because this replica was behind their client."},
         {"forwarded", "gauge", gateway_pending(web->gateway),
          "Requests and streams that are open to the sequencer."},
         {"forward_failures_total", "counter", (double)gateway_failures(web->gateway),
@@ -309,9 +316,8 @@ static bool begin_request(void *context, struct http_request *request)
 {
     const struct web *web = context;
 
-    (void)request;
     archive_clear_read_error(web->archive);
-    return false;
+    return sessions_intercept(web->sessions, request);
 }
 
 static void on_preblock(void *context, uint64_t index)
@@ -319,6 +325,7 @@ static void on_preblock(void *context, uint64_t index)
     const struct web *web = context;
 
     events_tip(web->events, index);
+    sessions_wake(web->sessions);
 }
 
 static void on_second(void *context)
@@ -335,6 +342,14 @@ static void on_news(void *context, json_t *news, uint64_t epoch, uint64_t round)
     const struct web *web = context;
 
     events_news(web->events, news, epoch, round);
+}
+
+static struct sessions *open_sessions(struct event_base *base, const struct observer_options *parts)
+{
+    if (!parts->is_replica) return NULL;
+    const struct digest chain = namespace_chain_id(&parts->network->first.committee.digest,
+                                                   lineage_namespace(parts->network->lineage));
+    return sessions_open(base, parts->archive, &chain);
 }
 
 enum status web_open(struct web **ret,
@@ -363,10 +378,14 @@ enum status web_open(struct web **ret,
     CHECK(web != NULL && count <= OPENAPI_ROUTES_MAX);
     web->options = web_options;
     web->observer = observer;
-    web->gateway = gateway_open(base, observer);
+    web->sessions = open_sessions(base, observer_parts(observer));
+    web->gateway = gateway_open(base, observer, web->sessions);
     web->archive = observer_parts(observer)->archive;
-    web->events = events_open(&(struct events_options){
-        .base = base, .preblock = web_preblock_event, .learn = web_learn, .context = web});
+    web->events = events_open(&(struct events_options){.base = base,
+                                                       .preblock = web_preblock_event,
+                                                       .learn = web_learn,
+                                                       .state_has_id = web->sessions != NULL,
+                                                       .context = web});
     events_tip(web->events, archive_last(web->archive));
     web->graph = graph_open(
         base, &(struct graph_options){.committee = &observer_parts(observer)->network->newest,
@@ -378,6 +397,7 @@ enum status web_open(struct web **ret,
     for (size_t i = 0; i < count; i++)
         web->routes[i] = routes[i].http;
     web->openapi = openapi_make(routes, count);
+    if (web->sessions != NULL) openapi_add_to_all(web->openapi, "seen");
     const enum status status = http_server_open(&web->server, address, &options, error);
     if (status != OK) {
         web_close(web);
@@ -394,6 +414,7 @@ void web_close(struct web *web)
     graph_close(web->graph);
     events_close(web->events);
     gateway_close(web->gateway);
+    sessions_close(web->sessions);
     http_server_close(web->server);
     json_decref(web->openapi);
     free(web);

@@ -7,6 +7,7 @@
 #include "observer/gateway.h"
 #include "observer/graph.h"
 #include "observer/openapi.h"
+#include "observer/session.h"
 #include "observer/web.h"
 
 #define LIST_MAX 100u
@@ -15,7 +16,8 @@ struct web {
     struct web_options options;
     struct observer *observer;
     struct gateway *gateway;
-    struct archive *archive; /* its own */
+    struct sessions *sessions; /* NULL: no replica */
+    struct archive *archive;   /* its own */
     struct http_server *server;
     struct http_route routes[OPENAPI_ROUTES_MAX];
     struct events *events;

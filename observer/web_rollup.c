@@ -1,14 +1,33 @@
 /* The routes that the sequencer answers, and the choice of a submission's path. */
+#include <stdlib.h>
+
 #include "observer/web_internal.h"
 
 #define OUTCOME_ID_BYTES_MAX 80u
 
+static bool reads_optimistic_state(const struct http_request *request)
+{
+    const char *final = http_query(request, "final");
+
+    if (strcmp(request->path, "/v1/state") == 0)
+        return final == NULL || strcmp(final, "false") == 0;
+    return strcmp(request->path, "/state/value") == 0 ||
+           strcmp(request->path, "/state/subkeys") == 0 ||
+           strcmp(request->path, "/v1/dry-run") == 0;
+}
+
 static void forward(const struct web *web, struct http_request *request, bool is_value)
 {
     const bool waits = http_query(request, "wait") != NULL || http_query(request, "after") != NULL;
+    const uint64_t seen = sessions_seen(web->sessions, request);
+    struct gateway_options options = {.is_value = is_value, .waits = waits};
 
-    gateway_forward(web->gateway, request,
-                    (struct gateway_options){.is_value = is_value, .waits = waits});
+    if (seen > 0 && reads_optimistic_state(request)) {
+        if (!web_query_number(&options.after, request, "after", 0, INT64_MAX)) return;
+        options.after = u64_max(options.after, seen);
+        options.waits = true;
+    }
+    gateway_forward(web->gateway, request, options);
 }
 
 void web_forward(void *context, struct http_request *request)
@@ -57,14 +76,56 @@ void web_get_outcomes(void *context, struct http_request *request)
     gateway_forward(web->gateway, request, (struct gateway_options){.is_stream = is_stream});
 }
 
+/* A submission to the members, whose answer gets the token of its pre-block. */
+struct stamped {
+    const struct sessions
+        *sessions; /* closed before the members, which then report only failures */
+    struct http_request *request;
+    struct submission answer;
+};
+
+static void on_stamped_done(void *context,
+                            enum submitted result,
+                            const struct receipt *receipt,
+                            const char *text)
+{
+    struct stamped *stamped = context;
+
+    if (result == SUBMITTED_OK) sessions_stamp(stamped->sessions, stamped->request, receipt->index);
+    stamped->answer.done(stamped->answer.context, result, receipt, text);
+    free(stamped);
+}
+
+static void on_stamped_busy(void *context, const char *text, uint32_t retry_ms)
+{
+    struct stamped *stamped = context;
+
+    submission_end_busy(&stamped->answer, text, retry_ms);
+    free(stamped);
+}
+
+static void add_stamp(struct submission *submission,
+                      const struct sessions *sessions,
+                      struct http_request *request)
+{
+    struct stamped *stamped = malloc(sizeof *stamped);
+
+    CHECK(stamped != NULL);
+    *stamped = (struct stamped){sessions, request, *submission};
+    submission->done = on_stamped_done;
+    submission->busy = on_stamped_busy;
+    submission->context = stamped;
+}
+
 static void submit_to_members(void *context, struct http_request *request)
 {
     const struct web *web = context;
     struct submission submission;
 
-    if (submission_of_post(&submission, request))
-        members_submit(observer_parts(web->observer)->members, request->body.data,
-                       request->body.len, &submission);
+    if (!submission_of_post(&submission, request)) return;
+    if (web->sessions != NULL) add_stamp(&submission, web->sessions, request);
+    members_submit(observer_parts(web->observer)->members, request->body.data, request->body.len,
+                   &submission);
 }
 
 /* A kernel without outcomes has no admission check, so its transactions need not depend on the sequencer. */

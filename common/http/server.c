@@ -15,6 +15,7 @@
 #include "common/http/http.h"
 
 #define SILENCE_S_DEFAULT 30u
+#define SET_HEADERS_MAX   4u
 #define DISCARDED_MAX     (1u << 20)
 
 /* GnuTLS's defaults include TLS 1.0 and 1.1. */
@@ -40,8 +41,11 @@ struct exchange {
     int len;                       /* -1: a stream */
     struct MHD_Response *response; /* NULL: no reply yet */
     char retry_after[12];          /* seconds; "": no such header */
-    const char *header_name;       /* of http_set_header; NULL: none */
-    char header_value[32];
+    struct {
+        const char *name;
+        char value[32];
+    } headers[SET_HEADERS_MAX]; /* of http_set_header */
+    uint32_t headers_count;
 };
 
 #define INFO(connection, what) MHD_get_connection_info(connection, MHD_CONNECTION_INFO_##what)
@@ -63,10 +67,15 @@ static void add_header(struct exchange *exchange, const char *name, const char *
 void http_set_header(struct http_request *request, const char *name, const char *value)
 {
     struct exchange *exchange = request->exchange;
+    uint32_t at = 0;
 
-    CHECK(strlen(value) < sizeof exchange->header_value);
-    exchange->header_name = name;
-    memcpy(exchange->header_value, value, strlen(value) + 1);
+    while (at < exchange->headers_count && strcmp(exchange->headers[at].name, name) != 0)
+        at++;
+    CHECK(at < SET_HEADERS_MAX);
+    CHECK(strlen(value) < sizeof exchange->headers[at].value);
+    if (at == exchange->headers_count) exchange->headers_count++;
+    exchange->headers[at].name = name;
+    memcpy(exchange->headers[at].value, value, strlen(value) + 1);
 }
 
 static void exchange_free(struct exchange *exchange)
@@ -376,10 +385,10 @@ static enum MHD_Result send_reply(struct exchange *exchange)
     if (exchange->server->options.cors) add_header(exchange, "Access-Control-Allow-Origin", "*");
     if (exchange->server->options.cors && exchange->code == 429)
         add_header(exchange, "Access-Control-Expose-Headers", "Retry-After");
-    if (exchange->header_name != NULL) {
-        add_header(exchange, exchange->header_name, exchange->header_value);
+    for (uint32_t i = 0; i < exchange->headers_count; i++) {
+        add_header(exchange, exchange->headers[i].name, exchange->headers[i].value);
         if (exchange->server->options.cors)
-            add_header(exchange, "Access-Control-Expose-Headers", exchange->header_name);
+            add_header(exchange, "Access-Control-Expose-Headers", exchange->headers[i].name);
     }
     if (exchange->retry_after[0] != 0) add_header(exchange, "Retry-After", exchange->retry_after);
     if (exchange->request.tag[0] != 0) add_header(exchange, "ETag", exchange->request.tag);

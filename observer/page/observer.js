@@ -1,11 +1,19 @@
 /* The observer over HTTP: questions, and the stream of events that the page lives from. */
 
 import {blocks, net, onDag, onPreblock, onSecond, onState} from './facts.js';
+import {notePreblock, noteSeen, withSeen} from './session.js';
 import {compareRoughly, ours} from './time.js';
 
-export async function ask(path, options) {
-  const response = await fetch('v1/' + path, options), answer = await response.json();
+const REPLICAS_TRIED = 20;
+
+export async function ask(path, options, tries = REPLICAS_TRIED) {
+  const response = await fetch(withSeen('v1/' + path), options), answer = await response.json();
   compareRoughly(response.headers.get('date'));
+  noteSeen(response.headers.get('dsn-seen'));
+  if (answer.code === 'replica_behind' && tries > 1) {
+    await new Promise(done => setTimeout(done, 50));
+    return ask(path, options, tries - 1);
+  }
   if (!response.ok) throw Object.assign(new Error(answer.message), {code: answer.code, outcome: answer.outcome});
   return answer;
 }
@@ -23,11 +31,12 @@ export async function connect() {
   try {
     const {network, archive: {first, last}} = await ask('status'), known = blocks.at(-1)?.index ?? 0;
     if (net.network.committee && net.network.committee !== network.committee) location.reload();
-    source = new EventSource(`v1/events?dag=1&after=${Math.max(known, last - RECALLED, first - 1)}`);
+    source = new EventSource(withSeen(`v1/events?dag=1&after=${Math.max(known, last - RECALLED, first - 1)}`));
     for (const [name, take] of Object.entries(TAKERS)) {
       source.addEventListener(name, event => {
         net.heard = ours();
         const data = JSON.parse(event.data);
+        if (name === 'preblock') notePreblock(data.index);
         if (name !== 'state' && (data.network ?? data).epoch > net.network.epoch) connect();      // for the new members
         else take(data);
       });
