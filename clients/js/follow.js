@@ -41,6 +41,7 @@ async function* followOne(server, after, timeoutMs, hasOthers) {
   for await (const [name, data] of server.events(`/v1/events?after=${after}`, timeoutMs)) {
     if (name === "preblock") {
       after += 1;
+      server.session.advance(after);
       yield await readPreblock(server, data, after, timeoutMs);
       fresh = Date.now();
     } else if (name !== "state") { // which opens every stream, also one that fails right after it

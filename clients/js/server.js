@@ -1,6 +1,7 @@
 // HTTP exchanges with one observer that end: in time, and with no more bytes than were allowed for, whatever it does.
 
 import { DsnError, Refused, Unreachable } from "./errors.js";
+import { Session } from "./session.js";
 
 // The longest answers are a proof with a whole batch and a page of transactions: less than 3 MB both.
 const ANSWER_CHARS_MAX = 1 << 22;
@@ -103,6 +104,7 @@ export class Server {
     if (!/^https?:$/.test(new URL(url).protocol)) throw new TypeError(`${url}: expected http://HOST:PORT or https://HOST:PORT`);
     this.url = url.replace(/\/+$/, "");
     this.headers = token ? { Authorization: `Bearer ${token}` } : {};
+    this.session = new Session();
   }
 
   /** The body of an answer of which the head has come, and is not a refusal. */
@@ -110,7 +112,8 @@ export class Server {
     const { signal } = deadline.controller;
     const method = body === undefined ? "GET" : "POST";
     const options = { method, body, headers: { ...this.headers, ...headers }, signal, redirect: "error" };
-    const response = await fetchUntilAbort(this.url + path, options);
+    const response = await fetchUntilAbort(this.url + this.session.addTo(path), options);
+    this.session.note(response.headers.get("DSN-Seen"));
     const pieces = readText(response, signal);
     if (response.status !== 200) throw await readRefusal(response, pieces, this.url + path);
     return pieces;
@@ -130,7 +133,9 @@ export class Server {
   /** What `read` makes of the answer's JSON. */
   call(path, read, ms, body) {
     const limit = path.includes("/proof") ? PROOF_CHARS_MAX : ANSWER_CHARS_MAX;
-    return this.within(path, ms, async (deadline) => read(await readJson(await this.open(path, deadline, body), limit)));
+    const attempt = (leftMs) =>
+      this.within(path, leftMs, async (deadline) => read(await readJson(await this.open(path, deadline, body), limit)));
+    return body === undefined ? this.session.read(attempt, ms) : attempt(ms);
   }
 
   /** Itself, when members give it pre-blocks. */

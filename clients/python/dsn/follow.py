@@ -53,6 +53,7 @@ def follow_one(server: Server, after: int, timeout: float, has_others: bool) -> 
         for name, data in events:
             if name == "preblock":
                 after += 1
+                server.session.advance(after)
                 yield read_preblock(server, data, after, timeout)
                 fresh = time.monotonic()
             elif name != "state":  # which opens every stream, also one that fails right after it

@@ -11,6 +11,7 @@ import urllib.parse
 from typing import Any, Callable, Generator, Iterator, Optional, Tuple, TypeVar
 
 from dsn.errors import Error, Refused, Unreachable
+from dsn.session import Session
 
 T = TypeVar("T")
 
@@ -75,6 +76,7 @@ class Server:
             raise ValueError(f"{url!r}: expected http://HOST:PORT or https://HOST:PORT")
         self.url = url.rstrip("/")
         self.headers = {"Authorization": f"Bearer {token}"} if token else {}
+        self.session = Session()
 
     @contextlib.contextmanager
     def exchange(
@@ -88,16 +90,22 @@ class Server:
             with contextlib.closing(connection.sock) as sock:
                 connection.sock = line = TimedSocket(sock, seconds)
                 headers = {**self.headers, "Accept": accept} if accept else self.headers
-                connection.request("GET" if body is None else "POST", self.parts.path.rstrip("/") + path, body, headers)
+                target = self.parts.path.rstrip("/") + self.session.add_to(path)
+                connection.request("GET" if body is None else "POST", target, body, headers)
                 response = connection.getresponse()
+                self.session.note(response.getheader("DSN-Seen", ""))
                 if response.status != 200:
                     raise read_refusal(response, self.url + path)
                 yield response, line
 
     def call(self, path: str, read: Callable[[Any], T], seconds: float, body: Optional[bytes] = None) -> T:
         """What `read` makes of the answer's JSON."""
-        with self.exchange(path, seconds, body) as (response, _):
-            return read(read_json(response, PROOF_BYTES_MAX if "/proof" in path else ANSWER_BYTES_MAX))
+
+        def attempt(left: float) -> T:
+            with self.exchange(path, left, body) as (response, _):
+                return read(read_json(response, PROOF_BYTES_MAX if "/proof" in path else ANSWER_BYTES_MAX))
+
+        return self.session.read(attempt, seconds) if body is None else attempt(seconds)
 
     def ready(self, seconds: float) -> "Server":
         """Itself, when members give it pre-blocks."""
