@@ -78,6 +78,7 @@ static const struct help_example {
     {"dsn snapshot export",
      "--committee committee.json --endpoint 127.0.0.1:64001 --output snapshot"},
     {"dsn snapshot import", "--committee committee.json --data-dir archive snapshot"},
+    {"dsn snapshot fetch", "--committee committee.json --endpoint other:64001 --data-dir archive"},
     {"dsn snapshot info", "snapshot"},
     {"dsn pack-kernel", "--committee committee.json --output packed.wasm"},
     {"dsn pack-kernel", "--committee committee.json --kernel build/kernel.wasm --application own "

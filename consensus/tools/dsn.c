@@ -50,6 +50,7 @@ static const struct command commands[] = {
     {{"committee", "move"}, dsn_committee_move, "move a member to another address or machine"},
     {{"snapshot", "export"}, dsn_snapshot_export, "write certified pre-blocks to a file"},
     {{"snapshot", "import"}, dsn_snapshot_import, "load a snapshot into an observer's archive"},
+    {{"snapshot", "fetch"}, dsn_snapshot_fetch, "create an archive from other observers"},
     {{"snapshot", "info"}, dsn_snapshot_info, "show what a snapshot contains"},
     {{NULL, NULL}, NULL, "bonds on Tezos"},
     {{"bond", "originate"},

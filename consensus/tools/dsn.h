@@ -37,6 +37,7 @@ int dsn_outcome(int argc, char **argv);
 int dsn_bridge(int argc, char **argv);
 int dsn_snapshot_export(int argc, char **argv);
 int dsn_snapshot_import(int argc, char **argv);
+int dsn_snapshot_fetch(int argc, char **argv);
 int dsn_snapshot_info(int argc, char **argv);
 int dsn_settings_propose(int argc, char **argv);
 int dsn_settings_sign(int argc, char **argv);

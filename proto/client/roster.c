@@ -91,6 +91,7 @@ static void take_member(struct roster *roster, const struct authority_entry *ent
 static bool may_ask(const struct roster *roster, const struct committee *committee)
 {
     if (roster->named == 0) return true;
+    if (roster->options.named_only) return false;
     return (roster->options.adds_first || committee != lineage_first(roster->options.lineage)) &&
            roster->options.client->authorization == NULL;
 }

@@ -28,6 +28,7 @@ struct roster_options {
     struct lineage *lineage;            /* NULL: only the named servers are asked */
     const struct committee_file *first; /* NULL: its addresses are not known */
     bool tls;                           /* with members; implied by a URL with https */
+    bool named_only;                    /* members are asked only for handovers */
     bool adds_first;                    /* the first committee is asked behind named servers too */
     bool is_uncertified;                /* exports do not wait for certificates */
 };

@@ -422,6 +422,7 @@ static enum status open_rosters(struct members *members,
         .lineage = members->lineage,
         .first = options->network != NULL ? &options->network->first : NULL,
         .tls = options->tls,
+        .named_only = options->named_only,
         .adds_first = is_only(options->primaries, MEMBERS_DEFAULT_PRIMARY),
     };
     struct error_line line;

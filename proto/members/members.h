@@ -28,6 +28,7 @@ struct members_options {
     const struct config_list *primaries; /* URLs of pre-block ports; outlive the members */
     const struct config_list *workers;   /* URLs of transaction ports; NULL: nothing is submitted */
     const struct committee *committee;   /* outlives the members */
+    bool named_only;                     /* no member stands in for those URLs */
     bool contents_only;                  /* verify_contents_only */
     bool trusts_retired;                 /* else certified_distrust_retired */
     const struct client_access *access;  /* used while opening */
