@@ -21,7 +21,7 @@ bool late_read_request(struct late_request *ret, struct bytes body)
     ret->count = bcs_read_length(&reader, LATE_INDEXES_MAX);
     for (uint32_t i = 0; i < ret->count; i++) {
         ret->indexes[i] = reader_u64(&reader);
-        if (ret->indexes[i] <= last) return false;
+        if (ret->indexes[i] <= last || tagged_namespace(ret->indexes[i]) > 0) return false;
         last = ret->indexes[i];
     }
     return ret->count > 0 && reader_done(&reader);

@@ -1,5 +1,7 @@
 #include "consensus/node/preblocks/compaction.h"
 
+#include "consensus/node/preblocks/gaps.h"
+
 /* ---- copying --------------------------------------------------------------------------------- */
 
 static void write_run(struct compaction *compaction)
@@ -103,6 +105,10 @@ static bool choose_open_store(struct compaction *compaction, const struct chain_
             compaction->left.of[ns] =
                 (struct range){u64_max(marks->of[ns], epoch->preblocks[ns].oldest),
                                epoch->preblocks[ns].certified + 1};
+        /* Recertification reads only the store. */
+        if (epoch->gaps != NULL)
+            compaction->left.of[0].end =
+                u64_min(compaction->left.of[0].end, gaps_dense(epoch->gaps) + 1);
         return true;
     }
     return false;

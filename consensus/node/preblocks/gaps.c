@@ -200,6 +200,11 @@ uint64_t gaps_limit(const struct gaps *gaps)
     return backfill_limit(gaps->backfill);
 }
 
+uint64_t gaps_dense(const struct gaps *gaps)
+{
+    return recertify_dense(gaps->recertify);
+}
+
 bool gaps_owns(const struct gaps *gaps, const struct storage_request *request)
 {
     return gaps != NULL &&

@@ -293,8 +293,9 @@ static void ask_moved_members(struct petition *petition)
         struct text_file answer;
 
         if (knock_ask(&answer, &next->entries[i].primary, &knock) != OK) continue;
-        (void)lineage_add(petition->network.lineage,
-                          (struct bytes){(uint8_t *)answer.text, answer.len});
+        (void)lineage_add_whole(petition->network.lineage,
+                                (struct bytes){(uint8_t *)answer.text, answer.len},
+                                committee_file_last_namespace);
         text_file_free(&answer);
     }
 }

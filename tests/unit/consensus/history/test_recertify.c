@@ -142,7 +142,8 @@ static void requests_are_limited_for_each_peer(void **state)
 static void messages_have_one_form(void **state)
 {
     const uint8_t answer[LATE_ANSWER_BYTES] = {26, 2, 1, 0, 0, 0, 0, 0, 0, 9};
-    const struct late_request invalid[] = {{0, {0}}, {1, {0}}, {2, {5, 5}}, {2, {5, 4}}};
+    const struct late_request invalid[] = {
+        {0, {0}}, {1, {0}}, {2, {5, 5}}, {2, {5, 4}}, {1, {tagged(1, 1)}}};
     uint8_t memory[LATE_REQUEST_BYTES_MAX];
     struct late_request request;
 
