@@ -64,8 +64,9 @@ groups:
 
       - alert: NothingCertified
         expr: >-
-          max by (network) (dsn_preblock_index) > max by (network) (dsn_preblock_certified_index)
-          and max by (network) (changes(dsn_preblock_certified_index[2m])) == 0 and max by (network) (dsn_spare_members) >= 0
+          max by (network, chain) (dsn_preblock_index) > max by (network, chain) (dsn_preblock_certified_index)
+          and max by (network, chain) (changes(dsn_preblock_certified_index[2m])) == 0
+          and on (network) max by (network) (dsn_spare_members) >= 0
         for: 1m
         labels: {severity: page}
         annotations:
@@ -200,7 +201,7 @@ groups:
       - alert: RollupStands
         expr: >-
           (min_over_time(dsn_sequencer_lag_preblocks[10m]) > 0
-          or max by (network) (dsn_preblock_certified_index offset 10m) - on (network) group_right () dsn_sequencer_applied_index > 0)
+          or max by (network, chain) (dsn_preblock_certified_index offset 10m) - on (network, chain) group_right () dsn_sequencer_applied_index > 0)
           and changes(dsn_sequencer_applied_index[10m]) == 0
         for: 2m
         labels: {severity: page}
@@ -216,7 +217,7 @@ groups:
           runbook: docs/runbook.md#rollupdiverges
 
       - alert: BridgeNotOrdered
-        expr: max by (network) (dsn_bridge_items_seen offset 5m) > max by (network) (dsn_bridge_items_ordered)
+        expr: max by (network, chain) (dsn_bridge_items_seen offset 5m) > max by (network, chain) (dsn_bridge_items_ordered)
         for: 2m
         labels: {severity: page}
         annotations:
@@ -242,7 +243,7 @@ groups:
       - alert: ObserverBehind
         expr: >-
           dsn_observer_members_up == 0
-          or dsn_observer_last_index + 100 < on (network) group_left () max by (network) (dsn_preblock_certified_index)
+          or dsn_observer_last_index + 100 < on (network, chain) group_left () max by (network, chain) (dsn_preblock_certified_index)
         for: 5m
         labels: {severity: ticket}
         annotations:

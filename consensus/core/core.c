@@ -380,6 +380,9 @@ void core_get_status(const struct core *core, struct core_status *ret_status)
     status->certified_index = chain.certified;
     status->handover_index = chain.handover;
     status->network_index = chain.network;
+    for (const struct chain *other = core->chains + 1; other < core->chains_end; other++)
+        status->others_lag =
+            u64_max(status->others_lag, attestor_network(&other->attestor) - other->attestor.made);
     status->checkpoint = core->checkpointer.newest.checkpoint.round;
     memcpy(status->slots, core->counts.slots, sizeof status->slots);
     status->certificates = core->counts.certificates;

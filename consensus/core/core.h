@@ -241,6 +241,7 @@ struct core_status {
     uint64_t handover_index;  /* the last one of the epoch, once it is made; else 0 */
     uint64_t network_index;   /* last one that peers of stake V claim to have made, or a certificate
                                    names; at least preblock_index */
+    uint64_t others_lag;      /* the largest such lead in a namespace above 0 */
     uint64_t report;          /* items of the bridge's log seen final, */
     uint64_t delayed;         /* and ordered */
     uint64_t checkpoint;      /* round of the newest final one; 0: none */

@@ -106,6 +106,7 @@ HARMLESS = {
 }
 # One alert is enough, but a network that is about to stand says which member it lacks.
 BESIDE = {"NoSpareMember": ["MemberAway"]}
+PER_NAMESPACE = ["NothingOrdered", "NothingCertified", "RollupStands", "BridgeNotOrdered", "ObserverBehind"]
 # Alerts whose rules compare several targets.
 AGGREGATING = ["MemberAway", "MemberNotReady", "NoSpareMember", "NoQuorum", "NothingOrdered", "NothingCertified", "HandoverHangs",
                "EpochBehind", "RollupStands", "BridgeNotOrdered", "ObserverBehind", "CommitmentNotPublished"]
@@ -149,6 +150,18 @@ def two_network_case(alert: str) -> dict[str, object]:
             "promql_expr_test": [*alone["promql_expr_test"], elsewhere]}
 
 
+def two_namespace_case(alert):
+    """Namespace 0 is idle and far ahead. Namespace 1 has the readers, and the fault if there is one."""
+    alone = case(alert, FAULTS.get(alert, {}))
+    of_node = ("dsn_preblock_", "dsn_bridge_")
+    for item in alone["input_series"]:
+        if item["series"].startswith((*of_node, "dsn_sequencer_", "dsn_observer_")):
+            name, _, labels = item["series"].rstrip("}").partition("{")
+            item["series"] = f'{name}{{chain="1",{labels}}}'
+    alone["input_series"] += [{"series": name, "values": samples(1e6, 1e6)} for name in GOOD if name.startswith(of_node)]
+    return alone | {"name": f"{alert}, in namespace 1"}
+
+
 def main():
     if not shutil.which("promtool"):
         sys.exit("FAILED  prometheus is not installed (scripts/setup.sh)")
@@ -159,6 +172,7 @@ def main():
     with tempfile.NamedTemporaryFile("w", suffix=".json") as file:
         json.dump({"rule_files": [str(RULES)], "evaluation_interval": "2m",
                    "tests": [case(*f) for f in [*(FAULTS | HARMLESS).items(), *OTHER_CAUSES.items()]]
+                   + [two_namespace_case(alert) for alert in ("well", *PER_NAMESPACE)]
                    + [two_network_case(alert) for alert in AGGREGATING]}, file)
         file.flush()
         done = subprocess.run(["promtool", "test", "rules", file.name], capture_output=True, text=True, check=False)

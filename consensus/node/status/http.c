@@ -141,7 +141,7 @@ static json_t *namespaces_json(const struct snapshot *snapshot)
         put(json, "oldest_index", status->oldest_index);
         put(json, "delayed", status->chain.delayed);
         put(json, "retained_bytes", status->retained_bytes);
-        put(json, "backlog_bytes", status->backlog_bytes);
+        put(json, "backlog_bytes", status->pressure.backlog_bytes);
         json_array_append_new(list, json);
     }
     return list;
@@ -199,7 +199,7 @@ static void get_status(void *context, struct http_request *request)
         json, "sync",
         json_string(http->runtime->options.sync == SYNC_ALWAYS ? "always" : "process"));
     json_object_set_new(json, "submissions", submissions_json(&snapshot.api));
-    if (snapshot.namespaces_count > 0)
+    if (snapshot.namespaces_count > 1)
         json_object_set_new(json, "namespaces", namespaces_json(&snapshot));
     json_object_set_new(json, "peers", peers);
     http_reply_json(request, 200, json);

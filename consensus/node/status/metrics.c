@@ -82,13 +82,6 @@ static void write_core(FILE *out, const struct snapshot *snapshot)
     };
     const struct core_status *status = &snapshot->core;
 
-    gauge(out, "dsn_preblock_index", (double)status->preblock_index, "Newest pre-block made here.");
-    gauge(out, "dsn_preblock_certified_index", (double)status->certified_index,
-          "Newest pre-block with a certificate.");
-    gauge(out, "dsn_bridge_items_seen", (double)status->report,
-          "Items of the bridge's log that are final at --bridge-node-url.");
-    gauge(out, "dsn_bridge_items_ordered", (double)status->delayed,
-          "Bridge items that the committee has ordered.");
     gauge(out, "dsn_checkpoint_round", (double)status->checkpoint,
           "Round of the newest final checkpoint.");
     gauge(out, "dsn_checkpoint_sequence", (double)status->checkpoint,
@@ -276,40 +269,53 @@ static void write_peers(FILE *out, const struct snapshot *snapshot, const struct
 
 static void write_backpressure(FILE *out, const struct snapshot *snapshot)
 {
-    const struct pressure_view *view = &snapshot->pressure;
-
-    gauge(out, "dsn_backlog_bytes", (double)view->backlog_bytes,
-          "Ordered bytes that the rollup has not applied.");
-    gauge(out, "dsn_backlog_limit_bytes", (double)view->limit_bytes,
-          "Limit of the backlog; 0: none.");
-    gauge(out, "dsn_backlog_stale", view->is_stale,
-          "1 while the member's rollup node is down or behind L1.");
-    gauge(out, "dsn_fee_budget_tez", (double)view->budget_mutez / 1e6,
-          "Daily fee budget; 0: none.");
-    gauge(out, "dsn_fee_spent_tez", (double)view->spent_mutez / 1e6,
-          "Estimated L1 fees of the last 24 hours.");
     counter(out, "dsn_backlog_refusals_total", snapshot->api.refused_backlog,
             "Calls refused because of the backlog.");
     counter(out, "dsn_fee_refusals_total", snapshot->api.refused_budget,
             "Calls refused because of the fee budget.");
 }
 
-static void write_namespaces(FILE *out, const struct snapshot *snapshot)
+/* False when there is no gauge of that number. */
+static bool namespace_gauge(struct metric *ret,
+                            const struct namespace_status *status,
+                            size_t number)
 {
-    static const char *const gauges[][2] = {
-        {"dsn_namespace_certified_index", "Last certified pre-block of the namespace."},
-        {"dsn_namespace_retained_bytes", "Stored bytes of its retained pre-blocks."},
-        {"dsn_namespace_backlog_bytes", "Ordered bytes that its rollup has not applied."},
+    const struct pressure_view *view = &status->pressure;
+    const struct metric gauges[] = {
+        {"dsn_preblock_index", "gauge", (double)status->chain.made, "Newest pre-block made here."},
+        {"dsn_preblock_certified_index", "gauge", (double)status->chain.certified,
+         "Newest pre-block with a certificate."},
+        {"dsn_bridge_items_seen", "gauge", (double)status->report,
+         "Items of the bridge's log that are final at --bridge-node-url."},
+        {"dsn_bridge_items_ordered", "gauge", (double)status->chain.delayed,
+         "Bridge items that the committee has ordered."},
+        {"dsn_backlog_bytes", "gauge", (double)view->backlog_bytes,
+         "Ordered bytes that the rollup has not applied."},
+        {"dsn_backlog_limit_bytes", "gauge", (double)view->limit_bytes,
+         "Limit of the backlog; 0: none."},
+        {"dsn_backlog_stale", "gauge", view->is_stale,
+         "1 while the member's rollup node is down or behind L1."},
+        {"dsn_fee_budget_tez", "gauge", (double)view->budget_mutez / 1e6,
+         "Daily fee budget; 0: none."},
+        {"dsn_fee_spent_tez", "gauge", (double)view->spent_mutez / 1e6,
+         "Estimated L1 fees of the last 24 hours."},
     };
 
-    for (size_t i = 0; i < sizeof gauges / sizeof gauges[0]; i++) {
-        metrics_head(out, gauges[i][0], "gauge", gauges[i][1]);
-        for (uint32_t ns = 0; ns < snapshot->namespaces_count; ns++) {
-            const struct namespace_status *status = &snapshot->namespaces[ns];
-            const unsigned long long values[] = {status->chain.certified, status->retained_bytes,
-                                                 status->backlog_bytes};
+    if (number == sizeof gauges / sizeof gauges[0]) return false;
+    *ret = gauges[number];
+    return true;
+}
 
-            fprintf(out, "%s{namespace=\"%u\"} %llu\n", gauges[i][0], ns, values[i]);
+/* The series of namespace 0 has no label. Kubernetes sets a label `namespace` of its own. */
+static void write_namespaces(FILE *out, const struct snapshot *snapshot)
+{
+    struct metric metric;
+
+    for (size_t i = 0; namespace_gauge(&metric, &snapshot->namespaces[0], i); i++) {
+        gauge(out, metric.name, metric.value, metric.help);
+        for (uint32_t ns = 1; ns < snapshot->namespaces_count; ns++) {
+            CHECK(namespace_gauge(&metric, &snapshot->namespaces[ns], i));
+            fprintf(out, "%s{chain=\"%u\"} %.15g\n", metric.name, ns, metric.value);
         }
     }
 }
@@ -336,7 +342,7 @@ char *node_metrics(struct snapshot_board *board,
     write_times(out, &snapshot);
     write_api(out, &snapshot.api);
     write_backpressure(out, &snapshot);
-    if (snapshot.namespaces_count > 0) write_namespaces(out, &snapshot);
+    write_namespaces(out, &snapshot);
     write_machine(out, &snapshot);
     gauge(out, "dsn_epoch", (double)snapshot.newest_epoch, "The newest epoch that is known here.");
     gauge(out, "dsn_epoch_closing", snapshot.is_closing,

@@ -125,7 +125,8 @@ static void look_at_namespaces(const struct node *node, struct snapshot *snapsho
             .chain = core_chain_status(snapshot->epoch->core, ns),
             .oldest_index = tagged_number(stores_oldest(&node->history.stores, ns)),
             .retained_bytes = bytes.of[ns],
-            .backlog_bytes = node->rollups.backlogs[ns].view.backlog_bytes,
+            .report = node->rollups.bridges[ns].count,
+            .pressure = node->rollups.backlogs[ns].view,
         };
 }
 
@@ -142,7 +143,8 @@ static void look_at_epoch(struct publisher *publisher,
         u64_min(snapshot->core.certified_index,
                 migrator_certified_limit(publisher->node->history.migrator));
     storage_get_stats(epoch->storage, &snapshot->storage);
-    if (epoch->file.last_namespace > 0) look_at_namespaces(publisher->node, snapshot);
+    look_at_namespaces(publisher->node, snapshot);
+    snapshot->namespaces[0].chain.certified = snapshot->core.certified_index;
     if (epoch->mesh == NULL) return; /* not started yet */
 
     memcpy(snapshot->versions, epoch->rules.versions, sizeof snapshot->versions);
@@ -170,7 +172,7 @@ void publish_now(struct publisher *publisher)
         .recertified = node->drivers.gaps.recertified,
         .oldest_index = stores_oldest(&node->history.stores, 0),
         .mesh_refused = gate_refused(node->knocks.gate),
-        .pressure = node->rollups.backlogs[0].view,
+        .namespaces[0].pressure = node->rollups.backlogs[0].view,
         .steps = node->drivers.steps,
     };
     struct storage_stats stats;

@@ -11,7 +11,7 @@ uint64_t readiness_lag_rounds(const struct core_status *status)
 
 uint64_t readiness_lag_preblocks(const struct core_status *status)
 {
-    return u64_minus(status->network_index, status->preblock_index);
+    return u64_max(u64_minus(status->network_index, status->preblock_index), status->others_lag);
 }
 
 /* The member of the set with the most stake. */

@@ -23,7 +23,8 @@ struct namespace_status {
     struct chain_status chain;
     uint64_t oldest_index;
     uint64_t retained_bytes;
-    uint64_t backlog_bytes;
+    uint64_t report;
+    struct pressure_view pressure;
 };
 
 struct snapshot {
@@ -43,10 +44,9 @@ struct snapshot {
     struct backfill_counters backfilled;
     struct recertify_counters recertified;
     struct api_counters api;
-    struct pressure_view pressure;
     struct storage_stats storage;
     uint64_t oldest_index;
-    uint32_t namespaces_count; /* 0 if there is only namespace 0 */
+    uint32_t namespaces_count; /* 0: no epoch runs */
     struct namespace_status namespaces[NAMESPACES_MAX];
     uint64_t missing_preblocks;
     uint64_t outbox_actions;

@@ -100,6 +100,11 @@ static void print_table(const struct answer *answers, const struct committee_fil
                number(json, "certified_index"), number(json, "lag"), peers_up(json),
                (double)(number(json, "store_bytes") + number(json, "batch_log_bytes")) / 1e6,
                number(json, "epoch"), version_of(json).text);
+        const json_t *namespaces = json_object_get(json, "namespaces");
+        for (size_t ns = 1; ns < json_array_size(namespaces); ns++)
+            printf("%-10s namespace %-13zu %9" PRIu64 " %9" PRIu64 "\n", "", ns,
+                   number(json_array_get(namespaces, ns), "preblock_index"),
+                   number(json_array_get(namespaces, ns), "certified_index"));
         if (json_is_true(json_object_get(json, "closing")))
             printf("%-10s hands over to the next committee\n", "");
         if (reason != NULL) printf("%-10s not ready: %.100s\n", "", reason);

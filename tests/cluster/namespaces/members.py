@@ -6,7 +6,7 @@ import shutil
 import sys
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[3]))
-from tests.cluster.lib.harness import check, check_delivered, check_dense, check_same, main, step
+from tests.cluster.lib.harness import check, check_delivered, check_dense, check_same, main, step, until
 from tests.cluster.lib.living import LivingCluster
 
 BUSY, IDLE, LATE = (0, 1), 2, 3
@@ -84,6 +84,8 @@ def test(args, directory, clusters):
               f"namespace {ns} has another one's transaction")
         for n in (3, 4, 5):
             check_same(digests, read(cluster, n, ns, promised[-1].index)[0], f"namespace {ns} at node {n}")
+    sample = f'dsn_preblock_index{{chain="{IDLE}"}} {cluster.epoch}\n'
+    until(lambda: sample in cluster.fetch(1, "/metrics"), 10, sample)
     check(promises[IDLE][0].index == cluster.epoch, "the idle namespace has more than its handovers")
 
 
