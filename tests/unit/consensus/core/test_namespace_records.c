@@ -1,8 +1,9 @@
-/* Checkpoint version 3 and ordering record version 4, against golden files that were written from the specification. */
+/* The stored formats of an epoch with namespaces, against golden files that were written from the specification. */
 #include "tests/unit/unit.h"
 
 #include "common/config/config.h"
 #include "consensus/core/checkpoint.h"
+#include "consensus/store/batch_segment.h"
 
 static uint8_t memory[CHECKPOINT_BYTES_MAX];
 
@@ -68,9 +69,25 @@ static void an_ordering_record_has_the_reports_of_each_namespace(void **state)
     assert_int_equal(ordering_record_open(&record, bytes), ERR_CORRUPT);
 }
 
+static void a_log_header_has_the_namespace(void **state)
+{
+    const struct batch_record record = {
+        .id = {65536, 9}, .bytes = 100, .transactions = 2, .namespace = 3, .own = true};
+    const struct segment segment = {.number = 1};
+    struct batch_record decoded;
+    uint64_t synced;
+
+    (void)state;
+    segment_record_encode(memory, &segment, 4096, &record);
+    assert_golden((struct bytes){memory, SEGMENT_RECORD_BYTES}, GOLDEN "/log_header_v2.bin");
+    assert_true(segment_record_decode(&decoded, &synced, &segment, 4096, memory));
+    assert_true(decoded.namespace == 3 && decoded.own);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_log_header_has_the_namespace),
         cmocka_unit_test(a_checkpoint_has_the_head_of_each_namespace),
         cmocka_unit_test(an_ordering_record_has_the_reports_of_each_namespace),
     };
