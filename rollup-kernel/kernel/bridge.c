@@ -1,6 +1,5 @@
 #include "rollup-kernel/kernel/bridge.h"
 
-#include "rollup-kernel/kernel/chain.h"
 #include "rollup-kernel/kernel/host.h"
 #include "rollup-kernel/kernel/storage.h"
 #include "rollup-kernel/kernel/withdrawals.h"
@@ -41,14 +40,14 @@ static void read_forcing(void)
         storage_read_at(&path, 0, &forcing, sizeof forcing);
 }
 
-void bridge_open(void)
+void bridge_open(namespace_t ns)
 {
     allows_tokens = false;
     bridge_is_set = storage_read("/bridge", &bridge, sizeof bridge) > 0;
     if (!bridge_is_set) return;
     memset(&done, 0, sizeof done);
     storage_read("/state/bridge", &done, DONE_BYTES);
-    done.header.namespace = chain_namespace.number;
+    done.header.namespace = ns;
     read_forcing();
 }
 

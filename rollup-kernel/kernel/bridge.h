@@ -44,7 +44,7 @@ extern bool bridge_is_set;
 #endif
 
 /* First in each run. All else is for a kernel that HAS_BRIDGE. */
-void bridge_open(void);
+void bridge_open(namespace_t ns);
 
 /* ---- the first run ---------------------------------------------------------------------------- */
 

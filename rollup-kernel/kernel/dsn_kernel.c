@@ -89,7 +89,7 @@ bool dsn_open(const char *prefix)
         return false;
     }
     chain_load();
-    if (has_application(CONFIG_APPLICATION_OWN)) bridge_open();
+    if (has_application(CONFIG_APPLICATION_OWN)) bridge_open(chain_namespace.number);
     storage_write("/format", &(uint8_t){POSTING_FORMAT_BUNDLES}, 1);
     upgrade_open(false);
     inbox_open(kernel_arena);
