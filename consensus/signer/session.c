@@ -91,11 +91,20 @@ static enum status open_guard(struct held_key *held, struct vault *vault, struct
     if (status == OK || status == ERR_NOT_FOUND)
         status = guard_open(&held->guard.main, held->guard_path, GUARD_MAIN_CELLS, !held->has_bond,
                             error);
-    if (status == OK && vault->is_bonded) status = open_chains(held, error);
     pthread_mutex_unlock(&vault->lock);
-    if (status == OK && vault->is_bonded)
-        status = receipts_prepare(receipts_of(held, vault), error);
     return status;
+}
+
+/* Making these files takes longer than a node waits for REQUEST_HAS_KEY, so open_guard leaves them out. */
+static enum status open_bonded_files(struct held_key *held,
+                                     struct vault *vault,
+                                     struct error_line *error)
+{
+    if (!vault->is_bonded || held->guard.chains >= 0) return OK;
+    pthread_mutex_lock(&vault->lock);
+    const enum status status = open_chains(held, error);
+    pthread_mutex_unlock(&vault->lock);
+    return status == OK ? receipts_prepare(receipts_of(held, vault), error) : status;
 }
 
 static void drop_key(struct held_key *held)
@@ -121,6 +130,7 @@ enum status vault_init(struct vault *ret_vault,
                                 is_bonded, {.lock = PTHREAD_MUTEX_INITIALIZER}};
     key_seed_random(ret_vault->run.id.bytes);
     if (status == OK) status = open_guard(&held, ret_vault, error);
+    if (status == OK) status = open_bonded_files(&held, ret_vault, error);
     drop_key(&held);
     return status;
 }
@@ -237,6 +247,9 @@ static enum status sign(struct session *session,
     }
     enum status status = hold_key(session, &request.key);
     if (request.scope == REQUEST_HAS_KEY) return status;
+    if (status == OK)
+        status = session->failure =
+            open_bonded_files(&session->held, session->vault, session->error);
     if (status == OK && request.scope == REQUEST_NETWORK)
         return check_network(session, ret_signature, &request.network);
     if (status == OK) status = pass_guard(session, &request);

@@ -129,8 +129,11 @@ def test(args, directory, clusters):
     cluster.prove(1, CONTRACT, OWNER)
     bonded_key_needs_its_guard(cluster)
     observer, first = cluster.first_history()
-    loads = [cluster.submit([1], f"load{i}", "--count", 10) for i in range(3)]
-    check(all(load.finish() for load in loads), "concurrent clients get receipts")
+    loads = [cluster.submit([1], f"load{i}", "--interval", "5ms") for i in range(3)]
+    for load in loads:
+        load.reach(10)
+    for load in loads:
+        load.stop()
     check("refused" not in cluster.signers[1].log.read_text(), cluster.signers[1].tail())
     nobody_is_framed(cluster, observer, json.loads(cluster.receipt(1, "honest")))
     relayed = until(lambda: observer.ask("/v1/transactions", b"relayed")[1].get("receipt"), 60, "a receipt")
