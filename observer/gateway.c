@@ -281,7 +281,7 @@ static bool refuse(const struct gateway *gateway,
                   "this observer serves no rollup: it runs without --sequencer-url");
     else if (sequencer->is_foreign)
         http_fail(request, 503, "sequencer_down",
-                  "the observer's sequencer belongs to another network");
+                  "the observer's sequencer belongs to another network or namespace");
     else if (sequencer->outcomes == WATCH_OUTCOMES_NO_ROUTE && !options->is_submission)
         http_fail(request, 501, "no_sequencer",
                   "the observer's sequencer is of an earlier release, and has no rollup API");

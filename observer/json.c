@@ -16,13 +16,14 @@ json_t *json_preblock(const struct preblock *preblock,
                       const struct digest *digest,
                       uint64_t learnt_ms)
 {
-    return json_pack("{s:o, s:o, s:o, s:o, s:o, s:o, s:i, s:i, s:o, s:o, s:o, s:b}", "index",
+    return json_pack("{s:o, s:o, s:o, s:o, s:o, s:o, s:i, s:i, s:o, s:o, s:o, s:b, s:i}", "index",
                      number(preblock->index), "digest", json_digest(digest), "timestamp",
                      number(preblock->timestamp), "learnt", number(learnt_ms), "round",
                      number(preblock->round), "leader", json_digest(&preblock->leader), "batches",
                      (int)preblock->batches, "transactions", (int)preblock->transactions, "bytes",
                      number(preblock->bytes), "delayed", number(preblock->delayed), "epoch",
-                     number(preblock->epoch), "handover", preblock_is_handover(preblock));
+                     number(preblock->epoch), "handover", preblock_is_handover(preblock),
+                     "namespace", preblock->namespace);
 }
 
 static json_t *members(const struct observer *observer)
@@ -57,7 +58,8 @@ json_t *json_status(const struct observer *observer, uint32_t seconds)
 {
     const struct network *network = observer_parts(observer)->network;
     const struct committee *committee = &network->newest.committee;
-    const struct handover *begin = lineage_end(network->lineage, committee->epoch - 1);
+    const namespace_t ns = lineage_namespace(network->lineage);
+    const struct handover *begin = lineage_end_of(network->lineage, committee->epoch - 1, ns);
     struct observer_status status;
     json_t *list = json_array();
 
@@ -70,10 +72,10 @@ json_t *json_status(const struct observer *observer, uint32_t seconds)
                             "p50_ms", (int)second->p50_ms, "p99_ms", (int)second->p99_ms));
     }
     return json_pack(
-        "{s:{s:o, s:i, s:o, s:i}, s:{s:b, s:o, s:o, s:o}, s:o, s:o, s:o}", "network", "committee",
-        json_digest(&network->first.committee.digest), "epoch", (int)committee->epoch, "handover",
-        begin != NULL ? number(begin->last.index) : json_null(), "quorum", (int)committee->quorum,
-        "archive", "up", status.is_up, "first", number(status.first), "last", number(status.last),
-        "bytes", number(status.bytes), "members", members(observer), "rollup", rollup(observer),
-        "seconds", list);
+        "{s:{s:o, s:i, s:o, s:i, s:i}, s:{s:b, s:o, s:o, s:o}, s:o, s:o, s:o}", "network",
+        "committee", json_digest(&network->first.committee.digest), "epoch", (int)committee->epoch,
+        "handover", begin != NULL ? number(begin->last.index) : json_null(), "quorum",
+        (int)committee->quorum, "namespace", ns, "archive", "up", status.is_up, "first",
+        number(status.first), "last", number(status.last), "bytes", number(status.bytes), "members",
+        members(observer), "rollup", rollup(observer), "seconds", list);
 }

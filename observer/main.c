@@ -10,6 +10,7 @@
 
 struct settings {
     char *committee;
+    uint32_t namespace;
     struct config_list primary_node_url;
     struct config_list worker_node_url;
     char *sequencer_url;
@@ -42,6 +43,7 @@ struct settings {
 static const struct config_field fields[] = {
     {"committee", CONFIG_STRING, FIELD(committee), NULL, 0, 0, NULL,
      "committee.json of the network", 0},
+    NAMESPACE_FIELD(struct settings),
     {"primary_node_url", CONFIG_LIST, FIELD(primary_node_url), "", 0, 0, NULL,
      "export ports of members or other observers, in failover order; default: those in the "
      "committee file",
@@ -187,9 +189,9 @@ static enum status open_archive(struct program *program, struct error_line *erro
 
     const enum status status = archive_open(&program->archive, &archive, error);
     if (status != OK) return status;
-    return relay_open(&program->relay, program->base, program->archive,
-                      &program->network.first.committee, settings->export_listen,
-                      settings->grpc_proxy, settings->readers, &access, error);
+    return relay_open(&program->relay, program->base, program->archive, program->network.lineage,
+                      settings->export_listen, settings->grpc_proxy, settings->readers, &access,
+                      error);
 }
 
 static enum status open_publisher(struct program *program, struct error_line *error)
@@ -252,7 +254,9 @@ static enum status open_program(void *context, struct event_base *base, struct e
     if (status == OK) status = check_rollup_flags(settings, error);
     if (status != OK) return status;
     const bool has_sequencer = settings->sequencer_url[0] != '\0';
-    if (network_load(&program->network, settings->committee, error) != OK) return ERR_CONFIG;
+    if (handovers_load_network(&program->network, settings->committee, settings->namespace,
+                               error) != OK)
+        return ERR_CONFIG;
     uint64_t from;
     status = read_from(&from, settings->from_id, error);
     if (status == OK && has_sequencer)

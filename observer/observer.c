@@ -57,6 +57,14 @@ static void take_handovers(struct observer *observer)
 
 /* ---- an item --------------------------------------------------------------------------------- */
 
+static void add_delays(struct observer *observer, uint32_t transactions, uint64_t since_ms)
+{
+    const uint64_t delay_ms = u64_minus(clock_wall_ms(), since_ms);
+
+    for (uint32_t i = 0; i < transactions; i++)
+        stats_add(&observer->delays, 1000 * delay_ms);
+}
+
 /* How long its transactions took, from the header that names them to here. */
 static void on_vertex(void *context,
                       const struct certificate *certificate,
@@ -64,13 +72,9 @@ static void on_vertex(void *context,
                       uint32_t transactions,
                       uint64_t bytes)
 {
-    struct observer *observer = context;
-    const uint64_t delay_ms = u64_minus(clock_wall_ms(), certificate->header.created_at);
-
     (void)batches;
     (void)bytes;
-    for (uint32_t i = 0; i < transactions; i++)
-        stats_add(&observer->delays, 1000 * delay_ms);
+    add_delays(context, transactions, certificate->header.created_at);
 }
 
 static void count(struct observer *observer, const struct preblock *preblock)
@@ -79,6 +83,8 @@ static void count(struct observer *observer, const struct preblock *preblock)
     observer->now.transactions += preblock->transactions;
     observer->now.preblocks++;
     observer->now.bytes += preblock->bytes;
+    if (preblock->namespace > 0) /* it has no vertices */
+        add_delays(observer, preblock->transactions, preblock->timestamp);
 }
 
 static bool on_item(void *context, const struct verify_item *item, struct bytes subdag)
@@ -120,6 +126,13 @@ static void follow(struct observer *observer)
     observer->stream = members_follow(observer->options.members, &options);
 }
 
+static void stop_without_namespace(const struct observer *observer)
+{
+    log_error("observer: stopping: the servers do not have namespace %u; check --namespace",
+              lineage_namespace(observer->options.network->lineage));
+    exit(EXIT_USAGE);
+}
+
 static void on_again(evutil_socket_t fd, short what, void *context)
 {
     (void)fd;
@@ -134,6 +147,8 @@ static void on_ended(void *context, const char *reason, uint64_t oldest)
 
     members_leave(observer->stream);
     observer->stream = NULL;
+    if (last == 0 && members_lack_namespace(observer->options.members))
+        stop_without_namespace(observer);
     if (last == 0 && oldest > 0) {
         log_info("observer: the members keep pre-blocks from %" PRIu64 " on", oldest);
         observer->from = oldest - 1;
@@ -162,6 +177,7 @@ static void begin_at_tip(struct observer *observer)
     const uint64_t backed = watch_certified(observer->watch);
 
     members_scout(observer->options.members);
+    if (watch_lacks_namespace(observer->watch)) stop_without_namespace(observer);
     if (backed == 0 && !observer->has_tip) return;
     observer->from = u64_minus(backed > 0 ? backed : observer->tip, 1);
     observer->waited_s = 0;

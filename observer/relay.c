@@ -7,16 +7,17 @@ struct relay {
     struct api *api;
     struct archive *archive;
     struct event *readable;
+    namespace_t namespace;
     bool serves_empty;
 };
 
 static void answer(struct relay *relay, const struct api_request *request)
 {
-    struct buffer *subdag = archive_get(relay->archive, request->index);
+    struct buffer *subdag = archive_get(relay->archive, tagged_number(request->index));
 
     if (subdag == NULL)
         api_post_gone(relay->api, request->index, request->certified,
-                      archive_first(relay->archive));
+                      tagged(relay->namespace, archive_first(relay->archive)));
     else
         api_post_item(relay->api, request->index, request->certified, subdag);
     buffer_unref(subdag);
@@ -39,7 +40,7 @@ static void on_readable(evutil_socket_t fd, short what, void *context)
 enum status relay_open(struct relay **ret,
                        struct event_base *base,
                        struct archive *archive,
-                       const struct committee *committee,
+                       const struct lineage *lineage,
                        const char *address,
                        bool wants_proxy,
                        uint32_t readers_max,
@@ -52,18 +53,20 @@ enum status relay_open(struct relay **ret,
 
     CHECK(relay != NULL);
     relay->archive = archive;
+    relay->namespace = lineage_namespace(lineage);
     options.export_address = address;
     options.has_proxy =
         wants_proxy && address_parse(&parsed, address) == OK && !address_is_loopback(&parsed);
     options.exports_max = readers_max;
     options.access = *access;
-    options.network = network_name_of(committee);
+    options.network = network_name_of(lineage_first(lineage));
     const enum status status = api_open(&relay->api, &options);
     if (status != OK) {
         free(relay);
         return error_line_set(error, status, "--export-listen: %s: %s", address,
                               status == ERR_CONFIG ? "expected host:port" : "cannot listen");
     }
+    api_set_namespaces(relay->api, relay->namespace, relay->namespace);
     relay->readable = event_new(base, api_fd(relay->api), EV_READ | EV_PERSIST, on_readable, relay);
     CHECK(relay->readable != NULL);
     event_add(relay->readable, NULL);
@@ -92,8 +95,9 @@ void relay_handover(struct relay *relay, const struct handover *handover)
 void relay_tip(struct relay *relay, uint64_t certified)
 {
     const uint64_t first = archive_first(relay->archive);
+    const uint64_t tip = tagged(relay->namespace, certified);
 
-    api_post_tip(relay->api, first == 0 ? 1 : first, certified, certified);
+    api_post_tip(relay->api, tagged(relay->namespace, first == 0 ? 1 : first), tip, tip);
     api_set_serving(relay->api, certified > 0 || relay->serves_empty);
 }
 

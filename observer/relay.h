@@ -12,7 +12,7 @@ struct relay;
 enum status relay_open(struct relay **ret,
                        struct event_base *base,
                        struct archive *archive,
-                       const struct committee *committee,
+                       const struct lineage *lineage,
                        const char *address,
                        bool wants_proxy,
                        uint32_t readers_max,

@@ -6,6 +6,7 @@
 
 #include "common/clock.h"
 #include "common/log.h"
+#include "proto/members/members.h"
 
 #define ANSWER_MS_MAX    3000u
 #define ANSWER_BYTES_MAX (256u * 1024u)
@@ -35,7 +36,8 @@ struct watch {
     struct watch_rollup rollup;
     struct watch_sequencer sequencer;
     struct http_call *outcomes_call; /* NULL: none under way */
-    bool is_info_forbidden;          /* by the sequencer, since it last failed to answer */
+    struct log_change namespace_logged;
+    bool is_info_forbidden; /* by the sequencer, since it last failed to answer */
 };
 
 static uint64_t number(const json_t *json, const char *name)
@@ -61,17 +63,20 @@ static json_t *read_submissions(const json_t *json)
 
 static void read_member(struct watch_member *member,
                         const json_t *json,
+                        namespace_t ns,
                         uint64_t epoch,
                         uint64_t taken_us)
 {
+    const json_t *chain = member_status_chain(json, ns);
     const bool is_up = json != NULL;
 
     if (is_up != member->is_up || member->since_ms == 0) member->since_ms = clock_wall_ms();
     member->is_up = is_up;
     member->is_ready = json_is_true(json_object_get(json, "ready"));
+    member->lacks_namespace = member->is_ready && chain == NULL;
     if (!is_up) return;
     member->round = number(json, "epoch") == epoch ? number(json, "round") : 0;
-    member->certified = number(json, "certified_index");
+    member->certified = number(chain, "certified_index");
     member->rtt_us = taken_us;
     json_decref(member->submissions);
     member->submissions = read_submissions(json_object_get(json, "submissions"));
@@ -138,8 +143,8 @@ static void on_answer(void *context, const struct http_response *response)
     if (at == SEQUENCER)
         read_rollup(&watch->rollup, json);
     else
-        read_member(&watch->member[at], json, watch->options.committee->committee.epoch,
-                    clock_now_us() - question->asked_us);
+        read_member(&watch->member[at], json, lineage_namespace(watch->options.lineage),
+                    watch->options.committee->committee.epoch, clock_now_us() - question->asked_us);
     json_decref(json);
 }
 
@@ -198,6 +203,18 @@ static void ask_about_rollup(struct watch *watch)
         watch->outcomes_call = http_call_start(watch->base, &options);
 }
 
+static bool has_other_namespace(struct watch *watch, const json_t *info)
+{
+    const unsigned long long theirs = number(info, "namespace");
+    const namespace_t ns = lineage_namespace(watch->options.lineage);
+
+    if (log_changed(&watch->namespace_logged, theirs != ns) && theirs != ns)
+        log_error("observer: the sequencer of --sequencer-url is ignored: it serves namespace "
+                  "%llu; expected namespace %u",
+                  theirs, ns);
+    return theirs != ns;
+}
+
 static void on_info(void *context, const struct http_response *response)
 {
     struct question *question = context;
@@ -212,7 +229,8 @@ static void on_info(void *context, const struct http_response *response)
                  "a token with the right to submit");
     if (info != NULL || watch->is_info_forbidden)
         watch->sequencer.is_foreign =
-            info != NULL && is_foreign(question, info, "the sequencer of --sequencer-url");
+            info != NULL && (is_foreign(question, info, "the sequencer of --sequencer-url") ||
+                             has_other_namespace(watch, info));
     if (watch->sequencer.is_foreign)
         watch->rollup = (struct watch_rollup){0};
     else if (info != NULL || watch->is_info_forbidden)
@@ -358,6 +376,16 @@ uint64_t watch_round(const struct watch *watch)
 uint64_t watch_certified(const struct watch *watch)
 {
     return highest_backed(watch, certified_of);
+}
+
+bool watch_lacks_namespace(const struct watch *watch)
+{
+    const struct committee *committee = &watch->options.committee->committee;
+    uint64_t stake = 0;
+
+    for (uint32_t i = 0; i < watch->members; i++)
+        if (watch->member[i].lacks_namespace) stake += committee->members[i].stake;
+    return stake >= committee->quorum;
 }
 
 void watch_address(const struct watch *watch, struct http_call_options *call, authority_t member)

@@ -17,6 +17,7 @@ struct watch;
 struct watch_member {
     char name[AUTHORITY_NAME_BYTES_MAX];
     bool is_up; /* it answered the last question */
+    bool lacks_namespace;
     bool is_ready;
     uint64_t since_ms;  /* when that changed last; 0: never */
     uint64_t round;     /* 0 while it is in another epoch */
@@ -82,6 +83,9 @@ const struct watch_sequencer *watch_sequencer(const struct watch *watch);
 /* The highest round, and certified pre-block, that members of stake V claim, so that an honest one has it; 0: too few answer. */
 uint64_t watch_round(const struct watch *watch);
 uint64_t watch_certified(const struct watch *watch);
+
+/* Ready members with a quorum of the stake do not list the observer's namespace. */
+bool watch_lacks_namespace(const struct watch *watch);
 
 /* Sets address, TLS and token of a call to a member. */
 void watch_address(const struct watch *watch, struct http_call_options *call, authority_t member);

@@ -312,10 +312,22 @@ static enum token_right right_of(const char *method, const char *path)
     return service_right_of(method, path);
 }
 
+/* Clients take an answer without this header for one of namespace 0. */
+static void name_namespace(const struct web *web, struct http_request *request)
+{
+    const namespace_t ns = lineage_namespace(observer_parts(web->observer)->network->lineage);
+    char text[sizeof "255"];
+
+    if (ns == 0) return;
+    (void)snprintf(text, sizeof text, "%u", ns);
+    http_set_header(request, "DSN-Namespace", text);
+}
+
 static bool begin_request(void *context, struct http_request *request)
 {
     const struct web *web = context;
 
+    name_namespace(web, request);
     archive_clear_read_error(web->archive);
     return sessions_intercept(web->sessions, request);
 }

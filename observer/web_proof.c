@@ -57,7 +57,7 @@ static json_t *make_headers(struct archive *archive,
     return NULL;
 }
 
-/* Those before pre-block `index`, one behind the other. */
+/* Those before pre-block `index`, one behind the other. Another namespace's is from before this chain began. */
 static json_t *make_handovers(const struct lineage *lineage, uint64_t index)
 {
     struct writer writer = writer_make(malloc(lineage_bytes(lineage) + 1), lineage_bytes(lineage));
@@ -65,7 +65,8 @@ static json_t *make_handovers(const struct lineage *lineage, uint64_t index)
     const struct handover *next;
 
     CHECK(writer.data != NULL);
-    while ((next = lineage_end(lineage, epoch++)) != NULL && next->last.index < index)
+    while ((next = lineage_end(lineage, epoch++)) != NULL &&
+           (next->last.namespace != lineage_namespace(lineage) || next->last.index < index))
         writer_copy(&writer, next->bytes.data, next->bytes.len);
     json_t *json = json_hex(writer.data, writer.len);
     free(writer.data);
@@ -78,7 +79,8 @@ static uint64_t epoch_end(struct archive *archive, const struct lineage *lineage
     struct archive_block block;
 
     if (!archive_block(archive, &block, index)) return 0;
-    const struct handover *end = lineage_end(lineage, block.header.epoch);
+    const struct handover *end =
+        lineage_end_of(lineage, block.header.epoch, block.header.namespace);
     return end != NULL && end->last.index <= archive_last(archive) ? end->last.index : 0;
 }
 

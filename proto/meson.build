@@ -47,7 +47,7 @@ proto_queue_lib = static_library('proto_queue', 'queue.c', include_directories: 
 proto_queue = declare_dependency(link_with: proto_queue_lib, include_directories: root,
   dependencies: [grpc, common_dep])
 # Verifying an exported stream.
-proto_verify_lib = static_library('proto_verify', 'certified.c', 'content.c', 'promise.c', 'proof.c', 'proof_make.c', 'spool.c', 'handovers.c', 'verify.c', include_directories: root,
+proto_verify_lib = static_library('proto_verify', 'certified.c', 'content.c', 'promise.c', 'proof.c', 'proof_make.c', 'spool.c', 'verify.c', include_directories: root,
   dependencies: [proto_wire, common_dep])
 proto_verify = declare_dependency(link_with: proto_verify_lib, dependencies: [proto_wire, common_dep])
 

@@ -4,7 +4,7 @@
 #include <stdlib.h>
 
 #include "common/format/format.h"
-#include "proto/handovers.h"
+#include "common/membership/membership.h"
 
 /* A tree that is longer than this is none of ours. */
 #define CONTENT_BYTES_MAX BATCH_BYTES_MAX

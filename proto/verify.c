@@ -8,7 +8,7 @@
 #include "common/digest_index.h"
 #include "common/format/format.h"
 #include "common/legacy/legacy.h"
-#include "proto/handovers.h"
+#include "common/membership/membership.h"
 #include "proto/pb.h"
 #include "proto/subdag.h"
 

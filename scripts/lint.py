@@ -37,7 +37,7 @@ ROOMS = [
     ("shared", "common/http", "http.h", "agreed common common/config common/access"),
     ("shared", "common/tezos", "tezos.h", "agreed common common/config common/http"),
     ("shared", "common/service", "service.h", "agreed common common/http"),
-    ("shared", "proto", "proto.h", "agreed common common/crypto common/legacy"),
+    ("shared", "proto", "proto.h", "agreed common common/crypto common/legacy common/membership"),
     ("shared", "proto/bond", "bond.h", "agreed common common/config proto"),
     ("decisions", "consensus/order", "orderer.h", "agreed"),
     ("decisions", "consensus/core", "core.h", "agreed consensus/order"),

@@ -2,7 +2,6 @@
 #include <stdlib.h>
 
 #include "clients/c/internal.h"
-#include "proto/handovers.h"
 
 static const char *or_empty(const char *text)
 {
@@ -44,12 +43,9 @@ static enum dsn_result read_committee(struct dsn *dsn,
                                       struct dsn_error *error)
 {
     struct error_line line;
-    enum status status = network_load(&dsn->network, options->committee_file, &line);
+    const enum status status =
+        handovers_load_network(&dsn->network, options->committee_file, ns, &line);
 
-    if (status == OK) {
-        lineage_set_namespace(dsn->network.lineage, ns);
-        status = handovers_check_own(dsn->network.lineage, options->committee_file, &line);
-    }
     return status == OK ? DSN_OK : fail(error, DSN_INVALID, "%s", line.text);
 }
 

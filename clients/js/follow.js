@@ -29,7 +29,7 @@ export async function* follow(servers, after, timeoutMs, patienceMs) {
         deadline ??= Date.now() + patienceMs;
       }
     }
-    const isGone = failures.every((failure) => failure instanceof Refused && failure.status === 404);
+    const isGone = failures.every((failure) => failure instanceof Refused && [404, 409].includes(failure.status));
     if (failures.length === servers.length && (isGone || Date.now() >= deadline)) throw sumUp(failures);
     await pause();
   }
@@ -62,6 +62,8 @@ async function readPreblock(server, event, index, timeoutMs) {
   };
 
   check(event?.index === index, `sent pre-block ${event?.index}, expected ${index}`);
+  const { namespace = 0 } = event;
+  check(namespace === server.namespace, `sent a pre-block of namespace ${namespace}; expected namespace ${server.namespace}`);
   while (transactions.length < event.transactions) {
     const page = await server.call(path + transactions.length, readTransactions, deadline - Date.now());
     held += page.reduce((sum, transaction) => sum + 2 + transaction.length, 0);

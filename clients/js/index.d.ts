@@ -4,7 +4,8 @@
 /** `urls` are those of observers: one is enough, and each further one is asked when those before it fail. An
  * argument of a wrong type is a `TypeError`. */
 export class Network {
-  constructor(urls: string | string[], options?: { token?: string; /** for one exchange */ timeoutMs?: number });
+  constructor(urls: string | string[], options?: { token?: string; /** for one exchange */ timeoutMs?: number;
+    /** observers and proofs of another one are refused; default: 0 */ namespace?: number });
 
   /** Resolves when the transaction is ordered. It is sent again only after an answer that it was not taken; when nobody says
    * what became of it, that is `Unsure`. */

@@ -3,7 +3,7 @@
 import { bytesToHex, hexToBytes, utf8ToBytes } from "@noble/hashes/utils.js";
 import { Refused, Unreachable, Unsure, sumUp } from "./errors.js";
 import { follow, pause } from "./follow.js";
-import { ProofError, bare, digestOf, headerOf, verifyLinked } from "./proof.js";
+import { ProofError, bare, checkNamespace, digestOf, headerOf, verifyLinked } from "./proof.js";
 import { Server } from "./server.js";
 
 const PLACES_MAX = 10_000; // find() asks for no further page once it has this many
@@ -64,9 +64,11 @@ async function findAt(server, hash, cursor, timeoutMs) {
 
 export class Network {
   constructor(urls, options = {}) {
-    const { token, timeoutMs = 30_000 } = options;
+    const { token, timeoutMs = 30_000, namespace = 0 } = options;
     checkArguments({ options, timeoutMs });
-    this.servers = [urls].flat().map((url) => new Server(url, token));
+    checkNamespace(namespace);
+    this.namespace = namespace;
+    this.servers = [urls].flat().map((url) => new Server(url, token, namespace));
     if (this.servers.length === 0) throw new TypeError("expected the URL of at least one observer");
     this.timeoutMs = timeoutMs;
   }
@@ -111,7 +113,7 @@ export class Network {
       return server.call(`/v1/preblocks?limit=100&after=${index}`, readListed, this.timeoutMs);
     };
     const fetchPage = (index) => this.first((server) => fetchAt(server, index), waitMs);
-    const proven = await verifyLinked(proof, committee, known, strict, fetchPage);
+    const proven = await verifyLinked(proof, committee, known, strict, fetchPage, this.namespace);
     if (proven.hash !== bare(hash).toLowerCase()) throw new ProofError(`a proof of ${proven.hash}, expected one of ${hash}`);
     if (proven.preblock <= after) throw new ProofError(`a proof for pre-block ${proven.preblock}, expected one after ${after}`);
     return proven;

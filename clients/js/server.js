@@ -98,7 +98,8 @@ async function* readLines(pieces) {
 }
 
 export class Server {
-  constructor(url, token) {
+  constructor(url, token, namespace) {
+    this.namespace = namespace; // undefined: any
     [url, token] = [url, token].map((value) => (typeof value === "string" ? value.trim() : value)); // as read from a file
     if (/^([^/@]*\/\/)?[^/]*@/.test(url)) throw new TypeError("a URL with a user name or password is not supported");
     if (!/^https?:$/.test(new URL(url).protocol)) throw new TypeError(`${url}: expected http://HOST:PORT or https://HOST:PORT`);
@@ -113,10 +114,21 @@ export class Server {
     const method = body === undefined ? "GET" : "POST";
     const options = { method, body, headers: { ...this.headers, ...headers }, signal, redirect: "error" };
     const response = await fetchUntilAbort(this.url + this.session.addTo(path), options);
+    this.checkNamespace(response, path);
     this.session.note(response.headers.get("DSN-Seen"));
     const pieces = readText(response, signal);
     if (response.status !== 200) throw await readRefusal(response, pieces, this.url + path);
     return pieces;
+  }
+
+  /** Namespace 0 has no header. Nor has a refusal by a proxy or by access control. */
+  checkNamespace(response, path) {
+    const isMissing = response.status === 404 && response.headers.get("Content-Type")?.includes("json");
+    const theirs = response.headers.get("DSN-Namespace") ?? (response.status === 200 || isMissing ? "0" : null);
+    if (this.namespace === undefined || theirs === null || theirs === String(this.namespace)) return;
+    response.body?.cancel().catch(() => {});
+    const message = `the observer serves namespace ${theirs.slice(0, 10)}; expected namespace ${this.namespace}`;
+    throw new Refused(this.url + path, 409, { code: "wrong_namespace", message });
   }
 
   async within(path, ms, use) {

@@ -2,6 +2,7 @@
  *
  *   committee_file.h   one committee with its addresses
  *   network.h          the committees of all known epochs, and the handovers between them
+ *   handovers.h        which of those a reader of one namespace takes from a server
  *   namespace_start.h  the committee with which a namespace began
  *   motion.h           a signed reconfiguration proposal
  *   knock.h            a pre-TLS request to a member's mesh port
@@ -10,6 +11,7 @@
 #define COMMON_MEMBERSHIP_MEMBERSHIP_H
 
 #include "common/membership/committee_file.h"
+#include "common/membership/handovers.h"
 #include "common/membership/knock.h"
 #include "common/membership/motion.h"
 #include "common/membership/namespace_start.h"

@@ -1,5 +1,6 @@
 common_membership = static_library('common_membership',
   'committee_file.c',
+  'handovers.c',
   'knock.c',
   'motion.c',
   'namespace_start.c',

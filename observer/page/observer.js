@@ -30,7 +30,7 @@ export async function connect() {
   source?.close();
   try {
     const {network, archive: {first, last}} = await ask('status'), known = blocks.at(-1)?.index ?? 0;
-    if (net.network.committee && net.network.committee !== network.committee) location.reload();
+    if (net.network.committee && ['committee', 'namespace'].some(name => net.network[name] !== network[name])) location.reload();
     source = new EventSource(withSeen(`v1/events?dag=1&after=${Math.max(known, last - RECALLED, first - 1)}`));
     for (const [name, take] of Object.entries(TAKERS)) {
       source.addEventListener(name, event => {

@@ -9,12 +9,13 @@ import {now, shown} from './time.js';
 
 export let own = null;             // the last one that was sent from here: {text, sent, spot: its place, vertex: that names it}
 
-/* A place of a transaction, with the vertex that proposed it. */
+/* A place of a transaction, with the vertex that proposed it. Above namespace 0 that is not known, and the pre-block
+ * gives the round and time. */
 export async function locate(spot) {
-  const {epoch, vertices} = await ask('preblocks/' + spot.preblock);
+  const {epoch, vertices, round, timestamp} = await ask('preblocks/' + spot.preblock);
   let before = 0;
   const vertex = vertices.find(({transactions}) => (before += transactions) > spot.position);
-  return {spot, vertex: {...vertex, epoch}};
+  return {spot, vertex: {round, created: timestamp, ...vertex, epoch}};
 }
 
 /* ---- its steps ------------------------------------------------------------------------------- */
@@ -28,7 +29,7 @@ function stepsOf({vertex, spot}) {
   const level = step => step ? ` at level ${whole(step.level)}` : '';
   const proposer = isPresent(vertex) ? `${nameOf(vertex.author)}, round ${whole(vertex.round)}` : `a member of epoch ${vertex.epoch}`;
   const steps = [
-    ['Proposed by ' + proposer, vertex.created, ''],
+    [vertex.author === undefined ? `Pre-block’s timestamp, round ${whole(vertex.round)}` : 'Proposed by ' + proposer, vertex.created, ''],
     [link('preblock/' + spot.preblock, `Ordered in pre-block ${whole(spot.preblock)}, position ${whole(spot.position)}`),
       spot.learnt, `in pre-block ${whole(spot.preblock)}`],
     ['Pre-block posted to L1' + level(posted), posted?.seen, 'on L1'],
@@ -51,8 +52,9 @@ export function timeline(located) {
     return make('li', {}, make('span', {}, name), make('div', {}, placed(make('i'), x(from), x(took) - x(from)),
       placed(make('time', {textContent: wait(took)}), x(took))));
   });
+  const start = located.vertex.author === undefined ? 'Since the pre-block’s timestamp' : 'Since it was proposed';
   return make('ol', {id: 'steps'},
-    make('li', {}, make('span', {textContent: 'Since it was proposed'}), make('div', {}, ...ticks)), ...steps);
+    make('li', {}, make('span', {textContent: start}), make('div', {}, ...ticks)), ...steps);
 }
 
 /* ---- one's own ------------------------------------------------------------------------------- */

@@ -33,7 +33,7 @@ export function layoutMarks() {
 export function drawMarks(t, own) {
   const {width, height} = metrics();
   marks.clearRect(0, 0, width, height);
-  if (own?.vertex && isPresent(own.vertex) && isShown(own.vertex.round, t)) drawFlag(own);
+  if (own?.vertex?.author !== undefined && isPresent(own.vertex) && isShown(own.vertex.round, t)) drawFlag(own);
   const isVisible = chosen?.at <= t && isShown(chosen.r, t);
   $('tip').hidden = !isVisible;
   if (!isVisible) return;

@@ -35,9 +35,11 @@ export function writeWords() {
   say('behind', rollupText(state.rollup, t));
   $('colours').hidden = !state.rollup;
   $('handover').hidden = !blocks.some(({handover, at}) => handover && at > t - SPAN);
-  const {committee, epoch, handover} = net.network;
+  const {committee, epoch, handover, namespace} = net.network;
+  const since = handover ? ` since pre-block ${whole(handover + 1)}` : '';
+  $('shared').hidden = !namespace;
   say('network', committee.slice(0, 8));
-  say('epoch', handover ? `, epoch ${epoch} since pre-block ${whole(handover + 1)}` : '');
+  say('epoch', (namespace ? `, namespace ${namespace}` : '') + (handover || namespace ? `, epoch ${epoch}${since}` : ''));
   document.title = (look ? '(!) ' : '') + [viewTitle(), 'DSN observer'].filter(Boolean).join(' – ');
   state.members.forEach((member, a) => writeMember($('members').rows[a], member, present[a], t));
 }
@@ -53,7 +55,7 @@ function writeRate(t, away) {
   const filled = recent.findLast(({transactions}) => transactions), members = `${spelled(net.members.length)} members`;
   const many = sum < 30 ? (sum / 10).toFixed(1) : whole(rough(last.transactions || sum / 10));
   say('rate', away ? `Nothing can be ordered: ${listed(away.map(({name}) => name))} ${away.length > 1 ? 'are' : 'is'} away` :
-    !sum ? `Quiet: ${members} wait for transactions to order` :
+    !sum ? `Quiet: ${members} wait for transactions ${net.network.namespace ? `of namespace ${net.network.namespace}` : 'to order'}` :
     `${members[0].toUpperCase()}${members.slice(1)} order ${many} transactions a second, each in ${
       (filled.p50_ms / 1000).toFixed(2)}\u00a0s`);
   $('rate').classList.toggle('look', Boolean(away));

@@ -158,4 +158,7 @@ void submission_fail(struct http_request *request, enum submitted result, const 
 /* The `busy` of a submission whose context is a request. */
 void submission_reply_busy(void *request, const char *text, uint32_t retry_ms);
 
+/* In a member's answer to GET /status, the object with a namespace's indexes. NULL: the member does not have it. */
+const struct json_t *member_status_chain(const struct json_t *status, namespace_t ns);
+
 #endif

@@ -16,6 +16,8 @@ test('cluster_backpressure', find_program('../cluster/rollup/backpressure.py'),
 if get_option('b_sanitize') == 'none'
   test('cluster_retired_proofs', find_program('../cluster/epochs/retired_proofs.py'), args: ['--build', meson.project_build_root()],
     depends: [libdsn_probe, dsn_node, dsn_listener, dsn_tool, dsn_observer, dsn_sequencer], suite: 'cluster', timeout: 400)
+  test('cluster_namespace_readers', find_program('../cluster/namespaces/readers.py'), args: ['--build', meson.project_build_root()],
+    depends: [libdsn_probe, cluster_replay, dsn_node, dsn_listener, dsn_tool, dsn_observer], suite: 'cluster', timeout: 600)
   test('cluster_decided_motion', find_program('../cluster/epochs/decided_motion.py'), args: ['--build', meson.project_build_root()],
     depends: [dsn_node, dsn_tool], suite: 'cluster', timeout: 400)
   test('cluster_gaps', find_program('../cluster/epochs/gaps.py'), args: ['--build', meson.project_build_root()],

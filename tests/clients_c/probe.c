@@ -6,7 +6,8 @@
  *   libdsn_probe COMMITTEE submit PREFIX URLS MS   PREFIX-0, PREFIX-1, .. one after the other: "TEXT RESULT PREBLOCK
  *                                                  POSITION HASH LINE"; URLs of pre-blocks may follow
  *
- * Until it is killed, or a stream has ended. PROBE_NAMESPACE in the environment selects a namespace. */
+ * Until it is killed, or a stream has ended. PROBE_NAMESPACE in the environment selects a namespace, and
+ * PROBE_ONCE ends it after one submission. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -63,6 +64,7 @@ static int submit(struct dsn *dsn, const char *prefix, uint32_t timeout_ms)
         printf(" %s", result == DSN_OK ? "" : error.text);
         if (result == DSN_BUSY) printf(" retry_after_ms=%" PRIu32, dsn_retry_after_ms(dsn));
         printf("\n");
+        if (getenv("PROBE_ONCE") != NULL) break;
     }
     return 0;
 }

@@ -1,4 +1,6 @@
 # Real processes on loopback: clusters with free ports and a directory of their own.
+cluster_replay = executable('replay', 'programs/replay.c', include_directories: root,
+  dependencies: [consensus_api_dep, common_dep])
 cluster_submit = executable('cluster_submit', 'programs/submit.c',
   include_directories: root, dependencies: [proto_client, common_dep])
 newer_schema = executable('newer_schema', 'programs/newer_schema.c',

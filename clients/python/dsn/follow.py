@@ -39,7 +39,7 @@ def follow(servers: Sequence[Server], after: int, timeout: float, patience: floa
                 failures.append(failure)
                 if deadline is None:
                     deadline = time.monotonic() + patience
-        is_gone = all(isinstance(failure, Refused) and failure.status == 404 for failure in failures)
+        is_gone = all(isinstance(failure, Refused) and failure.status in (404, 409) for failure in failures)
         is_late = deadline is not None and time.monotonic() >= deadline
         if len(failures) == len(servers) and (is_gone or is_late):
             raise sum_up(failures)
@@ -71,6 +71,8 @@ def read_preblock(server: Server, event: Any, index: int, timeout: float) -> Pre
     with blame(server.url + path):
         if event["index"] != index:
             raise ValueError(f"sent pre-block {event['index']}, expected {index}")
+        if server.namespace not in (None, theirs := event.get("namespace", 0)):
+            raise ValueError(f"sent a pre-block of namespace {theirs}; expected namespace {server.namespace}")
         while len(transactions) < event["transactions"]:
             page = server.call(f"{path}{len(transactions)}", read_transactions, deadline - time.monotonic())
             held += sum(2 + len(transaction) for transaction in page)

@@ -9,7 +9,7 @@ from typing import Any, Callable, Dict, Iterator, List, Optional, Set, TypeVar, 
 
 from dsn.errors import Error, Refused, Unreachable, Unsure, sum_up
 from dsn.follow import PAUSE_SECONDS, PreBlock, follow
-from dsn.proof import Document, ProofError, Proven, read_headers, verify_proof
+from dsn.proof import Document, ProofError, Proven, check_namespace, read_headers, verify_proof
 from dsn.server import Server
 
 T = TypeVar("T")
@@ -49,15 +49,17 @@ class Transaction:
 
 class Network:
     """`urls` are those of observers: one is enough, and each further one is asked when those before it fail. `timeout` is for
-    one exchange, in seconds."""
+    one exchange, in seconds. Observers and proofs of another `namespace` are refused."""
 
-    def __init__(self, *urls: str, token: Optional[str] = None, timeout: float = 30.0):
+    def __init__(self, *urls: str, token: Optional[str] = None, timeout: float = 30.0, namespace: int = 0):
         if not urls:
             raise ValueError("expected the URL of at least one observer")
         for url in urls:
             check_type("url", url, str)
         check_seconds("timeout", timeout)
-        self.servers = [Server(url, token) for url in urls]
+        check_namespace(namespace)
+        self.namespace = namespace
+        self.servers = [Server(url, token, namespace) for url in urls]
         self.timeout = timeout
 
     def submit(self, transaction: bytes, wait: float = 60.0) -> Receipt:
@@ -107,7 +109,8 @@ class Network:
         def fetch(index: int) -> List[bytes]:
             return self.first(lambda server: fetch_at(server, index), wait)
 
-        proven = verify_proof(self.proof(name, wait, after=after), committee, known, strict=strict, fetch=fetch)
+        proven = verify_proof(self.proof(name, wait, after=after), committee, known, strict=strict, fetch=fetch,
+                              namespace=self.namespace)  # fmt: skip
         if proven.hash != name.lower():
             raise ProofError(f"a proof of {proven.hash}, expected one of {name}")
         if proven.preblock <= after:

@@ -68,7 +68,8 @@ def blame(where: str) -> Iterator[None]:
 
 
 class Server:
-    def __init__(self, url: str, token: Optional[str] = None):
+    def __init__(self, url: str, token: Optional[str] = None, namespace: Optional[int] = None):
+        self.namespace = namespace  # None: any
         url, token = url.strip(BLANKS), token and token.strip(BLANKS)
         self.parts = urllib.parse.urlsplit(url)
         url = re.sub(r"^([^/@]*//)?[^/]*@", r"\1", url)  # errors quote it, and credentials are never sent
@@ -93,10 +94,19 @@ class Server:
                 target = self.parts.path.rstrip("/") + self.session.add_to(path)
                 connection.request("GET" if body is None else "POST", target, body, headers)
                 response = connection.getresponse()
+                self.check_namespace(response, path)
                 self.session.note(response.getheader("DSN-Seen", ""))
                 if response.status != 200:
                     raise read_refusal(response, self.url + path)
                 yield response, line
+
+    def check_namespace(self, response: http.client.HTTPResponse, path: str) -> None:
+        """Namespace 0 has no header. Nor has a refusal by a proxy or by access control."""
+        is_missing = response.status == 404 and "json" in response.getheader("Content-Type", "")
+        theirs = response.getheader("DSN-Namespace", "0" if response.status == 200 or is_missing else None)
+        if self.namespace is not None and theirs not in (None, str(self.namespace)):
+            message = f"the observer serves namespace {theirs:.10}; expected namespace {self.namespace}"
+            raise Refused(self.url + path, 409, "wrong_namespace", message)
 
     def call(self, path: str, read: Callable[[Any], T], seconds: float, body: Optional[bytes] = None) -> T:
         """What `read` makes of the answer's JSON."""

@@ -36,6 +36,7 @@
 struct settings {
     struct config_list endpoint;
     char *committee;
+    uint32_t namespace;
     char *output;
     char *data_dir;
     uint64_t from_id;
@@ -52,6 +53,7 @@ static const struct config_field export_fields[] = {
      "export ports of members or observers, in failover order", 'e'},
     {"committee", CONFIG_STRING, FIELD(committee), NULL, 0, 0, NULL,
      "committee.json of the network", 0},
+    NAMESPACE_FIELD(struct settings),
     {"from_id", CONFIG_U64, FIELD(from_id), "0", 0, 0, NULL, "start after this pre-block", 'f'},
     {"to_id", CONFIG_U64, FIELD(to_id), "0", 0, 0, NULL,
      "last pre-block to export; 0: the newest one", 0},
@@ -64,6 +66,7 @@ static const struct config_field export_fields[] = {
 static const struct config_field import_fields[] = {
     {"committee", CONFIG_STRING, FIELD(committee), NULL, 0, 0, NULL,
      "committee.json of the network", 0},
+    NAMESPACE_FIELD(struct settings),
     {"data_dir", CONFIG_STRING, FIELD(data_dir), NULL, 0, 0, NULL,
      "archive directory of a stopped observer; created if missing", 0},
     {"trust_retired_keys", CONFIG_BOOL, FIELD(trust_retired_keys), "false", 0, 0, NULL,
@@ -104,6 +107,7 @@ struct tally {
     uint64_t bytes;
     uint64_t first_ms; /* times of the first and the last pre-block */
     uint64_t last_ms;
+    namespace_t namespace;
     time_t shown;
 };
 
@@ -114,6 +118,7 @@ static void add_up(struct tally *tally, const struct preblock *preblock, size_t 
 
     if (tally->first == 0) {
         tally->first = preblock->index;
+        tally->namespace = preblock->namespace;
         tally->first_ms = preblock->timestamp;
     }
     tally->last = preblock->index;
@@ -254,13 +259,14 @@ static void on_status(void *context, const struct http_response *response)
     json_t *json = response->code != 200
                        ? NULL
                        : json_loadb((const char *)response->body.data, response->body.len, 0, NULL);
+    const json_t *chain = member_status_chain(json, lineage_namespace(export->network->lineage));
     /* Not certified_index: a client may hold a receipt for a pre-block that awaits its certificate. */
-    const json_int_t index = json_integer_value(json_object_get(json, "preblock_index"));
+    const json_int_t index = json_integer_value(json_object_get(chain, "preblock_index"));
     const char *committee = json_string_value(json_object_get(json, "committee"));
 
     question->call = NULL;
     /* A member that is not ready may be far behind. */
-    if (index >= 0 && json_is_true(json_object_get(json, "ready")) &&
+    if (chain != NULL && index >= 0 && json_is_true(json_object_get(json, "ready")) &&
         !committee_hex_is_foreign(export->network->lineage, committee)) {
         export->end = u64_max(export->end, (uint64_t)index);
         export->has_answer = true;
@@ -409,7 +415,8 @@ static enum status open_export(struct export *export,
                                             .trusts_retired = settings->trust_retired_keys,
                                             .network = network,
                                             .access = access};
-    enum status status = network_load(network, settings->committee, &export->error);
+    enum status status =
+        handovers_load_network(network, settings->committee, settings->namespace, &export->error);
 
     if (status == OK)
         status =
@@ -553,7 +560,8 @@ int dsn_snapshot_import(int argc, char **argv)
 
     if (code != CONFIG_RUN) return code;
     const struct archive_options options = {.directory = settings.data_dir, .network = &network};
-    enum status status = network_load(&network, settings.committee, &error);
+    enum status status =
+        handovers_load_network(&network, settings.committee, settings.namespace, &error);
     if (status == OK) status = saved_open(&saved, file_of(&arguments), &error);
     if (status == OK) status = saved_check_network(saved, network.lineage, &error);
     if (status == OK) status = archive_open(&import.archive, &options, &error);
@@ -603,6 +611,7 @@ static void print_info(const struct tally *tally, const struct saved *saved)
            ", \"sealed\": %s, ",
            tally->first, tally->last, tally->transactions, tally->bytes, tally->first_ms,
            tally->last_ms, saved_is_sealed(saved) ? "true" : "false");
+    if (tally->namespace > 0) printf("\"namespace\": %u, ", tally->namespace);
     if (network == NULL) {
         printf("\"version\": 1, \"network\": null, \"committee\": null}\n");
         return;

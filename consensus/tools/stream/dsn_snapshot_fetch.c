@@ -197,12 +197,13 @@ static enum status run(struct fetch *fetch)
     struct error_line *error = &fetch->error;
 
     enum status status = check_endpoints(&settings->endpoint, error);
-    if (status == OK) status = network_load(&fetch->network, settings->committee, error);
+    if (status == OK)
+        status = handovers_load_network(&fetch->network, settings->committee, settings->namespace,
+                                        error);
     if (status == OK)
         status = client_access_load(&fetch->access, client_access_any_tls(&settings->endpoint),
                                     settings->tls_ca, "--token-file", settings->token_file, error);
     if (status != OK) return status;
-    lineage_set_namespace(fetch->network.lineage, (namespace_t)settings->namespace);
     if (has_archive(settings->data_dir)) {
         printf("%s has an archive already\n", settings->data_dir);
         return OK;

@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "common/format/format.h"
+#include "proto/proto.h"
 
 /* The first byte of an encoded SubDag: the tag of its id. */
 #define SUBDAG_ID_TAG 0x08u
@@ -23,8 +24,11 @@ struct saved {
     bool is_sealed;
     bool has_header;
     struct network_name network;
-    uint8_t prefix[4]; /* of the next item */
-    size_t prefix_len; /* read already */
+    uint8_t prefix[4];   /* of the next item */
+    size_t prefix_len;   /* read already */
+    bool has_read_ahead; /* the next saved_read returns these two */
+    enum status ahead_status;
+    struct bytes ahead;
 };
 
 static enum status open_file(struct saved **ret_saved,
@@ -98,14 +102,32 @@ const struct network_name *saved_network(const struct saved *saved)
     return saved->has_header ? &saved->network : NULL;
 }
 
-enum status saved_check_network(const struct saved *saved,
+/* The reader of a damaged item reports the damage. */
+static enum status check_namespace(struct saved *saved, namespace_t ns, struct error_line *error)
+{
+    struct subdag subdag;
+    struct preblock first;
+
+    saved->ahead_status = saved_read(saved, &saved->ahead);
+    saved->has_read_ahead = true;
+    if (saved->ahead_status != OK || subdag_open(&subdag, saved->ahead) != OK) return OK;
+    struct reader reader = reader_make(subdag.preblock_header.data, subdag.preblock_header.len);
+    preblock_decode(&first, &reader);
+    if (!reader_done(&reader) || first.namespace == ns) return OK;
+    return error_line_set(error, ERR_CONFIG,
+                          "the %s belongs to namespace %u; expected namespace %u",
+                          saved->has_header ? "snapshot" : "stream", first.namespace, ns);
+}
+
+enum status saved_check_network(struct saved *saved,
                                 const struct lineage *lineage,
                                 struct error_line *error)
 {
     const struct network_name own = network_name_at(lineage, saved->network.epoch);
 
-    return saved->has_header ? network_name_check(&saved->network, &own, "the snapshot", error)
-                             : OK;
+    if (saved->has_header && network_name_check(&saved->network, &own, "the snapshot", error) != OK)
+        return ERR_CONFIG;
+    return check_namespace(saved, lineage_namespace(lineage), error);
 }
 
 enum status saved_check_replaceable(const char *path, struct error_line *error)
@@ -163,6 +185,11 @@ bool saved_is_sealed(const struct saved *saved)
 
 enum status saved_read(struct saved *saved, struct bytes *ret_subdag)
 {
+    if (saved->has_read_ahead) {
+        saved->has_read_ahead = false;
+        *ret_subdag = saved->ahead;
+        return saved->ahead_status;
+    }
     const size_t got = saved->prefix_len > 0
                            ? saved->prefix_len
                            : fread(saved->prefix, 1, sizeof saved->prefix, saved->file);

@@ -25,8 +25,8 @@ enum status saved_open(struct saved **ret_saved, const char *path, struct error_
 /* NULL for version 1. */
 const struct network_name *saved_network(const struct saved *saved);
 
-/* ERR_CONFIG with a line if the header names another network. */
-enum status saved_check_network(const struct saved *saved,
+/* ERR_CONFIG with a line if the header names another network, or the first item another namespace. Before saved_read. */
+enum status saved_check_network(struct saved *saved,
                                 const struct lineage *lineage,
                                 struct error_line *error);
 

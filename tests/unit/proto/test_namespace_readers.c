@@ -4,7 +4,6 @@
 #include <stdlib.h>
 
 #include "common/crypto/hash_pages.h"
-#include "proto/handovers.h"
 #include "proto/proto.h"
 #include "tests/unit/proto/epoch_world.h"
 #include "tests/unit/unit.h"

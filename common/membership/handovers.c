@@ -1,8 +1,6 @@
-#include "proto/handovers.h"
+#include "common/membership/handovers.h"
 
 #include <inttypes.h>
-
-#include "common/membership/network.h"
 
 /* A handover that has not been verified. */
 struct offer {
@@ -102,4 +100,16 @@ enum status handovers_check_own(const struct lineage *lineage,
                                   "as in a member's file " HANDOVERS_FILE,
                                   committee_path, epoch, end->last.namespace, ns);
     return OK;
+}
+
+enum status handovers_load_network(struct network *ret,
+                                   const char *path,
+                                   uint32_t ns,
+                                   struct error_line *error)
+{
+    const enum status status = network_load(ret, path, error);
+
+    if (status != OK) return status;
+    lineage_set_namespace(ret->lineage, (namespace_t)ns);
+    return handovers_check_own(ret->lineage, path, error);
 }

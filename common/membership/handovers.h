@@ -3,11 +3,10 @@
  * Retired keys can sign a handover of any namespace with the true change, even for an epoch before that namespace began. A
  * reader that already knew the end of that epoch must not take it as the end of its own chain, because it would vouch for
  * the forged pre-blocks before it. docs/protocol/verification.md#namespaces. */
-#ifndef PROTO_HANDOVERS_H
-#define PROTO_HANDOVERS_H
+#ifndef COMMON_MEMBERSHIP_HANDOVERS_H
+#define COMMON_MEMBERSHIP_HANDOVERS_H
 
-#include "common/config/error_line.h"
-#include "common/lineage.h"
+#include "common/membership/network.h"
 
 /* lineage_add without groups. It adds nothing to an epoch whose end was known before the call. */
 enum status handovers_add_of_proof(struct lineage *lineage, struct bytes handovers);
@@ -20,5 +19,11 @@ enum status handovers_add_of_stream(struct lineage *lineage, struct bytes handov
 enum status handovers_check_own(const struct lineage *lineage,
                                 const char *committee_path,
                                 struct error_line *error);
+
+/* network_load for a follower of one namespace, with that check. */
+enum status handovers_load_network(struct network *ret,
+                                   const char *path,
+                                   uint32_t ns,
+                                   struct error_line *error);
 
 #endif
