@@ -197,6 +197,18 @@ static const struct http_route routes[] = {
 
 /* ---- life ------------------------------------------------------------------------------------ */
 
+/* The feeder must start without members too. Their gRPC ports then refuse an unknown namespace later. */
+static enum status open_namespace(struct network *network, namespace_t ns, struct error_line *error)
+{
+    const struct committee *start;
+
+    lineage_set_namespace(network->lineage, ns);
+    const enum status status = namespace_start(&start, network, ns, error);
+    if (status != ERR_IO) return status;
+    log_warn("feeder: %s; continuing", error->text);
+    return OK;
+}
+
 static enum status open_consensus(struct program *program, struct error_line *error)
 {
     const struct settings *settings = &program->settings;
@@ -208,7 +220,9 @@ static enum status open_consensus(struct program *program, struct error_line *er
     };
 
     if (network_load(&program->network, settings->committee, error) != OK) return ERR_CONFIG;
-    lineage_set_namespace(program->network.lineage, (namespace_t)settings->namespace);
+    const enum status status =
+        open_namespace(&program->network, (namespace_t)settings->namespace, error);
+    if (status != OK) return status;
     return consensus_client_open(&program->consensus, program->base, &options, error);
 }
 
