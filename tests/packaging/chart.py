@@ -3,6 +3,7 @@
 of four, serves through its proxy, gets new keys, restarts, and loses its volume. There is no Kubernetes here: containers are
 processes with the rendered commands, volumes are folders, and 0.0.0.0 is loopback."""
 
+import fcntl
 import json
 import os
 import pathlib
@@ -30,9 +31,11 @@ def find_helm(build):
     """Ends the test as skipped (77) when it cannot be had."""
     folder = build / "tests/helm"
     program = pathlib.Path(shutil.which("helm") or folder / "bin/helm")
-    if not program.exists() and shutil.which("micromamba"):
-        subprocess.run(["timeout", "200", "micromamba", "create", "-q", "-y", "-p", folder, "--override-channels", "-c", "conda-forge",
-                        "kubernetes-helm"], stdin=subprocess.DEVNULL, check=False)
+    with open(build / "helm.lock", "w", encoding="utf-8") as lock:  # the chart's tests run at the same time
+        fcntl.flock(lock, fcntl.LOCK_EX)
+        if not program.exists() and shutil.which("micromamba"):
+            subprocess.run(["timeout", "200", "micromamba", "create", "-q", "-y", "-p", folder, "--override-channels", "-c",
+                            "conda-forge", "kubernetes-helm"], stdin=subprocess.DEVNULL, check=False)
     if not program.exists():
         check(not shutil.which("micromamba"), "micromamba cannot install helm")
         print("SKIPPED: neither helm nor micromamba is installed")

@@ -1,10 +1,10 @@
-# One release is one member: docs/operating/containers.md.
+# One release is one member (docs/operating/containers.md), the services of one rollup (docs/operating/kubernetes.md), or both.
 
 # Required: what docker/Dockerfile builds, with its tag or digest.
 image: ""
 imagePullSecrets: []
 
-# Required: a Secret with `key` and `network-key`, and never the offline key. All of it is in /keys.
+# Required for a member: a Secret with `key` and `network-key`, and never the offline key. All of it is in /keys.
 keysSecret: ""
 # Required: a ConfigMap with committee.json of the first epoch. All of it is in /network.
 committeeConfigMap: ""
@@ -56,3 +56,109 @@ disruptionBudget:
 podAnnotations: {}
 nodeSelector: {}
 tolerations: []
+
+# False: the release has no member, only the services below.
+node:
+  enabled: true
+
+# The services also use image, imagePullSecrets, committeeConfigMap, ipv6, network, podAnnotations, nodeSelector and tolerations.
+
+# The rollup's namespace in the committee. It is no Kubernetes namespace.
+rollupNamespace: 0
+
+# How the services reach the members.
+members:
+  # In failover order. Empty: the addresses in committee.json.
+  exportUrls: []
+  transactionUrls: []
+
+# A Secret for token files and certificate authorities that extraArgs name. It is in /secrets of observers, sequencer and feeder.
+servicesSecret: ""
+
+observer:
+  enabled: false
+  # Ignored with autoscaling.
+  replicas: 3
+  autoscaling:
+    enabled: false
+    minReplicas: 2
+    maxReplicas: 8
+    # Percent of resources.requests.cpu.
+    cpuUtilization: 70
+  # RELEASE-observer: the page and the HTTP API.
+  service: {type: ClusterIP, annotations: {}}
+  # RELEASE-observer-export: the gRPC stream, which also supplies the snapshots.
+  exportService: {type: ClusterIP, annotations: {}}
+  # HTTP. gRPC has the next port.
+  port: 64000
+  snapshot:
+    # Export ports of observers outside this release, tried after its own replicas.
+    sources: []
+    # More flags of `dsn snapshot fetch`.
+    extraArgs: []
+  # Leave room for the hash index and for compaction.
+  keepBytes: 64GiB
+  storage: {size: 100Gi, className: ""}
+  # The address or subnet of an ingress controller that sets X-Forwarded-For.
+  trustedProxy: ""
+  # The RPC API of a Kubo node to publish pages to.
+  ipfsApi: ""
+  extraArgs: []
+  resources:
+    requests: {cpu: "1", memory: 1Gi}
+    limits: {memory: 4Gi}
+
+sequencer:
+  enabled: false
+  # If not enabled: a sequencer elsewhere, for the observers.
+  url: ""
+  port: 8080
+  # The subnet of the cluster's pods, so that limits apply to each client and not to each observer.
+  trustedProxy: ""
+  storage: {size: 20Gi, className: ""}
+  extraArgs: []
+  resources:
+    requests: {cpu: "1", memory: 1Gi}
+    limits: {memory: 4Gi}
+
+# For mode reveal. It shares the pod and the volume of the rollup node, and can also run there alone.
+feeder:
+  enabled: false
+  port: 8090
+  peerUrls: []
+  ipfsGateways: []
+  extraArgs: []
+  resources:
+    requests: {cpu: 500m, memory: 512Mi}
+    limits: {memory: 2Gi}
+
+rollupNode:
+  enabled: false
+  # If not enabled: a rollup node elsewhere, for the sequencer and the feeder.
+  url: ""
+  # octez: Octez' smart rollup node. local: dsn-rollup, which simulates L1.
+  kind: octez
+  # The publisher has the next port.
+  port: 8932
+  # For local: a ConfigMap with the packed kernel.wasm. For octez: one with an installer's pages, if it has any.
+  kernelConfigMap: ""
+  # Also given to the sequencer.
+  batchingKeys: 1
+  octez:
+    # What docker/operator/Dockerfile builds.
+    image: ""
+    # The name of the L1 network, and the RPC of one of its nodes.
+    network: ""
+    nodeUrl: ""
+    rollupAddress: ""
+    # A Secret with public_key_hashs, public_keys and secret_keys of the operator script's client directory.
+    walletSecret: ""
+    # For mode dal. With a sequencer, it adds the rollup node that publishes slots.
+    dalNodeUrl: ""
+  # The RPC spends the operator's tez. A NetworkPolicy admits the sequencer, the members of `network`, and these peers.
+  allowFrom: []
+  storage: {size: 100Gi, className: ""}
+  extraArgs: []
+  resources:
+    requests: {cpu: "1", memory: 2Gi}
+    limits: {memory: 8Gi}

@@ -1,4 +1,4 @@
-{{- if .Values.disruptionBudget.create }}
+{{- if and (include "dsn.hasNode" .) .Values.disruptionBudget.create }}
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:

@@ -1,3 +1,4 @@
+{{- if include "dsn.hasNode" . }}
 {{- $ports := include "dsn.ports" . | fromYaml }}
 {{- range $name, $served := dict "mesh" (list "primary" "worker") "clients" (list "export" "transactions") "http" (list "http") }}
 {{- $service := get $.Values.services $name }}
@@ -24,4 +25,5 @@ spec:
     {{- range $served }}
     - {name: {{ . }}, port: {{ get $ports . }}, targetPort: {{ . }}}
     {{- end }}
+{{- end }}
 {{- end }}

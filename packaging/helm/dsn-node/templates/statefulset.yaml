@@ -1,3 +1,4 @@
+{{- if include "dsn.hasNode" . }}
 {{- $ports := include "dsn.ports" . | fromYaml }}
 {{- $any := ternary "[::]" "0.0.0.0" .Values.ipv6 }}
 {{- $scheme := "HTTP" }}
@@ -178,3 +179,4 @@ spec:
         {{- end }}
         resources:
           requests: {storage: {{ .Values.storage.size }}}
+{{- end }}
