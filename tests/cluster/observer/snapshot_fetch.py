@@ -10,7 +10,7 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[3]))
 from tests.cluster.lib.harness import check, free_port_base, main, step, until
 from tests.cluster.lib.living import LivingCluster
 from tests.cluster.observer.observer import Events, Observer
-from tests.cluster.observer.replica_set import Link, Replica, fetch_command
+from tests.cluster.observer.replica_set import Link, Replica, fetch_command, request
 
 MARK = b"Z" * 16
 
@@ -58,6 +58,20 @@ def when_it_fails(cluster, corrupt):
     step("a failed fetch leaves no archive")
 
 
+def check_namespace(cluster, other):
+    """`other` serves namespace 0, whose chain is longer."""
+    cluster.change("--namespaces", 2)
+    base, flags = free_port_base(4), ("--namespace", 1)
+    source = Replica(cluster, "one", base, *flags).wait_ready()
+    _, token, receipt = until(lambda: (got := request(base, "/v1/transactions", b"f"))[0] == 200 and got, 30, "a write")
+    check(token[:8] != request(other.port, "/v1/status")[1][:8], "two namespaces share their tokens")
+    until(lambda: source.last() >= receipt["preblock"], 30, "the source has it")
+    said = fetch(cluster, "one-copy", [other.export_url, source.export_url], *flags)
+    check(f"pre-blocks 1 to {source.last()} fetched" in said, said)
+    Replica(cluster, "one-copy", base + 2, *flags).wait_ready().get(f"/v1/transactions/{receipt['hash']}?seen={token}")
+    step("a replica of namespace 1 starts from a snapshot")
+
+
 def test(args, directory, clusters):
     cluster = LivingCluster(directory, args.build, count=4)
     clusters.append(cluster)
@@ -88,6 +102,7 @@ def test(args, directory, clusters):
     pruned = Replica(cluster, "pruned", base + 2, "--from-id", 2).wait_ready()
     check(re.search(r"pre-blocks 3 to \d+ fetched", said := fetch(cluster, "short", [pruned.export_url])), said)
 
+    check_namespace(cluster, source)
     cluster.kill9(1, 2, 3, 4)
     copy = Observer(cluster, "copy", base + 4)
     for receipt in receipts:
