@@ -203,7 +203,7 @@ static enum status run(struct fetch *fetch)
     if (status == OK)
         status = client_access_load(&fetch->access, client_access_any_tls(&settings->endpoint),
                                     settings->tls_ca, "--token-file", settings->token_file, error);
-    if (status != OK) return status;
+    if (status != OK) return ERR_CONFIG;
     if (has_archive(settings->data_dir)) {
         printf("%s has an archive already\n", settings->data_dir);
         return OK;
