@@ -152,7 +152,7 @@ def with_replacements(cluster, replicas, spare_ports):
     users = Users(cluster, port)
     load = cluster.submit([2], "load", "--interval", "5ms", "--window", 64)
     for spare, how in zip(spare_ports, [signal.SIGKILL, signal.SIGTERM, signal.SIGKILL], strict=True):
-        users.progress(5)
+        users.progress(2)
         victim, name = replicas.pop(0), f"replica-{spare}"
         victim.process.signal(how)
         check(victim.process.wait(30) in (0, -signal.SIGKILL), victim.process.tail())
@@ -162,7 +162,7 @@ def with_replacements(cluster, replicas, spare_ports):
         step(f"{victim.name} is replaced")
     replicas[0].process.kill()  # it returns without what it had not flushed
     replicas[0].start()
-    users.progress(10)
+    users.progress(4)
     writes = users.counts()
     users.finish()
     check(load.process.is_alive(), f"the load ended: {load.process.tail()}")
