@@ -115,16 +115,52 @@ static void stop_services(struct dev *dev, size_t first)
     }
 }
 
+static enum status run_command(struct dev *dev, struct child *child, struct error_line *error)
+{
+    enum status status = child_start(child, error);
+
+    while (status == OK && child_is_running(child))
+        status = pause_and_check(dev, error);
+    if (status == OK && child->wait_status != 0) status = child_explain(child, error);
+    child_close(child);
+    return status;
+}
+
 static enum status create_committee(struct dev *dev, struct error_line *error)
 {
     struct child child;
 
     plan_committee(&child, &dev->plan, &dev->workspace);
-    enum status status = child_start(&child, error);
-    while (status == OK && child_is_running(&child))
-        status = pause_and_check(dev, error);
-    if (status == OK && child.wait_status != 0) status = child_explain(&child, error);
-    child_close(&child);
+    return run_command(dev, &child, error);
+}
+
+static bool has_namespace(const struct dev *dev)
+{
+    static struct network network; /* large */
+    const struct committee *start;
+    struct error_line ignored; /* the commands of the motion report the same problem */
+    const bool found =
+        network_load(&network, dev->workspace.committee_path, &ignored) == OK &&
+        namespace_start(&start, &network, (namespace_t)dev->plan.namespace, &ignored) == OK;
+
+    network_close(&network);
+    return found;
+}
+
+static enum status add_namespace(struct dev *dev, struct error_line *error)
+{
+    enum status status = OK;
+    struct child child;
+
+    if (dev->plan.namespace == 0 || has_namespace(dev)) return OK;
+    for (uint32_t step = 0; status == OK && step <= dev->workspace.nodes + 1; step++) {
+        plan_motion(&child, &dev->plan, &dev->workspace, step);
+        status = run_command(dev, &child, error);
+    }
+    /* The motion of an interrupted start may have passed meanwhile. */
+    if (status != OK && !is_stopping && has_namespace(dev)) status = OK;
+    for (size_t i = 0; status == OK && i < dev->count; i++)
+        status = wait_ready(dev, &dev->services[i], error);
     return status;
 }
 
@@ -188,6 +224,7 @@ static enum status run(struct dev *dev, struct error_line *error)
     dev->deadline_us = clock_now_us() + dev->plan.timeout;
     status = plan_check_ports(&dev->plan, dev->workspace.nodes, error);
     if (status == OK) status = start_committee(dev, error);
+    if (status == OK) status = add_namespace(dev, error);
     if (status == OK) status = serve(dev, error);
     if (is_stopping) status = OK;
     stop_services(dev, dev->workspace.nodes);

@@ -23,6 +23,8 @@ static const struct config_field fields[] = {
      "storage paths of a --kernel that links libdsn_kernel.a, the library's prefix first", 0},
     {"nodes", CONFIG_U32, AT(nodes), "0", 0, WORKSPACE_NODES_MAX, NULL,
      "number of members; 0: as many as the directory has, or four in a new one", 'n'},
+    {"namespace", CONFIG_U32, AT(namespace), "0", 0, NAMESPACES_MAX - 1, NULL,
+     "namespace of the rollup and the observer; the committee adds it by a handover if needed", 0},
     {"block_time", CONFIG_DURATION, AT(block_time), "1s", 10000, 60000000, NULL,
      "time between the blocks of the simulated L1", 0},
     {"timeout", CONFIG_DURATION, AT(timeout), "5m", 1000, 86400000000, NULL,
@@ -126,6 +128,42 @@ void plan_committee(struct child *ret, const struct plan *plan, const struct wor
     child_add(ret, "--port-base=%u", plan->port_base);
 }
 
+void plan_motion(struct child *ret,
+                 const struct plan *plan,
+                 const struct workspace *workspace,
+                 uint32_t step)
+{
+    child_init(ret, "committee", "consensus/tools/dsn", workspace->path);
+    child_add(ret, "committee");
+    if (step == 0) {
+        child_add(ret, "next");
+        child_add(ret, "--namespaces=%u", plan->namespace + 1);
+    } else if (step <= workspace->nodes) {
+        child_add(ret, "sign");
+        child_add(ret, "--offline-key=%s/node-%u/offline-key", workspace->path, step);
+    } else {
+        child_add(ret, "submit");
+        child_add(ret, "--wait=%" PRIu64 "us", plan->timeout);
+        child_add(ret, "--force"); /* the same nodes continue, and all of them are ready */
+    }
+    child_add(ret, "--committee=%s", workspace->committee_path);
+    child_add(ret, "%s%s/motion", step == 0 ? "--output=" : "", workspace->path);
+}
+
+/* Each namespace has its own data directories. */
+static void add_namespace_flags(struct child *child,
+                                const struct plan *plan,
+                                const struct workspace *workspace,
+                                const char *folder)
+{
+    if (plan->namespace == 0) {
+        child_add(child, "--data-dir=%s/%s", workspace->path, folder);
+        return;
+    }
+    child_add(child, "--data-dir=%s/%s-%u", workspace->path, folder, plan->namespace);
+    child_add(child, "--namespace=%u", plan->namespace);
+}
+
 struct address plan_node(struct child *ret,
                          const struct plan *plan,
                          const struct workspace *workspace,
@@ -140,7 +178,11 @@ struct address plan_node(struct child *ret,
     child_add(ret, "--key=%s/%s/key", workspace->path, name);
     child_add(ret, "--network-key=%s/%s/network-key", workspace->path, name);
     child_add(ret, "--data-dir=%s", data);
-    child_add(ret, "--bridge-node-url=http://" LOOPBACK ":%u", plan->rollup_port);
+    if (plan->namespace > 0)
+        child_add(ret, "--namespace-rollups=%u=http://" LOOPBACK ":%u", plan->namespace,
+                  plan->rollup_port);
+    else
+        child_add(ret, "--bridge-node-url=http://" LOOPBACK ":%u", plan->rollup_port);
     if (plan->kernel_state.count > 0)
         child_add(ret, "--bridge-log=%s/log", plan->kernel_state.items[0]);
     if (workspace->is_new)
@@ -157,8 +199,8 @@ struct address plan_sequencer(struct child *ret,
     child_init(ret, "sequencer", "sequencer/dsn-sequencer", workspace->path);
     child_add(ret, "--committee=%s", workspace->committee_path);
     /* A user's kernel leaves the built-in kernel's rollup as it is. */
-    child_add(ret, "--data-dir=%s/sequencer%s", workspace->path,
-              plan->kernel[0] != '\0' ? "-own" : "");
+    add_namespace_flags(ret, plan, workspace,
+                        plan->kernel[0] != '\0' ? "sequencer-own" : "sequencer");
     child_add(ret, "--primary-node-url=http://" LOOPBACK ":%u", node_port(plan, 1, PORT_EXPORT));
     child_add(ret, "--worker-node-url=http://" LOOPBACK ":%u",
               node_port(plan, 1, PORT_TRANSACTIONS));
@@ -184,7 +226,7 @@ struct address plan_observer(struct child *ret,
     address_format(text, &sequencer);
     child_init(ret, "observer", "observer/dsn-observer", workspace->path);
     child_add(ret, "--committee=%s", workspace->committee_path);
-    child_add(ret, "--data-dir=%s/observer", workspace->path);
+    add_namespace_flags(ret, plan, workspace, "observer");
     child_add(ret, "--http-addr=%s", plan->http_addr);
     child_add(ret, "--http-port=%u", plan->port_base);
     child_add(ret, "--export-listen=" LOOPBACK ":%u", plan->port_base + 1);

@@ -14,6 +14,7 @@ struct plan {
     char *parameters;
     struct config_list kernel_state;
     uint32_t nodes;
+    uint32_t namespace;
     uint64_t block_time; /* microseconds */
     uint64_t timeout;    /* microseconds */
     uint32_t port_base;
@@ -33,6 +34,14 @@ enum status plan_check_ports(const struct plan *plan, uint32_t nodes, struct err
 /* Each initializes `ret`, ready for child_start. Servers return the address of their /readyz.
  * Nodes count from 1. */
 void plan_committee(struct child *ret, const struct plan *plan, const struct workspace *workspace);
+
+/* The commands that add the namespace: step 0 writes the motion, step N signs it as node N, and the step after the last node
+ * submits it. */
+void plan_motion(struct child *ret,
+                 const struct plan *plan,
+                 const struct workspace *workspace,
+                 uint32_t step);
+
 struct address plan_node(struct child *ret,
                          const struct plan *plan,
                          const struct workspace *workspace,

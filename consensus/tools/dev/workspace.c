@@ -135,6 +135,11 @@ enum status workspace_set_ports(struct workspace *workspace,
 
     CHECK(!workspace->is_new);
     if (file->entries[0].primary.port == port_base + 10) return OK;
+    if (has_file(workspace, "motion"))
+        return error_line_set(error, ERR_CONFIG,
+                              "--port-base: expected %u, because the handover that added a "
+                              "namespace to %s names the ports",
+                              file->entries[0].primary.port - 10u, workspace->path);
     for (uint32_t i = 0; status == OK && i < workspace->nodes; i++)
         status = dsn_committee_place(&file->entries[i], "", port_base + 10 * (i + 1), error);
     return status == OK ? committee_file_save(file, workspace->committee_path, error) : status;

@@ -29,7 +29,7 @@ enum status workspace_open(struct workspace *workspace,
                            uint32_t nodes,
                            struct error_line *error);
 
-/* Gives node N of an existing committee the ports from `port_base` + 10 N. */
+/* Gives node N of an existing committee the ports from `port_base` + 10 N. ERR_CONFIG once a motion names other ones. */
 enum status workspace_set_ports(struct workspace *workspace,
                                 uint32_t port_base,
                                 struct error_line *error);
