@@ -87,3 +87,7 @@ test('cluster_launcher', find_program('node/launcher.py'), args: ['--build', mes
   depends: [dsn_node, dsn_tool], suite: ['cluster', 'plain'], timeout: 400)
 test('cluster_passwords', find_program('node/passwords.py'), args: ['--build', meson.project_build_root(), '--slow', cluster_slow],
   depends: [dsn_node, dsn_listener, dsn_spammer, dsn_tool, dsn_sequencer, dsn_observer], suite: 'cluster', timeout: 400)
+foreach name : ['rollups', 'dev']
+  test('namespace_' + name, find_program('namespaces/' + name + '.py'), args: ['--build', meson.project_build_root(), '--slow', cluster_slow],
+    depends: [dsn_node, dsn_tool, dsn_rollup, dsn_sequencer, dsn_feeder, dsn_observer, kernel_wasm, kernel_bank], suite: ['cluster', 'plain'], timeout: 800)
+endforeach

@@ -10,6 +10,7 @@ from deployment import RollupNode
 from tests.cluster.lib.harness import check, step
 from ipfs import ipfs
 from liar import TICKS_PER_RUN, Liar
+from namespace import namespace
 from payments import payments
 from sandbox import COMMITMENT_LEVELS, get, request
 from tests.cluster.rollup.upgrade import Quorum
@@ -261,4 +262,4 @@ def refutation(world):
 
 SCENARIOS = {each.__name__: each
              for each in (inbox, sustained, reveal, ipfs, dal, bridge, contracts, payments, tokens, transfers, upgrade,
-                          refutation, bonds)}
+                          namespace, refutation, bonds)}

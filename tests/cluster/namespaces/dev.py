@@ -1,0 +1,45 @@
+#!/usr/bin/env python3
+"""`dsn dev --namespace`: it adds the namespace, resumes it, and gives each namespace its own rollup address."""
+
+import functools
+import json
+import pathlib
+import sys
+
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[3]))
+from tests.cluster.lib.dev_network import fetch, finalize, finalized_place
+from tests.cluster.lib.harness import check, free_port_base, main, step
+from tests.cluster.node.dev import fails, start_dev
+
+
+def info(dev):
+    request = b'{"jsonrpc": "2.0", "id": 1, "method": "sequencer_info"}'
+    return json.loads(fetch(f"http://127.0.0.1:{dev.base + 2}", request))["result"]
+
+
+def test(args, directory, started):
+    base = free_port_base(50)
+    start = functools.partial(start_dev, args.build, directory, started, "--kernel",
+                              args.build / "rollup-kernel/kernel.wasm", "--namespace", base=base)
+    hashes, addresses = {}, set()
+    for namespace in 2, 1:
+        dev = start(namespace).ready()
+        hashes[namespace], place = finalize(dev.url, b"for %d" % namespace)
+        check(place == (1, 0), f"the first transaction of namespace {namespace} is at {place}")
+        dev.expect_final_state("/blocks/1", "01" + hashes[namespace])
+        check((info(dev)["namespace"], info(dev)["epoch"]) == (namespace, 1), f"{info(dev)}")
+        addresses.add(info(dev)["rollup"])
+        dev.stop()
+    check(len(addresses) == 2, "a call that is signed for one rollup is valid in the other")
+    step("two namespaces have their own chains and addresses")
+
+    fails(start(32), 2, "--namespace", "31")
+    fails(start(2, base=None), 2, f"--port-base: expected {base}")
+    dev = start(2).ready()
+    check(finalized_place(dev.url, hashes[2]) == (1, 0), "the transaction has moved")
+    dev.stop()
+    step("a namespace resumes, on the same ports only")
+
+
+if __name__ == "__main__":
+    main(__doc__, test)
