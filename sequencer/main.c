@@ -145,7 +145,6 @@ static enum status open_namespace(struct program *program, struct error_line *er
 {
     const namespace_t ns = (namespace_t)program->settings.namespace;
 
-    lineage_set_namespace(program->network.lineage, ns);
     const enum status status = namespace_start(&program->start, &program->network, ns, error);
     if (status != ERR_IO || program->settings.mock_rollup) return status;
     log_warn("%s; continuing", error->text);
@@ -176,7 +175,8 @@ static enum status open_consensus(struct program *program, struct error_line *er
     }
     if (!is_set(settings->committee))
         return error_line_set(error, ERR_CONFIG, "--committee: required without --mock-consensus");
-    enum status status = network_load(&program->network, settings->committee, error);
+    enum status status =
+        handovers_load_network(&program->network, settings->committee, settings->namespace, error);
     if (status != OK) return ERR_CONFIG;
     status = open_namespace(program, error);
     if (status != OK) return status;

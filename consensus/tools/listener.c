@@ -358,9 +358,9 @@ static int open_verify(struct listener *listener)
     if (listener->settings.committee[0] == 0) return fail("--verify needs --committee%s", "");
     listener->network = calloc(1, sizeof *listener->network);
     CHECK(listener->network != NULL);
-    if (network_load(listener->network, listener->settings.committee, &error) != OK)
+    if (handovers_load_network(listener->network, listener->settings.committee,
+                               listener->settings.namespace, &error) != OK)
         return fail("%s", error.text);
-    lineage_set_namespace(listener->network->lineage, (namespace_t)listener->settings.namespace);
     return CONFIG_RUN;
 }
 

@@ -202,7 +202,6 @@ static enum status open_namespace(struct network *network, namespace_t ns, struc
 {
     const struct committee *start;
 
-    lineage_set_namespace(network->lineage, ns);
     const enum status status = namespace_start(&start, network, ns, error);
     if (status != ERR_IO) return status;
     log_warn("feeder: %s; continuing", error->text);
@@ -219,7 +218,9 @@ static enum status open_consensus(struct program *program, struct error_line *er
         .access = &program->access,
     };
 
-    if (network_load(&program->network, settings->committee, error) != OK) return ERR_CONFIG;
+    if (handovers_load_network(&program->network, settings->committee, settings->namespace,
+                               error) != OK)
+        return ERR_CONFIG;
     const enum status status =
         open_namespace(&program->network, (namespace_t)settings->namespace, error);
     if (status != OK) return status;
