@@ -119,6 +119,8 @@ static bool covers(const struct certified *certified, const struct verify_item *
 {
     if (item->is_forgeable && certified->distrusts_retired) return false;
     if (item->certified) return true;
+    if (item->preblock.namespace > 0 && item->handover == NULL)
+        return false; /* it has no signature at all */
     /* Nobody has signed the `previous` of an item without a certificate, unless it is a handover. */
     return certified->options.takes_uncertified &&
            (certified->waiting_count == 0 || item->handover != NULL);

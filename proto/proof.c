@@ -49,6 +49,7 @@ static enum status check_headers(struct preblock *ret_preblock,
 static enum status check_epochs(char *ret_text, const struct proof *proof, struct lineage *lineage)
 {
     const enum status status = handovers_add_of_proof(lineage, proof->handovers);
+    uint64_t checked = UINT64_MAX; /* the namespace exists from this epoch on */
     struct preblock preblock;
 
     if (status != OK) return wrong(ret_text, status, "handovers: not those of this network");
@@ -61,9 +62,11 @@ static enum status check_epochs(char *ret_text, const struct proof *proof, struc
                      preblock.namespace, lineage_namespace(lineage));
             return ERR_CONFLICT;
         }
-        if (lineage_signers(lineage, &preblock) == NULL)
+        if (lineage_signers(lineage, &preblock) == NULL ||
+            (preblock.epoch < checked && !handovers_epoch_has_own(lineage, preblock.epoch)))
             return wrong(ret_text, ERR_EPOCH,
                          "headers: an index or timestamp is outside of the epochs that are known");
+        checked = u64_min(checked, preblock.epoch);
     }
     return OK;
 }

@@ -429,7 +429,8 @@ static enum status check_epoch(struct verify *verify, struct verify_item *item)
     item->handover =
         hands_over ? lineage_end_of(verify->lineage, item->preblock.epoch, item->preblock.namespace)
                    : NULL;
-    if (committee == NULL)
+    if (committee == NULL || (committee != verify->committee &&
+                              !handovers_epoch_has_own(verify->lineage, committee->epoch)))
         return wrong(verify, ERR_EPOCH, "pre-block: epoch %llu",
                      (unsigned long long)item->preblock.epoch);
     if (hands_over && item->handover == NULL)

@@ -148,7 +148,16 @@ const committeeOf = (body) => ({
     ({ name: `member ${i + 1}`, key: bytesToHex(member.slice(0, 32)), stake: Number(number(member.slice(64))) })),
 });
 
-/** [header, certificate, body] of each handover, also of those in a group. */
+function countNamespaces(file) {
+  try {
+    const { namespaces } = JSON.parse(new TextDecoder().decode(file));
+    return Number.isInteger(namespaces) ? namespaces : 1;
+  } catch {
+    return 1;
+  }
+}
+
+/** [header, certificate, body, file] of each handover, also of those in a group. */
 function* readHandovers(data) {
   const stream = new Content([data].values(), "handovers: one is cut");
   for (let left = data; left.length > 0; left = stream.piece) {
@@ -162,7 +171,7 @@ function* readHandovers(data) {
     for (const [header, certificate] of heads) {
       need(!hasBatches(header) && isEqual(header.slice(97, 129), rootOf(body)) && isEqual(body.slice(52, 84), digestOf(file)),
         "handovers: one is none");
-      yield [header, certificate, body];
+      yield [header, certificate, body, file];
     }
   }
 }
@@ -174,12 +183,14 @@ class Lineage {
     this.committees = [first];
     this.ends = []; // has holes where only the handover of another namespace is known
     this.bodies = [];
+    this.hasNamespace = [namespace === 0]; // for each committee
   }
 
   signers(header) {
     const at = epochOf(header) - this.committees[0].epoch;
     const [begin, end] = namespaceOf(header) === this.namespace ? [this.ends[at - 1], this.ends[at]] : [];
     need(this.committees[at], "headers: of another epoch than the committee and its handovers");
+    need(namespaceOf(header) !== this.namespace || this.hasNamespace[at], "headers: of an epoch without their namespace");
     if (begin) {
       const behind = indexOf(header) - indexOf(begin);
       need(behind > 1n || (behind === 1n && isEqual(header.slice(17, 49), digestOf(begin))), "headers: before their epoch began");
@@ -202,10 +213,10 @@ class Lineage {
   /** Retired keys can sign a handover of any namespace, so an epoch that had ended before this call gains none. */
   add(handovers) {
     const ended = this.bodies.length;
-    for (const [header, certificate, body] of readHandovers(handovers)) this.addOne(header, certificate, body, ended);
+    for (const [header, certificate, body, file] of readHandovers(handovers)) this.addOne(header, certificate, body, file, ended);
   }
 
-  addOne(header, certificate, body, ended) {
+  addOne(header, certificate, body, file, ended) {
     const at = epochOf(header) - this.committees[0].epoch;
     const [isNew, isOwn, end] = [at === this.bodies.length, namespaceOf(header) === this.namespace, this.ends[at]];
     if (at < 0 || (end && isEqual(end, header))) return;
@@ -217,6 +228,7 @@ class Lineage {
     need(next.network === old.network && next.epoch === old.epoch + 1, "handovers: one does not follow");
     this.committees[at + 1] = next;
     this.bodies[at] = body;
+    this.hasNamespace[at + 1] = this.hasNamespace[at] || this.namespace < countNamespaces(file);
     if (isOwn) this.ends[at] = header;
   }
 }

@@ -28,12 +28,12 @@ static bool is_late(const struct lineage *lineage, const struct preblock *last)
            lineage_end_of(lineage, last->epoch, last->namespace) == NULL;
 }
 
-static bool has_own_chain(const struct lineage *lineage, uint64_t epoch)
+bool handovers_epoch_has_own(const struct lineage *lineage, uint64_t epoch)
 {
     const struct handover *begin = lineage_end(lineage, epoch - 1);
+    const namespace_t ns = lineage_namespace(lineage);
 
-    return lineage_namespace(lineage) <=
-           (begin != NULL ? committee_file_last_namespace(&begin->change) : 0);
+    return ns == 0 || (begin != NULL && ns <= committee_file_last_namespace(&begin->change));
 }
 
 enum status handovers_add_of_proof(struct lineage *lineage, struct bytes handovers)
@@ -61,8 +61,9 @@ static enum status add_streamed(struct lineage *lineage, const struct offer *off
     struct digest digest;
 
     if (!is_own && last->epoch == lineage_newest(lineage)->epoch &&
-        has_own_chain(lineage, last->epoch))
+        handovers_epoch_has_own(lineage, last->epoch))
         return ERR_MISSING;
+    if (is_own && !handovers_epoch_has_own(lineage, last->epoch)) return ERR_EPOCH;
     if (!is_late(lineage, last)) return lineage_add(lineage, offer->bytes);
     if (!is_own) return OK;
     preblock_digest(&digest, last);
@@ -93,7 +94,7 @@ enum status handovers_check_own(const struct lineage *lineage,
 
     for (uint64_t epoch = lineage_first(lineage)->epoch;
          (end = lineage_end(lineage, epoch)) != NULL; epoch++)
-        if (end->last.namespace != ns && has_own_chain(lineage, epoch))
+        if (end->last.namespace != ns && handovers_epoch_has_own(lineage, epoch))
             return error_line_set(error, ERR_CONFIG,
                                   "%s" HANDOVERS_SUFFIX ": epoch %" PRIu64
                                   " ends with a handover of namespace %u; expected namespace %u, "

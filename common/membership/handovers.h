@@ -8,6 +8,10 @@
 
 #include "common/membership/network.h"
 
+/* True when the lineage's namespace exists in this epoch. No handover bounds its headers in any other, so readers refuse them.
+ * Above namespace 0 this parses a committee file. */
+bool handovers_epoch_has_own(const struct lineage *lineage, uint64_t epoch);
+
 /* lineage_add without groups. It adds nothing to an epoch whose end was known before the call. */
 enum status handovers_add_of_proof(struct lineage *lineage, struct bytes handovers);
 

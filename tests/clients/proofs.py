@@ -44,7 +44,7 @@ class Network:
 
     def hand_over(self, heirs, index, signers=(0, 1, 2), batches=0, previous=bytes(32)):
         """As hex."""
-        file, to = b"{}", heirs.committee
+        file, to = b'{"namespaces": 3}', heirs.committee
         members = [2 * bytes.fromhex(member["key"]) + formats.uint(member["stake"], 4) for member in to["authorities"]]
         body = bytes(52) + formats.digest(file) + bytes.fromhex(to["network"]) + formats.uint(to["epoch"], 8) + formats.vec(members)
         header = self.header(index, previous, formats.page_tree(body)[1], batches)

@@ -105,7 +105,7 @@ def retired_keys() -> Iterator[tuple[str, dict, dict, bool]]:
 
 def namespaces() -> Iterator[tuple[str, dict, dict, bool]]:
     """Namespace 1 begins with epoch 1. Proofs are of pre-block 7, and no key is kept."""
-    chains = {(epoch, ns): proofs.Network(1, 1, 1, 1, epoch=epoch, namespace=ns) for epoch in range(3) for ns in (0, 1, 2, 32)}
+    chains = {(epoch, ns): proofs.Network(1, 1, 1, 1, epoch=epoch, namespace=ns) for epoch in range(3) for ns in (0, 1, 2, 3, 32)}
     made = {key: chain.prove([[b"hello"]], 0, 0, [0, 1, 2]) for key, chain in chains.items()}
     head = 2 * (153 + 2 + 3 * 65)  # hex digits of a handover before its change
 
@@ -129,6 +129,8 @@ def namespaces() -> Iterator[tuple[str, dict, dict, bool]]:
             ("before the last handover of a group", made[2, 0], 0, whole, False),
             ("a wrong signature in a group", made[2, 2], 2, proofs.flipped(whole, len(first) // 2 + head), False),
             ("a group is cut", made[2, 2], 2, whole[: len(first) + 4 + head], False),
+            ("an epoch before the namespace", made[0, 1], 1, "", False),
+            ("a namespace that was not added", made[1, 3], 3, first, False),
             ("a group of one", made[1, 1], 1, "ff00" + first, False),
             ("retired keys end an epoch before the namespace", linked(0, 1), 1, first, False),
             ("retired keys end it for another namespace", linked(1, 1), 1, first + end(1, 2, 3), False),

@@ -228,7 +228,7 @@ static bool script_run_leaders(struct dag_script *script, const char *letters)
 static bool script_run_batch(struct dag_script *script, const char *words)
 {
     char name[SCRIPT_NAME_MAX] = "";
-    struct batch_size size = {0, 0};
+    struct batch_size size = {0};
     if (sscanf(words, "%15s %u %u", name, &size.bytes, &size.transactions) != 3)
         return script_complain(script, "batch NAME BYTES TRANSACTIONS", words);
     script_batch(script, name, strlen(name))->size = size;

@@ -38,7 +38,7 @@ struct script_batch *script_batch(struct dag_script *script, const char *name, s
     memcpy(batch->name, name, len);
     crypto_hash_one(&batch->info.digest, name, len);
     batch->info.id.number = script->batches_count;
-    batch->size = (struct batch_size){1000, 10};
+    batch->size = (struct batch_size){.bytes = 1000, .transactions = 10};
     return batch;
 }
 

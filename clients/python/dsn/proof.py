@@ -193,8 +193,16 @@ def committee_of(body: bytes) -> Dict[str, Any]:
     return {"network": body[84:116].hex(), "epoch": number(body[116:124]), "authorities": members}
 
 
-def read_handovers(data: bytes) -> Iterator[Tuple[bytes, bytes, bytes]]:
-    """Header, certificate and body of each. A handover is header | certificate | length | body | length | file. In a
+def count_namespaces(file: bytes) -> int:
+    try:
+        count = json.loads(file)["namespaces"]
+    except (ValueError, KeyError, TypeError, RecursionError):
+        return 1
+    return count if isinstance(count, int) else 1
+
+
+def read_handovers(data: bytes) -> Iterator[Tuple[bytes, bytes, bytes, bytes]]:
+    """Header, certificate, body and file of each. A handover is header | certificate | length | body | length | file. In a
     group, 255 | count | (header | certificate)... of other namespaces precedes it."""
     rest, cut = iter(data), "handovers: one is cut"
     for tag in rest:
@@ -207,7 +215,7 @@ def read_handovers(data: bytes) -> Iterator[Tuple[bytes, bytes, bytes]]:
         body, file = take_vector(stream, cut), take_vector(stream, cut)
         for header, certificate in heads:
             need(header[97:133] == root_of(body) + bytes(4) and body[52:84] == digest_of(file), "handovers: one is none")
-            yield header, certificate, body
+            yield header, certificate, body, file
 
 
 class Lineage:
@@ -218,12 +226,14 @@ class Lineage:
         self.committees = [first]
         self.ends: List[bytes] = []  # empty where only the handover of another namespace is known
         self.bodies: List[bytes] = []
+        self.has_namespace = [namespace == 0]  # for each committee
 
     def signers(self, header: bytes) -> Dict[str, Any]:
         at, index = epoch_of(header) - self.committees[0]["epoch"], number(header[9:17])
         need(0 <= at < len(self.committees), "headers: of another epoch than the committee and its handovers")
         if namespace_of(header) != self.namespace:
             return self.committees[at]
+        need(self.has_namespace[at], "headers: of an epoch without their namespace")
         timestamp, is_empty = number(header[89:97]), number(header[129:133]) == 0
         if at > 0 and self.ends[at - 1]:
             behind = index - number(self.ends[at - 1][9:17])
@@ -244,7 +254,7 @@ class Lineage:
     def add(self, handovers: bytes) -> None:
         """Retired keys can sign a handover of any namespace, so an epoch that had ended before this call gains none."""
         ended = len(self.ends)
-        for header, certificate, body in read_handovers(handovers):
+        for header, certificate, body, file in read_handovers(handovers):
             at, is_own = epoch_of(header) - self.committees[0]["epoch"], namespace_of(header) == self.namespace
             if header in self.ends or at < 0:
                 continue
@@ -258,6 +268,7 @@ class Lineage:
             if is_new:
                 self.committees.append(new)
                 self.bodies.append(body)
+                self.has_namespace.append(self.has_namespace[-1] or self.namespace < count_namespaces(file))
                 self.ends.append(b"")
             if is_own:
                 self.ends[at] = header

@@ -322,29 +322,36 @@ static void a_proof_is_of_the_readers_namespace(void **state)
     assert_false(proven.is_retired || proven.is_forgeable);
 }
 
-/* In epoch 0 the namespace did not exist. Of epoch 1 the reader knows only another namespace's end. */
+/* The reader knows only another namespace's end of epoch 1. */
 static void retired_keys_cannot_supply_the_end_of_a_chain(void **state)
 {
-    for (uint64_t epoch = 0; epoch < 2; epoch++) {
-        const struct preblock last = block(epoch, 1, 4);
+    const struct preblock last = block(1, 1, 4);
 
-        assert_int_equal(begin(state), 0);
-        assert_int_equal(lineage_add(lineage, handover(epoch, 0)), OK);
-        assert_int_equal(prove(epoch, 1, 4), OK);
-        assert_true(proven.is_retired && proven.is_forgeable);
-        assert_int_equal(prove(epoch, 1, 3), OK);
-        (void)proof_link(&proven, &last, lineage);
-        assert_true(proven.is_retired && proven.is_forgeable);
-        assert_int_equal(take(block(epoch, 1, 3)), OK);
-        assert_true(item.is_forgeable);
-        assert_int_equal(take(last), ERR_QUORUM);
-        assert_null(lineage_end_of(lineage, epoch, 1));
-    }
+    (void)state;
+    assert_int_equal(lineage_add(lineage, handover(1, 0)), OK);
+    assert_int_equal(prove(1, 1, 4), OK);
+    assert_true(proven.is_retired && proven.is_forgeable);
+    assert_int_equal(prove(1, 1, 3), OK);
+    (void)proof_link(&proven, &last, lineage);
+    assert_true(proven.is_retired && proven.is_forgeable);
+    assert_int_equal(take(block(1, 1, 3)), OK);
+    assert_true(item.is_forgeable);
+    assert_int_equal(take(last), ERR_QUORUM);
+    assert_null(lineage_end_of(lineage, 1, 1));
+}
+
+static void an_epoch_before_the_namespace_has_no_header_of_it(void **state)
+{
+    (void)state;
+    assert_int_equal(prove(0, 1, 1), ERR_EPOCH);
+    assert_int_equal(take(block(0, 1, 1)), ERR_EPOCH);
+    assert_int_equal(handovers_add_of_stream(lineage, handover(0, 1)), ERR_EPOCH);
 }
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup(an_epoch_before_the_namespace_has_no_header_of_it, begin),
         cmocka_unit_test_setup(a_whole_group_has_each_namespace_once, begin),
         cmocka_unit_test_setup(a_group_is_taken_whole_or_not_at_all_and_written_again, begin),
         cmocka_unit_test_setup(another_namespaces_handover_fixes_the_change_and_bounds_no_index,
