@@ -356,6 +356,8 @@ static int open_verify(struct listener *listener)
 
     if (!listener->settings.verify) return CONFIG_RUN;
     if (listener->settings.committee[0] == 0) return fail("--verify needs --committee%s", "");
+    /* Without vertices, only a pre-block certificate vouches for an item. */
+    listener->settings.certified |= listener->settings.namespace > 0;
     listener->network = calloc(1, sizeof *listener->network);
     CHECK(listener->network != NULL);
     if (handovers_load_network(listener->network, listener->settings.committee,
@@ -502,6 +504,8 @@ int main(int argc, char **argv)
         listener_run(&listener);
         report_unproven(&listener);
         report_summary(&listener.report, listener.settings.summary_json);
+        if (!listener.reached && listener.settings.namespace > 0)
+            log_error("listener: no endpoint has served namespace %u", listener.settings.namespace);
         code = listener.reached ? listener.code : EXIT_FAILURE;
     }
     listener_close(&listener);

@@ -22,7 +22,7 @@ def go_on(loads):
 
 
 def read(cluster, n, ns, last):
-    listener = cluster.verify(n, flags=("--namespace", ns, "--certified", "--complete"))
+    listener = cluster.verify(n, flags=("--namespace", ns, "--complete"))
     listener.reach(last)
     items = listener.stop()
     check_dense(items)
@@ -48,6 +48,7 @@ def test(args, directory, clusters):
     refuse_bad_settings(cluster)
     loads = {ns: load(cluster, ns) for ns in BUSY}
     go_on(loads)
+    read(cluster, 3, 1, loads[1].acknowledged[-1].index + 3)  # also those that are not certified yet
 
     cluster.kill9(4)
     cluster.change("--namespaces", 4, submitting=("--force",))
