@@ -2,6 +2,7 @@
 #include <event2/event.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <unistd.h>
 
 #include "common/log.h"
 #include "common/service/service.h"
@@ -179,6 +180,23 @@ static enum status open_access(struct program *program,
                               "--node-token-file", settings->node_token_file, error);
 }
 
+/* Before a new archive gets the label of a mistyped namespace. If no member answers, the export ports refuse it later. */
+static enum status check_namespace(const struct program *program, struct error_line *error)
+{
+    static struct network asked; /* large */
+    const struct settings *settings = &program->settings;
+    const struct committee *start;
+
+    if (settings->namespace <= program->network.newest.last_namespace ||
+        access(settings->data_dir, F_OK) == 0)
+        return OK;
+    enum status status = network_load(&asked, settings->committee, error);
+    if (status == OK)
+        status = namespace_start(&start, &asked, (namespace_t)settings->namespace, error);
+    network_close(&asked);
+    return status == ERR_IO ? OK : status;
+}
+
 static enum status open_archive(struct program *program, struct error_line *error)
 {
     const struct settings *settings = &program->settings;
@@ -263,6 +281,7 @@ static enum status open_program(void *context, struct event_base *base, struct e
         status = address_read_flag(&program->sequencer, &tls, "--sequencer-url",
                                    settings->sequencer_url, error);
     if (status == OK) status = open_access(program, tls, error);
+    if (status == OK) status = check_namespace(program, error);
     if (status == OK) status = open_members(program, error);
     if (status == OK) status = open_archive(program, error);
     if (status == OK) status = open_publisher(program, error);

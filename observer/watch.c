@@ -212,6 +212,7 @@ static bool has_other_namespace(struct watch *watch, const json_t *info)
         log_error("observer: the sequencer of --sequencer-url is ignored: it serves namespace "
                   "%llu; expected namespace %u",
                   theirs, ns);
+    watch->sequencer.has_other_namespace = theirs != ns;
     return theirs != ns;
 }
 

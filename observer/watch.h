@@ -47,7 +47,8 @@ enum watch_outcomes {
 };
 
 struct watch_sequencer {
-    bool is_foreign; /* it named another network */
+    bool is_foreign; /* it named another network or namespace */
+    bool has_other_namespace;
     enum watch_outcomes outcomes;
 };
 

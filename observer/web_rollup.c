@@ -133,8 +133,8 @@ void web_post_transaction(void *context, struct http_request *request)
 {
     struct web *web = context;
     const struct watch_sequencer *sequencer = watch_sequencer(observer_watch(web->observer));
-    const bool is_required =
-        web->options.requires_sequencer || sequencer->outcomes == WATCH_OUTCOMES_YES;
+    const bool is_required = web->options.requires_sequencer || sequencer->has_other_namespace ||
+                             sequencer->outcomes == WATCH_OUTCOMES_YES;
     const bool may_have_outcomes = observer_parts(web->observer)->sequencer != NULL &&
                                    !sequencer->is_foreign &&
                                    sequencer->outcomes == WATCH_OUTCOMES_UNKNOWN;

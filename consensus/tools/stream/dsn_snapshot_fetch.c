@@ -171,7 +171,7 @@ static enum status fill(struct fetch *fetch)
     return OK;
 }
 
-/* Every RocksDB has this file. The observer checks whose archive it is. */
+/* Every RocksDB has this file. */
 static bool has_archive(const char *directory)
 {
     char path[PATH_MAX];
@@ -205,6 +205,10 @@ static enum status run(struct fetch *fetch)
                                     settings->tls_ca, "--token-file", settings->token_file, error);
     if (status != OK) return ERR_CONFIG;
     if (has_archive(settings->data_dir)) {
+        const struct directory_label label = {settings->data_dir, "archive", ARCHIVE_VERSION,
+                                              fetch->network.lineage};
+
+        if (directory_label_check(&label, error) == ERR_CONFIG) return ERR_CONFIG;
         printf("%s has an archive already\n", settings->data_dir);
         return OK;
     }

@@ -8,13 +8,23 @@ import sys
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[3]))
 from tests.cluster.lib.dev_network import fetch, finalize, finalized_place
-from tests.cluster.lib.harness import check, free_port_base, main, step
+from tests.cluster.lib.harness import Cluster, check, free_port_base, main, step, until
 from tests.cluster.node.dev import fails, start_dev
+from tests.cluster.observer.observer import Observer
 
 
 def info(dev):
     request = b'{"jsonrpc": "2.0", "id": 1, "method": "sequencer_info"}'
     return json.loads(fetch(f"http://127.0.0.1:{dev.base + 2}", request))["result"]
+
+
+def forget_the_flag(cluster, dev):
+    """An observer without --namespace must not submit the rollup's transactions to namespace 0."""
+    observer = Observer(cluster, "forgetful", free_port_base(2), "--sequencer-url", f"http://127.0.0.1:{dev.base + 2}",
+                        "--committee", next(cluster.directory.rglob("committee.json")))
+    until(lambda: "serves namespace 2" in observer.process.log.read_text(), 30, observer.process.tail)
+    code, answer = observer.ask("/v1/transactions", b"stray")
+    check(code == 503 and "namespace" in answer["message"], f"{code} {answer}")
 
 
 def test(args, directory, started):
@@ -37,6 +47,8 @@ def test(args, directory, started):
     fails(start(2, base=None), 2, f"--port-base: expected {base}")
     dev = start(2).ready()
     check(finalized_place(dev.url, hashes[2]) == (1, 0), "the transaction has moved")
+    started.append(Cluster(directory, args.build, count=0))
+    forget_the_flag(started[-1], dev)
     dev.stop()
     step("a namespace resumes, on the same ports only")
 

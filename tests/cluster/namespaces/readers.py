@@ -127,6 +127,8 @@ def check_refusals(cluster, observer):
     check(said.split()[1] == "-1" and "namespace 7" in said, said)
     check(not delivered(follow_in_c(cluster, 7, cluster.url(4, EXPORT)), "namespace 7"), "namespace 7 has pre-blocks")
     expect(cluster.run(*probe(cluster, 32, "follow", 0, ""), code=1).stderr, "namespace 32: expected 0 to 31")
+    expect(refused_observer(cluster, "unknown", 7), "namespace 7")
+    (cluster.directory / "unknown").mkdir()  # fails if the observer has left it behind
     for start in 0, "tip":
         expect(refused_observer(cluster, "unknown", 7, "--from-id", start), "namespace 7")
     step("an unknown namespace and an observer of another one are refused by name")
@@ -147,6 +149,8 @@ def check_snapshots(cluster, observer):
         expect(tool(cluster, 0, *words, code=2), "belongs to namespace 1; expected namespace 0")
         tool(cluster, 1, *words)
     expect(refused_observer(cluster, "copy", 2), "namespace 1")
+    expect(tool(cluster, 0, "snapshot", "fetch", "--endpoint", url(observer.port + 1), "--data-dir", copy, code=2),
+           "namespace 1")
     expect(tool(cluster, 1, "snapshot", "fetch", "--endpoint", url(observer.port + 1), "--data-dir",
                 cluster.directory / "fetched"), f"1 to {last} fetched")
     late = Observer(cluster, "late", free_port_base(2), "--namespace", 1, "--from-id", "tip")
