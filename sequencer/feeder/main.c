@@ -43,7 +43,7 @@ static const struct config_field fields[] = {
     {"peer_url", CONFIG_LIST, FIELD(peer_url), "", 0, 0, NULL,
      "other feeders, asked in turn for pages that are not known here", 0},
     {"ipfs_gateway", CONFIG_LIST, FIELD(ipfs_gateway), "", 0, 0, NULL,
-     "URLs of IPFS gateways, asked in turn for pages that are not on disk", 0},
+     "URLs of at most 16 IPFS gateways, asked in turn for pages that are not on disk", 0},
     {"committee", CONFIG_STRING, FIELD(committee), "", 0, 0, NULL,
      "committee.json of the network; required, unless all pages come from --ipfs-gateway", 0},
     NAMESPACE_FIELD(struct settings),
