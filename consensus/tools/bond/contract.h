@@ -27,15 +27,15 @@ struct bond_settings {
     char *token_file;
 };
 
-#define BOND_TEXT(name, initial, help)                                                           \
+#define BOND_FIELD(name, initial, help)                                                          \
     {                                                                                            \
 #name, CONFIG_STRING, offsetof(struct bond_settings, name), initial, 0, 0, NULL, help, 0 \
     }
-#define BOND_COMMITTEE BOND_TEXT(committee, NULL, "committee.json of the network's first epoch")
-#define BOND_CONTRACT  BOND_TEXT(contract, NULL, "KT1 address of the bond contract")
-#define BOND_SOURCE    BOND_TEXT(source, NULL, "L1 account that sends the operation")
+#define BOND_COMMITTEE BOND_FIELD(committee, NULL, "committee.json of the network's first epoch")
+#define BOND_CONTRACT  BOND_FIELD(contract, NULL, "KT1 address of the bond contract")
+#define BOND_SOURCE    BOND_FIELD(source, NULL, "L1 account that sends the operation")
 #define BOND_CLIENT \
-    BOND_TEXT(octez_client, "octez-client", "octez-client program, configured for your L1 node")
+    BOND_FIELD(octez_client, "octez-client", "octez-client program, configured for your L1 node")
 
 struct bond_command {
     struct bond_settings settings;

@@ -79,9 +79,9 @@ int dsn_bond_prove(int argc, char **argv)
     static const struct config_field fields[] = {
         BOND_COMMITTEE,
         BOND_CONTRACT,
-        BOND_TEXT(owner, NULL, "L1 address that will deposit, and own the bond"),
-        BOND_TEXT(key, NULL, "file with the signing key, in the signer's directory"),
-        BOND_TEXT(signer_data_dir, NULL, "data directory of the dsn-signer that uses the key"),
+        BOND_FIELD(owner, NULL, "L1 address that will deposit, and own the bond"),
+        BOND_FIELD(key, NULL, "file with the signing key, in the signer's directory"),
+        BOND_FIELD(signer_data_dir, NULL, "data directory of the dsn-signer that uses the key"),
     };
     static const struct config_program program = {
         .name = "dsn bond prove",
@@ -137,8 +137,8 @@ int dsn_bond_deposit(int argc, char **argv)
         BOND_CONTRACT,
         BOND_SOURCE,
         BOND_CLIENT,
-        BOND_TEXT(tez, NULL, "amount, at least 1"),
-        BOND_TEXT(proof, NULL, "what dsn bond prove printed"),
+        BOND_FIELD(tez, NULL, "amount, at least 1"),
+        BOND_FIELD(proof, NULL, "what dsn bond prove printed"),
     };
     static const struct config_program program = {
         .name = "dsn bond deposit",

@@ -152,7 +152,7 @@ int dsn_bond_slash(int argc, char **argv)
         BOND_CONTRACT,
         BOND_SOURCE,
         BOND_CLIENT,
-        BOND_TEXT(observer_url, "", "observer whose evidence is submitted; empty: none"),
+        BOND_FIELD(observer_url, "", "observer whose evidence is submitted; empty: none"),
         CLIENT_ACCESS_FIELDS(struct bond_settings),
     };
     static const struct config_program program = {

@@ -57,7 +57,7 @@ int dsn_bond_status(int argc, char **argv)
         BOND_COMMITTEE,
         BOND_CONTRACT,
         BOND_CLIENT,
-        BOND_TEXT(tez, "1", "smallest acceptable bond"),
+        BOND_FIELD(tez, "1", "smallest acceptable bond"),
         {"notice", CONFIG_DURATION, offsetof(struct bond_settings, notice), "24h", 0,
          BOND_NOTICE_US_MAX, NULL, "shortest acceptable notice period", 0},
     };
