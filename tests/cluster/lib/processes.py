@@ -29,8 +29,7 @@ def free_port_base(count):
                     name.bind(f"\0dsn-test-ports-{base + 10 * i}")
                 for port in range(base, base + count):
                     sock = stack.enter_context(socket.socket())
-                    sock.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
-                    sock.bind(("127.0.0.1", port))
+                    sock.bind(("127.0.0.1", port))  # without SO_REUSEADDR, so a port in TIME_WAIT is skipped
             except OSError:
                 continue
             TAKEN.extend(name.dup() for name in names)
