@@ -25,6 +25,8 @@ struct web {
     json_t *openapi;
 };
 
+/* ---- web_request.c --------------------------------------------------------------------------- */
+
 /* A number of the query, `initial` when it is not there; false with the reply made. */
 bool web_query_number(uint64_t *ret,
                       struct http_request *request,
