@@ -254,6 +254,22 @@ static void header_bytes_are_written_only_when_raised(void **state)
     text_file_free(&golden);
 }
 
+static void namespaces_are_written_as_their_count(void **state)
+{
+    struct error_line problem;
+    struct text_file golden;
+
+    (void)state;
+    assert_int_equal(text_file_read(&golden, GOLDEN "/committee_v4.json", 4096, false, &problem),
+                     OK);
+    assert_int_equal(committee_file_parse(&file, "golden", golden.text, golden.len, &problem), OK);
+    assert_int_equal(file.last_namespace, 2);
+    char *text = committee_file_text(&file);
+    assert_string_equal(text, golden.text);
+    free(text);
+    text_file_free(&golden);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -264,6 +280,7 @@ int main(void)
         cmocka_unit_test(text_that_is_not_json_is_malformed),
         cmocka_unit_test(a_stake_above_f_is_warned_of),
         cmocka_unit_test(header_bytes_are_written_only_when_raised),
+        cmocka_unit_test(namespaces_are_written_as_their_count),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
