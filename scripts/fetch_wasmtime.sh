@@ -5,7 +5,7 @@
 # $DSN_CACHE (default: ~/.cache/dsn), so later runs need no network. docs/dependencies.md says how to change the version.
 set -eu
 
-version=48.0.0
+version=51.0.0
 
 fail() {
     echo "fetch_wasmtime.sh: $1" >&2
@@ -15,8 +15,8 @@ fail() {
 [ $# = 3 ] || { echo "usage: fetch_wasmtime.sh CPU LIBRARY LICENSE" >&2; exit 2; }
 cpu=$1 library=$2 license=$3
 case $cpu in
-x86_64) platform=manylinux1_x86_64 sha256=58544d539053dff7bd4cf30c40d7a540862d683013c0dfa6ba46a063f5b682f7 ;;
-aarch64) platform=manylinux2014_aarch64 sha256=26fce3613fefbe29a28e9d659dca3326e800593858e5758cad086eb802b3b766 ;;
+x86_64) platform=manylinux1_x86_64 sha256=cb4a48bae3de3c0ca99a67e05debbe4bfe48bea7f25ac71ee42fb3fd681ef93c ;;
+aarch64) platform=manylinux2014_aarch64 sha256=4c1ea115c98b1b0fe6dca5f7feb72691ec570fd153a6f9402920233118cacadb ;;
 *) fail "no library for the CPU $cpu; expected x86_64 or aarch64" ;;
 esac
 wheel=wasmtime-$version-py3-none-$platform.whl

@@ -94,19 +94,14 @@ static void on_release(void *context)
 
 /* Compiled code may rely on the memory not moving within `reserved` bytes. */
 static wasmtime_error_t *on_new(void *context,
-                                const wasm_memorytype_t *type,
-                                size_t minimum,
-                                size_t maximum,
-                                size_t reserved,
-                                size_t guard,
+                                const wasmtime_memory_request_t *request,
                                 wasmtime_linear_memory_t *ret_memory)
 {
+    const size_t reserved = request->reserved_size_in_bytes;
     struct memory *memory = atomic_exchange(&spare, NULL);
 
     (void)context;
-    (void)type;
-    (void)maximum;
-    CHECK(guard == 0);
+    CHECK(request->guard_size_in_bytes == 0);
     if (memory == NULL) {
         uint8_t *data = reserve(reserved);
 
@@ -116,7 +111,7 @@ static wasmtime_error_t *on_new(void *context,
         *memory = (struct memory){.data = data, .capacity = reserved};
     }
     CHECK(memory->capacity >= reserved);
-    wasmtime_error_t *error = on_grow(memory, minimum);
+    wasmtime_error_t *error = on_grow(memory, request->minimum);
     if (error == NULL)
         *ret_memory = (wasmtime_linear_memory_t){memory, on_get, on_grow, on_release};
     else

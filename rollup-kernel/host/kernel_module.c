@@ -231,6 +231,12 @@ static bool is_valid(struct bytes wasm, char *ret_error, size_t error_len)
     return feature == NULL;
 }
 
+/* Wasmtime's validator reads compact imports although they are disabled. Only its compiler refuses them. */
+static bool blames_kernel(const char *error)
+{
+    return strstr(error, "failed to parse WebAssembly module") != NULL;
+}
+
 enum status kernel_module_new(struct kernel_module **ret_module,
                               struct bytes wasm,
                               char *ret_error,
@@ -243,7 +249,7 @@ enum status kernel_module_new(struct kernel_module **ret_module,
     wasmtime_error_t *error = wasmtime_module_new(wasmtime, wasm.data, wasm.len, &code);
     if (error != NULL) {
         take_error(ret_error, error_len, "cannot compile the kernel", error);
-        return ERR_IO;
+        return blames_kernel(ret_error) ? ERR_MALFORMED : ERR_IO;
     }
     struct kernel_module *module = link_module(code, ret_error, error_len);
     if (module == NULL) return ERR_MALFORMED;

@@ -5,6 +5,7 @@
 
 enum {
     SECTION_TYPES = 1,
+    SECTION_TABLES = 4,
     SECTION_GLOBALS = 6,
     SECTION_ELEMENTS = 9,
     SECTION_CODE = 10,
@@ -15,6 +16,9 @@ enum { OP_END = 0x0b, OP_BR_TABLE = 0x0e, OP_SELECT_TYPED = 0x1c, OP_PREFIX = 0x
 
 /* Flags of data and element segments. */
 enum { SEGMENT_PASSIVE = 1, SEGMENT_INDEXED = 2, SEGMENT_EXPRESSIONS = 4 };
+
+/* The limit of the validator in Octez' Wasmer. Wasmtime's is higher. */
+#define TABLES_MAX 100u
 
 struct scan {
     struct reader reader; /* failed once a feature is found */
@@ -174,6 +178,13 @@ static void scan_function(struct scan *scan)
     }
 }
 
+static void count_tables(struct scan *scan)
+{
+    struct scan ahead = *scan;
+
+    if (read_number(&ahead) > TABLES_MAX) refuse(scan, "more than 100 tables");
+}
+
 const char *kernel_scan(size_t *ret_offset, struct bytes wasm)
 {
     static void (*const scan_item[])(struct scan *) = {
@@ -188,6 +199,7 @@ const char *kernel_scan(size_t *ret_offset, struct bytes wasm)
         const uint8_t section = reader_u8(&scan.reader);
         const uint64_t len = read_number(&scan);
 
+        if (section == SECTION_TABLES) count_tables(&scan);
         if (section <= SECTION_DATA && scan_item[section] != NULL)
             scan_vector(&scan, scan_item[section]);
         else

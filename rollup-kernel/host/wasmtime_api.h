@@ -66,23 +66,15 @@ typedef union {
 } wasmtime_val_raw_t;
 
 typedef struct {
-    void *env;
-    uint8_t *(*get_memory)(void *, size_t *, size_t *);
-    wasmtime_error_t *(*grow_memory)(void *, size_t);
-    void (*finalizer)(void *);
-} wasmtime_linear_memory_t;
+    const wasm_memorytype_t *ty;
+    size_t minimum;
+    size_t maximum;
+    size_t reserved_size_in_bytes;
+    size_t guard_size_in_bytes;
+    uint8_t kind;
+} wasmtime_memory_request_t;
 
-typedef struct {
-    void *env;
-    wasmtime_error_t *(*new_memory)(void *,
-                                    const wasm_memorytype_t *,
-                                    size_t,
-                                    size_t,
-                                    size_t,
-                                    size_t,
-                                    wasmtime_linear_memory_t *);
-    void (*finalizer)(void *);
-} wasmtime_memory_creator_t;
+typedef struct wasmtime_linear_memory wasmtime_linear_memory_t;
 
 enum {
     WASM_I32 = 0,
@@ -92,6 +84,28 @@ enum {
     WASMTIME_TRAP_CODE_STACK_OVERFLOW = 0,
     WASMTIME_TRAP_CODE_INTEGER_OVERFLOW = 6,
 };
+#endif
+
+/* The test compares a callback's type only if it has a name, outside the conditions. */
+typedef uint8_t *(*wasmtime_memory_get_callback_t)(void *, size_t *, size_t *);
+typedef wasmtime_error_t *(*wasmtime_memory_grow_callback_t)(void *, size_t);
+typedef wasmtime_error_t *(*wasmtime_new_memory_callback_t)(void *,
+                                                            const wasmtime_memory_request_t *,
+                                                            wasmtime_linear_memory_t *);
+
+#ifndef WASMTIME_API_H
+typedef struct wasmtime_linear_memory {
+    void *env;
+    wasmtime_memory_get_callback_t get_memory;
+    wasmtime_memory_grow_callback_t grow_memory;
+    void (*finalizer)(void *);
+} wasmtime_linear_memory_t;
+
+typedef struct {
+    void *env;
+    wasmtime_new_memory_callback_t new_memory;
+    void (*finalizer)(void *);
+} wasmtime_memory_creator_t;
 #endif
 
 /* Configuration. */

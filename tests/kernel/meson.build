@@ -298,6 +298,7 @@ test('kernel_host',
 test_engine = executable('test_kernel_engine', 'test_engine.c', include_directories: root, dependencies: [rollup_host_dep, cmocka])
 test('kernel_engine', test_engine, suite: 'kernel', timeout: 120)
 test('kernel_engine_hardened', test_engine, args: '--no-generated-code', suite: 'kernel', timeout: 120)
+test('kernel_engine_slow', test_engine, args: '--slow', suite: 'full', timeout: 600)
 test('wasmtime_api', find_program('check_wasmtime_api.sh'), suite: 'full', timeout: 300)
 executable('bench_engine', 'bench_engine.c', include_directories: root, dependencies: kernel_rig_dep, build_by_default: false)
 

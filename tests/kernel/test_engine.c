@@ -169,6 +169,24 @@ static void a_host_function_cannot_be_the_entry(void **state)
     expect_refusal("kernel_run", DEBUG MEMORY "(export \"kernel_run\" (func $host))");
 }
 
+/* A kernel that ends with `count` times `item`. Valid until the next call. */
+static const char *repeat(const char *kernel, const char *item, size_t count)
+{
+    static char text[2 << 20];
+
+    assert_true(strlen(kernel) + count * strlen(item) < sizeof text);
+    for (char *end = stpcpy(text, kernel); count > 0; count--)
+        end = stpcpy(end, item);
+    return text;
+}
+
+static void many_data_segments_do_not_abort_the_compiler(void **state)
+{
+    (void)state;
+    expect_end(ENGINE_RETURNED,
+               repeat(KERNEL(LOAD(9) EXPECT(120)), "(data (i32.const 9) \"x\")", 40000));
+}
+
 static void what_octez_refuses_is_refused(void **state)
 {
     (void)state;
@@ -184,6 +202,11 @@ static void what_octez_refuses_is_refused(void **state)
     expect_refusal("not valid", KERNEL("atomic.fence"));
     expect_refusal("not valid", KERNEL("(local v128)"));
     expect_refusal("not valid", RUN("") "(memory (export \"m\") i64 1)");
+    expect_refusal("not valid", KERNEL("unreachable i64.add128 unreachable"));
+    expect_refusal("not valid", RUN("") "(memory (export \"m\") 1 (pagesize 1))");
+    expect_refusal("compact", "(import \"m\" (item \"f\" (func)))" KERNEL(""));
+    expect_end(ENGINE_RETURNED, repeat(KERNEL(""), "(table 1 funcref)", 100));
+    expect_refusal("more than 100 tables", repeat(KERNEL(""), "(table 1 funcref)", 101));
     expect_refusal("constant", KERNEL("") "(global i32 (i32.add (i32.const 1) (i32.const 1)))");
     expect_refusal("floating point", KERNEL("") "(type (func (result f32)))");
     expect_refusal("floating point", KERNEL("") "(global f64 (f64.const 0))");
@@ -326,7 +349,12 @@ int main(int argc, char **argv)
         cmocka_unit_test(floats_are_found_behind_any_instruction),
         cmocka_unit_test(the_cache_is_used_and_repaired),
     };
+    const struct CMUnitTest slow_tests[] = {
+        cmocka_unit_test(many_data_segments_do_not_abort_the_compiler),
+    };
 
+    if (argc > 1 && strcmp(argv[1], "--slow") == 0)
+        return cmocka_run_group_tests(slow_tests, NULL, NULL);
     if (argc > 1 && strcmp(argv[1], "--no-generated-code") == 0 && !forbid_generated_code()) {
         perror("SKIPPED: seccomp");
         return 77;
