@@ -73,6 +73,7 @@ static const struct command commands[] = {
     {{NULL, NULL}, NULL, "building and using a rollup"},
     {{"new-app", NULL}, dsn_new_app, "create a folder for a new rollup application"},
     {{"pack-kernel", NULL}, dsn_pack_kernel, "append the committee and settings to a kernel"},
+    {{"kernel", "info"}, dsn_kernel_info, "show what a kernel was packed with"},
     {{"kernel-compile", NULL}, dsn_kernel_compile, "compile a kernel to native code"},
     {{"account", NULL}, dsn_account, "print the tz1 address of a key file"},
     {{"call", NULL}, dsn_call, "send a signed call to a rollup's application"},

@@ -16,8 +16,11 @@
 
 static const uint8_t module_magic[8] = {0, 'a', 's', 'm', 1, 0, 0, 0};
 
-/* Walks the sections; views the content of the one named `config`, if any. */
-static enum status find_section(struct bytes *ret_body, bool *ret_found, struct bytes wasm)
+/* Walks the sections; views the content of the custom one named `wanted`, if any. */
+static enum status find_section(struct bytes *ret_body,
+                                bool *ret_found,
+                                struct bytes wasm,
+                                const char *wanted)
 {
     struct reader reader = reader_make(wasm.data, wasm.len);
     struct bytes magic = reader_view(&reader, sizeof module_magic);
@@ -32,8 +35,8 @@ static enum status find_section(struct bytes *ret_body, bool *ret_found, struct 
         if (kind != SECTION_CUSTOM || *ret_found) continue;
         struct reader custom = reader_make(content.data, content.len);
         struct bytes name = reader_view(&custom, bcs_read_length(&custom, UINT32_MAX));
-        if (custom.failed || name.len != strlen(SECTION_CONFIG)) continue;
-        *ret_found = memcmp(name.data, SECTION_CONFIG, name.len) == 0;
+        if (custom.failed || name.len != strlen(wanted)) continue;
+        *ret_found = memcmp(name.data, wanted, name.len) == 0;
         if (*ret_found) *ret_body = (struct bytes){custom.next, custom.left};
     }
     return reader.failed ? ERR_MALFORMED : OK;
@@ -69,6 +72,12 @@ bool pack_takes_first_layout(struct bytes wasm)
 bool pack_lacks_namespaces(struct bytes wasm)
 {
     return reads_config(wasm) && !has_text(wasm, "/namespace");
+}
+
+uint32_t pack_bridge_version(struct bytes wasm)
+{
+    if (!has_text(wasm, "bridge_v2 paid")) return 1;
+    return has_text(wasm, "bridge_v3 token") ? 3 : 2;
 }
 
 struct config_namespace pack_namespace(const struct committee *first, namespace_t ns)
@@ -126,7 +135,7 @@ enum status pack_kernel(uint8_t **ret_packed,
     struct bytes section;
     bool found;
 
-    enum status status = find_section(&section, &found, wasm);
+    enum status status = find_section(&section, &found, wasm, SECTION_CONFIG);
     if (status != OK) return status;
     if (found) return ERR_CONFLICT;
     if (config->namespace.number > 0 && pack_lacks_namespaces(wasm)) return ERR_VERSION;
@@ -162,7 +171,7 @@ void pack_installer(uint8_t **ret_installer,
     struct digest root;
     bool found;
 
-    CHECK(find_section(&section, &found, packed) == OK);
+    CHECK(find_section(&section, &found, packed, SECTION_CONFIG) == OK);
     CHECK(found);
     const size_t capacity = wasm.len + section.len + sizeof root + 2 * SECTION_OVERHEAD_BYTES;
     uint8_t *installer = malloc(capacity);
@@ -175,6 +184,17 @@ void pack_installer(uint8_t **ret_installer,
     CHECK(!writer.failed);
     *ret_installer = installer;
     *ret_len = writer.len;
+}
+
+bool pack_read_root(struct digest *ret_root, struct bytes installer)
+{
+    struct bytes section;
+    bool found;
+
+    if (find_section(&section, &found, installer, SECTION_ROOT) != OK || !found) return false;
+    if (section.len != sizeof *ret_root) return false;
+    memcpy(ret_root->bytes, section.data, section.len);
+    return true;
 }
 
 enum status pack_read_publisher(uint8_t ret_publisher[PUBLISHER_BYTES], const char *text)
@@ -217,7 +237,7 @@ enum status pack_read_config(struct config *ret_config, struct bytes packed)
     struct bytes section;
     bool found;
 
-    enum status status = find_section(&section, &found, packed);
+    enum status status = find_section(&section, &found, packed, SECTION_CONFIG);
     if (status != OK) return status;
     if (!found) return ERR_NOT_FOUND;
     if (section.len < sizeof(uint32_t) || section.len - sizeof(uint32_t) > CONFIG_BYTES_MAX) {

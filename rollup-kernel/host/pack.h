@@ -15,6 +15,9 @@ bool pack_takes_first_layout(struct bytes wasm);
 /* True for a DSN kernel, packed or not, that can only follow namespace 0. */
 bool pack_lacks_namespaces(struct bytes wasm);
 
+/* The newest version of the bridge contract that a kernel with a bridge supports. */
+uint32_t pack_bridge_version(struct bytes wasm);
+
 /* What a kernel of that namespace is packed with; `first` is the network's first committee. */
 struct config_namespace pack_namespace(const struct committee *first, namespace_t ns);
 
@@ -34,6 +37,9 @@ void pack_installer(uint8_t **ret_installer,
                     struct bytes packed,
                     page_emit *emit,
                     void *context);
+
+/* The root of an installer's page tree. False for any other file. */
+bool pack_read_root(struct digest *ret_root, struct bytes installer);
 
 /* The application that the kernel was built for, with its parameters in hex; false when they are no hex or too many. */
 bool pack_own_application(struct config *config, const char *parameters);

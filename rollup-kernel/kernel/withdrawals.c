@@ -173,7 +173,7 @@ void withdrawals_acknowledge(uint64_t first)
 
     paid_path(&path, first);
     storage_write_at(&path, 0, &next.level, sizeof next.level);
-    /* docker/operator/bridge.sh recognizes a kernel that supports the contract by this text. */
+    /* pack_bridge_version recognizes a kernel that supports the contract by this text. */
     debug_number("bridge_v2 paid", first);
 }
 

@@ -6,6 +6,7 @@
 #include "common/tezos/tezos.h"
 #include "consensus/tools/output.h"
 #include "consensus/tools/rollup/ask.h"
+#include "consensus/tools/rollup/kernel_pages.h"
 #include "rollup-kernel/host/host.h"
 
 static json_t *ask_node(const struct announced_source *source,
@@ -38,33 +39,15 @@ static enum status read_value(struct writer *value,
     return len == 0 ? ERR_MISSING : good && !value->failed ? OK : ERR_MALFORMED;
 }
 
-/* Appends the content below a page, which has `depth` levels with its own. Errors as above. */
-static enum status read_tree(struct writer *content,
-                             const struct announced_source *source,
-                             const uint8_t *digest,
-                             uint32_t depth,
+static enum status read_page(struct writer *page,
+                             const void *source,
+                             const char *hex,
                              struct error_line *error)
 {
-    uint8_t bytes[PAGE_BYTES_MAX];
-    struct writer page = writer_make(bytes, sizeof bytes);
-    char hex[2 * sizeof(struct digest) + 1], key[100];
-    enum page_kind kind;
-    struct bytes payload;
-    struct digest found;
+    char key[100];
 
-    if (depth == 0) return ERR_MALFORMED;
-    hex_encode(hex, digest, sizeof found);
     snprintf(key, sizeof key, "/pages/%" PRIu64 "/%s", UPGRADE_INDEX, hex);
-    enum status status = read_value(&page, source, key, error);
-    if (status == OK) status = page_parse(&kind, &payload, bytes, page.len);
-    if (status != OK) return status;
-    crypto_hash_one(&found, bytes, page.len);
-    if (memcmp(found.bytes, digest, sizeof found) != 0) return ERR_MISSING;
-    if (kind == PAGE_CONTENT) writer_copy(content, payload.data, payload.len);
-    for (size_t at = 0; kind == PAGE_HASHES && status == OK && at < payload.len;
-         at += PAGE_HASH_BYTES)
-        status = read_tree(content, source, payload.data + at + 1, depth - 1, error);
-    return content->failed ? ERR_MALFORMED : status;
+    return read_value(page, source, key, error);
 }
 
 /* A kernel without namespaces would never accept another pre-block above namespace 0. */
@@ -91,7 +74,8 @@ static enum status read_kernel(const struct announced_source *source,
 {
     static uint8_t bytes[UPGRADE_BYTES_MAX];
     struct writer wasm = writer_make(bytes, sizeof bytes);
-    enum status status = read_tree(&wasm, source, root->bytes, 2, error);
+    const struct kernel_pages pages = {read_page, source};
+    enum status status = kernel_pages_join(&wasm, &pages, root->bytes, 2, error);
 
     if (status == ERR_IO) return status;
     if (status == ERR_MISSING)
