@@ -1,19 +1,40 @@
 #!/usr/bin/env bash
-# run-operator.sh COMMAND [ARGUMENT...]: the operator container (docker/operator/operator.sh lists the commands).
+# dsn-operator COMMAND [ARGUMENT...]: runs a command of the rollup operator in a container, with docker or podman.
+# In a clone: make run-operator ARGS="COMMAND ARGUMENT...".
 #
-# ENV_FILE (docker/operator/operator.env) holds NETWORK, NODE_URI and what else the commands take, one NAME=VALUE
-# per line; KERNEL is the packed kernel (build/local/kernel.wasm). Keys and data are in the volume dsn-operator.
+#   ENV_FILE     the settings below, one NAME=VALUE a line (default ./operator.env; in a clone docker/operator/operator.env)
+#   KERNEL       the packed kernel or its installer, on this machine (in a clone, default build/local/kernel.wasm)
+#   OCTEZ_IMAGE  the image with Octez' programs that the container is built on
+#   ENGINE       docker or podman
+#
+# Keys and data are in the volume dsn-operator.
 set -euo pipefail
-cd "$(dirname "$0")/.."
+self=$(readlink -f "$0")
+here=$(dirname "$self")
+if [ -d "$here/operator" ]; then
+    cd "$here/.."
+    context=docker/operator contracts=rollup-kernel/contracts programs=$PWD/build/release/consensus/tools
+    env_file=${ENV_FILE:-$context/operator.env} kernel=${KERNEL:-build/local/kernel.wasm}
+else
+    contracts=$(dirname "$here")/share/dsn programs=$here
+    context=$contracts/operator
+    env_file=${ENV_FILE:-operator.env} kernel=${KERNEL:-}
+fi
 
+fail() { echo "dsn-operator: $1" >&2 && exit "${2:-2}"; }
+usage() { sed -sn '2,/^set -eu/s/^# \?//p' "$self" "$context/operator.sh"; }
+dsn() { PATH=$programs:$PATH command dsn "$@"; }
+
+case ${1:-} in
+"") usage >&2 && exit 2 ;;
+--help | -h) usage && exit ;;
+--version) dsn --version | sed 's/^dsn/dsn-operator/' && exit ;;
+esac
 engine=${ENGINE:-$(command -v docker || command -v podman || true)}
-[ -n "$engine" ] || { echo "run-operator: neither docker nor podman is here" >&2; exit 1; }
-[ $# -gt 0 ] || { sed -n '2,6p' "$0" >&2; echo 'make run-operator ARGS="account_info"' >&2; exit 2; }
-env_file=${ENV_FILE:-docker/operator/operator.env}
-kernel=${KERNEL:-build/local/kernel.wasm}
-[ -f "$env_file" ] || { echo "run-operator: $env_file: missing; see docker/operator/operator.env.example" >&2; exit 2; }
+[ -n "$engine" ] || fail "neither docker nor podman is here" 1
+[ -f "$env_file" ] || fail "$env_file: missing; see $context/operator.env.example"
 
-refuse() { echo "run-operator: $env_file$1" >&2 && exit 2; }
+refuse() { fail "$env_file$1"; }
 
 # An engine's --env-file keeps quotes and trailing spaces in a value, so the file is read here, into `settings`.
 read_settings() {
@@ -43,19 +64,73 @@ read_settings() {
     done <<<"${text//$'\r'/$'\n'}"
 }
 
+# setting NAME DEFAULT
+setting() {
+    local each value=$2
+    for each in "${settings[@]}"; do
+        [[ $each != "$1"=?* ]] || value=${each#*=}
+    done
+    echo "$value"
+}
+
+publish() { arguments+=(-p "127.0.0.1:$1:$1"); }
+
+# Replaces this shell by the engine.
+start() {
+    local each engine_line=("$engine" "${arguments[@]}")
+    for each in "${settings[@]}"; do engine_line+=(--env "${each%%=*}"); done
+    set -- "${engine_line[@]}" dsn-operator "$@"
+    export "${settings[@]}" # not as arguments, which other users can read
+    exec "$@"
+}
+
+# export_file COMMAND FILE [FLAG...]. The container's user has other rights than ours, so files pass through its
+# standard streams.
+export_file() {
+    [ ! -e "$2" ] || fail "$2: exists already; expected the name of a new file"
+    part=$(mktemp "$2.XXXXXX" 2>/dev/null) || fail "$2: cannot be created"
+    trap 'rm -f "$part"' EXIT
+    (start "$1" - "${@:3}") >"$part"
+    sync "$part"
+    mv "$part" "$2"
+}
+
 settings=()
 read_settings
 [ ${#settings[@]} -gt 0 ] || refuse ": holds no setting"
-"$engine" build -q -t dsn-operator docker/operator >/dev/null
 arguments=(run --rm --init -v dsn-operator:/operator)
-[ -t 0 ] && arguments+=(-it)
 [ -f "$kernel" ] && arguments+=(-v "$(realpath "$kernel"):/kernel/kernel.wasm:ro")
-for file in rollup-kernel/contracts/*.tz "$(dirname "$kernel")"/00*; do # an installer's pages
+for file in "$contracts"/*.tz "$(dirname "$kernel")"/00*; do # an installer's pages
     [ ! -f "$file" ] || arguments+=(-v "$(realpath "$file"):/kernel/$(basename "$file"):ro")
 done
-[ "$1" = run_node ] && arguments+=(-p 127.0.0.1:8932:8932)
-[ "$1" = run_publisher ] && arguments+=(-p 127.0.0.1:8933:8933)
-for setting in "${settings[@]}"; do arguments+=(--env "${setting%%=*}"); done
-set -- "$engine" "${arguments[@]}" dsn-operator "$@"
-export "${settings[@]}" # not as arguments, which other users can read
-exec "$@"
+case $1 in
+deploy_rollup | bind_bridge)
+    [ -n "$kernel" ] || fail "KERNEL is not set: the packed kernel, or its installer"
+    info=$(dsn kernel info "$kernel") || exit 2
+    settings+=("KERNEL_INFO=$info")
+    ;;
+run_node) publish "$(setting RPC_PORT 8932)" ;;
+run_publisher) publish "$(setting PUBLISHER_PORT 8933)" ;;
+esac
+case $1 in
+# The engine must not copy secret keys or a whole snapshot into its log.
+export_*) arguments+=(--log-driver none) ;;
+import_*) arguments+=(-i) ;;
+*) [ ! -t 0 ] || arguments+=(-it) ;;
+esac
+
+base=${OCTEZ_IMAGE:-$(setting OCTEZ_IMAGE "")}
+"$engine" build -q ${base:+--build-arg "OCTEZ_IMAGE=$base"} -t dsn-operator "$context" >/dev/null </dev/null
+case "$1 ${2:--}" in
+export_*" -"* | import_*" -"* | import_snapshot" http"*://*) ;;
+export_*)
+    export_file "$@"
+    exit
+    ;;
+import_*)
+    [ -r "$2" ] || fail "$2: cannot be read"
+    exec <"$2"
+    set -- "$1" - "${@:3}"
+    ;;
+esac
+start "$@"

@@ -8,6 +8,10 @@ install_data('../clients/python/dsn/proof.py', rename: 'verify_proof.py', instal
 install_data(proto_files, install_dir: get_option('datadir') / 'doc/dsn/proto')
 install_data('../docker/grpc-proxy.cfg', install_dir: get_option('datadir') / 'dsn')
 install_subdir('../monitoring', install_dir: get_option('datadir') / 'dsn')
+install_data('../docker/run-operator.sh', rename: 'dsn-operator', install_dir: get_option('bindir'), install_mode: 'rwxr-xr-x')
+foreach file : ['Dockerfile', 'backup.sh', 'bridge.sh', 'operator.env.example', 'operator.sh']
+  install_data('../docker/operator' / file, install_dir: get_option('datadir') / 'dsn/operator')
+endforeach
 install_data('dsn.conf', install_dir: 'lib/sysusers.d')
 
 installable = [libdsn, kernel_wasm, libdsn_kernel, application_testing]

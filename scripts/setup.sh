@@ -5,6 +5,7 @@
 #   setup.sh deb     also what `make deb` needs
 #   setup.sh         also the test tools
 #   setup.sh lint    also the pinned linters, into build/lint-tools
+#   setup.sh podman  the test tools and podman
 #   setup.sh arm64   the test tools, a cross compiler and qemu-user
 #
 # `setup.sh list-libraries` prints the libraries that a cross build needs for its target.
@@ -32,7 +33,7 @@ test_packages=(
     clang-format clang-tidy shellcheck rust-clippy
     rustc cargo libstd-rust-dev-wasm32
     git dpkg-dev openssl iproute2 procps python3-yaml python3-venv python3-cryptography
-    docker-compose debootstrap man-db
+    busybox docker-compose debootstrap man-db
     haproxy prometheus chromium chromium-driver
 )
 # The interop and kernel tests run JavaScript; any Node.js from 18 on will do.
@@ -44,9 +45,10 @@ build) packages=("${build_packages[@]}") ;;
 deb) packages=("${build_packages[@]}" dpkg-dev) ;;
 "") packages=("${build_packages[@]}" "${test_packages[@]}") ;;
 arm64) packages=("${build_packages[@]}" "${test_packages[@]}" gcc-aarch64-linux-gnu qemu-user mmdebstrap) ;;
+podman) packages=("${build_packages[@]}" "${test_packages[@]}" podman runc catatonit iptables netavark) ;;
 list-libraries) exec echo "${libraries[@]}" libcmocka-dev ;;
 *)
-    echo "setup: unknown argument '$*': expected build, deb, lint, arm64, list-libraries or none" >&2
+    echo "setup: unknown argument '$*': expected build, deb, lint, podman, arm64, list-libraries or none" >&2
     exit 2
     ;;
 esac

@@ -10,22 +10,28 @@
 #   run_node [FLAG...]       run the rollup node as operator, RPC on port 8932; the flags go to Octez
 #   run_publisher [FLAG...]  mode dal: run a second rollup node that publishes DAL slots, RPC on port 8933
 #   send_message HEX         put one external message into the inbox
+#   export_keys FILE         save the secret keys and the rollup's address; - is standard output
+#   import_keys FILE         restore them into an empty volume; - is standard input
+#   export_snapshot FILE     save the rollup node's state, also while it runs; further flags go to Octez
+#   import_snapshot FILE     check a snapshot, which may be a URL; the nodes use it from their next start
 #
 # Environment:
 #   NETWORK         name of the L1 network; keys and data of each are apart (required)
-#   NODE_URI        RPC of an L1 node of that network (required)
+#   NODE_URI        RPC of an L1 node of that network, which allows all RPCs (required)
 #   OPERATOR_KEY    secret key URI, such as unencrypted:edsk...; imported once, instead of generate_key
 #   BATCHING_KEYS   1 to 16 (default 1): keys that put messages into the inbox, one 32 KiB operation a block each.
 #                   fund_keys adds a spare one. Without fund_keys, a single key is the operator's own
 #   DAL_NODE_URI    mode dal: RPC of a DAL node that follows every slot index of the rollup
 #   FEEDER_URI      mode reveal: the dsn-feeder that serves pages
-#   RPC_ADDR        address that the node listens on (default 127.0.0.1; 0.0.0.0 inside the container)
+#   SNAPSHOT        file or URL of a snapshot that a node without state imports at its start
+#   RPC_ADDR        IPv4 address that the node listens on (default 127.0.0.1; 0.0.0.0 inside the container)
 #   RPC_PORT        port of run_node; PUBLISHER_PORT: port of run_publisher
 #   ROLLUP_ADDRESS  sr1... of the rollup; default: the one that deploy_rollup made here
 #   BRIDGE_VERSION  1, 2 or 3: the contract that deploy_bridge originates
 #   ROLLUP_TYPE     Michelson type for deploy_rollup of a kernel without a bridge (default bytes)
 #   LOG_CONFIG      logging of the octez programs (their TEZOS_LOG), such as "* -> info"
 #   KERNEL          packed kernel (default /kernel/kernel.wasm, see dsn pack-kernel), or an installer with its pages beside it
+#   KERNEL_INFO     output of dsn kernel info for that file; only needed where there is no dsn
 set -eu
 
 alias=operator
@@ -34,8 +40,11 @@ bond_tez=10000
 # Octez does not use a key while one of its operations is pending. By default it waits 120 blocks for a lost one.
 injection_ttl=4
 rpc_addr=${RPC_ADDR:-127.0.0.1}
+here=$(dirname "$(readlink -f "$0")")
 # shellcheck source=/dev/null
-. "$(dirname "$(readlink -f "$0")")/bridge.sh"
+. "$here/bridge.sh"
+# shellcheck source=/dev/null
+. "$here/backup.sh"
 
 fail() {
     echo "operator: $1" >&2
@@ -51,9 +60,8 @@ case $keys in
 [1-9] | 1[0-6]) ;;
 *) fail "BATCHING_KEYS: expected a number from 1 to 16" 2 ;;
 esac
-case $rpc_addr in
-*[!0-9A-Za-z.-]*) fail "RPC_ADDR: expected an IPv4 address or a host name" 2 ;;
-esac
+echo "$rpc_addr." | tr '\n' ' ' | grep -qxE '((25[0-5]|2[0-4][0-9]|1[0-9][0-9]|[1-9]?[0-9])\.){4} ' ||
+    fail "RPC_ADDR: expected an IPv4 address such as 127.0.0.1; Octez takes no host name" 2
 home=${OPERATOR_HOME:-/operator}/$NETWORK
 client_dir=$home/client
 node_dir=$home/rollup-node
@@ -65,19 +73,53 @@ umask 077
 mkdir -p "$client_dir"
 
 client() { octez-client --base-dir "$client_dir" --endpoint "$NODE_URI" "$@"; }
+rollup_node() { octez-smart-rollup-node --base-dir "$client_dir" --endpoint "$NODE_URI" "$@"; }
+
+# l1_number PATH FIELD: a number in the answer of an RPC; nothing if there is none.
+l1_number() { client rpc get "$1" 2>/dev/null | tr -d ' \n' | sed -n "s/.*\"$2\":\([0-9][0-9]*\).*/\1/p"; }
+
+# probe METHOD PATH: succeeds if the RPC does, and exits if the L1 node forbids it.
+probe() {
+    answer=$(client rpc "$1" "$2" 2>&1 </dev/null) && return
+    case $answer in
+    *"Access denied"* | *"Unexpected server answer"*)
+        fail "the L1 node at NODE_URI refuses $2: start it with --rpc-addr ADDRESS:PORT --allow-all-rpc ADDRESS:PORT, on a private address" 2
+        ;;
+    esac
+    return 1
+}
+
+# Unless it listens on loopback, an L1 node refuses these three kinds of RPC by default. A rollup node waits for L1.
+check_l1() {
+    waiting=
+    until probe get /chains/main/blocks/head/context/smart_rollups/all/inbox; do
+        silent="the L1 node at NODE_URI does not answer, or is not synchronized; note that 127.0.0.1 in a container is not the host"
+        case $command in run_*) ;; *) fail "$silent" ;; esac
+        [ -n "$waiting" ] || echo "operator: waiting: $silent" >&2
+        waiting=yes
+        sleep 1
+    done
+    # A node that allows these two answers at once, with an error: the operation is empty, and the chain unknown.
+    probe post /chains/main/blocks/head/helpers/scripts/simulate_operation || :
+    probe get /monitor/heads/NetXH12Aer3be93 || :
+}
 
 # The aliases and addresses that the client knows are in its files; reading them needs no L1.
 has_key() { client list known addresses 2>/dev/null | grep -q "^${1:-$alias}: "; }
 
+numbered_batchers() {
+    for number in $(seq "$keys"); do echo "batcher-$number"; done
+}
+
 # With several batching keys the operator's is none of them: L1 takes one operation of a key in a block, and commitments
 # would wait in line with messages.
 batchers() {
-    [ "$keys" -eq 1 ] || seq -f 'batcher-%.0f' "$keys"
+    [ "$keys" -eq 1 ] || numbered_batchers
 }
 
 # L1 includes one operation per key in a block, so every job gets its own key.
 job_keys() {
-    seq -f 'batcher-%.0f' "$keys"
+    numbered_batchers
     echo spare executor messenger
     if [ -n "${DAL_NODE_URI:-}" ] || has_key publisher; then echo publisher; fi
 }
@@ -97,7 +139,7 @@ import_key() {
 }
 
 need_key() {
-    has_key || fail "no key: set OPERATOR_KEY, or run generate_key" 2
+    has_key || fail "no key: set OPERATOR_KEY, or run generate_key or import_keys" 2
 }
 
 address() { client show address "${1:-$alias}" | sed -n 's/^Hash: //p'; }
@@ -115,11 +157,20 @@ rollup_address() {
     fi
 }
 
+rollup_rpc() { echo "/chains/main/blocks/head/context/smart_rollups/smart_rollup/$(rollup_address)"; }
+
+set_aside() {
+    aside=$(mktemp -u "$1.$(date +%s).XXXXXX")
+    mv -T "$1" "$aside"
+    echo "operator: the former state is in $aside; remove it when you no longer need it" >&2
+}
+
 generate_key() {
     if has_key; then
         echo "operator: there is a key already" >&2
     else
         client gen keys "$alias"
+        echo "operator: this key will hold the bond: save it with export_keys" >&2
     fi
     for batcher in $(batchers); do
         has_key "$batcher" || client gen keys "$batcher"
@@ -167,6 +218,7 @@ account_info() {
 deploy_bridge() {
     need_key
     beside=$(dirname "$kernel")
+    ls "$beside"/bridge*.tz >/dev/null 2>&1 || [ ! -r "$here/../bridge.tz" ] || beside=$here/.. # as installed
     [ ! -r "$beside/bridge_v3.tz" ] || : "${BRIDGE_VERSION:=3}"
     [ ! -r "$beside/bridge_v2.tz" ] || : "${BRIDGE_VERSION:=2}"
     case ${BRIDGE_VERSION:-1} in
@@ -206,8 +258,8 @@ deploy_rollup() {
     [ -n "$found" ] || fail "the client named no rollup address: $home/origination.log"
     echo "$found" >"$home/rollup-address"
     # The state of another rollup is of no use to this one, but nothing is destroyed.
-    for dir in "$node_dir" "$publisher_dir"; do
-        if [ -d "$dir" ]; then mv "$dir" "$dir.$(date +%s)"; fi
+    for dir in "$node_dir" "$node_dir.imported" "$publisher_dir" "$publisher_dir.imported"; do
+        [ ! -d "$dir" ] || set_aside "$dir"
     done
     [ -z "${unbound:-}" ] || bind_to "$found"
     echo "rollup: $found"
@@ -233,6 +285,7 @@ exec_node() {
     mode=$1 dir=$2 port=$3
     shift 3
     rollup=$(rollup_address)
+    prepare_state "$dir"
     mkdir -p "$dir/wasm_2_0_0"
     for page in "$(dirname "$kernel")"/00*; do
         [ ! -f "$page" ] || cp "$page" "$dir/wasm_2_0_0"
@@ -248,6 +301,8 @@ exec_node() {
     else
         set -- "$@" --config-file "$dir/dsn-config.json"
     fi
+    # Octez' own setting of the garbage collector saves memory, but slows the kernel's storage calls down.
+    export OCAMLRUNPARAM="${OCAMLRUNPARAM:-o=200,s=4M}"
     exec octez-smart-rollup-node --base-dir "$client_dir" --endpoint "$NODE_URI" run "$mode" for "$rollup" with operators "$@"
 }
 
@@ -300,7 +355,13 @@ send_message() {
 command=${1:-}
 [ $# -eq 0 ] || shift
 case $command in
-generate_key | fund_keys | account_info | deploy_bridge | deploy_rollup | bind_bridge | run_node | run_publisher | send_message)
+import_keys) import_keys "$@" ;;
+generate_key | export_keys)
+    import_key
+    "$command" "$@"
+    ;;
+fund_keys | account_info | deploy_bridge | deploy_rollup | bind_bridge | run_node | run_publisher | send_message | export_snapshot | import_snapshot)
+    check_l1
     import_key
     "$command" "$@"
     ;;

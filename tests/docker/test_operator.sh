@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # docker/operator/operator.sh: what it asks of octez-client and octez-smart-rollup-node. Both are recorders
 # here, with answers in the real programs' form; what is checked is our script's decisions and arguments.
+# With the argument `busybox`, the script finds no other tools than BusyBox', as in Octez' image.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 work=$(mktemp -d)
@@ -13,6 +14,12 @@ cat >"$work/bin/octez-client" <<'STUB'
 echo "octez-client $*" >>"$RECORD"
 shift 4 # --base-dir D --endpoint E
 case "$*" in
+"rpc "*"${REFUSED_RPC:-none}"*) echo "[HTTP 403] Access denied to: $NODE_URI" >&2 && exit 1 ;;
+*/all/inbox) [ ! -f "$STATE/down" ] || { rm "$STATE/down" && exit 1; } ;;
+*/simulate_operation | *" /monitor/heads/"*) echo "Command failed" >&2 && exit 1 ;;
+*/genesis_info) printf '{ "level": 100,\n  "commitment_hash": "src1" }\n' ;;
+*/savepoint) echo "{ \"block_hash\": \"BL1\", \"level\": ${SAVEPOINT:-0} }" ;;
+*/staked_on_commitment) echo "${STAKED:-null}" ;;
 "list known addresses")
     [ ! -f "$STATE/key" ] || echo "operator: tz1abc (unencrypted sk known)"
     for name in $(cat "$STATE/batchers" 2>/dev/null); do echo "$name: tz1def (unencrypted sk known)"; done
@@ -31,14 +38,35 @@ esac
 STUB
 cat >"$work/bin/octez-smart-rollup-node" <<'STUB'
 #!/bin/sh
-echo "octez-smart-rollup-node $*" >>"$RECORD"
+echo "octez-smart-rollup-node $* with OCAMLRUNPARAM=${OCAMLRUNPARAM:-}" >>"$RECORD"
+# A snapshot is the node's metadata here. Like Octez, the import unpacks before it checks.
+case "$5 $6" in
+"snapshot export") cp "$9/metadata" "$7" && echo "Snapshot exported" ;;
+"snapshot info") echo "Valid smart rollup node snapshot." ;;
+"snapshot import")
+    mkdir -p "$9/wasm_2_0_0" && touch "$9/wasm_2_0_0/00cd" && cat "$7" >"$9/metadata" && ! grep -q forged "$9/metadata"
+    exit
+    ;;
+esac
 while [ $# -gt 0 ] && [ "$1" != --config-file ]; do shift; done
-[ $# -eq 0 ] || python3 -m json.tool --compact "$2"
+[ $# -eq 0 ] || "$PYTHON" -m json.tool --compact "$2"
 STUB
 chmod +x "$work/bin/octez-client" "$work/bin/octez-smart-rollup-node"
 printf '\000asm\377' >"$work/kernel.wasm"
 
-export PATH="$work/bin:$PATH" RECORD="$work/record" STATE="$work" BALANCE=20000.5
+tools=$PATH
+if [ "${1:-}" = busybox ]; then
+    tools=$work/busybox
+    mkdir "$tools"
+    "$(command -v busybox)" --install -s "$tools"
+fi
+operator() { PATH=$work/bin:$tools sh docker/operator/operator.sh "$@"; }
+holds() { "$@" || { echo "does not hold: $*" >&2 && failed=1; }; }
+
+unset OCAMLRUNPARAM
+PYTHON=$(python3 -c 'import sys; print(sys.executable)')
+KERNEL_INFO="sha256: $(sha256sum <"$work/kernel.wasm" | cut -d ' ' -f 1)"
+export PYTHON KERNEL_INFO RECORD="$work/record" STATE="$work" BALANCE=20000.5
 export OPERATOR_HOME="$work/home" NETWORK=testnet NODE_URI=http://127.0.0.1:1 KERNEL="$work/kernel.wasm"
 
 # expect CODE TEXT COMMAND...: the exit code, and a text in the output or in what was asked of the programs.
@@ -46,7 +74,7 @@ expect() {
     local code=$1 text=$2 got=0
     shift 2
     : >"$RECORD"
-    sh docker/operator/operator.sh "$@" >"$work/out" 2>&1 || got=$?
+    operator "$@" >"$work/out" 2>&1 || got=$?
     if [ "$got" -ne "$code" ] || ! grep -qF -- "$text" "$work/out" "$RECORD"; then
         echo "operator.sh $*: exit $got (expected $code), and no \"$text\" in:" >&2
         cat "$work/out" "$RECORD" >&2
@@ -68,6 +96,7 @@ expect 2 "no rollup" run_node
 expect 2 "unknown argument" deploy_rollup --forced
 BALANCE=9999.99 expect 1 "9999 tez" deploy_rollup
 KERNEL=/missing expect 2 "no packed kernel" deploy_rollup
+KERNEL_INFO="sha256: 00" expect 2 "KERNEL_INFO describes another file" deploy_rollup
 expect 2 "bridge.tz: not there" deploy_bridge
 cp rollup-kernel/contracts/bridge.tz "$work"
 touch "$work/00ab"
@@ -106,7 +135,11 @@ expect 0 '"entrypoint":["withdraw"]' run_node
 expect 0 '"batcher":{"min_batch_elements":1},"injector":{"injection_ttl":4}' run_node
 expect 0 "--rpc-addr 127.0.0.1 --rpc-port 8932 --slow-vm-fallback" run_node
 RPC_ADDR=0.0.0.0 expect 0 '"acl":[{"address":"0.0.0.0","blacklist":["/local/dal/**"]}]' run_node
-RPC_ADDR='a"b' expect 2 "RPC_ADDR: expected" run_node
+for address in 'a"b' localhost 1.2.3 1.2.3.256 $'1.2.3.4\n"'; do
+    RPC_ADDR=$address expect 2 "RPC_ADDR: expected an IPv4 address" run_node
+done
+expect 0 "with OCAMLRUNPARAM=o=200,s=4M" run_node
+OCAMLRUNPARAM=o=40 expect 0 "with OCAMLRUNPARAM=o=40" run_node
 expect 0 "--history-mode archive" run_node --history-mode archive
 FEEDER_URI=http://127.0.0.1:3 expect 0 "--pre-images-endpoint http://127.0.0.1:3" run_node
 expect 2 "DAL_NODE_URI is not set" run_publisher
@@ -118,6 +151,65 @@ BATCHING_KEYS=3 expect 0 "with operators batching:publisher --data-dir $work/hom
 echo '{}' >"$work/home/testnet/rollup-node/config.json"
 expect 0 "--acl-override allow-all" run_node
 ! grep -e --config-file "$RECORD" || failed=1
+
+for rpc in smart_rollups simulate_operation /monitor/heads; do
+    REFUSED_RPC=$rpc expect 2 "--allow-all-rpc" run_node
+done
+REFUSED_RPC=smart_rollups expect 2 "--allow-all-rpc" fund_keys 10
+REFUSED_RPC=smart_rollups expect 0 "tz1abc" generate_key
+touch "$work/down"
+expect 1 "the L1 node at NODE_URI does not answer" account_info
+touch "$work/down"
+expect 0 "waiting: the L1 node" run_node
+
+home=$work/home/testnet
+node=$home/rollup-node
+expect 2 "no state yet" export_snapshot "$work/snapshot"
+SAVEPOINT=100 expect 0 "run operator" run_node
+SAVEPOINT=101 expect 2 "began at level 100, but the L1 node's history begins at 101: run import_snapshot" run_node
+echo "\"$(cat "$home/rollup-address")\" first" >"$node/metadata"
+SAVEPOINT=101 expect 0 "run operator" run_node
+STAKED='{ "inbox_level": 120 }' expect 0 "--level 120" export_snapshot "$work/snapshot"
+expect 0 "--level finalized" export_snapshot -
+STAKED='{ "inbox_level": 120 }' expect 0 "--level head with" export_snapshot - --level head
+holds cmp "$work/snapshot" "$node/metadata"
+holds cmp "$work/snapshot" <(operator export_snapshot - 2>/dev/null)
+expect 2 "exists already" export_snapshot "$work/snapshot"
+expect 2 "expected a file" export_snapshot --compact
+sed -i s/first/second/ "$node/metadata"
+echo '"sr1other"' >"$work/other"
+sed s/first/forged/ "$work/snapshot" >"$work/forged"
+expect 2 "another rollup" import_snapshot "$work/other"
+expect 1 "was refused" import_snapshot "$work/forged"
+SNAPSHOT=$work/snapshot expect 0 "run operator" run_node
+holds grep -q second "$node/metadata"
+expect 0 "from its next start" import_snapshot "$work/snapshot"
+expect 0 "from its next start" import_snapshot - <"$work/snapshot"
+holds grep -q second "$node/metadata"
+touch "$node/wasm_2_0_0/00ef"
+expect 0 "the former state is in" run_node
+holds grep -q second "$node".*/metadata
+holds cmp "$work/snapshot" "$node/metadata"
+holds [ "$(echo "$node"/* "$node"/wasm_2_0_0/* | sed "s|$node/||g")" = \
+    "config.json dsn-config.json metadata wasm_2_0_0 wasm_2_0_0/00ab wasm_2_0_0/00cd wasm_2_0_0/00ef" ]
+SAVEPOINT=101 expect 0 "run batcher" run_publisher
+holds cmp "$work/snapshot" "$home/publisher-node/metadata"
+rm -r "$node"
+SNAPSHOT=$work/forged expect 1 "was refused" run_node
+SNAPSHOT=$work/snapshot SAVEPOINT=101 expect 0 "run operator" run_node
+holds cmp "$work/snapshot" "$node/metadata"
+
+for file in public_key_hashs public_keys secret_keys; do echo "[ { \"name\": \"$file\" } ]" >"$home/client/$file"; done
+holds operator export_keys "$work/keys.tar"
+holds [ "$(stat -c %a "$work/keys.tar")" = 600 ]
+expect 2 "exists already" export_keys "$work/keys.tar"
+expect 2 "there are keys already" import_keys "$work/keys.tar"
+holds [ -z "$(find "$home" -name 'scratch.*' -o -name '*.import*')" ]
+mv "$home" "$work/lost"
+expect 2 "expected a file that export_keys wrote" import_keys "$work/snapshot"
+expect 0 "tz1abc" import_keys - <"$work/keys.tar"
+holds diff -r "$work/lost/client" "$home/client"
+holds cmp "$work/lost/rollup-address" "$home/rollup-address"
 
 rm "$work/key"
 OPERATOR_KEY=unencrypted:edsk1 expect 0 "import secret key operator unencrypted:edsk1" account_info

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# docker/run-operator.sh: the settings that reach the container. The engine is a stub that prints them.
+# docker/run-operator.sh: the settings and files that reach the container. The engine is a stub that prints them.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 work=$(mktemp -d)
@@ -8,6 +8,12 @@ failed=0
 
 cat >"$work/engine" <<'STUB'
 #!/bin/sh
+echo "$*" >>"$0.record"
+case " $* " in
+" build "*) exit ;;
+*" export_keys - ") echo secret && exit "${EXIT:-0}" ;;
+*" -i "*" import_keys - ") exec cat ;;
+esac
 while [ $# -gt 0 ]; do
     case $1 in
     --env) echo "$2=$(printenv "$2")" ;;
@@ -34,4 +40,21 @@ NETWORK="test" expect "$clean" "NETWORK\nLOG_CONFIG='a -> #b=\$c' # verbose\n"
 expect '*operator.env:2: expected NAME=VALUE*' 'A=1\r\nNETWORK: test\r\n'
 expect '*operator.env:1: *quote*' 'NETWORK="test\n'
 expect '*UTF-16*' '\xff\xfeN\x00=\x001\x00'
+
+operator() { ENGINE=$work/engine ENV_FILE=$work/operator.env docker/run-operator.sh "$@" 2>&1; }
+holds() { "$@" || { echo "FAILED: $*" && failed=1; }; }
+printf 'NETWORK=test\nRPC_PORT=8942\nOCTEZ_IMAGE=ours\n' >"$work/operator.env"
+operator run_node >/dev/null
+holds grep -q -- "-p 127.0.0.1:8942:8942" "$work/engine.record"
+holds grep -q -- "--build-arg OCTEZ_IMAGE=ours" "$work/engine.record"
+! EXIT=1 operator export_keys "$work/keys" || failed=1
+holds [ -z "$(find "$work" -name 'keys*')" ]
+operator export_keys "$work/keys"
+holds grep -q -- "--log-driver none .* export_keys" "$work/engine.record"
+holds [ "$(stat -c %a "$work/keys")" = 600 ]
+holds grep -q "exists already" <(operator export_keys "$work/keys")
+holds [ "$(operator import_keys "$work/keys")" = secret ]
+holds grep -q "cannot be read" <(operator import_keys "$work/none")
+operator import_snapshot https://backups.example/a >/dev/null
+holds grep -q "import_snapshot https://backups.example/a" "$work/engine.record"
 exit "$failed"

@@ -56,14 +56,18 @@ def check_packages(cluster, packages):
     check("libgrpc" in needed and "librocksdb" not in needed, f"libdsn0 depends on {needed}")
     check(cluster.field(dev, "Depends").startswith("libdsn0 (= "), "libdsn-dev needs its library")
     found = sorted(path.name for path in (cluster.usr / "bin").iterdir())
-    check(found == PROGRAMS, f"programs: {found}")
-    for name in PROGRAMS:
+    check(found == sorted([*PROGRAMS, "dsn-operator"]), f"programs: {found}")
+    for name in found:
         cluster.run(cluster.tool(name), "--version")
     for path in ("share/doc/dsn/README.md", "share/doc/dsn/docs/protocol.md", "share/doc/dsn/proto/exporter.proto",
                  "share/doc/dsn/docs/protocol/formats.md", "share/doc/dsn/docs/reference/grpc.md",
                  "share/dsn/grpc-proxy.cfg", "share/man/man1/dsn-node.1.gz", "lib/systemd/system/dsn-node@.service"):
         check((cluster.usr / path).is_file(), f"{path} is missing")
     cluster.run(sys.executable, "-I", cluster.usr / "share/doc/dsn/docs/verify_proof.py", "--help")
+    check("export_snapshot" in cluster.run(cluster.tool("dsn-operator"), "--help").stdout, "the operator's commands")
+    installed, sources = ({path.name for path in folder.iterdir()} - {"operator.env"}
+                          for folder in (cluster.usr / "share/dsn/operator", ROOT / "docker/operator"))
+    check(installed == sources, f"the operator's files: {installed}")
 
 
 def check_depends(cluster, package, files):

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""operator.sh with really packed kernels and a stub octez-client: the rollup's type, and when it binds a bridge."""
+"""operator.sh with really packed kernels, BusyBox' tools and a stub octez-client: the rollup's type, and when it binds a bridge."""
 
 import pathlib
 import shutil
@@ -8,7 +8,7 @@ import sys
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[3]))
 from tests.cluster.lib.harness import ROOT, Cluster, check, main
 
-CONTRACT, CONTRACT_HASH = "KT1BEqzn5Wx8uJrZNvuS9DVHmLvG9td3fDLi", "1d23c1d3d2f8a4ea5e8784b8f7ecf2ad304c0fe6"
+CONTRACT = "KT1BEqzn5Wx8uJrZNvuS9DVHmLvG9td3fDLi"
 ROLLUP = "sr1RYurGZtN8KNSpkMcCt9CgWeUaNkzsAfXf"
 BIND = f'to {CONTRACT} --entrypoint bind --arg "{ROLLUP}"'
 CLIENT = f"""#!/bin/sh
@@ -17,7 +17,7 @@ case "$*" in
 "list known addresses") echo "operator: tz1abc" ;;
 "show address operator") echo "Hash: tz1abc" ;;
 "get balance"*) echo 20000 ;;
-"normalize data 0x01{CONTRACT_HASH}00 of type address") echo '"{CONTRACT}"' ;;
+*/all/inbox) ;;
 "get contract storage for {CONTRACT}") [ -n "$STORAGE" ] && echo "$STORAGE" ;;
 *originate* | *transfer*) echo "$* {CONTRACT} {ROLLUP}" ;;
 *) exit 1 ;;
@@ -31,6 +31,9 @@ def test(args, directory, clusters):
     cluster.make_committee()
     (directory / "octez-client").write_text(CLIENT)
     (directory / "octez-client").chmod(0o755)
+    (tools := directory / "tools").mkdir()
+    cluster.run(shutil.which("busybox"), "--install", "-s", tools)
+    (tools / "dsn").symlink_to(cluster.tool("dsn"))
     pack = cluster.tool("dsn"), "pack-kernel", "--committee", cluster.committee, "--application", "own"
     pack += "--kernel", args.build / "tests/kernel/kernel_bank.wasm", "--installer", directory, "--output"
     cluster.run(*pack, directory / "plain.wasm")
@@ -41,7 +44,7 @@ def test(args, directory, clusters):
 
     def expect(text, kernel, *variables, command="deploy_rollup", code=0):
         done = cluster.run(
-            "env", f"PATH={directory}:/usr/bin:/bin", f"OPERATOR_HOME={directory}", "NETWORK=test", "NODE_URI=none",
+            "env", f"PATH={directory}:{tools}", f"OPERATOR_HOME={directory}", "NETWORK=test", "NODE_URI=none",
             f"KERNEL={directory}/{kernel}.wasm", 'STORAGE=Pair (Left "tz1abc") 4 5', *variables,
             "sh", ROOT / "docker/operator/operator.sh", command, "--force", code=code)
         check(text in done.stdout + done.stderr, f"{kernel} {variables}: {done.stdout}{done.stderr}")
@@ -62,7 +65,9 @@ def test(args, directory, clusters):
     packed = (directory / "packed.wasm").read_bytes()
     size = int.from_bytes(packed[-4:], "little")
     body = (ROOT / "tests/golden/kernel_config_v2.bin").read_bytes()[:34] + packed[-3 - size:-4]
-    (directory / "namespace.wasm").write_bytes(packed[:-4 - size] + body + len(body).to_bytes(4, "little"))
+    section = b"\6config" + body + len(body).to_bytes(4, "little")
+    header = bytes([0, len(section) % 128 + 128, len(section) // 128])
+    (directory / "namespace.wasm").write_bytes(packed[:-14 - size] + header + section)
     check(BIND in expect("of type or bytes (or (pair address bytes", "namespace"), "a configuration with a namespace")
     expect("of type or bytes (pair bytes", "old", "STORAGE=Pair 4 5")
     expect("too old", "old", code=2)
@@ -76,9 +81,16 @@ def test(args, directory, clusters):
     (directory / "bridge_v3.tz").unlink()
     expect("bridge_v2.tz --init", "packed", command="deploy_bridge")
     expect("bridge_v3.tz: not there", "packed", "BRIDGE_VERSION=3", command="deploy_bridge", code=2)
-    for page in directory.glob("00*"):
-        if page.read_bytes()[0] == 0:
-            page.unlink()
+    (directory / "cut.wasm").write_bytes(packed[:-9])
+    expect("expected a WebAssembly module", "cut", code=2)
+    shutil.copy(args.build / "tests/kernel/kernel_bank.wasm", directory / "bare.wasm")
+    expect("of type or bytes (pair bytes", "bare")
+    pages = [page for page in directory.glob("00*") if page.read_bytes()[0] == 0]
+    for page in pages:
+        page.write_bytes(page.read_bytes()[:5] + page.read_bytes()[:4:-1])
+    expect("a page beside it is damaged", "installer", code=2)
+    for page in pages:
+        page.unlink()
     expect("page of the installer is missing", "installer", code=2)
 
 
