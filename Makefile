@@ -62,6 +62,13 @@ test-octez: ## every mode, the bridge, an upgrade and a refutation game on that 
 	@$(MAKE) --no-print-directory build
 	@$(OCTEZ_PYTHON) tests/octez/run.py --build $(BUILD) $(ARGS)
 
+.PHONY: test-operator
+test-operator: ## the operator's container on that sandbox, by the manual's commands (podman; root)
+	@$(OCTEZ_PYTHON) tests/octez/sandbox.py
+	@./scripts/setup.sh podman
+	@$(MAKE) --no-print-directory build
+	@$(OCTEZ_PYTHON) tests/octez/container.py --build $(BUILD) $(ARGS)
+
 run-dsn: programs ## a fresh local committee of 7 nodes in the foreground; Ctrl-C stops them
 	@./scripts/cluster.sh run
 
@@ -87,7 +94,7 @@ run-observer: programs ## an observer for the local network, at http://127.0.0.1
 run-sequencer: programs ## a sequencer between the local cluster and the local rollup node
 	@./scripts/cluster.sh sequencer $(ARGS)
 
-run-operator: ## the container that originates and runs a rollup on Tezos (ARGS=COMMAND)
+run-operator: $(if $(filter deploy_rollup bind_bridge,$(ARGS)),programs) ## the container that originates and runs a rollup on Tezos (ARGS=COMMAND)
 	@./docker/run-operator.sh $(ARGS)
 
 bench: build ## load the local cluster, print SUMMARY, write build/bench/summary.json

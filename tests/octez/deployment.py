@@ -57,9 +57,9 @@ class Operator:
 
 
 class Deployment:
-    def __init__(self, directory, args, recorder=None):
+    def __init__(self, directory, args, recorder=None, sandbox=Sandbox):
         self.directory, self.build, self.recorder = directory, args.build, recorder
-        self.l1 = Sandbox(directory, args.block_time)
+        self.l1 = sandbox(directory, args.block_time)
         self.cluster = LivingCluster(directory, args.build, count=4)
         self.kernel = directory / "kernel/packed.wasm"
         self.kernel.parent.mkdir()

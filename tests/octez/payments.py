@@ -16,14 +16,8 @@ WAIT = 300
 FAULTS = {"trap": "trap", "divide": "trap", "loop": "step_limit", "recurse": "stack_limit"}
 
 
-def start(world):
-    """Returns the client, and a function that sends the client's operations as one batch with octez-client."""
-    world.prepare("inbox")
-    contract = world.operator.run("deploy_bridge").split()[-1]
-    world.originate("--application", "own", "--bridge", contract, "--bridge-timeout", 10, installer=True,
-                    kernel=KERNEL)
-    world.start(member_flags=("--bridge-node-url", world.url))
-
+def sender(world):
+    """A function that sends the client's operations as one batch with octez-client."""
     def michelson(value, kind="data"):
         return world.l1.client("convert", kind, json.dumps(value), "from", "json", "to", "michelson")
 
@@ -42,7 +36,17 @@ def start(world):
                 "entrypoint", last["entrypoint"], "and", "contents", michelson(last["ticket_contents"]), "and", "type",
                 michelson(last["ticket_ty"]), "and", "ticketer", last["ticket_ticketer"], "--burn-cap", 1)
         return said
-    return dsn.Rollup(*world.sequencers, rollup_node_url=world.url), send
+    return send
+
+
+def start(world):
+    """Returns the client, and its function for L1 operations."""
+    world.prepare("inbox")
+    contract = world.operator.run("deploy_bridge").split()[-1]
+    world.originate("--application", "own", "--bridge", contract, "--bridge-timeout", 10, installer=True,
+                    kernel=KERNEL)
+    world.start(member_flags=("--bridge-node-url", world.url))
+    return dsn.Rollup(*world.sequencers, rollup_node_url=world.url), sender(world)
 
 
 def new_signer(l1, curve):

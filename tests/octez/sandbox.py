@@ -61,6 +61,7 @@ class Sandbox:
         self.port = free_port_base(4)
         self.url, self.dal_url = local(self.port), None
         self.processes = []
+        self.history, self.node_flags = "archive", []
         self.wallet = directory / "wallet"
         self.wallet.mkdir()
         # Nothing else is inherited: the user's shell may name a real network, wallet or signer.
@@ -153,8 +154,8 @@ class Sandbox:
         data = "--data-dir", self.directory / "l1"
         self.run("octez-node", "config", "init", *data, "--network", "sandbox", "--expected-pow", 0, "--connections", 0,
                  "--no-bootstrap-peers", "--private-mode", "--synchronisation-threshold", 0,
-                 "--history-mode", "archive",
-                 "--net-addr", f"127.0.0.1:{self.port + 1}", "--rpc-addr", f"127.0.0.1:{self.port}")
+                 "--history-mode", self.history,
+                 "--net-addr", f"127.0.0.1:{self.port + 1}", "--rpc-addr", f"127.0.0.1:{self.port}", *self.node_flags)
         self.spawn("l1", "octez-node", "run", *data, "--sandbox", genesis, "--singleprocess")
         self.level()
         self.client("--block", "genesis", "activate", "protocol", PROTOCOL, "with", "fitness", 1, "and", "key",

@@ -1,0 +1,74 @@
+"""A podman of the test's own, and an image like Octez' official one: BusyBox and Octez' programs."""
+
+import os
+import pathlib
+import re
+import shutil
+import subprocess
+import sys
+
+HOST = "10.77.0.1"  # this machine, for the containers
+IMAGE = "localhost/octez-busybox"
+INSIDE = "DSN_TEST_IN_NAMESPACES"
+# Restricted machines refuse podman's default limits, and crun refuses cgroups in hybrid mode.
+SETTINGS = """[containers]
+default_ulimits = ["nofile=1024:16384", "nproc=4096:4096"]
+[engine]
+runtime = "runc"
+cgroup_manager = "cgroupfs"
+events_logger = "none"
+"""
+SAPLING = "/usr/share/zcash-params", "/usr/local/share/zcash-params", os.path.expanduser("~/.zcash-params")
+
+
+def run(*words):
+    return subprocess.run([str(word) for word in words], check=True, stdout=subprocess.PIPE, text=True).stdout
+
+
+def enter_namespaces():
+    """Starts this program again without a network. Its containers, mounts and interfaces end with it."""
+    if os.geteuid() != 0:
+        sys.exit("this test makes namespaces, and needs root")
+    if INSIDE not in os.environ:
+        os.execvpe("unshare", ["unshare", "--net", "--mount", "--pid", "--fork", "--kill-child", "--mount-proc",
+                               "catatonit", "--", sys.executable, *sys.argv], os.environ | {INSIDE: "1"})
+    run("ip", "link", "set", "lo", "up")
+    run("ip", "address", "add", f"{HOST}/32", "dev", "lo")
+
+
+def isolate(directory):
+    """Hides the machine's images and volumes. Returns podman's environment."""
+    (storage := directory / "containers").mkdir()
+    os.makedirs("/var/lib/containers", exist_ok=True)
+    run("mount", "--bind", storage, "/var/lib/containers")
+    for path in "/run", "/dev/shm":
+        run("mount", "-t", "tmpfs", "none", path)
+    (settings := directory / "containers.conf").write_text(SETTINGS)
+    os.environ["CONTAINERS_CONF"] = str(settings)
+    return {"CONTAINERS_CONF": str(settings), "ENGINE": "podman", "OCTEZ_IMAGE": IMAGE}
+
+
+def make_image(root):
+    def copy(source, target):
+        (path := root / target.lstrip("/")).parent.mkdir(parents=True, exist_ok=True)
+        shutil.copy(source, path)
+
+    for name in "busybox", "octez-client", "octez-smart-rollup-node":
+        copy(program := os.path.realpath(shutil.which(name)), f"bin/{name}")
+        libraries = subprocess.run(["ldd", program], capture_output=True, text=True, check=False).stdout
+        for library in re.findall(r"(?:^|\s)(/\S+)", libraries):
+            copy(library, os.path.normpath(library))
+    for applet in set(run("busybox", "--list").split()) - {"busybox"}:
+        (root / "bin" / applet).symlink_to("busybox")
+    for folder in filter(os.path.isdir, SAPLING):
+        shutil.copytree(folder, root / SAPLING[0].lstrip("/"), dirs_exist_ok=True)
+    for folder in "etc", "tmp", "home/tezos", "usr/local/bin":
+        (root / folder).mkdir(parents=True, exist_ok=True)
+    (root / "tmp").chmod(0o1777)
+    os.chown(root / "home/tezos", 1000, 1000)
+    (root / "etc/passwd").write_text("root:x:0:0::/:/bin/sh\ntezos:x:1000:1000::/home/tezos:/bin/sh\n")
+    (root / "etc/group").write_text("root:x:0:\ntezos:x:1000:\n")
+    run("tar", "-C", root, "-cf", archive := pathlib.Path(f"{root}.tar"), ".")
+    run("podman", "import", "--quiet", "--change", "ENV=PATH=/bin", "--change", "USER=tezos", archive, IMAGE)
+    shutil.rmtree(root)
+    archive.unlink()
