@@ -35,6 +35,9 @@ enum status address_read_flag(struct address *ret,
 const char *address_path(const struct address *address);
 bool address_is_https(const struct address *address);
 
+/* In host, port, scheme and path. */
+bool address_is_same(const struct address *a, const struct address *b);
+
 /* True for 127.0.0.0/8, ::1 and "localhost". */
 bool address_is_loopback(const struct address *address);
 

@@ -2,6 +2,7 @@
 
 #include <errno.h>
 #include <stdlib.h>
+#include <sys/stat.h>
 
 #include <event2/event.h>
 
@@ -45,6 +46,7 @@ struct loader {
     struct error_line *error;
     const struct config_field *listed[CONFIG_LIST_MAX]; /* lists that this layer has begun */
     size_t listed_count;
+    bool is_reload;
 };
 
 /* The i-th field of program and common together, with where its value lies; NULL at the end. */
@@ -280,6 +282,13 @@ static enum status check_required(struct loader *loader)
     return OK;
 }
 
+static bool is_regular_file(const char *path)
+{
+    struct stat found;
+
+    return stat(path, &found) == 0 && S_ISREG(found.st_mode);
+}
+
 /* The layers in order. The command line is read twice: it also names the file, which ranks below
  * it. */
 static enum status load_layers(struct loader *loader, int argc, char *const *argv)
@@ -288,6 +297,7 @@ static enum status load_layers(struct loader *loader, int argc, char *const *arg
     set_defaults(loader);
     if ((status = load_environment(loader)) != OK) return status;
     if ((status = load_command_line(loader, argc, argv)) != OK) return status;
+    if (loader->is_reload && !is_regular_file(loader->common.config)) return ERR_NOT_FOUND;
     if (*loader->common.config != '\0') {
         char *path = loader->common.config;
         loader->common.config = NULL;
@@ -333,6 +343,18 @@ enum status config_load(void *values,
     enum status status = load(&loader, argc, argv);
     if (status == OK && ret_arguments != NULL) *ret_arguments = loader.arguments;
     return status;
+}
+
+enum status config_reload(void *values,
+                          const struct config_program *program,
+                          int argc,
+                          char *const *argv,
+                          struct error_line *error)
+{
+    struct loader loader = {
+        .program = program, .values = values, .error = error, .is_reload = true};
+
+    return load(&loader, argc, argv);
 }
 
 void config_free(void *values, const struct config_program *program)

@@ -105,6 +105,14 @@ enum status config_load(void *values,
                         char *const *argv,
                         struct error_line *error);
 
+/* config_load for a program that is running. ERR_NOT_FOUND without a line if no regular file is named: a pipe gives its
+ * content only once. */
+enum status config_reload(void *values,
+                          const struct config_program *program,
+                          int argc,
+                          char *const *argv,
+                          struct error_line *error);
+
 /* Frees strings and lists of `values`. */
 void config_free(void *values, const struct config_program *program);
 
@@ -115,6 +123,11 @@ void config_print_markdown(FILE *stream, const struct config_program *program);
 /* Durations and sizes as people write them, exact: "1500ms", "64KiB". `ret` takes 32 bytes. */
 void config_format_duration(char *ret, uint64_t microseconds);
 void config_format_size(char *ret, uint64_t bytes);
+
+/* The entries N=URL of --namespace-rollups, into `ret[N]`. The caller zeroes `ret`. ERR_CONFIG with a line. */
+enum status config_read_rollup_nodes(struct address ret[NAMESPACES_MAX],
+                                     const struct config_list *entries,
+                                     struct error_line *error);
 
 /* The flag --namespace, for a table of config_field. `type` has a member `uint32_t namespace`. */
 /* clang-format off */

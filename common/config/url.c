@@ -1,9 +1,9 @@
-/* The URLs of address.h. libcurl parses them; this file refuses the parts that DSN cannot use. */
+/* The URLs of address.h and config.h. libcurl parses them; this file refuses the parts that DSN cannot use. */
 #include <curl/curl.h>
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "common/config/address.h"
+#include "common/config/config.h"
 
 #define URL_BYTES_MAX 512u
 
@@ -142,4 +142,33 @@ enum status address_read_flag(struct address *ret,
     return error_line_set(error, ERR_CONFIG,
                           "%s: %s%.*s: expected http://host[:port][/path] or https://...; %s", flag,
                           user_end == NULL ? "" : "...", shown_len, shown, problem);
+}
+
+bool address_is_same(const struct address *a, const struct address *b)
+{
+    return a->port == b->port && strcmp(a->host, b->host) == 0 &&
+           address_is_https(a) == address_is_https(b) &&
+           strcmp(address_path(a), address_path(b)) == 0;
+}
+
+enum status config_read_rollup_nodes(struct address ret[NAMESPACES_MAX],
+                                     const struct config_list *entries,
+                                     struct error_line *error)
+{
+    for (size_t i = 0; i < entries->count; i++) {
+        char *rest;
+        const unsigned long ns = strtoul(entries->items[i], &rest, 10);
+        bool tls;
+
+        rest += strspn(rest, " ");
+        if (*rest != '=' || ns == 0 || ns >= NAMESPACES_MAX || ret[ns].port != 0)
+            return error_line_set(error, ERR_CONFIG,
+                                  "--namespace-rollups: entry %zu: expected N=URL, with each N "
+                                  "from 1 to %u at most once",
+                                  i + 1, NAMESPACES_MAX - 1);
+        if (address_read_flag(&ret[ns], &tls, "--namespace-rollups",
+                              rest + 1 + strspn(rest + 1, " "), error) != OK)
+            return ERR_CONFIG;
+    }
+    return OK;
 }

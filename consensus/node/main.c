@@ -96,6 +96,8 @@ int main(int argc, char **argv)
     buffer_reserve(RESERVE_BYTES);
     crypto_set_recall(key_tables_recall, NULL);
     (void)api_accept_bound();
+    options.argc = argc;
+    options.argv = argv;
     status = settings_apply(&options, &network, error, &settings);
     code = status == OK ? run(&options) : fail(error, exit_code(status));
     network_close(&network);

@@ -64,7 +64,7 @@ static void on_housekeeping(evutil_socket_t fd, short what, void *context)
 
     (void)fd;
     (void)what;
-    rollups_turn(&node->rollups, node->runtime.base);
+    rollups_turn(&node->rollups);
     for (struct epoch *epoch = node->epochs.oldest; epoch != NULL; epoch = epoch->next)
         if (epoch->core != NULL) epoch_turn(epoch);
     retention_turn(&node->history, &node->rollups.holds);

@@ -54,6 +54,8 @@ struct node_options {
     struct address rollup_nodes[NAMESPACES_MAX]; /* rollups.h; port 0: none */
     struct bytes rollup_prefix;                  /* of the kernel's paths in namespace 0 */
     struct pressure_options pressure;
+    int argc; /* of the process, to read the configuration again */
+    char *const *argv;
 };
 
 struct node;

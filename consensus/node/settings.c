@@ -111,7 +111,7 @@ static const struct config_field fields[] = {
      "rollup node for backpressure; default: --bridge-node-url, or else a single --retain-for", 0},
     {"namespace_rollups", CONFIG_LIST, FIELD(namespace_rollups), "", 0, 0, NULL,
      "N=URL: this member's own rollup node for namespace N above 0, for retention, deposits and "
-     "backpressure",
+     "backpressure; read again from --config while a namespace has no working one",
      0},
     {"backlog_levels", CONFIG_U32, FIELD(pressure.backlog_levels), PRESSURE_LEVELS_DEFAULT, 0,
      PRESSURE_LEVELS_MAX, NULL, PRESSURE_LEVELS_HELP, 0},
@@ -456,30 +456,6 @@ static enum status apply_bridge(struct node_options *options,
     return problem == NULL ? OK : ERR_CONFIG;
 }
 
-static enum status apply_namespace_rollups(struct node_options *options,
-                                           const struct config_list *entries,
-                                           char *ret_error)
-{
-    for (size_t i = 0; i < entries->count; i++) {
-        char *rest;
-        const unsigned long ns = strtoul(entries->items[i], &rest, 10);
-
-        rest += strspn(rest, " ");
-        if (*rest != '=' || ns == 0 || ns >= NAMESPACES_MAX ||
-            options->rollup_nodes[ns].port != 0) {
-            snprintf(ret_error, NODE_ERROR_BYTES,
-                     "--namespace-rollups: entry %zu: expected N=URL, with each N from 1 to %u at "
-                     "most once",
-                     i + 1, NAMESPACES_MAX - 1);
-            return ERR_CONFIG;
-        }
-        if (read_url(&options->rollup_nodes[ns], "--namespace-rollups",
-                     rest + 1 + strspn(rest + 1, " "), ret_error) != OK)
-            return ERR_CONFIG;
-    }
-    return OK;
-}
-
 /* After the two flags that it defaults to. */
 static enum status apply_pressure(struct node_options *options,
                                   const struct settings *settings,
@@ -529,6 +505,9 @@ enum status settings_apply(struct node_options *ret_options,
     if (status == OK)
         status = apply_link_delays(ret_options->delays_us, &error,
                                    ret_network->newest.committee.count, &settings->link_delay);
+    if (status == OK)
+        status = config_read_rollup_nodes(ret_options->rollup_nodes, &settings->namespace_rollups,
+                                          &error);
     if (status != OK) {
         snprintf(ret_error, NODE_ERROR_BYTES, "%.500s", error.text);
         return status;
@@ -555,7 +534,20 @@ enum status settings_apply(struct node_options *ret_options,
         return ERR_CONFIG;
     if (apply_bridge(ret_options, settings, ret_error) != OK) return ERR_CONFIG;
     if (apply_retain_for(ret_options, &settings->retain_for, ret_error) != OK) return ERR_CONFIG;
-    if (apply_namespace_rollups(ret_options, &settings->namespace_rollups, ret_error) != OK)
-        return ERR_CONFIG;
     return apply_pressure(ret_options, settings, ret_error);
+}
+
+enum status settings_reread_rollup_nodes(struct address ret[NAMESPACES_MAX],
+                                         const struct node_options *options,
+                                         struct error_line *error)
+{
+    struct settings settings;
+    enum status status =
+        config_reload(&settings, &settings_program, options->argc, options->argv, error);
+
+    if (status != OK) return status;
+    memset(ret, 0, NAMESPACES_MAX * sizeof *ret);
+    status = config_read_rollup_nodes(ret, &settings.namespace_rollups, error);
+    config_free(&settings, &settings_program);
+    return status;
 }

@@ -72,4 +72,9 @@ enum status settings_apply(struct node_options *ret_options,
                            char *ret_error,
                            const struct settings *settings);
 
+/* --namespace-rollups as the configuration has it now; port 0: no entry. Errors of config_reload. */
+enum status settings_reread_rollup_nodes(struct address ret[NAMESPACES_MAX],
+                                         const struct node_options *options,
+                                         struct error_line *error);
+
 #endif

@@ -60,10 +60,11 @@ static void recover(struct backlog *backlog, const struct epoch *epoch)
 void backlog_open(struct backlog *backlog,
                   const struct runtime *runtime,
                   const struct epoch_list *epochs,
-                  namespace_t ns)
+                  namespace_t ns,
+                  const struct address *node)
 {
     const struct rollup_watch_options options = {
-        .node = runtime->options.rollup_nodes[ns],
+        .node = *node,
         .prefix = ns == 0 ? runtime->options.rollup_prefix : (struct bytes){(const uint8_t *)"", 0},
         .namespace = ns,
         .committee = &runtime->network->first.committee,
@@ -75,9 +76,12 @@ void backlog_open(struct backlog *backlog,
     backlog->runtime = runtime;
     backlog->epochs = epochs;
     backlog->namespace = ns;
-    backlog->pressure = pressure_new(&runtime->options.pressure);
-    for (const struct epoch *epoch = backlog->epochs->oldest; epoch != NULL; epoch = epoch->next)
-        recover(backlog, epoch);
+    if (backlog->pressure == NULL) {
+        backlog->pressure = pressure_new(&runtime->options.pressure);
+        for (const struct epoch *epoch = epochs->oldest; epoch != NULL; epoch = epoch->next)
+            recover(backlog, epoch);
+    }
+    rollup_watch_close(backlog->watch);
     backlog->watch = rollup_watch_open(runtime->base, &options);
     publish(backlog);
 }

@@ -15,11 +15,12 @@ struct backlog {
     struct pressure_view view; /* the latest */
 };
 
-/* After the stores and the API are open. */
+/* After the stores and the API are open. Port 0: no rollup node. A second call changes the node, and keeps the backlog. */
 void backlog_open(struct backlog *backlog,
                   const struct runtime *runtime,
                   const struct epoch_list *epochs,
-                  namespace_t ns);
+                  namespace_t ns,
+                  const struct address *node);
 void backlog_close(struct backlog *backlog);
 
 /* Call before the pre-block's tickets end, so that its bytes always count as unordered or as backlog. */

@@ -9,6 +9,7 @@
 #include "common/tezos/tezos.h"
 
 static const struct timeval period = {.tv_sec = 1};
+static const char wrong_rollup[] = "shows no rollup of this committee";
 
 #define TIMEOUT_MS         10000u
 #define RESPONSE_BYTES_MAX 65536u
@@ -27,6 +28,7 @@ struct rollup_watch {
     int32_t level;             /* of the last complete head */
     bool is_up;                /* the last poll succeeded */
     bool was_up;
+    bool is_wrong; /* the last poll found no rollup of this committee and namespace */
     struct log_change logged;
     struct log_change foreign_logged;
 };
@@ -88,6 +90,7 @@ static void finish(struct rollup_watch *watch,
 
     watch->is_up = problem == NULL;
     watch->was_up |= watch->is_up;
+    watch->is_wrong = problem == wrong_rollup;
     if (head != NULL) watch->level = head->level;
     if (log_changed(&watch->logged, watch->is_up ? 0 : watch->step == COMMITTEE ? 1 : 2)) {
         if (watch->is_up)
@@ -110,7 +113,7 @@ static void on_answer(void *context, const struct tezos_reply *reply)
     if (json == NULL)
         finish(watch, NULL, "does not answer");
     else if (!read_answer(watch, json))
-        finish(watch, NULL, "shows no rollup of this committee");
+        finish(watch, NULL, wrong_rollup);
     else if (watch->step == INDEX)
         finish(watch, &watch->head, NULL);
     else if (watch->step == SETTINGS && !json_is_null(json))
@@ -180,4 +183,11 @@ bool rollup_watch_is_current(const struct rollup_watch *watch)
 {
     return watch->is_up && !watch->health.is_degraded &&
            watch->health.blocks_late <= ROLLUP_HEALTH_LATE_MAX;
+}
+
+enum rollup_node_state rollup_watch_state(const struct rollup_watch *watch)
+{
+    if (watch == NULL) return ROLLUP_NODE_NONE;
+    if (!watch->is_up) return watch->is_wrong ? ROLLUP_NODE_WRONG_ROLLUP : ROLLUP_NODE_UNREACHABLE;
+    return rollup_watch_is_current(watch) ? ROLLUP_NODE_OK : ROLLUP_NODE_BEHIND;
 }

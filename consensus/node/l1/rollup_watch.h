@@ -8,6 +8,15 @@
 struct event_base;
 struct rollup_watch;
 
+/* What the last poll found. */
+enum rollup_node_state {
+    ROLLUP_NODE_NONE,         /* there is no watch */
+    ROLLUP_NODE_UNREACHABLE,  /* also before the first answer */
+    ROLLUP_NODE_WRONG_ROLLUP, /* of another namespace or network, or its kernel has not run */
+    ROLLUP_NODE_BEHIND,       /* it does not follow L1 */
+    ROLLUP_NODE_OK,
+};
+
 /* The pointers outlive the watch. */
 struct rollup_watch_options {
     struct address node;
@@ -25,5 +34,7 @@ void rollup_watch_close(struct rollup_watch *watch); /* NULL is fine */
 
 /* True if the last poll succeeded and the node follows L1. */
 bool rollup_watch_is_current(const struct rollup_watch *watch);
+
+enum rollup_node_state rollup_watch_state(const struct rollup_watch *watch); /* NULL is fine */
 
 #endif

@@ -1,6 +1,33 @@
 #include "consensus/node/l1/rollups.h"
 
 #include "common/log.h"
+#include "consensus/node/settings.h"
+
+/* In place of the namespace's present rollup node, if it has one. */
+static void follow(struct rollups *rollups, namespace_t ns, const struct address *node)
+{
+    const struct runtime *runtime = rollups->runtime;
+    const struct node_options *options = &runtime->options;
+    const struct committee *first = &runtime->network->first.committee;
+
+    bridge_watch_close(&rollups->bridges[ns]);
+    rollups->bridges[ns] = (struct bridge_watch){
+        .node = ns == 0 ? options->bridge_node : *node,
+        .path = ns == 0 ? options->bridge_log : "/log",
+        .prefix = ns == 0 ? options->rollup_prefix : (struct bytes){(const uint8_t *)"", 0},
+        .committee = first,
+        .namespace = ns,
+        .on_more = rollups->on_more,
+        .context = rollups->context,
+    };
+    backlog_open(&rollups->backlogs[ns], runtime, rollups->epochs, ns, node);
+    if (ns == 0 && options->retain_for_count == 0) return;
+    hold_close(rollups->holds.of[ns]);
+    rollups->holds.of[ns] =
+        ns == 0 ? hold_open(runtime->base, 0, options->retain_for, options->retain_for_count)
+                : hold_open(runtime->base, ns, node, 1);
+    hold_expect(rollups->holds.of[ns], first);
+}
 
 void rollups_open(struct rollups *rollups,
                   const struct runtime *runtime,
@@ -8,30 +35,17 @@ void rollups_open(struct rollups *rollups,
                   void (*on_more)(void *context),
                   void *context)
 {
-    const struct node_options *options = &runtime->options;
-    const struct committee *first = &runtime->network->first.committee;
-
+    rollups->runtime = runtime;
+    rollups->epochs = epochs;
+    rollups->on_more = on_more;
+    rollups->context = context;
     for (namespace_t ns = 0; ns < NAMESPACES_MAX; ns++) {
-        const struct address *node = &options->rollup_nodes[ns];
+        const struct address *node = &runtime->options.rollup_nodes[ns];
 
         if (ns > 0 && node->port == 0) continue;
         if (ns > epochs_last_namespace(epochs))
             log_warn("--namespace-rollups: the committee has no namespace %u yet", ns);
-        rollups->bridges[ns] = (struct bridge_watch){
-            .node = ns == 0 ? options->bridge_node : *node,
-            .path = ns == 0 ? options->bridge_log : "/log",
-            .prefix = ns == 0 ? options->rollup_prefix : (struct bytes){(const uint8_t *)"", 0},
-            .committee = first,
-            .namespace = ns,
-            .on_more = on_more,
-            .context = context,
-        };
-        backlog_open(&rollups->backlogs[ns], runtime, epochs, ns);
-        if (ns == 0 && options->retain_for_count == 0) continue;
-        rollups->holds.of[ns] =
-            ns == 0 ? hold_open(runtime->base, 0, options->retain_for, options->retain_for_count)
-                    : hold_open(runtime->base, ns, node, 1);
-        hold_expect(rollups->holds.of[ns], first);
+        follow(rollups, ns, node);
     }
 }
 
@@ -44,10 +58,63 @@ void rollups_close(struct rollups *rollups)
     }
 }
 
-void rollups_turn(struct rollups *rollups, struct event_base *base)
+enum rollup_node_state rollups_node_state(const struct rollups *rollups, namespace_t ns)
 {
+    return rollup_watch_state(rollups->backlogs[ns].watch);
+}
+
+/* False if there is no file, or it is invalid. An editor may be writing it. */
+static bool reread(struct address ret[NAMESPACES_MAX], struct rollups *rollups)
+{
+    struct error_line problem = {""};
+    const enum status status =
+        settings_reread_rollup_nodes(ret, &rollups->runtime->options, &problem);
+
+    if (problem.text[0] != '\0' && strcmp(problem.text, rollups->file_problem.text) != 0)
+        log_warn("rollups: %s; the rollup nodes stay as they are", problem.text);
+    rollups->file_problem = problem;
+    return status == OK;
+}
+
+static void follow_new_entries(struct rollups *rollups)
+{
+    struct address named[NAMESPACES_MAX];
+    bool is_read = false;
+
+    for (namespace_t ns = 1; ns <= epochs_last_namespace(rollups->epochs); ns++) {
+        const struct address *old = &rollups->bridges[ns].node, *node = &named[ns];
+
+        if (rollups_node_state(rollups, ns) == ROLLUP_NODE_OK) continue;
+        if (!is_read && !reread(named, rollups)) return;
+        is_read = true;
+        if (node->port == 0 || address_is_same(node, old)) continue;
+        log_info("rollups: the rollup node of namespace %u is now %s:%u", ns, node->host,
+                 node->port);
+        follow(rollups, ns, node);
+    }
+}
+
+/* A network with one namespace may order transactions for no rollup at all. */
+static void report_missing_nodes(struct rollups *rollups)
+{
+    const namespace_t last = epochs_last_namespace(rollups->epochs);
+
+    for (namespace_t ns = 0; last > 0 && ns <= last; ns++) {
+        if (rollups->is_reported[ns] || rollups_node_state(rollups, ns) != ROLLUP_NODE_NONE)
+            continue;
+        rollups->is_reported[ns] = true;
+        log_warn("rollups: namespace %u has no rollup node, so this member reports none of its "
+                 "deposits, applies no backpressure and may prune what it needs; set %s",
+                 ns, ns == 0 ? "--retain-for and --bridge-node-url" : "--namespace-rollups");
+    }
+}
+
+void rollups_turn(struct rollups *rollups)
+{
+    follow_new_entries(rollups);
+    report_missing_nodes(rollups);
     for (namespace_t ns = 0; ns < NAMESPACES_MAX; ns++)
-        bridge_watch_ask(&rollups->bridges[ns], base);
+        bridge_watch_ask(&rollups->bridges[ns], rollups->runtime->base);
 }
 
 bool rollups_are_named(const struct rollups *rollups, const struct epoch *epoch)

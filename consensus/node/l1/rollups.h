@@ -1,15 +1,26 @@
-/* All that a member learns from rollup nodes, for each namespace: what to retain, the bridge's log, and the backlog. */
+/* All that a member learns from rollup nodes, for each namespace: what to retain, the bridge's log, and the backlog.
+ *
+ * A handover can add a namespace at any time. While one above 0 has no working rollup node, the member reads its
+ * configuration file each second, and follows the node that is named there. It never leaves a working one. */
 #ifndef CONSENSUS_NODE_L1_ROLLUPS_H
 #define CONSENSUS_NODE_L1_ROLLUPS_H
 
 #include "consensus/node/l1/backlog.h"
 #include "consensus/node/l1/bridge_watch.h"
+#include "consensus/node/l1/rollup_watch.h"
 
 /* Begins zero-filled. */
 struct rollups {
     struct holds holds;
     struct bridge_watch bridges[NAMESPACES_MAX];
     struct backlog backlogs[NAMESPACES_MAX];
+
+    const struct runtime *runtime;
+    const struct epoch_list *epochs;
+    void (*on_more)(void *context);
+    void *context;
+    bool is_reported[NAMESPACES_MAX]; /* the log says that it has no rollup node */
+    struct error_line file_problem;   /* as last logged; "": none */
 };
 
 /* After the stores and the API are open. `on_more`: a bridge's log has grown. */
@@ -20,8 +31,10 @@ void rollups_open(struct rollups *rollups,
                   void *context);
 void rollups_close(struct rollups *rollups);
 
-/* Once a second. */
-void rollups_turn(struct rollups *rollups, struct event_base *base);
+/* Once a second, before anything is pruned. */
+void rollups_turn(struct rollups *rollups);
+
+enum rollup_node_state rollups_node_state(const struct rollups *rollups, namespace_t ns);
 
 /* True when a rollup node is named for each namespace of the epoch. */
 bool rollups_are_named(const struct rollups *rollups, const struct epoch *epoch);

@@ -129,6 +129,13 @@ static json_t *submissions_json(const struct api_counters *api)
 
 static json_t *namespaces_json(const struct snapshot *snapshot)
 {
+    static const char *const states[] = {
+        [ROLLUP_NODE_NONE] = "none",
+        [ROLLUP_NODE_UNREACHABLE] = "unreachable",
+        [ROLLUP_NODE_WRONG_ROLLUP] = "wrong_rollup",
+        [ROLLUP_NODE_BEHIND] = "behind",
+        [ROLLUP_NODE_OK] = "ok",
+    };
     json_t *list = json_array();
 
     for (uint32_t ns = 0; ns < snapshot->namespaces_count; ns++) {
@@ -142,6 +149,7 @@ static json_t *namespaces_json(const struct snapshot *snapshot)
         put(json, "delayed", status->chain.delayed);
         put(json, "retained_bytes", status->retained_bytes);
         put(json, "backlog_bytes", status->pressure.backlog_bytes);
+        json_object_set_new(json, "rollup_node", json_string(states[status->rollup_node]));
         json_array_append_new(list, json);
     }
     return list;

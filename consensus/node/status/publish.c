@@ -127,6 +127,7 @@ static void look_at_namespaces(const struct node *node, struct snapshot *snapsho
             .retained_bytes = bytes.of[ns],
             .report = node->rollups.bridges[ns].count,
             .pressure = node->rollups.backlogs[ns].view,
+            .rollup_node = rollups_node_state(&node->rollups, ns),
         };
 }
 

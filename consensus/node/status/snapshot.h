@@ -8,6 +8,7 @@
 #include "consensus/history/history.h"
 #include "consensus/mesh/mesh.h"
 #include "consensus/node/epochs/list.h"
+#include "consensus/node/l1/rollup_watch.h"
 #include "consensus/node/status/readiness.h"
 #include "consensus/store/storage.h"
 #include "consensus/worker/worker.h"
@@ -25,6 +26,7 @@ struct namespace_status {
     uint64_t retained_bytes;
     uint64_t report;
     struct pressure_view pressure;
+    enum rollup_node_state rollup_node;
 };
 
 struct snapshot {

@@ -82,6 +82,20 @@ static void print_cut_links(const struct answer *answers,
     }
 }
 
+/* Those that do not work. */
+static void print_rollup_nodes(const json_t *namespaces)
+{
+    for (size_t ns = 0; ns < json_array_size(namespaces); ns++) {
+        const char *state =
+            json_string_value(json_object_get(json_array_get(namespaces, ns), "rollup_node"));
+        struct error_line line; /* without what could drive a terminal */
+
+        if (state == NULL || strcmp(state, "ok") == 0) continue;
+        (void)error_line_set(&line, OK, "rollup node of namespace %zu: %.40s", ns, state);
+        printf("%-10s %s\n", "", line.text);
+    }
+}
+
 static void print_table(const struct answer *answers, const struct committee_file *file)
 {
     printf("%-10s %-5s %8s %8s %9s %9s %4s %5s %8s %5s %s\n", "node", "ready", "round", "anchor",
@@ -105,6 +119,7 @@ static void print_table(const struct answer *answers, const struct committee_fil
             printf("%-10s namespace %-13zu %9" PRIu64 " %9" PRIu64 "\n", "", ns,
                    number(json_array_get(namespaces, ns), "preblock_index"),
                    number(json_array_get(namespaces, ns), "certified_index"));
+        print_rollup_nodes(namespaces);
         if (json_is_true(json_object_get(json, "closing")))
             printf("%-10s hands over to the next committee\n", "");
         if (reason != NULL) printf("%-10s not ready: %.100s\n", "", reason);

@@ -4,6 +4,7 @@
 #include "tests/unit/unit.h"
 
 #include <stdlib.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "common/config/config.h"
@@ -369,6 +370,23 @@ static void durations_and_sizes_are_written_exactly(void **state)
     }
 }
 
+static void a_reload_reads_only_a_regular_file(void **state)
+{
+    char name[] = "dsn-test", flag[] = "--config";
+    char *const argv[] = {name, flag, path};
+
+    (void)state;
+    assert_int_equal(config_reload(&values, &program, 1, argv, &error), ERR_NOT_FOUND);
+    assert_int_equal(mkfifo(path, 0600), 0); /* opening it would wait for a writer */
+    assert_int_equal(config_reload(&values, &program, 3, argv, &error), ERR_NOT_FOUND);
+    assert_int_equal(unlink(path), 0);
+    write_file("{\"needed\": \"new\"}");
+    assert_int_equal(config_reload(&values, &program, 3, argv, &error), OK);
+    assert_string_equal(values.needed, "new");
+    config_free(&values, &program);
+    assert_int_equal(unlink(path), 0);
+}
+
 static int set_up(void **state)
 {
     (void)state;
@@ -393,6 +411,7 @@ int main(void)
         cmocka_unit_test(a_wrong_file_is_named),
         cmocka_unit_test(start_answers_help_and_sets_the_log_level),
         cmocka_unit_test(a_file_may_have_a_byte_order_mark),
+        cmocka_unit_test(a_reload_reads_only_a_regular_file),
         cmocka_unit_test(blanks_around_values_and_items_are_ignored),
         cmocka_unit_test(help_shows_every_field_and_default),
         cmocka_unit_test(durations_and_sizes_are_written_exactly),
