@@ -97,6 +97,7 @@ PROGRAM(
          CONFIG_STRING,
          "",
          "root hash of the announced kernel, as dsn upgrade status prints it"),
+    FLAG(offline_key, CONFIG_STRING, "", "also sign the proposal with this member's offline key"),
     FLAG(output, CONFIG_STRING, NULL, "file to write"));
 PROGRAM(
     sign,
@@ -113,6 +114,10 @@ PROGRAM(submit,
         "Sends the signed proposal in the file MOTION to the members, and waits for the handover "
         "to the next committee.",
         COMMITTEE,
+        FLAG(offline_key,
+             CONFIG_STRING,
+             "",
+             "first add the last signature of the quorum, with this member's offline key"),
         SUBMITTING,
         ANNOUNCED_FIELDS);
 PROGRAM(
@@ -206,6 +211,32 @@ static enum status remove_member(struct committee_file *file,
     return OK;
 }
 
+/* Whose key it is; with `signs` it signs the motion. */
+static enum status use_key(authority_t *ret_member,
+                           const char *path,
+                           bool signs,
+                           struct error_line *error)
+{
+    const struct committee_file *now = &petition.network.newest;
+    uint8_t seed[KEY_SEED_BYTES];
+    struct secret_key secret;
+    struct public_key key;
+    authority_t at = 0;
+
+    if (key_file_read(seed, path, error) != OK) return ERR_CONFIG;
+    crypto_key_pair(&key, &secret, seed);
+    while (at < now->committee.count && memcmp(motion_key(now, at), &key, sizeof key) != 0)
+        at++;
+    if (at < now->committee.count && signs) motion_sign(&petition.motion, at, &secret);
+    explicit_bzero(seed, sizeof seed);
+    explicit_bzero(&secret, sizeof secret);
+    *ret_member = at;
+    return at < now->committee.count
+               ? OK
+               : error_line_set(error, ERR_CONFIG,
+                                "--offline-key: %s: is that of no present member", path);
+}
+
 static enum status next(const struct flags *flags, struct error_line *error)
 {
     struct upgrade upgrade = {0};
@@ -235,35 +266,11 @@ static enum status next(const struct flags *flags, struct error_line *error)
     for (size_t i = 0; status == OK && i < flags->add.count; i++)
         status = add_member(&petition.next, flags->add.items[i], error);
     if (status == OK) status = petition_make(&petition, &upgrade, error);
+    if (status == OK && flags->offline_key[0] != '\0')
+        status = use_key(&(authority_t){0}, flags->offline_key, true, error);
     if (status == OK) status = petition_write(&petition, flags->output, error);
     if (status == OK) petition_print(&petition);
     return status;
-}
-
-/* Whose key it is; with `signs` it signs the motion. */
-static enum status use_key(authority_t *ret_member,
-                           const char *path,
-                           bool signs,
-                           struct error_line *error)
-{
-    const struct committee_file *now = &petition.network.newest;
-    uint8_t seed[KEY_SEED_BYTES];
-    struct secret_key secret;
-    struct public_key key;
-    authority_t at = 0;
-
-    if (key_file_read(seed, path, error) != OK) return ERR_CONFIG;
-    crypto_key_pair(&key, &secret, seed);
-    while (at < now->committee.count && memcmp(motion_key(now, at), &key, sizeof key) != 0)
-        at++;
-    if (at < now->committee.count && signs) motion_sign(&petition.motion, at, &secret);
-    explicit_bzero(seed, sizeof seed);
-    explicit_bzero(&secret, sizeof secret);
-    *ret_member = at;
-    return at < now->committee.count
-               ? OK
-               : error_line_set(error, ERR_CONFIG,
-                                "--offline-key: %s: is that of no present member", path);
 }
 
 static enum status sign(const struct flags *flags, struct error_line *error)
@@ -291,11 +298,32 @@ static enum status check_and_submit(const struct flags *flags, struct error_line
     return status == OK ? petition_submit(&petition, flags->wait, error) : status;
 }
 
+/* This member cannot withhold its signature after reading the motion. So an honest member must have signed before, which
+ * is certain only if the others hold more than the faulty stake. */
+static enum status sign_last(const struct flags *flags, struct error_line *error)
+{
+    const struct committee *now = &petition.network.newest.committee;
+    const struct quorum *signatures = &petition.motion.signatures;
+    stake_t stake = 0;
+    uint32_t mover;
+
+    if (motion_judge(&mover, &petition.motion, &petition.network, clock_wall_ms(), error) == OK)
+        return OK;
+    for (uint32_t i = 0; i < signatures->count; i++)
+        stake += now->members[signatures->signers[i]].stake;
+    if (stake >= now->validity) return sign(flags, error);
+    return error_line_set(error, ERR_CONFIG,
+                          "--offline-key: %s: too few members have signed it; read and sign it "
+                          "with dsn committee sign",
+                          flags->file);
+}
+
 static enum status submit(const struct flags *flags, struct error_line *error)
 {
     enum status status = petition_update(&petition, error);
 
     if (status == OK) status = petition_read(&petition, flags->file, error);
+    if (status == OK && flags->offline_key[0] != '\0') status = sign_last(flags, error);
     return status == OK ? check_and_submit(flags, error) : status;
 }
 
