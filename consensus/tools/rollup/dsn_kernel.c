@@ -51,7 +51,7 @@ static const char *const applications[] = {"log", "counter", "own", NULL}; /* fr
 
 static const struct config_field pack_fields[] = {
     {"kernel", CONFIG_STRING, offsetof(struct pack_settings, kernel), "", 0, 0, NULL,
-     "unpacked kernel.wasm; empty: the one installed with this program", 0},
+     "unpacked kernel.wasm; empty: the one installed or built with this program", 0},
     {"committee", CONFIG_STRING, offsetof(struct pack_settings, committee), NULL, 0, 0, NULL,
      "committee.json of the network", 0},
     {"namespace", CONFIG_U32, offsetof(struct pack_settings, namespace), "0", 0, NAMESPACES_MAX - 1,
@@ -99,14 +99,18 @@ static const struct config_program pack_program = {
     .fields_count = sizeof pack_fields / sizeof pack_fields[0],
 };
 
-/* PREFIX/share/dsn/kernel.wasm of this PREFIX/bin/dsn. */
+/* That of this BUILD/consensus/tools/dsn, or else PREFIX/share/dsn/kernel.wasm of this PREFIX/bin/dsn. */
 static void find_kernel(char *ret, size_t capacity)
 {
     char program[PATH_MAX];
     const ssize_t len = readlink("/proc/self/exe", program, sizeof program - 1);
 
     program[len < 0 ? 0 : len] = '\0';
-    (void)snprintf(ret, capacity, "%s/../share/dsn/kernel.wasm", dirname(program));
+    const char *folder = dirname(program);
+    const char *tail = strstr(folder, "/consensus/tools");
+    const bool is_built = tail != NULL && strcmp(tail, "/consensus/tools") == 0;
+    (void)snprintf(ret, capacity, "%s/../%s/kernel.wasm", folder,
+                   is_built ? "../rollup-kernel" : "share/dsn");
 }
 
 static enum status set_application(struct config *config,
