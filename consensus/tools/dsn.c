@@ -37,7 +37,7 @@ static const struct command commands[] = {
      "show the members, quorum and digest of committee.json"},
     {{NULL, NULL}, NULL, "operating a network"},
     {{"status", NULL}, dsn_status, "show the state of every node"},
-    {{"doctor", NULL}, dsn_doctor, "check a node's machine, keys, ports and peers"},
+    {{"doctor", NULL}, dsn_doctor, "check a node's machine, keys, ports, peers and rollups"},
     {{"committee", "update"},
      dsn_committee_update,
      "fetch the handovers and show the current members"},

@@ -56,5 +56,6 @@ dsn_tool = executable('dsn', commit_source,
   'committee/machine.c',
   'committee/petition.c',
   'committee/roll_call.c',
+  'committee/rollup_check.c',
   c_args: '-DDSN_VERSION="' + meson.project_version() + '"',
   include_directories: root, dependencies: [tools_dep, consensus_signer_dep, proto_bond, proto_members, observer_archive_dep, rollup_host_dep, libevent, jansson], install: true)

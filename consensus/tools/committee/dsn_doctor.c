@@ -13,6 +13,7 @@
 #include "consensus/signer/signer.h"
 #include "consensus/tools/committee/machine.h"
 #include "consensus/tools/committee/roll_call.h"
+#include "consensus/tools/committee/rollup_check.h"
 #include "consensus/tools/dsn.h"
 
 /* Bounds of what is well. */
@@ -28,6 +29,11 @@ struct doctor_settings {
     char *network_key;
     char *data_dir;
     struct address listen[5];
+    struct config_list retain_for;
+    char *bridge_node_url;
+    char *bridge_log;
+    char *rollup_node_url;
+    struct config_list namespace_rollups;
     uint64_t timeout;
     bool tls;
     char *tls_ca;
@@ -60,8 +66,18 @@ static const struct config_field fields[] = {
      "same as the flag of dsn-node", 0},
     {"http_listen", CONFIG_ADDRESS, FIELD(listen[4]), "", 0, 0, NULL,
      "same as the flag of dsn-node", 0},
+    {"retain_for", CONFIG_LIST, FIELD(retain_for), "", 0, 0, NULL, "same as the flag of dsn-node",
+     0},
+    {"bridge_node_url", CONFIG_STRING, FIELD(bridge_node_url), "", 0, 0, NULL,
+     "same as the flag of dsn-node", 0},
+    {"bridge_log", CONFIG_STRING, FIELD(bridge_log), "/log", 0, 0, NULL,
+     "same as the flag of dsn-node", 0},
+    {"rollup_node_url", CONFIG_STRING, FIELD(rollup_node_url), "", 0, 0, NULL,
+     "same as the flag of dsn-node", 0},
+    {"namespace_rollups", CONFIG_LIST, FIELD(namespace_rollups), "", 0, 0, NULL,
+     "same as the flag of dsn-node", 0},
     {"timeout", CONFIG_DURATION, FIELD(timeout), "3s", 1000, 60000000, NULL,
-     "how long to wait for a member", 0},
+     "how long to wait for a member or a rollup node", 0},
     {"tls", CONFIG_BOOL, FIELD(tls), "false", 0, 0, NULL,
      "connect to the members' HTTP ports with TLS; implied by --tls-ca", 0},
     {"tls_ca", CONFIG_STRING, FIELD(tls_ca), "", 0, 0, NULL,
@@ -72,9 +88,9 @@ static const struct config_field fields[] = {
 
 static const struct config_program program = {
     .name = "dsn doctor",
-    .about =
-        "Checks the machine, keys, ports and members of a node, whether it runs or not. Takes the "
-        "node's own --config; run it as the node's user. Exit code 1 when something is wrong.",
+    .about = "Checks the machine, keys, ports, members and rollup nodes of a node, whether it runs "
+             "or not. Takes the "
+             "node's own --config; run it as the node's user. Exit code 1 when something is wrong.",
     .fields = fields,
     .fields_count = sizeof fields / sizeof fields[0],
     .is_guest = true,
@@ -342,6 +358,23 @@ static struct address own_address(const struct doctor *doctor, size_t port)
     return address;
 }
 
+/* Its HTTP port may need TLS, be elsewhere or answer late. The mesh port tells anybody whether a node has these keys. */
+static bool has_own_node(const struct doctor *doctor)
+{
+    const struct committee *committee = &doctor->network.newest.committee;
+    const struct address primary = own_address(doctor, 0);
+    const struct knock knock = {
+        KNOCK_KEYS,
+        doctor->network.first.committee.digest,
+        {(const uint8_t *)&committee->members[doctor->self], offsetof(struct member, stake)}};
+    struct text_file objection;
+
+    if (knock_ask(&objection, &primary, &knock) != OK) return false;
+    const bool has_keys = objection.len == 0;
+    text_file_free(&objection);
+    return has_keys;
+}
+
 static void check_ports(struct doctor *doctor)
 {
     const struct answer *own = &doctor->answers[doctor->self];
@@ -349,6 +382,10 @@ static void check_ports(struct doctor *doctor)
 
     if (own->json != NULL || own->code == 401 || own->code == 403) {
         good("ports", "the node runs on them");
+        return;
+    }
+    if (has_own_node(doctor)) {
+        good("ports", "the node runs on them; its status is not shown to us (%s)", own->failure);
         return;
     }
     for (size_t i = 0; i < sizeof port_flags / sizeof port_flags[0]; i++) {
@@ -431,6 +468,78 @@ static void check_members(struct doctor *doctor)
     free(knocks);
 }
 
+/* ---- rollups --------------------------------------------------------------------------------- */
+
+static void check_rollup(struct doctor *doctor,
+                         namespace_t ns,
+                         const struct address *node,
+                         struct bytes prefix)
+{
+    const struct rollup_finding finding = rollup_check(&(struct rollup_case){
+        .first = &doctor->network.first.committee,
+        .namespace = ns,
+        .node = *node,
+        .prefix = prefix,
+        .lacks_bridge = ns == 0 && doctor->settings.bridge_node_url[0] == '\0',
+        .status = doctor->self < AUTHORITIES_MAX ? doctor->answers[doctor->self].json : NULL,
+        .timeout_us = doctor->settings.timeout,
+    });
+
+    if (finding.remedy == NULL)
+        good("rollup", "%s", finding.line.text);
+    else
+        wrong(doctor, "rollup", finding.remedy, "%s", finding.line.text);
+}
+
+/* Three flags name the rollup nodes of namespace 0. Each different URL is asked once. */
+static void check_first_namespace(struct doctor *doctor)
+{
+    const struct doctor_settings *settings = &doctor->settings;
+    const char *log = settings->bridge_log, *slash = strrchr(log, '/');
+    const char *const flags[] = {"--bridge-node-url", "--rollup-node-url", "--retain-for"};
+    const char *urls[2 + CONFIG_LIST_MAX] = {settings->bridge_node_url, settings->rollup_node_url};
+    struct bytes prefix = {(const uint8_t *)log, slash == NULL ? 0 : (size_t)(slash - log)};
+    struct address node = {.port = 0};
+    struct error_line error;
+    bool tls, is_named = false;
+
+    memcpy(urls + 2, settings->retain_for.items, settings->retain_for.count * sizeof urls[0]);
+    for (size_t i = 0; i < 2 + settings->retain_for.count; i++) {
+        size_t first = 0;
+
+        while (strcmp(urls[first], urls[i]) != 0)
+            first++;
+        if (first < i || urls[i][0] == '\0') continue;
+        is_named = true;
+        if (i >= 2) prefix.len = 0; /* retention reads the default paths */
+        if (address_read_flag(&node, &tls, flags[u64_min(i, 2)], urls[i], &error) == OK)
+            check_rollup(doctor, 0, &node, prefix);
+        else
+            wrong(doctor, "rollup", "correct the setting", "%s", error.text);
+    }
+    if (!is_named) check_rollup(doctor, 0, &node, prefix);
+}
+
+static void check_rollups(struct doctor *doctor)
+{
+    struct address nodes[NAMESPACES_MAX] = {0};
+    struct error_line error;
+
+    check_first_namespace(doctor);
+    if (config_read_rollup_nodes(nodes, &doctor->settings.namespace_rollups, &error) != OK) {
+        wrong(doctor, "rollup", "correct the setting", "%s", error.text);
+        return;
+    }
+    for (namespace_t ns = 1; ns < NAMESPACES_MAX; ns++) {
+        if (ns <= doctor->network.newest.last_namespace)
+            check_rollup(doctor, ns, &nodes[ns], (struct bytes){(const uint8_t *)"", 0});
+        else if (nodes[ns].port != 0)
+            wrong(doctor, "rollup", "a quorum adds it with dsn committee next --namespaces",
+                  "namespace %u: a rollup node is named, but the committee has no such namespace",
+                  ns);
+    }
+}
+
 int dsn_doctor(int argc, char **argv)
 {
     static struct doctor doctor; /* large */
@@ -454,6 +563,7 @@ int dsn_doctor(int argc, char **argv)
     check_clock(&doctor);
     if (doctor.self < AUTHORITIES_MAX) check_ports(&doctor);
     if (doctor.network.newest.committee.count > 0) check_members(&doctor);
+    if (doctor.network.newest.committee.count > 0) check_rollups(&doctor);
     roll_call_free(doctor.answers);
     network_close(&doctor.network);
     client_access_clear(&doctor.access);

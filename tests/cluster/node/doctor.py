@@ -115,6 +115,7 @@ def faults_of_others(cluster, patient):
 
 
 def faults_of_ports(cluster, patient):
+    until(lambda: "ports" not in patient.ask("--tls"), 30, "the node's own ports are no fault without its status")
     cluster.terminate(1)
     check("ports" not in patient.ask(), "the node has ended, and its ports are free")
     with socket.socket() as taken:

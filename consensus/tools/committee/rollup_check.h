@@ -1,0 +1,27 @@
+/* What `dsn doctor` finds out about the rollup of one namespace, from a rollup node and from the member's own node. */
+#ifndef CONSENSUS_TOOLS_COMMITTEE_ROLLUP_CHECK_H
+#define CONSENSUS_TOOLS_COMMITTEE_ROLLUP_CHECK_H
+
+#include <jansson.h>
+
+#include "common/config/config.h"
+
+struct rollup_case {
+    const struct committee *first; /* of the network */
+    namespace_t namespace;
+    struct address node;  /* port 0: the settings name none */
+    struct bytes prefix;  /* of the kernel's paths */
+    bool lacks_bridge;    /* the member reads no deposits of this namespace */
+    const json_t *status; /* of the member's node; NULL: not known */
+    uint64_t timeout_us;
+};
+
+struct rollup_finding {
+    struct error_line line;
+    const char *remedy; /* NULL: nothing is wrong */
+};
+
+/* The first thing that is wrong, in the order of the steps in docs/operating/namespaces.md. */
+struct rollup_finding rollup_check(const struct rollup_case *rollup);
+
+#endif
