@@ -50,8 +50,8 @@ test('cluster_short_refs', find_program('node/short_refs.py'), args: ['--build',
 test('cluster_networks', find_program('node/networks.py'), args: ['--build', meson.project_build_root(), '--slow', cluster_slow],
   depends: [dsn_node, dsn_signer, dsn_listener, dsn_spammer, dsn_tool, dsn_rollup, dsn_sequencer, dsn_feeder, dsn_observer],
   suite: 'cluster', timeout: 400)
-test('namespace_feeder', find_program('namespaces/feeder.py'), args: ['--build', meson.project_build_root(), '--slow', cluster_slow],
-  depends: [dsn_node, dsn_tool, cluster_submit, dsn_feeder, dsn_observer], suite: ['cluster', 'plain'], timeout: 800)
+test('namespace_guide', find_program('namespaces/guide.py'), args: ['--build', meson.project_build_root(), '--slow', cluster_slow],
+  depends: [dsn_node, dsn_tool, cluster_submit, dsn_feeder, dsn_observer, dsn_rollup, dsn_sequencer, kernel_wasm, kernel_bank], suite: ['cluster', 'plain'], timeout: 800)
 test('cluster_ipfs', find_program('rollup/ipfs.py'), args: ['--build', meson.project_build_root(), '--slow', cluster_slow],
   depends: [dsn_node, dsn_tool, cluster_submit, dsn_rollup, dsn_sequencer, dsn_feeder, dsn_observer, kernel_wasm],
   suite: ['cluster', 'plain'], timeout: 800)

@@ -1,4 +1,4 @@
-"""A team adds a rollup to a running committee, as docs/rollup/namespaces.md describes."""
+"""A team adds a rollup to a running committee, as docs/operating/namespaces.md describes."""
 
 from tests.cluster.lib.harness import check, step
 from sandbox import get, request

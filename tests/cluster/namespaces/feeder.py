@@ -1,13 +1,7 @@
-#!/usr/bin/env python3
 """A feeder writes only the pages of its namespace, and an observer of that namespace pins the same pages on IPFS."""
 
-import pathlib
-import sys
-
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[3]))
-from tests.cluster.lib.harness import check, main, step
+from tests.cluster.lib.harness import check, step
 from tests.cluster.lib.ipfs import Feeder, Kubo, Observer, cid
-from tests.cluster.lib.living import LivingCluster
 
 MARKS = "in-zero", "in-one"
 
@@ -22,11 +16,8 @@ def flags(feeder, namespace):
     return *feeder.member_flags(), "--namespace", namespace
 
 
-def test(args, directory, clusters):
-    clusters.append(cluster := LivingCluster(directory, args.build, count=4))
-    cluster.make_committee()
-    cluster.start_all("--init")
-    cluster.change("--namespaces", 2)
+def check_feeders(cluster):
+    """The committee has two namespaces. Its members are stopped afterwards."""
     submit(cluster)
     cluster.change()
     last = submit(cluster)
@@ -53,7 +44,3 @@ def test(args, directory, clusters):
     cluster.kill9(1, 2, 3, 4)
     one.start(*flags(one, 1)).wait_log(f"from pre-block {last[1] + 1} on")
     step("without any member, a feeder resumes where it stopped")
-
-
-if __name__ == "__main__":
-    main(__doc__, test)
