@@ -72,14 +72,14 @@ test-operator: ## the operator's container on that sandbox, by the manual's comm
 run-dsn: programs ## a fresh local committee of 7 nodes in the foreground; Ctrl-C stops them
 	@./scripts/cluster.sh run
 
-kill-dsn: ## stop exactly what run-dsn, run-rollup, run-sequencer and demo started
+kill-dsn: ## stop exactly what demo and the run- targets of the local network started
 	@./scripts/cluster.sh kill
 
 run-listener: programs ## print pre-blocks (ENDPOINT=http://127.0.0.1:64011 FROM_ID=0 NAMESPACE=0 ARGS=...)
-	@$(BUILD)/consensus/tools/dsn-listener --endpoint $(ENDPOINT) --from-id $(FROM_ID) $(if $(NAMESPACE),--namespace $(NAMESPACE)) $(ARGS)
+	@./scripts/cluster.sh listener --endpoint $(ENDPOINT) --from-id $(FROM_ID) $(if $(NAMESPACE),--namespace $(NAMESPACE)) $(ARGS)
 
 run-spammer: programs ## send transactions (ENDPOINT=http://127.0.0.1:64012 SLEEP=1000 NAMESPACE=0 ARGS=...)
-	@$(BUILD)/consensus/tools/dsn-spammer --endpoint $(if $(filter command environment,$(origin ENDPOINT)),$(ENDPOINT),$(TX_ENDPOINT)) \
+	@./scripts/cluster.sh spammer --endpoint $(if $(filter command environment,$(origin ENDPOINT)),$(ENDPOINT),$(TX_ENDPOINT)) \
 		--sleep $(SLEEP) $(if $(NAMESPACE),--namespace $(NAMESPACE)) $(ARGS)
 
 run-rollup: programs ## a local rollup node with the packed kernel of the local committee

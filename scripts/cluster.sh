@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # A local cluster: fresh keys and committee in build/local, seven nodes, and if asked a rollup node and a
-# sequencer. Every process it starts is in build/local/*.pid, and only those are ever stopped.
+# sequencer. Every process it starts has a pid file in build/local or build/local.clients, and only those are stopped.
 #
 #   cluster.sh run         nodes in the foreground of one status line; Ctrl-C stops them; ends when they have ended
 #   cluster.sh start       nodes in the background; returns when all are ready
@@ -8,6 +8,7 @@
 #   cluster.sh sequencer   dsn-sequencer between the two, in the foreground
 #   cluster.sh feeder      dsn-feeder for MODE=reveal, in the foreground
 #   cluster.sh observer    dsn-observer: the page, in the foreground
+#   cluster.sh listener    dsn-listener with the flags that follow, in the foreground; spammer: dsn-spammer
 #   cluster.sh kill        stops what any of these started
 #
 # run and start wipe what an earlier network left, but never one that runs.

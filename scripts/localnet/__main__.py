@@ -56,13 +56,31 @@ def run_nodes(network: Network) -> None:
     say("the nodes were stopped")
 
 
-def become(network: Network, service: str, flags: list[str]) -> None:
-    command = [*map(str, network.prepare(service)), *flags]
+def become(processes: PidFiles, name: str, command: list[str]) -> None:
     os.stat(command[0])  # the error of execv would not name a missing file
-    network.processes.record(service, os.getpid(), command[0])
+    processes.record(name, os.getpid(), command[0])
     for number in signal.SIGPIPE, signal.SIGXFSZ:  # Python ignores them, and the program would inherit that
         signal.signal(number, signal.SIG_DFL)
     os.execv(command[0], command)
+
+
+def run_service(network: Network, service: str, flags: list[str]) -> None:
+    command = [*map(str, network.prepare(service)), *flags]
+    has_other_rollup = any(flag.startswith(("--rollup-node-url", "--mock-rollup")) for flag in flags)
+    if service in ("sequencer", "feeder") and not has_other_rollup:
+        url = network.urls["rollup"]
+        if not http_get(f"{url}/global/block/head/level", 2)[0]:
+            say(f"no rollup node answers at {url}; make run-rollup starts one, and the {service} waits for it")
+    become(network.processes, service, command)
+
+
+def local_directory() -> pathlib.Path:
+    return pathlib.Path(os.environ.get("LOCAL") or DEFAULTS["LOCAL"])
+
+
+def clients() -> PidFiles:
+    """Outside the network's directory, because a listener may wait for a network that starts later."""
+    return PidFiles(pathlib.Path(f"{local_directory()}.clients"))
 
 
 def main(arguments: list[str]) -> None:
@@ -74,11 +92,15 @@ def main(arguments: list[str]) -> None:
         case ["restart-node", n, *flags] if n.isdecimal():
             Network(os.environ).start_node(int(n), *flags)
         case [service, *flags] if service in SERVICES:
-            become(Network(os.environ), service, flags)
+            run_service(Network(os.environ), service, flags)
+        case ["listener" | "spammer" as client, *flags]:
+            clients().directory.mkdir(parents=True, exist_ok=True)
+            become(clients(), f"{client}-{os.getpid()}", [str(Network(os.environ).tool(f"dsn-{client}")), *flags])
         case [command, *flags] if command in [f"start-{name}" for name in (*SERVICES, "spammer")]:
             Network(os.environ).start_service(command.removeprefix("start-"), *flags)
         case ["kill", *_]:
-            PidFiles(pathlib.Path(os.environ.get("LOCAL") or DEFAULTS["LOCAL"])).stop()
+            clients().stop()
+            PidFiles(local_directory()).stop()
         case _:
             lines = (ROOT / "scripts/cluster.sh").read_text().splitlines(keepends=True)
             sys.stderr.writelines(line for line in lines[1:] if line.startswith("#"))

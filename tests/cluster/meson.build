@@ -84,7 +84,7 @@ test('cluster_neighbours', find_program('node/neighbours.py'), args: ['--build',
 test('cluster_own_proxy', find_program('node/own_proxy.py'), args: ['--build', meson.project_build_root(), '--slow', cluster_slow],
   depends: [dsn_node, dsn_listener, dsn_tool, make_certificate], suite: 'cluster', timeout: 400)
 test('cluster_launcher', find_program('node/launcher.py'), args: ['--build', meson.project_build_root(), '--slow', cluster_slow],
-  depends: [dsn_node, dsn_tool], suite: ['cluster', 'plain'], timeout: 400)
+  depends: [dsn_node, dsn_tool, dsn_listener, dsn_spammer, dsn_sequencer, kernel_wasm], suite: ['cluster', 'plain'], timeout: 400)
 test('cluster_passwords', find_program('node/passwords.py'), args: ['--build', meson.project_build_root(), '--slow', cluster_slow],
   depends: [dsn_node, dsn_listener, dsn_spammer, dsn_tool, dsn_sequencer, dsn_observer], suite: 'cluster', timeout: 400)
 foreach name : ['rollups', 'dev']

@@ -9,13 +9,21 @@ import socket
 import sys
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[3]))
-from tests.cluster.lib.harness import HTTP, Process, ScriptCluster, check, is_over, main, step, until
+from tests.cluster.lib.harness import (EXPORT, HTTP, TRANSACTIONS, Process, ScriptCluster, check, is_over, main, step,
+                                       until)
 
 
-def launch(cluster, command, **variables):
+def launch(cluster, *command, **variables):
     log = cluster.directory.parent / f"{len(cluster.processes)}.log"
-    cluster.processes.append(Process(["scripts/cluster.sh", command], log,
+    cluster.processes.append(Process(["scripts/cluster.sh", *command], log,
                                      environment=cluster.environment() | variables))
+    return cluster.processes[-1]
+
+
+def make(cluster, target, endpoint):
+    log = cluster.directory.parent / f"{len(cluster.processes)}.log"
+    command = ["make", "--silent", "--old-file=programs", target, f"ENDPOINT={endpoint}", f"BUILD={cluster.build}"]
+    cluster.processes.append(Process(command, log, environment=cluster.environment()))
     return cluster.processes[-1]
 
 
@@ -50,9 +58,17 @@ def endings(cluster):
     check_exit(process, 0)
     check(len(pids) == cluster.count and all(map(is_over, pids)), f"after Ctrl-C: {cluster.started()} of {pids}")
 
+    clients = [make(cluster, "run-listener", cluster.url(n, EXPORT)) for n in (1, 2)]  # before the network
     process = run(cluster)
+    clients.append(make(cluster, "run-spammer", cluster.url(1, TRANSACTIONS)))
+    check_exit(launch(cluster, "sequencer", "--version"), 0, "make run-rollup starts one")
+    until(lambda: cluster.value(1, "preblock_index") > 0 and all(client.log.read_text() for client in clients), 60,
+          clients[-1].tail)
+    check(all(client.is_alive() for client in clients), "a new network has ended a client")
     cluster.script_kill()
     check_exit(process, 0, "the nodes were stopped")
+    for client in clients:
+        client.wait(60)
 
     process = run(cluster)
     for pid in cluster.started():
