@@ -14,6 +14,7 @@ COPIES = {
     "clients/js/package.json": r'^  "version": "',
     "clients/js/package-lock.json": r'"name": "dsn[\w-]*",\s+"version": "',
     "clients/python/pyproject.toml": r'^version = "',
+    "package.json": r'^  "version": "',
     "packaging/helm/dsn-node/Chart.yaml": r"^(?:version|appVersion): ",
     "rollup-kernel/rust/Cargo.toml": r'^version = "',
 }

@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 """Every pip and npm line of docs/clients.md, in an empty project. Its first example then runs against `dsn dev`."""
 
+import json
 import pathlib
 import re
 import shutil
@@ -29,8 +30,12 @@ def install_and_run(cluster, dev, tool, line):
 
     shutil.copytree(ROOT / "clients", clone / "clients", symlinks=True,
                     ignore=shutil.ignore_patterns("node_modules", "build", "*.egg-info"))
+    if "git+" in line:
+        shutil.copy(ROOT / "package.json", clone)
+        cluster.run("sh", "-c", f"cd {clone} && git init -q && git add . && "
+                                "git -c user.name=test -c user.email=test@example.org commit -q -m test")
     command = line.replace("~/dsn", str(clone)).replace("/usr/share/dsn", str(cluster.build / "packaging/sdk"))
-    cluster.run(*enter, "sh", "-c", command)
+    cluster.run(*enter, "sh", "-c", command.replace("https://example.org/dsn.git", clone.as_uri()))
     shutil.rmtree(clone)
     said = cluster.run(*enter, interpreter, example).stdout
     check(re.search("^proven: .*hello from", said, re.MULTILINE), f"after {line}: {said}")
@@ -39,7 +44,10 @@ def install_and_run(cluster, dev, tool, line):
 
 def test(args, directory, clusters):
     lines = re.findall(r"^    ((pip|npm) install .*?) +#", PAGE, re.MULTILINE)
-    check(len(lines) == len(re.findall("(?:pip|npm) install", PAGE)) == 4, f"the page has other lines than {lines}")
+    check(len(lines) == len(re.findall("(?:pip|npm) install", PAGE)) == 5, f"the page has other lines than {lines}")
+    outer, inner = (json.loads((ROOT / folder / "package.json").read_text()) for folder in (".", "clients/js"))
+    for field in "name", "engines", "dependencies":
+        check(outer[field] == inner[field], f"the two package.json differ in {field}")
     cluster = Cluster(directory, args.build, count=1)
     dev = Dev([cluster.tool("dsn")], directory / "dev.log", "--data-dir", directory / "net", "--nodes", 1)
     clusters += [cluster, dev]
