@@ -91,8 +91,10 @@ void dsn_charge(uint32_t instructions);
 /* ---- the state ------------------------------------------------------------------------------------------------------
  *
  * Values by name, or by name and key: a table. Readers find them at /state/app/NAME and /state/app/NAME/KEY, the key in
- * lower-case hex. A name is letters, digits, `.`, `_` and `-`, and stands for a value or for a table. A key that is too long
- * traps. */
+ * lower-case hex. A name stands for a value or for a table. It is letters, digits, `.`, `_` and `-`, in one part or in several
+ * with `/` between them. Parts nest as folders do: deleting "BTC" also deletes "BTC/XTZ", and "BTC/0a" is the key 0x0a of the
+ * table "BTC". So put what a user chooses into the key. A write to any other name traps, a name that is too long may, and a key
+ * that is too long does. */
 #define STATE_NAME_BYTES_MAX 24u
 #define STATE_KEY_BYTES_MAX  64u
 

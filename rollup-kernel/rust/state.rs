@@ -1,5 +1,6 @@
 //! The application's state: values by name, or by name and key. An empty key is none. Readers find them at
-//! `/state/app/NAME` and `/state/app/NAME/KEY`.
+//! `/state/app/NAME` and `/state/app/NAME/KEY`. A name has at most 24 bytes: letters, digits, `.`, `_` and `-`, in parts
+//! with `/` between them. Parts nest as folders do, so deleting `BTC` also deletes `BTC/XTZ`. A write to any other name traps.
 use crate::{pass, Bytes, Passed};
 
 const NAME_BYTES_MAX: usize = 24;

@@ -4,7 +4,7 @@
  *   operation u8 | name u8 | length of the key u8 | key | value */
 #include "rollup-kernel/application/application.h"
 
-static const char *const names[] = {"a", "some-longer_name.of-24.b", "c"};
+static const char *const names[] = {"a", "some-longer_name.of-24.b", "a/c", "no name"};
 static uint32_t done; /* since the last save */
 
 /* Earlier releases left an application 436,576 bytes of variables, so this must link. */
@@ -57,7 +57,7 @@ static void apply(struct bytes transaction, const struct application_context *co
 {
     struct reader reader = reader_make(transaction.data, transaction.len);
     const uint8_t operation = reader_u8(&reader) % 10;
-    const char *name = names[reader_u8(&reader) % 3];
+    const char *name = names[reader_u8(&reader) % 4];
     const struct bytes key = reader_view(&reader, reader_u8(&reader) % (STATE_KEY_BYTES_MAX + 2));
     const struct bytes value = {reader.next, reader.left};
 

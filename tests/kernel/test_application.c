@@ -18,6 +18,7 @@
 #define BATCHES      2u
 #define OPERATIONS   10u /* of application.c; the last one traps */
 #define CALL         6u
+#define INVALID_NAME 3u
 #define OVERLONG_KEY (STATE_KEY_BYTES_MAX + 1)
 
 static struct rig rig;
@@ -122,7 +123,8 @@ static size_t make_operation(uint8_t *ret, uint64_t *random, bool traps)
     if (traps && random_below(random, 20) == 0) key = OVERLONG_KEY;
     memset(data, (int)random_below(random, 2), sizeof data);
     writer_u8(&writer, operation);
-    writer_u8(&writer, (uint8_t)random_below(random, 3));
+    const bool misnames = traps && random_below(random, 20) == 0;
+    writer_u8(&writer, (uint8_t)(misnames ? INVALID_NAME : random_below(random, 3)));
     writer_u8(&writer, (uint8_t)key);
     writer_copy(&writer, data, key);
     const uint32_t len = random_below(random, random_below(random, 5) == 0 ? sizeof data : 50);
