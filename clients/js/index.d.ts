@@ -168,6 +168,9 @@ export class Rollup {
   /** The same for an amount of a token, which has 16 bytes. */
   stateAmount(name: string, key?: string | Uint8Array, options?: StateOptions): Promise<bigint>;
 
+  /** A page of the outcomes that name an account, newest first. */
+  history(account: string, options?: HistoryOptions): Promise<Page>;
+
   /** Resolves when the stream is connected, so it misses no later call. */
   events(options?: EventOptions): Promise<Stream>;
 
@@ -245,6 +248,21 @@ export interface StateOptions extends Wait {
   final?: boolean;
   /** The state has at least this pre-block. The default is that of the newest outcome returned. */
   after?: number;
+}
+
+export interface HistoryOptions extends Wait {
+  /** 1 to 1,000. The default is 100. */
+  limit?: number;
+  /** The `cursor` of the previous page. */
+  before?: string | null;
+}
+
+export interface Page {
+  outcomes: Outcome[];
+  /** Of the next page; null after the last one. A page before that can be short or empty. */
+  cursor: string | null;
+  /** The server may lack outcomes before this pre-block. */
+  complete_from: number | null;
 }
 
 export interface EventOptions {

@@ -34,3 +34,10 @@ export function readState({ preblock, finality, value }, after, final) {
   expect(!final || finality === "final", "a final state");
   return { preblock, finality, value: value === null ? null : hexToBytes(value) };
 }
+
+/** @param {any} said @param {number} preblockMin @returns {import("./index.js").Page} */
+export function readPage({ outcomes, cursor, more, preblock, complete_from }, preblockMin) {
+  expect(Array.isArray(outcomes) && (!more || typeof cursor === "string"), "a list of outcomes");
+  expect(preblock >= preblockMin, `the outcomes up to pre-block ${preblockMin} or later, got those up to ${preblock}`);
+  return { outcomes: outcomes.map(readOutcome), cursor: more ? cursor : null, complete_from };
+}

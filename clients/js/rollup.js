@@ -8,7 +8,7 @@ import { Endpoints, isFailure, isPermanent, serverWaitMs, withQuery } from "./en
 import { DsnError, Refused, Unreachable, Unsure } from "./errors.js";
 import { pause } from "./follow.js";
 import { LocalL1, RollupNode, TezosL1 } from "./l1.js";
-import { readInfo, readOutcome, readState } from "./outcome.js";
+import { readInfo, readOutcome, readPage, readState } from "./outcome.js";
 import { digestOf } from "./proof.js";
 import { accountOf } from "./signers.js";
 import { Stream } from "./stream.js";
@@ -16,7 +16,7 @@ import { Submission, isUntaken } from "./submission.js";
 import { AMOUNT_MAX, numberOf, ticketToken, tokenBytes } from "./tokens.js";
 import { readWithdrawal, viewOf } from "./withdrawals.js";
 
-/** @import { CallOptions, EventOptions, Info, Outcome, RollupOptions, Signer, StateOptions, Ticket, Wait } from "./index.js" */
+/** @import { CallOptions, EventOptions, HistoryOptions, Info, Outcome, RollupOptions, Signer, StateOptions, Ticket, Wait } from "./index.js" */
 
 const WAIT_MS = 60_000;
 const BRIDGE_WAIT_MS = 300_000;
@@ -29,6 +29,7 @@ const U64_MAX = 2n ** 64n - 1n;
 const SAFE_MAX = BigInt(Number.MAX_SAFE_INTEGER);
 const BRIDGE_MUTEZ_MIN = 1_000_000; // of a deposit; also the fee of a forced transaction
 const FORCED_BYTES_MAX = 4000;
+const PAGE_OUTCOMES_MAX = 1000n;
 
 /** In seconds since 1970.
  * @param {unknown} expires */
@@ -141,6 +142,15 @@ export class Rollup {
     return this.#stateNumber(name, key, 16, options);
   }
 
+  /** @param {string} account @param {HistoryOptions} options */
+  async history(account, { limit = 100, before, waitMs = WAIT_MS } = {}) {
+    addressBytes(account, "account");
+    integerArgument("limit", limit, 1n, PAGE_OUTCOMES_MAX);
+    const after = before == null ? undefined : textArgument("before", before, /^[\d.]+$/, "the cursor of a page");
+    const [seen, item] = after === undefined ? [this.#seen, this.#seenItem] : [0, 0];
+    return this.#ask("/v1/outcomes", { account, order: "desc", limit, after }, (said) => readPage(said, seen), waitMs, { item });
+  }
+
   /** @param {EventOptions} options */
   async events({ account, event, kind, token, after, patienceMs = WAIT_MS } = {}) {
     if (token !== undefined) tokenBytes(token);
@@ -240,7 +250,7 @@ export class Rollup {
   /** @param {string} name @param {string | Uint8Array} key @param {number} size @param {StateOptions} options */
   async #stateNumber(name, key, size, options) {
     const hex = bytesToHex(key instanceof Uint8Array ? key : addressBytes(key, "key"));
-    const path = `/state/app/${textArgument("name", name, /^[\w.-]+$/, "a name in the application's state")}${hex && `/${hex}`}`;
+    const path = `/state/app/${textArgument("name", name, /^[\w.-]+(\/[\w.-]+)*$/, "a name in the application's state")}${hex && `/${hex}`}`;
     const { value } = await this.state(path, options);
     if (value && value.length !== size) throw new DsnError(`${path}: expected ${size} bytes, got ${value.length}`);
     return value ? numberOf(value) : 0n;

@@ -179,6 +179,29 @@ class Client(Stubbed):
         rollup.send(SIGNED)
         self.assertEqual(rollup.state("/a").number, 2)
 
+    def test_a_history_is_paged_and_has_the_last_outcome(self):
+        def page(preblock, names, more):
+            return 200, {"outcomes": [outcome(id=name) for name in names], "cursor": "5.1", "more": more,
+                         "preblock": preblock, "complete_from": 1}
+
+        pages = [page(6, "b", True), page(7, "cb", True), page(6, "a", False)]
+        server = self.stub(transactions=[ordered()], outcomes=pages)
+        rollup = dsn.Rollup(server.url)
+        rollup.send(SIGNED)
+        first = rollup.history(SIGNER.address, limit=2)
+        last = rollup.history(SIGNER.address, before=first.cursor)
+        self.assertEqual([item.id for item in first.outcomes + last.outcomes], ["c", "b", "a"])
+        self.assertEqual((server.requests[-1][1]["after"], last.cursor), ("5.1", None))
+        for name, value in ("limit", 0), ("limit", 1001), ("limit", "5"), ("before", "x"), ("before", 5):
+            self.assertRaisesRegex(ValueError, f"^{name}: expected", rollup.history, SIGNER.address, **{name: value})
+
+    def test_a_pytezos_key_is_no_signer(self):
+        key = types.SimpleNamespace(secret_key=lambda: ALICE["secret_key"], public_key=lambda: "edpk", sign=self.fail)
+        rollup, call = dsn.Rollup(self.stub().url), dsn.Call(VECTORS["rollup"], "pay", 1, 1, 1)
+        for use in dsn.address_of, call.signed_by, lambda s: rollup.call(s, "pay"), lambda s: rollup.dry_run(s, "pay"):
+            self.assertRaisesRegex(TypeError, r"pytezos Key, pass TezosSigner\(key.secret_key\(\)\)$", use, key)
+            self.assertRaisesRegex(TypeError, "^signer: expected .* got str$", use, ALICE["secret_key"])
+
     def test_a_stream_resumes_after_its_last_whole_event(self):
         def event(name, cursor):
             return f"event: {name}\ndata: {json.dumps(outcome(id=cursor))}\nid: {cursor}\n\n"

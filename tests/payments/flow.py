@@ -87,6 +87,11 @@ def other_curves(rollup):
     path = f"/state/app/balance/{dsn.address_bytes(signer.address).hex()}"
     check(rollup.state(path, final=True).number == 1_000_000 - outcome.fee, "a final read waits for the payment")
     step("tz2 and tz3")
+    first = rollup.history(signer.address, limit=1)
+    rest = rollup.history(signer.address, before=first.cursor)
+    kinds = [item.kind for item in rest.outcomes]
+    check(first.outcomes[0].id == outcome.id and kinds == ["deposit"] and rest.cursor is None, f"{first} {rest}")
+    step("an account's history in two pages")
 
 
 def test(args, directory, clusters):

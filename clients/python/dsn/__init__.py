@@ -8,7 +8,7 @@ from dsn.call import NEVER, Call, Signer, address_of, transaction_hash
 from dsn.errors import Error, Refused, Unreachable, Unsure
 from dsn.follow import PreBlock
 from dsn.network import Level, Network, Place, Receipt, Transaction
-from dsn.outcome import Deposit, Event, Fees, Info, Outcome, State, Withdrawal
+from dsn.outcome import Deposit, Event, Fees, Info, Outcome, Page, State, Withdrawal
 from dsn.proof import ProofError, Proven, verify_proof
 from dsn.rollup import Rollup
 from dsn.signers import EthereumSigner, TezosSigner
@@ -28,6 +28,7 @@ __all__ = [
     "NEVER",
     "Network",
     "Outcome",
+    "Page",
     "Place",
     "PreBlock",
     "ProofError",

@@ -88,10 +88,15 @@ class Call:
         return MAGIC + bytes([tag]) + signer.public_key + numbers + signature + self.action.encode()
 
     def signed_by(self, signer: Signer) -> bytes:
+        scheme_of(signer)
         return self.encode(signer, signer.sign(self))
 
 
 def scheme_of(signer: Signer) -> tuple[int, int, int]:
+    if not hasattr(signer, "scheme"):
+        advice = "; for a pytezos Key, pass TezosSigner(key.secret_key())" if hasattr(signer, "secret_key") else ""
+        raise TypeError(f"signer: expected a TezosSigner, an EthereumSigner or a Signer, got {type(signer).__name__}"
+                        f"{advice}")
     if signer.scheme not in SCHEMES:
         raise ValueError(f"signer: expected the scheme {', '.join(SCHEMES)}, got {signer.scheme!r}")
     scheme = SCHEMES[signer.scheme]

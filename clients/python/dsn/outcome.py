@@ -101,6 +101,13 @@ class State:
         return int.from_bytes(self.value or b"", "big")
 
 
+@dataclass(frozen=True)
+class Page:
+    outcomes: list[Outcome]
+    cursor: str | None  # of the next page; None after the last one
+    complete_from: int | None  # the server may lack outcomes before this pre-block
+
+
 def optional(kind: type, value: Any) -> Any:
     return None if value is None else kind(value)
 
@@ -140,3 +147,10 @@ def read_info(said: Any) -> Info:
 def read_state(said: Any) -> State:
     value = None if said["value"] is None else bytes.fromhex(said["value"])
     return State(value, int(said["preblock"]), str(said["finality"]))
+
+
+def read_page(said: Any, preblock_min: int) -> Page:
+    if int(said["preblock"]) < preblock_min:
+        raise ValueError(f"the outcomes up to pre-block {said['preblock']} are stale")
+    return Page([read_outcome(item) for item in said["outcomes"]], str(said["cursor"]) if said["more"] else None,
+                optional(int, said["complete_from"]))

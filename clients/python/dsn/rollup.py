@@ -14,11 +14,11 @@ from typing import Any, TypeVar
 from dsn import bridge
 from dsn.address import address_bytes, address_text
 from dsn.bridge import Operation, RollupNode, Send, SendBatch, WithdrawalStatus
-from dsn.call import MAGIC, Call, Signer, transaction_hash
+from dsn.call import MAGIC, Call, Signer, scheme_of, transaction_hash
 from dsn.endpoints import Endpoints, is_permanent
 from dsn.errors import Error, Refused, Unreachable, Unsure
 from dsn.network import check_index, check_seconds, check_type
-from dsn.outcome import BridgeInfo, Deposit, Info, Outcome, State, read_info, read_outcome, read_state
+from dsn.outcome import BridgeInfo, Deposit, Info, Outcome, Page, State, read_info, read_outcome, read_page, read_state
 from dsn.server import Server
 from dsn.stream import Stream
 from dsn.submission import Submission, is_untaken
@@ -31,6 +31,7 @@ DEFAULT_STEPS = 10_000_000  # what the default maximum fee pays for
 INFO_SECONDS = 60.0  # for which the address, the fees and the clock's offset are reused
 SERVER_WAIT_MS_MAX = 20_000
 POLL_SECONDS = 0.25
+PAGE_OUTCOMES_MAX = 1000
 
 
 class Rollup:
@@ -73,6 +74,7 @@ class Rollup:
     def prepare(self, signer: Signer, action: str, *, max_fee: int | None = None, expires: int | None = None,
                 wait: float = 10.0) -> Call:
         """A call with a random nonce. `expires` is in seconds since 1970; the default is ten minutes from now."""
+        scheme_of(signer)
         info, age = self._recent_info(wait)
         if signer.scheme not in info.wallets:
             raise ValueError(f"signer: this rollup accepts {', '.join(info.wallets) or 'no wallets'}, "
@@ -139,6 +141,17 @@ class Rollup:
 
         query = {"path": path, "after": index, **({"final": "true"} if final else {})}
         return self._ask("/v1/state", query, read, wait, is_optimistic=not final and after is None)
+
+    def history(self, account: str, *, limit: int = 100, before: str | None = None, wait: float = 60.0) -> Page:
+        """A page of the outcomes that name an account, newest first. `before` is the `cursor` of the previous page."""
+        address_bytes(account)
+        if type(limit) is not int or not 1 <= limit <= PAGE_OUTCOMES_MAX:
+            raise ValueError(f"limit: expected an integer from 1 to {PAGE_OUTCOMES_MAX}, got {limit!r}")
+        if before is not None and not (isinstance(before, str) and re.fullmatch("[0-9.]+", before)):
+            raise ValueError(f"before: expected the cursor of a page, got {before!r}")
+        seen = self._seen if before is None else 0
+        query = {"account": account, "order": "desc", "limit": limit, **({} if before is None else {"after": before})}
+        return self._ask("/v1/outcomes", query, lambda said: read_page(said, seen), wait, is_optimistic=before is None)
 
     def events(self, *, account: str | None = None, event: str | None = None, kind: str | None = None,
                token: str | None = None, after: str | int | None = None, patience: float = 60.0) -> Stream:

@@ -35,6 +35,28 @@ test("a read waits for an item between two pre-blocks", async (t) => {
   assert.deepEqual((await rollup.state("/a")).value, Uint8Array.of(2));
 });
 
+test("a history is paged, and has the last outcome", async (t) => {
+  const page = (preblock, ids, more) => () => ({ outcomes: ids.map((id) => outcomeOf({ id })), cursor: "5.1", more, preblock, complete_from: 1 });
+  const server = await serve(t, { "/v1/transactions": ordered(),
+    "/v1/outcomes": inTurn(page(40, ["b"], true), page(41, ["c", "b"], true), page(40, ["a"], false)) });
+  const rollup = new Rollup(server.url);
+  await rollup.send(transaction);
+  const first = await rollup.history(sender, { limit: 2 });
+  const last = await rollup.history(sender, { before: first.cursor });
+  assert.deepEqual([...first.outcomes, ...last.outcomes].map(({ id }) => id), ["c", "b", "a"]);
+  assert.equal(last.cursor, null);
+  assert.deepEqual(server.seen("/v1/outcomes").slice(1).map(({ query }) => [query.account, query.order, query.limit, query.after]),
+    [[sender, "desc", "2", undefined], [sender, "desc", "100", "5.1"]]);
+  for (const options of [{ limit: 0 }, { limit: 1001 }, { before: "x" }]) await assert.rejects(rollup.history(sender, options), TypeError);
+});
+
+test("a name in the state can have parts", async (t) => {
+  const server = await serve(t, { "/v1/state": stateAt(1, "0000000000000009") });
+  assert.equal(await new Rollup(server.url).stateU64("BTC/XTZ"), 9n);
+  assert.equal(server.seen("/v1/state")[0].query.path, "/state/app/BTC/XTZ");
+  for (const name of ["/BTC", "BTC/", "BTC//XTZ", "BTC XTZ"]) await assert.rejects(new Rollup(server.url).stateU64(name), TypeError);
+});
+
 test("every outcome raises `after`, and an older one does not lower it", async (t) => {
   const server = await serve(t, { "/v1/outcomes/item-1": () => outcomeOf({ preblock: 50 }), "/v1/transactions": ordered(),
     "/v1/outcomes": stream([["60.0", "optimistic", outcomeOf({ preblock: 60 })]]),
