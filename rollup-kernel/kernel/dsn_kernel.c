@@ -90,7 +90,7 @@ bool dsn_open(const char *prefix)
     }
     chain_load();
     if (has_application(CONFIG_APPLICATION_OWN)) bridge_open(chain_namespace.number);
-    storage_write("/format", &(uint8_t){POSTING_FORMAT_BUNDLES}, 1);
+    storage_write("/format", &(uint8_t){POSTING_FORMAT_LARGE_SLOTS}, 1);
     upgrade_open(false);
     inbox_open(kernel_arena);
     is_applying = false;

@@ -120,10 +120,9 @@ void slots_take(struct bytes message)
     uint32_t page_bytes = (uint32_t)reader_u8(&reader) << 8;
     page_bytes |= reader_u8(&reader);
     reader_view(&reader, 4);
-    if (page_bytes == 0 || page_bytes > HOST_MESSAGE_BYTES_MAX ||
-        slot_bytes / page_bytes > SLOT_PAGES_MAX)
-        return;
-    slot.pages = (uint8_t)(slot_bytes / page_bytes);
+    if (page_bytes == 0 || page_bytes > HOST_MESSAGE_BYTES_MAX) return;
+    const uint32_t pages = slot_bytes / page_bytes;
+    slot.pages = (uint8_t)(pages < SLOT_PAGES_MAX ? pages : SLOT_PAGES_MAX);
     read_settings(&settings);
     while (!reader.failed && reader.left > PUBLISHER_BYTES) {
         uint32_t publisher = publisher_number(&settings, reader_view(&reader, PUBLISHER_BYTES));

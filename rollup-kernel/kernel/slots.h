@@ -20,7 +20,8 @@
 #include "rollup-kernel/kernel/config.h"
 #include "rollup-kernel/kernel/pages.h"
 
-/* A slot is at most 96 pages of an inbox message's size; its pages are answered one by one. */
+/* The kernel reads the first 96 pages of a slot, one by one, and ignores a slot whose pages are larger than an inbox message.
+ * Memory and work therefore do not depend on L1's sizes. docs/rollup/kernel.md, "Other slot sizes". */
 #define SLOT_PAGES_MAX 96u
 #define SLOT_BYTES_MAX (SLOT_PAGES_MAX * 4096u)
 

@@ -451,7 +451,7 @@ static struct durable *predict(const struct model *model)
     put_number(tree, "/index", model->applied, 8);
     put(tree, "/digest", applied, 32);
     put_number(tree, "/head", model->applied, 4);
-    put_number(tree, "/format", 2, 1);
+    put_number(tree, "/format", 3, 1);
     put_number(tree, "/epoch", chain->epoch, 8);
     chain_settings(&settings, model->mode);
     const struct blob *in_force = model->settings != NULL ? model->settings : &settings;

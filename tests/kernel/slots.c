@@ -16,6 +16,13 @@ static bool is_ours(const struct slots_slot *slot)
     return slot->publisher < CHAIN_PUBLISHERS && (CHAIN_SLOTS >> slot->index % 8 & 1) == 1;
 }
 
+/* Pages of the slot that the kernel may ask for. */
+static uint32_t pages_read(const struct slots_slot *slot)
+{
+    if (slot->shape.page_bytes > 4096) return 0;
+    return slot->shape.pages < 96 ? slot->shape.pages : 96;
+}
+
 static int32_t answer(void *context,
                       uint8_t *ret_page,
                       int32_t published,
@@ -27,21 +34,20 @@ static int32_t answer(void *context,
 
     slots->asked++;
     if (age < 3 || age > 120) refuse("is too young or too old", published, index, page);
-    if (page >= SLOT_BYTES / SLOT_PAGE_BYTES) refuse("it does not have", published, index, page);
     for (uint32_t i = 0; i < slots->count; i++) {
         const struct slots_slot *slot = &slots->slots[i];
-        const size_t at = (size_t)page * SLOT_PAGE_BYTES;
+        const size_t each = slot->shape.page_bytes, at = page * each;
         if (slot->published != published || slot->index != index) continue;
         if (!slot->named) refuse("nobody attested to", published, index, page);
         if (!is_ours(slot)) refuse("is somebody else's", published, index, page);
+        if (page >= pages_read(slot)) refuse("is beyond the limit", published, index, page);
         if (slot->lost == (int)page) return 0;
-        memset(ret_page, 0, SLOT_PAGE_BYTES);
+        memset(ret_page, 0, each);
         if (at < slot->content.len) {
             const size_t left = slot->content.len - at;
-            memcpy(ret_page, slot->content.data + at,
-                   left < SLOT_PAGE_BYTES ? left : SLOT_PAGE_BYTES);
+            memcpy(ret_page, slot->content.data + at, left < each ? left : each);
         }
-        return SLOT_PAGE_BYTES;
+        return (int32_t)each;
     }
     refuse("nobody published", published, index, page);
     return 0;
@@ -51,6 +57,7 @@ void slots_attach(struct slots *slots, struct rig *rig)
 {
     memset(slots, 0, sizeof *slots);
     slots->rig = rig;
+    slots->shape = (struct slots_shape){SLOT_BYTES / SLOT_PAGE_BYTES, SLOT_PAGE_BYTES};
     rig->slot_page = answer;
     rig->slots = slots;
 }
@@ -70,6 +77,7 @@ struct slots_slot *slots_publish(struct slots *slots,
     struct slots_slot *slot = &slots->slots[slots->count++];
 
     if (slots->count == SLOTS_MAX) abort();
+    slot->shape = slots->shape;
     slot->published = slots->rig->level;
     slot->index = index;
     slot->publisher = publisher;
@@ -96,24 +104,24 @@ void slot_add(struct slots_slot *slot,
         if (slot->pages_count == SLOT_PAGES_KEPT) abort();
         blob_little(&slot->content, bytes->len, 2);
         blob_add(&slot->content, bytes->data, bytes->len);
+        if (slot->content.len > (size_t)pages_read(slot) * slot->shape.page_bytes) continue;
         slot->pages[slot->pages_count++] =
             (struct model_message){MODEL_PAGE, index, (uint64_t)i, NULL};
     }
-    if (slot->content.len > SLOT_BYTES) abort();
 }
 
 static void tell_model(struct rig *rig, const struct slots_slot *slot)
 {
     struct model *model = &rig->model;
 
-    if (!is_ours(slot)) return;
+    if (!is_ours(slot) || pages_read(slot) == 0) return;
     if (model->slots_count == MODEL_SLOTS_MAX) abort();
     model->slots[model->slots_count++] = (struct model_slot){
         .published = slot->published,
         .index = slot->index,
         .first = slot->first,
         .last = slot->last,
-        .broken = slot->lost >= 0,
+        .broken = slot->lost >= 0 && slot->lost < (int)pages_read(slot),
         .content = slot->pages,
         .count = slot->pages_count,
     };
@@ -161,6 +169,7 @@ static void add_publisher(struct blob *blob,
 
 void slots_name(struct slots *slots, const uint32_t *chosen, uint32_t count)
 {
+    const struct slots_shape shape = slots->slots[chosen[0]].shape;
     struct blob entries = {0};
     struct blob message = {0};
 
@@ -170,8 +179,8 @@ void slots_name(struct slots *slots, const uint32_t *chosen, uint32_t count)
     blob_u8(&message, 5);
     blob_big(&message, (uint64_t)slots->slots[chosen[0]].published, 4);
     blob_big(&message, 160, 2);
-    blob_big(&message, SLOT_BYTES, 4);
-    blob_big(&message, SLOT_PAGE_BYTES, 2);
+    blob_big(&message, (uint64_t)shape.pages * shape.page_bytes, 4);
+    blob_big(&message, shape.page_bytes, 2);
     blob_big(&message, entries.len, 4);
     blob_add(&message, entries.data, entries.len);
     rig_internal(slots->rig, &message);

@@ -1,6 +1,6 @@
 /* A data availability layer for a rig: slots with pages of the chain, published, attested, lost, stolen or wrong. It
  * ends the test when the kernel asks for anything but a page of a slot that the protocol named, of a publisher and an index
- * in its settings, 3 to 120 levels after the publication. */
+ * in its settings, 3 to 120 levels after the publication, and among the slot's first 96. */
 #ifndef TESTS_KERNEL_SLOTS_H
 #define TESTS_KERNEL_SLOTS_H
 
@@ -14,7 +14,14 @@
 /* Publishers of the settings are 0 .. CHAIN_PUBLISHERS - 1. */
 #define SLOT_STRANGER 99u
 
+/* Of the protocol in which a slot is published. */
+struct slots_shape {
+    uint32_t pages;
+    uint32_t page_bytes;
+};
+
 struct slots_slot {
+    struct slots_shape shape;
     int32_t published;
     uint8_t index;
     uint32_t publisher;
@@ -22,13 +29,14 @@ struct slots_slot {
     uint64_t last;
     struct blob content; /* shorter than a slot: zeros follow */
     struct model_message pages[SLOT_PAGES_KEPT];
-    uint32_t pages_count;
-    int lost;   /* page that is not to be had; -1: none */
-    bool named; /* the protocol told of it */
+    uint32_t pages_count; /* that the kernel can read */
+    int lost;             /* page that is not to be had; -1: none */
+    bool named;           /* the protocol told of it */
 };
 
 struct slots {
     struct rig *rig;
+    struct slots_shape shape; /* from now on; protocol 025's at first */
     struct slots_slot slots[SLOTS_MAX];
     uint32_t count;
     uint64_t asked; /* pages */

@@ -189,6 +189,48 @@ static void a_slot_gets_too_old(void **state)
     close_rig();
 }
 
+/* Pre-block 1 ends with the last byte that the kernel reads, or one byte later. */
+static void play_shape(struct slots_shape shape, size_t beyond)
+{
+    const uint32_t pages = shape.pages < 96 ? shape.pages : 96;
+    size_t needed = 8 + 2;
+
+    open_rig(1, MODEL_LOG);
+    slots.shape = shape;
+    rig_segment(&rig, 1, 1);
+    for (int i = 0; i < chain.preblocks[0].pages_count; i++)
+        needed += 2 + chain.preblocks[0].pages[i].bytes.len;
+    struct slots_slot *slot = slots_publish(&slots, 1, 0, 1, 1);
+    const size_t begin = (size_t)pages * shape.page_bytes + beyond - needed;
+    while (slot->content.len < begin) { /* groups of one page that is too large to be taken */
+        const size_t left = begin - slot->content.len;
+        const size_t len = (left > 60000 ? 50000 : left) - 12;
+        blob_little(&slot->content, 1, 8);
+        blob_little(&slot->content, 1, 2);
+        blob_little(&slot->content, len, 2);
+        for (size_t i = 0; i < len; i++)
+            blob_u8(&slot->content, 7);
+    }
+    add_whole(slot, 1);
+    name_next(0);
+    levels(3);
+    assert_int_equal(slots.asked, shape.page_bytes > 4096 ? 0 : 1 + pages);
+    assert_int_equal(rig.model.applied, shape.page_bytes <= 4096 && beyond == 0);
+    close_rig();
+}
+
+static void the_first_96_pages_of_a_slot_of_any_size_are_read(void **state)
+{
+    static const struct slots_shape shapes[] = {{128, 3967},  {97, 3967},  {32, 3967}, {256, 3967},
+                                                {1024, 4096}, {192, 1983}, {96, 4097}};
+
+    (void)state;
+    for (size_t i = 0; i < sizeof shapes / sizeof shapes[0]; i++) {
+        play_shape(shapes[i], 0);
+        play_shape(shapes[i], 1);
+    }
+}
+
 /* The protocol's message, malformed in each way that changes its length or its sizes. */
 static void malformed_messages_of_the_protocol_are_survived(void **state)
 {
@@ -254,14 +296,18 @@ static void name_any(uint64_t *random)
     }
 }
 
+/* With every third seed, the protocol changes the sizes while slots of the old ones wait. */
 static void play(uint64_t seed, const struct rig_kernel *kernel, uint32_t budget)
 {
+    static const struct slots_shape shapes[] = {
+        {128, 3967}, {2, 3967}, {1024, 64}, {48, 7935}, {300, 4096}};
     uint64_t random = seed;
 
     scenario_chain(&chain, seed, 7);
     open_chain(seed % 2 == 0 ? MODEL_LOG : MODEL_COUNTER, kernel);
     if (budget > 0) rig_set_budget(&rig, budget);
     for (int level = 0; level < 60; level++) {
+        if (seed % 3 == 0) slots.shape = shapes[(seed + (uint64_t)level / 4) % 5];
         for (uint32_t left = random_below(&random, 4); left > 0; left--)
             publish_any(&random);
         name_any(&random);
@@ -380,6 +426,7 @@ int main(void)
         cmocka_unit_test(garbage_and_lies_cost_one_reading),
         cmocka_unit_test(others_slots_are_not_read),
         cmocka_unit_test(a_slot_gets_too_old),
+        cmocka_unit_test(the_first_96_pages_of_a_slot_of_any_size_are_read),
         cmocka_unit_test(malformed_messages_of_the_protocol_are_survived),
         cmocka_unit_test(any_mixture_of_slots_ends_as_the_model_says),
 #ifndef RIG_NATIVE
