@@ -37,7 +37,7 @@ struct pending {
     uint32_t publisher;
     uint8_t index;
     uint32_t len;
-    uint8_t data[DAL_SLOT_BYTES];
+    uint8_t data[]; /* of a slot's size */
 };
 
 /* What is before the content in a slot's file. */
@@ -55,6 +55,7 @@ struct dal {
     struct faults *faults;
     struct publisher publishers[DAL_BATCHER + 1];
     uint32_t injection_ttl;
+    uint32_t slot_bytes;
     STAILQ_HEAD(, pending)
     pending; /* each in an operation of its own: from dal_publish, or undone */
     uint64_t counter;
@@ -161,6 +162,7 @@ enum status dal_open(struct dal **ret_dal,
     CHECK(dal != NULL);
     dal->directory = strdup(directory);
     dal->faults = faults;
+    dal->slot_bytes = DAL_SLOT_BYTES;
     CHECK(dal->directory != NULL);
     STAILQ_INIT(&dal->pending);
     for (uint32_t i = 0; i <= DAL_BATCHER; i++)
@@ -181,6 +183,17 @@ void dal_attach(struct dal *dal, struct batcher *batcher, uint32_t injection_ttl
 {
     dal->publishers[DAL_BATCHER].batcher = batcher;
     dal->injection_ttl = injection_ttl;
+}
+
+void dal_set_slot_pages(struct dal *dal, uint32_t pages)
+{
+    CHECK(pages >= 1 && pages <= DAL_SLOT_PAGES_MAX);
+    dal->slot_bytes = pages * DAL_PAGE_BYTES;
+}
+
+uint32_t dal_slot_bytes(const struct dal *dal)
+{
+    return dal->slot_bytes;
 }
 
 static void drop_messages(struct dal *dal)
@@ -231,7 +244,7 @@ enum status dal_add(struct dal *dal, uint32_t publisher, struct bytes content)
 
     CHECK(publisher <= DAL_BATCHER);
     if (of->indexes_count == 0) return ERR_CONFIG;
-    if (content.len == 0 || content.len > DAL_SLOT_BYTES) return ERR_TOO_LARGE;
+    if (content.len == 0 || content.len > dal->slot_bytes) return ERR_TOO_LARGE;
     if (of->waiting_bytes + content.len > DAL_WAITING_BYTES_MAX) return ERR_FULL;
     struct content *copy = malloc(sizeof *copy + content.len);
     CHECK(copy != NULL);
@@ -261,12 +274,12 @@ static void note_operation(struct dal *dal, const struct pending *pending)
 }
 
 /* What waits, as far as it fits. */
-static void fill(struct publisher *of, struct pending *pending)
+static void fill(struct publisher *of, struct pending *pending, uint32_t slot_bytes)
 {
     struct content *content;
 
     while ((content = STAILQ_FIRST(&of->waiting)) != NULL &&
-           pending->len + content->len <= DAL_SLOT_BYTES) {
+           pending->len + content->len <= slot_bytes) {
         memcpy(pending->data + pending->len, content->data, content->len);
         pending->len += (uint32_t)content->len;
         of->waiting_bytes -= content->len;
@@ -283,9 +296,9 @@ static bool is_away(struct dal *dal)
     return true;
 }
 
-static struct pending *pending_new(uint32_t publisher, uint8_t index)
+static struct pending *pending_new(const struct dal *dal, uint32_t publisher, uint8_t index)
 {
-    struct pending *pending = malloc(sizeof *pending);
+    struct pending *pending = malloc(sizeof *pending + dal->slot_bytes);
 
     CHECK(pending != NULL);
     pending->publisher = publisher;
@@ -312,9 +325,9 @@ enum status dal_publish(struct digest *ret_id,
                         struct bytes content)
 {
     CHECK(publisher <= DAL_BATCHER && index < DAL_SLOTS);
-    if (content.len == 0 || content.len > DAL_SLOT_BYTES) return ERR_TOO_LARGE;
+    if (content.len == 0 || content.len > dal->slot_bytes) return ERR_TOO_LARGE;
     if (is_away(dal)) return ERR_IO;
-    struct pending *pending = pending_new(publisher, index);
+    struct pending *pending = pending_new(dal, publisher, index);
     memcpy(pending->data, content.data, content.len);
     pending->len = (uint32_t)content.len;
     seal(dal, pending);
@@ -333,8 +346,8 @@ static void make_slots(struct dal *dal, uint32_t publisher)
         if (of->batcher == NULL) of->batcher = batcher_new(one_key, dal->faults);
         if (batcher_slots_waiting(of->batcher) >= BATCHER_OPERATION_SLOTS_MAX) return;
         struct pending *pending =
-            pending_new(publisher, of->indexes[of->turn++ % of->indexes_count]);
-        fill(of, pending);
+            pending_new(dal, publisher, of->indexes[of->turn++ % of->indexes_count]);
+        fill(of, pending, dal->slot_bytes);
         seal(dal, pending);
         batcher_add_slot(of->batcher, pending);
     }
@@ -498,12 +511,12 @@ void dal_undo(struct dal *dal, int32_t level)
     while (dal->count > 0 && dal->publications[dal->count - 1].published > level) {
         const struct publication *publication = &dal->publications[--dal->count];
         struct dal_operation *operation = find_operation(dal, &publication->id);
-        struct pending *pending = malloc(sizeof *pending);
+        struct pending *pending = malloc(sizeof *pending + dal->slot_bytes);
         CHECK(pending != NULL);
         *pending = (struct pending){.id = publication->id,
                                     .publisher = publication->publisher,
                                     .index = (uint8_t)publication->index};
-        const int32_t len = read_file(dal, publication, 0, pending->data, sizeof pending->data);
+        const int32_t len = read_file(dal, publication, 0, pending->data, dal->slot_bytes);
         const bool lost =
             publication->publisher == STRANGER || len <= 0 || faults_lose(dal->faults);
         if (operation != NULL) operation->state = lost ? DAL_FAILED : DAL_INJECTED;
@@ -572,7 +585,7 @@ static void add_message(struct dal *dal, int32_t published, struct bytes entries
     writer_u32_be(&writer, (uint32_t)published);
     writer_u8(&writer, 0);
     writer_u8(&writer, (uint8_t)DAL_SLOTS);
-    writer_u32_be(&writer, DAL_SLOT_BYTES);
+    writer_u32_be(&writer, dal->slot_bytes);
     writer_u8(&writer, (uint8_t)(DAL_PAGE_BYTES >> 8));
     writer_u8(&writer, (uint8_t)DAL_PAGE_BYTES);
     writer_u32_be(&writer, (uint32_t)entries.len);
@@ -628,8 +641,8 @@ bool dal_slot(const struct dal *dal, uint8_t *ret_slot, int32_t published, uint8
 {
     const struct publication *found = find_slot(dal, published, slot);
 
-    memset(ret_slot, 0, DAL_SLOT_BYTES);
-    return found != NULL && read_file(dal, found, 0, ret_slot, DAL_SLOT_BYTES) >= 0;
+    memset(ret_slot, 0, dal->slot_bytes);
+    return found != NULL && read_file(dal, found, 0, ret_slot, dal->slot_bytes) >= 0;
 }
 
 int32_t dal_page(struct dal *dal,
@@ -644,7 +657,7 @@ int32_t dal_page(struct dal *dal,
     const struct publication *found = find_slot(dal, published, slot);
     if (found == NULL || found->attested == 0 || found->attested > level)
         return level >= published + DAL_LAG_MAX ? 0 : PVM_SLOT_OPEN;
-    if (page >= DAL_SLOT_BYTES / DAL_PAGE_BYTES) return 0;
+    if (page >= dal->slot_bytes / DAL_PAGE_BYTES) return 0;
     memset(ret_page, 0, DAL_PAGE_BYTES);
     if (read_file(dal, found, (size_t)page * DAL_PAGE_BYTES, ret_page, DAL_PAGE_BYTES) < 0)
         return PVM_SLOT_OPEN;

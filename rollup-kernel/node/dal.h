@@ -24,12 +24,13 @@
 #include "rollup-kernel/kernel/config.h"
 #include "rollup-kernel/node/batcher.h"
 
-#define DAL_SLOTS       160u
-#define DAL_SLOT_BYTES  380832u
-#define DAL_PAGE_BYTES  3967u
-#define DAL_LAG         2 /* blocks from publication to attestation, if nothing is wrong */
-#define DAL_LAG_MAX     5
-#define DAL_LEVELS_KEPT 150
+#define DAL_SLOTS          160u
+#define DAL_SLOT_BYTES     380832u /* unless dal_set_slot_pages changes it */
+#define DAL_SLOT_PAGES_MAX 256u
+#define DAL_PAGE_BYTES     3967u
+#define DAL_LAG            2 /* blocks from publication to attestation, if nothing is wrong */
+#define DAL_LAG_MAX        5
+#define DAL_LEVELS_KEPT    150
 
 /* In place of a publisher's number. */
 #define DAL_BATCHER SETTINGS_PUBLISHERS_MAX
@@ -61,6 +62,10 @@ void dal_close(struct dal *dal); /* NULL is fine */
 
 /* Call it before any slot is added. The caller drives `batcher`, which is DAL_BATCHER's. The other nodes get this TTL. */
 void dal_attach(struct dal *dal, struct batcher *batcher, uint32_t injection_ttl);
+
+/* Imitates a protocol with slots of 1 to DAL_SLOT_PAGES_MAX pages. Call it before any slot is added. */
+void dal_set_slot_pages(struct dal *dal, uint32_t pages);
+uint32_t dal_slot_bytes(const struct dal *dal);
 
 /* The indexes that a publisher uses, in turn; each below DAL_SLOTS. */
 void dal_set_indexes(struct dal *dal, uint32_t publisher, const uint8_t *indexes, uint32_t count);
@@ -108,7 +113,7 @@ enum dal_slot_state dal_slot_state(const struct dal *dal,
                                    uint8_t slot,
                                    int32_t *ret_lag); /* of an attested one */
 
-/* The whole slot, DAL_SLOT_BYTES; false when the node has none. */
+/* The whole slot, dal_slot_bytes; false when the node has none. */
 bool dal_slot(const struct dal *dal, uint8_t *ret_slot, int32_t published, uint8_t slot);
 
 /* The operations that are remembered, oldest first. */

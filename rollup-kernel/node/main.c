@@ -32,6 +32,7 @@ struct settings {
     bool execute_outbox;
     uint64_t reveal_time;
     uint64_t slot_time;
+    uint32_t slot_pages;
     bool slow_vm_fallback;
     bool exit_on_missing_page;
     char *faults;
@@ -154,6 +155,13 @@ static const struct config_field fields[] = {
      AT(slot_time),
      .initial = "0us",
      .help = "additional simulated time whenever the kernel begins to read a DAL slot"},
+    {.name = "slot_pages",
+     .kind = CONFIG_U32,
+     AT(slot_pages),
+     .initial = "96",
+     .min = 1,
+     .max = DAL_SLOT_PAGES_MAX,
+     .help = "pages of 3967 bytes in a DAL slot, to imitate another protocol"},
     {.name = "slow_vm_fallback",
      .kind = CONFIG_BOOL,
      AT(slow_vm_fallback),
@@ -223,6 +231,7 @@ static enum status open_program(void *context, struct event_base *base, struct e
                  .min_batch_elements = settings->min_batch_elements,
                  .reveal_us = settings->reveal_time,
                  .slot_us = settings->slot_time,
+                 .slot_pages = settings->slot_pages,
                  .slow_vm_fallback = settings->slow_vm_fallback,
                  .exit_on_missing_page = settings->exit_on_missing_page},
         .any_host = settings->allow_any_host,

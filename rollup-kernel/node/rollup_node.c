@@ -282,6 +282,7 @@ static enum status open_parts(struct rollup_node *node,
         status = ledger_open(&node->ledger, &options->ledger, &node->identity,
                              rollup_node_head(node), error);
     if (status != OK) return status;
+    if (options->slot_pages > 0) dal_set_slot_pages(node->dal, options->slot_pages);
     dal_attach(node->dal, node->batcher, options->injection_ttl);
     if (options->kernel_debug_log != NULL) {
         node->debug_log = fopen(options->kernel_debug_log, "ae");

@@ -316,7 +316,7 @@ static const struct http_route routes[] = {
     {"POST", PUBLISHER DAL "/slot/indices", rpc_post_slot_indexes, 4096},
     {"POST", PUBLISHER DAL "/batcher/injection", rpc_post_slot_content, SLOTS_BYTES_MAX},
     {"GET", PUBLISHER DAL "/injected/operations/statuses", rpc_get_slot_operations, 0},
-    {"POST", "/slots", rpc_post_slot, DAL_SLOT_BYTES + 4},
+    {"POST", "/slots", rpc_post_slot, DAL_SLOT_PAGES_MAX *DAL_PAGE_BYTES + 4},
     {"GET", SLOT "/status", rpc_get_slot_status, 0},
     {"GET", SLOT "/content", rpc_get_slot_content, 0},
     {"GET", SLOT "/pages", rpc_get_slot_pages, 0},

@@ -158,9 +158,13 @@ void rpc_post_slot(void *context, struct http_request *request)
     }
     const enum status status =
         dal_publish(&id, rollup_node_dal(rpc->node), DAL_BATCHER, (uint8_t)index, content);
+    if (status == ERR_IO) {
+        http_fail(request, 503, "busy", "the DAL node is away");
+        return;
+    }
     if (status != OK) {
-        http_fail(request, status == ERR_IO ? 503 : 400, status == ERR_IO ? "busy" : "bad_request",
-                  "%s", status == ERR_IO ? "the DAL node is away" : "expected 1 to 380832 bytes");
+        http_fail(request, 400, "bad_request", "expected 1 to %u bytes",
+                  dal_slot_bytes(rollup_node_dal(rpc->node)));
         return;
     }
     hex_encode(hex, id.bytes, sizeof id.bytes);
@@ -207,34 +211,35 @@ void rpc_get_slot_status(void *context, struct http_request *request)
                         : json_string(names[state]));
 }
 
-/* The slot into `ret`; false, with the reply made, when there is none. */
-static bool read_slot(uint8_t *ret, struct rpc *rpc, struct http_request *request)
+/* The slot, until the next call; empty, with the reply made, when there is none. */
+static struct bytes read_slot(struct rpc *rpc, struct http_request *request)
 {
+    static uint8_t memory[DAL_SLOT_PAGES_MAX * DAL_PAGE_BYTES];
+    const struct dal *dal = rollup_node_dal(rpc->node);
     int32_t published;
     uint8_t slot;
 
-    if (!slot_of(&published, &slot, request)) return false;
-    if (dal_slot(rollup_node_dal(rpc->node), ret, published, slot)) return true;
+    if (!slot_of(&published, &slot, request)) return (struct bytes){memory, 0};
+    if (dal_slot(dal, memory, published, slot)) return (struct bytes){memory, dal_slot_bytes(dal)};
     http_fail(request, 404, "not_found", "nobody published slot %u in level %d, or it is long ago",
               slot, published);
-    return false;
+    return (struct bytes){memory, 0};
 }
 
 void rpc_get_slot_content(void *context, struct http_request *request)
 {
-    static uint8_t slot[DAL_SLOT_BYTES];
+    const struct bytes slot = read_slot(context, request);
 
-    if (read_slot(slot, context, request))
-        http_reply_json(request, 200, json_hex(slot, sizeof slot));
+    if (slot.len > 0) http_reply_json(request, 200, json_hex(slot.data, slot.len));
 }
 
 void rpc_get_slot_pages(void *context, struct http_request *request)
 {
-    static uint8_t slot[DAL_SLOT_BYTES];
+    const struct bytes slot = read_slot(context, request);
 
-    if (!read_slot(slot, context, request)) return;
+    if (slot.len == 0) return;
     json_t *pages = json_array();
-    for (size_t at = 0; at < sizeof slot; at += DAL_PAGE_BYTES)
-        json_array_append_new(pages, json_hex(slot + at, DAL_PAGE_BYTES));
+    for (size_t at = 0; at < slot.len; at += DAL_PAGE_BYTES)
+        json_array_append_new(pages, json_hex(slot.data + at, DAL_PAGE_BYTES));
     http_reply_json(request, 200, pages);
 }
