@@ -127,6 +127,11 @@ static uint64_t posted_bytes(const struct pressure *pressure, struct total total
            total.count * (pressure->head.format < 2 ? HEADER_BYTES_FORMAT_1 : HEADER_BYTES);
 }
 
+static uint64_t slot_bytes(const struct pressure *pressure)
+{
+    return pressure->head.slot_bytes > 0 ? pressure->head.slot_bytes : SLOT_BYTES;
+}
+
 static uint64_t divide_up(uint64_t value, uint64_t unit)
 {
     return (value + unit - 1) / unit;
@@ -169,7 +174,7 @@ static void charge_level(struct pressure *pressure, uint64_t now_us)
     else if (bytes <= DAL_INBOX_BYTES_MAX)
         fees->estimated += CERTIFICATE_MUTEZ + bytes;
     else
-        fees->estimated += divide_up(bytes, SLOT_BYTES) * SLOT_MUTEZ;
+        fees->estimated += divide_up(bytes, slot_bytes(pressure)) * SLOT_MUTEZ;
 }
 
 void pressure_note_posted(struct pressure *pressure, uint64_t total_mutez, uint64_t now_us)
@@ -277,7 +282,7 @@ static uint64_t level_bytes(const struct pressure *pressure)
     uint64_t bytes = u64_max(pressure->options.batching_keys, 1) * KEY_BYTES;
 
     if (head->mode == PRESSURE_REVEAL) bytes = REVEAL_BYTES;
-    if (head->mode == PRESSURE_DAL) bytes = u64_max(head->dal_slots, 1) * SLOT_BYTES;
+    if (head->mode == PRESSURE_DAL) bytes = u64_max(head->dal_slots, 1) * slot_bytes(pressure);
     for (uint64_t age = 1; age < u64_min(pressure->samples_count, SAMPLES); age++) {
         const struct sample *then = sample_at(pressure, age);
         const uint64_t levels = (uint64_t)(sample_at(pressure, 0)->level - then->level);

@@ -44,7 +44,8 @@ struct pressure_head {
     uint64_t applied; /* /index */
     uint8_t format;   /* /format; 0 if absent */
     enum pressure_mode mode;
-    uint32_t dal_slots; /* that the publishers can fill in a level */
+    uint32_t dal_slots;  /* that the publishers can fill in a level */
+    uint32_t slot_bytes; /* that each of them takes; 0: as in protocol 025 */
 };
 
 /* Sets `mode` and `dal_slots` from the value of /settings. False if it is malformed. */

@@ -51,6 +51,7 @@ void admission_note_preblock(struct admission *admission, const struct preblock 
 
 void admission_note_state(struct admission *admission,
                           const struct rollup_state *state,
+                          struct tezos_slots slots,
                           double fees_tez)
 {
     struct pressure_head head = {
@@ -60,6 +61,8 @@ void admission_note_state(struct admission *admission,
 
     config_settings_encode(&writer, &state->settings);
     if (admission == NULL || !pressure_read_settings(&head, writer_view(&writer))) return;
+    head.slot_bytes = slots.capacity;
+    if (head.mode == PRESSURE_DAL && slots.capacity == 0) head.mode = PRESSURE_INBOX;
     admission->counted = u64_max(admission->counted, state->applied);
     pressure_note_head(admission->pressure, &head, clock_now_us());
     pressure_note_posted(admission->pressure, (uint64_t)(fees_tez * 1e6), clock_now_us());

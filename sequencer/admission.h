@@ -6,6 +6,7 @@
 #define SEQUENCER_ADMISSION_H
 
 #include "common/pressure.h"
+#include "common/tezos/tezos.h"
 #include "sequencer/source/source.h"
 
 struct admission;
@@ -23,6 +24,7 @@ void admission_note_preblock(struct admission *admission, const struct preblock 
 /* `fees_tez`: of everything that this sequencer has posted. */
 void admission_note_state(struct admission *admission,
                           const struct rollup_state *state,
+                          struct tezos_slots slots,
                           double fees_tez);
 
 /* Forwards or refuses. `is_stale`: the rollup node is down or behind L1. */

@@ -10,6 +10,7 @@ struct sequencer {
     struct sequencer_options options;
     struct rollup_view rollup;
     struct rollup_monitor *monitor;
+    struct rollup_constants *constants;
     struct admission *admission;
     struct chain *chain;
     struct posting *posting;

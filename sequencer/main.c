@@ -299,18 +299,23 @@ static enum status open_rollup(struct program *program,
     return parse_publisher(options, settings->publisher_url, program->client_access.roots, error);
 }
 
-static enum status open_balance(struct program *program, struct error_line *error)
+static enum status open_l1(struct program *program,
+                           struct sequencer_options *options,
+                           struct error_line *error)
 {
     const struct settings *settings = &program->settings;
-    struct balance_options options = {.accounts = &settings->fee_accounts};
+    const bool has_accounts = settings->fee_accounts.count > 0;
+    const char *url = is_set(settings->l1_node_url) ? settings->l1_node_url : L1_NODE_URL_LOCAL;
     bool tls;
 
-    if (settings->fee_accounts.count == 0) return OK;
+    if (!has_accounts && !is_set(settings->l1_node_url)) return OK;
     const enum status status =
-        address_read_flag(&options.node, &tls, "--l1-node-url", settings->l1_node_url, error);
+        address_read_flag(&options->l1_node, &tls, "--l1-node-url", url, error);
     if (status != OK) return status;
-    if (tls) options.tls = program->client_access.roots;
-    program->balance = balance_open(program->base, &options);
+    if (tls) options->l1_node_tls = program->client_access.roots;
+    const struct balance_options balance = {options->l1_node, options->l1_node_tls,
+                                            &settings->fee_accounts};
+    if (has_accounts) program->balance = balance_open(program->base, &balance);
     return OK;
 }
 
@@ -370,7 +375,7 @@ static enum status open_program(void *context, struct event_base *base, struct e
     if (status == OK) status = open_consensus(program, error);
     if (status == OK) status = open_kernel(program, error);
     if (status == OK) status = open_rollup(program, &options, error);
-    if (status == OK) status = open_balance(program, error);
+    if (status == OK) status = open_l1(program, &options, error);
     if (status != OK) return status;
     options.consensus = program->consensus;
     options.balance = program->balance;

@@ -46,7 +46,7 @@ static void on_unconnected(void *context, const json_t *json, const char *failur
     (void)failure;
     if (sequencer->rollup.stopped) return;
     sequencer->rollup.has_state = true;
-    admission_note_state(sequencer->admission, &sequencer->rollup.state,
+    admission_note_state(sequencer->admission, &sequencer->rollup.state, sequencer->rollup.slots,
                          posting_figures(sequencer->posting).fees_tez);
     posting_take_head(sequencer->posting, json);
     ahead_take_head(sequencer->ahead);
@@ -58,6 +58,7 @@ static void use_state(struct sequencer *sequencer)
 {
     char path[ROLLUP_PATH_BYTES];
 
+    rollup_constants_take_head(sequencer->constants);
     snprintf(path, sizeof path, "%s/certified", sequencer->rollup.prefix);
     rollup_get_subkeys(sequencer->rollup.client, on_unconnected, sequencer,
                        sequencer->rollup.state.hash, path);
@@ -309,6 +310,8 @@ struct sequencer *sequencer_open(struct event_base *base, const struct sequencer
     sequencer->rollup.client = rollup_client_open(base, &rollup);
     sequencer->monitor = rollup_monitor_open(base, sequencer->rollup.client,
                                              sequencer->rollup.prefix, &sequencer->rollup.health);
+    sequencer->constants =
+        rollup_constants_open(base, &sequencer->rollup, &options->l1_node, options->l1_node_tls);
     open_modules(sequencer);
     return sequencer;
 }
@@ -319,6 +322,7 @@ void sequencer_close(struct sequencer *sequencer)
     sequencer->rollup.stopped = true;
     rollup_client_close(sequencer->rollup.client);
     rollup_monitor_close(sequencer->monitor);
+    rollup_constants_close(sequencer->constants);
     posting_close(sequencer->posting);
     ahead_close(sequencer->ahead);
     chain_free(sequencer->chain);

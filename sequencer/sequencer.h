@@ -32,6 +32,8 @@ struct sequencer_options {
     struct address publisher; /* of slots */
     const char *publisher_path;
     const struct tls_roots *publisher_tls;
+    struct address l1_node; /* for Tezos' constants; port 0: none */
+    const struct tls_roots *l1_node_tls;
     struct config_list
         kernel_state; /* of a kernel that is not ours: paths, the prefix of ours first */
     uint32_t batching_keys;
@@ -112,6 +114,7 @@ struct sequencer_status {
     struct admission_figures admission;
     struct rollup_health health;
     struct rollup_monitor_figures monitor;
+    struct rollup_constants_figures constants;
 };
 void sequencer_get_status(struct sequencer *sequencer, struct sequencer_status *ret_status);
 

@@ -36,8 +36,10 @@ static const struct config_field fields[] = {
      PRESSURE_LEVELS_MAX, NULL, PRESSURE_LEVELS_HELP, 0},
     {"daily_fee_budget", CONFIG_U32, FIELD(budget_tez), "0", 0, UINT32_MAX, NULL,
      PRESSURE_BUDGET_HELP, 0},
-    {"l1_node_url", CONFIG_STRING, FIELD(l1_node_url), "http://127.0.0.1:8732", 0, 0, NULL,
-     "octez-node to ask for the balances of --fee-accounts", 0},
+    {"l1_node_url", CONFIG_STRING, FIELD(l1_node_url), "", 0, 0, NULL,
+     "octez-node to ask for Tezos' constants and for balances; empty: none, or " L1_NODE_URL_LOCAL
+     " with --fee-accounts",
+     0},
     {"fee_accounts", CONFIG_LIST, FIELD(fee_accounts), "", 0, 0, NULL,
      "L1 accounts (tz1...) that pay the fees, to monitor their balances; empty: none", 0},
     {"mock_consensus", CONFIG_BOOL, FIELD(mock_consensus), "false", 0, 0, NULL,

@@ -5,6 +5,9 @@
 #include "common/config/config.h"
 #include "common/service/service.h"
 
+/* Asked if there are --fee-accounts and no --l1-node-url. */
+#define L1_NODE_URL_LOCAL "http://127.0.0.1:8732"
+
 struct settings {
     char *rollup_node_url;
     char *batcher_url;

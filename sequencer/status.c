@@ -86,6 +86,7 @@ const char *sequencer_unready(const struct rollup_view *rollup,
         return "no feeder answers at --publisher-url";
     if (rollup_view_is_behind(rollup)) return "the rollup node is behind L1, and catches up";
     if (!rollup->has_state) return "the rollup's state was not read yet";
+    if (status->constants.is_grave) return status->constants.unmet[0];
     if (status->posting.blocked != NULL) return status->posting.blocked;
     if (!status->consensus_up)
         return "no consensus node gives pre-blocks of this committee; the log says why";
@@ -108,8 +109,9 @@ static void measure_backlog(const struct sequencer *sequencer, struct sequencer_
     status->backlog_bytes +=
         u64_minus(status->tip + 1, next) *
         (settings->mode == CONFIG_MODE_REVEAL ? PREBLOCK_HEADER_BYTES : per_preblock);
-    if (settings->mode == CONFIG_MODE_DAL && settings->publishers_count > 0) {
-        per_level = (uint64_t)settings->publishers_count * DAL_PLAN_MAX * DAL_SLOT_CAPACITY;
+    if (rollup_view_mode(&sequencer->rollup) == CONFIG_MODE_DAL && settings->publishers_count > 0) {
+        per_level =
+            (uint64_t)settings->publishers_count * DAL_PLAN_MAX * sequencer->rollup.slots.capacity;
         status->backlog_bytes = status->lag * per_preblock;
     }
     status->drain_levels = (status->backlog_bytes + per_level - 1) / per_level;
@@ -139,6 +141,7 @@ void sequencer_get_status(struct sequencer *sequencer, struct sequencer_status *
         .admission = admission_figures(sequencer->admission),
         .health = sequencer->rollup.health,
         .monitor = rollup_monitor_figures(sequencer->monitor, sequencer->rollup.head_level),
+        .constants = rollup_constants_figures(sequencer->constants),
     };
 
     memcpy(status.checks, sequencer->checks, sizeof status.checks);

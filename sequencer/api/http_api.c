@@ -225,6 +225,10 @@ static void get_readyz(void *context, struct http_request *request)
     sequencer_get_status(api->sequencer, &status);
     if (status.unready != NULL) {
         http_fail(request, 503, "not_ready", "%s", status.unready);
+    } else if (status.constants.unmet_count > 0) {
+        char text[3 * TEZOS_TEXT_BYTES];
+        (void)snprintf(text, sizeof text, "ready, but %s", status.constants.unmet[0]);
+        http_reply(request, 200, "text/plain", text);
     } else {
         http_reply(request, 200, "text/plain", "ready");
     }
@@ -232,7 +236,7 @@ static void get_readyz(void *context, struct http_request *request)
 
 /* Every figure once: its metric is dsn_sequencer_NAME, its field in /status is NAME. */
 #define FIGURES_MAX      64u
-#define ROLLUP_FIGURES   14u
+#define ROLLUP_FIGURES   15u
 #define PROGRESS_FIGURES 15u
 
 /* Backpressure, commitments and announced changes. */
@@ -267,6 +271,8 @@ static size_t collect_rollup_figures(struct metric *ret, const struct sequencer_
          "Levels until announced settings take effect; -1: none."},
         {"upgrade_pending_levels", "gauge", status->monitor.upgrade_wait,
          "Levels until an announced kernel can be activated; -1: none."},
+        {"unmet_constants", "gauge", status->constants.unmet_count,
+         "Constants of Tezos with a value that DSN cannot follow."},
     };
 
     memcpy(ret, figures, sizeof figures);
@@ -464,6 +470,10 @@ static void get_status(void *context, struct http_request *request)
     json_object_set_new(object, "ways", ways_json(status.posting.ways));
     json_object_set_new(object, "waits_for",
                         json_string(sequencer_wait_name(status.posting.waits_for)));
+    json_t *unmet = json_array();
+    for (uint32_t i = 0; i < status.constants.unmet_count; i++)
+        json_array_append_new(unmet, json_string(status.constants.unmet[i]));
+    json_object_set_new(object, "constants", unmet);
     json_object_set_new(object, "unready",
                         status.unready == NULL ? json_null() : json_string(status.unready));
     http_reply_json(request, 200, object);

@@ -195,8 +195,9 @@ static void follow(struct dal_poster *poster, struct flight *flight, const struc
         flight->seen = state->level;
         return;
     }
-    if (flight->published == 0 ? state->level > flight->posted + flight->late + DAL_NAMED_LEVELS
-                               : is_without_effect(poster, flight)) {
+    if (flight->published == 0
+            ? state->level > flight->posted + flight->late + DAL_NAMED_LEVELS + poster->options.lag
+            : is_without_effect(poster, flight)) {
         flight->posted = 0;
         flight->published = 0;
         flight->tries++;
@@ -347,7 +348,7 @@ static enum route choose_route(struct dal_poster *poster, const struct dal_slot 
     const bool is_same = before.first == slot->first && before.begin.place == slot->begin.place;
     const bool is_whole = slot->begin.place == 0 && slot->end.place == 0;
 
-    if (slot->bytes >= DAL_FILL_BYTES) return ROUTE_SLOT;
+    if (slot->bytes >= poster->options.source.capacity / DAL_FILL_PART) return ROUTE_SLOT;
     if (!is_same || poster->filling_level > poster->state.level)
         poster->filling_level = poster->state.level;
     poster->filling = *slot;

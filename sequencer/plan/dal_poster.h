@@ -25,8 +25,8 @@
 /* A little less than the slots that one publisher has in a block. */
 #define DAL_STRIPE_BYTES 1800000u
 
-/* A smaller slot waits while it grows, for at most so many levels. */
-#define DAL_FILL_BYTES  (DAL_SLOT_CAPACITY / 4)
+/* A slot that is less than 1 / DAL_FILL_PART full waits while it grows, for at most so many levels. */
+#define DAL_FILL_PART   4u
 #define DAL_FILL_LEVELS 6
 
 /* The inbox takes up to so many bytes for each level that they cover: 30 tez a day. */
@@ -36,8 +36,8 @@
 #define DAL_PLAN_MAX    5u
 #define DAL_FLIGHTS_MAX 80u
 
-/* From the rollup node's answer to being named at the latest: two heads, and the lag that L1 allows. */
-#define DAL_NAMED_LEVELS   9
+/* From the rollup node's answer to being named at the latest: two heads, and the lag that L1 allows on top of this. */
+#define DAL_NAMED_LEVELS   4
 #define DAL_STANDBY_LEVELS 12
 #define DAL_STANDBY_EACH   4
 
@@ -49,6 +49,7 @@ struct dal_poster_options {
     uint32_t publishers; /* P >= 1 */
     uint32_t self;       /* 0 .. P-1 */
     uint8_t slots[SLOT_INDEXES_MAX / 8];
+    int32_t lag; /* L1's attestation_lag */
 
     /* Whether the state at head has content page `place` of a pre-block. */
     bool (*is_shown)(const void *context, uint64_t index, uint32_t place);

@@ -15,6 +15,13 @@
  * into the bundle only if that saves 1 / this of their bytes. */
 #define BUNDLE_SAVING 50u
 
+/* Eight pages are more than the largest manifest and one page of content with its parent. */
+_Static_assert(HEADER_BYTES + 4u + DA_BUNDLE_HEAD_BYTES_MAX + DA_SIGNER_BYTES * AUTHORITIES_MAX +
+                       DA_CHAIN_MAX * DA_RECORD_HEADER_BYTES_MAX + GROUP_BYTES +
+                       8u * (2u + PAGE_BYTES_MAX) <=
+                   DAL_SLOT_CAPACITY_MIN,
+               "a page fits beside the headers up to the most distant certificate");
+
 /* A slot being filled. */
 struct filler {
     const struct dal_source *source;
@@ -34,7 +41,7 @@ static size_t cost(const struct da_page *page)
 
 static size_t room(const struct filler *filler)
 {
-    return u64_minus(DAL_SLOT_CAPACITY,
+    return u64_minus(filler->source->capacity,
                      filler->writer.len + filler->records.len + filler->reserved);
 }
 
@@ -189,7 +196,7 @@ bool dal_slot_write(uint8_t *ret,
 {
     static uint8_t groups[DAL_SLOT_CAPACITY], records[DAL_SLOT_CAPACITY];
     const bool has_bundle = source->has_header != NULL;
-    struct writer writer = writer_make(ret, DAL_SLOT_CAPACITY);
+    struct writer writer = writer_make(ret, source->capacity);
     struct filler filler = {
         .source = source,
         .writer = writer_make(groups, sizeof groups),
@@ -198,6 +205,8 @@ bool dal_slot_write(uint8_t *ret,
         .slot.begin = *begin,
     };
 
+    CHECK(source->capacity >= DAL_SLOT_CAPACITY_MIN);
+    CHECK(source->capacity <= DAL_SLOT_CAPACITY);
     for (uint64_t index = begin->index; index <= last; index++) {
         const struct da_preblock *preblock = source->get(source->context, index);
         const uint32_t place = index == begin->index ? begin->place : 0;

@@ -8,8 +8,11 @@
 
 #include "sequencer/plan/da_batch.h"
 
-/* Protocol 025. The kernel takes the sizes that the protocol tells it. */
+/* The most that is put into a slot, however large L1's are: protocol 025's size. */
 #define DAL_SLOT_CAPACITY 380832u
+
+/* The least in which each slot makes progress, whatever the pre-blocks are. */
+#define DAL_SLOT_CAPACITY_MIN 160000u
 
 /* How far payload is written: up to place `place` of pre-block `index`. */
 struct dal_cursor {
@@ -19,6 +22,7 @@ struct dal_cursor {
 
 struct dal_source {
     struct digest network;
+    uint32_t capacity; /* of a slot, in bytes: DAL_SLOT_CAPACITY_MIN to DAL_SLOT_CAPACITY */
 
     /* Where pre-blocks are had from; NULL when it is not there. */
     const struct da_preblock *(*get)(const void *context, uint64_t index);

@@ -44,8 +44,8 @@ struct post {
 static enum da_headers headers_route(const struct post *post)
 {
     if (post->rollup->state.format < POSTING_FORMAT_BUNDLES) return DA_HEADERS_SEGMENTS;
-    if (post->rollup->state.settings.mode == CONFIG_MODE_DAL) return DA_HEADERS_IN_SLOTS;
-    if (post->rollup->state.settings.mode == CONFIG_MODE_INBOX) return DA_HEADERS_BUNDLES;
+    if (rollup_view_mode(post->rollup) == CONFIG_MODE_DAL) return DA_HEADERS_IN_SLOTS;
+    if (rollup_view_mode(post->rollup) == CONFIG_MODE_INBOX) return DA_HEADERS_BUNDLES;
     return post->feeder_has_headers ? DA_HEADERS_REVEALED : DA_HEADERS_SEGMENTS;
 }
 
@@ -53,7 +53,7 @@ static uint64_t inbox_last(const struct post *post)
 {
     const struct config_settings *settings = &post->rollup->state.settings;
 
-    if (settings->mode == CONFIG_MODE_INBOX) return UINT64_MAX;
+    if (rollup_view_mode(post->rollup) == CONFIG_MODE_INBOX) return UINT64_MAX;
     if (settings->mode == CONFIG_MODE_REVEAL) return u64_minus(settings->from, 1);
     return post->dal_inbox_last;
 }

@@ -7,6 +7,11 @@
 #include "common/clock.h"
 #include "common/log.h"
 
+_Static_assert(DAL_SLOT_CAPACITY == TEZOS_SLOT_BYTES, "no capacity is larger");
+_Static_assert(DAL_SLOT_CAPACITY_MIN <= TEZOS_SLOT_BYTES_MIN - TEZOS_PAGE_BYTES_MAX, "nor smaller");
+_Static_assert(POSTING_FORMAT_LARGE_SLOTS == TEZOS_LARGE_SLOTS_FORMAT,
+               "the table knows the kernel");
+
 struct publish {
     struct posting_options options;
     const struct rollup_view *rollup;
@@ -14,11 +19,13 @@ struct publish {
     struct dal_poster *publisher; /* NULL: another mode, or not one of the publishers */
     uint64_t publisher_settings;  /* their number then */
     uint8_t publisher_format;
+    struct tezos_slots publisher_slots;
     struct event *timer;
     struct dal_plan plan; /* under way, and its slots */
     uint8_t slots[DAL_PLAN_MAX][DAL_SLOT_CAPACITY];
     bool publishing;
     struct log_change logged;
+    struct log_change lost_logged;
     struct dal_poster_figures slots_before; /* posted under earlier settings */
 };
 
@@ -60,17 +67,21 @@ void publish_follow_settings(struct publish *publish)
 {
     const struct config_settings *settings = &publish->rollup->state.settings;
     const uint32_t self = publish->options.self;
-    const bool wanted = settings->mode == CONFIG_MODE_DAL && self < settings->publishers_count;
+    const struct tezos_slots *slots = &publish->rollup->slots;
+    const bool wanted =
+        rollup_view_mode(publish->rollup) == CONFIG_MODE_DAL && self < settings->publishers_count;
     struct dal_poster_options options = {
         .publishers = settings->publishers_count,
         .self = self,
-        .source = {.get = get_preblock, .context = publish},
+        .source = {.capacity = slots->capacity, .get = get_preblock, .context = publish},
+        .lag = (int32_t)slots->lag,
         .is_shown = is_shown,
     };
 
     if (publish->publisher != NULL &&
         (publish->publisher_settings != settings->number ||
-         publish->publisher_format != publish->rollup->state.format)) {
+         publish->publisher_format != publish->rollup->state.format ||
+         memcmp(&publish->publisher_slots, slots, sizeof *slots) != 0)) {
         publish->slots_before = count_slots(publish);
         dal_poster_free(publish->publisher);
         publish->publisher = NULL;
@@ -79,11 +90,13 @@ void publish_follow_settings(struct publish *publish)
     if (!wanted || publish->publisher != NULL) return;
     publish->publisher_settings = settings->number;
     publish->publisher_format = publish->rollup->state.format;
+    publish->publisher_slots = *slots;
     if (publish->rollup->state.format >= POSTING_FORMAT_BUNDLES)
         options.source.has_header = has_header;
     memcpy(options.source.network.bytes, publish->options.committee->network,
            sizeof options.source.network.bytes);
-    memcpy(options.slots, settings->slots, sizeof options.slots);
+    for (uint32_t i = 0; i < slots->count; i++)
+        options.slots[i / 8] |= settings->slots[i / 8] & (uint8_t)(1u << i % 8);
     publish->publisher = dal_poster_new(&options);
     log_info("publisher: number %" PRIu32 " of %" PRIu32 " in the rollup's settings", self + 1,
              settings->publishers_count);
@@ -103,6 +116,12 @@ void publish_take_slots(struct publish *publish, const struct dal_named *named, 
     const struct timeval delay = {(time_t)(wait / 1000000), (suseconds_t)(wait % 1000000)};
 
     dal_poster_head(publish->publisher, &rollup);
+    const bool is_lost = dal_poster_inbox_last(publish->publisher) > 0;
+    if (log_changed(&publish->lost_logged, is_lost) && is_lost)
+        log_warn("publisher: the kernel took neither of two slots with pre-block %" PRIu64
+                 ", which now goes through the inbox; check the publisher's key and balance, the "
+                 "DAL node, and Tezos' constants (dsn doctor --l1-node-url)",
+                 state->applied + 1);
     event_add(publish->timer, &delay);
 }
 
@@ -140,7 +159,7 @@ static void on_indexes_set(void *context, const json_t *json, const char *failur
     (void)json;
     if (failure == NULL && !publish->rollup->stopped && publish->plan.count > 0)
         rollup_publish(publish->rollup->client, on_published, publish, publish->slots[0],
-                       DAL_SLOT_CAPACITY, publish->plan.count);
+                       DAL_SLOT_CAPACITY, publish->publisher_slots.padded, publish->plan.count);
     else
         note_published(publish, failure);
 }

@@ -105,7 +105,7 @@ static enum sequencer_wait find_wait(const struct ways *ways, uint64_t fed)
         [DAL_NAMED] = SEQUENCER_WAIT_KERNEL,
     };
     const struct rollup_state *state = &ways->rollup->state;
-    const uint8_t mode = state->settings.mode;
+    const uint8_t mode = rollup_view_mode(ways->rollup);
     const uint64_t next = state->applied + 1;
 
     if (next > u64_max(chain_tip(ways->chain), state->accepted)) return SEQUENCER_WAIT_NOTHING;

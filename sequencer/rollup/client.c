@@ -277,23 +277,26 @@ void rollup_publish(struct rollup_client *client,
                     void *context,
                     const uint8_t *slots,
                     uint32_t each,
+                    uint32_t sent,
                     uint32_t count)
 {
     struct call *call = call_new(client, done, context);
-    const uint32_t items = count * (4 + each);
+    const uint32_t items = count * (4 + sent);
+    const uint32_t copied = each < sent ? each : sent;
     struct writer writer;
 
     call->server = PUBLISHER;
     call->is_binary = true;
     call->body_bytes = 8 + items;
-    call->body = malloc(call->body_bytes);
+    call->body = calloc(1, call->body_bytes);
     CHECK(call->body != NULL);
     writer = writer_make(call->body, call->body_bytes);
     writer_u32_be(&writer, 4 + items);
     writer_u32_be(&writer, items);
     for (uint32_t i = 0; i < count; i++) {
-        writer_u32_be(&writer, each);
-        writer_copy(&writer, slots + (size_t)i * each, each);
+        writer_u32_be(&writer, sent);
+        writer_copy(&writer, slots + (size_t)i * each, copied);
+        writer.len += sent - copied;
     }
     CHECK(!writer.failed);
     snprintf(call->path, sizeof call->path, "%s/local/dal/batcher/injection",

@@ -4,7 +4,7 @@
  * Used, and nothing else: global/smart_rollup_address, health, global/block/cemented/level,
  * local/last_published_commitment, global/monitor_blocks (a stream; while it is down
  * global/block/head/hash and /level are polled), global/block/{id}/durable/wasm_2_0_0/{value,subkeys}, version,
- * local/batcher/injection, local/batcher/queue/{id}, and for slots local/dal/slot/indices and
+ * local/batcher/injection, local/batcher/queue/{id}, and for slots global/block/{id}, local/dal/slot/indices and
  * local/dal/batcher/injection; of a feeder, status. State comes from one node, the batcher and the publisher of slots may be others. */
 #ifndef SEQUENCER_ROLLUP_CLIENT_H
 #define SEQUENCER_ROLLUP_CLIENT_H
@@ -72,7 +72,7 @@ void rollup_get_value_for_guest(struct rollup_client *client,
 void rollup_get_finalized_for_guest(struct rollup_client *client, rollup_done *done, void *context);
 
 /* The indexes that slots are published on from now on; then their contents, whole slots of `each` bytes one after the
- * other, which take the indexes in ascending order. */
+ * other, which take the indexes in ascending order. Each is sent as `sent` bytes: its start, or all of it and zeros. */
 void rollup_set_slots(struct rollup_client *client,
                       rollup_done *done,
                       void *context,
@@ -83,6 +83,7 @@ void rollup_publish(struct rollup_client *client,
                     void *context,
                     const uint8_t *slots,
                     uint32_t each,
+                    uint32_t sent,
                     uint32_t count);
 
 /* In mode `reveal` the publisher is a feeder: an object whose `last` is the pre-block up to which all pages are there. */

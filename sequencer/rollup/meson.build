@@ -1,5 +1,6 @@
 sequencer_rollup_sources = files(
   'client.c',
+  'constants.c',
   'copy.c',
   'heads.c',
   'json_items.c',

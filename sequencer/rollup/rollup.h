@@ -5,11 +5,13 @@
  *   view.h      what a sequencer currently knows of its rollup
  *   log.h       new entries of the bridge's lists
  *   copy.h      a copy of durable storage
- *   monitor.h   health, commitments and announced changes */
+ *   monitor.h   health, commitments and announced changes
+ *   constants.h   Tezos' constants */
 #ifndef SEQUENCER_ROLLUP_ROLLUP_H
 #define SEQUENCER_ROLLUP_ROLLUP_H
 
 #include "sequencer/rollup/client.h"
+#include "sequencer/rollup/constants.h"
 #include "sequencer/rollup/copy.h"
 #include "sequencer/rollup/log.h"
 #include "sequencer/rollup/monitor.h"

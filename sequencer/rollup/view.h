@@ -13,6 +13,7 @@ struct rollup_view {
     int32_t l1_level;    /* of L1's head, as the rollup node knows it; 0: unknown */
     uint64_t post_at_us; /* the time to post in this level */
     struct rollup_health health;
+    struct tezos_slots slots; /* constants.c writes it */
     bool has_state;
     struct rollup_state state; /* at the last head that was read */
     bool stopped;              /* after an alarm, or while closing: start no request */
@@ -23,6 +24,14 @@ static inline bool rollup_view_is_behind(const struct rollup_view *view)
 {
     return view->health.is_degraded || view->health.blocks_late > ROLLUP_HEALTH_LATE_MAX ||
            (int64_t)view->l1_level - view->head_level > ROLLUP_HEALTH_LATE_MAX;
+}
+
+/* The mode to post in: the rollup's, or `inbox` while Tezos' constants leave it no usable slots. */
+static inline uint8_t rollup_view_mode(const struct rollup_view *view)
+{
+    const uint8_t mode = view->state.settings.mode;
+
+    return mode == CONFIG_MODE_DAL && view->slots.capacity == 0 ? CONFIG_MODE_INBOX : mode;
 }
 
 #endif

@@ -34,7 +34,7 @@ class Deployment(Rollup):
                  *self.packing, "--installer", self.home / "pages", "--output", self.home / name)
         return self.home / name
 
-    def start_node(self, build):
+    def start_node(self, build, *more):
         """The blocks of a previous node must survive."""
         block = f"/global/block/{self.level()}/state_hash"
         before = self.get(self.rollup_port, block)
@@ -47,7 +47,7 @@ class Deployment(Rollup):
             flags += ["--preimages-endpoint", self.feeder_url]
         self.node = self.members.spawn(
             [build / release.ROLLUP, "--data-dir", self.home / "rollup", "--preimages", self.home / "pages",
-             "--rpc-port", self.rollup_port, "--block-time", "300ms", *flags], f"{self.name}/rollup")
+             "--rpc-port", self.rollup_port, "--block-time", "300ms", *flags, *more], f"{self.name}/rollup")
         until(lambda: self.value("/accepted"), 120, lambda: f"{self.name}: the rollup runs: {self.node.tail()}")
         check(before in (None, self.get(self.rollup_port, block)), f"{self.name}: {block} has changed")
 

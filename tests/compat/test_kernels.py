@@ -8,6 +8,7 @@ from tests.cluster.lib.living import LivingCluster
 from tests.cluster.rollup.bridge import BRIDGE
 from tests.cluster.rollup.payload import FLAGS
 from tests.cluster.rollup.rollup import check_history
+from large_slots import large_slots
 from served_rollup import Deployment
 
 MODES = {release.FIRST: ("inbox", "reveal"), release.LAST: ("inbox", "reveal", "dal")}
@@ -69,10 +70,8 @@ def test(args, directory, clusters):
         check_served(cluster, [rebuilt])
         step("the release's applications run in today's kernel")
     else:
-        inbox.activate(inbox.announce())
-        inbox.wait(inbox.is_upgraded, "today's kernel is installed")
-        step("upgraded to today's kernel")
-    check_served(cluster, [inbox])
+        large_slots(cluster, rollups[-1])  # with the upgrade to today's kernel
+    check_served(cluster, [inbox] if args.release == release.FIRST else rollups)
 
 
 if __name__ == "__main__":

@@ -15,6 +15,7 @@
 #include "common/format/envelope.h"
 #include "common/format/page.h"
 #include "common/format/preblock.h"
+#include "common/tezos/constants.h"
 #include "consensus/api/api.h"
 #include "consensus/core/attestor.h"
 #include "consensus/core/certifier.h"
@@ -513,6 +514,12 @@ static void show_checkpoint(const struct world *world)
 
 /* ---- tables ---------------------------------------------------------------------------------- */
 
+static void show_constants(const struct world *world)
+{
+    (void)world;
+    tezos_print_rules(stdout);
+}
+
 static void show_limits(const struct world *world)
 {
     struct core_parameters core = core_parameters_default();
@@ -621,6 +628,7 @@ static const struct {
     {"control", show_control_frames},
     {"bulk", show_bulk_frames},
     {"limits", show_limits},
+    {"constants", show_constants},
     {"timing", show_timing},
     {"envelope", show_envelope},
 };

@@ -4,6 +4,7 @@
 
 #include "common/format/bytes.h"
 #include "common/tezos/answer.h"
+#include "common/tezos/constants.h"
 #include "common/wallet/wallet.h"
 
 /* One JSON answer of a rollup node that may be anything, as each of the questions that it could be the answer to.
@@ -73,6 +74,21 @@ static void check_texts(const json_t *json)
     if (rollup_read_message(&state, &level, json)) CHECK(level >= 0);
 }
 
+static void check_constants(const json_t *json)
+{
+    const struct tezos_rollup rollup = {.uses_dal = true, .format = TEZOS_LARGE_SLOTS_FORMAT};
+    struct tezos_constants constants = tezos_constants_assumed();
+
+    (void)tezos_constants_read_l1(&constants, json);
+    (void)tezos_constants_read_block(&constants, json);
+    (void)tezos_constants_read_pvm(&constants, json);
+    const struct tezos_slots slots = tezos_slots(&constants, &rollup);
+    if (slots.capacity == 0) return;
+    CHECK(slots.capacity >= TEZOS_SLOT_BYTES_MIN - TEZOS_PAGE_BYTES_MAX);
+    CHECK(slots.capacity <= TEZOS_SLOT_BYTES);
+    CHECK(slots.padded <= constants.values[TEZOS_SLOT_SIZE]);
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     json_t *json = json_loadb((const char *)data, size, JSON_DECODE_ANY, NULL);
@@ -81,6 +97,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     check_names(json);
     check_ids(json);
     check_texts(json);
+    check_constants(json);
     json_decref(json);
     return 0;
 }

@@ -244,11 +244,13 @@ static void start_sequencer(uint32_t self)
                                                   .self = self,
                                                   .window_bytes = setup->window_bytes});
     struct dal_poster_options options = {
-        .source = {.get = get,
+        .source = {.capacity = DAL_SLOT_CAPACITY,
+                   .get = get,
                    .has_header = setup->segments ? NULL : has_header,
                    .context = poster},
         .publishers = setup->sequencers,
         .self = self,
+        .lag = DAL_LAG_MAX,
         .is_shown = is_shown,
     };
 

@@ -136,8 +136,11 @@ static void begin(const char *spec_text, uint64_t seed)
     memset(orders, 0, sizeof orders);
     slowness = seed;
     for (uint32_t i = 0; i < CHAIN_PUBLISHERS; i++) {
-        struct dal_poster_options options = {
-            .publishers = CHAIN_PUBLISHERS, .self = i, .source.get = get, .is_shown = is_shown};
+        struct dal_poster_options options = {.publishers = CHAIN_PUBLISHERS,
+                                             .self = i,
+                                             .source = {.capacity = DAL_SLOT_CAPACITY, .get = get},
+                                             .lag = DAL_LAG_MAX,
+                                             .is_shown = is_shown};
         memcpy(options.source.network.bytes, chain.network, sizeof options.source.network.bytes);
         memcpy(options.slots, settings.slots, DAL_SLOTS / 8); /* as many as L1 has */
         posters[i] = dal_poster_new(&options);

@@ -7,6 +7,8 @@
 
 #include "common/format/codec.h"
 #include "common/format/preblock.h"
+#include "common/tezos/constants.h"
+#include "rollup-kernel/kernel/config.h"
 #include "sequencer/plan/dal_slot.h"
 #include "tests/kernel/slots.h"
 
@@ -78,10 +80,10 @@ static int tear_down(void **state)
     return 0;
 }
 
-static void make_slots(void)
+static void make_slots(uint32_t capacity)
 {
     struct dal_cursor cursor = {1, 0};
-    struct dal_source source = {.get = get};
+    struct dal_source source = {.capacity = capacity, .get = get};
 
     memcpy(source.network.bytes, chain.network, sizeof source.network.bytes);
     for (made_count = 0;
@@ -110,12 +112,13 @@ static void run_level(void)
         blob_free(&rig.blobs[--rig.count]);
 }
 
-static void play(bool backwards)
+static void play(bool backwards, struct slots_shape shape)
 {
     uint32_t all[SLOTS];
 
     rig_open(&rig, &chain, MODEL_LOG, 2, NULL);
     slots_attach(&slots, &rig);
+    slots.shape = shape;
     run_level();
     rig_segment(&rig, 1, PREBLOCKS);
     for (uint32_t i = 0; i < made_count; i++) {
@@ -141,17 +144,34 @@ static void play(bool backwards)
 static void the_kernel_takes_the_slots_in_any_order(void **state)
 {
     (void)state;
-    make_slots();
+    make_slots(DAL_SLOT_CAPACITY);
     assert_true(made_count > 4);
-    play(false);
-    play(true);
+    play(false, (struct slots_shape){96, SLOT_PAGE_BYTES});
+    play(true, (struct slots_shape){96, SLOT_PAGE_BYTES});
+}
+
+/* Full slots, so that a byte which the kernel does not read would be missed. */
+static void the_kernel_reads_all_that_is_put_into_a_slot_of_another_size(void **state)
+{
+    static const struct slots_shape shapes[] = {{128, 3967}, {64, 3967}, {256, 1750}, {96, 4096}};
+    const struct tezos_rollup rollup = {.uses_dal = true, .format = POSTING_FORMAT_LARGE_SLOTS};
+    struct tezos_constants constants = tezos_constants_assumed();
+
+    (void)state;
+    for (size_t i = 0; i < sizeof shapes / sizeof shapes[0]; i++) {
+        constants.values[TEZOS_PAGES_PER_SLOT] = shapes[i].pages;
+        constants.values[TEZOS_PAGE_SIZE] = shapes[i].page_bytes;
+        constants.values[TEZOS_SLOT_SIZE] = shapes[i].pages * shapes[i].page_bytes;
+        make_slots(tezos_slots(&constants, &rollup).capacity);
+        play(false, shapes[i]);
+    }
 }
 
 /* All but one are full: less than a page and what is above it is left. */
 static void slots_are_filled(void **state)
 {
     (void)state;
-    make_slots();
+    make_slots(DAL_SLOT_CAPACITY);
     for (uint32_t i = 0; i + 1 < made_count; i++) {
         size_t used = DAL_SLOT_CAPACITY;
         while (bytes[i][used - 1] == 0)
@@ -171,7 +191,7 @@ static void a_slot_ends_with_a_handover(void **state)
     assert_int_equal(da_handover_make(&preblocks[2], &header, &ordinary->quorum,
                                       (struct bytes){body, sizeof body}),
                      OK);
-    make_slots();
+    make_slots(DAL_SLOT_CAPACITY);
     assert_int_equal(made[0].last, 2);
     assert_int_equal(made[1].first, 3);
     da_preblock_free(preblocks[2]);
@@ -182,6 +202,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_kernel_takes_the_slots_in_any_order),
+        cmocka_unit_test(the_kernel_reads_all_that_is_put_into_a_slot_of_another_size),
         cmocka_unit_test(slots_are_filled),
         cmocka_unit_test(a_slot_ends_with_a_handover),
     };
