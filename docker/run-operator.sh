@@ -2,23 +2,25 @@
 # dsn-operator COMMAND [ARGUMENT...]: runs a command of the rollup operator in a container, with docker or podman.
 # In a clone: make run-operator ARGS="COMMAND ARGUMENT...".
 #
-#   ENV_FILE     the settings below, one NAME=VALUE a line (default ./operator.env; in a clone docker/operator/operator.env)
+#   ENV_FILE     file of the settings, one NAME=VALUE a line (default ./operator.env; in a clone docker/operator/operator.env)
 #   KERNEL       the packed kernel or its installer, on this machine (in a clone, default build/local/kernel.wasm)
 #   OCTEZ_IMAGE  the image with Octez' programs that the container is built on
 #   ENGINE       docker or podman
 #
+# KERNEL and OCTEZ_IMAGE may also be in that file. The settings under "Environment" below must be.
 # Keys and data are in the volume dsn-operator.
 set -euo pipefail
 self=$(readlink -f "$0")
 here=$(dirname "$self")
+caller=$PWD
 if [ -d "$here/operator" ]; then
     cd "$here/.."
     context=docker/operator contracts=rollup-kernel/contracts programs=$PWD/build/release/consensus/tools
-    env_file=${ENV_FILE:-$context/operator.env} kernel=${KERNEL:-build/local/kernel.wasm}
+    env_file=${ENV_FILE:-$context/operator.env} kernel=build/local/kernel.wasm
 else
     contracts=$(dirname "$here")/share/dsn programs=$here
     context=$contracts/operator
-    env_file=${ENV_FILE:-operator.env} kernel=${KERNEL:-}
+    env_file=${ENV_FILE:-operator.env} kernel=
 fi
 
 fail() { echo "dsn-operator: $1" >&2 && exit "${2:-2}"; }
@@ -99,8 +101,14 @@ settings=()
 read_settings
 [ ${#settings[@]} -gt 0 ] || refuse ": holds no setting"
 arguments=(run --rm --init -v dsn-operator:/operator)
-[ -f "$kernel" ] && arguments+=(-v "$(realpath "$kernel"):/kernel/kernel.wasm:ro")
-for file in "$contracts"/*.tz "$(dirname "$kernel")"/00*; do # an installer's pages
+kernel=${KERNEL:-$(setting KERNEL "$kernel")}
+files=("$contracts"/*.tz)
+if [ -f "$kernel" ]; then
+    arguments+=(-v "$(realpath "$kernel"):/kernel/kernel.wasm:ro")
+    settings+=(KERNEL=/kernel/kernel.wasm)
+    files+=("$(dirname "$kernel")"/00*) # an installer's pages
+fi
+for file in "${files[@]}"; do
     [ ! -f "$file" ] || arguments+=(-v "$(realpath "$file"):/kernel/$(basename "$file"):ro")
 done
 case $1 in
@@ -121,6 +129,7 @@ esac
 
 base=${OCTEZ_IMAGE:-$(setting OCTEZ_IMAGE "")}
 "$engine" build -q ${base:+--build-arg "OCTEZ_IMAGE=$base"} -t dsn-operator "$context" >/dev/null </dev/null
+cd "$caller"
 case "$1 ${2:--}" in
 export_*" -"* | import_*" -"* | import_snapshot" http"*://*) ;;
 export_*)

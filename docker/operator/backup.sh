@@ -5,8 +5,10 @@
 wallet_files="client/public_key_hashs client/public_keys client/secret_keys"
 
 # Sets `scratch` to a new directory that is removed at exit. It is on the volume, because /tmp is small in a container.
+# It also removes what a killed run of the same command has left.
 make_scratch() {
-    scratch=$(mktemp -d "$home/scratch.XXXXXX")
+    rm -rf "$home/scratch.$command".*
+    scratch=$(mktemp -d "$home/scratch.$command.XXXXXX")
     trap 'rm -rf "$scratch"' EXIT
     trap 'exit 1' HUP INT PIPE TERM
 }
@@ -59,17 +61,34 @@ import_keys() {
     address
 }
 
+has_state() { [ -f "$1/metadata" ]; }
+
+# The first level that the L1 node has in full.
+l1_savepoint() { l1_number /chains/main/levels/savepoint level; }
+
+# Octez imports a snapshot only if L1 has its last commitment. If this node were lost before it published that one, a
+# snapshot of a later level would be useless.
+committed_level() {
+    level=$(l1_number "$(rollup_rpc)/staker/$(address)/staked_on_commitment" inbox_level)
+    [ -n "$level" ] || level=$(l1_number "$(rollup_rpc)/last_cemented_commitment_hash_with_level" level)
+    origin=$(l1_number "$(rollup_rpc)/genesis_info" level)
+    oldest=$(l1_savepoint)
+    [ "${level:-0}" -gt "${origin:-0}" ] && [ "$level" -gt "${oldest:-0}" ] ||
+        fail "L1 has no recent commitment of this operator: let the node publish one, or add --level finalized"
+    echo "$level"
+}
+
 export_snapshot() {
     need_new_file "${1:-}"
     target=$1
     shift
     has_state "$node_dir" || fail "the rollup node has no state yet: run run_node" 2
-    # Octez imports a snapshot only if L1 has its last commitment. If this node were lost before it published that one,
-    # a snapshot of the finalized level would be useless.
-    level=$(l1_number "$(rollup_rpc)/staker/$(address)/staked_on_commitment" inbox_level)
     case " $* " in
     *" --level"*) ;;
-    *) set -- "$@" --level "${level:-finalized}" ;;
+    *)
+        level=$(committed_level)
+        set -- "$@" --level "$level"
+        ;;
     esac
     make_scratch
     TMPDIR=$scratch rollup_node snapshot export "$scratch/snapshot" --data-dir "$node_dir" "$@" >&2
@@ -77,65 +96,75 @@ export_snapshot() {
     deliver "$scratch/snapshot" "$target"
 }
 
-# stage_snapshot DIR SOURCE [FLAG...]: creates DIR.imported. Octez checks a snapshot after it has unpacked it, and a node
-# that ran on a refused one could lose the bond, so the snapshot is unpacked elsewhere.
-stage_snapshot() {
-    staged=$1.imported unchecked=$1.importing source=$2
-    shift 2
-    wanted=$(rollup_address)
-    rm -rf "$unchecked"
-    if ! rollup_node snapshot import "$source" --data-dir "$unchecked" "$@" >&2; then
-        rm -rf "$unchecked"
-        fail "the snapshot was refused, and nothing has changed"
-    fi
-    if ! grep -q "\"$wanted\"" "$unchecked/metadata"; then
-        rm -rf "$unchecked"
-        fail "the snapshot is of another rollup; expected one of $wanted" 2
-    fi
-    stage "$unchecked" "$staged"
+# need_stopped DIR. No shell tool sees Octez' lock, but its import takes that lock before it opens the file.
+need_stopped() {
+    [ ! -d "$1" ] || rollup_node snapshot import "$1/no-such-file" --force --data-dir "$1" 2>&1 |
+        grep -q "Cannot open snapshot file" || fail "a node runs in $1: stop it first" 2
 }
 
-# stage FROM TO. A directory of the name TO is always whole, also after a power loss.
-stage() {
-    sync -f "$1"
-    [ ! -d "$2" ] || mv "$2" "$1/replaced"
-    rm -rf "$1/replaced"
-    mv "$1" "$2"
+# unpack_snapshot SOURCE [FLAG...]: into $scratch/state. Octez checks a snapshot only after it has unpacked it, and a
+# node that ran on a refused one could lose the bond.
+unpack_snapshot() {
+    wanted=$(rollup_address)
+    make_scratch
+    rollup_node snapshot import "$@" --data-dir "$scratch/state" >&2 || fail "the snapshot was refused, and nothing has changed"
+    grep -q "\"$wanted\"" "$scratch/state/metadata" || fail "the snapshot is of another rollup; expected one of $wanted" 2
+}
+
+# move_state FROM DIR. DIR keeps its config.json and its pages, to which a feeder may be adding.
+move_state() {
+    need_stopped "$2"
+    if has_state "$2"; then
+        set_aside "$2"
+        mkdir "$2"
+        for kept in config.json wasm_2_0_0; do
+            [ ! -e "$aside/$kept" ] || cp -R "$aside/$kept" "$2"
+        done
+    fi
+    mkdir -p "$1/wasm_2_0_0" "$2/wasm_2_0_0"
+    find "$1/wasm_2_0_0" -type f -exec mv -f -t "$2/wasm_2_0_0" {} +
+    for entry in "$1"/*; do
+        case ${entry##*/} in lock | metadata | wasm_2_0_0) continue ;; esac
+        rm -rf "${2:?}/${entry##*/}"
+        mv "$entry" "$2"
+    done
+    # DIR has a state once it has this file, so an interrupted import can be repeated.
+    sync -f "$2"
+    mv "$1/metadata" "$2"
 }
 
 import_snapshot() {
+    replace=no
+    if [ "${2:-}" = --replace ]; then
+        replace=yes source=$1
+        shift 2
+        set -- "$source" "$@"
+    fi
     need_file_argument "${1:-}"
-    stage_snapshot "$node_dir" "$@"
-    if has_key publisher; then
-        rm -rf "$publisher_dir.importing"
-        cp -R "$node_dir.imported" "$publisher_dir.importing"
-        stage "$publisher_dir.importing" "$publisher_dir.imported"
+    for_node='' for_publisher=''
+    if [ "$replace" = yes ] || ! has_state "$node_dir"; then for_node=$node_dir; fi
+    if has_key publisher && { [ "$replace" = yes ] || ! has_state "$publisher_dir"; }; then for_publisher=$publisher_dir; fi
+    [ -n "$for_node$for_publisher" ] || fail "the node has a state already; --replace after the file moves that aside" 2
+    need_stopped "$for_node"
+    need_stopped "$for_publisher"
+    unpack_snapshot "$@"
+    if [ -n "$for_publisher" ]; then
+        cp -R "$scratch/state" "$scratch/copy"
+        move_state "$scratch/copy" "$for_publisher"
     fi
-    echo "operator: the node uses this snapshot from its next start" >&2
+    [ -z "$for_node" ] || move_state "$scratch/state" "$for_node"
 }
 
-# adopt_snapshot DIR: replaces DIR by DIR.imported, but keeps its pages and config.json. It can be repeated after a crash.
-adopt_snapshot() {
-    if [ -d "$1/wasm_2_0_0" ]; then
-        mkdir -p "$1.imported/wasm_2_0_0"
-        find "$1.imported/wasm_2_0_0" -type f -exec mv -f -t "$1/wasm_2_0_0" {} +
-        rmdir "$1.imported/wasm_2_0_0"
-        mv "$1/wasm_2_0_0" "$1.imported"
+# prepare_state DIR: a node starts from its state, from SNAPSHOT, or from the origination if L1 still has that block.
+prepare_state() (
+    ! has_state "$1" || exit 0
+    if [ -n "${SNAPSHOT:-}" ]; then
+        unpack_snapshot "$SNAPSHOT"
+        move_state "$scratch/state" "$1"
+        exit
     fi
-    [ ! -f "$1/config.json" ] || cp "$1/config.json" "$1.imported"
-    if [ -d "$1" ]; then rmdir "$1" 2>/dev/null || set_aside "$1"; fi
-    mv -T "$1.imported" "$1"
-}
-
-has_state() { [ -f "$1/metadata" ]; }
-
-# prepare_state DIR: a node starts from its state, from a snapshot, or from the origination if L1 still has that block.
-prepare_state() {
-    if [ -n "${SNAPSHOT:-}" ] && ! has_state "$1" && [ ! -d "$1.imported" ]; then stage_snapshot "$1" "$SNAPSHOT"; fi
-    [ ! -d "$1.imported" ] || adopt_snapshot "$1"
-    ! has_state "$1" || return 0
     origin=$(l1_number "$(rollup_rpc)/genesis_info" level)
-    oldest=$(l1_number /chains/main/levels/savepoint level)
-    [ "${oldest:-0}" -le "${origin:-${oldest:-0}}" ] ||
+    oldest=$(l1_savepoint)
+    [ -z "$origin" ] || [ "${oldest:-0}" -le "$origin" ] ||
         fail "the rollup began at level $origin, but the L1 node's history begins at $oldest: run import_snapshot, set SNAPSHOT, or use an archive L1 node" 2
-}
+)

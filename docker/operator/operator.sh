@@ -13,7 +13,7 @@
 #   export_keys FILE         save the secret keys and the rollup's address; - is standard output
 #   import_keys FILE         restore them into an empty volume; - is standard input
 #   export_snapshot FILE     save the rollup node's state, also while it runs; further flags go to Octez
-#   import_snapshot FILE     check a snapshot, which may be a URL; the nodes use it from their next start
+#   import_snapshot FILE     give that state to each node that has none; with --replace, to all. FILE may be a URL
 #
 # Environment:
 #   NETWORK         name of the L1 network; keys and data of each are apart (required)
@@ -258,7 +258,7 @@ deploy_rollup() {
     [ -n "$found" ] || fail "the client named no rollup address: $home/origination.log"
     echo "$found" >"$home/rollup-address"
     # The state of another rollup is of no use to this one, but nothing is destroyed.
-    for dir in "$node_dir" "$node_dir.imported" "$publisher_dir" "$publisher_dir.imported"; do
+    for dir in "$node_dir" "$publisher_dir"; do
         [ ! -d "$dir" ] || set_aside "$dir"
     done
     [ -z "${unbound:-}" ] || bind_to "$found"

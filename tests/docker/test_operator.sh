@@ -19,6 +19,7 @@ case "$*" in
 */simulate_operation | *" /monitor/heads/"*) echo "Command failed" >&2 && exit 1 ;;
 */genesis_info) printf '{ "level": 100,\n  "commitment_hash": "src1" }\n' ;;
 */savepoint) echo "{ \"block_hash\": \"BL1\", \"level\": ${SAVEPOINT:-0} }" ;;
+*_with_level) echo "{ \"level\": ${CEMENTED:-100} }" ;;
 */staked_on_commitment) echo "${STAKED:-null}" ;;
 "list known addresses")
     [ ! -f "$STATE/key" ] || echo "operator: tz1abc (unencrypted sk known)"
@@ -44,7 +45,11 @@ case "$5 $6" in
 "snapshot export") cp "$9/metadata" "$7" && echo "Snapshot exported" ;;
 "snapshot info") echo "Valid smart rollup node snapshot." ;;
 "snapshot import")
-    mkdir -p "$9/wasm_2_0_0" && touch "$9/wasm_2_0_0/00cd" && cat "$7" >"$9/metadata" && ! grep -q forged "$9/metadata"
+    if [ "$8" = --force ]; then
+        [ -f "${10}/running" ] || echo "Cannot open snapshot file $7" >&2
+        exit 1
+    fi
+    mkdir -p "$9/wasm_2_0_0" && touch "$9/wasm_2_0_0/00cd" "$9/store" && cat "$7" >"$9/metadata" && ! grep -q forged "$9/metadata"
     exit
     ;;
 esac
@@ -170,7 +175,11 @@ SAVEPOINT=101 expect 2 "began at level 100, but the L1 node's history begins at 
 echo "\"$(cat "$home/rollup-address")\" first" >"$node/metadata"
 SAVEPOINT=101 expect 0 "run operator" run_node
 STAKED='{ "inbox_level": 120 }' expect 0 "--level 120" export_snapshot "$work/snapshot"
-expect 0 "--level finalized" export_snapshot -
+expect 1 "no recent commitment" export_snapshot -
+export CEMENTED=110
+expect 0 "--level 110" export_snapshot -
+SAVEPOINT=110 expect 1 "no recent commitment" export_snapshot -
+mkdir "$home/scratch.export_snapshot.killed"
 STAKED='{ "inbox_level": 120 }' expect 0 "--level head with" export_snapshot - --level head
 holds cmp "$work/snapshot" "$node/metadata"
 holds cmp "$work/snapshot" <(operator export_snapshot - 2>/dev/null)
@@ -179,21 +188,23 @@ expect 2 "expected a file" export_snapshot --compact
 sed -i s/first/second/ "$node/metadata"
 echo '"sr1other"' >"$work/other"
 sed s/first/forged/ "$work/snapshot" >"$work/forged"
-expect 2 "another rollup" import_snapshot "$work/other"
-expect 1 "was refused" import_snapshot "$work/forged"
+expect 2 "another rollup" import_snapshot "$work/other" --replace
+expect 1 "was refused" import_snapshot "$work/forged" --replace
 SNAPSHOT=$work/snapshot expect 0 "run operator" run_node
+expect 0 "snapshot import" import_snapshot "$work/snapshot"
+holds cmp "$work/snapshot" "$home/publisher-node/metadata"
+SAVEPOINT=101 expect 0 "run batcher" run_publisher
+expect 2 "has a state already" import_snapshot "$work/snapshot"
+touch "$node/running" "$node/wasm_2_0_0/00ef"
+expect 2 "stop it first" import_snapshot "$work/snapshot" --replace
 holds grep -q second "$node/metadata"
-expect 0 "from its next start" import_snapshot "$work/snapshot"
-expect 0 "from its next start" import_snapshot - <"$work/snapshot"
-holds grep -q second "$node/metadata"
-touch "$node/wasm_2_0_0/00ef"
-expect 0 "the former state is in" run_node
+mv "$node/running" "$node/store-wal"
+expect 0 "the former state is in" import_snapshot - --replace <"$work/snapshot"
 holds grep -q second "$node".*/metadata
+holds [ -f "$(echo "$node".*/wasm_2_0_0/00ef)" ]
 holds cmp "$work/snapshot" "$node/metadata"
 holds [ "$(echo "$node"/* "$node"/wasm_2_0_0/* | sed "s|$node/||g")" = \
-    "config.json dsn-config.json metadata wasm_2_0_0 wasm_2_0_0/00ab wasm_2_0_0/00cd wasm_2_0_0/00ef" ]
-SAVEPOINT=101 expect 0 "run batcher" run_publisher
-holds cmp "$work/snapshot" "$home/publisher-node/metadata"
+    "config.json metadata store wasm_2_0_0 wasm_2_0_0/00ab wasm_2_0_0/00cd wasm_2_0_0/00ef" ]
 rm -r "$node"
 SNAPSHOT=$work/forged expect 1 "was refused" run_node
 SNAPSHOT=$work/snapshot SAVEPOINT=101 expect 0 "run operator" run_node
@@ -204,7 +215,7 @@ holds operator export_keys "$work/keys.tar"
 holds [ "$(stat -c %a "$work/keys.tar")" = 600 ]
 expect 2 "exists already" export_keys "$work/keys.tar"
 expect 2 "there are keys already" import_keys "$work/keys.tar"
-holds [ -z "$(find "$home" -name 'scratch.*' -o -name '*.import*')" ]
+holds [ -z "$(find "$home" -name 'scratch.*')" ]
 mv "$home" "$work/lost"
 expect 2 "expected a file that export_keys wrote" import_keys "$work/snapshot"
 expect 0 "tz1abc" import_keys - <"$work/keys.tar"

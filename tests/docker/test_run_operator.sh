@@ -3,6 +3,7 @@
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 work=$(mktemp -d)
+export KERNEL=$work/none
 trap 'rm -rf "$work"' EXIT
 failed=0
 
@@ -41,15 +42,22 @@ expect '*operator.env:2: expected NAME=VALUE*' 'A=1\r\nNETWORK: test\r\n'
 expect '*operator.env:1: *quote*' 'NETWORK="test\n'
 expect '*UTF-16*' '\xff\xfeN\x00=\x001\x00'
 
-operator() { ENGINE=$work/engine ENV_FILE=$work/operator.env docker/run-operator.sh "$@" 2>&1; }
+expect $'NETWORK=shadownet\nNODE_URI=http://l1-node:8732\nLOG_CONFIG=? -> info' "$(<docker/operator/operator.env.example)"
+
+root=$PWD
+cd "$work"
+operator() { ENGINE=$work/engine ENV_FILE=$work/operator.env "$root/docker/run-operator.sh" "$@" 2>&1; }
 holds() { "$@" || { echo "FAILED: $*" && failed=1; }; }
-printf 'NETWORK=test\nRPC_PORT=8942\nOCTEZ_IMAGE=ours\n' >"$work/operator.env"
-operator run_node >/dev/null
+printf 'NETWORK=test\nRPC_PORT=8942\nOCTEZ_IMAGE=ours\nKERNEL=%s\n' "$work/k.wasm" >"$work/operator.env"
+touch k.wasm 00ab
+unset KERNEL
+holds [ "$(operator run_node | grep KERNEL | sort -u)" = KERNEL=/kernel/kernel.wasm ]
+holds grep -q -- "/k.wasm:/kernel/kernel.wasm:ro .*/00ab:/kernel/00ab:ro" "$work/engine.record"
 holds grep -q -- "-p 127.0.0.1:8942:8942" "$work/engine.record"
 holds grep -q -- "--build-arg OCTEZ_IMAGE=ours" "$work/engine.record"
 ! EXIT=1 operator export_keys "$work/keys" || failed=1
 holds [ -z "$(find "$work" -name 'keys*')" ]
-operator export_keys "$work/keys"
+operator export_keys keys
 holds grep -q -- "--log-driver none .* export_keys" "$work/engine.record"
 holds [ "$(stat -c %a "$work/keys")" = 600 ]
 holds grep -q "exists already" <(operator export_keys "$work/keys")

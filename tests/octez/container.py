@@ -45,7 +45,7 @@ class Terminal:
     """An operator's shell, in a folder with the files that the manual names."""
 
     def __init__(self, world, environment, keys):
-        self.l1, self.environment, self.folder = world.l1, dict(environment), world.directory / "team"
+        self.l1, self.environment, self.folder = world.l1, environment, world.directory / "team"
         self.folder.mkdir()
         shutil.copy(world.cluster.committee, self.folder / "committee.json")
         shutil.copy(world.build / KERNEL, self.folder / "kernel.wasm")
@@ -62,8 +62,6 @@ class Terminal:
 
     def type(self, line):
         step(f"$ {' '.join(line.split('#')[0].split())}")
-        if line.startswith("export "):
-            return self.environment.update([line.removeprefix("export ").split("=")])
         if " run_node" not in line:
             return self.l1.run(*self.shell(line), **self.environment)
         self.process = self.l1.spawn("run_node", *self.shell(line), **self.environment)
@@ -134,11 +132,13 @@ def recover(world, terminal, rollup, signer):
     terminal.type(export)
     pay(world, rollup, signer)
     terminal.lose_volume()
-    del terminal.environment["KERNEL"]
+    shutil.rmtree(terminal.folder / "pages")
+    (snapshot,) = terminal.folder.glob("*.snapshot")
     check(terminal.type(restore_keys) == world.staker, "the operator's address")
     terminal.refuses("dsn-operator run_node", "run import_snapshot")
     for line in restore:
-        terminal.type(line)
+        terminal.type(line.replace("DATE", snapshot.stem))
+    terminal.refuses(f"dsn-operator import_snapshot {snapshot.name} --replace", "stop it first")
     wait_committed(world, pay(world, rollup, signer))
     check(not l1.block(f"context/smart_rollups/smart_rollup/{world.address}/staker/{world.staker}/conflicts"),
           "the operator's commitments conflict")
