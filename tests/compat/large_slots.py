@@ -79,9 +79,14 @@ class World:
 
         self.rollup.wait(holds, f"/readyz answers {code} with {text}")
 
-    def check_named(self, text):
+    def check_named(self, text, *flags):
         check(text in self.rollup.sequencer.log.read_text(), f"the log lacks {text}")
         check(any(text in line for line in self.rollup.status()["constants"]), f"/status lacks {text}")
+        home = self.cluster.home(1)
+        said = self.cluster.run(self.cluster.tool("dsn"), "doctor", "--committee", self.cluster.committee, "--key",
+                                home / "key", "--network-key", home / "network-key", "--data-dir", home / "doctor",
+                                "--timeout", "60s", "--rollup-node-url", self.url, *flags, code=1).stdout
+        check(any(line.startswith("WRONG") and text in line for line in said.splitlines()), said)
 
     def load(self, name, count):
         """Each transaction is too large for the inbox in mode dal. Returns how many messages were posted there."""
@@ -116,7 +121,7 @@ def large_slots(cluster, rollup):
     check(world.load("padded", 2) == 0 and set(world.tezos.slots) == {100 * PAGE_BYTES + 1}, f"{world.tezos.slots}")
     world.tezos.changes = {"minimal_block_delay": "4", "smart_rollup_message_size_limit": 2048}
     world.wait_readyz(503, "smart_rollup_message_size_limit is 2048")
-    world.check_named("minimal_block_delay is 4")
+    world.check_named("minimal_block_delay is 4", *l1)
     check(rollup.status()["unmet_constants"] == 2, f"{rollup.status()}")
     world.tezos.changes = {}
     world.wait_readyz(200, "ready")

@@ -11,6 +11,7 @@
 #include "common/crypto/hash_pages.h"
 #include "common/metrics.h"
 #include "consensus/signer/signer.h"
+#include "consensus/tools/committee/constants_check.h"
 #include "consensus/tools/committee/machine.h"
 #include "consensus/tools/committee/roll_call.h"
 #include "consensus/tools/committee/rollup_check.h"
@@ -34,6 +35,7 @@ struct doctor_settings {
     char *bridge_log;
     char *rollup_node_url;
     struct config_list namespace_rollups;
+    char *l1_node_url;
     uint64_t timeout;
     bool tls;
     char *tls_ca;
@@ -76,6 +78,8 @@ static const struct config_field fields[] = {
      "same as the flag of dsn-node", 0},
     {"namespace_rollups", CONFIG_LIST, FIELD(namespace_rollups), "", 0, 0, NULL,
      "same as the flag of dsn-node", 0},
+    {"l1_node_url", CONFIG_STRING, FIELD(l1_node_url), "", 0, 0, NULL,
+     "octez-node to ask for Tezos' constants; empty: check only those that a rollup node shows", 0},
     {"timeout", CONFIG_DURATION, FIELD(timeout), "3s", 1000, 60000000, NULL,
      "how long to wait for a member or a rollup node", 0},
     {"tls", CONFIG_BOOL, FIELD(tls), "false", 0, 0, NULL,
@@ -470,12 +474,20 @@ static void check_members(struct doctor *doctor)
 
 /* ---- rollups --------------------------------------------------------------------------------- */
 
+static void report(struct doctor *doctor, const char *what, const struct rollup_finding *finding)
+{
+    if (finding->remedy == NULL)
+        good(what, "%s", finding->line.text);
+    else
+        wrong(doctor, what, finding->remedy, "%s", finding->line.text);
+}
+
 static void check_rollup(struct doctor *doctor,
                          namespace_t ns,
                          const struct address *node,
                          struct bytes prefix)
 {
-    const struct rollup_finding finding = rollup_check(&(struct rollup_case){
+    const struct rollup_case rollup = {
         .first = &doctor->network.first.committee,
         .namespace = ns,
         .node = *node,
@@ -483,12 +495,14 @@ static void check_rollup(struct doctor *doctor,
         .lacks_bridge = ns == 0 && doctor->settings.bridge_node_url[0] == '\0',
         .status = doctor->self < AUTHORITIES_MAX ? doctor->answers[doctor->self].json : NULL,
         .timeout_us = doctor->settings.timeout,
-    });
+    };
+    const struct rollup_finding finding = rollup_check(&rollup);
+    struct constants_findings constants;
 
-    if (finding.remedy == NULL)
-        good("rollup", "%s", finding.line.text);
-    else
-        wrong(doctor, "rollup", finding.remedy, "%s", finding.line.text);
+    report(doctor, "rollup", &finding);
+    constants_check(&constants, &rollup, doctor->settings.l1_node_url, doctor->settings.tls_ca);
+    for (size_t i = 0; i < constants.count; i++)
+        report(doctor, "tezos", &constants.items[i]);
 }
 
 /* Three flags name the rollup nodes of namespace 0. Each different URL is asked once. */

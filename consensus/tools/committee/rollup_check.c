@@ -7,8 +7,6 @@
 #include "common/tezos/tezos.h"
 #include "consensus/tools/rollup/ask.h"
 
-#define URL_BYTES (2 * ADDRESS_TEXT_BYTES_MAX)
-
 #define NAME_THE_NODE                                                                         \
     "start a rollup node of this rollup, and put N=URL into namespace_rollups of the node's " \
     "--config"
@@ -187,15 +185,22 @@ static struct rollup_finding judge(const struct rollup_case *rollup,
     return judge_progress(rollup, answers, url);
 }
 
-struct rollup_finding rollup_check(const struct rollup_case *rollup)
+void rollup_case_url(char ret_url[ROLLUP_URL_BYTES], const struct rollup_case *rollup)
 {
-    char host[ADDRESS_TEXT_BYTES_MAX], url[URL_BYTES];
+    char host[ADDRESS_TEXT_BYTES_MAX];
 
-    if (rollup->node.port == 0) return judge_unnamed(rollup);
     address_format(host, &rollup->node);
-    (void)snprintf(url, sizeof url, "%s://%s%.250s",
+    (void)snprintf(ret_url, ROLLUP_URL_BYTES, "%s://%s%.250s",
                    address_is_https(&rollup->node) ? "https" : "http", host,
                    address_path(&rollup->node));
+}
+
+struct rollup_finding rollup_check(const struct rollup_case *rollup)
+{
+    char url[ROLLUP_URL_BYTES];
+
+    if (rollup->node.port == 0) return judge_unnamed(rollup);
+    rollup_case_url(url, rollup);
     const struct answers answers = ask_all(rollup, url);
     const struct rollup_finding finding = judge(rollup, &answers, url);
     json_decref(answers.health);

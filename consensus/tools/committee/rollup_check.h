@@ -21,6 +21,9 @@ struct rollup_finding {
     const char *remedy; /* NULL: nothing is wrong */
 };
 
+#define ROLLUP_URL_BYTES (2 * ADDRESS_TEXT_BYTES_MAX)
+void rollup_case_url(char ret_url[ROLLUP_URL_BYTES], const struct rollup_case *rollup);
+
 /* The first thing that is wrong, in the order of the steps in docs/operating/namespaces.md. */
 struct rollup_finding rollup_check(const struct rollup_case *rollup);
 
