@@ -1,6 +1,9 @@
 #include "rollup-kernel/host/kernel_imports.h"
 
+#include <errno.h>
+
 #include "common/format/format.h"
+#include "rollup-kernel/host/kernel_memory.h"
 
 #define MODULE         "smart_rollup_core"
 #define PARAMETERS_MAX 5u
@@ -121,6 +124,16 @@ static enum engine_end forward_and_catch(struct engine_call *call,
     return ENGINE_RETURNED;
 }
 
+bool kernel_imports_check_shortage(struct kernel_imports *imports)
+{
+    const int failure = kernel_memory_take_failure();
+
+    /* Tables come from malloc. Wasmtime's C API has no callback for them, so errno is the only trace. */
+    if (errno == ENOMEM) imports->shortage = ENOMEM;
+    if (failure != 0) imports->shortage = failure;
+    return imports->shortage != 0;
+}
+
 static wasm_trap_t *on_call(void *import,
                             wasmtime_caller_t *caller,
                             wasmtime_val_raw_t *values,
@@ -131,6 +144,7 @@ static wasm_trap_t *on_call(void *import,
     struct kernel_imports *imports = wasmtime_context_get_data(context);
 
     (void)count;
+    if (kernel_imports_check_shortage(imports)) return wasmtime_trap_new(ended, sizeof ended - 1);
     if (!imports->has_memory) {
         imports->has_memory = wasmtime_caller_export_get(
             caller, imports->memory_name->data, imports->memory_name->size, &imports->memory);
@@ -140,6 +154,7 @@ static wasm_trap_t *on_call(void *import,
     imports->call->memory = wasmtime_memory_data(context, &imports->memory.of.memory);
     imports->call->memory_bytes = wasmtime_memory_data_size(context, &imports->memory.of.memory);
     imports->end = forward_and_catch(imports->call, import, values);
+    errno = 0;
     return imports->end == ENGINE_RETURNED ? NULL : wasmtime_trap_new(ended, sizeof ended - 1);
 }
 

@@ -12,7 +12,12 @@ struct kernel_imports {
     bool has_memory;                    /* looked up at the first host call */
     wasmtime_extern_t memory;
     enum engine_end end; /* ENGINE_RETURNED unless a host function ended the run */
+    int shortage;        /* an errno: this machine lacked memory for the kernel */
 };
+
+/* Call it whenever the kernel's code stops running, and clear errno before it goes on. Sets `shortage` and returns true if a
+ * memory.grow or table.grow has failed for lack of memory on this machine. */
+bool kernel_imports_check_shortage(struct kernel_imports *imports);
 
 void kernel_imports_define(wasmtime_linker_t *linker);
 

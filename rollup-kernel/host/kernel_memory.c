@@ -21,6 +21,7 @@ struct memory {
 };
 
 static _Atomic(struct memory *) spare;
+static _Thread_local int failure;
 
 static void memory_free(struct memory *memory)
 {
@@ -55,8 +56,10 @@ static wasmtime_error_t *on_grow(void *context, size_t size)
     struct memory *memory = context;
 
     if ((size > memory->capacity && !move(memory, size + memory->capacity)) ||
-        (size > memory->accessible && mprotect(memory->data, size, PROT_READ | PROT_WRITE) != 0))
-        return wasmtime_error_new(strerror(errno));
+        (size > memory->accessible && mprotect(memory->data, size, PROT_READ | PROT_WRITE) != 0)) {
+        failure = errno;
+        return wasmtime_error_new(strerror(failure));
+    }
     memory->size = size;
     memory->accessible = u64_max(memory->accessible, size);
     return NULL;
@@ -123,4 +126,12 @@ void kernel_memory_configure(wasm_config_t *config)
 {
     wasmtime_config_host_memory_creator_set(config,
                                             &(wasmtime_memory_creator_t){.new_memory = on_new});
+}
+
+int kernel_memory_take_failure(void)
+{
+    const int taken = failure;
+
+    failure = 0;
+    return taken;
 }

@@ -8,4 +8,7 @@
 /* The configuration must ask for no guard pages. */
 void kernel_memory_configure(wasm_config_t *config);
 
+/* The errno of a memory that could not grow on this thread since the last call, or 0. Wasmtime tells only the kernel, as -1. */
+int kernel_memory_take_failure(void);
+
 #endif

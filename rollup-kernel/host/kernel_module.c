@@ -1,6 +1,7 @@
 #include "rollup-kernel/host/kernel_module.h"
 
 #include <ctype.h>
+#include <errno.h>
 #include <pthread.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -144,12 +145,19 @@ static int run(engine_entry *entry, struct engine_call *call)
 
     wasmtime_store_limiter(store, MEMORY_BYTES_MAX, TABLE_ELEMENTS_MAX, DEFAULT_LIMIT,
                            DEFAULT_LIMIT, DEFAULT_LIMIT);
+    errno = 0;
     wasmtime_error_t *error = instantiate_and_call(&trap, module, wasmtime_store_context(store));
     enum engine_end end = imports.end;
 
+    /* A lack of memory on this machine must not become a trap or a -1 in the rollup's state. */
+    if (kernel_imports_check_shortage(&imports)) {
+        (void)snprintf(failure, sizeof failure, "cannot run the kernel: %s",
+                       strerror(imports.shortage));
+        call->error = failure;
+        end = ENGINE_NODE_ENDS;
+    }
     if (end == ENGINE_RETURNED && trap != NULL) end = classify(trap);
     if (end == ENGINE_RETURNED && error != NULL) {
-        /* A lack of memory on this machine must not become a trap in the rollup's state. */
         take_error(failure, sizeof failure, "cannot run the kernel", error);
         call->error = failure;
         end = ENGINE_NODE_ENDS;

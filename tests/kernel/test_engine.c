@@ -10,6 +10,7 @@
 #include <stdlib.h>
 #include <sys/mman.h>
 #include <sys/prctl.h>
+#include <sys/resource.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
 #include <unistd.h>
@@ -143,6 +144,50 @@ static void each_run_has_a_fresh_memory(void **state)
     expect_end(ENGINE_RETURNED, "(memory (export \"m\") 3)" RUN(USE(4096) USE(196607)));
     expect_end(ENGINE_RETURNED, KERNEL(USE(9) GROW(4096) USE(0x1000ffff) GROW(8192) LOAD(9)
                                            EXPECT(7) USE(0x3000ffff)));
+}
+
+/* Under ASan, too, malloc must fail instead of ending the test. */
+const char *__asan_default_options(void); /* NOLINT(bugprone-reserved-identifier) */
+const char *__asan_default_options(void)  /* NOLINT(bugprone-reserved-identifier) */
+{
+    return "allocator_may_return_null=1";
+}
+
+/* The kernel runs with 32 MiB of address space to spare, and then without a limit. */
+static void expect_shortage(const char *text)
+{
+    struct kernel_module *module;
+    struct rlimit usual;
+    char line[512];
+
+    expect_end(ENGINE_RETURNED,
+               "(memory (export \"m\") 65)" RUN("")); /* drops a large spare memory */
+    expect_end(ENGINE_RETURNED, KERNEL(""));
+    assert_int_equal(kernel_module_new(&module, assemble(text), line, sizeof line), OK);
+    FILE *sizes = fopen("/proc/self/statm", "r");
+    assert_true(sizes != NULL && fgets(line, sizeof line, sizes) != NULL && fclose(sizes) == 0);
+    const rlim_t used = (rlim_t)(strtol(line, NULL, 10) * getpagesize());
+
+    assert_int_equal(getrlimit(RLIMIT_AS, &usual), 0);
+    assert_int_equal(setrlimit(RLIMIT_AS, &(struct rlimit){used + (32 << 20), usual.rlim_max}), 0);
+    const int end = run(kernel_module_entry(module));
+    assert_int_equal(setrlimit(RLIMIT_AS, &usual), 0);
+    if (end != ENGINE_NODE_ENDS) fail_msg("%s: ended with %d", text, end);
+    assert_int_equal(run(kernel_module_entry(module)), ENGINE_RETURNED);
+    kernel_module_close(module);
+}
+
+#define GROW_TABLE " ref.null func i32.const 9999999 table.grow "
+
+static void a_lack_of_memory_does_not_change_the_result(void **state)
+{
+    (void)state;
+    expect_shortage(KERNEL(GROW(8192)));
+    expect_shortage(KERNEL("i32.const 8192 memory.grow" EXPECT(1)));
+    expect_shortage(DEBUG KERNEL(GROW(8192) "i32.const 0 i32.const 0 call $host"));
+    expect_shortage("(table 1 funcref)" KERNEL(GROW_TABLE EXPECT(1)));
+    expect_shortage(
+        DEBUG "(table 1 funcref)" KERNEL(GROW_TABLE "drop i32.const 0 i32.const 0 call $host"));
 }
 
 static void host_functions_get_arguments_and_memory(void **state)
@@ -343,6 +388,7 @@ int main(int argc, char **argv)
         cmocka_unit_test(traps_and_failures_are_told_apart),
         cmocka_unit_test(calls_memory_and_tables_are_limited),
         cmocka_unit_test(each_run_has_a_fresh_memory),
+        cmocka_unit_test(a_lack_of_memory_does_not_change_the_result),
         cmocka_unit_test(host_functions_get_arguments_and_memory),
         cmocka_unit_test(a_host_function_cannot_be_the_entry),
         cmocka_unit_test(what_octez_refuses_is_refused),
