@@ -42,6 +42,7 @@ struct program {
     char kernel[2048];
     bool is_built;             /* and not packed: --kernel is under construction */
     struct mock_kernel *watch; /* of it */
+    struct engine *compiler;   /* of its next version, or NULL */
     bool again;                /* there is a new one */
 };
 
@@ -183,27 +184,46 @@ static enum status open_consensus(struct program *program, struct error_line *er
     return consensus_client_open(&program->consensus, program->base, &options, error);
 }
 
-/* Another kernel than that of this build is compiled now, and not while the sequencer works. */
-static enum status compile_kernel(struct program *program,
-                                  const char *flag,
-                                  const char *kernel,
-                                  struct error_line *error)
+static enum status find_kernel(struct engine *engine,
+                               const char *flag,
+                               const char *kernel,
+                               struct error_line *error)
 {
     struct error_line unread;
     uint8_t *data;
     size_t len;
-    struct engine *engine;
     engine_entry *entry;
     const char *reason;
 
     if (kernel_file_read(&data, &len, kernel, &unread) != OK)
         return error_line_set(error, ERR_CONFIG, "%s: %s", flag, unread.text);
-    engine = engine_new(program->kernel_cache);
     enum status status = engine_find(&entry, &reason, engine, (struct bytes){data, len});
     if (status != OK) (void)error_line_set(error, status, "%s: %s: %s", flag, kernel, reason);
-    engine_close(engine);
     free(data);
     return status;
+}
+
+/* Before the sequencer serves, so that a kernel that cannot run ends the start. */
+static enum status compile_kernel(struct program *program,
+                                  const char *flag,
+                                  const char *kernel,
+                                  struct error_line *error)
+{
+    struct engine *engine = engine_new(program->kernel_cache);
+    const enum status status = find_kernel(engine, flag, kernel, error);
+
+    engine_close(engine);
+    return status;
+}
+
+static enum status pack_mock_kernel(const struct program *program, struct error_line *error)
+{
+    const struct settings *settings = &program->settings;
+    const struct config_namespace ns =
+        pack_namespace(&program->network.first.committee, (namespace_t)settings->namespace);
+
+    return mock_kernel_pack(program->kernel, program->is_built ? settings->kernel : NULL,
+                            settings->parameters, program->start, ns, error);
 }
 
 /* Which packed kernel belongs here, if any; the mocks need one. */
@@ -226,9 +246,7 @@ static enum status open_kernel(struct program *program, struct error_line *error
     } else {
         if (!settings->mock_consensus && !settings->mock_rollup) return OK;
         snprintf(program->kernel, sizeof program->kernel, "%s/kernel.wasm", program->directory);
-        status = mock_kernel_pack(program->kernel, program->is_built ? settings->kernel : NULL,
-                                  settings->parameters, program->start,
-                                  pack_namespace(committee, ns), error);
+        status = pack_mock_kernel(program, error);
     }
     if (status == OK) status = check_kernel(program->kernel, committee, ns, error);
     return status == OK ? compile_kernel(program, "--kernel", program->kernel, error) : status;
@@ -396,18 +414,28 @@ static enum status open_program(void *context, struct event_base *base, struct e
     return status == OK ? OK : ERR_IO;
 }
 
-static void on_new_kernel(void *context)
+/* The old kernel serves until the new one is in the cache, where the next start finds it. */
+static bool on_new_kernel(void *context)
 {
     struct program *program = context;
     struct error_line error;
 
-    if (compile_kernel(program, "--kernel", program->settings.kernel, &error) != OK) {
+    if (program->compiler == NULL) program->compiler = engine_new(program->kernel_cache);
+    if (engine_is_compiling(program->compiler)) return false;
+    engine_use_thread(program->compiler);
+    enum status status = pack_mock_kernel(program, &error);
+    if (status == OK) status = find_kernel(program->compiler, "--kernel", program->kernel, &error);
+    if (status == ENGINE_COMPILING) return false;
+    engine_close(program->compiler);
+    program->compiler = NULL;
+    if (status != OK) {
         log_error("%s; going on with the one before it", error.text);
-        return;
+        return true;
     }
     log_info("sequencer: a new kernel gets all transactions again");
     program->again = true;
     event_base_loopbreak(program->base);
+    return true;
 }
 
 static void close_program(void *context)
@@ -415,6 +443,7 @@ static void close_program(void *context)
     struct program *program = context;
 
     mock_kernel_close(program->watch);
+    engine_close(program->compiler);
     http_api_close(program->api);
     server_access_close(&program->access);
     sequencer_close(program->sequencer);

@@ -15,7 +15,7 @@ struct mock_kernel {
     const char *path;
     struct stat seen;
     struct event *timer;
-    void (*on_changed)(void *context);
+    bool (*on_changed)(void *context);
     void *context;
 };
 
@@ -99,13 +99,12 @@ static void on_timer(evutil_socket_t fd, short what, void *context)
     if (now.st_ino == watch->seen.st_ino && now.st_mtim.tv_sec == watch->seen.st_mtim.tv_sec &&
         now.st_mtim.tv_nsec == watch->seen.st_mtim.tv_nsec)
         return;
-    watch->seen = now;
-    watch->on_changed(watch->context);
+    if (watch->on_changed(watch->context)) watch->seen = now;
 }
 
 struct mock_kernel *mock_kernel_watch(struct event_base *base,
                                       const char *kernel,
-                                      void (*on_changed)(void *context),
+                                      bool (*on_changed)(void *context),
                                       void *context)
 {
     struct mock_kernel *watch = calloc(1, sizeof *watch);

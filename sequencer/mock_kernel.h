@@ -23,10 +23,10 @@ enum status mock_kernel_pack(const char *packed,
                              struct config_namespace ns,
                              struct error_line *error);
 
-/* From now on `on_changed` comes whenever there is another file `kernel`. Never NULL. */
+/* From now on `on_changed` comes whenever there is another file `kernel`, and soon again if it returns false. Never NULL. */
 struct mock_kernel *mock_kernel_watch(struct event_base *base,
                                       const char *kernel,
-                                      void (*on_changed)(void *context),
+                                      bool (*on_changed)(void *context),
                                       void *context);
 void mock_kernel_close(struct mock_kernel *watch); /* NULL is fine */
 

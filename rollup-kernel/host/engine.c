@@ -8,9 +8,8 @@
 #include <unistd.h>
 
 #include "common/format/format.h"
-#include "common/log.h"
 #include "rollup-kernel/host/embedded.h"
-#include "rollup-kernel/host/kernel_compile.h"
+#include "rollup-kernel/host/kernel_load.h"
 
 /* Kernels loaded in one process: upgrades are rare, and tests load a few. */
 #define ENGINE_KERNELS_MAX 32u
@@ -30,6 +29,8 @@ struct engine {
     enum unknown_kernel unknown;
     struct loaded kernels[ENGINE_KERNELS_MAX];
     size_t count;
+    struct kernel_load *load; /* of kernels[count], or NULL */
+    bool uses_thread;
     char error[4096 + 128];
 };
 
@@ -56,9 +57,15 @@ void engine_compile_in_memory(struct engine *engine)
     engine->unknown = UNKNOWN_IN_MEMORY;
 }
 
+void engine_use_thread(struct engine *engine)
+{
+    engine->uses_thread = true;
+}
+
 void engine_close(struct engine *engine)
 {
     if (engine == NULL) return;
+    kernel_load_cancel(engine->load);
     for (size_t i = 0; i < engine->count; i++) {
         kernel_module_close(engine->kernels[i].module);
     }
@@ -95,46 +102,61 @@ static enum status find_builtin(engine_entry **ret_entry, struct engine *engine)
     return status;
 }
 
-static enum status load_without_file(struct loaded *ret_loaded,
-                                     struct engine *engine,
-                                     struct bytes wasm,
-                                     const char *hex)
+static enum status start_load(struct engine *engine, const struct digest *digest, struct bytes wasm)
 {
-    if (engine->unknown == UNKNOWN_REFUSED) {
+    char path[4096] = "";
+    char hex[2 * sizeof(struct digest) + 1];
+
+    if (engine->count == ENGINE_KERNELS_MAX) {
+        snprintf(engine->error, sizeof engine->error, "more than %u kernels", ENGINE_KERNELS_MAX);
+        return ERR_IO;
+    }
+    hex_encode(hex, digest->bytes, sizeof digest->bytes);
+    if (engine->cache != NULL) snprintf(path, sizeof path, "%s/%s.cwasm", engine->cache, hex);
+    const bool has_file = engine->unknown == UNKNOWN_CACHED || access(path, R_OK) == 0;
+
+    if (!has_file && engine->unknown == UNKNOWN_REFUSED) {
         snprintf(engine->error, sizeof engine->error,
                  "the rollup runs another kernel than this program was given");
         return ERR_MALFORMED;
     }
-    log_info("kernel: compiling %.12s... in memory, %zu bytes", hex, wasm.len);
-    return kernel_module_new(&ret_loaded->module, wasm, engine->error, sizeof engine->error);
-}
-
-static enum status compile_and_load(struct loaded *ret_loaded,
-                                    struct engine *engine,
-                                    struct bytes wasm)
-{
-    char path[4096];
-    char hex[2 * sizeof(struct digest) + 1];
-
-    hex_encode(hex, ret_loaded->digest.bytes, sizeof ret_loaded->digest.bytes);
-    if (engine->cache == NULL) return load_without_file(ret_loaded, engine, wasm, hex);
-    snprintf(path, sizeof path, "%s/%s.cwasm", engine->cache, hex);
-    if (engine->unknown != UNKNOWN_CACHED && access(path, R_OK) != 0)
-        return load_without_file(ret_loaded, engine, wasm, hex);
-    if (mkdir(engine->cache, 0755) != 0 && errno != EEXIST) {
+    if (has_file && engine->cache != NULL && mkdir(engine->cache, 0755) != 0 && errno != EEXIST) {
         snprintf(engine->error, sizeof engine->error, "cannot make %s", engine->cache);
         return ERR_IO;
     }
-    ret_loaded->module = kernel_compile_load(path, wasm);
-    if (ret_loaded->module != NULL) return OK;
+    engine->kernels[engine->count].digest = *digest;
+    engine->load = kernel_load_start(wasm, hex, has_file ? path : "", engine->uses_thread);
+    return OK;
+}
 
-    log_info("kernel: compiling %.12s..., %zu bytes", hex, wasm.len);
-    enum status status = kernel_compile(path, wasm, engine->error, sizeof engine->error);
-    if (status != OK) return status;
-    ret_loaded->module = kernel_compile_load(path, wasm);
-    if (ret_loaded->module != NULL) return OK;
-    snprintf(engine->error, sizeof engine->error, "cannot load %s", path);
-    return ERR_IO;
+/* Takes the result of a load that is done. A failure counts only if it is that of the kernel `wanted`. */
+static enum status finish_load(struct engine *engine, const struct digest *wanted)
+{
+    struct loaded *kernel = &engine->kernels[engine->count];
+    const enum status status =
+        kernel_load_finish(&kernel->module, engine->load, engine->error, sizeof engine->error);
+
+    engine->load = NULL;
+    if (status == OK) engine->count++;
+    return digest_equal(&kernel->digest, wanted) ? status : OK;
+}
+
+static bool find_loaded(engine_entry **ret_entry,
+                        const struct engine *engine,
+                        const struct digest *digest)
+{
+    for (size_t i = 0; i < engine->count; i++) {
+        if (digest_equal(&engine->kernels[i].digest, digest)) {
+            *ret_entry = kernel_module_entry(engine->kernels[i].module);
+            return true;
+        }
+    }
+    return false;
+}
+
+bool engine_is_compiling(const struct engine *engine)
+{
+    return engine->load != NULL && !kernel_load_is_done(engine->load);
 }
 
 enum status engine_find(engine_entry **ret_entry,
@@ -142,24 +164,19 @@ enum status engine_find(engine_entry **ret_entry,
                         struct engine *engine,
                         struct bytes wasm)
 {
-    struct loaded kernel;
+    struct digest digest;
 
     *ret_error = engine->error;
     if (is_builtin(wasm)) return find_builtin(ret_entry, engine);
-    crypto_hash(&kernel.digest, &wasm, 1);
-    for (size_t i = 0; i < engine->count; i++) {
-        if (digest_equal(&engine->kernels[i].digest, &kernel.digest)) {
-            *ret_entry = kernel_module_entry(engine->kernels[i].module);
-            return OK;
-        }
-    }
-    if (engine->count == ENGINE_KERNELS_MAX) {
-        snprintf(engine->error, sizeof engine->error, "more than %u kernels", ENGINE_KERNELS_MAX);
-        return ERR_IO;
-    }
-    enum status status = compile_and_load(&kernel, engine, wasm);
+    if (engine_is_compiling(engine)) return ENGINE_COMPILING;
+    crypto_hash(&digest, &wasm, 1);
+    enum status status = engine->load != NULL ? finish_load(engine, &digest) : OK;
+    if (status != OK || find_loaded(ret_entry, engine, &digest)) return status;
+
+    status = start_load(engine, &digest, wasm);
     if (status != OK) return status;
-    engine->kernels[engine->count++] = kernel;
-    *ret_entry = kernel_module_entry(kernel.module);
-    return OK;
+    if (engine->uses_thread) return ENGINE_COMPILING;
+    status = finish_load(engine, &digest);
+    if (status == OK) CHECK(find_loaded(ret_entry, engine, &digest));
+    return status;
 }

@@ -19,6 +19,14 @@ void engine_stop_compiling(struct engine *engine);
 /* From now on such a kernel is compiled in memory. It gets no file, so it cannot fill the disk, and
  * a later engine that has stopped compiling still refuses it. */
 void engine_compile_in_memory(struct engine *engine);
+
+/* From now on a thread loads or compiles kernels, one at a time, so that an event loop keeps turning. Until it is done,
+ * engine_find answers ENGINE_COMPILING for every kernel but the built-in one. Ask again after ENGINE_POLL_US. */
+#define ENGINE_COMPILING ERR_MISSING
+#define ENGINE_POLL_US   10000
+void engine_use_thread(struct engine *engine);
+bool engine_is_compiling(const struct engine *engine);
+
 void engine_close(struct engine *engine); /* NULL is fine */
 
 /* The entry for `wasm`, from memory, the cache or the compiler. On failure a line in `ret_error`,

@@ -7,6 +7,7 @@ rollup_host_sources = files(
   'kernel_compile.c',
   'kernel_file.c',
   'kernel_imports.c',
+  'kernel_load.c',
   'kernel_memory.c',
   'kernel_module.c',
   'kernel_scan.c',

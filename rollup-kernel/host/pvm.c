@@ -136,7 +136,7 @@ void pvm_begin(struct pvm *pvm,
     message_list_add(&pvm->inbox, (struct bytes){message_end, sizeof message_end}, nothing);
 }
 
-enum kernel { KERNEL_READY, KERNEL_REPLACED, KERNEL_BROKEN };
+enum kernel { KERNEL_READY, KERNEL_REPLACED, KERNEL_COMPILING, KERNEL_BROKEN };
 
 /* Where a rollup node ends, but one with the slower interpreter goes on. */
 static void fail_fast_engine(struct pvm *pvm, const char *reason)
@@ -190,6 +190,7 @@ static enum kernel prepare_kernel(struct pvm *pvm)
         durable_copy(pvm->durable, durable_path(KERNEL_PATH), durable_path(FALLBACK_PATH));
         return KERNEL_READY;
     }
+    if (status == ENGINE_COMPILING) return KERNEL_COMPILING;
     /* A full disk says nothing about the kernel: do not touch the state. */
     return status == ERR_MALFORMED ? replace_kernel(pvm, &hash) : KERNEL_BROKEN;
 }
@@ -267,7 +268,8 @@ enum pvm_result pvm_step(struct pvm *pvm)
     if (kernel == KERNEL_REPLACED || (kernel == KERNEL_READY && run_kernel(&result, pvm))) {
         result = end_run(pvm);
     }
-    if (result == PVM_WAITING || result == PVM_BROKEN) {
+    if (kernel == KERNEL_COMPILING) result = PVM_COMPILING;
+    if (result != PVM_LEVEL_DONE && result != PVM_AGAIN) {
         durable_close(pvm->durable);
         pvm->durable = before;
         pvm->entry = entry;

@@ -79,8 +79,9 @@ struct pvm_level {
 enum pvm_result {
     PVM_LEVEL_DONE,
     PVM_AGAIN,
-    PVM_WAITING, /* for a page: pvm_missing */
-    PVM_BROKEN,  /* the machine cannot go on: pvm_error; nothing was changed */
+    PVM_WAITING,   /* for a page: pvm_missing */
+    PVM_COMPILING, /* engine_use_thread: nothing was changed; step again after ENGINE_POLL_US */
+    PVM_BROKEN,    /* the machine cannot go on: pvm_error; nothing was changed */
 };
 
 struct pvm;
@@ -102,7 +103,7 @@ void pvm_begin(struct pvm *pvm,
                size_t count);
 enum pvm_result pvm_step(struct pvm *pvm);
 
-/* Steps to the end of the level; PVM_LEVEL_DONE, PVM_WAITING or PVM_BROKEN. */
+/* Steps to the end of the level; any result but PVM_AGAIN. */
 enum pvm_result pvm_finish(struct pvm *pvm);
 
 /* One run without an inbox on another tree, between levels. False if its kernel cannot run. A trap counts as a run. */

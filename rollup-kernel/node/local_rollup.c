@@ -84,6 +84,9 @@ static void on_step(evutil_socket_t fd, short what, void *context)
         log_waiting(rollup);
         event_add(rollup->step, &waiting_time);
         break;
+    case ROLLUP_COMPILING:
+        event_add(rollup->step, &(struct timeval){0, ENGINE_POLL_US});
+        break;
     case ROLLUP_FAILED:
         log_error("rollup: %s", error.text);
         event_del(rollup->tick);

@@ -272,6 +272,7 @@ static enum status open_parts(struct rollup_node *node,
     node->engine = engine_new(options->kernel_cache != NULL ? options->kernel_cache : path);
     status = found ? check_identity(node, options, error) : originate(node, options, error);
     if (status != OK) return status;
+    engine_use_thread(node->engine);
     snprintf(path, sizeof path, "%s/preimages", options->data_directory);
     status =
         preimages_open(&node->preimages, options->preimages != NULL ? options->preimages : path,
@@ -541,6 +542,8 @@ enum rollup_step rollup_node_step(struct rollup_node *node, struct error_line *e
     case PVM_WAITING:
         node->is_waiting = true;
         return wait_for_page(node, error);
+    case PVM_COMPILING:
+        return ROLLUP_COMPILING;
     case PVM_BROKEN:
         break;
     }

@@ -67,11 +67,12 @@ uint32_t rollup_node_blocks_late(const struct rollup_node *node);
 bool rollup_node_is_degraded(const struct rollup_node *node);
 
 enum rollup_step {
-    ROLLUP_IDLE,    /* nothing to do until the next tick */
-    ROLLUP_AGAIN,   /* call again soon */
-    ROLLUP_BLOCK,   /* a block was made and stored: call again soon, as more may be due */
-    ROLLUP_WAITING, /* for a page: call again in a while */
-    ROLLUP_FAILED,  /* the program must stop: `error` says why */
+    ROLLUP_IDLE,      /* nothing to do until the next tick */
+    ROLLUP_AGAIN,     /* call again soon */
+    ROLLUP_BLOCK,     /* a block was made and stored: call again soon, as more may be due */
+    ROLLUP_WAITING,   /* for a page: call again in a while */
+    ROLLUP_COMPILING, /* call again after ENGINE_POLL_US */
+    ROLLUP_FAILED,    /* the program must stop: `error` says why */
 };
 
 /* One run of the kernel. */

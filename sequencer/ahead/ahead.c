@@ -146,9 +146,11 @@ static void on_next_kernel(void *context, struct durable *durable, const char *f
     struct bytes wasm;
 
     ahead->start.query = NULL;
-    if (failure != NULL || border == 0) {
+    const bool is_wanted = failure == NULL && border > 0;
+    const enum status status = is_wanted ? ahead_load_kernel(&failure, ahead, durable) : OK;
+    if (!is_wanted || status == ENGINE_COMPILING) {
         /* asked again at a later head */
-    } else if (!ahead_has_kernel(ahead, durable)) {
+    } else if (status != OK) {
         /* The saved state stays, for a restart with --next-kernel. */
         ahead_stop_machine(ahead, "the rollup has another kernel");
     } else if (durable_value(&wasm, durable, durable_path(OPTIMISTIC_KERNEL_PATH)) &&
@@ -223,7 +225,7 @@ static void check(struct ahead *ahead)
     if (ahead->stuck_heads <= 1) ahead->stuck_since_us = clock_now_us();
     if (border > 0 && ahead->rollup->state.finalized >= border) {
         ahead->stuck_heads = 0;
-        if (ahead->start.query == NULL)
+        if (ahead->start.query == NULL && !engine_is_compiling(ahead->engine))
             ahead->start.query = ahead_fetch_kernel(ahead, on_next_kernel, "finalized");
     } else if (ahead->stuck_heads >= STUCK_HEADS_MAX &&
                clock_now_us() - ahead->stuck_since_us >= STUCK_US_MIN) {

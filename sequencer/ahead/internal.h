@@ -20,6 +20,7 @@ struct ahead_start {
     bool tried_saved;
     struct resume resume;
     struct event *poll;
+    struct event *compiler_poll;
     struct rollup_copy *query; /* of a few values, for the running machine */
     struct rollup_copy *copy;  /* of the state, for the next machine */
     char block[ROLLUP_HASH_BYTES];
@@ -89,10 +90,15 @@ double ahead_saved_index(const struct ahead *ahead); /* -1: nothing is saved */
 bool ahead_check_saved(struct ahead *ahead, uint64_t index, const struct digest *digest);
 void ahead_reject_saved(struct ahead *ahead, const char *reason);
 
-/* Copies what ahead_has_kernel and optimistic_is_installed look at. */
+/* Copies what ahead_load_kernel and optimistic_is_installed look at. */
 struct rollup_copy *ahead_fetch_kernel(struct ahead *ahead,
                                        rollup_copy_done *done,
                                        const char *block);
-bool ahead_has_kernel(struct ahead *ahead, const struct durable *durable);
+
+/* Loads the kernel of a state. After ENGINE_COMPILING, ahead_take_head is called when the compiler is done. Other failures
+ * come with a reason. */
+enum status ahead_load_kernel(const char **ret_reason,
+                              struct ahead *ahead,
+                              const struct durable *durable);
 
 #endif

@@ -291,6 +291,9 @@ static void on_step(evutil_socket_t fd, short what, void *context)
     case PVM_WAITING:
         fail(optimistic, "the kernel waits for a preimage");
         break;
+    case PVM_COMPILING:
+        event_add(optimistic->step, &(struct timeval){0, ENGINE_POLL_US});
+        break;
     case PVM_BROKEN:
         fail(optimistic, pvm_error(optimistic->pvm));
         break;

@@ -46,21 +46,32 @@ struct rollup_copy *ahead_fetch_kernel(struct ahead *ahead,
     return copy;
 }
 
-/* Loads the kernel of a state, which may compile it. Returns NULL, or why it cannot run. */
-static const char *load_kernel(struct ahead *ahead, const struct durable *durable)
+static void on_compiler_poll(evutil_socket_t fd, short what, void *context)
 {
-    engine_entry *entry;
-    const char *reason;
-    struct bytes wasm;
+    struct ahead *ahead = context;
 
-    if (!durable_value(&wasm, durable, durable_path(OPTIMISTIC_KERNEL_PATH)))
-        return "it is missing";
-    return engine_find(&entry, &reason, ahead->engine, wasm) == OK ? NULL : reason;
+    (void)fd;
+    (void)what;
+    if (engine_is_compiling(ahead->engine)) return;
+    event_del(ahead->start.compiler_poll);
+    ahead->start.resume.measured_us = clock_now_us(); /* a replay that waited is not slow */
+    if (ahead->rollup->has_state && !ahead->rollup->stopped) ahead_take_head(ahead);
 }
 
-bool ahead_has_kernel(struct ahead *ahead, const struct durable *durable)
+enum status ahead_load_kernel(const char **ret_reason,
+                              struct ahead *ahead,
+                              const struct durable *durable)
 {
-    return load_kernel(ahead, durable) == NULL;
+    engine_entry *entry;
+    struct bytes wasm;
+
+    *ret_reason = "it is missing";
+    if (!durable_value(&wasm, durable, durable_path(OPTIMISTIC_KERNEL_PATH))) return ERR_MALFORMED;
+    const enum status status = engine_find(&entry, ret_reason, ahead->engine, wasm);
+    if (status != ENGINE_COMPILING) return status;
+    *ret_reason = "compiling the rollup's kernel";
+    event_add(ahead->start.compiler_poll, &(struct timeval){0, ENGINE_POLL_US});
+    return status;
 }
 
 /* ---- from the rollup node -------------------------------------------------------------------- */
@@ -99,18 +110,22 @@ static void on_copied(void *context, struct durable *durable, const char *failur
 static void on_kernel(void *context, struct durable *durable, const char *failure)
 {
     struct ahead *ahead = context;
+    const char *cause;
+    enum status status;
 
     if (failure != NULL) {
         end_copy(ahead, failure);
     } else if (!optimistic_is_installed(durable, ahead->rollup->prefix)) {
         end_copy(ahead, "the rollup's first block is not final yet");
-    } else if ((failure = load_kernel(ahead, durable)) != NULL) {
+    } else if ((status = ahead_load_kernel(&cause, ahead, durable)) == ENGINE_COMPILING) {
+        end_copy(ahead, cause); /* the next copy starts from a newer block */
+    } else if (status != OK) {
         char reason[sizeof ahead->copy_reason];
 
         if (ahead->options.kernel_is_pinned)
-            snprintf(reason, sizeof reason, "%s: --kernel, --next-kernel", failure);
+            snprintf(reason, sizeof reason, "%s: --kernel, --next-kernel", cause);
         else
-            snprintf(reason, sizeof reason, "the rollup's kernel cannot run: %s", failure);
+            snprintf(reason, sizeof reason, "the rollup's kernel cannot run: %s", cause);
         end_copy(ahead, reason);
         log_warn("optimistic: %s", ahead->copy_reason);
         ahead->copy_retry_us = clock_now_us() + RETRY_US;
@@ -139,7 +154,9 @@ static void begin_copy(struct ahead *ahead)
 {
     struct ahead_start *start = &ahead->start;
 
-    if (ahead->copying || clock_now_us() < ahead->copy_retry_us) return;
+    if (ahead->copying || clock_now_us() < ahead->copy_retry_us ||
+        engine_is_compiling(ahead->engine))
+        return;
     ahead->copying = true;
     if (ahead->rollup->state.items > 0) {
         rollup_get(ahead->rollup->client, on_finalized, ahead, "/global/block/finalized/hash");
@@ -241,16 +258,31 @@ static void reject_foreign(struct ahead *ahead,
     ahead_reject_saved(ahead, reason);
 }
 
-static void begin_resume(struct ahead *ahead, const struct saved_state *saved)
+static enum status load_saved_kernels(const char **ret_reason,
+                                      struct ahead *ahead,
+                                      const struct saved_state *saved)
+{
+    const enum status status = ahead_load_kernel(ret_reason, ahead, saved->view);
+
+    return status == OK && saved->base != NULL ? ahead_load_kernel(ret_reason, ahead, saved->base)
+                                               : status;
+}
+
+/* False while its kernel is being compiled. */
+static bool begin_resume(struct ahead *ahead, const struct saved_state *saved)
 {
     const struct state_identity identity = ahead_identity(ahead);
+    const char *reason;
+    enum status status;
 
     if (!digest_equal(&saved->identity.network, &identity.network)) {
         reject_foreign(ahead, &saved->identity.network, &identity.network);
     } else if (memcmp(&saved->identity, &identity, sizeof identity) != 0) {
         ahead_reject_saved(ahead, "it belongs to another rollup or --kernel-state");
-    } else if (!ahead_has_kernel(ahead, saved->view) ||
-               (saved->base != NULL && !ahead_has_kernel(ahead, saved->base))) {
+    } else if ((status = load_saved_kernels(&reason, ahead, saved)) == ENGINE_COMPILING) {
+        set_reason(ahead, reason);
+        return false;
+    } else if (status != OK) {
         log_warn("optimistic: the saved state is not used: %s",
                  ahead->options.kernel_is_pinned ? "--kernel does not name its kernel"
                                                  : "its kernel cannot run");
@@ -262,6 +294,7 @@ static void begin_resume(struct ahead *ahead, const struct saved_state *saved)
         set_reason(ahead, "the saved state is catching up with the rollup");
         ahead_follow(ahead);
     }
+    return true;
 }
 
 static void keep_resuming(struct ahead *ahead)
@@ -270,7 +303,7 @@ static void keep_resuming(struct ahead *ahead)
 
     if (!ahead_check_saved(ahead, state->applied, &state->applied_digest)) return;
     event_add(ahead->start.poll, &resume_poll);
-    if (ahead->copying ||
+    if (ahead->copying || engine_is_compiling(ahead->engine) ||
         !resume_is_slow(&ahead->start.resume, ahead->optimistic, state, clock_now_us()))
         return;
     log_warn("optimistic: the saved state is at pre-block %" PRIu64 " and the rollup at %" PRIu64
@@ -291,7 +324,7 @@ void ahead_find_state(struct ahead *ahead)
             set_reason(ahead, "the rollup node is behind L1");
             return;
         }
-        begin_resume(ahead, saved);
+        if (!begin_resume(ahead, saved)) return;
     }
     start->tried_saved = true;
     if (resume_is_active(&start->resume)) keep_resuming(ahead);
@@ -356,10 +389,12 @@ struct ahead *ahead_open(const struct ahead_options *options)
         engine_stop_compiling(ahead->engine);
     else
         engine_compile_in_memory(ahead->engine);
+    engine_use_thread(ahead->engine);
 
     struct ahead_start *start = &ahead->start;
     start->poll = event_new(ahead->options.base, -1, 0, on_resume_poll, ahead);
-    CHECK(start->poll != NULL);
+    start->compiler_poll = event_new(ahead->options.base, -1, EV_PERSIST, on_compiler_poll, ahead);
+    CHECK(start->poll != NULL && start->compiler_poll != NULL);
     if (ahead->options.state_directory == NULL) return ahead;
     start->loading = true;
     set_reason(ahead, "loading the saved state");
@@ -380,6 +415,7 @@ void ahead_close(struct ahead *ahead)
     rollup_copy_cancel(ahead->start.copy);
     ahead_stop_machine(ahead, "");
     event_free(ahead->start.poll);
+    event_free(ahead->start.compiler_poll);
     outcomes_close(ahead->recording.outcomes);
     pvm_close(ahead->recording.queries);
     verified_clear(&ahead->recording.verified);

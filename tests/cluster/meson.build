@@ -11,6 +11,8 @@ withhold = executable('withhold', 'programs/withhold.c', include_directories: ro
 
 slow_disk = shared_library('slow_disk', 'programs/slow_disk.c',
   include_directories: root, dependencies: [common_dep, meson.get_compiler('c').find_library('dl', required: false)])
+held_compiler = shared_library('held_compiler', 'programs/held_compiler.c', override_options: ['b_sanitize=none'],
+  include_directories: root, dependencies: meson.get_compiler('c').find_library('dl', required: false))
 shared_library('bad_machine', 'programs/bad_machine.c',
   include_directories: root, dependencies: [common_dep, meson.get_compiler('c').find_library('dl', required: false)])
 
@@ -34,7 +36,7 @@ foreach path : ['node/happy', 'chaos/faults', 'node/config', 'node/strangers', '
   name = path.split('/')[1]
   test('cluster_' + name, find_program(path + '.py'),
     args: ['--build', meson.project_build_root(), '--slow', cluster_slow] + (name == 'netns' ? ['--short'] : []),
-    depends: [dsn_node, dsn_listener, dsn_spammer, dsn_tool, cluster_submit, newer_schema, slow_disk, volatile_disk, make_certificate, dsn_rollup, dsn_sequencer, dsn_feeder, dsn_observer, liar, kernel_bank],
+    depends: [dsn_node, dsn_listener, dsn_spammer, dsn_tool, cluster_submit, newer_schema, slow_disk, volatile_disk, held_compiler, make_certificate, dsn_rollup, dsn_sequencer, dsn_feeder, dsn_observer, liar, kernel_bank],
     suite: name in cluster_plain ? ['cluster', 'plain'] : 'cluster', timeout: 800)
 endforeach
 if get_option('b_sanitize') == 'none'

@@ -11,6 +11,7 @@ import sys
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[3]))
 from tests.cluster.lib.harness import EXPORT, TRANSACTIONS, check, check_dense, main, step, until
+from tests.cluster.lib.held_compiler import environment, held, wait_compiling
 from tests.cluster.lib.living import LivingCluster
 from tests.cluster.rollup import bridge
 from tests.cluster.rollup.payload import FLAGS
@@ -76,7 +77,7 @@ class World(Rollup):
             self.sequencer.kill()
         self.sequencer = cluster.spawn(
             [cluster.build / "sequencer/dsn-sequencer", *self.follows, "--worker-node-url", cluster.url(1, TRANSACTIONS), "--rpc-port",
-             cluster.sequencer_port, *flags], "sequencer")
+             cluster.sequencer_port, *flags], "sequencer", environment=environment(cluster))
 
     def is_in_epoch(self, what):
         epoch = f"{self.cluster.epoch:016x}"
@@ -133,7 +134,11 @@ def another_kernel(world):
     until(lambda: world.value(NEW_PATH) and world.optimistic(NEW_PATH), 60, "it runs on both sides")
     until(lambda: world.status()["upgrade_pending_levels"] == -1, 60, "a kernel that runs is not pending")
     check(world.status()["state_copies_total"] == 0, f"the upgrade needs no copy: {world.sequencer.tail()}")
-    world.start_sequencer(*flags, world.home / "before")
+    compiled = world.sequencer.log.read_text().count("kernel: compiling")
+    with held(world.cluster, NEW_PATH.encode()):
+        world.start_sequencer(*flags, world.home / "before")
+        wait_compiling(world.sequencer, compiled + 1)
+        check(world.status(), "the sequencer does not answer while it compiles an upgrade")
     until(lambda: world.optimistic(NEW_PATH), 60, "a state saved before the upgrade catches up, with no kernel flag")
     check(world.status()["state_copies_total"] == 0, f"without a copy: {world.sequencer.tail()}")
 
