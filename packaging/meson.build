@@ -44,7 +44,7 @@ endforeach
 alias_target('installable', installable)
 
 # Each has a user of its own. Who reads files again at a hangup can be told to.
-reload = 'ExecReload=kill -HUP $MAINPID'
+reload = 'ExecReload=sh -c \'kill -HUP $$MAINPID\'' # the program kill belongs to procps
 tcp = 'RestrictAddressFamilies=AF_INET AF_INET6 AF_UNIX AF_NETLINK'
 socket = '\n'.join(['RestrictAddressFamilies=AF_UNIX', 'PrivateNetwork=yes', 'IPAddressDeny=any', 'Group=dsn',
   'RuntimeDirectory=dsn-signer/%i', 'RuntimeDirectoryMode=0750', 'Environment=DSN_SOCKET=/run/dsn-signer/%i/socket'])

@@ -99,6 +99,7 @@ for service in "${services[@]}"; do
 done
 
 before=$(pid dsn-node@one)
+rm -f /usr/bin/kill # of procps, on which the package does not depend
 systemctl reload dsn-node@one dsn-sequencer@post dsn-observer@show
 until_true sh -c 'journalctl --unit dsn-node@one | grep -q "read again"'
 [ "$(pid dsn-node@one)" = "$before" ]
