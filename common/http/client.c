@@ -11,6 +11,9 @@
 #define IDLE_MAX         8u
 #define IDLE_SECONDS_MAX 20L /* our servers close a connection after 30 s of silence */
 
+/* A wrong header or clock must not keep a client away until it is restarted. */
+#define RETRY_AFTER_SECONDS_MAX 3600
+
 struct http_call {
     struct http_call_options options; /* after the start: limits and callbacks only */
     CURL *easy;
@@ -105,6 +108,19 @@ static void call_free(struct http_call *call)
     free(call);
 }
 
+/* libcurl reads both forms of Retry-After: seconds and a date. */
+static void read_busy(struct http_response *response, const struct http_call *call)
+{
+    curl_off_t seconds = 0;
+    long code = 0;
+
+    curl_easy_getinfo(call->easy, CURLINFO_RESPONSE_CODE, &code);
+    curl_easy_getinfo(call->easy, CURLINFO_RETRY_AFTER, &seconds);
+    response->is_busy = code == 429 || code == 503;
+    if (response->is_busy && seconds > 0)
+        response->retry_after_s = (uint32_t)u64_min((uint64_t)seconds, RETRY_AFTER_SECONDS_MAX);
+}
+
 /* A socket is ready, or it is time: then `fd` is -1, which libcurl knows as CURL_SOCKET_TIMEOUT. */
 static void on_turn(evutil_socket_t fd, short what, void *context)
 {
@@ -128,6 +144,7 @@ static void on_turn(evutil_socket_t fd, short what, void *context)
     const CURLMsg *end = curl_multi_info_read(call->multi, &left);
     if (end == NULL) return;
 
+    read_busy(&response, call);
     if (end->data.result != CURLE_OK) {
         response.failure = call->failure;
         curl_easy_getinfo(call->easy, CURLINFO_REQUEST_SIZE, &sent);

@@ -94,12 +94,26 @@ void http_fail_busy(struct http_request *request, const char *text, uint32_t ret
 int http_reply_stream(struct http_request *request, const char *type);
 
 struct http_response {
-    int code;            /* 0: there was no complete reply, see `failure` */
-    struct bytes body;   /* valid during the callback; empty for a stream */
-    const char *failure; /* why, for people; valid during the callback */
-    bool is_unsent;      /* a failure before any byte of the request was sent */
-    const char *header;  /* the value of `wanted_header`, of at most 31 bytes; NULL: none */
+    int code;               /* 0: there was no complete reply, see `failure` */
+    struct bytes body;      /* valid during the callback; empty for a stream */
+    const char *failure;    /* why, for people; valid during the callback */
+    bool is_unsent;         /* a failure before any byte of the request was sent */
+    const char *header;     /* the value of `wanted_header`, of at most 31 bytes; NULL: none */
+    bool is_busy;           /* status 429 or 503, even if the body could not be read, */
+    uint32_t retry_after_s; /* and its Retry-After, at most an hour; 0: none */
 };
+
+/* When a server may be asked again. Zeros: at once. */
+struct http_backoff {
+    uint64_t until_us;
+    uint64_t
+        pause_us; /* the last one that the server left to us; the owner clears it after a success */
+};
+
+/* A busy server is left alone for its Retry-After. Without one, the pause doubles from 1 s to 32 s. */
+void http_backoff_note(struct http_backoff *backoff,
+                       const struct http_response *response,
+                       uint64_t now_us);
 
 struct http_call_options {
     struct address address;

@@ -1,4 +1,5 @@
 common_http = static_library('common_http',
+  'backoff.c',
   'client.c',
   'errand.c',
   'server.c',

@@ -2,6 +2,8 @@
 
 #include <event2/buffer.h>
 
+#include "common/clock.h"
+
 #define CONNECT_MS       5000u
 #define ANSWER_MS        120000u
 #define ANSWER_BYTES_MAX 65536u
@@ -43,6 +45,7 @@ static void on_answer(void *context, const struct http_response *response)
     const enum status status = read_answer(response, kubo->root, &error);
 
     kubo->call = NULL;
+    http_backoff_note(&kubo->backoff, response, clock_now_us());
     kubo->done(kubo->context, status, status == OK ? NULL : error.text);
 }
 

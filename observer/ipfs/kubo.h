@@ -17,7 +17,8 @@ struct kubo {
     struct client_access access;
     void *context;
 
-    struct http_call *call; /* NULL: none */
+    struct http_call *call;      /* NULL: none */
+    struct http_backoff backoff; /* the owner waits for it */
     kubo_done *done;
     char root[CID_TEXT_BYTES];
 };

@@ -54,7 +54,7 @@ static void fail(struct publisher *publisher, const char *cause)
     const uint64_t now_us = clock_now_us();
 
     publisher->failures++;
-    timer_arm(publisher->timer, now_us + PAUSE_US);
+    timer_arm(publisher->timer, u64_max(now_us + PAUSE_US, publisher->kubo.backoff.until_us));
     if (now_us < publisher->reminder_us) return;
     publisher->reminder_us = now_us + REMINDER_US;
     log_error(
@@ -67,6 +67,7 @@ static void succeed(struct publisher *publisher, uint64_t pause_us)
 {
     if (publisher->reminder_us != 0) log_info("ipfs: publishing again");
     publisher->reminder_us = 0;
+    publisher->kubo.backoff.pause_us = 0;
     timer_arm(publisher->timer, clock_now_us() + pause_us);
 }
 

@@ -8,6 +8,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "common/clock.h"
 #include "common/directory.h"
 #include "common/file.h"
 #include "common/format/format.h"
@@ -31,6 +32,7 @@ struct preimages {
     uint8_t page[PAGE_BYTES];
     size_t len; /* of what it gave, 0: nothing */
     bool refused;
+    struct http_backoff backoff;
 };
 
 static void on_enough(evutil_socket_t fd, short what, void *context)
@@ -152,7 +154,9 @@ static void on_fetched(void *context, const struct http_response *response)
     struct preimages *preimages = context;
 
     preimages->call = NULL;
+    http_backoff_note(&preimages->backoff, response, clock_now_us());
     if (response->code == 200 && response->body.len > 0) {
+        preimages->backoff.pause_us = 0;
         memcpy(preimages->page, response->body.data, response->body.len);
         preimages->len = response->body.len;
     }
@@ -184,6 +188,7 @@ static size_t fetch_page(struct preimages *preimages,
                          uint8_t *ret_page,
                          const struct digest *digest)
 {
+    if (clock_now_us() < preimages->backoff.until_us) return 0;
     if (preimages->call == NULL || !digest_equal(&preimages->wanted, digest))
         start_call(preimages, digest);
     event_add(preimages->enough, &patience);

@@ -53,10 +53,11 @@ struct wait {
     struct digest digest;
     uint32_t ticks;
     uint32_t ticks_max;
-    bool is_remote;         /* from another machine */
-    bool is_gone;           /* its pre-block is kept by no consensus node any more */
-    uint32_t peer;          /* asked next */
-    struct http_call *call; /* to a peer */
+    bool is_remote;               /* from another machine */
+    bool is_gone;                 /* its pre-block is kept by no consensus node any more */
+    uint32_t peer;                /* asked next */
+    struct http_backoff *backoff; /* of the one asked last */
+    struct http_call *call;       /* to a peer */
     struct gateways_fetch *fetch;
 };
 
@@ -67,6 +68,7 @@ struct feeder {
     struct preimages *pages;
     struct page_index *index;
     struct event *tick;
+    struct http_backoff peer_backoffs[FEEDER_PEERS_MAX];
 
     struct consensus_stream *stream; /* what comes; NULL: not begun, or it ended */
     uint64_t last;
@@ -441,7 +443,9 @@ static void on_peer(void *context, const struct http_response *response)
     struct digest digest;
 
     wait->call = NULL;
+    http_backoff_note(wait->backoff, response, clock_now_us());
     if (response->code != 200) return;
+    wait->backoff->pause_us = 0;
     crypto_hash_one(&digest, response->body.data, response->body.len);
     if (!digest_equal(&digest, &wait->digest)) return;
     wait_answer(wait, response->body);
@@ -454,6 +458,8 @@ static void ask_peer(struct feeder *feeder, struct wait *wait)
     if (wait->call != NULL || feeder->options.peers_count == 0 || wait->ticks % PEER_TICKS != 1)
         return;
     const uint32_t peer = wait->peer++ % feeder->options.peers_count;
+    wait->backoff = &feeder->peer_backoffs[peer];
+    if (clock_now_us() < wait->backoff->until_us) return;
     hex_encode(path + 3, wait->digest.bytes, sizeof wait->digest.bytes);
     memcpy(path + strlen(path), "?known=1", sizeof "?known=1");
     const struct http_call_options options = {

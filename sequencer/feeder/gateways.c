@@ -15,8 +15,11 @@
 #define ROUND_MS_MAX  100000u
 #define CONNECT_MS    3000u
 
-#define PAUSE_US      1000000u
-#define QUIET_US      10000000u
+/* Between rounds. It doubles, because a gateway searches the network for each request. */
+#define PAUSE_US     1000000u
+#define PAUSE_US_MAX 8000000u
+
+#define QUIET_US     10000000u
 
 struct gateways_fetch {
     struct gateways *gateways;
@@ -24,6 +27,7 @@ struct gateways_fetch {
     char cid[CID_TEXT_BYTES];
     uint32_t first; /* gateway of each round */
     uint32_t current;
+    uint64_t pause_us;
     struct event *timer;
     struct http_call *call;
     void (*on_page)(void *context, struct bytes page);
@@ -59,6 +63,7 @@ static void log_failure(const struct gateways_fetch *fetch, const struct http_re
     *quiet_until_us = clock_now_us() + QUIET_US;
     (void)snprintf(status, sizeof status, "status %d", response->code);
     if (response->code == 0) cause = response->failure;
+    if (response->is_busy) cause = "it is busy (status 429 or 503), and is asked again later";
     if (response->code == 200) cause = "refused bytes with another hash";
     if (response->code / 100 == 3)
         cause = "a redirect, which is not followed; for a local Kubo use 127.0.0.1, not localhost";
@@ -75,13 +80,25 @@ static bool is_page(const struct http_response *response, const struct digest *w
     return digest_equal(&digest, wanted);
 }
 
+static void ask_next(struct gateways_fetch *fetch)
+{
+    fetch->current = (fetch->current + 1) % fetch->gateways->count;
+    const bool is_new_round = fetch->current == fetch->first;
+
+    timer_arm(fetch->timer, clock_now_us() + (is_new_round ? fetch->pause_us : 0));
+    if (is_new_round) fetch->pause_us = u64_min(2 * fetch->pause_us, PAUSE_US_MAX);
+}
+
 static void on_answer(void *context, const struct http_response *response)
 {
     struct gateways_fetch *fetch = context;
     struct gateways *gateways = fetch->gateways;
+    struct http_backoff *backoff = &gateways->items[fetch->current].backoff;
 
     fetch->call = NULL;
+    http_backoff_note(backoff, response, clock_now_us());
     if (is_page(response, &fetch->digest)) {
+        backoff->pause_us = 0;
         gateways->pages++;
         gateways->preferred = fetch->current;
         fetch->on_page(fetch->context, response->body);
@@ -91,8 +108,7 @@ static void on_answer(void *context, const struct http_response *response)
     gateways->refused += response->code == 200;
     gateways->failures += response->code != 200;
     log_failure(fetch, response);
-    fetch->current = (fetch->current + 1) % gateways->count;
-    timer_arm(fetch->timer, clock_now_us() + (fetch->current == fetch->first ? PAUSE_US : 0));
+    ask_next(fetch);
 }
 
 static void on_timer(evutil_socket_t fd, short what, void *context)
@@ -104,6 +120,10 @@ static void on_timer(evutil_socket_t fd, short what, void *context)
 
     (void)fd;
     (void)what;
+    if (clock_now_us() < gateways->items[fetch->current].backoff.until_us) {
+        ask_next(fetch);
+        return;
+    }
     (void)snprintf(path, sizeof path, "/ipfs/%s?format=raw", fetch->cid);
     const struct http_call_options options = {
         .address = *address,
@@ -134,6 +154,7 @@ struct gateways_fetch *gateways_fetch(struct gateways *gateways,
         .digest = *digest,
         .first = gateways->preferred,
         .current = gateways->preferred,
+        .pause_us = PAUSE_US,
         .timer = event_new(gateways->base, -1, 0, on_timer, fetch),
         .on_page = on_page,
         .context = context,

@@ -1,7 +1,7 @@
 /* Fetches pages from IPFS gateways as raw blocks. No gateway is trusted: bytes with another hash are dropped.
  *
  * A fetch begins at the gateway that supplied the last page, and asks the others in turn. After a round without the page it
- * pauses and begins again, until it is cancelled. The caller bounds the number of fetches. */
+ * pauses and begins again, until it is cancelled. All fetches skip a gateway that is busy. The caller bounds their number. */
 #ifndef SEQUENCER_FEEDER_GATEWAYS_H
 #define SEQUENCER_FEEDER_GATEWAYS_H
 
@@ -14,6 +14,7 @@ struct gateways {
     const struct tls_roots *roots;
     struct {
         struct address address;
+        struct http_backoff backoff;
         uint64_t quiet_until_us; /* no failure is logged before */
     } items[GATEWAYS_MAX];
     uint32_t count;

@@ -161,7 +161,8 @@ struct result {
     char body[400000];
     size_t len;
     int chunks;
-    bool cancels; /* from inside the next callback */
+    struct http_backoff backoff; /* as if the answer came at time 0 */
+    bool cancels;                /* from inside the next callback */
 };
 static struct result result;
 
@@ -173,6 +174,7 @@ static void on_done(void *context, const struct http_response *response)
     assert_true((response->failure != NULL) == (response->code == 0));
     to->done = true;
     to->code = response->code;
+    http_backoff_note(&to->backoff, response, 0);
     if (response->body.len > 0) memcpy(to->body + to->len, response->body.data, response->body.len);
     to->len += response->body.len;
     to->body[to->len] = '\0';
@@ -456,10 +458,45 @@ static void a_name_that_takes_its_time_holds_up_nothing(void **state)
     assert_int_equal(slow.code, 200);
 }
 
+static uint64_t seconds_left_alone(int code, const char *retry_after, size_t body_max)
+{
+    struct http_call_options options = options_of(&result);
+    char reply[256];
+
+    (void)snprintf(reply, sizeof reply, "HTTP/1.1 %d X\r\nRetry-After: %s\r\n\r\nbody", code,
+                   retry_after);
+    server.reply = reply;
+    options.response_bytes_max = body_max;
+    return call(&options)->backoff.until_us / 1000000;
+}
+
+static void a_busy_server_is_left_alone(void **state)
+{
+    const struct http_response busy = {.is_busy = true};
+    struct http_backoff backoff = {0};
+
+    (void)state;
+    assert_int_equal(seconds_left_alone(429, "70", 4), 70);
+    assert_int_equal(seconds_left_alone(503, "70", 3), 70);
+    assert_int_equal(seconds_left_alone(429, "99999999999", 4), 3600);
+    assert_int_equal(seconds_left_alone(429, "Fri, 01 Jan 2100 00:00:00 GMT", 4), 3600);
+    assert_int_equal(seconds_left_alone(429, "Sat, 01 Jan 2000 00:00:00 GMT", 4), 1);
+    assert_int_equal(seconds_left_alone(429, "soon", 4), 1);
+    assert_int_equal(seconds_left_alone(404, "70", 4), 0);
+    for (uint64_t seconds = 1; seconds <= 128; seconds *= 2) {
+        const uint64_t now_us = backoff.until_us;
+
+        http_backoff_note(&backoff, &busy, now_us);
+        http_backoff_note(&backoff, &busy, now_us + 1);
+        assert_int_equal(backoff.until_us - now_us, u64_min(seconds, 32) * 1000000);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
 #define CLIENT_TEST(name) cmocka_unit_test_setup_teardown(name, open_server, close_server)
+        CLIENT_TEST(a_busy_server_is_left_alone),
         CLIENT_TEST(a_request_says_what_it_was_told),
         CLIENT_TEST(a_reply_comes_whole),
         CLIENT_TEST(a_call_that_cannot_succeed_says_why),
