@@ -12,7 +12,9 @@ enum cbor_type {
     CBOR_MAP = 0xa0,
     CBOR_TAG = 0xc0,
 };
-#define CBOR_TAG_LINK 42u
+#define CBOR_TAG_LINK        42u
+
+#define LINKING_ROOT_VERSION 2u
 
 static struct evbuffer *new_buffer(void)
 {
@@ -100,16 +102,27 @@ static void prepend_header(struct car *car)
     evbuffer_free(header);
 }
 
-void car_finish(struct car *car, uint64_t first, uint64_t last)
+void car_finish(struct car *car,
+                uint64_t first,
+                uint64_t last,
+                const struct digest *earlier,
+                uint32_t earlier_count)
 {
     struct evbuffer *root = new_buffer();
 
+    car->links_roots = earlier_count > 0;
     /* DAG-CBOR orders keys by length, then by their bytes. */
-    put_head(root, CBOR_MAP, 3);
+    put_head(root, CBOR_MAP, car->links_roots ? 5 : 3);
     put_entry(root, "last", CBOR_NUMBER, last);
     put_entry(root, "first", CBOR_NUMBER, first);
     put_entry(root, "pages", CBOR_ARRAY, car->pages);
     CHECK(evbuffer_add_buffer(root, car->links) == 0);
+    if (car->links_roots) {
+        put_entry(root, "earlier", CBOR_ARRAY, earlier_count);
+        for (uint32_t i = 0; i < earlier_count; i++)
+            put_link(root, CID_DAG_CBOR, &earlier[i]);
+        put_entry(root, "version", CBOR_NUMBER, LINKING_ROOT_VERSION);
+    }
     const struct bytes block = {evbuffer_pullup(root, -1), evbuffer_get_length(root)};
     crypto_hash_one(&car->root, block.data, block.len);
     put_block(car->file, CID_DAG_CBOR, &car->root, block);

@@ -1,14 +1,35 @@
 #include "observer/ipfs/progress.h"
 
 #include <errno.h>
-#include <inttypes.h>
 #include <jansson.h>
 #include <limits.h>
 #include <unistd.h>
 
 #define PROGRESS_FILE      "ipfs.json"
-#define PROGRESS_VERSION   1
-#define PROGRESS_BYTES_MAX 1024u
+#define PROGRESS_VERSION   2u
+#define PROGRESS_BYTES_MAX 8192u
+
+static bool unpack_roots(struct roots *ret, json_t *json)
+{
+    json_int_t closed, uploads, pages;
+    json_t *open;
+
+    if (json_unpack(json, "{s:I, s:I, s:I, s:o}", "closed", &closed, "uploads", &uploads, "pages",
+                    &pages, "open", &open) != 0 ||
+        closed < 0 || (uint64_t)uploads > UINT32_MAX || (uint64_t)pages > UINT32_MAX ||
+        !json_is_array(open) || json_array_size(open) > ROOTS_OPEN_MAX)
+        return false;
+    *ret = (struct roots){
+        .closed = (uint64_t)closed, .uploads = (uint32_t)uploads, .pages = (uint32_t)pages};
+    for (; ret->count < json_array_size(open); ret->count++) {
+        const char *hex = json_string_value(json_array_get(open, ret->count));
+
+        if (hex == NULL ||
+            !hex_decode(ret->open[ret->count].bytes, sizeof(struct digest), hex, strlen(hex)))
+            return false;
+    }
+    return true;
+}
 
 static bool unpack(struct progress *ret, json_t *json)
 {
@@ -18,8 +39,9 @@ static bool unpack(struct progress *ret, json_t *json)
     if (json_unpack(json, "{s:I, s:I, s:I, s:s}", "version", &version, "last", &last, "skipped",
                     &skipped, "root", &root) != 0)
         return false;
-    if (version != PROGRESS_VERSION || skipped < 0 || last < skipped) return false;
+    if (version < 1 || version > PROGRESS_VERSION || skipped < 0 || last < skipped) return false;
     *ret = (struct progress){.last = (uint64_t)last, .skipped = (uint64_t)skipped};
+    if (version > 1 && !unpack_roots(&ret->roots, json)) return false;
     return hex_decode(ret->root.bytes, sizeof ret->root, root, strlen(root));
 }
 
@@ -38,23 +60,41 @@ enum status progress_read(struct progress *ret, const char *directory, struct er
     json_decref(json);
     text_file_free(&file);
     if (is_valid) return OK;
-    return error_line_set(error, ERR_CORRUPT,
-                          "%s: expected JSON with version %d, last, skipped and root; delete it to "
-                          "publish the archive again",
-                          path, PROGRESS_VERSION);
+    return error_line_set(
+        error, ERR_CORRUPT,
+        "%s: expected JSON with version 1 or %u, as the observer writes it; delete it to "
+        "publish the archive again",
+        path, PROGRESS_VERSION);
+}
+
+static json_t *pack_digest(const struct digest *digest)
+{
+    char hex[2 * sizeof *digest + 1];
+
+    hex_encode(hex, digest->bytes, sizeof *digest);
+    return json_string(hex);
 }
 
 enum status progress_write(const struct progress *progress,
                            const char *directory,
                            struct error_line *error)
 {
-    char path[PATH_MAX], text[PROGRESS_BYTES_MAX], root[2 * sizeof progress->root + 1];
+    const struct roots *roots = &progress->roots;
+    char path[PATH_MAX], text[PROGRESS_BYTES_MAX];
+    json_t *open = json_array();
 
-    hex_encode(root, progress->root.bytes, sizeof progress->root);
+    for (uint32_t i = 0; i < roots->count; i++)
+        CHECK(json_array_append_new(open, pack_digest(&roots->open[i])) == 0);
+    json_t *json = json_pack(
+        "{s:i, s:I, s:I, s:o, s:I, s:I, s:I, s:o}", "version", (int)PROGRESS_VERSION, "last",
+        (json_int_t)progress->last, "skipped", (json_int_t)progress->skipped, "root",
+        pack_digest(&progress->root), "closed", (json_int_t)roots->closed, "uploads",
+        (json_int_t)roots->uploads, "pages", (json_int_t)roots->pages, "open", open);
+    const size_t len = json_dumpb(json, text, sizeof text, 0);
+
+    json_decref(json);
+    CHECK(len > 0 && len < sizeof text);
+    text[len] = '\n';
     (void)snprintf(path, sizeof path, "%s/" PROGRESS_FILE, directory);
-    (void)snprintf(text, sizeof text,
-                   "{\"version\": %d, \"last\": %" PRIu64 ", \"skipped\": %" PRIu64
-                   ", \"root\": \"%s\"}\n",
-                   PROGRESS_VERSION, progress->last, progress->skipped, root);
-    return file_replace(path, (struct bytes){(const uint8_t *)text, strlen(text)}, error);
+    return file_replace(path, (struct bytes){(const uint8_t *)text, len + 1}, error);
 }

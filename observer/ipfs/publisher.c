@@ -28,6 +28,7 @@ struct publisher {
     struct progress saved;
     struct progress upload; /* replaces `saved` when the upload is pinned */
     uint32_t upload_pages;
+    bool upload_links_roots;
     uint64_t pages;
     uint64_t failures;
     uint64_t reminder_us; /* 0: the last attempt did not fail */
@@ -75,13 +76,17 @@ static void on_imported(void *context, enum status status, const char *failure)
 {
     struct publisher *publisher = context;
     const uint64_t skipped = publisher->upload.skipped - publisher->saved.skipped;
+    const char *directory = archive_directory(publisher->archive);
     struct error_line error;
 
     if (status != OK) {
+        /* Kubo may lack an earlier block, or be too slow to read the group. That must not stop publishing. */
+        if (publisher->upload_links_roots) roots_end_group(&publisher->saved.roots);
         fail(publisher, failure);
         return;
     }
-    if (progress_write(&publisher->upload, archive_directory(publisher->archive), &error) != OK) {
+    if (roots_write(&publisher->upload.roots, directory, &error) != OK ||
+        progress_write(&publisher->upload, directory, &error) != OK) {
         fail(publisher, error.text);
         return;
     }
@@ -112,8 +117,12 @@ static void upload_next(struct publisher *publisher)
         fail(publisher, "that pre-block cannot be read from the archive");
     } else {
         const uint64_t gap = first - 1 - publisher->saved.last;
-        car_finish(&car, first, last);
-        publisher->upload = (struct progress){last, publisher->saved.skipped + gap, car.root};
+        struct roots roots = publisher->saved.roots;
+
+        roots_finish_car(&roots, &car, first, last);
+        publisher->upload =
+            (struct progress){last, publisher->saved.skipped + gap, car.root, roots};
+        publisher->upload_links_roots = car.links_roots;
         publisher->upload_pages = car.pages;
         kubo_import(&publisher->kubo, &car, on_imported);
     }

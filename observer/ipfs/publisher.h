@@ -2,7 +2,7 @@
  *
  *   1. Check that the node still pins the last upload. If not, begin again at the archive's first pre-block.
  *   2. Upload and pin the pages of the next pre-blocks.
- *   3. Save the progress, and only then let the archive delete those pre-blocks.
+ *   3. Save the list of roots and the progress, and only then let the archive delete those pre-blocks.
  *
  * An upload can be repeated, so a crash at any step loses nothing. docs/operating/ipfs.md. */
 #ifndef OBSERVER_IPFS_PUBLISHER_H

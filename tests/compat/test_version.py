@@ -23,6 +23,7 @@ FORMATS = {
     "Mock sequencer log": "sequencer/source/mock_record.h", "Kernel configuration": "rollup-kernel/kernel/config.h",
     "Mesh": "consensus/mesh/mesh.h", "Pre-block header": "common/format/preblock.h",
     "Envelope": "common/format/envelope.h", "`DATA/migration`": "consensus/migration/state_file.c",
+    "Observer's `ipfs.json`": "observer/ipfs/progress.c",
 }
 
 

@@ -66,6 +66,12 @@ foreach name : ['optimistic', 'state_store']
     suite: 'unit', timeout: 120)
 endforeach
 
+test('ipfs_roots',
+  executable('test_ipfs_roots', 'observer/ipfs/test_ipfs_roots.c', link_with: observer_ipfs,
+    c_args: '-DGOLDEN="' + meson.project_source_root() / 'tests/golden' + '"',
+    include_directories: root, dependencies: [common_dep, libevent, jansson, cmocka]),
+  suite: 'unit', timeout: 120)
+
 test('outcome_history',
   executable('test_outcome_history', 'sequencer/outcomes/test_outcome_history.c',
     include_directories: root, dependencies: [sequencer_dep, cmocka]),

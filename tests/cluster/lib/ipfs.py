@@ -3,6 +3,7 @@
 import base64
 import json
 import os
+import re
 import urllib.request
 
 from scripts.localnet.probes import http_get
@@ -56,14 +57,15 @@ class Server:
 
 
 class Kubo(Server):
-    """`url` is the gateway. The RPC API demands a token."""
+    """Set up as the manual says. `url` is the gateway. The RPC API demands a token."""
 
     def __init__(self, cluster, name="kubo"):
         super().__init__(cluster, name)
         self.program = cluster.run(ROOT / "scripts/install_kubo.sh").stdout.strip()
         self.environment = {"PATH": os.environ["PATH"], "HOME": str(self.directory), "IPFS_PATH": str(self.directory),
                             "IPFS_TELEMETRY": "off"}
-        self.run("init", "--empty-repo", "--profile", "test,autoconf-off,announce-off")
+        profile = re.search(r"^    ipfs init --profile (\S+)$", (ROOT / "docs/operating/ipfs.md").read_text(), re.M)[1]
+        self.run("init", "--empty-repo", "--profile", profile + ",test,autoconf-off,announce-off")
         path = self.directory / "config"
         config = json.loads(path.read_text())
         check(not (config["Bootstrap"] or config["Discovery"]["MDNS"]["Enabled"] or config["AutoConf"]["Enabled"]),

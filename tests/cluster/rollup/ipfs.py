@@ -4,6 +4,7 @@ rollup node in mode reveal catches up from the inbox and IPFS alone.
 
 dsn-rollup contains its own L1, so a proxy records the first node's inbox, and the test replays it to the new node."""
 
+import collections
 import concurrent.futures
 import contextlib
 import hashlib
@@ -27,13 +28,15 @@ STATE = "/index", "/digest", "/epoch", "/authorities/1", "/state/app/root"
 KEEP_NOTHING = "--keep-bytes", "1"
 
 
-def serve(answer):
+def serve(answer, retry_after=None):
     """`answer(path, body)` returns a status and the pieces of a body. Returns the server's URL."""
     class Handler(http.server.BaseHTTPRequestHandler):
         def do_GET(self):
             with contextlib.suppress(OSError, http.client.HTTPException):
                 status, pieces = answer(self.path, self.rfile.read(int(self.headers.get("Content-Length", 0))))
                 self.send_response(status)
+                if retry_after:
+                    self.send_header("Retry-After", retry_after)
                 self.end_headers()
                 self.wfile.writelines(pieces)
 
@@ -91,6 +94,16 @@ def submit(cluster):
     return cluster.submit([1], cluster.new_file("small", "").name, "--count", 4, "--window", 1).finish()[-1].index
 
 
+def edit_progress(observer, edit):
+    path = observer.directory / "ipfs.json"
+    progress = json.loads(path.read_text())
+    path.write_text(json.dumps(progress | edit(progress)))
+
+
+def listed_roots(observer):
+    return (observer.directory / "ipfs-roots.txt").read_text().split()
+
+
 def publish(cluster, kubo, observer):
     before = submit(cluster)
     observer.start(*kubo.observer_flags, *KEEP_NOTHING).wait_metric("first_index", before)
@@ -107,6 +120,7 @@ def publish(cluster, kubo, observer):
     step(f"Kubo is down: the archive keeps pre-blocks {before + 1} to {last}")
 
     observer.process.kill()
+    edit_progress(observer, lambda _: {"uploads": 1022})  # the second upload ends the group
     observer.start(*kubo.observer_flags, *KEEP_NOTHING).wait_log(f"publishing from pre-block {before + 1} on")
     observer.wait_metric("ipfs_failures_total", 1)
     kubo.start()
@@ -116,6 +130,70 @@ def publish(cluster, kubo, observer):
     observer.stop()
     step("publishing resumed after a crash and the outage")
     return last
+
+
+def copy_is_complete(kubo, observer, pinned):
+    """Without the other pins, the listed roots keep every page."""
+    roots, pins = listed_roots(observer), kubo.run("pin", "ls", "--quiet", "--type", "recursive").split()
+    uploads = {pin for pin in pins if pin.startswith("bafy")}  # Kubo itself pins an empty folder
+    check("earlier" in json.loads(kubo.run("dag", "get", roots[0])), f"{roots[0]} ends no group")
+    kubo.run("pin", "rm", *uploads - set(roots))
+    kubo.run("repo", "gc")
+    kept = set(kubo.run("refs", "--recursive", *roots).split())
+    check(kept == pinned | uploads - set(roots), f"the list covers {len(kept)} blocks, of {len(pinned)} pages")
+    files = sum(path.is_file() for path in kubo.directory.rglob("*"))
+    check(files < len(pinned) / 10, f"Kubo keeps {len(pinned)} pages in {files} files")
+    step(f"{len(roots)} of {len(uploads)} roots cover all pages")
+
+
+def earlier_root_is_lost(cluster, kubo, observer):
+    """And the progress file of release 0.2.0 is continued."""
+    edit_progress(observer, lambda progress: {"uploads": 31, "open": ["11" * 32, *progress["open"]]})
+    observer.start(*kubo.observer_flags).wait_metric("ipfs_last_index", before := submit(cluster))
+    check(observer.metric("ipfs_failures_total") == 1, "Kubo has pinned a root that it lacks")
+    observer.stop()
+
+    path = observer.directory / "ipfs.json"
+    progress = json.loads(path.read_text())
+    path.write_text(json.dumps({"version": 1} | {key: progress[key] for key in ("last", "skipped", "root")}))
+    observer.start(*kubo.observer_flags).wait_metric("ipfs_last_index", submit(cluster))
+    check(json.loads(kubo.run("dag", "get", listed_roots(observer)[0]))["first"] == before + 1, "it began again")
+    observer.stop()
+    step("a lost root does not stop publishing, and progress of version 1 is continued")
+
+
+@contextlib.contextmanager
+def busy_servers(cluster):
+    """Each client asks once, however long the block takes."""
+    asked = collections.Counter()
+
+    def busy(name, status):
+        return serve(lambda *_: (asked.update([name]) or status, [b"busy " * 1000]), "600")
+
+    observer = Observer(cluster, "waiting-observer").start("--ipfs-api", busy("api", 429))
+    feeder = Feeder(cluster, "waiting-feeder")
+    feeder.start(*feeder.member_flags(), "--peer-url", busy("peer", 429), "--ipfs-gateway",
+                 busy("gateway", 429) + "," + serve(lambda *_: (404, [])))
+    pages = cluster.directory / "pages"
+    cluster.run(cluster.tool("dsn"), "pack-kernel", "--kernel", cluster.build / "rollup-kernel/kernel.wasm",
+                "--committee", cluster.committee, "--installer", pages, "--output", cluster.directory / "large.wasm")
+    node = cluster.spawn([cluster.build / "rollup-kernel/dsn-rollup", "--kernel", pages / "installer.wasm",
+                          "--data-dir", cluster.directory / "waiting-rollup", "--rpc-port", 0, "--block-time", "200ms",
+                          "--preimages-endpoint", busy("endpoint", 503)], "waiting-rollup")
+    with concurrent.futures.ThreadPoolExecutor() as pool:
+        try:
+            pool.submit(feeder.page, bytes(32))
+            until(lambda: len(asked) == 4, 60, lambda: f"every server is asked: {asked}")
+            feeder.wait_metric("ipfs_failures_total", 3)
+            pool.submit(feeder.page, b"1" * 32)
+            yield
+            feeder.wait_metric("ipfs_failures_total", 6)
+        finally:
+            feeder.process.kill()
+    check(set(asked.values()) == {1}, f"Retry-After is ignored: {asked}")
+    observer.stop()
+    node.kill()
+    step("feeder, observer and dsn-rollup honour Retry-After")
 
 
 def run_rollup(cluster, feeder, last):
@@ -188,6 +266,7 @@ def pins_are_lost(kubo, observer, last):
     observer.stop()
     root = json.loads(kubo.run("dag", "get", kubo.run("pin", "ls", "--quiet", "--type", "recursive").strip()))
     check(root["first"] == root["last"] == last, f"another range was published: {root}")
+    check(len(listed_roots(observer)) == 1, "lost roots are still listed")
     step("lost pins are noticed, and the gap is reported")
 
 
@@ -212,8 +291,10 @@ def progress_is_read(kubo, observer):
     observer.start().wait_log("after 120 may be deleted unpublished")
     check(b"dsn_observer_ipfs" not in observer.get("/metrics"), "metrics of an unused feature")
     observer.stop()
-    path.write_text(golden.replace('"version": 1', '"version": 2'))
-    observer.refuses("expected JSON with version 1", *kubo.observer_flags)
+    golden = (ROOT / "tests/golden/ipfs_v2.json").read_text()
+    for wrong in ('"version": 2', '"version": 3'), ('"open": [', '"open": [' + f'"{"11" * 32}", ' * 61), ("[", "[1, "):
+        path.write_text(golden.replace(*wrong))
+        observer.refuses("expected JSON with version 1 or 2", *kubo.observer_flags)
 
 
 def test(args, directory, clusters):
@@ -221,16 +302,20 @@ def test(args, directory, clusters):
     kubo, observer, feeder = Kubo(cluster).start(), Observer(cluster, "observer"), Feeder(cluster, "feeder")
     cluster.make_committee()
     cluster.start_all("--init")
-    last = publish(cluster, kubo, observer)
+    with busy_servers(cluster):
+        last = publish(cluster, kubo, observer)
     feeder.start(*feeder.member_flags()).wait_metric("last_preblock", last)
     inbox, state = run_rollup(cluster, feeder, last)
     feeder.stop()
-    cluster.kill9(1, 2, 3, 4)
 
     kubo.run("repo", "gc")
     pages, pinned = feeder.pages(), set(kubo.run("pin", "ls", "--quiet", "--type", "indirect").split())
     check(pinned == set(map(cid, pages)), f"Kubo pins {len(pinned)} pages, and a feeder has {len(pages)}")
     step(f"Kubo pins exactly the {len(pages)} pages that a feeder writes")
+    copy_is_complete(kubo, observer, pinned)
+    shutil.copytree(observer.directory, (other := Observer(cluster, "other-observer")).directory)
+    earlier_root_is_lost(cluster, kubo, other)
+    cluster.kill9(1, 2, 3, 4)
     catch_up(cluster, kubo, inbox, state)
     members_are_unreachable(feeder, kubo, pages)
     gateways_misbehave(cluster, kubo)
