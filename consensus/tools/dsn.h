@@ -64,9 +64,16 @@ enum status dsn_committee_add(struct committee_file *file,
                               const struct committee_file *added,
                               struct error_line *error);
 
+/* The flags that name a member's hosts. `host` also stands for each of the others that is "". */
+struct dsn_hosts {
+    const char *host;
+    const char *client_host; /* the two gRPC ports */
+    const char *http_host;
+};
+
 /* Its five addresses; "" and 0 leave host and ports as they are. ERR_CONFIG. */
 enum status dsn_committee_place(struct authority_entry *entry,
-                                const char *host,
+                                const struct dsn_hosts *hosts,
                                 uint32_t port_base,
                                 struct error_line *error);
 

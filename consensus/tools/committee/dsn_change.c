@@ -31,6 +31,8 @@ struct flags {
     char *signer_dir;
     char *member;
     char *host;
+    char *client_host;
+    char *http_host;
     uint32_t port_base;
     bool force;
     const char *file; /* the argument */
@@ -137,6 +139,8 @@ PROGRAM(move,
         "to sign.",
         ALONE,
         FLAG(host, CONFIG_STRING, "", "new host name or IP address of the node"),
+        FLAG(client_host, CONFIG_STRING, "", "new host of its two gRPC ports; empty: --host"),
+        FLAG(http_host, CONFIG_STRING, "", "new host of its HTTP port; empty: --host"),
         FLAG(port_base, CONFIG_U32, "0", "first of the node's five new ports; 0: unchanged"),
         FLAG(member,
              CONFIG_STRING,
@@ -424,12 +428,16 @@ static enum status change_place(struct member *member,
                                 const struct flags *flags,
                                 struct error_line *error)
 {
-    if ((flags->member[0] != '\0') == (flags->host[0] != '\0' || flags->port_base > 0) ||
+    const struct dsn_hosts hosts = {flags->host, flags->client_host, flags->http_host};
+    const bool has_host =
+        hosts.host[0] != '\0' || hosts.client_host[0] != '\0' || hosts.http_host[0] != '\0';
+
+    if ((flags->member[0] != '\0') == (has_host || flags->port_base > 0) ||
         flags->port_base > UINT16_MAX - 4)
         return error_line_set(error, ERR_CONFIG,
                               "expected --member, or else --host or --port-base up to 65531");
     if (flags->member[0] == '\0')
-        return dsn_committee_place(entry, flags->host, flags->port_base, error);
+        return dsn_committee_place(entry, &hosts, flags->port_base, error);
 
     const struct committee_file *moved = read_member(flags->member, error);
     const struct public_key offline_key =

@@ -17,6 +17,8 @@
 struct join {
     char *name;
     char *host;
+    char *client_host;
+    char *http_host;
     char *dir;
     uint32_t port_base;
     uint32_t stake;
@@ -28,6 +30,10 @@ static const struct config_field join_fields[] = {
      'n'},
     {"host", CONFIG_STRING, offsetof(struct join, host), NULL, 0, 0, NULL,
      "host name or IP address at which the other members reach this node", 0},
+    {"client_host", CONFIG_STRING, offsetof(struct join, client_host), "", 0, 0, NULL,
+     "host at which sequencers, observers and clients reach its two gRPC ports; empty: --host", 0},
+    {"http_host", CONFIG_STRING, offsetof(struct join, http_host), "", 0, 0, NULL,
+     "host at which dsn status and observers reach its HTTP port; empty: --host", 0},
     {"dir", CONFIG_STRING, offsetof(struct join, dir), NULL, 0, 0, NULL,
      "directory for key, network-key, offline-key and member.json; nothing is overwritten", 0},
     {"port_base", CONFIG_U32, offsetof(struct join, port_base), "64010", 1, 65531, NULL,
@@ -52,6 +58,7 @@ static enum status make_directory(const char *path, struct error_line *error)
 
 static enum status set_address(struct address *ret,
                                struct error_line *error,
+                               const char *flag,
                                const char *host,
                                uint32_t port)
 {
@@ -59,7 +66,7 @@ static enum status set_address(struct address *ret,
     struct address again;
 
     if (strlen(host) >= sizeof ret->host)
-        return error_line_set(error, ERR_CONFIG, "--host: too long");
+        return error_line_set(error, ERR_CONFIG, "%s: too long", flag);
     snprintf(ret->host, sizeof ret->host, "%s", host);
     CHECK(port <= UINT16_MAX);
     ret->port = (uint16_t)port;
@@ -67,23 +74,28 @@ static enum status set_address(struct address *ret,
     address_format(text, ret);
     if (address_parse(&again, text) != OK || strcmp(again.host, ret->host) != 0)
         return error_line_set(error, ERR_CONFIG,
-                              "--host: %s: expected a name or an address, without port", host);
+                              "%s: %s: expected a name or an address, without port", flag, host);
     return OK;
 }
 
 enum status dsn_committee_place(struct authority_entry *entry,
-                                const char *host,
+                                const struct dsn_hosts *hosts,
                                 uint32_t port_base,
                                 struct error_line *error)
 {
     struct address *addresses[] = {&entry->primary, &entry->exporter, &entry->transactions,
                                    &entry->worker, &entry->http};
+    const char *const own[] = {"", hosts->client_host, hosts->client_host, "", hosts->http_host};
+    const char *const flags[] = {"", "--client-host", "--client-host", "", "--http-host"};
     enum status status = OK;
 
     for (uint32_t i = 0; status == OK && i < 5; i++) {
         const struct address before = *addresses[i];
+        const bool has_own = own[i][0] != '\0';
+        const char *host = has_own ? own[i] : hosts->host;
 
-        status = set_address(addresses[i], error, host[0] != '\0' ? host : before.host,
+        status = set_address(addresses[i], error, has_own ? flags[i] : "--host",
+                             host[0] != '\0' ? host : before.host,
                              port_base > 0 ? port_base + i : before.port);
     }
     return status;
@@ -112,13 +124,14 @@ static enum status make_member(struct committee_file *file,
                                struct error_line *error,
                                const struct join *settings)
 {
+    const struct dsn_hosts hosts = {settings->host, settings->client_host, settings->http_host};
     struct authority_entry *entry = &file->entries[0];
     char path[4096];
 
     if (!authority_name_is_valid(settings->name))
         return error_line_set(error, ERR_CONFIG, "--name: expected " AUTHORITY_NAME_EXPECTED);
     snprintf(entry->name, sizeof entry->name, "%s", settings->name);
-    enum status status = dsn_committee_place(entry, settings->host, settings->port_base, error);
+    enum status status = dsn_committee_place(entry, &hosts, settings->port_base, error);
     snprintf(path, sizeof path, "%s/member.json", settings->dir);
     if (status == OK && access(path, F_OK) == 0)
         return error_line_set(error, ERR_CONFLICT, "%s: exists already", path);
@@ -209,6 +222,8 @@ static enum status make_node(struct committee_file *file,
     char directory[4096];
     struct join join = {.name = name,
                         .host = host,
+                        .client_host = host,
+                        .http_host = host,
                         .dir = directory,
                         .port_base = settings->port_base + 10 * node,
                         .stake = 1,

@@ -141,7 +141,8 @@ enum status workspace_set_ports(struct workspace *workspace,
                               "namespace to %s names the ports",
                               file->entries[0].primary.port - 10u, workspace->path);
     for (uint32_t i = 0; status == OK && i < workspace->nodes; i++)
-        status = dsn_committee_place(&file->entries[i], "", port_base + 10 * (i + 1), error);
+        status = dsn_committee_place(&file->entries[i], &(struct dsn_hosts){"", "", ""},
+                                     port_base + 10 * (i + 1), error);
     return status == OK ? committee_file_save(file, workspace->committee_path, error) : status;
 }
 

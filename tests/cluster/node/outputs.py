@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 """A command replaces only a file of the kind that it writes, and pack-kernel writes no kernel that cannot start."""
 
+import json
 import pathlib
 import sys
 
@@ -56,6 +57,21 @@ def other_kinds_stay(cluster):
     step("no command replaced a file of another kind")
 
 
+def each_address_gets_its_host(cluster):
+    dsn, home = cluster.tool("dsn"), cluster.directory / "apart"
+    join = dsn, "committee", "join", "--name", "apart", "--dir", home, "--host", "mesh.invalid"
+    for flag in "--client-host", "--http-host":
+        check(f"{flag}: x:1: expected" in cluster.run(*join, flag, "x:1", code=2).stderr, f"{flag} with a port")
+    cluster.run(*join, "--client-host", "grpc.invalid", "--http-host", "http.invalid")
+    [entry] = json.loads((home / "member.json").read_text())["authorities"]
+    addresses = [entry[f"{name}_address"] for name in ("primary", "export", "transactions", "worker", "http")]
+    check(addresses == ["mesh.invalid:64010", "grpc.invalid:64011", "grpc.invalid:64012", "mesh.invalid:64013",
+                        "http.invalid:64014"], addresses)
+    said = cluster.run(dsn, "committee", "move", "--committee", cluster.committee, "--offline-key",
+                       cluster.home(1) / "offline-key", "--client-host", "grpc.invalid", "--output", home / "motion").stdout
+    check(said.count("grpc.invalid") == 2, f"a move of the gRPC ports alone: {said}")
+
+
 def edited_proposal_is_signed(cluster):
     """As a Windows editor saves it."""
     path = cluster.directory / "settings"
@@ -86,6 +102,7 @@ def test(args, directory, clusters):
     cluster.make_committee()
     other_kinds_stay(cluster)
     edited_proposal_is_signed(cluster)
+    each_address_gets_its_host(cluster)
     kernels_can_start(cluster)
 
 
