@@ -92,8 +92,9 @@ static void get_readyz(void *context, struct http_request *request)
                   (unsigned long long)status.last);
     else if (status.is_up)
         http_reply(request, 200, "text/plain", "ready");
-    else
-        http_fail(request, 503, "not_ready", "no member gives pre-blocks; the log says why");
+    else /* The Helm chart's init container looks for "the archive is empty". */
+        http_fail(request, 503, "not_ready", "no member gives pre-blocks; the log says why%s",
+                  status.last == 0 ? "; the archive is empty" : "");
 }
 
 static void get_metrics(void *context, struct http_request *request)

@@ -59,6 +59,8 @@ test('cluster_ipfs', find_program('rollup/ipfs.py'), args: ['--build', meson.pro
   suite: ['cluster', 'plain'], timeout: 800)
 test('cluster_dev', find_program('node/dev.py'), args: ['--build', meson.project_build_root(), '--slow', cluster_slow],
   depends: [dsn_node, dsn_tool, dsn_rollup, dsn_sequencer, dsn_observer, kernel_wasm], suite: 'cluster', timeout: 400)
+test('cluster_replica_state', find_program('observer/replica_state.py'), args: ['--build', meson.project_build_root(), '--slow', cluster_slow],
+  depends: [dsn_node, dsn_tool, dsn_rollup, dsn_sequencer, dsn_observer, kernel_wasm], suite: ['cluster', 'plain'], timeout: 600)
 foreach name : ['replicas', 'snapshot_fetch']
   test('cluster_' + name, find_program('observer' / name + '.py'), args: ['--build', meson.project_build_root(), '--slow', cluster_slow],
     depends: [dsn_node, dsn_tool, dsn_observer, cluster_submit], suite: ['cluster', 'plain'], timeout: 600)

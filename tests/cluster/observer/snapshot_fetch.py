@@ -29,6 +29,7 @@ def check_readiness(cluster, down):
     base = free_port_base(4)
     empty = Observer(cluster, "empty", base, "--primary-node-url", down)
     late = Observer(cluster, "late", base + 2, "--replica", "--primary-node-url", f"http://127.0.0.1:{base + 1}")
+    check("the archive is empty" in str(empty.ask("/readyz")), f"the chart needs these words: {empty.ask('/readyz')}")
     events = Events(late)
     until(lambda: len(events.seen) > 3, 30, "it has polled the members")
     until(lambda: "catching up" in str(late.ask("/readyz")), 10, lambda: f"it is not ready: {late.ask('/readyz')}")
@@ -56,6 +57,36 @@ def when_it_fails(cluster, corrupt):
         process.signal(how)
         check(process.wait(30) != 0 and remains(cluster, "copy") == left, f"{how.name}: {remains(cluster, 'copy')}")
     step("a failed fetch leaves no archive")
+
+
+def check_refresh(cluster, source, down):
+    """The archives `short` and `copy` end at the source's last pre-block."""
+    check("already" in fetch(cluster, "short", [down], "--refresh", "--wait", "1h"), "no endpoint is ready")
+    last = source.last()
+    for data in b"g", b"h", b"i":
+        newest = source.ask("/v1/transactions", data)[1]["preblock"]
+    until(lambda: source.last() >= newest, 30, "the source has all")
+    base = free_port_base(4)
+    late = Replica(cluster, "late-source", base, "--from-id", newest - 1).wait_ready()
+    evidence = cluster.directory / "short/evidence/kept"
+    evidence.parent.mkdir(exist_ok=True)
+    evidence.touch()
+
+    check("already" in fetch(cluster, "short", [late.export_url]), "it replaces an archive without --refresh")
+    said = fetch(cluster, "copy", [late.export_url, source.export_url], "--refresh")
+    check("already" in said, f"it replaces an archive that another endpoint can extend: {said}")
+    extended = Observer(cluster, "copy", base + 2, "--primary-node-url", down)
+    archive = extended.get("/v1/status")["archive"]
+    check((archive["first"], archive["last"]) == (1, newest), archive)
+    check("empty" not in str(extended.ask("/readyz")), extended.ask("/readyz"))
+    extended.process.kill()
+
+    said = fetch(cluster, "short", [late.export_url], "--refresh")
+    check(f"pre-blocks {newest} to {newest} fetched" in said, said)
+    left = [str(path.relative_to(cluster.directory)) for path in cluster.directory.glob("short.*/**/*")]
+    check(left == [f"short.until-{last}/evidence", f"short.until-{last}/evidence/kept"], left)
+    late.process.kill()
+    step("--refresh extends an archive, or replaces one that cannot be extended")
 
 
 def check_namespace(cluster, other):
@@ -102,6 +133,7 @@ def test(args, directory, clusters):
     pruned = Replica(cluster, "pruned", base + 2, "--from-id", 2).wait_ready()
     check(re.search(r"pre-blocks 3 to \d+ fetched", said := fetch(cluster, "short", [pruned.export_url])), said)
 
+    check_refresh(cluster, source, down)
     check_namespace(cluster, source)
     cluster.kill9(1, 2, 3, 4)
     copy = Observer(cluster, "copy", base + 4)
