@@ -15,7 +15,10 @@ member: ""
 portBase: 64010
 # For an IPv6 or dual-stack cluster: listen on both address families.
 ipv6: false
-# More flags of dsn-node, as in ["--retain-bytes", "80GiB", "--token-file", "/keys/tokens"].
+# The node deletes its oldest pre-blocks beyond this size, such as 80GiB. Leave a fifth of storage.size free.
+# Empty: it keeps everything, and stops when the volume is full.
+retainBytes: ""
+# More flags of dsn-node, as in ["--token-file", "/keys/tokens"].
 # With a rollup, add "--rollup-node-url", "http://HOST:8932" for backpressure.
 # With "--tls-certificate" the HTTP port and its probes use TLS; set proxy.tlsSecret as well.
 extraArgs: []
@@ -52,6 +55,14 @@ disruptionBudget:
   create: true
   # 0: a machine is drained only when you delete the pod.
   maxUnavailable: 1
+
+# For the Prometheus Operator. A plain Prometheus finds the pods with monitoring/kubernetes.yml.
+podMonitor:
+  enabled: false
+  # What your Prometheus selects PodMonitors by.
+  labels: {}
+  # More fields of the endpoint, such as interval, authorization, or scheme and tlsConfig.
+  endpoint: {}
 
 podAnnotations: {}
 nodeSelector: {}
@@ -155,6 +166,8 @@ rollupNode:
     walletSecret: ""
     # For mode dal. With a sequencer, it adds the rollup node that publishes slots.
     dalNodeUrl: ""
+    # The URL of a rollup node's snapshot, or its path in the pod. Only a node without state imports it.
+    snapshot: ""
   # The RPC spends the operator's tez. A NetworkPolicy admits the sequencer, the members of `network`, and these peers.
   allowFrom: []
   storage: {size: 100Gi, className: ""}

@@ -1,4 +1,4 @@
-{{/* A container that runs docker/operator/operator.sh. Takes `node` (the values of rollupNode), `job` and `feederUrl`. */}}
+{{/* A container that runs docker/operator/operator.sh. Takes `node` (the values of rollupNode), `job`, `feederUrl` and `metrics`. */}}
 {{- define "dsn.octez" -}}
 {{- $octez := .node.octez }}
 {{- $image := required "rollupNode.octez.image: name what docker/operator/Dockerfile builds" $octez.image -}}
@@ -17,6 +17,10 @@ command:
   - operator.sh
 args:
   - run_{{ .job }}
+  {{- with .metrics }}
+  - --metrics-addr
+  - 0.0.0.0:{{ .containerPort }}
+  {{- end }}
   {{- if eq .job "node" }}{{ include "dsn.extraArgs" .node | indent 2 }}{{ end }}
 env:
   {{- range $name, $value := dict
@@ -28,6 +32,7 @@ env:
         "ROLLUP_ADDRESS" (required "rollupNode.octez.rollupAddress: expected sr1..." $octez.rollupAddress)
         "BATCHING_KEYS" .node.batchingKeys
         "DAL_NODE_URI" $octez.dalNodeUrl
+        "SNAPSHOT" ($octez.snapshot | default "")
         "FEEDER_URI" .feederUrl
         "RPC_ADDR" "0.0.0.0"
         "RPC_PORT" .node.port

@@ -20,6 +20,14 @@ http://{{ .Release.Name }}-rollup:{{ .Values.rollupNode.port }}
 {{ if and .Values.sequencer.enabled $node.enabled (eq $node.kind "octez") $node.octez.dalNodeUrl }}true{{ end }}
 {{- end }}
 
+{{/* Ports for Octez' metrics, by container. A user's own --metrics-addr replaces the node's. */}}
+{{- define "dsn.octezMetrics" -}}
+{{- if not (join " " .extraArgs | contains "--metrics-addr") }}
+node: {name: metrics, containerPort: 9933}
+{{- end }}
+publisher: {name: metrics-dal, containerPort: 9934}
+{{- end }}
+
 {{/* A map of flags as arguments. Empty values and zeros are left out. */}}
 {{- define "dsn.flags" -}}
 {{- range $name, $value := . }}
@@ -98,7 +106,7 @@ metadata:
   labels: {{- include "dsn.part.labels" . | nindent 4 }}
 {{- end }}
 
-{{/* Also takes `ports` by name, and optionally `suffix`, `service` and `readyOnly`. */}}
+{{/* Also takes `ports` by name, and optionally `suffix`, `service`, `readyOnly` and the number of one `pod`. */}}
 {{- define "dsn.part.service" -}}
 {{- $service := .service | default (dict "type" "ClusterIP") -}}
 apiVersion: v1
@@ -116,6 +124,9 @@ spec:
   {{- end }}
   publishNotReadyAddresses: {{ not .readyOnly }}
   selector: {{- include "dsn.part.selector" . | nindent 4 }}
+    {{- if hasKey . "pod" }}
+    statefulset.kubernetes.io/pod-name: {{ .root.Release.Name }}-{{ .name }}-{{ .pod }}
+    {{- end }}
   ports:
     {{- range $name, $port := .ports }}
     - {name: {{ $name }}, port: {{ $port }}, targetPort: {{ $name }}}
@@ -141,6 +152,10 @@ volumeClaimTemplates:
 template:
   metadata:
     labels: {{- include "dsn.part.labels" . | nindent 6 }}
+      {{- with int .root.Values.rollupNamespace }}
+      # For Prometheus. Members give their series of namespace 0 no such label.
+      dsn/chain: {{ quote . }}
+      {{- end }}
     annotations: {{ toJson .root.Values.podAnnotations }}
   spec:
     automountServiceAccountToken: false

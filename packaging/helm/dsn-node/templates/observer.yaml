@@ -12,9 +12,14 @@ kind: StatefulSet
 spec:
   {{- if not $scaling.enabled }}
   replicas: {{ $observer.replicas }}
+  {{- else }}
+  {{- with lookup "apps/v1" "StatefulSet" .Release.Namespace (printf "%s-observer" .Release.Name) }}
+  # The present number. An upgrade that drops this field resets it to 1.
+  replicas: {{ .spec.replicas }}
   {{- end }}
-  # An old archive could end before the history that the members still keep.
-  persistentVolumeClaimRetentionPolicy: {whenScaled: Delete, whenDeleted: Retain}
+  {{- end }}
+  # A rollback, or a manifest from `helm template`, can lower the number by accident, and a volume may hold evidence.
+  persistentVolumeClaimRetentionPolicy: {whenScaled: Retain, whenDeleted: Retain}
   {{- include "dsn.part.statefulSetSpec" $part | nindent 2 }}
       topologySpreadConstraints:
         - maxSkew: 1
@@ -25,15 +30,27 @@ spec:
       initContainers:
         - name: snapshot
           {{- include "dsn.container" . | nindent 10 }}
-          # Only replica 0 may start without a snapshot, so that all have the same history.
+          # All replicas need the same history, so the others wait for replica 0 if it has any. They must not wait
+          # otherwise: an upgrade replaces replica 0 only when they are ready, and could never correct its settings.
           command:
             - sh
             - -ec
             - |
               case $POD_NAME in
                 *-0) exec dsn snapshot fetch --first-replica "$@" ;;
-                *) exec dsn snapshot fetch --wait=10m "$@" ;;
               esac
+              trap 'exit 1' TERM
+              # For a volume that a smaller number of replicas left unused. Unlike a flag, this passes in an older image.
+              export DSN_REFRESH=true
+              while :; do
+                dsn snapshot fetch --wait=1m "$@" &
+                wait $! && exit || [ $? -eq 1 ] || exit 2
+                case $(curl -s --max-time 10 "$FIRST_REPLICA/readyz") in
+                  "" | *"the archive is empty"*) exec dsn snapshot fetch --first-replica --wait=0s "$@" ;;
+                esac
+                echo "Replica 0 has pre-blocks: waiting until a replica is ready."
+                sleep 1
+              done
             - dsn
           args:
             - --data-dir=/data/archive
@@ -45,6 +62,7 @@ spec:
           env:
             - name: POD_NAME
               valueFrom: {fieldRef: {fieldPath: metadata.name}}
+            - {name: FIRST_REPLICA, value: "http://{{ .Release.Name }}-observer-first:{{ $observer.port }}"}
           resources: {{ toJson $observer.resources }}
           {{- include "dsn.mounts" . | nindent 10 }}
       containers:
@@ -84,6 +102,8 @@ spec:
 ---
 {{ include "dsn.part.service" (dict "root" . "name" "observer" "suffix" "-export" "readyOnly" true
      "service" $observer.exportService "ports" (dict "export" $exportPort)) }}
+---
+{{ include "dsn.part.service" (dict "root" . "name" "observer" "suffix" "-first" "pod" 0 "ports" (dict "http" $observer.port)) }}
 ---
 apiVersion: policy/v1
 kind: PodDisruptionBudget

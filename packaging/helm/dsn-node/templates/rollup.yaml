@@ -8,6 +8,7 @@
 {{- if $node.enabled }}{{ $_ := set $ports "node" $node.port }}{{ end }}
 {{- if include "dsn.hasPublisher" . }}{{ $_ := set $ports "publisher" (add1 $node.port) }}{{ end }}
 {{- if $feeder.enabled }}{{ $_ := set $ports "feeder" $feeder.port }}{{ end }}
+{{- $metrics := ternary (include "dsn.octezMetrics" $node | fromYaml) dict $isOctez }}
 {{- $part := dict "root" . "name" "rollup" "storage" $node.storage "ports" $ports }}
 apiVersion: apps/v1
 kind: StatefulSet
@@ -20,7 +21,7 @@ spec:
         {{- range $name, $port := omit $ports "feeder" }}
         - name: {{ $name }}
           {{- if $isOctez }}
-          {{- include "dsn.octez" (dict "node" $node "job" $name "feederUrl" $feederUrl) | nindent 10 }}
+          {{- include "dsn.octez" (dict "node" $node "job" $name "feederUrl" $feederUrl "metrics" (get $metrics $name)) | nindent 10 }}
           {{- else }}
           {{- $_ := required "rollupNode.kernelConfigMap: name the ConfigMap with the packed kernel.wasm" $node.kernelConfigMap }}
           {{- include "dsn.container" $ | nindent 10 }}
@@ -38,6 +39,9 @@ spec:
           {{- end }}
           ports:
             - {name: {{ $name }}, containerPort: {{ $port }}}
+            {{- with get $metrics $name }}
+            - {{ toJson . }}
+            {{- end }}
           # No liveness probe: a long level can keep a healthy node from answering.
           readinessProbe:
             httpGet: {path: /health, port: {{ $name }}}
@@ -112,6 +116,11 @@ spec:
         {{- end }}
     {{- if $feeder.enabled }}
     - ports: [{port: {{ $feeder.port }}}]
+    {{- end }}
+    {{- range $name, $port := $metrics }}
+    {{- if hasKey $ports $name }}
+    - ports: [{port: {{ $port.containerPort }}}]
+    {{- end }}
     {{- end }}
 {{- end }}
 {{- end }}

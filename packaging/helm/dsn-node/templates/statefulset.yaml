@@ -93,6 +93,9 @@ spec:
             - --http-listen={{ $any }}:{{ $ports.http }}
             - --export-listen=127.0.0.1:{{ $ports.exportNode }}
             - --transactions-listen=127.0.0.1:{{ $ports.transactionsNode }}
+            {{- with .Values.retainBytes }}
+            - --retain-bytes={{ . }}
+            {{- end }}
             {{- range .Values.extraArgs }}
             - {{ kindIs "string" . | ternary . (toJson .) | quote }}
             {{- end }}
