@@ -69,6 +69,12 @@ test-operator: ## the operator's container on that sandbox, by the manual's comm
 	@$(MAKE) --no-print-directory build
 	@$(OCTEZ_PYTHON) tests/octez/container.py --build $(BUILD) $(ARGS)
 
+.PHONY: test-kubernetes
+test-kubernetes: ## the Helm chart on a real Kubernetes of one node, by the manual's commands (root; KUBERNETES_BIN)
+	@./scripts/setup.sh
+	@TARGETS="$(DEMO_TARGETS) sequencer/dsn-feeder" ./scripts/build.sh $(BUILD)
+	@./tests/kubernetes/run.py --build $(BUILD) $(ARGS)
+
 run-dsn: programs ## a fresh local committee of 7 nodes in the foreground; Ctrl-C stops them
 	@./scripts/cluster.sh run
 

@@ -1,9 +1,14 @@
 #!/usr/bin/env python3
 """What the chart renders is valid by Kubernetes' OpenAPI schemas, and its references resolve. A member's values
-render as they did before the chart had services, and wrong values are refused by name."""
+render as they did before the chart had services, and wrong values are refused by name. The programs take
+the rendered flags. `make test-kubernetes` runs the chart."""
 
+import json
+import os
 import pathlib
 import re
+import shutil
+import subprocess
 import sys
 
 import yaml
@@ -11,8 +16,11 @@ import yaml
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2]))
 from tests.cluster.lib import pypi
 from tests.cluster.lib.harness import ROOT, Cluster, check, main, step
-from tests.packaging.chart import helm, ports_of
+from tests.kubernetes.images import PROGRAMS
+from tests.kubernetes.release import manual
 
+CHART = ROOT / "packaging/helm/dsn-node"
+REQUIRED = {"image": "dsn:test", "keysSecret": "keys", "committeeConfigMap": "committee"}
 VERSIONS = ["1.27", "1.37"]
 ON = {"enabled": True}
 OCTEZ = {
@@ -23,9 +31,11 @@ OCTEZ = {
     "rollupAddress": "sr1RYurGZtN8KNSpkMcCt9CgWeUaNkzsAfXf",
     "dalNodeUrl": "http://dal.invalid:10732",
 }
+SNAPSHOT = "http://files.invalid/rollup.snapshot"
 LOCAL = ON | {"kind": "local", "kernelConfigMap": "kernel"}
 EVERYTHING = {
     "ipv6": True,
+    "retainBytes": "80GiB",
     "rollupNamespace": 3,
     "servicesSecret": "tokens",
     "proxy": {"tlsSecret": "tls"},
@@ -45,11 +55,9 @@ EVERYTHING = {
         "ipfsGateways": ["http://kubo.invalid:8080", "http://other.invalid:8080"],
         "peerUrls": ["http://other.invalid:8090"],
     },
-    "rollupNode": ON | {"octez": OCTEZ, "allowFrom": [{"ipBlock": {"cidr": "192.0.2.0/24"}}]},
+    "rollupNode": ON | {"octez": OCTEZ | {"snapshot": SNAPSHOT}, "allowFrom": [{"ipBlock": {"cidr": "192.0.2.0/24"}}]},
 }
-EXAMPLE = yaml.safe_load(
-    re.search("```yaml(.*?)```", (ROOT / "docs/operating/kubernetes.md").read_text(), re.DOTALL)[1]
-)
+EXAMPLE = yaml.safe_load(manual("kubernetes.md", "rollupNode:"))
 NO_MEMBER = {"node": {"enabled": False}, "keysSecret": ""}
 RELEASES = [
     EVERYTHING,
@@ -58,6 +66,12 @@ RELEASES = [
     NO_MEMBER | {"sequencer": ON, "rollupNode": LOCAL},
 ]
 WRONG = {
+    **{f"{name}: ": {name: ""} for name in REQUIRED},
+    "--init": {"extraArgs": ["--init"]},
+    "--rejoin": {"extraArgs": ["--rejoin=true"]},
+    "proxy.tlsSecret": {"extraArgs": ["--tls-certificate", "/keys/tls.crt"]},
+    "retainBytes": {"retainBytes": "much"},
+    "snapshot": {"rollupNode": {"octez": {"snapshot": "rollup.snapshot"}}},
     "rollupNamespace": {"rollupNamespace": 256},
     "replicaz": {"observer": {"replicaz": 2}},
     "replicas": {"observer": {"replicas": 0}},
@@ -68,6 +82,30 @@ WRONG = {
     "kernelConfigMap": {"rollupNode": ON | {"kind": "local"}},
     **{f"octez.{name}": {"rollupNode": ON | {"octez": OCTEZ | {name: ""}}} for name in OCTEZ if name != "dalNodeUrl"},
 }
+
+
+def find_helm(build):
+    folder = build / "tests/helm"
+    program = pathlib.Path(shutil.which("helm") or folder / "bin/helm")
+    if not program.exists():
+        if not shutil.which("micromamba"):
+            print("SKIPPED: neither helm nor micromamba is installed")
+            sys.exit(77)
+        install = ["micromamba", "create", "-q", "-y", "-p", folder, "--override-channels", "-c", "conda-forge"]
+        subprocess.run(["timeout", "200", *install, "kubernetes-helm"], stdin=subprocess.DEVNULL, check=False)
+    check(program.exists(), "micromamba cannot install helm")
+    return program
+
+
+def helm(cluster, words, values, code=0):
+    path = cluster.new_file("values", ".json")
+    path.write_text(json.dumps(REQUIRED | values))
+    program = find_helm(cluster.build)
+    return cluster.run(program, *words.split(), CHART, "--values", path, "--kubeconfig", os.devnull, code=code)
+
+
+def ports_of(pod):
+    return {port["name"]: port["containerPort"] for container in pod["containers"] for port in container["ports"]}
 
 
 def by_name(text):
@@ -82,6 +120,7 @@ def check_references(objects):
     pods = {name: item["spec"]["template"] for (kind, name), item in objects.items() if kind == "StatefulSet"}
 
     def selected(labels):
+        labels = {name: value for name, value in labels.items() if not name.endswith("/pod-name")}
         found = [pod["spec"] for pod in pods.values() if labels.items() <= pod["metadata"]["labels"].items()]
         check(len(found) == 1, f"{labels} selects {len(found)} kinds of pods")
         return found[0]
@@ -91,12 +130,13 @@ def check_references(objects):
         if kind == "Service":
             ports = ports_of(selected(spec["selector"]))
             check(all(ports[port["targetPort"]] == port["port"] for port in spec["ports"]), f"the ports of {name}")
-            check(
-                "observer" not in name or not spec["publishNotReadyAddresses"], f"{name} uses replicas that are behind"
-            )
+            is_balanced = name.endswith(("-observer", "-export", "-clients"))
+            check(spec["publishNotReadyAddresses"] != is_balanced, f"{name} and pods that are not ready")
         elif kind == "HorizontalPodAutoscaler":
             target = objects[spec["scaleTargetRef"]["kind"], spec["scaleTargetRef"]["name"]]
             check("replicas" not in target["spec"], "an upgrade would undo the autoscaler's choice")
+            policy = target["spec"]["persistentVolumeClaimRetentionPolicy"]
+            check(policy["whenScaled"] == "Retain", "turning the autoscaler on would delete volumes")
         else:
             pod = selected((spec.get("selector") or spec["podSelector"])["matchLabels"])
             mounts = {mount["name"] for container in pod["containers"] for mount in container.get("volumeMounts", [])}
@@ -110,12 +150,91 @@ def validate(cluster, items, code=0):
     return cluster.run(program, "--strict", *(f"-k{version}" for version in VERSIONS), path, code=code).stdout
 
 
+def check_member(cluster, member):
+    pod = member["StatefulSet", "acme"]["spec"]["template"]["spec"]
+    check(f"--uid {pod['securityContext']['runAsUser']} " in (ROOT / "docker/Dockerfile").read_text(), "another user")
+    values = {"ipv6": True, "disruptionBudget": {"create": False}, "retainBytes": "80GiB"}
+    text = helm(cluster, "template acme", values).stdout
+    check("0.0.0.0" not in text and text.count("[::]:") == 5 and "PreferDualStack" in text, f"ipv6: {text}")
+    check("PodDisruptionBudget" not in text and "--retain-bytes=80GiB" in text, text)
+    for values, warns in [
+        ({}, True),
+        ({"extraArgs": ["--retain-for=http://rollup.invalid"]}, True),
+        ({"retainBytes": "80GiB"}, False),
+        ({"extraArgs": ["--retain", 1000]}, False),
+        ({"extraArgs": ["--retain-bytes=1GiB"]}, False),
+    ]:
+        notes = helm(cluster, "install acme --dry-run=client", values).stdout.partition("NOTES:")[2]
+        check("/data/init" in notes and ("WARNING" in notes) == warns, f"{values}: {notes}")
+
+
+def containers_of(objects):
+    pods = [item["spec"]["template"]["spec"] for (kind, _), item in objects.items() if kind == "StatefulSet"]
+    return [container for pod in pods for container in pod.get("initContainers", []) + pod["containers"]]
+
+
+def check_flags(cluster, objects):
+    """The programs parse their flags and exit, because there is no committee.json."""
+    programs = {pathlib.Path(path).name: cluster.build / path for path in PROGRAMS}
+    given = []
+    for container in containers_of(objects):
+        if "--committee=/network/committee.json" in container.get("args", []):
+            name = container["command"][-1]
+            words = ["snapshot", "fetch"] if name == "dsn" else []
+            flags = [re.sub("=/(data|keys|network)/", f"={cluster.directory}/", flag) for flag in container["args"]]
+            said = cluster.run(programs[name], *words, *flags, code=2).stderr
+            check(re.search("committee.json: .*No such file", said), said)
+            given += flags
+    check(given.count("--namespace=3") == 4, f"the namespace: {given}")
+    wanted = {
+        "--retain-bytes=80GiB",
+        "--ipfs-api=http://kubo.invalid:5001",
+        "--ipfs-gateway=http://kubo.invalid:8080,http://other.invalid:8080",
+        "--publisher-url=http://acme-rollup:8933",
+        f"--pages-dir={cluster.directory}/testnet/rollup-node/wasm_2_0_0",
+    }
+    check(wanted <= set(given), f"missing: {wanted - set(given)}")
+    step("the programs take every rendered flag")
+
+
+def check_octez(cluster, objects):
+    script = "".join(path.read_text() for path in (ROOT / "docker/operator").glob("*.sh"))
+    node, publisher = (container for container in containers_of(objects) if container["image"] == OCTEZ["image"])
+    for container, port in (node, 9933), (publisher, 9934):
+        settings = {item["name"]: item["value"] for item in container["env"]}
+        check(settings["SNAPSHOT"] == SNAPSHOT, settings)
+        for name in settings.keys() - {"HOME"}:
+            check(f"${{{name}" in script, f"the operator script does not read {name}")
+        check(container["args"] == [f"run_{container['name']}", "--metrics-addr", f"0.0.0.0:{port}"], container["args"])
+        check({"ports": [{"port": port}]} in objects["NetworkPolicy", "acme-rollup"]["spec"]["ingress"], f"port {port}")
+    own = render(cluster, {"rollupNode": ON | {"octez": OCTEZ, "extraArgs": ["--metrics-addr", ":9000"]}})
+    check(str(own).count("--metrics-addr") == 1, "Octez gets --metrics-addr twice")
+
+
+def check_monitor(cluster):
+    """`make test-kubernetes` gives the plain configuration to a real Prometheus."""
+    settings = ON | {"labels": {"release": "stack"}, "endpoint": {"interval": "7s"}}
+    monitor = render(cluster, {"podMonitor": settings})["PodMonitor", "acme"]
+    [endpoint] = monitor["spec"]["podMetricsEndpoints"]
+    plain = re.sub(r"\b(source|target)_label", r"\1Label", (ROOT / "monitoring/kubernetes.yml").read_text())
+    rules = yaml.safe_load(plain)["scrape_configs"][0]["relabel_configs"]
+    check(endpoint == {"relabelings": rules, "interval": "7s"}, f"the PodMonitor has other rules: {endpoint}")
+    check(monitor["metadata"]["labels"]["release"] == "stack", monitor["metadata"])
+
+
 def test(args, directory, _clusters):
     cluster = Cluster(directory, args.build, count=0)
     member = by_name((ROOT / "tests/golden/chart_member.yaml").read_text())
     check(render(cluster, {}) == member, "a member's release has changed")
-    absent = dict.fromkeys(["node", "observer", "sequencer", "feeder", "rollupNode", "members"])
+    absent = dict.fromkeys(
+        ["node", "observer", "sequencer", "feeder", "rollupNode", "members", "podMonitor", "retainBytes"]
+    )
     check(render(cluster, absent) == member, "with --reuse-values, a member's release has changed")
+    check_member(cluster, member)
+    everything = render(cluster, EVERYTHING)
+    check_flags(cluster, everything)
+    check_octez(cluster, everything)
+    check_monitor(cluster)
 
     items = list(member.values())
     for values in RELEASES:

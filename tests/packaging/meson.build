@@ -4,12 +4,8 @@ if get_option('b_sanitize') == 'none'
     depends: installable, suite: 'cluster', timeout: 900)
   test('roots', find_program('roots.py'), args: ['--build', meson.project_build_root()],
     depends: installable, suite: 'full', timeout: 3600)
-  test('chart', find_program('chart.py'), args: ['--build', meson.project_build_root()],
-    depends: [dsn_node, dsn_tool], suite: 'cluster', timeout: 400)
   test('chart_objects', find_program('chart_objects.py'), args: ['--build', meson.project_build_root()],
-    suite: 'cluster', timeout: 600)
-  test('chart_services', find_program('chart_services.py'), args: ['--build', meson.project_build_root()],
-    depends: [dsn_node, dsn_tool, dsn_observer, dsn_sequencer, dsn_feeder, dsn_rollup, kernel_wasm], suite: 'cluster', timeout: 600)
+    depends: [dsn_node, dsn_tool, dsn_observer, dsn_sequencer, dsn_feeder], suite: 'cluster', timeout: 600)
   test('image', find_program('image.py'), args: ['--build', meson.project_build_root()],
     depends: [dsn_node, dsn_tool], suite: 'cluster', timeout: 1500)
 endif

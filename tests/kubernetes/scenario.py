@@ -1,0 +1,264 @@
+"""What run.py does on the node. `follow` runs a block of the manual, with only its placeholders and names filled in."""
+
+import json
+import pathlib
+import subprocess
+import sys
+import urllib.parse
+
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2]))
+from tests.cluster.lib.harness import ROOT, Failure, check, step, until
+from tests.kubernetes.release import CHART, Release, manual
+from tests.kubernetes.traffic import Traffic, ask, wait_final
+
+MEMBERS = ["acme", "bolt", "corp", "dune"]
+PAY_PODS = 5  # three observers, the sequencer and the rollup node
+
+
+def url_of(release):
+    return f"http://{release.name}-observer.{release.name}.svc:64000"
+
+
+def replicas_of(release):
+    pods = release.get("pods")
+    return [f"http://{pod['status']['podIP']}:64000" for name, pod in pods.items() if "observer" in name]
+
+
+def share_committee(source, release):
+    source.run(f"cp committee.json* {release.directory}")
+
+
+def install_members():
+    members = [Release(name) for name in MEMBERS]
+    for member in members:
+        member.follow("containers.md", "dsn committee join")
+    members[0].run("dsn committee propose " + " ".join(f"../{name}/{name}/member.json" for name in MEMBERS))
+    for member in members[1:]:
+        share_committee(members[0], member)
+    for member in members:
+        check("WARNING" not in (said := member.follow("containers.md", "helm install")), said)
+    for member in members:
+        member.settle()
+    members[0].wait(lambda: members[0].attempt("dsn status --committee committee.json").returncode == 0, "dsn status")
+    step("four members are ready, and dsn status reaches them")
+    return members
+
+
+def prepare_services(name, member):
+    release = Release(name)
+    share_committee(member, release)
+    (release.directory / "rollup.yaml").write_text(release.fill(manual("kubernetes.md", "rollupNode:")))
+    release.follow("kubernetes.md", "configmap committee")
+    return release
+
+
+def lose_pods(members, pay, traffic):
+    members[0].kill("acme-0", "node")
+    members[0].settle()
+    members[1].run("kubectl delete pod bolt-0")
+    pay.kill("pay-observer-0", "observer")
+    pay.run("kubectl delete pod pay-observer-1 pay-sequencer-0 pay-rollup-0")
+    members[1].settle()
+    pay.settle(PAY_PODS)
+    traffic.flows()
+    step("killed and deleted pods have returned")
+
+
+def replace_volume(member):
+    member.run(member.fill("kubectl delete pvc/data-acme-0 pod/acme-0"))
+    member.wait(lambda: "No store" in member.attempt(member.fill("kubectl logs acme-0 -c store")).stdout, "it asks")
+    member.run(member.fill("kubectl exec acme-0 -c store -- touch /data/rejoin"))
+    member.settle()
+    step("a member has rejoined on a new volume")
+
+
+def submit_motion(member):
+    """`submit` refuses until every node is ready for the change."""
+    said = []
+
+    def is_accepted():
+        said[:] = [member.attempt("dsn committee submit --committee committee.json motion")]
+        return said[0].returncode == 0
+
+    until(is_accepted, 150, lambda: f"the handover: {said}")
+
+
+def replace_keys(member):
+    member.run(
+        member.fill("""
+        dsn committee rekey --committee committee.json --offline-key acme/offline-key --dir acme --output motion
+        kubectl create secret generic acme-keys $(printf -- '--from-file %s ' acme/key* acme/network-key*) \
+            --dry-run=client -o yaml | kubectl replace -f -""")
+    )
+    submit_motion(member)
+    member.run(f"kubectl delete pod {member.name}-0")
+    member.settle()
+    step("a member runs with keys that were added to its Secret")
+
+
+def switch_autoscaling(pay, traffic):
+    pods = pay.uids("pods")
+    pay.follow("kubernetes.md", "autoscaling.enabled=true")
+    pay.settle(PAY_PODS + 1)
+    check(pods.items() <= pay.uids("pods").items(), "turning autoscaling on has replaced a pod")
+    claims = pay.uids("pvc")
+    pay.follow("kubernetes.md", "autoscaling.enabled=false")
+    pay.settle(PAY_PODS)
+    traffic.flows()
+    pay.follow("kubernetes.md", "autoscaling.enabled=true")
+    pay.settle(PAY_PODS + 1)
+    check(pay.uids("pvc") == claims, f"scaling down has deleted a volume of {claims}")
+    said = pay.run("kubectl logs pay-observer-3 -c snapshot")
+    check("has an archive already" in said, f"replica 3 has not returned to its archive: {said}")
+    step("autoscaling was turned on, off and on")
+
+
+def upgrade_all(members, pay, traffic):
+    for release, count in [*((member, 1) for member in members), (pay, PAY_PODS + 1)]:
+        before = release.uids("pods")
+        release.upgrade("--set podAnnotations.upgraded=once")
+        release.settle(count)
+        check(not before.items() & release.uids("pods").items(), f"{release.name}: the upgrade has left a pod")
+        traffic.flows()
+    step("every release is upgraded")
+
+
+def run_pay(members):
+    pay = prepare_services("pay", members[0])
+    pay.follow("kubernetes.md", "rollupNode.kind=local")
+    pay.settle(PAY_PODS)
+    traffic = Traffic(url_of(pay))
+    wait_final(url_of(pay), traffic.flows())
+    step("the manual's commands give a final transaction")
+
+    replace_volume(members[2])
+    claims = [(release, release.uids("pvc")) for release in [*members, pay]]
+    lose_pods(members, pay, traffic)
+    replace_keys(members[0])
+    switch_autoscaling(pay, traffic)
+    upgrade_all(members, pay, traffic)
+    statuses = traffic.audit(replicas_of(pay))
+    for release, before in claims:
+        check(before.items() <= release.uids("pvc").items(), f"a volume of {before} was deleted")
+    step(f"no volume is deleted, and each transaction is ordered once; submissions by status: {statuses}")
+    return pay
+
+
+def admit_member(members):
+    """The same handover adds namespace 1."""
+    cato = Release("cato")
+    cato.follow("containers.md", "dsn committee join")
+    share_committee(members[0], cato)
+    install = manual("containers.md", "helm install").replace("--set image", "--set member=member.json,image")
+    files = "committee.json --from-file committee.json.handovers --from-file acme/member.json"
+    cato.run(cato.fill(install.replace("committee.json", files)))
+    members[0].run("""
+        export DSN_COMMITTEE=committee.json
+        rm motion
+        dsn committee next --add ../cato/cato/member.json --namespaces 2 --output motion
+        for name in acme bolt corp; do dsn committee sign motion --offline-key ../$name/$name/offline-key; done""")
+    submit_motion(members[0])
+    cato.settle()
+    step("a fifth member is admitted")
+    return cato
+
+
+def repair_observers(member):
+    """A second rollup, in mode reveal, whose first settings lead to no member."""
+    shop = prepare_services("shop", member)
+    shop.run(f"""
+        dsn pack-kernel --committee committee.json --namespace 1 --mode reveal --output kernel.wasm
+        kubectl create configmap kernel --from-file kernel.wasm
+        helm install shop {CHART} -f rollup.yaml --set rollupNode.kind=local,rollupNode.kernelConfigMap=kernel \
+            --set rollupNamespace=1,feeder.enabled=true,observer.replicas=2 \
+            --set 'members.exportUrls={{http://acme-mesh.acme.svc:64011}}'""")
+    shop.wait(lambda: shop.attempt("kubectl logs shop-observer-0 -c observer").stdout, "replica 0 runs")
+    shop.upgrade("--set-json 'members.exportUrls=[]'")
+    shop.settle(4)
+    traffic = Traffic(url_of(shop), size=10000)
+    traffic.audit(replicas_of(shop))
+    step("helm upgrade has repaired observers that were never ready, and a transaction is final in mode reveal")
+    return shop
+
+
+def check_discovery():
+    expected = {("dsn-node", f"{name}/{name}-0/node", None) for name in [*MEMBERS, "cato"]}
+    for name, chain, replicas in ("pay", None, 4), ("shop", "1", 2):
+        expected |= {("dsn-observer", f"{name}/{name}-observer-{n}/observer", chain) for n in range(replicas)}
+        expected.add(("dsn-sequencer", f"{name}/{name}-sequencer-0/sequencer", chain))
+    expected.add(("dsn-feeder", "shop/shop-rollup-0/feeder", "1"))
+
+    def query(expression):
+        answer = ask(f"http://127.0.0.1:9090/api/v1/query?query={urllib.parse.quote(expression)}")[1]
+        series = [item["metric"] for item in answer.get("data", {}).get("result", [])]
+        return {(labels["job"], labels["instance"], labels.get("chain")) for labels in series}
+
+    with open("/var/log/prometheus.log", "w", encoding="utf-8") as log:
+        prometheus = subprocess.Popen(["prometheus", f"--config.file={ROOT}/monitoring/kubernetes.yml"], stderr=log)
+    up = 'up{network="dsn"} == 1'
+    until(lambda: query(up) == expected, 60, lambda: f"Prometheus' targets differ in {query(up) ^ expected}")
+    check(query("up") == expected, f"more targets: {query('up') - expected}")
+    prometheus.terminate()
+    step(f"Prometheus finds {len(expected)} programs")
+
+
+def apply_template(shop):
+    """As a GitOps tool does it, for which `lookup` finds nothing."""
+    claims = shop.uids("pvc")
+    generation = shop.get("statefulsets")["shop-observer"]["metadata"]["generation"]
+    shop.run(f"""
+        helm get values shop -o yaml >values.yaml
+        helm template shop {CHART} -f values.yaml --set observer.autoscaling.enabled=true |
+            kubectl apply --server-side --field-manager helm -f -""")
+    shop.wait(
+        lambda: shop.get("statefulsets")["shop-observer"]["metadata"]["generation"] >= generation + 2,
+        "the replicas drop to one, and the autoscaler restores them",
+    )
+    shop.settle(4)
+    check(shop.uids("pvc") == claims, f"helm template has deleted a volume of {claims}")
+    step("autoscaling by helm template deletes no volume")
+
+
+def serve_tls(member):
+    member.run("""
+        openssl req -x509 -newkey rsa:2048 -nodes -subj /CN=cato-clients.cato.svc -keyout tls.key -out tls.crt
+        kubectl create secret tls tls --cert tls.crt --key tls.key
+        kubectl create secret generic cato-keys --from-file cato/key --from-file cato/network-key \
+            --from-file tls.crt --from-file tls.key --dry-run=client -o yaml | kubectl replace -f -""")
+    flags = json.dumps(["--tls-certificate=/keys/tls.crt", "--tls-key=/keys/tls.key"])
+    member.upgrade(f"--set proxy.tlsSecret=tls --set-json 'extraArgs={flags}'")
+    member.settle()
+    submit = "dsn submit --endpoint https://cato-clients.cato.svc:64012 --tls-ca tls.crt --text hello"
+    member.wait(lambda: member.attempt(submit).returncode == 0, submit)
+    step("a member serves with TLS at its proxy and its node")
+
+
+def keep_history(members, shop):
+    """While no member runs, no replica is ready."""
+    for member in members:
+        member.run(f"helm uninstall {member.name} --wait")
+    shop.run("kubectl delete pvc/data-shop-observer-1 pod/shop-observer-1")
+    shop.wait(
+        lambda: "Replica 0 has pre-blocks" in shop.attempt("kubectl logs shop-observer-1 -c snapshot").stdout,
+        "replica 1 waits for a snapshot",
+    )
+    step("a new replica does not start without the history of replica 0")
+
+
+def main():
+    members = install_members()
+    run_pay(members)
+    members.append(admit_member(members))
+    shop = repair_observers(members[0])
+    check_discovery()
+    apply_template(shop)
+    serve_tls(members[-1])
+    keep_history(members, shop)
+
+
+if __name__ == "__main__":
+    try:
+        main()
+    except Failure as failure:
+        subprocess.run("kubectl get events --all-namespaces >/var/log/events.log", shell=True, check=False)
+        sys.exit(f"FAILED  {failure}")
