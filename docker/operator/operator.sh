@@ -93,7 +93,8 @@ probe() {
 check_l1() {
     waiting=
     until probe get /chains/main/blocks/head/context/smart_rollups/all/inbox; do
-        silent="the L1 node at NODE_URI does not answer, or is not synchronized; note that 127.0.0.1 in a container is not the host"
+        cause=$(echo "$answer" | tr -s ' \n' ' ' | sed 's|://[^/ ]*@|://|g' | tail -c 300)
+        silent="the L1 node at NODE_URI does not answer, or is not synchronized (in a container, 127.0.0.1 is not the host): $cause"
         case $command in run_*) ;; *) fail "$silent" ;; esac
         [ -n "$waiting" ] || echo "operator: waiting: $silent" >&2
         waiting=yes

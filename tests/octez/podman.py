@@ -67,6 +67,8 @@ def make_image(root):
     (root / "tmp").chmod(0o1777)
     os.chown(root / "home/tezos", 1000, 1000)
     (root / "etc/passwd").write_text("root:x:0:0::/:/bin/sh\ntezos:x:1000:1000::/home/tezos:/bin/sh\n")
+    (root / "etc/services").write_text("http 80/tcp\nhttps 443/tcp\n")  # Octez looks a URL's scheme up here
+    (root / "etc/protocols").write_text("tcp 6 TCP\n")
     (root / "etc/group").write_text("root:x:0:\ntezos:x:1000:\n")
     run("tar", "-C", root, "-cf", archive := pathlib.Path(f"{root}.tar"), ".")
     run("podman", "import", "--quiet", "--change", "ENV=PATH=/bin", "--change", "USER=tezos", archive, IMAGE)
