@@ -80,7 +80,9 @@ publish() { arguments+=(-p "127.0.0.1:$1:$1"); }
 # Replaces this shell by the engine.
 start() {
     local each engine_line=("$engine" "${arguments[@]}")
-    for each in "${settings[@]}"; do engine_line+=(--env "${each%%=*}"); done
+    for each in "${settings[@]}"; do
+        [[ $each == KERNEL=* ]] || engine_line+=(--env "${each%%=*}") # KERNEL is a path outside the container
+    done
     set -- "${engine_line[@]}" dsn-operator "$@"
     export "${settings[@]}" # not as arguments, which other users can read
     exec "$@"
@@ -105,7 +107,6 @@ kernel=${KERNEL:-$(setting KERNEL "$kernel")}
 files=("$contracts"/*.tz)
 if [ -f "$kernel" ]; then
     arguments+=(-v "$(realpath "$kernel"):/kernel/kernel.wasm:ro")
-    settings+=(KERNEL=/kernel/kernel.wasm)
     files+=("$(dirname "$kernel")"/00*) # an installer's pages
 fi
 for file in "${files[@]}"; do

@@ -51,7 +51,7 @@ holds() { "$@" || { echo "FAILED: $*" && failed=1; }; }
 printf 'NETWORK=test\nRPC_PORT=8942\nOCTEZ_IMAGE=ours\nKERNEL=%s\n' "$work/k.wasm" >"$work/operator.env"
 touch k.wasm 00ab
 unset KERNEL
-holds [ "$(operator run_node | grep KERNEL | sort -u)" = KERNEL=/kernel/kernel.wasm ]
+holds [ "$(operator run_node | grep -c KERNEL)" = 0 ]
 holds grep -q -- "/k.wasm:/kernel/kernel.wasm:ro .*/00ab:/kernel/00ab:ro" "$work/engine.record"
 holds grep -q -- "-p 127.0.0.1:8942:8942" "$work/engine.record"
 holds grep -q -- "--build-arg OCTEZ_IMAGE=ours" "$work/engine.record"
