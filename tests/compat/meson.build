@@ -7,10 +7,15 @@ foreach name : ['data', 'surface', 'version']
     suite: name == 'surface' ? ['compat', 'plain'] : 'compat', timeout: 400)
 endforeach
 
-# These build programs of the last release.
+test('compat_data_0c1eeabe', find_program('test_data.py'), args: compat_args + ['--release', '0c1eeabe'],
+  depends: compat_programs, suite: 'compat', timeout: 400)
+
+# These build programs of a release.
 if get_option('b_sanitize') == 'none'
   foreach name, command : {
     'data': ['test_data.py', ['--live']],
+    'data_0c1eeabe': ['test_data.py', ['--live', '--release', '0c1eeabe']],
+    'wallets': ['test_wallets.py', []],
     'rollups': ['test_rollups.py', []],
     'signer': ['test_signer.py', []],
     'gaps': ['../cluster/epochs/gaps.py', ['--live']],
@@ -22,10 +27,10 @@ if get_option('b_sanitize') == 'none'
   endforeach
 endif
 
-foreach commit : ['5b4c319', '74df9e1']
+foreach commit : ['5b4c319', '74df9e1', '0c1eeabe']
   test('compat_kernel_' + commit, find_program('test_kernels.py'),
     args: ['--build', meson.project_build_root(), '--slow', cluster_slow, '--release', commit],
     depends: [dsn_node, dsn_listener, dsn_tool, dsn_rollup, dsn_sequencer, dsn_feeder, cluster_submit],
-    suite: 'compat', timeout: 400)
+    suite: commit == '0c1eeabe' ? 'full' : 'compat', timeout: 400)
 endforeach
 subdir('migration')

@@ -14,9 +14,9 @@ LIBDSN_KERNEL = "rollup-kernel/libdsn_kernel.a"
 SUBMIT = "tests/cluster/cluster_submit"
 
 
-def build_release(current, commit=release.LAST):
+def build_release(current, commit=release.SECOND, more=()):
     targets = [release.NODE, release.DSN, release.LISTENER, release.SPAMMER, release.SEQUENCER, release.ROLLUP,
-               release.KERNEL]
+               release.KERNEL, *more]
     if commit != release.FIRST:
         targets += release.SIGNER, release.OBSERVER, release.FEEDER, LIBDSN, LIBDSN_KERNEL, SUBMIT
     old = release.build(current, *targets, commit=commit)
@@ -36,9 +36,9 @@ def unpack(commit, name, directory):
     return directory
 
 
-def examples(current, page, language):
+def examples(current, page, language, commit=release.SECOND):
     """The code blocks of a page of the release's manual."""
-    text = (release.source(current) / "docs" / page).read_text()
+    text = (release.source(current, commit) / "docs" / page).read_text()
     return re.findall(rf"^```{language}\n(.*?)^```$", text, re.DOTALL | re.MULTILINE)
 
 

@@ -32,8 +32,9 @@ def record_surface(args, directory, clusters):
 
 
 def save(cluster, path, names):
-    """Without RocksDB's text logs, and without the mock rollup, which contains a real kernel."""
-    left_out = [f"--exclude={name}" for name in ("LOG", "LOG.old.*", "mock/rollup", "mock/kernel*")]
+    """Without RocksDB's text logs, the mock rollup, which contains a real kernel, and the signers' guards of
+    namespaces, which take 4 MB each."""
+    left_out = [f"--exclude={name}" for name in ("LOG", "LOG.old.*", "mock/rollup", "mock/kernel*", "*.chains")]
     cluster.run("tar", "--create", "--xz", "--sparse", "--hole-detection=raw", "--sort=name", "--numeric-owner",
                 *left_out, "--file", path, "--directory", cluster.directory, *sorted(names))
 
@@ -47,7 +48,7 @@ def record_rollup(args, directory, clusters):
 def record_network(args, directory, clusters):
     cluster = stored_network.StoredCluster(directory, args.old)
     clusters.append(cluster)
-    stored_network.write(cluster, killed=[4])
+    stored_network.write(cluster, args.release, killed=[4])
     names = [path.name for path in directory.iterdir() if path.suffix != ".log" and not path.match("motion-*")]
     save(cluster, mixed.golden(args.release) / "network.tar.xz", names)
 

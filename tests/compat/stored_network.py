@@ -1,4 +1,4 @@
-"""A network of release 74df9e1 with signers, an observer and a feeder, and how that release writes its data."""
+"""A network of a release with signers, an observer and a feeder, and how the release writes its data."""
 
 import hashlib
 import json
@@ -68,7 +68,7 @@ def stop(process):
     check(process.wait(20) == 0, process.tail())
 
 
-def write(cluster, killed):
+def write(cluster, commit, killed):
     """The members in `killed` get SIGKILL under load. answers.json records what the release promised and answered."""
     home = cluster.directory
     cluster.make_committee()
@@ -77,7 +77,9 @@ def write(cluster, killed):
     feeder = mixed.start_feeder(cluster, cluster.build, home, cluster.base + 7, flags=("--keep", "1s"))
     listener = cluster.verify(1, flags=["--certified"])
     promises = cluster.submit([1, 2], "before", "--count", 6, "--window", 2, size=9000).finish()
-    cluster.change()
+    has_namespaces = commit != release.SECOND
+    cluster.change(*(("--namespaces", 2) if has_namespaces else ()))
+    other = cluster.submit([1, 4], "other", "--namespace", 1, "--count", 4).finish() if has_namespaces else []
     promises += cluster.submit([3, 4], "after", "--count", 6, "--window", 2).finish()
     last = max(promise.index for promise in promises)
     listener.reach(last)
@@ -113,5 +115,6 @@ def write(cluster, killed):
     stop(mock)
     for process in cluster.processes:
         process.kill()
-    answers["promises"] = [(each.transaction.decode(), each.level, each.index, each.position) for each in promises]
+    for name, kept in ("promises", promises), ("namespace_1", other):
+        answers[name] = [(each.transaction.decode(), each.level, each.index, each.position) for each in kept]
     (home / "answers.json").write_text(json.dumps(answers))

@@ -8,7 +8,7 @@ from tests.cluster.lib import release
 from tests.cluster.lib.harness import check, until
 from tests.cluster.rollup.bridge import ask
 
-PATHS = {release.FIRST: "/mode", release.LAST: "/settings/next"}
+PATHS = {release.FIRST: "/mode", release.SECOND: "/settings/next", release.THIRD: "/settings/next /namespace"}
 COUNT = "/durable/wasm_2_0_0/value?key=/count"
 
 

@@ -12,6 +12,7 @@ from tests.cluster.lib.harness import check
 PROGRAMS = (release.NODE, release.SIGNER, release.LISTENER, release.SPAMMER, release.OBSERVER, release.SEQUENCER,
             release.FEEDER, release.ROLLUP)
 HEADERS = ("clients/c/dsn.h", "rollup-kernel/application/application.h", "rollup-kernel/kernel/dsn_kernel.h",
+           "rollup-kernel/application/calls.h", "rollup-kernel/application/tokens.h", "tests/application/calls.h",
            "tests/application/testing.h", "rollup-kernel/kernel/apps/application.h", "rollup-kernel/kernel/storage.h",
            *(f"common/{name}.h" for name in ("base", "batch", "bcs", "bytes", "codec", "committee", "crypto", "limits",
                                              "page", "preblock", "types")))

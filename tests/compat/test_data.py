@@ -1,8 +1,8 @@
 #!/usr/bin/env python3
 """Today's programs open the data that the releases wrote (record.py).
 
-With --live, the last release is built and writes its data anew, and all members are killed under load. Its C, Python
-and JavaScript clients then use today's network."""
+With --live, the release is built and writes its data anew, and all members are killed under load. Its C, Python and
+JavaScript clients then use today's network."""
 
 import json
 import os
@@ -34,10 +34,13 @@ def contains(new, old):
 class Stored:
     """What the release wrote, and what it answered about it."""
 
-    def __init__(self, cluster):
+    def __init__(self, cluster, commit):
+        self.commit = commit
         answers = json.loads((cluster.directory / "answers.json").read_text())
         self.cluster, self.answers, self.mock = cluster, answers["observer"], answers["mock"]
-        self.promises = [Acknowledged(text.encode(), *place) for text, *place in answers["promises"]]
+        self.promises, self.namespace_1 = (
+            [Acknowledged(text.encode(), *place) for text, *place in answers.get(name, [])]
+            for name in ("promises", "namespace_1"))
         self.items = read_saved(cluster.directory / "stream")
         self.observer = Observer(cluster, "observer", cluster.base)
 
@@ -85,8 +88,20 @@ def node_stores(stored):
         check_delivered(items, promises)
         check(all(items[old.id - 1].digest == old.digest for old in stored.items), f"node {n} has another history")
         retained = (cluster.data(n) / "retained").read_text()
-        check(retained == (ROOT / "tests/golden/retained_v1.txt").read_text(), f"DATA/retained is {retained!r}")
+        check(stored.namespace_1 or retained == (ROOT / "tests/golden/retained_v1.txt").read_text(),
+              f"DATA/retained is {retained!r}")
     until(lambda: stored.observer.last() >= items[-1].id, 60, "the observer extends the release's archive")
+
+
+def second_namespace(stored):
+    cluster = stored.cluster
+    promises = stored.namespace_1 + cluster.submit([2], "other-today", "--namespace", 1, "--count", 1).finish()
+    for n in cluster.members:
+        listener = cluster.verify(n, flags=("--namespace", 1))
+        listener.reach(promises[-1].index)
+        items = listener.stop()
+        check_dense(items)
+        check_delivered(items, promises)
 
 
 def feeder_page_index(stored):
@@ -120,9 +135,9 @@ def mock_sequencer(stored):
     check(cluster.call_mock("sequencer_append", "00") == count + 1, "the mock does not go on at the next index")
 
 
-def c_client(cluster, old):
+def c_client(cluster, old, commit):
     """The release's example: its binary with either library, and its source with today's header."""
-    source, new = release.source(cluster.build), cluster.build
+    source, new = release.source(cluster.build, commit), cluster.build
     for name, tree, linked, loaded in ("old", source, old, old), ("abi", source, old, new), ("api", ROOT, new, new):
         program = cluster.directory / f"example-{name}"
         cluster.run("gcc", "-Wall", "-Werror", f"-I{tree}/clients/c", source / "clients/c/example.c",
@@ -136,7 +151,7 @@ def script_client(stored, language, interpreter):
     """The two examples of the release's manual, with its package: submit, find and prove; then follow."""
     cluster = stored.cluster
     package = cluster.directory / language
-    shutil.copytree(release.source(cluster.build) / "clients" / language, package)
+    shutil.copytree(release.source(cluster.build, stored.commit) / "clients" / language, package)
     if language == "js":
         cluster.run("npm", "ci", "--prefer-offline", "--prefix", package)
 
@@ -147,7 +162,7 @@ def script_client(stored, language, interpreter):
         script.write_text(code)
         return cluster.spawn([*interpreter, script], script.name, before=lambda: os.chdir(cluster.directory))
 
-    submit, follow = mixed.examples(cluster.build, "clients.md", language)
+    submit, follow = mixed.examples(cluster.build, "clients.md", language, stored.commit)
     process = start("submit", submit)
     check(process.wait(60) == 0 and "proven: " in process.tail(), f"{language}: {process.tail()}")
     process = start("follow", follow)
@@ -161,7 +176,7 @@ def script_client(stored, language, interpreter):
 
 def live_clients(stored, old):
     cluster = stored.cluster
-    c_client(cluster, old)
+    c_client(cluster, old, stored.commit)
     last = cluster.last_index()
     until(lambda: stored.observer.last() >= last, 60, "the observer extends the release's archive")
     script_client(stored, "python", [sys.executable, "-u"])
@@ -174,27 +189,33 @@ def live_clients(stored, old):
 
 
 def test(args, directory, clusters):
-    old = mixed.build_release(args.build) if args.live else None
+    old = mixed.build_release(args.build, args.release) if args.live else None
     cluster = StoredCluster(directory, old or args.build)
     clusters.append(cluster)
     if args.live:
-        stored_network.write(cluster, killed=cluster.members)
+        stored_network.write(cluster, args.release, killed=cluster.members)
         cluster.build = args.build
     else:
-        mixed.unpack(release.LAST, "network", directory)
-    stored = Stored(cluster)
-    for part in (observer_archive, snapshot, signer_guard, node_stores, feeder_page_index, stream_proof_and_receipt,
-                 signed_proposal, mock_sequencer):
+        mixed.unpack(args.release, "network", directory)
+    stored = Stored(cluster, args.release)
+    namespaces = [] if args.release == release.SECOND else [second_namespace]
+    for part in (observer_archive, snapshot, signer_guard, node_stores, *namespaces, feeder_page_index,
+                 stream_proof_and_receipt, signed_proposal, mock_sequencer):
         part(stored)
         step(part.__name__.replace("_", " "))
     if args.live:
         live_clients(stored, old)
         return
-    for commit in release.ALL:
+    for commit in (release.FIRST, release.SECOND) if args.release == release.SECOND else (args.release,):
         clusters.append(Cluster(mixed.unpack(commit, "rollup", directory / commit), args.build, count=0))
         stored_rollup.check_opens(clusters[-1])
         step(f"packed kernel and rollup directory of {commit}")
 
 
+def options(parser):
+    parser.add_argument("--release", choices=release.ALL[1:], default=release.SECOND)
+    parser.add_argument("--live", action="store_true")
+
+
 if __name__ == "__main__":
-    main(__doc__, test, lambda parser: parser.add_argument("--live", action="store_true"))
+    main(__doc__, test, options)

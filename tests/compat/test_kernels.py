@@ -11,7 +11,7 @@ from tests.cluster.rollup.rollup import check_history
 from large_slots import large_slots
 from served_rollup import Deployment
 
-MODES = {release.FIRST: ("inbox", "reveal"), release.LAST: ("inbox", "reveal", "dal")}
+MODES = dict.fromkeys(release.ALL, ("inbox", "reveal", "dal")) | {release.FIRST: ("inbox", "reveal")}
 
 
 def check_served(cluster, rollups):

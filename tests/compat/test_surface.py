@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Today's programs have every flag, route, JSON field, metric, symbol, declaration and make target of both releases,
+"""Today's programs have every flag, route, JSON field, metric, symbol, declaration and make target of the releases,
 except those in changes.txt. Flags give the former behaviour of the defaults that changed."""
 
 import json

@@ -5,8 +5,8 @@
     release.source(args.build)  # the release's source tree
 
 Only tests of the suite `full` call `build`. Others may call `kernel`. In a shallow clone, both skip the test.
-DSN_RELEASE_BUILD may name an existing build directory of the release LAST. With "{}" in place of the commit, it names
-one for each release.
+DSN_RELEASE_BUILD may name an existing build directory of the release SECOND. With "{}" in place of the commit, it
+names one for each release.
 """
 
 import contextlib
@@ -21,8 +21,9 @@ import tempfile
 from tests.cluster.lib.harness import ROOT, check
 
 FIRST = "5b4c319"
-LAST = "74df9e1"
-ALL = (FIRST, LAST)
+SECOND = "74df9e1"
+THIRD = "0c1eeabe"
+ALL = (FIRST, SECOND, THIRD)
 
 NODE = "consensus/node/dsn-node"
 SIGNER = "consensus/signer/dsn-signer"
@@ -56,7 +57,7 @@ def has_history():
     return subprocess.check_output(["git", "rev-parse", "--is-shallow-repository"], cwd=ROOT).strip() == b"false"
 
 
-def source(current, commit=LAST):
+def source(current, commit=SECOND):
     """Unpacks `commit` below the build directory `current` and returns its root."""
     tree = current / "tests" / f"release-{commit}"
     with locked(tree):
@@ -88,7 +89,7 @@ exec {real} "$@"
     return dict(os.environ, PATH=f"{wrapper.parent}:{os.environ['PATH']}")
 
 
-def kernel(current, commit=LAST):
+def kernel(current, commit=SECOND):
     """Builds only the release's kernel.wasm, and returns its path."""
     tree = source(current, commit)
     wasm = tree / "kernel.wasm"
@@ -100,16 +101,16 @@ def kernel(current, commit=LAST):
     return wasm
 
 
-def build(current, *targets, commit=LAST):
+def build(current, *targets, commit=SECOND):
     """Builds only `targets`, unoptimized, and returns the release's build directory."""
     named = os.environ.get("DSN_RELEASE_BUILD", "")
-    if named and commit in (ALL if "{}" in named else [LAST]):
+    if named and commit in (ALL if "{}" in named else [SECOND]):
         directory = pathlib.Path(named.format(commit)).resolve()
         missing = [target for target in targets if not (directory / target).exists()]
         check(not missing, f"DSN_RELEASE_BUILD={named} lacks {', '.join(missing)}")
         return directory
     wabt = subprocess.check_output(["wasm2c", "--version"], text=True).strip()
-    if wabt != "1.0.32" and {DSN, SEQUENCER, FEEDER, ROLLUP} & set(targets):
+    if commit != THIRD and wabt != "1.0.32" and {DSN, SEQUENCER, FEEDER, ROLLUP} & set(targets):
         skip(f"the programs of release {commit} build only with wabt 1.0.32 (Debian 12), and this is {wabt}")
     tree = source(current, commit)
     with locked(tree):

@@ -62,9 +62,9 @@ def old_followers(network, builds, items):
     check([item.digest for item in plain.stop()[:last]] == [item.digest for item in items],
           "the old listener reads another chain")
     wait_line(network.verify(2).process, NOTICE)
-    network.build = builds[release.LAST]
+    network.build = builds[release.SECOND]
     check(network.read(2, last, "--certified", from_id=last - 2)[1].digest == items[-1].digest,
-          f"{release.LAST} reads another chain")
+          f"{release.SECOND} reads another chain")
     network.build = today
     listener = network.verify(2, from_id=1)
     listener.reach(last)
@@ -115,7 +115,7 @@ def both_mocks(network, old, today):
 def test(args, directory, clusters):
     programs = release.NODE, release.DSN, release.LISTENER, release.SEQUENCER, release.ROLLUP, release.KERNEL
     builds = {release.FIRST: release.build(args.build, *programs, commit=release.FIRST),
-              release.LAST: release.build(args.build, release.LISTENER)}
+              release.SECOND: release.build(args.build, release.LISTENER)}
     clusters.append(network := Network(directory, builds[release.FIRST]))
     served, promises = run_old(network, args.build)
     step(f"the old network has served {len(served)} pre-blocks and acknowledged {len(promises)} transactions")
