@@ -62,6 +62,7 @@ class Sandbox:
         self.url, self.dal_url = local(self.port), None
         self.processes = []
         self.history, self.node_flags = "archive", []
+        self.dal_constants = {}  # that differ from mainnet's
         self.wallet = directory / "wallet"
         self.wallet.mkdir()
         # Nothing else is inherited: the user's shell may name a real network, wallet or signer.
@@ -136,6 +137,7 @@ class Sandbox:
         constants = json.loads(self.run(*mockup, "rpc", "get", "/chains/main/blocks/head/context/constants/parametric"))
         return constants | {
             "bootstrap_accounts": accounts,
+            "dal_parametric": constants["dal_parametric"] | self.dal_constants,
             "minimal_block_delay": str(self.block_time),
             "proof_of_work_threshold": "-1",
             "consensus_committee_size": 512,

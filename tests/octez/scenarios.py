@@ -9,6 +9,7 @@ from contracts import contracts
 from deployment import RollupNode
 from tests.cluster.lib.harness import check, step
 from ipfs import ipfs
+from large_slots import ignored_slots, large_slots
 from liar import TICKS_PER_RUN, Liar
 from namespace import namespace
 from payments import payments
@@ -262,4 +263,4 @@ def refutation(world):
 
 SCENARIOS = {each.__name__: each
              for each in (inbox, sustained, reveal, ipfs, dal, bridge, contracts, payments, tokens, transfers, upgrade,
-                          namespace, refutation, bonds)}
+                          namespace, refutation, bonds, large_slots, ignored_slots)}
