@@ -115,7 +115,8 @@ def faults_of_others(cluster, patient):
 
 
 def faults_of_ports(cluster, patient):
-    until(lambda: "ports" not in patient.ask("--tls"), 30, "the node's own ports are no fault without its status")
+    cluster.run_until(lambda done: "the node runs on them; its status is not shown" in done.stdout,
+                      cluster.tool("dsn"), "doctor", "--config", patient.config, "--tls")
     cluster.terminate(1)
     check("ports" not in patient.ask(), "the node has ended, and its ports are free")
     with socket.socket() as taken:

@@ -7,8 +7,10 @@ import shutil
 import signal
 import socket
 import sys
+import types
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[3]))
+from scripts.localnet.pid_files import PidFiles
 from tests.cluster.lib.harness import (EXPORT, HTTP, TRANSACTIONS, Process, ScriptCluster, check, is_over, main, step,
                                        until)
 
@@ -91,6 +93,7 @@ def pid_files(cluster):
 
 def test(args, directory, clusters):
     clusters.append(ScriptCluster(directory / "local", args.build, count=4))
+    clusters.append(types.SimpleNamespace(close=PidFiles(directory / "local.clients").stop))  # children of make
     for part in failures, endings, pid_files:
         part(clusters[0])
         step(part.__name__)
