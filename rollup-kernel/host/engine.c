@@ -18,6 +18,7 @@
 
 struct loaded {
     struct digest digest;
+    size_t len; /* of its WebAssembly */
     struct kernel_module *module;
 };
 
@@ -125,6 +126,7 @@ static enum status start_load(struct engine *engine, const struct digest *digest
         return ERR_IO;
     }
     engine->kernels[engine->count].digest = *digest;
+    engine->kernels[engine->count].len = wasm.len;
     engine->load = kernel_load_start(wasm, hex, has_file ? path : "", engine->uses_thread);
     return OK;
 }
@@ -154,6 +156,14 @@ static bool find_loaded(engine_entry **ret_entry,
     return false;
 }
 
+/* Spares the callers that poll a hash of the whole kernel. */
+static bool may_be_loaded(const struct engine *engine, struct bytes wasm)
+{
+    for (size_t i = 0; i < engine->count; i++)
+        if (engine->kernels[i].len == wasm.len) return true;
+    return false;
+}
+
 bool engine_is_compiling(const struct engine *engine)
 {
     return engine->load != NULL && !kernel_load_is_done(engine->load);
@@ -168,8 +178,10 @@ enum status engine_find(engine_entry **ret_entry,
 
     *ret_error = engine->error;
     if (is_builtin(wasm)) return find_builtin(ret_entry, engine);
-    if (engine_is_compiling(engine)) return ENGINE_COMPILING;
+    if (engine_is_compiling(engine) && !may_be_loaded(engine, wasm)) return ENGINE_COMPILING;
     crypto_hash(&digest, &wasm, 1);
+    if (find_loaded(ret_entry, engine, &digest)) return OK;
+    if (engine_is_compiling(engine)) return ENGINE_COMPILING;
     enum status status = engine->load != NULL ? finish_load(engine, &digest) : OK;
     if (status != OK || find_loaded(ret_entry, engine, &digest)) return status;
 

@@ -21,7 +21,7 @@ void engine_stop_compiling(struct engine *engine);
 void engine_compile_in_memory(struct engine *engine);
 
 /* From now on a thread loads or compiles kernels, one at a time, so that an event loop keeps turning. Until it is done,
- * engine_find answers ENGINE_COMPILING for every kernel but the built-in one. Ask again after ENGINE_POLL_US. */
+ * engine_find answers ENGINE_COMPILING for every kernel that is not loaded yet. Ask again after ENGINE_POLL_US. */
 #define ENGINE_COMPILING ERR_MISSING
 #define ENGINE_POLL_US   10000
 void engine_use_thread(struct engine *engine);

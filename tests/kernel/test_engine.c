@@ -336,6 +336,33 @@ static ino_t inode(const char *path)
     return found.st_ino;
 }
 
+static enum status find(struct engine *engine, const char *text, bool waits)
+{
+    engine_entry *entry;
+    const char *error;
+    const enum status status = engine_find(&entry, &error, engine, assemble(text));
+
+    while (waits && engine_is_compiling(engine))
+        usleep(ENGINE_POLL_US);
+    return status;
+}
+
+static void a_loaded_kernel_neither_waits_for_another_nor_hides_its_failure(void **state)
+{
+    struct engine *engine = engine_new(NULL);
+
+    (void)state;
+    engine_compile_in_memory(engine);
+    engine_use_thread(engine);
+    assert_int_equal(find(engine, KERNEL(""), true), ENGINE_COMPILING);
+    assert_int_equal(find(engine, KERNEL(""), false), OK);
+    assert_int_equal(find(engine, MEMORY, false), ENGINE_COMPILING);
+    assert_int_equal(find(engine, KERNEL(""), true), OK);
+    assert_int_equal(find(engine, KERNEL(""), false), OK);
+    assert_int_equal(find(engine, MEMORY, false), ERR_MALFORMED);
+    engine_close(engine);
+}
+
 static void the_cache_is_used_and_repaired(void **state)
 {
     char cache[] = "/tmp/dsn-engine-XXXXXX", path[128], hex[65], error[256];
@@ -393,6 +420,7 @@ int main(int argc, char **argv)
         cmocka_unit_test(a_host_function_cannot_be_the_entry),
         cmocka_unit_test(what_octez_refuses_is_refused),
         cmocka_unit_test(floats_are_found_behind_any_instruction),
+        cmocka_unit_test(a_loaded_kernel_neither_waits_for_another_nor_hides_its_failure),
         cmocka_unit_test(the_cache_is_used_and_repaired),
     };
     const struct CMUnitTest slow_tests[] = {
