@@ -310,9 +310,10 @@ static enum status sign_last(const struct flags *flags, struct error_line *error
     const struct quorum *signatures = &petition.motion.signatures;
     stake_t stake = 0;
     uint32_t mover;
+    const enum status status =
+        motion_judge(&mover, &petition.motion, &petition.network, clock_wall_ms(), error);
 
-    if (motion_judge(&mover, &petition.motion, &petition.network, clock_wall_ms(), error) == OK)
-        return OK;
+    if (status != ERR_QUORUM) return status; /* with ERR_QUORUM, every listed signature is valid */
     for (uint32_t i = 0; i < signatures->count; i++)
         stake += now->members[signatures->signers[i]].stake;
     if (stake >= now->validity) return sign(flags, error);
