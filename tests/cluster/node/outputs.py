@@ -68,7 +68,8 @@ def each_address_gets_its_host(cluster):
     check(addresses == ["mesh.invalid:64010", "grpc.invalid:64011", "grpc.invalid:64012", "mesh.invalid:64013",
                         "http.invalid:64014"], addresses)
     said = cluster.run(dsn, "committee", "move", "--committee", cluster.committee, "--offline-key",
-                       cluster.home(1) / "offline-key", "--client-host", "grpc.invalid", "--output", home / "motion").stdout
+                       cluster.home(1) / "offline-key", "--client-host", "grpc.invalid",
+                       "--output", home / "motion").stdout
     check(said.count("grpc.invalid") == 2, f"a move of the gRPC ports alone: {said}")
 
 

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""operator.sh with really packed kernels, BusyBox' tools and a stub octez-client: the rollup's type, and when it binds a bridge."""
+"""operator.sh under BusyBox, with packed kernels and a stub octez-client: the rollup's type, and binding a bridge."""
 
 import pathlib
 import shutil
