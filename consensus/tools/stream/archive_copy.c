@@ -105,8 +105,6 @@ enum archive_copied archive_copy(struct archive *archive,
     if (members_ask_tip(copy.members, on_tip, &copy)) event_base_dispatch(base);
     if (copy.result == ARCHIVE_COPY_PARTIAL) follow(&copy, archive_last(archive), timeout_us);
     if (copy.oldest > 0 && archive_last(archive) == 0) follow(&copy, copy.oldest - 1, timeout_us);
-    if (copy.result == ARCHIVE_COPY_PARTIAL && copy.oldest > archive_last(archive) + 1)
-        copy.result = ARCHIVE_COPY_PRUNED;
     members_close(copy.members);
     return copy.result;
 }

@@ -10,7 +10,6 @@ enum archive_copied {
     ARCHIVE_COPY_COMPLETE,
     ARCHIVE_COPY_NO_TIP,  /* the server is unreachable, refuses this client, or is behind */
     ARCHIVE_COPY_PARTIAL, /* it stopped sending valid pre-blocks, or the loop was broken */
-    ARCHIVE_COPY_PRUNED,  /* it no longer has the pre-block that the archive needs next */
     ARCHIVE_COPY_FAILED,  /* a local error, with a line */
 };
 

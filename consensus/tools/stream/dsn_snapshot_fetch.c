@@ -21,7 +21,6 @@ struct settings {
     uint64_t timeout;
     uint64_t wait;
     bool first_replica;
-    bool refresh;
     char *tls_ca;
     char *token_file;
 };
@@ -35,7 +34,7 @@ static const struct config_field fields[] = {
      "committee.json of the network", 0},
     NAMESPACE_FIELD(struct settings),
     {"data_dir", CONFIG_STRING, FIELD(data_dir), NULL, 0, 0, NULL,
-     "archive directory to create; an existing archive is left as it is, except with --refresh", 0},
+     "archive directory to create; an existing archive is left as it is", 0},
     {"keep_bytes", CONFIG_SIZE, FIELD(keep_bytes), "64GiB", 0, 0, NULL,
      "delete the oldest pre-blocks when the archive exceeds this size; 0: no limit", 0},
     {"timeout", CONFIG_DURATION, FIELD(timeout), "10s", 100000, 3600000000, NULL,
@@ -45,10 +44,6 @@ static const struct config_field fields[] = {
     {"first_replica", CONFIG_BOOL, FIELD(first_replica), "false", 0, 0, NULL,
      "succeed without an archive if no endpoint is ready; the observer then starts from the "
      "members",
-     0},
-    {"refresh", CONFIG_BOOL, FIELD(refresh), "false", 0, 0, NULL,
-     "extend an existing archive if an endpoint is ready, and replace it if it ends before the "
-     "endpoints' history",
      0},
     CLIENT_ACCESS_FIELDS(struct settings),
 };
@@ -69,7 +64,6 @@ struct fetch {
     struct event_base *base;
     struct archive *archive;
     bool has_source; /* some endpoint has named its tip */
-    bool has_gap;    /* some endpoint has pruned what the archive needs next */
     bool is_complete;
     struct error_line error;
 };
@@ -103,7 +97,6 @@ static void try_endpoint(struct fetch *fetch, char *url)
 
     fetch->is_complete = result == ARCHIVE_COPY_COMPLETE;
     if (result != ARCHIVE_COPY_NO_TIP) fetch->has_source = true;
-    if (result == ARCHIVE_COPY_PRUNED) fetch->has_gap = true;
     if (has_ended(fetch)) return;
     if (result == ARCHIVE_COPY_NO_TIP)
         log_warn("snapshot: %s is down or behind, or refuses the network, namespace or token", url);
@@ -112,7 +105,7 @@ static void try_endpoint(struct fetch *fetch, char *url)
                  archive_last(fetch->archive));
 }
 
-static void try_endpoints(struct fetch *fetch, uint64_t wait_us)
+static void try_endpoints(struct fetch *fetch)
 {
     const struct settings *settings = &fetch->settings;
     uint64_t progress_us = clock_now_us();
@@ -123,16 +116,16 @@ static void try_endpoints(struct fetch *fetch, uint64_t wait_us)
         for (size_t i = 0; i < settings->endpoint.count && !has_ended(fetch); i++)
             try_endpoint(fetch, settings->endpoint.items[i]);
         if (archive_last(fetch->archive) > before) progress_us = clock_now_us();
-        if (has_ended(fetch) || clock_now_us() - progress_us >= wait_us) return;
+        if (has_ended(fetch) || clock_now_us() - progress_us >= settings->wait) return;
         event_base_loopexit(fetch->base, &(struct timeval){.tv_sec = 1});
         event_base_dispatch(fetch->base);
     }
 }
 
-static enum status open_archive(struct fetch *fetch, const char *directory)
+static enum status open_archive(struct fetch *fetch)
 {
     const struct archive_options options = {
-        .directory = directory,
+        .directory = fetch->staging.path,
         .bytes_max = fetch->settings.keep_bytes,
         .network = &fetch->network,
     };
@@ -151,7 +144,7 @@ static enum status publish(struct fetch *fetch)
     const uint64_t first = archive_first(fetch->archive), last = archive_last(fetch->archive);
 
     close_archive(fetch);
-    if (open_archive(fetch, fetch->staging.path) != OK) return ERR_IO;
+    if (open_archive(fetch) != OK) return ERR_IO;
     if (archive_last(fetch->archive) != last)
         return error_line_set(&fetch->error, ERR_IO, "%s: cannot be written", fetch->staging.path);
     close_archive(fetch);
@@ -165,7 +158,7 @@ static enum status publish(struct fetch *fetch)
 
 static enum status fill(struct fetch *fetch)
 {
-    try_endpoints(fetch, fetch->settings.wait);
+    try_endpoints(fetch);
     if (fetch->error.text[0] != '\0') return ERR_IO;
     if (fetch->is_complete) return publish(fetch);
     if (fetch->has_source)
@@ -176,22 +169,6 @@ static enum status fill(struct fetch *fetch)
                               "--first-replica");
     printf("no endpoint is ready: the first replica starts from the members\n");
     return OK;
-}
-
-/* It does not wait for an endpoint, because replicas that all restart would wait for each other. */
-static enum status refresh(struct fetch *fetch)
-{
-    const char *directory = fetch->settings.data_dir;
-
-    if (open_archive(fetch, directory) != OK) return ERR_IO;
-    try_endpoints(fetch, 0);
-    const uint64_t last = archive_last(fetch->archive);
-    close_archive(fetch);
-    if (fetch->error.text[0] != '\0') return ERR_IO;
-    if (fetch->is_complete || !fetch->has_gap) return OK;
-    printf("%s ends at pre-block %" PRIu64 ", before the endpoints' history: replacing it\n",
-           directory, last);
-    return staging_retire(directory, last, &fetch->error);
 }
 
 /* Every RocksDB has this file. */
@@ -232,14 +209,11 @@ static enum status run(struct fetch *fetch)
                                               fetch->network.lineage};
 
         if (directory_label_check(&label, error) == ERR_CONFIG) return ERR_CONFIG;
-        if (settings->refresh && refresh(fetch) != OK) return ERR_IO;
-    }
-    if (has_archive(settings->data_dir)) {
         printf("%s has an archive already\n", settings->data_dir);
         return OK;
     }
     status = staging_open(&fetch->staging, settings->data_dir, error);
-    if (status == OK) status = open_archive(fetch, fetch->staging.path);
+    if (status == OK) status = open_archive(fetch);
     if (status == OK) status = fill(fetch);
     close_archive(fetch);
     staging_close(&fetch->staging);

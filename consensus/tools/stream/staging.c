@@ -2,7 +2,6 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -50,22 +49,6 @@ enum status staging_publish(struct staging *staging, struct error_line *error)
         return error_line_set(error, ERR_IO, "%s: %s", staging->target, strerror(errno));
     (void)closedir(staging->directory);
     staging->directory = NULL;
-    return OK;
-}
-
-enum status staging_retire(const char *target, uint64_t last, struct error_line *error)
-{
-    char real[PATH_MAX];
-    char retired[PATH_MAX + 32];
-
-    if (realpath(target, real) == NULL)
-        return error_line_set(error, ERR_IO, "%s: %s", target, strerror(errno));
-    (void)snprintf(retired, sizeof retired, "%s.until-%" PRIu64, real, last);
-    DIR *directory = rename(real, retired) == 0 ? opendir(retired) : NULL;
-    if (directory == NULL) return error_line_set(error, ERR_IO, "%s: %s", retired, strerror(errno));
-    delete_files(directory);
-    (void)closedir(directory);
-    (void)rmdir(retired);
     return OK;
 }
 

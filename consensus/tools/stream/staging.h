@@ -22,10 +22,6 @@ enum status staging_open(struct staging *ret, const char *target, struct error_l
 /* The caller has synced the files. ERR_IO with a line. */
 enum status staging_publish(struct staging *staging, struct error_line *error);
 
-/* Makes room for a new target: renames it to TARGET.until-LAST, and deletes the files there. Its subdirectories stay.
- * ERR_IO with a line. */
-enum status staging_retire(const char *target, uint64_t last, struct error_line *error);
-
 /* Deletes what was not published. */
 void staging_close(struct staging *staging);
 

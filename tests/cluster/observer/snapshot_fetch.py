@@ -59,36 +59,6 @@ def when_it_fails(cluster, corrupt):
     step("a failed fetch leaves no archive")
 
 
-def check_refresh(cluster, source, down):
-    """The archives `short` and `copy` end at the source's last pre-block."""
-    check("already" in fetch(cluster, "short", [down], "--refresh", "--wait", "1h"), "no endpoint is ready")
-    last = source.last()
-    for data in b"g", b"h", b"i":
-        newest = source.ask("/v1/transactions", data)[1]["preblock"]
-    until(lambda: source.last() >= newest, 30, "the source has all")
-    base = free_port_base(4)
-    late = Replica(cluster, "late-source", base, "--from-id", newest - 1).wait_ready()
-    evidence = cluster.directory / "short/evidence/kept"
-    evidence.parent.mkdir(exist_ok=True)
-    evidence.touch()
-
-    check("already" in fetch(cluster, "short", [late.export_url]), "it replaces an archive without --refresh")
-    said = fetch(cluster, "copy", [late.export_url, source.export_url], "--refresh")
-    check("already" in said, f"it replaces an archive that another endpoint can extend: {said}")
-    extended = Observer(cluster, "copy", base + 2, "--primary-node-url", down)
-    archive = extended.get("/v1/status")["archive"]
-    check((archive["first"], archive["last"]) == (1, newest), archive)
-    check("empty" not in str(extended.ask("/readyz")), extended.ask("/readyz"))
-    extended.process.kill()
-
-    said = fetch(cluster, "short", [late.export_url], "--refresh")
-    check(f"pre-blocks {newest} to {newest} fetched" in said, said)
-    left = [str(path.relative_to(cluster.directory)) for path in cluster.directory.glob("short.*/**/*")]
-    check(left == [f"short.until-{last}/evidence", f"short.until-{last}/evidence/kept"], left)
-    late.process.kill()
-    step("--refresh extends an archive, or replaces one that cannot be extended")
-
-
 def check_namespace(cluster, other):
     """`other` serves namespace 0, whose chain is longer."""
     cluster.change("--namespaces", 2)
@@ -133,13 +103,13 @@ def test(args, directory, clusters):
     pruned = Replica(cluster, "pruned", base + 2, "--from-id", 2).wait_ready()
     check(re.search(r"pre-blocks 3 to \d+ fetched", said := fetch(cluster, "short", [pruned.export_url])), said)
 
-    check_refresh(cluster, source, down)
     check_namespace(cluster, source)
     cluster.kill9(1, 2, 3, 4)
     copy = Observer(cluster, "copy", base + 4)
     for receipt in receipts:
         check(copy.get(f"/v1/transactions/{receipt['hash']}")["places"][0]["preblock"] == receipt["preblock"], receipt)
     check(copy.get("/v1/status")["network"]["epoch"] == 1, "the handover is missing")
+    check("empty" not in str(copy.ask("/readyz")), copy.ask("/readyz"))
 
 
 if __name__ == "__main__":

@@ -40,8 +40,6 @@ spec:
                 *-0) exec dsn snapshot fetch --first-replica "$@" ;;
               esac
               trap 'exit 1' TERM
-              # For a volume that a smaller number of replicas left unused. Unlike a flag, this passes in an older image.
-              export DSN_REFRESH=true
               while :; do
                 dsn snapshot fetch --wait=1m "$@" &
                 wait $! && exit || [ $? -eq 1 ] || exit 2
