@@ -96,7 +96,7 @@ void publish_follow_settings(struct publish *publish)
     memcpy(options.source.network.bytes, publish->options.committee->network,
            sizeof options.source.network.bytes);
     for (uint32_t i = 0; i < slots->count; i++)
-        options.slots[i / 8] |= settings->slots[i / 8] & (uint8_t)(1u << i % 8);
+        options.slots[i / 8] |= (uint8_t)(settings->slots[i / 8] & 1u << i % 8);
     publish->publisher = dal_poster_new(&options);
     log_info("publisher: number %" PRIu32 " of %" PRIu32 " in the rollup's settings", self + 1,
              settings->publishers_count);
