@@ -70,7 +70,7 @@ test-operator: ## the operator's container on that sandbox, by the manual's comm
 	@$(OCTEZ_PYTHON) tests/octez/container.py --build $(BUILD) $(ARGS)
 
 .PHONY: test-kubernetes
-test-kubernetes: ## the Helm chart on a real Kubernetes of one node, by the manual's commands (root; KUBERNETES_BIN)
+test-kubernetes: ## the Helm chart on a real Kubernetes of one node, by the manual's commands (root; ARGS=--octez: with Octez)
 	@./scripts/setup.sh
 	@TARGETS="$(DEMO_TARGETS) sequencer/dsn-feeder" ./scripts/build.sh $(BUILD)
 	@./tests/kubernetes/run.py --build $(BUILD) $(ARGS)

@@ -12,8 +12,10 @@ import subprocess
 import tarfile
 
 from tests.cluster.lib.harness import ROOT, check
+from tests.octez.podman import SAPLING
 
 IMAGE = "localhost/dsn:test"
+OPERATOR_IMAGE = "localhost/operator:test"
 PROGRAMS = [
     "consensus/node/dsn-node",
     "consensus/tools/dsn",
@@ -23,19 +25,32 @@ PROGRAMS = [
     "rollup-kernel/dsn-rollup",
 ]
 TOOLS = ["sh", "curl", "haproxy", "ls", "rm", "sleep", "touch"]
-COMMANDS = {IMAGE: ["dsn"], "localhost/pause:test": ["sleep", "infinity"]}
 
 
-def files_of(build):
+def with_libraries(programs):
     """Path in the image: path here."""
-    programs = [build / path for path in PROGRAMS]
-    for tool in TOOLS:
-        check(found := shutil.which(tool, path="/usr/bin:/usr/sbin"), f"{tool} is not installed (scripts/setup.sh)")
-        programs.append(pathlib.Path(found))
-    linked = subprocess.run(["ldd", *programs], capture_output=True, text=True, check=True).stdout
-    files = {f"/usr/bin/{program.name}": program for program in programs}
-    files |= {library: library for library in re.findall(r"(/\S+) \(0x", linked)}
+    linked = subprocess.run(["ldd", *programs], capture_output=True, text=True, check=False).stdout
+    libraries = {os.path.normpath(path): path for path in re.findall(r"[ \t](/\S+)", linked)}
+    return libraries | {f"/usr/bin/{os.path.basename(program)}": program for program in programs}
+
+
+def find(name, path=None):
+    check(found := shutil.which(name, path=path), f"{name} is not installed (scripts/setup.sh)")
+    return found
+
+
+def dsn_files(build):
+    files = with_libraries([build / path for path in PROGRAMS] + [find(tool, "/usr/bin:/usr/sbin") for tool in TOOLS])
     return files | {"/usr/local/share/dsn/grpc-proxy.cfg": ROOT / "docker/grpc-proxy.cfg"}
+
+
+def operator_files():
+    """Octez' official image has BusyBox too."""
+    files = with_libraries([find(name) for name in ("busybox", "octez-client", "octez-smart-rollup-node")])
+    files |= {path: path for path in ("/etc/services", "/etc/protocols")}  # Octez looks up "http" and "tcp"
+    for folder in SAPLING:
+        files |= {f"{SAPLING[0]}/{path.name}": path for path in pathlib.Path(folder).glob("*")}
+    return files | {f"/usr/local/bin/{path.name}": path for path in (ROOT / "docker/operator").glob("*.sh")}
 
 
 def add(archive, name, data):
@@ -44,23 +59,36 @@ def add(archive, name, data):
     archive.addfile(entry, io.BytesIO(data))
 
 
-def write(build, path):
-    files = {os.path.normpath(name): source for name, source in files_of(build).items()}
+def add_image(archive, name, files, command, applets=()):
+    """Returns its entry of the manifest."""
     layer = io.BytesIO()
-    with tarfile.open(fileobj=layer, mode="w") as archive:
-        for name, source in files.items():
-            add(archive, name.lstrip("/"), pathlib.Path(source).read_bytes())
-    folders = ":".join(sorted({os.path.dirname(name) for name in files if ".so" in name}))
-    manifest = []
+    with tarfile.open(fileobj=layer, mode="w") as contents:
+        for path, source in files.items():
+            add(contents, path.lstrip("/"), pathlib.Path(source).read_bytes())
+        for applet in applets:
+            link = tarfile.TarInfo(f"usr/bin/{applet}")
+            link.type, link.linkname = tarfile.SYMTYPE, "busybox"
+            contents.addfile(link)
+    digest = hashlib.sha256(layer.getbuffer()).hexdigest()
+    folders = {os.path.dirname(path) for path in files if "libdsn" in path}
+    config = {
+        "os": "linux",
+        "architecture": subprocess.check_output(["dpkg", "--print-architecture"], text=True).strip(),
+        "config": {"Entrypoint": command, "Env": ["PATH=/usr/bin", *(f"LD_LIBRARY_PATH={path}" for path in folders)]},
+        "rootfs": {"type": "layers", "diff_ids": [f"sha256:{digest}"]},
+    }
+    add(archive, f"{digest}.tar", layer.getvalue())
+    add(archive, f"{digest}.json", json.dumps(config).encode())
+    return {"Config": f"{digest}.json", "RepoTags": [name], "Layers": [f"{digest}.tar"]}
+
+
+def write(build, path, has_octez):
     with tarfile.open(path, "w") as archive:
-        add(archive, "layer.tar", layer.getvalue())
-        for number, (name, command) in enumerate(COMMANDS.items()):
-            config = {
-                "os": "linux",
-                "architecture": subprocess.check_output(["dpkg", "--print-architecture"], text=True).strip(),
-                "config": {"Entrypoint": command, "Env": ["PATH=/usr/bin", f"LD_LIBRARY_PATH={folders}"]},
-                "rootfs": {"type": "layers", "diff_ids": [f"sha256:{hashlib.sha256(layer.getbuffer()).hexdigest()}"]},
-            }
-            add(archive, f"{number}.json", json.dumps(config).encode())
-            manifest.append({"Config": f"{number}.json", "RepoTags": [name], "Layers": ["layer.tar"]})
+        manifest = [
+            add_image(archive, IMAGE, dsn_files(build), ["dsn"]),
+            add_image(archive, "localhost/pause:test", with_libraries([find("sleep")]), ["sleep", "infinity"]),
+        ]
+        if has_octez:
+            applets = set(subprocess.check_output([find("busybox"), "--list"], text=True).split()) - {"busybox"}
+            manifest.append(add_image(archive, OPERATOR_IMAGE, operator_files(), ["sh"], applets))
         add(archive, "manifest.json", json.dumps(manifest).encode())

@@ -9,7 +9,7 @@ import textwrap
 import time
 
 from tests.cluster.lib.harness import ROOT, check, until
-from tests.kubernetes.images import IMAGE
+from tests.kubernetes.images import IMAGE, OPERATOR_IMAGE
 
 CHART = "packaging/helm/dsn-node"
 COMMAND_SECONDS = 900
@@ -46,7 +46,12 @@ class Release:
 
     def fill(self, text):
         text = re.sub(r"\b(acme|pay)\b", self.name, text)
-        places = {"YOUR_IMAGE": IMAGE, "YOUR_NAMESPACE": self.name, "YOUR_HOST": f"{self.name}-mesh.{self.name}.svc"}
+        places = {
+            "YOUR_IMAGE": IMAGE,
+            "YOUR_OPERATOR_IMAGE": OPERATOR_IMAGE,
+            "YOUR_NAMESPACE": self.name,
+            "YOUR_HOST": f"{self.name}-mesh.{self.name}.svc",
+        }
         return re.sub("|".join(places), lambda found: places[found[0]], text)
 
     def attempt(self, script):

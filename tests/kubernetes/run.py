@@ -11,6 +11,7 @@ import sys
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2]))
 from tests.cluster.lib.harness import ROOT, check, die_with_parent, main, step, until
 from tests.kubernetes import images
+from tests.octez.sandbox import require_programs
 
 HERE = pathlib.Path(__file__).resolve().parent
 UNSHARE = "unshare --net --mount --pid --uts --ipc --cgroup --fork --kill-child --mount-proc".split()
@@ -103,10 +104,12 @@ def test(args, directory, _clusters):
         )
         check(installed.returncode == 0, "Kubernetes cannot be installed")
         tools = installed.stdout.strip()
-    images.write(args.build, directory / "images.tar")
+    if args.octez:
+        require_programs()
+    images.write(args.build, directory / "images.tar", args.octez)
     install_tool(args.build, directory)
     path = f"{os.path.abspath(tools)}:{directory}/bin:{os.environ['PATH']}:/usr/sbin"
-    command = args.command or [sys.executable, HERE / "scenario.py"]
+    command = args.command or [sys.executable, HERE / ("octez.py" if args.octez else "scenario.py")]
     settings = read_settings()
     step("starting Kubernetes")
     try:
@@ -120,6 +123,9 @@ def test(args, directory, _clusters):
 
 
 def options(parser):
+    parser.add_argument(
+        "--octez", action="store_true", help="run octez.py instead; needs Octez on PATH or in OCTEZ_BIN"
+    )
     parser.add_argument("command", nargs="*", help="run this on the node instead of the scenario, such as bash")
 
 

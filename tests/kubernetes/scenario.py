@@ -181,12 +181,14 @@ def repair_observers(member):
     return shop
 
 
-def check_discovery():
-    expected = {("dsn-node", f"{name}/{name}-0/node", None) for name in [*MEMBERS, "cato"]}
-    for name, chain, replicas in ("pay", None, 4), ("shop", "1", 2):
-        expected |= {("dsn-observer", f"{name}/{name}-observer-{n}/observer", chain) for n in range(replicas)}
-        expected.add(("dsn-sequencer", f"{name}/{name}-sequencer-0/sequencer", chain))
-    expected.add(("dsn-feeder", "shop/shop-rollup-0/feeder", "1"))
+def targets_of(name, replicas, chain=None):
+    """Job, instance and chain of a release's observers and sequencer."""
+    observers = {("dsn-observer", f"{name}/{name}-observer-{n}/observer", chain) for n in range(replicas)}
+    return observers | {("dsn-sequencer", f"{name}/{name}-sequencer-0/sequencer", chain)}
+
+
+def check_discovery(members, services):
+    expected = services | {("dsn-node", f"{name}/{name}-0/node", None) for name in members}
 
     def query(expression):
         answer = ask(f"http://127.0.0.1:9090/api/v1/query?query={urllib.parse.quote(expression)}")[1]
@@ -245,20 +247,25 @@ def keep_history(members, shop):
     step("a new replica does not start without the history of replica 0")
 
 
-def main():
+def scenario():
     members = install_members()
     run_pay(members)
     members.append(admit_member(members))
     shop = repair_observers(members[0])
-    check_discovery()
+    feeder = "dsn-feeder", "shop/shop-rollup-0/feeder", "1"
+    check_discovery([*MEMBERS, "cato"], {*targets_of("pay", 4), *targets_of("shop", 2, "1"), feeder})
     apply_template(shop)
     serve_tls(members[-1])
     keep_history(members, shop)
 
 
-if __name__ == "__main__":
+def main(test):
     try:
-        main()
+        test()
     except Failure as failure:
         subprocess.run("kubectl get events --all-namespaces >/var/log/events.log", shell=True, check=False)
         sys.exit(f"FAILED  {failure}")
+
+
+if __name__ == "__main__":
+    main(scenario)
