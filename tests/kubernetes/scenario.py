@@ -8,7 +8,7 @@ import urllib.parse
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2]))
 from tests.cluster.lib.harness import ROOT, Failure, check, step, until
-from tests.kubernetes.release import CHART, Release, manual
+from tests.kubernetes.release import CHART, Release, is_ready, manual
 from tests.kubernetes.traffic import Traffic, ask, wait_final
 
 MEMBERS = ["acme", "bolt", "corp", "dune"]
@@ -164,16 +164,18 @@ def admit_member(members):
 
 
 def repair_observers(member):
-    """A second rollup, in mode reveal, whose first settings lead to no member."""
+    """A second rollup, in mode reveal, whose observers first expect TLS from members that have none."""
     shop = prepare_services("shop", member)
     shop.run(f"""
         dsn pack-kernel --committee committee.json --namespace 1 --mode reveal --output kernel.wasm
         kubectl create configmap kernel --from-file kernel.wasm
         helm install shop {CHART} -f rollup.yaml --set rollupNode.kind=local,rollupNode.kernelConfigMap=kernel \
             --set rollupNamespace=1,feeder.enabled=true,observer.replicas=2 \
-            --set 'members.exportUrls={{http://acme-mesh.acme.svc:64011}}'""")
-    shop.wait(lambda: shop.attempt("kubectl logs shop-observer-0 -c observer").stdout, "replica 0 runs")
-    shop.upgrade("--set-json 'members.exportUrls=[]'")
+            --set 'observer.extraArgs={{--members-tls}}'""")
+    readiness = "curl -s --max-time 10 http://shop-observer-first.shop.svc:64000/readyz"
+    shop.wait(lambda: "the archive is empty" in shop.attempt(readiness).stdout, "replica 0 runs without a member")
+    check(not any(is_ready(pod) for name, pod in shop.get("pods").items() if "observer" in name), "one is ready")
+    shop.upgrade("--set-json 'observer.extraArgs=[]'")
     shop.settle(4)
     traffic = Traffic(url_of(shop), size=10000)
     traffic.audit(replicas_of(shop))
