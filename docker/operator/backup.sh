@@ -66,15 +66,23 @@ has_state() { [ -f "$1/metadata" ]; }
 # The first level that the L1 node has in full.
 l1_savepoint() { l1_number /chains/main/levels/savepoint level; }
 
+# cemented_level BLOCK
+cemented_level() { l1_number "$(rollup_rpc "$1")/last_cemented_commitment_hash_with_level" level; }
+
 # Octez imports a snapshot only if L1 has its last commitment. If this node were lost before it published that one, a
 # snapshot of a later level would be useless.
 committed_level() {
     level=$(l1_number "$(rollup_rpc)/staker/$(address)/staked_on_commitment" inbox_level)
-    [ -n "$level" ] || level=$(l1_number "$(rollup_rpc)/last_cemented_commitment_hash_with_level" level)
-    origin=$(l1_number "$(rollup_rpc)/genesis_info" level)
     oldest=$(l1_savepoint)
-    [ "${level:-0}" -gt "${origin:-0}" ] && [ "$level" -gt "${oldest:-0}" ] ||
-        fail "L1 has no recent commitment of this operator: let the node publish one, or add --level finalized"
+    [ "${level:-0}" -gt "${oldest:-0}" ] ||
+        fail "L1 has no recent commitment of this operator: try again after its next one, or add --level finalized"
+    # A restored node looks up the block of each commitment that is cemented after its level, and this node prunes the
+    # blocks before the last cemented one.
+    before=$(cemented_level "$level")
+    now=$(cemented_level head)
+    period=$(l1_number /chains/main/blocks/head/context/constants smart_rollup_commitment_period_in_blocks)
+    [ -n "$before" ] && [ -n "$now" ] && [ "$now" -le $((before + ${period:-0})) ] ||
+        fail "L1 has cemented several commitments since level $level, so no node could start there: try again after the operator's next commitment"
     echo "$level"
 }
 

@@ -158,7 +158,8 @@ rollup_address() {
     fi
 }
 
-rollup_rpc() { echo "/chains/main/blocks/head/context/smart_rollups/smart_rollup/$(rollup_address)"; }
+# rollup_rpc [BLOCK]
+rollup_rpc() { echo "/chains/main/blocks/${1:-head}/context/smart_rollups/smart_rollup/$(rollup_address)"; }
 
 set_aside() {
     aside=$(mktemp -u "$1.$(date +%s).XXXXXX")

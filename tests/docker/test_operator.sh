@@ -19,7 +19,9 @@ case "$*" in
 */simulate_operation | *" /monitor/heads/"*) echo "Command failed" >&2 && exit 1 ;;
 */genesis_info) printf '{ "level": 100,\n  "commitment_hash": "src1" }\n' ;;
 */savepoint) echo "{ \"block_hash\": \"BL1\", \"level\": ${SAVEPOINT:-0} }" ;;
-*_with_level) echo "{ \"level\": ${CEMENTED:-100} }" ;;
+*/head/*_with_level) echo "{ \"level\": ${CEMENTED:-110} }" ;;
+*_with_level) echo '{ "level": 100 }' ;;
+*/constants) echo '{ "smart_rollup_commitment_period_in_blocks": 10 }' ;;
 */staked_on_commitment) echo "${STAKED:-null}" ;;
 "list known addresses")
     [ ! -f "$STATE/key" ] || echo "operator: tz1abc (unencrypted sk known)"
@@ -176,11 +178,11 @@ echo "\"$(cat "$home/rollup-address")\" first" >"$node/metadata"
 SAVEPOINT=101 expect 0 "run operator" run_node
 STAKED='{ "inbox_level": 120 }' expect 0 "--level 120" export_snapshot "$work/snapshot"
 expect 1 "no recent commitment" export_snapshot -
-export CEMENTED=110
-expect 0 "--level 110" export_snapshot -
-SAVEPOINT=110 expect 1 "no recent commitment" export_snapshot -
+export STAKED='{ "inbox_level": 120 }'
+SAVEPOINT=120 expect 1 "no recent commitment" export_snapshot -
+CEMENTED=120 expect 1 "cemented several commitments since level 120" export_snapshot -
 mkdir "$home/scratch.export_snapshot.killed"
-STAKED='{ "inbox_level": 120 }' expect 0 "--level head with" export_snapshot - --level head
+CEMENTED=120 expect 0 "--level head with" export_snapshot - --level head
 holds cmp "$work/snapshot" "$node/metadata"
 holds cmp "$work/snapshot" <(operator export_snapshot - 2>/dev/null)
 expect 2 "exists already" export_snapshot "$work/snapshot"

@@ -46,23 +46,11 @@ class Rollup:
         )
         check(self.l1.block(f"{path}/conflicts") == [], "the operator's commitments conflict")
 
-    def wait_cementing_steady(self):
-        """A node that catches up cements several commitments at once, and prunes the older ones. Octez cannot start
-        from a snapshot of a level before those operations, because it looks each commitment up."""
-        path = f"context/smart_rollups/smart_rollup/{self.address}"
-
-        def is_steady():
-            level = self.l1.block(f"{path}/staker/{self.staker}/staked_on_commitment")["inbox_level"]
-            cemented = self.l1.block(f"{path}/last_cemented_commitment_hash_with_level", level)["level"]
-            return cemented >= level - 2 * COMMITMENT_LEVELS
-
-        self.l1.wait(is_steady, "cementing has caught up", levels=6 * COMMITMENT_LEVELS)
-
 
 def move_to_cluster(pay, rollup):
     node = rollup.l1.spawn("run_node", "dsn-operator", "run_node")
     rollup.wait_committed()
-    pay.run("mkdir served && dsn-operator export_snapshot served/first.snapshot")
+    rollup.l1.export_snapshot(lambda: pay.run("mkdir -p served && dsn-operator export_snapshot served/first.snapshot"))
     rollup.l1.stop(node)
     rollup.l1.spawn("files", sys.executable, "-m", "http.server", "--bind", NODE, "-d", pay.directory / "served")
     values = pay.directory / "rollup.yaml"
@@ -72,8 +60,8 @@ def move_to_cluster(pay, rollup):
     pay.settle(scenario.PAY_PODS)
 
 
-def lose_volume(pay):
-    pay.follow("kubernetes.md", "operator.sh export_snapshot")
+def lose_volume(pay, rollup):
+    rollup.l1.export_snapshot(lambda: pay.follow("kubernetes.md", "operator.sh export_snapshot"))
     pay.run("rm served/first.snapshot && mv rollup.snapshot served")
     pay.upgrade(f"--set rollupNode.octez.snapshot=http://{NODE}:8000/rollup.snapshot")
     pay.run("kubectl delete pvc/data-pay-rollup-0 pod/pay-rollup-0")
@@ -91,8 +79,7 @@ def test():
 
     expected = scenario.targets_of("pay", 3) | {("dsn-rollup-node", "pay/pay-rollup-0/node", None)}
     scenario.check_discovery(scenario.MEMBERS, expected)
-    rollup.wait_cementing_steady()
-    lose_volume(pay)
+    lose_volume(pay, rollup)
     statuses = traffic.audit(scenario.replicas_of(pay))
     rollup.wait_committed()
     step(f"it has returned from a lost volume, and commits again; submissions by status: {statuses}")

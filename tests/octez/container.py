@@ -129,7 +129,7 @@ def recover(world, terminal, rollup, signer):
     l1.wait(lambda: get(f"{l1.url}/chains/main/levels/savepoint")["level"] > origin, "L1 prunes the origination",
             levels=6 * CYCLE_LEVELS)
     (export,), (restore_keys, *restore) = blocks("Snapshots")
-    terminal.type(export)
+    l1.export_snapshot(lambda: terminal.type(export))
     pay(world, rollup, signer)
     terminal.lose_volume()
     shutil.rmtree(terminal.folder / "pages")

@@ -107,6 +107,18 @@ class Sandbox:
 
         return until(poll, levels * self.block_time, what)
 
+    def export_snapshot(self, export):
+        """Repeats an export while the operator script says to try again, as it does around a cementing."""
+        def attempt():
+            try:
+                export()
+            except Failure as failure:
+                check("try again after" in str(failure), str(failure))
+                return False
+            return True
+
+        self.wait(attempt, "the export of a snapshot", levels=6 * COMMITMENT_LEVELS)
+
     def client(self, *words):
         return self.run("octez-client", "--base-dir", self.wallet, "--endpoint", self.url, *words)
 
