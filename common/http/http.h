@@ -31,7 +31,13 @@ struct http_route {
     const char *path; /* a star takes one segment */
     void (*handle)(void *context, struct http_request *request);
     size_t body_bytes_max; /* 0: no body */
+    /* Its parameters, separated by spaces. Any other but the cache buster `_`, or a repeated one, gets status 400: an answer
+     * that ignored a filter would look right. */
+    const char *query;
 };
+
+/* For pages, whose links may carry anything, and for routes that imitate a server which ignores unknown parameters. */
+#define HTTP_ANY_QUERY NULL
 
 struct http_server_options {
     const struct http_route *routes; /* must outlive the server */
@@ -46,6 +52,9 @@ struct http_server_options {
     struct tls_holder *tls;     /* NULL: plain */
     struct access_guard *guard; /* NULL: everybody may */
     enum token_right (*right_of)(const char *method, const char *path); /* needed; with `guard` */
+    const char *common_query; /* parameters of every route; NULL: none */
+    bool (*may_repeat)(const struct http_request *request,
+                       const char *name); /* NULL: no parameter may */
     /* Sees every request before its handler. True: it took it, to reply or for http_handle later. */
     bool (*intercept)(void *context, struct http_request *request);
 };

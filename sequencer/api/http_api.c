@@ -481,26 +481,33 @@ static void get_status(void *context, struct http_request *request)
 
 /* ---- life ------------------------------------------------------------------------------------ */
 
+/* Observers pass `seen` on, and for such a request put their own `after` before the client's (observer/gateway.c). */
+static bool is_added_by_observer(const struct http_request *request, const char *name)
+{
+    return strcmp(name, "after") == 0 && http_query(request, "seen") != NULL;
+}
+
 static const struct http_route routes[] = {
-    {"POST", "/broadcast", post_broadcast, BODY_BYTES_MAX},
-    {"POST", "/operations", post_operations, BODY_BYTES_MAX},
-    {"POST", "/v1/transactions", api_post_transaction, TRANSACTION_BYTES_MAX},
-    {"POST", "/v1/dry-run", api_post_dry_run, TRANSACTION_BYTES_MAX},
-    {"GET", "/v1/rollup", api_get_rollup, 0},
-    {"GET", "/v1/outcomes", api_get_outcomes, 0},
-    {"GET", "/v1/outcomes/*", api_get_outcome, 0},
-    {"GET", "/v1/state", api_get_state, 0},
-    {"POST", "/", post_rpc, BODY_BYTES_MAX},
-    {"GET", "/head", get_head, 0},
-    {"GET", "/blocks/*", get_block, 0},
-    {"GET", "/authorities/*", get_authorities, 0},
-    {"GET", "/state/value", api_get_optimistic, 0},
-    {"GET", "/state/final", api_get_final, 0},
-    {"GET", "/state/subkeys", api_get_optimistic, 0},
-    {"GET", "/status", get_status, 0},
-    {"GET", "/healthz", service_healthz, 0},
-    {"GET", "/readyz", get_readyz, 0},
-    {"GET", "/metrics", get_metrics, 0},
+    {"POST", "/broadcast", post_broadcast, BODY_BYTES_MAX, ""},
+    {"POST", "/operations", post_operations, BODY_BYTES_MAX, ""},
+    {"POST", "/v1/transactions", api_post_transaction, TRANSACTION_BYTES_MAX, ""},
+    {"POST", "/v1/dry-run", api_post_dry_run, TRANSACTION_BYTES_MAX, "after timeout_ms"},
+    {"GET", "/v1/rollup", api_get_rollup, 0, ""},
+    {"GET", "/v1/outcomes", api_get_outcomes, 0,
+     "account token event kind preblock after order limit timeout_ms"},
+    {"GET", "/v1/outcomes/*", api_get_outcome, 0, "wait timeout_ms"},
+    {"GET", "/v1/state", api_get_state, 0, "path after final timeout_ms"},
+    {"POST", "/", post_rpc, BODY_BYTES_MAX, ""},
+    {"GET", "/head", get_head, 0, ""},
+    {"GET", "/blocks/*", get_block, 0, ""},
+    {"GET", "/authorities/*", get_authorities, 0, ""},
+    {"GET", "/state/value", api_get_optimistic, 0, "path after timeout_ms"},
+    {"GET", "/state/final", api_get_final, 0, "path after timeout_ms"},
+    {"GET", "/state/subkeys", api_get_optimistic, 0, "path after timeout_ms"},
+    {"GET", "/status", get_status, 0, ""},
+    {"GET", "/healthz", service_healthz, 0, ""},
+    {"GET", "/readyz", get_readyz, 0, ""},
+    {"GET", "/metrics", get_metrics, 0, ""},
 };
 
 static void on_progress(void *context)
@@ -521,6 +528,8 @@ enum status http_api_open(struct http_api **ret_api,
 {
     struct http_api *api = calloc(1, sizeof *api);
     const struct http_server_options options = {
+        .common_query = "seen",
+        .may_repeat = is_added_by_observer,
         .routes = routes,
         .routes_count = sizeof routes / sizeof routes[0],
         .context = api,

@@ -12,6 +12,7 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2]))
 from tests.clients.package import PYTHON
 from tests.cluster.lib.dev_network import Dev
 from tests.cluster.lib.harness import ROOT, check, main, step
+from tests.cluster.rollup.bridge import ask
 
 import dsn  # isort: skip
 
@@ -94,6 +95,24 @@ def other_curves(rollup):
     step("an account's history in two pages")
 
 
+def wrong_filters(dev, rollup):
+    sequencer = f"http://127.0.0.1:{dev.base + 2}"
+    for url in dev.url, sequencer:
+        for target, name in ((f"/v1/outcomes?sender={BOB}", "sender: unknown"),
+                             (f"/v1/outcomes?account={BOB}&account={ETHEREUM}", "account: repeated"),
+                             ("/v1/state?path=/index&preblock=1", "preblock: unknown"),
+                             ("/v1/state?path=/index&after=1&after=2", "after: repeated")):
+            code, body = ask(url + target)
+            check(code == 400 and name in body, f"{url}{target}: {code} {body}")
+    forwarded = ask(sequencer + "/v1/state?after=1&path=/index&after=0&seen=0a1b2c3d.1&_=1")
+    check(forwarded[0] == 200, f"what an observer forwards: {forwarded}")
+    try:
+        check(False, f"an empty account gave {rollup.events(account='')}")
+    except dsn.Error as error:
+        check("account" in str(error), error)
+    step("unknown, repeated and empty filters are refused")
+
+
 def test(args, directory, clusters):
     dev = Dev([args.build / "consensus/tools/dsn"], directory / "dev.log", "--data-dir", directory / "net",
               "--nodes", 1, "--block-time", "200ms", "--kernel", args.build / "tests/payments/kernel_payments.wasm")
@@ -103,6 +122,7 @@ def test(args, directory, clusters):
     commands(shell, rollup)
     python_example(shell, dev)
     other_curves(rollup)
+    wrong_filters(dev, rollup)
 
 
 if __name__ == "__main__":

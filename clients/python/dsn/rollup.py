@@ -159,7 +159,7 @@ class Rollup:
         endpoint answers."""
         check_seconds("patience", patience)
         given = {"account": account, "event": event, "kind": kind, "token": token}
-        filters = {name: value for name, value in given.items() if value}
+        filters = {name: value for name, value in given.items() if value is not None}
         return Stream(self._endpoints, filters, "" if after is None else str(after), patience, self._note)
 
     # ---- the bridge ----

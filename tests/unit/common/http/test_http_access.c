@@ -29,9 +29,9 @@ static void handle(void *context, struct http_request *request)
 }
 
 static const struct http_route routes[] = {
-    {"GET", "/healthz", handle, 0},
-    {"GET", "/status", handle, 0},
-    {"POST", "/submit", handle, 400000},
+    {"GET", "/healthz", handle, 0, ""},
+    {"GET", "/status", handle, 0, ""},
+    {"POST", "/submit", handle, 400000, ""},
 };
 
 static enum token_right right_of(const char *method, const char *path)

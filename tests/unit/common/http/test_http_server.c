@@ -87,10 +87,14 @@ static bool intercept(void *context, struct http_request *request)
 }
 
 static const struct http_route routes[] = {
-    {"GET", "/hello", handle_hello, 0},   {"GET", "/blocks/*/value", handle_query, 0},
-    {"POST", "/json", handle_json, 1000}, {"GET", "/json", handle_hello, 0},
-    {"GET", "/later", handle_later, 0},   {"GET", "/stream", handle_stream, 0},
-    {"GET", "/large", handle_large, 0},   {"GET", "/huge", handle_huge, 0},
+    {"GET", "/hello", handle_hello, 0, ""},
+    {"GET", "/blocks/*/value", handle_query, 0, "key keys_max"},
+    {"POST", "/json", handle_json, 1000, ""},
+    {"GET", "/json", handle_hello, 0, ""},
+    {"GET", "/later", handle_later, 0, HTTP_ANY_QUERY},
+    {"GET", "/stream", handle_stream, 0, ""},
+    {"GET", "/large", handle_large, 0, HTTP_ANY_QUERY},
+    {"GET", "/huge", handle_huge, 0, ""},
 };
 
 static void open_server(struct http_server_options options)
@@ -144,6 +148,39 @@ static int ask(const char *request)
 }
 
 #define HOST "Host: localhost\r\n"
+
+static void unknown_parameters_are_refused(void **state)
+{
+    static const struct {
+        const char *target, *refusal;
+    } cases[] = {
+        {"/blocks/7/value?key=1&keys_max=2&common=3&_=4&_=5&", NULL},
+        {"/hello?", NULL},
+        {"/large?any=1&any=2", NULL},
+        {"/hello?key=1", "key: unknown query parameter; expected none"},
+        {"/blocks/7/value?key=1&keys",
+         "keys: unknown query parameter; expected one of: key keys_max"},
+        {"/blocks/7/value?Key=1", "Key: unknown"},
+        {"/blocks/7/value?key+keys_max=1", "key keys_max: unknown"},
+        {"/blocks/7/value?=1", ": unknown"},
+        {"/blocks/7/value?%ff%0a=1", "??: unknown"},
+        {"/blocks/7/value?key=1&k%65y=1", "key: repeated"},
+        {"/hello?common=1&common=2", "common: repeated"},
+    };
+    char request[200];
+
+    (void)state;
+    open_server((struct http_server_options){.common_query = "common"});
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+        const char *refusal = cases[i].refusal;
+
+        (void)snprintf(request, sizeof request, "%s %s HTTP/1.1\r\n" HOST "\r\n",
+                       refusal != NULL ? "GET" : "HEAD", cases[i].target);
+        assert_int_equal(ask(request), refusal != NULL ? 400 : 200);
+        if (refusal != NULL) assert_non_null(strstr(reply, refusal));
+    }
+    http_server_close(server);
+}
 
 static void every_request_gets_its_code(void **state)
 {
@@ -477,6 +514,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(every_request_gets_its_code),
+        cmocka_unit_test(unknown_parameters_are_refused),
         cmocka_unit_test(bodies_come_whole_in_chunks_or_after_a_word),
         cmocka_unit_test(who_sends_too_much_is_told_in_the_end),
         cmocka_unit_test(a_page_from_elsewhere_reaches_no_loopback_port),
