@@ -67,7 +67,7 @@ def large_slots(world):
 
 def ignored_slots(world):
     """A release's kernel ignores slots of 128 pages: the sequencer says so, and uses the inbox until an upgrade."""
-    old, new = release.kernel(world.build, release.LAST), world.build / release.KERNEL
+    old, new = release.kernel(world.build, release.SECOND), world.build / release.KERNEL
     prepare(world)
     world.originate(kernel=old)
     world.start(sequencer_flags=("--next-kernel", new))  # no L1 node: the rollup's inbox has to tell
