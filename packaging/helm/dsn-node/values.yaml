@@ -15,8 +15,8 @@ member: ""
 portBase: 64010
 # For an IPv6 or dual-stack cluster: listen on both address families.
 ipv6: false
-# The node deletes its oldest pre-blocks beyond this size, such as 80GiB. Leave a fifth of storage.size free.
-# Empty: it keeps everything, and stops when the volume is full.
+# The node deletes its oldest pre-blocks beyond this size, such as 80GiB. Leave a fifth of storage.size free, or half with
+# several rollups. Empty: it keeps everything, and stops when the volume is full.
 retainBytes: ""
 # More flags of dsn-node, as in ["--token-file", "/keys/tokens"].
 # With a rollup, add "--rollup-node-url", "http://HOST:8932" for backpressure.
