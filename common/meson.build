@@ -1,5 +1,6 @@
 subdir('format')
 subdir('wallet')
+subdir('wrapped')
 subdir('crypto')
 subdir('key_tables')
 subdir('legacy')

@@ -43,6 +43,14 @@ installer_wasm = custom_target('installer.wasm',
   env: {'KERNEL': meson.current_source_dir() / 'kernel/apps/installer.c'},
   command: [build_kernel, '@OUTPUT@', libsodium_directory])
 
+# What `dsn kernel wrap` merges with a guest.
+wrapper_wasm = custom_target('wrapper.wasm',
+  output: 'wrapper.wasm',
+  depends: libsodium_source,
+  depend_files: [kernel_sources, kernel_headers, wrapper_files, common_format_sources],
+  env: {'GUEST_WRAPPER': '1'},
+  command: [build_kernel, '@OUTPUT@', libsodium_directory])
+
 # The WebAssembly engine, as a private library of the installed programs.
 wasmtime_files = custom_target('wasmtime',
   output: ['libdsn-wasmtime.so', 'LICENSE.wasmtime'],

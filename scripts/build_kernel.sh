@@ -7,6 +7,8 @@
 #
 # With KERNEL=FILE.c the kernel is that file, over the same sources.
 #
+# With GUEST_WRAPPER=1 the output is the module that `dsn kernel wrap` merges with a guest (rollup-kernel/kernel/wrapper).
+#
 # With KERNEL_WRAPPER=FILE.c that file stands between kernel and applications: it defines application_log and
 # application_counter, and the real ones are inner_application_log and inner_application_counter (tests).
 #
@@ -20,13 +22,14 @@ sodium=$(realpath "$2")/src/libsodium
 shift 2
 application=${APPLICATION:+$(realpath "$APPLICATION")}
 kernel_file=${KERNEL:+$(realpath "$KERNEL")}
+wrapper=${GUEST_WRAPPER:-}
 kept=${OBJECTS:+$(realpath "$OBJECTS")}
 cd "$(dirname "$0")/.."
 kernel=rollup-kernel/kernel
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 kept=${kept:-$work}
-newest=$(ls -td scripts/build_kernel.sh scripts/kernel_* common/format/* common/wallet/* $kernel/* $kernel/*/* rollup-kernel/application/* | head -n 1)
+newest=$(ls -td scripts/build_kernel.sh scripts/kernel_* common/format/* common/wallet/* common/wrapped/* $kernel/* $kernel/*/* rollup-kernel/application/* | head -n 1)
 
 resources=$(clang -print-resource-dir)
 target="--target=wasm32-unknown-unknown -mcpu=mvp -Oz -ffunction-sections -fdata-sections"
@@ -39,7 +42,7 @@ warnings="-Wall -Wextra -Werror -Wconversion -Wshadow -Wstrict-prototypes -Wmiss
 
 # Only the plain kernel trades speed for size: it must fit into one origination.
 small_field='' small_link='' small_passes=''
-if [ "${output%.a}$application$kernel_file" = "$output" ]; then
+if [ "${output%.a}$application$kernel_file$wrapper" = "$output" ]; then
     small_field="-include private/ed25519_ref10.h -include $kernel/shim/small_field.h"
     small_link="-mllvm -disable-lsr -mllvm -inline-threshold=0"
     small_passes="--flatten --rereloop -Oz -Oz --const-hoisting"
@@ -60,7 +63,8 @@ for name in token ${application:+address base58 call outcome receiver text}; do
     compile "common/wallet/$name.c" "wallet_$name.o" $warnings "$@"
 done
 . scripts/kernel_curves.sh
-[ "${output%.a}$application" = "$output" ] || set -- -DAPPLICATION_OWN "$@"
+[ "${output%.a}$application$wrapper" = "$output" ] || set -- -DAPPLICATION_OWN "$@"
+[ -z "$wrapper" ] || set -- -DWRAPPER "$@"
 [ -z "$application" ] || set -- -DAPPLICATION_SANDBOX ${STEP_LIMIT:+"-DSANDBOX_STEPS_MAX=$STEP_LIMIT"} "$@"
 for name in apply blake2b bridge bundle chain config crypto dsn_kernel handover inbox module pages scalar settings sha512 slots storage \
     exits results upgrade verify withdrawal_message withdrawals work; do
@@ -81,7 +85,10 @@ if [ "${output%.a}" != "$output" ]; then
     exit
 fi
 
-if [ -z "$kernel_file" ]; then
+for name in ${wrapper:+delayed entry environment level life message_calls outbox pointers progress queue store_calls}; do
+    compile "$kernel/wrapper/$name.c" "wrapper_$name.o" $warnings "$@"
+done
+if [ -z "$kernel_file$wrapper" ]; then
     for name in calls outbox run state; do
         compile "$kernel/apps/$name.c" "apps_$name.o" $warnings "$@"
     done
@@ -115,6 +122,9 @@ if [ -n "$application" ]; then
     compile "$kernel/runtime/variables.c" variables_end.o -fno-lto -DSIDE='"end"'
     memory="-z stack-size=98304 --export=__heap_base --export=sandbox.data_begin
         --export=sandbox.data_end --export=sandbox.zeros_begin --export=sandbox.zeros_end"
+elif [ -n "$wrapper" ]; then
+    pages=$(sed -n 's/^#define WRAPPED_MEMORY_PAGES \([0-9]*\)u$/\1/p' common/wrapped/wrapped.h)
+    memory="-z stack-size=65536 --initial-memory=$((pages * 65536))"
 elif [ -z "$kernel_file" ]; then
     for name in counter log; do
         compile "$kernel/apps/$name.c" "apps_$name.o" $warnings $inner "$@"

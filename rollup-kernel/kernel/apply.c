@@ -11,6 +11,7 @@
 #include "rollup-kernel/kernel/storage.h"
 #include "rollup-kernel/kernel/upgrade.h"
 #include "rollup-kernel/kernel/work.h"
+#include "rollup-kernel/kernel/wrapper_hooks.h"
 
 #define CURSOR_BYTES 60u
 
@@ -187,7 +188,10 @@ static void mark_results(void)
 {
     _Static_assert(offsetof(struct cursor, digest) + sizeof(struct digest) == CURSOR_BYTES,
                    "no padding");
-    if (HAS_RESULTS)
+    if (IS_WRAPPER)
+        wrapper_mark(applier.cursor.index, &applier.cursor.digest,
+                     (struct bytes){(const uint8_t *)&applier.cursor, CURSOR_BYTES});
+    else if (HAS_RESULTS)
         results_mark(applier.cursor.index, bridge_done(),
                      (struct bytes){(const uint8_t *)&applier.cursor, CURSOR_BYTES});
 }
@@ -345,7 +349,7 @@ static enum dsn_event end_run(void)
     const bool has_more = applier.ending || applier.slots.left == 0;
 
     slots_done(&applier.slots, applied);
-    publish_index(&applier.cursor);
+    if (!IS_WRAPPER) publish_index(&applier.cursor); /* it waits for the guest */
     if (is_upgrade || !has_more || !applier.careful) storage_delete_at("/run");
     const bool has_work = work_end();
     if (is_upgrade) {
@@ -427,6 +431,7 @@ static enum dsn_event find_event(void)
             load_header();
             if (HAS_BRIDGE && bridge_done() < applier.preblock.delayed) return DSN_FORCED;
             if (HAS_BRIDGE && applier.is_paused) return DSN_IDLE;
+            if (IS_WRAPPER && wrapper_holds(&applier.preblock)) return DSN_IDLE;
             if (load_manifest()) {
                 if (cursor->batch >= applier.batches) return DSN_END_PREBLOCK;
                 if (open_batch()) continue;

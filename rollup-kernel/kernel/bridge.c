@@ -1,8 +1,12 @@
 #include "rollup-kernel/kernel/bridge.h"
 
+#include "common/wrapped/wrapped.h"
 #include "rollup-kernel/kernel/host.h"
 #include "rollup-kernel/kernel/storage.h"
 #include "rollup-kernel/kernel/withdrawals.h"
+#include "rollup-kernel/kernel/wrapper_hooks.h"
+
+#define ITEM_BYTES_MAX (IS_WRAPPER ? WRAPPED_ITEM_BYTES_MAX : HOST_MESSAGE_BYTES_MAX)
 
 /* Behind the Micheline of a transfer. */
 struct route {
@@ -158,8 +162,7 @@ enum dsn_event bridge_read(struct dsn_item *ret_item, uint8_t *memory)
     struct path path;
 
     path_set_item(&path, "/log", done.items + 1);
-    struct reader reader =
-        reader_make(memory, storage_read_at(&path, 0, memory, HOST_MESSAGE_BYTES_MAX));
+    struct reader reader = reader_make(memory, storage_read_at(&path, 0, memory, ITEM_BYTES_MAX));
     reader_u32(&reader); /* the level, which no application may see */
     ret_item->source = reader_view(&reader, L1_ACCOUNT_BYTES).data;
     uint8_t sender[L1_ADDRESS_BYTES] = {0};

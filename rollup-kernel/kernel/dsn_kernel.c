@@ -11,6 +11,7 @@
 #include "rollup-kernel/kernel/storage.h"
 #include "rollup-kernel/kernel/upgrade.h"
 #include "rollup-kernel/kernel/work.h"
+#include "rollup-kernel/kernel/wrapper_hooks.h"
 
 /* Messages of a level in the first run, a batch and a slot in the others. */
 _Alignas(16) uint8_t kernel_arena[APPLY_ARENA_BYTES];
@@ -53,14 +54,19 @@ static bool has_application(uint8_t number)
 #endif
 }
 
+struct bytes kernel_packed_config(void)
+{
+    return (struct bytes){kernel_arena, config_read()};
+}
+
 /* First run of all: the packed configuration becomes the state. */
-static bool install(void)
+bool kernel_install(struct bytes body)
 {
     struct config_view config;
     struct accepted accepted = {0};
     struct path path;
 
-    if (config_parse(&config, (struct bytes){kernel_arena, config_read()}) != OK) return false;
+    if (config_parse(&config, body) != OK) return false;
     if (!has_application(config.application.data[0])) return false;
     path_set_item(&path, "/authorities", config.epoch);
     storage_write_at(&path, 0, config.record.data, (uint32_t)config.record.len);
@@ -86,7 +92,7 @@ bool dsn_open(const char *prefix)
     pages_visits = 0;
     work_reset();
     if (HAS_RESULTS) results_reset();
-    if (!storage_has_at("/accepted") && !install()) {
+    if (!storage_has_at("/accepted") && !kernel_install(kernel_packed_config())) {
         debug_number("no config", 0);
         return false;
     }

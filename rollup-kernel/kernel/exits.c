@@ -5,6 +5,7 @@
 #include "rollup-kernel/kernel/chain.h"
 #include "rollup-kernel/kernel/storage.h"
 #include "rollup-kernel/kernel/withdrawals.h"
+#include "rollup-kernel/kernel/wrapper_hooks.h"
 
 enum phase { PHASE_APPLYING = 1, PHASE_SENDING, PHASE_PAYING };
 
@@ -34,7 +35,8 @@ static uint64_t last_ordinary_preblock(void)
 static enum exits_progress advance(struct exits *exits, int32_t level)
 {
     if (exits->phase == PHASE_APPLYING) {
-        if (bridge_done() < exits->items) return EXITS_PENDING;
+        if ((IS_WRAPPER ? wrapper_items_done() : bridge_done()) < exits->items)
+            return EXITS_PENDING;
         if (apply_index() < exits->preblock) return EXITS_LACK_PREBLOCKS;
         exits->withdrawals = storage_read_u64("/state/withdrawals");
         exits->messages = storage_read_u64("/state/out");
@@ -87,6 +89,11 @@ void exits_end_item(void)
     if (made < read_count("/withdrawals", "/out/sent") + BACKLOG_MAX) return;
     const uint64_t added = made - read_count("/state/withdrawals", "/state/out");
     storage_write_u64(EXCUSED_PATH, storage_read_u64(EXCUSED_PATH) + added);
+}
+
+void exits_excuse_message(void)
+{
+    storage_write_u64(EXCUSED_PATH, storage_read_u64(EXCUSED_PATH) + WITHDRAWALS_PER_MESSAGE);
 }
 
 bool exits_are_backlogged(void)

@@ -26,6 +26,9 @@ enum exits_progress exits_advance(const char *path, bool with_preblocks, int32_t
  * count against ordered transactions: anyone could otherwise pause those for ever. */
 void exits_end_item(void);
 
+/* The same for one message that a wrapped guest adds, for an item, to a backlog that is at its limit. */
+void exits_excuse_message(void);
+
 /* First in a run: true if ordered transactions must wait for the outbox. Never in a state ahead of L1, which sends nothing. */
 bool exits_are_backlogged(void);
 

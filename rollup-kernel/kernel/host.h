@@ -47,6 +47,18 @@ HOST_IMPORT(store_has) int32_t store_has(const char *path, uint32_t len);
 /* Removes value and subtree; nothing there is fine. */
 HOST_IMPORT(store_delete) int32_t store_delete(const char *path, uint32_t len);
 
+/* Removes only the value. */
+HOST_IMPORT(store_delete_value) int32_t store_delete_value(const char *path, uint32_t len);
+
+/* How many children a path has, and the name of one. Its value counts as a child with an empty name. */
+HOST_IMPORT(store_list_size) int64_t store_list_size(const char *path, uint32_t len);
+HOST_IMPORT(store_get_nth_key)
+int32_t store_get_nth_key(const char *path,
+                          uint32_t len,
+                          uint64_t index,
+                          void *ret_name,
+                          uint32_t capacity);
+
 /* Whole subtrees; what was at the target is gone. */
 HOST_IMPORT(store_copy)
 int32_t store_copy(const char *from, uint32_t from_len, const char *to, uint32_t to_len);

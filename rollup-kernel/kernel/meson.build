@@ -43,7 +43,7 @@ kernel_sources = files(
   'withdrawals.c',
   'work.c',
 )
-kernel_headers = application_headers + common_wallet_sources + files(
+kernel_headers = application_headers + common_wallet_sources + common_wrapped_header + files(
   '../../scripts/kernel_meter.py',
   'apply.h',
   'apps/builtin.h',
@@ -81,7 +81,14 @@ kernel_headers = application_headers + common_wallet_sources + files(
   'withdrawal_message.h',
   'withdrawals.h',
   'work.h',
+  'wrapper_hooks.h',
 )
+
+# Built only to wasm32.
+wrapper_files = files('wrapper/entry.c', 'wrapper/guest.h', 'wrapper/message_calls.c', 'wrapper/store_calls.c')
+foreach name : ['delayed', 'environment', 'level', 'life', 'outbox', 'pointers', 'progress', 'queue']
+  wrapper_files += files('wrapper' / name + '.c', 'wrapper' / name + '.h')
+endforeach
 
 kernel_wallets_sources = files('wallets/ecdsa_p256.c', 'wallets/ecdsa_secp256k1.c', 'wallets/ed25519.c',
   'wallets/ed25519_scalar.c', 'wallets/ethereum.c', 'wallets/wallets.c')

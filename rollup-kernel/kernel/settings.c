@@ -5,6 +5,7 @@
 #include "rollup-kernel/kernel/exits.h"
 #include "rollup-kernel/kernel/storage.h"
 #include "rollup-kernel/kernel/verify.h"
+#include "rollup-kernel/kernel/wrapper_hooks.h"
 
 #define TAG_SETTINGS 5u
 
@@ -101,7 +102,7 @@ void settings_take(struct bytes body, const struct committee *committee, int32_t
     config_settings_decode(&next, &reader);
     const struct bytes settings = {begin, (size_t)(reader.next - begin)};
     if (reader.failed || next.mode > CONFIG_MODE_DAL || until < (uint32_t)level) return;
-    if (HAS_BRIDGE && next.mode == CONFIG_MODE_REVEAL)
+    if (HAS_BRIDGE && next.mode == CONFIG_MODE_REVEAL && !(IS_WRAPPER && wrapper_allows_reveal()))
         return; /* one page withheld would lock every deposit in */
     if (next.number != last_number(&now) + 1) return;
     if (!decision_is_signed(&reader, body.data, committee, TAG_SETTINGS, SCOPE_SETTINGS)) return;

@@ -1,0 +1,164 @@
+/* The formats of a wrapped kernel, which the wrapper and the tools share. rollup-kernel/kernel/wrapper/README.md has the rules.
+ *
+ * `dsn kernel wrap` merges a kernel that knows nothing of DSN, the guest, with rollup-kernel/kernel/wrapper. The file begins
+ * with a custom section, so that a running wrapper can recognize its successor by a few bytes:
+ *
+ *   file    WRAPPED_START | length of the section u8 | WRAPPED_NAME | struct wrapped_options | other sections
+ *   setup   any number of: length u8 | path | length u32 | value
+ *
+ * Structures are stored as they are, little-endian and without padding. */
+#ifndef COMMON_WRAPPED_WRAPPED_H
+#define COMMON_WRAPPED_WRAPPED_H
+
+#include "common/format/format.h"
+
+/* Of the options and of the wrapper's storage. A wrapper installs no successor with a lower one. */
+#define WRAPPED_VERSION 1u
+
+#define WRAPPED_START   "\0asm\1\0\0\0\0"
+#define WRAPPED_NAME    "\13dsn.wrapped"
+
+enum wrapped_option {
+    WRAPPED_LEAVE = 1 << 0,
+    WRAPPED_NEW_COMMITTEE = 1 << 1,
+};
+
+#define WRAPPED_STEPS         UINT64_C(5000000000)
+#define WRAPPED_LEVEL_SECONDS 6u
+
+struct wrapped_options {
+    uint32_t version;
+    uint32_t flags;         /* enum wrapped_option */
+    uint64_t steps;         /* of one run of the guest */
+    uint32_t level_seconds; /* after which the guest's level number rises; 0: with each level */
+    uint32_t setup_at;      /* the guest's first values, in this file */
+    uint32_t setup_len;
+    uint32_t guest_at; /* with WRAPPED_LEAVE: the bare guest, in this file */
+    uint32_t guest_len;
+    uint32_t zero;
+};
+
+#define WRAPPED_OPTIONS_AT   (sizeof WRAPPED_START - 1 + 1 + sizeof WRAPPED_NAME - 1)
+#define WRAPPED_HEADER_BYTES (WRAPPED_OPTIONS_AT + sizeof(struct wrapped_options))
+
+/* False unless `file` begins like a wrapped kernel of this or a later version. */
+static inline bool wrapped_read_options(struct wrapped_options *ret_options, struct bytes file)
+{
+    if (file.len < WRAPPED_HEADER_BYTES ||
+        memcmp(file.data, WRAPPED_START, sizeof WRAPPED_START - 1) != 0 ||
+        memcmp(file.data + sizeof WRAPPED_START, WRAPPED_NAME, sizeof WRAPPED_NAME - 1) != 0)
+        return false;
+    memcpy(ret_options, file.data + WRAPPED_OPTIONS_AT, sizeof *ret_options);
+    return ret_options->version >= WRAPPED_VERSION;
+}
+
+/* The wrapper's part of the memory. The guest's address 0 follows it. */
+#define WRAPPED_MEMORY_PAGES 28u
+
+/* Why a run of the guest ended. */
+enum wrapped_stop {
+    WRAPPED_RETURNED,
+    WRAPPED_TRAPPED,
+    WRAPPED_STEP_LIMIT,
+    WRAPPED_DEPTH_LIMIT,
+};
+
+/* ---- messages -------------------------------------------------------------------------------- */
+
+/* A longer transaction is a list of messages, each as: length u16 | 1 to so many bytes. */
+#define WRAPPED_MESSAGE_BYTES_MAX 4095u
+
+/* A guest level holds at most so many messages and bytes. Each message counts with its kind byte and 2 bytes of length. */
+#define WRAPPED_LEVEL_MESSAGES_MAX 256u
+#define WRAPPED_LEVEL_BYTES_MAX    400000u
+
+/* The external message `00 | rollup address 20 | this tag | message` on L1 is a direct message to the guest. */
+#define WRAPPED_TAG_DIRECT 9u
+
+/* An item of the log is stored like a forced transaction of the bridge, whose bytes are:
+ *
+ *   time u64 | level u32 | predecessor 32 | any number of: length u16 | message with its kind byte
+ *
+ * This is the limit of the whole value. */
+#define WRAPPED_ITEM_BYTES_MAX 32768u
+
+/* A pre-block waits while its timestamp is further ahead of L1's. */
+#define WRAPPED_AHEAD_SECONDS_MAX 3600u
+
+/* ---- storage --------------------------------------------------------------------------------- */
+
+/* The guest cannot write below the prefix, and no other DSN kernel has a value at the path of the progress. */
+#define WRAPPED_PREFIX        "/dsn"
+#define WRAPPED_PROGRESS_PATH "/dsn/wrapper"
+#define WRAPPED_MAGIC         0x574e5344u /* "DSNW" */
+
+enum wrapped_flag {
+    WRAPPED_IS_STARTED = 1 << 0,    /* the first complete L1 level has begun */
+    WRAPPED_HAS_COMMITTEE = 1 << 1, /* the kernel was packed */
+    WRAPPED_ALLOWS_REVEAL = 1 << 2, /* in mode `reveal` */
+    WRAPPED_IS_NEW_KERNEL = 1 << 3, /* it has not read its options yet */
+
+    /* In this L1 level. */
+    WRAPPED_HAS_DEFERRED = 1 << 4, /* messages of the inbox wait for their check */
+    WRAPPED_MAY_APPLY = 1 << 5,    /* more can be added to the queue */
+
+    /* The flags of Tezos' machine, as the guest sees them. */
+    WRAPPED_STUCK = 1 << 6,
+    WRAPPED_UPGRADE_ERROR = 1 << 7,
+    WRAPPED_TOO_MANY_REBOOTS = 1 << 8,
+
+    WRAPPED_IN_LEVEL = 1 << 9,
+    WRAPPED_IN_RUN = 1 << 10,
+
+    /* What the guest has done in this run. */
+    WRAPPED_RUN_CHANGED = 1 << 11, /* anything that could make the next run differ */
+    WRAPPED_RUN_WROTE_KERNEL = 1 << 12,
+    WRAPPED_RUN_WROTE_BOOT = 1 << 13,
+    WRAPPED_RUN_SAW_BOOT = 1 << 14,
+    WRAPPED_RUN_SAW_READONLY = 1 << 15,
+};
+
+struct wrapped_progress {
+    uint32_t magic;
+    uint32_t flags; /* enum wrapped_flag */
+    struct wrapped_options options;
+    uint8_t metadata[24]; /* the rollup's address and origination level */
+
+    uint64_t done;    /* entries of the queue */
+    uint64_t retired; /* entries up to this one were made for an earlier committee */
+    uint64_t items;   /* of the log, that the guest has finished */
+
+    /* Totals since the adoption. */
+    uint64_t levels;
+    uint64_t runs;
+    uint64_t traps; /* runs that did not return */
+    struct digest writes;
+
+    /* The guest's clock, and the L1 level and time from which it counts levels. */
+    uint64_t time;
+    uint64_t anchor_time;
+    uint32_t anchor_level;
+    uint32_t level;
+
+    /* In the guest's level. */
+    uint64_t outbox_before; /* messages of earlier levels */
+    uint32_t next_id;
+    uint32_t next_at;
+    uint32_t reboots;
+
+    /* In this L1 level. Nothing that the guest sees depends on these. */
+    uint32_t l1_sent;
+    uint64_t l1_work;
+    uint64_t l1_time;
+    uint32_t l1_level;
+    uint32_t zero;
+};
+_Static_assert(sizeof(struct wrapped_progress) == 224, "the size of /dsn/wrapper");
+
+/* /dsn/sent/N: where the guest's N-th outbox message, from 1, is in the rollup's outbox. */
+struct wrapped_sent {
+    uint32_t level;
+    uint32_t index;
+};
+
+#endif

@@ -1,0 +1,110 @@
+/* The wrapper: DSN's kernel with another kernel, the guest, in the place of an application. README.md has the rules.
+ *
+ *   L1's inbox --+--> certified pre-blocks ---------------+--> queue.h --> level.h --> the guest --> outbox.h --> L1
+ *                +--> delayed.h: transfers, direct ones --+                    |
+ *                                                         environment.h, store_calls.c, message_calls.c
+ *
+ * A run does one of three things. The first one of a level reads the inbox. A later one runs the guest if the queue has an entry,
+ * and otherwise applies pre-blocks to fill the queue. The guest therefore never runs while the inbox is unread or a step is open,
+ * and its traps cannot cost a message or leave DSN's storage half written. */
+#include "rollup-kernel/kernel/apply.h"
+#include "rollup-kernel/kernel/bridge.h"
+#include "rollup-kernel/kernel/host.h"
+#include "rollup-kernel/kernel/inbox.h"
+#include "rollup-kernel/kernel/work.h"
+#include "rollup-kernel/kernel/wrapper/delayed.h"
+#include "rollup-kernel/kernel/wrapper/environment.h"
+#include "rollup-kernel/kernel/wrapper/level.h"
+#include "rollup-kernel/kernel/wrapper/life.h"
+#include "rollup-kernel/kernel/wrapper/outbox.h"
+#include "rollup-kernel/kernel/wrapper/progress.h"
+#include "rollup-kernel/kernel/wrapper/queue.h"
+
+#define INFO_BYTES (2u + sizeof(uint64_t) + sizeof(struct digest))
+
+static uint8_t message[HOST_MESSAGE_BYTES_MAX];
+
+static void open_library(void)
+{
+    CHECK(dsn_open(WRAPPED_PREFIX));
+    dsn_keep_results();
+}
+
+static void apply(void)
+{
+    struct dsn_item item;
+    enum dsn_event event;
+
+    while ((event = dsn_next(&item)) >= DSN_TRANSACTION)
+        queue_add(event, &item);
+    progress_set(WRAPPED_MAY_APPLY, event == DSN_AGAIN);
+    progress_set(WRAPPED_HAS_DEFERRED, inbox_has_deferred());
+}
+
+/* The message with L1's time comes once in a level, before those of users. */
+static void begin_l1_level(void)
+{
+    struct reader reader = reader_make(message + 2, INFO_BYTES - 2);
+    const bool is_started = progress_has(WRAPPED_IS_STARTED);
+
+    progress.l1_time = reader_u64_be(&reader);
+    progress.l1_work = progress.l1_sent = 0;
+    delayed_set_predecessor(reader.next);
+    if (!is_started) life_start();
+    if (!is_started) open_library();
+    (void)outbox_flush();
+    progress_save();
+}
+
+static void take_message(int32_t level, uint32_t len)
+{
+    const bool is_info = len == INFO_BYTES && message[0] == 0 && message[1] == 3;
+
+    if (is_info) begin_l1_level();
+    if (delayed_take((struct bytes){message, len}) || !progress_has(WRAPPED_IS_STARTED)) return;
+    /* The library needs one message to know that a level has begun. */
+    if (is_info || !life_is_closed()) (void)dsn_message(level, message, len);
+}
+
+static void read_inbox(struct host_message_info info, int32_t len)
+{
+    progress.l1_level = (uint32_t)info.level;
+    if (progress_has(WRAPPED_IS_STARTED)) open_library();
+    for (; len > 0; len = read_input(&info, message, sizeof message))
+        take_message(info.level, (uint32_t)len);
+    delayed_end();
+    if (!progress_has(WRAPPED_IS_STARTED)) return;
+    apply();
+    if (!life_is_closed()) return;
+    apply_force(INT32_MAX); /* nobody orders the log, so no item waits for its timeout */
+    if (bridge_has_forcing()) progress_set(WRAPPED_MAY_APPLY, true);
+}
+
+static bool wants_another_run(void)
+{
+    if (progress_has(WRAPPED_HAS_DEFERRED)) return true;
+    return level_is_waiting() ? progress.l1_work < WORK_LEVEL_MAX : progress_has(WRAPPED_MAY_APPLY);
+}
+
+void kernel_run(void)
+{
+    struct host_message_info info;
+    const int32_t len = read_input(&info, message, sizeof message);
+
+    storage_prefix = WRAPPED_PREFIX;
+    store_write(LITERAL(ENVIRONMENT_REBOOT), 0, "", 0); /* first, in case the guest traps */
+    life_open();
+    if (len > 0) {
+        read_inbox(info, len);
+    } else if (level_is_waiting() && !progress_has(WRAPPED_HAS_DEFERRED)) {
+        level_run();
+    } else if (progress_has(WRAPPED_IS_STARTED)) {
+        open_library();
+        apply();
+    }
+    if (!wants_another_run()) {
+        store_delete(LITERAL(ENVIRONMENT_REBOOT));
+        if (life_leave()) return;
+    }
+    progress_save();
+}

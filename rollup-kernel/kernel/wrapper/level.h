@@ -1,0 +1,27 @@
+/* Takes the guest through the entries of the queue, as Tezos' machine takes a kernel through levels. Each run of the guest has a
+ * run of the wrapper to itself, so that it starts with fresh memory. */
+#ifndef KERNEL_WRAPPER_LEVEL_H
+#define KERNEL_WRAPPER_LEVEL_H
+
+#include "common/format/format.h"
+
+/* True if the queue has an entry that the guest has not finished. */
+bool level_is_waiting(void);
+
+/* At most one run of the guest. The caller saves the progress. */
+void level_run(void);
+
+/* Writes the first mark of a committee's chain. */
+void level_start_chain(void);
+
+/* ---- while the guest runs --------------------------------------------------------------------- */
+
+/* The next message, which is empty after the last. */
+struct bytes level_next_message(void);
+
+bool level_is_item(void);
+
+/* Takes the steps of a host call that moves so many bytes. False if the guest has none left. */
+bool level_charge_call(uint32_t bytes);
+
+#endif

@@ -1,0 +1,204 @@
+#include "rollup-kernel/kernel/wrapper/life.h"
+
+#include "rollup-kernel/kernel/apply.h"
+#include "rollup-kernel/kernel/bridge.h"
+#include "rollup-kernel/kernel/host.h"
+#include "rollup-kernel/kernel/wrapper/environment.h"
+#include "rollup-kernel/kernel/wrapper/level.h"
+#include "rollup-kernel/kernel/wrapper/outbox.h"
+#include "rollup-kernel/kernel/wrapper/progress.h"
+#include "rollup-kernel/kernel/wrapper/queue.h"
+#include "rollup-kernel/kernel/wrapper_hooks.h"
+
+#define GUEST_KERNEL ENVIRONMENT_ROOT "/kernel"
+#define GUEST_PREFIX ENVIRONMENT_ROOT WRAPPED_PREFIX
+
+/* ---- the kernel's own file ------------------------------------------------------------------- */
+
+static void read_file(void *ret_data, uint32_t at, uint32_t len)
+{
+    CHECK(len == 0 || store_read(LITERAL(HOST_KERNEL_PATH), at, ret_data, len) == (int32_t)len);
+}
+
+static void copy_from_file(const char *path, uint32_t path_len, uint32_t at, uint32_t len)
+{
+    uint32_t done = 0;
+
+    store_delete_value(path, path_len);
+    do {
+        const uint32_t slice = (uint32_t)u64_min(len - done, HOST_STORE_BYTES_MAX);
+
+        read_file(kernel_arena, at + done, slice);
+        CHECK(store_write(path, path_len, done, kernel_arena, slice) == 0);
+        done += slice;
+    } while (done < len);
+}
+
+static void read_options(void)
+{
+    read_file(&progress.options, WRAPPED_OPTIONS_AT, sizeof progress.options);
+}
+
+static void apply_setup(void)
+{
+    const uint32_t end = progress.options.setup_at + progress.options.setup_len;
+    char path[UINT8_MAX];
+    uint8_t path_len;
+    uint32_t len;
+
+    for (uint32_t at = progress.options.setup_at; at < end; at += len) {
+        read_file(&path_len, at++, sizeof path_len);
+        read_file(path, at, path_len);
+        read_file(&len, at + path_len, sizeof len);
+        at += path_len + (uint32_t)sizeof len;
+        copy_from_file(path, path_len, at, len);
+    }
+}
+
+/* ---- committees ------------------------------------------------------------------------------ */
+
+/* A committee without members. Without it an upgrade to a kernel that was not packed would stop the rollup for ever. With it,
+ * L1's messages still arrive, and the guest can upgrade again. */
+static void install_no_committee(void)
+{
+    static const uint8_t zeros[sizeof(struct digest) + sizeof(uint64_t)];
+    struct writer writer = writer_make(kernel_arena, CONFIG_BYTES_MAX);
+
+    writer_u8(&writer, CONFIG_VERSION);
+    writer_copy(&writer, zeros, sizeof zeros); /* the network and the epoch */
+    writer_u8(&writer, 0);                     /* members */
+    writer_u8(&writer, false);                 /* governance */
+    writer_u8(&writer, true);
+    writer_copy(&writer, &(struct config_bridge){.timeout = 1}, sizeof(struct config_bridge));
+    config_settings_encode(&writer, &(struct config_settings){.mode = CONFIG_MODE_INBOX});
+    writer_u8(&writer, 1);
+    writer_u8(&writer, CONFIG_APPLICATION_OWN);
+    CHECK(kernel_install(writer_view(&writer)));
+    level_start_chain();
+}
+
+/* The log, the queue and the outbox stay. A forcing that is not done names a place in the old chain, and is made again. */
+static void forget_chain(void)
+{
+    static const char *const paths[] = {
+        "/accepted", "/pending",  "/certified", "/pages", "/authorities", "/namespace",
+        "/settings", "/deferred", "/slots",     "/run",   "/fault",       "/application",
+    };
+    uint64_t items_and_forcings[2] = {0};
+
+    for (size_t i = 0; i < sizeof paths / sizeof paths[0]; i++)
+        storage_delete_at(paths[i]);
+    storage_read("/state/bridge", items_and_forcings, sizeof items_and_forcings);
+    storage_write_u64("/forced", items_and_forcings[1]);
+    queue_drop_open();
+    progress.retired = queue_end();
+    progress_set(WRAPPED_HAS_DEFERRED, false);
+}
+
+/* Follows the chain that the kernel was packed for, from its first pre-block. No chain is taken twice, because the guest would
+ * get its transactions again. That matters when a guest goes back to an earlier kernel. */
+static bool install_committee(void)
+{
+    const struct bytes body = kernel_packed_config();
+    struct config_view config;
+    struct digest chain;
+    struct path path;
+
+    if (config_parse(&config, body) != OK || config.bridge.len == 0 ||
+        config.application.data[0] != CONFIG_APPLICATION_OWN)
+        return false;
+    crypto_hash(&chain, config.namespace.len > 0 ? &config.namespace : &config.record, 1);
+    path_set(&path, "/chains");
+    path_add_digest(&path, &chain);
+    if (storage_has(&path)) return false;
+
+    storage_write_at(&path, 0, "", 0);
+    forget_chain();
+    CHECK(kernel_install(body));
+    level_start_chain();
+    progress_set(WRAPPED_HAS_COMMITTEE, true);
+    progress_set(WRAPPED_ALLOWS_REVEAL, config.settings.data[0] == CONFIG_MODE_REVEAL);
+    debug_number("committee of epoch", config.epoch);
+    return true;
+}
+
+bool life_is_closed(void)
+{
+    return progress_is_leaving() || !progress_has(WRAPPED_HAS_COMMITTEE);
+}
+
+/* The time of a pre-block comes from the committee, which must not be able to skip the guest's timelocks. A sequencer has no L1
+ * time. Waiting changes no result, so its state is the same. */
+bool wrapper_holds(const struct preblock *preblock)
+{
+    return life_is_closed() ||
+           (bridge.timeout > 0 &&
+            preblock->timestamp / 1000 > progress.l1_time + WRAPPED_AHEAD_SECONDS_MAX);
+}
+
+/* ---- adopting and upgrading ------------------------------------------------------------------ */
+
+/* What the bare guest kept below the wrapper's paths goes where the guest finds it from now on. */
+static void adopt(void)
+{
+    store_move(LITERAL(WRAPPED_PREFIX), LITERAL(GUEST_PREFIX));
+    CHECK(store_copy(LITERAL("/kernel"), LITERAL(GUEST_KERNEL)) == 0);
+    store_delete(LITERAL(ENVIRONMENT_ROOT HOST_KERNEL_PATH));
+    store_delete(LITERAL(ENVIRONMENT_ROOT ENVIRONMENT_REBOOT));
+
+    progress = (struct wrapped_progress){.magic = WRAPPED_MAGIC};
+    reveal_metadata(progress.metadata, sizeof progress.metadata);
+    read_options();
+    apply_setup();
+    progress_save();
+}
+
+/* If Tezos could not load the new kernel, the old one runs here. */
+static void take_upgrade(void)
+{
+    read_options();
+    if (store_has(LITERAL("/readonly/kernel/env/upgrade_error")) > 0)
+        progress_set(WRAPPED_UPGRADE_ERROR, true);
+    if ((progress.options.flags & WRAPPED_NEW_COMMITTEE) != 0 ||
+        !progress_has(WRAPPED_HAS_COMMITTEE))
+        (void)install_committee();
+    progress_set(WRAPPED_IS_NEW_KERNEL, false);
+    progress_save();
+}
+
+void life_open(void)
+{
+    if (!progress_load()) adopt();
+    queue_open();
+    if (progress_has(WRAPPED_IS_NEW_KERNEL)) take_upgrade();
+}
+
+void life_start(void)
+{
+    progress.time = progress.anchor_time = progress.l1_time;
+    progress.anchor_level = progress.l1_level;
+    progress.level = (uint32_t)u64_minus(progress.l1_level, 1);
+    if (!install_committee()) install_no_committee();
+    progress_set(WRAPPED_IS_STARTED, true);
+}
+
+/* ---- leaving --------------------------------------------------------------------------------- */
+
+bool life_leave(void)
+{
+    if (!progress_is_leaving() || !progress_has(WRAPPED_IS_STARTED) ||
+        progress_has(WRAPPED_IS_NEW_KERNEL))
+        return false;
+    bridge_open(0);
+    if (!outbox_flush() || bridge.timeout == 0 || level_is_waiting() ||
+        bridge_done() < storage_read_u64("/log"))
+        return false;
+
+    copy_from_file(LITERAL(ENVIRONMENT_ROOT HOST_KERNEL_PATH), progress.options.guest_at,
+                   progress.options.guest_len);
+    CHECK(store_move(LITERAL(GUEST_KERNEL), LITERAL("/kernel")) == 0);
+    if (store_move(LITERAL(GUEST_PREFIX), LITERAL(WRAPPED_PREFIX)) != 0)
+        store_delete(LITERAL(WRAPPED_PREFIX));
+    debug_number("left DSN in level", progress.l1_level);
+    return true;
+}

@@ -1,0 +1,56 @@
+#include "rollup-kernel/kernel/wrapper/progress.h"
+
+#include "rollup-kernel/kernel/blake2b.h"
+#include "rollup-kernel/kernel/host.h"
+#include "rollup-kernel/kernel/wrapper_hooks.h"
+
+struct wrapped_progress progress;
+
+static struct blake2b writes;
+static bool has_writes;
+
+bool progress_load(void)
+{
+    return store_read(LITERAL(WRAPPED_PROGRESS_PATH), 0, &progress, sizeof progress) ==
+               sizeof progress &&
+           progress.magic == WRAPPED_MAGIC;
+}
+
+void progress_save(void)
+{
+    CHECK(store_write(LITERAL(WRAPPED_PROGRESS_PATH), 0, &progress, sizeof progress) == 0);
+}
+
+void progress_note(uint32_t flags)
+{
+    if ((progress.flags & flags) == flags) return;
+    progress.flags |= flags;
+    if (progress_has(WRAPPED_RUN_WROTE_KERNEL)) progress_save();
+}
+
+void progress_add_write(const void *data, uint32_t len)
+{
+    if (!has_writes) {
+        blake2b_init(&writes);
+        blake2b_update(&writes, &progress.writes, sizeof progress.writes);
+    }
+    has_writes = true;
+    blake2b_update(&writes, &len, sizeof len);
+    blake2b_update(&writes, data, len);
+}
+
+void progress_fold(void)
+{
+    if (has_writes) blake2b_final(&progress.writes, &writes);
+    has_writes = false;
+}
+
+bool wrapper_allows_reveal(void)
+{
+    return progress_has(WRAPPED_ALLOWS_REVEAL);
+}
+
+uint64_t wrapper_items_done(void)
+{
+    return progress.items;
+}
