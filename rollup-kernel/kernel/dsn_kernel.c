@@ -54,19 +54,14 @@ static bool has_application(uint8_t number)
 #endif
 }
 
-struct bytes kernel_packed_config(void)
-{
-    return (struct bytes){kernel_arena, config_read()};
-}
-
 /* First run of all: the packed configuration becomes the state. */
-bool kernel_install(struct bytes body)
+static bool install(uint32_t len)
 {
     struct config_view config;
     struct accepted accepted = {0};
     struct path path;
 
-    if (config_parse(&config, body) != OK) return false;
+    if (config_parse(&config, (struct bytes){kernel_arena, len}) != OK) return false;
     if (!has_application(config.application.data[0])) return false;
     path_set_item(&path, "/authorities", config.epoch);
     storage_write_at(&path, 0, config.record.data, (uint32_t)config.record.len);
@@ -86,13 +81,26 @@ bool kernel_install(struct bytes body)
     return true;
 }
 
+#ifdef WRAPPER
+struct bytes kernel_packed_config(void)
+{
+    return (struct bytes){kernel_arena, config_read()};
+}
+
+bool kernel_install(struct bytes body)
+{
+    CHECK(body.data == kernel_arena);
+    return install((uint32_t)body.len);
+}
+#endif
+
 bool dsn_open(const char *prefix)
 {
     storage_prefix = prefix;
     pages_visits = 0;
     work_reset();
     if (HAS_RESULTS) results_reset();
-    if (!storage_has_at("/accepted") && !kernel_install(kernel_packed_config())) {
+    if (!storage_has_at("/accepted") && !install(config_read())) {
         debug_number("no config", 0);
         return false;
     }

@@ -28,7 +28,7 @@ uint64_t wrapper_items_done(void);
 /* The body at the end of the kernel's file, in the arena. It is not checked. */
 struct bytes kernel_packed_config(void);
 
-/* Makes a configuration the state, as in the first run of any kernel. */
+/* Makes a configuration in the arena the state, as in the first run of any kernel. */
 bool kernel_install(struct bytes body);
 
 #endif
