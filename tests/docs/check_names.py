@@ -21,6 +21,7 @@ BESIDE_CODE = sorted(page for folder in FOLDERS for page in (ROOT / folder).rglo
                      if not {"node_modules", "target", "build"} & set(page.relative_to(ROOT).parts))
 PAGES = [ROOT / "README.md", ROOT / "CHANGELOG.md", *MANUAL, *BESIDE_CODE]
 ARCHITECTURE = "docs/develop/architecture.md"
+WALKS = "consensus/README.md"
 RUNBOOK = "docs/operate/runbook.md"
 MOST_PAGES, MOST_BYTES = 45, 420_000
 # Pages whose subject is earlier releases. The specification may also name one in a section that defines an old format.
@@ -167,14 +168,14 @@ def picture():
 
 def walk(title: str) -> None:
     """Each row of a walk through the code names a file and a function that the file defines."""
-    section = read(ROOT / ARCHITECTURE).partition(f"## {title}\n")[2].partition("\n## ")[0]
+    section = read(ROOT / WALKS).partition(f"## {title}\n")[2].partition("\n## ")[0]
     steps = re.findall(r"^\| `([\w./-]+)` \| `(\w+)` \|", section, re.MULTILINE)
     if len(steps) < 10:
-        findings.append(f"{ARCHITECTURE}: {title} has only {len(steps)} steps: this check is out of date")
+        findings.append(f"{WALKS}: {title} has only {len(steps)} steps: this check is out of date")
     for path, function in steps:
         code = strip(read(ROOT / path)) if (ROOT / path).exists() else ""
         if not re.search(rf"^\w[^;{{}}\n]*\b{function}\([^;{{}}]*\)\n{{", code, re.MULTILINE):
-            findings.append(f"{ARCHITECTURE}: {path} does not define {function}")
+            findings.append(f"{WALKS}: {path} does not define {function}")
 
 
 def tests(page: str, least: int) -> None:

@@ -4,19 +4,19 @@ protocol_examples = executable('protocol_examples', 'protocol_examples.c', inclu
   dependencies: [consensus_core_dep, consensus_order_dep, consensus_mesh_dep, consensus_api_dep, common_dep])
 docs_example = 'example=' + protocol_examples.full_path()
 docs_protocol = [meson.project_source_root() / 'docs/reference/grpc.md', docs_example]
-foreach page : ['spec/formats.md', 'spec/network.md', 'spec/certification.md', 'spec/ordering.md', 'spec/recovery.md',
-    'reference/configuration.md']
-  docs_protocol += ['--', meson.project_source_root() / 'docs' / page, docs_example]
+foreach page : ['common/format/README.md', 'docs/spec/certification.md', 'docs/spec/ordering.md',
+    'docs/reference/configuration.md']
+  docs_protocol += ['--', meson.project_source_root() / page, docs_example]
 endforeach
 docs_operations = [meson.project_source_root() / 'docs/reference/flags.md',
   'node=' + dsn_node.full_path() + ',--help-markdown',
   'signer=' + dsn_signer.full_path() + ',--help-markdown',
   'sequencer=' + dsn_sequencer.full_path() + ',--help-markdown',
   'feeder=' + dsn_feeder.full_path() + ',--help-markdown',
-  'rollup=' + dsn_rollup.full_path() + ',--help-markdown',
   'observer=' + dsn_observer.full_path() + ',--help-markdown',
   'listener=' + dsn_listener.full_path() + ',--help-markdown',
-  'spammer=' + dsn_spammer.full_path() + ',--help-markdown']
+  'spammer=' + dsn_spammer.full_path() + ',--help-markdown',
+  '--', meson.project_source_root() / 'devnet/README.md', 'rollup=' + dsn_rollup.full_path() + ',--help-markdown']
 docs_programs = [protocol_examples, dsn_node, dsn_signer, dsn_sequencer, dsn_feeder, dsn_observer, dsn_rollup, dsn_listener, dsn_spammer]
 docs_build = [meson.project_source_root() / 'docs/build/rollup.md',
   'start=' + find_program('cat').full_path() + ',' + meson.project_source_root() / 'examples/start/application.c']
@@ -26,7 +26,7 @@ test('docs_build', docs_blocks, suite: 'golden', timeout: 120, args: docs_build)
 
 # The formats once more, from the specification alone.
 test('docs_second_reading', find_program('second_reading.py'), suite: 'golden', timeout: 120,
-  args: [meson.project_source_root() / 'docs'])
+  args: [meson.project_source_root() / 'docs', meson.project_source_root() / 'common/format'])
 
 # The --help of every program and command.
 test('docs_help', find_program('check_help.py'), suite: 'golden', timeout: 120,

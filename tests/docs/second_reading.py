@@ -3,7 +3,7 @@
 and with another hash and signature library: it makes the page's examples anew and compares. What it can not
 make from the text of the page, the page does not say.
 
-usage: second_reading.py DOCS_FOLDER
+usage: second_reading.py FOLDER...
 """
 
 import hashlib
@@ -14,9 +14,9 @@ import sys
 # ---- the page ---------------------------------------------------------------------------------------
 
 
-def examples(path):
-    """label -> list of byte strings, in order of appearance, from all pages under the folder `path`."""
-    text = "".join(page.read_text(encoding="utf-8") for page in sorted(pathlib.Path(path).rglob("*.md")))
+def examples(paths):
+    """label -> list of byte strings, in order of appearance, from all pages under the folders `paths`."""
+    text = "".join(page.read_text(encoding="utf-8") for path in paths for page in sorted(pathlib.Path(path).rglob("*.md")))
     found = {}
     for block in re.findall(r"<!-- begin example \w+ -->\n```\n(.*?)```\n", text, re.DOTALL):
         label = None
@@ -260,7 +260,7 @@ def main():
     if len(sys.argv) != 2:
         print(__doc__, file=sys.stderr)
         return 2
-    page = examples(sys.argv[1])
+    page = examples(sys.argv[1:])
     wrong = 0
     made = build()
     for label, value in made.items():

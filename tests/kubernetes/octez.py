@@ -56,12 +56,12 @@ def move_to_cluster(pay, rollup):
     values = pay.directory / "rollup.yaml"
     text = values.read_text().replace("l1-node:8732", L1).replace("sr1...", rollup.address)
     values.write_text(f"{text}    snapshot: http://{NODE}:8000/first.snapshot\n")
-    pay.follow("install.md", "generic wallet")
+    pay.follow("generic wallet")
     pay.settle(scenario.PAY_PODS)
 
 
 def lose_volume(pay, rollup):
-    rollup.l1.export_snapshot(lambda: pay.follow("install.md", "operator.sh export_snapshot"))
+    rollup.l1.export_snapshot(lambda: pay.follow("operator.sh export_snapshot"))
     pay.run("rm served/first.snapshot && mv rollup.snapshot served")
     pay.upgrade(f"--set rollupNode.octez.snapshot=http://{NODE}:8000/rollup.snapshot")
     pay.run("kubectl delete pvc/data-pay-rollup-0 pod/pay-rollup-0")

@@ -15,13 +15,13 @@ CHART = "packaging/helm/dsn-node"
 COMMAND_SECONDS = 900
 
 
-def manual(page, words):
-    """The one block of that page, indented or fenced, that contains these words."""
-    text = (ROOT / "docs/operate" / page).read_text()
+def manual(words):
+    """The one block of the chart's README, indented or fenced, that contains these words."""
+    text = (ROOT / CHART / "README.md").read_text()
     fenced = r"(?s)```\w*\n(.*?)```"
     blocks = re.findall(fenced, text) + re.findall(r"(?m)(?:^    .*\n)+", re.sub(fenced, "", text))
     found = [textwrap.dedent(block) for block in blocks if words in block]
-    check(len(found) == 1, f"{page} has {len(found)} blocks with {words!r}")
+    check(len(found) == 1, f"the chart's README has {len(found)} blocks with {words!r}")
     return found[0]
 
 
@@ -70,8 +70,8 @@ class Release:
         check(done.returncode == 0, f"{self.name}: {script}\nexit code {done.returncode}: {done.stdout}{done.stderr}")
         return done.stdout
 
-    def follow(self, page, words):
-        return self.run(self.fill(manual(page, words)))
+    def follow(self, words):
+        return self.run(self.fill(manual(words)))
 
     def upgrade(self, flags):
         self.run(f"helm upgrade {self.name} {CHART} --reuse-values {flags}")

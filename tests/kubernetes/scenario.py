@@ -31,12 +31,12 @@ def share_committee(source, release):
 def install_members():
     members = [Release(name) for name in MEMBERS]
     for member in members:
-        member.follow("install.md", "dsn committee join")
+        member.follow("dsn committee join")
     members[0].run("dsn committee propose " + " ".join(f"../{name}/{name}/member.json" for name in MEMBERS))
     for member in members[1:]:
         share_committee(members[0], member)
     for member in members:
-        check("WARNING" not in (said := member.follow("install.md", "helm install acme")), said)
+        check("WARNING" not in (said := member.follow("helm install acme")), said)
     for member in members:
         member.settle()
     members[0].wait(lambda: members[0].attempt("dsn status --committee committee.json").returncode == 0, "dsn status")
@@ -47,7 +47,7 @@ def install_members():
 def prepare_services(name, member):
     release = Release(name)
     share_committee(member, release)
-    (release.directory / "rollup.yaml").write_text(release.fill(manual("install.md", "rollupNode:")))
+    (release.directory / "rollup.yaml").write_text(release.fill(manual("rollupNode:")))
     release.run("kubectl create configmap committee --from-file committee.json")
     return release
 
@@ -98,14 +98,14 @@ def replace_keys(member):
 
 def switch_autoscaling(pay, traffic):
     pods = pay.uids("pods")
-    pay.follow("install.md", "autoscaling.enabled=true")
+    pay.follow("autoscaling.enabled=true")
     pay.settle(PAY_PODS + 1)
     check(pods.items() <= pay.uids("pods").items(), "turning autoscaling on has replaced a pod")
     claims = pay.uids("pvc")
-    pay.follow("install.md", "autoscaling.enabled=false")
+    pay.follow("autoscaling.enabled=false")
     pay.settle(PAY_PODS)
     traffic.flows()
-    pay.follow("install.md", "autoscaling.enabled=true")
+    pay.follow("autoscaling.enabled=true")
     pay.settle(PAY_PODS + 1)
     check(pay.uids("pvc") == claims, f"scaling down has deleted a volume of {claims}")
     said = pay.run("kubectl logs pay-observer-3 -c snapshot")
@@ -125,7 +125,7 @@ def upgrade_all(members, pay, traffic):
 
 def run_pay(members):
     pay = prepare_services("pay", members[0])
-    pay.follow("install.md", "rollupNode.kind=local")
+    pay.follow("rollupNode.kind=local")
     pay.settle(PAY_PODS)
     traffic = Traffic(url_of(pay))
     wait_final(url_of(pay), traffic.flows())
@@ -147,9 +147,9 @@ def run_pay(members):
 def admit_member(members):
     """The same handover adds namespace 1."""
     cato = Release("cato")
-    cato.follow("install.md", "dsn committee join")
+    cato.follow("dsn committee join")
     share_committee(members[0], cato)
-    install = manual("install.md", "helm install acme").replace("--set image", "--set member=member.json,image")
+    install = manual("helm install acme").replace("--set image", "--set member=member.json,image")
     files = "committee.json --from-file committee.json.handovers --from-file acme/member.json"
     cato.run(cato.fill(install.replace("committee.json", files)))
     members[0].run("""

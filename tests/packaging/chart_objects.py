@@ -57,7 +57,7 @@ EVERYTHING = {
     },
     "rollupNode": ON | {"octez": OCTEZ | {"snapshot": SNAPSHOT}, "allowFrom": [{"ipBlock": {"cidr": "192.0.2.0/24"}}]},
 }
-EXAMPLE = yaml.safe_load(manual("install.md", "rollupNode:"))
+EXAMPLE = yaml.safe_load(manual("rollupNode:"))
 NO_MEMBER = {"node": {"enabled": False}, "keysSecret": ""}
 RELEASES = [
     EVERYTHING,

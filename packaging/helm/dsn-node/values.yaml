@@ -1,4 +1,4 @@
-# One release is one member (docs/operate/install.md#a-member), the services of one rollup (the section after it), or both.
+# One release is one member (README.md, "A member"), the services of one rollup (the section after it), or both.
 
 # Required: what docker/Dockerfile builds, with its tag or digest.
 image: ""
