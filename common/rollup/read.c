@@ -2,6 +2,15 @@
 
 #include <stdio.h>
 
+/* One write of a kernel. A later wrapper may append fields to its progress. */
+#define PROGRESS_BYTES_MAX 2048u
+
+static void begin_wrapper(struct rollup_read *read)
+{
+    read->stage = READ_WRAPPER;
+    read->unsent = 1;
+}
+
 static void begin_identity(struct rollup_read *read)
 {
     read->stage = READ_IDENTITY;
@@ -23,10 +32,9 @@ void rollup_read_start(struct rollup_read *read,
     CHECK(strlen(block) < sizeof read->block);
     *read = (struct rollup_read){.source = *source, .stage = READ_HASH, .keys = keys, .unsent = 1};
     memcpy(read->block, block, strlen(block) + 1);
-    if (source->committee == NULL)
-        begin_values(read);
-    else if (strcmp(block, "head") != 0 && strcmp(block, "finalized") != 0)
-        begin_identity(read);
+    if (source->committee == NULL ||
+        (strcmp(block, "head") != 0 && strcmp(block, "finalized") != 0))
+        begin_wrapper(read);
 }
 
 static void value_path(struct rollup_request *request,
@@ -50,10 +58,12 @@ bool rollup_read_next(struct rollup_read *read, struct rollup_request *ret_reque
     if (lowest == 0) return false;
     read->unsent -= lowest;
     read->open++;
-    ret_request->key = read->stage == READ_HASH || read->stage == READ_IDENTITY ? 0 : lowest;
+    ret_request->key = read->stage == READ_OWNER || read->stage == READ_VALUES ? lowest : 0;
     if (read->stage == READ_HASH) {
         (void)snprintf(ret_request->path, sizeof ret_request->path, "/global/block/%s/hash",
                        read->block);
+    } else if (read->stage == READ_WRAPPER) {
+        tezos_durable_path(ret_request->path, TEZOS_VALUE, read->block, WRAPPED_PROGRESS_PATH);
     } else if (read->stage == READ_IDENTITY) {
         network_rollup_key(identity, read->source.committee, read->source.namespace);
         value_path(ret_request, read, identity);
@@ -67,7 +77,41 @@ static enum status take_hash(struct rollup_read *read, const json_t *json)
 {
     if (!rollup_read_hash(read->block, json))
         return error_line_set(&read->error, ERR_IO, "the rollup node names no block");
-    begin_identity(read);
+    begin_wrapper(read);
+    return OK;
+}
+
+/* Any other kernel may have a value of its own at this path, so no answer is malformed. */
+static bool decode_progress(struct wrapped_progress *ret_progress, const json_t *json)
+{
+    const uint32_t magic = WRAPPED_MAGIC;
+    uint8_t data[PROGRESS_BYTES_MAX];
+    size_t len = 0;
+
+    if (!rollup_read_hex(data, &len, sizeof data, json) || len < sizeof *ret_progress ||
+        memcmp(data, &magic, sizeof magic) != 0)
+        return false;
+    memcpy(ret_progress, data, sizeof *ret_progress);
+    return true;
+}
+
+static enum status take_wrapper(struct rollup_read *read, const json_t *json)
+{
+    struct rollup_source *source = &read->source;
+
+    read->is_wrapped = decode_progress(&read->progress, json);
+    if (read->is_wrapped) {
+        source->prefix = (struct bytes){(const uint8_t *)WRAPPED_PREFIX, sizeof WRAPPED_PREFIX - 1};
+        source->or_no_prefix = false;
+        source->log = NULL;
+    }
+    if (source->committee == NULL)
+        begin_values(read);
+    else if (read->is_wrapped && (read->progress.flags & WRAPPED_HAS_COMMITTEE) == 0)
+        return error_line_set(&read->error, ERR_NOT_FOUND,
+                              "the rollup's wrapped kernel has no committee");
+    else
+        begin_identity(read);
     return OK;
 }
 
@@ -125,6 +169,8 @@ void rollup_read_take(struct rollup_read *read,
         read->status = error_line_set(&read->error, ERR_IO, "%s", failure);
     else if (read->stage == READ_HASH)
         read->status = take_hash(read, json);
+    else if (read->stage == READ_WRAPPER)
+        read->status = take_wrapper(read, json);
     else if (read->stage == READ_IDENTITY)
         read->status = take_identity(read, json);
     else

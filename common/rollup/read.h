@@ -1,5 +1,9 @@
 /* One read of a rollup's state: checks that the rollup is the expected one, and then reads the chosen keys at the same block.
  *
+ * It first asks whether the kernel is wrapped, and then reads only below WRAPPED_PREFIX, whatever the source says. The rest of
+ * that storage belongs to the guest, which may write keys that look like DSN's. Each read asks again, because a rollup can
+ * adopt DSN and leave it.
+ *
  * It does no I/O, because members, sequencers and commands each send requests in their own way. The caller sends every request
  * that rollup_read_next gives, at once or in turn, and hands each answer to rollup_read_take. The read has ended when no request
  * is open and there is no next one. */
@@ -8,6 +12,7 @@
 
 #include "common/config/config.h"
 #include "common/rollup/values.h"
+#include "common/wrapped/wrapped.h"
 
 /* The pointers outlive the read. */
 struct rollup_source {
@@ -21,7 +26,7 @@ struct rollup_source {
 };
 
 struct rollup_request {
-    uint32_t key; /* enum rollup_key; 0: the block's hash, or the identity */
+    uint32_t key; /* enum rollup_key; 0: the block's hash, the wrapper's progress, or the identity */
     char path[TEZOS_PATH_BYTES];
 };
 
@@ -30,15 +35,19 @@ struct rollup_read {
      *
      *   ERR_IO          a request got no answer
      *   ERR_MALFORMED   no kernel writes that value
-     *   ERR_NOT_FOUND   no DSN kernel has run
+     *   ERR_NOT_FOUND   no DSN kernel has run, or a wrapped one has no committee
      *   ERR_CONFIG      the rollup is of another network or namespace */
     enum status status;
     struct error_line error;
     struct rollup_values values;
 
-    struct rollup_source source;
+    /* These three also hold after a later failure. */
+    bool is_wrapped;
+    struct wrapped_progress progress; /* zero unless it is wrapped */
+    struct rollup_source source;      /* with the prefix that was used */
+
     char block[ROLLUP_HASH_BYTES];
-    enum { READ_HASH, READ_IDENTITY, READ_OWNER, READ_VALUES, READ_ENDED } stage;
+    enum { READ_HASH, READ_WRAPPER, READ_IDENTITY, READ_OWNER, READ_VALUES, READ_ENDED } stage;
     uint32_t keys;   /* that the caller chose */
     uint32_t unsent; /* keys of this stage; before the keys, 1 for the one request */
     uint32_t open;   /* requests */

@@ -119,7 +119,7 @@ static void save_rollup_answers(void)
     corpus_save("rollup_heads", "zero_bytes", zeros, sizeof zeros);
 
     corpus_save_text("rollup_state", "state",
-                     "\"0000000000000009\"\n"
+                     "null\nnull\n\"0000000000000009\"\n"
                      "\"0102030400000000000000000000000000000000000000000000000000000000\"\n"
                      "\"0000000000000008\"\nnull\n\"0000000000000007\"\n\"00000005\"\n\"01\"\n"
                      "\"0000000000000008000000010000000200000003000000040000000506"

@@ -163,6 +163,77 @@ static void one_bad_answer_voids_the_read(void **state)
                      ERR_MALFORMED, "/settings");
 }
 
+static json_t *progress_value(uint32_t magic, uint32_t flags)
+{
+    const struct wrapped_progress progress = {.magic = magic, .flags = flags, .levels = 5};
+
+    return json_hex((const uint8_t *)&progress, sizeof progress);
+}
+
+/* The guest has written our identity, an index and a log at the root. */
+static json_t *wrapped(json_t *progress, const char *key, json_t *value)
+{
+    json_t *storage = ours("/log", json_string(NINE));
+
+    json_object_update_new(storage, json_pack("{s:o, s:s, s:s, s:o}", WRAPPED_PROGRESS_PATH,
+                                              progress, "/dsn/index", "0000000000000004",
+                                              "/dsn/log", "0000000000000002", key, value));
+    return storage;
+}
+
+static void a_wrapped_rollup_is_read_below_its_prefix_whatever_the_source_says(void **state)
+{
+    struct rollup_source sources[] = {source_of(0, ""), source_of(0, "/other"), {.log = "/log"}};
+
+    (void)state;
+    for (size_t i = 0; i < sizeof sources / sizeof sources[0]; i++) {
+        const struct rollup_read read =
+            read_from(wrapped(progress_value(WRAPPED_MAGIC, WRAPPED_HAS_COMMITTEE),
+                              "/dsn/authorities/3", record_of(verify_world_committee())),
+                      sources[i], ROLLUP_APPLIED | ROLLUP_ITEMS);
+
+        assert_true(read.is_wrapped);
+        assert_int_equal(read.progress.levels, 5);
+        assert_memory_equal(read.source.prefix.data, "/dsn", 4);
+        assert_int_equal(read.values.applied, 4);
+        assert_int_equal(read.values.items, 2);
+    }
+}
+
+static void keys_of_a_guest_never_name_the_committee(void **state)
+{
+    struct rollup_source source = source_of(0, "/dsn");
+
+    (void)state;
+    source.or_no_prefix = true;
+    assert_fails(read_from(wrapped(progress_value(WRAPPED_MAGIC, WRAPPED_HAS_COMMITTEE), "/dsn/x",
+                                   json_null()),
+                           source, ROLLUP_APPLIED),
+                 ERR_NOT_FOUND, "names no committee");
+    assert_fails(
+        read_from(wrapped(progress_value(WRAPPED_MAGIC, 0), "/dsn/accepted", json_string(NINE)),
+                  source, ROLLUP_APPLIED),
+        ERR_NOT_FOUND, "has no committee");
+    assert_fails(
+        read_from(wrapped(json_false(), "/dsn/x", json_null()), source_of(0, ""), ROLLUP_APPLIED),
+        ERR_IO, "no answer");
+}
+
+static void another_value_at_the_path_of_the_progress_means_nothing(void **state)
+{
+    json_t *values[] = {progress_value(WRAPPED_MAGIC + 1, WRAPPED_HAS_COMMITTEE),
+                        json_string("44534e57"), json_string("")};
+
+    (void)state;
+    for (size_t i = 0; i < sizeof values / sizeof values[0]; i++) {
+        const struct rollup_read read =
+            read_from(wrapped(values[i], "/dsn/x", json_null()), source_of(0, ""), ROLLUP_APPLIED);
+
+        assert_false(read.is_wrapped);
+        assert_int_equal(read.values.applied, 9);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -171,6 +242,9 @@ int main(void)
         cmocka_unit_test(a_prefix_applies_to_the_identity_and_the_values),
         cmocka_unit_test(the_mode_stands_in_for_settings_only_without_a_prefix),
         cmocka_unit_test(one_bad_answer_voids_the_read),
+        cmocka_unit_test(a_wrapped_rollup_is_read_below_its_prefix_whatever_the_source_says),
+        cmocka_unit_test(keys_of_a_guest_never_name_the_committee),
+        cmocka_unit_test(another_value_at_the_path_of_the_progress_means_nothing),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
