@@ -49,3 +49,10 @@ poster_world_dep = declare_dependency(
   link_with: static_library('poster_world', '../unit/sequencer/plan/poster_world.c',
     include_directories: root, dependencies: [sequencer_pure_dep, cmocka]),
   dependencies: sequencer_pure_dep)
+
+# A kernel that knows nothing of DSN, for wrapped.py.
+wrapped_guest = custom_target('wrapped_guest.wasm', output: 'wrapped_guest.wasm', input: 'wrapped_guest.c',
+  build_by_default: true,
+  command: [find_program('clang'), '--target=wasm32-unknown-unknown', '-mcpu=mvp', '-std=c17', '-O1', '-ffreestanding',
+    '-nostdlib', '-Wl,--no-entry', '-I', meson.project_source_root(),
+    '-isystem', meson.project_source_root() / 'rollup-kernel/kernel/shim', '@INPUT@', '-o', '@OUTPUT@'])
