@@ -25,7 +25,7 @@ static void on_checked_count(void *context, const struct rollup_read *read)
     if (watch->count > before) watch->on_more(watch->context);
 }
 
-/* The count seldom changes, so most polls are one request. Another count is read again, with the rollup's identity. */
+/* The count seldom changes, so most polls leave out the block's hash and the identity. Another count is read again, with them. */
 static void on_count(void *context, const struct rollup_read *read)
 {
     struct bridge_watch *watch = context;

@@ -61,10 +61,13 @@ static void take_cemented(struct rollup *rollup, const struct rollup_values *cem
 
 static void on_cemented_state(void *context, const struct rollup_read *read)
 {
-    if (read->status == OK || read->status == ERR_NOT_FOUND)
-        take_cemented(context, &read->values);
+    struct rollup *rollup = context;
+    const struct rollup_values *cemented = seen_settings_cemented(&rollup->seen, read);
+
+    if (cemented != NULL)
+        take_cemented(rollup, cemented);
     else
-        take_index(context, false, 0);
+        take_index(rollup, false, 0);
 }
 
 /* Without this level, nobody knows whether payload was revealed since then. */
@@ -113,7 +116,7 @@ static void on_finalized_state(void *context, const struct rollup_read *read)
                      read->error.text);
         return;
     }
-    seen_settings_note(&rollup->seen, &read->values);
+    seen_settings_note(&rollup->seen, read);
     rollup->reveals = read->values.settings.mode == CONFIG_MODE_REVEAL;
     rollup->has_finalized = (read->values.present & ROLLUP_APPLIED) != 0;
     rollup->finalized = read->values.applied;

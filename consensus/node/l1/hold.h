@@ -6,6 +6,8 @@
  *   mode reveal       /index at its last cemented commitment: until then somebody may have to execute it again; also when
  *                     the mode may have been reveal since then (seen_settings.h)
  *
+ * A wrapped kernel publishes /index only when its guest has finished the pre-block.
+ *
  * While one has not answered yet, everything is kept. The node of another network's rollup counts as not answering.
  * docs/operate/node.md#retention. */
 #ifndef CONSENSUS_NODE_L1_HOLD_H
