@@ -35,6 +35,9 @@
 #define SAMPLES          (4u * SPAN_LEVELS)
 #define RUNS_MAX         16384u
 
+/* A guest's pace is taken from so many samples. They are fewer than USUAL_LEVELS, so the backlog was not empty in any. */
+#define PACE_SAMPLES 3u
+
 /* Fees are kept by quarter of an hour: the current one and the 24 hours before it. */
 #define PERIOD_US UINT64_C(900000000)
 #define PERIODS   97u
@@ -46,6 +49,8 @@
 
 #define RETRY_MS_MIN         1000u
 #define BACKLOG_RETRY_MS_MAX 600000u
+
+#define STALE_REASON "this server's rollup node is down or behind L1"
 
 /* Consecutive pre-blocks of the backlog: one, unless the queue was full. */
 struct run {
@@ -66,6 +71,7 @@ struct sample {
     uint64_t at_us;
     uint64_t waited_us;
     struct total ordered;
+    uint64_t applied_count;
 };
 
 struct fees {
@@ -113,6 +119,14 @@ void pressure_take_settings(struct pressure_head *head, const struct config_sett
         indexes += (uint32_t)__builtin_popcount(settings->slots[i]);
     head->mode = settings->mode;
     head->dal_slots = (uint32_t)u64_min(indexes, settings->publishers_count * SLOTS_PER_PUBLISHER);
+}
+
+void pressure_take_wrapper(struct pressure_head *head, bool is_wrapped, const uint8_t *cursor)
+{
+    struct reader reader = reader_make(cursor, sizeof(uint64_t));
+
+    head->is_wrapped = is_wrapped;
+    head->is_guest_behind = is_wrapped && reader_u64_be(&reader) > head->applied;
 }
 
 static uint64_t posted_bytes(const struct pressure *pressure, struct total total)
@@ -254,7 +268,7 @@ void pressure_note_head(struct pressure *pressure,
     drop_applied(pressure);
     if (pressure->samples_count > 0 && head->level <= sample_at(pressure, 0)->level) return;
     pressure->samples[pressure->samples_count++ % SAMPLES] =
-        (struct sample){head->level, now_us, waited_us(pressure, now_us), pressure->ordered};
+        (struct sample){head->level, now_us, waited_us(pressure, now_us), pressure->ordered, pressure->applied.count};
     charge_level(pressure, now_us);
 }
 
@@ -292,6 +306,37 @@ static uint64_t lag_levels(const struct pressure *pressure)
     return pressure->head.mode == CONFIG_MODE_DAL ? DAL_LAG_LEVELS : 0;
 }
 
+/* A guest that is behind has used a whole level, so waiting longer would only let the backlog grow. Without that sign the cause
+ * may be L1, which gets more time. The wait counts up to the last head: a rollup node that is down says nothing about the pace. */
+static bool is_overdue(const struct pressure *pressure, uint64_t now_us)
+{
+    const uint64_t levels = pressure->head.is_guest_behind
+                                ? USUAL_LEVELS
+                                : u64_max(pressure->options.backlog_levels, LATE_LEVELS);
+    const uint64_t waited = u64_min(waited_us(pressure, now_us), sample_at(pressure, 0)->waited_us);
+
+    return waited > u64_max((levels + lag_levels(pressure)) * level_us(pressure), LATE_US_MIN);
+}
+
+static uint64_t pace_wait_us(const struct pressure *pressure, uint64_t now_us)
+{
+    if (!pressure->head.is_wrapped || pressure->options.backlog_levels == 0 ||
+        pressure->samples_count <= PACE_SAMPLES || !is_overdue(pressure, now_us))
+        return 0;
+    const struct sample *last = sample_at(pressure, 0), *first = sample_at(pressure, PACE_SAMPLES);
+    const uint64_t finished = last->applied_count - first->applied_count;
+    const uint64_t waiting = pressure->ordered.count - pressure->applied.count;
+    const uint64_t allowed_levels =
+        u64_max(pressure->options.backlog_levels, USUAL_LEVELS) + lag_levels(pressure);
+    const uint64_t excess_levels =
+        finished == 0
+            ? USUAL_LEVELS
+            : u64_minus(divide_up(waiting * (uint64_t)(last->level - first->level), finished),
+                        allowed_levels);
+
+    return excess_levels * u64_max(level_us(pressure), 1);
+}
+
 struct pressure_view pressure_view(const struct pressure *pressure, uint64_t now_us)
 {
     struct pressure_view view = {0};
@@ -305,6 +350,7 @@ struct pressure_view pressure_view(const struct pressure *pressure, uint64_t now
     if (pressure->options.backlog_levels > 0)
         view.limit_bytes =
             (pressure->options.backlog_levels + lag_levels(pressure)) * view.level_bytes;
+    view.pace_wait_us = pace_wait_us(pressure, now_us);
     view_fees(&view, pressure, now_us);
     return view;
 }
@@ -371,7 +417,7 @@ static struct pressure_verdict refuse_full(const struct pressure_view *view,
         (void)snprintf(reason, sizeof reason, "send at most %" PRIu64 " bytes in one message",
                        largest);
     else if (view->is_stale)
-        (void)snprintf(reason, sizeof reason, "this server's rollup node is down or behind L1");
+        (void)snprintf(reason, sizeof reason, STALE_REASON);
     else
         (void)snprintf(reason, sizeof reason,
                        "%" PRIu64 " of %" PRIu64 " bytes used, too full for %u more", backlog,
@@ -413,6 +459,10 @@ struct pressure_verdict pressure_judge(const struct pressure_view *view,
                        view->budget_mutez / 1000000u);
         return refusal(PRESSURE_REFUSE_BUDGET, divide_up(view->budget_wait_us, 1000), reason);
     }
+    if (view->pace_wait_us > 0)
+        return refusal(PRESSURE_REFUSE_BACKLOG,
+                       u64_min(view->pace_wait_us / 1000, BACKLOG_RETRY_MS_MAX),
+                       view->is_stale ? STALE_REASON : "the rollup finishes less than is ordered");
     if (view->limit_bytes > 0 && request->bytes > largest_bytes(view->limit_bytes, backlog))
         return refuse_full(view, backlog, request->bytes);
     if (view->limit_bytes > 0 && request->members > 0) return take_turns(view, request);

@@ -7,6 +7,10 @@
  * The backlog is the ordered bytes that the rollup has not applied. Its limit is a number of levels times the capacity of a
  * level. The capacity is the nominal one of the rollup's mode, or the measured one if that is higher.
  *
+ * A wrapped kernel's guest may need any time for a few bytes. Once its pre-blocks wait too long, the backlog is therefore also
+ * limited in pre-blocks: to what the rollup finishes in that number of levels, at its recent pace. A backlog that is empty or
+ * young always admits, so the pace is never needed while it cannot be measured.
+ *
  * A member learns what other members admitted only when it is ordered. Each member therefore admits a small share of the free
  * space at any time, and a large share only in its turn. Turns rotate by the wall clock. They limit how far a burst to all
  * members overshoots the limit; agreement does not depend on them. docs/operate/sequencer.md#backpressure. */
@@ -43,10 +47,15 @@ struct pressure_head {
     enum config_mode mode;
     uint32_t dal_slots;  /* that the publishers can fill in a level */
     uint32_t slot_bytes; /* that each of them takes; 0: as in protocol 025 */
+    bool is_wrapped;
+    bool is_guest_behind; /* it has not finished what the wrapper has queued */
 };
 
 /* Sets `mode` and `dal_slots`. */
 void pressure_take_settings(struct pressure_head *head, const struct config_settings *settings);
+
+/* Sets `is_wrapped` and `is_guest_behind`, after `applied`. `cursor` is /state/cursor, or zeros. */
+void pressure_take_wrapper(struct pressure_head *head, bool is_wrapped, const uint8_t *cursor);
 
 /* ---- measuring ------------------------------------------------------------------------------- */
 
@@ -77,6 +86,7 @@ struct pressure_view {
     uint64_t spent_mutez;
     uint64_t budget_mutez;
     uint64_t budget_wait_us; /* until spending is below the budget; 0: it is */
+    uint64_t pace_wait_us;   /* until the backlog is within the rollup's pace; 0: it is */
     bool is_stale;           /* set by the caller: its rollup node is down or behind L1 */
 };
 struct pressure_view pressure_view(const struct pressure *pressure, uint64_t now_us);

@@ -72,12 +72,14 @@ static void on_state(void *context, const struct rollup_read *read)
     pressure_take_settings(&watch->head, &read->values.settings);
     watch->head.format = read->values.format;
     watch->head.applied = u64_min(read->values.applied, TAGGED_NUMBER_MAX);
+    pressure_take_wrapper(&watch->head, read->is_wrapped, read->values.cursor);
     finish(watch, &watch->head, NULL);
 }
 
 static void on_level(void *context, const struct tezos_reply *reply)
 {
     struct rollup_watch *watch = context;
+    const uint32_t keys = NEEDED_KEYS | ROLLUP_FORMAT | (watch->head.is_wrapped ? ROLLUP_CURSOR : 0);
     char block[16];
 
     if (!rollup_read_level(&watch->head.level, reply->json)) {
@@ -86,7 +88,7 @@ static void on_level(void *context, const struct tezos_reply *reply)
         finish(watch, NULL, NULL);
     } else {
         (void)snprintf(block, sizeof block, "%" PRId32, watch->head.level);
-        rollup_poll_start(&watch->poll, block, NEEDED_KEYS | ROLLUP_FORMAT, on_state, watch);
+        rollup_poll_start(&watch->poll, block, keys, on_state, watch);
     }
 }
 

@@ -13,7 +13,7 @@
 #define LEVEL_TICKS 300u
 #define ORDER_TICKS 10u /* from admission to ordering */
 #define POLL_TICKS  50u /* from a level to the members' knowing it */
-#define TICKS_MAX   (100u * LEVEL_TICKS)
+#define TICKS_MAX   (100u * LEVEL_TICKS) /* and pre-blocks */
 #define HOUR_US     UINT64_C(3600000000)
 
 struct model {
@@ -21,6 +21,9 @@ struct model {
     struct pressure_head head;
     uint64_t capacity; /* bytes a level */
     uint32_t latency;  /* a pre-block ordered during level L is applied at L + latency or later */
+    uint32_t pace;     /* pre-blocks that the kernel finishes in a level; 0: any number */
+    bool hides_cause;  /* of that pace, as when the outbox is full */
+    bool is_node_down;
     uint32_t members;
     uint32_t tick;
     uint64_t admitted[ORDER_TICKS][AUTHORITIES_MAX];
@@ -78,17 +81,22 @@ static void advance(struct model *model)
         pressure_note_ordered(model->pressure, ++model->tip, bytes, now_us(model));
     }
     if (model->tick % LEVEL_TICKS != POLL_TICKS) return;
-    for (; model->head.applied < model->tip; model->head.applied++) {
+    model->head.is_guest_behind = false;
+    for (uint32_t done = 0; model->head.applied < model->tip; model->head.applied++, done++) {
         uint64_t *left = &model->preblocks[model->head.applied].bytes;
         const uint32_t wait = level - model->preblocks[model->head.applied].level;
         const uint64_t posted = wait < model->latency ? 0 : u64_min(space, *left);
         model->longest_wait = (uint32_t)u64_max(model->longest_wait, wait);
+        if (model->pace > 0 && done == model->pace) {
+            model->head.is_guest_behind = !model->hides_cause;
+            break;
+        }
         space -= posted;
         *left -= posted;
         if (*left > 0) break;
     }
     model->head.level = (int32_t)level;
-    pressure_note_head(model->pressure, &model->head, now_us(model));
+    if (!model->is_node_down) pressure_note_head(model->pressure, &model->head, now_us(model));
 }
 
 static struct pressure_verdict offer(struct model *model, uint32_t member, uint64_t bytes)
@@ -132,8 +140,10 @@ static void ordinary_traffic_is_neither_refused_nor_delayed(void **state)
     };
 
     (void)state;
-    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+    for (size_t run = 0; run < 2 * (sizeof cases / sizeof cases[0]); run++) {
+        const size_t i = run / 2;
         struct model *model = model_new(cases[i].mode, cases[i].capacity, cases[i].latency, 7);
+        model->head.is_wrapped = run % 2 == 1;
         for (; model->tick < TICKS_MAX; advance(model)) {
             assert_int_equal(offer_rate(model, cases[i].rate), PRESSURE_ADMIT);
             assert_null(pressure_unready(model->pressure, now_us(model)));
@@ -219,6 +229,100 @@ static void a_stuck_or_growing_backlog_is_not_ready(void **state)
         assert_null(pressure_unready(model->pressure, now_us(model)));
         model_free(model);
     }
+}
+
+/* Each tick is a pre-block of one small transaction, far below the limit in bytes of this mode. */
+static struct model *guest_model(uint32_t pace)
+{
+    struct model *model = model_new(CONFIG_MODE_REVEAL, 1u << 26, 3, 4);
+
+    model->head.is_wrapped = true;
+    model->pace = pace;
+    return model;
+}
+
+static uint32_t offer_for_levels(struct model *model, uint32_t levels)
+{
+    uint32_t admitted = 0;
+
+    for (uint32_t i = 0; i < levels * LEVEL_TICKS; i++, advance(model))
+        admitted += offer(model, 0, 20).action == PRESSURE_ADMIT;
+    return admitted;
+}
+
+/* The guest has a third of the offered pace. What is admitted before that shows waits longest. */
+static void a_slow_guest_is_kept_busy_and_does_not_fall_behind(void **state)
+{
+    (void)state;
+    for (int hides_cause = 0; hides_cause < 2; hides_cause++) {
+        struct model *model = guest_model(100);
+
+        model->hides_cause = hides_cause;
+        (void)offer_for_levels(model, 60);
+        assert_in_range(model->longest_wait, 14, hides_cause ? 45 : 21);
+        model->longest_wait = 0;
+        const uint64_t applied = model->head.applied;
+        (void)offer_for_levels(model, 100);
+        assert_int_equal(model->head.applied - applied, 100 * 100);
+        assert_in_range(model->longest_wait, 12, hides_cause ? 45 : 16);
+        model_free(model);
+    }
+}
+
+static void a_guest_that_has_caught_up_is_not_refused(void **state)
+{
+    struct model *model = guest_model(2);
+
+    (void)state;
+    (void)offer_for_levels(model, 8);
+    assert_string_equal(offer(model, 1, 20).text,
+                        "rollup backlog: the rollup finishes less than is ordered; retry in 600 s");
+    assert_int_equal(offer_for_levels(model, 20), 0);
+    model->pace = 0;
+    wait_ms(model, 6000);
+    assert_int_equal(offer_for_levels(model, 20), 20 * LEVEL_TICKS);
+    wait_ms(model, 600000);
+    assert_int_equal(offer_for_levels(model, 20), 20 * LEVEL_TICKS);
+    model_free(model);
+}
+
+static void a_wrapped_rollup_that_applies_nothing_is_refused_after_14_levels(void **state)
+{
+    struct model *model = guest_model(0);
+
+    (void)state;
+    model->capacity = 0;
+    assert_int_equal(offer_for_levels(model, 13), 13 * LEVEL_TICKS);
+    (void)offer_for_levels(model, 3);
+    assert_int_equal(offer_for_levels(model, 10), 0);
+    model_free(model);
+}
+
+static void only_bytes_count_for_other_kernels_and_without_a_rollup_node(void **state)
+{
+    (void)state;
+    for (int is_wrapped = 0; is_wrapped < 2; is_wrapped++) {
+        struct model *model = guest_model(is_wrapped ? 0 : 2);
+
+        model->head.is_wrapped = is_wrapped;
+        assert_int_equal(offer_for_levels(model, 10), 10 * LEVEL_TICKS);
+        model->is_node_down = is_wrapped;
+        assert_int_equal(offer_for_levels(model, 30), 30 * LEVEL_TICKS);
+        model_free(model);
+    }
+}
+
+static void a_guest_is_behind_while_the_cursor_is_ahead_of_the_index(void **state)
+{
+    const uint8_t cursor[ROLLUP_CURSOR_BYTES] = {[7] = 9};
+    struct pressure_head head = {.applied = 8};
+
+    (void)state;
+    pressure_take_wrapper(&head, true, cursor);
+    assert_true(head.is_wrapped && head.is_guest_behind);
+    head.applied = 9;
+    pressure_take_wrapper(&head, true, cursor);
+    assert_false(head.is_guest_behind);
 }
 
 static struct pressure_verdict judge_at(const struct pressure *pressure, uint64_t at_us)
@@ -320,6 +424,11 @@ int main(void)
         cmocka_unit_test(any_member_admits_a_largest_transaction_on_an_empty_backlog),
         cmocka_unit_test(the_limit_rises_with_the_measured_capacity),
         cmocka_unit_test(a_stuck_or_growing_backlog_is_not_ready),
+        cmocka_unit_test(a_slow_guest_is_kept_busy_and_does_not_fall_behind),
+        cmocka_unit_test(a_guest_that_has_caught_up_is_not_refused),
+        cmocka_unit_test(a_wrapped_rollup_that_applies_nothing_is_refused_after_14_levels),
+        cmocka_unit_test(only_bytes_count_for_other_kernels_and_without_a_rollup_node),
+        cmocka_unit_test(a_guest_is_behind_while_the_cursor_is_ahead_of_the_index),
         cmocka_unit_test(the_budget_covers_the_last_24_hours),
         cmocka_unit_test(fees_follow_the_mode_and_the_format),
         cmocka_unit_test(a_long_backlog_counts_from_the_first_head),
