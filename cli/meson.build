@@ -28,6 +28,7 @@ dsn_sources = files(
   'bond/slash.c',
   'bond/status.c',
   'bridge/bridge_execute.c',
+  'bridge/bridge_guest.c',
   'bridge/bridge_item.c',
   'bridge/bridge_session.c',
   'bridge/bridge_token.c',

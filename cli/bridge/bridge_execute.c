@@ -8,10 +8,15 @@
 #include <unistd.h>
 
 #include "cli/bridge/octez_client.h"
+#include "common/clock.h"
 #include "common/tezos/tezos.h"
 #include "rollup-kernel/host/host.h"
 
 #define ATTEMPTS 3u
+
+/* A rollup node that follows only finalized blocks sees an execution two blocks later. */
+#define CONFIRM_US       20000000u
+#define CONFIRM_PAUSE_US 200000u
 
 enum job_outcome { FAILED, EXECUTED, PAID_ALREADY, OUTCOMES };
 
@@ -32,6 +37,11 @@ struct queue {
 static bool is_local(const struct bridge_execution *execution)
 {
     return execution->octez_client[0] == '\0';
+}
+
+static bool has_contract(const struct bridge_execution *execution)
+{
+    return execution->contract[0] != '\0';
 }
 
 /* ---- the list -------------------------------------------------------------------------------- */
@@ -58,6 +68,39 @@ json_t *bridge_list_executable(const struct server *node, uint64_t level, struct
             json_array_remove(list, i);
     }
     return list;
+}
+
+json_t *bridge_list_outbox(const struct server *node, json_int_t level, struct error_line *error)
+{
+    char path[TEZOS_PATH_BYTES];
+
+    snprintf(path, sizeof path, "/global/block/head/outbox/%lld/messages", level);
+    return ask(node, path, NULL, error);
+}
+
+/* Octez writes the index as a string in this list, and as a number in those of pending messages. */
+json_int_t bridge_outbox_place(const json_t *messages, json_int_t index)
+{
+    for (size_t i = 0; i < json_array_size(messages); i++) {
+        const json_t *found = json_object_get(json_array_get(messages, i), "message_index");
+
+        if (json_is_string(found) ? strtoll(json_string_value(found), NULL, 10) == index
+                                  : json_is_integer(found) && json_integer_value(found) == index)
+            return (json_int_t)i;
+    }
+    return -1;
+}
+
+/* False also when the node does not answer. */
+static bool has_left_list(const struct bridge_execution *execution, const struct job *job)
+{
+    struct error_line ignored;
+    json_t *list = bridge_list_executable(&execution->node, (uint64_t)job->level, &ignored);
+    const json_t *messages = json_object_get(json_array_get(list, 0), "messages");
+    const bool has_left = json_is_array(list) && bridge_outbox_place(messages, job->index) < 0;
+
+    json_decref(list);
+    return has_left;
 }
 
 /* FIRST of a call `withdraw (Pair TICKET (Pair FIRST RECEIVERS))` to the contract; else NULL. */
@@ -164,6 +207,18 @@ static enum status execute_locally(const struct server *node,
     return OK;
 }
 
+/* Octez 25 takes the `index` of a proof as a place among the valid messages of the level, and a guest may write invalid ones. */
+static json_int_t proof_index(const struct bridge_execution *execution, const struct job *job)
+{
+    struct error_line ignored;
+
+    if (has_contract(execution) || job->index == 0) return job->index;
+    json_t *messages = bridge_list_outbox(&execution->node, job->level, &ignored);
+    const json_int_t place = bridge_outbox_place(messages, job->index);
+    json_decref(messages);
+    return place < 0 ? job->index : place;
+}
+
 static enum status execute_job(const struct bridge_execution *execution,
                                const char *payer,
                                const struct job *job,
@@ -174,7 +229,7 @@ static enum status execute_job(const struct bridge_execution *execution,
 
     if (is_local(execution)) return execute_locally(&execution->node, job, error);
     snprintf(path, sizeof path, "/global/block/head/helpers/proofs/outbox/%lld/messages?index=%lld",
-             job->level, job->index);
+             job->level, proof_index(execution, job));
     json_t *found = ask(&execution->node, path, NULL, error);
     if (found == NULL) return ERR_IO;
     if (json_unpack(found, "{s:s, s:s}", "commitment", &commitment, "proof", &hex) != 0) {
@@ -197,22 +252,37 @@ static enum status execute_job(const struct bridge_execution *execution,
 
 /* ---- workers --------------------------------------------------------------------------------- */
 
+static bool is_settled(const struct bridge_execution *execution,
+                       uint64_t map,
+                       const struct job *job,
+                       uint64_t patience_us)
+{
+    const uint64_t deadline = clock_now_us() + patience_us;
+
+    if (has_contract(execution)) return is_paid(execution, map, job->first);
+    for (; !has_left_list(execution, job); usleep(CONFIRM_PAUSE_US))
+        if (clock_now_us() >= deadline) return false;
+    return true;
+}
+
 static enum job_outcome settle(const struct bridge_execution *execution,
                                const char *payer,
                                uint64_t map,
                                const struct job *job)
 {
     struct error_line error;
-    const bool can_confirm = !is_local(execution) && job->first > 0 && map != UINT64_MAX;
+    const bool can_confirm = !is_local(execution) && (!has_contract(execution) || (job->first > 0 && map != UINT64_MAX));
 
     /* An attempt can fail because another executor was faster, because the mempool still holds the payer's previous operation,
      * or because another execution in the block changed its cost. In the last case octez-client still exits with 0. */
     for (unsigned attempt = 0; attempt < ATTEMPTS; attempt++) {
         if (attempt > 0 && !is_local(execution)) sleep(attempt);
-        if (is_paid(execution, map, job->first)) return PAID_ALREADY;
+        if (is_settled(execution, map, job, 0)) return PAID_ALREADY;
         if (execute_job(execution, payer, job, &error) != OK) continue;
-        if (!can_confirm || is_paid(execution, map, job->first)) return EXECUTED;
-        (void)error_line_set(&error, ERR_IO, "sent, but the contract has not recorded the payment");
+        if (!can_confirm || is_settled(execution, map, job, CONFIRM_US)) return EXECUTED;
+        (void)error_line_set(&error, ERR_IO, "sent, but %s",
+                             has_contract(execution) ? "the contract has not recorded the payment"
+                                                     : "the rollup node still lists it");
     }
     fprintf(stderr, "message %lld of level %lld: %s\n", job->index, job->level, error.text);
     return FAILED;
@@ -265,7 +335,7 @@ static enum status run_workers(const struct bridge_execution *execution,
 
     CHECK(text != NULL);
     enum status status = split_payers(payers, &count, text, error);
-    if (status == OK && octez_client_bridge_storage(&storage, execution->octez_client,
+    if (status == OK && has_contract(execution) && octez_client_bridge_storage(&storage, execution->octez_client,
                                                     execution->contract, error) == ERR_CONFIG)
         status = ERR_CONFIG;
     queue->paid_map = storage.paid_map;

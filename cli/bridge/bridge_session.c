@@ -34,7 +34,8 @@ json_t *session_ask_value(struct session *session, const char *key)
 {
     char path[TEZOS_PATH_BYTES];
 
-    tezos_durable_path(path, TEZOS_VALUE, "head", "%.100s%s", session->settings.prefix, key);
+    tezos_durable_path(path, TEZOS_VALUE, "head", "%.100s%s",
+                       session->is_wrapped ? WRAPPED_PREFIX : session->settings.prefix, key);
     return session_ask(session, path, NULL);
 }
 
@@ -44,6 +45,14 @@ bool session_read_value(struct session *session, void *ret, size_t len, const ch
     const bool found = hex_decode(ret, len, json_string_value(json), json_string_length(json));
     json_decref(json);
     return found;
+}
+
+uint64_t session_read_number(struct session *session, const char *key)
+{
+    uint64_t number = 0;
+
+    (void)session_read_value(session, &number, sizeof number, key);
+    return __builtin_bswap64(number);
 }
 
 json_int_t member_number(const json_t *object, const char *name)
@@ -76,4 +85,19 @@ void session_run_client(struct session *session, const char *const *words)
     session_require(session, status == OK, status,
                     status == ERR_CONFIG ? "--octez-client: cannot be run"
                                          : "--octez-client has failed");
+}
+
+void session_send_message(struct session *session, struct bytes message)
+{
+    char hex[2 * INBOX_MESSAGE_BYTES_MAX + 1], text[sizeof hex + sizeof "hex:[\"\"]"];
+
+    CHECK(message.len <= INBOX_MESSAGE_BYTES_MAX);
+    hex_encode(hex, message.data, message.len);
+    snprintf(text, sizeof text, "hex:[\"%s\"]", hex);
+    if (session_is_local(session))
+        json_decref(session_ask(session, "/local/batcher/injection", json_pack("[s]", hex)));
+    else
+        session_run_client(session, (const char *[]){session->settings.octez_client, "send",
+                                                     "smart", "rollup", "message", text, "from",
+                                                     session->settings.source, NULL});
 }

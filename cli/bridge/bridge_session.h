@@ -30,7 +30,8 @@ struct session {
     struct error_line error;
     uint8_t address[L1_HASH_BYTES];
     char rollup[BASE58_TEXT_MAX];
-    char contract[BASE58_TEXT_MAX];
+    bool is_wrapped;
+    char contract[BASE58_TEXT_MAX]; /* "": the rollup has none */
     struct config_bridge bridge;
 };
 
@@ -61,8 +62,27 @@ bool session_has_source(struct session *session);
 /* `words` begin with the program and end with NULL. It says for itself what it does. */
 void session_run_client(struct session *session, const char *const *words);
 
+/* Puts an external message into L1's inbox. */
+void session_send_message(struct session *session, struct bytes message);
+
+/* A big-endian number of the kernel; 0 if it has none there. */
+uint64_t session_read_number(struct session *session, const char *key);
+
+/* Withdrawals that are listed at once. */
+#define BRIDGE_LISTED_MAX 100u
+
+/* The first of `count` withdrawals to list. `argument` may be NULL. */
+uint64_t bridge_first_listed(struct session *session, const char *argument, uint64_t count);
+
+/* Warns of executable messages that expire soon. */
+void bridge_warn_of_expiry(struct session *session);
+
 /* The commands of bridge_withdrawals.c. */
 void bridge_withdrawals(struct session *session, const char *const *arguments);
 void bridge_resend(struct session *session, const char *const *arguments);
+
+/* The commands of bridge_guest.c, for a wrapped kernel. */
+void bridge_guest_force(struct session *session, const char *const *arguments);
+void bridge_guest_outbox(struct session *session, const char *const *arguments);
 
 #endif

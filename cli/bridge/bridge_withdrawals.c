@@ -10,8 +10,7 @@
 /* Three days before a message expires. */
 #define WARNING_LEVELS 43200
 
-/* Withdrawals that are listed at once, and those of a message (rollup-kernel/kernel/withdrawals.h). */
-#define LISTED_MAX  100u
+/* Withdrawals of a message (rollup-kernel/kernel/withdrawals.h). */
 #define MESSAGE_MAX 16u
 
 /* The oldest outbox level that has not expired. */
@@ -111,12 +110,11 @@ static void warn_of_expiry(struct session *session, json_int_t oldest)
     json_decref(pending);
 }
 
-static uint64_t read_number(struct session *session, const char *key)
+void bridge_warn_of_expiry(struct session *session)
 {
-    uint64_t number = 0;
+    const json_int_t oldest = oldest_outbox(session);
 
-    (void)session_read_value(session, &number, sizeof number, key);
-    return __builtin_bswap64(number);
+    if (session->status == OK) warn_of_expiry(session, oldest);
 }
 
 static uint64_t number_argument(struct session *session, const char *text)
@@ -127,6 +125,12 @@ static uint64_t number_argument(struct session *session, const char *text)
     session_require(session, number > 0 && *end == '\0', ERR_CONFIG,
                     "expected the number of a withdrawal, from 1 on");
     return number;
+}
+
+uint64_t bridge_first_listed(struct session *session, const char *argument, uint64_t count)
+{
+    return argument != NULL ? number_argument(session, argument)
+                            : u64_minus(count, BRIDGE_LISTED_MAX) + 1;
 }
 
 static bool read_withdrawal(struct session *session, struct withdrawal_record *ret, uint64_t number)
@@ -145,9 +149,8 @@ static bool read_withdrawal(struct session *session, struct withdrawal_record *r
 
 void bridge_withdrawals(struct session *session, const char *const *arguments)
 {
-    const uint64_t count = read_number(session, "/state/withdrawals");
-    const uint64_t first = arguments[0] != NULL ? number_argument(session, arguments[0])
-                                                : u64_minus(count, LISTED_MAX) + 1;
+    const uint64_t count = session_read_number(session, "/state/withdrawals");
+    const uint64_t first = bridge_first_listed(session, arguments[0], count);
     const json_int_t oldest = oldest_outbox(session);
     json_t *head = session_ask(session, "/global/block/head/level",
                                NULL); /* later messages may be missing in the list */
@@ -157,7 +160,7 @@ void bridge_withdrawals(struct session *session, const char *const *arguments)
     struct withdrawal_record record;
     char receiver[BASE58_TEXT_MAX];
 
-    for (uint64_t number = first; number <= count && number - first < LISTED_MAX; number++) {
+    for (uint64_t number = first; number <= count && number - first < BRIDGE_LISTED_MAX; number++) {
         const bool has_left =
             find_message(session, &message, number) && message.level <= json_integer_value(head);
 
@@ -180,7 +183,7 @@ void bridge_resend(struct session *session, const char *const *arguments)
     uint8_t bytes[INBOX_FRAME_BYTES + 9];
     struct writer writer = writer_make(bytes, sizeof bytes);
     struct message message = {0};
-    char hex[2 * sizeof bytes + 1], text[128];
+    char text[128];
     json_t *head = session_ask(session, "/global/block/head/level", NULL);
 
     session_require(session,
@@ -198,14 +201,7 @@ void bridge_resend(struct session *session, const char *const *arguments)
     writer_copy(&writer, session->address, sizeof session->address);
     writer_u8(&writer, BRIDGE_TAG_AGAIN);
     writer_u64(&writer, message.first);
-    hex_encode(hex, bytes, sizeof bytes);
-    snprintf(text, sizeof text, "hex:[\"%s\"]", hex);
-    if (session_is_local(session))
-        json_decref(session_ask(session, "/local/batcher/injection", json_pack("[s]", hex)));
-    else
-        session_run_client(session, (const char *[]){session->settings.octez_client, "send",
-                                                     "smart", "rollup", "message", text, "from",
-                                                     session->settings.source, NULL});
+    session_send_message(session, writer_view(&writer));
     if (session->status == OK)
         printf("asked for withdrawals %" PRIu64 " to %" PRIu64 " again\n", message.first,
                message.first + message.count - 1);

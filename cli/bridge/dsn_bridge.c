@@ -13,6 +13,7 @@
 #include "cli/bridge/tez_text.h"
 #include "cli/call/outcome_text.h"
 #include "cli/call/tz1_key.h"
+#include "cli/connect.h"
 #include "cli/dsn.h"
 #include "common/access/access.h"
 #include "common/tezos/tezos.h"
@@ -71,6 +72,8 @@ static const struct config_program program = {
         "TOKEN is KT1...:ID for FA2. A ticket is KT1...:ticket:NUMBER:none or "
         "KT1...:ticket:NUMBER:0xBYTES by its contents, or KT1...:ticket:HASH as the rollup names "
         "it.\n\n"
+        "A wrapped kernel has no contract of DSN. For it, force sends DATA as a direct message, "
+        "and withdrawals and execute take its guest's outbox messages.\n\n"
         "A deposit to an address and a forced wallet call wait until their L1 block is final, and "
         "print an id for dsn outcome. Exit code 3 means that the operation was sent, and no id was "
         "found in time.",
@@ -78,7 +81,20 @@ static const struct config_program program = {
     .fields_count = sizeof fields / sizeof fields[0],
 };
 
-static void find_bridge(struct session *session)
+static void find_wrapper(struct session *session)
+{
+    const struct server node = session_node(&session->settings);
+    struct rollup_read read;
+
+    if (session->status != OK) return;
+    if (ask_values(&read, &node, &(struct rollup_source){.committee = NULL}, "head", 0) != OK) {
+        session->error = read.error;
+        session->status = connect_failure(&node);
+    }
+    session->is_wrapped = read.is_wrapped;
+}
+
+static void find_bridge(struct session *session, bool is_required)
 {
     session->status = ask_expect_rollup(session->settings.rollup, &session->error);
     json_t *name = session_ask(session, "/global/smart_rollup_address", NULL);
@@ -88,11 +104,14 @@ static void find_bridge(struct session *session)
     json_decref(name);
     session_require(session, base58_decode(session->address, BASE58_ROLLUP, session->rollup) == OK,
                     ERR_IO, "--rollup-node-url: no rollup node");
+    find_wrapper(session);
+    const bool has_bridge =
+        session_read_value(session, &session->bridge, sizeof session->bridge, "/bridge");
     session_require(
-        session, session_read_value(session, &session->bridge, sizeof session->bridge, "/bridge"),
-        ERR_CONFIG,
+        session, has_bridge || session->is_wrapped || !is_required, ERR_CONFIG,
         "the rollup has no bridge (dsn pack-kernel --bridge), or has it under a --prefix");
-    base58_encode(session->contract, BASE58_CONTRACT, session->bridge.contract);
+    if (has_bridge && !session->is_wrapped)
+        base58_encode(session->contract, BASE58_CONTRACT, session->bridge.contract);
 }
 
 /* ---- operations ------------------------------------------------------------------------------ */
@@ -457,15 +476,38 @@ static void address(struct session *session, const char *const *arguments)
     puts(hex);
 }
 
-static const struct {
+static const struct command {
     const char *name;
     size_t arguments_min, arguments_max;
     void (*run)(struct session *session, const char *const *arguments);
+    void (*run_wrapped)(struct session *session, const char *const *arguments);
+    const char *instead; /* without `run_wrapped` */
 } commands[] = {
-    {"deposit", 2, 3, deposit}, {"force", 0, 1, force}, {"withdrawals", 0, 1, bridge_withdrawals},
-    {"execute", 0, 1, execute}, {"claim", 0, 2, claim}, {"resend", 1, 1, bridge_resend},
-    {"address", 1, 1, address},
+    {"deposit", 2, 3, deposit, NULL, "deposit through the guest's own contract"},
+    {"force", 0, 1, force, bridge_guest_force, NULL},
+    {"withdrawals", 0, 1, bridge_withdrawals, bridge_guest_outbox, NULL},
+    {"execute", 0, 1, execute, execute, NULL},
+    {"claim", 0, 2, claim, NULL, "execute calls the guest's contracts directly"},
+    {"resend", 1, 1, bridge_resend, NULL, "only the guest can send a message again"},
+    {"address", 1, 1, address, NULL, NULL},
 };
+
+/* A guest that has left DSN still has messages in the outbox, so `execute` takes any rollup. */
+static void run_command(struct session *session,
+                        const struct command *command,
+                        const char *const *arguments)
+{
+    if (command->run != address) find_bridge(session, command->run != execute);
+    if (session->status != OK) return;
+    if (!session->is_wrapped)
+        command->run(session, arguments);
+    else if (command->run_wrapped != NULL)
+        command->run_wrapped(session, arguments);
+    else
+        session->status = error_line_set(&session->error, ERR_CONFIG,
+                                         "%s needs DSN's contract, and a wrapped kernel has none: %s",
+                                         command->name, command->instead);
+}
 
 static void run(struct session *session, struct config_arguments *words)
 {
@@ -475,8 +517,7 @@ static void run(struct session *session, struct config_arguments *words)
             words->count > 1 + commands[i].arguments_max)
             continue;
         if (strcmp(words->items[0], commands[i].name) != 0) continue;
-        if (commands[i].run != address) find_bridge(session);
-        if (session->status == OK) commands[i].run(session, words->items + 1);
+        run_command(session, &commands[i], words->items + 1);
         return;
     }
     session_require(

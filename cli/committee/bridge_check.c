@@ -12,7 +12,7 @@ static bool ask_contract(char ret_address[BASE58_TEXT_MAX], const struct rollup_
     rollup_case_url(url, rollup);
     (void)ask_values(&read, &node, &(struct rollup_source){.prefix = rollup->prefix}, "head",
                      ROLLUP_BRIDGE);
-    if (read.values.present == 0) return false;
+    if (read.values.present == 0 || read.is_wrapped) return false; /* a wrapper has no contract */
     base58_encode(ret_address, BASE58_CONTRACT, read.values.bridge);
     return true;
 }

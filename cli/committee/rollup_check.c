@@ -76,9 +76,10 @@ static struct rollup_finding judge_unnamed(const struct rollup_case *rollup)
 
 /* Of the right rollup, at a node that follows L1. */
 static struct rollup_finding judge_progress(const struct rollup_case *rollup,
-                                            const struct rollup_values *values,
+                                            const struct rollup_read *read,
                                             const char *url)
 {
+    const struct rollup_values *values = &read->values;
     const uint64_t applied = values->applied;
     const uint64_t oldest = own_number(rollup, "oldest_index");
     const uint64_t certified = own_number(rollup, "certified_index");
@@ -89,7 +90,8 @@ static struct rollup_finding judge_progress(const struct rollup_case *rollup,
                      "%s works, but the running node reports its rollup node as %s", url, state);
     if (rollup->lacks_bridge && (values->present & ROLLUP_BRIDGE) != 0)
         return found(rollup, "set --bridge-node-url to this member's own rollup node",
-                     "the rollup has a bridge, and this member reports none of its deposits");
+                     "the rollup has %s, and this member reports none of its deposits",
+                     read->is_wrapped ? "a wrapped kernel" : "a bridge");
     if (oldest > applied + 1)
         return found(rollup, "give the sequencer a member or an observer that still has it",
                      "the rollup needs pre-block %" PRIu64 ", and this member's oldest is %" PRIu64,
@@ -97,7 +99,8 @@ static struct rollup_finding judge_progress(const struct rollup_case *rollup,
     if (applied == 0 && certified > 0)
         return found(rollup, "start a sequencer with this --namespace, or wait for its first post",
                      "the rollup has applied none of %" PRIu64 " pre-blocks", certified);
-    return found(rollup, NULL, "%s has applied %" PRIu64 " pre-blocks", url, applied);
+    return found(rollup, NULL, "%s has applied %" PRIu64 " pre-blocks%s", url, applied,
+                 read->is_wrapped ? " to a wrapped kernel" : "");
 }
 
 static struct rollup_finding judge(const struct rollup_case *rollup, const char *url)
@@ -124,10 +127,13 @@ static struct rollup_finding judge(const struct rollup_case *rollup, const char 
     if (health.blocks_late > ROLLUP_HEALTH_LATE_MAX)
         return found(rollup, "wait until it has caught up; else check its L1 node",
                      "%s is %" PRId32 " blocks behind L1", url, health.blocks_late);
+    if (read.status != OK && read.is_wrapped)
+        return found(rollup, "wait for a level; else its guest must upgrade to a packed kernel",
+                     "%s: %s", url, read.error.text);
     if (read.status != OK)
         return found(rollup, "give the rollup node the pages that are beside installer.wasm",
                      "%s: no DSN kernel has run in this rollup", url);
-    return judge_progress(rollup, &read.values, url);
+    return judge_progress(rollup, &read, url);
 }
 
 void rollup_case_url(char ret_url[ROLLUP_URL_BYTES], const struct rollup_case *rollup)

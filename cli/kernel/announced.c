@@ -40,6 +40,9 @@ static enum status read_announcement(struct rollup_values *ret_values,
                        ROLLUP_NAMESPACE) != OK)
         *error = read.error;
     *ret_values = read.values;
+    if (read.is_wrapped)
+        return error_line_set(error, ERR_CONFIG,
+                              "the rollup's kernel is wrapped, so only its guest can upgrade it");
     return read.status == ERR_IO ? connect_failure(&node) : read.status;
 }
 

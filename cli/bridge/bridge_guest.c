@@ -1,0 +1,105 @@
+/* `dsn bridge force` and `dsn bridge withdrawals` for a wrapped kernel (rollup-kernel/kernel/wrapper/README.md). */
+#include <inttypes.h>
+
+#include "cli/bridge/bridge_execute.h"
+#include "cli/bridge/bridge_session.h"
+
+/* After the frame and the tag. */
+#define DIRECT_BYTES_MAX (WRAPPED_MESSAGE_BYTES_MAX - INBOX_FRAME_BYTES - 1)
+
+void bridge_guest_force(struct session *session, const char *const *arguments)
+{
+    const struct bridge_settings *settings = &session->settings;
+    const char *hex = text_hex_digits(arguments[0] != NULL ? arguments[0] : "");
+    const size_t len = strlen(hex) / 2;
+    uint8_t data[DIRECT_BYTES_MAX], message[WRAPPED_MESSAGE_BYTES_MAX];
+    struct writer writer = writer_make(message, sizeof message);
+
+    if (!session_require(session, settings->action[0] == '\0' && settings->sign_key[0] == '\0',
+                         ERR_CONFIG,
+                         "--action, --sign-key: a wrapped kernel takes no wallet calls; give the "
+                         "guest's own message as DATA"))
+        return;
+    if (len == 0 || len > sizeof data || !hex_decode(data, len, hex, strlen(hex))) {
+        session->status = error_line_set(&session->error, ERR_CONFIG,
+                                         "DATA: expected hex of 1 to %zu bytes", sizeof data);
+        return;
+    }
+    writer_u8(&writer, 0);
+    writer_copy(&writer, session->address, sizeof session->address);
+    writer_u8(&writer, WRAPPED_TAG_DIRECT);
+    writer_copy(&writer, data, len);
+    session_send_message(session, writer_view(&writer));
+    if (session->status == OK)
+        printf("submitted; usually takes a few L1 blocks, and reaches the guest's queue within "
+               "%" PRIu64 " levels if the committee censors it\n",
+               2 * (uint64_t)session->bridge.timeout + 1);
+}
+
+/* What the rollup node says about one level. Octez checks out a state for each answer. */
+struct outbox {
+    uint32_t level;
+    json_t *pending; /* not executed yet */
+    json_t *valid;   /* NULL: not known */
+};
+
+static void outbox_close(struct outbox *outbox)
+{
+    json_decref(outbox->pending);
+    json_decref(outbox->valid);
+}
+
+static void outbox_ask(struct outbox *outbox, struct session *session, uint32_t level)
+{
+    const struct server node = session_node(&session->settings);
+    struct error_line ignored;
+    char path[64];
+
+    outbox_close(outbox);
+    snprintf(path, sizeof path, "/local/outbox/pending?outbox_level=%" PRIu32, level);
+    outbox->level = level;
+    outbox->pending = session_ask(session, path, NULL);
+    outbox->valid = bridge_list_outbox(&node, level, &ignored);
+}
+
+/* Octez lists no message that it cannot decode, and drops a level when it has expired. */
+static const char *fate_of(const struct outbox *outbox, uint32_t index)
+{
+    const json_t *entry = json_array_get(outbox->pending, 0);
+    const char *status = member_text(entry, "status");
+
+    if (bridge_outbox_place(json_object_get(entry, "messages"), index) < 0)
+        return bridge_outbox_place(outbox->valid, index) >= 0 ? "executed"
+                                                              : "invalid, or too old to know";
+    if (strcmp(status, "pending") == 0) return "not cemented yet";
+    return strcmp(status, "lost") == 0 ? "expired" : "executable";
+}
+
+void bridge_guest_outbox(struct session *session, const char *const *arguments)
+{
+    const uint64_t count = session_read_number(session, "/state/out");
+    const uint64_t first = bridge_first_listed(session, arguments[0], count);
+    json_t *head = session_ask(session, "/global/block/head/level", NULL);
+    struct outbox outbox = {0};
+
+    for (uint64_t number = first; number <= count && number - first < BRIDGE_LISTED_MAX; number++) {
+        struct wrapped_sent sent;
+        char key[32];
+
+        snprintf(key, sizeof key, "/sent/%" PRIu64, number);
+        /* The node's lists may lack a level that it is still processing. */
+        const bool has_left = session_read_value(session, &sent, sizeof sent, key) &&
+                              sent.level <= json_integer_value(head);
+        if (has_left && sent.level != outbox.level) outbox_ask(&outbox, session, sent.level);
+        if (session->status != OK) break;
+        if (has_left)
+            printf("%" PRIu64 ": level %" PRIu32 ", index %" PRIu32 ", %s\n", number, sent.level,
+                   sent.index, fate_of(&outbox, sent.index));
+        else
+            printf("%" PRIu64 ": waits for the outbox\n", number);
+    }
+    if (count == 0 && session->status == OK) printf("none so far\n");
+    if (session->status == OK) bridge_warn_of_expiry(session);
+    outbox_close(&outbox);
+    json_decref(head);
+}
