@@ -4,10 +4,11 @@
 #
 #   ENV_FILE     file of the settings, one NAME=VALUE a line (default ./operator.env; in a clone docker/operator/operator.env)
 #   KERNEL       the packed kernel or its installer, on this machine (in a clone, default build/local/kernel.wasm)
+#   PREIMAGES    a folder on this machine; see below
 #   OCTEZ_IMAGE  the image with Octez' programs that the container is built on
 #   ENGINE       docker or podman
 #
-# KERNEL and OCTEZ_IMAGE may also be in that file. The settings under "Environment" below must be.
+# KERNEL, PREIMAGES and OCTEZ_IMAGE may also be in that file. The other settings under "Environment" below must be.
 # Keys and data are in the volume dsn-operator.
 set -euo pipefail
 self=$(readlink -f "$0")
@@ -105,9 +106,18 @@ read_settings
 arguments=(run --rm --init -v dsn-operator:/operator)
 kernel=${KERNEL:-$(setting KERNEL "$kernel")}
 files=("$contracts"/*.tz)
+preimages=${PREIMAGES:-$(setting PREIMAGES "")}
 if [ -f "$kernel" ]; then
     arguments+=(-v "$(realpath "$kernel"):/kernel/kernel.wasm:ro")
-    files+=("$(dirname "$kernel")"/00*) # an installer's pages
+    pages=("$(dirname "$kernel")"/00*) # of an installer
+    # A large guest has thousands of pages, too many for a mount each.
+    [ ${#pages[@]} -le 256 ] || : "${preimages:=$(dirname "$kernel")}"
+    [ "$preimages" -ef "$(dirname "$kernel")" ] || files+=("${pages[@]}")
+fi
+if [ -n "$preimages" ]; then
+    [ -d "$preimages" ] || fail "PREIMAGES: $preimages is no folder"
+    arguments+=(-v "$(realpath "$preimages"):/preimages:ro")
+    settings+=("PREIMAGES=/preimages")
 fi
 for file in "${files[@]}"; do
     [ ! -f "$file" ] || arguments+=(-v "$(realpath "$file"):/kernel/$(basename "$file"):ro")

@@ -52,12 +52,26 @@ inspect_origination() {
     esac
 }
 
+# A wrapped kernel has no contract of DSN. Only its operator knows which type the guest's own contracts expect.
+inspect_wrapped() {
+    [ "$(fact packed)" = yes ] || fail "$kernel is wrapped but has no committee: run dsn pack-kernel --installer on it" 2
+    [ "$(fact installer)" = yes ] || fail "$kernel is too large for an origination: give the installer.wasm of dsn pack-kernel --installer" 2
+    [ -n "${ROLLUP_TYPE:-}" ] || fail "ROLLUP_TYPE is not set: the Michelson type that the guest takes from L1, such as bytes; it can never change" 2
+    rollup_type=$ROLLUP_TYPE
+}
+
 # Sets rollup_type, and `unbound` to the contract that must be bound, if any.
 inspect_bridge() {
     ticket='(ticket (pair nat (option bytes)))'
     rollup_type="or bytes (pair bytes $ticket)"
     unbound=
     read_kernel
+    if [ "$(fact wrapped)" = yes ]; then
+        inspect_wrapped
+        return
+    fi
+    [ "$(fact packed)" != no ] ||
+        echo "operator: warning: $kernel names no committee; to put it behind DSN, run dsn kernel wrap and dsn pack-kernel first" >&2
     bridge=$(fact bridge)
     # No contract can send a ticket to this type, so no deposit can be lost.
     [ "$bridge" != none ] || rollup_type=bytes

@@ -28,7 +28,11 @@
 #   RPC_PORT        port of run_node; PUBLISHER_PORT: port of run_publisher
 #   ROLLUP_ADDRESS  sr1... of the rollup; default: the one that deploy_rollup made here
 #   BRIDGE_VERSION  1 to 4: the contract that deploy_bridge originates
-#   ROLLUP_TYPE     Michelson type for deploy_rollup of a kernel without a bridge (default bytes)
+#   ROLLUP_TYPE     Michelson type for deploy_rollup of a kernel without a bridge (default bytes). A wrapped kernel
+#                   has no default: it needs the type that its guest's contracts send to
+#   PREIMAGES       folder of further pages, which the nodes copy at their start: those that a wrapped guest reveals
+#   OUTBOX_CONTRACTS  KT1...,KT1...: run_node executes the outbox messages that call only these, at any entrypoint.
+#                   Default: those that call the entrypoint withdraw of any contract
 #   LOG_CONFIG      logging of the octez programs (their TEZOS_LOG), such as "* -> info"
 #   KERNEL          packed kernel (default /kernel/kernel.wasm, see dsn pack-kernel), or an installer with its pages beside it
 #   KERNEL_INFO     output of dsn kernel info for that file; only needed where there is no dsn
@@ -62,6 +66,8 @@ case $keys in
 esac
 echo "$rpc_addr." | tr '\n' ' ' | grep -qxE '((25[0-5]|2[0-4][0-9]|1[0-9][0-9]|[1-9]?[0-9])\.){4} ' ||
     fail "RPC_ADDR: expected an IPv4 address such as 127.0.0.1; Octez takes no host name" 2
+[ -z "${OUTBOX_CONTRACTS:-}" ] || echo "$OUTBOX_CONTRACTS," | tr '\n' ' ' | grep -qxE '(KT1[1-9A-HJ-NP-Za-km-z]{33},)+ ' ||
+    fail "OUTBOX_CONTRACTS: expected KT1 addresses, separated by commas" 2
 home=${OPERATOR_HOME:-/operator}/$NETWORK
 client_dir=$home/client
 node_dir=$home/rollup-node
@@ -291,7 +297,8 @@ exec_node() {
     rollup=$(rollup_address)
     prepare_state "$dir"
     mkdir -p "$dir/wasm_2_0_0"
-    for page in "$(dirname "$kernel")"/00*; do
+    [ -z "${PREIMAGES:-}" ] || [ -d "$PREIMAGES" ] || fail "PREIMAGES: $PREIMAGES is no folder" 2
+    for page in "$(dirname "$kernel")"/00* ${PREIMAGES:+"$PREIMAGES"/00*}; do
         [ ! -f "$page" ] || cp "$page" "$dir/wasm_2_0_0"
     done
     # Without the fallback, one transaction that traps in the kernel makes the node exit.
@@ -322,6 +329,10 @@ run_node() {
     if has_key executor; then
         operators="$operators executing_outbox:executor"
         outbox_filter='{"transaction": {"destination": "any", "entrypoint": ["withdraw"]}}'
+        if [ -n "${OUTBOX_CONTRACTS:-}" ]; then
+            contracts=$(echo "$OUTBOX_CONTRACTS" | sed 's/,/", "/g')
+            outbox_filter="{\"transaction\": {\"destination\": [\"$contracts\"], \"entrypoint\": \"any\"}}"
+        fi
     else
         echo "operator: no spare key, and no automatic execution of withdrawals: run fund_keys" >&2
     fi

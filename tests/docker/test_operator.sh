@@ -111,6 +111,19 @@ expect 0 "bridge: KT18am" deploy_bridge
 expect 0 "of type or bytes (pair bytes (ticket (pair nat (option bytes)))) with kernel file:" deploy_rollup
 [ "$(cat "$work/home/testnet/kernel.hex")" = 0061736dff ] || { echo "kernel.hex is wrong" >&2 && failed=1; }
 expect 2 "there is a rollup already: sr1RYur" deploy_rollup
+KERNEL_INFO=$KERNEL_INFO$'\npacked: no' expect 0 "run dsn kernel wrap" deploy_rollup --force
+wrapped=$KERNEL_INFO$'\nwrapped: yes\nbridge: none\n'
+KERNEL_INFO=$wrapped"packed: no" expect 2 "is wrapped but has no committee" deploy_rollup --force
+KERNEL_INFO=$wrapped"packed: yes" expect 2 "too large for an origination" deploy_rollup --force
+wrapped+=$'packed: yes\ninstaller: yes'
+KERNEL_INFO=$wrapped expect 2 "ROLLUP_TYPE is not set" deploy_rollup --force
+KERNEL_INFO=$wrapped ROLLUP_TYPE="ticket string" expect 0 "of type ticket string with kernel" deploy_rollup --force
+holds [ -z "$(grep -e bind -e 'contract storage' "$RECORD")" ]
+mkdir "$work/pre images"
+touch "$work/pre images/0099"
+PREIMAGES="$work/pre images" expect 0 "--slow-vm-fallback" run_node
+holds rm "$work/home/testnet/rollup-node/wasm_2_0_0/0099"
+PREIMAGES=$work/none expect 2 "is no folder" run_node
 expect 0 "run operator for sr1RYurGZtN8KNSpkMcCt9CgWeUaNkzsAfXf with operators operator" run_node
 [ -f "$work/home/testnet/rollup-node/wasm_2_0_0/00ab" ] || { echo "the node lacks the installer's page" >&2 && failed=1; }
 BATCHING_KEYS=17 expect 2 "BATCHING_KEYS: expected a number from 1 to 16" run_node
@@ -139,6 +152,11 @@ expect 0 "from messenger" send_message 00ff
 expect 0 "operators operator batching:batcher-1 batching:spare executing_outbox:executor --data" run_node
 BATCHING_KEYS=2 expect 0 "batching:batcher-1 batching:batcher-2 batching:spare" run_node
 expect 0 '"entrypoint":["withdraw"]' run_node
+contract=KT18amZmM5W7qDWVt2pH6uj7sCEd3kbzLrHT
+OUTBOX_CONTRACTS=$contract,$contract expect 0 "\"destination\":[\"$contract\",\"$contract\"],\"entrypoint\":\"any\"" run_node
+for list in KT1 "$contract," "$contract\"" "$contract"$'\n"'; do
+    OUTBOX_CONTRACTS=$list expect 2 "OUTBOX_CONTRACTS: expected" run_node
+done
 expect 0 '"batcher":{"min_batch_elements":1},"injector":{"injection_ttl":4}' run_node
 expect 0 "--rpc-addr 127.0.0.1 --rpc-port 8932 --slow-vm-fallback" run_node
 RPC_ADDR=0.0.0.0 expect 0 '"acl":[{"address":"0.0.0.0","blacklist":["/local/dal/**"]}]' run_node
