@@ -5,6 +5,7 @@ import hashlib
 import http.server
 import json
 import pathlib
+import re
 import struct
 import sys
 import threading
@@ -33,7 +34,7 @@ case "$*" in
 "multiple transfers from a using "*) echo "$6" >transfers ;;
 "get element {PAID_KEY} of big map 7") echo Unit ;;
 "get element "*) rm "applied-$PPID" && echo Unit ;;
-transfer*) echo "$*" >transfer ;;
+transfer* | send*) echo "$*" >transfer ;;
 execute*)
     [ "$9" != empty ] || exit 1
     [ "$9" != d ] || [ -f tried ] || ! touch tried || exit 0
@@ -49,7 +50,8 @@ routes = {"/global/smart_rollup_address": ROLLUP, VALUE + "/bridge": "00" * 20 +
 
 class Node(http.server.BaseHTTPRequestHandler):
     def do_GET(self):
-        body = json.dumps(routes.get(self.path)).encode()
+        answer = routes.get(self.path)
+        body = json.dumps(answer() if callable(answer) else answer).encode()
         self.send_response(200 if self.path in routes or self.path.startswith(VALUE) else 404)
         self.send_header("Content-Length", str(len(body)))
         self.end_headers()
@@ -202,6 +204,48 @@ def explains_refusals(cluster, url):
     step("refusals")
 
 
+def serves_a_guest(dsn, directory):
+    """Of four messages in level 20, the first is executed, and Octez cannot decode the second."""
+    def pending():
+        sent = (directory / "sent-g").read_text() if (directory / "sent-g").exists() else ""
+        left = [{"message_index": index} for index in (2, 3) if f"0x2{index}" not in sent]
+        return [{"outbox_level": 20, "status": "executable", "messages": left}] if left else []
+
+    routes.update({VALUE + "/dsn/wrapper": b"DSNW".ljust(224, b"\0").hex(), VALUE + "/dsn/state/out": f"{5:016x}",
+                   VALUE + "/dsn/bridge": "00" * 20 + "07000000", EXECUTABLE: pending,
+                   EXECUTABLE + "?outbox_level=20": pending, "/local/outbox/pending?outbox_level=20": pending,
+                   "/global/block/cemented/level": 30,
+                   "/global/block/head/outbox/20/messages": [{"message_index": index} for index in "023"]})
+    for index in range(4):
+        routes[f"{VALUE}/dsn/sent/{index + 1}"] = struct.pack("<II", 20, index).hex()
+    for place, index in enumerate("023"):
+        proof = {"commitment": "src1", "proof": "2" + index}
+        routes[f"/global/block/head/helpers/proofs/outbox/20/messages?index={place}"] = proof
+    said = dsn("g", "withdrawals")
+    check(said.splitlines() == ["1: level 20, index 0, executed", "2: level 20, index 1, invalid, or too old to know",
+                                "3: level 20, index 2, executable", "4: level 20, index 3, executable",
+                                "5: waits for the outbox"], said)
+    (directory / "storage").write_text("")
+    check((dsn("g", "execute"), dsn("g", "execute")) == ("2 executed", "0 executed"), "each is executed once")
+    check((directory / "sent-g").read_text().split() == ["0x22", "0x23"], "each has its own proof")
+
+    check("within 15 levels" in dsn("g", "force", "0xabcd"), "the wrapper's timeout")
+    said = (directory / "transfer").read_text()
+    check(re.fullmatch(r'send smart rollup message hex:\["00[0-9a-f]{40}09abcd"\] from g\n', said), said)
+    for why, *words in (("1 to 4073 bytes", "force", "00" * 4074), ("1 to 4073 bytes", "force", "abc"),
+                        ("1 to 4073 bytes", "force"), ("no wallet calls", "force", "--action", "pay"),
+                        ("needs DSN's contract", "deposit", 1, "61"), ("needs DSN's contract", "claim", USER),
+                        ("needs DSN's contract", "resend", 1)):
+        refusal = dsn("g", *words, code=2)
+        check(why in refusal and "\n" not in refusal, refusal)
+    check((directory / "transfer").read_text() == said, "a refusal sends nothing")
+
+    del routes[VALUE + "/dsn/wrapper"], routes[VALUE + "/bridge"]
+    (directory / "sent-g").unlink()
+    check(dsn("g", "execute") == "2 executed", "after the guest has left DSN")
+    step("a wrapped kernel")
+
+
 def test(args, directory, clusters):
     cluster = Cluster(directory, args.build, count=4)
     clusters.append(cluster)
@@ -224,6 +268,7 @@ def test(args, directory, clusters):
     warns(dsn, cluster)
     shows_an_announcement(cluster, flags[1])
     explains_refusals(cluster, flags[1])
+    serves_a_guest(dsn, directory)
 
 
 main(__doc__, test)
