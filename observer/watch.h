@@ -51,6 +51,7 @@ struct watch_sequencer {
     bool is_foreign; /* it named another network or namespace */
     bool has_other_namespace;
     enum watch_outcomes outcomes;
+    bool is_wrapped; /* its kernel */
 };
 
 /* What it takes to ask somebody. */

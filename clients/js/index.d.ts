@@ -362,6 +362,8 @@ export interface Info {
   finalized: number;
   time_ms: number;
   outcomes: boolean;
+  /** True if the kernel is wrapped. It then has neither outcomes, wallets nor DSN's bridge. */
+  wrapped?: boolean;
   complete_from: number | null;
   wallets: Scheme[];
   fees: { call: string; byte: string; million_steps: string };

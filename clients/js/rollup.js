@@ -54,8 +54,8 @@ function callArgument(transaction) {
 }
 
 /** @param {Info} info */
-function bridgeOf({ bridge }) {
-  if (!bridge) throw new DsnError("this rollup has no bridge");
+function bridgeOf({ bridge, wrapped }) {
+  if (!bridge) throw new DsnError(`this rollup has no bridge${wrapped ? ": its wrapped kernel has its own contracts" : ""}`);
   return bridge;
 }
 

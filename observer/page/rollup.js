@@ -34,6 +34,7 @@ import {ask} from './observer.js';
  * @property {number} preblock
  * @property {number} finalized
  * @property {boolean} outcomes
+ * @property {boolean} [wrapped]
  * @property {?number} complete_from
  * @property {string[]} wallets
  * @property {{call: string, byte: string, million_steps: string}} fees
@@ -63,6 +64,7 @@ export async function askRollup() {
   if (!net.rollup) return {rollup: null, trouble: 'This observer has no contact with a rollup.'};
   try {
     const rollup = await ask('rollup');
+    if (rollup.wrapped) return {rollup, trouble: 'This rollup’s kernel is wrapped, and reports no outcomes. Its results are in its state.'};
     return {rollup, trouble: rollup.outcomes ? '' : 'This rollup’s kernel reports no outcomes.'};
   } catch (error) {
     return {rollup: null, trouble: `The rollup’s sequencer gives no outcomes now: ${messageOf(error)}.`};

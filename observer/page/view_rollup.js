@@ -14,6 +14,8 @@ import {make, whole} from './text.js';
 const PAGE = 25, EXCERPT = 8;
 const TOKENS_LISTED = 32;           // by /v1/rollup, at most
 const PAYOUT = 'L1 pays a withdrawal after the rollup’s commitment is cemented. This page does not follow that step.';
+const WRAPPED_BRIDGE = 'This rollup’s kernel is wrapped, and has its own contracts on L1. It gets their transfers, and direct ' +
+  'messages, even if the committee ignores them. The command “dsn bridge withdrawals” lists its outbox.';
 
 /** @param {string} text */
 const mono = text => make('span', {className: 'mono', textContent: text});
@@ -127,6 +129,7 @@ async function withdrawals(last, total) {
 /** @type {View} */
 export async function bridgeView({query}) {
   const {rollup, trouble} = await askRollup();
+  if (rollup?.wrapped) return [heading('Bridge'), note(WRAPPED_BRIDGE)];
   if (!rollup?.bridge) return [heading('Bridge'), note(rollup ? 'This rollup has no bridge.' : trouble)];
   const {contract, items, applied, locked, withdrawals: total} = rollup.bridge, waiting = Math.max(0, items - applied);
   const tokens = (rollup.bridge.tokens ?? []).map(({token, locked: amount}) => make('div', {}, ...funds({amount, token}, true)));

@@ -128,16 +128,17 @@ static void submit_to_members(void *context, struct http_request *request)
                    &submission);
 }
 
-/* A kernel without outcomes has no admission check, so its transactions need not depend on the sequencer. */
+/* A kernel without outcomes has no admission check, so its transactions need not depend on the sequencer. Those for a wrapped
+ * kernel go there while it is up, because it answers only when the guest has run them. */
 void web_post_transaction(void *context, struct http_request *request)
 {
     struct web *web = context;
     const struct watch_sequencer *sequencer = watch_sequencer(observer_watch(web->observer));
     const bool is_required = web->options.requires_sequencer || sequencer->has_other_namespace ||
                              sequencer->outcomes == WATCH_OUTCOMES_YES;
-    const bool may_have_outcomes = observer_parts(web->observer)->sequencer != NULL &&
-                                   !sequencer->is_foreign &&
-                                   sequencer->outcomes == WATCH_OUTCOMES_UNKNOWN;
+    const bool is_preferred =
+        observer_parts(web->observer)->sequencer != NULL && !sequencer->is_foreign &&
+        (sequencer->outcomes == WATCH_OUTCOMES_UNKNOWN || sequencer->is_wrapped);
     const struct gateway_options options = {
         .is_submission = true,
         .amend =
@@ -145,7 +146,7 @@ void web_post_transaction(void *context, struct http_request *request)
         .fall_back = is_required ? NULL : submit_to_members,
         .context = web};
 
-    if (is_required || may_have_outcomes)
+    if (is_required || is_preferred)
         gateway_forward(web->gateway, request, options);
     else
         submit_to_members(web, request);

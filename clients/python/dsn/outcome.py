@@ -103,6 +103,7 @@ class Info:
     rollup_node_url: str | None  # only an observer publishes one
     surcharges: dict[str, int] = field(default_factory=dict)  # by scheme, and for a "refund"
     announcements: list[Announcement] | None = None  # None if the server does not know
+    wrapped: bool = False  # such a kernel has neither outcomes, wallets nor DSN's bridge
 
 
 @dataclass(frozen=True)
@@ -165,7 +166,8 @@ def read_info(said: Any) -> Info:
                 Fees(int(fees["call"]), int(fees["byte"]), int(fees["million_steps"])), bridge,
                 optional(str, said.get("rollup_node_url")),
                 surcharges={str(name): int(price) for name, price in dict(said.get("surcharges", {})).items()},
-                announcements=None if announced is None else [read_announcement(each) for each in announced])
+                announcements=None if announced is None else [read_announcement(each) for each in announced],
+                wrapped=said.get("wrapped") is True)
 
 
 def read_state(said: Any) -> State:

@@ -393,5 +393,5 @@ def check_call(transaction: bytes) -> None:
 
 def bridge_of(info: Info) -> BridgeInfo:
     if info.bridge is None:
-        raise Error("this rollup has no bridge")
+        raise Error("this rollup has no bridge" + (": its wrapped kernel has its own contracts" if info.wrapped else ""))
     return info.bridge
