@@ -271,7 +271,8 @@ static enum job_outcome settle(const struct bridge_execution *execution,
                                const struct job *job)
 {
     struct error_line error;
-    const bool can_confirm = !is_local(execution) && (!has_contract(execution) || (job->first > 0 && map != UINT64_MAX));
+    const bool can_confirm =
+        !is_local(execution) && (!has_contract(execution) || (job->first > 0 && map != UINT64_MAX));
 
     /* An attempt can fail because another executor was faster, because the mempool still holds the payer's previous operation,
      * or because another execution in the block changed its cost. In the last case octez-client still exits with 0. */
@@ -335,8 +336,9 @@ static enum status run_workers(const struct bridge_execution *execution,
 
     CHECK(text != NULL);
     enum status status = split_payers(payers, &count, text, error);
-    if (status == OK && has_contract(execution) && octez_client_bridge_storage(&storage, execution->octez_client,
-                                                    execution->contract, error) == ERR_CONFIG)
+    if (status == OK && has_contract(execution) &&
+        octez_client_bridge_storage(&storage, execution->octez_client, execution->contract,
+                                    error) == ERR_CONFIG)
         status = ERR_CONFIG;
     queue->paid_map = storage.paid_map;
     for (size_t i = 0; status == OK && i < count; i++) {

@@ -504,9 +504,10 @@ static void run_command(struct session *session,
     else if (command->run_wrapped != NULL)
         command->run_wrapped(session, arguments);
     else
-        session->status = error_line_set(&session->error, ERR_CONFIG,
-                                         "%s needs DSN's contract, and a wrapped kernel has none: %s",
-                                         command->name, command->instead);
+        session->status =
+            error_line_set(&session->error, ERR_CONFIG,
+                           "%s needs DSN's contract, and a wrapped kernel has none: %s",
+                           command->name, command->instead);
 }
 
 static void run(struct session *session, struct config_arguments *words)

@@ -50,7 +50,7 @@
 #define RETRY_MS_MIN         1000u
 #define BACKLOG_RETRY_MS_MAX 600000u
 
-#define STALE_REASON "this server's rollup node is down or behind L1"
+#define STALE_REASON         "this server's rollup node is down or behind L1"
 
 /* Consecutive pre-blocks of the backlog: one, unless the queue was full. */
 struct run {
@@ -268,7 +268,8 @@ void pressure_note_head(struct pressure *pressure,
     drop_applied(pressure);
     if (pressure->samples_count > 0 && head->level <= sample_at(pressure, 0)->level) return;
     pressure->samples[pressure->samples_count++ % SAMPLES] =
-        (struct sample){head->level, now_us, waited_us(pressure, now_us), pressure->ordered, pressure->applied.count};
+        (struct sample){head->level, now_us, waited_us(pressure, now_us), pressure->ordered,
+                        pressure->applied.count};
     charge_level(pressure, now_us);
 }
 

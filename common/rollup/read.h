@@ -26,7 +26,8 @@ struct rollup_source {
 };
 
 struct rollup_request {
-    uint32_t key; /* enum rollup_key; 0: the block's hash, the wrapper's progress, or the identity */
+    uint32_t
+        key; /* enum rollup_key; 0: the block's hash, the wrapper's progress, or the identity */
     char path[TEZOS_PATH_BYTES];
 };
 

@@ -79,7 +79,8 @@ static void on_state(void *context, const struct rollup_read *read)
 static void on_level(void *context, const struct tezos_reply *reply)
 {
     struct rollup_watch *watch = context;
-    const uint32_t keys = NEEDED_KEYS | ROLLUP_FORMAT | (watch->head.is_wrapped ? ROLLUP_CURSOR : 0);
+    const uint32_t keys =
+        NEEDED_KEYS | ROLLUP_FORMAT | (watch->head.is_wrapped ? ROLLUP_CURSOR : 0);
     char block[16];
 
     if (!rollup_read_level(&watch->head.level, reply->json)) {

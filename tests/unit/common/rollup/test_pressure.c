@@ -11,8 +11,8 @@
 #define SLOT        380832u
 #define TICK_MS     20u
 #define LEVEL_TICKS 300u
-#define ORDER_TICKS 10u /* from admission to ordering */
-#define POLL_TICKS  50u /* from a level to the members' knowing it */
+#define ORDER_TICKS 10u                  /* from admission to ordering */
+#define POLL_TICKS  50u                  /* from a level to the members' knowing it */
 #define TICKS_MAX   (100u * LEVEL_TICKS) /* and pre-blocks */
 #define HOUR_US     UINT64_C(3600000000)
 
