@@ -174,7 +174,7 @@ def shows_an_announcement(cluster, url):
     routes[f"{final}/pages/{2**64 - 5}/{root}"] = page.hex()
     routes[final + "/upgrade/lapses"] = f"{100900:016x}"
     routes[final + "/upgrade/exits"] = "00" * 56
-    routes[final + "/namespace"] = None
+    routes[final + "/namespace"] = routes[final + "/dsn/wrapper"] = None
     cases = ((70, 80, root, 2, "notice ended at level 70; waiting for exits"), (0, 86500, root, 0, "at level 100900"),
              (0, 86501, root, 2, "lapses within a day"), (0, 100900, "00" * 32, 2, "the last one lapsed"))
     for notice_ends, level, announced, code, text in cases:
