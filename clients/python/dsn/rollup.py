@@ -393,5 +393,6 @@ def check_call(transaction: bytes) -> None:
 
 def bridge_of(info: Info) -> BridgeInfo:
     if info.bridge is None:
-        raise Error("this rollup has no bridge" + (": its wrapped kernel has its own contracts" if info.wrapped else ""))
+        why = ": its wrapped kernel has its own contracts" if info.wrapped else ""
+        raise Error(f"this rollup has no bridge{why}")
     return info.bridge
