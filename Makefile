@@ -53,18 +53,18 @@ demo: ## follow one transaction from a client into the rollup (KEEP=1 leaves it 
 OCTEZ_PYTHON := PYTHONPATH=. python3
 
 demo-octez: ## one transaction through a loopback sandbox of Octez, from PATH or OCTEZ_BIN (MODE=inbox|dal|reveal KEEP=1)
-	@$(OCTEZ_PYTHON) tests/octez/sandbox.py
+	@$(OCTEZ_PYTHON) -m tests.lib.sandbox
 	@$(MAKE) --no-print-directory build
 	@$(OCTEZ_PYTHON) tests/octez/demo.py --build $(BUILD) $(ARGS)
 
 test-octez: ## every mode, the bridge, an upgrade and a refutation game on that sandbox (ARGS="inbox bridge": only these)
-	@$(OCTEZ_PYTHON) tests/octez/sandbox.py
+	@$(OCTEZ_PYTHON) -m tests.lib.sandbox
 	@$(MAKE) --no-print-directory build
 	@$(OCTEZ_PYTHON) tests/octez/run.py --build $(BUILD) $(ARGS)
 
 .PHONY: test-operator
 test-operator: ## the operator's container on that sandbox, by the manual's commands (podman; root)
-	@$(OCTEZ_PYTHON) tests/octez/sandbox.py
+	@$(OCTEZ_PYTHON) -m tests.lib.sandbox
 	@./scripts/setup.sh podman
 	@$(MAKE) --no-print-directory build
 	@$(OCTEZ_PYTHON) tests/octez/container.py --build $(BUILD) $(ARGS)

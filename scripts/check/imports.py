@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
-"""A test imports only from tests/lib and its own folder, and a script only from tests/lib. What they import exists.
+"""A test imports only from tests/lib and its own folder, and a script only from tests/lib.
 
-imports.txt lists the exceptions. An entry that is no longer needed is an error too, so the list can only shrink.
+What they import exists.
 """
 
 import ast
@@ -10,7 +10,6 @@ import sys
 from collections.abc import Iterator
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
-EXCEPTIONS = "scripts/check/imports.txt"
 SHARED = pathlib.Path("tests/lib")
 # Modules from outside tests/.
 OUTSIDE = {"check", "cryptography", "docs", "dsn", "lint", "openapi_schema_validator", "openapi_spec_validator",
@@ -53,17 +52,14 @@ def findings(root: pathlib.Path) -> list[str]:
     trees = {path.relative_to(root): ast.parse(path.read_bytes(), path) for folder in ("tests", "scripts")
              for path in sorted((root / folder).rglob("*.py")) if "node_modules" not in path.parts}
     names = {path: names_in(tree) for path, tree in trees.items()}
-    allowed = {line for line in (root / EXCEPTIONS).read_text().splitlines() if line and not line.startswith("#")}
-    found, needed = set(), set()
+    found = set()
     for path in trees:
         for line, file, name in imports_of(path, trees):
             if file not in trees or (name and name not in names[file]):
                 found.add(f"{path}:{line}: {file} " + (f"has no {name}" if file in trees else "does not exist"))
             elif file.parent not in (SHARED, path.parent):
-                needed.add(entry := f"{path} {file}")
-                if entry not in allowed:
-                    found.add(f"{path}:{line}: imports {file}; move what it needs to {SHARED}")
-    return sorted(found) + [f"{EXCEPTIONS}: remove the unused entry {entry}" for entry in sorted(allowed - needed)]
+                found.add(f"{path}:{line}: imports {file}; move what it needs to {SHARED}")
+    return sorted(found)
 
 
 if __name__ == "__main__":

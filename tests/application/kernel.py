@@ -7,19 +7,13 @@ import re
 import shutil
 import subprocess
 import sys
-import urllib.request
 
 from terminal import Terminal
 
 from tests.lib.harness import ROOT, check, main, step, until  # pylint: disable=wrong-import-order
+from tests.lib.web import answer_of
 
 LINES = 250
-
-
-def post(url, value):
-    request = urllib.request.Request(url, json.dumps(value).encode(), {"Content-Type": "application/json"})
-    with urllib.request.urlopen(request, timeout=10) as answer:
-        return answer.read()
 
 
 def fetch_sdk(folder):
@@ -50,11 +44,10 @@ def test(args, directory, worlds):
         return terminal.type(f"curl -s 'http://127.0.0.1:{terminal.port}/state/value?path=/book/{path}'")
 
     def on_l1(path):
-        with urllib.request.urlopen(f"http://{rollup}/global/block/head/durable/wasm_2_0_0/value?key=/book/{path}", timeout=10) as answer:
-            return json.load(answer)
+        return json.loads(answer_of(f"http://{rollup}/global/block/head/durable/wasm_2_0_0/value?key=/book/{path}"))
 
     for i in range(LINES):
-        post(f"http://127.0.0.1:{terminal.port}/broadcast", {"data": f"{i:08x}"})
+        answer_of(f"http://127.0.0.1:{terminal.port}/broadcast", {"data": f"{i:08x}"})
     until(lambda: ahead(f"ordered/{LINES:08}") == f"{LINES - 1:08x}", 20, "the last line is in the state ahead of L1")
     until(lambda: on_l1(f"ordered/{LINES:08}") is not None, 60, "and in the rollup")
     for i in range(LINES):
@@ -62,7 +55,7 @@ def test(args, directory, worlds):
     check(on_l1(f"ordered/{LINES + 1:08}") is None, "there is one line too many")
     step(f"{LINES} ordered lines")
 
-    post(f"http://{rollup}/local/batcher/injection", [b"hello".hex()])
+    answer_of(f"http://{rollup}/local/batcher/injection", [b"hello".hex()])
     until(lambda: on_l1("posted/00000001") == b"hello".hex(), 20, "a line by the inbox")
     status = json.loads(terminal.type(f"curl -s http://127.0.0.1:{terminal.port}/status"))
     check(status["divergences_total"] == 0, f"the rollup came to another state: {status}")

@@ -17,9 +17,8 @@ import urllib.parse
 from concurrent.futures import ThreadPoolExecutor
 from typing import Callable, Iterable, NamedTuple
 
-import proofs
-
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2]))
+from tests.lib import proofs
 from tests.lib.package import ROOT, javascript
 
 import dsn

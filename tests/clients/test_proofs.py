@@ -13,11 +13,9 @@ import subprocess
 import sys
 from collections.abc import Iterator
 
-import proofs
-
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2]))
+from tests.lib import formats, proofs
 from tests.lib.package import ROOT, javascript
-from proofs import formats
 
 from dsn import proof as verifier
 
@@ -158,7 +156,7 @@ def files() -> Iterator[tuple[str, dict, dict, bool]]:
 
 def example():
     """The pre-block of the protocol's page: made by the programs' own code."""
-    page = formats.examples(ROOT / "docs")
+    page = formats.examples([ROOT / "common/format"])
     record = page["record: network | epoch | 04 | 4 x (key | network key | stake)"][0]
     members = [{"name": f"member {i}", "key": record[41 + 68 * i :][:32].hex(), "stake": 1} for i in range(4)]
     manifest = formats.page_tree(page["batch digest: BLAKE2b-256 of that page"][0])[0]

@@ -14,7 +14,7 @@ from tests.lib.package import javascript
 from tests.lib import release
 from tests.lib.harness import check, main, step, until
 from tests.lib.web import fetch
-from tests.payments.network import PROGRAMS, Network
+from tests.lib.payments_network import PROGRAMS, Network
 
 KERNEL = "tests/payments/kernel_payments.wasm"
 SERVERS = "sequencer-1", "sequencer-2", "observer"

@@ -12,18 +12,11 @@ import subprocess
 import tarfile
 
 from tests.lib.harness import ROOT, check
-from tests.octez.podman import SAPLING
+from tests.lib.release import CHART_PROGRAMS
+from tests.lib.sandbox import SAPLING
 
 IMAGE = "localhost/dsn:test"
 OPERATOR_IMAGE = "localhost/operator:test"
-PROGRAMS = [
-    "consensus/node/dsn-node",
-    "consensus/tools/dsn",
-    "observer/dsn-observer",
-    "sequencer/dsn-sequencer",
-    "sequencer/dsn-feeder",
-    "rollup-kernel/dsn-rollup",
-]
 TOOLS = ["sh", "curl", "haproxy", "ls", "rm", "sleep", "touch"]
 
 
@@ -40,7 +33,8 @@ def find(name, path=None):
 
 
 def dsn_files(build):
-    files = with_libraries([build / path for path in PROGRAMS] + [find(tool, "/usr/bin:/usr/sbin") for tool in TOOLS])
+    files = with_libraries([build / path for path in CHART_PROGRAMS]
+                           + [find(tool, "/usr/bin:/usr/sbin") for tool in TOOLS])
     return files | {"/usr/local/share/dsn/grpc-proxy.cfg": ROOT / "docker/grpc-proxy.cfg"}
 
 

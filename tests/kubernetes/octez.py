@@ -9,7 +9,7 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2]))
 from tests.lib.harness import ROOT, check, step
 from tests.kubernetes import scenario
 from tests.kubernetes.traffic import Traffic, wait_final
-from tests.octez.sandbox import COMMITMENT_LEVELS, Sandbox
+from tests.lib.sandbox import COMMITMENT_LEVELS, Sandbox
 
 NODE = "10.200.0.1"  # as in node.sh
 L1 = f"{NODE}:8732"

@@ -5,24 +5,14 @@ import os
 import pathlib
 import re
 import subprocess
-import textwrap
 import time
 
 from tests.lib.harness import ROOT, check, until
+from tests.lib.manual import manual
 from tests.kubernetes.images import IMAGE, OPERATOR_IMAGE
 
 CHART = "packaging/helm/dsn-node"
 COMMAND_SECONDS = 900
-
-
-def manual(words):
-    """The one block of the chart's README, indented or fenced, that contains these words."""
-    text = (ROOT / CHART / "README.md").read_text()
-    fenced = r"(?s)```\w*\n(.*?)```"
-    blocks = re.findall(fenced, text) + re.findall(r"(?m)(?:^    .*\n)+", re.sub(fenced, "", text))
-    found = [textwrap.dedent(block) for block in blocks if words in block]
-    check(len(found) == 1, f"the chart's README has {len(found)} blocks with {words!r}")
-    return found[0]
 
 
 def is_ready(pod):

@@ -11,7 +11,7 @@ import sys
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2]))
 from tests.lib.harness import ROOT, check, die_with_parent, main, step, until
 from tests.kubernetes import images
-from tests.octez.sandbox import require_programs
+from tests.lib.sandbox import require_programs
 
 HERE = pathlib.Path(__file__).resolve().parent
 UNSHARE = "unshare --net --mount --pid --uts --ipc --cgroup --fork --kill-child --mount-proc".split()

@@ -8,7 +8,8 @@ import urllib.parse
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2]))
 from tests.lib.harness import ROOT, Failure, check, step, until
-from tests.kubernetes.release import CHART, Release, is_ready, manual
+from tests.lib.manual import manual
+from tests.kubernetes.release import CHART, Release, is_ready
 from tests.kubernetes.traffic import Traffic, ask, wait_final
 
 MEMBERS = ["acme", "bolt", "corp", "dune"]

@@ -2,24 +2,17 @@
 
 import collections
 import hashlib
-import http.client
 import json
 import threading
-import urllib.error
-import urllib.request
 
 from tests.lib.harness import check, until
+from tests.lib.web import send
 
 
 def ask(url, body=None):
     """(status, JSON); status 0 if there is no answer."""
-    try:
-        with urllib.request.urlopen(url, body, timeout=60) as reply:
-            return reply.status, json.load(reply)
-    except urllib.error.HTTPError as error:
-        return error.code, {}
-    except (OSError, http.client.HTTPException):
-        return 0, {}
+    reply = send(url, body, seconds=60)
+    return reply.status, json.loads(reply.body) if reply.status // 100 == 2 else {}
 
 
 def places_of(url, data):

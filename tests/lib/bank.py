@@ -3,6 +3,7 @@
 import json
 
 from tests.lib.harness import free_port_base, until
+from tests.lib.rollup import durable
 from tests.lib.web import ask
 
 BRIDGE = "KT18amZmM5W7qDWVt2pH6uj7sCEd3kbzLrHT"  # all its bytes are 0
@@ -34,7 +35,7 @@ class Rollup:
         return json.loads(text) if code == 200 else None
 
     def value(self, key, block="finalized"):
-        return bytes.fromhex(self.get(f"/global/block/{block}/durable/wasm_2_0_0/value?key={key}") or "")
+        return bytes.fromhex(durable(self.url, key, block) or "")
 
     def number(self, key, block="finalized"):
         return int.from_bytes(self.value(key, block), "big")

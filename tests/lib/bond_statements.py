@@ -2,7 +2,7 @@
 
 import struct
 
-from tests.docs import second_reading as formats
+from tests.lib import formats
 
 HEADER_BYTES = 153
 BURN = "tz1Ke2h7sDdakHJQh8WX4Z372du1KChsksyU"

@@ -28,11 +28,6 @@ class BondedCluster(SignerCluster):
         return self.run(*self.bond("prove", "--contract", contract, "--owner", owner, "--key", self.vault(n) / "key",
                                    "--signer-data-dir", self.vault(n) / "data")).stdout.strip()
 
-    def save(self, document):
-        path = self.new_file("document", ".json")
-        path.write_text(json.dumps(document))
-        return path
-
     def first_history(self):
         """Without member 4. Returns an observer that has it, and member 2's first receipt."""
         for n in 1, 2, 3:

@@ -32,6 +32,11 @@ class Cluster(Nodes):
         self.files += 1
         return self.directory / f"{name}-{self.files}{suffix}"
 
+    def save(self, document):
+        path = self.new_file("document", ".json")
+        path.write_text(json.dumps(document))
+        return path
+
     def host(self, n):  # pylint: disable=unused-argument
         return "127.0.0.1"
 

@@ -8,6 +8,8 @@ from tests.lib.harness import TRANSACTIONS, Cluster, check, free_port_base, unti
 
 MACHINES = 18
 UNANSWERED = re.compile("answers at|could begin the next epoch|dsn-signer does not answer")
+OWN_CHANGES_MAX = 4  # that a member may make without a quorum
+ALARM = re.compile("EQUIVOCATION|SIGNATURE|ALARM|signed with our key|two certificates|another pre-block than ours")
 
 
 class LivingCluster(Cluster):

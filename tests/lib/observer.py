@@ -4,22 +4,30 @@ import json
 import threading
 import urllib.request
 
-from tests.lib.harness import Listener, check, until
+from tests.lib.harness import EXPORT, Listener, check, until
+from tests.lib.server import Server
 from tests.lib.web import send
 
 
-class Observer:
-    """One that was started, and its answers."""
+class Observer(Server):
+    """Given a port, it starts at once with these flags. Without one, it follows member 1 after `start`."""
 
-    def __init__(self, cluster, name, port, *flags):
-        self.cluster, self.name, self.port, self.flags = cluster, name, port, flags
+    prefix = "dsn_observer_"
+
+    def __init__(self, cluster, name, port=None, *flags):
+        super().__init__(cluster, name, port)
+        self.flags = flags if port else ("--primary-node-url", cluster.url(1, EXPORT))
         self.process = None
-        self.start()
+        if port:
+            self.start()
 
-    def start(self):
-        self.process = self.cluster.spawn(
-            self.cluster.observer_command(self.cluster.directory / self.name, self.port, *self.flags), self.name)
+    def arguments(self):
+        return self.cluster.observer_command(self.directory, self.port, *self.flags)
+
+    def start(self, *flags):
+        self.process = self.cluster.spawn([*self.arguments(), *flags], self.name)
         until(lambda: self.get("/healthz") is not None, 30, lambda: f"{self.name} answers: {self.process.tail()}")
+        return self
 
     def ask(self, path, data=None):
         """(status code, decoded answer)."""

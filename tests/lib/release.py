@@ -35,6 +35,7 @@ SEQUENCER = "sequencer/dsn-sequencer"
 FEEDER = "sequencer/dsn-feeder"
 ROLLUP = "rollup-kernel/dsn-rollup"
 KERNEL = "rollup-kernel/kernel.wasm"
+CHART_PROGRAMS = NODE, DSN, OBSERVER, SEQUENCER, FEEDER, ROLLUP  # what the Helm chart runs
 
 
 @contextlib.contextmanager

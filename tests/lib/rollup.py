@@ -10,6 +10,11 @@ PUBLISHER = "tz1Ke2h7sDdakHJQh8WX4Z372du1KChsksyU"
 FLAGS = {"reveal": ["--mode", "reveal"], "dal": ["--mode", "dal", "--publishers", PUBLISHER, "--slots", "8-14"]}
 
 
+def durable(url, key, block="head"):
+    """A key of a rollup node's durable storage, as hex. None if the key is absent or the node does not answer."""
+    return json.loads(fetch(f"{url}/global/block/{block}/durable/wasm_2_0_0/value?key={key}") or "null")
+
+
 class Rollup:
     """The rollup node's and the sequencer's answers."""
 
@@ -24,8 +29,7 @@ class Rollup:
         return json.loads(answer_of(f"http://127.0.0.1:{port}{path}", body))
 
     def value(self, path):
-        text = self.get(self.cluster.rollup_port, f"/global/block/head/durable/wasm_2_0_0/value?key={path}")
-        return json.loads(text) if text else None
+        return durable(f"http://127.0.0.1:{self.cluster.rollup_port}", path)
 
     def applied(self):
         return int(self.value("/index") or "0", 16)

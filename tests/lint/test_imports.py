@@ -7,14 +7,14 @@ import tempfile
 import unittest
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2]))
-from scripts.check.imports import EXCEPTIONS, findings
+from scripts.check.imports import findings
 
 
 class Imports(unittest.TestCase):
-    def findings(self, text, exceptions="", path="tests/a/test.py"):
+    def findings(self, text, path="tests/a/test.py"):
         root = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
         modules = dict.fromkeys(("tests/lib/shared.py", "tests/a/near.py", "tests/b/far.py"), "x = 1")
-        for name, content in {**modules, path: text, EXCEPTIONS: exceptions}.items():
+        for name, content in {**modules, path: text}.items():
             (root / name).parent.mkdir(parents=True, exist_ok=True)
             (root / name).write_text(content)
         return "\n".join(findings(root))
@@ -27,15 +27,11 @@ class Imports(unittest.TestCase):
         for text in "from tests.b.far import x", "from tests.b import far", "import tests.b.far", "import far":
             self.assertIn("imports tests/b/far.py", self.findings(text))
             self.assertIn("imports tests/b/far.py", self.findings(text, path="scripts/bench/one.py"))
-            self.assertEqual(self.findings(text, "tests/a/test.py tests/b/far.py"), "")
 
     def test_what_has_moved(self):
         self.assertIn("does not exist", self.findings("from tests.a.shared import x"))
         self.assertIn("does not exist", self.findings("from shared import x"))
         self.assertIn("has no y", self.findings("from tests.lib.shared import y"))
-
-    def test_an_unused_exception(self):
-        self.assertIn("unused entry", self.findings("", "tests/a/test.py tests/b/far.py"))
 
 
 if __name__ == "__main__":

@@ -7,7 +7,7 @@ import shutil
 import podman
 from deployment import Deployment, RollupNode
 from manual import blocks
-from sandbox import COMMITMENT_LEVELS, Sandbox, get, require_programs
+from tests.lib.sandbox import COMMITMENT_LEVELS, Sandbox, get, require_programs
 
 # isort: split
 import tests.lib.package  # noqa: F401

@@ -4,7 +4,7 @@ import re
 
 from deployment import Operator
 from tests.lib.harness import Failure, check, step
-from sandbox import get
+from tests.lib.sandbox import get
 
 REFUSED = "72"  # tests/kernel/bank.c refunds a deposit for this receiver
 

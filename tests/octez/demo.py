@@ -6,7 +6,7 @@ import signal
 
 from deployment import Deployment
 from tests.lib.harness import check, main, step
-from sandbox import require_programs
+from tests.lib.sandbox import require_programs
 
 
 def options(parser):

@@ -5,7 +5,7 @@ import shutil
 
 from tests.lib.harness import EXPORT, ROOT, TRANSACTIONS, check, free_port_base, step
 from tests.lib.living import LivingCluster
-from sandbox import SLOTS, Sandbox, get, local, request
+from tests.lib.sandbox import SLOTS, Sandbox, get, local, request
 
 SCRIPT = "sh", ROOT / "docker/operator/operator.sh"
 

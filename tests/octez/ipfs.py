@@ -3,9 +3,11 @@
 import os
 
 from deployment import RollupNode
-from sandbox import get
+from tests.lib.sandbox import get
 from tests.lib.harness import check, step
-from tests.lib.ipfs import Feeder, Kubo, Observer
+from tests.lib.feeder import Feeder
+from tests.lib.ipfs import Kubo
+from tests.lib.observer import Observer
 
 
 def submit(world, name):

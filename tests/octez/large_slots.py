@@ -2,7 +2,7 @@
 
 import os
 
-from sandbox import get, request
+from tests.lib.sandbox import get, request
 from tests.lib import release
 from tests.lib.harness import check, step
 from tests.lib.quorum import Quorum

@@ -6,7 +6,7 @@ first section.
 """
 
 from tests.lib.harness import check
-from sandbox import request
+from tests.lib.sandbox import request
 
 TICKS_PER_RUN = 50 * 10**12
 SECTIONS = 32

@@ -8,7 +8,7 @@ import re
 import shutil
 
 from deployment import SCRIPT, RollupNode
-from sandbox import get, local, request
+from tests.lib.sandbox import get, local, request
 
 # isort: split
 from payments import KERNEL

@@ -5,8 +5,11 @@ import shutil
 
 from deployment import RollupNode
 from tests.lib.harness import check, step
-from tests.cluster.namespaces.guide import ENTRY, FOLLOWING
-from sandbox import get, request
+from tests.lib.manual import namespace_entry, namespace_steps
+from tests.lib.sandbox import get, request
+
+_, _, _, (FOLLOWING,), _ = namespace_steps()
+ENTRY = namespace_entry()
 
 
 def follow(world, config):

@@ -3,7 +3,7 @@
 import decimal
 import json
 
-from sandbox import get
+from tests.lib.sandbox import get
 
 # isort: split
 import tests.lib.package  # noqa: F401

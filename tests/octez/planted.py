@@ -12,7 +12,7 @@ import shutil
 from bonds import fails
 from contracts import cost
 from liar import BASE58, signature_bytes
-from sandbox import request
+from tests.lib.sandbox import request
 from tests.lib.bonded import BondedCluster
 from tests.lib.harness import ROOT, check, step
 from tests.lib.origination_tools import GOLDEN, Tools, source_hash

@@ -7,6 +7,8 @@ import shutil
 import subprocess
 import sys
 
+from tests.lib.sandbox import SAPLING
+
 HOST = "10.77.0.1"  # this machine, for the containers
 IMAGE = "localhost/octez-busybox"
 INSIDE = "DSN_TEST_IN_NAMESPACES"
@@ -18,7 +20,6 @@ runtime = "runc"
 cgroup_manager = "cgroupfs"
 events_logger = "none"
 """
-SAPLING = "/usr/share/zcash-params", "/usr/local/share/zcash-params", os.path.expanduser("~/.zcash-params")
 
 
 def run(*words):

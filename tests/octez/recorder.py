@@ -8,7 +8,7 @@ import pathlib
 import re
 import threading
 
-from sandbox import decode, local
+from tests.lib.sandbox import decode, local
 
 EXCHANGE_BYTES_MAX = 4000
 

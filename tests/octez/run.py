@@ -6,7 +6,7 @@ import contextlib
 from deployment import Deployment
 from tests.lib.harness import Failure, check, main, step
 from recorder import Recorder
-from sandbox import require_programs
+from tests.lib.sandbox import require_programs
 from scenarios import SCENARIOS
 
 

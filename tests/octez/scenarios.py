@@ -16,7 +16,7 @@ from manual import manual
 from namespace import namespace
 from payments import payments
 from planted import planted
-from sandbox import COMMITMENT_LEVELS, get, request
+from tests.lib.sandbox import COMMITMENT_LEVELS, get, request
 from tokens import tokens
 from transfers import transfers
 

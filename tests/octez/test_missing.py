@@ -7,7 +7,7 @@ import subprocess
 import sys
 
 from tests.lib.harness import ROOT, check, main
-from sandbox import PROGRAMS
+from tests.lib.sandbox import PROGRAMS
 
 
 def test(_, directory, __):

@@ -5,9 +5,9 @@ import json
 import re
 
 from tests.lib.bank import USER, Rollup
-from tests.lib.harness import EXPORT, ROOT, TRANSACTIONS, Cluster, check, free_port_base, main, step, until
+from tests.lib.harness import ROOT, Cluster, check, free_port_base, main, step, until
 from recorder import Handler, read_exchanges, route, serve, shape
-from sandbox import get, local, request
+from tests.lib.sandbox import get, local, request
 
 EXCHANGES = [item for item in read_exchanges(ROOT / "tests/octez/exchanges.jsonl") if item["status"] == 200]
 
@@ -67,10 +67,7 @@ def clients_read_octez(cluster):
     check(re.fullmatch(r"1: 3 tez to (tz1\w+), not cemented yet\n2: 4 tez to \1, .*\n", listed), listed)
 
     port = free_port_base(1)
-    sequencer = cluster.spawn([cluster.build / "sequencer/dsn-sequencer", "--committee", cluster.committee,
-                               "--rollup-node-url", url, "--rpc-port", port,
-                               "--primary-node-url", cluster.url(1, EXPORT),
-                               "--worker-node-url", cluster.url(1, TRANSACTIONS)], "sequencer")
+    sequencer = cluster.spawn(cluster.sequencer_command(port, url), "sequencer")
     late = fullest("/health")["l1"]["blocks_late"]
     expected = {"dsn_sequencer_disputes 1", f"dsn_sequencer_rollup_blocks_late {late}",
                 f"dsn_sequencer_published_age_levels {head + late - published['commitment']['inbox_level']}",

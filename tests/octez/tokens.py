@@ -4,7 +4,7 @@ import re
 
 from contracts import cost
 from payments import WAIT, compare, dsn, new_signer, start
-from sandbox import get, request
+from tests.lib.sandbox import get, request
 
 # isort: split
 from tests.lib.harness import ROOT, Failure, check, step

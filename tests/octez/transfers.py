@@ -7,7 +7,7 @@ import random
 import time
 
 from payments import KERNEL, dsn
-from sandbox import get
+from tests.lib.sandbox import get
 
 # isort: split
 from tests.lib.harness import check, step

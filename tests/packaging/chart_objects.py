@@ -16,8 +16,8 @@ import yaml
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2]))
 from tests.lib import pypi
 from tests.lib.harness import ROOT, Cluster, check, main, step
-from tests.kubernetes.images import PROGRAMS
-from tests.kubernetes.release import manual
+from tests.lib.manual import manual
+from tests.lib.release import CHART_PROGRAMS
 
 CHART = ROOT / "packaging/helm/dsn-node"
 REQUIRED = {"image": "dsn:test", "keysSecret": "keys", "committeeConfigMap": "committee"}
@@ -175,7 +175,7 @@ def containers_of(objects):
 
 def check_flags(cluster, objects):
     """The programs parse their flags and exit, because there is no committee.json."""
-    programs = {pathlib.Path(path).name: cluster.build / path for path in PROGRAMS}
+    programs = {pathlib.Path(path).name: cluster.build / path for path in CHART_PROGRAMS}
     given = []
     for container in containers_of(objects):
         if "--committee=/network/committee.json" in container.get("args", []):

@@ -13,7 +13,7 @@ import time
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2]))
 import tests.lib.package  # noqa: F401 (it puts the client on the path)
 from tests.lib.harness import check, main, step, until
-from tests.payments.network import MEMBERS, Network
+from tests.lib.payments_network import MEMBERS, Network
 from tests.payments.second_signatures import P256_SECRET, negated
 
 import dsn  # isort: skip

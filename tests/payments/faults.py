@@ -7,7 +7,7 @@ from tests.lib.harness import step, until
 from tests.lib.namespaces import NotPermitted
 from tests.lib.release import skip
 from tests.payments.disks import Disks
-from tests.payments.network import MEMBERS, SEQUENCERS
+from tests.lib.payments_network import MEMBERS, SEQUENCERS
 from tests.payments.second_signatures import ADMITTED_SECONDS, Users
 
 USERS = 32

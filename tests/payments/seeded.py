@@ -22,7 +22,7 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2]))
 from tests.lib.harness import check, main, step, until
 from tests.payments.faults import Faults, NoFaults
 from tests.payments.model import TRAPPING_DEPOSIT, Model
-from tests.payments.network import BRIDGE, MEMBERS, PROGRAMS, Network
+from tests.lib.payments_network import BRIDGE, MEMBERS, PROGRAMS, Network
 from tests.payments.traffic import AT_ONCE, TEZ, TOKENS, UNITS, WAIT, Traffic, plan
 
 import dsn  # isort: skip

@@ -17,7 +17,7 @@ import dsn
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2]))
 from tests.lib.bank import BRIDGE, unbase58
-from tests.lib.harness import EXPORT, TRANSACTIONS, check, free_port_base, main, step, until
+from tests.lib.harness import check, free_port_base, main, step, until
 from tests.lib.sequencer import Sequencer, digest
 from tests.lib.state_world import StateWorld, account
 from tests.lib.wallet_user import TEZ, Stream, User, balance_path
@@ -111,12 +111,9 @@ def stuck(world):
     world.start_sequencer()
     port = free_port_base(3)
     urls = [f"http://127.0.0.1:{number}" for number in (port + 1, world.api, port)]
-    other = world.spawn([world.build / "sequencer/dsn-sequencer", "--committee", world.committee, "--rollup-node-url",
-                         world.rollup_url, "--rpc-port", port, "--primary-node-url", world.url(2, EXPORT),
-                         "--worker-node-url", world.url(2, TRANSACTIONS)], "other")
-    observer = world.spawn([world.build / "observer/dsn-observer", "--committee", world.committee, "--http-port",
-                            port + 1, "--export-listen", f"127.0.0.1:{port + 2}", "--data-dir",
-                            world.directory / "observer", "--sequencer-url", world.api_url], "observer")
+    other = world.spawn(world.sequencer_command(port, world.rollup_url, nodes=[2]), "other")
+    observer = world.spawn(
+        world.observer_command(world.directory / "observer", port + 1, "--sequencer-url", world.api_url), "observer")
     lost, good, gateway = (User(number, world.api + 1) for number in (world.api, port, port + 1))
     good.deposit(ALICE, 10)
     for user in lost, good:

@@ -7,7 +7,6 @@ import json
 import pathlib
 import shutil
 import sys
-import urllib.request
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2]))
 from tests.lib.bank import BRIDGE
@@ -15,7 +14,7 @@ from tests.lib.harness import Cluster, check, free_port_base, main, step, until
 from tests.lib.sequencer import Sequencer, digest
 from tests.lib.state_world import StateWorld
 from tests.lib.wallet_user import TEZ, Json, Stream, User, balance_path, signer
-from tests.lib.web import request
+from tests.lib.web import request, send
 
 KERNEL = "tests/sequencer/kernel_outcomes.wasm"
 ALICE, BOB, CAROL = signer(1), signer(2), signer(3)
@@ -83,8 +82,9 @@ def lists(user: User, first: Json) -> None:
         check(len(user.get(f"/v1/outcomes?{query}")["outcomes"]) == count, f"{query}: expected {count}")
     for route in "value", "subkeys", "final":
         url = f"http://127.0.0.1:{user.port}/state/{route}?path=/state/calls&after={first['preblock']}"
-        with urllib.request.urlopen(url) as reply:
-            check(int(reply.headers["DSN-Preblock"]) >= everything[-1]["preblock"], f"{route}: {reply.headers}")
+        reply = send(url)
+        check(reply.status == 200 and int(reply.headers["DSN-Preblock"]) >= everything[-1]["preblock"],
+              f"{route}: {reply}")
     for path in "/v1/state?path=/index", "/v1/state?path=/index&final=true", "/state/value?path=/index":
         expect_error(user, path + "&after=999999&timeout_ms=20", 503, "behind")
     expect_error(user, "/v1/outcomes/item-9?wait=final&timeout_ms=20", 404, "not_found")

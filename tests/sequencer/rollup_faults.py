@@ -22,7 +22,7 @@ import time
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2]))
 from tests.lib import harness
-from tests.lib.harness import EXPORT, TRANSACTIONS, Cluster, check, check_dense, free_port_base, main, step, until
+from tests.lib.harness import Cluster, check, check_dense, free_port_base, main, step, until
 from tests.lib.sequencer import digest, root_of
 from tests.lib.web import request
 
@@ -126,12 +126,10 @@ class World(Cluster):
     def start_sequencer(self, which, count):
         nodes = [1 + (which + i) % self.count for i in range(2)]
         process = self.spawn(
-            [self.build / "sequencer/dsn-sequencer", "--committee", self.committee, "--kernel",
-             self.directory / "kernel.wasm", "--rpc-addr", "127.0.0.1", "--rpc-port", self.ports + 1 + which,
-             "--rollup-node-url", f"http://127.0.0.1:{self.ports}", "--batching-keys", KEYS,
-             "--primary-node-url", ",".join(self.url(n, EXPORT) for n in nodes),
-             "--worker-node-url", ",".join(self.url(n, TRANSACTIONS) for n in nodes),
-             "--sequencers", count, "--node-id", which + 1, "--log-level", "debug"], f"sequencer-{which + 1}")
+            self.sequencer_command(self.ports + 1 + which, f"http://127.0.0.1:{self.ports}", "--rpc-addr", "127.0.0.1",
+                                   "--kernel", self.directory / "kernel.wasm", "--batching-keys", KEYS,
+                                   "--sequencers", count, "--node-id", which + 1, "--log-level", "debug", nodes=nodes),
+            f"sequencer-{which + 1}")
         if which < len(self.sequencers):
             self.sequencers[which] = process
         else:

@@ -8,8 +8,8 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[3]))
 from docs.verify_proof import BASE, ORDER, P, add, decode, encode, multiply
 from tests.lib.bond_interpreter import Contract, enter_pytezos, possession
 from tests.lib.bond_statements import TEZ
+from tests.lib.formats import digest, hash_scalar, uint
 from tests.lib.harness import check, main, step
-from tests.docs.second_reading import digest, hash_scalar, uint
 
 NETWORK = bytes(32)
 TORSION = decode(bytes.fromhex("26e8958fc2b227b045c3f489f2ef98f0d5dfac05d3c63339b13802886d53fc05"))  # of order 8

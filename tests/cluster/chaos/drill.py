@@ -22,12 +22,12 @@ import time
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[3]))
 from tests.cluster.chaos.drill_site import ROOM, SPARE, Site
+from tests.lib.bad_disks import damage_batches
 from tests.lib.bank import USER
 from tests.lib.harness import EXPORT, TRANSACTIONS, check, die_with_parent, main, step, until
 from tests.lib.prometheus import RULES, longest
 from tests.lib.quorum import Quorum
 from tests.lib.web import answer_of, ask
-from tests.cluster.node.stores import damage_batches
 
 FOR_EVER = 3600
 ONE_LESS = "MemberAway NoSpareMember"

@@ -10,37 +10,15 @@ import pathlib
 import random
 import signal
 import sys
-import time
 from collections.abc import Sequence
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[3]))
-from tests.cluster.chaos.power import VolatileCluster
 from tests.lib.audit import LEVELS
+from tests.lib.bad_disks import Members
 from tests.lib.harness import Acknowledged, check, check_delivered, check_dense, main, step, until
-from tests.lib.living import LivingCluster
 
 ALL = (1, 2, 3, 4)
 OTHERS, CARRIER = ALL[:3], ALL[3]
-
-
-class Members(VolatileCluster, LivingCluster):
-    """A committee that can change, on disks that forget what was not synced."""
-
-    def cut_power(self, nodes: Sequence[int], within: float) -> None:
-        """At a random moment of the next `within` seconds. The nodes then start again."""
-        time.sleep(self.random.uniform(0, within))
-        self.kill9(*nodes)
-        for n in nodes:
-            self.lose_power(n, part=self.random.random() < 0.5)
-            self.start(n)
-
-    def wait_for_line(self, nodes: Sequence[int], text: str) -> None:
-        def is_logged() -> bool:
-            for n in nodes:
-                check(self.nodes[n].is_alive(), f"node {n} ended: {self.nodes[n].tail()}")
-            return any(text in self.nodes[n].log.read_text(errors="replace") for n in nodes)
-
-        until(is_logged, 60, f"one of nodes {nodes} logs {text!r}")
 
 
 def strand_transactions(cluster: Members, prefix: str) -> list[Acknowledged]:

@@ -13,7 +13,7 @@ import signal
 import sys
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[3]))
-from tests.cluster.chaos.power import VolatileCluster
+from tests.lib.bad_disks import VolatileCluster
 from tests.lib.harness import check, check_delivered, check_dense, main, step, until
 
 PRELUDE = """

@@ -19,12 +19,6 @@ def dsn(cluster, *words, code=0):
     return cluster.run(cluster.tool("dsn"), *words, "--committee", cluster.committee, code=code).stdout
 
 
-def save(cluster, value):
-    path = cluster.new_file("answer", ".json")
-    path.write_text(json.dumps(value))
-    return path
-
-
 def order(observer):
     """The answer to a new transaction, once the observer has it."""
     text = observer.cluster.new_file("transaction", "").name.encode()
@@ -62,10 +56,10 @@ def check_operators(cluster):
 
 
 def check_receipts(cluster, early):
-    check("node-" in dsn(cluster, "verify-receipt", save(cluster, early["receipt"])), "a receipt of the first epoch")
+    check("node-" in dsn(cluster, "verify-receipt", cluster.save(early["receipt"])), "a receipt of the first epoch")
     receipt = json.loads(cluster.receipt(6, "late"))
-    check("node-6 promised" in dsn(cluster, "verify-receipt", save(cluster, receipt)), "a receipt of a new key")
-    dsn(cluster, "verify-receipt", save(cluster, dict(receipt, epoch=1)), code=1)
+    check("node-6 promised" in dsn(cluster, "verify-receipt", cluster.save(receipt)), "a receipt of a new key")
+    dsn(cluster, "verify-receipt", cluster.save(dict(receipt, epoch=1)), code=1)
 
 
 def check_shown(observer, events):
@@ -84,7 +78,7 @@ def check_shown(observer, events):
 def check_proof(observer, sent):
     cluster, proof = observer.cluster, observer.get(f"/v1/transactions/{sent['hash']}/proof")
     for handovers, code in ((proof["handovers"], 0), ("", int(sent["receipt"]["epoch"] > 0))):
-        path = save(cluster, dict(proof, handovers=handovers))
+        path = cluster.save(dict(proof, handovers=handovers))
         dsn(cluster, "verify-proof", path, code=code)
         cluster.run(sys.executable, ROOT / "docs/verify_proof.py", "--committee", cluster.committee, path, code=code)
 

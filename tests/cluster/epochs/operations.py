@@ -26,16 +26,14 @@ from tests.lib import harness
 from tests.lib.committee_record import committee_record
 from tests.lib.harness import (EXPORT, TRANSACTIONS, Failure, Process, Submitter, check, check_delivered,
                                        check_dense, free_port_base, main, step, until)
-from tests.lib.living import LivingCluster
+from tests.lib.living import ALARM, OWN_CHANGES_MAX, LivingCluster
 from tests.lib.rollup import Rollup, check_history
 from tests.lib.rollup_double import serve_as_rollup
 from tests.lib.web import fetch
 
 MEMBERS_MIN = 4
-OWN_CHANGES_MAX = 4  # that a member may make without a quorum
 STRETCH_MAX = 8  # operations for which the sequencer stays up or down
 RETENTIONS = (("--retain", "1"), ("--retain", "50"), ("--retain-bytes", "1KiB"))
-ALARM = re.compile("EQUIVOCATION|SIGNATURE|ALARM|signed with our key|two certificates|another pre-block than ours")
 
 
 def get_json(port: int, path: str) -> Any:

@@ -9,12 +9,10 @@ import sys
 from typing import Any
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[3]))
-from tests.lib.harness import ROOT, check, main, step, until
+from tests.lib import formats
+from tests.lib.harness import check, main, step, until
 from tests.lib.living import LivingCluster
 from tests.lib.observer import Observer
-
-sys.path.append(str(ROOT / "tests/docs"))
-import second_reading as formats  # noqa: E402  pylint: disable=wrong-import-position
 
 SCOPE_RECEIPT = 16
 

@@ -13,15 +13,13 @@ from typing import Any
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[3]))
 from tests.cluster.epochs.followers import Probe
+from tests.lib import package, proofs
 from tests.lib.harness import EXPORT, ROOT, TRANSACTIONS, Process, check, free_port_base, main, step, until
 from tests.lib.living import LivingCluster
 from tests.lib.observer import Observer
 from tests.lib.web import fetch
 
-sys.path.append(str(ROOT / "tests/clients"))
-from tests.lib import package  # noqa: E402  pylint: disable=wrong-import-position
-import proofs  # noqa: E402  pylint: disable=wrong-import-position
-from dsn import proof as verifier  # noqa: E402  pylint: disable=wrong-import-position
+from dsn import proof as verifier  # isort: skip
 
 TRUST = "--trust-retired-keys"
 ONLINE = {

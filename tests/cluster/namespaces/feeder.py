@@ -1,7 +1,9 @@
 """A feeder writes only the pages of its namespace, and an observer of that namespace pins the same pages on IPFS."""
 
 from tests.lib.harness import check, step
-from tests.lib.ipfs import Feeder, Kubo, Observer, cid
+from tests.lib.feeder import Feeder
+from tests.lib.ipfs import Kubo, cid
+from tests.lib.observer import Observer
 
 MARKS = "in-zero", "in-one"
 

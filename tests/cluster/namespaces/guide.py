@@ -19,12 +19,11 @@ from tests.lib import release
 from tests.lib.bank import BRIDGE, USER
 from tests.lib.harness import EXPORT, ROOT, TRANSACTIONS, check, free_port_base, main, step, until
 from tests.lib.living import LivingCluster
+from tests.lib.manual import namespace_entry, namespace_steps
 from tests.cluster.namespaces.feeder import check_feeders
 
-PAGE = (ROOT / "docs/operate/namespaces.md").read_text()
-MOTION, ORIGINATION, SERVICES, (FOLLOWING,), (DOCTOR,) = (
-    block.replace("\\\n", "").splitlines() for block in re.findall(r"^```sh\n(.*?)^```$", PAGE, re.S | re.M))
-ENTRY = re.search(r"^```json\n(.*?)^```$", PAGE, re.S | re.M)[1]
+MOTION, ORIGINATION, SERVICES, (FOLLOWING,), (DOCTOR,) = namespace_steps()
+ENTRY = namespace_entry()
 ROLLUP = "sr1RYurGZtN8KNSpkMcCt9CgWeUaNkzsAfXf"
 NAMES = "acme", "bolt", "corp", "dyne"
 

@@ -17,12 +17,13 @@ import sys
 import tempfile
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[3]))
-from tests.cluster.chaos.power_handovers import ALL, Members
-from tests.cluster.epochs.operations import ALARM, OWN_CHANGES_MAX
+from tests.lib.bad_disks import Members
 from tests.lib.committee_record import committee_record
 from tests.lib.harness import check, check_delivered, check_dense, check_same, main, step, until
+from tests.lib.living import ALARM, OWN_CHANGES_MAX
 from tests.lib.rollup_double import serve_as_rollup
 
+ALL = (1, 2, 3, 4)
 HELD, BUSY, IDLE = (0, 1), 2, 3
 SIGNED = 1
 LIMITS = (("--retain", 40, "--retain-bytes", "16MiB"), ("--retain-bytes", "8MiB"),

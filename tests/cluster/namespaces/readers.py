@@ -12,7 +12,6 @@ import sys
 import threading
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[3]))
-from tests.cluster.epochs.followers import save
 from tests.lib import package
 from tests.lib.harness import EXPORT, ROOT, TRANSACTIONS, check, free_port_base, main, step, until
 from tests.lib.living import LivingCluster
@@ -101,15 +100,15 @@ def check_proofs(cluster, observer, sent, receipt):
         for client in python, javascript:
             said = client(cluster, observer.port, 1, "verify", hash_of(text))
             check(said == sent[text], f"{client.__name__} proves {text}: {said}")
-    proof = save(cluster, observer.get(f"/v1/transactions/{hash_of('python-1')}/proof"))
+    proof = cluster.save(observer.get(f"/v1/transactions/{hash_of('python-1')}/proof"))
     for verifier in [cluster.tool("dsn"), "verify-proof"], [sys.executable, ROOT / "docs/verify_proof.py"]:
         command = *verifier, "--committee", cluster.committee, proof
         expect(cluster.run(*command, code=1).stderr, "of namespace 1; expected namespace 0")
         expect(cluster.run(*command, "--namespace", 1, code=1).stderr, "a retired committee signed it")
         cluster.run(*command, "--namespace", 1, "--observer-url", url(observer.port))
-    expect(tool(cluster, 1, "verify-receipt", save(cluster, receipt)), f"in pre-block {receipt['index']}")
-    expect(tool(cluster, 2, "verify-receipt", save(cluster, receipt), code=1), "of namespace 1; expected namespace 2")
-    expect(tool(cluster, 2, "verify-receipt", save(cluster, dict(receipt, namespace=2)), code=1), "no member")
+    expect(tool(cluster, 1, "verify-receipt", cluster.save(receipt)), f"in pre-block {receipt['index']}")
+    expect(tool(cluster, 2, "verify-receipt", cluster.save(receipt), code=1), "of namespace 1; expected namespace 2")
+    expect(tool(cluster, 2, "verify-receipt", cluster.save(dict(receipt, namespace=2)), code=1), "no member")
     step("proofs and receipts hold in their namespace only, and retired keys need the link")
 
 
@@ -238,7 +237,7 @@ def test(args, directory, clusters):
     sent["posted"] = receipt["index"]
     network = observer.get("/v1/status")["network"]
     check((network["namespace"], network["epoch"], network["handover"]) == (1, 1, None), f"{network}")
-    tool(cluster, 1, "verify-proof", save(cluster, observer.get(f"/v1/transactions/{hash_of('python-1')}/proof")))
+    tool(cluster, 1, "verify-proof", cluster.save(observer.get(f"/v1/transactions/{hash_of('python-1')}/proof")))
     for member in 1, 2, 3:
         cluster.rekey(member)
     observer.process.kill()

@@ -132,13 +132,12 @@ def rollup(site: Site) -> None:
             "--rollup-address", ADDRESS, "--rpc-port", site.base + 4, "--block-time", "100ms", "--kernel"]
     foreign = site.spawn([*node, site.directory / "other.wasm"], "rollup")
     until(lambda: is_listening(site.base + 4), 60, foreign.tail)
-    links = ("--committee", site.committee, "--rollup-node-url", f"http://127.0.0.1:{site.base + 4}",
-             "--primary-node-url", site.url(1, EXPORT), "--rpc-port", site.base + 5)
-    feeder = site.spawn([site.build / "sequencer/dsn-feeder", *links, "--pages-dir", site.directory / "pages",
-                         "--data-dir", site.directory / "feeder"], "feeder")
+    port, url = site.base + 5, f"http://127.0.0.1:{site.base + 4}"
+    feeder = site.spawn(site.feeder_command(port, url, "--pages-dir", site.directory / "pages",
+                                            "--data-dir", site.directory / "feeder"), "feeder")
     site.logs_both(feeder, "its progress is ignored")
     feeder.kill()
-    site.refuses(site.build / "sequencer/dsn-sequencer", *links, "--worker-node-url", site.url(1, TRANSACTIONS), code=1)
+    site.refuses(*site.sequencer_command(port, url), code=1)
     foreign.kill()
     site.refuses(*node, site.directory / "own.wasm", code=2)
 

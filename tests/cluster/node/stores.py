@@ -14,29 +14,11 @@ import shutil
 import sys
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[3]))
+from tests.lib.bad_disks import damage_batches
 from tests.lib.harness import Cluster, check, check_delivered, check_same, main, step, until
 
 COUNT = 4
 TRANSACTIONS = 300
-
-
-def damage_batches(cluster, n):
-    """One bit in every third transaction of the batch log; how many that were."""
-    changed = 0
-    for path in sorted((cluster.data(n) / "batches").glob("*.log")):
-        data = bytearray(path.read_bytes())
-        at = data.find(b"load-")
-        places = []
-        while at >= 0:
-            places.append(at)
-            at = data.find(b"load-", at + 1)
-        with open(path, "r+b") as file:
-            for place in places[::3]:
-                file.seek(place)
-                file.write(bytes([data[place] ^ 4]))
-                changed += 1
-    check(changed > 20, f"the batch log of node {n} has {changed} transactions to damage")
-    return changed
 
 
 def damage_tables(cluster, n):

@@ -16,7 +16,7 @@ from tests.lib.dev_network import Dev
 from tests.lib.harness import PATIENCE, check, main, step, until
 from tests.lib.pypi import install
 from tests.lib.wallet_user import TEZ, Json, User, balance_path, signer
-from tests.lib.web import request
+from tests.lib.web import request, send
 
 VALIDATOR = "openapi-spec-validator==0.7.2"
 ALICE, BOB = signer(1), signer(2)
@@ -98,14 +98,12 @@ def read_everything(user: RecordingUser, paid: Json) -> None:
 
 def a_page_may_read(user: RecordingUser, index: int) -> None:
     origin = {"Origin": "http://localhost:3000"}
-    value = urllib.request.Request(f"{user.url}/state/value?path={balance_path(BOB)}", headers=origin)
-    with urllib.request.urlopen(value) as reply:
-        check(int(reply.headers["DSN-Preblock"]) >= index, f"{reply.headers}")
-        exposed = reply.headers.get_all("Access-Control-Expose-Headers")
-        check(exposed == ["DSN-Preblock", "DSN-Rollup", "DSN-Chain"], f"{reply.headers}")
-    preflight = urllib.request.Request(user.rollup["rollup_node_url"] + "/l1/deposit", headers=origin, method="OPTIONS")
-    with urllib.request.urlopen(preflight) as reply:
-        check(reply.headers["Access-Control-Allow-Origin"] == "*", f"the rollup node: {reply.headers}")
+    reply = send(f"{user.url}/state/value?path={balance_path(BOB)}", headers=origin)
+    check(reply.status == 200 and int(reply.headers["DSN-Preblock"]) >= index, f"{reply}")
+    exposed = reply.headers.get_all("Access-Control-Expose-Headers")
+    check(exposed == ["DSN-Preblock", "DSN-Rollup", "DSN-Chain"], f"{reply.headers}")
+    reply = send(user.rollup["rollup_node_url"] + "/l1/deposit", headers=origin, method="OPTIONS")
+    check(reply.status // 100 == 2 and reply.headers["Access-Control-Allow-Origin"] == "*", f"the rollup node: {reply}")
 
 
 def test(args: argparse.Namespace, directory: pathlib.Path, clusters: list[Any]) -> None:

@@ -20,7 +20,7 @@ import threading
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[3]))
 from tests.lib.harness import HTTP, PATIENCE, Cluster, check, main, step, until
 from tests.lib.observer import Events, Observer
-from tests.cluster.node.access import answer
+from tests.lib.web import send
 
 DOCS = pathlib.Path(__file__).resolve().parents[3] / "docs"
 
@@ -46,7 +46,7 @@ def examples_of_the_manual(cluster, observer):
 
 def what_never_changes_has_a_tag(cluster, observer):
     url = f"http://127.0.0.1:{observer.port}/v1/transactions/{name_of(b'hello')}/proof"
-    for tag, code in ((answer(url)[1]["ETag"], "304"), ('"other"', "200")):
+    for tag, code in ((send(url).headers["ETag"], "304"), ('"other"', "200")):
         done = cluster.run("curl", "-so", "/dev/null", "-w", "%{http_code}", "-H", f"If-None-Match: {tag}", url)
         check(done.stdout == code, f"{tag}: {done.stdout}")
 

@@ -6,8 +6,8 @@ import sys
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[3]))
 from tests.lib.harness import Cluster, check, free_port_base, main, until
+from tests.lib.namespace_rollup import NamespaceRollup
 from tests.lib.replica_set import Replica, request
-from tests.cluster.namespaces.rollups import Rollup
 
 
 def test(args, directory, clusters):
@@ -15,7 +15,7 @@ def test(args, directory, clusters):
     clusters.append(cluster)
     cluster.make_committee()
     cluster.start_all("--init")
-    rollup = Rollup(cluster, 0)
+    rollup = NamespaceRollup(cluster, 0)
     rollup.start(args.build / "rollup-kernel/kernel.wasm", "inbox")
     rollup.wait_ready()
     port = Replica(cluster, "replica", free_port_base(2), "--sequencer-url", rollup.api).wait_ready().port

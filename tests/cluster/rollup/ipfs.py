@@ -19,9 +19,12 @@ import urllib.error
 import urllib.request
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[3]))
+from tests.lib.feeder import Feeder
 from tests.lib.harness import ROOT, check, main, step, until
-from tests.lib.ipfs import Feeder, Kubo, Observer, Server, cid
+from tests.lib.ipfs import Kubo, cid
 from tests.lib.living import LivingCluster
+from tests.lib.observer import Observer
+from tests.lib.server import Server
 
 INJECTION = "/local/batcher/injection"
 STATE = "/index", "/digest", "/epoch", "/authorities/1", "/state/app/root"
@@ -58,9 +61,9 @@ class RollupNode(Server):
         self.feeder, self.inbox = feeder, []
 
     def arguments(self):
-        return (self.cluster.build / "rollup-kernel/dsn-rollup", "--kernel", self.cluster.directory / "kernel.wasm",
-                "--data-dir", self.directory, "--rpc-port", self.port, "--block-time", "200ms",
-                "--exit-on-missing-page", "--preimages-endpoint", self.feeder.url)
+        return self.cluster.rollup_command(self.cluster.directory / "kernel.wasm", self.directory, self.port,
+                                           "--block-time", "200ms", "--exit-on-missing-page",
+                                           "--preimages-endpoint", self.feeder.url)
 
     def forward(self, path, body):
         if path.startswith(INJECTION):
@@ -302,7 +305,7 @@ def progress_is_read(kubo, observer):
     check((observer.metric("ipfs_last_index"), observer.metric("ipfs_skipped_preblocks")) == (120, 7), "it is misread")
     observer.stop()
     observer.start().wait_log("after 120 may be deleted unpublished")
-    check(b"dsn_observer_ipfs" not in observer.get("/metrics"), "metrics of an unused feature")
+    check("dsn_observer_ipfs" not in observer.get("/metrics"), "metrics of an unused feature")
     observer.stop()
     golden = (ROOT / "tests/golden/ipfs_v2.json").read_text()
     for wrong in ('"version": 2', '"version": 3'), ('"open": [', '"open": [' + f'"{"11" * 32}", ' * 61), ("[", "[1, "):

@@ -6,7 +6,7 @@ import pathlib
 import sys
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[3]))
-from tests.lib.harness import EXPORT, TRANSACTIONS, check, main, step, until
+from tests.lib.harness import check, main, step, until
 from tests.lib.living import LivingCluster
 from tests.lib.rollup import Rollup
 
@@ -17,20 +17,18 @@ def test(args, directory, clusters):
     rollup, url, kernel = Rollup(cluster), f"http://127.0.0.1:{cluster.rollup_port}", directory / "kernel.wasm"
     cluster.run(cluster.tool("dsn"), "pack-kernel", "--committee", cluster.committee, "--output", kernel,
                 "--application", "own", "--kernel", cluster.build / "tests/kernel/kernel_token_library.wasm")
-    cluster.spawn([cluster.build / "rollup-kernel/dsn-rollup", "--kernel", kernel, "--data-dir", directory / "rollup",
-                   "--block-time", "200ms", "--rpc-port", cluster.rollup_port], "rollup")
+    cluster.spawn(cluster.rollup_command(kernel, directory / "rollup", cluster.rollup_port, "--block-time", "200ms"),
+                  "rollup")
     for n in 1, 2, 3:
         cluster.start(n, "--init")
     cluster.start(4, "--init", "--retain", 1, "--retain-for", url, "--bridge-log", "/dsn/log")
     cluster.wait_ready()
-    follows = "--committee", cluster.committee, "--rollup-node-url", url, "--primary-node-url", cluster.url(1, EXPORT)
-    feeder = [cluster.build / "sequencer/dsn-feeder", *follows, "--pages-dir", directory / "pages", "--data-dir",
-              directory / "feeder", "--rpc-port", cluster.rollup_port + 2]
+    feeder = cluster.feeder_command(cluster.rollup_port + 2, url, "--pages-dir", directory / "pages",
+                                    "--data-dir", directory / "feeder")
     said = cluster.run(*feeder, "--prefix", "dsn/", code=2).stderr
     check("--prefix: expected a storage path" in said, said)
     cluster.spawn([*feeder, "--prefix", "/dsn"], "feeder")
-    sequencer = cluster.spawn([cluster.build / "sequencer/dsn-sequencer", *follows, "--kernel-state", "/dsn",
-                               "--worker-node-url", cluster.url(1, TRANSACTIONS), "--rpc-port", cluster.sequencer_port],
+    sequencer = cluster.spawn(cluster.sequencer_command(cluster.sequencer_port, url, "--kernel-state", "/dsn"),
                               "sequencer")
 
     applied = cluster.submit([1], "applied", "--count", 5, "--window", 1).finish()[-1].index

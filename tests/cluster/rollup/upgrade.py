@@ -10,7 +10,7 @@ import shutil
 import sys
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[3]))
-from tests.lib.harness import EXPORT, TRANSACTIONS, check, check_dense, main, step, until
+from tests.lib.harness import check, check_dense, main, step, until
 from tests.lib.held_compiler import environment, held, wait_compiling
 from tests.lib.living import LivingCluster
 from tests.lib.quorum import Quorum
@@ -33,7 +33,6 @@ class World(Rollup):
         built = cluster.build / "rollup-kernel/kernel.wasm"
         self.kernel.write_bytes(built.read_bytes().replace(OLD_PATH.encode(), NEW_PATH.encode()))
         self.url, self.feeder = (f"http://127.0.0.1:{cluster.rollup_port + more}" for more in (0, 2))
-        self.follows = "--committee", cluster.committee, "--rollup-node-url", self.url, "--primary-node-url", cluster.url(1, EXPORT)
         cluster.run(cluster.tool("dsn"), "pack-kernel", "--committee", cluster.committee, "--notice", 3, *FLAGS["dal"], "--output",
                     home / "kernel.wasm", "--kernel", built)
         cluster.spawn(cluster.rollup_command(home / "kernel.wasm", home / "rollup", cluster.rollup_port, *BLOCKS,
@@ -47,8 +46,7 @@ class World(Rollup):
         if self.sequencer:
             self.sequencer.kill()
         self.sequencer = cluster.spawn(
-            [cluster.build / "sequencer/dsn-sequencer", *self.follows, "--worker-node-url", cluster.url(1, TRANSACTIONS), "--rpc-port",
-             cluster.sequencer_port, *flags], "sequencer", environment=environment(cluster))
+            cluster.sequencer_command(cluster.sequencer_port, self.url, *flags), "sequencer", environment=environment(cluster))
 
     def is_in_epoch(self, what):
         epoch = f"{self.cluster.epoch:016x}"
@@ -73,8 +71,8 @@ def by_slots(world):
 
 def by_reveals(world):
     cluster, quorum = world.cluster, world.quorum
-    cluster.spawn([cluster.build / "sequencer/dsn-feeder", *world.follows, "--pages-dir", world.home / "pages", "--data-dir",
-                   world.home / "feeder", "--rpc-port", cluster.rollup_port + 2], "feeder")
+    cluster.spawn(cluster.feeder_command(cluster.rollup_port + 2, world.url, "--pages-dir", world.home / "pages",
+                                         "--data-dir", world.home / "feeder"), "feeder")
     quorum.decide("settings", (*FLAGS["reveal"], "--notice", 3))
     world.post(cluster.rollup_port, "/local/batcher/injection", [quorum.dsn("settings", "message", *quorum.file)])
     until(lambda: (world.value("/settings") or "")[:2] == "01", 60, "the second committee changes the settings")

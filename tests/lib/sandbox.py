@@ -15,6 +15,7 @@ PROGRAMS = "octez-node", "octez-client", "octez-baker", "octez-smart-rollup-node
 PROTOCOL = os.environ.get("OCTEZ_PROTOCOL", "PsUshuai9QapM5TGj1JpuVGkdxz5GykdnEvS6Rh8SUVrARvZLCY")
 COMMITMENT_LEVELS = 10
 SLOTS = "8,9"
+SAPLING = "/usr/share/zcash-params", "/usr/local/share/zcash-params", os.path.expanduser("~/.zcash-params")
 
 
 def require_programs():

@@ -4,7 +4,7 @@ import contextlib
 import json
 import signal
 
-from tests.lib.harness import EXPORT, TRANSACTIONS, Cluster, check, free_port_base, until
+from tests.lib.harness import Cluster, check, free_port_base, until
 from tests.lib.web import fetch
 
 BRIDGE = "KT18amZmM5W7qDWVt2pH6uj7sCEd3kbzLrHT"
@@ -38,10 +38,8 @@ class Network(Cluster):
             return self.observer_command(home, self.ports[name], "--sequencer-url", self.urls["sequencer-1"],
                                          "--public-rollup-node-url", self.urls["rollup"])
         members = (1, 2) if name == "sequencer-1" else (3, 4)
-        return [self.build / "sequencer/dsn-sequencer", "--committee", self.committee, "--kernel", self.kernel,
-                "--data-dir", home, "--rollup-node-url", self.urls["rollup"], "--rpc-port", self.ports[name],
-                "--primary-node-url", ",".join(self.url(n, EXPORT) for n in members),
-                "--worker-node-url", ",".join(self.url(n, TRANSACTIONS) for n in members)]
+        return self.sequencer_command(self.ports[name], self.urls["rollup"], "--kernel", self.kernel,
+                                      "--data-dir", home, nodes=members)
 
     def launch(self):
         self.make_committee()

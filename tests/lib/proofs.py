@@ -1,15 +1,12 @@
 """Proofs made here, with keys made here, and every way of spoiling a proof.
 
-The formats come from tests/docs/second_reading.py, which follows the protocol's page and shares no line with what is
+The formats come from formats.py, which follows the protocol's page and shares no line with what is
 tested. `spoilt` takes any proof, also one of a real network: each change alone must make it worthless.
 """
 
 import copy
-import pathlib
-import sys
 
-sys.path.append(str(pathlib.Path(__file__).resolve().parent.parent / "docs"))
-import second_reading as formats  # noqa: E402  pylint: disable=wrong-import-position
+from tests.lib import formats
 
 HEADER_FIELDS = {"version": 0, "epoch": 1, "index": 9, "previous": 17, "leader": 49, "round": 81, "timestamp": 89,
                  "payload": 97, "batches": 129, "transactions": 133, "bytes": 137, "delayed": 145}
