@@ -119,7 +119,8 @@ def level_of(n):
 
 
 class Load:
-    """One client for each node, all the time, with what it was promised."""
+    """One client for each node, all the time, with what it was promised. Its timeout frees it from a connection that a
+    partition has left half open, and fails no check."""
 
     def __init__(self, cluster, interval="20ms"):
         self.cluster = cluster
@@ -127,7 +128,7 @@ class Load:
         self.taken = {}
         for n in range(1, cluster.count + 1):
             self.submitters[n] = Submitter(cluster, [cluster.url(n, TRANSACTIONS)], f"load-{n}", "--interval", interval,
-                                           level=level_of(n))
+                                           "--timeout", "20s", level=level_of(n))
             self.taken[n] = 0
 
     def take(self):

@@ -5,8 +5,9 @@
  *     failed SEQUENCE CODE ENDPOINT
  *
  * A few are on their way at any time, going round the endpoints; SIGTERM or --count ends it, once
- * the answers that are due have come. A failed one may be in the stream all the same: nobody
- * promised that it is not. */
+ * the answers that are due have come. After SIGTERM it waits at most LINGER_US for them, and prints
+ * nothing of the rest. A failed one may be in the stream all the same: nobody promised that it is
+ * not. */
 #include <inttypes.h>
 #include <signal.h>
 #include <stdio.h>
@@ -18,7 +19,7 @@
 #include "common/config/config.h"
 
 #define SIZE_MAX_BYTES 65536u
-#define ANSWER_MS      20000u
+#define LINGER_US      20000000u
 
 struct settings {
     struct config_list endpoint;
@@ -28,6 +29,7 @@ struct settings {
     uint32_t window;
     uint32_t namespace;
     uint64_t interval;
+    uint64_t timeout;
     uint64_t count;
     uint64_t size;
 };
@@ -44,6 +46,8 @@ static const struct config_field fields[] = {
     {"level", CONFIG_CHOICE, FIELD(level), "committed", 0, 0, levels, "what to wait for", 'l'},
     {"window", CONFIG_U32, FIELD(window), "8", 1, 1000, NULL, "on their way at once", 'w'},
     {"interval", CONFIG_DURATION, FIELD(interval), "1ms", 0, 0, NULL, "least time between two", 0},
+    {"timeout", CONFIG_DURATION, FIELD(timeout), "1h", 1000, 3600000000, NULL,
+     "of each; by default the test's own deadline comes first", 0},
     {"count", CONFIG_U64, FIELD(count), "0", 0, 0, NULL, "stop after so many; 0: never", 'n'},
     {"size", CONFIG_SIZE, FIELD(size), "64", 32, SIZE_MAX_BYTES, NULL, "bytes of each", 's'},
     NAMESPACE_FIELD(struct settings),
@@ -103,7 +107,7 @@ static void send_one(struct submitter *submitter)
         CHECK(fseek(submitter->file, (long)(number * settings->size), SEEK_SET) == 0 &&
               fread(transaction, settings->size, 1, submitter->file) == 1);
     if (client_submit(channel, (enum client_level)settings->level, transaction, settings->size,
-                      ANSWER_MS, (void *)(uintptr_t)number) != OK)
+                      (uint32_t)(settings->timeout / 1000), (void *)(uintptr_t)number) != OK)
         return;
     submitter->next++;
     submitter->outstanding++;
@@ -139,8 +143,9 @@ static int wait_ms(const struct submitter *submitter)
 static void run(struct submitter *submitter)
 {
     const struct settings *settings = &submitter->settings;
+    uint64_t end_us = UINT64_MAX;
 
-    while (is_sending(submitter) || submitter->outstanding > 0) {
+    while (is_sending(submitter) || (submitter->outstanding > 0 && now_us() < end_us)) {
         uint64_t due = submitter->sent_us + settings->interval;
         struct client_event *event;
         if (is_sending(submitter) && submitter->outstanding < settings->window && now_us() >= due)
@@ -148,6 +153,7 @@ static void run(struct submitter *submitter)
         event = client_wait(submitter->client, wait_ms(submitter));
         if (event != NULL) take_answer(submitter, event);
         client_event_free(submitter->client, event);
+        if (interrupted && end_us == UINT64_MAX) end_us = now_us() + LINGER_US;
     }
 }
 
