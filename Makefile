@@ -28,17 +28,16 @@ programs: ## build only the programs, without installing test tools
 build: setup ## build every program and test into build/release
 	@./scripts/build.sh $(BUILD)
 
-test: setup ## every test once, most under ASan + UBSan; ends with "N passed, N failed" (TESTS="unit cluster_dal": only these)
-	@./scripts/setup.sh lint
-	@./scripts/test.sh $(TESTS)
+test: setup ## every feature once, mostly under ASan + UBSan; ends with "N passed, N failed" (TESTS="unit cluster_dal": only these)
+	@./scripts/test.sh --install-linters $(TESTS)
 
-test-full: build ## also the long searches and live earlier releases, and each test with and without sanitizers (TESTS)
+test-full: build ## also the long searches and live earlier releases, and each test whole, with and without sanitizers (TESTS)
 	@./scripts/setup.sh lint
 	@./scripts/test.sh --full $(TESTS)
 
 test-quick: build ## unit, golden and lint tests only
 	@./scripts/setup.sh lint
-	@meson test -C $(BUILD) --suite unit --suite golden --suite lint --no-suite full --print-errorlogs
+	@TEST_SHORT=1 meson test -C $(BUILD) --suite unit --suite golden --suite lint --no-suite full --print-errorlogs
 
 DEMO_TARGETS := consensus/node/dsn-node consensus/tools/dsn consensus/tools/dsn-spammer observer/dsn-observer \
 	rollup-kernel/dsn-rollup rollup-kernel/kernel.wasm sequencer/dsn-sequencer \

@@ -12,6 +12,9 @@
 # With KERNEL_WRAPPER=FILE.c that file stands between kernel and applications: it defines application_log and
 # application_counter, and the real ones are inner_application_log and inner_application_counter (tests).
 #
+# With BUILT_KERNELS=DIRECTORY a kernel is copied from there if the same command has made it. The test runner passes an
+# empty directory to its two builds.
+#
 # The same sources and tools give the same bytes: no paths, dates or host names get in. The result is checked with
 # every WebAssembly feature after the MVP switched off. rollup-kernel/README.md tells what each option is for.
 set -eu
@@ -30,6 +33,17 @@ work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 kept=${kept:-$work}
 newest=$(ls -td scripts/build_kernel.sh scripts/kernel_* common/format/* common/wallet/* common/wrapped/* $kernel/* $kernel/*/* rollup-kernel/application/* | head -n 1)
+
+built=
+if [ -n "${BUILT_KERNELS:-}" ]; then
+    settings="${output##*.},$application,$kernel_file,$wrapper,${KERNEL_WRAPPER:-},${WALLETS:-},${STEP_LIMIT:-},$*"
+    built=$BUILT_KERNELS/$(echo "$settings" | sha256sum | cut -c -64)
+    if [ -n "$(find "$built" -newer "$newest" 2>&-)" ]; then
+        cp "$built" "$output"
+        exit
+    fi
+fi
+keep_built() { [ -z "$built" ] || { cp "$output" "$built.$$" && mv "$built.$$" "$built"; }; }
 
 resources=$(clang -print-resource-dir)
 target="--target=wasm32-unknown-unknown -mcpu=mvp -Oz -ffunction-sections -fdata-sections"
@@ -82,6 +96,7 @@ if [ "${output%.a}" != "$output" ]; then
     clang $common -fno-lto $warnings -c "$kernel/memory.c" -o "$work/memory.o"
     rm -f "$output"
     llvm-ar rcsD "$output" "$work/dsn_kernel.o" "$work/memory.o"
+    keep_built
     exit
 fi
 
@@ -215,4 +230,5 @@ wasm-objdump -d "$work/kernel.wasm" | awk '
     END { if (problem) print "the kernel has " problem; exit problem != "" }' >&2
 is_mvp "$work/kernel.wasm"
 mv "$work/kernel.wasm" "$output"
+keep_built
 echo "kernel.wasm: $(wc -c <"$output") bytes"

@@ -1,3 +1,3 @@
 #!/usr/bin/env bash
-# `make test` without the installation of tools. --help lists the options.
+# `make test` without the installation of packages. --help lists the options.
 exec python3 "$(dirname "$0")/../tests/runner/run_tests.py" "$@"

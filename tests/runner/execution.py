@@ -92,7 +92,8 @@ def reap(running: list[Running]) -> Iterator[Outcome]:
 def execute(cases: list[Case], jobs: int, is_idle: Callable[[], bool] = lambda: False) -> Iterator[Outcome]:
     """Yields each outcome when its test ends. Tests that need the machine for themselves run last.
 
-    While `is_idle()`, up to half as many tests again run beside the `jobs`. These only compute, and start no network.
+    While `is_idle()`, up to as many tests again run beside the `jobs`. Those that only compute are taken first, because
+    a network that is idle now may need the CPU later.
     """
     queue = sorted(cases, key=lambda case: not case.is_parallel)
     running: list[Running] = []
@@ -103,7 +104,8 @@ def execute(cases: list[Case], jobs: int, is_idle: Callable[[], bool] = lambda: 
             free = jobs - sum(share(test.case) for test in running if test not in extra)
             if queue and (not running or (queue[0].is_parallel and share(queue[0]) <= free)):
                 running.append(Running(queue.pop(0)))
-            elif is_idle() and len(extra) < jobs // 2 and (case := next(filter(only_computes, queue), None)):
+            elif is_idle() and len(extra) < jobs and queue and queue[0].is_parallel:
+                case = next(filter(only_computes, queue), queue[0])
                 queue.remove(case)
                 extra.append(Running(case))
                 running.append(extra[-1])

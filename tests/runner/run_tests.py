@@ -3,6 +3,7 @@
 
 import argparse
 import collections
+import concurrent.futures
 import dataclasses
 import fnmatch
 import os
@@ -10,6 +11,7 @@ import pathlib
 import signal
 import subprocess
 import sys
+import tempfile
 import time
 
 from execution import IdleCpus, Outcome, execute
@@ -20,8 +22,10 @@ ROOT = pathlib.Path(__file__).resolve().parents[2]
 PLAIN, SANITIZED = (ROOT / "build/release").resolve(), (ROOT / "build/sanitize").resolve()
 TIMES = ROOT / "build/test-times.tsv"
 
-# With sanitizers, -O1 compiles twice as fast as -O2, and -g1 is enough for their stack traces.
-SANITIZER_OPTIONS = ["-Db_sanitize=address,undefined", "-Db_lundef=false", "-Doptimization=1", "-Dc_args=-g1"]
+# With sanitizers, -O1 compiles twice as fast as -O2, and -g1 is enough for their stack traces. lld links the
+# 300 programs in a third of the time.
+SANITIZER_OPTIONS = ["-Db_sanitize=address,undefined", "-Db_lundef=false", "-Doptimization=1", "-Dc_args=-g1",
+                     "-Dc_link_args=-fuse-ld=lld"]
 OPTIONS = {PLAIN: [], SANITIZED: SANITIZER_OPTIONS}
 ENVIRONMENT = {
     PLAIN: {"MALLOC_PERTURB_": "165"},
@@ -31,6 +35,10 @@ ENVIRONMENT = {
         "SIM_SEEDS": os.environ.get("SIM_SEEDS_SANITIZE", "10%"),
     },
 }
+# Python compiles each module once for all tests, and writes nothing into the source tree.
+COMMON_ENVIRONMENT = {"PYTHONDONTWRITEBYTECODE": "", "PYTHONPYCACHEPREFIX": str(ROOT / "build/pycache")}
+# Reports then name only the caller of malloc, and freed memory is reused sooner. That saves a third of the time.
+SHORT_ASAN_OPTIONS = ":malloc_context_size=2:quarantine_size_mb=16"
 # With huge pages the simulator takes a sixth less time.
 SIMULATOR_ENVIRONMENT = {"GLIBC_TUNABLES": "glibc.malloc.hugetlb=1"}
 # Timeouts only end tests that hang, so they are far above what a busy machine needs.
@@ -39,30 +47,41 @@ TIMEOUT_FACTOR = {PLAIN: 4, SANITIZED: 8}
 Results = list[tuple[Outcome, Verdict]]
 
 
-def build(directory: pathlib.Path, names: list[str]) -> None:
+def build(directory: pathlib.Path, names: list[str], **variables: str) -> None:
     command = [str(ROOT / "scripts/build.sh"), os.path.relpath(directory, ROOT), *OPTIONS[directory]]
-    if subprocess.run(command, env=os.environ | {"TARGETS": " ".join(names)}, check=False).returncode != 0:
+    if subprocess.run(command, env=os.environ | variables | {"TARGETS": " ".join(names)}, check=False).returncode != 0:
         print(f"failed: the build in {directory}\n0 passed, 1 failed")
         sys.exit(1)
 
 
-def environment(case: Case) -> dict[str, str]:
-    return ENVIRONMENT[case.build] | (SIMULATOR_ENVIRONMENT if "sim" in case.suites else {}) | case.environment
+def install_linters() -> None:
+    if subprocess.run([ROOT / "scripts/setup.sh", "lint"], check=False).returncode != 0:
+        print("failed: the installation of the linters\n0 passed, 1 failed")
+        sys.exit(1)
+
+
+def environment(case: Case, is_full: bool) -> dict[str, str]:
+    variables = COMMON_ENVIRONMENT | {"TEST_SHORT": "" if is_full else "1"} | ENVIRONMENT[case.build]
+    if case.build == SANITIZED and not is_full:
+        variables["ASAN_OPTIONS"] += SHORT_ASAN_OPTIONS
+    return variables | (SIMULATOR_ENVIRONMENT if "sim" in case.suites else {}) | case.environment
 
 
 def prepare(patterns: list[str], is_full: bool) -> list[Case]:
-    for directory in OPTIONS:
-        build(directory, ["build.ninja"])
+    with concurrent.futures.ThreadPoolExecutor() as pool:
+        list(pool.map(lambda directory: build(directory, ["build.ninja"]), OPTIONS))
     cases = [
-        dataclasses.replace(case, environment=environment(case), timeout=case.timeout * TIMEOUT_FACTOR[case.build])
+        dataclasses.replace(case, environment=environment(case, is_full),
+                            timeout=case.timeout * TIMEOUT_FACTOR[case.build])
         for case in choose(read_cases(PLAIN), read_cases(SANITIZED), is_full)
         if any(matches(case, pattern) for pattern in patterns)
     ]
     for pattern in patterns:
         if not any(matches(case, pattern) for case in cases):
             sys.exit(f"test: no test or suite of this run matches {pattern}")
-    for directory in sorted({case.build for case in cases}):
-        build(directory, targets(directory, cases))
+    with tempfile.TemporaryDirectory() as kernels:
+        for directory in sorted({case.build for case in cases}):
+            build(directory, targets(directory, cases), BUILT_KERNELS=kernels)
     return cases
 
 
@@ -112,16 +131,21 @@ def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("patterns", nargs="*", default=["*"], metavar="TEST",
                         help="only these tests or suites; a test's name may have wildcards")
-    parser.add_argument("--full", action="store_true", help="add the suite full, and run each test in both builds")
+    parser.add_argument("--full", action="store_true",
+                        help="add the suite full, and run each test whole in both builds")
+    parser.add_argument("--install-linters", action="store_true", help="run `scripts/setup.sh lint` beside the builds")
     parser.add_argument("--jobs", type=int, default=2 * len(os.sched_getaffinity(0)),
-                        help="tests that run at once (default: two for each CPU); idle CPUs get half as many more")
+                        help="tests that run at once (default: two for each CPU); idle CPUs get as many more")
     args = parser.parse_args()
     if args.jobs < 1:
         parser.error("--jobs: expected at least 1")
     for number in (signal.SIGINT, signal.SIGTERM, signal.SIGHUP):
         signal.signal(number, lambda *_: sys.exit("test: interrupted"))
     begun = time.monotonic()
-    cases = prepare(args.patterns, args.full)
+    with concurrent.futures.ThreadPoolExecutor() as pool:
+        linters = pool.submit(install_linters if args.install_linters else lambda: None)
+        cases = prepare(args.patterns, args.full)
+        linters.result()
     built = time.monotonic()
     results = run(cases, args.jobs)
     print(f"builds: {built - begun:.0f} s, tests: {time.monotonic() - built:.0f} s")

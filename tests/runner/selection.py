@@ -71,7 +71,7 @@ def targets(build: pathlib.Path, cases: Iterable[Case]) -> list[str]:
     found = []
     for target in json.loads((build / "meson-info/intro-targets.json").read_text()):
         path = str(pathlib.Path(target["filename"][0]).relative_to(build))
-        is_shared = not path.startswith("tests/") or path.startswith(SHARED_FOLDERS)
+        is_shared = not path.startswith(("tests/", "packaging/")) or path.startswith(SHARED_FOLDERS)
         if target["id"] in needed or (target["build_by_default"] and is_shared):
             found.append(path)
     return found

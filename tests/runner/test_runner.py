@@ -66,11 +66,11 @@ class Verdicts(unittest.TestCase):
                  case("a", self.folder, meet.format("a", "b")), case("b", self.folder, meet.format("b", "a"))]
         self.assertEqual([outcome.code for outcome in execute(cases, 3)], [0, 0, 0])
 
-    def test_idle_cpus_get_a_test_that_computes_and_no_further_network(self):
-        wait = "until [ -e {} ]; do sleep 0.1; done"
-        cases = [case(name, self.folder, f"{wait.format('sim.end')}; touch net.end", "cluster", 60) for name in "ab"]
-        cases += [case("c", self.folder, "[ -e net.end ]", "cluster"), case("sim", self.folder, "touch sim.end", "sim")]
-        self.assertEqual([outcome.code for outcome in execute(cases, 2, lambda: True)], [0, 0, 0, 0])
+    def test_idle_cpus_get_a_test_that_computes_and_then_a_further_network(self):
+        cases = [case("a", self.folder, "until [ -e b.end ]; do sleep 0.1; done", "cluster", 60),
+                 case("b", self.folder, "[ -e sim.end ] && touch b.end", "cluster"),
+                 case("sim", self.folder, "touch sim.end", "sim")]
+        self.assertEqual([outcome.code for outcome in execute(cases, 1, lambda: True)], [0, 0, 0])
 
     def test_three_tests_that_wait_share_a_job(self):
         meet = "touch {}; until [ -e a ] && [ -e b ] && [ -e c ]; do sleep 0.1; done; touch {}.end"
