@@ -30,7 +30,7 @@ need() {
 scripts() {
     need shellcheck || return 77
     shellcheck --severity=warning docker/*.sh docker/operator/*.sh tests/docker/*.sh &&
-        ./tests/docker/test_operator.sh && ./tests/docker/test_operator.sh busybox
+        ./tests/docker/test_operator.sh busybox && { [ -n "${TEST_SHORT:-}" ] || ./tests/docker/test_operator.sh; }
 }
 
 compose() {

@@ -12,6 +12,7 @@ import venv
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2]))
 from tests.lib.dev_network import Dev
 from tests.lib.harness import ROOT, Cluster, check, main, step
+from tests.lib.short import short_or_full
 
 PAGE = (ROOT / "docs/build/clients.md").read_text()
 RUNNERS = {"pip": ("python", "venv/bin/python", "example.py"), "npm": ("js", "node", "example.mjs")}
@@ -68,7 +69,7 @@ def test(args, directory, clusters):
     dev = Dev([cluster.tool("dsn")], directory / "dev.log", "--data-dir", directory / "net", "--nodes", 1)
     clusters += [cluster, dev]
     dev.ready()
-    for line, tool in lines:
+    for line, tool in short_or_full([lines[0], lines[2]], lines):  # the archives of both clients
         install_and_run(cluster, dev, tool, line)
 
 

@@ -16,6 +16,7 @@ from collections.abc import Iterator
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2]))
 from tests.lib import formats, proofs
 from tests.lib.package import ROOT, javascript
+from tests.lib.short import IS_SHORT
 
 from dsn import proof as verifier
 
@@ -35,6 +36,8 @@ def cases():
     }
     for name, proof in good.items():
         yield name, proof, network.committee, True
+        if IS_SHORT and not name.startswith("behind others"):  # which has every part that can be spoilt
+            continue
         for changed, *rest in proofs.spoilt(proof, network.committee):
             yield f"{name}: {changed}", *rest, False
     for changed, *rest in proofs.hidden(good["around another"], network.committee, b"pay me"):

@@ -4,11 +4,11 @@ compat_programs = [dsn_node, dsn_signer, dsn_listener, dsn_spammer, dsn_tool, ds
   dsn_feeder, cluster_submit, libdsn, libdsn_kernel]
 foreach name : ['data', 'surface', 'version']
   test('compat_' + name, find_program('test_' + name + '.py'), args: compat_args, depends: compat_programs,
-    suite: name == 'surface' ? ['compat', 'plain'] : 'compat', timeout: 400)
+    suite: name == 'version' ? 'compat' : ['compat', 'plain'], timeout: 400)
 endforeach
 
 test('compat_data_0c1eeabe', find_program('test_data.py'), args: compat_args + ['--release', '0c1eeabe'],
-  depends: compat_programs, suite: 'compat', timeout: 400)
+  depends: compat_programs, suite: ['compat', 'plain'], timeout: 400)
 
 # These build programs of a release.
 if get_option('b_sanitize') == 'none'
@@ -31,7 +31,7 @@ if get_option('b_sanitize') == 'none'
     depends: [dsn_tool, kernel_bank_library], suite: 'full', timeout: 600)
 endif
 
-foreach commit, suites : {'5b4c319': ['compat', 'plain'], '74df9e1': 'compat', '0c1eeabe': 'full'}
+foreach commit, suites : {'5b4c319': ['compat', 'plain'], '74df9e1': ['compat', 'plain'], '0c1eeabe': 'full'}
   test('compat_kernel_' + commit, find_program('test_kernels.py'),
     args: ['--build', meson.project_build_root(), '--slow', cluster_slow, '--release', commit],
     depends: [dsn_node, dsn_listener, dsn_tool, dsn_rollup, dsn_sequencer, dsn_feeder, cluster_submit],

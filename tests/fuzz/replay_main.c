@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "tests/fuzz/fuzz.h"
+#include "tests/lib/short.h"
 
 #define INPUT_BYTES_MAX 70000u
 #define FILES_MAX       200u
@@ -180,6 +181,7 @@ int main(int argc, char **argv)
     }
     unsigned long changes = argc > 2 ? strtoul(argv[2], NULL, 10) : 1000;
     unsigned long long seed = argc > 3 ? strtoull(argv[3], NULL, 10) : 1;
+    changes /= short_or_full(5, 1);
     read_folder(argv[1]);
     watch();
     for (size_t i = 0; i < inputs_count; i++) {

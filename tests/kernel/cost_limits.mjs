@@ -14,8 +14,12 @@ const COUNT = '/state/app/count';
 const sum = (runs, of) => runs.reduce((total, run) => total + of(run), 0);
 const work = (run) => run.instructions + HOST_CALL * run.calls;
 
+// `make test` leaves these to `make test-full`. Other cases reach the same limits with signatures, hashes and traps.
+const LONG = ['a token at', 'the log at', '1-byte transactions in full', 'a level that ends'];
+
 function test(name, application, story, mode = REVEAL) {
   if (!name.includes(process.argv[4] ?? '')) return;
+  if (process.env.TEST_SHORT && LONG.some((start) => name.startsWith(start))) return;
   const rollup = new Rollup(application === OWN ? own : plain, hash, application, mode);
   story(rollup);
   const runs = rollup.levels.flat();

@@ -59,7 +59,7 @@ test('kernel_slots',
 test('kernel_native_slots',
   executable('test_kernel_native_slots', 'test_slots.c', include_directories: root,
     dependencies: kernel_native_rig_dep, c_args: '-DRIG_NATIVE'),
-  suite: 'kernel', timeout: 300)
+  suite: 'full', timeout: 300)
 
 # Settings that a quorum changes.
 test('kernel_settings',
@@ -68,7 +68,7 @@ test('kernel_settings',
 test('kernel_native_settings',
   executable('test_kernel_native_settings', 'test_settings.c', include_directories: root,
     dependencies: kernel_native_rig_dep),
-  suite: 'kernel', timeout: 300)
+  suite: 'full', timeout: 300)
 
 # A trap at every host call, runs of every length.
 test('kernel_traps',
@@ -147,7 +147,7 @@ test('kernel_bridge', test_bridge, depends: kernel_bank_library, suite: 'kernel'
 test('kernel_native_bridge',
   executable('test_kernel_native_bridge', 'bank.c', include_directories: root, c_args: '-Dcheck_failed=native_trap',
     link_whole: bridge_tests, link_with: [kernel_rig_base, bridge_native], dependencies: [rollup_host_dep, sodium, cmocka]),
-  depends: kernel_bank_library, suite: 'kernel', timeout: 600)
+  depends: kernel_bank_library, suite: 'full', timeout: 600)
 test('kernel_refunds',
   executable('test_kernel_refunds', 'test_refunds.c', 'bridge_model.c', c_args: kernel_bank_args, dependencies: kernel_rig_dep),
   depends: kernel_bank_library, suite: 'kernel', timeout: 120)
@@ -190,7 +190,7 @@ foreach name : ['bundle', 'handover', 'namespace', 'upgrade']
       executable('test_' + prefix + name, 'test_' + name + '.c', include_directories: root, link_whole: border, dependencies: rig,
         c_args: ['-DKERNEL_OTHER="' + kernel_other.full_path() + '"', '-DKERNEL_OTHER_LIBRARY="' + kernel_other_library.full_path() + '"',
           '-DGOLDEN_CONFIG="' + meson.project_source_root() / 'tests/golden/kernel_config_v2.bin' + '"']),
-      depends: [kernel_bank_library, kernel_other_library], suite: 'kernel', timeout: 300)
+      depends: [kernel_bank_library, kernel_other_library], suite: prefix == 'kernel_' ? 'kernel' : 'full', timeout: 300)
   endforeach
 endforeach
 

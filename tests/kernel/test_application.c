@@ -13,6 +13,7 @@
 #include "tests/kernel/native.h"
 #include "tests/kernel/rig.h"
 #include "tests/kernel/trap.h"
+#include "tests/lib/short.h"
 
 #define PREBLOCKS    3u
 #define BATCHES      2u
@@ -186,7 +187,7 @@ static void finish(void)
 static void the_kernel_comes_to_the_native_state(void **state)
 {
     (void)state;
-    for (uint64_t seed = 1; seed <= 30; seed++) {
+    for (uint64_t seed = 1; seed <= short_or_full(6, 30); seed++) {
         make_story(seed, 15, true);
         for (uint64_t index = 1; index <= PREBLOCKS + 1; index++) {
             const uint64_t before = messages_sent;

@@ -8,6 +8,7 @@
 #include "tests/kernel/native.h"
 #include "tests/kernel/rig.h"
 #include "tests/kernel/trap.h"
+#include "tests/lib/short.h"
 #include "tests/unit/unit.h"
 
 #define T 3
@@ -279,10 +280,11 @@ static void play(uint32_t forgeries)
 
 static void any_story_is_the_models_on_l1_and_ahead_of_it(void **state)
 {
+    const uint64_t stories = short_or_full(10, 40);
     uint64_t forcings = 0, withdrawn = 0;
 
     (void)state;
-    for (uint64_t story = 1; story <= 40; story++) {
+    for (uint64_t story = 1; story <= stories; story++) {
         begin(story);
         play(story % 10 == 0 ? 1000 : 5);
         forcings += model.forcings;
@@ -290,7 +292,7 @@ static void any_story_is_the_models_on_l1_and_ahead_of_it(void **state)
         expect_the_same_ahead();
         end();
     }
-    assert_true(forcings > 100 && withdrawn > 100);
+    assert_true(2 * forcings > 5 * stories && 2 * withdrawn > 5 * stories);
 }
 
 static void a_censor_delays_by_t_and_who_withholds_by_2t(void **state)

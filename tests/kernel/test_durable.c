@@ -12,6 +12,7 @@
 
 #include "rollup-kernel/host/durable.h"
 #include "tests/kernel/chain.h"
+#include "tests/lib/short.h"
 
 #define ENTRIES_MAX 512
 #define TREES       4
@@ -224,7 +225,7 @@ static void random_operations_on_shared_trees(void **state)
     for (int i = 0; i < TREES; i++) {
         trees[i] = durable_new();
     }
-    for (int i = 0; i < 20000; i++) {
+    for (uint32_t i = 0; i < short_or_full(4000, 20000); i++) {
         step((int)random_below(&random, TREES), &random);
         for (int t = 0; t < TREES && i % 7 == 0; t++) {
             assert_same(trees[t], &plains[t]);

@@ -12,6 +12,7 @@
 
 #include "tests/kernel/rig.h"
 #include "tests/kernel/scenario.h"
+#include "tests/lib/short.h"
 
 static struct rig rig;
 
@@ -278,7 +279,7 @@ static void play(uint64_t seed,
 static void scenarios_of_many_seeds_end_as_the_model_says(void **state)
 {
     const char *seeds = getenv("KERNEL_SEEDS");
-    const uint64_t last = seeds == NULL ? 12 : strtoull(seeds, NULL, 10);
+    const uint64_t last = seeds == NULL ? short_or_full(4, 12) : strtoull(seeds, NULL, 10);
 
     (void)state;
     for (uint64_t seed = 1; seed <= last; seed++) {

@@ -11,6 +11,7 @@
 
 #include "tests/kernel/scenario.h"
 #include "tests/kernel/slots.h"
+#include "tests/lib/short.h"
 
 #define MODE_SLOTS 2u
 
@@ -333,7 +334,7 @@ static void play(uint64_t seed, const struct rig_kernel *kernel, uint32_t budget
 static void any_mixture_of_slots_ends_as_the_model_says(void **state)
 {
     const char *seeds = getenv("KERNEL_SEEDS");
-    const uint64_t last = seeds == NULL ? 12 : strtoull(seeds, NULL, 10);
+    const uint64_t last = seeds == NULL ? short_or_full(4, 12) : strtoull(seeds, NULL, 10);
 
     (void)state;
     for (uint64_t seed = 1; seed <= last; seed++)

@@ -16,6 +16,7 @@
 #include "tests/kernel/native.h"
 #include "tests/kernel/rig.h"
 #include "tests/kernel/trap.h"
+#include "tests/lib/short.h"
 
 #define LEVELS    3
 #define PREBLOCKS 4u
@@ -289,15 +290,15 @@ static bool all_of_them(void)
 static void a_second_trap_costs_at_most_the_transaction_it_hits(void **state)
 {
     (void)state;
-    two_traps_in_a_row(MODEL_LOG, all_of_them() ? 1 : 131);
-    two_traps_in_a_row(MODEL_COUNTER, all_of_them() ? 1 : 173);
+    two_traps_in_a_row(MODEL_LOG, all_of_them() ? 1 : short_or_full(523, 131));
+    two_traps_in_a_row(MODEL_COUNTER, all_of_them() ? 1 : short_or_full(691, 173));
 }
 
 /* The same point of every run, as long as the run gets there; and any points. */
 static void many_traps_in_a_row_end(enum model_application application,
                                     const struct rig_kernel *kernel)
 {
-    const uint64_t rounds = all_of_them() ? 20000 : 150;
+    const uint64_t rounds = all_of_them() ? 20000 : short_or_full(30, 150);
     uint64_t random = 3;
 
     begin(application, 0, kernel, kernel != NULL);
@@ -331,7 +332,7 @@ static void runs_may_end_behind_every_item(void **state)
     for (int traps = 0; traps < 2; traps++) {
         begin(traps ? MODEL_COUNTER : MODEL_LOG, 0, &test_kernel, traps);
         uint32_t most = 0;
-        for (uint32_t budget = 1; budget < 2000; budget += all_of_them() ? 1 : 3) {
+        for (uint32_t budget = 1; budget < 2000; budget += all_of_them() ? 1 : short_or_full(13, 3)) {
             pvm_reset(rig.pvm, durable_snapshot(begins[1]));
             rig_set_budget(&rig, budget);
             trap_arm(0, NULL, 0);

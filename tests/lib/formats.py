@@ -1,5 +1,6 @@
 """Notation, Ed25519 and page trees, written from docs/spec/ alone. They share no code with the product."""
 
+import functools
 import hashlib
 import pathlib
 import re
@@ -62,12 +63,17 @@ def add(a, b):
     return ((x * v + u * y) * (1 - t) * inverse % P, (y * v + x * u) * (1 + t) * inverse % P)
 
 
+@functools.cache
+def double(point):
+    return add(point, point)
+
+
 def multiply(scalar, point):
     result = (0, 1)
     while scalar:
         if scalar & 1:
             result = add(result, point)
-        point = add(point, point)
+        point = double(point)
         scalar >>= 1
     return result
 
@@ -99,10 +105,12 @@ def expand(seed):
     return scalar, h[32:]
 
 
+@functools.cache
 def public_key(seed):
     return pack(multiply(expand(seed)[0], BASE))
 
 
+@functools.cache
 def sign(seed, scope, message_digest):
     message = bytes([scope, 0, 1]) + message_digest
     scalar, prefix = expand(seed)

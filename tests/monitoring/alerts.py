@@ -4,6 +4,7 @@ promtool runs the rules over made-up series: half an hour of good ones, then mor
 well hides no fault of the first, and raises no alert."""
 
 import json
+import os
 import pathlib
 import re
 import shutil
@@ -175,7 +176,8 @@ def main():
                    + [two_namespace_case(alert) for alert in ("well", *PER_NAMESPACE)]
                    + [two_network_case(alert) for alert in AGGREGATING]}, file)
         file.flush()
-        done = subprocess.run(["promtool", "test", "rules", file.name], capture_output=True, text=True, check=False)
+        done = subprocess.run(["promtool", "test", "rules", file.name], capture_output=True, text=True, check=False,
+                              env=os.environ | {"GOGC": "1000"})  # it spends less time on garbage collection
     print(done.stdout + done.stderr + f"{len(FAULTS)} alerts")
     return done.returncode
 

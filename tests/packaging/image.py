@@ -1,7 +1,8 @@
 #!/usr/bin/env python3
 """The image's parts, without a container engine: the build stage runs on the files that .dockerignore leaves, its
 package has the programs of compose.yml, `make install` works from the same tree, the proxy serves on a machine of
-128 CPUs, and the health check fails without the proxy."""
+128 CPUs, and the health check fails without the proxy. The short form installs the existing build instead of
+building a second time."""
 
 import argparse
 import fnmatch
@@ -15,6 +16,7 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2]))
 from first_use import builtin_kernel
 from tests.lib.harness import (EXPORT, HTTP, ROOT, TRANSACTIONS, Cluster, check, free_port_base, main, step,
                                        until)
+from tests.lib.short import IS_SHORT
 from tests.lib.web import is_listening
 
 HAPROXY = shutil.which("haproxy", path=os.environ["PATH"] + ":/usr/sbin")
@@ -66,6 +68,9 @@ def image_builds(cluster: Cluster) -> None:
 
     run_in(cluster, source, "make install PREFIX=/opt/dsn DESTDIR=../staged")
     shutil.rmtree(source)
+
+
+def installation_runs(cluster: Cluster) -> None:
     prefix = cluster.directory / "staged/opt/dsn"
     check("prefix=/opt/dsn\n" in next(prefix.rglob("dsn.pc")).read_text(), "dsn.pc has another prefix")
     builtin_kernel(cluster, ["env", f"--chdir={cluster.directory}", f"PATH={prefix}/bin"], "--block-time", "200ms")
@@ -101,7 +106,11 @@ def test(args: argparse.Namespace, directory: pathlib.Path, clusters: list[Clust
     cluster.make_committee()
     cluster.start_all("--init")
     proxy_serves_on_a_large_machine(cluster)
-    image_builds(cluster)
+    if IS_SHORT:
+        cluster.run("env", f"DESTDIR={directory}/staged", "scripts/install.sh", args.build, "/opt/dsn")
+    else:
+        image_builds(cluster)
+    installation_runs(cluster)
 
 
 if __name__ == "__main__":

@@ -7,5 +7,5 @@ if get_option('b_sanitize') == 'none'
   test('chart_objects', find_program('chart_objects.py'), args: ['--build', meson.project_build_root()],
     depends: [dsn_node, dsn_tool, dsn_observer, dsn_sequencer, dsn_feeder], suite: 'cluster', timeout: 600)
   test('image', find_program('image.py'), args: ['--build', meson.project_build_root()],
-    depends: [dsn_node, dsn_tool], suite: 'cluster', timeout: 1500)
+    depends: installable, suite: 'cluster', timeout: 600)
 endif

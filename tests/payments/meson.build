@@ -12,7 +12,7 @@ payments_args = ['--build', meson.project_build_root(), '--slow', cluster_slow]
 
 test('payments_flow', find_program('flow.py'), args: payments_args, depends: payments_programs, suite: 'cluster', timeout: 600)
 test('payments_seeded', find_program('seeded.py'), args: payments_args + ['--payments', '1000', '--kills-only'],
-  depends: payments_programs, suite: ['cluster', 'plain'], timeout: 900)
+  depends: payments_programs, suite: ['full', 'plain'], timeout: 900)
 test('payments_seeded_full', find_program('seeded.py'), args: payments_args, depends: payments_programs,
   suite: ['full', 'plain'], timeout: 3600)
 test('payments_calls', find_program('calls.py'), args: payments_args, depends: [payments_programs, wrong_clock],

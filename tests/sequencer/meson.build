@@ -5,7 +5,8 @@ sequencer_long = get_option('b_sanitize') == 'none' ? ['rollup_faults'] : []
 foreach name : ['api', 'kernels', 'restarts'] + sequencer_long
   test('sequencer_' + name, find_program(name + '.py'),
     args: ['--build', meson.project_build_root(), '--slow', sequencer_slow],
-    depends: [dsn_sequencer, dsn_rollup, dsn_node, dsn_listener, dsn_tool, cluster_submit, held_compiler], suite: 'cluster', timeout: 300)
+    depends: [dsn_sequencer, dsn_rollup, dsn_node, dsn_listener, dsn_tool, cluster_submit, held_compiler],
+    suite: {'api': 'cluster', 'rollup_faults': 'full'}.get(name, ['cluster', 'plain']), timeout: 300)
 endforeach
 
 kernel_table = custom_target('kernel_table.wasm',

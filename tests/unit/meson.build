@@ -44,7 +44,8 @@ unit_tests = {
   'sequencer/plan': [['da_batch', 'da_poster', 'dal_poster', 'dal_slot', 'slots'],
     [poster_world_dep, kernel_rig_dep, rollup_node_dep], 120],
 }
-unit_plain = ['disk_faults'] # under sanitizers it injects only a tenth of its faults
+# Under sanitizers the first injects only a tenth of its faults, and the others spend their time in RocksDB's allocations.
+unit_plain = ['disk_faults', 'store', 'store_tail']
 foreach folder, tests : unit_tests
   foreach name : tests[0]
     test(name,
@@ -137,7 +138,7 @@ test('posting',
   executable('test_posting', 'sequencer/plan/test_posting.c', 'sequencer/plan/posting_world.c',
     c_args: '-DGOLDEN="' + meson.project_source_root() / 'tests/golden' + '"',
     include_directories: root, dependencies: [sequencer_pure_dep, rollup_node_dep, cmocka]),
-  suite: 'unit', timeout: 300)
+  suite: ['unit', 'plain'], timeout: 300)
 
 test('follower',
   executable('test_follower', 'clients/grpc/test_follower.c', '../../clients/grpc/follower.c',

@@ -12,6 +12,7 @@ from tests.lib.bond_statements import BURN, TEZ, Key, argument, header, pairs, r
 from tests.lib.bonded import BondedCluster
 from tests.lib.harness import ROOT, check, main, step
 from tests.lib.origination_tools import recorded
+from tests.lib.short import short_or_full
 
 MONTH = 30 * 86400
 BONDED = f'Some (Pair "{OWNER}" 100000005 None)'
@@ -101,8 +102,9 @@ def status(tool, key):
 
 def the_rule(cluster, tool, contract, key):
     """Signatures are checked last, so an empty one shows quickly that a pair satisfies the rule."""
-    for namespace, first, second, refusal in pairs(cluster.network):
-        for a, b in (first, second), (second, first):
+    for number, (namespace, first, second, refusal) in enumerate(pairs(cluster.network)):
+        orders = (first, second), (second, first)
+        for a, b in short_or_full([orders[number % 2]], orders):
             contract.expect(refusal or "bad signature", "slash",
                             f"Pair 0x{key.public} {namespace} 0x{a.hex()} 0x 0x{b.hex()} 0x")
             tool.run("slash", cluster.save(key.evidence(a, b, namespace)), code=2 if refusal else 0)

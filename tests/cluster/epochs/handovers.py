@@ -18,6 +18,7 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[3]))
 from tests.lib.audit import LEVELS
 from tests.lib.harness import PRIMARY, check, check_delivered, check_dense, main, step, until
 from tests.lib.living import LivingCluster
+from tests.lib.short import short_or_full
 
 ALL = (1, 2, 3, 4)
 NO_KEY = "its key is not a network key of the committee"
@@ -259,7 +260,8 @@ def test(args, directory, clusters):
     clusters.append(cluster)
     cluster.make_committee()
     cluster.start_all("--init")
-    clients = [cluster.submit([n], f"load-{n}", "--interval", "300ms", level=LEVELS[n % 3]) for n in ALL[:3]]
+    interval = short_or_full("900ms", "300ms")
+    clients = [cluster.submit([n], f"load-{n}", "--interval", interval, level=LEVELS[n % 3]) for n in ALL[:3]]
     everybody_is_killed(cluster, args.times)
     promises = two_ask_while_one_sleeps(cluster)
     a_thief(cluster)

@@ -11,6 +11,7 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[3]))
 from tests.lib.harness import Cluster, check, main, step, until
 from tests.lib.observer import Observer
 from tests.lib.pypi import install
+from tests.lib.short import short_or_full
 
 PACKAGE = "schemathesis==4.32.5"
 EXCLUDED = "events|outcomes|state|rollup|dry-run|call-status|evidence"  # streams, and the routes of answers.py
@@ -27,7 +28,8 @@ def test(args, directory, clusters):
     check(code == 200, f"submitted: {sent}")
     until(lambda: observer.last() >= sent["preblock"], 30, "it is there")
     done = subprocess.run(
-        [program, "run", f"http://127.0.0.1:{observer.port}/openapi.json", "--max-examples", "15", "--seed", "1",
+        [program, "run", f"http://127.0.0.1:{observer.port}/openapi.json", "--seed", "1",
+         "--max-examples", short_or_full("4", "15"),
          "--request-timeout", "60", "--exclude-path-regex", EXCLUDED], cwd=directory, env=dict(os.environ, NO_COLOR="1"),
         stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, check=False)
     check(done.returncode == 0, f"schemathesis:\n{done.stdout}")

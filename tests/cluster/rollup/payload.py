@@ -20,6 +20,7 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[3]))
 from tests.lib.harness import ScriptCluster, check, check_dense, main, step, until
 from tests.lib.pace import SLOW_ROUNDS
 from tests.lib.rollup import FLAGS, Rollup, all_applied, check_history
+from tests.lib.short import short_or_full
 from tests.lib.web import answer_of, send
 from tests.cluster.rollup.rollup import demo
 
@@ -27,6 +28,10 @@ NOTICE = 6  # levels
 BLOCKS = "--block-time 300ms"
 FAULTS = "slot_stolen=20%,slot_late=25%:2,slot_lost=20%,slot_garbage=10%,dal_down=8%:6,slot_early=15%,reorg=4%:2,seed=5"
 FAULTS_SEEN = ("slots_stolen", "slots_late", "slots_lost", "slots_garbage", "dal_node_down", "slots_early", "reorgs")
+
+
+def quorum_of(cluster):
+    return range(1, cluster.count - (cluster.count - 1) // 3 + 1)
 
 
 def feeder(cluster, path="/status"):
@@ -106,10 +111,10 @@ def headers_ahead(cluster, items):
 
 
 def a_quorum_withholds(cluster, rollup):
-    """Five members sign a pre-block and give nobody its payload. In this mode they can stop the rollup, and nothing in the
+    """A quorum signs a pre-block and gives nobody its payload. In this mode they can stop the rollup, and nothing in the
     inbox helps, not even the way back to it; only the pages do."""
     index, digest = rollup.applied(), rollup.value("/digest")
-    keys = [cluster.home(member) / "key" for member in range(1, 6)]
+    keys = [cluster.home(member) / "key" for member in quorum_of(cluster)]
     address = json.loads(rollup.get(cluster.rollup_port, "/global/smart_rollup_address"))
     segment, *pages = cluster.run(cluster.build / "tests/cluster/withhold", cluster.committee, address, index, digest,
                                   *keys).stdout.split()
@@ -212,9 +217,9 @@ def change(cluster, rollup, number, *flags):
     cluster.run(*dsn, "propose", "--rollup", address, "--number", number, "--until", 1000000, "--notice", NOTICE, "--output",
                 file, *flags)
     message = [*dsn, "message", "--committee", cluster.committee, file]
-    for member in range(1, 6):
+    for member in quorum_of(cluster):
         done = cluster.run(*message, code=2)
-        check("5 are needed" in done.stderr, f"a message without a quorum: {done.stderr}")
+        check(f"{len(quorum_of(cluster))} are needed" in done.stderr, f"a message without a quorum: {done.stderr}")
         cluster.run(*dsn, "sign", "--committee", cluster.committee, "--key", cluster.home(member) / "key", file)
     rollup.post(cluster.rollup_port, "/local/batcher/injection", [cluster.run(*message).stdout.strip()])
 
@@ -247,7 +252,7 @@ def check_ways(cluster, rollup):
 
 
 def test(args, directory, clusters):
-    cluster = ScriptCluster(directory / "local", args.build)
+    cluster = ScriptCluster(directory / "local", args.build, count=short_or_full(4, 7))
     clusters.append(cluster)
     cluster.mode = args.mode
     cluster.directory.mkdir()
@@ -260,7 +265,7 @@ def test(args, directory, clusters):
     load = cluster.submit([3, 4], "payload", "--interval", "50ms", "--window", "1", size=9000)
     rollup.goes_on("load")
     # A pre-block of more pages than one message-driven step of the state ahead of L1 takes.
-    cluster.submit([5], "large", "--count", "30", "--window", "30", size=60000).finish()
+    cluster.submit([cluster.count], "large", "--count", "30", "--window", "30", size=60000).finish()
     rollup.goes_on("large pre-blocks", count=10)
     check(rollup.optimistic("/index"), "there is a state ahead of L1")
     check(rollup.status()["divergences_total"] == 0, f"divergences: {rollup.status()}")

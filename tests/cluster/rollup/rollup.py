@@ -20,6 +20,7 @@ from tests.lib.harness import (PATIENCE, ROOT, TRANSACTIONS, ScriptCluster, chec
                                        step, until)
 from tests.lib.pace import SLOW_ROUNDS
 from tests.lib.rollup import Rollup, all_applied, check_history
+from tests.lib.short import short_or_full
 
 
 def demo(cluster):
@@ -48,7 +49,7 @@ def sequencer_is_killed(cluster, rollup):
         elif number == 2:
             # It takes four levels. The content is random because equal pages are posted once.
             cluster.run_until(lambda done: done.returncode == 0, cluster.tool("dsn"), "submit", "--endpoint",
-                              cluster.url(5, TRANSACTIONS), "--text", os.urandom(60000).hex())
+                              cluster.url(cluster.count, TRANSACTIONS), "--text", os.urandom(60000).hex())
             until(lambda: (s := rollup.status()) and s["accepted_index"] > s["applied_index"], 60,
                   "something is accepted and not applied")
         else:
@@ -111,7 +112,7 @@ def node_is_killed(cluster, rollup):
 
 
 def test(args, directory, clusters):
-    cluster = ScriptCluster(directory / "local", args.build)
+    cluster = ScriptCluster(directory / "local", args.build, count=short_or_full(4, 7))
     clusters.append(cluster)
     cluster.directory.mkdir()
     os.environ["NODE_ARGS"] = " ".join(SLOW_ROUNDS)

@@ -13,6 +13,7 @@
 #include "common/format/crypto.h"
 #include "proto/pb.h"
 #include "proto/verify.h"
+#include "tests/lib/short.h"
 
 static char text[VERIFY_TEXT_BYTES];
 
@@ -110,13 +111,14 @@ static void every_changed_byte_is_refused_by_name(void **state)
 {
     (void)state;
     static uint8_t changed[64 * 1024];
+    const size_t stride = short_or_full(5, 1);
     size_t bytes_changed = 0;
 
     for (uint32_t number = 1; number <= WORLD_ITEMS; number++) {
         struct verify *verify = verify_before(number);
         struct bytes valid = verify_world_encode(verify_world_item(number));
         memcpy(changed, valid.data, valid.len);
-        for (size_t offset = 0; offset < valid.len; offset++) {
+        for (size_t offset = number % stride; offset < valid.len; offset += stride) {
             char part[32];
             const char *named;
             enum status status;
@@ -169,7 +171,7 @@ static void every_truncation_is_refused(void **state)
     for (uint32_t number = 1; number <= WORLD_ITEMS; number++) {
         struct verify *verify = verify_before(number);
         struct bytes valid = verify_world_encode(verify_world_item(number));
-        for (size_t len = 0; len < valid.len; len++) {
+        for (size_t len = 0; len < valid.len; len += short_or_full(5, 1)) {
             if (next(verify, (struct bytes){valid.data, len}, true) == OK)
                 fail_msg("item %u: its first %zu bytes are accepted", number, len);
             assert_int_not_equal(text[0], 0);

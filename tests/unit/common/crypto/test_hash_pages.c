@@ -12,6 +12,7 @@
 #include "common/format/crypto.h"
 #include "common/format/limits.h"
 #include "common/format/page.h"
+#include "tests/lib/short.h"
 
 static void check_length(const uint8_t *data, size_t len)
 {
@@ -65,7 +66,7 @@ static void random_lengths_agree(void **state)
     (void)state;
     uint64_t seed = 42;
     uint8_t *data = random_data(BATCH_BYTES_MAX + 64);
-    for (int i = 0; i < 3000; i++) {
+    for (uint32_t i = 0; i < short_or_full(300, 3000); i++) {
         size_t limit = i % 3 == 0 ? BATCH_BYTES_MAX : 70000;
         check_length(data + i % 61, 1 + (size_t)unit_random_below(&seed, limit));
     }

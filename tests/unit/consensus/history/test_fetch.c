@@ -3,6 +3,7 @@
 
 #include "consensus/history/history.h"
 #include "proto/proto.h"
+#include "tests/lib/short.h"
 #include "tests/unit/proto/epoch_world.h"
 #include "tests/unit/unit.h"
 
@@ -197,7 +198,7 @@ static void begin(enum conduct conduct)
 static void one_honest_holder_is_enough(void **state)
 {
     (void)state;
-    for (uint64_t seed = 1; seed <= 100; seed++) {
+    for (uint64_t seed = 1; seed <= short_or_full(24, 100); seed++) {
         begin(HONEST);
         world.random = seed;
         for (struct peer *peer = world.peers; peer < world.peers + PEERS; peer++) {

@@ -6,11 +6,12 @@
 
 #include "common/format/batch.h"
 #include "common/format/crypto.h"
+#include "tests/lib/short.h"
 #include "tests/unit/unit.h"
 
 uint64_t seeds_of(uint64_t all)
 {
-    return getenv("SIM_SEEDS") == NULL ? all : (all + 2) / 3;
+    return getenv("SIM_SEEDS") == NULL ? all : (all - 1) / short_or_full(6, 3) + 1;
 }
 
 /* ---- pre-blocks ------------------------------------------------------------------------------ */

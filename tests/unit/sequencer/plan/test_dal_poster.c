@@ -12,6 +12,7 @@
 #include "devnet/l1/dal.h"
 #include "sequencer/plan/dal_poster.h"
 #include "tests/kernel/rig.h"
+#include "tests/lib/short.h"
 
 #define PREBLOCKS 48u
 
@@ -289,7 +290,7 @@ static void slots_that_are_stolen_lost_or_late_cost_levels_and_nothing_else(void
                                         "slot_garbage=40%"};
 
     (void)state;
-    for (uint64_t seed = 1; seed <= 5; seed++) {
+    for (uint64_t seed = 1; seed <= short_or_full(1, 5); seed++) {
         for (size_t i = 0; i < sizeof specs / sizeof specs[0]; i++) {
             begin(specs[i], seed);
             play(3, UINT32_MAX, 250);
@@ -304,7 +305,7 @@ static void slots_that_go_out_late_are_not_mistaken_for_others_for_long(void **s
 {
     (void)state;
     slow_percent = 40;
-    for (uint64_t seed = 1; seed <= 10; seed++) {
+    for (uint64_t seed = 1; seed <= short_or_full(2, 10); seed++) {
         begin("slot_stolen=25%,slot_lost=25%", seed);
         play(1, UINT32_MAX, 78);
         finish();

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "sequencer/plan/da_bundle.h"
+#include "tests/lib/short.h"
 #include "tests/unit/sequencer/plan/posting_world.h"
 #include "tests/unit/unit.h"
 
@@ -155,9 +156,10 @@ static void a_quorum_is_trimmed_to_its_largest_stakes(void **state)
 static void faults_and_restarts_lose_nothing(void **state)
 {
     const char *seeds = getenv("POSTING_SEEDS");
+    const uint64_t last = seeds != NULL ? strtoull(seeds, NULL, 10) : short_or_full(6, 24);
 
     (void)state;
-    for (uint64_t seed = 1; seed <= (seeds != NULL ? strtoull(seeds, NULL, 10) : 24); seed++) {
+    for (uint64_t seed = 1; seed <= last; seed++) {
         uint64_t random = seed;
         struct posting setup = {
             .mode = (enum config_mode)(seed % 3),

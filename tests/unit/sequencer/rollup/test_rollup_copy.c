@@ -8,6 +8,7 @@
 #include "common/http/http.h"
 #include "sequencer/rollup/copy.h"
 #include "sequencer/rollup/json_items.h"
+#include "tests/lib/short.h"
 
 #define TABLE     "/state/app/accounts"
 #define SPENT     "/state/spent/29974680"
@@ -130,7 +131,7 @@ static const struct config_list own;
 static void test_a_large_table_takes_two_requests(void **unused)
 {
     (void)unused;
-    assert_true(copy(510000, &own));
+    assert_true(copy(short_or_full(20000, 510000), &own));
     assert_int_equal(table_calls, 2);
 }
 

@@ -1,0 +1,9 @@
+"""`make test` sets TEST_SHORT, and leaves further seeds, rounds and sizes to `make test-full`."""
+
+import os
+
+IS_SHORT = bool(os.environ.get("TEST_SHORT"))
+
+
+def short_or_full(in_short, in_full):
+    return in_short if IS_SHORT else in_full
