@@ -332,7 +332,8 @@ static void runs_may_end_behind_every_item(void **state)
     for (int traps = 0; traps < 2; traps++) {
         begin(traps ? MODEL_COUNTER : MODEL_LOG, 0, &test_kernel, traps);
         uint32_t most = 0;
-        for (uint32_t budget = 1; budget < 2000; budget += all_of_them() ? 1 : short_or_full(13, 3)) {
+        for (uint32_t budget = 1; budget < 2000;
+             budget += all_of_them() ? 1 : short_or_full(13, 3)) {
             pvm_reset(rig.pvm, durable_snapshot(begins[1]));
             rig_set_budget(&rig, budget);
             trap_arm(0, NULL, 0);
