@@ -15,7 +15,7 @@ import sys
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2]))
 from tests.lib.package import PYTHON, ROOT, javascript
-from proofs import entry, hidden, spoilt
+from tests.lib.proofs import entry, hidden, spoilt
 from test_proofs import by_javascript, by_python
 
 import dsn

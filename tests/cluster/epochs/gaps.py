@@ -14,7 +14,7 @@ import tempfile
 import types
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[3]))
-from tests.cluster.epochs.followers import Probe, dsn, save
+from tests.cluster.epochs.followers import Probe, dsn
 from tests.lib import release
 from tests.lib.harness import EXPORT, TRANSACTIONS, check, check_dense, main, step, until
 from tests.lib.living import LivingCluster
@@ -100,7 +100,7 @@ def followers_cross(cluster, receipt, last):
     for source in (observer, imported):
         proof = source.get(f"/v1/transactions/{hashlib.blake2b(receipt.transaction, digest_size=32).hexdigest()}/proof")
         check(len(proof["headers"]) > BEFORE - receipt.index, f"a proof of {len(proof['headers'])} headers")
-        dsn(cluster, "verify-proof", save(cluster, proof))
+        dsn(cluster, "verify-proof", cluster.save(proof))
         source.process.kill()
     probe.process.kill()
     step("libdsn, observer, relay, listener, snapshot and proofs cross the gap")
