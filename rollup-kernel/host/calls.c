@@ -1,6 +1,6 @@
 /* The host functions of smart_rollup_core (Tezos, wasm_2_0_0 up to revision 3), over the durable
- * tree and the level at hand. Codes and checks follow the machine's: memory is checked first, then
- * sizes, then paths. */
+ * tree and the level at hand. The codes and the order of checks are those of Octez' host_funcs.ml. Sizes and offsets are
+ * signed there, and most calls answer a negative one with DURABLE_GENERIC. */
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -12,13 +12,10 @@
 #define METADATA_BYTES        24u
 
 /* Tags of the generic reveal. */
-#define REVEAL_PREIMAGE 0u
-#define REVEAL_METADATA 1u
-#define REVEAL_SLOT     2u
-
-/* What the machine answers for a request that names no data: the page of the empty string is empty.
- */
-#define REVEAL_NOTHING 0u
+#define REVEAL_PREIMAGE       0u
+#define REVEAL_METADATA       1u
+#define REVEAL_SLOT           2u
+#define REVEAL_DAL_PARAMETERS 3u
 
 static struct pvm *machine(struct engine_call *call)
 {
@@ -37,31 +34,39 @@ static uint8_t *memory(struct engine_call *call, uint32_t at, uint32_t len)
 }
 
 /* At most `max` bytes of an answer into the kernel's memory: how many, or the code that ends the call. What is not
- * written may lie outside. */
+ * written may lie outside. A negative `max` fails the machine. */
 static uint32_t put(struct engine_call *call, uint32_t to, uint32_t max, struct bytes answer)
 {
     const uint32_t taken = answer.len < max ? (uint32_t)answer.len : max;
     uint8_t *target = memory(call, to, taken);
 
+    if (max > INT32_MAX) longjmp(call->end, ENGINE_FAILED);
+    if (taken == 0) return 0;
     if (target == NULL) return code(DURABLE_MEMORY_ACCESS);
-    if (taken > 0) memcpy(target, answer.data, taken);
+    memcpy(target, answer.data, taken);
     return taken;
 }
 
-/* The machine's sizes are signed: a negative one fails it, before anything else is looked at. */
-static void check_size(struct engine_call *call, uint32_t size)
+/* An outbox message or a request to reveal; 0 or the code that ends the call. */
+static int32_t message_argument(struct bytes *ret_message,
+                                struct engine_call *call,
+                                uint32_t at,
+                                uint32_t len)
 {
-    if (size > INT32_MAX) longjmp(call->end, ENGINE_FAILED);
+    *ret_message = (struct bytes){memory(call, at, len), len};
+    if (len > INT32_MAX) return DURABLE_GENERIC;
+    if (len > OUTPUT_BYTES_MAX) return DURABLE_IO_TOO_LARGE;
+    return ret_message->data == NULL ? DURABLE_MEMORY_ACCESS : 0;
 }
 
-/* A path argument; 0 or the code that ends the call. */
+/* A path argument; 0 or the code that ends the call. Some calls make other checks before they answer DURABLE_READONLY. */
 static int32_t path_argument(struct bytes *ret_path,
                              struct engine_call *call,
                              uint32_t at,
                              uint32_t len,
                              bool write)
 {
-    check_size(call, len);
+    if (len > INT32_MAX) return DURABLE_GENERIC;
     if (len > DURABLE_PATH_BYTES_MAX) return DURABLE_KEY_TOO_LARGE;
     const uint8_t *text = memory(call, at, len);
     if (text == NULL) return DURABLE_MEMORY_ACCESS;
@@ -78,7 +83,7 @@ static uint32_t call_read_input(struct engine_call *call, uint32_t info, uint32_
     uint8_t *target = memory(call, to, capacity + 1);
     uint8_t *fields = memory(call, info, 8 + 1);
 
-    if (target == NULL || fields == NULL) return code(DURABLE_MEMORY_ACCESS);
+    if (target == NULL || fields == NULL || max > INT32_MAX) return code(DURABLE_MEMORY_ACCESS);
     if (pvm->next == pvm->inbox.count) return 0;
     struct bytes message = pvm->inbox.items[pvm->next];
     uint32_t len = message.len < capacity ? (uint32_t)message.len : capacity;
@@ -93,13 +98,12 @@ static uint32_t call_read_input(struct engine_call *call, uint32_t info, uint32_
 static uint32_t call_write_output(struct engine_call *call, uint32_t from, uint32_t len)
 {
     struct pvm *pvm = machine(call);
+    struct bytes message;
+    const int32_t refused = message_argument(&message, call, from, len);
 
-    check_size(call, len);
-    if (len > OUTPUT_BYTES_MAX) return code(DURABLE_IO_TOO_LARGE);
-    const uint8_t *data = memory(call, from, len);
-    if (data == NULL) return code(DURABLE_MEMORY_ACCESS);
+    if (refused != 0) return code(refused);
     if (pvm->outbox.count == PVM_OUTBOX_MAX) return code(DURABLE_OUTBOX_FULL);
-    message_list_add(&pvm->outbox, (struct bytes){data, len}, (struct bytes){NULL, 0});
+    message_list_add(&pvm->outbox, message, (struct bytes){NULL, 0});
     return 0;
 }
 
@@ -169,7 +173,9 @@ static uint32_t call_store_move(struct engine_call *call,
     struct bytes from, to;
     int32_t refused = path_argument(&from, call, from_at, from_len, true);
 
-    if (refused == 0) refused = path_argument(&to, call, to_at, to_len, true);
+    if (refused != 0 && refused != DURABLE_READONLY) return code(refused);
+    const int32_t target_refused = path_argument(&to, call, to_at, to_len, true);
+    if (target_refused != 0) refused = target_refused;
     return code(refused != 0 ? refused : durable_move(machine(call)->durable, from, to));
 }
 
@@ -219,10 +225,10 @@ static uint32_t call_store_read(struct engine_call *call,
     int32_t refused = path_argument(&path, call, at, len, false);
 
     if (refused != 0) return code(refused);
-    check_size(call, max);
-    if (max > DURABLE_IO_BYTES_MAX) return code(DURABLE_IO_TOO_LARGE);
+    if (max > DURABLE_IO_BYTES_MAX && max <= INT32_MAX) return code(DURABLE_IO_TOO_LARGE);
     if (!durable_value(&value, machine(call)->durable, path)) return code(DURABLE_NOT_A_VALUE);
     if (offset >= value.len) return code(DURABLE_INVALID_ACCESS);
+    if (max > INT32_MAX) return code(DURABLE_GENERIC);
     return put(call, to, max, (struct bytes){value.data + offset, value.len - offset});
 }
 
@@ -236,11 +242,18 @@ static uint32_t call_store_write(struct engine_call *call,
     struct bytes path;
     int32_t refused = path_argument(&path, call, at, len, true);
 
-    if (refused != 0) return code(refused);
-    check_size(call, n);
-    if (n > DURABLE_IO_BYTES_MAX) return code(DURABLE_IO_TOO_LARGE);
+    if (refused != 0 && refused != DURABLE_READONLY) return code(refused);
+    if (n > DURABLE_IO_BYTES_MAX) {
+        struct bytes value;
+
+        (void)durable_value(&value, machine(call)->durable, path);
+        if (value.len + n > DURABLE_VALUE_BYTES_MAX) return code(DURABLE_VALUE_TOO_LARGE);
+    }
     const uint8_t *data = memory(call, from, n);
     if (data == NULL) return code(DURABLE_MEMORY_ACCESS);
+    if (refused != 0) return code(refused);
+    if (n > DURABLE_IO_BYTES_MAX) return code(DURABLE_IO_TOO_LARGE);
+    if (offset > INT32_MAX) return code(DURABLE_GENERIC);
     return code(durable_write(machine(call)->durable, path, offset, (struct bytes){data, n}));
 }
 
@@ -253,8 +266,9 @@ static uint32_t call_store_create(struct engine_call *call,
     struct bytes path;
     int32_t refused = path_argument(&path, call, at, len, true);
 
-    if (refused != 0) return code(refused);
+    if (refused != 0 && refused != DURABLE_READONLY) return code(refused);
     if (size > DURABLE_VALUE_BYTES_MAX) return code(DURABLE_VALUE_TOO_LARGE);
+    if (refused != 0) return code(refused);
     if (durable_has(durable, path) % 2 == 1) return code(DURABLE_EXISTS);
     uint8_t *zeros = calloc(size > 0 ? size : 1, 1);
     if (zeros == NULL) return code(DURABLE_GENERIC);
@@ -279,6 +293,12 @@ static uint32_t call_store_get_hash(struct engine_call *call,
     return put(call, to, max, (struct bytes){hash.bytes, sizeof hash.bytes});
 }
 
+/* What the machine answers for a request that names no data. */
+static uint32_t reveal_nothing(struct engine_call *call, uint32_t max)
+{
+    return put(call, 0, max, (struct bytes){NULL, 0});
+}
+
 /* The page of a hash (00 | digest) into the kernel. A page that cannot be had ends the run, to be
  * redone: the machine would wait inside of it. */
 static uint32_t reveal_page(struct engine_call *call, struct bytes hash, uint32_t to, uint32_t max)
@@ -287,10 +307,12 @@ static uint32_t reveal_page(struct engine_call *call, struct bytes hash, uint32_
     uint8_t page[REVEAL_PAGE_BYTES_MAX];
     struct digest wanted, got;
 
-    if (hash.len != PAGE_HASH_BYTES || hash.data[0] != 0) return REVEAL_NOTHING;
+    if (hash.len != PAGE_HASH_BYTES || hash.data[0] != 0) return reveal_nothing(call, max);
     if (pvm->options.reveal == NULL)
-        return REVEAL_NOTHING; /* ahead of L1 a page may come in the next level */
+        return reveal_nothing(call, max); /* ahead of L1 a page may come in the next level */
     memcpy(wanted.bytes, hash.data + 1, sizeof wanted.bytes);
+    crypto_hash_one(&got, "", 0);
+    if (digest_equal(&got, &wanted)) return reveal_nothing(call, max); /* needs no file */
     const size_t len = pvm->options.reveal(pvm->options.context, page, &wanted);
     if (len > 0 && len <= sizeof page) {
         crypto_hash_one(&got, page, len);
@@ -306,10 +328,10 @@ static uint32_t call_reveal_preimage(struct engine_call *call,
                                      uint32_t to,
                                      uint32_t max)
 {
-    const uint8_t *data = memory(call, hash, len);
+    struct bytes request;
+    const int32_t refused = message_argument(&request, call, hash, len);
 
-    if (data == NULL) return code(DURABLE_MEMORY_ACCESS);
-    return reveal_page(call, (struct bytes){data, len}, to, max);
+    return refused != 0 ? code(refused) : reveal_page(call, request, to, max);
 }
 
 static uint32_t call_reveal_metadata(struct engine_call *call, uint32_t to, uint32_t max)
@@ -337,7 +359,7 @@ static uint32_t reveal_slot(struct engine_call *call,
     uint8_t page[REVEAL_PAGE_BYTES_MAX];
 
     number |= reader_u8(&reader);
-    if (!reader_done(&reader) || pvm->options.slot_page == NULL) return REVEAL_NOTHING;
+    if (!reader_done(&reader) || pvm->options.slot_page == NULL) return reveal_nothing(call, max);
     const int32_t len = pvm->options.slot_page(pvm->options.context, page, published, slot, number);
     if (len >= 0) return put(call, to, max, (struct bytes){page, (size_t)len});
     if (len == PVM_SLOT_WAITS) {
@@ -352,23 +374,39 @@ static uint32_t reveal_slot(struct engine_call *call,
     longjmp(call->end, ENGINE_NODE_ENDS);
 }
 
-/* Preimages, metadata and pages of slots. */
+/* Of protocol 025: the slots of a level, the attestation lag, and the sizes of a slot and of a page. */
+static uint32_t reveal_dal_parameters(struct engine_call *call, uint32_t to, uint32_t max)
+{
+    uint8_t parameters[4 * sizeof(uint64_t)];
+    struct writer writer = writer_make(parameters, sizeof parameters);
+
+    writer_u64_be(&writer, 160);
+    writer_u64_be(&writer, 5);
+    writer_u64_be(&writer, 380832);
+    writer_u64_be(&writer, 3967);
+    return put(call, to, max, writer_view(&writer));
+}
+
+/* Preimages, metadata, pages of slots and the DAL's parameters. */
 static uint32_t call_reveal(struct engine_call *call,
                             uint32_t payload,
                             uint32_t len,
                             uint32_t to,
                             uint32_t max)
 {
-    const uint8_t *data = memory(call, payload, len);
+    struct bytes request;
+    const int32_t refused = message_argument(&request, call, payload, len);
+    const uint8_t *data = request.data;
 
-    if (data == NULL) return code(DURABLE_MEMORY_ACCESS);
+    if (refused != 0) return code(refused);
+    if (len == 1 && data[0] == REVEAL_DAL_PARAMETERS) return reveal_dal_parameters(call, to, max);
     if (len == 1 && data[0] == REVEAL_METADATA) return call_reveal_metadata(call, to, max);
     if (len > 1 && data[0] == REVEAL_PREIMAGE) {
         return reveal_page(call, (struct bytes){data + 1, len - 1}, to, max);
     }
     if (len > 1 && data[0] == REVEAL_SLOT)
         return reveal_slot(call, (struct bytes){data + 1, len - 1}, to, max);
-    return REVEAL_NOTHING;
+    return reveal_nothing(call, max);
 }
 
 const struct engine_host host_calls = {

@@ -216,7 +216,7 @@ static bool run_kernel(enum pvm_result *ret, struct pvm *pvm)
     if (end == ENGINE_FAILED && !pvm->options.slow_vm_fallback) {
         fail_fast_engine(pvm,
                          "the kernel failed other than by a trap (calls without end, a division "
-                         "that overflows, a size of 2^31 or more in a host call)");
+                         "that overflows, a capacity of 2^31 or more in a host call)");
         return false;
     }
     pvm->runs++;

@@ -137,8 +137,52 @@ static void only_read_input_keeps_off_the_last_byte(void **state)
                 DURABLE_MEMORY_ACCESS);
 }
 
-/* As signed numbers they are negative, and the machine does not expect that. */
-static void sizes_from_2_gib_on_fail_the_machine(void **state)
+/* The expected codes follow Octez' host_funcs.ml and durable.ml. */
+static void errors_come_in_the_order_of_octez(void **state)
+{
+    (void)state;
+    uint32_t len = path("/a");
+    assert_code(host_calls.store_has(&call, AT_PATH, 0x80000000u), DURABLE_GENERIC);
+    assert_code(host_calls.store_read(&call, AT_PATH, len, 0, AT_DATA, UINT32_MAX),
+                DURABLE_NOT_A_VALUE);
+    assert_code(host_calls.store_write(&call, AT_PATH, len, 0, AT_DATA, INT32_MAX),
+                DURABLE_MEMORY_ACCESS);
+    assert_code(host_calls.store_write(&call, AT_PATH, len, 0, AT_DATA, 1), 0);
+    assert_code(host_calls.store_write(&call, AT_PATH, len, 0, AT_DATA, INT32_MAX),
+                DURABLE_VALUE_TOO_LARGE);
+    assert_code(host_calls.store_write(&call, AT_PATH, len, 0, AT_DATA, UINT32_MAX),
+                DURABLE_VALUE_TOO_LARGE);
+    assert_code(host_calls.store_write(&call, AT_PATH, len, UINT32_MAX, AT_DATA, 1),
+                DURABLE_GENERIC);
+    assert_code(host_calls.store_read(&call, AT_PATH, len, 0, AT_DATA, UINT32_MAX),
+                DURABLE_GENERIC);
+    assert_code(host_calls.store_read(&call, AT_PATH, len, 0, UINT32_MAX, 0), 0);
+    assert_code(host_calls.write_output(&call, AT_DATA, UINT32_MAX), DURABLE_GENERIC);
+    assert_code(host_calls.read_input(&call, 0, AT_DATA, UINT32_MAX), DURABLE_MEMORY_ACCESS);
+    assert_code(host_calls.reveal(&call, 0, 4097, AT_DATA, 1), DURABLE_IO_TOO_LARGE);
+
+    len = path("/readonly/x");
+    assert_code(host_calls.store_write(&call, AT_PATH, len, 0, MEMORY_BYTES, 1),
+                DURABLE_MEMORY_ACCESS);
+    assert_code(host_calls.store_write(&call, AT_PATH, len, 0, 0, 2049), DURABLE_READONLY);
+    assert_code(host_calls.store_create(&call, AT_PATH, len, UINT32_MAX), DURABLE_VALUE_TOO_LARGE);
+    assert_code(host_calls.store_move(&call, AT_PATH, len, AT_OTHER, put_at(AT_OTHER, "//")),
+                DURABLE_INVALID_KEY);
+    assert_code(host_calls.store_move(&call, AT_PATH, len, AT_OTHER, put_at(AT_OTHER, "/b")),
+                DURABLE_READONLY);
+}
+
+static void the_dal_parameters_are_revealed(void **state)
+{
+    (void)state;
+    assert_code(host_calls.reveal(&call, AT_PATH, path("\3"), AT_DATA, 100), 32);
+    assert_memory_equal(
+        memory + AT_DATA,
+        ((uint8_t[32]){[7] = 160, [15] = 5, [21] = 0x05, 0xcf, 0xa0, [30] = 0x0f, 0x7f}), 32);
+}
+
+/* As signed numbers they are negative, and these calls do not expect that. */
+static void capacities_from_2_gib_on_fail_the_machine(void **state)
 {
     (void)state;
     for (volatile int i = 0; i < 4; i++) {
@@ -147,10 +191,11 @@ static void sizes_from_2_gib_on_fail_the_machine(void **state)
             assert_int_equal(end, ENGINE_FAILED);
             continue;
         }
-        if (i == 0) host_calls.store_has(&call, AT_PATH, 0x80000000u);
-        if (i == 1) host_calls.store_read(&call, AT_PATH, 0, 0, AT_DATA, 0x80000000u);
-        if (i == 2) host_calls.store_write(&call, AT_PATH, path("/a"), 0, AT_DATA, UINT32_MAX);
-        if (i == 3) host_calls.write_output(&call, AT_PATH, UINT32_MAX);
+        host_calls.store_write(&call, AT_PATH, path("/a"), 0, AT_DATA, 1);
+        if (i == 0) host_calls.store_get_nth_key(&call, AT_PATH, 2, 0, AT_DATA, 0x80000000u);
+        if (i == 1) host_calls.store_get_hash(&call, AT_PATH, 2, AT_DATA, 0x80000000u);
+        if (i == 2) host_calls.reveal_metadata(&call, AT_DATA, UINT32_MAX);
+        if (i == 3) host_calls.reveal(&call, AT_PATH, 0, AT_DATA, UINT32_MAX);
         fail_msg("call %d returned", i);
     }
 }
@@ -572,7 +617,9 @@ int main(void)
         HOST(reads_and_writes_move_2048_bytes_at_the_most),
         HOST(paths_are_checked),
         HOST(only_read_input_keeps_off_the_last_byte),
-        HOST(sizes_from_2_gib_on_fail_the_machine),
+        HOST(errors_come_in_the_order_of_octez),
+        HOST(the_dal_parameters_are_revealed),
+        HOST(capacities_from_2_gib_on_fail_the_machine),
         HOST(subtrees_copy_and_move),
         HOST(subkeys_hashes_and_creation),
         HOST(metadata_and_reveals_of_nothing),
