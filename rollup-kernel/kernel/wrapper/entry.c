@@ -80,9 +80,19 @@ static void read_inbox(struct host_message_info info, int32_t len)
     if (bridge_has_forcing()) progress_set(WRAPPED_MAY_APPLY, true);
 }
 
+/* If a kernel does not load, Tezos ends the level and drops its inbox. A new kernel must therefore start in the level that installs
+ * it, whose inbox has been read. So the guest, which can install one, does not get the last run of a level. */
+static bool is_last_run(void)
+{
+    int32_t reboots_left = 1;
+
+    store_read(LITERAL(ENVIRONMENT_COUNTER), 0, &reboots_left, sizeof reboots_left);
+    return reboots_left == 0;
+}
+
 static bool wants_another_run(void)
 {
-    if (progress_has(WRAPPED_HAS_DEFERRED)) return true;
+    if (progress_has(WRAPPED_HAS_DEFERRED | WRAPPED_IS_NEW_KERNEL)) return true;
     return level_is_waiting() ? progress.l1_work < WORK_LEVEL_MAX : progress_has(WRAPPED_MAY_APPLY);
 }
 
@@ -97,7 +107,7 @@ void kernel_run(void)
     if (len > 0) {
         read_inbox(info, len);
     } else if (level_is_waiting() && !progress_has(WRAPPED_HAS_DEFERRED)) {
-        level_run();
+        if (!is_last_run()) level_run();
     } else if (progress_has(WRAPPED_IS_STARTED)) {
         open_library();
         apply();

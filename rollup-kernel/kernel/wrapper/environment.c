@@ -20,7 +20,7 @@ static void show_readonly(void)
     const uint32_t reboots_left = ENVIRONMENT_REBOOTS - progress.reboots;
 
     store_write(LITERAL(READONLY "/wasm_version"), 0, LITERAL(WASM_VERSION));
-    store_write(LITERAL(READONLY "/kernel/env/reboot_counter"), 0, &reboots_left,
+    store_write(LITERAL(ENVIRONMENT_ROOT ENVIRONMENT_COUNTER), 0, &reboots_left,
                 sizeof reboots_left);
     store_copy(LITERAL(HOST_KERNEL_PATH), LITERAL(READONLY HOST_KERNEL_PATH));
     if (progress_has(WRAPPED_STUCK)) store_write(LITERAL(READONLY "/kernel/env/stuck"), 0, "", 0);

@@ -10,6 +10,7 @@
 
 #define ENVIRONMENT_ROOT    WRAPPED_PREFIX "/guest"
 #define ENVIRONMENT_REBOOT  "/kernel/env/reboot"
+#define ENVIRONMENT_COUNTER "/readonly/kernel/env/reboot_counter"
 
 #define ENVIRONMENT_REBOOTS 1000u
 

@@ -80,7 +80,7 @@ static void publish_mark(void)
  * last pre-block the same on L1 and in a sequencer. */
 static bool is_retired(void)
 {
-    return progress_is_leaving() || progress.done < progress.retired;
+    return progress.done < progress.retired;
 }
 
 static void finish_entry(void)

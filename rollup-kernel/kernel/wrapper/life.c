@@ -122,6 +122,13 @@ static bool install_committee(void)
     return true;
 }
 
+/* For good, even if the guest installs another kernel before it has left: the chain cannot go on without the dropped entries. */
+static void dismiss_committee(void)
+{
+    progress.retired = UINT64_MAX;
+    progress_set(WRAPPED_HAS_COMMITTEE, false);
+}
+
 bool life_is_closed(void)
 {
     return progress_is_leaving() || !progress_has(WRAPPED_HAS_COMMITTEE);
@@ -159,8 +166,10 @@ static void take_upgrade(void)
     read_options();
     if (store_has(LITERAL("/readonly/kernel/env/upgrade_error")) > 0)
         progress_set(WRAPPED_UPGRADE_ERROR, true);
-    if ((progress.options.flags & WRAPPED_NEW_COMMITTEE) != 0 ||
-        !progress_has(WRAPPED_HAS_COMMITTEE))
+    if (progress_is_leaving())
+        dismiss_committee();
+    else if ((progress.options.flags & WRAPPED_NEW_COMMITTEE) != 0 ||
+             !progress_has(WRAPPED_HAS_COMMITTEE))
         (void)install_committee();
     progress_set(WRAPPED_IS_NEW_KERNEL, false);
     progress_save();
@@ -186,9 +195,7 @@ void life_start(void)
 
 bool life_leave(void)
 {
-    if (!progress_is_leaving() || !progress_has(WRAPPED_IS_STARTED) ||
-        progress_has(WRAPPED_IS_NEW_KERNEL))
-        return false;
+    if (!progress_is_leaving() || !progress_has(WRAPPED_IS_STARTED)) return false;
     bridge_open(0);
     if (!outbox_flush() || bridge.timeout == 0 || level_is_waiting() ||
         bridge_done() < storage_read_u64("/log"))

@@ -28,8 +28,8 @@ int32_t guest_read_input(uint32_t info, uint32_t to, uint32_t capacity)
 static int32_t take(struct bytes *ret_bytes, uint32_t from, uint32_t len)
 {
     *ret_bytes = (struct bytes){guest_memory(from, len), len};
-    if (!guest_check_size(len) || !level_charge_call(len <= HOST_MESSAGE_BYTES_MAX ? len : 0))
-        return GUEST_STOPPED;
+    if (!level_charge_call(len <= HOST_MESSAGE_BYTES_MAX ? len : 0)) return GUEST_STOPPED;
+    if (len > INT32_MAX) return GUEST_NEGATIVE;
     if (len > HOST_MESSAGE_BYTES_MAX) return GUEST_IO_TOO_LARGE;
     return ret_bytes->data == NULL ? GUEST_MEMORY_ACCESS : 0;
 }
@@ -109,5 +109,5 @@ int32_t guest_reveal(uint32_t request, uint32_t len, uint32_t to, uint32_t capac
         return put_preimage((struct bytes){bytes.data + 1, len - 1}, to, capacity);
     if (len == 1 && bytes.data[0] == REVEAL_METADATA) return put_metadata(to, capacity);
     if (len == 1 && bytes.data[0] == REVEAL_DAL_PARAMETERS) return put_dal_parameters(to, capacity);
-    return 0; /* as for a slot that was not attested */
+    return guest_put(to, capacity, "", 0); /* as for a slot that was not attested */
 }

@@ -12,9 +12,11 @@ enum guest_error {
     GUEST_KEY_TOO_LARGE = -1,
     GUEST_INVALID_KEY = -2,
     GUEST_INVALID_ACCESS = -4,
+    GUEST_VALUE_TOO_LARGE = -5,
     GUEST_MEMORY_ACCESS = -6,
     GUEST_IO_TOO_LARGE = -7,
-    GUEST_STOPPED = -8, /* the guest does not see it */
+    GUEST_NEGATIVE = -8, /* a size or an offset from 2^31 on */
+    GUEST_STOPPED = -8,  /* the guest does not see it */
     GUEST_NOT_A_NODE = -10,
     GUEST_OUTBOX_FULL = -11,
     GUEST_BAD_INDEX = -12,
@@ -23,10 +25,8 @@ enum guest_error {
 /* NULL unless all the bytes are in the guest's memory. */
 uint8_t *guest_memory(uint32_t at, uint32_t len);
 
-/* Sizes are signed, and Tezos' machine fails at a negative one. This stops the guest then, and returns false. */
-bool guest_check_size(uint32_t size);
-
-/* Writes at most `capacity` bytes of an answer, and returns how many, or an error. The rest of `capacity` may lie outside. */
+/* Writes at most `capacity` bytes of an answer, and returns how many, or an error. The rest of `capacity` may lie outside.
+ * Tezos' machine fails for good at a capacity from 2^31 on; here that is a trap. */
 int32_t guest_put(uint32_t to, uint32_t capacity, const void *answer, uint32_t len);
 
 #endif

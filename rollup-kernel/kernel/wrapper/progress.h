@@ -8,7 +8,7 @@
 #include "common/wrapped/wrapped.h"
 
 /* A path and its length, for a host function. */
-#define LITERAL(text) text, sizeof text - 1
+#define LITERAL(text) (text), sizeof(text) - 1
 
 extern struct wrapped_progress progress;
 

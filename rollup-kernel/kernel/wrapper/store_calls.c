@@ -24,8 +24,12 @@ static bool find_key(struct key *key, uint32_t at, uint32_t len, enum use use, u
 {
     key->own = (struct bytes){guest_memory(at, len), len};
     key->error = 0;
-    if (!guest_check_size(len) || !level_charge_call(bytes + (len <= PATH_BYTES_MAX ? len : 0)))
+    if (!level_charge_call(bytes + (len <= PATH_BYTES_MAX ? len : 0))) {
         key->error = GUEST_STOPPED;
+        return false;
+    }
+    if (len > INT32_MAX)
+        key->error = GUEST_NEGATIVE;
     else if (len > PATH_BYTES_MAX)
         key->error = GUEST_KEY_TOO_LARGE;
     else if (key->own.data == NULL)
@@ -90,7 +94,7 @@ int32_t guest_store_get_nth_key(uint32_t path,
     if (!find_key(&key, path, len, USE_LIST, 0)) return key.error;
     const int32_t got =
         store_get_nth_key(key.text, key.len, u64_min(index, INT32_MAX), name, sizeof name);
-    return got <= 0 ? got : guest_put(to, capacity, name, (uint32_t)got);
+    return got < 0 ? got : guest_put(to, capacity, name, (uint32_t)got);
 }
 
 /* Octez and a sequencer hash their trees differently. This hash changes whenever the subtree does, and with every other write. */
@@ -118,7 +122,11 @@ int32_t guest_store_read(uint32_t path,
     struct key key;
 
     if (!find_key(&key, path, len, USE_READ, 0)) return key.error;
-    if (!guest_check_size(capacity)) return GUEST_STOPPED;
+    if (capacity > INT32_MAX) {
+        const int32_t error = store_read(key.text, key.len, offset, value, 0);
+
+        return error < 0 ? error : GUEST_NEGATIVE;
+    }
     if (capacity > sizeof value) return refuse(&key, GUEST_IO_TOO_LARGE);
     if (target != NULL) return store_read(key.text, key.len, offset, target, capacity);
     const int32_t got = store_read(key.text, key.len, offset, value, capacity);
@@ -148,6 +156,14 @@ static int32_t record(int32_t result,
     return 0;
 }
 
+/* Tezos adds the count to the value's size, whatever the offset. */
+static bool is_value_too_large(uint32_t path, uint32_t len, uint32_t count)
+{
+    const int32_t size = guest_store_value_size(path, len);
+
+    return (uint64_t)(size > 0 ? size : 0) + count > INT32_MAX;
+}
+
 int32_t guest_store_write(uint32_t path,
                           uint32_t len,
                           uint32_t offset,
@@ -160,11 +176,13 @@ int32_t guest_store_write(uint32_t path,
     struct key key;
 
     if (!find_key(&key, path, len, USE_WRITE, passed)) return key.error;
-    if (!guest_check_size(count)) return GUEST_STOPPED;
+    if (count > HOST_STORE_BYTES_MAX && is_value_too_large(path, len, count))
+        return refuse(&key, GUEST_VALUE_TOO_LARGE);
     if (data.data == NULL) return refuse(&key, GUEST_MEMORY_ACCESS);
-    if (offset > INT32_MAX) return refuse(&key, GUEST_INVALID_ACCESS);
-    return record(store_write(key.text, key.len, offset, data.data, passed), 'w', &key, offset,
-                  data);
+    const int32_t result =
+        store_write(key.text, key.len, (uint32_t)u64_min(offset, INT32_MAX), data.data, passed);
+    if (result == GUEST_INVALID_ACCESS && offset > INT32_MAX) return GUEST_NEGATIVE;
+    return record(result, 'w', &key, offset, data);
 }
 
 int32_t guest_store_create(uint32_t path, uint32_t len, uint32_t size)
