@@ -55,7 +55,6 @@ const char *contract_fund(struct durable *state, const struct funds *funds);
 
 struct contract_call {
     struct funds funds;
-    bool is_pair; /* the ticket is written with `Pair` */
     uint64_t first;
     struct bytes receivers; /* Micheline, not checked */
 };

@@ -118,8 +118,6 @@ static struct contract_call read_call(struct reader *reader, const struct contra
     struct contract_call call;
 
     micheline_expect(reader, MICHELINE_PAIR);
-    struct reader ticket = *reader;
-    call.is_pair = reader_u16(&ticket) == MICHELINE_PAIR;
     call.funds = bridge_read_funds(reader, contract->hash);
     micheline_expect(reader, MICHELINE_PAIR);
     call.first = micheline_read_nat(reader);

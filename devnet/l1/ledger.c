@@ -5,6 +5,9 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "common/wrapped/wrapped.h"
+#include "devnet/l1/outbox_message.h"
+
 #define OUTBOX CONTRACT_ROOT "/outbox"
 
 /* In each kernel that supports version 3 of the contract (rollup-kernel/kernel/withdrawals.c). */
@@ -12,6 +15,9 @@
 
 /* Of a block: the last operation that it takes, and each automatic one, can add a message for each call. */
 #define MESSAGES_MAX (LEDGER_BLOCK_MAX + (1 + LEDGER_EXECUTIONS_MAX) * CONTRACT_CALLS_MAX)
+
+/* The first byte of an inbox message. */
+#define EXTERNAL 1u
 
 enum operation_kind { TRANSFER, EXECUTE, CLAIM };
 
@@ -22,7 +28,8 @@ struct operation {
     uint32_t index;
     uint64_t mutez; /* of a TRANSFER's ticket, if that is for tez */
     size_t len;
-    /* TRANSFER: the inbox message. EXECUTE: the acknowledgements, each as length u32 | message. CLAIM: a struct claim. */
+    /* TRANSFER: the inbox message, which may be a direct one. EXECUTE: the acknowledgements, each as length u32 | message.
+     * CLAIM: a struct claim. */
     uint8_t data[PVM_MESSAGE_BYTES_MAX];
 };
 
@@ -81,6 +88,15 @@ static const char *withdraw(const struct contract *contract,
     return NULL;
 }
 
+static const char *call_any_contract(struct bytes message)
+{
+    json_t *batch = outbox_message_json(message);
+    const bool is_batch = batch != NULL;
+
+    json_decref(batch);
+    return is_batch ? NULL : "the message is no batch of transactions";
+}
+
 static const char *status_of(const struct ledger *ledger, int32_t level, int32_t head)
 {
     const int64_t cemented_for = (int64_t)head - level - ledger->options.cement_levels;
@@ -104,7 +120,9 @@ static const char *execute(const struct ledger *ledger,
         return "there is no such message, or it was executed";
     if (strcmp(status, "executable") != 0) return status;
     message.data = memcpy(copy, message.data, message.len);
-    const char *refusal = withdraw(&ledger->contract, state, operation, message);
+    const char *refusal = ledger->has_bridge
+                              ? withdraw(&ledger->contract, state, operation, message)
+                              : call_any_contract(message);
     if (refusal == NULL) durable_delete(state, durable_path(key.text));
     return refusal;
 }
@@ -183,7 +201,7 @@ static const char *simulate(struct ledger *ledger,
     return refusal != NULL ? refusal : enqueue(ledger, operation);
 }
 
-#define NO_BRIDGE "the kernel was packed without a bridge"
+#define NO_BRIDGE "the kernel was packed without a bridge, or is wrapped; see /l1/transfer"
 
 const char *ledger_deposit(struct ledger *ledger,
                            const struct rollup_block *head,
@@ -223,6 +241,38 @@ const char *ledger_transfer(struct ledger *ledger, struct bytes message)
         return "a transfer begins with 0000, and has at most 4096 bytes";
     memcpy(operation.data, message.data, message.len);
     return enqueue(ledger, &operation);
+}
+
+const char *ledger_call(struct ledger *ledger,
+                        const uint8_t sender[L1_HASH_BYTES],
+                        const uint8_t source[L1_ACCOUNT_BYTES],
+                        struct bytes parameter)
+{
+    uint8_t message[PVM_MESSAGE_BYTES_MAX];
+    struct writer writer = writer_make(message, sizeof message);
+
+    writer_u16(&writer, 0); /* internal, and a transfer */
+    writer_copy(&writer, parameter.data, parameter.len);
+    writer_copy(&writer, sender, L1_HASH_BYTES);
+    writer_copy(&writer, source, L1_ACCOUNT_BYTES);
+    writer_copy(&writer, ledger->contract.rollup, L1_HASH_BYTES);
+    if (parameter.len == 0 || writer.failed) return "data: a parameter has 1 to 4033 bytes";
+    return ledger_transfer(ledger, writer_view(&writer));
+}
+
+bool ledger_take_direct(struct ledger *ledger, struct bytes external)
+{
+    struct operation operation = {.kind = TRANSFER, .len = 1 + external.len, .data = {EXTERNAL}};
+    struct reader reader = reader_make(external.data, external.len);
+    const uint8_t frame = reader_u8(&reader);
+    const struct bytes address = reader_view(&reader, L1_HASH_BYTES);
+
+    if (ledger->journal == NULL || reader_u8(&reader) != WRAPPED_TAG_DIRECT || frame != 0 ||
+        memcmp(address.data, ledger->contract.rollup, L1_HASH_BYTES) != 0 ||
+        operation.len > sizeof operation.data)
+        return false;
+    memcpy(operation.data + 1, external.data, external.len);
+    return enqueue(ledger, &operation) == NULL;
 }
 
 const char *ledger_execute(struct ledger *ledger,
@@ -287,6 +337,15 @@ static void execute_automatically(void *context, int32_t level, uint32_t index, 
     executor->messages = add_messages(ledger, executor->messages, operation);
 }
 
+/* A wrapped kernel is packed with a bridge that has no contract. It may come by an installer or an upgrade. */
+static void notice_wrapper(struct ledger *ledger, const struct rollup_block *head)
+{
+    struct bytes progress;
+
+    if (durable_value(&progress, head->state, durable_path(WRAPPED_PROGRESS_PATH)))
+        ledger->has_bridge = false;
+}
+
 size_t ledger_next_block(const struct bytes **ret_messages,
                          struct ledger *ledger,
                          struct durable *state,
@@ -294,8 +353,10 @@ size_t ledger_next_block(const struct bytes **ret_messages,
                          int32_t finalized)
 {
     size_t kept = 0, messages = 0;
+    bool has_direct = false;
 
-    for (uint32_t i = 0; i < head->outbox.count && ledger->has_bridge; i++) {
+    notice_wrapper(ledger, head);
+    for (uint32_t i = 0; i < head->outbox.count; i++) {
         const struct key key = message_key(head->level, i);
         durable_set(state, durable_path(key.text), head->outbox.messages[i]);
     }
@@ -308,8 +369,9 @@ size_t ledger_next_block(const struct bytes **ret_messages,
         }
         ledger->operations[kept++] = operation;
         if (!waits(operation, head)) continue;
-        operation->included = messages < LEDGER_BLOCK_MAX ? head->level + 1 : 0;
+        operation->included = messages < LEDGER_BLOCK_MAX && !has_direct ? head->level + 1 : 0;
         if (operation->included == 0) continue;
+        has_direct = operation->kind == TRANSFER && operation->data[0] == EXTERNAL;
         if (apply(ledger, state, operation, head->level) == NULL)
             messages = add_messages(ledger, messages, operation);
     }
@@ -388,24 +450,14 @@ void ledger_pending(const struct ledger *ledger,
         visit(context, head->level, i, "pending");
 }
 
-const struct contract *ledger_contract(const struct ledger *ledger)
-{
-    return &ledger->contract;
-}
-
-bool ledger_find_withdrawal(struct contract_batch *ret_batch,
-                            const struct ledger *ledger,
-                            const struct rollup_block *head,
-                            int32_t level,
-                            uint32_t index)
+struct bytes ledger_message(const struct rollup_block *head, int32_t level, uint32_t index)
 {
     const struct key key = message_key(level, index);
     struct bytes message;
 
-    if (level == head->level && index < head->outbox.count)
-        return contract_read_batch(&ledger->contract, ret_batch, head->outbox.messages[index]);
-    return durable_value(&message, head->state, durable_path(key.text)) &&
-           contract_read_batch(&ledger->contract, ret_batch, message);
+    if (level == head->level && index < head->outbox.count) return head->outbox.messages[index];
+    CHECK(durable_value(&message, head->state, durable_path(key.text)));
+    return message;
 }
 
 /* ---- life ------------------------------------------------------------------------------------ */
@@ -448,6 +500,7 @@ enum status ledger_open(struct ledger **ret_ledger,
         ledger->has_bridge = true;
         memcpy(ledger->contract.hash, stored.data, L1_HASH_BYTES);
     }
+    notice_wrapper(ledger, head);
     while (journal != NULL && fread(&operation, sizeof operation, 1, journal) == 1)
         if (operation.kind == TRANSFER && operation.len <= sizeof operation.data)
             (void)enqueue(ledger, &operation);

@@ -1,5 +1,6 @@
 /* What L1 does around a rollup with a bridge: operations on the contract (contract.h), and outbox messages until they are
- * executed. Accounts have all the tez, tokens and tickets that they want.
+ * executed. Accounts have all the tez, tokens and tickets that they want. For a rollup without DSN's bridge, every contract
+ * exists and accepts every call.
  *
  * Operations wait, are taken into the next block, and are lost or wait again when that is undone. What they change is in the block's own
  * tree, under /readonly/l1: so it is stored, and undone, with it. */
@@ -37,7 +38,7 @@ enum status ledger_open(struct ledger **ret_ledger,
 void ledger_close(struct ledger *ledger); /* NULL is fine */
 
 /* Operations, tried on what `head` and those before them make. Each returns why it is refused, or NULL. ledger_transfer is any
- * contract's, as the whole inbox message. */
+ * contract's, as the whole inbox message. ledger_call makes that message from the parameter, in binary Micheline. */
 const char *ledger_deposit(struct ledger *ledger,
                            const struct rollup_block *head,
                            const struct contract_deposit *deposit);
@@ -45,6 +46,10 @@ const char *ledger_force(struct ledger *ledger,
                          const uint8_t source[L1_ACCOUNT_BYTES],
                          struct bytes transaction);
 const char *ledger_transfer(struct ledger *ledger, struct bytes message);
+const char *ledger_call(struct ledger *ledger,
+                        const uint8_t sender[L1_HASH_BYTES],
+                        const uint8_t source[L1_ACCOUNT_BYTES],
+                        struct bytes parameter);
 const char *ledger_execute(struct ledger *ledger,
                            const struct rollup_block *head,
                            int32_t level,
@@ -53,6 +58,11 @@ const char *ledger_claim(struct ledger *ledger,
                          struct funds *funds, /* names the asset, and gets the amount */
                          const struct rollup_block *head,
                          const uint8_t address[L1_ADDRESS_BYTES]);
+
+/* With a journal, takes an external message that is a direct message to a wrapped kernel, because a new rollup needs the same
+ * items in its log. A block then has at most one, after its transfers, so that each is an item of its own. False if the message is
+ * left to the batcher. */
+bool ledger_take_direct(struct ledger *ledger, struct bytes external);
 
 /* The block after `head`, into its `state`; returns its inbox messages, alive until the next call. */
 size_t ledger_next_block(const struct bytes **ret_messages,
@@ -75,13 +85,7 @@ void ledger_pending(const struct ledger *ledger,
                     ledger_visit *visit,
                     void *context);
 
-const struct contract *ledger_contract(const struct ledger *ledger);
-
-/* A message that ledger_pending lists, as views into `head`. False when it is not a withdrawal from the bridge. */
-bool ledger_find_withdrawal(struct contract_batch *ret_batch,
-                            const struct ledger *ledger,
-                            const struct rollup_block *head,
-                            int32_t level,
-                            uint32_t index);
+/* A message that ledger_pending lists, as a view into `head`. */
+struct bytes ledger_message(const struct rollup_block *head, int32_t level, uint32_t index);
 
 #endif

@@ -6,6 +6,7 @@
 
 #include "common/format/format.h"
 #include "common/log.h"
+#include "devnet/l1/kernel_log.h"
 #include "rollup-kernel/host/host.h"
 
 #define PROTOCOL "u025_025"
@@ -22,6 +23,8 @@ struct rollup_node {
     struct ledger *ledger;
     struct rollup_store *store;
     FILE *debug_log;
+    bool logs_debug;
+    struct kernel_log kernel_log;
     struct rollup_block *blocks[ROLLUP_BLOCKS_KEPT];
     size_t count;
     bool slow_vm_fallback;
@@ -86,6 +89,7 @@ static void debug(void *context, struct bytes text)
 {
     struct rollup_node *node = context;
 
+    if (node->logs_debug) kernel_log_add(&node->kernel_log, text);
     if (node->debug_log == NULL) return;
     fwrite(text.data, 1, text.len, node->debug_log);
     fflush(node->debug_log);
@@ -292,6 +296,7 @@ static enum status open_parts(struct rollup_node *node,
                                   strerror(errno));
         }
     }
+    node->logs_debug = options->logs_debug;
     node->slow_vm_fallback = options->slow_vm_fallback;
     node->exit_on_missing_page = options->exit_on_missing_page;
     node->reveal_us = options->reveal_us;
@@ -403,7 +408,10 @@ static void begin_level(struct rollup_node *node)
     const struct rollup_block *head = rollup_node_head(node);
     struct pvm_level level = {.level = head->level + 1, .predecessor_timestamp = head->timestamp};
     memcpy(level.predecessor, head->hash.bytes, sizeof level.predecessor);
-    if (head->level == ROLLUP_ORIGINATION_LEVEL) level.migration = PROTOCOL;
+    if (head->level == ROLLUP_ORIGINATION_LEVEL) {
+        level.migration = PROTOCOL;
+        level.predecessor_timestamp = node->timestamp; /* the origination has no time of its own */
+    }
     dal_next_block(node->dal, level.level);
     size_t count = batcher_next_block(&messages, node->batcher);
     level.slots_count = slots_of(&level.slots, node, level.level);
@@ -532,6 +540,7 @@ enum rollup_step rollup_node_step(struct rollup_node *node, struct error_line *e
     node->is_waiting = false;
     const bool had_trapped = pvm_traps(node->pvm) > 0;
     const enum pvm_result result = pvm_step(node->pvm);
+    kernel_log_flush(&node->kernel_log);
     if (!had_trapped && pvm_traps(node->pvm) > 0 && !node->slow_vm_fallback)
         log_warn("the kernel trapped: an Octez rollup node exits here, unless it runs with "
                  "--slow-vm-fallback");

@@ -38,6 +38,7 @@ struct rollup_node_options {
     const char *preimages;          /* NULL: DATA/preimages */
     const char *preimages_endpoint; /* NULL: none */
     const char *kernel_debug_log;   /* file that is appended to; NULL: none */
+    bool logs_debug;                /* puts the same text into the program's log */
     struct ledger_options ledger;
     uint32_t batching_keys;
     uint32_t injection_ttl; /* batcher_options */

@@ -171,7 +171,10 @@ static void inject(struct rpc *rpc,
         size_t len = json_string_length(item) / 2;
         hex_decode(content, len, json_string_value(item), 2 * len);
         submission->content = (struct bytes){content, len};
-        CHECK(batcher_add(&id, batcher, submission) == OK);
+        if (ledger_take_direct(rollup_node_ledger(rpc->node), submission->content))
+            crypto_hash_one(&id, content, len);
+        else
+            CHECK(batcher_add(&id, batcher, submission) == OK);
         json_array_append_new(ids, rpc_hash(BASE58_MESSAGE, &id));
     }
     batcher_cut(batcher, BATCHER_AFTER_REQUEST);

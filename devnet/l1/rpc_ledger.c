@@ -1,13 +1,9 @@
 /* Outbox messages that wait, as a rollup node lists them; and operations that a client would send to Tezos itself. */
 #include <stdlib.h>
 
+#include "devnet/l1/outbox_message.h"
 #include "devnet/l1/rpc_state.h"
 #include "rollup-kernel/host/host.h"
-
-static json_t *pair_json(json_t *left, json_t *right)
-{
-    return json_pack("{s:s, s:[o, o]}", "prim", "Pair", "args", left, right);
-}
 
 static json_t *amount_json(dsn_amount amount)
 {
@@ -15,66 +11,6 @@ static json_t *amount_json(dsn_amount amount)
 
     amount_text(text, amount);
     return json_string(text);
-}
-
-static json_t *nat_json(dsn_amount value)
-{
-    return json_pack("{s:o}", "int", amount_json(value));
-}
-
-/* An address or a token. */
-static json_t *bytes_json(const void *data, size_t len)
-{
-    char hex[2 * TOKEN_BYTES + 1];
-
-    CHECK(len <= TOKEN_BYTES);
-    hex_encode(hex, data, len);
-    return json_pack("{s:s}", "bytes", hex);
-}
-
-static json_t *ticket_json(const struct contract *contract, const struct contract_call *call)
-{
-    const struct funds *funds = &call->funds;
-    json_t *token = funds->is_token ? json_pack("{s:s, s:[o]}", "prim", "Some", "args",
-                                                bytes_json(&funds->token, sizeof funds->token))
-                                    : json_pack("{s:s}", "prim", "None");
-    json_t *contents = pair_json(nat_json(funds->is_token), token);
-    uint8_t address[L1_ADDRESS_BYTES];
-
-    micheline_contract(address, contract->hash);
-    json_t *ticketer = bytes_json(address, sizeof address);
-    if (call->is_pair) return pair_json(ticketer, pair_json(contents, nat_json(funds->amount)));
-    json_t *type = json_pack("{s:s, s:[{s:s}, {s:s, s:[{s:s}]}]}", "prim", "pair", "args", "prim",
-                             "nat", "prim", "option", "args", "prim", "bytes");
-    return json_pack("{s:s, s:[o, o, o, o]}", "prim", "Ticket", "args", ticketer, type, contents,
-                     nat_json(funds->amount));
-}
-
-static json_t *call_json(const struct contract *contract, const struct contract_call *call)
-{
-    struct reader reader = reader_make(call->receivers.data, call->receivers.len);
-    json_t *receivers = json_array();
-    char destination[BASE58_TEXT_MAX];
-    struct dsn_address address;
-    dsn_amount amount;
-
-    while (contract_read_receiver(&address, &amount, &reader))
-        json_array_append_new(receivers,
-                              pair_json(bytes_json(&address, sizeof address), nat_json(amount)));
-    base58_encode(destination, BASE58_CONTRACT, contract->hash);
-    return json_pack(
-        "{s:s, s:s, s:o}", "destination", destination, "entrypoint", "withdraw", "parameters",
-        pair_json(ticket_json(contract, call), pair_json(nat_json(call->first), receivers)));
-}
-
-/* Octez' summary of an outbox message. */
-static json_t *withdrawal_json(const struct contract *contract, const struct contract_batch *batch)
-{
-    json_t *calls = json_array();
-
-    for (size_t i = 0; i < batch->count; i++)
-        json_array_append_new(calls, call_json(contract, &batch->calls[i]));
-    return json_pack("{s:o}", "transactions", calls);
 }
 
 struct listing {
@@ -89,8 +25,6 @@ static void add_pending(void *context, int32_t level, uint32_t index, const char
 {
     const struct listing *listing = context;
     json_t *last = json_array_get(listing->levels, json_array_size(listing->levels) - 1);
-    const struct ledger *ledger = rollup_node_ledger(listing->node);
-    struct contract_batch batch;
 
     if (listing->has_level && level != listing->level) return;
     if (listing->status != NULL && strcmp(status, listing->status) != 0) return;
@@ -99,12 +33,10 @@ static void add_pending(void *context, int32_t level, uint32_t index, const char
                          listing->status == NULL ? status : NULL);
         json_array_append_new(listing->levels, last);
     }
-    const bool found =
-        ledger_find_withdrawal(&batch, ledger, rollup_node_head(listing->node), level, index);
-    json_array_append_new(
-        json_object_get(last, "messages"),
-        json_pack("{s:i, s:o*}", "message_index", (int)index, "message",
-                  found ? withdrawal_json(ledger_contract(ledger), &batch) : NULL));
+    const struct bytes message = ledger_message(rollup_node_head(listing->node), level, index);
+    json_array_append_new(json_object_get(last, "messages"),
+                          json_pack("{s:i, s:o*}", "message_index", (int)index, "message",
+                                    outbox_message_json(message)));
 }
 
 void rpc_get_pending(void *context, struct http_request *request)
@@ -162,6 +94,7 @@ void rpc_get_credit(void *context, struct http_request *request)
 struct order {
     const char *source;
     const char *refund; /* or NULL */
+    const char *sender; /* or NULL */
     struct funds funds;
     int level, index;
     size_t len;
@@ -175,12 +108,12 @@ static const char *read_order(struct order *order, json_t *body)
     json_int_t mutez = 0;
 
     if (json_is_null(json_object_get(body, "token"))) json_object_del(body, "token");
-    if (json_unpack(body, "{s?s, s?s, s?I, s?s, s?s, s?i, s?i, s?s !}", "source", &order->source,
-                    "data", &hex, "mutez", &mutez, "token", &token, "amount", &amount,
-                    "outbox_level", &order->level, "message_index", &order->index, "refund",
-                    &order->refund) != 0)
-        return "expected an object of source, data, token, amount and refund (strings), or mutez, "
-               "outbox_level and message_index (numbers)";
+    if (json_unpack(body, "{s?s, s?s, s?I, s?s, s?s, s?i, s?i, s?s, s?s !}", "source",
+                    &order->source, "data", &hex, "mutez", &mutez, "token", &token, "amount",
+                    &amount, "outbox_level", &order->level, "message_index", &order->index,
+                    "refund", &order->refund, "sender", &order->sender) != 0)
+        return "expected an object of source, sender, data, token, amount and refund (strings), or "
+               "mutez, outbox_level and message_index (numbers)";
     order->len = strlen(hex) / 2;
     if (order->len > sizeof order->data || !hex_decode(order->data, order->len, hex, strlen(hex)))
         return "data: expected hex of at most 4096 bytes";
@@ -188,6 +121,20 @@ static const char *read_order(struct order *order, json_t *body)
         return "mutez: expected neither token nor amount with it";
     order->funds.amount = (uint64_t)mutez;
     return read_funds(&order->funds, token, amount);
+}
+
+/* Without a sender, the data is the whole inbox message. */
+static const char *transfer(struct ledger *ledger, const struct order *order)
+{
+    const struct bytes data = {order->data, order->len};
+    uint8_t sender[L1_ADDRESS_BYTES], source[L1_ADDRESS_BYTES];
+
+    if (order->sender == NULL) return ledger_transfer(ledger, data);
+    if (pack_read_address(sender, order->sender) != OK || sender[0] != 1)
+        return "sender: expected a KT1 address";
+    if (pack_read_address(source, order->source) != OK || source[0] != 0)
+        return "source: expected a tz address";
+    return ledger_call(ledger, sender + 1, source + 1, data);
 }
 
 /* Why it is refused, or NULL. A claim puts what it got into the order's funds. */
@@ -198,7 +145,7 @@ static const char *operate(struct rollup_node *node, struct order *order, const 
     const struct bytes data = {order->data, order->len};
     uint8_t source[L1_ADDRESS_BYTES], refund[L1_ADDRESS_BYTES];
 
-    if (strcmp(name, "transfer") == 0) return ledger_transfer(ledger, data);
+    if (strcmp(name, "transfer") == 0) return transfer(ledger, order);
     if (strcmp(name, "execute") == 0)
         return ledger_execute(ledger, head, order->level, (uint32_t)order->index);
     if (pack_read_address(source, order->source) != OK) return "source: expected an address";

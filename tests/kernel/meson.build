@@ -299,6 +299,10 @@ test('rollup_dal',
   executable('test_dal', 'test_dal.c', include_directories: root, dependencies: [rollup_node_dep, cmocka]),
   suite: 'kernel')
 
+test('rollup_ledger',
+  executable('test_ledger', 'test_ledger.c', include_directories: root, dependencies: [rollup_node_dep, cmocka]),
+  suite: 'kernel')
+
 test('rollup_faults',
   executable('test_faults', 'test_faults.c', include_directories: root,
     dependencies: [rollup_node_dep, cmocka]),

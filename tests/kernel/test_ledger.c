@@ -1,0 +1,167 @@
+/* Goal: the local L1 carries the messages of a rollup that does not have DSN's bridge. Method: a ledger driven block by block,
+ * and outbox messages whose Micheline octez-client has encoded. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+#include <cmocka.h>
+
+#include "common/wrapped/wrapped.h"
+#include "devnet/l1/ledger.h"
+#include "devnet/l1/outbox_message.h"
+
+#define ZEROS    "0000000000000000000000000000000000000000"
+#define CONTRACT "01" ZEROS "00"
+#define KT1      "\"KT18amZmM5W7qDWVt2pH6uj7sCEd3kbzLrHT\""
+
+/* {Elt -70 (Some "a"); Elt 1180591620717411303424 (Left 0x00ff)}, and pair (nat %a %b) unit (list bytes). */
+#define VALUE "0200000024070400c6010509010000000161070400808080808080808080800205050a0000000200ff"
+#define TYPE  "0965000000110462000000052561202562036c055f036900000000"
+
+static struct bytes batch(uint8_t kind, const char *hex)
+{
+    static uint8_t memory[PVM_MESSAGE_BYTES_MAX];
+    struct writer writer = writer_make(memory, sizeof memory);
+    const size_t len = strlen(hex) / 2;
+
+    writer_u8(&writer, kind);
+    writer_u32_be(&writer, (uint32_t)len);
+    assert_true(hex_decode(memory + writer.len, len, hex, 2 * len));
+    return (struct bytes){memory, writer.len + len};
+}
+
+static void assert_listed(struct bytes message, const char *transactions)
+{
+    json_t *listed = outbox_message_json(message), *wanted = json_loads(transactions, 0, NULL);
+
+    assert_non_null(wanted);
+    if (!json_equal(json_object_get(listed, "transactions"), wanted))
+        fail_msg("listed as %s", json_dumps(listed, 0));
+    json_decref(listed);
+    json_decref(wanted);
+}
+
+static void any_call_is_listed_as_octez_does(void **state)
+{
+    (void)state;
+    assert_listed(batch(0, "030b" CONTRACT "0000000764656661756c74"
+                           "0000" CONTRACT "0000000178"),
+                  "[{\"destination\": " KT1 "}, {\"destination\": " KT1
+                  ", \"entrypoint\": \"x\", \"parameters\": {\"int\": \"0\"}}]");
+    assert_listed(batch(1, VALUE TYPE CONTRACT "00000000"),
+                  "[{\"destination\": " KT1 ", \"parameters\": ["
+                  "{\"prim\": \"Elt\", \"args\": [{\"int\": \"-70\"}, "
+                  "{\"prim\": \"Some\", \"args\": [{\"string\": \"a\"}]}]}, "
+                  "{\"prim\": \"Elt\", \"args\": [{\"int\": \"1180591620717411303424\"}, "
+                  "{\"prim\": \"Left\", \"args\": [{\"bytes\": \"00ff\"}]}]}], "
+                  "\"parameters_ty\": {\"prim\": \"pair\", \"args\": ["
+                  "{\"prim\": \"nat\", \"annots\": [\"%a\", \"%b\"]}, {\"prim\": \"unit\"}, "
+                  "{\"prim\": \"list\", \"args\": [{\"prim\": \"bytes\"}]}]}}]");
+}
+
+static void a_cut_or_endless_message_is_no_batch(void **state)
+{
+    char hex[2 * (PVM_MESSAGE_BYTES_MAX - 5) + 1] = VALUE TYPE CONTRACT "00000000";
+
+    (void)state;
+    for (size_t len = strlen(hex) - 2; len > 0; len -= 2) {
+        hex[len] = '\0';
+        assert_null(outbox_message_json(batch(1, hex)));
+    }
+    assert_null(outbox_message_json((struct bytes){NULL, 0}));
+    assert_null(outbox_message_json(batch(2, "")));
+    assert_null(outbox_message_json(batch(0, "03ff" CONTRACT "00000000")));
+    assert_null(outbox_message_json(batch(0, "030b0000" ZEROS "00000000")));
+    for (size_t at = 0; at + 4 < sizeof hex; at += 4)
+        memcpy(hex + at, "0509", 5);
+    assert_null(outbox_message_json(batch(0, hex)));
+}
+
+static struct ledger *open_ledger(const struct rollup_block *head, const char *journal)
+{
+    const struct ledger_options options = {.cement_levels = 1, .journal = journal};
+    struct ledger *ledger;
+    struct error_line error;
+
+    assert_int_equal(ledger_open(&ledger, &options, &(struct rollup_identity){0}, head, &error),
+                     OK);
+    return ledger;
+}
+
+static size_t next_block(const struct bytes **ret_messages,
+                         struct ledger *ledger,
+                         struct rollup_block *head)
+{
+    const size_t count = ledger_next_block(ret_messages, ledger, head->state, head, 0);
+
+    head->level++;
+    head->outbox.count = 0;
+    return count;
+}
+
+/* Also if the rollup had seemed to have a bridge, as an installer of a wrapped kernel does. */
+static void a_guests_call_is_executed_once(void **state)
+{
+    struct bytes outbox[] = {batch(0, "030b" CONTRACT "00000000"), text_view("junk")};
+    struct rollup_block head = {.level = 1, .state = durable_new()};
+    const struct bytes *messages;
+
+    (void)state;
+    durable_set(head.state, durable_path("/bridge"), text_view("twenty-four bytes long.."));
+    struct ledger *ledger = open_ledger(&head, NULL);
+    durable_set(head.state, durable_path(WRAPPED_PROGRESS_PATH), text_view("DSNW"));
+    head.outbox = (struct outbox){.messages = outbox, .count = 2};
+    assert_int_equal(next_block(&messages, ledger, &head), 0);
+    assert_null(ledger_execute(ledger, &head, 1, 0));
+    assert_non_null(ledger_execute(ledger, &head, 1, 1));
+    assert_int_equal(next_block(&messages, ledger, &head), 0);
+    assert_non_null(ledger_execute(ledger, &head, 1, 0));
+    ledger_close(ledger);
+    durable_close(head.state);
+}
+
+static void a_new_rollup_gets_the_same_items(void **state)
+{
+    static const uint8_t direct[1 + L1_HASH_BYTES + 2] = {[21] = WRAPPED_TAG_DIRECT, 'm'};
+    static const uint8_t sender[L1_HASH_BYTES] = {7}, source[L1_ACCOUNT_BYTES] = {8};
+    static const uint8_t transfer[65] = {0, 0, 3, 11, 7, [24] = 8};
+    char journal[] = "/tmp/dsn-transfers-XXXXXX";
+    struct rollup_block head = {.level = 1, .state = durable_new()};
+    const struct bytes *messages;
+
+    (void)state;
+    assert_int_equal(close(mkstemp(journal)), 0);
+    struct ledger *ledger = open_ledger(&head, journal);
+    for (size_t len = 0; len < 22; len++)
+        assert_false(ledger_take_direct(ledger, (struct bytes){direct, len}));
+    for (int i = 0; i < 2; i++) {
+        assert_null(ledger_call(ledger, sender, source, (struct bytes){transfer + 2, 2}));
+        assert_true(ledger_take_direct(ledger, (struct bytes){direct, sizeof direct}));
+    }
+    ledger_close(ledger);
+
+    ledger = open_ledger(&head, journal);
+    for (int i = 0; i < 2; i++) {
+        assert_int_equal(next_block(&messages, ledger, &head), 2);
+        assert_true(messages[0].len == sizeof transfer && messages[1].len == 1 + sizeof direct);
+        assert_memory_equal(messages[0].data, transfer, sizeof transfer);
+        assert_memory_equal(messages[1].data + 1, direct, sizeof direct);
+    }
+    ledger_close(ledger);
+    durable_close(head.state);
+    assert_int_equal(unlink(journal), 0);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(any_call_is_listed_as_octez_does),
+        cmocka_unit_test(a_cut_or_endless_message_is_no_batch),
+        cmocka_unit_test(a_guests_call_is_executed_once),
+        cmocka_unit_test(a_new_rollup_gets_the_same_items),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
