@@ -72,6 +72,7 @@ static const struct command commands[] = {
      "verify a receipt, or that two receipts contradict each other"},
     {{NULL, NULL}, NULL, "building and using a rollup"},
     {{"new-app", NULL}, dsn_new_app, "create a folder for a new rollup application"},
+    {{"kernel", "wrap"}, dsn_kernel_wrap, "put an unmodified Tezos kernel behind DSN"},
     {{"pack-kernel", NULL}, dsn_pack_kernel, "append the committee and settings to a kernel"},
     {{"kernel", "info"}, dsn_kernel_info, "show what a kernel was packed with"},
     {{"kernel-compile", NULL}, dsn_kernel_compile, "compile a kernel to native code"},

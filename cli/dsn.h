@@ -31,6 +31,7 @@ int dsn_verify_proof(int argc, char **argv);
 int dsn_verify_receipt(int argc, char **argv);
 int dsn_pack_kernel(int argc, char **argv);
 int dsn_kernel_info(int argc, char **argv);
+int dsn_kernel_wrap(int argc, char **argv);
 int dsn_kernel_compile(int argc, char **argv);
 int dsn_new_app(int argc, char **argv);
 int dsn_account(int argc, char **argv);

@@ -61,9 +61,9 @@ wasmtime = declare_dependency(link_with: wasmtime_files[0], link_args: '-Wl,-rpa
 # The host library: everything around a kernel that runs natively. It carries the kernel of this build.
 embedded_c = custom_target('embedded.c',
   output: 'embedded.c',
-  input: [kernel_wasm, installer_wasm],
+  input: [kernel_wasm, installer_wasm, wrapper_wasm],
   command: [find_program('../scripts/embed.py'), '@OUTPUT@', 'rollup-kernel/host/embedded.h', 'kernel_wasm=@INPUT0@',
-            'installer_wasm=@INPUT1@'])
+            'installer_wasm=@INPUT1@', 'wrapper_wasm=@INPUT2@'])
 rollup_host = static_library('rollup_host', rollup_host_sources, 'kernel/config.c', 'kernel/module.c',
   embedded_c,
   include_directories: root, dependencies: sodium)

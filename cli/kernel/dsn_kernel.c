@@ -44,6 +44,8 @@ struct pack_settings {
     char *parameters;
     char *bridge;
     uint32_t bridge_timeout;
+    bool
+        names_application; /* on the command line: its default does not hold for a wrapped kernel */
 };
 
 const char *const dsn_modes[] = {"inbox", "reveal", "dal", NULL};
@@ -132,6 +134,14 @@ static enum status set_application(struct config *config,
     return OK;
 }
 
+static void warn_of_timeout(uint32_t timeout)
+{
+    if (timeout >= BRIDGE_TIMEOUT_MIN) return;
+    fprintf(stderr,
+            "dsn pack-kernel: --bridge-timeout below %u: a jam on L1 will upset the order\n",
+            BRIDGE_TIMEOUT_MIN);
+}
+
 static enum status set_bridge(struct config *config,
                               const struct pack_settings *settings,
                               struct error_line *error)
@@ -148,11 +158,45 @@ static enum status set_bridge(struct config *config,
         return error_line_set(
             error, ERR_CONFIG,
             "--bridge: not with --mode reveal, where one page withheld locks every deposit in");
-    if (settings->bridge_timeout < BRIDGE_TIMEOUT_MIN)
-        fprintf(stderr,
-                "dsn pack-kernel: --bridge-timeout below %u: a jam on L1 will upset the order\n",
-                BRIDGE_TIMEOUT_MIN);
+    warn_of_timeout(settings->bridge_timeout);
     return OK;
+}
+
+static enum status set_wrapped(struct config *config,
+                               const struct pack_settings *settings,
+                               struct error_line *error)
+{
+    const uint32_t application = settings->application + 1;
+
+    if (application == CONFIG_APPLICATION_COUNTER ||
+        (application == CONFIG_APPLICATION_LOG && settings->names_application))
+        return error_line_set(error, ERR_CONFIG,
+                              "--application: not for a wrapped kernel, which runs its guest");
+    if (settings->parameters[0] != '\0')
+        return error_line_set(
+            error, ERR_CONFIG,
+            "--parameters: not for a wrapped kernel; see dsn kernel wrap --setup");
+    if (settings->bridge[0] != '\0')
+        return error_line_set(error, ERR_CONFIG,
+                              "--bridge: not for a wrapped kernel, whose guest gets the transfers "
+                              "of every contract");
+    pack_wrapped(config, settings->bridge_timeout);
+    warn_of_timeout(settings->bridge_timeout);
+    if (config->settings.mode == CONFIG_MODE_REVEAL)
+        fprintf(stderr, "dsn pack-kernel: --mode reveal: one withheld page stops the rollup, and "
+                        "with it deposits and direct messages\n");
+    return OK;
+}
+
+static enum status set_kernel(struct config *config,
+                              const struct pack_settings *settings,
+                              struct bytes wasm,
+                              struct error_line *error)
+{
+    if (pack_is_wrapped(wasm)) return set_wrapped(config, settings, error);
+    const enum status status = set_application(config, settings, error);
+
+    return status == OK ? set_bridge(config, settings, error) : status;
 }
 
 /* "7" or "0-34". */
@@ -319,10 +363,12 @@ static enum status pack(const struct pack_settings *settings,
     config.settings.notice = settings->notice;
     (void)snprintf(path, sizeof path, "%s", settings->kernel);
     if (path[0] == '\0') find_kernel(path, sizeof path);
-    if (status == OK) status = set_application(&config, settings, error);
-    if (status == OK) status = set_bridge(&config, settings, error);
     if (status == OK) status = kernel_file_read(&wasm, &len, path, error);
-    if (status != OK) return status;
+    if (status == OK) status = set_kernel(&config, settings, (struct bytes){wasm, len}, error);
+    if (status != OK) {
+        free(wasm);
+        return status;
+    }
     status = pack_kernel(&packed, ret_len, (struct bytes){wasm, len}, &config);
     if (status == ERR_CONFIG && pack_takes_first_layout((struct bytes){wasm, len}))
         (void)error_line_set(error, ERR_CONFIG,
@@ -347,6 +393,13 @@ static enum status pack(const struct pack_settings *settings,
     return status;
 }
 
+static bool has_flag(int argc, char **argv, const char *flag)
+{
+    for (int i = 1; i < argc; i++)
+        if (strncmp(argv[i], flag, strlen(flag)) == 0) return true;
+    return false;
+}
+
 int dsn_pack_kernel(int argc, char **argv)
 {
     struct pack_settings settings;
@@ -356,6 +409,7 @@ int dsn_pack_kernel(int argc, char **argv)
     enum status status;
 
     if (code != CONFIG_RUN) return code;
+    settings.names_application = has_flag(argc, argv, "--application");
     status = pack(&settings, &len, &error);
     if (status == OK) {
         printf("%s: %zu bytes\n", settings.output, len);

@@ -45,14 +45,30 @@ static enum status read_page(struct writer *page,
 static void print_config(const struct config *config, struct bytes wasm)
 {
     char network[2 * sizeof config->committee.network + 1], bridge[BASE58_TEXT_MAX] = "none";
+    const bool has_contract = config->has_bridge && !pack_is_wrapped(wasm);
 
     hex_encode(network, config->committee.network, sizeof config->committee.network);
     printf("network: %s\nnamespace: %u\n", network, config->namespace.number);
     printf("epoch: %" PRIu64 "\nmembers: %u\n", config->committee.epoch, config->committee.count);
     printf("mode: %s\n", dsn_modes[config->settings.mode]);
-    if (config->has_bridge) base58_encode(bridge, BASE58_CONTRACT, config->bridge.contract);
+    if (has_contract) base58_encode(bridge, BASE58_CONTRACT, config->bridge.contract);
     printf("bridge: %s\n", bridge);
-    if (config->has_bridge) printf("newest bridge version: %u\n", pack_bridge_version(wasm));
+    if (has_contract) printf("newest bridge version: %u\n", pack_bridge_version(wasm));
+    if (pack_is_wrapped(wasm)) printf("bridge timeout: %u\n", config->bridge.timeout);
+}
+
+static const char *yes_no(bool is_true)
+{
+    return is_true ? "yes" : "no";
+}
+
+static void print_options(const struct wrapped_options *options)
+{
+    printf("wrapped: yes\nwrapper version: %u\n", options->version);
+    printf("level: %s\n", options->level_seconds > 0 ? "clock" : "count");
+    printf("steps: %" PRIu64 "\nsetup bytes: %u\n", options->steps, options->setup_len);
+    printf("leave: %s\n", yes_no((options->flags & WRAPPED_LEAVE) != 0));
+    printf("new committee: %s\n", yes_no((options->flags & WRAPPED_NEW_COMMITTEE) != 0));
 }
 
 /* `wasm` is the file, or what the file installs. */
@@ -62,6 +78,7 @@ static enum status print_kernel(struct bytes file,
                                 struct error_line *error)
 {
     static struct config config; /* large */
+    struct wrapped_options options;
     uint8_t hash[crypto_hash_sha256_BYTES];
     char hex[2 * sizeof hash + 1];
     const enum status status = pack_read_config(&config, wasm);
@@ -74,8 +91,9 @@ static enum status print_kernel(struct bytes file,
     crypto_hash_sha256(hash, file.data, file.len);
     hex_encode(hex, hash, sizeof hash);
     printf("sha256: %s\nkernel bytes: %zu\n", hex, wasm.len);
-    printf("installer: %s\n", wasm.data == file.data ? "no" : "yes");
-    printf("packed: %s\n", status == OK ? "yes" : "no");
+    printf("installer: %s\n", yes_no(wasm.data != file.data));
+    if (wrapped_read_options(&options, wasm)) print_options(&options);
+    printf("packed: %s\n", yes_no(status == OK));
     if (status == OK) print_config(&config, wasm);
     return OK;
 }

@@ -1,11 +1,13 @@
 /* dsn upgrade: a quorum announces another kernel (rollup-kernel/kernel/upgrade.h, proposal.h). It runs when a handover names it. */
 #include <inttypes.h>
 #include <stdio.h>
+#include <sys/stat.h>
 
 #include "cli/ask.h"
 #include "cli/connect.h"
 #include "cli/kernel/proposal.h"
 #include "common/access/access.h"
+#include "common/file.h"
 #include "common/json_hex.h"
 
 #define TAG_PAGE 2u
@@ -117,6 +119,17 @@ static void add_page(void *context,
     add_message(messages, &writer);
 }
 
+static bool is_wrapped(const char *path)
+{
+    uint8_t header[WRAPPED_HEADER_BYTES];
+    struct stat found;
+    size_t len;
+
+    return stat(path, &found) == 0 && S_ISREG(found.st_mode) &&
+           file_read(header, &len, sizeof header, path) &&
+           pack_is_wrapped((struct bytes){header, len});
+}
+
 /* Its root, and its pages unless `messages` is NULL. */
 static enum status read_kernel(struct digest *ret_root,
                                struct messages *messages,
@@ -127,6 +140,11 @@ static enum status read_kernel(struct digest *ret_root,
 
     *ret_root = (struct digest){{0}};
     if (strcmp(path, "none") == 0) return OK;
+    if (is_wrapped(path))
+        return error_line_set(error, ERR_CONFIG,
+                              "--kernel: %s: is wrapped, and a committee can neither install nor "
+                              "replace such a kernel; the guest's own governance must install it",
+                              path);
     enum status status = text_file_read(&file, path, UPGRADE_BYTES_MAX, false, error);
     if (status != OK) return status;
     const struct bytes wasm = {(const uint8_t *)file.text, file.len};

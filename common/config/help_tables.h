@@ -93,6 +93,7 @@ static const struct help_example {
      "--committee committee.json --key acme/key --kernel next.wasm upgrade.json"},
     {"dsn upgrade post", "--committee committee.json --kernel next.wasm upgrade.json"},
     {"dsn upgrade status", "--output announced.wasm"},
+    {"dsn kernel wrap", "--output wrapped.wasm guest.wasm"},
     {"dsn kernel info", "pages/installer.wasm"},
     {"dsn kernel-compile", "--output kernel.cwasm packed.wasm"},
     {"dsn new-app", "token"},

@@ -6,5 +6,6 @@
 
 struct bytes embedded_kernel_wasm(void);
 struct bytes embedded_installer_wasm(void);
+struct bytes embedded_wrapper_wasm(void);
 
 #endif

@@ -2,7 +2,8 @@
  *
  *   pvm.h      levels, runs, inbox, outbox, reveals          durable.h         the storage that a kernel sees
  *   engine.h   which native code runs it                     kernel_compile.h  how that is made from its wasm
- *   pack.h     kernel.wasm and its configuration             preimages.h       pages by their hash, in a directory */
+ *   pack.h     kernel.wasm and its configuration             preimages.h       pages by their hash, in a directory
+ *   wrap/      any other kernel, merged with DSN's */
 #ifndef ROLLUP_KERNEL_HOST_HOST_H
 #define ROLLUP_KERNEL_HOST_HOST_H
 
@@ -13,5 +14,7 @@
 #include "rollup-kernel/host/pack.h"
 #include "rollup-kernel/host/preimages.h"
 #include "rollup-kernel/host/pvm.h"
+#include "rollup-kernel/host/wrap/sample.h"
+#include "rollup-kernel/host/wrap/wrap.h"
 
 #endif

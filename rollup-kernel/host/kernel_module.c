@@ -218,11 +218,12 @@ static struct kernel_module *link_module(wasmtime_module_t *code, char *ret_erro
     return NULL;
 }
 
-static bool is_valid(struct bytes wasm, char *ret_error, size_t error_len)
+bool kernel_module_check(struct bytes wasm, char *ret_error, size_t error_len)
 {
     static const uint8_t header[] = {0, 'a', 's', 'm', 1, 0, 0, 0};
     size_t offset;
 
+    pthread_once(&started, start_wasmtime);
     if (wasm.len < sizeof header || memcmp(wasm.data, header, sizeof header) != 0) {
         (void)snprintf(ret_error, error_len, "the kernel is not a WebAssembly module (.wasm)");
         return false;
@@ -252,8 +253,7 @@ enum status kernel_module_new(struct kernel_module **ret_module,
 {
     wasmtime_module_t *code;
 
-    pthread_once(&started, start_wasmtime);
-    if (!is_valid(wasm, ret_error, error_len)) return ERR_MALFORMED;
+    if (!kernel_module_check(wasm, ret_error, error_len)) return ERR_MALFORMED;
     wasmtime_error_t *error = wasmtime_module_new(wasmtime, wasm.data, wasm.len, &code);
     if (error != NULL) {
         take_error(ret_error, error_len, "cannot compile the kernel", error);

@@ -8,6 +8,9 @@
 
 struct kernel_module;
 
+/* The part of kernel_module_new's checks that needs no compiler: all but imports and exports. */
+bool kernel_module_check(struct bytes wasm, char *ret_error, size_t error_len);
+
 /* Checks and compiles `wasm`. ERR_MALFORMED when a rollup would refuse it, or ERR_IO when this
  * machine cannot compile it; either comes with one line in `ret_error`. */
 enum status kernel_module_new(struct kernel_module **ret_module,

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "common/format/format.h"
+#include "common/wrapped/wrapped.h"
 #include "rollup-kernel/host/embedded.h"
 #include "rollup-kernel/host/first_layout.h"
 
@@ -42,11 +43,19 @@ static enum status find_section(struct bytes *ret_body,
     return reader.failed ? ERR_MALFORMED : OK;
 }
 
-/* Whether the module's data section contains `text`. */
+bool pack_is_wrapped(struct bytes wasm)
+{
+    struct wrapped_options options;
+
+    return wrapped_read_options(&options, wasm);
+}
+
+/* Whether the module's data section contains `text`. A wrapped kernel has its guest's data there, which must not count. */
 static bool has_text(struct bytes wasm, const char *text)
 {
     struct reader reader = reader_make(wasm.data, wasm.len);
 
+    if (pack_is_wrapped(wasm)) return false;
     (void)reader_view(&reader, sizeof module_magic);
     while (!reader.failed && reader.left > 0) {
         const uint8_t kind = reader_u8(&reader);
@@ -92,7 +101,7 @@ static enum status decode_body(struct config *ret_config, struct bytes body, str
 {
     if (pack_takes_first_layout(wasm)) return first_layout_decode(ret_config, body);
     const enum status status = config_decode(ret_config, body);
-    if (status == OK || reads_config(wasm)) return status;
+    if (status == OK || reads_config(wasm) || pack_is_wrapped(wasm)) return status;
     return first_layout_decode(ret_config, body) == OK ? OK : status;
 }
 
@@ -111,7 +120,7 @@ bool pack_is_stock_kernel(struct bytes wasm)
 {
     static const char any[] = "no config", own[] = "/state/bridge";
 
-    return memmem(wasm.data, wasm.len, any, sizeof any - 1) != NULL &&
+    return !pack_is_wrapped(wasm) && memmem(wasm.data, wasm.len, any, sizeof any - 1) != NULL &&
            memmem(wasm.data, wasm.len, own, sizeof own - 1) == NULL;
 }
 
@@ -123,6 +132,14 @@ bool pack_own_application(struct config *config, const char *parameters)
     config->application[0] = CONFIG_APPLICATION_OWN;
     config->application_len = 1 + (uint32_t)digits / 2;
     return hex_decode(config->application + 1, digits / 2, parameters, digits);
+}
+
+void pack_wrapped(struct config *config, uint32_t timeout)
+{
+    config->application[0] = CONFIG_APPLICATION_OWN;
+    config->application_len = 1;
+    config->has_bridge = true;
+    config->bridge = (struct config_bridge){.timeout = timeout};
 }
 
 enum status pack_kernel(uint8_t **ret_packed,

@@ -44,6 +44,12 @@ bool pack_read_root(struct digest *ret_root, struct bytes installer);
 /* The application that the kernel was built for, with its parameters in hex; false when they are no hex or too many. */
 bool pack_own_application(struct config *config, const char *parameters);
 
+/* True for a result of wrap_kernel, packed or not. */
+bool pack_is_wrapped(struct bytes wasm);
+
+/* Sets the application and the bridge that a wrapped kernel needs. `timeout` is T, in L1 levels. */
+void pack_wrapped(struct config *config, uint32_t timeout);
+
 /* True for a DSN kernel that has the applications log and counter, and none of its own. Every DSN kernel holds the debug
  * line "no config", and only one with its own application links the bridge, with its storage path. */
 bool pack_is_stock_kernel(struct bytes wasm);

@@ -48,6 +48,14 @@ enum status config_parse(struct config_view *ret_view, struct bytes body)
     return application > 0 && application <= CONFIG_APPLICATION_OWN ? OK : ERR_CONFIG;
 }
 
+/* The bridge of a wrapped kernel has none. */
+static bool has_contract(const struct config_bridge *bridge)
+{
+    static const uint8_t zeros[CONFIG_CONTRACT_BYTES];
+
+    return memcmp(bridge->contract, zeros, sizeof zeros) != 0;
+}
+
 enum status config_decode(struct config *ret_config, struct bytes body)
 {
     struct config_view view;
@@ -72,7 +80,9 @@ enum status config_decode(struct config *ret_config, struct bytes body)
         memcpy(ret_config->governance, view.governance.data, view.governance.len);
     if (view.bridge.len > 0) {
         memcpy(&ret_config->bridge, view.bridge.data, view.bridge.len);
-        if (ret_config->bridge.timeout == 0 || ret_config->settings.mode == CONFIG_MODE_REVEAL ||
+        if (ret_config->bridge.timeout == 0 ||
+            (ret_config->settings.mode == CONFIG_MODE_REVEAL &&
+             has_contract(&ret_config->bridge)) ||
             view.application.data[0] != CONFIG_APPLICATION_OWN)
             return ERR_CONFIG;
     }

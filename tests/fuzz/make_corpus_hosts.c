@@ -7,6 +7,7 @@
 #include "devnet/committee/mock_record.h"
 #include "devnet/l1/rollup_record.h"
 #include "rollup-kernel/host/pack.h"
+#include "rollup-kernel/host/wasmtime_api.h"
 #include "tests/fuzz/corpus_file.h"
 
 static uint8_t memory[20000];
@@ -159,6 +160,47 @@ static void save_base58(void)
 }
 
 /* A module without code, packed. */
+wasmtime_error_t *wasmtime_wat2wasm(const char *, size_t, wasm_byte_vec_t *);
+
+static void save_guest(const char *name, const char *text)
+{
+    wasm_byte_vec_t wasm;
+
+    CHECK(wasmtime_wat2wasm(text, strlen(text), &wasm) == NULL);
+    corpus_save("wrap", name, wasm.data, wasm.size);
+    wasm_byte_vec_delete(&wasm);
+}
+
+static void save_guests(void)
+{
+    save_guest("control",
+               "(import \"smart_rollup_core\" \"store_has\" (func (param i32 i32) (result i32)))"
+               "(memory (export \"m\") 1) (start 1) (func (export \"kernel_run\") (local i32 i64)"
+               "  loop block local.get 0 br_table 0 1 2 end local.get 0 if unreachable else"
+               "  local.get 1 local.get 1 i64.div_s local.set 1 end local.get 0 call 2 local.get 0"
+               "  call 0 br_if 0 end return i32.add select drop)"
+               "(func (param i32) (result i32) local.get 0 i32.const 3 i32.rem_u)");
+    save_guest("memory",
+               "(memory (export \"m\") 1 2) (data (i32.const 8) \"a\") (data \"bc\")"
+               "(func (export \"kernel_run\") (local i32)"
+               "  (i64.store offset=9 (memory.size) (i64.load8_s (memory.grow (local.get 0))))"
+               "  (memory.copy (local.get 0) (local.get 0) (local.get 0))"
+               "  (memory.fill (local.get 0) (local.get 0) (local.get 0))"
+               "  (memory.init 1 (local.get 0) (local.get 0) (local.get 0)) data.drop 1)");
+    save_guest("tables",
+               "(memory (export \"m\") 0) (table 2 funcref) (table 1 3 funcref)"
+               "(elem (i32.const 1) 0) (elem funcref (ref.null func) (ref.func 0))"
+               "(global (mut funcref) (ref.func 0)) (func (export \"kernel_run\") (local i32)"
+               "  (call_indirect 1 (table.grow 0 (global.get 0) (table.size 1)))"
+               "  (table.set 1 (local.get 0) (table.get 0 (local.get 0)))"
+               "  (table.fill 0 (local.get 0) (ref.func 0) (local.get 0))"
+               "  (table.copy 0 1 (local.get 0) (local.get 0) (local.get 0))"
+               "  (table.init 1 1 (local.get 0) (local.get 0) (local.get 0)) elem.drop 0)");
+    corpus_save_text("wrap", "setup",
+                     "instructions:\n  - set:\n      value: 00ff # two\n      to: /a/b\n"
+                     "  - set: {to: \"/c\", value: ''}\n");
+}
+
 static void save_kernels(void)
 {
     static const uint8_t module[] = {0, 'a', 's', 'm', 1, 0, 0, 0, 0, 4, 3, 'a', 'b', 'c'};
@@ -264,6 +306,7 @@ void make_corpus_hosts(void)
     save_rollup_answers();
     save_base58();
     save_kernels();
+    save_guests();
     save_rollup_records();
     save_mock_records();
 }

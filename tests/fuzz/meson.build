@@ -62,6 +62,7 @@ fuzz_drivers = {
   'wallet_call': [kernel_wallets_native, common_dep],
   'wire': [consensus_core_dep, common_dep],
   'worker_frame': consensus_worker_dep,
+  'wrap': rollup_host_dep,
 }
 
 # What some of them are made of besides. Whole worlds of nodes sign with crypto_fast: not libsodium is fuzzed there.
@@ -77,6 +78,7 @@ fuzz_sources = {
   'saved': 'memory_file.c',
   'sequencer_http': 'http_rig.c',
   'tls_files': 'memory_file.c',
+  'wrap': 'memory_file.c',
 }
 fuzz_link_args = {
   'access_files': '-Wl,--wrap=crypto_key_is_valid',
@@ -100,6 +102,7 @@ fuzz_changes = {
   'short_refs': 1000,
   'tls_files': 200,
   'wallet_call': 200,
+  'wrap': 500,
 }
 
 fuzz_lib = static_library('fuzz_lib', 'fuzz.c', include_directories: root)

@@ -266,6 +266,7 @@ test('kernel_crypto',
     link_with: kernel_crypto_native, dependencies: kernel_rig_dep),
   suite: 'kernel')
 
+subdir('merger')
 subdir('wallets')
 
 # The money of examples/payments.

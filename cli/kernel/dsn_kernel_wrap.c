@@ -1,0 +1,120 @@
+/* dsn kernel wrap: merges a kernel with DSN's wrapper (rollup-kernel/host/wrap). */
+#include <stdlib.h>
+
+#include "cli/dsn.h"
+#include "cli/kernel/wrap_report.h"
+#include "cli/output.h"
+
+struct settings {
+    char *output;
+    uint32_t level;
+    uint64_t steps;
+    char *setup;
+    bool leave;
+    bool new_committee;
+    bool pace;
+};
+
+enum { LEVEL_CLOCK, LEVEL_COUNT };
+static const char *const levels[] = {"clock", "count", NULL};
+
+#define FIELD(member) offsetof(struct settings, member)
+
+_Static_assert(WRAPPED_STEPS == UINT64_C(5000000000), "the default of --steps");
+
+static const struct config_field fields[] = {
+    {"output", CONFIG_STRING, FIELD(output), "wrapped.wasm", 0, 0, NULL, "file to write", 'o'},
+    {"level", CONFIG_CHOICE, FIELD(level), "clock", 0, 0, levels,
+     "the guest's level number rises every 6 s, or with each of its levels", 0},
+    {"steps", CONFIG_U64, FIELD(steps), "5000000000", 1, WRAP_STEPS_MAX, NULL,
+     "instructions after which a run of the guest is stopped", 0},
+    {"setup", CONFIG_STRING, FIELD(setup), "", 0, 0, NULL,
+     "the guest's first values, as set instructions in a setup file of smart-rollup-installer", 0},
+    {"leave", CONFIG_BOOL, FIELD(leave), "false", 0, 0, NULL,
+     "make the upgrade that ends with the bare guest", 0},
+    {"new_committee", CONFIG_BOOL, FIELD(new_committee), "false", 0, 0, NULL,
+     "make the upgrade that follows the committee it is packed with", 0},
+    {"pace", CONFIG_BOOL, FIELD(pace), "true", 0, 0, NULL,
+     "compile and run the result, to advise a --batch-delay-max", 0},
+};
+
+static const struct config_program program = {
+    .name = "dsn kernel wrap",
+    .arguments = "GUEST.wasm",
+    .arguments_max = 1,
+    .about = "Merges an unmodified kernel, the guest, with DSN's. Reports where its behaviour will "
+             "differ from L1's.",
+    .fields = fields,
+    .fields_count = sizeof fields / sizeof fields[0],
+};
+
+/* Writing over the guest would destroy what a later --leave needs. */
+static enum status check_output(const char *output, const char *guest, struct error_line *error)
+{
+    char *target = realpath(output, NULL), *source = realpath(guest, NULL);
+    const bool is_same = target != NULL && source != NULL && strcmp(target, source) == 0;
+
+    free(target);
+    free(source);
+    if (is_same)
+        return error_line_set(error, ERR_CONFIG, "--output: %s: is the guest; choose another name",
+                              output);
+    return output_check("--output", output, OUTPUT_KERNEL, error);
+}
+
+static enum status wrap(struct wrap_report *report, const char *path, struct error_line *error)
+{
+    struct error_line reason;
+    uint8_t *wrapped;
+    size_t len;
+    enum status status = wrap_kernel(&wrapped, &len, report->guest, &report->request, &reason);
+
+    if (status == ERR_CONFIG) return error_line_set(error, status, "%s", reason.text);
+    if (status != OK) return error_line_set(error, ERR_CONFIG, "%s: %s", path, reason.text);
+    report->wrapped = (struct bytes){wrapped, len};
+    status = output_write(report->output, OUTPUT_KERNEL, report->wrapped, error);
+    if (status == OK) wrap_report_print(report);
+    free(wrapped);
+    return status;
+}
+
+static enum status run(const struct settings *settings, const char *path, struct error_line *error)
+{
+    struct wrap_report report = {
+        .output = settings->output,
+        .request = {.flags = (settings->leave ? WRAPPED_LEAVE : 0u) |
+                             (settings->new_committee ? WRAPPED_NEW_COMMITTEE : 0u),
+                    .steps = settings->steps,
+                    .level_seconds = settings->level == LEVEL_CLOCK ? WRAPPED_LEVEL_SECONDS : 0},
+        .measures_pace = settings->pace && !settings->leave,
+    };
+    uint8_t *guest = NULL, *setup = NULL;
+    enum status status = check_output(settings->output, path, error);
+
+    if (status == OK && settings->setup[0] != '\0')
+        status = wrap_read_setup(&setup, &report.request.setup.len, settings->setup, error);
+    if (status == OK) status = kernel_file_read(&guest, &report.guest.len, path, error);
+    report.request.setup.data = setup;
+    report.guest.data = guest;
+    status = status == OK ? wrap(&report, path, error) : ERR_CONFIG;
+    free(guest);
+    free(setup);
+    return status;
+}
+
+int dsn_kernel_wrap(int argc, char **argv)
+{
+    struct settings settings;
+    struct config_arguments arguments;
+    struct error_line error = {""};
+    const int code = config_start(&settings, &arguments, &program, argc, argv);
+
+    if (code != CONFIG_RUN) return code;
+    const enum status status =
+        arguments.count == 1
+            ? run(&settings, arguments.items[0], &error)
+            : error_line_set(&error, ERR_CONFIG, "expected one GUEST.wasm; see --help");
+
+    config_free(&settings, &program);
+    return status == OK ? EXIT_SUCCESS : dsn_fail(program.name, &error, status);
+}
