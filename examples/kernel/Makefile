@@ -17,8 +17,8 @@ build/kernel-c.wasm: kernel.c $(library)
 		-Wl,--no-entry,--strip-all,--stack-first -o $@
 
 build/kernel-rust.wasm: kernel.rs Cargo.toml $(library) $(wildcard $(DSN)/rollup-kernel/rust/*)
-	@RUSTFLAGS="-C linker=wasm-ld -C link-arg=$(abspath $(library)) -C link-arg=--strip-all" \
-		cargo build --quiet --release --target wasm32-unknown-unknown --target-dir build/cargo
+	@cargo rustc --quiet --release --target wasm32-unknown-unknown --target-dir build/cargo -- \
+		-C linker=wasm-ld -C link-arg=$(abspath $(library)) -C link-arg=--strip-all
 	@cp build/cargo/wasm32-unknown-unknown/release/kernel.wasm $@
 
 run: build/kernel.wasm

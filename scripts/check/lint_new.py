@@ -30,6 +30,8 @@ TSC_OPTIONS = {"noEmit": True, "allowJs": True, "checkJs": True, "strict": True,
                "typeRoots": [f"{ROOT}/{TOOLS}/node_modules/@types"]}
 # The style and complexity groups differ too much between versions of Rust.
 CLIPPY_FLAGS = "-A clippy::style -A clippy::complexity --cap-lints warn".split()
+# Without these variables, Debian 12's cargo clones the registry's whole index.
+CARGO = "env", "RUSTC_BOOTSTRAP=1", "CARGO_UNSTABLE_SPARSE_REGISTRY=true", "cargo"
 # This compiles only in the middle of a source file of libsodium.
 FRAGMENTS = {"rollup-kernel/kernel/shim/small_field.h"}
 
@@ -112,7 +114,7 @@ def check_crate(folder: pathlib.Path, files: list[str]) -> bool:
     """clippy checks whole crates. Findings in exempt files are dropped."""
     lock = folder / "Cargo.lock"
     had_lock = lock.exists()
-    done = run("cargo", "clippy", "--quiet", "--all-targets", "--manifest-path", str(folder / "Cargo.toml"),
+    done = run(*CARGO, "clippy", "--quiet", "--all-targets", "--manifest-path", str(folder / "Cargo.toml"),
                "--target-dir", "build/clippy", "--message-format", "json", "--", *CLIPPY_FLAGS)
     if not had_lock:
         lock.unlink(missing_ok=True)

@@ -5,9 +5,8 @@ ahead of it, in runs of a hundred lines; so does what is posted to it as ever.""
 import json
 import re
 import shutil
-import subprocess
-import sys
 
+import crates
 from terminal import Terminal
 
 from tests.lib.harness import ROOT, check, main, step, until  # pylint: disable=wrong-import-order
@@ -16,24 +15,13 @@ from tests.lib.web import answer_of
 LINES = 250
 
 
-def fetch_sdk(folder):
-    """Without these variables, Debian 12's cargo clones the registry's whole index. Skipped (77) when that fails."""
-    cargo = "env", "RUSTC_BOOTSTRAP=1", "CARGO_UNSTABLE_SPARSE_REGISTRY=true", "cargo"
-    done = subprocess.run(["timeout", "120", *cargo, "vendor"], cwd=folder, stdout=subprocess.PIPE, text=True, check=False)
-    if done.returncode != 0:
-        sys.exit("FAILED  cargo vendor cannot fetch Tezos' SDK")
-    (folder / "Cargo.lock").unlink()
-    (folder / ".cargo").mkdir()
-    (folder / ".cargo/config.toml").write_text(done.stdout)
-
-
 def test(args, directory, worlds):
     folder = directory / "kernel"
     shutil.copytree(ROOT / "examples/kernel", folder, ignore=shutil.ignore_patterns("build"))
     for file in folder / "Makefile", folder / "Cargo.toml":
         file.write_text(file.read_text().replace("../..", str(ROOT)))
     if args.language == "rust":
-        fetch_sdk(folder)
+        crates.provide(args.build, folder, folder / "build/cargo")
     terminal = Terminal(args.build, folder)
     worlds.append(terminal)
     terminal.run(f"PATH=/usr/bin:$PATH make run LANGUAGE={args.language}")  # Debian's cargo, which has wasm32

@@ -1,0 +1,56 @@
+"""Tezos' Rust SDK, fetched and compiled with Debian's cargo once for a build directory."""
+
+import fcntl
+import os
+import pathlib
+import shutil
+import subprocess
+import sys
+
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2]))
+from tests.lib.harness import ROOT, check
+
+# Debian's Rust has the target wasm32-unknown-unknown.
+PATH = "/usr/bin:" + os.environ["PATH"]
+MANIFEST = ROOT / "examples/guest/Cargo.toml"
+
+
+def cargo(folder, *arguments, **variables):
+    done = subprocess.run(
+        ["timeout", "300", "cargo", *arguments],
+        cwd=folder,
+        env=dict(os.environ, PATH=PATH, **variables),
+        capture_output=True,
+        text=True,
+        check=False,
+    )
+    check(done.returncode == 0, f"cargo {arguments[0]}: {done.stderr}")
+    return done.stdout
+
+
+def fill(cache):
+    """With an empty kernel that has the guest's dependencies and profile."""
+    shutil.rmtree(cache, ignore_errors=True)
+    (cache / "src").mkdir(parents=True)
+    (cache / "src/lib.rs").touch()
+    shutil.copy(MANIFEST, cache)
+    # Without these variables, Debian 12's cargo clones the registry's whole index.
+    config = cargo(cache, "vendor", cache / "vendor", RUSTC_BOOTSTRAP="1", CARGO_UNSTABLE_SPARSE_REGISTRY="true")
+    (cache / "Cargo.lock").unlink()
+    (cache / ".cargo").mkdir()
+    (cache / ".cargo/config.toml").write_text(config)
+    cargo(cache, "build", "--release", "--target", "wasm32-unknown-unknown")
+
+
+def provide(build, folder, target):
+    """Cargo then needs no network in `folder` and below, and finds the compiled crates in `target`."""
+    cache = build / "tests/application/crates"
+    cache.parent.mkdir(parents=True, exist_ok=True)
+    with cache.with_suffix(".lock").open("w") as lock:
+        fcntl.flock(lock, fcntl.LOCK_EX)
+        stamp, wanted = cache / "complete", MANIFEST.read_text() + cargo(folder, "--version")
+        if not stamp.exists() or stamp.read_text() != wanted:
+            fill(cache)
+            stamp.write_text(wanted)
+        shutil.copytree(cache / ".cargo", folder / ".cargo")
+        shutil.copytree(cache / "target", target, ignore=shutil.ignore_patterns("*ledger*"))
