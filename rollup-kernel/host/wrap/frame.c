@@ -6,7 +6,7 @@
 #define FIXED_BYTES 96u
 
 /* The first operators get a byte each. Large functions reuse their slots more. */
-#define OPERATORS_FULL     512u
+#define OPERATORS_FULL     1024u
 #define OPERATORS_PER_BYTE 8u
 
 void frame_open(struct frame *ret_frame, uint32_t locals)

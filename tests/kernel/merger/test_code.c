@@ -53,81 +53,80 @@ static void compare(const char *declarations, const struct row *rows, size_t cou
     }
 }
 
+static const struct row control_rows[] = {
+    {7, "global.get $started"},
+    {STOPS, "unreachable"},
+    {STOPS, "call $trap_i32 i64.load offset=70000"},
+    {STOPS, "call $trap_deeper" I(-1) "i64.load"},
+    {STOPS, "call $trap_reference drop" L(1)},
+    {STOPS, I(1024) I(-1) "call $reveal_metadata drop" I(-1) "i64.load"},
+    {1, I(0) "call $choose"},
+    {2, I(1) "call $choose"},
+    {3, I(9) "call $choose"},
+    {5, "block (result i64)" L(4) L(5) I(1) "br_if 1 drop end"},
+    {6, "loop block" L(6) "return end end unreachable"},
+    {8, I(0) "if (result i64) unreachable else" L(8) "end"},
+    {9, L(9) "return i32.div_s drop loop call $trap_i32 br_table 0 0 end i64.add"},
+    {2, L(1) L(2) I(0) "select (result i64)"},
+    {-128, L(128) "i64.extend8_s"},
+    {100, "(local i64 i32) loop" I(0) "local.set 1 loop local.get 0" L(
+              1) "i64.add local.set 0"
+                 " local.get 1 call $identity" I(1) "i32.add local.tee 1" I(
+                     10) "i32.lt_u br_if 0 end"
+                         " local.get 0" L(100) "i64.lt_u br_if 0 end local.get 0"},
+    {-3, I(-7) HIDDEN(2) "i32.div_s" WIDEN},
+    {7, I(-7) I(-1) "i32.div_s" WIDEN},
+    {-3, L(-7) HIDDEN(2) WIDEN "i64.div_s"},
+    {1, L(7) HIDDEN(2) WIDEN "i64.rem_u"},
+    {0, I(0x80000000) I(-1) "i32.rem_s" WIDEN},
+    {0, I(0x80000000) I(-1) "i32.div_u" WIDEN},
+    {0, L(0x8000000000000000) L(-1) "i64.rem_s"},
+    {INT32_MIN, I(0x80000000) HIDDEN(1) "i32.div_s" WIDEN},
+    {STOPS, I(0x80000000) I(-1) "i32.div_s" WIDEN},
+    {STOPS, L(0x8000000000000000) L(-1) "i64.div_s"},
+    {STOPS, I(1) I(0) "i32.div_s" WIDEN},
+    {STOPS, I(1) HIDDEN(0) "i32.div_u" WIDEN},
+    {STOPS, I(1) I(0) "i32.rem_s" WIDEN},
+    {STOPS, I(1) I(0) "i32.rem_u" WIDEN},
+    {STOPS, L(1) L(0) "i64.div_s"},
+    {STOPS, L(1) L(0) "i64.div_u"},
+    {STOPS, L(1) L(0) "i64.rem_s"},
+    {STOPS, L(1) "block (result i64)" L(0) I(1) "br_if 0 drop" L(5) "end i64.rem_u"},
+    {21, L(20) I(1) "call_indirect" UNARY},
+    {STOPS, L(20) I(0) "call_indirect" UNARY},
+    {STOPS, L(20) I(2) "call_indirect" UNARY},
+    {STOPS, L(20) I(3) "call_indirect" UNARY},
+    {STOPS, L(20) I(4) "call_indirect" UNARY},
+};
+
 static void control_and_division(void **state)
 {
-    static const struct row rows[] = {
-        {7, "global.get $started"},
-        {STOPS, "unreachable"},
-        {STOPS, "call $trap_i32 i64.load offset=70000"},
-        {STOPS, "call $trap_deeper" I(-1) "i64.load"},
-        {STOPS, "call $trap_reference drop" L(1)},
-        {STOPS, I(1024) I(-1) "call $reveal_metadata drop" I(-1) "i64.load"},
-        {1, I(0) "call $choose"},
-        {2, I(1) "call $choose"},
-        {3, I(9) "call $choose"},
-        {5, "block (result i64)" L(4) L(5) I(1) "br_if 1 drop end"},
-        {6, "loop block" L(6) "return end end unreachable"},
-        {8, I(0) "if (result i64) unreachable else" L(8) "end"},
-        {9, L(9) "return i32.div_s drop loop call $trap_i32 br_table 0 0 end i64.add"},
-        {2, L(1) L(2) I(0) "select (result i64)"},
-        {-128, L(128) "i64.extend8_s"},
-        {100, "(local i64 i32) loop" I(0) "local.set 1 loop local.get 0" L(
-                  1) "i64.add local.set 0"
-                     " local.get 1 call $identity" I(1) "i32.add local.tee 1" I(
-                         10) "i32.lt_u br_if 0 end"
-                             " local.get 0" L(100) "i64.lt_u br_if 0 end local.get 0"},
-        {-3, I(-7) HIDDEN(2) "i32.div_s" WIDEN},
-        {7, I(-7) I(-1) "i32.div_s" WIDEN},
-        {-3, L(-7) HIDDEN(2) WIDEN "i64.div_s"},
-        {1, L(7) HIDDEN(2) WIDEN "i64.rem_u"},
-        {0, I(0x80000000) I(-1) "i32.rem_s" WIDEN},
-        {0, I(0x80000000) I(-1) "i32.div_u" WIDEN},
-        {0, L(0x8000000000000000) L(-1) "i64.rem_s"},
-        {INT32_MIN, I(0x80000000) HIDDEN(1) "i32.div_s" WIDEN},
-        {STOPS, I(0x80000000) I(-1) "i32.div_s" WIDEN},
-        {STOPS, L(0x8000000000000000) L(-1) "i64.div_s"},
-        {STOPS, I(1) I(0) "i32.div_s" WIDEN},
-        {STOPS, I(1) HIDDEN(0) "i32.div_u" WIDEN},
-        {STOPS, I(1) I(0) "i32.rem_s" WIDEN},
-        {STOPS, I(1) I(0) "i32.rem_u" WIDEN},
-        {STOPS, L(1) L(0) "i64.div_s"},
-        {STOPS, L(1) L(0) "i64.div_u"},
-        {STOPS, L(1) L(0) "i64.rem_s"},
-        {STOPS, L(1) "block (result i64)" L(0) I(1) "br_if 0 drop" L(5) "end i64.rem_u"},
-        {21, L(20) I(1) "call_indirect" UNARY},
-        {STOPS, L(20) I(0) "call_indirect" UNARY},
-        {STOPS, L(20) I(2) "call_indirect" UNARY},
-        {STOPS, L(20) I(3) "call_indirect" UNARY},
-        {STOPS, L(20) I(4) "call_indirect" UNARY},
-    };
-
     (void)state;
     compare(
-        IMPORT(
-            "reveal_metadata",
-            "(param i32 i32) (result i32)") "(memory (export \"any name\") 1) (global $started "
-                                            "(mut i64) (i64.const 0))"
-                                            "(func $start (global.set $started (i64.const 7))) "
-                                            "(start $start)"
-                                            "(table 4 funcref) (elem (i32.const 1) $next $start)"
-                                            "(func $next" UNARY
-                                            "local.get 0" L(1) "i64.add)"
-                                                               "(func $identity (param i32) "
-                                                               "(result i32) local.get 0)"
-                                                               "(func $trap_i32 (result i32) "
-                                                               "unreachable)"
-                                                               "(func $trap_deeper call $trap_i32 "
-                                                               "drop)"
-                                                               "(func $trap_reference (result "
-                                                               "funcref) unreachable)"
-                                                               "(func $choose (param i32) (result "
-                                                               "i64) block (result i64) block "
-                                                               "(result i64)" L(
-                                                                   1) "local.get 0 br_table 2 1 0 "
-                                                                      "end" L(2) "i64.add return "
-                                                                                 "end" L(1) "i64."
-                                                                                            "add)",
-        rows, COUNT(rows));
+        IMPORT("reveal_metadata",
+               "(param i32 i32) (result i32)") "(memory (export \"any name\") 1) (global $started "
+                                               "(mut i64) (i64.const 0))"
+                                               "(func $start (global.set $started (i64.const 7))) "
+                                               "(start $start)"
+                                               "(table 4 funcref) (elem (i32.const 1) $next $start)"
+                                               "(func $next" UNARY "local.get 0" L(
+                                                   1) "i64.add)"
+                                                      "(func $identity (param i32) "
+                                                      "(result i32) local.get 0)"
+                                                      "(func $trap_i32 (result i32) "
+                                                      "unreachable)"
+                                                      "(func $trap_deeper call $trap_i32 "
+                                                      "drop)"
+                                                      "(func $trap_reference (result "
+                                                      "funcref) unreachable)"
+                                                      "(func $choose (param i32) (result "
+                                                      "i64) block (result i64) block "
+                                                      "(result i64)" L(
+                                                          1) "local.get 0 br_table 2 1 0 "
+                                                             "end" L(2) "i64.add return "
+                                                                        "end" L(1) "i64."
+                                                                                   "add)",
+        control_rows, COUNT(control_rows));
 }
 
 static void memory(void **state)
