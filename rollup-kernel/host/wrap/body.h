@@ -1,11 +1,11 @@
 /* A function of the guest while it is rewritten. code.c follows its blocks and calls, and guards.c its instructions that can trap.
  *
  *   block                     the stop label
- *     take the frame from `room`, and stop if that is negative
+ *     subtract the frame from `room`, and stop if the rest is negative
  *     block (result)          has the index that the function's own label had
  *       the body
  *     end
- *     pay the debt, give the frame back, return
+ *     pay the debt, and return
  *   end
  *   set STOP_BITS, and return a zero
  *
@@ -29,6 +29,7 @@ enum scratch {
     SCRATCH_RIGHT,
     SCRATCH_FUNCREF,
     SCRATCH_EXTERNREF,
+    SCRATCH_ROOM, /* the stack that is left behind this frame */
     SCRATCHES,
 };
 

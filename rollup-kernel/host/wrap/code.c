@@ -18,7 +18,7 @@
 /* Of the code that pays before a loop, that surrounds a body, and that counts a frame. */
 #define LOOP_ENTRY_TICKS (5 * STEP_TICKS + BLOCK_TICKS)
 #define SURROUND_TICKS   (7 * STEP_TICKS + 2 * BLOCK_TICKS + SCRATCHES * LOCAL_TICKS)
-#define ROOM_TICKS       (12 * STEP_TICKS)
+#define ROOM_TICKS       (7 * STEP_TICKS + BLOCK_TICKS)
 
 /* A higher debt is paid before the next branch or call. A path is overcharged by at most this much where it joins another. */
 #define DEBT_TICKS_MAX (200 * STEP_TICKS)
@@ -220,27 +220,35 @@ static void prepare_call(struct body *body, const struct module_type *type)
     limit_debt(body);
 }
 
+/* The room is passed like an argument. Giving a frame back at each return would make consecutive calls wait for each other. */
+static void nest(struct body *body, bool is_leaf)
+{
+    const uint32_t room = body_scratch(body, SCRATCH_ROOM);
+
+    body->nests = true;
+    if (!is_leaf) EMIT(body->out, OP_LOCAL_GET, room, OP_GLOBAL_SET, body->merge->room);
+}
+
 static void call(struct body *body, uint32_t function)
 {
     const struct module *guest = &body->merge->guest;
     const struct guest_function *callee = &body->merge->functions[function];
 
     prepare_call(body, module_type_of(guest, function));
+    if (callee->ticks == 0 && function >= guest->imports_count) nest(body, callee->is_leaf);
     EMIT(body->out, OP_CALL, callee->index);
     body->out->ticks += callee->ticks;
-    if (callee->ticks > 0) return;
-    body_check_steps(body);
-    if (function >= guest->imports_count) body->nests = true;
+    if (callee->ticks == 0) body_check_steps(body);
 }
 
 static void call_indirect(struct body *body, uint32_t type, uint32_t table)
 {
     CHECK(type < body->merge->guest.types_count);
     prepare_call(body, &body->merge->guest.types[type]);
+    nest(body, false);
     guard_call_indirect(body, type, table);
     body->out->ticks += 2 * CALL_TICKS + body->frame.height; /* of the descriptor */
     body_check_steps(body);
-    body->nests = true;
 }
 
 /* ---- functions ------------------------------------------------------------------------------- */
@@ -306,17 +314,20 @@ static uint32_t copy_locals(struct emitter *out, struct wasm_reader *wasm, uint3
     return locals;
 }
 
-static void add_room(struct emitter *out, const struct merge *merge, int64_t bytes)
+static void check_depth(struct emitter *head, struct body *body)
 {
-    EMIT(out, OP_GLOBAL_GET, merge->room, OP_I32_CONST, bytes, OP_I32_ADD);
-    EMIT(out, OP_GLOBAL_SET, merge->room);
+    const uint32_t room = body->merge->room;
+
+    EMIT(head, OP_GLOBAL_GET, room, OP_I32_CONST, frame_bytes(&body->frame), OP_I32_SUB);
+    EMIT(head, OP_LOCAL_TEE, body_scratch(body, SCRATCH_ROOM), OP_I32_CONST, 0, OP_I32_LT_S);
+    EMIT(head, OP_IF, TYPE_NONE, OP_I32_CONST, -1, OP_GLOBAL_SET, room, OP_BR, 1, OP_END);
 }
 
-/* A function that nests no other is the last on the stack, and `room` starts without the largest frame. */
 static void insert_head(struct body *body, size_t at, uint8_t result)
 {
-    static const uint8_t types[SCRATCHES] = {TYPE_I64, TYPE_I32, TYPE_I32,     TYPE_I32,
-                                             TYPE_I64, TYPE_I64, TYPE_FUNCREF, TYPE_EXTERNREF};
+    static const uint8_t types[SCRATCHES] = {TYPE_I64,     TYPE_I32,       TYPE_I32,
+                                             TYPE_I32,     TYPE_I64,       TYPE_I64,
+                                             TYPE_FUNCREF, TYPE_EXTERNREF, TYPE_I32};
     uint8_t bytes[HEAD_BYTES_MAX];
     struct emitter head = {.writer = writer_make(bytes, sizeof bytes)};
 
@@ -325,10 +336,7 @@ static void insert_head(struct body *body, size_t at, uint8_t result)
         emit_byte(&head, types[body->scratch[i]]);
     }
     EMIT(&head, OP_BLOCK, TYPE_NONE);
-    if (body->nests) {
-        add_room(&head, body->merge, -(int64_t)frame_bytes(&body->frame));
-        EMIT(&head, OP_GLOBAL_GET, body->merge->room, OP_I32_CONST, 0, OP_I32_LT_S, OP_BR_IF, 0);
-    }
+    if (body->nests) check_depth(&head, body);
     EMIT(&head, OP_BLOCK, result);
     CHECK(!head.writer.failed);
     emit_insert(body->out, at, writer_view(&head.writer));
@@ -343,7 +351,6 @@ static void emit_tail(struct body *body, uint8_t result)
 
     EMIT(body->out, OP_GLOBAL_GET, merge->steps, OP_I64_CONST, debt, OP_I64_SUB);
     EMIT(body->out, OP_GLOBAL_SET, merge->steps);
-    if (body->nests) add_room(body->out, merge, frame_bytes(&body->frame));
     EMIT(body->out, OP_RETURN, OP_END);
     guard_stop(merge);
     if (result == TYPE_I32 || result == TYPE_I64)
@@ -440,6 +447,7 @@ enum status merge_survey_code(struct merge *merge, struct error_line *error)
 
         status = check_limits(&body, i, error);
         if (!body.can_stop) ticks[i] = (uint32_t)debt + 1;
+        merge->functions[i].is_leaf = !body.nests;
         merge->frame_max = (uint32_t)u64_max(merge->frame_max, frame_bytes(&body.frame));
         merge->out.writer.len = 0;
     }

@@ -40,7 +40,7 @@ static void leave_if_stopped(struct merge *merge)
     EMIT(&merge->out, OP_GLOBAL_GET, merge->steps, OP_I64_CONST, 0, OP_I64_LT_S, OP_BR_IF, 0);
 }
 
-/* A stop leaves `room` as it was, so that tells the depth limit from a trap. */
+/* Only the depth limit leaves `room` negative, which tells it from a trap. */
 static void emit_run(struct merge *merge)
 {
     const uint64_t pages = u64_minus(merge->guest.memory.min, PAGES_FREE);
@@ -52,6 +52,7 @@ static void emit_run(struct merge *merge)
     if (merge->guest.start != MODULE_NONE) {
         EMIT(out, OP_CALL, merge->functions[merge->guest.start].index);
         leave_if_stopped(merge);
+        EMIT(out, OP_I32_CONST, merge_room(merge), OP_GLOBAL_SET, merge->room);
     }
     EMIT(out, OP_CALL, merge->functions[merge->entry].index);
     leave_if_stopped(merge);

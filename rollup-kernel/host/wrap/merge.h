@@ -47,7 +47,8 @@ struct guest_function {
     uint32_t index; /* in the merged module */
     uint32_t slot;  /* in the table of targets; MODULE_NONE if the guest has no reference to it */
     uint32_t
-        ticks; /* if it cannot stop: its longest path, for which its callers pay; otherwise 0 */
+        ticks;    /* if it cannot stop: its longest path, for which its callers pay; otherwise 0 */
+    bool is_leaf; /* it calls no function of the guest */
 };
 
 struct merge {
@@ -70,7 +71,7 @@ struct merge {
     uint32_t first_helper_type;
     uint32_t globals_count;
     uint32_t steps; /* i64: what the run has left; negative once the guest is stopped */
-    uint32_t room;  /* i32: bytes of stack that are left */
+    uint32_t room;  /* i32: bytes of stack that the next callee has */
     uint32_t size;  /* i32: bytes of the guest's memory */
 
     /* What the first pass over the guest's code has found. */
@@ -99,6 +100,12 @@ void merge_emit_descriptor(struct merge *merge, uint32_t slot);
 
 /* sections.c: the whole file. */
 void merge_emit_module(struct merge *merge, const struct wrap_request *request);
+
+/* A leaf does not check the depth, so the largest frame is set aside. */
+static inline uint32_t merge_room(const struct merge *merge)
+{
+    return STACK_BYTES - merge->frame_max;
+}
 
 static inline uint32_t merge_pages_max(const struct merge *merge)
 {

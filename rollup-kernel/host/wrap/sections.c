@@ -169,7 +169,7 @@ static void emit_globals(struct merge *merge)
     emit_globals_of(merge, &merge->guest);
     emit_globals_of(merge, &merge->wrapper);
     emit_variable(&merge->out, TYPE_I64, 0);
-    emit_variable(&merge->out, TYPE_I32, STACK_BYTES - merge->frame_max);
+    emit_variable(&merge->out, TYPE_I32, merge_room(merge));
     emit_variable(&merge->out, TYPE_I32, merge->guest.memory.min << PAGE_SHIFT);
     emit_lengths(&merge->out, merge->guest.elements, merge->guest.elements_count);
     emit_lengths(&merge->out, merge->guest.data, merge->guest.data_count);
