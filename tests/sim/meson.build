@@ -144,7 +144,9 @@ if sim_is_plain
     small = declare_dependency(link_with: [sim_parts, sim_crypto_fast], link_args: count_checks, dependencies: consensus_pacing_dep,
       link_whole: static_library(name, 'main.c', small_core, variant[1], c_args: variant[0], kwargs: mutated_settings))
     sim_programs += {name: executable(name, dependencies: small)}
-    mutated_programs += executable(name + '_mutated', dependencies: small)
+    if name != 'sim_shallow' # no mutation needs it, so only `make test-full` compiles it
+      mutated_programs += executable(name + '_mutated', dependencies: small)
+    endif
   endforeach
 endif
 
@@ -201,7 +203,7 @@ foreach nodes : ['4', '7']
 endforeach
 foreach name, search : sim_is_plain ? sim_searches : {}
   test(name, sim_programs[search[0]], args: ['--seeds', '1..@0@'.format(search[1]), search[3].split()],
-    suite: 'sim', timeout: 300)
+    suite: search[0] == 'sim_shallow' ? ['sim', 'full'] : 'sim', timeout: 300)
   test(name + '_full', sim_programs[search[0]], args: ['--seeds', '1..@0@'.format(search[2]), search[3].split()],
     suite: ['sim', 'full'], timeout: 600)
 endforeach
