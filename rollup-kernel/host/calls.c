@@ -87,10 +87,10 @@ static uint32_t call_read_input(struct engine_call *call, uint32_t info, uint32_
     if (pvm->next == pvm->inbox.count) return 0;
     struct bytes message = pvm->inbox.items[pvm->next];
     uint32_t len = message.len < capacity ? (uint32_t)message.len : capacity;
+    memcpy(target, message.data, len); /* first, as in Octez, in case the two overlap */
     struct writer writer = writer_make(fields, 8);
     writer_u32(&writer, (uint32_t)pvm->level);
     writer_u32(&writer, (uint32_t)pvm->next);
-    memcpy(target, message.data, len);
     pvm->next++;
     return len;
 }
