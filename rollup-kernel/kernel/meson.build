@@ -85,10 +85,28 @@ kernel_headers = application_headers + common_wallet_sources + common_wrapped_he
 )
 
 # Built only to wasm32.
-wrapper_files = files('wrapper/entry.c', 'wrapper/guest.h', 'wrapper/message_calls.c', 'wrapper/store_calls.c')
-foreach name : ['delayed', 'environment', 'level', 'life', 'outbox', 'pointers', 'progress', 'queue']
-  wrapper_files += files('wrapper' / name + '.c', 'wrapper' / name + '.h')
-endforeach
+wrapper_files = files(
+  'wrapper/delayed.c',
+  'wrapper/delayed.h',
+  'wrapper/entry.c',
+  'wrapper/environment.c',
+  'wrapper/environment.h',
+  'wrapper/guest.h',
+  'wrapper/level.c',
+  'wrapper/level.h',
+  'wrapper/life.c',
+  'wrapper/life.h',
+  'wrapper/message_calls.c',
+  'wrapper/outbox.c',
+  'wrapper/outbox.h',
+  'wrapper/pointers.c',
+  'wrapper/pointers.h',
+  'wrapper/progress.c',
+  'wrapper/progress.h',
+  'wrapper/queue.c',
+  'wrapper/queue.h',
+  'wrapper/store_calls.c',
+)
 
 kernel_wallets_sources = files('wallets/ecdsa_p256.c', 'wallets/ecdsa_secp256k1.c', 'wallets/ed25519.c',
   'wallets/ed25519_scalar.c', 'wallets/ethereum.c', 'wallets/wallets.c')
