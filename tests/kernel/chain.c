@@ -109,8 +109,15 @@ void chain_open(struct chain *ret_chain, uint64_t seed, uint32_t members)
         blob_little(record, 1, 4);
     }
     hash(ret_chain->genesis, record->data, record->len);
-    ret_chain->preblocks = calloc(CHAIN_PREBLOCKS_MAX, sizeof *ret_chain->preblocks);
-    must(ret_chain->preblocks != NULL);
+    chain_reserve(ret_chain, CHAIN_PREBLOCKS_MAX);
+}
+
+void chain_reserve(struct chain *chain, uint32_t capacity)
+{
+    free(chain->preblocks);
+    chain->capacity = capacity;
+    chain->preblocks = calloc(capacity, sizeof *chain->preblocks);
+    must(chain->preblocks != NULL && chain->count == 0);
 }
 
 void chain_set_namespace(struct chain *chain, uint8_t ns)
@@ -271,7 +278,7 @@ struct chain_preblock *chain_append(struct chain *chain,
                                     uint32_t count,
                                     uint32_t claimed)
 {
-    must(chain->count < CHAIN_PREBLOCKS_MAX && count <= CHAIN_BATCHES_MAX);
+    must(chain->count < chain->capacity && count <= CHAIN_BATCHES_MAX);
     struct chain_preblock *preblock = &chain->preblocks[chain->count++];
     struct blob manifest = {0};
     uint32_t transactions = claimed;

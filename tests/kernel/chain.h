@@ -74,11 +74,15 @@ struct chain {
     uint64_t delayed;     /* of those that are appended from now on */
     uint32_t timeout;     /* of the bridge, whose bytes are all CHAIN_BRIDGE; 0: there is none */
     uint32_t count;
+    uint32_t capacity;
     struct chain_preblock *preblocks; /* [0] is index 1 */
 };
 
 void chain_open(struct chain *ret_chain, uint64_t seed, uint32_t members);
 void chain_close(struct chain *chain);
+
+/* Makes room for more than CHAIN_PREBLOCKS_MAX, before the first pre-block. model.h cannot follow such a chain. */
+void chain_reserve(struct chain *chain, uint32_t capacity);
 
 /* Once, before the first pre-block. */
 void chain_set_namespace(struct chain *chain, uint8_t ns);

@@ -268,6 +268,7 @@ test('kernel_crypto',
 
 subdir('merger')
 subdir('wallets')
+subdir('wrap')
 
 # The money of examples/payments.
 kernel_payments_library = custom_target('kernel_payments.so', output: 'kernel_payments.so', input: wallets_built['payments'],

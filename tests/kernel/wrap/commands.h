@@ -1,0 +1,73 @@
+/* What the tests and guest.c share. The guest adds every message and every result to a running hash in its state. */
+#ifndef TESTS_KERNEL_WRAP_COMMANDS_H
+#define TESTS_KERNEL_WRAP_COMMANDS_H
+
+#include <stdint.h>
+
+#define STATE_PATH "/state"
+
+/* These are not compared. */
+#define RESULT_PATH  "/own/result"  /* i32 */
+#define IS_BARE_PATH "/own/is_bare" /* the machine has no step limit, so the guest must not loop */
+#define AT_START_PATH \
+    "/own/at_start" /* a kernel that the guest installs before it reads a message */
+
+struct guest_state {
+    uint64_t trace;
+    uint64_t time; /* of the last Info */
+    uint32_t level;
+    uint32_t levels;
+    uint32_t externals;
+    uint32_t transfers;
+    uint32_t transfer_bytes; /* of the last one */
+    uint32_t sent;           /* outbox messages, each of which is its own number */
+    uint32_t forever;        /* the COMMAND_REBOOT_* of this level */
+    uint32_t version;        /* of the guest that read the last message */
+};
+
+enum command_kind {
+    COMMAND_CALL,     /* of the host */
+    COMMAND_OWN_CALL, /* whose result goes to RESULT_PATH, and not into the hash */
+    COMMAND_SEND,     /* count */
+    COMMAND_PROBE,    /* reads the machine's flags, its counter and the metadata */
+    COMMAND_ASK_REBOOT,
+    COMMAND_RETURN,
+    COMMAND_REBOOT_IDLE, /* in each further run of the level */
+    COMMAND_REBOOT_BUSY, /* the same, with a write in each */
+    COMMAND_TRAP,
+    COMMAND_DIVIDE, /* dividend, divisor */
+    COMMAND_STORE,  /* address */
+    COMMAND_FILL,   /* address, count */
+    COMMAND_COPY,   /* to, from, count */
+    COMMAND_LOOP,
+    COMMAND_RECURSE,
+};
+
+enum command_call {
+    CALL_READ_INPUT,
+    CALL_WRITE_OUTPUT,
+    CALL_HAS,
+    CALL_LIST_SIZE,
+    CALL_READ,
+    CALL_WRITE,
+    CALL_CREATE,
+    CALL_DELETE,
+    CALL_COPY,
+    CALL_MOVE,
+    CALL_HASH,
+    CALL_METADATA,
+};
+
+#define COMMAND_MARK '!'
+
+/* An external message that is exactly this. */
+struct command {
+    uint8_t mark;
+    uint8_t kind;
+    uint8_t call;
+    uint8_t in_text; /* a bit for each argument that is an offset in `text` */
+    uint32_t arguments[5];
+    char text[72];
+};
+
+#endif

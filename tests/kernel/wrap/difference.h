@@ -1,0 +1,16 @@
+/* How a rollup differs from the bare guest. Both functions count the differences, and print the first ones. */
+#ifndef TESTS_KERNEL_WRAP_DIFFERENCE_H
+#define TESTS_KERNEL_WRAP_DIFFERENCE_H
+
+#include "rollup-kernel/host/durable.h"
+#include "tests/kernel/wrap/blobs.h"
+
+/* Compares every value but the machine's own and those below /own. `ret_keys`: how many the bare guest has. */
+size_t difference_of_storage(size_t *ret_keys,
+                             const struct durable *bare,
+                             const struct durable *rollup,
+                             bool is_wrapped);
+
+size_t difference_of_outboxes(const struct blobs *bare, const struct blobs *rollup);
+
+#endif

@@ -1,0 +1,231 @@
+/* A guest that knows nothing of DSN, and does what its messages say (commands.h). It is built with -DVERSION=N. */
+#include <stdbool.h>
+
+#include "tests/kernel/wrap/commands.h"
+
+#ifndef VERSION
+#define VERSION 1
+#endif
+
+#define IMPORT(name) \
+    __attribute__((import_module("smart_rollup_core"), import_name(#name))) int32_t name
+#define AT(pointer) ((uint32_t)(uintptr_t)(pointer))
+#define PATH(text)  AT(text), sizeof(text) - 1
+#define REBOOT_PATH "/kernel/env/reboot"
+
+IMPORT(read_input)(uint32_t, uint32_t, uint32_t);
+IMPORT(write_output)(uint32_t, uint32_t);
+IMPORT(store_has)(uint32_t, uint32_t);
+IMPORT(store_read)(uint32_t, uint32_t, uint32_t, uint32_t, uint32_t);
+IMPORT(store_write)(uint32_t, uint32_t, uint32_t, uint32_t, uint32_t);
+IMPORT(store_create)(uint32_t, uint32_t, uint32_t);
+IMPORT(store_delete)(uint32_t, uint32_t);
+IMPORT(store_copy)(uint32_t, uint32_t, uint32_t, uint32_t);
+IMPORT(store_move)(uint32_t, uint32_t, uint32_t, uint32_t);
+IMPORT(reveal_metadata)(uint32_t, uint32_t);
+__attribute__((import_module("smart_rollup_core"), import_name("store_list_size")))
+int64_t store_list_size(uint32_t, uint32_t);
+__attribute__((import_module("smart_rollup_core"), import_name("__internal_store_get_hash")))
+int32_t store_get_hash(uint32_t, uint32_t, uint32_t, uint32_t);
+__attribute__((export_name("kernel_run"))) void kernel_run(void);
+
+static struct guest_state state;
+static struct command command;
+static uint8_t message[4096];
+static volatile uint32_t always = 1;
+
+static void trace(const void *data, uint32_t len)
+{
+    for (const uint8_t *next = data; len > 0; len--)
+        state.trace = (state.trace ^ *next++) * 0x100000001b3u + 1;
+}
+
+static void trace_number(int32_t number)
+{
+    trace(&number, sizeof number);
+}
+
+static void save(void)
+{
+    store_write(PATH(STATE_PATH), 0, AT(&state), sizeof state);
+}
+
+static void ask_reboot(void)
+{
+    store_write(PATH(REBOOT_PATH), 0, 0, 0);
+}
+
+static int32_t call(const uint32_t *a)
+{
+    switch ((enum command_call)command.call) {
+    case CALL_READ_INPUT:
+        return read_input(a[0], a[1], a[2]);
+    case CALL_WRITE_OUTPUT:
+        return write_output(a[0], a[1]);
+    case CALL_HAS:
+        return store_has(a[0], a[1]);
+    case CALL_LIST_SIZE:
+        return (int32_t)store_list_size(a[0], a[1]);
+    case CALL_READ:
+        return store_read(a[0], a[1], a[2], a[3], a[4]);
+    case CALL_WRITE:
+        return store_write(a[0], a[1], a[2], a[3], a[4]);
+    case CALL_CREATE:
+        return store_create(a[0], a[1], a[2]);
+    case CALL_DELETE:
+        return store_delete(a[0], a[1]);
+    case CALL_COPY:
+        return store_copy(a[0], a[1], a[2], a[3]);
+    case CALL_MOVE:
+        return store_move(a[0], a[1], a[2], a[3]);
+    case CALL_HASH:
+        return store_get_hash(a[0], a[1], a[2], a[3]);
+    case CALL_METADATA:
+        return reveal_metadata(a[0], a[1]);
+    }
+    return 0;
+}
+
+static void send(uint32_t count)
+{
+    for (; count > 0; count--) {
+        const uint32_t number = state.sent + 1;
+        const int32_t result = write_output(AT(&number), sizeof number);
+
+        state.sent += result == 0;
+        trace_number(result);
+    }
+}
+
+static void probe(void)
+{
+    trace_number(store_has(PATH("/readonly/kernel/env/stuck")));
+    trace_number(store_has(PATH("/readonly/kernel/env/too_many_reboot")));
+    trace_number(store_has(PATH(REBOOT_PATH)));
+    trace_number(store_has(PATH("/kernel/boot.wasm")));
+    trace_number((int32_t)store_list_size(PATH("/kernel")));
+    trace_number(store_read(PATH("/readonly/kernel/env/reboot_counter"), 0, AT(command.text), 4));
+    trace_number(store_read(PATH("/readonly/wasm_version"), 0, AT(command.text + 4), 20));
+    trace_number(reveal_metadata(AT(command.text + 24), 24));
+    trace(command.text, sizeof command.text);
+}
+
+/* The step limit ends the level, and sets the stuck flag. */
+static void loop(void)
+{
+    if (store_has(PATH(IS_BARE_PATH)) > 0) {
+        store_delete(PATH(REBOOT_PATH));
+        __builtin_trap();
+    }
+    while (always)
+        always = 1;
+}
+
+__attribute__((noinline)) static void recurse(void)
+{
+    if (always) recurse();
+    always = 1;
+}
+
+/* False if the run is over. */
+static bool obey(void)
+{
+    uint32_t *a = command.arguments;
+    int32_t result;
+
+    for (uint32_t i = 0; i < 5; i++)
+        if (command.in_text >> i & 1) a[i] += AT(command.text);
+    switch ((enum command_kind)command.kind) {
+    case COMMAND_CALL:
+        trace_number(call(a));
+        trace(command.text, sizeof command.text);
+        break;
+    case COMMAND_OWN_CALL:
+        result = call(a);
+        store_write(PATH(RESULT_PATH), 0, AT(&result), sizeof result);
+        store_write(PATH(RESULT_PATH "/text"), 0, AT(command.text), sizeof command.text);
+        break;
+    case COMMAND_SEND:
+        send(a[0]);
+        break;
+    case COMMAND_PROBE:
+        probe();
+        break;
+    case COMMAND_ASK_REBOOT:
+        ask_reboot();
+        break;
+    case COMMAND_RETURN:
+        return false;
+    case COMMAND_REBOOT_IDLE:
+    case COMMAND_REBOOT_BUSY:
+        state.forever = command.kind;
+        break;
+    case COMMAND_TRAP:
+        __builtin_trap();
+    case COMMAND_DIVIDE:
+        trace_number((int32_t)a[0] / (int32_t)a[1]);
+        break;
+    case COMMAND_STORE:
+        *(volatile uint32_t *)(uintptr_t)a[0] = 0xffffffff;
+        break;
+    case COMMAND_FILL:
+        __builtin_memset((void *)(uintptr_t)a[0], 0xff, a[1]);
+        break;
+    case COMMAND_COPY:
+        __builtin_memmove((void *)(uintptr_t)a[0], (void *)(uintptr_t)a[1], a[2]);
+        break;
+    case COMMAND_LOOP:
+        loop();
+        break;
+    case COMMAND_RECURSE:
+        recurse();
+        break;
+    }
+    save();
+    return true;
+}
+
+static void count(uint32_t level, uint32_t len)
+{
+    state.version = VERSION;
+    state.level = level;
+    if (message[0] == 1) {
+        state.externals++;
+    } else if (message[1] == 0) {
+        state.transfers++;
+        state.transfer_bytes = len;
+    } else if (message[1] == 1) {
+        state.levels++;
+        state.forever = 0;
+    } else if (message[1] == 3) {
+        for (uint32_t i = 0; i < 8; i++)
+            state.time = state.time << 8 | message[2 + i];
+    }
+}
+
+void kernel_run(void)
+{
+    uint32_t place[2];
+    int32_t len;
+
+    if (store_has(PATH(AT_START_PATH)) > 0) {
+        store_move(PATH(AT_START_PATH), PATH("/kernel/boot.wasm"));
+        ask_reboot();
+        return;
+    }
+    store_read(PATH(STATE_PATH), 0, AT(&state), sizeof state);
+    while ((len = read_input(AT(place), AT(message), sizeof message)) > 0) {
+        trace(place, sizeof place);
+        trace_number(len + (VERSION << 16));
+        trace(message, (uint32_t)len);
+        count(place[0], (uint32_t)len);
+        save();
+        if (len != 1 + sizeof command || message[0] != 1 || message[1] != COMMAND_MARK) continue;
+        __builtin_memcpy(&command, message + 1, sizeof command);
+        if (!obey()) return;
+    }
+    if (state.forever != 0) ask_reboot();
+    if (state.forever != COMMAND_REBOOT_BUSY) return;
+    trace_number(0);
+    save();
+}

@@ -1,0 +1,247 @@
+#include "tests/kernel/wrap/levels.h"
+
+#define MESSAGES_MAX      256u
+#define LEVEL_BYTES_MAX   400000u
+#define DIRECT_BYTES_MAX  (32768u - 76u)
+#define MESSAGE_BYTES_MAX 4095u
+#define AHEAD_SECONDS_MAX 3600u
+
+/* Fields of a pre-block's header. */
+#define PREVIOUS_AT 17u
+#define TIME_AT     89u
+#define DELAYED_AT  145u
+
+static bool has_followed(const struct levels *model, const struct chain *chain)
+{
+    for (size_t i = 0; i < model->chains; i++)
+        if (model->followed[i] == chain) return true;
+    return false;
+}
+
+void levels_install(struct levels *model, const struct levels_kernel *kernel)
+{
+    const struct chain *chain = model->kernel.chain;
+
+    if (kernel->is_leaving) {
+        chain = NULL;
+    } else if ((chain == NULL || kernel->has_new_committee) && kernel->chain != NULL &&
+               !has_followed(model, kernel->chain)) {
+        CHECK(model->chains < LEVELS_CHAINS_MAX);
+        chain = model->followed[model->chains++] = kernel->chain;
+        model->preblocks = 0;
+    }
+    model->kernel = *kernel;
+    model->kernel.chain = chain;
+}
+
+/* ---- L1's messages --------------------------------------------------------------------------- */
+
+/* Takes the messages. */
+static void add_item(struct levels *model, const struct level *stamp, struct blobs *messages)
+{
+    if (messages->count == 0) return;
+    model->items = array_grow(model->items, model->items_count, sizeof *model->items);
+    model->items[model->items_count] = *stamp;
+    model->items[model->items_count++].messages = *messages;
+    *messages = (struct blobs){0};
+}
+
+static bool is_transfer(const struct levels *model, struct bytes message)
+{
+    return message.len >= 22 && message.data[0] == 0 && message.data[1] == 0 &&
+           memcmp(message.data + message.len - 20, model->address, 20) == 0;
+}
+
+static bool is_direct(const struct levels *model, struct bytes message)
+{
+    return message.len >= 23 && message.data[0] == 1 && message.data[1] == 0 &&
+           memcmp(message.data + 2, model->address, 20) == 0 && message.data[22] == 9;
+}
+
+void levels_read(struct levels *model, const struct level *l1, size_t first)
+{
+    const struct level stamp = first <= 1 ? *l1 : (struct level){0};
+    struct blobs direct = {0}, transfer = {0};
+    size_t bytes = 0;
+
+    if (model->l1_time == 0 && first <= 1) {
+        model->time = model->anchor_time = l1->time;
+        model->anchor_number = l1->number;
+        model->number = l1->number - 1;
+    }
+    model->l1_time = stamp.time;
+    for (size_t i = first < 2 ? 0 : first - 2; i < l1->messages.count; i++) {
+        const struct bytes message = blob_view(&l1->messages.items[i]);
+
+        if (is_transfer(model, message)) blobs_add(&transfer, message.data, message.len);
+        add_item(model, &stamp, &transfer);
+        if (!is_direct(model, message)) continue;
+        if (direct.count == MESSAGES_MAX || bytes + 3 + (message.len - 23) > DIRECT_BYTES_MAX) {
+            add_item(model, &stamp, &direct);
+            bytes = 0;
+        }
+        blob_add(blobs_add(&direct, "\1", 1), message.data + 23, message.len - 23);
+        bytes += 3 + (message.len - 23);
+    }
+    add_item(model, &stamp, &direct);
+}
+
+void levels_add_forcing(struct levels *model, const struct levels_forcing *forcing)
+{
+    model->forcings = array_grow(model->forcings, model->forcings_count, sizeof *forcing);
+    model->forcings[model->forcings_count++] = *forcing;
+}
+
+/* ---- the guest's levels ---------------------------------------------------------------------- */
+
+/* Each of these functions gives nothing more once the guest has ended `chain`. */
+
+static void give(struct levels *model, struct level *level)
+{
+    const uint32_t seconds = model->kernel.level_seconds;
+
+    if (level->time > model->time) model->time = level->time;
+    if (seconds == 0) {
+        model->number++;
+    } else {
+        const int32_t by_clock =
+            model->anchor_number + (int32_t)((model->time - model->anchor_time) / seconds);
+
+        if (by_clock > model->number) model->number = by_clock;
+    }
+    level->time = model->time;
+    level->number = model->number;
+    model->give(level);
+}
+
+static void end_open(struct levels *model, const struct chain *chain)
+{
+    if (model->open.messages.count > 0 && model->kernel.chain == chain) give(model, &model->open);
+    blobs_free(&model->open.messages);
+    model->open_bytes = 0;
+}
+
+static void give_items(struct levels *model, const struct chain *chain, uint64_t until)
+{
+    CHECK(until <= model->items_count);
+    if (model->items_given < until) end_open(model, chain);
+    while (model->items_given < until && model->kernel.chain == chain) {
+        struct level *item = &model->items[model->items_given++];
+
+        if (item->time > 0) {
+            model->anchor_number = item->number;
+            model->anchor_time = item->time;
+        }
+        give(model, item);
+    }
+}
+
+/* Those that L1 forced at this place of the next pre-block, or before it. */
+static void give_forced(struct levels *model,
+                        const struct chain *chain,
+                        uint32_t batch,
+                        uint32_t transaction)
+{
+    for (size_t i = 0; i < model->forcings_count; i++) {
+        const struct levels_forcing *at = &model->forcings[i];
+
+        if (at->chains == model->chains && at->index == model->preblocks &&
+            (at->batch < batch || (at->batch == batch && at->transaction <= transaction)))
+            give_items(model, chain, at->until);
+    }
+}
+
+static void add_message(struct levels *model,
+                        const struct chain *chain,
+                        const uint8_t *header,
+                        struct bytes message)
+{
+    struct reader time = reader_make(header + TIME_AT, 8);
+
+    if (model->open.messages.count == MESSAGES_MAX ||
+        model->open_bytes + 3 + message.len > LEVEL_BYTES_MAX)
+        end_open(model, chain);
+    model->open.time = reader_u64(&time) / 1000;
+    memcpy(model->open.predecessor, header + PREVIOUS_AT, sizeof model->open.predecessor);
+    blob_add(blobs_add(&model->open.messages, "\1", 1), message.data, message.len);
+    model->open_bytes += 3 + message.len;
+}
+
+static void split(struct blobs *ret_messages, struct bytes transaction)
+{
+    if (transaction.len <= MESSAGE_BYTES_MAX) {
+        blobs_add(ret_messages, transaction.data, transaction.len);
+        return;
+    }
+    for (size_t at = 0; at < transaction.len;) {
+        const size_t len =
+            at + 2 > transaction.len ? 0 : transaction.data[at] + 256u * transaction.data[at + 1];
+
+        if (len == 0 || len > MESSAGE_BYTES_MAX || at + 2 + len > transaction.len) {
+            blobs_free(ret_messages);
+            return;
+        }
+        blobs_add(ret_messages, transaction.data + at + 2, len);
+        at += 2 + len;
+    }
+}
+
+static void give_transactions(struct levels *model,
+                              const struct chain *chain,
+                              const struct chain_preblock *preblock)
+{
+    for (uint32_t b = 0; b < preblock->batches_count; b++) {
+        const struct chain_batch *batch = &preblock->batches[b];
+        struct reader reader = reader_make(batch->bytes.data, batch->bytes.len);
+
+        for (uint32_t t = 0; t < batch->transactions; t++) {
+            struct blobs messages = {0};
+
+            give_forced(model, chain, b, t);
+            reader_u8(&reader);
+            split(&messages, reader_view(&reader, bcs_read_length(&reader, UINT32_MAX)));
+            for (size_t i = 0; i < messages.count; i++)
+                add_message(model, chain, preblock->header, blob_view(&messages.items[i]));
+            blobs_free(&messages);
+        }
+    }
+    end_open(model, chain);
+    give_forced(model, chain, UINT32_MAX, 0);
+}
+
+static void give_chain(struct levels *model, const struct chain *chain)
+{
+    for (;;) {
+        give_forced(model, chain, 0, 0);
+        if (model->kernel.chain != chain || model->preblocks == chain->count) return;
+        const struct chain_preblock *preblock = &chain->preblocks[model->preblocks];
+        struct reader time = reader_make(preblock->header + TIME_AT, 8);
+        struct reader delayed = reader_make(preblock->header + DELAYED_AT, 8);
+
+        give_items(model, chain, reader_u64(&delayed));
+        if (reader_u64(&time) / 1000 > model->l1_time + AHEAD_SECONDS_MAX) return;
+        give_transactions(model, chain, preblock);
+        if (model->kernel.chain == chain) model->preblocks++;
+    }
+}
+
+void levels_catch_up(struct levels *model)
+{
+    const struct chain *chain;
+
+    do {
+        chain = model->kernel.chain;
+        if (chain == NULL)
+            give_items(model, NULL, model->items_count);
+        else
+            give_chain(model, chain);
+    } while (model->kernel.chain != chain);
+}
+
+void levels_close(struct levels *model)
+{
+    for (size_t i = 0; i < model->items_count; i++)
+        blobs_free(&model->items[i].messages);
+    free(model->items);
+    free(model->forcings);
+}

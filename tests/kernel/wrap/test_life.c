@@ -1,0 +1,487 @@
+/* A rollup adopts DSN, upgrades, replaces its committee and leaves, and no deposit or withdrawal is lost or doubled. */
+#include "tests/kernel/wrap/story.h"
+
+#define KERNEL_PATH "/kernel/boot.wasm"
+#define ERROR_PATH  "/readonly/kernel/env/upgrade_error"
+
+static struct poster successor;
+static uint32_t deposits; /* sent to the rollup */
+
+static int life_open(void **state)
+{
+    deposits = 0;
+    story_open(state);
+    poster_open(&successor, 2, twin.address, TIMEOUT + 1, 256);
+    return 0;
+}
+
+static int life_close(void **state)
+{
+    poster_close(&successor);
+    return story_close(state);
+}
+
+static void deposit(void)
+{
+    send_deposit();
+    deposits++;
+}
+
+static void put_file(struct pvm *pvm, const char *path, struct bytes file)
+{
+    durable_set(pvm_durable(pvm), durable_path(path), file);
+}
+
+/* Gives each machine its side of a kernel, and returns the command that installs it. */
+static struct command install(const struct twin_kernel *kernel)
+{
+    char path[32];
+
+    (void)snprintf(path, sizeof path, TWIN_OWN "/%d", (int)(kernel - twin.kernels));
+    put_file(twin.rollup, path, blob_view(&kernel->wrapped));
+    if (twin.bare != NULL) put_file(twin.bare, path, blob_view(&kernel->bare));
+    return own(call_with_paths(CALL_COPY, path, KERNEL_PATH));
+}
+
+/* The bare machine lacks this file, so its guest keeps its kernel. */
+static struct command install_bad(struct bytes file)
+{
+    put_file(twin.rollup, TWIN_OWN "/bad", file);
+    return own(call_with_paths(CALL_COPY, TWIN_OWN "/bad", KERNEL_PATH));
+}
+
+static void expect_kernel(const struct twin_kernel *kernel)
+{
+    assert_true(blob_equals(&kernel->wrapped, machine_value(twin.rollup, KERNEL_PATH)));
+}
+
+/* The committee orders what is still in the log. */
+static void expect_nothing_lost(void)
+{
+    twin_settle();
+    certify();
+    expect_same();
+    assert_int_equal(guest_state().transfers, deposits);
+    assert_int_equal(guest_state().sent, twin.outbox.count);
+}
+
+/* ---- adopting -------------------------------------------------------------------------------- */
+
+/* To a guest that is still bare. */
+static void send_plain(struct command message)
+{
+    blob_add(blobs_add(&twin.next.messages, "\1", 1), &message, sizeof message);
+}
+
+static void begin_bare(void)
+{
+    twin_originate(guest_file(1));
+    send_plain(call_write("/dsn/wrapper"));
+    send_plain(call_write("/dsn/guest/dsn"));
+    send_plain(call_write("/kernel/other"));
+    send_plain(call_write("/kernel/env/other"));
+    deposit();
+    twin_level();
+}
+
+enum moment { AT_START, IN_THE_MIDDLE, AFTER_READING, AT_THE_END, MOMENTS };
+
+static void adopt(const struct twin_kernel *kernel, enum moment moment)
+{
+    begin_bare();
+    deposit();
+    if (moment == AT_START)
+        put_file(twin.rollup, AT_START_PATH, blob_view(&kernel->wrapped));
+    else
+        send_plain(install(kernel));
+    if (moment == IN_THE_MIDDLE || moment == AFTER_READING)
+        send_plain(command(COMMAND_ASK_REBOOT, 0, 0, 0));
+    if (moment == IN_THE_MIDDLE) send_plain(command(COMMAND_RETURN, 0, 0, 0));
+    deposit();
+    twin_level();
+    deposit();
+    twin_level();
+    expect_kernel(kernel);
+    assert_int_equal(twin.model.items_count, moment == AT_START        ? 3
+                                             : moment == IN_THE_MIDDLE ? 2
+                                                                       : 1);
+}
+
+static void a_rollup_adopts_dsn_at_any_moment(void **state)
+{
+    for (enum moment moment = 0; moment < MOMENTS; moment++) {
+        adopt(wrap_guest(1, 0, &committee), moment);
+        submit(call_with_path(CALL_LIST_SIZE, "/dsn", 0, 0, 0));
+        submit(command(COMMAND_PROBE, 0, 0, 0));
+        expect_nothing_lost();
+        assert_int_equal(twin_number("/dsn/index"), 1);
+        assert_int_equal(twin.keys, 5);
+        life_close(state);
+        life_open(state);
+    }
+}
+
+static void a_kernel_that_is_not_packed_forces_at_once(void **state)
+{
+    for (enum moment moment = 0; moment < MOMENTS; moment++) {
+        adopt(wrap_guest(1, 0, NULL), moment);
+        assert_int_equal(guest_state().transfers, deposits);
+        send_direct(install(wrap_guest(1, 0, &committee)));
+        twin_level();
+        deposit();
+        twin_level();
+        assert_int_equal(guest_state().transfers, deposits - 1);
+        submit_text("the first of the committee");
+        expect_nothing_lost();
+        assert_int_equal(twin_number("/dsn/index"), 1);
+        life_close(state);
+        life_open(state);
+    }
+}
+
+static void the_setup_gives_the_first_values(void **state)
+{
+    static const char *const paths[] = {"/a", "/a/b", "/dsnx", "/empty"};
+    static const uint8_t value[5000] = {1, [4999] = 2};
+    struct blob setup = {0};
+
+    (void)state;
+    for (size_t i = 0; i < 4; i++) {
+        blob_u8(&setup, (unsigned)strlen(paths[i]));
+        blob_add(&setup, paths[i], strlen(paths[i]));
+        blob_little(&setup, i < 3 ? sizeof value - i : 0, 4);
+        blob_add(&setup, value, i < 3 ? sizeof value - i : 0);
+    }
+    begin_with(twin_wrap(guest_file(1),
+                         &(struct wrap_request){.steps = WRAPPED_STEPS, .setup = blob_view(&setup)},
+                         &committee));
+    blob_free(&setup);
+    expect_same();
+    assert_int_equal(twin.keys, 4);
+}
+
+/* ---- upgrading ------------------------------------------------------------------------------- */
+
+/* The guest gets `change` while deposits are in the log and in the queue, and pre-blocks and outbox messages wait. A deposit
+ * comes in each further L1 level, until the guest has obeyed. */
+static void change_under_load(struct command change, bool reboots)
+{
+    const uint32_t externals = guest_state().externals;
+
+    twin.reboots = 4;
+    deposit();
+    deposit();
+    twin_level();
+    for (uint32_t i = 0; i < 8; i++) {
+        submit(command(COMMAND_SEND, 100, 0, 0));
+        if (i == 3) submit(change);
+        if (i == 3 && reboots) submit(command(COMMAND_ASK_REBOOT, 0, 0, 0));
+        if (i == 3) submit(command(COMMAND_RETURN, 0, 0, 0));
+        submit_text("behind it");
+        poster_certify(twin.poster, twin.time * 1000, twin.model.items_count - (i < 6 ? 2 : 1));
+    }
+    while (guest_state().externals < externals + 3 * 2 + 2) {
+        deposit();
+        assert_true(twin_level());
+    }
+    assert_true(rollup_has("/dsn/state/app/queue"));
+    assert_true(twin.outbox.count < guest_state().sent && guest_state().transfers < deposits);
+    deposit();
+    twin_level();
+    twin.reboots = PVM_REBOOTS_MAX;
+}
+
+static void upgrade_twice(void)
+{
+    const struct wrap_request counting = {.steps = WRAPPED_STEPS};
+    const struct twin_kernel *second = twin_wrap(guest_file(2), &counting, NULL),
+                             *third = wrap_guest(1, 0, &successor);
+
+    change_under_load(install(second), true);
+    expect_nothing_lost();
+    expect_kernel(second);
+    assert_int_equal(guest_state().version, 2);
+
+    change_under_load(install(third),
+                      false); /* without --new-committee, its packing does not count */
+    expect_nothing_lost();
+    expect_kernel(third);
+    assert_int_equal(guest_state().version, 1);
+    assert_int_equal(twin_number("/dsn/index"), committee.chain.count);
+}
+
+static void fail_to_upgrade(struct bytes file)
+{
+    struct digest before, after;
+
+    durable_hash(&before, pvm_durable(twin.rollup), durable_path(KERNEL_PATH));
+    change_under_load(install_bad(file), true);
+    expect_nothing_lost();
+    submit(install_bad(file));
+    certify();
+    submit(own(call_with_path(CALL_HAS, ERROR_PATH, 0, 0, 0)));
+    certify();
+    expect_nothing_lost();
+    assert_int_equal(own_result(), 1);
+    durable_hash(&after, pvm_durable(twin.rollup), durable_path(KERNEL_PATH));
+    assert_true(digest_equal(&before, &after));
+}
+
+static void replace_committee(const struct twin_kernel *kernel, bool reboots)
+{
+    const uint32_t sent = guest_state().sent;
+
+    change_under_load(install(kernel), reboots);
+    submit_text("too late");
+    certify();
+    twin_settle();
+    assert_int_equal(guest_state().sent, sent + 400);
+    twin.poster = &successor;
+    submit_text("the first of the next committee");
+    expect_nothing_lost();
+    assert_int_equal(twin_number("/dsn/index"), successor.chain.count);
+    assert_int_equal(machine_value(twin.rollup, "/dsn/bridge").data[20], TIMEOUT + 1);
+}
+
+/* The old committee posts its whole chain again. */
+static void roll_back(const struct twin_kernel *kernel)
+{
+    change_under_load(install(kernel), true);
+    expect_nothing_lost();
+    const uint32_t externals = guest_state().externals;
+    twin.poster = &committee;
+    committee.posted = 0;
+    twin_settle();
+    twin.poster = &successor;
+    submit_text("goes on");
+    expect_nothing_lost();
+    expect_kernel(kernel);
+    assert_int_equal(guest_state().externals, externals + 1);
+}
+
+static void leave(bool reboots)
+{
+    change_under_load(install(wrap_guest(2, WRAPPED_LEAVE, NULL)), reboots);
+    for (int i = 0; i < 8; i++) {
+        deposit();
+        twin_level();
+    }
+    assert_true(twin.has_left);
+    assert_int_equal(machine_value(twin.rollup, KERNEL_PATH).len, guest_file(2).len);
+    assert_memory_equal(machine_value(twin.rollup, KERNEL_PATH).data, guest_file(2).data,
+                        guest_file(2).len);
+    send_plain(command(COMMAND_PROBE, 0, 0, 0));
+    send_plain(command(COMMAND_SEND, 3, 0, 0));
+    twin_level();
+    assert_int_equal(twin_compare(), 0);
+    assert_int_equal(guest_state().transfers, deposits);
+    assert_int_equal(guest_state().sent, twin.outbox.count);
+}
+
+static void a_whole_life_loses_and_doubles_nothing(void **state)
+{
+    const struct twin_kernel *first = wrap_guest(1, WRAPPED_NEW_COMMITTEE, &committee);
+
+    (void)state;
+    twin.has_fallback = true;
+    adopt(first, IN_THE_MIDDLE);
+    expect_nothing_lost();
+    upgrade_twice();
+    fail_to_upgrade(guest_file(2));
+    fail_to_upgrade((struct bytes){first->wrapped.data, 200});
+    replace_committee(wrap_guest(2, WRAPPED_NEW_COMMITTEE, &successor), true);
+    roll_back(first);
+    leave(true);
+    assert_int_equal(twin.keys, 5);
+    assert_int_equal(pvm_traps(twin.rollup), 0);
+}
+
+static void so_does_one_without_reboots_or_a_dsn_of_its_own(void **state)
+{
+    (void)state;
+    begin();
+    replace_committee(wrap_guest(1, WRAPPED_NEW_COMMITTEE, &successor), false);
+    leave(false);
+    assert_false(rollup_has("/dsn"));
+}
+
+/* Tezos drops the inbox of a level whose first run finds that the kernel does not load. The guest installs it in each run of an L1
+ * level in turn, also when nothing else waits, and also when it traps afterwards. */
+static void a_kernel_that_does_not_load_costs_no_deposit(void **state)
+{
+    const struct twin_kernel *kernel = wrap_guest(1, 0, &committee);
+
+    (void)state;
+    twin.has_fallback = true;
+    begin_with(kernel);
+    for (uint32_t i = 0; i < 8; i++) {
+        twin.reboots = 2 + i / 2;
+        submit(install_bad((struct bytes){kernel->wrapped.data, 200}));
+        if (i % 2 == 1) submit(command(COMMAND_STORE, 0x1000000, 0, 0));
+        certify();
+        for (int level = 0; level < 5; level++) {
+            deposit();
+            twin_level();
+        }
+        assert_int_equal(twin_number("/dsn/log"), deposits);
+        twin.reboots = PVM_REBOOTS_MAX;
+        expect_nothing_lost();
+        expect_kernel(kernel);
+    }
+}
+
+static void a_dead_committee_is_replaced_through_l1(void **state)
+{
+    (void)state;
+    begin();
+    deposit();
+    send_direct(install(wrap_guest(1, WRAPPED_NEW_COMMITTEE, &successor)));
+    twin_level();
+    for (int i = 0; i < 200; i++) /* the queue has no room for the whole forcing */
+        deposit();
+    run_levels(TIMEOUT + 1);
+    assert_int_equal(durable_list_size(pvm_durable(twin.rollup), durable_path("/dsn/chains")), 2);
+    assert_true(guest_state().transfers < deposits);
+    run_levels(TIMEOUT + 2);
+    assert_int_equal(guest_state().transfers, deposits);
+    twin.poster = &successor;
+    submit_text("the first of the next committee");
+    expect_nothing_lost();
+    assert_int_equal(twin_number("/dsn/index"), 1);
+}
+
+/* The transactions that the leaving kernel dropped depend on L1's queue, so their chain must not go on. */
+static void a_rollup_that_stops_leaving_has_no_committee(void **state)
+{
+    const struct twin_kernel *first = wrap_guest(1, 0, &committee);
+
+    (void)state;
+    begin_with(first);
+    submit(install(wrap_guest(1, WRAPPED_LEAVE, NULL)));
+    certify();
+    submit_text("dropped");
+    certify();
+    send_direct(install(first));
+    twin_level();
+    submit_text("dropped as well");
+    certify();
+    twin_level();
+    deposit();
+    expect_same();
+    expect_kernel(first);
+    assert_int_equal(guest_state().externals, 2);
+    assert_int_equal(guest_state().transfers, 1);
+    assert_int_equal(twin_number("/dsn/index"), 1);
+}
+
+/* ---- stored formats -------------------------------------------------------------------------- */
+
+static void add_line(void *context, struct bytes path, struct bytes value)
+{
+    struct wrapped_progress progress;
+    char hex[2 * 1024 + 1];
+
+    if (path.len == strlen(WRAPPED_PROGRESS_PATH) &&
+        memcmp(path.data, WRAPPED_PROGRESS_PATH, path.len) == 0) {
+        progress = twin_progress();
+        progress.l1_work = progress.options.setup_at = progress.options.guest_at =
+            0; /* they depend on the compiler */
+        value.data = (const uint8_t *)&progress;
+    }
+    CHECK(2 * value.len < sizeof hex);
+    hex_encode(hex, value.data, value.len);
+    blob_add(context, path.data, path.len);
+    blob_u8(context, '=');
+    blob_add(context, hex, 2 * value.len);
+    blob_u8(context, '\n');
+}
+
+static struct blob describe_storage(void)
+{
+    static const char *const others[] = {"/kernel", "/readonly", "/dsn/runs"};
+    struct durable *tree = durable_snapshot(pvm_durable(twin.rollup));
+    struct blob text = {0};
+
+    for (size_t i = 0; i < sizeof others / sizeof others[0]; i++)
+        durable_delete(tree, durable_path(others[i]));
+    durable_compare(NULL, tree, &(struct durable_diff){.set = add_line, .context = &text});
+    durable_close(tree);
+    return text;
+}
+
+static void load_storage(const char *text)
+{
+    uint8_t value[1024];
+
+    durable_delete(pvm_durable(twin.rollup), durable_path("/dsn"));
+    while (*text != '\0') {
+        const char *hex = strchr(text, '=') + 1;
+        const size_t len = strcspn(hex, "\n");
+
+        assert_true(len / 2 <= sizeof value && hex_decode(value, len / 2, hex, len));
+        durable_set(pvm_durable(twin.rollup),
+                    (struct bytes){(const uint8_t *)text, (size_t)(hex - 1 - text)},
+                    (struct bytes){value, len / 2});
+        text = hex + len + 1;
+    }
+}
+
+/* The file has the storage of a rollup whose guest is inside a level, while entries, items and outbox messages wait. A later wrapper
+ * may write another, but must go on from this one. */
+static void the_wrapper_writes_and_continues_the_golden_storage(void **state)
+{
+    struct error_line error;
+    struct blob golden = {0};
+
+    (void)state;
+    begin();
+    submit(command(COMMAND_SEND, 1, 0, 0));
+    certify();
+    deposit();
+    send_direct(command(COMMAND_SEND, 1, 0, 0));
+    twin_level();
+    submit(call_write("/kernel/other"));
+    submit(command(COMMAND_SEND, 1, 0, 0));
+    submit(command(COMMAND_ASK_REBOOT, 0, 0, 0));
+    submit(command(COMMAND_RETURN, 0, 0, 0));
+    submit_text("unread");
+    certify_censored();
+    submit_text("queued");
+    certify();
+    deposit();
+    twin.reboots = 3;
+    twin_level();
+
+    struct blob text = describe_storage();
+    assert_int_equal(kernel_file_read(&golden.data, &golden.len, GOLDEN_STORAGE, &error), OK);
+    golden.capacity = golden.len;
+    if (!blob_equals(&golden, blob_view(&text))) {
+        printf("%.*s", (int)text.len, (const char *)text.data);
+        fail_msg("the storage is not that of " GOLDEN_STORAGE);
+    }
+    blob_u8(&golden, 0);
+    load_storage((const char *)golden.data);
+    expect_nothing_lost();
+    assert_int_equal(twin.outbox.count, 3);
+    blob_free(&text);
+    blob_free(&golden);
+}
+
+#define LIFE(test) cmocka_unit_test_setup_teardown(test, life_open, life_close)
+
+int run_life_tests(void)
+{
+    const struct CMUnitTest tests[] = {
+        LIFE(a_rollup_adopts_dsn_at_any_moment),
+        LIFE(a_kernel_that_is_not_packed_forces_at_once),
+        LIFE(the_setup_gives_the_first_values),
+        LIFE(a_whole_life_loses_and_doubles_nothing),
+        LIFE(so_does_one_without_reboots_or_a_dsn_of_its_own),
+        LIFE(a_kernel_that_does_not_load_costs_no_deposit),
+        LIFE(a_dead_committee_is_replaced_through_l1),
+        LIFE(a_rollup_that_stops_leaving_has_no_committee),
+        LIFE(the_wrapper_writes_and_continues_the_golden_storage),
+    };
+
+    return cmocka_run_group_tests_name("life", tests, NULL, NULL);
+}
