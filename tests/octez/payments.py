@@ -3,6 +3,7 @@
 import decimal
 import json
 
+from contracts import cost
 from tests.lib.sandbox import get
 
 # isort: split
@@ -42,7 +43,9 @@ def sender(world):
 def start(world):
     """Returns the client, and its function for L1 operations."""
     world.prepare("inbox")
-    contract = world.operator.run("deploy_bridge").split()[-1]
+    said = world.operator.run("deploy_bridge")
+    cost("origination of the bridge", said)
+    contract = said.split()[-1]
     world.originate("--application", "own", "--bridge", contract, "--bridge-timeout", 10, installer=True,
                     kernel=KERNEL)
     world.start(member_flags=("--bridge-node-url", world.url))

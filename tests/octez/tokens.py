@@ -101,7 +101,8 @@ def tokens(world):
     l1.wait(lambda: world.node.number("/withdrawals") == 16, "sixteen refunds are sent")
 
     for signer in signers:
-        rollup.deposit(signer.address, 3 * 10**6, send=send, wait=WAIT)
+        rollup.deposit(signer.address, 3 * 10**6, send=lambda operation: cost("deposit of tez", send(operation)),
+                       wait=WAIT)
         check(deposit(signer.address, assets.fa2, 5 * unit).ok, "the deposit failed")
         call(signer, f"pay {unit} of {assets.fa2} to {payee}")
         call(signer, f"pay {99 * unit} of {assets.fa2} to {payee}", "the balance is too low")
@@ -136,10 +137,11 @@ def tokens(world):
     rollup.claim(payee, assets.ticket.token, send=lambda operation: cost("claim of a ticket", send(operation)))
     for token in assets.fa2, assets.ticket.token:
         world.dsn(*on_tezos, "claim", l1.user, token)
-    rollup.claim(l1.user, send=send)
+    rollup.claim(l1.user, send=lambda operation: cost("claim of tez", send(operation)))
     found = [assets.balances(owner) for owner in (l1.user, bridge, *(signer.address for signer in signers))]
     check(found == [(SUPPLY - 15 * unit, SUPPLY - 40), (9 * unit, 10), (2 * unit, 30), (2 * unit, 0), (2 * unit, 0)],
           f"the balances on L1 are {found}")
     check(rollup.info().bridge.tokens == {assets.fa2: 9 * unit, assets.ticket.token: 10}, f"{rollup.info()}")
     check(l1.balance(bridge) == world.node.number("/state/locked") == 8 * 10**6, "the bridge's tez differ")
     step("the claims paid every withdrawal and refund, and the bridge holds exactly what is left in the rollup")
+    cost("force", send(rollup.force_operation(b"x")))

@@ -29,6 +29,11 @@ def cpu_seconds(process):
     return ticks / os.sysconf("SC_CLK_TCK")
 
 
+def peak_mib(process):
+    status = pathlib.Path(f"/proc/{process.child.pid}/status").read_text(encoding="ascii")
+    return int(status.split("VmHWM:")[1].split()[0]) // 1024
+
+
 def sign(world, calls):
     expires = int(time.time()) + 3600
     return [dsn.Call(world.address, action, nonce, expires, 10**4).signed_by(sender)
@@ -81,7 +86,8 @@ def transfers(world):
     seconds, busy = time.monotonic() - begun, cpu_seconds(node) - used
     levels = get(world.url + "/global/block/head/level") - level
     step(f"{count} transfers in {seconds:.0f} s and {levels} levels: {count / seconds:.0f} a second; "
-         f"the rollup node used {busy / seconds:.2f} cores, or {1000 * busy / count:.2f} ms for each")
+         f"the rollup node used {busy / seconds:.2f} cores, or {1000 * busy / count:.2f} ms for each, "
+         f"and at most {peak_mib(node)} MiB")
 
     rollup = dsn.Rollup(*world.sequencers)
     for call, pair in chance.sample(list(zip(signed, pairs, strict=True)), 100):
