@@ -4,7 +4,6 @@
 import csv
 import datetime
 import json
-import os
 import pathlib
 import shutil
 import subprocess
@@ -20,7 +19,7 @@ SETUP = """Measured on {date} with {nodes} nodes, transactions of {tx_bytes} byt
 
     make bench-sweep ARGS="--duration {duration_s} --sweep {rates}"
 """
-MACHINE = ("The machine had {cores} CPU cores. It took {ed25519_check_us:.0f} us for an Ed25519 check, {hash_mb_us:.0f} us to hash "
+MACHINE = ("The machine took {ed25519_check_us:.0f} us for an Ed25519 check, {hash_mb_us:.0f} us to hash "
            "1 MB, {encrypt_mb_us:.0f} us to encrypt 1 MB, and {synced_4k_us:.0f} us to write and fsync 4 KB.")
 SWEEP = {"offered_tps": "Offered tx/s", "tps": "Ordered tx/s", "p50_ms": "p50, ms", "p99_ms": "p99, ms",
          "worst_p99_ms": "Worst node's p99, ms", "cores": "CPU cores, all nodes", "cpu_us_per_tx": "CPU us per tx",
@@ -59,7 +58,7 @@ def main():
     shutil.copy(ROOT / "build/bench/sweep.svg", ROOT / "docs/performance-sweep.svg")
     rates = ",".join(str(run["offered_tps"]) for run in sweep["runs"][:-1])
     setup = SETUP.format(rates=rates, date=datetime.date.today(), **sweep["runs"][0])
-    machine = textwrap.fill(MACHINE.format_map(sweep["machine"] | {"cores": os.cpu_count()}), 120)
+    machine = textwrap.fill(MACHINE.format_map(sweep["machine"]), 120)
     page = replace_block(PAGE.read_text(encoding="ascii"), "sweep", f"{setup}\n{machine}\n\n{table(SWEEP, sweep['runs'])}")
     PAGE.write_text(replace_block(page, "cost", table(COST | PER_MB, cost)), encoding="ascii")
     print("written: docs/performance.md")
