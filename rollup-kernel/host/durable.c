@@ -1,5 +1,6 @@
 #include "rollup-kernel/host/durable.h"
 
+#include <pthread.h>
 #include <stdlib.h>
 
 #include "rollup-kernel/host/durable_node.h"
@@ -7,6 +8,20 @@
 struct durable {
     struct node *root; /* never NULL */
 };
+
+/* Guards what changes in a shared node: its references, and the hash and extent that it remembers. Readers look at none of
+ * these. One lock for each call costs less than an atomic count in each of the 32 entries that a write copies per node. */
+static pthread_mutex_t sharing = PTHREAD_MUTEX_INITIALIZER;
+
+static void lock(void)
+{
+    CHECK(pthread_mutex_lock(&sharing) == 0);
+}
+
+static void unlock(void)
+{
+    CHECK(pthread_mutex_unlock(&sharing) == 0);
+}
 
 /* Takes the first step off a path; false at its end. */
 static bool path_next(struct bytes *ret_step, struct bytes *path)
@@ -71,7 +86,9 @@ struct durable *durable_new(void)
 void durable_close(struct durable *durable)
 {
     if (durable == NULL) return;
+    lock();
     node_unref(durable->root);
+    unlock();
     free(durable);
 }
 
@@ -80,7 +97,9 @@ struct durable *durable_snapshot(const struct durable *durable)
     struct durable *copy = node_allocate(NULL, sizeof *copy);
 
     copy->root = durable->root;
+    lock();
     copy->root->refs++;
+    unlock();
     return copy;
 }
 
@@ -143,6 +162,15 @@ bool durable_value(struct bytes *ret_value, const struct durable *durable, struc
     return true;
 }
 
+/* No other tree has the result, so its bytes can be written without the lock. */
+static struct value *own_value(struct durable *durable, struct bytes path, size_t len)
+{
+    lock();
+    struct value *value = node_own_value(node_own(find_slot(durable, path)), len);
+    unlock();
+    return value;
+}
+
 int32_t durable_write(struct durable *durable, struct bytes path, size_t offset, struct bytes data)
 {
     const struct node *node = find(durable, path);
@@ -151,7 +179,7 @@ int32_t durable_write(struct durable *durable, struct bytes path, size_t offset,
     if (offset > len) return DURABLE_INVALID_ACCESS;
     if (data.len > DURABLE_VALUE_BYTES_MAX - offset) return DURABLE_VALUE_TOO_LARGE;
     if (offset + data.len > len) len = offset + data.len;
-    struct value *value = node_own_value(node_own(find_slot(durable, path)), len);
+    struct value *value = own_value(durable, path, len);
     if (data.len > 0) memcpy(value->data + offset, data.data, data.len);
     value->len = (uint32_t)len;
     return 0;
@@ -159,7 +187,7 @@ int32_t durable_write(struct durable *durable, struct bytes path, size_t offset,
 
 void durable_set(struct durable *durable, struct bytes path, struct bytes data)
 {
-    struct value *value = node_own_value(node_own(find_slot(durable, path)), data.len);
+    struct value *value = own_value(durable, path, data.len);
 
     if (data.len > 0) memcpy(value->data, data.data, data.len);
     value->len = (uint32_t)data.len;
@@ -167,14 +195,20 @@ void durable_set(struct durable *durable, struct bytes path, struct bytes data)
 
 void durable_delete(struct durable *durable, struct bytes path)
 {
-    if (find(durable, path) != NULL) prune(&durable->root, path, false);
+    if (find(durable, path) == NULL) return;
+    lock();
+    prune(&durable->root, path, false);
+    unlock();
 }
 
 void durable_delete_value(struct durable *durable, struct bytes path)
 {
     const struct node *node = find(durable, path);
 
-    if (node != NULL && node->value != NULL) prune(&durable->root, path, true);
+    if (node == NULL || node->value == NULL) return;
+    lock();
+    prune(&durable->root, path, true);
+    unlock();
 }
 
 static int32_t place(struct durable *durable, struct bytes from, struct bytes to, bool move)
@@ -190,7 +224,7 @@ static int32_t place(struct durable *durable, struct bytes from, struct bytes to
     struct node *node =
         *find_slot(durable, from); /* the same, its parents ours: it can be shared */
     node->refs++;
-    if (move) durable_delete(durable, from);
+    if (move) prune(&durable->root, from, false);
     struct node **slot = find_slot(durable, to);
     node_unref(*slot);
     *slot = node;
@@ -199,12 +233,18 @@ static int32_t place(struct durable *durable, struct bytes from, struct bytes to
 
 int32_t durable_copy(struct durable *durable, struct bytes from, struct bytes to)
 {
-    return place(durable, from, to, false);
+    lock();
+    const int32_t code = place(durable, from, to, false);
+    unlock();
+    return code;
 }
 
 int32_t durable_move(struct durable *durable, struct bytes from, struct bytes to)
 {
-    return place(durable, from, to, true);
+    lock();
+    const int32_t code = place(durable, from, to, true);
+    unlock();
+    return code;
 }
 
 void durable_set_tree(struct durable *durable, struct bytes path, const struct durable *tree)
@@ -214,10 +254,12 @@ void durable_set_tree(struct durable *durable, struct bytes path, const struct d
         durable_delete(durable, path);
         return;
     }
+    lock();
     struct node **slot = find_slot(durable, path);
     tree->root->refs++;
     node_unref(*slot);
     *slot = tree->root;
+    unlock();
 }
 
 size_t durable_list_size(const struct durable *durable, struct bytes path)
@@ -252,7 +294,9 @@ void durable_hash(struct digest *ret_digest, const struct durable *durable, stru
     if (found == NULL) return;
     /* Hashes are remembered in the nodes, which changes nothing that anyone can see. */
     struct node *node = (struct node *)(uintptr_t)found;
+    lock();
     *ret_digest = *node_hash(node);
+    unlock();
 }
 
 void durable_compare(const struct durable *from,

@@ -13,8 +13,9 @@
  *
  * Rules of paths, sizes and errors are those of the machine's host functions (Tezos, wasm_2_0_0):
  * (/[A-Za-z0-9._-]+)+ of at most 240 bytes, values of at most 2^31-1 bytes, and the codes below. A
- * node with neither value nor children does not exist. One thread at a time may touch trees that
- * share, with one exception: another thread may call durable_value and durable_compare on snapshots
+ * node with neither value nor children does not exist.
+ *
+ * Threads may use different trees at once, also if those share nodes. Several may read one tree
  * that nobody changes or closes meanwhile. */
 #ifndef HOST_DURABLE_H
 #define HOST_DURABLE_H
