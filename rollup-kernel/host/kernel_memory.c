@@ -7,8 +7,8 @@
 
 #include "common/format/format.h"
 
-/* Clearing reads the whole memory, so a larger one is cheaper to map anew. */
-#define KEPT_BYTES_MAX ((size_t)4 << 20)
+/* Clearing reads every page, used or not. Beyond this size it is cheaper to give the used ones back to the system. */
+#define KEPT_BYTES_MAX ((size_t)16 << 20)
 
 #define CHUNK_BYTES    4096u /* divides a page of WebAssembly */
 
@@ -18,6 +18,7 @@ struct memory {
     size_t size;
     size_t accessible;
     size_t capacity;
+    bool has_moved;
 };
 
 static _Atomic(struct memory *) spare;
@@ -47,7 +48,7 @@ static bool move(struct memory *memory, size_t capacity)
     }
     memcpy(data, memory->data, memory->size);
     CHECK(munmap(memory->data, memory->capacity) == 0);
-    *memory = (struct memory){data, memory->size, memory->size, capacity};
+    *memory = (struct memory){data, memory->size, memory->size, capacity, true};
     return true;
 }
 
@@ -84,11 +85,22 @@ static void clear(struct memory *memory)
     memory->size = 0;
 }
 
+static bool trim(struct memory *memory)
+{
+    if (memory->accessible <= KEPT_BYTES_MAX) return true;
+    const void *rest = mmap(memory->data + KEPT_BYTES_MAX, memory->accessible - KEPT_BYTES_MAX,
+                            PROT_NONE, MAP_PRIVATE | MAP_ANONYMOUS | MAP_FIXED, -1, 0);
+
+    memory->size = u64_min(memory->size, KEPT_BYTES_MAX);
+    memory->accessible = KEPT_BYTES_MAX;
+    return rest != MAP_FAILED;
+}
+
 static void on_release(void *context)
 {
     struct memory *memory = context;
 
-    if (memory->accessible <= KEPT_BYTES_MAX) {
+    if (!memory->has_moved && trim(memory)) {
         clear(memory);
         memory = atomic_exchange(&spare, memory);
     }

@@ -142,6 +142,8 @@ static void each_run_has_a_fresh_memory(void **state)
     expect_end(ENGINE_RETURNED, KERNEL("memory.size" EXPECT(1)));
     expect_end(ENGINE_TRAPPED, KERNEL(USE(4096) "i32.const 65536 i32.load8_u drop"));
     expect_end(ENGINE_RETURNED, "(memory (export \"m\") 3)" RUN(USE(4096) USE(196607)));
+    for (int i = 0; i < 2; i++) /* on both sides of what is kept */
+        expect_end(ENGINE_RETURNED, KERNEL(GROW(300) USE(0xffffff) USE(0x1000000) USE(0x12cffff)));
     expect_end(ENGINE_RETURNED, KERNEL(USE(9) GROW(4096) USE(0x1000ffff) GROW(8192) LOAD(9)
                                            EXPECT(7) USE(0x3000ffff)));
 }
@@ -160,8 +162,6 @@ static void expect_shortage(const char *text)
     struct rlimit usual;
     char line[512];
 
-    expect_end(ENGINE_RETURNED,
-               "(memory (export \"m\") 65)" RUN("")); /* drops a large spare memory */
     expect_end(ENGINE_RETURNED, KERNEL(""));
     assert_int_equal(kernel_module_new(&module, assemble(text), line, sizeof line), OK);
     FILE *sizes = fopen("/proc/self/statm", "r");
