@@ -148,14 +148,15 @@ static void fail_fast_engine(struct pvm *pvm, const char *reason)
 
 /* The last kernel that ran comes back, and the run that should have been ends: messages of its level
  * are lost. */
-static enum kernel replace_kernel(struct pvm *pvm, const struct digest *broken)
+static enum kernel replace_kernel(struct pvm *pvm)
 {
     static const char text[] = "kernel cannot run, and the one before is back: ";
-    struct digest fallback;
+    struct digest broken, fallback;
 
+    durable_hash(&broken, pvm->durable, durable_path(KERNEL_PATH));
     durable_hash(&fallback, pvm->durable, durable_path(FALLBACK_PATH));
     if (durable_has(pvm->durable, durable_path(FALLBACK_PATH)) == 0 ||
-        digest_equal(&fallback, broken)) {
+        digest_equal(&fallback, &broken)) {
         return KERNEL_BROKEN;
     }
     if (!pvm->options.slow_vm_fallback) {
@@ -172,27 +173,47 @@ static enum kernel replace_kernel(struct pvm *pvm, const struct digest *broken)
     return KERNEL_REPLACED;
 }
 
-/* Finds the code of /kernel/boot.wasm when that changed. */
-static enum kernel prepare_kernel(struct pvm *pvm)
+bool pvm_is_loaded(const struct pvm *pvm)
 {
     struct digest hash;
-    struct bytes wasm;
 
     durable_hash(&hash, pvm->durable, durable_path(KERNEL_PATH));
-    if (pvm->entry != NULL && digest_equal(&hash, &pvm->kernel_hash)) return KERNEL_READY;
+    return pvm->entry != NULL && digest_equal(&hash, &pvm->kernel_hash);
+}
+
+/* Finds the code of /kernel/boot.wasm when that changed. */
+static enum status find_kernel(struct pvm *pvm)
+{
+    struct bytes wasm;
+
+    if (pvm_is_loaded(pvm)) return OK;
 
     bool present = durable_value(&wasm, pvm->durable, durable_path(KERNEL_PATH));
     enum status status = ERR_MALFORMED;
     pvm->error = "there is no kernel";
     if (present) status = engine_find(&pvm->entry, &pvm->error, pvm->engine, wasm);
     if (status == OK) {
-        pvm->kernel_hash = hash;
+        durable_hash(&pvm->kernel_hash, pvm->durable, durable_path(KERNEL_PATH));
         durable_copy(pvm->durable, durable_path(KERNEL_PATH), durable_path(FALLBACK_PATH));
-        return KERNEL_READY;
     }
+    return status;
+}
+
+enum pvm_result pvm_load(struct pvm *pvm)
+{
+    const enum status status = find_kernel(pvm);
+
+    return status == OK ? PVM_AGAIN : status == ENGINE_COMPILING ? PVM_COMPILING : PVM_BROKEN;
+}
+
+static enum kernel prepare_kernel(struct pvm *pvm)
+{
+    const enum status status = find_kernel(pvm);
+
+    if (status == OK) return KERNEL_READY;
     if (status == ENGINE_COMPILING) return KERNEL_COMPILING;
     /* A full disk says nothing about the kernel: do not touch the state. */
-    return status == ERR_MALFORMED ? replace_kernel(pvm, &hash) : KERNEL_BROKEN;
+    return status == ERR_MALFORMED ? replace_kernel(pvm) : KERNEL_BROKEN;
 }
 
 static void write_reboot_counter(struct pvm *pvm, uint32_t count)

@@ -103,6 +103,11 @@ void pvm_begin(struct pvm *pvm,
                size_t count);
 enum pvm_result pvm_step(struct pvm *pvm);
 
+/* Finds the code of the kernel, without a fallback. After PVM_AGAIN, pvm_step does not touch the engine while pvm_is_loaded, so
+ * another thread than the engine's may call it. Otherwise PVM_COMPILING or PVM_BROKEN. */
+enum pvm_result pvm_load(struct pvm *pvm);
+bool pvm_is_loaded(const struct pvm *pvm);
+
 /* Steps to the end of the level; any result but PVM_AGAIN. */
 enum pvm_result pvm_finish(struct pvm *pvm);
 
