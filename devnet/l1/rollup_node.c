@@ -6,6 +6,7 @@
 
 #include "common/format/format.h"
 #include "common/log.h"
+#include "common/wrapped/wrapped.h"
 #include "devnet/l1/kernel_log.h"
 #include "rollup-kernel/host/host.h"
 
@@ -392,7 +393,10 @@ static size_t slots_of(const struct bytes **ret_messages, struct rollup_node *no
     struct config_settings settings = {.publishers_count = 0};
     struct bytes value;
 
-    if (durable_value(&value, rollup_node_head(node)->state, durable_path("/settings"))) {
+    const struct durable *state = rollup_node_head(node)->state;
+    const bool is_wrapped = durable_value(&value, state, durable_path(WRAPPED_PROGRESS_PATH));
+    const char *path = is_wrapped ? WRAPPED_PREFIX "/settings" : "/settings";
+    if (durable_value(&value, state, durable_path(path))) {
         struct reader reader = reader_make(value.data, value.len);
         config_settings_decode(&settings, &reader);
     }
