@@ -59,6 +59,7 @@ void backpressure_note_state(struct backpressure *backpressure,
 
     if (backpressure == NULL) return;
     pressure_take_settings(&head, &state->settings);
+    pressure_take_wrapper(&head, state->is_wrapped, state->cursor);
     head.slot_bytes = slots.capacity;
     if (head.mode == CONFIG_MODE_DAL && slots.capacity == 0) head.mode = CONFIG_MODE_INBOX;
     backpressure->counted = u64_max(backpressure->counted, state->applied);

@@ -29,6 +29,7 @@ struct program {
     const struct committee *start; /* of the namespace; NULL if no member could be asked */
     struct consensus *consensus;
     struct balance *balance;
+    struct preimages *preimages;
     struct sequencer *sequencer;
     struct http_api *api;
     struct server_access access;        /* to us */
@@ -266,6 +267,7 @@ static enum status open_mock_rollup(struct program *program,
         .node = {.data_directory = directory,
                  .kernel = program->kernel,
                  .kernel_cache = program->kernel_cache,
+                 .preimages = is_set(settings->preimages) ? settings->preimages : NULL,
                  .ledger.cement_levels = ROLLUP_FINALITY,
                  .batching_keys = settings->batching_keys},
         .address = {"127.0.0.1", (uint16_t)settings->mock_rollup_port},
@@ -392,6 +394,8 @@ static enum status open_program(void *context, struct event_base *base, struct e
         service_read_address(&address, "--rpc-addr", settings->rpc_addr, settings->rpc_port, error);
     if (status == OK) status = open_access(program, &address, error);
     if (status == OK) status = open_directory(program, error);
+    if (status == OK && is_set(settings->preimages))
+        status = preimages_open(&program->preimages, settings->preimages, NULL, error);
     if (status == OK) status = open_consensus(program, error);
     if (status == OK) status = open_kernel(program, error);
     if (status == OK) status = open_rollup(program, &options, error);
@@ -399,6 +403,7 @@ static enum status open_program(void *context, struct event_base *base, struct e
     if (status != OK) return status;
     options.consensus = program->consensus;
     options.balance = program->balance;
+    options.preimages = program->preimages;
     if (program->kernel_cache[0] != '\0') options.kernel_cache = program->kernel_cache;
     snprintf(program->state_directory, sizeof program->state_directory, "%s/optimistic",
              program->directory);
@@ -454,6 +459,7 @@ static void close_program(void *context)
     server_access_close(&program->access);
     sequencer_close(program->sequencer);
     balance_close(program->balance);
+    preimages_close(program->preimages);
     consensus_close(program->consensus);
     local_rollup_close(program->rollup);
     client_access_clear(&program->client_access);

@@ -64,6 +64,38 @@ static void use_state(struct sequencer *sequencer)
                        sequencer->rollup.state.hash, path);
 }
 
+/* False if the rollup takes none of our pre-blocks. It can open again: by a reorganization, or by installing our committee. */
+static bool is_open(struct sequencer *sequencer, const struct rollup_state *state)
+{
+    struct rollup_view *rollup = &sequencer->rollup;
+    const bool is_closed = state->closed[0] != '\0';
+
+    if (is_closed && rollup_view_is_behind(rollup)) return false; /* its old blocks say nothing */
+    if (is_closed && strcmp(rollup->closed, state->closed) != 0)
+        log_error("rollup: %s; this sequencer posts nothing, serves no state and refuses "
+                  "submissions",
+                  state->closed);
+    memcpy(rollup->closed, state->closed, sizeof rollup->closed);
+    if (!is_closed) return true;
+    rollup->has_state = false;
+    ahead_suspend(sequencer->ahead);
+    return false;
+}
+
+/* All modules take the prefix from the view, and have done nothing with it before the first state. */
+static void take_wrapper(struct sequencer *sequencer)
+{
+    if (sequencer->rollup.has_state) {
+        sequencer_alarm(sequencer, "the rollup's kernel is now wrapped, and begins a new chain");
+        return;
+    }
+    log_info("rollup: its kernel is wrapped");
+    sequencer->rollup.is_wrapped = true;
+    sequencer->rollup.prefix = WRAPPED_PREFIX;
+    sequencer->head_waits = true; /* once more, to learn whose the finalized block is */
+    end_head(sequencer);
+}
+
 static void on_state(void *context,
                      enum status status,
                      const struct rollup_state *state,
@@ -78,7 +110,11 @@ static void on_state(void *context,
     }
     if (log_changed(&sequencer->read_logged, status != OK) && status != OK)
         log_warn("rollup: state cannot be read: %s; trying again at each level", failure);
-    if (status != OK || !chain_check_state(sequencer->chain, state)) {
+    if (status == OK && state->is_wrapped && !sequencer->rollup.is_wrapped) {
+        take_wrapper(sequencer);
+        return;
+    }
+    if (status != OK || !is_open(sequencer, state) || !chain_check_state(sequencer->chain, state)) {
         end_head(sequencer);
         return;
     }
@@ -101,7 +137,7 @@ static void read_state(struct sequencer *sequencer)
                                          .prefix = {(const uint8_t *)prefix, strlen(prefix)}};
 
     rollup_state_read(sequencer->rollup.client, on_state, sequencer, sequencer->rollup.head_level,
-                      sequencer->head_hash, &source);
+                      sequencer->head_hash, &source, sequencer->rollup.is_wrapped);
 }
 
 /* Without an answer the previous one holds. */
@@ -249,6 +285,7 @@ static void open_modules(struct sequencer *sequencer)
         .kernel_state = options->kernel_state,
         .kernel_cache = options->kernel_cache,
         .kernel_is_pinned = options->kernel_is_pinned,
+        .preimages = options->preimages,
         .state_directory = options->state_directory,
         .outcome_directory = options->outcome_directory,
         .calls_directory = options->calls_directory,

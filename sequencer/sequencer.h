@@ -43,6 +43,7 @@ struct sequencer_options {
     const struct balance *balance; /* for the status; NULL: not watched */
     const char *kernel_cache;      /* directory of compiled kernels, or NULL */
     bool kernel_is_pinned;       /* only those and the built-in one run, whatever the rollup has */
+    struct preimages *preimages; /* for a wrapped kernel's guest, or NULL; outlives the sequencer */
     const char *state_directory; /* of the saved optimistic state; NULL: it is not saved */
     const char *outcome_directory; /* NULL: outcomes are kept in memory */
     const char *calls_directory;   /* the same for spent calls */
@@ -92,6 +93,11 @@ const struct rollup_state *sequencer_state(const struct sequencer *sequencer);
 /* The state ahead of L1, and the prefix of the kernel's paths in it. */
 struct ahead *sequencer_ahead(struct sequencer *sequencer);
 const char *sequencer_prefix(const struct sequencer *sequencer);
+
+bool sequencer_is_wrapped(const struct sequencer *sequencer);
+
+/* Why the rollup will apply no pre-block that is ordered now, on L1 or in the optimistic state; NULL if it will. */
+const char *sequencer_closed(const struct sequencer *sequencer);
 
 /* The rollup's address, of DA_ADDRESS_BYTES; NULL: not known yet. */
 const uint8_t *sequencer_address(const struct sequencer *sequencer);

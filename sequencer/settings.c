@@ -66,6 +66,9 @@ static const struct config_field fields[] = {
      "storage paths of a custom kernel that links libdsn_kernel.a, the library's prefix first; "
      "empty: DSN's own kernel",
      0},
+    {"preimages", CONFIG_STRING, FIELD(preimages), "", 0, 0, NULL,
+     "directory of the files that a wrapped kernel's guest reveals, as the rollup node has them",
+     0},
     {"parameters", CONFIG_STRING, FIELD(parameters), "", 0, 0, NULL,
      "with --mock-rollup: parameters for the application in an unpacked --kernel, in hex, at most "
      "63 bytes",

@@ -31,6 +31,7 @@ struct settings {
     char *kernel;
     char *next_kernel;
     struct config_list kernel_state;
+    char *preimages;
     char *parameters;
     char *data_dir;
     uint64_t outcome_bytes;

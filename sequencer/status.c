@@ -38,6 +38,17 @@ const char *sequencer_prefix(const struct sequencer *sequencer)
     return sequencer->rollup.prefix;
 }
 
+bool sequencer_is_wrapped(const struct sequencer *sequencer)
+{
+    return sequencer->rollup.is_wrapped;
+}
+
+const char *sequencer_closed(const struct sequencer *sequencer)
+{
+    return sequencer->rollup.closed[0] != '\0' ? sequencer->rollup.closed
+                                               : ahead_closed(sequencer->ahead);
+}
+
 const uint8_t *sequencer_address(const struct sequencer *sequencer)
 {
     return sequencer->rollup.has_address ? sequencer->rollup.address : NULL;
@@ -65,6 +76,7 @@ const char *sequencer_unready(const struct rollup_view *rollup,
                               const struct sequencer_status *status)
 {
     if (!status->rollup_up) return "the rollup node does not answer";
+    if (rollup->closed[0] != '\0') return rollup->closed;
     if (rollup->health.is_degraded) return "the rollup node is in degraded mode; its log says why";
     /* A rollup node that waits for a page falls behind: the feeder is the cause. */
     if (status->mode == CONFIG_MODE_REVEAL && status->posting.feeder_fails)

@@ -6,6 +6,10 @@
 
 #define BUSY_RETRY_MS 200u
 
+/* Nothing else bounds the work that waits for a guest, because a short message can take it seconds. */
+#define GUEST_DELAY_US_MAX 2000000u
+#define GUEST_RETRY_MS     1000u
+
 /* The operator pays for each of these transactions, and anyone can ask for them. */
 #define CLOCK_INTERVAL_US 30000000u
 
@@ -20,10 +24,14 @@ static void forward(struct sequencer *sequencer,
                     struct bytes transaction,
                     const struct submission *submission)
 {
-    const char *blocked = posting_blocked(sequencer->posting);
+    const char *closed = sequencer_closed(sequencer);
+    const char *blocked = closed != NULL ? closed : posting_blocked(sequencer->posting);
 
     if (blocked != NULL) {
         submission->done(submission->context, SUBMITTED_DOWN, NULL, blocked);
+    } else if (ahead_guest_delay_us(sequencer->ahead) > GUEST_DELAY_US_MAX) {
+        submission_end_busy(submission, "the rollup's kernel is behind the ordered transactions",
+                            GUEST_RETRY_MS);
     } else {
         const bool is_down = !rollup_client_is_up(sequencer->rollup.client);
         backpressure_submit(sequencer->backpressure, sequencer->options.consensus, transaction,

@@ -166,6 +166,11 @@ void ahead_start_machine(struct ahead *ahead, struct durable *durable, const str
         .context = ahead,
     };
 
+    if (ahead->rollup->is_wrapped) {
+        if (ahead->runner == NULL) ahead->runner = runner_open(ahead->options.base);
+        options.runner = ahead->runner;
+        options.preimages = ahead->options.preimages;
+    }
     memcpy(options.address, ahead->rollup->address, sizeof options.address);
     ahead->optimistic = optimistic_open(&options, durable);
 }
@@ -241,7 +246,8 @@ static void check(struct ahead *ahead)
 {
     const struct optimistic *optimistic = ahead->optimistic;
     const uint64_t forcings = optimistic_log(optimistic).forcings;
-    const bool waits = ahead_serves_state(ahead) && optimistic_is_redoing(optimistic);
+    const bool waits = ahead_serves_state(ahead) && optimistic_is_redoing(optimistic) &&
+                       !optimistic_is_in_guest(optimistic);
     const uint64_t at = optimistic_progress(optimistic);
     const uint64_t border = optimistic_border(optimistic);
 
@@ -257,6 +263,9 @@ static void check(struct ahead *ahead)
         log_warn("optimistic: the members do not give pre-blocks again; reading the rollup's state "
                  "again");
         drop_optimistic(ahead, "L1 has forced items");
+    } else if (optimistic_guest(optimistic)->is_closed &&
+               ahead->rollup->state.finalized > optimistic_given(optimistic)) {
+        ahead_diverge(ahead, "the guest has ended the chain here, but not on L1");
     } else if (forcings == ahead->rollup->state.forcings &&
                optimistic_compare(optimistic, &ahead->rollup->state) == OPTIMISTIC_DIFFERENT) {
         ahead_diverge(ahead, "its cursor is not the rollup's");
@@ -288,10 +297,42 @@ void ahead_take_head(struct ahead *ahead)
     ahead_announce(ahead);
 }
 
+static const char *obstacle(const struct ahead *ahead)
+{
+    const char *line =
+        ahead->optimistic == NULL ? "" : optimistic_guest(ahead->optimistic)->obstacle;
+
+    return line[0] != '\0' ? line : NULL;
+}
+
+const char *ahead_closed(const struct ahead *ahead)
+{
+    const char *line = obstacle(ahead);
+
+    return line != NULL && optimistic_guest(ahead->optimistic)->is_closed ? line : NULL;
+}
+
+uint64_t ahead_guest_delay_us(const struct ahead *ahead)
+{
+    if (!ahead->rollup->is_wrapped || ahead->optimistic == NULL) return 0;
+    return chain_age_us(ahead->options.chain, optimistic_index(ahead->optimistic) + 1);
+}
+
+/* Why no state is served. */
+static const char *lack(const struct ahead *ahead)
+{
+    if (ahead->rollup->closed[0] != '\0') return ahead->rollup->closed;
+    if (outcomes_is_closed(ahead->recording.outcomes)) return CLOSED_TEXT;
+    if (obstacle(ahead) != NULL) return obstacle(ahead);
+    if (ahead->optimistic != NULL && !optimistic_has_view(ahead->optimistic))
+        return "the guest is finishing the pre-block at which its state was copied";
+    return ahead->copy_reason;
+}
+
 const struct durable *ahead_state(const struct ahead *ahead, const char **ret_reason)
 {
     if (ahead_serves_state(ahead)) return optimistic_view(ahead->optimistic);
-    *ret_reason = outcomes_is_closed(ahead->recording.outcomes) ? CLOSED_TEXT : ahead->copy_reason;
+    *ret_reason = lack(ahead);
     return NULL;
 }
 
@@ -299,8 +340,11 @@ static const char *unready(const struct ahead *ahead)
 {
     if (ahead->finality.divergence[0] != '\0') return ahead->finality.divergence;
     if (outcomes_is_closed(ahead->recording.outcomes)) return CLOSED_TEXT;
-    const char *obstacle = state_saver_obstacle(ahead->start.saver);
-    if (obstacle != NULL) return obstacle;
+    const char *unloaded = state_saver_obstacle(ahead->start.saver);
+    if (unloaded != NULL) return unloaded;
+    if (obstacle(ahead) != NULL) return obstacle(ahead);
+    /* Without a state, an answer to a submission could not wait for the guest. */
+    if (ahead->rollup->is_wrapped && !ahead_serves_state(ahead)) return lack(ahead);
     return outcomes_failure(ahead->recording.outcomes) != NULL
                ? "the disk does not take its outcomes; the log says why"
                : NULL;
@@ -312,6 +356,7 @@ struct ahead_figures ahead_figures(const struct ahead *ahead)
     struct ahead_figures figures = {
         .final_check =
             verified->index + verified->items > 0 ? marks_check_name(verified->check) : NULL,
+        .verified = verified->index,
         .unready = unready(ahead),
         .divergences = ahead->divergences,
         .rewinds = ahead->rewinds,

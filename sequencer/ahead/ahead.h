@@ -10,6 +10,8 @@
 
 struct ahead;
 
+#define AHEAD_NOT_FINAL_TEXT "the rollup's first block is not final yet"
+
 /* The pointers outlive it. */
 struct ahead_options {
     struct event_base *base;
@@ -23,6 +25,7 @@ struct ahead_options {
     struct config_list kernel_state; /* paths of a custom kernel */
     const char *kernel_cache;        /* directory of compiled kernels, or NULL */
     bool kernel_is_pinned;           /* only those and the built-in kernel may run */
+    struct preimages *preimages;     /* that a guest reveals, or NULL */
     const char *state_directory;     /* NULL: the state is not saved */
     const char *outcome_directory;   /* NULL: outcomes are kept in memory */
     const char *calls_directory;     /* the same for spent calls */
@@ -36,6 +39,15 @@ void ahead_close(struct ahead *ahead);
 
 /* The view has a new state. Compares with it, or starts to resume or copy a state. */
 void ahead_take_head(struct ahead *ahead);
+
+/* The view has no state any more. Stops the machine until the next ahead_take_head. */
+void ahead_suspend(struct ahead *ahead);
+
+/* Not NULL if a guest has ended our chain in the optimistic state. L1 will do the same once it has those pre-blocks. */
+const char *ahead_closed(const struct ahead *ahead);
+
+/* For how long the guest's next pre-block has waited; 0 without a guest. */
+uint64_t ahead_guest_delay_us(const struct ahead *ahead);
 
 /* NULL while no state is served; `*ret_reason` then says why. */
 const struct durable *ahead_state(const struct ahead *ahead, const char **ret_reason);
@@ -72,6 +84,7 @@ void ahead_watch(struct ahead *ahead, void (*on_progress)(void *context), void *
 
 struct ahead_figures {
     uint64_t optimistic;     /* last pre-block of the served state; 0: none */
+    uint64_t verified;       /* last one for which a finalized block has the same results */
     uint64_t bridge_waiting; /* items of the bridge's log that it has not applied */
     uint64_t divergences;
     uint64_t rewinds;

@@ -94,6 +94,7 @@ struct ahead {
     struct ahead_options options;
     const struct rollup_view *rollup;
     struct engine *engine;
+    struct runner *runner; /* NULL until a wrapped kernel needs it */
     struct optimistic *optimistic;
     struct consensus_stream *follow_stream;
     struct ahead_start start;
@@ -183,6 +184,7 @@ static inline struct rollup_copy *ahead_start_copy(struct ahead *ahead,
         .tls = ahead->options.rollup_node_tls,
         .block = block,
         .kernel_state = &ahead->options.kernel_state,
+        .is_wrapped = ahead->rollup->is_wrapped,
         .only = only,
         .done = done,
         .context = ahead,

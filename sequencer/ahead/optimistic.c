@@ -16,6 +16,9 @@
 /* The machine could not load a new kernel, and has put the one before back. */
 #define FALLBACK_PATH "/readonly/kernel/env/upgrade_error"
 
+/* Each try repeats the guest's run up to the missing file. */
+static const struct timeval preimage_poll = {0, 500000};
+
 struct cursor {
     uint64_t index; /* 0: none */
     uint8_t bytes[ROLLUP_CURSOR_BYTES];
@@ -43,6 +46,8 @@ struct optimistic {
     bool in_level;
     bool failed;
     bool is_broken;
+    bool has_view;
+    struct guest guest;
     struct cursor cursors[CURSORS_KEPT];
     uint8_t messages[LEVEL_MESSAGES_MAX][INBOX_MESSAGE_BYTES_MAX];
 };
@@ -96,30 +101,47 @@ static void remember(struct optimistic *optimistic)
     memcpy(cursor->bytes, value.data, value.len);
 }
 
+static bool is_wrapped(const struct optimistic *optimistic)
+{
+    return optimistic->options.runner != NULL;
+}
+
+static struct durable *machine_state(const struct optimistic *optimistic)
+{
+    return optimistic->guest.shadow != NULL ? optimistic->guest.shadow
+                                            : pvm_durable(optimistic->pvm);
+}
+
 static uint64_t machine_index(const struct optimistic *optimistic)
 {
-    return read_index(pvm_durable(optimistic->pvm), optimistic->options.prefix);
+    return read_index(machine_state(optimistic), optimistic->options.prefix);
 }
 
 /* Changes with each step of the kernel. */
 static struct digest machine_place(const struct optimistic *optimistic)
 {
-    struct bytes parts[2];
+    const uint64_t steps = is_wrapped(optimistic) ? guest_steps(machine_state(optimistic)) : 0;
+    struct bytes parts[3];
     struct digest place;
 
-    (void)read_value(&parts[0], pvm_durable(optimistic->pvm), optimistic->options.prefix,
+    (void)read_value(&parts[0], machine_state(optimistic), optimistic->options.prefix,
                      "/state/cursor");
-    (void)read_value(&parts[1], pvm_durable(optimistic->pvm), optimistic->options.prefix,
+    (void)read_value(&parts[1], machine_state(optimistic), optimistic->options.prefix,
                      "/state/bridge");
-    crypto_hash(&place, parts, 2);
+    parts[2] = (struct bytes){(const uint8_t *)&steps, sizeof steps};
+    crypto_hash(&place, parts, 3);
     return place;
 }
 
 static void take_view(struct optimistic *optimistic)
 {
-    if (machine_index(optimistic) < optimistic->applied) return;
+    const bool is_whole = !is_wrapped(optimistic) || guest_is_whole(machine_state(optimistic));
+
+    if (machine_index(optimistic) < optimistic->applied || (!is_whole && optimistic->view != NULL))
+        return;
+    optimistic->has_view = is_whole;
     durable_close(optimistic->view);
-    optimistic->view = durable_snapshot(pvm_durable(optimistic->pvm));
+    optimistic->view = durable_snapshot(machine_state(optimistic));
     optimistic->applied = machine_index(optimistic);
     remember(optimistic);
 }
@@ -141,7 +163,7 @@ static bool accept_first(struct optimistic *optimistic)
     const struct da_preblock *preblock = optimistic->queue[0];
     const uint64_t index = preblock->header.index;
     const char *prefix = optimistic->options.prefix;
-    struct durable *durable = pvm_durable(optimistic->pvm);
+    struct durable *durable = machine_state(optimistic);
     uint8_t header[PREBLOCK_HEADER_BYTES];
     struct writer writer = writer_make(header, sizeof header);
     struct bytes last;
@@ -213,11 +235,16 @@ static void forget_upgrade(struct durable *durable, const char *prefix)
     durable_delete(durable, durable_path(upgrade_pages(prefix).text));
 }
 
+static void announce(const struct optimistic *optimistic)
+{
+    if (optimistic->options.on_view != NULL)
+        optimistic->options.on_view(optimistic->options.context);
+}
+
 static void show_view(struct optimistic *optimistic)
 {
     take_view(optimistic);
-    if (optimistic->options.on_view != NULL)
-        optimistic->options.on_view(optimistic->options.context);
+    announce(optimistic);
 }
 
 /* From within a pre-block, a rewind would run its calls before the pre-block is given again, and so without their bytes. */
@@ -225,7 +252,7 @@ static void take_next_base(struct optimistic *optimistic)
 {
     if (!optimistic->wants_base || optimistic->begun) return;
     optimistic->wants_base = false;
-    optimistic->next_base = durable_snapshot(pvm_durable(optimistic->pvm));
+    optimistic->next_base = durable_snapshot(machine_state(optimistic));
 }
 
 /* A level is done; with the pre-block's last one, it must be applied. */
@@ -237,8 +264,10 @@ static void end_level(struct optimistic *optimistic)
     char reason[160];
 
     optimistic->in_level = false;
-    marks_take(optimistic->marks, pvm_durable(optimistic->pvm));
+    marks_take(optimistic->marks, machine_state(optimistic));
     if (optimistic_log_done(optimistic).forcings < optimistic_log(optimistic).forcings)
+        optimistic->has_news |= moved;
+    if (is_wrapped(optimistic) && guest_has_work(machine_state(optimistic)))
         optimistic->has_news |= moved;
     if (!optimistic->begun) show_view(optimistic);
     if (!optimistic->begun || optimistic->page < preblock->pages_count) return;
@@ -257,7 +286,7 @@ static void end_level(struct optimistic *optimistic)
         return;
     }
     if (names_kernel(optimistic, &preblock->upgrade))
-        forget_upgrade(pvm_durable(optimistic->pvm), optimistic->options.prefix);
+        forget_upgrade(machine_state(optimistic), optimistic->options.prefix);
     show_view(optimistic);
     da_preblock_free(preblock);
     optimistic->count--;
@@ -274,33 +303,16 @@ static enum pvm_result run_kernel(struct optimistic *optimistic)
     const struct optimistic_options *options = &optimistic->options;
 
     if (options->before_run != NULL)
-        options->before_run(options->context, pvm_durable(optimistic->pvm));
+        options->before_run(options->context, machine_state(optimistic));
     const enum pvm_result result = pvm_step(optimistic->pvm);
-    if (options->after_run != NULL)
-        options->after_run(options->context, pvm_durable(optimistic->pvm));
+    if (options->after_run != NULL) options->after_run(options->context, machine_state(optimistic));
     return result;
 }
 
-/* One run of the kernel, or one level begun. */
-static void on_step(evutil_socket_t fd, short what, void *context)
+static void end_run(struct optimistic *optimistic, enum pvm_result result)
 {
-    struct optimistic *optimistic = context;
-
-    (void)fd;
-    (void)what;
-    if (optimistic->failed ||
-        (!optimistic->in_level && !optimistic->has_news && !has_preblock(optimistic)))
-        return;
-    event_add(optimistic->step, &at_once); /* first: a callback may close this */
-    if (!optimistic->in_level && !optimistic->begun && has_preblock(optimistic) &&
-        !accept_first(optimistic)) {
-        fail(optimistic, "the members' pre-blocks do not extend the chain in this state");
-        return;
-    }
-    if (!optimistic->in_level) begin_level(optimistic);
-    const enum pvm_result result = run_kernel(optimistic);
     /* L1 may well run the new one. */
-    if (durable_has(pvm_durable(optimistic->pvm), durable_path(FALLBACK_PATH)) > 0) {
+    if (durable_has(machine_state(optimistic), durable_path(FALLBACK_PATH)) > 0) {
         fail(optimistic, "it cannot run the kernel's upgrade, and fell back to the kernel before");
         return;
     }
@@ -323,9 +335,60 @@ static void on_step(evutil_socket_t fd, short what, void *context)
     }
 }
 
+static void on_guest_ran(void *context, enum pvm_result result)
+{
+    struct optimistic *optimistic = context;
+    const bool goes_on = guest_end_run(&optimistic->guest, optimistic->pvm, result);
+
+    event_add(optimistic->step, result == PVM_WAITING ? &preimage_poll : &at_once);
+    if (goes_on)
+        end_run(optimistic, result);
+    else
+        announce(optimistic);
+}
+
+static void run_guest(struct optimistic *optimistic)
+{
+    const enum pvm_result result = pvm_load(optimistic->pvm);
+    char reason[200];
+
+    if (result == PVM_AGAIN) {
+        guest_begin_run(&optimistic->guest, optimistic->pvm, on_guest_ran, optimistic);
+    } else if (result == PVM_COMPILING) {
+        end_run(optimistic, result);
+    } else {
+        (void)snprintf(reason, sizeof reason, "it cannot run the guest's upgrade: %s",
+                       pvm_error(optimistic->pvm));
+        fail(optimistic, reason);
+    }
+}
+
+/* One run of the kernel, or one level begun. */
+static void on_step(evutil_socket_t fd, short what, void *context)
+{
+    struct optimistic *optimistic = context;
+
+    (void)fd;
+    (void)what;
+    if (optimistic->failed || optimistic->guest.is_closed || optimistic->guest.shadow != NULL ||
+        (!optimistic->in_level && !optimistic->has_news && !has_preblock(optimistic)))
+        return;
+    event_add(optimistic->step, &at_once); /* first: a callback may close this */
+    if (!optimistic->in_level && !optimistic->begun && has_preblock(optimistic) &&
+        !accept_first(optimistic)) {
+        fail(optimistic, "the members' pre-blocks do not extend the chain in this state");
+        return;
+    }
+    if (!optimistic->in_level) begin_level(optimistic);
+    if (is_wrapped(optimistic))
+        run_guest(optimistic);
+    else
+        end_run(optimistic, run_kernel(optimistic));
+}
+
 /* ---- life ------------------------------------------------------------------------------------ */
 
-/* Removes what would make the kernel count L1 levels or read DAL slots. This machine reveals no preimages. */
+/* Removes what would make the kernel count L1 levels or read DAL slots. */
 static void detach_from_l1(struct durable *durable, const char *prefix)
 {
     static const char *const names[] = {"/certified", "/deferred", "/slots", "/settings/next"};
@@ -351,11 +414,12 @@ static void start_machine(struct optimistic *optimistic, struct durable *durable
     memset(optimistic->cursors, 0, sizeof optimistic->cursors);
     memcpy(machine.address, optimistic->options.address, sizeof machine.address);
     detach_from_l1(durable, optimistic->options.prefix);
+    if (is_wrapped(optimistic)) guest_start(&optimistic->guest, &machine, durable);
     /* What trapped at the cursor is tried anew, as on L1 when items are forced in before it. */
     if (durable_has(durable, durable_path(run.text)) > 0)
         durable_set(durable, durable_path(run.text), (struct bytes){(const uint8_t *)"", 1});
     marks_start(optimistic->marks, durable);
-    pvm_close(optimistic->pvm);
+    guest_close_machine(&optimistic->guest, optimistic->pvm);
     optimistic->pvm = pvm_new(&machine, optimistic->options.engine, durable);
     optimistic->given = machine_index(optimistic);
     optimistic->has_news = optimistic->base != NULL;
@@ -371,6 +435,7 @@ struct optimistic *optimistic_open(const struct optimistic_options *options,
 
     CHECK(optimistic != NULL);
     optimistic->options = *options;
+    optimistic->guest = (struct guest){.runner = options->runner, .preimages = options->preimages};
     optimistic->marks = marks_new(options->prefix);
     optimistic->step = event_new(options->base, -1, 0, on_step, optimistic);
     CHECK(optimistic->step != NULL);
@@ -394,7 +459,7 @@ void optimistic_close(struct optimistic *optimistic)
     durable_close(optimistic->view);
     durable_close(optimistic->base);
     durable_close(optimistic->next_base);
-    pvm_close(optimistic->pvm);
+    guest_close_machine(&optimistic->guest, optimistic->pvm);
     marks_close(optimistic->marks);
     free(optimistic);
 }
@@ -438,6 +503,21 @@ const struct durable *optimistic_view(const struct optimistic *optimistic)
     return optimistic->view;
 }
 
+bool optimistic_has_view(const struct optimistic *optimistic)
+{
+    return optimistic->has_view && !optimistic->guest.is_closed;
+}
+
+const struct guest *optimistic_guest(const struct optimistic *optimistic)
+{
+    return &optimistic->guest;
+}
+
+bool optimistic_is_in_guest(const struct optimistic *optimistic)
+{
+    return is_wrapped(optimistic) && optimistic->in_level;
+}
+
 uint64_t optimistic_border(const struct optimistic *optimistic)
 {
     return optimistic->border;
@@ -455,14 +535,14 @@ static void store_kernel_page(void *context,
     (void)kind;
     hex_encode(name + 1, digest->bytes, sizeof digest->bytes);
     const struct prefixed path = path_of(upgrade_pages(optimistic->options.prefix).text, name);
-    durable_set(pvm_durable(optimistic->pvm), durable_path(path.text), (struct bytes){page, len});
+    durable_set(machine_state(optimistic), durable_path(path.text), (struct bytes){page, len});
 }
 
 /* Stores what L1 had then: a complete announcement whose notice period is over. The kernel does the rest. */
 bool optimistic_upgrade(struct optimistic *optimistic, struct bytes wasm)
 {
     const struct prefixed path = path_of(optimistic->options.prefix, "/upgrade");
-    struct durable *durable = pvm_durable(optimistic->pvm);
+    struct durable *durable = machine_state(optimistic);
     struct announcement announced = {0};
 
     CHECK(optimistic->border > 0);
@@ -498,7 +578,7 @@ enum optimistic_verdict optimistic_compare(const struct optimistic *optimistic,
 
 struct rollup_log optimistic_log(const struct optimistic *optimistic)
 {
-    const struct durable *durable = pvm_durable(optimistic->pvm);
+    const struct durable *durable = machine_state(optimistic);
     const char *prefix = optimistic->options.prefix;
 
     return (struct rollup_log){read_number(durable, prefix, "/log"),
@@ -519,7 +599,7 @@ static struct rollup_log read_done(const struct durable *durable, const char *pr
 
 struct rollup_log optimistic_log_done(const struct optimistic *optimistic)
 {
-    return read_done(pvm_durable(optimistic->pvm), optimistic->options.prefix);
+    return read_done(machine_state(optimistic), optimistic->options.prefix);
 }
 
 const struct durable *optimistic_base(const struct optimistic *optimistic)
@@ -531,7 +611,8 @@ static void set_everywhere(void *context, struct bytes path, struct bytes value)
 {
     struct optimistic *optimistic = context;
 
-    durable_set(pvm_durable(optimistic->pvm), path, value);
+    durable_set(machine_state(optimistic), path, value);
+    if (optimistic->guest.additions != NULL) durable_set(optimistic->guest.additions, path, value);
     durable_set(optimistic->base, path, value);
     if (optimistic->next_base != NULL) durable_set(optimistic->next_base, path, value);
 }
@@ -575,7 +656,7 @@ uint64_t optimistic_progress(const struct optimistic *optimistic)
     char name[32];
 
     (void)snprintf(name, sizeof name, "/forced/%llu", (unsigned long long)done.forcings + 1);
-    (void)read_value(&forcing, pvm_durable(optimistic->pvm), optimistic->options.prefix, name);
+    (void)read_value(&forcing, machine_state(optimistic), optimistic->options.prefix, name);
     struct reader place = reader_make(forcing.data, forcing.len);
     return forcing.len > 0 && machine_index(optimistic) > reader_u64(&place)
                ? 0
@@ -585,7 +666,7 @@ uint64_t optimistic_progress(const struct optimistic *optimistic)
 /* A copy has begun no pre-block above its /accepted. Between two runs it is as good as between two levels. */
 void optimistic_finalize(struct optimistic *optimistic, uint64_t index)
 {
-    if (optimistic->base == NULL) return;
+    if (optimistic->base == NULL || optimistic->guest.is_closed) return;
     if (optimistic->next_base != NULL) {
         const char *prefix = optimistic->options.prefix;
         if (read_number(optimistic->next_base, prefix, "/accepted") > index) return;

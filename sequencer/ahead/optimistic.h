@@ -11,10 +11,13 @@
  * again. Readers keep the old view until it is as far as it was.
  *
  * Whether another kernel is ripe depends on L1. So none is announced here, and a handover that names one waits until a
- * finalized block has applied it: optimistic_upgrade. */
+ * finalized block has applied it: optimistic_upgrade.
+ *
+ * A wrapped kernel runs on the thread of runner.h. guest.h has what else differs for it. */
 #ifndef SEQUENCER_AHEAD_OPTIMISTIC_H
 #define SEQUENCER_AHEAD_OPTIMISTIC_H
 
+#include "sequencer/ahead/guest.h"
 #include "sequencer/ahead/marks.h"
 #include "sequencer/plan/plan.h"
 #include "sequencer/rollup/rollup.h"
@@ -36,6 +39,10 @@ struct optimistic_options {
     uint8_t address[DA_ADDRESS_BYTES];
     const struct durable
         *saved_base; /* with a saved view, its optimistic_base; read by the open only */
+
+    /* Only for a wrapped kernel, which needs the first. Its runs have no before_run and after_run. */
+    struct runner *runner;
+    struct preimages *preimages;
 
     /* From the loop, when a pre-block was applied and there is room again. */
     void (*on_applied)(void *context, uint64_t index);
@@ -70,6 +77,15 @@ bool optimistic_is_broken(const struct optimistic *optimistic);
 /* Last pre-block applied whole, and the state after it; the tree is alive until the loop goes on. */
 uint64_t optimistic_index(const struct optimistic *optimistic);
 const struct durable *optimistic_view(const struct optimistic *optimistic);
+
+/* False while that tree must not be shown: a guest is still inside the pre-block at which it was copied, or is closed. */
+bool optimistic_has_view(const struct optimistic *optimistic);
+
+/* All zeros unless the kernel is wrapped. */
+const struct guest *optimistic_guest(const struct optimistic *optimistic);
+
+/* The guest runs, or waits for its code or for a preimage. */
+bool optimistic_is_in_guest(const struct optimistic *optimistic);
 
 /* The handover that waits for another kernel; 0: none. */
 uint64_t optimistic_border(const struct optimistic *optimistic);

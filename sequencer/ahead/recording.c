@@ -6,10 +6,10 @@ static uint64_t read_number(const struct durable *durable, const char *path)
     return durable_number(durable, durable_path(path));
 }
 
-/* Kernels that link libdsn_kernel.a have other paths, and report nothing. */
+/* Kernels that link libdsn_kernel.a have other paths, and report nothing. The request's path may be one of a guest. */
 static bool may_ask(const struct ahead *ahead)
 {
-    return ahead->options.kernel_state.count == 0;
+    return ahead->options.kernel_state.count == 0 && !ahead->rollup->is_wrapped;
 }
 
 static void start_history(struct ahead *ahead)

@@ -102,7 +102,7 @@ static void on_kernel(void *context, struct durable *durable, const char *failur
     if (failure != NULL) {
         end_copy(ahead, failure);
     } else if (!optimistic_is_installed(durable, ahead->rollup->prefix)) {
-        end_copy(ahead, "the rollup's first block is not final yet");
+        end_copy(ahead, AHEAD_NOT_FINAL_TEXT);
     } else if ((status = ahead_load_kernel(&cause, ahead, durable)) == ENGINE_COMPILING) {
         end_copy(ahead, cause); /* the next copy starts from a newer block */
     } else if (status != OK) {
@@ -135,7 +135,7 @@ static void on_finalized(void *context, const json_t *json, const char *failure)
         end_copy(ahead, "the rollup node does not name its finalized block");
 }
 
-/* What came through the bridge may still be undone at the head. */
+/* What came through the bridge may still be undone at the head, and so may the L1 time from which a guest counts levels. */
 static void begin_copy(struct ahead *ahead)
 {
     struct ahead_start *start = &ahead->start;
@@ -143,13 +143,25 @@ static void begin_copy(struct ahead *ahead)
     if (ahead->copying || clock_now_us() < ahead->copy_retry_us ||
         engine_is_compiling(ahead->engine))
         return;
+    if (ahead->rollup->is_wrapped && !ahead->rollup->state.is_final_ours) {
+        set_reason(ahead, AHEAD_NOT_FINAL_TEXT);
+        return;
+    }
     ahead->copying = true;
-    if (ahead->rollup->state.items > 0) {
+    if (ahead->rollup->state.items > 0 || ahead->rollup->is_wrapped) {
         rollup_get(ahead->rollup->client, on_finalized, ahead, "/global/block/finalized/hash");
         return;
     }
     memcpy(start->block, ahead->rollup->state.hash, sizeof start->block);
     start->copy = ahead_fetch_kernel(ahead, on_kernel, start->block);
+}
+
+void ahead_suspend(struct ahead *ahead)
+{
+    rollup_copy_cancel(ahead->start.copy);
+    end_copy(ahead, "");
+    ahead_stop_machine(ahead, ahead->rollup->closed);
+    ahead_announce(ahead);
 }
 
 /* ---- from the disk --------------------------------------------------------------------------- */
@@ -161,6 +173,10 @@ struct state_identity ahead_identity(const struct ahead *ahead)
         .network = namespace_chain_id(&ahead->options.committee->digest, ahead->options.namespace)};
 
     memcpy(identity.rollup, ahead->rollup->address, sizeof identity.rollup);
+    if (ahead->rollup->is_wrapped) {
+        crypto_hash_one(&identity.paths, WRAPPED_PROGRESS_PATH, sizeof WRAPPED_PROGRESS_PATH - 1);
+        return identity;
+    }
     for (size_t i = 0; i < paths->count; i++) {
         const struct digest before = identity.paths;
         const struct bytes parts[] = {{before.bytes, sizeof before.bytes},
@@ -353,8 +369,9 @@ static void sync_outcomes(void *context)
 
 bool ahead_serves_state(const struct ahead *ahead)
 {
-    return ahead->optimistic != NULL && !resume_is_active(&ahead->start.resume) &&
-           ahead->recording.anchor_us == 0 && !outcomes_is_closed(ahead->recording.outcomes);
+    return ahead->optimistic != NULL && optimistic_has_view(ahead->optimistic) &&
+           !resume_is_active(&ahead->start.resume) && ahead->recording.anchor_us == 0 &&
+           !outcomes_is_closed(ahead->recording.outcomes);
 }
 
 double ahead_saved_index(const struct ahead *ahead)
@@ -421,6 +438,7 @@ void ahead_close(struct ahead *ahead)
     ahead_stop_machine(ahead, "");
     ahead_drop_replay(ahead);
     ahead_stop_anchor(ahead);
+    runner_close(ahead->runner);
     event_free(ahead->finality.step);
     event_free(ahead->start.poll);
     event_free(ahead->start.compiler_poll);

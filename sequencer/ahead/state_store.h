@@ -21,7 +21,7 @@ struct state_store;
 struct state_identity {
     struct digest network; /* the chain id */
     uint8_t rollup[DA_ADDRESS_BYTES];
-    struct digest paths; /* of --kernel-state; zeros without that flag */
+    struct digest paths; /* of --kernel-state, or that of the wrapper; else zeros */
 };
 
 /* Owns its trees. */

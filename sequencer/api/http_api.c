@@ -201,7 +201,8 @@ static void read_rollup(struct http_api *api,
     if (!last_number(&number, request)) return;
     const struct rollup_state *state = need_state(api, request);
     if (state == NULL) return;
-    snprintf(path, sizeof path, "%s/%" PRIu64, folder, number);
+    snprintf(path, sizeof path, "%s%s/%" PRIu64, state->is_wrapped ? WRAPPED_PREFIX : "", folder,
+             number);
     rollup_get_value_for_guest(sequencer_rollup(api->sequencer), done, request, state->hash, path);
 }
 

@@ -54,7 +54,10 @@ bool request_outcomes(const struct http_api *api, struct http_request *request)
 {
     if (request_state(api, request) == NULL) return false;
     if (ahead_features(api->ahead) != NULL) return true;
-    http_fail(request, 501, "no_outcomes", "the rollup's kernel reports no outcomes");
+    http_fail(request, 501, "no_outcomes", "the rollup's kernel reports no outcomes%s",
+              sequencer_is_wrapped(api->sequencer)
+                  ? ", because it is wrapped; read its results at /v1/state"
+                  : "");
     return false;
 }
 

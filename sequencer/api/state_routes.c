@@ -218,10 +218,19 @@ static bool answer_final(void *owner, void *context, bool is_last)
     struct http_api *api = owner;
     struct http_request *request = context;
     const char *path = http_query(request, "path");
+    const struct rollup_state *head = sequencer_state(api->sequencer);
 
     if (path == NULL || durable_check_path(durable_path(path)) != 0) {
         http_fail(request, 400, "bad_path",
                   "path: expected one of durable storage, as in ?path=/a/b");
+        return true;
+    }
+    /* The pre-block that an answer names would be one of another chain. */
+    if (sequencer_is_wrapped(api->sequencer) && (head == NULL || !head->is_final_ours)) {
+        const char *closed = sequencer_closed(api->sequencer);
+
+        if (closed == NULL && !is_last) return false;
+        http_fail(request, 503, "no_state", "%s", closed != NULL ? closed : AHEAD_NOT_FINAL_TEXT);
         return true;
     }
     const enum request_progress progress = request_after(api, request, true, is_last);
@@ -295,7 +304,8 @@ static json_t *bridge_json(const struct http_api *api,
     char path[ROLLUP_PATH_BYTES], contract[BASE58_TEXT_MAX];
     struct bytes bridge, done;
 
-    if (!durable_value(&bridge, view, kernel_path(path, api, "/bridge")) ||
+    if (sequencer_is_wrapped(api->sequencer) || /* it has the bridge's log, but no contract */
+        !durable_value(&bridge, view, kernel_path(path, api, "/bridge")) ||
         bridge.len < L1_HASH_BYTES)
         return json_null();
     base58_encode(contract, BASE58_CONTRACT, bridge.data);
@@ -374,17 +384,18 @@ void api_get_rollup(void *context, struct http_request *request)
     for (enum wallet_scheme scheme = 0; features != NULL && scheme < WALLET_SCHEMES; scheme++)
         if (features->schemes >> scheme & 1)
             json_array_append_new(wallets, json_string(wallet_scheme_name(scheme)));
-    http_reply_json(
-        request, 200,
-        json_pack("{s:s, s:I, s:I, s:s?, s:I, s:b, s:o, s:o, s:{s:o, s:o, s:o}, s:o, s:o, s:o}",
-                  "address", address, "preblock", (json_int_t)status.ahead.optimistic, "finalized",
-                  (json_int_t)header->finalized, "final_check", status.ahead.final_check, "time_ms",
-                  (json_int_t)ahead_time_ms(api->ahead), "outcomes", features != NULL,
-                  "complete_from",
-                  features == NULL ? json_null()
-                                   : json_integer((json_int_t)outcome_header_complete_from(header)),
-                  "wallets", wallets, "fees", "call", json_amount(fees.call), "byte",
-                  json_amount(fees.byte), "million_steps", json_amount(fees.million_steps),
-                  "surcharges", surcharges_json(features), "announcements",
-                  announcements_json(&status), "bridge", bridge_json(api, view, &status)));
+    const bool is_wrapped = sequencer_is_wrapped(api->sequencer);
+    const uint64_t finalized = is_wrapped ? status.ahead.verified : header->finalized;
+    json_t *answer = json_pack(
+        "{s:s, s:I, s:I, s:s?, s:I, s:b, s:o, s:o, s:{s:o, s:o, s:o}, s:o, s:o, s:o}", "address",
+        address, "preblock", (json_int_t)status.ahead.optimistic, "finalized",
+        (json_int_t)finalized, "final_check", status.ahead.final_check, "time_ms",
+        (json_int_t)ahead_time_ms(api->ahead), "outcomes", features != NULL, "complete_from",
+        features == NULL ? json_null()
+                         : json_integer((json_int_t)outcome_header_complete_from(header)),
+        "wallets", wallets, "fees", "call", json_amount(fees.call), "byte", json_amount(fees.byte),
+        "million_steps", json_amount(fees.million_steps), "surcharges", surcharges_json(features),
+        "announcements", announcements_json(&status), "bridge", bridge_json(api, view, &status));
+    if (is_wrapped) json_object_set_new(answer, "wrapped", json_true());
+    http_reply_json(request, 200, answer);
 }

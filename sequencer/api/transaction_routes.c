@@ -48,6 +48,22 @@ static json_t *find_outcome(const struct posted *posted)
     return json_null();
 }
 
+/* A guest has no outcomes, so the answer says only whether the served state has the transaction. */
+static bool answer_for_guest(void *owner, void *context, bool is_last)
+{
+    const struct http_api *api = owner;
+    struct posted *posted = context;
+    const bool has_run = ahead_has_applied(api->ahead, posted->receipt.index);
+
+    if (!has_run && !is_last && sequencer_closed(api->sequencer) == NULL) return false;
+    json_t *answer = receipt_to_answer(posted->request->body, &posted->receipt);
+    json_object_set_new(answer, "outcome", json_null());
+    json_object_set_new(answer, "has_run", json_boolean(has_run));
+    http_reply_json(posted->request, 200, answer);
+    free(posted);
+    return true;
+}
+
 static bool answer_posted(void *owner, void *context, bool is_last)
 {
     struct http_api *api = owner;
@@ -79,8 +95,10 @@ static void on_ordered(void *context,
         return;
     }
     posted->receipt = *receipt;
-    if (!answer_posted(posted->api, posted, false))
-        waiters_add(posted->api->waiters, answer_posted, posted, OUTCOME_TIMEOUT_MS);
+    waiter_answer *answer =
+        sequencer_is_wrapped(posted->sequencer) ? answer_for_guest : answer_posted;
+    if (!answer(posted->api, posted, false))
+        waiters_add(posted->api->waiters, answer, posted, OUTCOME_TIMEOUT_MS);
 }
 
 static void on_busy(void *context, const char *text, uint32_t retry_ms)

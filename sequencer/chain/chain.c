@@ -11,6 +11,7 @@ struct own_digest {
     uint64_t index; /* 0: none */
     struct digest digest;
     uint64_t bytes; /* of its payload */
+    uint64_t seen_us;
 };
 
 struct chain {
@@ -61,7 +62,8 @@ void chain_add(struct chain *chain, const struct da_preblock *preblock)
 
     if (own->index == index && !digest_equal(&own->digest, &preblock->digest))
         report_fork(chain, "two certified pre-blocks of one index");
-    *own = (struct own_digest){index, preblock->digest, preblock->header.bytes};
+    if (own->index != index)
+        *own = (struct own_digest){index, preblock->digest, preblock->header.bytes, clock_now_us()};
     chain->options.on_preblock(chain->options.context, &preblock->header);
     if (index <= chain->tip) return;
     chain->tip = index;
@@ -121,6 +123,14 @@ uint64_t chain_payload_bytes(const struct chain *chain, uint64_t index)
     const struct own_digest *own = &chain->digests[index % CHAIN_KEPT];
 
     return own->index == index ? own->bytes : 0;
+}
+
+uint64_t chain_age_us(const struct chain *chain, uint64_t index)
+{
+    const struct own_digest *own = &chain->digests[index % CHAIN_KEPT];
+
+    if (u64_minus(chain->tip, index) >= CHAIN_KEPT) return UINT64_MAX;
+    return own->index == index ? clock_now_us() - own->seen_us : 0;
 }
 
 const struct digest *chain_digest(const struct chain *chain, uint64_t index)

@@ -39,6 +39,9 @@ uint64_t chain_tip(const struct chain *chain);
 /* 0 if the pre-block was not seen, or is no longer kept. */
 uint64_t chain_payload_bytes(const struct chain *chain, uint64_t index);
 
+/* For how long the pre-block has been known: 0 if it is not yet, and UINT64_MAX if it is no longer kept. */
+uint64_t chain_age_us(const struct chain *chain, uint64_t index);
+
 struct chain_figures {
     uint64_t epoch;              /* of the pre-block after the tip */
     uint64_t bytes_per_preblock; /* on L1, since the start */

@@ -113,7 +113,7 @@ static void inject(struct post *post)
 {
     uint8_t message[INBOX_MESSAGE_BYTES_MAX];
 
-    if (rollup_view_is_behind(post->rollup)) return;
+    if (!rollup_view_takes_posts(post->rollup)) return;
     da_poster_plan(post->poster, &post->plan);
     if (post->plan.count == 0) return;
     json_t *list = json_array();
@@ -209,6 +209,7 @@ static void on_post_ended(void *context, const char *reason, uint64_t oldest)
 static bool needs_new_stream(struct post *post)
 {
     const struct rollup_state *state = &post->rollup->state;
+    const uint64_t consumed = rollup_state_consumed(state);
 
     if (da_poster_is_at_gap(post->poster) &&
         abs(state->level - post->gap_level) >= GAP_RETRY_LEVELS) {
@@ -220,12 +221,12 @@ static bool needs_new_stream(struct post *post)
         return true;
     }
     /* An empty window begins with what the stream gives next: all before it was final once. */
-    if (da_poster_next(post->poster) == 0 ? post->stream == NULL || post->next <= state->applied + 1
+    if (da_poster_next(post->poster) == 0 ? post->stream == NULL || post->next <= consumed + 1
                                           : !da_poster_needs_earlier(post->poster))
         return false;
     log_warn("rollup: state went back to pre-block %" PRIu64
              ", or needs earlier headers; reading again from there",
-             state->applied);
+             consumed);
     return true;
 }
 
@@ -244,7 +245,7 @@ void post_fill_window(struct post *post)
     if (post->stream != NULL || !da_poster_wants_more(post->poster)) return;
     const uint64_t next = da_poster_next(post->poster);
     const struct consensus_follow follow = {
-        .from = next != 0 ? next - 1 : post->rollup->state.applied,
+        .from = next != 0 ? next - 1 : rollup_state_consumed(&post->rollup->state),
         .on_preblock = on_post_preblock,
         .on_ended = on_post_ended,
         .context = post,

@@ -148,7 +148,8 @@ void posting_read_progress(struct posting *posting)
 void posting_take_head(struct posting *posting, const json_t *certified)
 {
     const struct rollup_state *state = &posting->rollup->state;
-    const struct da_head head = {state->level, state->accepted, state->applied, state->finalized};
+    const struct da_head head = {state->level, state->accepted, rollup_state_consumed(state),
+                                 state->finalized};
     struct da_poster *window = post_window(posting->post);
 
     if (certified != NULL) {

@@ -111,7 +111,8 @@ void publish_follow_settings(struct publish *publish)
 void publish_take_slots(struct publish *publish, const struct dal_named *named, size_t count)
 {
     const struct rollup_state *state = &publish->rollup->state;
-    const struct dal_rollup rollup = {state->level, state->accepted, state->applied, named, count};
+    const struct dal_rollup rollup = {state->level, state->accepted, rollup_state_consumed(state),
+                                      named, count};
     const uint64_t wait = u64_minus(publish->rollup->post_at_us, clock_now_us());
     const struct timeval delay = {(time_t)(wait / 1000000), (suseconds_t)(wait % 1000000)};
 
@@ -121,7 +122,7 @@ void publish_take_slots(struct publish *publish, const struct dal_named *named, 
         log_warn("publisher: the kernel took neither of two slots with pre-block %" PRIu64
                  ", which now goes through the inbox; check the publisher's key and balance, the "
                  "DAL node, and Tezos' constants (dsn doctor --l1-node-url)",
-                 state->applied + 1);
+                 rollup.applied + 1);
     event_add(publish->timer, &delay);
 }
 
@@ -171,7 +172,8 @@ static void on_timer(evutil_socket_t fd, short what, void *context)
 
     (void)fd;
     (void)what;
-    if (publish->publishing || publish->publisher == NULL || rollup_view_is_behind(publish->rollup))
+    if (publish->publishing || publish->publisher == NULL ||
+        !rollup_view_takes_posts(publish->rollup))
         return;
     /* At a gap the window is read again and again, and its slots would be paid each time. */
     if (da_poster_is_at_gap(post_window(publish->post))) return;

@@ -109,6 +109,7 @@ static enum sequencer_wait find_wait(const struct ways *ways, uint64_t fed)
     const uint64_t next = state->applied + 1;
 
     if (next > u64_max(chain_tip(ways->chain), state->accepted)) return SEQUENCER_WAIT_NOTHING;
+    if (next <= rollup_state_consumed(state)) return SEQUENCER_WAIT_KERNEL;
     const bool in_slots = mode == CONFIG_MODE_DAL && state->format >= POSTING_FORMAT_BUNDLES;
     if (next > state->accepted && !in_slots)
         return mode == CONFIG_MODE_REVEAL && fed < next ? SEQUENCER_WAIT_FEEDER

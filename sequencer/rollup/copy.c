@@ -103,7 +103,7 @@ static bool is_list(const struct rollup_copy *copy, const char *path)
         if (strcmp(path, lists[i]) == 0) return true;
     }
     return is_child_of(path, "/pages/") ||
-           (copy->options.kernel_state->count == 0 &&
+           (copy->prefix[0] == '\0' &&
             (is_child_of(path, "/state/app/") || is_child_of(path, "/state/spent/")));
 }
 
@@ -265,13 +265,20 @@ static void send_request(struct task *task)
     tezos_call_start(&task->call, &client, &request);
 }
 
+/* The machine's own values, and lists that grow for ever and that no run reads. */
+static bool is_skipped(const struct rollup_copy *copy, const char *parent, const char *name)
+{
+    if (parent[0] == '\0') return strcmp(name, "readonly") == 0;
+    return strcmp(parent, copy->prefix) == 0 &&
+           strcmp(name, copy->options.is_wrapped ? "sent" : "withdrawals") == 0;
+}
+
 static void add_child(struct task *parent, const char *name)
 {
     struct rollup_copy *copy = parent->copy;
     char path[ROLLUP_PATH_BYTES];
 
-    if (strcmp(parent->path, copy->prefix) == 0 && strcmp(name, "withdrawals") == 0)
-        return; /* all there ever were, and of no use here */
+    if (is_skipped(copy, parent->path, name)) return;
     CHECK(child_path(path, parent, name));
     if (!is_list(copy, parent->path))
         add_task(copy, durable_path(path), SUBKEYS);
@@ -335,9 +342,12 @@ struct rollup_copy *rollup_copy_start(const struct rollup_copy_options *options)
     memcpy(copy->block, options->block, strlen(options->block) + 1);
     copy->durable = durable_new();
     copy->prefix = paths->count > 0 ? paths->items[0] : "";
+    if (options->is_wrapped) copy->prefix = WRAPPED_PREFIX;
     if (options->only != NULL) {
         durable_compare(NULL, options->only,
                         &(struct durable_diff){.set = add_value, .context = copy});
+    } else if (options->is_wrapped) {
+        add_task(copy, durable_path(""), SUBKEYS); /* Octez refuses "/" */
     } else {
         for (size_t i = 0; i < (paths->count > 0 ? 1 : sizeof roots / sizeof roots[0]); i++)
             add_task(copy, durable_path(roots[i]), SUBKEYS);

@@ -17,6 +17,7 @@ struct rollup_copy_options {
     const char *block; /* a hash, or "finalized" for values that do not change; copied */
     const struct config_list
         *kernel_state; /* the subtrees to copy; empty: those of our own kernel */
+    bool is_wrapped;   /* copy the whole tree instead, since the guest may use any path */
     const struct durable
         *only; /* not NULL: copy only the values at this tree's paths; at least one */
     rollup_copy_done *done;

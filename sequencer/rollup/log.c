@@ -6,6 +6,8 @@
 /* Of one question: a reading of thousands is not lost with one of them. */
 #define TRIES_MAX 5u
 
+_Static_assert(WRAPPED_ITEM_BYTES_MAX >= PVM_MESSAGE_BYTES_MAX, "no kernel has larger items");
+
 /* Forcings are counted first, so the items that they name are among those counted after. */
 enum stage { COUNT_FORCINGS, COUNT_ITEMS, ENTRIES };
 
@@ -74,7 +76,7 @@ static void take_count(struct reading *reading, uint64_t count)
 
 static void take(struct reading *reading, const char *path, const json_t *json)
 {
-    uint8_t value[PVM_MESSAGE_BYTES_MAX];
+    uint8_t value[WRAPPED_ITEM_BYTES_MAX];
     size_t len = 0;
 
     if (!json_is_null(json) && !rollup_read_hex(value, &len, sizeof value, json)) {

@@ -1,5 +1,6 @@
 #include "sequencer/rollup/state.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 
 #include "common/format/format.h"
@@ -13,6 +14,7 @@ struct read {
     struct rollup_state state;
     rollup_state_done *done;
     void *context;
+    bool was_wrapped;
     size_t left;
     enum status status;
     struct error_line error;
@@ -41,6 +43,23 @@ static void read_end(struct read *read, enum status status, const struct error_l
     free(read);
 }
 
+static void find_closure(struct read *read, const struct rollup_read *head)
+{
+    struct rollup_state *state = &read->state;
+
+    if (head->status == ERR_IO) return;
+    if (!head->is_wrapped && read->was_wrapped)
+        (void)snprintf(state->closed, sizeof state->closed, "the rollup has left DSN");
+    else if ((head->progress.options.flags & WRAPPED_LEAVE) != 0)
+        (void)snprintf(state->closed, sizeof state->closed, "the rollup is leaving DSN");
+    else if ((head->progress.flags & (WRAPPED_IS_STARTED | WRAPPED_HAS_COMMITTEE)) ==
+             WRAPPED_IS_STARTED)
+        (void)snprintf(state->closed, sizeof state->closed, "the rollup has no committee");
+    else if (head->is_wrapped && head->status == ERR_CONFIG)
+        (void)snprintf(state->closed, sizeof state->closed,
+                       "the rollup follows another committee: %.200s", head->error.text);
+}
+
 static void on_head(void *context, const struct rollup_read *head)
 {
     struct read *read = context;
@@ -63,13 +82,22 @@ static void on_head(void *context, const struct rollup_read *head)
     state->faulty = values->faulty;
     memcpy(state->cursor, values->cursor, sizeof state->cursor);
     state->is_ours = head->status == OK;
-    read_end(read, head->status == ERR_NOT_FOUND ? OK : head->status, &head->error);
+    state->is_wrapped = head->is_wrapped;
+    find_closure(read, head);
+    const bool is_known = head->status == ERR_NOT_FOUND || state->closed[0] != '\0';
+    read_end(read, is_known ? OK : head->status, &head->error);
 }
 
 static void on_finalized(void *context, const struct rollup_read *finalized)
 {
     struct read *read = context;
 
+    read->state.is_final_ours =
+        read->was_wrapped && finalized->is_wrapped && finalized->status == OK;
+    if (read->was_wrapped && !read->state.is_final_ours && finalized->status != ERR_IO) {
+        read_end(read, OK, NULL); /* it is from before the adoption, or of another committee */
+        return;
+    }
     read->state.finalized = finalized->values.applied;
     read->state.final_items = finalized->values.items;
     read_end(read, finalized->status, &finalized->error);
@@ -80,8 +108,10 @@ void rollup_state_read(struct rollup_client *client,
                        void *context,
                        int32_t level,
                        const char *hash,
-                       const struct rollup_source *source)
+                       const struct rollup_source *source,
+                       bool was_wrapped)
 {
+    const struct rollup_source unchecked = {.prefix = source->prefix};
     struct read *read = calloc(1, sizeof *read);
 
     CHECK(read != NULL);
@@ -90,8 +120,9 @@ void rollup_state_read(struct rollup_client *client,
     memcpy(read->state.hash, hash, strlen(hash) + 1);
     read->done = done;
     read->context = context;
+    read->was_wrapped = was_wrapped;
     read->left = 2;
     rollup_get_values(client, on_head, read, source, hash, HEAD_KEYS);
-    rollup_get_values(client, on_finalized, read, &(struct rollup_source){.prefix = source->prefix},
-                      "finalized", ROLLUP_APPLIED | ROLLUP_ITEMS);
+    rollup_get_values(client, on_finalized, read, was_wrapped ? source : &unchecked, "finalized",
+                      ROLLUP_APPLIED | ROLLUP_ITEMS);
 }

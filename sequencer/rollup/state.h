@@ -27,7 +27,21 @@ struct rollup_state {
     uint64_t skipped; /* transactions that trapped twice, ever */
     uint64_t faulty;
     uint8_t cursor[ROLLUP_CURSOR_BYTES];
+
+    /* The kernel runs a guest, and `applied` is what the guest has finished. */
+    bool is_wrapped;
+    bool is_final_ours; /* the finalized block has our chain too; else `finalized` is 0 */
+    char closed[256]; /* why the rollup takes none of our pre-blocks; "" if it does, or may soon */
 };
+
+/* The last pre-block whose pages the kernel has used and deleted. A wrapper is ahead of its guest. */
+static inline uint64_t rollup_state_consumed(const struct rollup_state *state)
+{
+    struct reader cursor = reader_make(state->cursor, sizeof state->cursor);
+
+    if (!state->is_wrapped) return state->applied;
+    return u64_min(u64_max(reader_u64_be(&cursor), state->applied), state->accepted);
+}
 
 /* Slots in the list of a publisher (/slots/P): 85 times first u64 | last u64 | published u32 | index u8 | ... of 24 bytes,
  * little-endian. */
@@ -37,7 +51,8 @@ struct rollup_state {
 #define ROLLUP_PATH_BYTES (DURABLE_PATH_BYTES_MAX + 1u)
 
 /* OK comes with a state, which is not `installed` before the kernel's first run. Otherwise `state` is NULL and `failure` is a
- * line; ERR_CONFIG means that the rollup is of another network or namespace. */
+ * line; ERR_CONFIG means that the rollup is of another network or namespace. A guest can change that at any time, so a rollup
+ * that is wrapped, or `was_wrapped` at an earlier head, is `closed` instead. */
 typedef void rollup_state_done(void *context,
                                enum status status,
                                const struct rollup_state *state,
@@ -47,6 +62,7 @@ void rollup_state_read(struct rollup_client *client,
                        void *context,
                        int32_t level,
                        const char *hash,
-                       const struct rollup_source *source);
+                       const struct rollup_source *source,
+                       bool was_wrapped);
 
 #endif

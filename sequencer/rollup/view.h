@@ -7,6 +7,7 @@
 struct rollup_view {
     struct rollup_client *client;
     const char *prefix; /* of the kernel's paths */
+    bool is_wrapped;    /* set before the first state, and then for good */
     bool has_address;
     uint8_t address[L1_HASH_BYTES];
     int32_t head_level;  /* of the newest head, which may be unread */
@@ -16,6 +17,7 @@ struct rollup_view {
     struct tezos_slots slots; /* constants.c writes it */
     bool has_state;
     struct rollup_state state; /* at the last head that was read */
+    char closed[256];          /* `closed` of a later head; there is no state meanwhile */
     bool stopped;              /* after an alarm, or while closing: start no request */
 };
 
@@ -24,6 +26,11 @@ static inline bool rollup_view_is_behind(const struct rollup_view *view)
 {
     return view->health.is_degraded || view->health.blocks_late > ROLLUP_HEALTH_LATE_MAX ||
            (int64_t)view->l1_level - view->head_level > ROLLUP_HEALTH_LATE_MAX;
+}
+
+static inline bool rollup_view_takes_posts(const struct rollup_view *view)
+{
+    return view->closed[0] == '\0' && !rollup_view_is_behind(view);
 }
 
 /* The mode to post in: the rollup's, or `inbox` while Tezos' constants leave it no usable slots. */

@@ -132,6 +132,11 @@ cluster_tests = {
   'cluster_rollup': ['rollup/rollup.py', 'cluster plain', 800],
   'cluster_upgrade': ['rollup/upgrade.py', 'cluster release waits', 800],
 
+  'wrapped_sequencer': ['wrapped/sequencer.py', 'cluster', 600, wrapped_guest],
+  'wrapped_sequencer_faults': ['wrapped/sequencer_cases.py slow preimage divergence', 'full plain', 1200, wrapped_guest],
+  'wrapped_sequencer_life': ['wrapped/sequencer_cases.py life pinned', 'full plain', 1200, wrapped_guest],
+  'wrapped_sequencer_modes': ['wrapped/sequencer_cases.py backlog inbox dal reveal', 'full plain', 1200, wrapped_guest],
+
   'libdsn_network': ['../clients_c/network.py', 'cluster plain', 400, [api_server, libdsn_probe]],
 }
 foreach name, row : cluster_tests

@@ -154,7 +154,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     static const struct config_list no_paths;
     bool ended = false;
 
-    rollup_state_read(NULL, on_state, &ended, 7, hash, &(struct rollup_source){.committee = NULL});
+    rollup_state_read(NULL, on_state, &ended, 7, hash, &(struct rollup_source){.committee = NULL},
+                      false);
     answer_all(data, size);
     CHECK(ended);
     ended = false;

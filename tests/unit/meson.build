@@ -71,6 +71,12 @@ foreach name : ['optimistic', 'replay', 'state_store']
     suite: 'unit', timeout: 120)
 endforeach
 
+test('sequencer_runner',
+  executable('test_runner', 'sequencer/ahead/test_runner.c', link_depends: wrapped_guest,
+    c_args: '-DGUEST="' + wrapped_guest.full_path() + '"',
+    include_directories: root, dependencies: [sequencer_dep, cmocka]),
+  suite: 'unit', timeout: 120)
+
 test('ipfs_roots',
   executable('test_ipfs_roots', 'observer/ipfs/test_ipfs_roots.c', link_with: observer_ipfs,
     c_args: '-DGOLDEN="' + meson.project_source_root() / 'tests/golden' + '"',

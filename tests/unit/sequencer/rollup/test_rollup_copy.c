@@ -159,6 +159,42 @@ static void test_other_kernels_and_faulty_nodes(void **unused)
     assert_false(copy(100, &own));
 }
 
+static void test_a_wrapped_kernel_is_copied_whole(void **unused)
+{
+    static const char *const paths[] = {"/top",
+                                        "/log/1/deep",
+                                        "/state/app/t/key/deep",
+                                        "/withdrawals/1",
+                                        "/sent/1",
+                                        "/dsn/out/7",
+                                        "/dsn/out/sent",
+                                        "/dsn/log/1",
+                                        "/dsnx/log/1/deep",
+                                        "/dsn/guest/dsn/log/1/deep",
+                                        "/dsn/guest/readonly/a",
+                                        "/dsn/sent/1",
+                                        "/readonly/a"};
+    struct digest expected, got;
+
+    (void)unused;
+    storage = durable_new();
+    for (size_t i = 0; i < sizeof paths / sizeof paths[0]; i++)
+        durable_set_number(storage, durable_path(paths[i]), i + 1);
+    calls_count = 0;
+    (void)rollup_copy_start(&(struct rollup_copy_options){
+        .block = "head", .kernel_state = &own, .is_wrapped = true, .done = on_done});
+    for (size_t i = 0; i < calls_count; i++)
+        if (calls[i].open) answer(&calls[i]);
+    durable_delete(storage, durable_path("/dsn/sent"));
+    durable_delete(storage, durable_path("/readonly"));
+    durable_hash(&expected, storage, durable_path(""));
+    durable_hash(&got, copied, durable_path(""));
+    assert_memory_equal(&expected, &got, sizeof got);
+    durable_close(storage);
+    durable_close(copied);
+    copied = NULL;
+}
+
 static bool count_item(void *context, const json_t *item)
 {
     (void)item;
@@ -192,6 +228,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_a_large_table_takes_two_requests),
         cmocka_unit_test(test_a_minute_of_spent_calls_takes_two_requests),
+        cmocka_unit_test(test_a_wrapped_kernel_is_copied_whole),
         cmocka_unit_test(test_other_kernels_and_faulty_nodes),
         cmocka_unit_test(test_array_syntax),
     };

@@ -1,0 +1,156 @@
+#include "sequencer/ahead/guest.h"
+
+#include <stdio.h>
+
+#include "common/log.h"
+#include "common/wrapped/wrapped.h"
+
+#define SETTINGS_PATH WRAPPED_PREFIX "/settings"
+
+static struct reader read_value(const struct durable *state, const char *path)
+{
+    struct bytes value;
+
+    (void)durable_value(&value, state, durable_path(path));
+    return reader_make(value.data, value.len);
+}
+
+static struct wrapped_progress read_progress(const struct durable *state)
+{
+    struct reader reader = read_value(state, WRAPPED_PROGRESS_PATH);
+    struct wrapped_progress progress = {0};
+
+    reader_copy(&reader, &progress, sizeof progress);
+    return progress;
+}
+
+/* ---- on the runner's thread ------------------------------------------------------------------ */
+
+static size_t reveal(void *preimages, uint8_t *ret_page, const struct digest *digest)
+{
+    return preimages == NULL ? 0 : preimages_get(preimages, ret_page, digest);
+}
+
+static void log_output(void *context, struct bytes text)
+{
+    (void)context;
+    while (text.len > 0 && text.data[text.len - 1] == '\n')
+        text.len--;
+    if (text.len > 0)
+        log_debug("kernel: %.*s", (int)u64_min(text.len, LOG_LINE_BYTES_MAX), text.data);
+}
+
+/* ---- on the loop ----------------------------------------------------------------------------- */
+
+static size_t count_chains(const struct durable *state)
+{
+    return durable_list_size(state, durable_path(WRAPPED_PREFIX "/chains"));
+}
+
+void guest_start(struct guest *guest, struct pvm_options *machine, struct durable *state)
+{
+    struct reader settings = read_value(state, SETTINGS_PATH);
+
+    guest->chains = count_chains(state);
+    guest->is_closed = false;
+    guest->obstacle[0] = '\0';
+    machine->reveal = reveal;
+    machine->debug = log_output;
+    machine->context = guest->preimages;
+    /* The machine waits for each preimage. DSN's own pages come as messages here, so the wrapper must not ask for them. */
+    if (reader_u8(&settings) == CONFIG_MODE_REVEAL)
+        durable_write(state, durable_path(SETTINGS_PATH), 0,
+                      (struct bytes){&(uint8_t){CONFIG_MODE_INBOX}, 1});
+}
+
+void guest_begin_run(struct guest *guest, struct pvm *pvm, runner_done *done, void *context)
+{
+    CHECK(guest->shadow == NULL);
+    guest->shadow = durable_snapshot(pvm_durable(pvm));
+    guest->additions = durable_new();
+    runner_start(guest->runner, pvm, done, context);
+}
+
+static void drop_shadow(struct guest *guest)
+{
+    durable_close(guest->shadow);
+    durable_close(guest->additions);
+    guest->shadow = guest->additions = NULL;
+}
+
+static void set_value(void *state, struct bytes path, struct bytes value)
+{
+    durable_set(state, path, value);
+}
+
+static const char *find_closure(const struct guest *guest, const struct durable *state)
+{
+    if ((read_progress(state).flags & WRAPPED_HAS_COMMITTEE) == 0)
+        return "the guest has installed a kernel that leaves DSN";
+    return count_chains(state) != guest->chains ? "the guest has installed another committee" : "";
+}
+
+bool guest_end_run(struct guest *guest, struct pvm *pvm, enum pvm_result result)
+{
+    struct durable *state = pvm_durable(pvm);
+    char line[sizeof guest->obstacle] = "", hex[2 * sizeof(struct digest) + 1];
+
+    durable_compare(NULL, guest->additions,
+                    &(struct durable_diff){.set = set_value, .context = state});
+    drop_shadow(guest);
+    (void)snprintf(line, sizeof line, "%s", find_closure(guest, state));
+    guest->is_closed = line[0] != '\0';
+    if (!guest->is_closed && result == PVM_WAITING) {
+        hex_encode(hex, pvm_missing(pvm)->bytes, sizeof(struct digest));
+        (void)snprintf(line, sizeof line, "the guest waits for the file 00%s in --preimages", hex);
+    }
+    if (line[0] != '\0' && strcmp(line, guest->obstacle) != 0) log_warn("optimistic: %s", line);
+    memcpy(guest->obstacle, line, sizeof line);
+    return line[0] == '\0';
+}
+
+void guest_close_machine(struct guest *guest, struct pvm *pvm)
+{
+    if (guest->shadow != NULL)
+        runner_abandon(guest->runner);
+    else
+        pvm_close(pvm);
+    drop_shadow(guest);
+}
+
+/* ---- reading a state ------------------------------------------------------------------------- */
+
+uint64_t guest_steps(const struct durable *state)
+{
+    const struct wrapped_progress progress = read_progress(state);
+
+    return progress.runs + progress.done;
+}
+
+static bool has_levels(const struct durable *state, const struct wrapped_progress *progress)
+{
+    struct reader tail = read_value(state, WRAPPED_PREFIX "/state/app/tail");
+
+    return progress->done < reader_u64(&tail);
+}
+
+bool guest_has_work(const struct durable *state)
+{
+    const struct wrapped_progress progress = read_progress(state);
+
+    return has_levels(state, &progress) || (progress.flags & WRAPPED_MAY_APPLY) != 0;
+}
+
+/* With an empty queue, the guest has had all that the cursor has passed, except for the transactions of an open entry. */
+bool guest_is_whole(const struct durable *state)
+{
+    const struct wrapped_progress progress = read_progress(state);
+    struct reader cursor = read_value(state, WRAPPED_PREFIX "/state/cursor");
+    struct reader results = read_value(state, WRAPPED_PREFIX "/state/results");
+
+    (void)reader_view(&cursor, sizeof(uint64_t) + 2 * sizeof(uint32_t));
+    const uint32_t transactions = reader_u32_be(&cursor); /* of the next pre-block */
+    (void)reader_view(&results, 2 * sizeof(uint64_t));
+    const uint64_t marked_items = reader_u64(&results);
+    return !has_levels(state, &progress) && transactions == 0 && marked_items == progress.items;
+}
