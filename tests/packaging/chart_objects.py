@@ -32,6 +32,7 @@ OCTEZ = {
     "dalNodeUrl": "http://dal.invalid:10732",
 }
 SNAPSHOT = "http://files.invalid/rollup.snapshot"
+CONTRACTS = ["KT18amZmM5W7qDWVt2pH6uj7sCEd3kbzLrHT", "KT1BEqzn5Wx8uJrZNvuS9DVHmLvG9td3fDLi"]
 LOCAL = ON | {"kind": "local", "kernelConfigMap": "kernel"}
 EVERYTHING = {
     "ipv6": True,
@@ -55,7 +56,12 @@ EVERYTHING = {
         "ipfsGateways": ["http://kubo.invalid:8080", "http://other.invalid:8080"],
         "peerUrls": ["http://other.invalid:8090"],
     },
-    "rollupNode": ON | {"octez": OCTEZ | {"snapshot": SNAPSHOT}, "allowFrom": [{"ipBlock": {"cidr": "192.0.2.0/24"}}]},
+    "rollupNode": ON
+    | {
+        "octez": OCTEZ | {"snapshot": SNAPSHOT, "outboxContracts": CONTRACTS},
+        "allowFrom": [{"ipBlock": {"cidr": "192.0.2.0/24"}}],
+        "preimagesClaim": "pages",
+    },
 }
 EXAMPLE = yaml.safe_load(manual("rollupNode:"))
 NO_MEMBER = {"node": {"enabled": False}, "keysSecret": ""}
@@ -63,7 +69,7 @@ RELEASES = [
     EVERYTHING,
     EXAMPLE,
     NO_MEMBER | {"observer": ON, "feeder": ON},
-    NO_MEMBER | {"sequencer": ON, "rollupNode": LOCAL},
+    NO_MEMBER | {"sequencer": ON, "rollupNode": LOCAL | {"preimagesClaim": "pages"}},
 ]
 WRONG = {
     **{f"{name}: ": {name: ""} for name in REQUIRED},
@@ -72,6 +78,7 @@ WRONG = {
     "proxy.tlsSecret": {"extraArgs": ["--tls-certificate", "/keys/tls.crt"]},
     "retainBytes": {"retainBytes": "much"},
     "snapshot": {"rollupNode": {"octez": {"snapshot": "rollup.snapshot"}}},
+    "outboxContracts": {"rollupNode": {"octez": {"outboxContracts": ["tz1"]}}},
     "rollupNamespace": {"rollupNamespace": 256},
     "replicaz": {"observer": {"replicaz": 2}},
     "replicas": {"observer": {"replicas": 0}},
@@ -191,6 +198,7 @@ def check_flags(cluster, objects):
         "--ipfs-api=http://kubo.invalid:5001",
         "--ipfs-gateway=http://kubo.invalid:8080,http://other.invalid:8080",
         "--publisher-url=http://acme-rollup:8933",
+        "--preimages=/preimages",
         f"--pages-dir={cluster.directory}/testnet/rollup-node/wasm_2_0_0",
     }
     check(wanted <= set(given), f"missing: {wanted - set(given)}")
@@ -203,6 +211,8 @@ def check_octez(cluster, objects):
     for container, port in (node, 9933), (publisher, 9934):
         settings = {item["name"]: item["value"] for item in container["env"]}
         check(settings["SNAPSHOT"] == SNAPSHOT, settings)
+        check(settings["OUTBOX_CONTRACTS"] == ",".join(CONTRACTS), settings)
+        check(settings["PREIMAGES"] in (mount["mountPath"] for mount in container["volumeMounts"]), settings)
         for name in settings.keys() - {"HOME"}:
             check(f"${{{name}" in script, f"the operator script does not read {name}")
         check(container["args"] == [f"run_{container['name']}", "--metrics-addr", f"0.0.0.0:{port}"], container["args"])

@@ -153,6 +153,9 @@ rollupNode:
   port: 8932
   # For local: a ConfigMap with the packed kernel.wasm. For octez: one with an installer's pages, if it has any.
   kernelConfigMap: ""
+  # For a wrapped kernel: a PersistentVolumeClaim with the pages that its guest reveals, and with those of an installer that
+  # exceed a ConfigMap's 1 MiB. The rollup node copies them at its start. The sequencer reads them too, so use ReadOnlyMany.
+  preimagesClaim: ""
   # Also given to the sequencer.
   batchingKeys: 1
   octez:
@@ -168,6 +171,8 @@ rollupNode:
     dalNodeUrl: ""
     # The URL of a rollup node's snapshot, or its path in the pod. Only a node without state imports it.
     snapshot: ""
+    # For a wrapped kernel: the KT1 addresses whose outbox messages the node executes. Empty: any entrypoint `withdraw`.
+    outboxContracts: []
   # The RPC spends the operator's tez. A NetworkPolicy admits the sequencer, the members of `network`, and these peers.
   allowFrom: []
   storage: {size: 100Gi, className: ""}

@@ -36,6 +36,8 @@ env:
         "DAL_NODE_URI" $octez.dalNodeUrl
         "SNAPSHOT" ($octez.snapshot | default "")
         "FEEDER_URI" .feederUrl
+        "PREIMAGES" (ternary "" "/preimages" (empty .node.preimagesClaim))
+        "OUTBOX_CONTRACTS" (join "," $octez.outboxContracts)
         "RPC_ADDR" "0.0.0.0"
         "RPC_PORT" .node.port
         "PUBLISHER_PORT" (add1 .node.port) }}

@@ -69,6 +69,20 @@ volumeMounts:
 {{- end }}
 {{- end }}
 
+{{/* These two take the values of rollupNode. */}}
+{{- define "dsn.preimagesMount" -}}
+{{- if .preimagesClaim }}
+- {name: preimages, mountPath: /preimages, readOnly: true}
+{{- end }}
+{{- end }}
+
+{{- define "dsn.preimagesVolume" -}}
+{{- with .preimagesClaim }}
+- name: preimages
+  persistentVolumeClaim: {claimName: {{ quote . }}, readOnly: true}
+{{- end }}
+{{- end }}
+
 {{/* Takes the name of a port. */}}
 {{- define "dsn.probes" -}}
 startupProbe:

@@ -17,6 +17,16 @@ spec:
   # Two nodes with the same L1 keys would send conflicting operations.
   replicas: 1
   {{- include "dsn.part.statefulSetSpec" $part | nindent 2 }}
+      {{- if and $node.enabled (not $isOctez) $node.preimagesClaim }}
+      initContainers:
+        - name: preimages
+          {{- include "dsn.container" . | nindent 10 }}
+          command: [sh, -ec, "mkdir -p {{ $pages }}; find /preimages -maxdepth 1 -name '00*' -exec cp -f -t {{ $pages }} {} +"]
+          resources: {{ toJson $node.resources }}
+          volumeMounts:
+            - {name: data, mountPath: /data}
+            {{- include "dsn.preimagesMount" $node | indent 12 }}
+      {{- end }}
       containers:
         {{- range $name, $port := omit $ports "feeder" }}
         - name: {{ $name }}
@@ -55,6 +65,7 @@ spec:
             {{- if $isOctez }}
             - {name: wallet, mountPath: /wallet, readOnly: true}
             - {name: tmp, mountPath: /tmp}
+            {{- include "dsn.preimagesMount" $node | indent 12 }}
             {{- end }}
         {{- end }}
         {{- if $feeder.enabled }}
@@ -81,6 +92,7 @@ spec:
         {{- end }}
       volumes:
         {{- include "dsn.volumes" . | nindent 8 }}
+        {{- include "dsn.preimagesVolume" $node | indent 8 }}
         {{- with $node.kernelConfigMap }}
         - name: kernel
           configMap: {name: {{ quote . }}}

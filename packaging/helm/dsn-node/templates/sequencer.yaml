@@ -29,6 +29,7 @@ spec:
                   "rollup-node-url" (include "dsn.rollupUrl" . | required "rollupNode.url: the sequencer needs it, or rollupNode.enabled")
                   "publisher-url" $publisherUrl
                   "batching-keys" .Values.rollupNode.batchingKeys
+                  "preimages" (ternary "" "/preimages" (empty .Values.rollupNode.preimagesClaim))
                   "l1-node-url" .Values.rollupNode.octez.nodeUrl
                   "trusted-proxy" $sequencer.trustedProxy) | indent 12 }}
             {{- include "dsn.extraArgs" $sequencer | indent 12 }}
@@ -37,7 +38,9 @@ spec:
           {{- include "dsn.probes" "http" | nindent 10 }}
           resources: {{ toJson $sequencer.resources }}
           {{- include "dsn.mounts" . | nindent 10 }}
+            {{- include "dsn.preimagesMount" .Values.rollupNode | indent 12 }}
       volumes: {{- include "dsn.volumes" . | nindent 8 }}
+        {{- include "dsn.preimagesVolume" .Values.rollupNode | indent 8 }}
 ---
 # A sequencer that cannot post is not ready, but still answers reads.
 {{ include "dsn.part.service" $part }}
