@@ -132,6 +132,7 @@ cluster_tests = {
   'cluster_rollup': ['rollup/rollup.py', 'cluster plain', 800],
   'cluster_upgrade': ['rollup/upgrade.py', 'cluster release waits', 800],
 
+  'wrapped_readers': ['wrapped/readers.py tenant retention slow', 'full release', 1800, wrapped_guest],
   'wrapped_sequencer': ['wrapped/sequencer.py', 'cluster', 600, wrapped_guest],
   'wrapped_sequencer_faults': ['wrapped/sequencer_cases.py slow preimage divergence', 'full plain', 1200, wrapped_guest],
   'wrapped_sequencer_life': ['wrapped/sequencer_cases.py life pinned', 'full plain', 1200, wrapped_guest],
