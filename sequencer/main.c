@@ -44,6 +44,7 @@ struct program {
     bool temporary; /* it is removed at the end */
     char kernel[2048];
     bool is_built;             /* and not packed: --kernel is under construction */
+    bool is_wrapped;           /* that one */
     struct mock_kernel *watch; /* of it */
     struct engine *compiler;   /* of its next version, or NULL */
     bool again;                /* there is a new one */
@@ -219,14 +220,17 @@ static enum status compile_kernel(struct program *program,
     return status;
 }
 
-static enum status pack_mock_kernel(const struct program *program, struct error_line *error)
+static enum status pack_mock_kernel(struct program *program, struct error_line *error)
 {
     const struct settings *settings = &program->settings;
     const struct config_namespace ns =
         pack_namespace(&program->network.first.committee, (namespace_t)settings->namespace);
+    const struct mock_kernel_source source = {program->is_built ? settings->kernel : NULL,
+                                              settings->parameters, settings->setup,
+                                              settings->kernel_state.count > 0};
 
-    return mock_kernel_pack(program->kernel, program->is_built ? settings->kernel : NULL,
-                            settings->parameters, program->start, ns, error);
+    return mock_kernel_pack(&program->is_wrapped, program->kernel, &source, program->start, ns,
+                            error);
 }
 
 /* Which packed kernel belongs here, if any; the mocks need one. */
@@ -244,6 +248,8 @@ static enum status open_kernel(struct program *program, struct error_line *error
         status = compile_kernel(program, "--next-kernel", settings->next_kernel, error);
     if (status != OK) return status;
     program->is_built = settings->mock_rollup && mock_kernel_is_built(settings->kernel);
+    if (is_set(settings->setup) && !program->is_built)
+        return error_line_set(error, ERR_CONFIG, "%s, with --mock-rollup", MOCK_KERNEL_NO_SETUP);
     if (is_set(settings->kernel) && !program->is_built) {
         snprintf(program->kernel, sizeof program->kernel, "%s", settings->kernel);
     } else {
@@ -268,6 +274,7 @@ static enum status open_mock_rollup(struct program *program,
                  .kernel = program->kernel,
                  .kernel_cache = program->kernel_cache,
                  .preimages = is_set(settings->preimages) ? settings->preimages : NULL,
+                 .logs_debug = program->is_wrapped,
                  .ledger.cement_levels = ROLLUP_FINALITY,
                  .batching_keys = settings->batching_keys},
         .address = {"127.0.0.1", (uint16_t)settings->mock_rollup_port},
@@ -401,6 +408,7 @@ static enum status open_program(void *context, struct event_base *base, struct e
     if (status == OK) status = open_rollup(program, &options, error);
     if (status == OK) status = open_l1(program, &options, error);
     if (status != OK) return status;
+    if (program->is_wrapped) options.kernel_is_pinned = false; /* its author tries upgrades */
     options.consensus = program->consensus;
     options.balance = program->balance;
     options.preimages = program->preimages;

@@ -73,6 +73,9 @@ static const struct config_field fields[] = {
      "with --mock-rollup: parameters for the application in an unpacked --kernel, in hex, at most "
      "63 bytes",
      0},
+    {"setup", CONFIG_STRING, FIELD(setup), "", 0, 0, NULL,
+     "with --mock-rollup: file of first values for a --kernel that is not DSN's, which it wraps",
+     0},
     {"data_dir", CONFIG_STRING, FIELD(data_dir), "", 0, 0, NULL,
      "directory of the optimistic state, outcomes, compiled kernels and mocks; default: nothing is "
      "kept",

@@ -33,6 +33,7 @@ struct settings {
     struct config_list kernel_state;
     char *preimages;
     char *parameters;
+    char *setup;
     char *data_dir;
     uint64_t outcome_bytes;
     uint64_t block_time;

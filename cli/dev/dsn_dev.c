@@ -14,6 +14,10 @@
 #define STOP_TIMEOUT_US  10000000u /* from SIGTERM to SIGKILL */
 #define NOTICE_AFTER_US  15000000u /* a start that takes longer says what it waits for */
 
+/* Of the simulated L1, where every address exists. */
+#define ANY_CONTRACT "KT18amZmM5W7qDWVt2pH6uj7sCEd3kbzLrHT"
+#define ANY_ACCOUNT  "tz1KqTpEZ7Yob7QbPE4Hy4Wo8fHG8LhKxZSx"
+
 struct service {
     struct child child;
     struct address http;
@@ -181,6 +185,17 @@ static enum status start_committee(struct dev *dev, struct error_line *error)
     return status == OK ? workspace_complete(workspace, error) : status;
 }
 
+static void suggest_commands(const struct plan *plan, const char *observer)
+{
+    log_info("dev: the kernel runs wrapped; its debug output appears here when L1 has run it");
+    log_info("dev: to submit:   curl --data-binary MESSAGE http://%s/v1/transactions", observer);
+    log_info("dev: to read:     curl 'http://%s/v1/state?path=/PATH'", observer);
+    log_info("dev: to transfer: curl http://127.0.0.1:%u/l1/transfer --data '{\"sender\": "
+             "\"" ANY_CONTRACT "\", \"source\": \"" ANY_ACCOUNT
+             "\", \"data\": \"MICHELINE_IN_HEX\"}'",
+             plan->rollup_port);
+}
+
 /* Only the URL goes to stdout, so that a script can wait for that line. */
 static void announce(const struct dev *dev, const struct address *observer)
 {
@@ -191,6 +206,7 @@ static void announce(const struct dev *dev, const struct address *observer)
              dev->workspace.is_new ? "created" : "resumed", dev->workspace.nodes,
              dev->workspace.path, dev->plan.sequencer_port, dev->plan.rollup_port);
     address_format(text, observer);
+    if (plan_has_guest(&dev->plan)) suggest_commands(&dev->plan, text);
     printf("http://%s\n", text);
     (void)fflush(stdout);
 }

@@ -2,7 +2,10 @@
 
 #include <errno.h>
 #include <inttypes.h>
+#include <stdlib.h>
 #include <unistd.h>
+
+#include "rollup-kernel/host/host.h"
 
 #define LOOPBACK "127.0.0.1"
 
@@ -15,12 +18,18 @@ static const struct config_field fields[] = {
      "directory for keys, data and logs; created if missing, else resumed", 'd'},
     {"kernel", CONFIG_STRING, AT(kernel), "", 0, 0, NULL,
      "your unpacked kernel.wasm, which gets all transactions again at each start and whenever the "
-     "file changes; empty: the built-in kernel",
+     "file changes; one that is not DSN's is wrapped; empty: the built-in kernel",
      'k'},
     {"parameters", CONFIG_STRING, AT(parameters), "", 0, 0, NULL,
      "parameters for the application in --kernel, in hex, at most 63 bytes", 0},
     {"kernel_state", CONFIG_LIST, AT(kernel_state), "", 0, 0, NULL,
      "storage paths of a --kernel that links libdsn_kernel.a, the library's prefix first", 0},
+    {"setup", CONFIG_STRING, AT(setup), "", 0, 0, NULL,
+     "first values of a --kernel that is not DSN's, in a setup file of smart-rollup-installer", 0},
+    {"preimages", CONFIG_STRING, AT(preimages), "", 0, 0, NULL,
+     "directory of the pages that such a kernel reveals, named by their hash in hex; empty: "
+     "preimages in --data-dir",
+     0},
     {"nodes", CONFIG_U32, AT(nodes), "0", 0, WORKSPACE_NODES_MAX, NULL,
      "number of members; 0: as many as the directory has, or four in a new one", 'n'},
     {"namespace", CONFIG_U32, AT(namespace), "0", 0, NAMESPACES_MAX - 1, NULL,
@@ -57,7 +66,24 @@ enum status plan_check_flags(const struct plan *plan, struct error_line *error)
     if (plan->kernel[0] == '\0' && (plan->parameters[0] != '\0' || plan->kernel_state.count > 0))
         return error_line_set(error, ERR_CONFIG, "%s: only with --kernel",
                               plan->parameters[0] != '\0' ? "--parameters" : "--kernel-state");
+    if (plan->kernel[0] == '\0' && (plan->setup[0] != '\0' || plan->preimages[0] != '\0'))
+        return error_line_set(error, ERR_CONFIG, "%s: only with --kernel",
+                              plan->setup[0] != '\0' ? "--setup" : "--preimages");
     return OK;
+}
+
+bool plan_has_guest(const struct plan *plan)
+{
+    struct error_line ignored; /* the sequencer reports it */
+    uint8_t *data;
+    size_t len;
+
+    if (plan->kernel_state.count > 0 || kernel_file_read(&data, &len, plan->kernel, &ignored) != OK)
+        return false;
+    const struct bytes wasm = {data, len};
+    const bool has_guest = pack_is_wrapped(wasm) || pack_is_foreign(wasm);
+    free(data);
+    return has_guest;
 }
 
 static uint32_t node_port(const struct plan *plan, uint32_t node, enum node_port port)
@@ -211,6 +237,11 @@ struct address plan_sequencer(struct child *ret,
     child_add(ret, "--block-time=%" PRIu64 "us", plan->block_time);
     child_add(ret, "--kernel=%s", plan->kernel);
     child_add(ret, "--parameters=%s", plan->parameters);
+    if (plan->setup[0] != '\0') child_add(ret, "--setup=%s", plan->setup);
+    if (plan->preimages[0] != '\0')
+        child_add(ret, "--preimages=%s", plan->preimages);
+    else if (plan_has_guest(plan))
+        child_add(ret, "--preimages=%s/preimages", workspace->path);
     for (size_t i = 0; i < plan->kernel_state.count; i++)
         child_add(ret, "--kernel-state=%s", plan->kernel_state.items[i]);
     return client_address(plan, plan->sequencer_port);

@@ -12,6 +12,8 @@ struct plan {
     char *data_dir;
     char *kernel;
     char *parameters;
+    char *setup;
+    char *preimages;
     struct config_list kernel_state;
     uint32_t nodes;
     uint32_t namespace;
@@ -27,6 +29,9 @@ extern const struct config_program plan_program;
 
 /* ERR_CONFIG with a line. */
 enum status plan_check_flags(const struct plan *plan, struct error_line *error);
+
+/* True if --kernel is wrapped, or will be. */
+bool plan_has_guest(const struct plan *plan);
 
 /* ERR_IO with a line that names a busy port and the flag that moves it. */
 enum status plan_check_ports(const struct plan *plan, uint32_t nodes, struct error_line *error);

@@ -51,38 +51,83 @@ static enum status write_packed(const char *packed,
     return written;
 }
 
-enum status mock_kernel_pack(const char *packed,
-                             const char *kernel,
-                             const char *parameters,
+/* Replaces `*data`. */
+static enum status wrap(uint8_t **data,
+                        size_t *len,
+                        const struct mock_kernel_source *source,
+                        struct error_line *error)
+{
+    struct wrap_request request = {.steps = WRAPPED_STEPS, .level_seconds = WRAPPED_LEVEL_SECONDS};
+    struct error_line reason;
+    uint8_t *guest = *data, *setup = NULL;
+
+    if (source->setup[0] != '\0' &&
+        wrap_read_setup(&setup, &request.setup.len, source->setup, &reason) != OK)
+        return error_line_set(error, ERR_CONFIG, "--setup: %s", reason.text);
+    request.setup.data = setup;
+    const enum status status =
+        wrap_kernel(data, len, (struct bytes){guest, *len}, &request, &reason);
+    free(setup);
+    if (status != OK)
+        return error_line_set(error, ERR_CONFIG, "--kernel: %s: %s", source->kernel, reason.text);
+    free(guest);
+    return OK;
+}
+
+static enum status set_application(struct config *config,
+                                   struct bytes wasm,
+                                   const char *parameters,
+                                   struct error_line *error)
+{
+    if (pack_is_wrapped(wasm)) {
+        pack_wrapped(config, BRIDGE_TIMEOUT);
+        if (parameters[0] == '\0') return OK;
+        return error_line_set(error, ERR_CONFIG,
+                              "--parameters: not for a kernel that is not DSN's; see --setup");
+    }
+    if (!pack_own_application(config, parameters))
+        return error_line_set(error, ERR_CONFIG, "--parameters: expected hex of at most %zu bytes",
+                              sizeof config->application - 1);
+    config->has_bridge = true; /* any address will do: the mock is its own L1 */
+    config->bridge.timeout = BRIDGE_TIMEOUT;
+    if (pack_is_stock_kernel(wasm)) {
+        config->has_bridge = false;
+        config->application[0] = CONFIG_APPLICATION_LOG;
+        config->application_len = 1;
+    }
+    return OK;
+}
+
+enum status mock_kernel_pack(bool *ret_is_wrapped,
+                             const char *packed,
+                             const struct mock_kernel_source *source,
                              const struct committee *committee,
                              struct config_namespace ns,
                              struct error_line *error)
 {
     static struct config config;
+    enum status status = OK;
+    uint8_t *data;
+    size_t len;
 
     config = (struct config){.committee = *committee,
                              .namespace = ns,
                              .application_len = 1,
                              .application = {CONFIG_APPLICATION_LOG}};
-    if (kernel == NULL) {
+    if (source->kernel == NULL) {
+        *ret_is_wrapped = false;
         if (access(packed, F_OK) == 0) return OK;
         return write_packed(packed, engine_builtin_wasm(), &config, error);
     }
-    if (!pack_own_application(&config, parameters))
-        return error_line_set(error, ERR_CONFIG, "--parameters: expected hex of at most %zu bytes",
-                              sizeof config.application - 1);
-    config.has_bridge = true; /* any address will do: the mock is its own L1 */
-    config.bridge.timeout = BRIDGE_TIMEOUT;
-    uint8_t *data;
-    size_t len;
-    if (kernel_file_read(&data, &len, kernel, error) != OK) return ERR_CONFIG;
+    if (kernel_file_read(&data, &len, source->kernel, error) != OK) return ERR_CONFIG;
+    if (!source->is_custom && pack_is_foreign((struct bytes){data, len}))
+        status = wrap(&data, &len, source, error);
+    else if (source->setup[0] != '\0')
+        status = error_line_set(error, ERR_CONFIG, "%s", MOCK_KERNEL_NO_SETUP);
     const struct bytes wasm = {data, len};
-    if (pack_is_stock_kernel(wasm)) {
-        config.has_bridge = false;
-        config.application[0] = CONFIG_APPLICATION_LOG;
-        config.application_len = 1;
-    }
-    const enum status status = write_packed(packed, wasm, &config, error);
+    if (status == OK) status = set_application(&config, wasm, source->parameters, error);
+    if (status == OK) status = write_packed(packed, wasm, &config, error);
+    if (status == OK) *ret_is_wrapped = pack_is_wrapped(wasm);
     free(data);
     return status;
 }

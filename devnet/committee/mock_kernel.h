@@ -1,5 +1,6 @@
 /* The kernel of --mock-rollup when nobody packed one: it is packed here, for the committee of the mocks. It is that of this
- * build, or, under construction, one that was built with an application of its own (rollup-kernel/application/application.mk).
+ * build, or, under construction, one that was built with an application of its own (rollup-kernel/application/application.mk),
+ * or one that knows nothing of DSN, which is wrapped first.
  * That one is originated anew at each start, and whenever its file has changed: it applies the certified transactions, and
  * what came through its bridge, from the first on. */
 #ifndef DEVNET_COMMITTEE_MOCK_KERNEL_H
@@ -14,11 +15,19 @@ struct mock_kernel;
 /* Whether the file is a kernel that is not packed. */
 bool mock_kernel_is_built(const char *kernel);
 
-/* Writes the file `packed`. `kernel` is one as it was built, and `parameters` its application's as hex; or NULL, for that of
- * this build, which is written once. ERR_CONFIG or ERR_IO with a line. */
-enum status mock_kernel_pack(const char *packed,
-                             const char *kernel,
-                             const char *parameters,
+#define MOCK_KERNEL_NO_SETUP "--setup: only for a --kernel that is not DSN's, and not wrapped yet"
+
+struct mock_kernel_source {
+    const char *kernel;     /* as it was built; NULL: that of this build, which is written once */
+    const char *parameters; /* of its application, in hex */
+    const char *setup;      /* file with the first values of a kernel that is wrapped here, or "" */
+    bool is_custom;         /* it links libdsn_kernel.a */
+};
+
+/* Writes the file `packed`. ERR_CONFIG or ERR_IO with a line. */
+enum status mock_kernel_pack(bool *ret_is_wrapped,
+                             const char *packed,
+                             const struct mock_kernel_source *source,
                              const struct committee *committee,
                              struct config_namespace ns,
                              struct error_line *error);

@@ -124,6 +124,12 @@ bool pack_is_stock_kernel(struct bytes wasm)
            memmem(wasm.data, wasm.len, own, sizeof own - 1) == NULL;
 }
 
+bool pack_is_foreign(struct bytes wasm)
+{
+    return !pack_is_wrapped(wasm) && !(has_text(wasm, "no config") && has_text(wasm, "/accepted") &&
+                                       has_text(wasm, "/authorities"));
+}
+
 bool pack_own_application(struct config *config, const char *parameters)
 {
     const size_t digits = strlen(parameters);

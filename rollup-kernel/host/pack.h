@@ -54,6 +54,9 @@ void pack_wrapped(struct config *config, uint32_t timeout);
  * line "no config", and only one with its own application links the bridge, with its storage path. */
 bool pack_is_stock_kernel(struct bytes wasm);
 
+/* True for a module that has none of DSN's code, so that only wrap_kernel can put it behind DSN. */
+bool pack_is_foreign(struct bytes wasm);
+
 /* Who may publish slots: tz1 to tz5 addresses as L1 writes them. ERR_MALFORMED. */
 enum status pack_read_publisher(uint8_t ret_publisher[PUBLISHER_BYTES], const char *text);
 void pack_write_publisher(char ret_text[BASE58_TEXT_MAX], const uint8_t publisher[PUBLISHER_BYTES]);

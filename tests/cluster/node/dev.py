@@ -21,6 +21,7 @@ def refusals(start, data):
             fails(start(base=base), 1, f"127.0.0.1:{base + offset}", "in use", flag)
     fails(start("--kernel", data / "absent.wasm"), 2, "--kernel", "No such file")
     fails(start("--parameters", "00"), 2, "only with --kernel")
+    fails(start("--setup", "setup.yaml"), 2, "--setup", "only with --kernel")
 
     foreign = data.parent / "foreign"
     (foreign / "node-1").mkdir(parents=True)
