@@ -1,35 +1,16 @@
 #!/usr/bin/env python3
 """The token in Rust: the same bytes from two folders, and a deposit, a transfer and a withdrawal on a rollup."""
 
-import os
 import pathlib
-import shutil
-import subprocess
-import sys
 
 from terminal import Terminal
+from toolchain import find_rust
 
 # isort: split
 from tests.lib.harness import check, main
 
 SOURCE = pathlib.Path(__file__).resolve().parents[2]
 USER = "tz1KqTpEZ7Yob7QbPE4Hy4Wo8fHG8LhKxZSx"
-
-
-def find_rust(build):
-    """Debian's, or conda-forge's of the version in RUST_VERSION."""
-    version = os.environ.get("RUST_VERSION")
-    if not version:
-        return "/usr/bin"
-    folder = build / f"tests/rust-{version}"
-    if not (folder / "bin/cargo").exists():
-        if not shutil.which("micromamba"):
-            print(f"SKIPPED: no micromamba to install Rust {version}")
-            sys.exit(77)
-        packages = ["rust", "rust-std-wasm32-unknown-unknown", f"rust-std-{os.uname().machine}-unknown-linux-gnu"]
-        subprocess.run(["micromamba", "create", "-q", "-y", "-p", folder, "--no-deps", "--override-channels",
-                        "-c", "conda-forge", *(f"{name}={version}" for name in packages)], check=True)
-    return folder / "bin"
 
 
 def build_token(terminal, folder):

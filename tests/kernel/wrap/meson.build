@@ -22,5 +22,15 @@ test_wrap_generated = executable('test_wrap_generated', 'generate.c', 'test_gene
 test('kernel_wrap_generated', test_wrap_generated, args: ['1', '3'], suite: 'kernel', timeout: 300)
 test('kernel_wrap_generated_long', test_wrap_generated, args: ['4', '200'], suite: 'full', timeout: 1800)
 
-test('kernel_wrap_compare', executable('wrap_compare', 'compare.c', dependencies: wrap_twin_dep),
+wrap_compare = executable('wrap_compare', 'compare.c', dependencies: wrap_twin_dep)
+test('kernel_wrap_compare', wrap_compare,
   args: [wrap_guests[0], files('example.txt')], suite: 'kernel', timeout: 120)
+
+# examples/guest, as its author runs it. These are declared here because they need wrap_compare.
+if get_option('b_sanitize') == 'none'
+  guest_programs = [dsn_tool, dsn_node, dsn_observer, dsn_sequencer]
+  test('application_guest', find_program('../../application/guest.py'), args: ['--build', meson.project_build_root()],
+    depends: guest_programs + [wrap_compare], suite: 'cluster', timeout: 600)
+  test('application_guest_upgrades', find_program('../../application/guest_upgrades.py'), args: ['--build', meson.project_build_root()],
+    env: {'RUST_VERSION': '1.96.0'}, depends: guest_programs, suite: 'full', timeout: 600)
+endif
