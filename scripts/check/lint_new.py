@@ -6,9 +6,6 @@
   lint_new.py rust [FILE...]     clippy
   lint_new.py tidy [FILE...]     clang-tidy, with the compiler flags of $BUILD (default: build/release)
 
-With TEST_SHORT set, as under `make test`, clang-tidy checks only the files that changed in the last RECENT_COMMITS
-commits or since. Without that much git history it checks all.
-
 `scripts/setup.sh lint` installs the tools.
 """
 
@@ -23,7 +20,6 @@ import tempfile
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 TOOLS = "build/lint-tools"
-RECENT_COMMITS = 50
 TSC_OPTIONS = {"noEmit": True, "allowJs": True, "checkJs": True, "strict": True, "target": "es2022", "module": "es2022",
                "moduleResolution": "bundler", "types": ["node"],
                "paths": {"dsn": [f"{ROOT}/clients/js/index.d.ts"], "*": [f"{ROOT}/{TOOLS}/node_modules/*"]},
@@ -70,16 +66,6 @@ def new_files() -> list[str]:
         if len(namesakes) == 1:
             new -= namesakes
     return sorted(new)
-
-
-def recently_changed(files: list[str]) -> list[str]:
-    if not os.path.exists(".git"):
-        return files
-    changed = run("git", "diff", "--name-only", "-z", f"HEAD~{RECENT_COMMITS}", "--")
-    if changed.returncode != 0:
-        return files
-    untracked = run("git", "ls-files", "-z", "--others", "--exclude-standard")
-    return sorted(set(files) & set((changed.stdout + untracked.stdout).split("\0")))
 
 
 def outside_tests(files: list[str]) -> list[str]:
@@ -175,8 +161,6 @@ def main() -> int:
     chosen = {os.path.relpath(path, ROOT) for path in sys.argv[2:]}
     os.chdir(ROOT)
     files = [path for path in new_files() if re.search(suffix, path) and (not chosen or path in chosen)]
-    if check is check_c and os.environ.get("TEST_SHORT") and not chosen:
-        files = recently_changed(files)
     good = not files or check(files)
     print(f"lint: {sys.argv[1]}: checked {len(files)} files")
     return 0 if good else 1
