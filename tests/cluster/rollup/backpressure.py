@@ -61,7 +61,10 @@ class World:
         return json.loads(ask(self.sequencer + "/status")[1])
 
     def submit(self, server, size):
-        answer = post(server + "/v1/transactions", b"j" + os.urandom(size - 1))
+        transaction = b"j" + os.urandom(size - 1)
+        answer = post(server + "/v1/transactions", transaction)
+        if answer[0] == 504:  # the server had not yet seen that a member was killed, and sent it there
+            answer = post(server + "/v1/transactions", transaction)
         check(answer[0] in (200, 429), str(answer[:2]))
         self.acknowledged += answer[0] == 200
         return answer
