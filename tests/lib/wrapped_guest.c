@@ -12,7 +12,7 @@
  *   w PATH 00 VALUE */
 #include "rollup-kernel/kernel/host.h"
 
-#define TEXT(text) text, sizeof text - 1
+#define TEXT(text) text, sizeof(text) - 1
 #define HASH_BYTES 33
 
 static uint8_t message[HOST_MESSAGE_BYTES_MAX + 1], page[4096], hashes[4096];

@@ -46,8 +46,8 @@ static const char *const forms[] = {
     "N if E N br_table T T T end E",
     "N i32.const 3 i32.eq if E return end E",
     "N i32.const 61 i32.rem_u i32.const 7 i32.eq if unreachable end E",
-    "loop (result i64) E global.get $fuel i32.const 1 i32.sub global.set $fuel global.get $fuel "
-    "i32.const 0 i32.gt_s br_if 0 end",
+    ("loop (result i64) E global.get $fuel i32.const 1 i32.sub global.set $fuel global.get $fuel "
+     "i32.const 0 i32.gt_s br_if 0 end"),
     "N i32.const 255 i32.and i64.load offset=2048",
     "N i32.const 255 i32.and E i64.store32 offset=2048 E",
     "i32.const 2048 N N i32.const 63 i32.and memory.fill E",
