@@ -52,7 +52,7 @@ class Operator:
     def start(self, command, *flags):
         process = self.l1.spawn(f"{self.name}-{command}", *SCRIPT, command, *flags, **self.settings)
         node = self.node if command == "run_node" else self.publisher
-        self.l1.wait(lambda: node.value("/settings"), f"{command}: the kernel runs")
+        self.l1.wait(lambda: node.value("/settings") or node.value("/dsn/settings"), f"{command}: the kernel runs")
         return process
 
 
