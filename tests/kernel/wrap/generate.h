@@ -1,5 +1,5 @@
 /* Random guests. Each has many small programs, and writes their results to storage as they come, so that the place of a trap shows.
- * None does what the wrapper's README lists as an exception, and each run ends. */
+ * None does what docs/build/wrap.md lists as an exception, and each run ends. */
 #ifndef TESTS_KERNEL_WRAP_GENERATE_H
 #define TESTS_KERNEL_WRAP_GENERATE_H
 
