@@ -20,6 +20,7 @@ from tests.lib.sandbox import COMMITMENT_LEVELS, get, request
 from tokens import tokens
 from transfers import transfers
 from wrapped import wrapped
+from wrapped_pace import wrapped_pace
 
 LOG_STATE = "/state", "/blocks", "/head", "/index", "/epoch", "/authorities"
 # Past the decoding, linking and initialization of the kernel, and early enough for Octez to replay quickly.
@@ -310,4 +311,4 @@ def refutation(world):
 SCENARIOS = {each.__name__: each
              for each in (inbox, sustained, reveal, ipfs, dal, bridge, contracts, payments, tokens, transfers, upgrade,
                           bridge_74df9e1, bridge_0c1eeabe, namespace, refutation, bonds, planted,
-                          large_slots, ignored_slots, manual, wrapped)}
+                          large_slots, ignored_slots, manual, wrapped, wrapped_pace)}
