@@ -1,0 +1,78 @@
+/* A client's channel. It connects when a call finds it without a connection. */
+#include <grpc/grpc_security.h>
+#if __has_include(<grpc/credentials.h>)
+#include <grpc/credentials.h>
+#endif
+#include <stdlib.h>
+
+#include "tests/system/links/grpc/internal.h"
+
+#define TARGET_PREFIX "dns:///"
+
+/* gRPC's declaration is no prototype. */
+grpc_channel_credentials *grpc_insecure_credentials_create(void);
+grpc_channel_credentials *grpc_insecure_credentials_create(void)
+{
+    static char nothing;
+
+    return (grpc_channel_credentials *)&nothing;
+}
+
+void grpc_channel_credentials_release(grpc_channel_credentials *credentials)
+{
+    (void)credentials;
+}
+
+grpc_channel *grpc_lame_client_channel_create(const char *target,
+                                              grpc_status_code code,
+                                              const char *text)
+{
+    grpc_channel *channel = calloc(1, sizeof *channel);
+
+    (void)target, (void)code, (void)text;
+    CHECK(channel != NULL);
+    return channel;
+}
+
+grpc_channel *grpc_channel_create(const char *target,
+                                  grpc_channel_credentials *credentials,
+                                  const grpc_channel_args *arguments)
+{
+    grpc_channel *channel = calloc(1, sizeof *channel);
+
+    (void)credentials, (void)arguments;
+    CHECK(channel != NULL && strncmp(target, TARGET_PREFIX, strlen(TARGET_PREFIX)) == 0);
+    CHECK(address_parse(&channel->address, target + strlen(TARGET_PREFIX)) == OK);
+    return channel;
+}
+
+/* Its calls keep the connection until they end. */
+void grpc_channel_destroy(grpc_channel *channel)
+{
+    if (channel->connection != NULL) channel->connection->channel = NULL;
+    free(channel);
+}
+
+grpc_call *grpc_channel_create_call(grpc_channel *channel,
+                                    grpc_call *parent,
+                                    uint32_t propagation,
+                                    grpc_completion_queue *queue,
+                                    grpc_slice method,
+                                    const grpc_slice *host,
+                                    gpr_timespec deadline,
+                                    void *reserved)
+{
+    (void)parent, (void)propagation, (void)host, (void)reserved;
+    if (channel->address.port == 0) return call_new(queue, NULL, 0);
+    if (channel->connection == NULL) {
+        struct link_socket link;
+
+        link_socket_dial(&link, &channel->address);
+        channel->connection = connection_new(queue, &link);
+        channel->connection->channel = channel;
+    }
+    grpc_call *call = call_new(queue, channel->connection, ++channel->connection->last_call);
+    call->method = method; /* the product passes static texts */
+    call->deadline_us = timespec_us(deadline);
+    return call;
+}
