@@ -20,6 +20,7 @@ struct sim_disk_faults {
     uint32_t read_error_ppm;  /* reads that fail with EIO, in a million */
     uint32_t write_error_ppm; /* the same for writes */
     uint32_t sync_error_ppm;  /* and for syncs, which then make nothing durable */
+    uint64_t memtable_bytes; /* a table flushes at this size at the latest; 0: as its options say */
 };
 
 /* Change the fields at any time. */

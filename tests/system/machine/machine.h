@@ -25,7 +25,7 @@
 
 /* Sends the programs' calls of `name` to `replacement`, a function of the same type in this file.
  * The build finds the seams in the simulator's objects, so no list needs an edit. */
-#define SIM_SEAM(name, replacement)                                                                \
+#define SIM_SEAM(name, replacement) \
     extern __typeof__(name) __wrap_##name __attribute__((alias(#replacement)))
 
 struct event_base;
@@ -163,8 +163,10 @@ void sim_network_reset(struct sim_host *one, struct sim_host *other);
 struct sim_process *sim_spawn(struct sim_host *host, const char *const *argv);
 
 /* Starts a process whose main function is the simulator's own code. */
-struct sim_process *
-sim_spawn_function(struct sim_host *host, const char *name, sim_callback *main, void *argument);
+struct sim_process *sim_spawn_function(struct sim_host *host,
+                                       const char *name,
+                                       sim_callback *main,
+                                       void *argument);
 
 /* Before the process first runs: sets a variable of its environment, or its standard input. */
 void sim_process_set_variable(struct sim_process *process, const char *name, const char *value);

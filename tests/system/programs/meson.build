@@ -1,0 +1,26 @@
+# The production programs as shared objects, from the product's own libraries.
+system_seams = custom_target('seams', input: [system_machine, system_disk], output: 'seams.txt',
+  command: [find_program('seams.py'), '@OUTPUT@', '@INPUT@'])
+
+# -Bsymbolic: a program calls its own copy of a function that the simulator has too.
+system_program_settings = {
+  'name_prefix': '',
+  'include_directories': root,
+  'link_args': ['-Wl,-Bsymbolic', '-Wl,@' + system_seams.full_path()],
+  'link_depends': system_seams,
+  'link_whole': system_links,
+}
+
+# name: [source of main, dependencies]
+system_program_table = {
+  'dsn-node': [files('../../../consensus/node/main.c'), consensus_node_dep],
+  'dsn-signer': [files('../../../consensus/signer/main.c'), consensus_signer_dep],
+  'dsn-sequencer': [files('../../../sequencer/main.c'), [mock_committee_dep, rollup_node_dep, sequencer_dep]],
+  'dsn-feeder': [feeder_main, sequencer_dep],
+  'dsn-rollup': [rollup_main, rollup_node_dep],
+}
+system_programs = [shared_module('dsn', objects: dsn_tool.extract_all_objects(recursive: false),
+  dependencies: dsn_tool_needs, kwargs: system_program_settings)]
+foreach name, program : system_program_table
+  system_programs += shared_module(name, commit_source, program[0], dependencies: program[1], kwargs: system_program_settings)
+endforeach
