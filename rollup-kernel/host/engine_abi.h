@@ -7,6 +7,7 @@
 #define HOST_ENGINE_ABI_H
 
 #include <setjmp.h>
+#include <stdbool.h>
 #include <stdint.h>
 
 struct engine_call;
@@ -75,7 +76,10 @@ struct engine_call {
     void *context;
     uint8_t *memory;
     uint64_t memory_bytes;
-    const char *error; /* set when the engine itself ends a run with ENGINE_NODE_ENDS */
+    const char *error;   /* set when the engine itself ends a run with ENGINE_NODE_ENDS */
+    bool has_overflowed; /* set when the stack has ended the run */
+    bool
+        has_large_stack; /* the caller's choice; a run that overflows this one too gets ENGINE_NODE_ENDS */
     jmp_buf end;
 };
 

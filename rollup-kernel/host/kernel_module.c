@@ -19,6 +19,12 @@
 #define STACK_BYTES_MAX ((size_t)896 * 1024)
 _Static_assert(STACK_BYTES_MAX / 16 < 60000, "deeper than Octez");
 
+/* For a run with `has_large_stack`, which gets a thread. wrap/README.md#depth has the reason for the size. */
+#define LARGE_STACK_BYTES  ((size_t)256 << 20)
+#define HOST_STACK_BYTES   ((size_t)8 << 20)
+
+#define FAILURE_BYTES      512u
+
 #define MEMORY_BYTES_MAX   ((int64_t)65535 * 65536)
 #define TABLE_ELEMENTS_MAX 10000000
 #define DEFAULT_LIMIT      (-1)
@@ -26,8 +32,15 @@ _Static_assert(STACK_BYTES_MAX / 16 < 60000, "deeper than Octez");
 /* Address space in which a memory grows without being copied. */
 #define RESERVED_BYTES ((uint64_t)256 << 20)
 
+/* Wasmtime fixes the stack limit for a whole engine. */
+struct runtime {
+    wasm_engine_t *engine;
+    wasmtime_linker_t *linker;
+};
+
 struct kernel_module {
     struct engine_entry entry; /* first: run() casts it back */
+    const struct runtime *runtime;
     wasmtime_module_t *code;
     wasmtime_instance_pre_t *linked;
     wasm_exporttype_vec_t exports;
@@ -36,8 +49,10 @@ struct kernel_module {
 
 /* Shared by all modules until the process ends. */
 static pthread_once_t started = PTHREAD_ONCE_INIT;
-static wasm_engine_t *wasmtime;
-static wasmtime_linker_t *linker;
+static pthread_once_t large_started = PTHREAD_ONCE_INIT;
+static struct runtime usual, large;
+
+static int run(engine_entry *entry, struct engine_call *call);
 
 static bool may_generate_code(void)
 {
@@ -64,12 +79,13 @@ static void disable_features(wasm_config_t *config)
     wasmtime_config_wasm_wide_arithmetic_set(config, false);
 }
 
-static void start_wasmtime(void)
+static void start_runtime(struct runtime *ret_runtime, size_t stack_bytes)
 {
     wasm_config_t *config = wasm_config_new();
 
     disable_features(config);
-    wasmtime_config_max_wasm_stack_set(config, STACK_BYTES_MAX);
+    wasmtime_config_max_wasm_stack_set(config, stack_bytes);
+    wasmtime_config_async_stack_size_set(config, stack_bytes); /* unused, but must not be less */
     /* Signal handlers and threads belong to the program. */
     wasmtime_config_signals_based_traps_set(config, false);
     wasmtime_config_parallel_compilation_set(config, false);
@@ -85,9 +101,19 @@ static void start_wasmtime(void)
         const wasmtime_error_t *error = wasmtime_config_target_set(config, "pulley64");
         CHECK(error == NULL);
     }
-    wasmtime = wasm_engine_new_with_config(config);
-    linker = wasmtime_linker_new(wasmtime);
-    kernel_imports_define(linker);
+    ret_runtime->engine = wasm_engine_new_with_config(config);
+    ret_runtime->linker = wasmtime_linker_new(ret_runtime->engine);
+    kernel_imports_define(ret_runtime->linker);
+}
+
+static void start_wasmtime(void)
+{
+    start_runtime(&usual, STACK_BYTES_MAX);
+}
+
+static void start_large(void)
+{
+    start_runtime(&large, LARGE_STACK_BYTES);
 }
 
 /* Writes "WHAT: MESSAGE" as one printable line, and deletes the error. */
@@ -108,13 +134,13 @@ static void take_error(char *ret_line, size_t len, const char *what, wasmtime_er
     wasmtime_error_delete(error);
 }
 
-static enum engine_end classify(const wasm_trap_t *trap)
+static enum engine_end classify(struct engine_call *call, const wasm_trap_t *trap)
 {
     uint8_t code;
 
-    if (!wasmtime_trap_code(trap, &code) || code == WASMTIME_TRAP_CODE_STACK_OVERFLOW ||
-        code == WASMTIME_TRAP_CODE_INTEGER_OVERFLOW)
-        return ENGINE_FAILED;
+    if (!wasmtime_trap_code(trap, &code)) return ENGINE_FAILED;
+    call->has_overflowed = code == WASMTIME_TRAP_CODE_STACK_OVERFLOW;
+    if (call->has_overflowed || code == WASMTIME_TRAP_CODE_INTEGER_OVERFLOW) return ENGINE_FAILED;
     return ENGINE_TRAPPED;
 }
 
@@ -135,12 +161,20 @@ static wasmtime_error_t *instantiate_and_call(wasm_trap_t **ret_trap,
     return wasmtime_func_call_unchecked(context, &function.of.func, &no_values, 0, ret_trap);
 }
 
-static int run(engine_entry *entry, struct engine_call *call)
+static enum engine_end cannot_run(struct engine_call *call, char *failure, const char *reason)
 {
-    static _Thread_local char failure[512];
-    const struct kernel_module *module = (const struct kernel_module *)entry;
+    (void)snprintf(failure, FAILURE_BYTES, "cannot run the kernel: %s", reason);
+    call->error = failure;
+    return ENGINE_NODE_ENDS;
+}
+
+/* `failure` has FAILURE_BYTES for `call->error`. */
+static enum engine_end run_module(const struct kernel_module *module,
+                                  struct engine_call *call,
+                                  char *failure)
+{
     struct kernel_imports imports = {.call = call, .memory_name = module->memory_name};
-    wasmtime_store_t *store = wasmtime_store_new(wasmtime, &imports, NULL);
+    wasmtime_store_t *store = wasmtime_store_new(module->runtime->engine, &imports, NULL);
     wasm_trap_t *trap = NULL;
 
     wasmtime_store_limiter(store, MEMORY_BYTES_MAX, TABLE_ELEMENTS_MAX, DEFAULT_LIMIT,
@@ -150,15 +184,11 @@ static int run(engine_entry *entry, struct engine_call *call)
     enum engine_end end = imports.end;
 
     /* A lack of memory on this machine must not become a trap or a -1 in the rollup's state. */
-    if (kernel_imports_check_shortage(&imports)) {
-        (void)snprintf(failure, sizeof failure, "cannot run the kernel: %s",
-                       strerror(imports.shortage));
-        call->error = failure;
-        end = ENGINE_NODE_ENDS;
-    }
-    if (end == ENGINE_RETURNED && trap != NULL) end = classify(trap);
+    if (kernel_imports_check_shortage(&imports))
+        end = cannot_run(call, failure, strerror(imports.shortage));
+    if (end == ENGINE_RETURNED && trap != NULL) end = classify(call, trap);
     if (end == ENGINE_RETURNED && error != NULL) {
-        take_error(failure, sizeof failure, "cannot run the kernel", error);
+        take_error(failure, FAILURE_BYTES, "cannot run the kernel", error);
         call->error = failure;
         end = ENGINE_NODE_ENDS;
     } else if (error != NULL) {
@@ -166,7 +196,7 @@ static int run(engine_entry *entry, struct engine_call *call)
     }
     if (trap != NULL) wasm_trap_delete(trap);
     wasmtime_store_delete(store);
-    return (int)end;
+    return end;
 }
 
 static bool is_run_function(const wasm_exporttype_t *export)
@@ -199,15 +229,20 @@ static const char *find_exports(struct kernel_module *module)
 }
 
 /* Takes `code`. NULL when its imports or exports are not those of a kernel. */
-static struct kernel_module *link_module(wasmtime_module_t *code, char *ret_error, size_t error_len)
+static struct kernel_module *link_module(const struct runtime *runtime,
+                                         wasmtime_module_t *code,
+                                         char *ret_error,
+                                         size_t error_len)
 {
     struct kernel_module *module = calloc(1, sizeof *module);
 
     CHECK(module != NULL);
     module->entry.run = run;
+    module->runtime = runtime;
     module->code = code;
     const char *missing = find_exports(module);
-    wasmtime_error_t *error = wasmtime_linker_instantiate_pre(linker, code, &module->linked);
+    wasmtime_error_t *error =
+        wasmtime_linker_instantiate_pre(runtime->linker, code, &module->linked);
 
     if (error == NULL && missing == NULL) return module;
     if (error != NULL)
@@ -228,7 +263,7 @@ bool kernel_module_check(struct bytes wasm, char *ret_error, size_t error_len)
         (void)snprintf(ret_error, error_len, "the kernel is not a WebAssembly module (.wasm)");
         return false;
     }
-    wasmtime_error_t *error = wasmtime_module_validate(wasmtime, wasm.data, wasm.len);
+    wasmtime_error_t *error = wasmtime_module_validate(usual.engine, wasm.data, wasm.len);
     if (error != NULL) {
         take_error(ret_error, error_len, "the kernel is not valid for a rollup", error);
         return false;
@@ -254,12 +289,12 @@ enum status kernel_module_new(struct kernel_module **ret_module,
     wasmtime_module_t *code;
 
     if (!kernel_module_check(wasm, ret_error, error_len)) return ERR_MALFORMED;
-    wasmtime_error_t *error = wasmtime_module_new(wasmtime, wasm.data, wasm.len, &code);
+    wasmtime_error_t *error = wasmtime_module_new(usual.engine, wasm.data, wasm.len, &code);
     if (error != NULL) {
         take_error(ret_error, error_len, "cannot compile the kernel", error);
         return blames_kernel(ret_error) ? ERR_MALFORMED : ERR_IO;
     }
-    struct kernel_module *module = link_module(code, ret_error, error_len);
+    struct kernel_module *module = link_module(&usual, code, ret_error, error_len);
     if (module == NULL) return ERR_MALFORMED;
     *ret_module = module;
     return OK;
@@ -279,16 +314,75 @@ uint8_t *kernel_module_serialize(size_t *ret_len, const struct kernel_module *mo
     return copy;
 }
 
-struct kernel_module *kernel_module_deserialize(struct bytes code)
+static struct kernel_module *deserialize(const struct runtime *runtime, struct bytes code)
 {
     wasmtime_module_t *loaded;
     char unused[256];
 
-    pthread_once(&started, start_wasmtime);
-    wasmtime_error_t *error = wasmtime_module_deserialize(wasmtime, code.data, code.len, &loaded);
-    if (error == NULL) return link_module(loaded, unused, sizeof unused);
+    wasmtime_error_t *error =
+        wasmtime_module_deserialize(runtime->engine, code.data, code.len, &loaded);
+    if (error == NULL) return link_module(runtime, loaded, unused, sizeof unused);
     wasmtime_error_delete(error);
     return NULL;
+}
+
+struct kernel_module *kernel_module_deserialize(struct bytes code)
+{
+    pthread_once(&started, start_wasmtime);
+    return deserialize(&usual, code);
+}
+
+struct large_run {
+    struct kernel_module *module;
+    struct engine_call *call;
+    char *failure;
+    enum engine_end end;
+};
+
+static void *run_on_thread(void *context)
+{
+    struct large_run *job = context;
+
+    job->end = run_module(job->module, job->call, job->failure);
+    return NULL;
+}
+
+/* The copy of the code and the stack exist only during the run, because no ordinary kernel needs them. */
+static enum engine_end run_with_large_stack(const struct kernel_module *module,
+                                            struct engine_call *call,
+                                            char *failure)
+{
+    pthread_attr_t attributes;
+    pthread_t thread;
+    size_t len;
+
+    pthread_once(&large_started, start_large);
+    uint8_t *code = kernel_module_serialize(&len, module);
+    struct large_run job = {
+        .module = deserialize(&large, (struct bytes){code, len}), .call = call, .failure = failure};
+
+    free(code);
+    CHECK(pthread_attr_init(&attributes) == 0);
+    CHECK(pthread_attr_setstacksize(&attributes, LARGE_STACK_BYTES + HOST_STACK_BYTES) == 0);
+    const bool has_started =
+        job.module != NULL && pthread_create(&thread, &attributes, run_on_thread, &job) == 0;
+
+    if (has_started) CHECK(pthread_join(thread, NULL) == 0);
+    CHECK(pthread_attr_destroy(&attributes) == 0);
+    kernel_module_close(job.module);
+    if (!has_started) return cannot_run(call, failure, "no memory for a stack of 256 MiB");
+    if (call->has_overflowed)
+        return cannot_run(call, failure, "it needs more than 256 MiB of stack");
+    return job.end;
+}
+
+static int run(engine_entry *entry, struct engine_call *call)
+{
+    static _Thread_local char failure[FAILURE_BYTES];
+    const struct kernel_module *module = (const struct kernel_module *)entry;
+
+    return (int)(call->has_large_stack ? run_with_large_stack(module, call, failure)
+                                       : run_module(module, call, failure));
 }
 
 engine_entry *kernel_module_entry(const struct kernel_module *module)

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "common/format/format.h"
+#include "rollup-kernel/host/pack.h"
 #include "rollup-kernel/host/pvm_state.h"
 
 #define KERNEL_PATH           "/kernel/boot.wasm"
@@ -225,10 +226,20 @@ static void write_reboot_counter(struct pvm *pvm, uint32_t count)
     durable_set(pvm->durable, durable_path(REBOOT_COUNTER_PATH), writer_view(&writer));
 }
 
-/* Runs the kernel; false when the run is to be undone, for the result in `ret`. */
-static bool run_kernel(enum pvm_result *ret, struct pvm *pvm)
+static bool has_wrapped_kernel(const struct durable *durable)
 {
-    struct engine_call call = {.host = &host_calls, .context = pvm};
+    struct bytes wasm;
+
+    return durable != NULL && durable_value(&wasm, durable, durable_path(KERNEL_PATH)) &&
+           pack_is_wrapped(wasm);
+}
+
+/* Runs the kernel; false when the run is to be undone, for the result in `ret`. `before` is the storage that the caller then
+ * restores, or NULL. */
+static bool run_kernel(enum pvm_result *ret, struct pvm *pvm, const struct durable *before)
+{
+    struct engine_call call = {
+        .host = &host_calls, .context = pvm, .has_large_stack = pvm->needs_large_stack};
     const int end = pvm->entry->run(pvm->entry, &call);
 
     if (call.error != NULL) pvm->error = call.error;
@@ -240,6 +251,9 @@ static bool run_kernel(enum pvm_result *ret, struct pvm *pvm)
                          "that overflows, a capacity of 2^31 or more in a host call)");
         return false;
     }
+    /* Octez' interpreter has no native stack, so there a wrapped guest goes on to its own limit of depth. */
+    pvm->needs_large_stack = call.has_overflowed && has_wrapped_kernel(before);
+    if (pvm->needs_large_stack) return false;
     pvm->runs++;
     if (end == ENGINE_RETURNED) {
         durable_delete_value(pvm->durable, durable_path(STUCK_PATH));
@@ -273,9 +287,8 @@ static enum pvm_result end_run(struct pvm *pvm)
     return PVM_LEVEL_DONE;
 }
 
-enum pvm_result pvm_step(struct pvm *pvm)
+static enum pvm_result try_step(struct pvm *pvm)
 {
-    CHECK(pvm->in_level);
     struct durable *before = durable_snapshot(pvm->durable);
     const size_t next = pvm->next;
     const size_t outbox = pvm->outbox.count;
@@ -286,7 +299,7 @@ enum pvm_result pvm_step(struct pvm *pvm)
     durable_delete_value(pvm->durable, durable_path(REBOOT_PATH));
     write_reboot_counter(pvm, pvm->reboots_left);
     const enum kernel kernel = prepare_kernel(pvm);
-    if (kernel == KERNEL_REPLACED || (kernel == KERNEL_READY && run_kernel(&result, pvm))) {
+    if (kernel == KERNEL_REPLACED || (kernel == KERNEL_READY && run_kernel(&result, pvm, before))) {
         result = end_run(pvm);
     }
     if (kernel == KERNEL_COMPILING) result = PVM_COMPILING;
@@ -300,6 +313,16 @@ enum pvm_result pvm_step(struct pvm *pvm)
     } else {
         durable_close(before);
     }
+    return result;
+}
+
+enum pvm_result pvm_step(struct pvm *pvm)
+{
+    CHECK(pvm->in_level);
+    enum pvm_result result = try_step(pvm);
+
+    if (pvm->needs_large_stack) result = try_step(pvm);
+    pvm->needs_large_stack = false;
     return result;
 }
 
@@ -321,7 +344,7 @@ bool pvm_run_alone(struct pvm *pvm, struct durable *durable)
     CHECK(!pvm->in_level);
     pvm->durable = durable;
     pvm->next = pvm->inbox.count;
-    const bool has_run = prepare_kernel(pvm) == KERNEL_READY && run_kernel(&result, pvm);
+    const bool has_run = prepare_kernel(pvm) == KERNEL_READY && run_kernel(&result, pvm, NULL);
     message_list_truncate(&pvm->outbox, 0);
     pvm->durable = own;
     return has_run;

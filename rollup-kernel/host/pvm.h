@@ -15,7 +15,8 @@
  * A kernel that cannot run, and a run that fails other than by a trap, end a rollup node (since octez
  * 25), unless its operator lets a slower interpreter take over: then the last kernel that ran comes
  * back, and such a run is a trap. `slow_vm_fallback` chooses. Without the fallback, Octez 25.1 also
- * exits at a trap; this machine continues. */
+ * exits at a trap; this machine continues. With it, a run of a wrapped kernel that overflows the stack
+ * is redone with a larger one (wrap/README.md#depth). */
 #ifndef HOST_PVM_H
 #define HOST_PVM_H
 

@@ -32,6 +32,7 @@ struct pvm {
     /* The entry for the kernel at hand, and that kernel's hash in the tree. */
     engine_entry *entry;
     struct digest kernel_hash;
+    bool needs_large_stack; /* only within pvm_step */
 
     struct digest missing; /* the preimage a suspended run asked for */
     const char *error;

@@ -110,6 +110,7 @@ typedef struct {
 
 /* Configuration. */
 wasm_config_t *wasm_config_new(void);
+void wasmtime_config_async_stack_size_set(wasm_config_t *, size_t);
 void wasmtime_config_host_memory_creator_set(wasm_config_t *, wasmtime_memory_creator_t *);
 void wasmtime_config_max_wasm_stack_set(wasm_config_t *, size_t);
 void wasmtime_config_memory_guard_size_set(wasm_config_t *, uint64_t);

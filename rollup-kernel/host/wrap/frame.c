@@ -9,6 +9,9 @@
 #define OPERATORS_FULL     1024u
 #define OPERATORS_PER_BYTE 8u
 
+/* Any instruction can leave a value in the frame. This floor limits by how much the estimate can be too low. */
+#define INSTRUCTIONS_PER_BYTE 16u
+
 void frame_open(struct frame *ret_frame, uint32_t locals)
 {
     *ret_frame = (struct frame){.locals = locals,
@@ -82,6 +85,7 @@ void frame_follow(struct frame *frame, const struct wasm_instruction *instructio
     follow_held(frame, opcode, instruction->immediates[0]);
     if (opcode >= OP_LOAD_FIRST && !wasm_within(opcode, OP_STORE_FIRST, OP_I64_CONST))
         frame->operators++;
+    frame->instructions++;
 }
 
 /* An operand can take a slot, and another one as the argument of a call. */
@@ -92,5 +96,6 @@ uint32_t frame_bytes(const struct frame *frame)
                            u64_min(frame->operators, OPERATORS_FULL) +
                            u64_minus(frame->operators, OPERATORS_FULL) / OPERATORS_PER_BYTE;
 
-    return (uint32_t)u64_min(bytes, INT32_MAX);
+    return (uint32_t)u64_min(u64_max(bytes, frame->instructions / INSTRUCTIONS_PER_BYTE),
+                             INT32_MAX);
 }

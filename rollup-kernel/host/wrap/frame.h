@@ -15,6 +15,7 @@ struct frame {
     uint32_t height; /* of the operand stack */
     uint32_t height_max;
     uint32_t operators;
+    uint32_t instructions;
 
     uint32_t *held_by_local;
     uint32_t held_by_operands;

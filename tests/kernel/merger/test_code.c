@@ -1,6 +1,8 @@
 /* Rewritten code. Each case runs bare and wrapped, and both must end as the table says. Then the limits of a wrapped guest. */
 #include <stdlib.h>
 
+#include "rollup-kernel/host/kernel_module.h"
+#include "rollup-kernel/host/wrap/merge.h"
 #include "tests/kernel/merger/guests.h"
 
 /* In the place of a value: the bare guest traps, and the wrapped one stops, or also traps in the engine. */
@@ -372,6 +374,128 @@ static void recursion_stops_before_the_stack_ends(void **state)
     free(locals);
 }
 
+/* `$deep` calls itself so many times. It stores the same 1,000 products before and after the call, and the optimizer keeps them in
+ * the frame, which is then six times its estimate. */
+static char *keep_products(void)
+{
+    char *text;
+    size_t len;
+    FILE *stream = open_memstream(&text, &len);
+
+    fprintf(stream, "(memory (export \"memory\") 1) (func $deep (param $left i64)");
+    for (int half = 0; half < 2; half++) {
+        if (half == 1)
+            fprintf(stream, "local.get 0 i64.eqz br_if 0 local.get 0" L(1) "i64.sub call $deep");
+        for (int i = 0; i < 1000; i++)
+            fprintf(
+                stream,
+                " (i64.store offset=%d (i32.const 2048) (i64.mul (local.get 0) (i64.const %d)))",
+                8 * i, 1001 + 2 * i);
+    }
+    fprintf(stream, ")");
+    fclose(stream);
+    return text;
+}
+
+static void a_frame_beyond_its_estimate_changes_no_result(void **state)
+{
+    static const char *const cases[] = {L(300) "call $deep" I(2048) "i64.load",
+                                        L(-1) "call $deep" L(1), L(1)};
+    char *declarations = keep_products();
+    const struct bytes guest = assemble_cases(declarations, cases, COUNT(cases));
+    struct rollup rollup;
+
+    (void)state;
+    rollup_open(&rollup, guest);
+    assert_true(rollup_run(&rollup, 0).has_failed); /* the usual stack is too small */
+    rollup_close(&rollup);
+
+    open_wrapped(&rollup, guest, WRAPPED_STEPS);
+    assert_int_equal(rollup_run(&rollup, 0).value, 300 * 1001);
+    expect_stop(&rollup, 1, WRAPPED_DEPTH_LIMIT);
+    expect_stop(&rollup, 2, WRAPPED_RETURNED);
+    rollup_close(&rollup);
+    free(declarations);
+}
+
+static void the_end_of_the_large_stack_is_no_trap(void **state)
+{
+    char *declarations = keep_products();
+    char *text = format("%s (func (export \"kernel_run\")" L(-1) "call $deep)", declarations);
+    const struct bytes wasm = assemble(text);
+    struct engine_call call = {.has_large_stack = true};
+    struct kernel_module *module;
+    char error[256];
+
+    (void)state;
+    assert_int_equal(kernel_module_new(&module, wasm, error, sizeof error), OK);
+    engine_entry *entry = kernel_module_entry(module);
+    assert_int_equal(entry->run(entry, &call), ENGINE_NODE_ENDS);
+    assert_string_equal(call.error, "cannot run the kernel: it needs more than 256 MiB of stack");
+    kernel_module_close(module);
+    release(wasm);
+    free(text);
+    free(declarations);
+}
+
+/* The first room is the stack less the largest frame. */
+static void expect_frame(uint32_t expected, const char *code)
+{
+    char *text =
+        format(IMPORT("store_has",
+                      "(param i32 i32) (result i32)") "(memory (export \"m\") 1) (table 1 funcref) "
+                                                      "(global $g (mut i32) (i32.const 0))"
+                                                      "(func (export \"kernel_run\")) (func "
+                                                      "$source (result i32) unreachable) (func %s)",
+               code);
+    const struct bytes guest = assemble(text), wrapped = wrap_or_fail(guest, &default_request);
+    struct module module;
+
+    assert_null(module_read(&module, wrapped));
+    const int64_t found = STACK_BYTES - module.globals[module.globals_count - 2].value.constant;
+    if (found != expected)
+        fail_msg("%.200s: %lld bytes, expected %u", code, (long long)found, expected);
+    module_close(&module);
+    release(wrapped);
+    release(guest);
+    free(text);
+}
+
+#define FRAME(locals, height, held, allowance) \
+    (96 + 8 * ((locals) + 2 * (height) + (held)) + (allowance))
+#define THRICE(code) code code code
+#define SUM(value)   "(local i32)" THRICE(" local.get 0 " value " i32.add local.set 0")
+
+static void each_part_of_a_frame_counts(void **state)
+{
+    static const struct row rows[] = {
+        {FRAME(5, 0, 0, 0), "(param i32 i64) (local i32 i64 i64)"},
+        {FRAME(0, 3, 0, 0), THRICE(I(0)) "return"},
+        {FRAME(0, 3, 0, 0), THRICE(I(0) I(0) I(0) "select drop")},
+        {FRAME(0, 3, 0, 3), THRICE(I(0) I(0) I(0) "memory.fill")},
+        {FRAME(0, 2, 0, 0), THRICE(I(0) I(0) "i32.store")},
+        {FRAME(0, 1, 0, 0), THRICE(I(0) "if end" I(0) "br_if 0" I(0) "global.set $g")},
+        {FRAME(0, 2, 0, 9), THRICE(I(0) I(0) "i32.eq i32.eqz" I(0) "i32.add drop")},
+        {FRAME(0, 2, 1, 0), THRICE(I(0) I(0) "call $store_has drop")},
+        {FRAME(1, 2, 3, 3), SUM("call $source")},
+        {FRAME(1, 2, 3, 3), SUM("global.get $g")},
+        {FRAME(1, 2, 3, 3), SUM(I(0) "call_indirect (result i32)")},
+        {FRAME(1, 2, 3, 6), SUM(I(0) "i32.load")},
+        {FRAME(1, 1, 1, 3), "(local i32)" THRICE(" local.get 0 i32.load local.set 0")},
+        {FRAME(2, 2, 5, 6),
+         "(local i32 i32)" THRICE(" local.get 0 call $source i32.add local.tee 0 drop")
+             THRICE(" local.get 1 call $source i32.add local.set 1")},
+    };
+    char *operators = format(I(0) "%s drop", repeat("i32.clz ", 1024 + 800));
+
+    (void)state;
+    for (size_t i = 0; i < COUNT(rows); i++)
+        expect_frame((uint32_t)rows[i].expected, rows[i].code);
+    expect_frame(FRAME(0, 1, 0, 1024 + 100), operators);
+    expect_frame(1000, repeat("nop ", 16000));
+    free(operators);
+}
+
 static void a_start_function_that_traps_ends_the_run(void **state)
 {
     const char *const cases[] = {L(1)};
@@ -396,6 +520,9 @@ int main(void)
         cmocka_unit_test(all_work_counts),
         cmocka_unit_test(steps_are_close_to_instructions),
         cmocka_unit_test(recursion_stops_before_the_stack_ends),
+        cmocka_unit_test(a_frame_beyond_its_estimate_changes_no_result),
+        cmocka_unit_test(the_end_of_the_large_stack_is_no_trap),
+        cmocka_unit_test(each_part_of_a_frame_counts),
         cmocka_unit_test(a_start_function_that_traps_ends_the_run),
     };
 
