@@ -52,7 +52,10 @@ static void scan_elements(struct wasm_reader *scan)
 {
     const uint32_t flags = scan_segment_head(scan);
 
-    if ((flags & (SEGMENT_PASSIVE | SEGMENT_INDEXED)) != 0) scan_type(scan);
+    /* Octez' Wasmer validates such a segment, but cannot translate it. */
+    if ((flags & (SEGMENT_PASSIVE | SEGMENT_INDEXED)) != 0 &&
+        wasm_read_type(scan) == TYPE_EXTERNREF)
+        wasm_refuse(scan, "an element segment of externref");
     scan_vector(scan, (flags & SEGMENT_EXPRESSIONS) != 0 ? scan_constant : skip_number);
 }
 

@@ -7,8 +7,9 @@
 
 #define WASM_HEADER_BYTES 8u
 
-/* The limit of the validator in Octez' Wasmer. Wasmtime's is higher. */
+/* The limits of the validator in Octez' Wasmer. Wasmtime's are higher. */
 #define WASM_TABLES_MAX 100u
+#define WASM_LABELS_MAX 131072u /* of br_table, without the default */
 
 enum {
     SECTION_CUSTOM,
