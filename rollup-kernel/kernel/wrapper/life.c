@@ -13,6 +13,10 @@
 #define GUEST_KERNEL ENVIRONMENT_ROOT "/kernel"
 #define GUEST_PREFIX ENVIRONMENT_ROOT WRAPPED_PREFIX
 
+/* The chains that the rollup has followed, and their place while its guest is bare again. */
+#define CHAINS      "/chains"
+#define LEFT_CHAINS "/kernel/dsn_chains"
+
 /* ---- the kernel's own file ------------------------------------------------------------------- */
 
 static void read_file(void *ret_data, uint32_t at, uint32_t len)
@@ -96,7 +100,7 @@ static void forget_chain(void)
 }
 
 /* Follows the chain that the kernel was packed for, from its first pre-block. No chain is taken twice, because the guest would
- * get its transactions again. That matters when a guest goes back to an earlier kernel. */
+ * get its transactions again. That matters when a guest goes back to an earlier kernel, also after it has left. */
 static bool install_committee(void)
 {
     const struct bytes body = kernel_packed_config();
@@ -108,9 +112,12 @@ static bool install_committee(void)
         config.application.data[0] != CONFIG_APPLICATION_OWN)
         return false;
     crypto_hash(&chain, config.namespace.len > 0 ? &config.namespace : &config.record, 1);
-    path_set(&path, "/chains");
+    path_set(&path, CHAINS);
     path_add_digest(&path, &chain);
-    if (storage_has(&path)) return false;
+    if (storage_has(&path)) {
+        debug_number("refused a chain that it has followed before, of epoch", config.epoch);
+        return false;
+    }
 
     storage_write_at(&path, 0, "", 0);
     forget_chain();
@@ -149,6 +156,7 @@ bool wrapper_holds(const struct preblock *preblock)
 static void adopt(void)
 {
     store_move(LITERAL(WRAPPED_PREFIX), LITERAL(GUEST_PREFIX));
+    store_move(LITERAL(LEFT_CHAINS), LITERAL(WRAPPED_PREFIX CHAINS));
     CHECK(store_copy(LITERAL("/kernel"), LITERAL(GUEST_KERNEL)) == 0);
     store_delete(LITERAL(ENVIRONMENT_ROOT HOST_KERNEL_PATH));
     store_delete(LITERAL(ENVIRONMENT_ROOT ENVIRONMENT_REBOOT));
@@ -204,6 +212,7 @@ bool life_leave(void)
     copy_from_file(LITERAL(ENVIRONMENT_ROOT HOST_KERNEL_PATH), progress.options.guest_at,
                    progress.options.guest_len);
     CHECK(store_move(LITERAL(GUEST_KERNEL), LITERAL("/kernel")) == 0);
+    store_move(LITERAL(WRAPPED_PREFIX CHAINS), LITERAL(LEFT_CHAINS));
     if (store_move(LITERAL(GUEST_PREFIX), LITERAL(WRAPPED_PREFIX)) != 0)
         store_delete(LITERAL(WRAPPED_PREFIX));
     debug_number("left DSN in level", progress.l1_level);

@@ -15,8 +15,8 @@ void life_start(void);
 /* True if only L1's messages reach the guest: the rollup is leaving, or its kernel was not packed. */
 bool life_is_closed(void);
 
-/* Last in an L1 level. If the rollup is leaving and nothing waits, installs the bare guest, deletes the wrapper's storage and
- * returns true. */
+/* Last in an L1 level. If the rollup is leaving and nothing waits, installs the bare guest, deletes the wrapper's storage
+ * except its list of chains, and returns true. */
 bool life_leave(void);
 
 #endif

@@ -79,6 +79,7 @@ static struct durable *guests_part(const struct durable *whole, bool is_wrapped)
     durable_delete(tree, durable_path("/own"));
     durable_delete_value(tree, durable_path("/kernel/boot.wasm"));
     durable_delete_value(tree, durable_path("/kernel/env/reboot"));
+    durable_delete(tree, durable_path(LEFT_CHAINS_PATH));
     if (is_wrapped) unwrap(tree);
     return tree;
 }

@@ -5,7 +5,9 @@
 #include "rollup-kernel/host/durable.h"
 #include "tests/kernel/wrap/blobs.h"
 
-/* Compares every value but the machine's own and those below /own. `ret_keys`: how many the bare guest has. */
+#define LEFT_CHAINS_PATH "/kernel/dsn_chains"
+
+/* Compares every value but the machine's own, and those below that path and /own. `ret_keys`: how many the bare guest has. */
 size_t difference_of_storage(size_t *ret_keys,
                              const struct durable *bare,
                              const struct durable *rollup,

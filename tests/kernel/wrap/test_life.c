@@ -1,4 +1,5 @@
 /* A rollup adopts DSN, upgrades, replaces its committee and leaves, and no deposit or withdrawal is lost or doubled. */
+#include "tests/kernel/wrap/difference.h"
 #include "tests/kernel/wrap/story.h"
 
 #define KERNEL_PATH "/kernel/boot.wasm"
@@ -374,6 +375,39 @@ static void a_rollup_that_stops_leaving_has_no_committee(void **state)
     assert_int_equal(twin_number("/dsn/index"), 1);
 }
 
+/* The model knows one adoption, so this test reads the rollup alone. */
+static void a_rollup_that_has_left_does_not_follow_its_chain_again(void **state)
+{
+    const struct twin_kernel *first = wrap_guest(1, 0, &committee);
+
+    (void)state;
+    begin_with(first);
+    submit_text("once");
+    certify();
+    twin_settle();
+    for (int round = 0; round < 2; round++) {
+        send_direct(install(wrap_guest(1, WRAPPED_LEAVE, NULL)));
+        run_levels(TIMEOUT + 3);
+        assert_false(rollup_has("/dsn"));
+        send_plain(install(first));
+        run_levels(2);
+        expect_kernel(first);
+        assert_false(rollup_has(LEFT_CHAINS_PATH) || rollup_has("/dsn/guest" LEFT_CHAINS_PATH));
+
+        const uint32_t externals = guest_state().externals;
+        committee.posted = 0;
+        twin_settle();
+        assert_int_equal(guest_state().externals, externals);
+    }
+    send_direct(install(wrap_guest(1, 0, &successor)));
+    twin_settle();
+    twin.poster = &successor;
+    submit_text("the first of the next committee");
+    poster_certify(&successor, twin.time * 1000, 0);
+    twin_settle();
+    assert_int_equal(twin_number("/dsn/index"), 1);
+}
+
 /* ---- stored formats -------------------------------------------------------------------------- */
 
 static void add_line(void *context, struct bytes path, struct bytes value)
@@ -480,6 +514,7 @@ int run_life_tests(void)
         LIFE(a_kernel_that_does_not_load_costs_no_deposit),
         LIFE(a_dead_committee_is_replaced_through_l1),
         LIFE(a_rollup_that_stops_leaving_has_no_committee),
+        LIFE(a_rollup_that_has_left_does_not_follow_its_chain_again),
         LIFE(the_wrapper_writes_and_continues_the_golden_storage),
     };
 

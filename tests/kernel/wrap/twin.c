@@ -330,6 +330,9 @@ bool twin_level(void)
     } else if (twin.bare != NULL && !twin.has_left) {
         levels_catch_up(&twin.model);
         twin.has_left = true;
+        /* A guest that lists /kernel finds this key from now on. */
+        if (durable_has(pvm_durable(twin.rollup), durable_path(LEFT_CHAINS_PATH)) > 0)
+            durable_set(pvm_durable(twin.bare), durable_path(LEFT_CHAINS_PATH), durable_path(""));
     }
     blobs_free(&twin.next.messages);
     const struct digest after = hash_progress();
