@@ -79,6 +79,7 @@ void bridge_guest_outbox(struct session *session, const char *const *arguments)
 {
     const uint64_t count = session_read_number(session, "/state/out");
     const uint64_t first = bridge_first_listed(session, arguments[0], count);
+    const uint64_t forgotten = session_read_number(session, "/sent");
     json_t *head = session_ask(session, "/global/block/head/level", NULL);
     struct outbox outbox = {0};
 
@@ -96,7 +97,8 @@ void bridge_guest_outbox(struct session *session, const char *const *arguments)
             printf("%" PRIu64 ": level %" PRIu32 ", index %" PRIu32 ", %s\n", number, sent.level,
                    sent.index, fate_of(&outbox, sent.index));
         else
-            printf("%" PRIu64 ": waits for the outbox\n", number);
+            printf("%" PRIu64 ": %s\n", number,
+                   number <= forgotten ? "executed or expired" : "waits for the outbox");
     }
     if (count == 0 && session->status == OK) printf("none so far\n");
     if (session->status == OK) bridge_warn_of_expiry(session);

@@ -155,7 +155,11 @@ struct wrapped_progress {
 };
 _Static_assert(sizeof(struct wrapped_progress) == 224, "the size of /dsn/wrapper");
 
-/* /dsn/sent/N: where the guest's N-th outbox message, from 1, is in the rollup's outbox. */
+/* After so many levels L1 executes a message no more: it cements after 201,600, and executes for 151,200 more. */
+#define WRAPPED_SENT_LEVELS (201600u + 151200u)
+
+/* /dsn/sent/N: where the guest's N-th outbox message, from 1, is in the rollup's outbox. It is deleted after that time, and
+ * /dsn/sent counts the deleted ones. */
 struct wrapped_sent {
     uint32_t level;
     uint32_t index;

@@ -53,6 +53,7 @@ static void begin_l1_level(void)
     if (!is_started) life_start();
     if (!is_started) open_library();
     (void)outbox_flush();
+    outbox_prune();
     progress_save();
 }
 

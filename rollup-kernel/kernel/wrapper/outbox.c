@@ -52,3 +52,21 @@ bool outbox_flush(void)
     if (sent > before) storage_write_u64("/out/sent", sent);
     return sent == count;
 }
+
+/* A level deletes as many as one can add, so the expired ones never pile up. */
+void outbox_prune(void)
+{
+    const uint64_t before = storage_read_u64("/sent");
+    uint64_t deleted = before;
+    struct wrapped_sent place;
+    struct path path;
+
+    for (; deleted - before < OUTBOX_MESSAGES_MAX; deleted++) {
+        path_set_item(&path, "/sent", deleted + 1);
+        if (storage_read_at(&path, 0, &place, sizeof place) != sizeof place ||
+            progress.l1_level <= place.level + WRAPPED_SENT_LEVELS)
+            break;
+        storage_delete(&path);
+    }
+    if (deleted > before) storage_write_u64("/sent", deleted);
+}

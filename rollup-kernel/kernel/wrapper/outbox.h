@@ -1,7 +1,8 @@
 /* The guest's messages to L1. Many guest levels fall into one L1 level, so the messages wait, and leave in order at L1's pace.
  *
  *   /state/out, /out/sent   u64: how many exist, and how many have left
- *   /out/N                  a message that waits          /sent/N   struct wrapped_sent
+ *   /out/N                  a message that waits
+ *   /sent/N, /sent          struct wrapped_sent; u64: how many of those have been deleted
  *
  * The first three are those of an application (apps/outbox.h), so exits.h covers the guest's messages too. */
 #ifndef KERNEL_WRAPPER_OUTBOX_H
@@ -19,5 +20,8 @@ bool outbox_append(struct bytes message, bool is_for_item);
 
 /* Sends as many as this L1 level still takes. True if none is left. After bridge_open. */
 bool outbox_flush(void);
+
+/* Once in an L1 level: deletes the places of messages that have expired. */
+void outbox_prune(void);
 
 #endif

@@ -225,6 +225,9 @@ def serves_a_guest(dsn, directory):
     check(said.splitlines() == ["1: level 20, index 0, executed", "2: level 20, index 1, invalid, or too old to know",
                                 "3: level 20, index 2, executable", "4: level 20, index 3, executable",
                                 "5: waits for the outbox"], said)
+    routes.update({VALUE + "/dsn/sent": f"{1:016x}", VALUE + "/dsn/sent/1": None})
+    later = dsn("g", "withdrawals")
+    check(later.splitlines() == ["1: executed or expired", *said.splitlines()[1:]], later)
     (directory / "storage").write_text("")
     check((dsn("g", "execute"), dsn("g", "execute")) == ("2 executed", "0 executed"), "each is executed once")
     check((directory / "sent-g").read_text().split() == ["0x22", "0x23"], "each has its own proof")

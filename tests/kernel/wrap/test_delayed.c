@@ -129,6 +129,32 @@ static void outbox_messages_leave_once_and_in_order(void **state)
     expect_numbered_outbox(1000);
 }
 
+static void the_places_of_expired_messages_are_deleted(void **state)
+{
+    static const uint64_t deleted[] = {0, 100, 150, 150};
+
+    (void)state;
+    begin();
+    for (int i = 0; i < 2; i++) {
+        submit(command(COMMAND_SEND, 75, 0, 0));
+        certify();
+    }
+    run_levels(3);
+    assert_int_equal(twin.outbox.count, 150);
+    twin.rig.level += 201600 + 151200 - 2; /* the last level for the first 100 */
+    for (size_t i = 0; i < sizeof deleted / sizeof deleted[0]; i++) {
+        twin_level();
+        assert_int_equal(twin_number("/dsn/sent"), deleted[i]);
+        assert_int_equal(rollup_has("/dsn/sent/100"), deleted[i] < 100);
+        assert_int_equal(rollup_has("/dsn/sent/101"), deleted[i] < 150);
+    }
+    submit(command(COMMAND_SEND, 1, 0, 0));
+    certify();
+    expect_same();
+    expect_numbered_outbox(151);
+    assert_int_equal(durable_list_size(pvm_durable(twin.rollup), durable_path("/dsn/sent")), 2);
+}
+
 static void transactions_wait_for_a_long_outbox_and_items_do_not(void **state)
 {
     (void)state;
@@ -268,6 +294,7 @@ int run_delayed_tests(void)
         STORY(an_l1_level_applies_500_forced_items),
         STORY(the_guest_gets_no_other_message_of_l1),
         STORY(outbox_messages_leave_once_and_in_order),
+        STORY(the_places_of_expired_messages_are_deleted),
         STORY(transactions_wait_for_a_long_outbox_and_items_do_not),
         STORY(items_cannot_make_transactions_wait),
         STORY(a_preblock_of_the_future_waits_and_items_do_not),
