@@ -96,12 +96,16 @@ struct config_namespace pack_namespace(const struct committee *first, namespace_
     return (struct config_namespace){namespace_chain_id(&first->digest, ns), ns};
 }
 
-/* An installer carries a copy of its kernel's configuration, in either layout. */
+/* An installer carries a copy of its kernel's configuration, in either layout, and that kernel can be wrapped. */
 static enum status decode_body(struct config *ret_config, struct bytes body, struct bytes wasm)
 {
+    struct digest root;
+
+    if (pack_is_wrapped(wasm)) return config_decode_wrapped(ret_config, body);
     if (pack_takes_first_layout(wasm)) return first_layout_decode(ret_config, body);
-    const enum status status = config_decode(ret_config, body);
-    if (status == OK || reads_config(wasm) || pack_is_wrapped(wasm)) return status;
+    const enum status status = pack_read_root(&root, wasm) ? config_decode_wrapped(ret_config, body)
+                                                           : config_decode(ret_config, body);
+    if (status == OK || reads_config(wasm)) return status;
     return first_layout_decode(ret_config, body) == OK ? OK : status;
 }
 

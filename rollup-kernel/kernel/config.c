@@ -48,7 +48,6 @@ enum status config_parse(struct config_view *ret_view, struct bytes body)
     return application > 0 && application <= CONFIG_APPLICATION_OWN ? OK : ERR_CONFIG;
 }
 
-/* The bridge of a wrapped kernel has none. */
 static bool has_contract(const struct config_bridge *bridge)
 {
     static const uint8_t zeros[CONFIG_CONTRACT_BYTES];
@@ -56,7 +55,7 @@ static bool has_contract(const struct config_bridge *bridge)
     return memcmp(bridge->contract, zeros, sizeof zeros) != 0;
 }
 
-enum status config_decode(struct config *ret_config, struct bytes body)
+enum status config_decode_wrapped(struct config *ret_config, struct bytes body)
 {
     struct config_view view;
 
@@ -89,6 +88,15 @@ enum status config_decode(struct config *ret_config, struct bytes body)
     ret_config->application_len = (uint32_t)view.application.len;
     memcpy(ret_config->application, view.application.data, view.application.len);
     return OK;
+}
+
+enum status config_decode(struct config *ret_config, struct bytes body)
+{
+    const enum status status = config_decode_wrapped(ret_config, body);
+
+    if (status != OK) return status;
+    return ret_config->has_bridge && ret_config->settings.mode == CONFIG_MODE_REVEAL ? ERR_CONFIG
+                                                                                     : OK;
 }
 
 static void write_option(struct writer *writer, bool present, const void *value, size_t len)

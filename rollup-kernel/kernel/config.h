@@ -133,6 +133,9 @@ enum status config_parse(struct config_view *ret_view, struct bytes body);
 /* The same as config_parse with every member checked (common/format/committee.h). Not in the kernel. */
 enum status config_decode(struct config *ret_config, struct bytes body);
 
+/* The same for a wrapped kernel, whose bridge has no contract and may be in mode reveal. */
+enum status config_decode_wrapped(struct config *ret_config, struct bytes body);
+
 /* Writes a body. Not in the kernel. */
 void config_encode(struct writer *writer, const struct config *config);
 

@@ -286,6 +286,8 @@ static void a_guests_texts_do_not_mislead_packing(void **state)
     assert_int_equal(pack_read_config(&found, (struct bytes){packed, len}), OK);
     assert_true(found.has_bridge && found.bridge.timeout == 700);
     pack_installer(&installer, &installer_len, (struct bytes){packed, len}, ignore_page, NULL);
+    assert_int_equal(pack_read_config(&found, (struct bytes){installer, installer_len}), OK);
+    assert_int_equal(found.settings.mode, CONFIG_MODE_REVEAL);
     expect_refusal(ERR_CONFLICT, "installer of dsn pack-kernel",
                    (struct bytes){installer, installer_len}, &default_request);
     expect_text_refused(ERR_CONFLICT, "wrap the kernel that it installs",
@@ -293,6 +295,8 @@ static void a_guests_texts_do_not_mislead_packing(void **state)
     free(installer);
     free(packed);
 
+    /* Only a wrapped kernel may have a bridge in that mode. */
+    assert_int_equal(pack_kernel(&packed, &len, engine_builtin_wasm(), &config), ERR_CONFIG);
     config.bridge.contract[0] = 1; /* mode reveal would lock a contract's deposits in */
     assert_int_equal(pack_kernel(&packed, &len, wrapped, &config), ERR_CONFIG);
     release(guest);
