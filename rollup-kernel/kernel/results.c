@@ -30,22 +30,31 @@ void results_open(void)
     if (is_open) storage_read(RESULTS_PATH, &results, sizeof results);
 }
 
-void dsn_add_result(const void *data, uint32_t len)
+void results_add(const struct digest *running, const void *data, uint32_t len)
 {
-    if (!is_open) return;
     if (!has_result) {
         blake2b_init(&item);
-        blake2b_update(&item, &results.running, sizeof results.running);
+        blake2b_update(&item, running, sizeof *running);
     }
     has_result = true;
     blake2b_update(&item, &len, sizeof len);
     blake2b_update(&item, data, len);
 }
 
+void results_fold(struct digest *running)
+{
+    if (has_result) blake2b_final(running, &item);
+    has_result = false;
+}
+
+void dsn_add_result(const void *data, uint32_t len)
+{
+    if (is_open) results_add(&results.running, data, len);
+}
+
 void results_end_item(void)
 {
-    if (has_result) blake2b_final(&results.running, &item);
-    has_result = false;
+    results_fold(&results.running);
 }
 
 void results_mark(uint64_t index, uint64_t items, struct bytes position)

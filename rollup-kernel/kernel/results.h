@@ -40,6 +40,11 @@ void results_open(void);
 
 void results_end_item(void);
 
+/* Adds bytes to a running digest, which changes with the next results_fold. Until then no other digest may get any. The wrapper
+ * keeps its guest's digest with these, in runs that apply nothing. */
+void results_add(const struct digest *running, const void *data, uint32_t len);
+void results_fold(struct digest *running);
+
 /* `position` is the cursor, which counts traps and faults. */
 void results_mark(uint64_t index, uint64_t items, struct bytes position);
 

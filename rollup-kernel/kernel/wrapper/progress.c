@@ -1,13 +1,10 @@
 #include "rollup-kernel/kernel/wrapper/progress.h"
 
-#include "rollup-kernel/kernel/blake2b.h"
 #include "rollup-kernel/kernel/host.h"
+#include "rollup-kernel/kernel/results.h"
 #include "rollup-kernel/kernel/wrapper_hooks.h"
 
 struct wrapped_progress progress;
-
-static struct blake2b writes;
-static bool has_writes;
 
 bool progress_load(void)
 {
@@ -30,19 +27,12 @@ void progress_note(uint32_t flags)
 
 void progress_add_write(const void *data, uint32_t len)
 {
-    if (!has_writes) {
-        blake2b_init(&writes);
-        blake2b_update(&writes, &progress.writes, sizeof progress.writes);
-    }
-    has_writes = true;
-    blake2b_update(&writes, &len, sizeof len);
-    blake2b_update(&writes, data, len);
+    results_add(&progress.writes, data, len);
 }
 
 void progress_fold(void)
 {
-    if (has_writes) blake2b_final(&progress.writes, &writes);
-    has_writes = false;
+    results_fold(&progress.writes);
 }
 
 bool wrapper_allows_reveal(void)
