@@ -19,3 +19,4 @@ system_machine = static_library('system_machine',
   '../../sim/random.c',
   c_args: '-DSIM_PROGRAMS_DIRECTORY="@0@"'.format(meson.project_build_root() / 'tests/system/programs'),
   include_directories: root, dependencies: [libevent, sodium])
+system_thread_shim = static_library('system_thread_shim', 'thread_shim.c', include_directories: root)

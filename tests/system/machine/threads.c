@@ -9,6 +9,7 @@
 #include "tests/system/machine/descriptor.h"
 #include "tests/system/machine/process.h"
 #include "tests/system/machine/program.h"
+#include "tests/system/machine/thread_shim.h"
 
 struct thread {
     struct sim_task *task;
@@ -41,10 +42,10 @@ static void run_thread(void *argument)
     thread->value = thread->main(thread->value);
 }
 
-static int thread_create(pthread_t *ret_id,
-                         const pthread_attr_t *attributes,
-                         void *(*main)(void *),
-                         void *argument)
+int sim_thread_create(pthread_t *ret_id,
+                      const pthread_attr_t *attributes,
+                      void *(*main)(void *),
+                      void *argument)
 {
     struct thread *thread = sim_allocate(sizeof *thread);
 
@@ -230,7 +231,7 @@ SIM_SEAM(__tls_get_addr, find_thread_local);
 SIM_SEAM(pthread_cond_broadcast, condition_broadcast);
 SIM_SEAM(pthread_cond_clockwait, condition_wait_until);
 SIM_SEAM(pthread_cond_wait, condition_wait);
-SIM_SEAM(pthread_create, thread_create);
+SIM_SEAM(pthread_create, sim_thread_create);
 SIM_SEAM(pthread_detach, thread_detach);
 SIM_SEAM(pthread_join, thread_join);
 SIM_SEAM(pthread_mutex_destroy, mutex_destroy);

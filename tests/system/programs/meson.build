@@ -8,7 +8,7 @@ system_program_settings = {
   'include_directories': root,
   'link_args': ['-Wl,-Bsymbolic', '-Wl,@' + system_seams.full_path()],
   'link_depends': system_seams,
-  'link_whole': system_links,
+  'link_whole': [system_links, system_thread_shim],
 }
 
 # name: [source of main, dependencies]
