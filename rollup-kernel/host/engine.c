@@ -11,7 +11,7 @@
 #include "rollup-kernel/host/embedded.h"
 #include "rollup-kernel/host/kernel_load.h"
 
-/* Kernels loaded in one process: upgrades are rare, and tests load a few. */
+/* Kernels that stay loaded. One more replaces the oldest. */
 #define ENGINE_KERNELS_MAX 32u
 
 #define CUSTOM_SECTION     0u
@@ -108,10 +108,6 @@ static enum status start_load(struct engine *engine, const struct digest *digest
     char path[4096] = "";
     char hex[2 * sizeof(struct digest) + 1];
 
-    if (engine->count == ENGINE_KERNELS_MAX) {
-        snprintf(engine->error, sizeof engine->error, "more than %u kernels", ENGINE_KERNELS_MAX);
-        return ERR_IO;
-    }
     hex_encode(hex, digest->bytes, sizeof digest->bytes);
     if (engine->cache != NULL) snprintf(path, sizeof path, "%s/%s.cwasm", engine->cache, hex);
     const bool has_file = engine->unknown == UNKNOWN_CACHED || access(path, R_OK) == 0;
@@ -124,6 +120,10 @@ static enum status start_load(struct engine *engine, const struct digest *digest
     if (has_file && engine->cache != NULL && mkdir(engine->cache, 0755) != 0 && errno != EEXIST) {
         snprintf(engine->error, sizeof engine->error, "cannot make %s", engine->cache);
         return ERR_IO;
+    }
+    if (engine->count == ENGINE_KERNELS_MAX) {
+        kernel_module_close(engine->kernels[0].module);
+        memmove(engine->kernels, engine->kernels + 1, --engine->count * sizeof engine->kernels[0]);
     }
     engine->kernels[engine->count].digest = *digest;
     engine->kernels[engine->count].len = wasm.len;

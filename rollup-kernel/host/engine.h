@@ -30,7 +30,8 @@ bool engine_is_compiling(const struct engine *engine);
 void engine_close(struct engine *engine); /* NULL is fine */
 
 /* The entry for `wasm`, from memory, the cache or the compiler. On failure a line in `ret_error`,
- * alive until the next call. ERR_MALFORMED (not a kernel that runs) or ERR_IO. */
+ * alive until the next call. ERR_MALFORMED (not a kernel that runs) or ERR_IO. The engine unloads
+ * the entry after 32 other kernels; kernel_module_retain keeps it. */
 enum status engine_find(engine_entry **ret_entry,
                         const char **ret_error,
                         struct engine *engine,

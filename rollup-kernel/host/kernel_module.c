@@ -3,6 +3,7 @@
 #include <ctype.h>
 #include <errno.h>
 #include <pthread.h>
+#include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/mman.h>
@@ -41,6 +42,7 @@ struct runtime {
 struct kernel_module {
     struct engine_entry entry; /* first: run() casts it back */
     const struct runtime *runtime;
+    atomic_uint refs;
     wasmtime_module_t *code;
     wasmtime_instance_pre_t *linked;
     wasm_exporttype_vec_t exports;
@@ -239,6 +241,7 @@ static struct kernel_module *link_module(const struct runtime *runtime,
     CHECK(module != NULL);
     module->entry.run = run;
     module->runtime = runtime;
+    atomic_init(&module->refs, 1);
     module->code = code;
     const char *missing = find_exports(module);
     wasmtime_error_t *error =
@@ -390,9 +393,18 @@ engine_entry *kernel_module_entry(const struct kernel_module *module)
     return &module->entry;
 }
 
+struct kernel_module *kernel_module_retain(engine_entry *entry)
+{
+    struct kernel_module *module = (struct kernel_module *)(uintptr_t)entry;
+
+    CHECK(entry->run == run);
+    atomic_fetch_add(&module->refs, 1);
+    return module;
+}
+
 void kernel_module_close(struct kernel_module *module)
 {
-    if (module == NULL) return;
+    if (module == NULL || atomic_fetch_sub(&module->refs, 1) > 1) return;
     if (module->linked != NULL) wasmtime_instance_pre_delete(module->linked);
     wasm_exporttype_vec_delete(&module->exports);
     wasmtime_module_delete(module->code);

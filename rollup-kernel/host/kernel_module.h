@@ -28,6 +28,9 @@ struct kernel_module *kernel_module_deserialize(struct bytes code);
 /* Valid until the module is closed. */
 engine_entry *kernel_module_entry(const struct kernel_module *module);
 
+/* The module of an entry, which then needs one more kernel_module_close before it is freed. */
+struct kernel_module *kernel_module_retain(engine_entry *entry);
+
 void kernel_module_close(struct kernel_module *module); /* NULL is fine */
 
 #endif

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "common/format/format.h"
+#include "rollup-kernel/host/kernel_module.h"
 #include "rollup-kernel/host/pack.h"
 #include "rollup-kernel/host/pvm_state.h"
 
@@ -73,6 +74,7 @@ void pvm_close(struct pvm *pvm)
     message_list_close(&pvm->inbox);
     message_list_close(&pvm->outbox);
     durable_close(pvm->durable);
+    kernel_module_close(pvm->module);
     free(pvm);
 }
 
@@ -194,6 +196,8 @@ static enum status find_kernel(struct pvm *pvm)
     pvm->error = "there is no kernel";
     if (present) status = engine_find(&pvm->entry, &pvm->error, pvm->engine, wasm);
     if (status == OK) {
+        kernel_module_close(pvm->module);
+        pvm->module = kernel_module_retain(pvm->entry);
         durable_hash(&pvm->kernel_hash, pvm->durable, durable_path(KERNEL_PATH));
         durable_copy(pvm->durable, durable_path(KERNEL_PATH), durable_path(FALLBACK_PATH));
     }
@@ -306,7 +310,7 @@ static enum pvm_result try_step(struct pvm *pvm)
     if (result != PVM_LEVEL_DONE && result != PVM_AGAIN) {
         durable_close(pvm->durable);
         pvm->durable = before;
-        pvm->entry = entry;
+        if (pvm->entry != entry) pvm->entry = NULL; /* the one before may be unloaded */
         pvm->kernel_hash = kernel_hash;
         pvm->next = next;
         message_list_truncate(&pvm->outbox, outbox);

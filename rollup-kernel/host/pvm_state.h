@@ -33,6 +33,7 @@ struct pvm {
     engine_entry *entry;
     struct digest kernel_hash;
     bool needs_large_stack; /* only within pvm_step */
+    struct kernel_module *module; /* keeps the entry loaded; or NULL */
 
     struct digest missing; /* the preimage a suspended run asked for */
     const char *error;

@@ -19,6 +19,7 @@
 
 #include "rollup-kernel/host/engine.h"
 #include "rollup-kernel/host/kernel_compile.h"
+#include "rollup-kernel/host/pvm.h"
 #include "rollup-kernel/host/wasmtime_api.h"
 
 wasmtime_error_t *wasmtime_wat2wasm(const char *, size_t, wasm_byte_vec_t *);
@@ -363,6 +364,37 @@ static void a_loaded_kernel_neither_waits_for_another_nor_hides_its_failure(void
     engine_close(engine);
 }
 
+static void run_level(struct pvm *pvm)
+{
+    pvm_begin(pvm, &(struct pvm_level){.level = 1}, NULL, 0);
+    assert_int_equal(pvm_finish(pvm), PVM_LEVEL_DONE);
+}
+
+static void a_machine_keeps_its_kernel_while_another_upgrades_many_times(void **state)
+{
+    struct engine *engine = engine_new(NULL);
+    struct pvm *idle =
+        pvm_new(&(struct pvm_options){0}, engine, pvm_originate(assemble(KERNEL("unreachable"))));
+    struct pvm *busy = pvm_new(&(struct pvm_options){0}, engine, durable_new());
+    char text[200];
+
+    (void)state;
+    engine_compile_in_memory(engine);
+    run_level(idle);
+    for (unsigned i = 0; i < 40; i++) { /* every other one traps, and the first ones come again */
+        (void)snprintf(text, sizeof text, KERNEL("i32.const %u i32.const %u i32.div_u drop"),
+                       i % 36, i % 2);
+        durable_set(pvm_durable(busy), durable_path("/kernel/boot.wasm"), assemble(text));
+        run_level(busy);
+        assert_int_equal(pvm_traps(busy), i / 2 + 1);
+    }
+    run_level(idle);
+    assert_int_equal(pvm_traps(idle), 2);
+    pvm_close(idle);
+    pvm_close(busy);
+    engine_close(engine);
+}
+
 static void the_cache_is_used_and_repaired(void **state)
 {
     char cache[] = "/tmp/dsn-engine-XXXXXX", path[128], hex[65], error[256];
@@ -421,6 +453,7 @@ int main(int argc, char **argv)
         cmocka_unit_test(what_octez_refuses_is_refused),
         cmocka_unit_test(floats_are_found_behind_any_instruction),
         cmocka_unit_test(a_loaded_kernel_neither_waits_for_another_nor_hides_its_failure),
+        cmocka_unit_test(a_machine_keeps_its_kernel_while_another_upgrades_many_times),
         cmocka_unit_test(the_cache_is_used_and_repaired),
     };
     const struct CMUnitTest slow_tests[] = {
