@@ -70,6 +70,8 @@ static bool is_open(struct sequencer *sequencer, const struct rollup_state *stat
     struct rollup_view *rollup = &sequencer->rollup;
     const bool is_closed = state->closed[0] != '\0';
 
+    /* Without a state, take_wrapper would let a new chain follow the one that the modules know. */
+    if (is_closed && rollup->has_state && !rollup->is_wrapped) return true;
     if (is_closed && rollup_view_is_behind(rollup)) return false; /* its old blocks say nothing */
     if (is_closed && strcmp(rollup->closed, state->closed) != 0)
         log_error("rollup: %s; this sequencer posts nothing, serves no state and refuses "

@@ -225,10 +225,10 @@ static bool answer_final(void *owner, void *context, bool is_last)
                   "path: expected one of durable storage, as in ?path=/a/b");
         return true;
     }
-    /* The pre-block that an answer names would be one of another chain. */
-    if (sequencer_is_wrapped(api->sequencer) && (head == NULL || !head->is_final_ours)) {
-        const char *closed = sequencer_closed(api->sequencer);
-
+    /* The pre-block that an answer names would be one of another chain, or a number of the guest. */
+    const char *closed = sequencer_closed(api->sequencer);
+    if ((closed != NULL || sequencer_is_wrapped(api->sequencer)) &&
+        (head == NULL || !head->is_final_ours)) {
         if (closed == NULL && !is_last) return false;
         http_fail(request, 503, "no_state", "%s", closed != NULL ? closed : AHEAD_NOT_FINAL_TEXT);
         return true;

@@ -10,11 +10,16 @@
      ROLLUP_FORMAT | ROLLUP_HEAD | ROLLUP_SETTINGS | ROLLUP_CURSOR | ROLLUP_EPOCH | ROLLUP_ITEMS | \
      ROLLUP_FORCINGS)
 
+/* Tezos' machine writes it at the end of any kernel's first run. */
+#define HAS_RUN_PATH "/readonly/kernel/env/reboot_counter"
+
 struct read {
+    struct rollup_client *client;
     struct rollup_state state;
     rollup_state_done *done;
     void *context;
     bool was_wrapped;
+    bool is_bare;
     size_t left;
     enum status status;
     struct error_line error;
@@ -30,6 +35,10 @@ static void read_end(struct read *read, enum status status, const struct error_l
         read->error = *error;
     }
     if (--read->left > 0) return;
+    if (read->is_bare) { /* no finalized value is DSN's, so none is malformed */
+        read->status = OK;
+        read->state.finalized = read->state.final_items = 0;
+    }
     if (read->status == OK &&
         (state->applied > state->accepted || state->finalized > UINT64_MAX / 2))
         read->status =
@@ -60,6 +69,19 @@ static void find_closure(struct read *read, const struct rollup_read *head)
                        "the rollup follows another committee: %.200s", head->error.text);
 }
 
+/* A new rollup has DSN's kernel, also from an installer, before its first run is final. */
+static void on_has_run(void *context, const json_t *json, const char *failure)
+{
+    struct read *read = context;
+
+    read->is_bare = failure == NULL && json_is_string(json);
+    if (read->is_bare)
+        (void)snprintf(read->state.closed, sizeof read->state.closed,
+                       "the rollup runs no DSN kernel: it has left DSN, has not adopted it yet, or "
+                       "needs another --kernel-state");
+    read_end(read, OK, NULL);
+}
+
 static void on_head(void *context, const struct rollup_read *head)
 {
     struct read *read = context;
@@ -84,6 +106,13 @@ static void on_head(void *context, const struct rollup_read *head)
     state->is_ours = head->status == OK;
     state->is_wrapped = head->is_wrapped;
     find_closure(read, head);
+    if (head->status == ERR_NOT_FOUND && !head->is_wrapped && !read->was_wrapped) {
+        char path[TEZOS_PATH_BYTES];
+
+        read->left++;
+        rollup_get(read->client, on_has_run, read, "%s",
+                   tezos_durable_path(path, TEZOS_VALUE, "finalized", HAS_RUN_PATH));
+    }
     const bool is_known = head->status == ERR_NOT_FOUND || state->closed[0] != '\0';
     read_end(read, is_known ? OK : head->status, &head->error);
 }
@@ -118,6 +147,7 @@ void rollup_state_read(struct rollup_client *client,
     CHECK(strlen(hash) < sizeof read->state.hash);
     read->state.level = level;
     memcpy(read->state.hash, hash, strlen(hash) + 1);
+    read->client = client;
     read->done = done;
     read->context = context;
     read->was_wrapped = was_wrapped;

@@ -205,7 +205,8 @@ def life(cluster, clusters):
     rollup.start_sequencer()
     sent = [b"bare", rollup.upgrade_message(rollup.pack(rollup.wrap()))]
     for count, message in enumerate(sent, 1):
-        rollup.wait_answer("/readyz", 503)
+        rollup.wait_answer("/readyz", 503, "has not adopted it yet")
+        rollup.wait_answer("/v1/transactions", 503, "has not adopted it yet", b"early")
         rollup.post(message)
         rollup.wait(lambda count=count: rollup.value("/count") == count.to_bytes(4, "little"), "the bare guest has it")
     rollup.wait_ready()
@@ -231,6 +232,8 @@ def life(cluster, clusters):
     sent.append(rollup.upgrade_message(successor.pack(successor.wrap("--new-committee", version=3))))
     rollup.submit(sent[-1])
     expect_closed(rollup, "follows another committee")
+    rollup.start_sequencer()
+    expect_closed(rollup, "follows another committee")
     successor.wait_ready()
     sent.append(b"under the new committee")
     answer = successor.submit(sent[-1])
@@ -240,7 +243,10 @@ def life(cluster, clusters):
     expect_no_divergence(successor)
     step("another committee and its sequencer take over")
 
+    successor.submit(b"w/index\0not DSN's")
     successor.submit(successor.upgrade_message(successor.wrap("--leave", version=4)))
+    expect_closed(successor, "has left DSN")
+    successor.start_sequencer("--data-dir", successor.home / "empty")
     expect_closed(successor, "has left DSN")
     step("the rollup leaves")
 
