@@ -20,6 +20,19 @@ struct forwarded_call {
     struct submission submission;
 };
 
+/* The wrapper drops any other, and the answer would say that the guest has run it. */
+static bool reaches_guest(struct bytes transaction)
+{
+    struct reader list = reader_make(transaction.data, transaction.len);
+
+    while (transaction.len > WRAPPED_MESSAGE_BYTES_MAX && list.left > 0) {
+        const size_t len = reader_view(&list, reader_u16(&list)).len;
+
+        if (list.failed || len == 0 || len > WRAPPED_MESSAGE_BYTES_MAX) return false;
+    }
+    return true;
+}
+
 static void forward(struct sequencer *sequencer,
                     struct bytes transaction,
                     const struct submission *submission)
@@ -29,6 +42,10 @@ static void forward(struct sequencer *sequencer,
 
     if (blocked != NULL) {
         submission->done(submission->context, SUBMITTED_DOWN, NULL, blocked);
+    } else if (sequencer->rollup.is_wrapped && !reaches_guest(transaction)) {
+        submission->done(submission->context, SUBMITTED_REFUSED, NULL,
+                         "a wrapped kernel takes at most 4095 bytes, or a list of such messages, "
+                         "each after its length as u16 LE");
     } else if (ahead_guest_delay_us(sequencer->ahead) > GUEST_DELAY_US_MAX) {
         submission_end_busy(submission, "the rollup's kernel is behind the ordered transactions",
                             GUEST_RETRY_MS);

@@ -21,6 +21,8 @@ def traffic(rollup):
         check(answer["has_run"] or time.monotonic() - begun > 9, f"the answer did not wait for the guest: {answer}")
         check(not answer["has_run"] or rollup.optimistic("/count") == count.to_bytes(4, "little"), "it has not run")
     last = rollup.submit(b"".join(len(part).to_bytes(2, "little") + part for part in parts))["preblock"]
+    for no_list in b"x" * 4096, b"\1\0x" * 1400 + b"\0\0", b"\1\0x" * 1400 + b"\2\0x", b"\0\x10" + b"x" * 4096:
+        rollup.wait_answer("/v1/transactions", 400, "at most 4095 bytes", no_list)
     messages = external(*sent, *parts)
     rollup.expect(messages)
     rollup.wait(lambda: "kernel: from the guest" in rollup.sequencer.log.read_text(), "the guest's output is logged")
