@@ -338,10 +338,14 @@ static void end_run(struct optimistic *optimistic, enum pvm_result result)
 static void on_guest_ran(void *context, enum pvm_result result)
 {
     struct optimistic *optimistic = context;
+    const bool is_lacking =
+        rollup_copy_is_lacking(optimistic->guest.shadow, pvm_durable(optimistic->pvm));
     const bool goes_on = guest_end_run(&optimistic->guest, optimistic->pvm, result);
 
     event_add(optimistic->step, result == PVM_WAITING ? &preimage_poll : &at_once);
-    if (goes_on)
+    if (is_lacking)
+        fail(optimistic, "the guest has moved back a path that was too long to copy");
+    else if (goes_on)
         end_run(optimistic, result);
     else
         announce(optimistic);

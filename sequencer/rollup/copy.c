@@ -17,6 +17,10 @@
 #define TABLES_TIMEOUT_MS (15u * 60u * 1000u)
 #define VALUE_TIMEOUT_MS  10000u
 
+/* A placeholder is a child with a name that no kernel can write. A copy with one has a value at this path. */
+#define PLACEHOLDER_NAME_BYTES DURABLE_PATH_BYTES_MAX
+#define HAS_PLACEHOLDER_PATH   WRAPPED_PREFIX "/placeholders"
+
 /* What is under the root of our kernel's storage (docs/spec/kernel.md#durable-storage); of others the first alone. */
 static const char *const roots[] = {
     "/kernel", "/accepted",    "/index",   "/digest",   "/head",      "/pending",
@@ -41,6 +45,7 @@ struct task {
     struct evbuffer *names; /* each ends with a zero byte */
     size_t count;           /* of names */
     bool has_value;
+    bool has_placeholder;
     char path[ROLLUP_PATH_BYTES];
 };
 
@@ -119,6 +124,54 @@ static bool child_path(char ret[ROLLUP_PATH_BYTES], const struct task *task, con
     return len < (int)ROLLUP_PATH_BYTES && durable_check_path(durable_path(ret)) == 0;
 }
 
+/* ---- placeholders ---------------------------------------------------------------------------- */
+
+/* False unless the name is valid, and only makes too long a path. */
+static bool add_placeholder(struct task *task, const char *name)
+{
+    struct rollup_copy *copy = task->copy;
+    char text[3 * ROLLUP_PATH_BYTES];
+
+    if (!copy->options.is_wrapped || strlen(name) >= PLACEHOLDER_NAME_BYTES ||
+        strchr(name, '/') != NULL)
+        return false;
+    (void)snprintf(text, sizeof text, "%s/%s/%0*d", task->path, name, PLACEHOLDER_NAME_BYTES, 0);
+    if (durable_check_deep_path(durable_path(text)) != 0) return false;
+    durable_set(copy->durable, durable_path(text), durable_path(""));
+    durable_set(copy->durable, durable_path(HAS_PLACEHOLDER_PATH), durable_path(""));
+    task->has_placeholder = true;
+    copy->paths++;
+    copy->bytes += strlen(text);
+    return true;
+}
+
+static void find_readable_placeholder(void *is_found, struct bytes path, struct bytes value)
+{
+    const size_t parent = u64_minus(path.len, 1 + PLACEHOLDER_NAME_BYTES);
+
+    (void)value;
+    if (parent > 0 && parent <= DURABLE_PATH_BYTES_MAX &&
+        memchr(path.data + parent + 1, '/', PLACEHOLDER_NAME_BYTES) == NULL)
+        *(bool *)is_found = true;
+}
+
+static void ignore_path(void *context, struct bytes path)
+{
+    (void)context;
+    (void)path;
+}
+
+bool rollup_copy_is_lacking(const struct durable *before, const struct durable *after)
+{
+    bool is_found = false;
+    const struct durable_diff diff = {find_readable_placeholder, ignore_path, ignore_path,
+                                      &is_found};
+
+    if (durable_has(before, durable_path(HAS_PLACEHOLDER_PATH)) > 0)
+        durable_compare(before, after, &diff);
+    return is_found;
+}
+
 /* ---- replies --------------------------------------------------------------------------------- */
 
 static bool is_within_limits(struct rollup_copy *copy)
@@ -164,7 +217,9 @@ static bool take_subkey(void *context, const json_t *item)
         task->has_value = true;
         return true;
     }
-    if (name == NULL || !child_path(path, task, name)) return false;
+    if (name == NULL) return false;
+    if (!child_path(path, task, name))
+        return add_placeholder(task, name) && is_within_limits(task->copy);
     CHECK(evbuffer_add(task->names, name, strlen(name) + 1) == 0);
     task->count++;
     task->copy->paths++;
@@ -188,8 +243,9 @@ static void next_stage(struct task *task)
         free_task(task);
         return;
     }
-    /* Octez fails `values` for a directory that has a value itself. */
-    task->stage = task->stage == SUBKEYS && !task->has_value ? VALUES : CHILDREN;
+    /* Octez fails `values` for a directory that has a value itself, or a child whose path is too long. */
+    task->stage =
+        task->stage == SUBKEYS && !task->has_value && !task->has_placeholder ? VALUES : CHILDREN;
     task->tries = 0;
     push_task(task);
 }

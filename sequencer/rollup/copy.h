@@ -28,4 +28,8 @@ struct rollup_copy_options {
 struct rollup_copy *rollup_copy_start(const struct rollup_copy_options *options);
 void rollup_copy_cancel(struct rollup_copy *copy); /* NULL is fine */
 
+/* By moving a subtree, a guest can make paths that are too long for itself and for the rollup node. A copy has a placeholder
+ * for each. True if the step from `before` to `after` has moved one to a path that can be read. */
+bool rollup_copy_is_lacking(const struct durable *before, const struct durable *after);
+
 #endif

@@ -134,7 +134,7 @@ cluster_tests = {
 
   'wrapped_readers': ['wrapped/readers.py tenant retention slow', 'full release', 1800, wrapped_guest],
   'wrapped_sequencer': ['wrapped/sequencer.py', 'cluster', 600, wrapped_guest],
-  'wrapped_sequencer_faults': ['wrapped/sequencer_cases.py slow preimage divergence', 'full plain', 1200, wrapped_guest],
+  'wrapped_sequencer_faults': ['wrapped/sequencer_cases.py slow preimage divergence long_paths', 'full plain', 1200, wrapped_guest],
   'wrapped_sequencer_life': ['wrapped/sequencer_cases.py life pinned', 'full plain', 1200, wrapped_guest],
   'wrapped_sequencer_modes': ['wrapped/sequencer_cases.py backlog inbox dal reveal', 'full plain', 1200, wrapped_guest],
 

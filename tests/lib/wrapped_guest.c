@@ -4,6 +4,7 @@
  *
  *   b              reboots before the next message
  *   l              loops for ever
+ *   m FROM 00 TO   moves a subtree
  *   o BYTES        writes them to the outbox
  *   p TEXT         prints it
  *   r HASH         stores that preimage at /revealed
@@ -71,12 +72,20 @@ static void write_value(const uint8_t *body, uint32_t len)
     }
 }
 
+static void move(const uint8_t *body, uint32_t len)
+{
+    for (uint32_t end = 0; end < len; end++)
+        if (body[end] == 0)
+            store_move((const char *)body, end, (const char *)body + end + 1, len - end - 1);
+}
+
 /* False ends the run. */
 static bool obey(uint8_t command, const uint8_t *body, uint32_t len)
 {
     for (volatile uint8_t loops = command == 'l'; loops;) {
     }
     if (command == 'b') store_write(TEXT("/kernel/env/reboot"), 0, "", 0);
+    if (command == 'm') move(body, len);
     if (command == 'o') write_output(body, len);
     if (command == 'p') write_debug((const char *)body, len);
     if (command == 'r')

@@ -173,6 +173,25 @@ def divergence(cluster):
     rollup.wait_ready()
 
 
+def long_paths(cluster):
+    """A move makes one path as long as a rollup node reads, and another one longer."""
+    rollup, parent = WrappedRollup(cluster), "/" + "p" * 237
+    rollup.originate()
+    rollup.start_sequencer()
+    rollup.wait_ready()
+    for message in "w/a/b\0longest", "w/a/cc\0too long", f"m/a\0{parent}":
+        last = rollup.submit(message.encode())["preblock"]
+    rollup.wait_answer(f"/v1/state?path=/count&final=true&after={last}", 200)
+    rollup.start_sequencer("--data-dir", rollup.home / "copied")
+    check(rollup.optimistic(parent + "/b") == b"longest", "the longest path is not copied")
+    rollup.wait(lambda: rollup.figure("saved_index") == last, "the copy is saved")
+    rollup.start_sequencer("--data-dir", rollup.home / "copied")
+    check(rollup.wait_answer(f"/state/subkeys?path={parent}", 200) == ["b", "cc"], "a name is missing")
+    last = rollup.submit(f"m{parent}\0/a".encode())["preblock"]
+    value = rollup.wait_answer(f"/v1/state?path=/a/cc&after={last}", 200)["value"]
+    check(value == b"too long".hex(), f"it serves {value} for a value that it has not copied")
+
+
 def pinned(cluster):
     rollup = WrappedRollup(cluster)
     kernel = rollup.originate()
@@ -270,7 +289,7 @@ def test(args, directory, clusters):
 
 
 MODES = {"inbox": 0, "dal": 0, "reveal": 1}  # their namespaces
-CASES = {case.__name__: case for case in (backlog, slow, preimage, divergence, pinned)}
+CASES = {case.__name__: case for case in (backlog, slow, preimage, divergence, long_paths, pinned)}
 
 if __name__ == "__main__":
     main(__doc__, test, lambda parser: parser.add_argument("cases", nargs="+", choices=[*MODES, *CASES, "life"]))

@@ -195,6 +195,45 @@ static void test_a_wrapped_kernel_is_copied_whole(void **unused)
     copied = NULL;
 }
 
+/* The parent's path has 238 bytes, so only its child `b` can be read. */
+static void test_a_path_that_is_too_long_gets_a_placeholder(void **unused)
+{
+    char parent[ROLLUP_PATH_BYTES], other[ROLLUP_PATH_BYTES];
+
+    (void)unused;
+    (void)snprintf(parent, sizeof parent, "/%0237d", 1);
+    (void)snprintf(other, sizeof other, "/%0237d", 2);
+    storage = durable_new();
+    durable_set_number(storage, durable_path("/a/b"), 1);
+    durable_set_number(storage, durable_path("/a/cc/d"), 2);
+    durable_move(storage, durable_path("/a"), durable_path(parent));
+    calls_count = 0;
+    (void)rollup_copy_start(&(struct rollup_copy_options){
+        .block = "head", .kernel_state = &own, .is_wrapped = true, .done = on_done});
+    for (size_t i = 0; i < calls_count; i++)
+        if (calls[i].open) answer(&calls[i]);
+    assert_non_null(copied);
+    assert_int_equal(durable_list_size(copied, durable_path(parent)), 2);
+
+    struct durable *after = durable_snapshot(copied);
+    durable_move(after, durable_path(parent), durable_path(other));
+    assert_false(rollup_copy_is_lacking(copied, after));
+    other[237] = '\0';
+    durable_close(after);
+    after = durable_snapshot(copied);
+    durable_copy(after, durable_path(parent), durable_path(other)); /* `cc` ends at 240 */
+    assert_true(rollup_copy_is_lacking(copied, after));
+    durable_move(after, durable_path(other), durable_path("/a"));
+    assert_true(rollup_copy_is_lacking(copied, after));
+    assert_int_equal(durable_number(after, durable_path("/a/b")), 1);
+    durable_delete(after, durable_path("/a/cc"));
+    assert_false(rollup_copy_is_lacking(copied, after));
+    durable_close(after);
+    durable_close(storage);
+    durable_close(copied);
+    copied = NULL;
+}
+
 static bool count_item(void *context, const json_t *item)
 {
     (void)item;
@@ -229,6 +268,7 @@ int main(void)
         cmocka_unit_test(test_a_large_table_takes_two_requests),
         cmocka_unit_test(test_a_minute_of_spent_calls_takes_two_requests),
         cmocka_unit_test(test_a_wrapped_kernel_is_copied_whole),
+        cmocka_unit_test(test_a_path_that_is_too_long_gets_a_placeholder),
         cmocka_unit_test(test_other_kernels_and_faulty_nodes),
         cmocka_unit_test(test_array_syntax),
     };
