@@ -10,10 +10,10 @@ import shutil
 import signal
 import sys
 import threading
-import urllib.request
+import time
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[3]))
-from tests.lib.harness import Cluster, check, check_bound, main, step, until
+from tests.lib.harness import Cluster, check, main, step, until
 from tests.lib.living import LivingCluster
 from tests.lib.rollup import FLAGS
 from tests.lib.web import answer_of, send
@@ -129,45 +129,72 @@ def preimage(cluster):
     expect_no_divergence(rollup)
 
 
-def serve_with_false_count(url):
-    """The rollup node at `url`, except that the first copy of the guest's /count is 7."""
-    lies = [True]
+class FalseNode:
+    """The rollup node at `url`, except that the first copy of the guest's /count is 7. While `level` is set, that is
+    its head."""
 
-    class Handler(http.server.BaseHTTPRequestHandler):
-        def do_GET(self):
-            if "monitor_blocks" in self.path:
+    def __init__(self, url):
+        node, lies = self, [True]
+        self.level = None
+
+        class Handler(http.server.BaseHTTPRequestHandler):
+            def send_heads(self):
                 self.wfile.write(b"HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n")
-                with urllib.request.urlopen(url + self.path) as heads:
-                    while chunk := heads.read1():
-                        self.wfile.write(b"%x\r\n%s\r\n" % (len(chunk), chunk))
-                return
-            status, body, _ = send(url + self.path)
-            if self.path.endswith("/values?key=") and lies and lies.pop():
-                body = json.dumps([item | {"value": "07000000"} if item["key"] == "count" else item
-                                   for item in json.loads(body)]).encode()
-            self.wfile.write(b"HTTP/1.0 %d OK\r\nContent-Length: %d\r\n\r\n%s" % (status or 502, len(body), body))
+                sent = None
+                while True:
+                    level = node.level or int(answer_of(url + "/global/block/head/level"))
+                    if level != sent:
+                        block_hash = json.loads(answer_of(f"{url}/global/block/{level}/hash"))
+                        head = json.dumps({"level": level, "block_hash": block_hash}).encode()
+                        self.wfile.write(b"%x\r\n%s\r\n" % (len(head), head))
+                    sent = level
+                    time.sleep(0.05)
 
-    class Server(http.server.ThreadingHTTPServer):
-        def handle_error(self, *_):
-            """The sequencer was killed in the middle of a request."""
+            def do_GET(self):
+                if "monitor_blocks" in self.path:
+                    self.send_heads()
+                level = node.level
+                status, body, _ = send(url + self.path.replace("finalized", str(level - 2) if level else "finalized"))
+                if self.path.endswith("/values?key=") and lies and lies.pop():
+                    body = json.dumps([item | {"value": "07000000"} if item["key"] == "count" else item
+                                       for item in json.loads(body)]).encode()
+                self.wfile.write(b"HTTP/1.0 %d OK\r\nContent-Length: %d\r\n\r\n%s" % (status or 502, len(body), body))
 
-    server = Server(("127.0.0.1", 0), Handler)
-    threading.Thread(target=server.serve_forever, daemon=True).start()
-    return f"http://127.0.0.1:{server.server_port}"
+        class Server(http.server.ThreadingHTTPServer):
+            request_queue_size = 64
+
+            def handle_error(self, *_):
+                """The sequencer or the rollup node was killed in the middle of a request."""
+
+        server = Server(("127.0.0.1", 0), Handler)
+        threading.Thread(target=server.serve_forever, daemon=True).start()
+        self.url = f"http://127.0.0.1:{server.server_port}"
 
 
 def divergence(cluster):
+    """The sequencer gets each head when it has read the one before, so the count of levels does not depend on speed."""
     rollup = WrappedRollup(cluster)
     rollup.originate("--bridge-timeout", 1, flags=["--block-time", "1s"])
     rollup.post_direct(b"first")
     until(lambda: rollup.value("/count", "finalized"), 60, "the guest has a value")
-    rollup.start_sequencer("--rollup-node-url", serve_with_false_count(rollup.url), "--batcher-url", rollup.url)
+    node = FalseNode(rollup.url)
+    rollup.start_sequencer("--rollup-node-url", node.url, "--batcher-url", rollup.url)
     rollup.wait_ready()
     check(rollup.optimistic("/count") == b"\7\0\0\0", "the copy is true")
+    node.level = rollup.level()
     rollup.submit(b"second")
-    begun = rollup.level()
+    rollup.wait(lambda: rollup.optimistic("/count") == b"\x08\0\0\0", "the guest has used the false value")
+
+    def show_next_level():
+        rollup.wait(lambda: rollup.level() > node.level, "L1 goes on")
+        node.level += 1
+        rollup.wait(lambda: rollup.figure("level") == node.level, "the sequencer reads the head")
+
+    rollup.wait(lambda: rollup.value("/count", node.level) == b"\2\0\0\0" or show_next_level(), "L1 has run it")
+    for _ in range(4):  # that level was the first of five
+        show_next_level()
     rollup.wait_answer("/readyz", 503, "the digest of results differs")
-    check_bound(rollup.level() - begun, 5, "levels until it is not ready")
+    node.level = None
     rollup.expect(external(b"first", b"second"))
     rollup.settle(rollup.submit(b"third")["preblock"])
     rollup.wait_ready()
