@@ -45,10 +45,11 @@ static struct {
     } items[IDLE_MAX];
 } idle = {.lock = PTHREAD_MUTEX_INITIALIZER};
 
-/* libcurl repeats a request when a reused connection breaks. A POST must not be repeated, so it gets a new one. */
+/* libcurl repeats a request when a reused connection breaks. A POST must not be repeated, so it gets a new one. So does a
+ * stream of events, which would not give its connection back. */
 static bool shares_connection(const struct http_call_options *options)
 {
-    return strcmp(options->method, "GET") == 0 && options->on_chunk == NULL;
+    return strcmp(options->method, "GET") == 0 && options->on_open == NULL;
 }
 
 static CURLM *idle_remove(size_t at)

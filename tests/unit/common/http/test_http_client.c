@@ -311,9 +311,12 @@ static void only_gets_reuse_a_connection(void **state)
     server.stays = true;
     for (int i = 0; i < 3; i++)
         assert_string_equal(ask(reply)->body, "ok");
+    struct http_call_options options = options_of(&result);
+    options.on_chunk = on_chunk;
+    assert_int_equal(call(&options)->code, 200);
     assert_int_equal(server.connections, 1);
 
-    struct http_call_options options = options_of(&result);
+    options = options_of(&result);
     options.method = "POST";
     assert_int_equal(call(&options)->code, 200);
     assert_int_equal(server.connections, 2);
