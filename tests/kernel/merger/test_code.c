@@ -2,6 +2,7 @@
 #include <stdlib.h>
 
 #include "rollup-kernel/host/kernel_module.h"
+#include "rollup-kernel/host/pvm_state.h"
 #include "rollup-kernel/host/wrap/merge.h"
 #include "tests/kernel/merger/guests.h"
 
@@ -367,6 +368,7 @@ static void recursion_stops_before_the_stack_ends(void **state)
 
     (void)state;
     open_wrapped(&rollup, assemble_cases(declarations, cases, COUNT(cases)), WRAPPED_STEPS);
+    rollup.pvm->options.slow_vm_fallback = false; /* a larger stack would hide a low estimate */
     for (size_t i = 0; i < COUNT(cases); i++)
         expect_stop(&rollup, i, i < 5 ? WRAPPED_DEPTH_LIMIT : WRAPPED_RETURNED);
     rollup_close(&rollup);
@@ -442,12 +444,10 @@ static void the_end_of_the_large_stack_is_no_trap(void **state)
 static void expect_frame(uint32_t expected, const char *code)
 {
     char *text =
-        format(IMPORT("store_has",
-                      "(param i32 i32) (result i32)") "(memory (export \"m\") 1) (table 1 funcref) "
-                                                      "(global $g (mut i32) (i32.const 0))"
-                                                      "(func (export \"kernel_run\")) (func "
-                                                      "$source (result i32) unreachable) (func %s)",
-               code);
+        format("%s (memory (export \"m\") 1) (table 1 funcref)"
+               "(global $g (mut i32) (i32.const 0)) (func (export \"kernel_run\"))"
+               "(func $source (result i32) unreachable) (func $sink (param i32)) (func %s)",
+               IMPORT("store_has", "(param i32 i32) (result i32)"), code);
     const struct bytes guest = assemble(text), wrapped = wrap_or_fail(guest, &default_request);
     struct module module;
 
@@ -477,6 +477,7 @@ static void each_part_of_a_frame_counts(void **state)
         {FRAME(0, 1, 0, 0), THRICE(I(0) "if end" I(0) "br_if 0" I(0) "global.set $g")},
         {FRAME(0, 2, 0, 9), THRICE(I(0) I(0) "i32.eq i32.eqz" I(0) "i32.add drop")},
         {FRAME(0, 2, 1, 0), THRICE(I(0) I(0) "call $store_has drop")},
+        {FRAME(0, 1, 1, 0), THRICE(I(0) "call $sink ")},
         {FRAME(1, 2, 3, 3), SUM("call $source")},
         {FRAME(1, 2, 3, 3), SUM("global.get $g")},
         {FRAME(1, 2, 3, 3), SUM(I(0) "call_indirect (result i32)")},
