@@ -32,10 +32,10 @@ struct pvm {
     /* The entry for the kernel at hand, and that kernel's hash in the tree. */
     engine_entry *entry;
     struct digest kernel_hash;
+    struct kernel_module *module; /* keeps the entry loaded; or NULL */
 
     /* Only within pvm_step. */
     bool needs_large_stack;
-    struct kernel_module *module; /* keeps the entry loaded; or NULL */
 
     struct digest missing; /* the preimage a suspended run asked for */
     const char *error;
