@@ -8,3 +8,4 @@ system_dep = declare_dependency(link_whole: [system_machine, system_disk], link_
   include_directories: root, dependencies: [libevent, sodium])
 
 subdir('programs')
+subdir('selftest')

@@ -151,9 +151,10 @@ static int set_size(int fd, off64_t size)
 /* Returns the error number. As on ext4, what it got before the disk was full stays. */
 static int allocate(int fd, off64_t offset, off64_t len)
 {
-    struct inode *file = disk_inode_of(fd);
+    const struct open_file *opened = find(fd);
 
-    if (file == NULL) return errno;
+    if (opened == NULL || (opened->file.flags & O_ACCMODE) == O_RDONLY) return EBADF;
+    struct inode *file = opened->inode;
     const size_t done =
         tree_write(file, NULL, (size_t)len, (uint64_t)offset, tree_blocks_free(file->disk));
     return done == (size_t)len ? 0 : ENOSPC;

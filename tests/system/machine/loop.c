@@ -129,13 +129,18 @@ struct event *event_new(struct event_base *base,
     return event;
 }
 
+static void watch(struct event *event)
+{
+    if ((event->what & (EV_READ | EV_WRITE | EV_SIGNAL)) == 0 || event->is_watching) return;
+    event->is_watching = true;
+    TAILQ_INSERT_TAIL(watchers_of(event), event, watching);
+    wake(event->base);
+}
+
+/* As in libevent, an active event does not begin to watch its descriptor. */
 int event_add(struct event *event, const struct timeval *timeout)
 {
-    if ((event->what & (EV_READ | EV_WRITE | EV_SIGNAL)) != 0 && !event->is_watching) {
-        event->is_watching = true;
-        TAILQ_INSERT_TAIL(watchers_of(event), event, watching);
-        wake(event->base);
-    }
+    if (!event->is_active) watch(event);
     if (timeout == NULL) return 0;
     const uint64_t delay = (uint64_t)timeout->tv_sec * SIM_SECOND + (uint64_t)timeout->tv_usec;
     if ((event->what & EV_PERSIST) != 0) event->interval = delay;
@@ -260,10 +265,12 @@ static void activate_ready(struct event_base *base)
 static void run_event(struct event *event)
 {
     deactivate(event);
-    if ((event->what & EV_PERSIST) == 0)
+    if ((event->what & EV_PERSIST) == 0) {
         (void)event_del(event);
-    else if (event->interval > 0)
+    } else if (event->interval > 0) {
+        watch(event);
         set_expiry(event, sim_now() + event->interval);
+    }
     event->callback(event->fd, (short)event->result, event->argument);
 }
 

@@ -130,6 +130,12 @@ static void take_connection(struct socket *socket)
     send_segment(socket, SEGMENT_ACCEPT, (struct bytes){0});
 }
 
+static int error_of_reset(const struct socket *socket)
+{
+    if (socket->state == SOCKET_CONNECTING) return ECONNREFUSED;
+    return socket->has_received_end ? EPIPE : ECONNRESET;
+}
+
 static void receive(struct socket *socket, struct segment *segment)
 {
     const enum segment_kind kind = segment->kind;
@@ -138,7 +144,7 @@ static void receive(struct socket *socket, struct segment *segment)
     if (kind == SEGMENT_CONNECT) {
         take_connection(socket);
     } else if (kind == SEGMENT_RESET) {
-        die(socket, socket->state == SOCKET_CONNECTING ? ECONNREFUSED : ECONNRESET);
+        die(socket, error_of_reset(socket));
     } else if (socket->state == SOCKET_DEAD || (is_closed && kind != SEGMENT_END)) {
         send_reset(socket);
     } else if (kind == SEGMENT_DATA) {

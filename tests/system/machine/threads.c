@@ -178,6 +178,25 @@ static int condition_wait_until(pthread_cond_t *condition,
                       sim_now() + u64_minus(clock_us_of(time), sim_clock_us(clock)));
 }
 
+static int condition_init(pthread_cond_t *condition, const pthread_condattr_t *attributes)
+{
+    CHECK(attributes == NULL);
+    *(struct sim_waiters *)condition = (struct sim_waiters){0};
+    return 0;
+}
+
+static int condition_destroy(pthread_cond_t *condition)
+{
+    CHECK(((struct sim_waiters *)condition)->first == NULL);
+    return 0;
+}
+
+static int condition_signal(pthread_cond_t *condition)
+{
+    sim_wake_one((struct sim_waiters *)condition);
+    return 0;
+}
+
 static int condition_broadcast(pthread_cond_t *condition)
 {
     sim_wake_all((struct sim_waiters *)condition);
@@ -230,6 +249,9 @@ static int semaphore_post(sem_t *real)
 SIM_SEAM(__tls_get_addr, find_thread_local);
 SIM_SEAM(pthread_cond_broadcast, condition_broadcast);
 SIM_SEAM(pthread_cond_clockwait, condition_wait_until);
+SIM_SEAM(pthread_cond_destroy, condition_destroy);
+SIM_SEAM(pthread_cond_init, condition_init);
+SIM_SEAM(pthread_cond_signal, condition_signal);
 SIM_SEAM(pthread_cond_wait, condition_wait);
 SIM_SEAM(pthread_create, sim_thread_create);
 SIM_SEAM(pthread_detach, thread_detach);

@@ -88,13 +88,6 @@ void log_encode(struct pile *out, uint64_t size, struct bytes record)
     }
 }
 
-static bool is_unwritten(struct bytes file, size_t from)
-{
-    while (from < file.len && file.data[from] == 0)
-        from++;
-    return from == file.len;
-}
-
 static enum log_end decode_into(struct pile *record,
                                 struct bytes file,
                                 void (*visit)(void *, struct bytes),
@@ -110,8 +103,12 @@ static enum log_end decode_into(struct pile *record,
             at += left;
             continue;
         }
-        if (file.len - at < HEADER_BYTES || is_unwritten(file, at)) return LOG_CUT_OFF;
+        if (file.len - at < HEADER_BYTES) return LOG_CUT_OFF;
         const size_t len = header[4] | (size_t)header[5] << 8;
+        if (len == 0 && header[6] == PIECE_UNWRITTEN && !is_within_record) {
+            at += left; /* RocksDB takes it for preallocated space, and skips the block */
+            continue;
+        }
         const bool begins = header[6] == PIECE_WHOLE || header[6] == PIECE_FIRST;
         if (HEADER_BYTES + len > left || begins == is_within_record) return LOG_DAMAGED;
         if (HEADER_BYTES + len > file.len - at) return LOG_CUT_OFF;

@@ -24,7 +24,7 @@ void log_encode(struct pile *out, uint64_t size, struct bytes record);
 
 enum log_end {
     LOG_WHOLE,
-    LOG_CUT_OFF, /* in the last record, or before space that was never written */
+    LOG_CUT_OFF, /* in the last record */
     LOG_DAMAGED,
 };
 

@@ -99,6 +99,8 @@ void write_apply(void *argument, struct bytes batch)
     rocksdb_t *db = argument;
     struct bytes rest = {batch.data + BATCH_HEADER_BYTES, batch.len - BATCH_HEADER_BYTES};
 
+    memcpy(&db->sequence, batch.data, sizeof db->sequence);
+    db->sequence--;
     pile_add(&db->memtable, rest.data, rest.len);
     for (struct operation operation; batch_decode(&operation, &rest); db->sequence++)
         batch_apply(&db->rows[operation.family], &operation);
