@@ -61,7 +61,9 @@ static void print_differences(const struct wrap_imports *imports,
         printf("  preimages: every rollup node and sequencer needs their files. Whoever may name a "
                "preimage can stop the rollup.\n");
     if (has_reveal) printf("  DAL: the guest gets no slots, and every page is empty.\n");
-    printf("  limits: a run ends after %" PRIu64 " steps, or when it recurses too deeply.\n",
+    printf("  limits: a run ends after %" PRIu64 " steps, or when it recurses too deeply. That can "
+           "lose its whole level,\n    so try the guest's heaviest input, and raise --steps if "
+           "it needs more.\n",
            request->steps);
 }
 

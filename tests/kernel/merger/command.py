@@ -43,7 +43,7 @@ def report_says_what_applies():
     said = dsn("kernel", "wrap", guest("all.wasm", REBOOTS, *IMPORTS), "-o", "other.wasm", "--level", "count")
     has(said, "can stop the rollup", "DAL", "store_get_hash:", "375 times", "took 5 runs", "--batch-delay-max 70ms")
     said = dsn("kernel", "wrap", guest("loop.wasm", "(loop br 0)"), "-o", "other.wasm", "--steps", "1000000")
-    has(said, "imports: nothing", "trapped or reached a limit")
+    has(said, "imports: nothing", "trapped or reached a limit", "after 1000000 steps", "raise --steps")
 
 
 def wrapping_refuses():
