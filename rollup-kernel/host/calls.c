@@ -198,6 +198,19 @@ static uint64_t call_store_list_size(struct engine_call *call, uint32_t at, uint
     return durable_list_size(machine(call)->durable, path);
 }
 
+/* Turns Octez' index of a key into that of durable_nth_key. Octez keeps a value under the name "@", which sorts after '-', '.' and
+ * the digits. It lists more than two keys in this order only while they are not on its disk, so no engine can match it beyond that. */
+static uint64_t key_position(const struct durable *durable, struct bytes path, uint64_t n)
+{
+    struct bytes name;
+
+    if (!durable_value(&name, durable, path) || !durable_nth_key(&name, durable, path, n)) return n;
+    const bool follows_value = n > 0 && name.data[0] > '@';
+
+    if (follows_value) return n;
+    return durable_nth_key(&name, durable, path, n + 1) && name.data[0] < '@' ? n + 1 : 0;
+}
+
 static uint32_t call_store_get_nth_key(struct engine_call *call,
                                        uint32_t at,
                                        uint32_t len,
@@ -209,8 +222,10 @@ static uint32_t call_store_get_nth_key(struct engine_call *call,
     int32_t refused = path_argument(&path, call, at, len, false);
 
     if (refused != 0) return code(refused);
-    if (durable_has(machine(call)->durable, path) == 0) return code(DURABLE_NOT_A_NODE);
-    if (!durable_nth_key(&name, machine(call)->durable, path, n)) return code(DURABLE_BAD_INDEX);
+    const struct durable *durable = machine(call)->durable;
+    if (durable_has(durable, path) == 0) return code(DURABLE_NOT_A_NODE);
+    if (!durable_nth_key(&name, durable, path, key_position(durable, path, n)))
+        return code(DURABLE_BAD_INDEX);
     return put(call, to, max, name);
 }
 

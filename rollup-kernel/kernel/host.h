@@ -50,7 +50,8 @@ HOST_IMPORT(store_delete) int32_t store_delete(const char *path, uint32_t len);
 /* Removes only the value. */
 HOST_IMPORT(store_delete_value) int32_t store_delete_value(const char *path, uint32_t len);
 
-/* How many children a path has, and the name of one. Its value counts as a child with an empty name. */
+/* How many children a path has, and the name of one. Its value counts as a child with an empty name. Tezos deprecates
+ * store_get_nth_key, because the order of more than two names depends on the rollup node's cache. */
 HOST_IMPORT(store_list_size) int64_t store_list_size(const char *path, uint32_t len);
 HOST_IMPORT(store_get_nth_key)
 int32_t store_get_nth_key(const char *path,

@@ -221,6 +221,39 @@ static void subtrees_copy_and_move(void **state)
     assert_code(host_calls.store_exists(&call, AT_OTHER, put_at(AT_OTHER, "/c")), 0);
 }
 
+static void expect_keys(const char *const *names, uint32_t count)
+{
+    const uint32_t len = path("/a");
+    char key[16];
+
+    assert_code(host_calls.store_delete(&call, AT_PATH, len), 0);
+    for (uint32_t n = count; n-- > 0;) {
+        (void)snprintf(key, sizeof key, "/a%s%s", names[n][0] == '\0' ? "" : "/", names[n]);
+        assert_code(host_calls.store_create(&call, AT_OTHER, put_at(AT_OTHER, key), 1), 0);
+    }
+    for (uint32_t n = 0; n < count; n++) {
+        assert_code(host_calls.store_get_nth_key(&call, AT_PATH, len, n, AT_DATA, 10),
+                    (int32_t)strlen(names[n]));
+        assert_memory_equal(memory + AT_DATA, names[n], strlen(names[n]));
+    }
+    assert_code(host_calls.store_get_nth_key(&call, AT_PATH, len, count, AT_DATA, 10),
+                DURABLE_BAD_INDEX);
+    assert_code(host_calls.store_get_nth_key(&call, AT_PATH, len, UINT64_MAX, AT_DATA, 10),
+                DURABLE_BAD_INDEX);
+}
+
+/* The list is the answer of Octez 25.1 in the scenario wrapped_key_order. The empty name is the path's own value. */
+static void keys_have_the_order_of_octez(void **state)
+{
+    static const char *const names[] = {"-", ".", "0", "9z", "", "A", "Z", "_", "a", "aa", "b"};
+    const uint32_t all = sizeof names / sizeof names[0];
+
+    (void)state;
+    for (uint32_t first = 0; first < all; first++)
+        for (uint32_t count = 1; first + count <= all; count++)
+            expect_keys(names + first, count);
+}
+
 static void subkeys_hashes_and_creation(void **state)
 {
     (void)state;
@@ -621,6 +654,7 @@ int main(void)
         HOST(the_dal_parameters_are_revealed),
         HOST(capacities_from_2_gib_on_fail_the_machine),
         HOST(subtrees_copy_and_move),
+        HOST(keys_have_the_order_of_octez),
         HOST(subkeys_hashes_and_creation),
         HOST(metadata_and_reveals_of_nothing),
         KERNEL(another_kernel_runs),
