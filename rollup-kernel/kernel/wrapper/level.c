@@ -205,7 +205,8 @@ void level_run(void)
         return;
     }
 
-    progress.l1_work = work + steps; /* what a run costs that does not come back */
+    /* If the run does not come back, Octez interprets the rest of the L1 level, thousands of times more slowly. */
+    progress.l1_work = WORK_LEVEL_MAX;
     progress_set(WRAPPED_IN_RUN, true);
     progress_save();
     const enum wrapped_stop stop = (enum wrapped_stop)guest_run(steps);

@@ -117,7 +117,8 @@ static void outbox_messages_leave_once_and_in_order(void **state)
     for (int i = 0; i < 10; i++) {
         submit(command(COMMAND_SEND, 60, 0, 0));
         submit(command(COMMAND_ASK_REBOOT, 0, 0, 0));
-        submit(command(COMMAND_STORE, 0x1000000, 0, 0));
+        /* A trap ends its L1 level, and the first one must fill the outbox. */
+        if (i > 0) submit(command(COMMAND_STORE, 0x1000000, 0, 0));
         submit(command(COMMAND_SEND, 60, 0, 0));
         certify();
     }

@@ -112,13 +112,30 @@ static void endless_reboots_end_as_on_tezos(void **state)
     assert_int_equal(twin_progress().runs, 4 + 1001 + 2);
 }
 
-/* A run that does not come back counts with all its steps, which are 5e9 of the 6.4e10 of an L1 level. */
+/* After a real trap, Octez runs the rest of the L1 level in its interpreter. */
+static void an_access_out_of_bounds_ends_the_l1_level(void **state)
+{
+    (void)state;
+    begin();
+    for (int i = 0; i < 6; i++) {
+        submit(i % 3 == 1 ? command(COMMAND_STORE, 0x1000000, 0, 0) : call_write("/a"));
+        certify();
+    }
+    twin_level();
+    assert_int_equal(twin_progress().levels, 2);
+    twin_level();
+    assert_int_equal(twin_progress().levels, 5);
+    expect_same();
+    assert_int_equal(twin_progress().levels, 6);
+}
+
+/* Each call fails, but takes almost 5e9 steps of the 6.4e10 of an L1 level. */
 static void an_l1_level_limits_the_guests_work(void **state)
 {
     (void)state;
     begin();
     for (int i = 0; i < 20; i++) {
-        submit(command(COMMAND_STORE, 0x1000000, 0, 0));
+        submit(call_with_path(CALL_CREATE, STATE_PATH, 620000000, 0, 0));
         certify();
     }
     twin_level();
@@ -258,6 +275,7 @@ int run_hostile_tests(void)
         STORY(only_an_access_out_of_bounds_traps_the_machine),
         STORY(a_trap_at_the_end_of_an_l1_level_loses_nothing),
         STORY(endless_reboots_end_as_on_tezos),
+        STORY(an_access_out_of_bounds_ends_the_l1_level),
         STORY(an_l1_level_limits_the_guests_work),
         STORY(wild_arguments_get_the_errors_of_tezos),
         STORY(the_guest_has_its_own_dsn_and_kernel),
