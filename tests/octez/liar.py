@@ -5,8 +5,9 @@ The liar moves the start of the disputed range by choosing among the honest sect
 first section.
 """
 
-from tests.lib.harness import check
-from tests.lib.sandbox import request
+from proof import revealed
+from tests.lib.harness import check, step
+from tests.lib.sandbox import COMMITMENT_LEVELS, get, request
 
 TICKS_PER_RUN = 50 * 10**12
 SECTIONS = 32
@@ -81,3 +82,36 @@ class Liar:
         target = start + (SECTIONS - 1) * section
         self.dissect(self.wait_turn(start + SECTIONS * section), target, 1)
         return target
+
+    def lose_at(self, level, run, tick):
+        """Disputes a step near that tick of a run of an L1 level. The honest node must win by a proof that the step
+        evaluates code. Returns the values of the machine that the proof reveals."""
+        world, l1 = self.world, self.l1
+
+        def covering():
+            commitment = world.on_l1(f"staker/{world.operator.address}/staked_on_commitment")
+            return commitment and commitment["inbox_level"] >= level and commitment
+
+        def first_tick(block):
+            return int(get(f"{world.node.url}/global/block/{block}")["initial_tick"])
+
+        commitment = l1.wait(covering, f"a commitment covers level {level}", levels=30)
+        run += (first_tick(level) - first_tick(commitment["inbox_level"] - COMMITMENT_LEVELS + 1)) // TICKS_PER_RUN
+        self.contest(commitment, run)
+        tick = self.steer(run, tick)
+        l1.wait(lambda: self.games() == [], "the game ends", levels=100)
+
+        moves = l1.operations("smart_rollup_refute", level)
+        last = moves[-1]
+        result = last["metadata"]["operation_result"]["game_status"]["result"]
+        check(result == {"kind": "loser", "reason": "conflict_resolved", "player": self.address}, f"result: {result}")
+        check(last["source"] == world.operator.address, "the last move is not the honest node's")
+        check(int(last["refutation"]["choice"]) == tick, f"the proof is for another tick than {tick}")
+        proof = last["refutation"]["step"]
+        check("input_proof" not in proof, "the disputed step reads an input")
+        values = revealed(bytes.fromhex(proof["pvm_step"]))
+        phase = values["/wasm/tag"][4:].decode()
+        check(phase == "eval", f"the disputed step is outside the kernel's code, in phase {phase}")
+        check(world.on_l1("stakers") == [world.operator.address], "only the honest operator keeps its bond")
+        step(f"won after {len(moves)} moves, at tick {tick % TICKS_PER_RUN} of a kernel run")
+        return values

@@ -1,6 +1,5 @@
 """The scenarios of `make test-octez`. Each gets a new chain."""
 
-import re
 import time
 
 from tests.lib import release
@@ -11,21 +10,21 @@ from tests.lib.harness import check, step
 from tests.lib.quorum import Quorum
 from ipfs import ipfs
 from large_slots import ignored_slots, large_slots
-from liar import TICKS_PER_RUN, Liar
+from liar import Liar
 from manual import manual
 from namespace import namespace
 from payments import payments
 from planted import planted
-from tests.lib.sandbox import COMMITMENT_LEVELS, get, request
+from tests.lib.sandbox import get, request
 from tokens import tokens
 from transfers import transfers
 from wrapped import wrapped
+from wrapped_hostile import wrapped_hostile, wrapped_key_order, wrapped_refutation
 from wrapped_pace import wrapped_pace
 
 LOG_STATE = "/state", "/blocks", "/head", "/index", "/epoch", "/authorities"
 # Past the decoding, linking and initialization of the kernel, and early enough for Octez to replay quickly.
 DISPUTED_TICK = 2 * 10**6
-OTHER_PHASES = {"snapshot", "decode", "link", "init", "stuck", "collect", "padding"}
 
 
 def start_twin(world, kernel=None, block_time="300ms"):
@@ -99,12 +98,6 @@ def follow_message(world):
     """Polls a message's status until L1 includes it, as a sequencer does for a message that is late."""
     _, (message,) = request(world.url + "/local/batcher/injection", ["ff"])
     world.l1.wait(lambda: "level" in get(f"{world.url}/local/batcher/queue/{message}").get("layer1", {}), "inclusion")
-
-
-def proof_tags(proof):
-    """A proof reveals the values that its step reads. Those that are names tell the PVM's phase and what it does."""
-    found = re.findall(rb"\0\0\0([\1-\x20])(?=([A-Za-z]\w+))", proof)
-    return {name[:size[0]].decode() for size, name in found if len(name) >= size[0]}
 
 
 def inbox(world):
@@ -274,36 +267,11 @@ def refutation(world):
     """A second staker disputes a step inside the kernel's code, and loses its bond by a proof of that step."""
     world.prepare("inbox")
     world.originate()
-    l1, liar = world.l1, Liar(world)
+    liar = Liar(world)
     world.start()
     level = load(world, "disputed", 1)
-
-    def covering():
-        commitment = world.on_l1(f"staker/{world.operator.address}/staked_on_commitment")
-        return commitment and commitment["inbox_level"] >= level and commitment
-
-    def first_tick(block):
-        return int(get(f"{world.node.url}/global/block/{block}")["initial_tick"])
-
-    commitment = l1.wait(covering, f"a commitment covers level {level}", levels=30)
     # The first run of a level collects the inbox. The second calls the kernel.
-    run = (first_tick(level) - first_tick(commitment["inbox_level"] - COMMITMENT_LEVELS + 1)) // TICKS_PER_RUN + 1
-    liar.contest(commitment, run)
-    tick = liar.steer(run, DISPUTED_TICK)
-    l1.wait(lambda: liar.games() == [], "the game ends", levels=100)
-
-    moves = l1.operations("smart_rollup_refute", level)
-    last = moves[-1]
-    result = last["metadata"]["operation_result"]["game_status"]["result"]
-    check(result == {"kind": "loser", "reason": "conflict_resolved", "player": liar.address}, f"the result: {result}")
-    check(last["source"] == world.operator.address, "the last move is not the honest node's")
-    check(int(last["refutation"]["choice"]) == tick, f"the proof is for another tick than {tick}")
-    proof = last["refutation"]["step"]
-    check("input_proof" not in proof, "the disputed step reads an input")
-    tags = proof_tags(bytes.fromhex(proof["pvm_step"]))
-    check("eval" in tags and not tags & OTHER_PHASES, f"the disputed step is outside the kernel's code: {sorted(tags)}")
-    check(world.on_l1("stakers") == [world.operator.address], "only the honest operator keeps its bond")
-    step(f"won after {len(moves)} moves, at tick {tick % TICKS_PER_RUN} of a kernel run: {' '.join(sorted(tags))}")
+    liar.lose_at(level, 1, DISPUTED_TICK)
     compare(world)
     world.wait_cemented(level)
 
@@ -311,4 +279,5 @@ def refutation(world):
 SCENARIOS = {each.__name__: each
              for each in (inbox, sustained, reveal, ipfs, dal, bridge, contracts, payments, tokens, transfers, upgrade,
                           bridge_74df9e1, bridge_0c1eeabe, namespace, refutation, bonds, planted,
-                          large_slots, ignored_slots, manual, wrapped, wrapped_pace)}
+                          large_slots, ignored_slots, manual, wrapped, wrapped_pace,
+                          wrapped_hostile, wrapped_key_order, wrapped_refutation)}

@@ -17,7 +17,7 @@ def originate(world):
 
 
 def wrapped(world):
-    """A wrapped guest gets transactions and a direct message, and has the sequencer's storage after a trap."""
+    """A wrapped guest gets transactions and a direct message, traps and loops, and has the sequencer's storage."""
     world.prepare("inbox")
     originate(world)
     world.start(member_flags=("--bridge-node-url", world.url))
@@ -27,7 +27,7 @@ def wrapped(world):
 
     address = node.value("/dsn/wrapper")[96:136]
     world.l1.client("send", "smart", "rollup", "message", f'hex:["00{address}09{b"direct".hex()}"]', "from", "user")
-    messages = b"hello", b"t", b"b", b"o\0\0\0\0\0", b"last"
+    messages = b"hello", b"t", b"b", b"o\0\0\0\0\0", b"l", b"end"
     for message in messages:
         status, answer = ask(url + "/v1/transactions", message)
         check(status == 200, f"{message}: {status} {answer}")

@@ -41,6 +41,8 @@ enum command_kind {
     COMMAND_COPY,   /* to, from, count */
     COMMAND_LOOP,
     COMMAND_RECURSE,
+    COMMAND_INDIRECT,  /* an index in the table, and whether to call it with the wrong type */
+    COMMAND_DEEP_LOOP, /* the depth of calls at which it loops */
 };
 
 enum command_call {
@@ -56,6 +58,7 @@ enum command_call {
     CALL_MOVE,
     CALL_HASH,
     CALL_METADATA,
+    CALL_NTH_KEY,
 };
 
 #define COMMAND_MARK '!'

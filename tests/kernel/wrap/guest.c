@@ -22,6 +22,7 @@ IMPORT(store_create)(uint32_t, uint32_t, uint32_t);
 IMPORT(store_delete)(uint32_t, uint32_t);
 IMPORT(store_copy)(uint32_t, uint32_t, uint32_t, uint32_t);
 IMPORT(store_move)(uint32_t, uint32_t, uint32_t, uint32_t);
+IMPORT(store_get_nth_key)(uint32_t, uint32_t, uint64_t, uint32_t, uint32_t);
 IMPORT(reveal_metadata)(uint32_t, uint32_t);
 __attribute__((import_module("smart_rollup_core"), import_name("store_list_size")))
 int64_t store_list_size(uint32_t, uint32_t);
@@ -82,6 +83,8 @@ static int32_t call(const uint32_t *a)
         return store_get_hash(a[0], a[1], a[2], a[3]);
     case CALL_METADATA:
         return reveal_metadata(a[0], a[1]);
+    case CALL_NTH_KEY:
+        return store_get_nth_key(a[0], a[1], a[2], a[3], a[4]);
     }
     return 0;
 }
@@ -125,6 +128,26 @@ __attribute__((noinline)) static void recurse(void)
 {
     if (always) recurse();
     always = 1;
+}
+
+/* It calls no host function, so no code of the wrapper runs at that depth. */
+__attribute__((noinline)) static void loop_at(uint32_t depth)
+{
+    if (depth > 1) loop_at(depth - 1);
+    while (always)
+        always = 1;
+}
+
+/* The table has only `save`, at index 1. */
+static void call_indirect(uint32_t index, bool has_wrong_type)
+{
+    static void (*volatile const first)(void) = save;
+    const uintptr_t function = (uintptr_t)first - 1 + index;
+
+    if (has_wrong_type)
+        trace_number(((int32_t(*)(int32_t))function)(0));
+    else
+        ((void (*)(void))function)();
 }
 
 /* False if the run is over. */
@@ -179,6 +202,12 @@ static bool obey(void)
         break;
     case COMMAND_RECURSE:
         recurse();
+        break;
+    case COMMAND_INDIRECT:
+        call_indirect(a[0], a[1] != 0);
+        break;
+    case COMMAND_DEEP_LOOP:
+        loop_at(a[0]);
         break;
     }
     save();
