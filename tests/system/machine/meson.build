@@ -9,6 +9,7 @@ system_machine = static_library('system_machine',
   'process.c',
   'program.c',
   'run.c',
+  'signatures.c',
   'socket.c',
   'stdio.c',
   'stream.c',
@@ -18,5 +19,5 @@ system_machine = static_library('system_machine',
   'timer.c',
   '../../sim/random.c',
   c_args: '-DSIM_PROGRAMS_DIRECTORY="@0@"'.format(meson.project_build_root() / 'tests/system/programs'),
-  include_directories: root, dependencies: [libevent, sodium])
-system_thread_shim = static_library('system_thread_shim', 'thread_shim.c', include_directories: root)
+  include_directories: root, dependencies: [common_sodium_dep, libevent])
+system_shim = static_library('system_shim', 'shim.c', include_directories: root)

@@ -45,7 +45,7 @@ static void draw_hash_key(unsigned char ret_key[crypto_shorthash_KEYBYTES])
 
 static int get_limit(__rlimit_resource_t resource, struct rlimit64 *ret_limit)
 {
-    CHECK(resource == RLIMIT_NOFILE);
+    CHECK(resource == RLIMIT_NOFILE || resource == RLIMIT_CORE);
     *ret_limit = (struct rlimit64){DESCRIPTORS_MAX, DESCRIPTORS_MAX};
     return 0;
 }

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "tests/system/machine/process.h"
+#include "tests/system/machine/shim.h"
 
 /* A woken thread usually runs within some microseconds, and now and then much later. */
 #define WAKE_US_MAX      20u
@@ -122,6 +123,16 @@ void sim_sleep(uint64_t delay)
 void task_spend(uint64_t delay)
 {
     if (delay > 0 && current->pins == 0) sim_sleep(delay);
+}
+
+void sim_task_pin(void)
+{
+    current->pins++;
+}
+
+void sim_task_unpin(void)
+{
+    current->pins--;
 }
 
 void task_maybe_yield(void)

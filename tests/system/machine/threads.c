@@ -9,7 +9,7 @@
 #include "tests/system/machine/descriptor.h"
 #include "tests/system/machine/process.h"
 #include "tests/system/machine/program.h"
-#include "tests/system/machine/thread_shim.h"
+#include "tests/system/machine/shim.h"
 
 struct thread {
     struct sim_task *task;
@@ -253,7 +253,6 @@ SIM_SEAM(pthread_cond_destroy, condition_destroy);
 SIM_SEAM(pthread_cond_init, condition_init);
 SIM_SEAM(pthread_cond_signal, condition_signal);
 SIM_SEAM(pthread_cond_wait, condition_wait);
-SIM_SEAM(pthread_create, sim_thread_create);
 SIM_SEAM(pthread_detach, thread_detach);
 SIM_SEAM(pthread_join, thread_join);
 SIM_SEAM(pthread_mutex_destroy, mutex_destroy);

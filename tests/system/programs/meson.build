@@ -1,6 +1,12 @@
 # The production programs as shared objects, from the product's own libraries.
-system_seams = custom_target('seams', input: [system_machine, system_disk], output: 'seams.txt',
+system_seams = custom_target('seams', input: [system_machine, system_shim, system_disk], output: 'seams.txt',
   command: [find_program('seams.py'), '@OUTPUT@', '@INPUT@'])
+
+system_gcov = []
+if get_option('b_coverage')
+  system_gcov = custom_target('libgcov_real.a', input: system_seams, output: 'libgcov_real.a',
+    command: [find_program('real_gcov.py'), '@OUTPUT@', '@INPUT@', cc.cmd_array()])
+endif
 
 # -Bsymbolic: a program calls its own copy of a function that the simulator has too.
 system_program_settings = {
@@ -8,7 +14,8 @@ system_program_settings = {
   'include_directories': root,
   'link_args': ['-Wl,-Bsymbolic', '-Wl,@' + system_seams.full_path()],
   'link_depends': system_seams,
-  'link_whole': [system_links, system_thread_shim],
+  'link_with': system_gcov,
+  'link_whole': [system_links, system_shim],
 }
 
 # name: [source of main, dependencies]
