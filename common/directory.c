@@ -1,16 +1,36 @@
 #include "common/directory.h"
 
 #include <errno.h>
+#include <fcntl.h>
+#include <libgen.h>
 #include <limits.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <unistd.h>
+
+bool directory_sync_parent(const char *path)
+{
+    char copy[PATH_MAX];
+
+    (void)snprintf(copy, sizeof copy, "%s", path);
+    const int fd = open(dirname(copy), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    if (fd < 0) return errno == EACCES;
+    const bool is_synced = fsync(fd) == 0 || errno == EINVAL;
+    (void)close(fd);
+    return is_synced;
+}
+
+bool directory_ensure(const char *path, mode_t mode)
+{
+    return (mkdir(path, mode) == 0 || errno == EEXIST) && directory_sync_parent(path);
+}
 
 static bool make_one(const char *path, mode_t mode)
 {
     struct stat found;
 
-    if (mkdir(path, mode) == 0) return true;
+    if (mkdir(path, mode) == 0) return directory_sync_parent(path);
     const int reason = errno == EEXIST ? ENOTDIR : errno;
     if (stat(path, &found) == 0 && S_ISDIR(found.st_mode)) return true;
     errno = reason;

@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "common/config/text_file.h"
+#include "common/directory.h"
 #include "common/format/format.h"
 
 #define KEY_DIGITS     (2 * KEY_SEED_BYTES)
@@ -40,7 +41,8 @@ enum status key_file_create(const char *path,
     char line[KEY_DIGITS + 1];
     hex_encode(line, seed, KEY_SEED_BYTES);
     line[KEY_DIGITS] = '\n';
-    bool written = write(fd, line, sizeof line) == (ssize_t)sizeof line && fsync(fd) == 0;
+    bool written = write(fd, line, sizeof line) == (ssize_t)sizeof line && fsync(fd) == 0 &&
+                   directory_sync_parent(path);
     int why = errno;
     sodium_memzero(line, sizeof line);
     close(fd);

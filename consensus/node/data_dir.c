@@ -7,6 +7,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "common/directory.h"
 #include "common/log.h"
 #include "consensus/node/epochs/marks.h"
 #include "consensus/node/internal.h"
@@ -129,7 +130,7 @@ static enum status open_anew(struct node *node, bool is_marked, struct error_lin
         return error_line_set(error, ERR_DUPLICATE,
                               "%s: there is a store already; --init never overwrites one",
                               directory);
-    if (mkdir(directory, 0700) != 0 && errno != EEXIST)
+    if (!directory_ensure(directory, 0700))
         return error_line_set(error, ERR_IO, "%s: %s", directory, strerror(errno));
     node->epochs.marks =
         (struct marks){.from = number, .next = number, .forgot = mode == STORE_REJOIN};

@@ -8,6 +8,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "common/directory.h"
 #include "consensus/store/batch_log_internal.h"
 
 /* A batch that nobody ordered within this many rounds after it was last stored or asked for can not
@@ -189,7 +190,7 @@ enum status batch_log_retain(struct batch_log *log,
 
 static enum status batch_log_prepare(struct batch_log *log, char *ret_error, bool create)
 {
-    if (create && mkdir(log->directory, 0700) != 0 && errno != EEXIST) {
+    if (create && !directory_ensure(log->directory, 0700)) {
         return store_refuse(ret_error, ERR_IO, "%s: %s", log->directory, strerror(errno));
     }
     if (access(log->directory, F_OK) != 0) {

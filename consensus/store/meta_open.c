@@ -8,6 +8,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "common/directory.h"
 #include "consensus/store/meta_internal.h"
 #include "consensus/store/meta_tail.h"
 
@@ -300,7 +301,7 @@ static enum status store_prepare(struct store *store,
     const char *directory = options->directory;
     const bool create = options->mode != STORE_EXISTING;
 
-    if (create && mkdir(directory, 0700) != 0 && errno != EEXIST) {
+    if (create && !directory_ensure(directory, 0700)) {
         return store_refuse(ret_error, ERR_IO, "%s: %s", directory, strerror(errno));
     }
     struct stat found;

@@ -9,3 +9,4 @@ system_dep = declare_dependency(link_whole: [system_machine, system_disk], link_
 
 subdir('programs')
 subdir('selftest')
+subdir('regressions')
