@@ -13,8 +13,8 @@
 
 #include "tests/system/links/socket.h"
 
-#define VALUES_MAX       32u
-#define HEAD_BYTES_MAX   8192u
+#define VALUES_MAX        32u
+#define HEAD_BYTES_MAX    8192u
 #define STREAM_READ_BYTES 16384u
 
 struct MHD_Daemon {
@@ -377,8 +377,8 @@ void MHD_stop_daemon(struct MHD_Daemon *daemon)
     (void)close(daemon->stop[0]);
     (void)close(daemon->listener);
     pthread_mutex_lock(&daemon->lock);
-    LIST_FOREACH (connection, &daemon->connections, entry)
-        (void)shutdown(connection->link.fd, SHUT_RDWR);
+    LIST_FOREACH(connection, &daemon->connections, entry)
+    (void)shutdown(connection->link.fd, SHUT_RDWR);
     while (!LIST_EMPTY(&daemon->connections))
         pthread_cond_wait(&daemon->has_left, &daemon->lock);
     pthread_mutex_unlock(&daemon->lock);

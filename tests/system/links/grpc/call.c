@@ -210,8 +210,9 @@ void call_advance(grpc_call *call)
 
 static void send_initial_metadata(grpc_call *call, const grpc_op *op)
 {
-    const grpc_slice payload = metadata_encode(call->method, op->data.send_initial_metadata.metadata,
-                                               op->data.send_initial_metadata.count);
+    const grpc_slice payload =
+        metadata_encode(call->method, op->data.send_initial_metadata.metadata,
+                        op->data.send_initial_metadata.count);
 
     send_frame(call, call->server == NULL ? FRAME_OPEN : FRAME_GREETING, 0, payload);
     grpc_slice_unref(payload);

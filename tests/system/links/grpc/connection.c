@@ -5,8 +5,8 @@
 #include "tests/system/links/grpc/internal.h"
 
 /* As the product configures gRPC. */
-#define CONNECT_US    2000000u
-#define PING_US       10000000u
+#define CONNECT_US     2000000u
+#define PING_US        10000000u
 #define PING_ANSWER_US 15000000u
 
 struct connection *connection_new(grpc_completion_queue *queue, const struct link_socket *link)
@@ -48,8 +48,8 @@ static void take_frame(struct connection *connection,
         server_take_call(connection, frame->call,
                          grpc_slice_from_copied_buffer((const char *)payload, frame->len));
     } else {
-        LIST_FOREACH (call, &connection->calls, entry)
-            if (call->id == frame->call) break;
+        LIST_FOREACH(call, &connection->calls, entry)
+        if (call->id == frame->call) break;
         if (call != NULL) call_take_frame(call, frame, payload);
     }
 }
@@ -86,8 +86,8 @@ uint64_t connection_deadline_us(const struct connection *connection)
     const grpc_call *call;
 
     if (connection->link.has_ended || is_abandoned(connection)) return 0;
-    LIST_FOREACH (call, &connection->calls, entry)
-        deadline_us = u64_min(deadline_us, call->deadline_us);
+    LIST_FOREACH(call, &connection->calls, entry)
+    deadline_us = u64_min(deadline_us, call->deadline_us);
     return deadline_us;
 }
 

@@ -75,7 +75,8 @@ struct grpc_call {
     char peer[32];
     grpc_slice method;
     uint64_t deadline_us;
-    struct evbuffer *unsent; /* frames that wait for the connection, so that a failed call sends none */
+    struct evbuffer
+        *unsent; /* frames that wait for the connection, so that a failed call sends none */
 
     /* Each operation that has not completed, by its type. */
     struct pending {
@@ -86,9 +87,9 @@ struct grpc_call {
     grpc_slice initial, trailing; /* received metadata */
     bool has_initial;
     STAILQ_HEAD(, message) messages;
-    bool is_half_closed;  /* by the client */
-    size_t unread_bytes;  /* sent, and not yet credited */
-    size_t read_bytes;    /* received, and not yet credited */
+    bool is_half_closed; /* by the client */
+    size_t unread_bytes; /* sent, and not yet credited */
+    size_t read_bytes;   /* received, and not yet credited */
     grpc_status_code code;
     bool is_cancelled;
 };

@@ -125,12 +125,14 @@ static void poll_once(grpc_completion_queue *queue, uint64_t deadline_us)
     nfds_t count = 1;
 
     watched[0] = (struct pollfd){.fd = queue->wake_fd, .events = POLLIN};
-    LIST_FOREACH (server, &queue->servers, entry) {
+    LIST_FOREACH(server, &queue->servers, entry)
+    {
         owners[count] = server;
         watched[count++] = (struct pollfd){.fd = server->listener, .events = POLLIN};
     }
     const nfds_t first_connection = count;
-    LIST_FOREACH (connection, &queue->connections, entry) {
+    LIST_FOREACH(connection, &queue->connections, entry)
+    {
         CHECK(count < WATCHED_MAX);
         link_socket_flush(&connection->link);
         deadline_us = u64_min(deadline_us, connection_deadline_us(connection));

@@ -1,0 +1,158 @@
+/* A member's disk is bounded by its flags. It refuses the transactions of a namespace for whose rollup it holds too much, and
+ * at rest its data directory shrinks to what docs/operate/node.md says. */
+#include "tests/system/world/checkers/checkers.h"
+
+#define HELD_BYTES_MIN   (4 * MIB)
+#define RETAIN_BYTES_MIN MIB
+
+/* A node measures what it holds once a second. */
+#define MEASURE_DELAY (5 * SIM_SECOND)
+
+/* Whatever its flags say, a node keeps the batches of so many rounds in each of the epochs that it still runs. */
+#define KEPT_ROUNDS    400u
+#define RUNNING_EPOCHS 3u
+
+/* The manual's 130 MiB are mostly RocksDB's write buffers and segments of 128 MiB. These take their place. */
+#define SPARE_SEGMENTS           3u
+#define META_BYTES_PER_VERTEX    KIB
+#define META_ROUNDS_PER_PREBLOCK 16u
+
+static uint64_t fullest_percent;
+
+/* ---- what is held for a rollup --------------------------------------------------------------- */
+
+/* UINT64_MAX if only the free space limits it. */
+static uint64_t held_limit(const struct machine *machine, namespace_t ns)
+{
+    if (world.namespaces[ns].held_quota > 0) return world.namespaces[ns].held_quota;
+    if ((machine->follows >> ns & 1) == 0 || machine->retention.bytes < RETAIN_BYTES_MIN)
+        return UINT64_MAX;
+    return u64_max(machine->retention.bytes, HELD_BYTES_MIN);
+}
+
+/* After a restart a node estimates what it holds from the mean size of a pre-block, so it may take twice the limit. */
+static void on_receipt(const struct transaction *transaction)
+{
+    const struct machine *machine = transaction->machine;
+    const namespace_t ns = transaction->ns;
+    const uint64_t limit = held_limit(machine, ns);
+    uint64_t held = 0;
+
+    if (limit == UINT64_MAX || machine->wipes > 0 || machine->may_fail_until > 0) return;
+    for (uint64_t index = world.namespaces[ns].rollup.finalized + 1; index <= record_tip(ns);
+         index++) {
+        const struct recorded *item = record_at(ns, index);
+
+        if (item != NULL && item->seen + MEASURE_DELAY < transaction->submitted &&
+            index >= retention_first_kept(machine, ns) && retention_has_served(machine, ns, index))
+            held += item->log_bytes;
+    }
+    if (held > 2 * limit)
+        sim_fail("quota: %s took a transaction of namespace %u while it held %" PRIu64
+                 " KiB for its rollup, and the limit is %" PRIu64 " KiB",
+                 machine->name, ns, held / KIB, limit / KIB);
+}
+
+/* ---- the data directory ---------------------------------------------------------------------- */
+
+/* The bytes of the pre-blocks in the last rounds of the running epochs. */
+static uint64_t recent_bytes(void)
+{
+    round_t last_rounds[RUNNING_EPOCHS] = {0};
+    uint64_t bytes = 0;
+
+    for (int pass = 0; pass < 2; pass++) {
+        for (namespace_t ns = 0; ns < world.namespaces_count; ns++) {
+            for (uint64_t index = record_tip(ns); index > 0; index--) {
+                const struct recorded *item = record_at(ns, index);
+                const uint64_t age = world.epoch - item->header.epoch;
+
+                if (age >= RUNNING_EPOCHS) break;
+                last_rounds[age] = u64_max(last_rounds[age], item->header.round);
+                if (pass == 1 && item->header.round + KEPT_ROUNDS >= last_rounds[age])
+                    bytes += item->log_bytes;
+            }
+        }
+    }
+    return bytes;
+}
+
+/* The manual's K, and how many pre-blocks it is. */
+static uint64_t kept_bytes(uint64_t *ret_count, const struct machine *machine)
+{
+    const struct retention *retention = &machine->retention;
+    uint64_t by_count = 0, for_rollups = 0;
+
+    *ret_count = 0;
+    for (namespace_t ns = 0; ns < world.namespaces_count; ns++) {
+        const uint64_t tip = record_tip(ns);
+        const uint64_t first = retention->count > 0 ? u64_minus(tip, retention->count) + 1 : 1;
+        const bool is_awaited = ns > 0 && (machine->follows >> ns & 1) == 0;
+        const uint64_t needed = is_awaited ? 1 : retention_first_kept(machine, ns);
+        uint64_t bytes = record_log_bytes(ns, needed, tip);
+
+        if (is_awaited && world.namespaces[ns].held_quota == 0 && world.settings.early_bytes > 0)
+            bytes = u64_min(bytes, world.settings.early_bytes);
+        by_count += record_log_bytes(ns, first, tip);
+        for_rollups += bytes;
+        *ret_count += tip + 1 - u64_min(first, needed);
+    }
+    return for_rollups + (retention->bytes > 0 ? u64_min(by_count, retention->bytes) : by_count);
+}
+
+static uint64_t bound_bytes(const struct machine *machine)
+{
+    const uint64_t stores = u64_min(world.epoch + 1, RUNNING_EPOCHS);
+    uint64_t count;
+    const uint64_t kept = kept_bytes(&count, machine);
+    const uint64_t rounds = stores * KEPT_ROUNDS + count * META_ROUNDS_PER_PREBLOCK;
+    const uint64_t meta = rounds * MEMBERS_MAX * META_BYTES_PER_VERTEX;
+    const uint64_t limit = machine->retention.bytes;
+
+    return kept * 42 / 10 + recent_bytes() +
+           stores * SPARE_SEGMENTS * world.settings.segment_bytes +
+           (limit > 0 ? u64_min(meta, stores * KEPT_ROUNDS * MEMBERS_MAX * META_BYTES_PER_VERTEX +
+                                          limit + kept)
+                      : meta);
+}
+
+static uint64_t used_bytes(const struct machine *machine)
+{
+    return sim_disk_used(machine->host, DATA_DIRECTORY) -
+           sim_disk_used(machine->host, DATA_DIRECTORY "/reserve");
+}
+
+static void note_file(void *unused, const char *path, uint64_t size)
+{
+    (void)unused;
+    world_note("%8" PRIu64 " KiB %s", size / KIB, path);
+}
+
+static void check_directory(const struct machine *machine, uint64_t since)
+{
+    while (used_bytes(machine) > bound_bytes(machine) && sim_now() < since + PATIENCE)
+        sim_sleep(SIM_SECOND);
+    fullest_percent = u64_max(fullest_percent, 100 * used_bytes(machine) / bound_bytes(machine));
+    if (used_bytes(machine) <= bound_bytes(machine)) return;
+    sim_disk_walk(machine->host, DATA_DIRECTORY, note_file, NULL);
+    sim_fail("disk: %s uses %" PRIu64 " KiB, and its flags allow %" PRIu64 " KiB", machine->name,
+             used_bytes(machine) / KIB, bound_bytes(machine) / KIB);
+}
+
+static void at_rest(void)
+{
+    const uint64_t since = sim_now();
+
+    for (uint32_t i = 0; i < members_count(); i++)
+        if (member_at(i)->retention.count > 0 || member_at(i)->retention.bytes > 0)
+            check_directory(member_at(i), since);
+}
+
+static void report(FILE *out)
+{
+    fprintf(out, "disk at %" PRIu64 " %% of its bound, ", fullest_percent);
+}
+
+const struct checker disk_checker = {.on_receipt = on_receipt,
+                                     .at_rest = at_rest,
+                                     .report = report};

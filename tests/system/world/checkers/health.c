@@ -1,0 +1,46 @@
+/* Among honest members, no program raises an alarm, and none exits with an error unless its disk or its signer fails. */
+#include <signal.h>
+#include <stdlib.h>
+
+#include "tests/system/world/checkers/checkers.h"
+
+static void on_log(const struct machine *machine, const char *line)
+{
+    static const char *const alarms[] = {"ALARM",
+                                         "EQUIVOCATION",
+                                         "SIGNATURE",
+                                         "another pre-block than ours",
+                                         "signed with our key",
+                                         "two certificates"};
+
+    for (size_t i = 0; i < sizeof alarms / sizeof alarms[0]; i++)
+        if (strstr(line, alarms[i]) != NULL) sim_fail("alarm: %s: %s", machine->name, line);
+}
+
+static void on_service_exit(const struct machine *machine, const struct service *service)
+{
+    const int status = sim_process_status(service->process);
+    const bool was_stopped = service->down_until > 0;
+
+    /* SIGTERM ends a node at once if it has not yet set its handler. */
+    if (was_stopped &&
+        (status == EXIT_SUCCESS || status == 128 + SIGKILL || status == 128 + SIGTERM))
+        return;
+    if (status == EXIT_SUCCESS && machine->is_leaving) return;
+    if (status == EXIT_FAILURE && sim_now() < machine->may_fail_until) return;
+    sim_fail("exit: %s on %s ended with status %d: %s", sim_process_name(service->process),
+             machine->name, status, command_last_line(service->process));
+}
+
+static void report(FILE *out)
+{
+    uint32_t checkpoint_starts = 0;
+
+    for (uint32_t i = 0; i < machines_count; i++)
+        checkpoint_starts += machines[i].checkpoint_starts;
+    fprintf(out, "checkpoint starts %u, ", checkpoint_starts);
+}
+
+const struct checker health_checker = {.on_log = on_log,
+                                       .on_exit = on_service_exit,
+                                       .report = report};

@@ -1,0 +1,73 @@
+/* Once the faults end, every member becomes ready and complete, every namespace orders transactions, every member serves
+ * them, and the idle network slows down. */
+#include "clients/grpc/client.h"
+#include "tests/system/world/checkers/checkers.h"
+
+#define PROBE_BYTES 16u
+
+/* An idle network makes at most one round a second. The rest of the allowance is for the rounds after the last report of
+ * deposits. */
+#define IDLE_TIME       (5 * SIM_SECOND)
+#define IDLE_ROUNDS_MAX 10u
+
+/* A namespace without a rollup stays full for good, and so does one whose rollup some members do not know. */
+static bool may_stay_full(namespace_t ns, const struct transaction *refused)
+{
+    const struct rollup *rollup = &world.namespaces[ns].rollup;
+
+    return world.namespaces[ns].held_quota > 0 &&
+           (rollup->url[0] == '\0' || rollup->unaware != 0) &&
+           strstr(refused->refusal, "RESOURCE_EXHAUSTED") != NULL;
+}
+
+static void commit_probe(const struct machine *machine, namespace_t ns, uint64_t since)
+{
+    for (;; sim_sleep(SIM_SECOND)) {
+        const struct transaction *probe =
+            clients_submit(machine, ns, CLIENT_LEVEL_COMMITTED, PROBE_BYTES);
+
+        while (!probe->is_answered)
+            sim_sleep(10 * SIM_MS);
+        if (probe->has_receipt || may_stay_full(ns, probe)) return;
+        world_keep_waiting(since, "%s commits nothing in namespace %u: %s", machine->name, ns,
+                           probe->refusal);
+    }
+}
+
+static void wait_until_idle(void)
+{
+    const struct node_status *status = &member_at(0)->status;
+
+    for (const uint64_t since = sim_now();;) {
+        const uint64_t before = status->round;
+
+        sim_sleep(IDLE_TIME);
+        if (status->round <= before + IDLE_ROUNDS_MAX) return;
+        world_keep_waiting(since, "the idle network still made %" PRIu64 " rounds in %" PRIu64 " s",
+                           status->round - before, IDLE_TIME / SIM_SECOND);
+    }
+}
+
+static void wait_until_served(const struct machine *machine, namespace_t ns)
+{
+    const uint64_t since = sim_now();
+
+    while (clients_read_position(machine, ns) < u64_max(record_tip(ns), machine->status.made[ns]))
+        world_keep_waiting(since, "%s does not serve pre-block %" PRIu64 " of namespace %u",
+                           machine->name, clients_read_position(machine, ns) + 1, ns);
+}
+
+static void at_rest(void)
+{
+    members_wait_complete();
+    const uint64_t since = sim_now();
+    for (uint32_t i = 0; i < u64_max(members_count(), world.namespaces_count); i++)
+        commit_probe(member_at(i), (namespace_t)(i % world.namespaces_count), since);
+    wait_until_idle();
+    members_wait_complete();
+    for (uint32_t i = 0; i < members_count(); i++)
+        for (namespace_t ns = 0; ns < world.namespaces_count; ns++)
+            wait_until_served(member_at(i), ns);
+}
+
+const struct checker progress_checker = {.at_rest = at_rest};

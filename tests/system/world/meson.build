@@ -1,0 +1,20 @@
+# The world is one more program, which ../programs links.
+system_world_sources = files(
+  'clients.c',
+  'commands.c',
+  'faults.c',
+  'machines.c',
+  'operator.c',
+  'plan.c',
+  'record.c',
+  'settings.c',
+  'stand_in.c',
+  'steps.c',
+  'world.c',
+  'checkers/agreement.c',
+  'checkers/checkers.c',
+  'checkers/disk.c',
+  'checkers/health.c',
+  'checkers/progress.c',
+  'checkers/receipts.c',
+  'checkers/retention.c')

@@ -1,0 +1,85 @@
+/* Every step that a plan may have. A new step needs only a row here and its function. */
+#include "tests/system/world/steps.h"
+
+/* Parameters: never below `low`, possibly 0, and left out with some chance. */
+#define AT_LEAST(name, low, high) \
+    {                             \
+        name, low, high, 0, true  \
+    }
+#define OFTEN_LOW(name, low, high, percent) \
+    {                                       \
+        name, low, high, percent, true      \
+    }
+#define MAYBE(name, low, high, percent) \
+    {                                   \
+        name, low, high, percent, false \
+    }
+
+#define MEMBER    MAYBE("member", 0, 6, 0)
+#define NAMESPACE MAYBE("namespace", 0, 31, 30)
+#define AFTER     MAYBE("after_ms", 1, 3000, 30)
+#define DOWN      MAYBE("down_ms", 10, 60000, 10)
+#define LASTS     AT_LEAST("for_ms", 50, 40000)
+#define LIMITS    MAYBE("count", 1, 200, 40), MAYBE("kib", 64, 16384, 60)
+#define QUOTAS    MAYBE("held_kib", 64, 4096, 60), MAYBE("daily_mib", 1024, 65536, 80)
+
+/* clang-format off */
+const struct step_kind step_kinds[] = {
+    {"committee", STEP_SETTING, 100, setting_committee,
+     {OFTEN_LOW("members", 4, 7, 75), MAYBE("signers", 1, 4, 60), MAYBE("bonded", 1, 1, 50)}},
+    {"pace", STEP_SETTING, 100, setting_pace,
+     {AT_LEAST("round_ms", 6, 60), AT_LEAST("link_us", 100, 20000), MAYBE("batch_bytes", 1000, 100000, 70)}},
+    {"disks", STEP_SETTING, 100, setting_disks,
+     {AT_LEAST("segment_kib", 64, 2048), AT_LEAST("mib", 128, 32768), AT_LEAST("sync_us", 100, 5000),
+      MAYBE("read_us", 100, 30000, 70)}},
+    {"retain", STEP_SETTING, 80, setting_retain, {LIMITS, MAYBE("early_kib", 256, 65536, 50)}},
+    {"retain_one", STEP_SETTING, 60, setting_retain_one, {MEMBER, MAYBE("count", 1, 2000, 70)}},
+    {"first_rollup", STEP_SETTING, 50, setting_first_rollup,
+     {MAYBE("lag_ms", 100, 10000, 20), MAYBE("unaware", 1, 15, 60), MAYBE("backlog_levels", 2, 30, 60)}},
+
+    {"namespaces", STEP_OPENING, 60, operator_add_namespaces, {AT_LEAST("more", 1, 62), QUOTAS}},
+    {"traffic", STEP_OPENING, 90, clients_set_traffic,
+     {AT_LEAST("every_ms", 15, 500), AT_LEAST("bytes", 16, 20000)}},
+
+    {"wait", STEP_BLOCKING, 40, world_wait, {AT_LEAST("ms", 100, 30000)}},
+    {"rest", STEP_BLOCKING, 3, world_rest, {{NULL}}},
+    {"traffic", STEP_BLOCKING, 3, clients_set_traffic,
+     {MAYBE("every_ms", 15, 500, 30), AT_LEAST("bytes", 16, 20000)}},
+    {"burst", STEP_BACKGROUND, 10, clients_burst,
+     {AFTER, NAMESPACE, AT_LEAST("count", 10, 300), AT_LEAST("bytes", 16, 60000), MAYBE("every_ms", 1, 100, 20)}},
+
+    {"restart", STEP_BACKGROUND, 6, fault_restart, {AFTER, MEMBER, DOWN}},
+    {"kill", STEP_BACKGROUND, 10, fault_kill, {AFTER, MEMBER, DOWN}},
+    {"power_cut", STEP_BACKGROUND, 10, fault_power_cut, {AFTER, MEMBER, DOWN}},
+    {"blackout", STEP_BACKGROUND, 5, fault_blackout, {AFTER, MAYBE("down_ms", 10, 3000, 10)}},
+    {"absence", STEP_BLOCKING, 6, fault_absence, {MEMBER, AT_LEAST("rounds", 200, 1200)}},
+    {"kill_signer", STEP_BACKGROUND, 4, fault_kill_signer, {AFTER, MEMBER, DOWN}},
+    {"pause", STEP_BACKGROUND, 5, fault_pause, {AFTER, MEMBER, LASTS}},
+    {"partition", STEP_BACKGROUND, 10, fault_partition,
+     {AFTER, MAYBE("side", 0, 127, 0), MAYBE("one_way", 1, 1, 70), LASTS}},
+    {"reset", STEP_BACKGROUND, 4, fault_reset, {AFTER, MEMBER}},
+    {"slow_links", STEP_BACKGROUND, 4, fault_slow_links, {AFTER, MEMBER, AT_LEAST("ms", 5, 800), LASTS}},
+    {"slow_disk", STEP_BACKGROUND, 4, fault_slow_disk, {AFTER, MEMBER, AT_LEAST("ms", 5, 800), LASTS}},
+    {"disk_errors", STEP_BACKGROUND, 3, fault_disk_errors, {AFTER, MEMBER, AT_LEAST("ppm", 1000, 100000), LASTS}},
+    {"full_disk", STEP_BACKGROUND, 3, fault_full_disk, {AFTER, MEMBER, MAYBE("free_kib", 4, 4096, 20), LASTS}},
+    {"wrong_clock", STEP_BACKGROUND, 3, fault_wrong_clock,
+     {AFTER, MEMBER, AT_LEAST("ms", 10, 20000), MAYBE("behind", 1, 1, 50), LASTS}},
+
+    {"namespaces", STEP_BLOCKING, 4, operator_add_namespaces, {AT_LEAST("more", 1, 62), QUOTAS}},
+    {"handover", STEP_BLOCKING, 5, operator_hand_over, {MAYBE("commit_rule", 1, 4, 60), MAYBE("header_mib", 2, 8, 80)}},
+    {"rekey", STEP_BLOCKING, 5, operator_rekey, {MEMBER}},
+    {"move_ports", STEP_BLOCKING, 3, operator_move_ports, {MEMBER}},
+    {"move_machine", STEP_BLOCKING, 3, operator_move_machine, {MEMBER}},
+    {"add_member", STEP_BLOCKING, 4, operator_add_member, {{NULL}}},
+    {"remove_member", STEP_BLOCKING, 4, operator_remove_member, {MEMBER}},
+    {"rejoin", STEP_BLOCKING, 5, operator_rejoin, {MEMBER}},
+    {"change_retention", STEP_BLOCKING, 5, operator_change_retention, {MEMBER, LIMITS}},
+
+    {"rollup", STEP_BLOCKING, 5, stand_in_originate,
+     {NAMESPACE, MAYBE("lag_ms", 100, 10000, 20), MAYBE("unaware", 1, 15, 70)}},
+    {"rollup_stalls", STEP_BACKGROUND, 5, stand_in_stall,
+     {AFTER, NAMESPACE, MAYBE("is_down", 1, 1, 50), AT_LEAST("for_ms", 2000, 60000)}},
+    {"deposits", STEP_BLOCKING, 3, stand_in_deposit, {NAMESPACE, AT_LEAST("count", 1, UINT64_MAX / 2)}},
+    {NULL, STEP_SETTING, 0, NULL, {{NULL}}},
+};
+/* clang-format on */

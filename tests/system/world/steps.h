@@ -1,0 +1,32 @@
+/* The functions of the steps in steps.c, by file. */
+#ifndef TESTS_SYSTEM_WORLD_STEPS_H
+#define TESTS_SYSTEM_WORLD_STEPS_H
+
+#include "tests/system/world/plan.h"
+
+typedef void step_function(const struct step *step);
+
+/* world.c */
+step_function world_wait, world_rest;
+
+/* settings.c */
+step_function setting_committee, setting_pace, setting_disks, setting_retain, setting_retain_one,
+    setting_first_rollup;
+
+/* clients.c */
+step_function clients_set_traffic, clients_burst;
+
+/* faults.c */
+step_function fault_restart, fault_kill, fault_power_cut, fault_blackout, fault_absence,
+    fault_kill_signer, fault_pause, fault_partition, fault_reset, fault_slow_links, fault_slow_disk,
+    fault_disk_errors, fault_full_disk, fault_wrong_clock;
+
+/* operator.c */
+step_function operator_add_namespaces, operator_hand_over, operator_rekey, operator_move_ports,
+    operator_move_machine, operator_add_member, operator_remove_member, operator_rejoin,
+    operator_change_retention;
+
+/* stand_in.c */
+step_function stand_in_originate, stand_in_stall, stand_in_deposit;
+
+#endif
