@@ -88,6 +88,9 @@ static void place_item(struct batch_log *log,
     CHECK(item->buffer->capacity >= bytes);
     CHECK(offset % SEGMENT_PAGE == 0);
     segment_record_encode(item->buffer->data, segment, offset, &item->record);
+    /* Up to the frame's length prefix, which the mesh may be sending. */
+    memset(item->buffer->data + SEGMENT_RECORD_BYTES, 0,
+           BUFFER_BODY - sizeof(uint32_t) - SEGMENT_RECORD_BYTES);
     memset(item->buffer->data + end, 0, (size_t)bytes - end);
     group->parts[group->parts_count++] = (struct iovec){item->buffer->data, (size_t)bytes};
     group->run_bytes += bytes;

@@ -77,7 +77,7 @@ void batch_log_close(struct batch_log *log);
 
 struct batch_log_item {
     struct buffer
-        *buffer; /* batch at BUFFER_BATCH; bytes 0 .. 76 and the padding are written here */
+        *buffer; /* batch at BUFFER_BATCH; bytes 0 .. 122 and the padding are written here */
     struct batch_record record;
 };
 
