@@ -175,8 +175,15 @@ fire-drill: build ## every alert is caused with real processes, under a real Pro
 mutations: build ## every bug of tests/sim/mutations.ini must be detected; prints the seeds needed
 	@python3 tests/sim/mutations.py --programs $(BUILD)/tests/sim $(ARGS)
 
-soak: build ## SEEDS=10000 more seeds of the simulator, committees of 4 to 13; minimizes a failure
+soak: build ## SEEDS=10000 more seeds of the core's simulator, then soak-system; minimizes a failure
 	@python3 tests/sim/soak.py --seeds $(or $(SEEDS),10000) $(ARGS)
+	@$(MAKE) --no-print-directory soak-system
+
+.PHONY: soak-system
+soak-system: setup ## SYSTEM_SEEDS=200 more seeds of the whole-system simulation, and the code that none reached
+	@CC="$$(command -v ccache) gcc" TARGETS=system_simulation ./scripts/build.sh build/coverage -Db_coverage=true -Doptimization=1 \
+		"-Dc_args=-g1 -fprofile-update=single"
+	@python3 tests/system/soak/soak.py --seeds $(or $(SYSTEM_SEEDS),200)
 
 .PHONY: install
 PREFIX ?= /usr/local

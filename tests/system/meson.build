@@ -13,3 +13,6 @@ subdir('programs')
 subdir('selftest')
 subdir('regressions')
 subdir('world/runner')
+
+alias_target('system_simulation', system, system_programs)
+test('system_repeats', find_program('selftest/repeats.py'), args: system, depends: system_programs, suite: 'sim', timeout: 120)

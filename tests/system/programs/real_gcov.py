@@ -12,8 +12,8 @@ def main() -> None:
     output, seams, *compiler = sys.argv[1:]
     library = subprocess.run([*compiler, "-print-file-name=libgcov.a"], check=True, capture_output=True, text=True)
     names = [option.removeprefix("--wrap=") for option in Path(seams).read_text().split()]
-    subprocess.run(["objcopy", *(f"--redefine-sym={name}=__real_{name}" for name in names), library.stdout.strip(), output],
-                   check=True)
+    renames = [f"--redefine-sym={name}=__real_{name}" for name in names]
+    subprocess.run(["objcopy", *renames, library.stdout.strip(), output], check=True)
 
 
 if __name__ == "__main__":
