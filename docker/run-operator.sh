@@ -111,8 +111,11 @@ if [ -f "$kernel" ]; then
     arguments+=(-v "$(realpath "$kernel"):/kernel/kernel.wasm:ro")
     pages=("$(dirname "$kernel")"/00*) # of an installer
     # A large guest has thousands of pages, too many for a mount each.
-    [ ${#pages[@]} -le 256 ] || : "${preimages:=$(dirname "$kernel")}"
-    [ "$preimages" -ef "$(dirname "$kernel")" ] || files+=("${pages[@]}")
+    if [ ${#pages[@]} -le 256 ]; then
+        files+=("${pages[@]}")
+    else
+        arguments+=(-v "$(realpath "$(dirname "$kernel")"):/kernel/pages:ro")
+    fi
 fi
 if [ -n "$preimages" ]; then
     [ -d "$preimages" ] || fail "PREIMAGES: $preimages is no folder"

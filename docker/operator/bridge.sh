@@ -2,6 +2,8 @@
 # Sourced by operator.sh: chooses a rollup's Michelson type from the bridge that its kernel names, and binds that bridge.
 # Neither can change afterwards. docs/operate/tezos.md#3-originate-the-bridge-and-the-rollup.
 
+operation_bytes_max=32768
+
 hex_of() { od -An -v -tx1 "$@" | tr -d ' \n'; }
 
 # fact NAME: a line of `dsn kernel info`.
@@ -54,10 +56,17 @@ inspect_origination() {
 
 # A wrapped kernel has no contract of DSN. Only its operator knows which type the guest's own contracts expect.
 inspect_wrapped() {
-    [ "$(fact packed)" = yes ] || fail "$kernel is wrapped but has no committee: run dsn pack-kernel --installer on it" 2
-    [ "$(fact installer)" = yes ] || fail "$kernel is too large for an origination: give the installer.wasm of dsn pack-kernel --installer" 2
+    [ "$(fact packed)" = yes ] || fail "KERNEL is wrapped but has no committee: run dsn pack-kernel --installer on it" 2
+    [ "$(fact installer)" = yes ] || fail "KERNEL is too large for an origination: give the installer.wasm of dsn pack-kernel --installer" 2
     [ -n "${ROLLUP_TYPE:-}" ] || fail "ROLLUP_TYPE is not set: the Michelson type that the guest takes from L1, such as bytes; it can never change" 2
     rollup_type=$ROLLUP_TYPE
+}
+
+# It may have a committee in its code, or adopt DSN later, so only one that L1 cannot take is refused.
+inspect_unpacked() {
+    advice="KERNEL names no committee: run dsn pack-kernel --installer on it, after dsn kernel wrap if it was not built with DSN"
+    [ "$(wc -c <"$kernel")" -lt "$operation_bytes_max" ] || fail "$advice" 2
+    echo "operator: warning: $advice" >&2
 }
 
 # Sets rollup_type, and `unbound` to the contract that must be bound, if any.
@@ -70,8 +79,7 @@ inspect_bridge() {
         inspect_wrapped
         return
     fi
-    [ "$(fact packed)" != no ] ||
-        echo "operator: warning: $kernel names no committee; to put it behind DSN, run dsn kernel wrap and dsn pack-kernel first" >&2
+    [ "$(fact packed)" != no ] || inspect_unpacked
     bridge=$(fact bridge)
     # No contract can send a ticket to this type, so no deposit can be lost.
     [ "$bridge" != none ] || rollup_type=bytes

@@ -30,7 +30,8 @@
 #   BRIDGE_VERSION  1 to 4: the contract that deploy_bridge originates
 #   ROLLUP_TYPE     Michelson type for deploy_rollup of a kernel without a bridge (default bytes). A wrapped kernel
 #                   has no default: it needs the type that its guest's contracts send to
-#   PREIMAGES       folder of further pages, which the nodes copy at their start: those that a wrapped guest reveals
+#   PREIMAGES       folder of further pages, which the nodes copy at their start: those that a wrapped guest reveals.
+#                   Restart the nodes after you add the pages of an upgrade, or they stop at that upgrade
 #   OUTBOX_CONTRACTS  KT1...,KT1...: run_node executes the outbox messages that call only these, at any entrypoint.
 #                   Default: those that call the entrypoint withdraw of any contract
 #   LOG_CONFIG      logging of the octez programs (their TEZOS_LOG), such as "* -> info"
@@ -297,8 +298,8 @@ exec_node() {
     rollup=$(rollup_address)
     prepare_state "$dir"
     mkdir -p "$dir/wasm_2_0_0"
-    [ -z "${PREIMAGES:-}" ] || [ -d "$PREIMAGES" ] || fail "PREIMAGES: $PREIMAGES is no folder" 2
-    for page in "$(dirname "$kernel")"/00* ${PREIMAGES:+"$PREIMAGES"/00*}; do
+    [ -z "${PREIMAGES:-}" ] || ls "$PREIMAGES/" >/dev/null 2>&1 || fail "PREIMAGES: $PREIMAGES is no folder that user $(id -u) can read" 2
+    for page in "$(dirname "$kernel")"/00* "$(dirname "$kernel")"/pages/00* ${PREIMAGES:+"$PREIMAGES"/00*}; do
         [ ! -f "$page" ] || cp "$page" "$dir/wasm_2_0_0"
     done
     # Without the fallback, one transaction that traps in the kernel makes the node exit.

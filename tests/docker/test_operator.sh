@@ -111,7 +111,10 @@ expect 0 "bridge: KT18am" deploy_bridge
 expect 0 "of type or bytes (pair bytes (ticket (pair nat (option bytes)))) with kernel file:" deploy_rollup
 [ "$(cat "$work/home/testnet/kernel.hex")" = 0061736dff ] || { echo "kernel.hex is wrong" >&2 && failed=1; }
 expect 2 "there is a rollup already: sr1RYur" deploy_rollup
-KERNEL_INFO=$KERNEL_INFO$'\npacked: no' expect 0 "run dsn kernel wrap" deploy_rollup --force
+KERNEL_INFO=$KERNEL_INFO$'\npacked: no' expect 0 "warning: KERNEL names no committee: run dsn pack" deploy_rollup --force
+head -c 32768 /dev/zero >"$work/large.wasm"
+KERNEL=$work/large.wasm KERNEL_INFO="sha256: $(sha256sum <"$work/large.wasm" | cut -d ' ' -f 1)"$'\npacked: no' \
+    expect 2 "after dsn kernel wrap" deploy_rollup --force
 wrapped=$KERNEL_INFO$'\nwrapped: yes\nbridge: none\n'
 KERNEL_INFO=$wrapped"packed: no" expect 2 "is wrapped but has no committee" deploy_rollup --force
 KERNEL_INFO=$wrapped"packed: yes" expect 2 "too large for an origination" deploy_rollup --force
@@ -119,10 +122,10 @@ wrapped+=$'packed: yes\ninstaller: yes'
 KERNEL_INFO=$wrapped expect 2 "ROLLUP_TYPE is not set" deploy_rollup --force
 KERNEL_INFO=$wrapped ROLLUP_TYPE="ticket string" expect 0 "of type ticket string with kernel" deploy_rollup --force
 holds [ -z "$(grep -e bind -e 'contract storage' "$RECORD")" ]
-mkdir "$work/pre images"
-touch "$work/pre images/0099"
+mkdir "$work/pre images" "$work/pages"
+touch "$work/pre images/0099" "$work/pages/0098"
 PREIMAGES="$work/pre images" expect 0 "--slow-vm-fallback" run_node
-holds rm "$work/home/testnet/rollup-node/wasm_2_0_0/0099"
+holds rm "$work/home/testnet/rollup-node/wasm_2_0_0/"{0098,0099} "$work/pages/0098"
 PREIMAGES=$work/none expect 2 "is no folder" run_node
 expect 0 "run operator for sr1RYurGZtN8KNSpkMcCt9CgWeUaNkzsAfXf with operators operator" run_node
 [ -f "$work/home/testnet/rollup-node/wasm_2_0_0/00ab" ] || { echo "the node lacks the installer's page" >&2 && failed=1; }

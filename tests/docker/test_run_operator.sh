@@ -60,7 +60,8 @@ holds grep -qx PREIMAGES=/preimages <(PREIMAGES=$work/guest operator run_node)
 holds grep -q -- "/guest:/preimages:ro .*/00ab:/kernel/00ab:ro" "$work/engine.record"
 holds grep -q "is no folder" <(PREIMAGES=$work/none operator run_node)
 touch guest/installer.wasm guest/00{100..400}
-KERNEL=$work/guest/installer.wasm operator run_node >/dev/null
+PREIMAGES=$work KERNEL=$work/guest/installer.wasm operator run_node >/dev/null
+holds grep -q -- "/guest:/kernel/pages:ro " "$work/engine.record"
 holds [ "$(tail -n 1 "$work/engine.record" | grep -o -e ' -v [^ ]*/guest[^ ]*' | wc -l)" = 2 ]
 ! EXIT=1 operator export_keys "$work/keys" || failed=1
 holds [ -z "$(find "$work" -name 'keys*')" ]

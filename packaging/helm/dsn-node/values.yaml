@@ -154,7 +154,8 @@ rollupNode:
   # For local: a ConfigMap with the packed kernel.wasm. For octez: one with an installer's pages, if it has any.
   kernelConfigMap: ""
   # For a wrapped kernel: a PersistentVolumeClaim with the pages that its guest reveals, and with those of an installer that
-  # exceed a ConfigMap's 1 MiB. The rollup node copies them at its start. The sequencer reads them too, so use ReadOnlyMany.
+  # exceed a ConfigMap's 1 MiB. The rollup node copies them at its start, so delete its pod after you add the pages of an
+  # upgrade. The sequencer reads them too, so use ReadOnlyMany.
   preimagesClaim: ""
   # Also given to the sequencer.
   batchingKeys: 1

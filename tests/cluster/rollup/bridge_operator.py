@@ -94,6 +94,8 @@ def test(args, directory, clusters):
     (directory / "cut.wasm").write_bytes(packed[:-9])
     expect("expected a WebAssembly module", "cut", code=2)
     shutil.copy(args.build / "tests/kernel/kernel_bank.wasm", directory / "bare.wasm")
+    expect("run dsn pack-kernel --installer", "bare", code=2)  # too large for an origination
+    (directory / "bare.wasm").write_bytes(b"\0asm\1\0\0\0")
     expect("of type or bytes (pair bytes", "bare")
     pages = [page for page in directory.glob("00*") if page.read_bytes()[0] == 0]
     for page in pages:
