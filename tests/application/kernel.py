@@ -6,9 +6,9 @@ import json
 import re
 import shutil
 
-import crates
 from terminal import Terminal
 
+from tests.lib import crates  # pylint: disable=wrong-import-order
 from tests.lib.harness import ROOT, check, main, step, until  # pylint: disable=wrong-import-order
 from tests.lib.web import answer_of
 

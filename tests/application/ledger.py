@@ -2,10 +2,10 @@
 
 import json
 
-import crates
 from terminal import Terminal
 from tutorial import follow
 
+from tests.lib import crates  # pylint: disable=wrong-import-order
 from tests.lib.harness import ROOT, check, until  # pylint: disable=wrong-import-order
 from tests.lib.web import answer_of, ask  # pylint: disable=wrong-import-order
 

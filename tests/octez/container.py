@@ -6,6 +6,7 @@ import shutil
 
 import podman
 from deployment import Deployment, RollupNode
+from ledger import TYPE, Ledger
 from manual import blocks
 from tests.lib.sandbox import COMMITMENT_LEVELS, Sandbox, get, require_programs
 
@@ -46,8 +47,8 @@ class Terminal:
         self.keys, self.node = keys, RollupNode()
         self.node.url = "http://127.0.0.1:8932"
 
-    def write_settings(self, address):
-        text = "\n".join(blocks("2.")[0]) + "\n"
+    def write_settings(self, address, *more):
+        text = "\n".join([*blocks("2.")[0], *more]) + "\n"
         text = text.replace("10.0.0.5:8732", address).replace("BATCHING_KEYS=1", f"BATCHING_KEYS={self.keys}")
         (self.folder / "operator.env").write_text(text)
 
@@ -59,7 +60,8 @@ class Terminal:
         if " run_node" not in line:
             return self.l1.run(*self.shell(line), **self.environment)
         self.process = self.l1.spawn("run_node", *self.shell(line), **self.environment)
-        return self.l1.wait(lambda: self.node.value("/settings"), "the kernel runs", levels=30)
+        return self.l1.wait(lambda: self.node.value("/settings") or self.node.value("/dsn/settings"), "the kernel runs",
+                            levels=30)
 
     def refuses(self, line, text):
         try:
@@ -69,10 +71,13 @@ class Terminal:
             return step(f"$ {line}: refused with '{text}'")
         raise Failure(f"{line} succeeded")
 
-    def lose_volume(self):
+    def stop_node(self):
         self.l1.processes.remove(self.process)
         podman.run("podman", "rm", "--all", "--force", "--time", 0)
         self.process.kill()
+
+    def lose_volume(self):
+        self.stop_node()
         podman.run("podman", "volume", "rm", "dsn-operator")
 
 
@@ -157,8 +162,49 @@ def scenario(world, environment, keys):
     terminal.lose_volume()
 
 
+def originate_wrapped(world, terminal, ledger):
+    """Each refusal names the next step."""
+    l1, pack = world.l1, "dsn pack-kernel --kernel wrapped.wasm --committee committee.json --output packed.wasm"
+    terminal.write_settings(l1.allowing)
+    l1.client("transfer", 20000, "from", "user", "to", terminal.type("dsn-operator generate_key"), "--burn-cap", 1)
+    terminal.type("dsn-operator fund_keys 100")
+    terminal.refuses(f"env KERNEL={ledger.guest} dsn-operator deploy_rollup", "after dsn kernel wrap")
+    terminal.type(f"dsn kernel wrap {ledger.guest} --setup {ledger.setup} --no-pace")
+    terminal.refuses("env KERNEL=wrapped.wasm dsn-operator deploy_rollup", "run dsn pack-kernel --installer")
+    terminal.type(f"{pack} --installer pages --bridge-timeout 1")
+    terminal.refuses("env KERNEL=packed.wasm dsn-operator deploy_rollup", "give the installer.wasm")
+    terminal.refuses("dsn-operator deploy_rollup", "ROLLUP_TYPE is not set")
+    terminal.write_settings(l1.allowing, f"ROLLUP_TYPE={TYPE}", f"PREIMAGES={ledger.pages}",
+                            f"OUTBOX_CONTRACTS={ledger.ticketer}")
+    world.address = terminal.type("dsn-operator deploy_rollup").split()[-1]
+
+
+def wrapped(world, environment):
+    """No member runs, so L1 forces every message."""
+    world.l1.start()
+    world.cluster.make_committee()
+    terminal, ledger = Terminal(world, environment, 1), Ledger(world)
+    world.node, world.url = terminal.node, terminal.node.url
+    originate_wrapped(world, terminal, ledger)
+    terminal.type("dsn-operator run_node")
+    ledger.send(ledger.deposit("alice", 100))
+    ledger.expect("the deposit is forced")
+    ledger.bridge("force", ledger.withdrawal("alice", 30).hex())
+    ledger.expect("the withdrawal is forced")
+    ledger.expect_tickets(levels=6 * COMMITMENT_LEVELS)
+
+    kernel = ledger.prepare("next", "--steps", 10**9)
+    ledger.send(ledger.upgrade(kernel), ledger.deposit("alice", 5))
+    world.l1.wait(lambda: "preimage" in terminal.process.log.read_text(), "the node reports the missing page")
+    terminal.stop_node()
+    terminal.type("dsn-operator run_node")
+    ledger.expect("the restarted node has the upgrade's pages", kernel)
+    terminal.lose_volume()
+
+
 def options(parser):
-    parser.add_argument("keys", nargs="*", type=int, default=[1, 3], help="numbers of batching keys; default: 1 3")
+    parser.add_argument("cases", nargs="*", type=lambda word: word if word == "wrapped" else int(word),
+                        default=[1, 3, "wrapped"], help="numbers of batching keys, or wrapped; default: 1 3 wrapped")
     parser.add_argument("--block-time", type=int, choices=range(2, 31), default=6, metavar="SECONDS")
 
 
@@ -166,11 +212,15 @@ def test(args, directory, _):
     environment = podman.isolate(directory)
     podman.make_image(directory / "image")
     podman.run(ROOT / "scripts/install.sh", args.build, prefix := directory / "prefix")
-    for keys in args.keys:
-        step(f"batching keys: {keys}")
-        (folder := directory / f"keys-{keys}").mkdir()
+    for case in args.cases:
+        step(f"case {case}")
+        (folder := directory / f"case-{case}").mkdir()
         with contextlib.closing(Deployment(folder, args, sandbox=RollingSandbox)) as world:
-            scenario(world, environment | {"PATH": f"{prefix}/bin:{world.l1.environment['PATH']}"}, keys)
+            variables = environment | {"PATH": f"{prefix}/bin:{world.l1.environment['PATH']}"}
+            if case == "wrapped":
+                wrapped(world, variables)
+            else:
+                scenario(world, variables, case)
 
 
 if __name__ == "__main__":

@@ -49,8 +49,11 @@ class Operator:
     def run(self, *words):
         return self.l1.run(*SCRIPT, *words, **self.settings)
 
+    def spawn(self, command, *flags):
+        return self.l1.spawn(f"{self.name}-{command}", *SCRIPT, command, *flags, **self.settings)
+
     def start(self, command, *flags):
-        process = self.l1.spawn(f"{self.name}-{command}", *SCRIPT, command, *flags, **self.settings)
+        process = self.spawn(command, *flags)
         node = self.node if command == "run_node" else self.publisher
         self.l1.wait(lambda: node.value("/settings") or node.value("/dsn/settings"), f"{command}: the kernel runs")
         return process
@@ -128,14 +131,20 @@ class Deployment:
         self.operator.settings["FEEDER_URI"] = local(port)
         return local(port)
 
-    def start_sequencer(self, name, url, *flags):
+    def spawn_sequencer(self, name, url, *flags):
         port = free_port_base(1)
         process = self.l1.spawn(name, self.build / "sequencer/dsn-sequencer", *self.follow(url), "--rpc-port", port,
                                 "--worker-node-url", self.cluster.url(1, TRANSACTIONS),
                                 "--data-dir", self.directory / name, *flags)
-        self.l1.wait(lambda: request(local(port) + "/readyz")[0] == 200,
-                     lambda: f"{name} is ready: {request(local(port) + '/readyz')}")
-        return {local(port): process}
+        return local(port), process
+
+    def wait_ready(self, url):
+        self.l1.wait(lambda: request(url + "/readyz")[0] == 200, lambda: f"{url} is ready: {request(url + '/readyz')}")
+
+    def start_sequencer(self, name, url, *flags):
+        own, process = self.spawn_sequencer(name, url, *flags)
+        self.wait_ready(own)
+        return {own: process}
 
     def submit(self, prefix, count=1, size=144, rate=20):
         """Sends transactions one by one, and returns the index of the last pre-block."""

@@ -20,6 +20,7 @@ from tokens import tokens
 from transfers import transfers
 from wrapped import wrapped
 from wrapped_hostile import wrapped_hostile, wrapped_key_order, wrapped_refutation
+from wrapped_life import wrapped_dal, wrapped_life
 from wrapped_pace import wrapped_pace
 
 LOG_STATE = "/state", "/blocks", "/head", "/index", "/epoch", "/authorities"
@@ -280,4 +281,5 @@ SCENARIOS = {each.__name__: each
              for each in (inbox, sustained, reveal, ipfs, dal, bridge, contracts, payments, tokens, transfers, upgrade,
                           bridge_74df9e1, bridge_0c1eeabe, namespace, refutation, bonds, planted,
                           large_slots, ignored_slots, manual, wrapped, wrapped_pace,
-                          wrapped_hostile, wrapped_key_order, wrapped_refutation)}
+                          wrapped_hostile, wrapped_key_order, wrapped_refutation,
+                          wrapped_life, wrapped_dal)}

@@ -4,7 +4,7 @@
 //!
 //! | Message | Effect |
 //! |---|---|
-//! | the transfer `Left (Pair ACCOUNT TICKET)` | Credits a ticket of the contract in `/config/ticketer`. |
+//! | the transfer `Left (Pair ACCOUNT TICKET)` | Credits a ticket of the contract in `/config/ticketer`. A space and any memo may follow ACCOUNT. |
 //! | the transfer `Right HASH` | From the contract in `/config/admin`: installs the kernel with that root page. |
 //! | the external message `pay FROM TO AMOUNT` | Moves an amount between two accounts. |
 //! | the external message `withdraw FROM ADDRESS AMOUNT` | Calls the ticketer's `withdraw` with `Pair ADDRESS TICKET`. |
@@ -65,7 +65,7 @@ fn take_transfer(host: &mut impl Runtime, transfer: &[u8]) -> Result<()> {
     }
     reader.expect(micheline::LEFT)?;
     reader.expect(micheline::PAIR)?;
-    let account = reader.string()?;
+    let account = reader.string()?.split(' ').next().unwrap_or_default();
     let amount = reader.ticket(&configured(host, &TICKETER)?)?;
     ledger::deposit(host, account, amount)
 }

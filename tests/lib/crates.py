@@ -2,12 +2,9 @@
 
 import fcntl
 import os
-import pathlib
 import shutil
 import subprocess
-import sys
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2]))
 from tests.lib.harness import ROOT, check
 
 # Debian's Rust has the target wasm32-unknown-unknown.
