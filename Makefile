@@ -71,7 +71,7 @@ test-operator: ## the operator's container on that sandbox, by the manual's comm
 .PHONY: test-kubernetes
 test-kubernetes: ## the Helm chart on a real Kubernetes of one node, by the manual's commands (root; ARGS=--octez: with Octez)
 	@./scripts/setup.sh
-	@TARGETS="$(DEMO_TARGETS) sequencer/dsn-feeder" ./scripts/build.sh $(BUILD)
+	@TARGETS="$(DEMO_TARGETS) sequencer/dsn-feeder tests/lib/wrapped_guest.wasm" ./scripts/build.sh $(BUILD)
 	@./tests/kubernetes/run.py --build $(BUILD) $(ARGS)
 
 run-dsn: programs ## a fresh local committee of 7 nodes in the foreground; Ctrl-C stops them

@@ -17,7 +17,7 @@ from tests.lib.sandbox import SAPLING
 
 IMAGE = "localhost/dsn:test"
 OPERATOR_IMAGE = "localhost/operator:test"
-TOOLS = ["sh", "curl", "haproxy", "ls", "rm", "sleep", "touch"]
+TOOLS = ["sh", "cp", "curl", "find", "haproxy", "ls", "mkdir", "rm", "sleep", "touch"]
 
 
 def with_libraries(programs):

@@ -12,6 +12,7 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2]))
 from tests.lib.harness import ROOT, check, die_with_parent, main, step, until
 from tests.kubernetes import images
 from tests.lib.sandbox import require_programs
+from tests.lib.wrapped import GUEST
 
 HERE = pathlib.Path(__file__).resolve().parent
 UNSHARE = "unshare --net --mount --pid --uts --ipc --cgroup --fork --kill-child --mount-proc".split()
@@ -108,6 +109,7 @@ def test(args, directory, _clusters):
         require_programs()
     images.write(args.build, directory / "images.tar", args.octez)
     install_tool(args.build, directory)
+    shutil.copy(args.build / GUEST, directory / "guest.wasm")
     path = f"{os.path.abspath(tools)}:{directory}/bin:{os.environ['PATH']}:/usr/sbin"
     command = args.command or [sys.executable, HERE / ("octez.py" if args.octez else "scenario.py")]
     settings = read_settings()

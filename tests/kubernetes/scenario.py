@@ -9,11 +9,13 @@ import urllib.parse
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2]))
 from tests.lib.harness import ROOT, Failure, check, step, until
 from tests.lib.manual import manual
+from tests.lib.wrapped import preimage_name
 from tests.kubernetes.release import CHART, Release, is_ready
 from tests.kubernetes.traffic import Traffic, ask, wait_final
 
 MEMBERS = ["acme", "bolt", "corp", "dune"]
 PAY_PODS = 5  # three observers, the sequencer and the rollup node
+PAGE = b"a page that the guest reveals"
 
 
 def url_of(release):
@@ -164,14 +166,40 @@ def admit_member(members):
     return cato
 
 
+def claim_pages(release):
+    """The claim `pages` gets PAGE, and the files of the release's folder of that name."""
+    (folder := pathlib.Path("/var/lib/volumes/pages")).mkdir()
+    (folder / preimage_name(PAGE)).write_bytes(PAGE)
+    spec = {"storageClassName": "", "accessModes": ["ReadOnlyMany"]}
+    volume = spec | {"capacity": {"storage": "1Gi"}, "hostPath": {"path": str(folder)}}
+    claim = spec | {"resources": {"requests": {"storage": "1Gi"}}, "volumeName": "pages"}
+    for kind, item in ("PersistentVolume", volume), ("PersistentVolumeClaim", claim):
+        text = json.dumps({"apiVersion": "v1", "kind": kind, "metadata": {"name": "pages"}, "spec": item})
+        release.run(f"echo '{text}' | kubectl create -f -")
+    release.run(f"cp pages/00* {folder}")
+
+
+def reveal_page(shop):
+    """The sequencer and the rollup node both need the page for a final result."""
+    state = f"{url_of(shop)}/v1/state?path=/revealed&final=true"
+    command = b"r" + bytes.fromhex(preimage_name(PAGE))
+    shop.wait(lambda: ask(f"{url_of(shop)}/v1/transactions", command)[0] == 200, "a submission succeeds")
+    shop.wait(lambda: ask(state)[1].get("value") == PAGE.hex(), "the guest has revealed the page")
+    step("a wrapped guest gets its own kernel and a page from the claim")
+
+
 def repair_observers(member):
-    """A second rollup, in mode reveal, whose observers first expect TLS from members that have none."""
+    """A second rollup, wrapped and in mode reveal, whose observers first expect TLS from members that have none."""
     shop = prepare_services("shop", member)
+    shop.run("""
+        dsn kernel wrap ../../guest.wasm --no-pace
+        dsn pack-kernel --kernel wrapped.wasm --committee committee.json --namespace 1 --mode reveal \
+            --output packed.wasm --installer pages""")
+    claim_pages(shop)
     shop.run(f"""
-        dsn pack-kernel --committee committee.json --namespace 1 --mode reveal --output kernel.wasm
-        kubectl create configmap kernel --from-file kernel.wasm
+        kubectl create configmap kernel --from-file kernel.wasm=pages/installer.wasm
         helm install shop {CHART} -f rollup.yaml --set rollupNode.kind=local,rollupNode.kernelConfigMap=kernel \
-            --set rollupNamespace=1,feeder.enabled=true,observer.replicas=2 \
+            --set rollupNamespace=1,feeder.enabled=true,observer.replicas=2,rollupNode.preimagesClaim=pages \
             --set 'observer.extraArgs={{--members-tls}}'""")
     readiness = "curl -s --max-time 10 http://shop-observer-first.shop.svc:64000/readyz"
     shop.wait(lambda: "the archive is empty" in shop.attempt(readiness).stdout, "replica 0 runs without a member")
@@ -255,6 +283,7 @@ def scenario():
     run_pay(members)
     members.append(admit_member(members))
     shop = repair_observers(members[0])
+    reveal_page(shop)
     feeder = "dsn-feeder", "shop/shop-rollup-0/feeder", "1"
     check_discovery([*MEMBERS, "cato"], {*targets_of("pay", 4), *targets_of("shop", 2, "1"), feeder})
     apply_template(shop)
