@@ -4,6 +4,7 @@
 Each symbol that a program takes from outside must be the simulator's, or match allowed_symbols.txt.
 """
 import fnmatch
+import re
 import subprocess
 import sys
 from pathlib import Path
@@ -14,6 +15,12 @@ def symbols(path: str, kind: str) -> set[str]:
     return {line.split()[-1].split("@")[0] for line in listing.splitlines()}
 
 
+def imports(path: str) -> set[str]:
+    """lld also lists the wrapped symbols as undefined, so only those with a relocation count."""
+    listing = subprocess.run(["objdump", "--dynamic-reloc", path], check=True, capture_output=True, text=True).stdout
+    return symbols(path, "--undefined-only") & {re.split("[@+]", word)[0] for word in listing.split()}
+
+
 def main() -> int:
     simulator, *programs = sys.argv[1:]
     lines = Path(__file__).with_name("allowed_symbols.txt").read_text().splitlines()
@@ -22,7 +29,7 @@ def main() -> int:
     replaced = symbols(simulator, "--defined-only") - {"stdin", "stdout", "stderr", "environ", "__environ"}
     leaks = 0
     for program in programs:
-        needed = symbols(program, "--undefined-only")
+        needed = imports(program)
         assert "__wrap_write" in needed, f"{program} is linked without the seams"
         for name in sorted(needed - replaced):
             if not any(fnmatch.fnmatchcase(name, pattern) for pattern in allowed):
