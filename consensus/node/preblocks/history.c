@@ -2,6 +2,17 @@
 
 #include "consensus/node/preblocks/gaps.h"
 
+/* Readers below this index are told to retry instead of to skip. Between the end of one epoch and the start of the next, the
+ * node does not know what it will fetch. */
+static uint64_t find_fetching_end(const struct node_history *history, namespace_t ns)
+{
+    const struct epoch_list *epochs = history->stores.epochs;
+
+    if (epochs->newest != NULL && epochs->newest->end != NULL && epochs->left_us == 0)
+        return TAGGED_NUMBER_MAX;
+    return tagged_number(transfer_status(history->transfer, ns).fetching_end);
+}
+
 /* A handover is shown with its certificate and its change, or not at all. Certified ones end at the first gap that is being
  * filled. */
 void history_post_chain(struct node_history *history, namespace_t ns)
@@ -21,8 +32,7 @@ void history_post_chain(struct node_history *history, namespace_t ns)
             if (ns == 0 && epoch->gaps != NULL) limit = u64_min(limit, gaps_limit(epoch->gaps));
     }
     /* In this order, no reader sees a pre-block as neither held nor being fetched. */
-    const uint64_t fetching_end =
-        tagged_number(transfer_status(history->transfer, ns).fetching_end);
+    const uint64_t fetching_end = find_fetching_end(history, ns);
     if (fetching_end > history->fetching_end[ns]) api_post_fetching(api, tagged(ns, fetching_end));
     exports_set_tip(history->exports, stores_next(&history->stores, tagged(ns, 1)), made,
                     u64_min(certified, limit));
