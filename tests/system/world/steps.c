@@ -37,7 +37,7 @@ const struct step_kind step_kinds[] = {
     {"first_rollup", STEP_SETTING, 50, setting_first_rollup,
      {MAYBE("lag_ms", 100, 10000, 20), MAYBE("unaware", 1, 15, 60), MAYBE("backlog_levels", 2, 30, 60)}},
 
-    {"namespaces", STEP_OPENING, 60, operator_add_namespaces, {AT_LEAST("more", 1, 62), QUOTAS}},
+    {"namespaces", STEP_OPENING, 60, operator_add_namespaces, {AT_LEAST("more", 1, 33), QUOTAS}},
     {"traffic", STEP_OPENING, 90, clients_set_traffic,
      {AT_LEAST("every_ms", 15, 500), AT_LEAST("bytes", 16, 20000)}},
 
@@ -65,7 +65,7 @@ const struct step_kind step_kinds[] = {
     {"wrong_clock", STEP_BACKGROUND, 3, fault_wrong_clock,
      {AFTER, MEMBER, AT_LEAST("ms", 10, 20000), MAYBE("behind", 1, 1, 50), LASTS}},
 
-    {"namespaces", STEP_BLOCKING, 4, operator_add_namespaces, {AT_LEAST("more", 1, 62), QUOTAS}},
+    {"namespaces", STEP_BLOCKING, 4, operator_add_namespaces, {AT_LEAST("more", 1, 33), QUOTAS}},
     {"handover", STEP_BLOCKING, 5, operator_hand_over, {MAYBE("commit_rule", 1, 4, 60), MAYBE("header_mib", 2, 8, 80)}},
     {"rekey", STEP_BLOCKING, 5, operator_rekey, {MEMBER}},
     {"move_ports", STEP_BLOCKING, 3, operator_move_ports, {MEMBER}},

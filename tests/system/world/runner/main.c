@@ -73,7 +73,7 @@ static void run_plan(struct totals *totals, const char *plan, const struct optio
         child_run(&again, plan, TRACE_NOTHING);
         outcome.has_failed = again.hash != outcome.hash;
         if (outcome.has_failed)
-            (void)snprintf(outcome.text, sizeof outcome.text, "two runs differ; ");
+            (void)snprintf(outcome.text, sizeof outcome.text, "two runs differ");
     }
     printf("%.*s: %s%s%s%.0f s in %.2f CPU s, hash %016" PRIx64 "\n", (int)strcspn(plan, "\n"),
            plan, outcome.has_failed ? "FAILED: " : "", outcome.text,
