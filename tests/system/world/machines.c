@@ -263,11 +263,19 @@ static const struct machine *find_incomplete(uint64_t since)
 void members_wait_complete(void)
 {
     const uint64_t since = sim_now();
+    uint64_t progressed = since, fewest[MACHINES_MAX] = {0};
 
     for (const struct machine *machine; (machine = find_incomplete(since)) != NULL;) {
         const struct node_status *status = &machine->status;
+        uint64_t *missing = &fewest[machine->number];
 
-        world_keep_waiting(since,
+        /* A long history takes long to fetch from slow disks. */
+        if (status->missing_preblocks > 0 &&
+            (*missing == 0 || status->missing_preblocks < *missing)) {
+            *missing = status->missing_preblocks;
+            progressed = sim_now();
+        }
+        world_keep_waiting(progressed,
                            "%s is not complete: %s; epoch %" PRIu64 " of %" PRIu64 ", %" PRIu64
                            " pre-blocks and %" PRIu64 " batches missing, %" PRIu64 " behind",
                            machine->name, status->reason, status->epoch, world.epoch,

@@ -1,4 +1,5 @@
-/* Every step that a plan may have. A new step needs only a row here and its function. */
+/* Every step that a plan may have. A new step needs only a row here and its function. Rows with the same name
+ * differ only in how a seed draws them. */
 #include "tests/system/world/steps.h"
 
 /* Parameters: never below `low`, possibly 0, and left out with some chance. */
@@ -39,7 +40,7 @@ const struct step_kind step_kinds[] = {
 
     {"namespaces", STEP_OPENING, 60, operator_add_namespaces, {AT_LEAST("more", 1, 33), QUOTAS}},
     {"traffic", STEP_OPENING, 90, clients_set_traffic,
-     {AT_LEAST("every_ms", 15, 500), AT_LEAST("bytes", 16, 20000)}},
+     {MAYBE("every_ms", 15, 500, 0), AT_LEAST("bytes", 16, 20000)}},
 
     {"wait", STEP_BLOCKING, 40, world_wait, {AT_LEAST("ms", 100, 30000)}},
     {"rest", STEP_BLOCKING, 3, world_rest, {{NULL}}},
