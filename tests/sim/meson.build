@@ -141,12 +141,27 @@ if sim_is_plain
   endforeach
   foreach name, variant : {'sim_narrow': [['-DEXECUTED_WINDOW=64u'], []],
       'sim_shallow': [['-DGC_DEPTH=6u', '-DSCHEDULE_WINDOW=12u'], sim_sources]}
+    small_library = static_library(name, 'main.c', small_core, variant[1], c_args: variant[0], kwargs: mutated_settings)
     small = declare_dependency(link_with: [sim_parts, sim_crypto_fast], link_args: count_checks, dependencies: consensus_pacing_dep,
-      link_whole: static_library(name, 'main.c', small_core, variant[1], c_args: variant[0], kwargs: mutated_settings))
+      link_whole: small_library)
     sim_programs += {name: executable(name, dependencies: small)}
     if name != 'sim_shallow' # no mutation needs it, so only `make test-full` compiles it
       mutated_programs += executable(name + '_mutated', dependencies: small)
+    else
+      shallow = {'library': small_library, 'limits': variant[0]}
     endif
+  endforeach
+
+  # For `make model`: programs with the switches that also print the cores' decisions (model_trace.c).
+  itf = static_library('sim_itf', 'itf.c', include_directories: root)
+  traced_calls = '-Wl,--wrap=orderer_decide,--wrap=orderer_order,--wrap=core_may_promise,--wrap=core_speak_of_end,' + \
+    '--wrap=preblock_cutter_next'
+  executable('sim_traced', 'model_trace.c', objects: sim_programs['sim'].extract_all_objects(recursive: false),
+    link_whole: [sim_mutated_core, sim_mutated_driver], link_with: itf, link_args: traced_calls, dependencies: sim_link)
+  foreach name, main : {'sim_shallow_traced': 'main.c', 'scenario_shunned_shallow_traced': 'scenario_shunned.c'}
+    executable(name, main, 'model_trace.c', c_args: shallow['limits'], include_directories: root,
+      link_with: [shallow['library'], itf, sim_parts, sim_crypto_fast], link_args: [count_checks, traced_calls],
+      dependencies: consensus_pacing_dep)
   endforeach
 endif
 
