@@ -185,6 +185,16 @@ soak-system: setup ## SYSTEM_SEEDS=200 more seeds of the whole-system simulation
 		"-Dc_args=-g1 -fprofile-update=single"
 	@python3 tests/system/soak/soak.py --seeds $(or $(SYSTEM_SEEDS),200)
 
+.PHONY: model
+MODEL_TARGETS := $(addprefix tests/sim/,sim_traced sim_shallow_traced scenario_shunned_shallow_traced \
+	succession/succession_sim_traced)
+
+model: ## check the protocol's model, its wrong variants, and simulator traces against it (ARGS="--large", "--only handover")
+	@./scripts/setup.sh model
+	@./tests/model/install.sh
+	@TARGETS="$(MODEL_TARGETS)" ./scripts/build.sh $(BUILD)
+	@./tests/model/run.mjs --build $(BUILD) $(ARGS)
+
 .PHONY: install
 PREFIX ?= /usr/local
 

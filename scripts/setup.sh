@@ -5,6 +5,7 @@
 #   setup.sh deb     also what `make deb` needs
 #   setup.sh         also the test tools
 #   setup.sh lint    also the pinned linters, into build/lint-tools
+#   setup.sh model   the test tools and the model checker ABC
 #   setup.sh podman  the test tools and podman
 #   setup.sh arm64   the test tools, a cross compiler and qemu-user
 #
@@ -45,10 +46,11 @@ build) packages=("${build_packages[@]}") ;;
 deb) packages=("${build_packages[@]}" dpkg-dev) ;;
 "") packages=("${build_packages[@]}" "${test_packages[@]}") ;;
 arm64) packages=("${build_packages[@]}" "${test_packages[@]}" gcc-aarch64-linux-gnu qemu-user mmdebstrap) ;;
+model) packages=("${build_packages[@]}" "${test_packages[@]}" berkeley-abc) ;;
 podman) packages=("${build_packages[@]}" "${test_packages[@]}" podman runc catatonit iptables netavark) ;;
 list-libraries) exec echo "${libraries[@]}" libcmocka-dev ;;
 *)
-    echo "setup: unknown argument '$*': expected build, deb, lint, podman, arm64, list-libraries or none" >&2
+    echo "setup: unknown argument '$*': expected build, deb, lint, model, podman, arm64, list-libraries or none" >&2
     exit 2
     ;;
 esac

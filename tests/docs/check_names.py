@@ -14,8 +14,8 @@ sys.dont_write_bytecode = True
 from check.lint_new import present_files  # noqa: E402
 from lint import ROOMS, strip  # noqa: E402
 
-FOLDERS = ("cli", "clients", "common", "consensus", "devnet", "docker", "examples", "monitoring", "observer", "packaging", "proto",
-           "rollup-kernel", "scripts", "sequencer", "tests")
+FOLDERS = ("cli", "clients", "common", "consensus", "devnet", "docker", "examples", "model", "monitoring", "observer", "packaging",
+           "proto", "rollup-kernel", "scripts", "sequencer", "tests")
 MANUAL = sorted((ROOT / "docs").rglob("*.md"))
 BESIDE_CODE = sorted(page for folder in FOLDERS for page in (ROOT / folder).rglob("README.md")
                      if not {"node_modules", "target", "build"} & set(page.relative_to(ROOT).parts))

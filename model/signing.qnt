@@ -1,0 +1,218 @@
+// Members sign DAG headers and votes in two epochs, crash, and lose their data directories
+// (docs/spec/certification.md#safety, docs/spec/recovery.md#rejoining, docs/spec/epochs.md#safety-and-liveness).
+//
+// `init` chooses one round of one epoch. In it, some author offers two different headers to every member. Of all other
+// rounds the model keeps only how far each member has come.
+module signing {
+  import committee.* from "./committee"
+  import succession.* from "./succession"
+
+  pure val ROUNDS = 6
+  pure val EPOCHS = Set(0, 1)
+  pure val HEADERS = Set(1, 2)
+
+  type Store = {
+    isMade: bool,
+    highest: Round,   // of its durable certificates
+    isRejoining: bool,
+    answered: Set[Member],
+    highestAnswer: Round,
+    watermark: Round,
+  }
+
+  type Node = {
+    marks: Marks,
+    stores: Epoch -> Store,
+    vote: int,       // its vote record for the chosen slot; 0: none
+    isSynced: bool,  // that record is durable
+  }
+
+  type State = {
+    slot: (Epoch, Round),
+    ended: Round,              // of the record that ends epoch 0
+    nodes: Member -> Node,
+    // What has left a member, from any of its directories:
+    proposed: (Epoch, Member) -> Round,
+    votes: Set[(Member, int)],
+    attested: Set[Member],     // the handover
+  }
+
+  var s: State
+
+  pure val NO_STORE: Store =
+    { isMade: false, highest: 0, isRejoining: false, answered: Set(), highestAnswer: 0, watermark: 0 }
+
+  // A directory whose first epoch is `first`.
+  pure def directory(first: Epoch, rejoins: bool): Node = {
+    marks: beginEpoch({ next: first, forgot: rejoins, open: Set() }, first),
+    stores: EPOCHS.mapBy(e => if (e == first) { ...NO_STORE, isMade: true, isRejoining: rejoins } else NO_STORE),
+    vote: 0,
+    isSynced: false,
+  }
+
+  val newest: Epoch = if (isQuorum(FAULTY.union(s.attested))) 1 else 0
+
+  // Certificates of a quorum can exist in round r, because so many have proposed in it or later.
+  def hasQuorum(e: Epoch, r: Round): bool = isQuorum(FAULTY.union(HONEST.filter(m => s.proposed.get((e, m)) >= r)))
+
+  def storeOf(m: Member, e: Epoch): Store = s.nodes.get(m).stores.get(e)
+  def withStore(m: Member, e: Epoch, store: Store): Member -> Node =
+    s.nodes.setBy(m, node => { ...node, stores: node.stores.set(e, store) })
+  def takesPart(m: Member, e: Epoch): bool = storeOf(m, e).isMade and not(storeOf(m, e).isRejoining)
+
+  // A header or a vote leaves only when the certificates of the parents are durable.
+  def maySign(m: Member, e: Epoch, r: Round): bool =
+    takesPart(m, e) and r > storeOf(m, e).watermark and hasQuorum(e, r - 1) and storeOf(m, e).highest >= r - 1
+
+  // It runs the newest epoch, and has reached its watermark in each epoch that it runs.
+  def isReady(m: Member): bool = storeOf(m, newest).isMade and
+    EPOCHS.forall(e => not(storeOf(m, e).isRejoining) and storeOf(m, e).highest >= storeOf(m, e).watermark)
+
+  // ---- Signing ----
+
+  action fetch(m: Member, e: Epoch, r: Round): bool = all {
+    storeOf(m, e).isMade and r > storeOf(m, e).highest and hasQuorum(e, r - 1),
+    s' = { ...s, nodes: withStore(m, e, { ...storeOf(m, e), highest: r }) },
+  }
+
+  action propose(m: Member, e: Epoch, r: Round): bool =
+    all { maySign(m, e, r), s' = { ...s, proposed: s.proposed.setBy((e, m), before => max(before, r)) } }
+
+  action vote(m: Member, header: int): bool = all {
+    maySign(m, s.slot._1, s.slot._2) and s.nodes.get(m).vote == 0,
+    s' = { ...s, nodes: s.nodes.setBy(m, node => { ...node, vote: header, isSynced: false }) },
+  }
+
+  action sync(m: Member): bool = s' = { ...s, nodes: s.nodes.setBy(m, node => { ...node, isSynced: true }) }
+
+  action send(m: Member, header: int): bool = all {
+    s.nodes.get(m).vote == header and s.nodes.get(m).isSynced,
+    s' = { ...s, votes: s.votes.union(Set((m, header))) },
+  }
+
+  // ---- The handover ----
+
+  action attest(m: Member): bool =
+    all { takesPart(m, 0), storeOf(m, 0).highest >= s.ended, s' = { ...s, attested: s.attested.union(Set(m)) } }
+
+  action beginNext(m: Member): bool = {
+    val node = s.nodes.get(m)
+    val marks = noteEnd(node.marks, storeOf(m, 0).watermark, s.ended)
+    all {
+      newest == 1 and node.marks.next == 1,
+      s' = { ...s, nodes: s.nodes.set(m, { ...node,
+        marks: beginEpoch(marks, 1),
+        stores: node.stores.set(1, { ...NO_STORE, isMade: true, isRejoining: marks.forgot }) }) },
+    }
+  }
+
+  // ---- Faults ----
+
+  action crash(m: Member): bool = s' = { ...s, nodes: s.nodes.setBy(m, node => { ...node,
+    vote: if (node.isSynced) node.vote else 0,
+    stores: EPOCHS.mapBy(e => { ...node.stores.get(e), answered: Set(), highestAnswer: 0 }) }) }
+
+  // The operator starts it with --rejoin, and with the committee file of any epoch.
+  action loseDirectory(m: Member, first: Epoch): bool = all {
+    first <= newest,
+    HONEST.exclude(Set(m)).forall(isReady),
+    s' = { ...s, nodes: s.nodes.set(m, directory(first, true)) },
+  }
+
+  // A faulty peer can show the certificate of any round that has one.
+  action answer(m: Member, e: Epoch, peer: Member, r: Round): bool = {
+    val store = storeOf(m, e)
+    val answered = store.answered.union(Set(peer))
+    val highestAnswer = max(store.highestAnswer, r)
+    all {
+      store.isRejoining and peer != m and not(store.answered.contains(peer)),
+      HONEST.forall(h => h == peer implies takesPart(h, e) and r >= storeOf(h, e).highest),
+      r == 0 or hasQuorum(e, r - 1),
+      s' = { ...s, nodes: withStore(m, e,
+        if (isQuorum(answered)) { ...store, isRejoining: false, answered: Set(), highestAnswer: 0, watermark: highestAnswer + 2 }
+        else { ...store, answered: answered, highestAnswer: highestAnswer }) },
+    }
+  }
+
+  action begin(e: Epoch, r: Round, ended: Round): bool = s' = {
+    slot: (e, r),
+    ended: ended,
+    nodes: HONEST.mapBy(_ => directory(0, false)),
+    proposed: tuples(EPOCHS, HONEST).mapBy(_ => 0),
+    votes: Set(),
+    attested: Set(),
+  }
+
+  action init = {
+    nondet e = EPOCHS.oneOf()
+    nondet r = 1.to(ROUNDS).oneOf()
+    nondet ended = 1.to(ROUNDS).oneOf()
+    begin(e, r, ended)
+  }
+
+  action step = {
+    nondet m = HONEST.oneOf()
+    nondet peer = MEMBERS.oneOf()
+    nondet e = EPOCHS.oneOf()
+    nondet r = 0.to(ROUNDS).oneOf()
+    nondet header = HEADERS.oneOf()
+    any {
+      fetch(m, e, r), propose(m, e, r), vote(m, header), sync(m), send(m, header), attest(m), beginNext(m),
+      crash(m), loseDirectory(m, e), answer(m, e, peer, r),
+    }
+  }
+
+  // ---- Properties ----
+
+  def isCertified(header: int): bool = isQuorum(FAULTY.union(HONEST.filter(m => s.votes.contains((m, header)))))
+
+  val oneVertexPerSlot = not(HEADERS.forall(isCertified))
+
+  // A member's own header has the same guards as its vote, so this also covers two headers of an honest author.
+  val noDoubleSignature = HONEST.forall(m => not(HEADERS.forall(header => s.votes.contains((m, header)))))
+
+  // ---- Lemmas: the steps of the written argument. The checker proves them too, and needs them to finish. ----
+
+  def hasVoted(m: Member): bool = HEADERS.exists(header => s.votes.contains((m, header)))
+  def signedIn(m: Member, e: Epoch): Round = max(s.proposed.get((e, m)), if (hasVoted(m) and s.slot._1 == e) s.slot._2 else 0)
+  def hasLostLater(m: Member): bool = signedIn(m, 1) > 0 and s.nodes.get(m).marks.next == 1
+
+  // The round that the member's next watermark in epoch e must reach.
+  def toCover(m: Member, e: Epoch): Round =
+    max(signedIn(m, e), if (e == 0 and (s.attested.contains(m) or hasLostLater(m))) s.ended else 0)
+
+  val lemmas = HONEST.forall(m => {
+    val node = s.nodes.get(m)
+    val atSlot = storeOf(m, s.slot._1)
+    and {
+      node.marks.next == (if (storeOf(m, 1).isMade) 2 else 1),
+      storeOf(m, 0).isMade or storeOf(m, 1).isMade,
+      (storeOf(m, 1).isMade or signedIn(m, 1) > 0) implies newest == 1,
+      hasLostLater(m) implies node.marks.forgot and (storeOf(m, 0).isRejoining or storeOf(m, 0).watermark >= s.ended),
+      node.vote != 0 implies maySign(m, s.slot._1, s.slot._2),
+      HEADERS.forall(header => (s.votes.contains((m, header)) and takesPart(m, s.slot._1)) implies
+        s.slot._2 <= atSlot.watermark or (node.vote == header and node.isSynced)),
+      EPOCHS.forall(e => {
+        val store = storeOf(m, e)
+        and {
+          store.isMade or store == NO_STORE,
+          store.isRejoining implies store.watermark == 0 and not(store.answered.contains(m)),
+          hasQuorum(e, store.highest - 1) and hasQuorum(e, toCover(m, e) - 1),
+          takesPart(m, e) implies toCover(m, e) <= max(store.watermark, store.highest + 1),
+          // An honest peer has a certificate of at most two rounds less, or will never answer.
+          (store.isRejoining or (e == 1 and hasLostLater(m))) implies HONEST.exclude(Set(m)).exists(peer => and {
+            storeOf(peer, e).highest + 2 >= toCover(m, e) or (e == 0 and not(storeOf(peer, e).isMade)),
+            store.answered.contains(peer) implies store.highestAnswer + 2 >= toCover(m, e),
+          }),
+        }
+      }),
+    }
+  })
+
+  // ---- States that must be reachable ----
+
+  val certifiedAfterRejoin = isCertified(1) and HONEST.exists(m =>
+    storeOf(m, s.slot._1).watermark > 0 and s.nodes.get(m).vote == 1)
+  val trustsNewStoreAgain = HONEST.exists(m =>
+    storeOf(m, 0).watermark > 0 and takesPart(m, 1) and storeOf(m, 1).watermark == 0)
+}
