@@ -9,7 +9,7 @@ install_data('../clients/python/dsn/proof.py', rename: 'verify_proof.py', instal
 foreach folder : ['clients/grpc', 'common/format', 'consensus', 'consensus/compat', 'consensus/core', 'consensus/store', 'devnet',
     'packaging/helm/dsn-node', 'rollup-kernel', 'rollup-kernel/host/wrap', 'rollup-kernel/kernel', 'rollup-kernel/kernel/wrapper',
     'scripts', 'sequencer/ahead', 'sequencer/plan', 'tests', 'tests/bench', 'tests/cluster', 'tests/compat', 'tests/fuzz',
-    'tests/kernel/wrap', 'tests/octez', 'tests/sim', 'tests/system', 'tests/system/world', 'model']
+    'tests/kernel/wrap', 'tests/octez', 'tests/sim', 'tests/system', 'tests/system/rollups', 'tests/system/world', 'model']
   install_data('..' / folder / 'README.md', install_dir: get_option('datadir') / 'doc/dsn' / folder)
 endforeach
 install_data('../observer/screenshot.png', install_dir: get_option('datadir') / 'doc/dsn/observer')

@@ -1,6 +1,6 @@
 # The production programs as shared objects, from the product's own libraries.
-system_seams = custom_target('seams', input: [system_machine, system_shim, system_disk, system_limits], output: 'seams.txt',
-  command: [find_program('seams.py'), '@OUTPUT@', '@INPUT@'])
+system_seams = custom_target('seams', input: [system_machine, system_shim, system_disk, system_limits, system_engine],
+  output: 'seams.txt', command: [find_program('seams.py'), '@OUTPUT@', '@INPUT@'])
 
 system_gcov = []
 if get_option('b_coverage')
@@ -25,7 +25,7 @@ system_program_table = {
   'dsn-sequencer': [files('../../../sequencer/main.c'), [mock_committee_dep, rollup_node_dep, sequencer_dep]],
   'dsn-feeder': [feeder_main, sequencer_dep],
   'dsn-rollup': [rollup_main, rollup_node_dep],
-  'world': [system_world_sources, [consensus_node_dep, proto_client]],
+  'world': [system_world_sources, [consensus_node_dep, proto_client, rollup_host_dep]],
 }
 system_programs = [shared_module('dsn', objects: dsn_tool.extract_all_objects(recursive: false),
   dependencies: dsn_tool_needs, kwargs: system_program_settings)]

@@ -183,10 +183,17 @@ const struct transaction *clients_submit(const struct machine *machine,
     return transaction;
 }
 
+void clients_send(const struct machine *machine, namespace_t ns, struct bytes content)
+{
+    (void)client_submit(connect_to(machine, ns)->transactions, CLIENT_LEVEL_ACCEPTED, content.data,
+                        content.len, ANSWER_MS_MAX, NULL);
+}
+
 static void take_answer(const struct client_event *event)
 {
     struct transaction *transaction = event->user;
 
+    if (transaction == NULL) return;
     transaction->is_answered = true;
     transaction->has_receipt = event->code == CLIENT_OK;
     transaction->receipt = event->receipt;
@@ -218,9 +225,11 @@ static void submit_somewhere(uint64_t ns, uint64_t bytes)
     const uint64_t level =
         random_between(&random_choices, CLIENT_LEVEL_ACCEPTED, CLIENT_LEVEL_COMMITTED);
     const uint64_t len = random_between(&random_choices, bytes / 2 + 1, bytes);
+    const uint64_t limit =
+        world.namespaces[ns % world.namespaces_count].rollup.transaction_bytes_max;
 
     (void)clients_submit(machine, (namespace_t)(ns % world.namespaces_count), (int)level,
-                         u64_min(len, TRANSACTION_BYTES_MAX));
+                         u64_min(len, limit > 0 ? limit : TRANSACTION_BYTES_MAX));
 }
 
 /* Half of it goes to namespace 0, so that its chain is long also when there are many. */
@@ -253,6 +262,11 @@ void clients_start(void)
 void clients_pause_traffic(bool is_paused)
 {
     is_traffic_paused = is_paused;
+}
+
+bool clients_are_paused(void)
+{
+    return is_traffic_paused;
 }
 
 void clients_set_traffic(const struct step *step)

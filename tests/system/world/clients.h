@@ -20,12 +20,16 @@ struct transaction {
 
 void clients_start(void);
 void clients_pause_traffic(bool is_paused);
+bool clients_are_paused(void);
 
 /* `level` as in enum client_level. */
 const struct transaction *clients_submit(const struct machine *machine,
                                          namespace_t ns,
                                          int level,
                                          size_t len);
+
+/* Submits any bytes, and ignores the answer. */
+void clients_send(const struct machine *machine, namespace_t ns, struct bytes content);
 
 /* All that were submitted, by their numbers from 0. NULL after the last. */
 const struct transaction *clients_transaction(uint64_t number);

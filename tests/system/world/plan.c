@@ -12,6 +12,24 @@
 /* Each seed leaves out this share of the kinds of step, so that the others come often enough to combine. */
 #define UNUSED_KINDS_PERCENT 50u
 
+/* One seed in so many has real rollups, which cost more than the rest of the world. */
+#define ROLLUP_SEEDS 4u
+
+/* Returns how many there are. */
+static size_t list_kinds(const struct step_kind *ret_kinds[KINDS_MAX], bool has_rollups)
+{
+    const struct step_kind *const tables[] = {rollup_step_kinds, step_kinds};
+    size_t count = 0;
+
+    for (size_t i = has_rollups ? 0 : 1; i < 2; i++) {
+        for (const struct step_kind *kind = tables[i]; kind->name != NULL; kind++) {
+            CHECK(count < KINDS_MAX);
+            ret_kinds[count++] = kind;
+        }
+    }
+    return count;
+}
+
 static bool is_word(const char *text, size_t len, const char *word)
 {
     return word != NULL && strlen(word) == len && memcmp(text, word, len) == 0;
@@ -35,12 +53,15 @@ uint64_t step_value(const struct step *step, const char *name)
 
 bool step_parse(struct step *ret, const char *line)
 {
-    size_t len = strcspn(line, " ");
+    const struct step_kind *kinds[KINDS_MAX];
+    const size_t count = list_kinds(kinds, true);
+    size_t len = strcspn(line, " "), i = 0;
 
     if (len == 0 || line[0] == '#' || is_word(line, len, "seed")) return false;
-    *ret = (struct step){.kind = step_kinds, .line = line};
-    while (!is_word(line, len, ret->kind->name))
-        if ((++ret->kind)->name == NULL) sim_fail("plan: %s: no such step", line);
+    while (i < count && !is_word(line, len, kinds[i]->name))
+        i++;
+    if (i == count) sim_fail("plan: %s: no such step", line);
+    *ret = (struct step){.kind = kinds[i], .line = line};
     for (const char *word = line + len; *word == ' '; word += len) {
         const size_t name_len = strcspn(++word, "= ");
         char *end = NULL;
@@ -88,15 +109,18 @@ void plan_draw(FILE *out, uint64_t seed, uint64_t steps_max)
 {
     struct random random = random_make(seed, 0);
     uint32_t weights[KINDS_MAX] = {0}, total = 0;
+    const struct step_kind *kinds[KINDS_MAX];
+    const size_t count = list_kinds(kinds, seed % ROLLUP_SEEDS == ROLLUP_SEEDS - 1);
 
     (void)fprintf(out, "seed %" PRIu64 "\n", seed);
-    for (const struct step_kind *kind = step_kinds; kind->name != NULL; kind++) {
-        CHECK(kind < step_kinds + KINDS_MAX);
+    for (size_t i = 0; i < count; i++) {
+        const struct step_kind *kind = kinds[i];
+
         if (kind->mode == STEP_SETTING || kind->mode == STEP_OPENING) {
             if (random_chance(&random, kind->weight * PERCENT_PPM)) draw_step(out, &random, kind);
         } else if (!random_chance(&random, UNUSED_KINDS_PERCENT * PERCENT_PPM) ||
                    strcmp(kind->name, "wait") == 0) {
-            total += weights[kind - step_kinds] = kind->weight;
+            total += weights[i] = kind->weight;
         }
     }
     for (uint64_t left = random_between(&random, u64_min(STEPS_MIN, steps_max), steps_max);
@@ -106,6 +130,6 @@ void plan_draw(FILE *out, uint64_t seed, uint64_t steps_max)
 
         while (ticket >= weights[i])
             ticket -= weights[i++];
-        draw_step(out, &random, &step_kinds[i]);
+        draw_step(out, &random, kinds[i]);
     }
 }

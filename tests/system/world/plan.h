@@ -48,8 +48,8 @@ struct step {
     uint64_t values[STEP_PARAMETERS_MAX];
 };
 
-/* steps.c. The last has no name. */
-extern const struct step_kind step_kinds[];
+/* steps.c and ../rollups/steps.c. The last of each has no name. */
+extern const struct step_kind step_kinds[], rollup_step_kinds[];
 
 uint64_t step_value(const struct step *step, const char *name);
 

@@ -2,25 +2,8 @@
  * differ only in how a seed draws them. */
 #include "tests/system/world/steps.h"
 
-/* Parameters: never below `low`, possibly 0, and left out with some chance. */
-#define AT_LEAST(name, low, high) \
-    {                             \
-        name, low, high, 0, true  \
-    }
-#define OFTEN_LOW(name, low, high, percent) \
-    {                                       \
-        name, low, high, percent, true      \
-    }
-#define MAYBE(name, low, high, percent) \
-    {                                   \
-        name, low, high, percent, false \
-    }
-
 #define MEMBER    MAYBE("member", 0, 6, 0)
 #define NAMESPACE MAYBE("namespace", 0, 31, 30)
-#define AFTER     MAYBE("after_ms", 1, 3000, 30)
-#define DOWN      MAYBE("down_ms", 10, 60000, 10)
-#define LASTS     AT_LEAST("for_ms", 50, 40000)
 #define LIMITS    MAYBE("count", 1, 200, 40), MAYBE("kib", 64, 16384, 60)
 #define QUOTAS    MAYBE("held_kib", 64, 4096, 60), MAYBE("daily_mib", 1024, 65536, 80)
 

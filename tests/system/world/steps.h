@@ -4,6 +4,24 @@
 
 #include "tests/system/world/plan.h"
 
+/* Parameters: never below `low`, possibly 0, and left out with some chance. */
+#define AT_LEAST(name, low, high) \
+    {                             \
+        name, low, high, 0, true  \
+    }
+#define OFTEN_LOW(name, low, high, percent) \
+    {                                       \
+        name, low, high, percent, true      \
+    }
+#define MAYBE(name, low, high, percent) \
+    {                                   \
+        name, low, high, percent, false \
+    }
+
+#define AFTER MAYBE("after_ms", 1, 3000, 30)
+#define DOWN  MAYBE("down_ms", 10, 60000, 10)
+#define LASTS AT_LEAST("for_ms", 50, 40000)
+
 typedef void step_function(const struct step *step);
 
 /* world.c */

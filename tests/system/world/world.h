@@ -40,9 +40,10 @@ struct settings {
 
 /* What the world knows of the rollup of a namespace. Whoever runs the rollup keeps it current. */
 struct rollup {
-    char url[64];       /* of its rollup node; "": there is no rollup yet */
-    uint64_t unaware;   /* a bit for each machine that is not told the URL */
-    uint64_t finalized; /* no member can have been told of a higher applied index */
+    char url[64];                   /* of its rollup node; "": there is no rollup yet */
+    uint64_t unaware;               /* a bit for each machine that is not told the URL */
+    uint64_t finalized;             /* no member can have been told of a higher applied index */
+    uint64_t transaction_bytes_max; /* of the traffic and bursts; 0: any */
 };
 
 struct namespace

@@ -30,6 +30,9 @@ struct checker {
 extern const struct checker health_checker, progress_checker, agreement_checker, receipts_checker,
     retention_checker, disk_checker;
 
+/* ../../rollups/ */
+extern const struct checker wallets_checker, ledger_checker, sequencers_checker;
+
 void checkers_on_preblock(const struct machine *machine,
                           namespace_t ns,
                           const struct subdag *subdag);

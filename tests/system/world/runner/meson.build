@@ -1,4 +1,5 @@
-system = executable('system', commit_source, 'child.c', 'main.c', 'shrink.c', dependencies: [system_dep, common_dep])
+system = executable('system', commit_source, 'child.c', 'main.c', 'shrink.c', dependencies: [system_dep, common_dep],
+  link_depends: kernel_payments_library)
 
 test('system_seeds', system, args: ['--seed', '1', '--count', '3', '--steps', '5', '--shrink', '0us'],
   depends: system_programs, suite: 'sim', timeout: 300)

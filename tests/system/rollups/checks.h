@@ -1,0 +1,25 @@
+/* What the wallets and l1.c report to the rollups' checkers. */
+#ifndef TESTS_SYSTEM_ROLLUPS_CHECKS_H
+#define TESTS_SYSTEM_ROLLUPS_CHECKS_H
+
+#include "tests/system/rollups/wallets.h"
+
+#define BALANCES_PATH "/state/app/balance"
+
+/* ---- check_ledger.c ---- */
+
+/* L1 has a new final state. */
+void ledger_check_final(struct payments *rollup);
+
+/* ---- check_answers.c ---- */
+
+/* An outcome of the call, or null, from any route. */
+void answers_check_outcome(const struct server *sequencer, struct call *call, json_t *outcome);
+
+/* An answer with status 200 to POST /v1/call-status. */
+void answers_check_status(const struct server *sequencer, struct call *call, const json_t *answer);
+
+/* An answer with status 200 to GET /v1/outcomes/HASH. */
+void answers_check_lookup(const struct server *sequencer, struct call *call, json_t *outcome);
+
+#endif

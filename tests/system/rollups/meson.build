@@ -1,0 +1,11 @@
+system_world_sources += files(
+  'check_answers.c',
+  'check_ledger.c',
+  'check_sequencers.c',
+  'faults.c',
+  'l1.c',
+  'requests.c',
+  'rollups.c',
+  'servers.c',
+  'steps.c',
+  'wallets.c')
