@@ -7,7 +7,7 @@
 #include "tests/system/disk/calls.h"
 
 /* The C library's DIR. */
-struct __dirstream {
+struct __dirstream { /* NOLINT: <dirent.h> names it */
     int fd;
     struct dirent64 *entries;
     size_t count;

@@ -20,9 +20,9 @@ struct bufferevent {
     void *argument;
 };
 
-int evutil_closesocket(evutil_socket_t fd)
+int evutil_closesocket(evutil_socket_t sock)
 {
-    return descriptor_close(fd);
+    return descriptor_close(sock);
 }
 
 int evbuffer_write(struct evbuffer *buffer, evutil_socket_t fd)
@@ -75,38 +75,38 @@ struct bufferevent *bufferevent_socket_new(struct event_base *base, evutil_socke
     return connection;
 }
 
-void bufferevent_setcb(struct bufferevent *connection,
-                       bufferevent_data_cb on_input,
-                       bufferevent_data_cb on_written,
-                       bufferevent_event_cb on_end,
-                       void *argument)
+void bufferevent_setcb(struct bufferevent *bufev,
+                       bufferevent_data_cb readcb,
+                       bufferevent_data_cb writecb,
+                       bufferevent_event_cb eventcb,
+                       void *cbarg)
 {
-    CHECK(on_written == NULL);
-    connection->on_input = on_input;
-    connection->on_end = on_end;
-    connection->argument = argument;
+    CHECK(writecb == NULL);
+    bufev->on_input = readcb;
+    bufev->on_end = eventcb;
+    bufev->argument = cbarg;
 }
 
-int bufferevent_enable(struct bufferevent *connection, short what)
+int bufferevent_enable(struct bufferevent *bufev, short event)
 {
-    CHECK(what == EV_READ);
-    return event_add(connection->readable, NULL);
+    CHECK(event == EV_READ);
+    return event_add(bufev->readable, NULL);
 }
 
-struct evbuffer *bufferevent_get_input(struct bufferevent *connection)
+struct evbuffer *bufferevent_get_input(struct bufferevent *bufev)
 {
-    return connection->input;
+    return bufev->input;
 }
 
-size_t bufferevent_read(struct bufferevent *connection, void *ret_data, size_t len)
+size_t bufferevent_read(struct bufferevent *bufev, void *ret_data, size_t size)
 {
-    return (size_t)evbuffer_remove(connection->input, ret_data, len);
+    return (size_t)evbuffer_remove(bufev->input, ret_data, size);
 }
 
-int bufferevent_write(struct bufferevent *connection, const void *data, size_t len)
+int bufferevent_write(struct bufferevent *bufev, const void *data, size_t size)
 {
-    (void)event_add(connection->writable, NULL);
-    return evbuffer_add(connection->output, data, len);
+    (void)event_add(bufev->writable, NULL);
+    return evbuffer_add(bufev->output, data, size);
 }
 
 static void release(void *argument)
@@ -119,10 +119,10 @@ static void release(void *argument)
 }
 
 /* As in libevent, a callback that frees the connection may use it until it returns. */
-void bufferevent_free(struct bufferevent *connection)
+void bufferevent_free(struct bufferevent *bufev)
 {
-    sim_loop_post(event_get_base(connection->readable), release, connection);
-    (void)descriptor_close(event_get_fd(connection->readable));
-    event_free(connection->readable);
-    event_free(connection->writable);
+    sim_loop_post(event_get_base(bufev->readable), release, bufev);
+    (void)descriptor_close(event_get_fd(bufev->readable));
+    event_free(bufev->readable);
+    event_free(bufev->writable);
 }

@@ -1,5 +1,5 @@
 /* swapcontext makes a system call at each switch, so it serves only to enter a new stack. */
-#undef _FORTIFY_SOURCE /* its longjmp refuses to change stacks */
+#undef _FORTIFY_SOURCE /* NOLINT: its longjmp refuses to change stacks */
 #include "tests/system/machine/context.h"
 
 #include <stdlib.h>
@@ -10,9 +10,11 @@
 
 #ifdef __SANITIZE_ADDRESS__
 #include <sanitizer/asan_interface.h>
+#define START_SWITCH  __sanitizer_start_switch_fiber
+#define FINISH_SWITCH __sanitizer_finish_switch_fiber
 #else
-#define __sanitizer_start_switch_fiber(save, bottom, size)  ((void)(save), (void)(bottom))
-#define __sanitizer_finish_switch_fiber(save, bottom, size) ((void)(save), (void)(size))
+#define START_SWITCH(save, bottom, size)  ((void)(save), (void)(bottom))
+#define FINISH_SWITCH(save, bottom, size) ((void)(save), (void)(size))
 #define ASAN_UNPOISON_MEMORY_REGION(address, size)
 #endif
 
@@ -45,7 +47,7 @@ static void *take_stack(void)
 
 static void begin(void)
 {
-    __sanitizer_finish_switch_fiber(NULL, &scheduler_stack, &scheduler_stack_bytes);
+    FINISH_SWITCH(NULL, &scheduler_stack, &scheduler_stack_bytes);
     first_entry();
     abort();
 }
@@ -55,14 +57,14 @@ static _Noreturn void enter(struct context *context, void **sanitizer_state)
     static ucontext_t start;
 
     if (context->stack != NULL) {
-        __sanitizer_start_switch_fiber(sanitizer_state, context->stack, STACK_BYTES);
+        START_SWITCH(sanitizer_state, context->stack, STACK_BYTES);
         _longjmp(context->registers, 1);
     }
     context->stack = take_stack();
     CHECK(getcontext(&start) == 0);
     start.uc_stack = (stack_t){.ss_sp = context->stack, .ss_size = STACK_BYTES};
     makecontext(&start, begin, 0);
-    __sanitizer_start_switch_fiber(sanitizer_state, context->stack, STACK_BYTES);
+    START_SWITCH(sanitizer_state, context->stack, STACK_BYTES);
     (void)setcontext(&start);
     abort();
 }
@@ -73,7 +75,7 @@ void context_resume(struct context *context, void (*entry)(void))
 
     first_entry = entry;
     if (_setjmp(scheduler) == 0) enter(context, &sanitizer_state);
-    __sanitizer_finish_switch_fiber(sanitizer_state, NULL, NULL);
+    FINISH_SWITCH(sanitizer_state, NULL, NULL);
 }
 
 void context_suspend(struct context *context)
@@ -81,10 +83,10 @@ void context_suspend(struct context *context)
     void *sanitizer_state = NULL;
 
     if (_setjmp(context->registers) == 0) {
-        __sanitizer_start_switch_fiber(&sanitizer_state, scheduler_stack, scheduler_stack_bytes);
+        START_SWITCH(&sanitizer_state, scheduler_stack, scheduler_stack_bytes);
         _longjmp(scheduler, 1);
     }
-    __sanitizer_finish_switch_fiber(sanitizer_state, NULL, NULL);
+    FINISH_SWITCH(sanitizer_state, NULL, NULL);
 }
 
 void context_release(struct context *context)

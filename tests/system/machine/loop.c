@@ -164,10 +164,10 @@ void event_free(struct event *event)
     free(event);
 }
 
-int event_pending(const struct event *event, short what, struct timeval *ret_expiry)
+int event_pending(const struct event *event, short events, struct timeval *tv)
 {
-    CHECK(ret_expiry == NULL);
-    return what &
+    CHECK(tv == NULL);
+    return events &
            ((event->is_watching ? event->what & ~EV_PERSIST : 0) |
             (event->is_active ? event->result : 0) | (event->expiry != SIM_NEVER ? EV_TIMEOUT : 0));
 }
@@ -323,15 +323,15 @@ struct event_config *event_config_new(void)
     return sim_allocate(sizeof(struct event_config));
 }
 
-int event_config_set_flag(struct event_config *config, int flag)
+int event_config_set_flag(struct event_config *cfg, int flag)
 {
-    config->flags |= flag;
+    cfg->flags |= flag;
     return 0;
 }
 
-void event_config_free(struct event_config *config)
+void event_config_free(struct event_config *cfg)
 {
-    free(config);
+    free(cfg);
 }
 
 struct event_base *event_base_new_with_config(const struct event_config *config)
@@ -346,7 +346,7 @@ int event_base_priority_init(struct event_base *base, int count)
     return 0;
 }
 
-void event_set_log_callback(event_log_cb callback)
+void event_set_log_callback(event_log_cb cb)
 {
-    (void)callback;
+    (void)cb;
 }

@@ -25,8 +25,9 @@
 
 /* Sends the programs' calls of `name` to `replacement`, a function of the same type in this file.
  * The build finds the seams in the simulator's objects, so no list needs an edit. */
-#define SIM_SEAM(name, replacement) \
-    extern __typeof__(name) __wrap_##name __attribute__((alias(#replacement)))
+#define SIM_SEAM(name, replacement)                                 \
+    extern __typeof__(name) seam_of_##name __asm__("__wrap_" #name) \
+        __attribute__((alias(#replacement)))
 
 struct event_base;
 struct sim_host;

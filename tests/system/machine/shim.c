@@ -4,7 +4,8 @@
 #include "tests/system/machine/machine.h"
 
 /* Weak, because not every program has the engine. */
-__attribute__((weak)) __typeof__(wasmtime_func_call_unchecked) __real_wasmtime_func_call_unchecked;
+extern __typeof__(wasmtime_func_call_unchecked) call_engine __asm__(
+    "__real_wasmtime_func_call_unchecked") __attribute__((weak));
 
 /* libgcc has a __wrap_pthread_create of its own, for split stacks, and the linker would prefer it to
  * one in the simulator. */
@@ -24,8 +25,7 @@ static wasmtime_error_t *call_kernel(wasmtime_context_t *context,
                                      wasm_trap_t **ret_trap)
 {
     sim_task_pin();
-    wasmtime_error_t *error =
-        __real_wasmtime_func_call_unchecked(context, function, values, count, ret_trap);
+    wasmtime_error_t *error = call_engine(context, function, values, count, ret_trap);
     sim_task_unpin();
     return error;
 }

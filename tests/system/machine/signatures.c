@@ -1,5 +1,6 @@
-#include "tests/system/machine/signatures.h"
-
+/* Ed25519 would take half of the simulation's time, so signatures that only DSN's programs check are
+ * a hash of the public key and the message. Nobody in this simulation forges one. Those that a
+ * kernel checks, such as a pre-block's, are real. */
 #include <sodium/crypto_shorthash.h>
 
 #include "common/format/crypto.h"
@@ -8,15 +9,13 @@
 #define KNOWN_CLAIMS 16384u
 #define KNOWN_KEYS   4096u
 
-bool signatures_of_preblocks_are_cheap;
-
 /* Real signatures that are valid, so that the other members need not check them again. */
 static struct crypto_claim known[KNOWN_CLAIMS];
 
 static bool is_cheap(enum crypto_scope scope)
 {
     return scope == SCOPE_HEADER || scope == SCOPE_VOTES || scope == SCOPE_CHECKPOINT ||
-           scope == SCOPE_RECEIPT || (scope == SCOPE_PREBLOCK && signatures_of_preblocks_are_cheap);
+           scope == SCOPE_RECEIPT;
 }
 
 /* Sets the claim's signature to a repeated hash of the rest. */

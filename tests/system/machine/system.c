@@ -124,7 +124,9 @@ static _Noreturn void fail_as_unsupported(void)
 }
 
 /* Only the code that starts and ends other programs makes these calls. */
-#define UNSUPPORTED(name) void __wrap_##name(void) __attribute__((alias("fail_as_unsupported")))
+#define UNSUPPORTED(name)                                                              \
+    void seam_of_##name(void) __asm__("__wrap_" #name) __attribute__((alias("fail_as_" \
+                                                                            "unsupported")))
 UNSUPPORTED(close_range);
 UNSUPPORTED(dup2);
 UNSUPPORTED(execve);

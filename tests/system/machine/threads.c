@@ -103,7 +103,7 @@ struct thread_local_index {
     unsigned long module;
     unsigned long offset;
 };
-void *__tls_get_addr(const struct thread_local_index *index);
+void *__tls_get_addr(const struct thread_local_index *index); /* NOLINT: the ABI names it */
 
 static void *find_thread_local(const struct thread_local_index *index)
 {

@@ -41,7 +41,7 @@ static int tick(void)
 static void *take_turns(void *name)
 {
     for (int i = 0; i < 200; i++) {
-        errno = *(char *)name;
+        errno = *(unsigned char *)name;
         pthread_mutex_lock(&lock);
         const int before = ticks;
         (void)usleep(1);

@@ -125,9 +125,9 @@ int rocksdb_writebatch_count(rocksdb_writebatch_t *batch)
     return count;
 }
 
-const char *rocksdb_writebatch_data(rocksdb_writebatch_t *batch, size_t *ret_len)
+const char *rocksdb_writebatch_data(rocksdb_writebatch_t *batch, size_t *size)
 {
-    *ret_len = batch->bytes.len;
+    *size = batch->bytes.len;
     return (const char *)batch->bytes.data;
 }
 
@@ -147,50 +147,50 @@ static void add(rocksdb_writebatch_t *batch,
 void rocksdb_writebatch_put_cf(rocksdb_writebatch_t *batch,
                                rocksdb_column_family_handle_t *family,
                                const char *key,
-                               size_t key_len,
+                               size_t klen,
                                const char *value,
                                size_t len)
 {
-    add(batch, OPERATION_PUT, family, bytes_of_chars(key, key_len), bytes_of_chars(value, len));
+    add(batch, OPERATION_PUT, family, bytes_of_chars(key, klen), bytes_of_chars(value, len));
 }
 
 void rocksdb_writebatch_put(rocksdb_writebatch_t *batch,
                             const char *key,
-                            size_t key_len,
+                            size_t klen,
                             const char *value,
                             size_t len)
 {
-    rocksdb_writebatch_put_cf(batch, NULL, key, key_len, value, len);
+    rocksdb_writebatch_put_cf(batch, NULL, key, klen, value, len);
 }
 
 void rocksdb_writebatch_delete_cf(rocksdb_writebatch_t *batch,
                                   rocksdb_column_family_handle_t *family,
                                   const char *key,
-                                  size_t key_len)
+                                  size_t klen)
 {
-    add(batch, OPERATION_DELETE, family, bytes_of_chars(key, key_len), (struct bytes){0});
+    add(batch, OPERATION_DELETE, family, bytes_of_chars(key, klen), (struct bytes){0});
 }
 
-void rocksdb_writebatch_delete(rocksdb_writebatch_t *batch, const char *key, size_t key_len)
+void rocksdb_writebatch_delete(rocksdb_writebatch_t *batch, const char *key, size_t klen)
 {
-    rocksdb_writebatch_delete_cf(batch, NULL, key, key_len);
+    rocksdb_writebatch_delete_cf(batch, NULL, key, klen);
 }
 
 void rocksdb_writebatch_delete_range_cf(rocksdb_writebatch_t *batch,
                                         rocksdb_column_family_handle_t *family,
-                                        const char *from,
-                                        size_t from_len,
-                                        const char *before,
-                                        size_t before_len)
+                                        const char *start_key,
+                                        size_t start_key_len,
+                                        const char *end_key,
+                                        size_t end_key_len)
 {
-    add(batch, OPERATION_DELETE_RANGE, family, bytes_of_chars(from, from_len),
-        bytes_of_chars(before, before_len));
+    add(batch, OPERATION_DELETE_RANGE, family, bytes_of_chars(start_key, start_key_len),
+        bytes_of_chars(end_key, end_key_len));
 }
 
 void rocksdb_writebatch_iterate(rocksdb_writebatch_t *batch,
-                                void *argument,
+                                void *state,
                                 void (*on_put)(void *, const char *, size_t, const char *, size_t),
-                                void (*on_delete)(void *, const char *, size_t))
+                                void (*deleted)(void *, const char *, size_t))
 {
     struct bytes rest = batch_operations(batch);
 
@@ -199,20 +199,20 @@ void rocksdb_writebatch_iterate(rocksdb_writebatch_t *batch,
 
         CHECK(next.family == 0 && next.kind != OPERATION_DELETE_RANGE);
         if (next.kind == OPERATION_PUT)
-            on_put(argument, key, next.key.len, (const char *)next.value.data, next.value.len);
+            on_put(state, key, next.key.len, (const char *)next.value.data, next.value.len);
         else
-            on_delete(argument, key, next.key.len);
+            deleted(state, key, next.key.len);
     }
 }
 
 /* ---- batches that can be read ---------------------------------------------------------------- */
 
-rocksdb_writebatch_wi_t *rocksdb_writebatch_wi_create(size_t reserved, unsigned char overwrites)
+rocksdb_writebatch_wi_t *rocksdb_writebatch_wi_create(size_t reserved, unsigned char overwrite_keys)
 {
     rocksdb_writebatch_wi_t *indexed = sim_allocate(sizeof *indexed);
 
     (void)reserved;
-    CHECK(overwrites);
+    CHECK(overwrite_keys);
     indexed->batch = rocksdb_writebatch_create();
     return indexed;
 }
@@ -223,31 +223,31 @@ void rocksdb_writebatch_wi_destroy(rocksdb_writebatch_wi_t *indexed)
     free(indexed);
 }
 
-const char *rocksdb_writebatch_wi_data(rocksdb_writebatch_wi_t *indexed, size_t *ret_len)
+const char *rocksdb_writebatch_wi_data(rocksdb_writebatch_wi_t *b, size_t *size)
 {
-    return rocksdb_writebatch_data(indexed->batch, ret_len);
+    return rocksdb_writebatch_data(b->batch, size);
 }
 
 void rocksdb_writebatch_wi_put_cf(rocksdb_writebatch_wi_t *indexed,
                                   rocksdb_column_family_handle_t *family,
                                   const char *key,
-                                  size_t key_len,
+                                  size_t klen,
                                   const char *value,
                                   size_t len)
 {
-    rocksdb_writebatch_put_cf(indexed->batch, family, key, key_len, value, len);
+    rocksdb_writebatch_put_cf(indexed->batch, family, key, klen, value, len);
 }
 
 void rocksdb_writebatch_wi_put(rocksdb_writebatch_wi_t *indexed,
                                const char *key,
-                               size_t key_len,
+                               size_t klen,
                                const char *value,
                                size_t len)
 {
-    rocksdb_writebatch_put(indexed->batch, key, key_len, value, len);
+    rocksdb_writebatch_put(indexed->batch, key, klen, value, len);
 }
 
-void rocksdb_writebatch_wi_delete(rocksdb_writebatch_wi_t *indexed, const char *key, size_t key_len)
+void rocksdb_writebatch_wi_delete(rocksdb_writebatch_wi_t *indexed, const char *key, size_t klen)
 {
-    rocksdb_writebatch_delete(indexed->batch, key, key_len);
+    rocksdb_writebatch_delete(indexed->batch, key, klen);
 }

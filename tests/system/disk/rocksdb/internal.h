@@ -123,8 +123,8 @@ void batch_apply_to_family(struct rows **rows, uint32_t family, struct bytes ope
 
 /* ---- write.c --------------------------------------------------------------------------------- */
 
-/* Enters a batch, with its header, into the rows and the memtable. */
-void write_apply(void *db, struct bytes batch);
+/* Enters a batch, with its header, into the rows and the memtable of the database `argument`. */
+void write_apply(void *argument, struct bytes batch);
 
 /* Writes the memtable to a table file. It does not wait for other writers. */
 char *write_flush(rocksdb_t *db, bool compacts);
@@ -132,8 +132,8 @@ char *write_flush(rocksdb_t *db, bool compacts);
 /* ---- storage.c. Each returns NULL, or an error in RocksDB's words for the caller to free. ----- */
 
 char *storage_error(const char *format, ...) __attribute__((format(printf, 1, 2)));
-char *storage_lock(int *ret_fd, const char *path);
-char *storage_read_manifest(struct manifest *ret_manifest, const char *path);
+char *storage_lock(int *ret_fd, const char *directory);
+char *storage_read_manifest(struct manifest *ret_manifest, const char *directory);
 
 /* Reads the table files and the log that the manifest names. */
 char *storage_load(rocksdb_t *db);
@@ -142,6 +142,6 @@ char *storage_sync_log(rocksdb_t *db);
 
 /* Saves the memtable or all rows, and begins a new log. */
 char *storage_flush(rocksdb_t *db, bool compacts);
-char *storage_destroy(const char *path);
+char *storage_destroy(const char *directory);
 
 #endif

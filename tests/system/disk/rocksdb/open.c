@@ -103,17 +103,17 @@ static rocksdb_t *with_handles(rocksdb_t *db,
     return db;
 }
 
-rocksdb_t *rocksdb_open(const rocksdb_options_t *options, const char *path, char **ret_error)
+rocksdb_t *rocksdb_open(const rocksdb_options_t *options, const char *name, char **errptr)
 {
-    return open_database(options, path, false, only_default, 1, ret_error);
+    return open_database(options, name, false, only_default, 1, errptr);
 }
 
 rocksdb_t *rocksdb_open_with_ttl(const rocksdb_options_t *options,
-                                 const char *path,
+                                 const char *name,
                                  int ttl,
-                                 char **ret_error)
+                                 char **errptr)
 {
-    rocksdb_t *db = rocksdb_open(options, path, ret_error);
+    rocksdb_t *db = rocksdb_open(options, name, errptr);
 
     (void)ttl;
     if (db != NULL) db->has_time_suffix = true;
@@ -121,41 +121,43 @@ rocksdb_t *rocksdb_open_with_ttl(const rocksdb_options_t *options,
 }
 
 rocksdb_t *rocksdb_open_for_read_only(const rocksdb_options_t *options,
-                                      const char *path,
-                                      unsigned char refuses_log,
-                                      char **ret_error)
+                                      const char *name,
+                                      unsigned char error_if_wal_file_exists,
+                                      char **errptr)
 {
-    CHECK(!refuses_log);
-    return open_database(options, path, true, only_default, 1, ret_error);
+    CHECK(!error_if_wal_file_exists);
+    return open_database(options, name, true, only_default, 1, errptr);
 }
 
 rocksdb_t *rocksdb_open_column_families(const rocksdb_options_t *options,
-                                        const char *path,
-                                        int count,
+                                        const char *name,
+                                        int num_column_families,
                                         const char *const *names,
                                         const rocksdb_options_t *const *family_options,
-                                        rocksdb_column_family_handle_t **ret_handles,
-                                        char **ret_error)
+                                        rocksdb_column_family_handle_t **column_family_handles,
+                                        char **errptr)
 {
     (void)family_options;
-    return with_handles(open_database(options, path, false, names, (size_t)count, ret_error),
-                        ret_handles, names, count);
+    return with_handles(
+        open_database(options, name, false, names, (size_t)num_column_families, errptr),
+        column_family_handles, names, num_column_families);
 }
 
 rocksdb_t *rocksdb_open_for_read_only_column_families(
     const rocksdb_options_t *options,
-    const char *path,
-    int count,
+    const char *name,
+    int num_column_families,
     const char *const *names,
     const rocksdb_options_t *const *family_options,
-    rocksdb_column_family_handle_t **ret_handles,
-    unsigned char refuses_log,
-    char **ret_error)
+    rocksdb_column_family_handle_t **column_family_handles,
+    unsigned char error_if_wal_file_exists,
+    char **errptr)
 {
     (void)family_options;
-    CHECK(!refuses_log);
-    return with_handles(open_database(options, path, true, names, (size_t)count, ret_error),
-                        ret_handles, names, count);
+    CHECK(!error_if_wal_file_exists);
+    return with_handles(
+        open_database(options, name, true, names, (size_t)num_column_families, errptr),
+        column_family_handles, names, num_column_families);
 }
 
 void rocksdb_column_family_handle_destroy(rocksdb_column_family_handle_t *handle)
@@ -177,36 +179,36 @@ void rocksdb_close(rocksdb_t *db)
     free(db);
 }
 
-void rocksdb_destroy_db(const rocksdb_options_t *options, const char *path, char **ret_error)
+void rocksdb_destroy_db(const rocksdb_options_t *options, const char *name, char **errptr)
 {
-    char *error = storage_destroy(path);
+    char *error = storage_destroy(name);
 
     (void)options;
-    if (error != NULL) *ret_error = error;
+    if (error != NULL) *errptr = error;
 }
 
 char **rocksdb_list_column_families(const rocksdb_options_t *options,
-                                    const char *path,
-                                    size_t *ret_count,
-                                    char **ret_error)
+                                    const char *name,
+                                    size_t *lencf,
+                                    char **errptr)
 {
     char **names = sim_allocate(FAMILIES_MAX * sizeof *names);
     struct manifest manifest;
-    char *error = storage_read_manifest(&manifest, path);
+    char *error = storage_read_manifest(&manifest, name);
 
     (void)options;
-    if (error != NULL) *ret_error = error;
-    *ret_count = manifest.families_count;
+    if (error != NULL) *errptr = error;
+    *lencf = manifest.families_count;
     for (size_t i = 0; i < manifest.families_count; i++)
         names[i] = strdup(manifest.families[i]);
     return names;
 }
 
-void rocksdb_list_column_families_destroy(char **names, size_t count)
+void rocksdb_list_column_families_destroy(char **list, size_t len)
 {
-    for (size_t i = 0; i < count; i++)
-        free(names[i]);
-    free(names);
+    for (size_t i = 0; i < len; i++)
+        free(list[i]);
+    free(list);
 }
 
 uint64_t rocksdb_get_latest_sequence_number(rocksdb_t *db)
@@ -218,25 +220,25 @@ uint64_t rocksdb_get_latest_sequence_number(rocksdb_t *db)
 int rocksdb_property_int_cf(rocksdb_t *db,
                             rocksdb_column_family_handle_t *family,
                             const char *name,
-                            uint64_t *ret_value)
+                            uint64_t *out_val)
 {
     if (strcmp(name, "rocksdb.background-errors") == 0)
-        *ret_value = db->has_background_failure;
+        *out_val = db->has_background_failure;
     else if (strcmp(name, "rocksdb.cur-size-all-mem-tables") == 0)
-        *ret_value = family == NULL || family->id == 0 ? db->memtable.len : 0;
+        *out_val = family == NULL || family->id == 0 ? db->memtable.len : 0;
     else if (strcmp(name, "rocksdb.num-immutable-mem-table") == 0)
-        *ret_value = 0;
+        *out_val = 0;
     else
         sim_fail("the simulated RocksDB has no property %s", name);
     return 0;
 }
 
-int rocksdb_property_int(rocksdb_t *db, const char *name, uint64_t *ret_value)
+int rocksdb_property_int(rocksdb_t *db, const char *name, uint64_t *out_val)
 {
-    return rocksdb_property_int_cf(db, NULL, name, ret_value);
+    return rocksdb_property_int_cf(db, NULL, name, out_val);
 }
 
-void rocksdb_free(void *memory)
+void rocksdb_free(void *ptr)
 {
-    free(memory);
+    free(ptr);
 }

@@ -85,9 +85,9 @@ void rocksdb_writeoptions_set_sync(rocksdb_writeoptions_t *options, unsigned cha
     options->syncs = value;
 }
 
-void rocksdb_writeoptions_disable_WAL(rocksdb_writeoptions_t *options, int value)
+void rocksdb_writeoptions_disable_WAL(rocksdb_writeoptions_t *options, int disable)
 {
-    options->skips_log = value != 0;
+    options->skips_log = disable != 0;
 }
 
 /* ---- objects without content ----------------------------------------------------------------- */
@@ -97,15 +97,15 @@ rocksdb_block_based_table_options_t *rocksdb_block_based_options_create(void)
     return sim_allocate(1);
 }
 
-rocksdb_cache_t *rocksdb_cache_create_lru(size_t bytes)
+rocksdb_cache_t *rocksdb_cache_create_lru(size_t capacity)
 {
-    (void)bytes;
+    (void)capacity;
     return sim_allocate(1);
 }
 
 rocksdb_compactionfilter_t *rocksdb_compactionfilter_create(
     void *state,
-    void (*destroy)(void *),
+    void (*destructor)(void *),
     unsigned char (*filter)(void *,
                             int,
                             const char *,
@@ -117,7 +117,7 @@ rocksdb_compactionfilter_t *rocksdb_compactionfilter_create(
                             unsigned char *),
     const char *(*name)(void *))
 {
-    (void)state, (void)destroy, (void)filter, (void)name;
+    (void)state, (void)destructor, (void)filter, (void)name;
     return sim_allocate(1);
 }
 
@@ -144,51 +144,53 @@ rocksdb_flushoptions_t *rocksdb_flushoptions_create(void)
 }
 
 /* clang-format off */
-#define FREED(name, object) void name(object *memory) { free(memory); }
-FREED(rocksdb_block_based_options_destroy, rocksdb_block_based_table_options_t)
-FREED(rocksdb_cache_destroy, rocksdb_cache_t)
-FREED(rocksdb_compactionfilter_destroy, rocksdb_compactionfilter_t)
-FREED(rocksdb_env_destroy, rocksdb_env_t)
-FREED(rocksdb_flushoptions_destroy, rocksdb_flushoptions_t)
-FREED(rocksdb_options_destroy, rocksdb_options_t)
-FREED(rocksdb_readoptions_destroy, rocksdb_readoptions_t)
-FREED(rocksdb_writeoptions_destroy, rocksdb_writeoptions_t)
+/* NOLINTBEGIN(bugprone-macro-parentheses): the arguments are types */
+#define FREED(name, object, parameter) void name(object *parameter) { free(parameter); }
+FREED(rocksdb_block_based_options_destroy, rocksdb_block_based_table_options_t, options)
+FREED(rocksdb_cache_destroy, rocksdb_cache_t, cache)
+FREED(rocksdb_compactionfilter_destroy, rocksdb_compactionfilter_t, object)
+FREED(rocksdb_env_destroy, rocksdb_env_t, object)
+FREED(rocksdb_flushoptions_destroy, rocksdb_flushoptions_t, object)
+FREED(rocksdb_options_destroy, rocksdb_options_t, object)
+FREED(rocksdb_readoptions_destroy, rocksdb_readoptions_t, object)
+FREED(rocksdb_writeoptions_destroy, rocksdb_writeoptions_t, object)
 
-#define IGNORED(name, object, type) void name(object *options, type value) { (void)options, (void)value; }
-IGNORED(rocksdb_block_based_options_set_block_cache, rocksdb_block_based_table_options_t, rocksdb_cache_t *)
-IGNORED(rocksdb_block_based_options_set_cache_index_and_filter_blocks, rocksdb_block_based_table_options_t, unsigned char)
-IGNORED(rocksdb_block_based_options_set_checksum, rocksdb_block_based_table_options_t, char)
-IGNORED(rocksdb_block_based_options_set_filter_policy, rocksdb_block_based_table_options_t, rocksdb_filterpolicy_t *)
-IGNORED(rocksdb_flushoptions_set_wait, rocksdb_flushoptions_t, unsigned char)
-IGNORED(rocksdb_options_set_allow_concurrent_memtable_write, rocksdb_options_t, unsigned char)
-IGNORED(rocksdb_options_set_arena_block_size, rocksdb_options_t, size_t)
-IGNORED(rocksdb_options_set_atomic_flush, rocksdb_options_t, unsigned char)
-IGNORED(rocksdb_options_set_blob_file_size, rocksdb_options_t, uint64_t)
-IGNORED(rocksdb_options_set_block_based_table_factory, rocksdb_options_t, rocksdb_block_based_table_options_t *)
-IGNORED(rocksdb_options_set_bytes_per_sync, rocksdb_options_t, uint64_t)
-IGNORED(rocksdb_options_set_compaction_filter, rocksdb_options_t, rocksdb_compactionfilter_t *)
-IGNORED(rocksdb_options_set_compression, rocksdb_options_t, int)
-IGNORED(rocksdb_options_set_db_write_buffer_size, rocksdb_options_t, size_t)
-IGNORED(rocksdb_options_set_enable_blob_files, rocksdb_options_t, unsigned char)
-IGNORED(rocksdb_options_set_info_log_level, rocksdb_options_t, int)
-IGNORED(rocksdb_options_set_keep_log_file_num, rocksdb_options_t, size_t)
-IGNORED(rocksdb_options_set_level_compaction_dynamic_level_bytes, rocksdb_options_t, unsigned char)
-IGNORED(rocksdb_options_set_manifest_preallocation_size, rocksdb_options_t, size_t)
-IGNORED(rocksdb_options_set_max_background_jobs, rocksdb_options_t, int)
-IGNORED(rocksdb_options_set_max_bytes_for_level_base, rocksdb_options_t, uint64_t)
-IGNORED(rocksdb_options_set_max_file_opening_threads, rocksdb_options_t, int)
-IGNORED(rocksdb_options_set_max_log_file_size, rocksdb_options_t, size_t)
-IGNORED(rocksdb_options_set_max_manifest_file_size, rocksdb_options_t, size_t)
-IGNORED(rocksdb_options_set_max_open_files, rocksdb_options_t, int)
-IGNORED(rocksdb_options_set_max_total_wal_size, rocksdb_options_t, uint64_t)
-IGNORED(rocksdb_options_set_max_write_buffer_number, rocksdb_options_t, int)
-IGNORED(rocksdb_options_set_min_blob_size, rocksdb_options_t, uint64_t)
-IGNORED(rocksdb_options_set_paranoid_checks, rocksdb_options_t, unsigned char)
-IGNORED(rocksdb_options_set_skip_stats_update_on_db_open, rocksdb_options_t, unsigned char)
-IGNORED(rocksdb_options_set_stats_dump_period_sec, rocksdb_options_t, unsigned)
-IGNORED(rocksdb_options_set_stats_persist_period_sec, rocksdb_options_t, unsigned)
-IGNORED(rocksdb_options_set_target_file_size_base, rocksdb_options_t, uint64_t)
-IGNORED(rocksdb_options_set_use_direct_io_for_flush_and_compaction, rocksdb_options_t, unsigned char)
-IGNORED(rocksdb_options_set_wal_bytes_per_sync, rocksdb_options_t, uint64_t)
-IGNORED(rocksdb_readoptions_set_fill_cache, rocksdb_readoptions_t, unsigned char)
+#define IGNORED(name, object, type, parameter) void name(object *options, type parameter) { (void)options, (void)parameter; }
+IGNORED(rocksdb_block_based_options_set_block_cache, rocksdb_block_based_table_options_t, rocksdb_cache_t *, block_cache)
+IGNORED(rocksdb_block_based_options_set_cache_index_and_filter_blocks, rocksdb_block_based_table_options_t, unsigned char, value)
+IGNORED(rocksdb_block_based_options_set_checksum, rocksdb_block_based_table_options_t, char, value)
+IGNORED(rocksdb_block_based_options_set_filter_policy, rocksdb_block_based_table_options_t, rocksdb_filterpolicy_t *, filter_policy)
+IGNORED(rocksdb_flushoptions_set_wait, rocksdb_flushoptions_t, unsigned char, value)
+IGNORED(rocksdb_options_set_allow_concurrent_memtable_write, rocksdb_options_t, unsigned char, value)
+IGNORED(rocksdb_options_set_arena_block_size, rocksdb_options_t, size_t, value)
+IGNORED(rocksdb_options_set_atomic_flush, rocksdb_options_t, unsigned char, value)
+IGNORED(rocksdb_options_set_blob_file_size, rocksdb_options_t, uint64_t, val)
+IGNORED(rocksdb_options_set_block_based_table_factory, rocksdb_options_t, rocksdb_block_based_table_options_t *, table_options)
+IGNORED(rocksdb_options_set_bytes_per_sync, rocksdb_options_t, uint64_t, value)
+IGNORED(rocksdb_options_set_compaction_filter, rocksdb_options_t, rocksdb_compactionfilter_t *, value)
+IGNORED(rocksdb_options_set_compression, rocksdb_options_t, int, value)
+IGNORED(rocksdb_options_set_db_write_buffer_size, rocksdb_options_t, size_t, value)
+IGNORED(rocksdb_options_set_enable_blob_files, rocksdb_options_t, unsigned char, val)
+IGNORED(rocksdb_options_set_info_log_level, rocksdb_options_t, int, value)
+IGNORED(rocksdb_options_set_keep_log_file_num, rocksdb_options_t, size_t, value)
+IGNORED(rocksdb_options_set_level_compaction_dynamic_level_bytes, rocksdb_options_t, unsigned char, value)
+IGNORED(rocksdb_options_set_manifest_preallocation_size, rocksdb_options_t, size_t, value)
+IGNORED(rocksdb_options_set_max_background_jobs, rocksdb_options_t, int, value)
+IGNORED(rocksdb_options_set_max_bytes_for_level_base, rocksdb_options_t, uint64_t, value)
+IGNORED(rocksdb_options_set_max_file_opening_threads, rocksdb_options_t, int, value)
+IGNORED(rocksdb_options_set_max_log_file_size, rocksdb_options_t, size_t, value)
+IGNORED(rocksdb_options_set_max_manifest_file_size, rocksdb_options_t, size_t, value)
+IGNORED(rocksdb_options_set_max_open_files, rocksdb_options_t, int, value)
+IGNORED(rocksdb_options_set_max_total_wal_size, rocksdb_options_t, uint64_t, n)
+IGNORED(rocksdb_options_set_max_write_buffer_number, rocksdb_options_t, int, value)
+IGNORED(rocksdb_options_set_min_blob_size, rocksdb_options_t, uint64_t, val)
+IGNORED(rocksdb_options_set_paranoid_checks, rocksdb_options_t, unsigned char, value)
+IGNORED(rocksdb_options_set_skip_stats_update_on_db_open, rocksdb_options_t, unsigned char, val)
+IGNORED(rocksdb_options_set_stats_dump_period_sec, rocksdb_options_t, unsigned, value)
+IGNORED(rocksdb_options_set_stats_persist_period_sec, rocksdb_options_t, unsigned, value)
+IGNORED(rocksdb_options_set_target_file_size_base, rocksdb_options_t, uint64_t, value)
+IGNORED(rocksdb_options_set_use_direct_io_for_flush_and_compaction, rocksdb_options_t, unsigned char, value)
+IGNORED(rocksdb_options_set_wal_bytes_per_sync, rocksdb_options_t, uint64_t, value)
+IGNORED(rocksdb_readoptions_set_fill_cache, rocksdb_readoptions_t, unsigned char, value)
+/* NOLINTEND(bugprone-macro-parentheses) */
 /* clang-format on */

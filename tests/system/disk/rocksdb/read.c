@@ -50,28 +50,28 @@ char *rocksdb_get_cf(rocksdb_t *db,
                      const rocksdb_readoptions_t *options,
                      rocksdb_column_family_handle_t *family,
                      const char *key,
-                     size_t key_len,
-                     size_t *ret_len,
-                     char **ret_error)
+                     size_t keylen,
+                     size_t *vallen,
+                     char **errptr)
 {
     char *error = read_disk(db);
-    const struct row *row = rows_get(db->rows[id_of(family)], bytes_of_chars(key, key_len));
+    const struct row *row = rows_get(db->rows[id_of(family)], bytes_of_chars(key, keylen));
 
     CHECK(!options->reads_only_memtable);
-    *ret_len = 0;
-    if (error != NULL) *ret_error = error;
-    return error == NULL && row != NULL ? copy_of(ret_len, value_of(db, row)) : NULL;
+    *vallen = 0;
+    if (error != NULL) *errptr = error;
+    return error == NULL && row != NULL ? copy_of(vallen, value_of(db, row)) : NULL;
 }
 
 rocksdb_pinnableslice_t *rocksdb_get_pinned_cf(rocksdb_t *db,
                                                const rocksdb_readoptions_t *options,
                                                rocksdb_column_family_handle_t *family,
                                                const char *key,
-                                               size_t key_len,
-                                               char **ret_error)
+                                               size_t keylen,
+                                               char **errptr)
 {
     size_t len;
-    char *data = rocksdb_get_cf(db, options, family, key, key_len, &len, ret_error);
+    char *data = rocksdb_get_cf(db, options, family, key, keylen, &len, errptr);
 
     if (data == NULL) return NULL;
     rocksdb_pinnableslice_t *value = sim_allocate(sizeof *value);
@@ -82,16 +82,16 @@ rocksdb_pinnableslice_t *rocksdb_get_pinned_cf(rocksdb_t *db,
 rocksdb_pinnableslice_t *rocksdb_get_pinned(rocksdb_t *db,
                                             const rocksdb_readoptions_t *options,
                                             const char *key,
-                                            size_t key_len,
-                                            char **ret_error)
+                                            size_t keylen,
+                                            char **errptr)
 {
-    return rocksdb_get_pinned_cf(db, options, NULL, key, key_len, ret_error);
+    return rocksdb_get_pinned_cf(db, options, NULL, key, keylen, errptr);
 }
 
-const char *rocksdb_pinnableslice_value(const rocksdb_pinnableslice_t *value, size_t *ret_len)
+const char *rocksdb_pinnableslice_value(const rocksdb_pinnableslice_t *t, size_t *vlen)
 {
-    *ret_len = value->len;
-    return value->data;
+    *vlen = t->len;
+    return t->data;
 }
 
 void rocksdb_pinnableslice_destroy(rocksdb_pinnableslice_t *value)
@@ -100,39 +100,39 @@ void rocksdb_pinnableslice_destroy(rocksdb_pinnableslice_t *value)
     free(value);
 }
 
-char *rocksdb_writebatch_wi_get_from_batch_and_db_cf(rocksdb_writebatch_wi_t *indexed,
+char *rocksdb_writebatch_wi_get_from_batch_and_db_cf(rocksdb_writebatch_wi_t *wbwi,
                                                      rocksdb_t *db,
                                                      const rocksdb_readoptions_t *options,
                                                      rocksdb_column_family_handle_t *family,
                                                      const char *key,
-                                                     size_t key_len,
-                                                     size_t *ret_len,
-                                                     char **ret_error)
+                                                     size_t keylen,
+                                                     size_t *vallen,
+                                                     char **errptr)
 {
-    struct bytes rest = batch_operations(indexed->batch);
+    struct bytes rest = batch_operations(wbwi->batch);
     struct operation last = {0};
 
     for (struct operation next; batch_decode(&next, &rest);) {
         if (next.family == id_of(family) &&
-            rows_compare(next.key, bytes_of_chars(key, key_len)) == 0)
+            rows_compare(next.key, bytes_of_chars(key, keylen)) == 0)
             last = next;
     }
     if (last.key.data == NULL)
-        return rocksdb_get_cf(db, options, family, key, key_len, ret_len, ret_error);
-    *ret_len = 0;
-    return last.kind == OPERATION_PUT ? copy_of(ret_len, last.value) : NULL;
+        return rocksdb_get_cf(db, options, family, key, keylen, vallen, errptr);
+    *vallen = 0;
+    return last.kind == OPERATION_PUT ? copy_of(vallen, last.value) : NULL;
 }
 
-char *rocksdb_writebatch_wi_get_from_batch_and_db(rocksdb_writebatch_wi_t *indexed,
+char *rocksdb_writebatch_wi_get_from_batch_and_db(rocksdb_writebatch_wi_t *wbwi,
                                                   rocksdb_t *db,
                                                   const rocksdb_readoptions_t *options,
                                                   const char *key,
-                                                  size_t key_len,
-                                                  size_t *ret_len,
-                                                  char **ret_error)
+                                                  size_t keylen,
+                                                  size_t *vallen,
+                                                  char **errptr)
 {
-    return rocksdb_writebatch_wi_get_from_batch_and_db_cf(indexed, db, options, NULL, key, key_len,
-                                                          ret_len, ret_error);
+    return rocksdb_writebatch_wi_get_from_batch_and_db_cf(wbwi, db, options, NULL, key, keylen,
+                                                          vallen, errptr);
 }
 
 /* ---- iterators ------------------------------------------------------------------------------- */
@@ -159,9 +159,9 @@ rocksdb_iterator_t *rocksdb_create_iterator(rocksdb_t *db, const rocksdb_readopt
 
 /* As in RocksDB, the bounds apply to the database's rows, but not to those of the batch. */
 rocksdb_iterator_t *rocksdb_writebatch_wi_create_iterator_with_base_cf(
-    rocksdb_writebatch_wi_t *indexed,
+    rocksdb_writebatch_wi_t *wbwi,
     rocksdb_iterator_t *base,
-    rocksdb_column_family_handle_t *family)
+    rocksdb_column_family_handle_t *cf)
 {
     const struct bytes before = base->options.before;
     const struct row *last = rows_last(base->rows);
@@ -173,15 +173,14 @@ rocksdb_iterator_t *rocksdb_writebatch_wi_create_iterator_with_base_cf(
     }
     rows_delete_range(&base->rows, (struct bytes){0}, base->options.from);
     base->options = (rocksdb_readoptions_t){0};
-    batch_apply_to_family(&base->rows, id_of(family), batch_operations(indexed->batch));
+    batch_apply_to_family(&base->rows, id_of(cf), batch_operations(wbwi->batch));
     return base;
 }
 
-rocksdb_iterator_t *rocksdb_writebatch_wi_create_iterator_with_base(
-    rocksdb_writebatch_wi_t *indexed,
-    rocksdb_iterator_t *base)
+rocksdb_iterator_t *rocksdb_writebatch_wi_create_iterator_with_base(rocksdb_writebatch_wi_t *wbwi,
+                                                                    rocksdb_iterator_t *base)
 {
-    return rocksdb_writebatch_wi_create_iterator_with_base_cf(indexed, base, NULL);
+    return rocksdb_writebatch_wi_create_iterator_with_base_cf(wbwi, base, NULL);
 }
 
 void rocksdb_iter_destroy(rocksdb_iterator_t *iterator)
@@ -268,19 +267,19 @@ unsigned char rocksdb_iter_valid(const rocksdb_iterator_t *iterator)
     return iterator->row != NULL;
 }
 
-const char *rocksdb_iter_key(const rocksdb_iterator_t *iterator, size_t *ret_len)
+const char *rocksdb_iter_key(const rocksdb_iterator_t *iterator, size_t *klen)
 {
-    *ret_len = row_of(iterator)->key.len;
+    *klen = row_of(iterator)->key.len;
     return (const char *)iterator->row->key.data;
 }
 
-const char *rocksdb_iter_value(const rocksdb_iterator_t *iterator, size_t *ret_len)
+const char *rocksdb_iter_value(const rocksdb_iterator_t *iterator, size_t *vlen)
 {
-    *ret_len = value_of(iterator->db, row_of(iterator)).len;
+    *vlen = value_of(iterator->db, row_of(iterator)).len;
     return (const char *)iterator->row->value.data;
 }
 
-void rocksdb_iter_get_error(const rocksdb_iterator_t *iterator, char **ret_error)
+void rocksdb_iter_get_error(const rocksdb_iterator_t *iterator, char **errptr)
 {
-    if (iterator->error != NULL) *ret_error = strdup(iterator->error);
+    if (iterator->error != NULL) *errptr = strdup(iterator->error);
 }

@@ -58,38 +58,38 @@ static bool is_memtable_full(const rocksdb_t *db)
     return db->memtable.len >= u64_min(db->options.memtable_bytes, limit > 0 ? limit : UINT64_MAX);
 }
 
-void rocksdb_flush(rocksdb_t *db, const rocksdb_flushoptions_t *options, char **ret_error)
+void rocksdb_flush(rocksdb_t *db, const rocksdb_flushoptions_t *options, char **errptr)
 {
     (void)options;
-    flush(db, false, ret_error);
+    flush(db, false, errptr);
 }
 
 void rocksdb_flush_cf(rocksdb_t *db,
                       const rocksdb_flushoptions_t *options,
                       rocksdb_column_family_handle_t *family,
-                      char **ret_error)
+                      char **errptr)
 {
     (void)family;
-    rocksdb_flush(db, options, ret_error);
+    rocksdb_flush(db, options, errptr);
 }
 
 void rocksdb_compact_range_cf(rocksdb_t *db,
                               rocksdb_column_family_handle_t *family,
-                              const char *from,
-                              size_t from_len,
-                              const char *until,
-                              size_t until_len)
+                              const char *start_key,
+                              size_t start_key_len,
+                              const char *limit_key,
+                              size_t limit_key_len)
 {
-    (void)family, (void)from, (void)from_len, (void)until, (void)until_len;
+    (void)family, (void)start_key, (void)start_key_len, (void)limit_key, (void)limit_key_len;
     flush(db, true, NULL);
 }
 
-void rocksdb_flush_wal(rocksdb_t *db, unsigned char syncs, char **ret_error)
+void rocksdb_flush_wal(rocksdb_t *db, unsigned char syncs, char **errptr)
 {
-    if (!syncs || db->options.is_in_memory || refuses_writes(db, ret_error)) return;
+    if (!syncs || db->options.is_in_memory || refuses_writes(db, errptr)) return;
     begin_writing(db);
     if (db->failure == NULL) db->failure = storage_sync_log(db);
-    end_writing(db, ret_error);
+    end_writing(db, errptr);
 }
 
 /* ---- writing --------------------------------------------------------------------------------- */
@@ -142,44 +142,44 @@ static char *commit(rocksdb_t *db, const rocksdb_writeoptions_t *options, struct
 void rocksdb_write(rocksdb_t *db,
                    const rocksdb_writeoptions_t *options,
                    rocksdb_writebatch_t *batch,
-                   char **ret_error)
+                   char **errptr)
 {
     struct pile stamped = {0};
 
-    if (refuses_writes(db, ret_error)) return;
+    if (refuses_writes(db, errptr)) return;
     if (options->syncs && options->skips_log) {
-        *ret_error = strdup("Invalid argument: Sync writes has to enable WAL.");
+        *errptr = strdup("Invalid argument: Sync writes has to enable WAL.");
         return;
     }
     if (db->has_time_suffix) add_time_suffixes(&stamped, batch);
     begin_writing(db);
     if (db->failure == NULL)
         db->failure = commit(db, options, db->has_time_suffix ? &stamped : &batch->bytes);
-    end_writing(db, ret_error);
+    end_writing(db, errptr);
     free(stamped.data);
     if (is_memtable_full(db)) flush(db, false, NULL);
 }
 
 void rocksdb_write_writebatch_wi(rocksdb_t *db,
                                  const rocksdb_writeoptions_t *options,
-                                 rocksdb_writebatch_wi_t *indexed,
-                                 char **ret_error)
+                                 rocksdb_writebatch_wi_t *wbwi,
+                                 char **errptr)
 {
-    rocksdb_write(db, options, indexed->batch, ret_error);
+    rocksdb_write(db, options, wbwi->batch, errptr);
 }
 
 void rocksdb_put_cf(rocksdb_t *db,
                     const rocksdb_writeoptions_t *options,
                     rocksdb_column_family_handle_t *family,
                     const char *key,
-                    size_t key_len,
+                    size_t keylen,
                     const char *value,
                     size_t len,
-                    char **ret_error)
+                    char **errptr)
 {
     rocksdb_writebatch_t *batch = rocksdb_writebatch_create();
 
-    rocksdb_writebatch_put_cf(batch, family, key, key_len, value, len);
-    rocksdb_write(db, options, batch, ret_error);
+    rocksdb_writebatch_put_cf(batch, family, key, keylen, value, len);
+    rocksdb_write(db, options, batch, errptr);
     rocksdb_writebatch_destroy(batch);
 }
