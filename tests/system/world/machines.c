@@ -46,8 +46,9 @@ struct machine *machine_create(void)
     };
     machine->host =
         sim_host_create(machine->name, text("10.0.0.%u", number + 1), settings->disk_bytes);
-    *sim_disk_faults(machine->host) =
-        (struct sim_disk_faults){.sync_us = settings->sync_us, .read_us = settings->read_us};
+    /* A signer starts with thousands of small reads, which a real page cache answers at once. */
+    *sim_disk_faults(machine->host) = (struct sim_disk_faults){
+        .sync_us = settings->sync_us, .read_us = machine->has_signer ? 0 : settings->read_us};
     sim_disk_make_directory(machine->host, "/run");
     sim_disk_make_directory(machine->host, "/var/lib");
     machine_set_link_delay(machine, settings->link_us);

@@ -47,6 +47,7 @@ struct machine {
     bool is_retired;         /* it was switched off for good */
     const char *start_flag;  /* --init or --rejoin, until the node has answered; then NULL */
     uint64_t may_fail_until; /* a fault allows the node to exit with an error */
+    bool is_rotten;          /* its disk has damaged files */
     uint32_t own_changes;
     uint32_t wipes;
     uint32_t checkpoint_starts;

@@ -12,6 +12,9 @@
 
 #define COMMIT_RULES   4u
 
+/* How long a damaged disk stays in use. */
+#define ROT_TIME (8 * SIM_SECOND)
+
 /* That a member may make without a quorum. */
 #define OWN_CHANGES_MAX 4u
 
@@ -244,18 +247,61 @@ void operator_move_machine(const struct step *step)
 
 /* ---- one machine ----------------------------------------------------------------------------- */
 
-/* Replaces a dead disk. */
-void operator_rejoin(const struct step *step)
+static void replace_disk(struct machine *machine)
 {
-    struct machine *machine = member_at(step_value(step, "member"));
-
-    members_wait_complete();
     machine_stop(machine, &machine->node, SIGKILL, SIM_SECOND);
     CHECK(sim_disk_remove(machine->host, DATA_DIRECTORY));
     operator_copy_committee(machine->host, KEYS_DIRECTORY);
     machine->start_flag = "--rejoin";
     machine->wipes++;
     members_wait_complete();
+}
+
+void operator_rejoin(const struct step *step)
+{
+    members_wait_complete();
+    replace_disk(member_at(step_value(step, "member")));
+}
+
+struct target {
+    struct random random;
+    uint64_t files_count;
+    const char *path;
+    uint64_t offset;
+};
+
+/* Chooses among the batch logs and run files, each equally likely. */
+static void consider_file(void *argument, const char *path, uint64_t size)
+{
+    struct target *target = argument;
+
+    if (size == 0 || (strstr(path, "/batches/") == NULL && strstr(path, ".run") == NULL) ||
+        random_below(&target->random, ++target->files_count) > 0)
+        return;
+    target->path = text("%s", path);
+    target->offset = random_below(&target->random, size);
+}
+
+/* A disk damages stored pre-blocks, which clients then read. The operator replaces it some time later. */
+void operator_rot(const struct step *step)
+{
+    struct machine *machine = member_at(step_value(step, "member"));
+    struct target target = {.random = sim_random(step->line)};
+
+    members_wait_complete();
+    machine->is_rotten = true;
+    for (uint64_t i = 0; i < step_value(step, "bytes"); i++) {
+        target.files_count = 0;
+        sim_disk_walk(machine->host, DATA_DIRECTORY, consider_file, &target);
+        if (target.files_count > 0)
+            CHECK(sim_disk_corrupt(machine->host, target.path, target.offset));
+    }
+    if (step_value(step, "restart") > 0) machine_stop(machine, &machine->node, SIGKILL, 0);
+    for (namespace_t ns = 0; ns < world.namespaces_count; ns++)
+        clients_read_again(machine, ns, 1);
+    sim_sleep(ROT_TIME);
+    replace_disk(machine);
+    machine->is_rotten = false;
 }
 
 void operator_change_retention(const struct step *step)

@@ -57,6 +57,7 @@ const struct step_kind step_kinds[] = {
     {"add_member", STEP_BLOCKING, 4, operator_add_member, {{NULL}}},
     {"remove_member", STEP_BLOCKING, 4, operator_remove_member, {MEMBER}},
     {"rejoin", STEP_BLOCKING, 5, operator_rejoin, {MEMBER}},
+    {"rot", STEP_BLOCKING, 4, operator_rot, {MEMBER, AT_LEAST("bytes", 1, 30), MAYBE("restart", 1, 1, 50)}},
     {"change_retention", STEP_BLOCKING, 5, operator_change_retention, {MEMBER, LIMITS}},
 
     {"rollup", STEP_BLOCKING, 5, stand_in_originate,

@@ -42,7 +42,7 @@ step_function fault_restart, fault_kill, fault_power_cut, fault_blackout, fault_
 /* operator.c */
 step_function operator_add_namespaces, operator_hand_over, operator_rekey, operator_move_ports,
     operator_move_machine, operator_add_member, operator_remove_member, operator_rejoin,
-    operator_change_retention;
+    operator_rot, operator_change_retention;
 
 /* stand_in.c */
 step_function stand_in_originate, stand_in_stall, stand_in_deposit;

@@ -2,6 +2,7 @@
 #include <signal.h>
 #include <stdlib.h>
 
+#include "common/config/config.h"
 #include "tests/system/world/checkers/checkers.h"
 
 static void on_log(const struct machine *machine, const char *line)
@@ -27,6 +28,7 @@ static void on_service_exit(const struct machine *machine, const struct service 
         (status == EXIT_SUCCESS || status == 128 + SIGKILL || status == 128 + SIGTERM))
         return;
     if (status == EXIT_SUCCESS && machine->is_leaving) return;
+    if ((status == EXIT_FAILURE || status == EXIT_USAGE) && machine->is_rotten) return;
     if (status == EXIT_FAILURE && sim_now() < machine->may_fail_until) return;
     sim_fail("exit: %s on %s ended with status %d: %s", sim_process_name(service->process),
              machine->name, status, command_last_line(service->process));

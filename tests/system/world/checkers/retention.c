@@ -132,7 +132,7 @@ static void on_pruned(const struct machine *machine, namespace_t ns, uint64_t in
         refusal.holder =
             machine->is_member && !machine->is_leaving ? find_holder(ns, refusal.last) : NULL;
     }
-    if (refusal.holder == NULL) return;
+    if (refusal.holder == NULL || machine->is_rotten) return;
     open_verdicts++;
     world_start(judge, memcpy(sim_allocate(sizeof refusal), &refusal, sizeof refusal));
 }
