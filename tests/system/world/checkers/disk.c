@@ -14,7 +14,8 @@
 
 /* The manual's 130 MiB are mostly RocksDB's write buffers and segments of 128 MiB. These take their place. */
 #define SPARE_SEGMENTS           3u
-#define META_BYTES_PER_VERTEX    KIB
+#define META_BYTES_MIN           (4 * MIB)
+#define META_BYTES_PER_ROUND     (MEMBERS_MAX * KIB)
 #define META_ROUNDS_PER_PREBLOCK 16u
 
 static uint64_t fullest_percent;
@@ -100,26 +101,43 @@ static uint64_t kept_bytes(uint64_t *ret_count, const struct machine *machine)
     return for_rollups + (retention->bytes > 0 ? u64_min(by_count, retention->bytes) : by_count);
 }
 
-static uint64_t bound_bytes(const struct machine *machine)
+/* Apart, so that the allowance for one does not hide the growth of the other. */
+struct usage {
+    uint64_t payload; /* batch logs and run files */
+    uint64_t meta;
+};
+
+static struct usage bound_of(const struct machine *machine)
 {
     const uint64_t stores = u64_min(world.epoch + 1, RUNNING_EPOCHS);
+    const uint64_t limit = machine->retention.bytes;
     uint64_t count;
     const uint64_t kept = kept_bytes(&count, machine);
-    const uint64_t rounds = stores * KEPT_ROUNDS + count * META_ROUNDS_PER_PREBLOCK;
-    const uint64_t meta = rounds * MEMBERS_MAX * META_BYTES_PER_VERTEX;
-    const uint64_t limit = machine->retention.bytes;
+    const uint64_t older_meta = count * META_ROUNDS_PER_PREBLOCK * META_BYTES_PER_ROUND;
 
-    return kept * 42 / 10 + recent_bytes() +
-           stores * SPARE_SEGMENTS * world.settings.segment_bytes +
-           (limit > 0 ? u64_min(meta, stores * KEPT_ROUNDS * MEMBERS_MAX * META_BYTES_PER_VERTEX +
-                                          limit + kept)
-                      : meta);
+    return (struct usage){.payload = kept * 42 / 10 + recent_bytes() +
+                                     stores * SPARE_SEGMENTS * world.settings.segment_bytes,
+                          .meta = stores * (META_BYTES_MIN + KEPT_ROUNDS * META_BYTES_PER_ROUND) +
+                                  (limit > 0 ? u64_min(older_meta, limit + kept) : older_meta)};
 }
 
-static uint64_t used_bytes(const struct machine *machine)
+static void count_file(void *argument, const char *path, uint64_t size)
 {
-    return sim_disk_used(machine->host, DATA_DIRECTORY) -
-           sim_disk_used(machine->host, DATA_DIRECTORY "/reserve");
+    struct usage *usage = argument;
+
+    if (strstr(path, "/meta") != NULL)
+        usage->meta += size;
+    else if (strcmp(path, DATA_DIRECTORY "/reserve") != 0)
+        usage->payload += size;
+}
+
+static uint64_t percent_of_bound(struct usage *ret_used, const struct machine *machine)
+{
+    const struct usage bound = bound_of(machine);
+
+    *ret_used = (struct usage){0};
+    sim_disk_walk(machine->host, DATA_DIRECTORY, count_file, ret_used);
+    return u64_max(100 * ret_used->payload / bound.payload, 100 * ret_used->meta / bound.meta);
 }
 
 static void note_file(void *unused, const char *path, uint64_t size)
@@ -130,13 +148,18 @@ static void note_file(void *unused, const char *path, uint64_t size)
 
 static void check_directory(const struct machine *machine, uint64_t since)
 {
-    while (used_bytes(machine) > bound_bytes(machine) && sim_now() < since + PATIENCE)
+    struct usage used;
+    uint64_t percent;
+
+    while ((percent = percent_of_bound(&used, machine)) > 100 && sim_now() < since + PATIENCE)
         sim_sleep(SIM_SECOND);
-    fullest_percent = u64_max(fullest_percent, 100 * used_bytes(machine) / bound_bytes(machine));
-    if (used_bytes(machine) <= bound_bytes(machine)) return;
+    fullest_percent = u64_max(fullest_percent, percent);
+    if (percent <= 100) return;
     sim_disk_walk(machine->host, DATA_DIRECTORY, note_file, NULL);
-    sim_fail("disk: %s uses %" PRIu64 " KiB, and its flags allow %" PRIu64 " KiB", machine->name,
-             used_bytes(machine) / KIB, bound_bytes(machine) / KIB);
+    sim_fail("disk: %s has %" PRIu64 " KiB of payload and %" PRIu64
+             " KiB of metadata, and its flags allow %" PRIu64 " and %" PRIu64,
+             machine->name, used.payload / KIB, used.meta / KIB, bound_of(machine).payload / KIB,
+             bound_of(machine).meta / KIB);
 }
 
 static void at_rest(void)
