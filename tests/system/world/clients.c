@@ -19,7 +19,8 @@ struct reader_state {
     bool is_closing;
     uint64_t reopen_at;
     uint64_t position;
-    uint32_t wipes; /* of the machine, when the export was opened */
+    uint32_t wipes;                 /* of the machine, when the export was opened */
+    const struct sim_process *node; /* that ran then */
 };
 
 struct namespace_client {
@@ -88,7 +89,10 @@ static void open_exports(void)
              ns++) {
             struct reader_state *reader = connect_to(machine, ns);
 
+            /* After a power cut, only a keepalive would end the old stream. */
+            if (reader->node != machine->node.process) close_export(reader);
             if (reader->export != NULL || sim_now() < reader->reopen_at) continue;
+            reader->node = machine->node.process;
             reader->wipes = machine->wipes;
             CHECK(client_export_open(&reader->export, clients[ns].client, &reader->exports, 1,
                                      reader->position, false, reader) == OK);
