@@ -13,6 +13,9 @@
 /* A program that loops without blocking never lets simulated time pass. */
 #define CPU_SECONDS_MAX 600u
 
+/* Far more than the longest plan needs. */
+#define SIMULATED_TIME_MAX (3600 * SIM_SECOND)
+
 static struct outcome *shared; /* with the parent */
 static enum trace trace_level;
 
@@ -38,8 +41,10 @@ static void run_world(void *arguments)
 {
     struct sim_process *process =
         sim_spawn(sim_host_create("world", WORLD_ADDRESS, 1024 * MIB), arguments);
+    const int status = sim_process_wait(process, SIMULATED_TIME_MAX);
 
-    if (sim_process_wait(process, SIM_NEVER) != EXIT_SUCCESS) sim_fail("the world has failed");
+    if (status == SIM_RUNNING) sim_fail("endless: the plan has not ended");
+    if (status != EXIT_SUCCESS) sim_fail("the world has failed");
     note_end(sim_process_output(process));
 }
 
