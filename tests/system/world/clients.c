@@ -25,6 +25,7 @@ struct reader_state {
 
 struct namespace_client {
     struct client *client;
+    bool is_opening;
     namespace_t ns;
     struct reader_state readers[MACHINES_MAX];
 };
@@ -57,8 +58,13 @@ static struct reader_state *connect_to(const struct machine *machine, namespace_
     struct namespace_client *own = &clients[ns];
     struct reader_state *reader = &own->readers[machine->number];
 
+    /* Other tasks can run inside client_open. */
+    while (own->is_opening)
+        sim_sleep(SIM_MS);
     if (own->client == NULL) {
+        own->is_opening = true;
         CHECK(client_open(&own->client, 0) == OK);
+        own->is_opening = false;
         own->ns = ns;
         client_expect(own->client, &world.first_committee);
         client_set_namespace(own->client, ns);
