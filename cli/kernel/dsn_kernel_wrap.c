@@ -20,13 +20,13 @@ static const char *const levels[] = {"clock", "count", NULL};
 
 #define FIELD(member) offsetof(struct settings, member)
 
-_Static_assert(WRAPPED_STEPS == UINT64_C(5000000000), "the default of --steps");
+_Static_assert(WRAPPED_STEPS == UINT64_C(30000000000), "the default of --steps");
 
 static const struct config_field fields[] = {
     {"output", CONFIG_STRING, FIELD(output), "wrapped.wasm", 0, 0, NULL, "file to write", 'o'},
     {"level", CONFIG_CHOICE, FIELD(level), "clock", 0, 0, levels,
      "the guest's level number rises every 6 s, or with each of its levels", 0},
-    {"steps", CONFIG_U64, FIELD(steps), "5000000000", 1, WRAP_STEPS_MAX, NULL,
+    {"steps", CONFIG_U64, FIELD(steps), "30000000000", 1, WRAP_STEPS_MAX, NULL,
      "instructions after which a run of the guest is stopped", 0},
     {"setup", CONFIG_STRING, FIELD(setup), "", 0, 0, NULL,
      "the guest's first values, as set instructions in a setup file of smart-rollup-installer", 0},

@@ -23,7 +23,8 @@ enum wrapped_option {
     WRAPPED_NEW_COMMITTEE = 1 << 1,
 };
 
-#define WRAPPED_STEPS         UINT64_C(5000000000)
+/* The default limit of a run. Etherlink takes up to 1.4e10 steps for a transaction near its gas limit. */
+#define WRAPPED_STEPS         UINT64_C(30000000000)
 #define WRAPPED_LEVEL_SECONDS 6u
 
 struct wrapped_options {

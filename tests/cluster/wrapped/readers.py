@@ -141,7 +141,7 @@ def retention(cluster):
     imitate_dsn(rollup, "/authorities/0", "/settings")
     transfer = rollup.transfer(b"a deposit")
     rollup.wait(lambda: rollup.messages()[-1] == transfer, "the guest has the transfer")
-    last = rollup.submit(b"last")["preblock"]
+    last = rollup.submit(b"end")["preblock"]
     rollup.settle(last)
     rollup.sequencer.kill()
 

@@ -68,7 +68,7 @@ def test(args, directory, clusters):
     rollup.start_sequencer()
     rollup.expect(messages)
     rollup.wait_ready()
-    rollup.settle(rollup.submit(b"last")["preblock"])
+    rollup.settle(rollup.submit(b"end")["preblock"])
     check(rollup.figure("divergences_total") == 0, rollup.sequencer.tail())
     check("resumed from the state saved" in (log := rollup.sequencer.log.read_text()) or "stalled or slow" in log, log)
     step("the first one resumes, and posts the rest")

@@ -95,7 +95,7 @@ def backlog(cluster):
 def slow(cluster):
     """Each loop takes the guest seconds. L1 gets none of them, or it would fall behind as well."""
     rollup = WrappedRollup(cluster)
-    rollup.originate("--bridge-timeout", 1)
+    rollup.originate("--bridge-timeout", 1, wrapping=("--steps", 5 * 10**9))
     rollup.start_sequencer("--batcher-url", rollup.feeder_url)
     rollup.expect([])
     rollup.submit(b"before")

@@ -75,7 +75,7 @@ def packing_needs_no_flag():
                   ("--bridge", "KT1BEqzn5Wx8uJrZNvuS9DVHmLvG9td3fDLi")):
         has(dsn(*pack, *flags, code=2), f"{flags[0]}: not for a wrapped kernel")
     dsn(*pack, "--installer", "pages")
-    has(dsn("kernel", "info", "pages/installer.wasm"), "wrapped: yes\n", "level: clock\n", "steps: 5000000000\n",
+    has(dsn("kernel", "info", "pages/installer.wasm"), "wrapped: yes\n", "level: clock\n", "steps: 30000000000\n",
         "packed: yes\n", "bridge: none\n", "bridge timeout: 7200\n")
     has(dsn(*pack, "--mode", "reveal", "--bridge-timeout", "600", "--application", "own"), "withheld page")
     has(dsn("kernel", "info", "packed.wasm"), "mode: reveal\n", "bridge timeout: 600\n")

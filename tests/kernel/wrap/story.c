@@ -34,7 +34,7 @@ struct bytes guest_file(int version)
 const struct twin_kernel *wrap_guest(int version, uint32_t flags, const struct poster *poster)
 {
     const struct wrap_request request = {
-        .flags = flags, .steps = WRAPPED_STEPS, .level_seconds = WRAPPED_LEVEL_SECONDS};
+        .flags = flags, .steps = STORY_STEPS, .level_seconds = WRAPPED_LEVEL_SECONDS};
 
     return twin_wrap(guest_file(version), &request, poster);
 }

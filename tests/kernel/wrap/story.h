@@ -8,6 +8,9 @@
 
 #define TIMEOUT 3u /* T */
 
+/* The limit of a run, which is below the default so that a loop ends sooner. */
+#define STORY_STEPS UINT64_C(5000000000)
+
 /* The first committee, which twin.poster begins as. */
 extern struct poster committee;
 

@@ -154,7 +154,7 @@ static void the_setup_gives_the_first_values(void **state)
         blob_add(&setup, value, i < 3 ? sizeof value - i : 0);
     }
     begin_with(twin_wrap(guest_file(1),
-                         &(struct wrap_request){.steps = WRAPPED_STEPS, .setup = blob_view(&setup)},
+                         &(struct wrap_request){.steps = STORY_STEPS, .setup = blob_view(&setup)},
                          &committee));
     blob_free(&setup);
     expect_same();
@@ -194,7 +194,7 @@ static void change_under_load(struct command change, bool reboots)
 
 static void upgrade_twice(void)
 {
-    const struct wrap_request counting = {.steps = WRAPPED_STEPS};
+    const struct wrap_request counting = {.steps = STORY_STEPS};
     const struct twin_kernel *second = twin_wrap(guest_file(2), &counting, NULL),
                              *third = wrap_guest(1, 0, &successor);
 
