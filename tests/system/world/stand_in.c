@@ -69,7 +69,7 @@ static void get_value(void *context, struct http_request *request)
 static void get_level(void *context, struct http_request *request)
 {
     (void)context;
-    http_reply_json(request, 200, json_integer((json_int_t)(sim_now() / LEVEL_TIME + 1)));
+    http_reply_json(request, 200, json_integer((json_int_t)(sim_now() / LEVEL_TIME) + 1));
 }
 
 static void get_hash(void *context, struct http_request *request)

@@ -72,16 +72,16 @@ void call_abort(grpc_call *call, grpc_status_code code, const char *text)
 }
 
 grpc_call_error grpc_call_cancel_with_status(grpc_call *call,
-                                             grpc_status_code code,
-                                             const char *text,
+                                             grpc_status_code status,
+                                             const char *description,
                                              void *reserved)
 {
-    const grpc_slice payload = metadata_encode(grpc_slice_from_static_string(text), NULL, 0);
+    const grpc_slice payload = metadata_encode(grpc_slice_from_static_string(description), NULL, 0);
 
     (void)reserved;
-    send_frame(call, FRAME_CANCEL, (uint32_t)code, payload);
+    send_frame(call, FRAME_CANCEL, (uint32_t)status, payload);
     grpc_slice_unref(payload);
-    call_abort(call, code, text);
+    call_abort(call, status, description);
     return GRPC_CALL_OK;
 }
 
@@ -244,14 +244,14 @@ static void send_status(grpc_call *call, const grpc_op *op)
 
 grpc_call_error grpc_call_start_batch(grpc_call *call,
                                       const grpc_op *ops,
-                                      size_t count,
+                                      size_t nops,
                                       void *tag,
                                       void *reserved)
 {
-    struct batch *batch = batch_new(tag, count + 1);
+    struct batch *batch = batch_new(tag, nops + 1);
 
     (void)reserved;
-    for (const grpc_op *op = ops; count > 0 && op < ops + count; op++) {
+    for (const grpc_op *op = ops; nops > 0 && op < ops + nops; op++) {
         CHECK(call->pending[op->op].batch == NULL);
         call->pending[op->op] = (struct pending){batch, *op};
         if (op->op == GRPC_OP_SEND_INITIAL_METADATA) send_initial_metadata(call, op);
@@ -260,7 +260,7 @@ grpc_call_error grpc_call_start_batch(grpc_call *call,
             send_frame(call, FRAME_HALF_CLOSE, 0, grpc_empty_slice());
         if (op->op == GRPC_OP_SEND_STATUS_FROM_SERVER) send_status(call, op);
     }
-    if (count > 0) call_advance(call);
+    if (nops > 0) call_advance(call);
     batch_advance(batch, call->queue, true);
     return GRPC_CALL_OK;
 }

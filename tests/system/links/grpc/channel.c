@@ -18,29 +18,29 @@ grpc_channel_credentials *grpc_insecure_credentials_create(void)
     return (grpc_channel_credentials *)&nothing;
 }
 
-void grpc_channel_credentials_release(grpc_channel_credentials *credentials)
+void grpc_channel_credentials_release(grpc_channel_credentials *creds)
 {
-    (void)credentials;
+    (void)creds;
 }
 
 grpc_channel *grpc_lame_client_channel_create(const char *target,
                                               grpc_status_code code,
-                                              const char *text)
+                                              const char *error_message)
 {
     grpc_channel *channel = calloc(1, sizeof *channel);
 
-    (void)target, (void)code, (void)text;
+    (void)target, (void)code, (void)error_message;
     CHECK(channel != NULL);
     return channel;
 }
 
 grpc_channel *grpc_channel_create(const char *target,
-                                  grpc_channel_credentials *credentials,
-                                  const grpc_channel_args *arguments)
+                                  grpc_channel_credentials *creds,
+                                  const grpc_channel_args *args)
 {
     grpc_channel *channel = calloc(1, sizeof *channel);
 
-    (void)credentials, (void)arguments;
+    (void)creds, (void)args;
     CHECK(channel != NULL && strncmp(target, TARGET_PREFIX, strlen(TARGET_PREFIX)) == 0);
     CHECK(address_parse(&channel->address, target + strlen(TARGET_PREFIX)) == OK);
     return channel;

@@ -41,14 +41,14 @@ gpr_timespec gpr_now(gpr_clock_type clock)
     return gpr_time_from_micros((int64_t)clock_now_us(), clock);
 }
 
-gpr_timespec gpr_inf_future(gpr_clock_type clock)
+gpr_timespec gpr_inf_future(gpr_clock_type type)
 {
-    return (gpr_timespec){INT64_MAX, 0, clock};
+    return (gpr_timespec){INT64_MAX, 0, type};
 }
 
-gpr_timespec gpr_inf_past(gpr_clock_type clock)
+gpr_timespec gpr_inf_past(gpr_clock_type type)
 {
-    return gpr_time_from_micros(0, clock);
+    return gpr_time_from_micros(0, type);
 }
 
 uint64_t timespec_us(gpr_timespec time)
@@ -57,9 +57,9 @@ uint64_t timespec_us(gpr_timespec time)
     return (uint64_t)(time.tv_sec * GPR_US_PER_SEC + time.tv_nsec / GPR_NS_PER_US);
 }
 
-gpr_timespec gpr_time_add(gpr_timespec time, gpr_timespec span)
+gpr_timespec gpr_time_add(gpr_timespec a, gpr_timespec b)
 {
-    return gpr_time_from_micros((int64_t)(timespec_us(time) + timespec_us(span)), time.clock_type);
+    return gpr_time_from_micros((int64_t)(timespec_us(a) + timespec_us(b)), a.clock_type);
 }
 
 /* ---- the queue ------------------------------------------------------------------------------- */
@@ -95,18 +95,18 @@ grpc_completion_queue *grpc_completion_queue_create_for_next(void *reserved)
     return queue;
 }
 
-void grpc_completion_queue_shutdown(grpc_completion_queue *queue)
+void grpc_completion_queue_shutdown(grpc_completion_queue *cq)
 {
-    queue->is_shut_down = true;
+    cq->is_shut_down = true;
 }
 
-void grpc_completion_queue_destroy(grpc_completion_queue *queue)
+void grpc_completion_queue_destroy(grpc_completion_queue *cq)
 {
-    while (!LIST_EMPTY(&queue->connections))
-        connection_close(LIST_FIRST(&queue->connections), "the queue was destroyed");
-    CHECK(STAILQ_EMPTY(&queue->done));
-    (void)close(queue->wake_fd);
-    free(queue);
+    while (!LIST_EMPTY(&cq->connections))
+        connection_close(LIST_FIRST(&cq->connections), "the queue was destroyed");
+    CHECK(STAILQ_EMPTY(&cq->done));
+    (void)close(cq->wake_fd);
+    free(cq);
 }
 
 /* gRPC rounds timeouts up to milliseconds too. */
@@ -152,21 +152,21 @@ static void poll_once(grpc_completion_queue *queue, uint64_t deadline_us)
     }
 }
 
-grpc_event grpc_completion_queue_next(grpc_completion_queue *queue,
+grpc_event grpc_completion_queue_next(grpc_completion_queue *cq,
                                       gpr_timespec deadline,
                                       void *reserved)
 {
     (void)reserved;
-    while (STAILQ_EMPTY(&queue->done)) {
-        if (queue->is_shut_down) return (grpc_event){.type = GRPC_QUEUE_SHUTDOWN};
-        poll_once(queue, timespec_us(deadline));
-        if (STAILQ_EMPTY(&queue->done) && clock_now_us() >= timespec_us(deadline))
+    while (STAILQ_EMPTY(&cq->done)) {
+        if (cq->is_shut_down) return (grpc_event){.type = GRPC_QUEUE_SHUTDOWN};
+        poll_once(cq, timespec_us(deadline));
+        if (STAILQ_EMPTY(&cq->done) && clock_now_us() >= timespec_us(deadline))
             return (grpc_event){.type = GRPC_QUEUE_TIMEOUT};
     }
-    struct batch *batch = STAILQ_FIRST(&queue->done);
+    struct batch *batch = STAILQ_FIRST(&cq->done);
     const grpc_event event = {GRPC_OP_COMPLETE, !batch->has_failed, batch->tag};
 
-    STAILQ_REMOVE_HEAD(&queue->done, entry);
+    STAILQ_REMOVE_HEAD(&cq->done, entry);
     free(batch);
     return event;
 }

@@ -26,9 +26,9 @@ grpc_server_credentials *grpc_insecure_server_credentials_create(void)
     return NULL;
 }
 
-void grpc_server_credentials_release(grpc_server_credentials *credentials)
+void grpc_server_credentials_release(grpc_server_credentials *creds)
 {
-    (void)credentials;
+    (void)creds;
 }
 
 void grpc_call_details_init(grpc_call_details *details)
@@ -41,11 +41,11 @@ void grpc_call_details_destroy(grpc_call_details *details)
     (void)details;
 }
 
-grpc_server *grpc_server_create(const grpc_channel_args *arguments, void *reserved)
+grpc_server *grpc_server_create(const grpc_channel_args *args, void *reserved)
 {
     grpc_server *server = calloc(1, sizeof *server);
 
-    (void)arguments, (void)reserved;
+    (void)args, (void)reserved;
     CHECK(server != NULL);
     server->listener = -1;
     STAILQ_INIT(&server->requests);
@@ -54,24 +54,24 @@ grpc_server *grpc_server_create(const grpc_channel_args *arguments, void *reserv
 }
 
 void grpc_server_register_completion_queue(grpc_server *server,
-                                           grpc_completion_queue *queue,
+                                           grpc_completion_queue *cq,
                                            void *reserved)
 {
     (void)reserved;
-    server->queue = queue;
+    server->queue = cq;
 }
 
 int grpc_server_add_http2_port(grpc_server *server,
-                               const char *text,
-                               grpc_server_credentials *credentials)
+                               const char *addr,
+                               grpc_server_credentials *creds)
 {
     struct address address;
     struct error_line unused;
     struct sockaddr_in bound;
     socklen_t len = sizeof bound;
 
-    (void)credentials;
-    if (address_parse(&address, text) != OK ||
+    (void)creds;
+    if (address_parse(&address, addr) != OK ||
         address_listen(&server->listener, &address, &unused) != OK)
         return 0;
     CHECK(getsockname(server->listener, (struct sockaddr *)&bound, &len) == 0);
@@ -152,13 +152,14 @@ grpc_call_error grpc_server_request_call(grpc_server *server,
                                          grpc_call **call,
                                          grpc_call_details *details,
                                          grpc_metadata_array *metadata,
-                                         grpc_completion_queue *call_queue,
-                                         grpc_completion_queue *queue,
+                                         grpc_completion_queue *cq_bound_to_call,
+                                         grpc_completion_queue *cq_for_notification,
                                          void *tag)
 {
     struct request *request = malloc(sizeof *request);
 
-    CHECK(request != NULL && call_queue == server->queue && queue == server->queue);
+    CHECK(request != NULL && cq_bound_to_call == server->queue &&
+          cq_for_notification == server->queue);
     *request = (struct request){
         .call = call, .details = details, .metadata = metadata, .batch = batch_new(tag, 1)};
     STAILQ_INSERT_TAIL(&server->requests, request, entry);
@@ -181,9 +182,9 @@ void server_forget_call(grpc_server *server)
     notify_if_down(server);
 }
 
-void grpc_server_shutdown_and_notify(grpc_server *server, grpc_completion_queue *queue, void *tag)
+void grpc_server_shutdown_and_notify(grpc_server *server, grpc_completion_queue *cq, void *tag)
 {
-    CHECK(queue == server->queue);
+    CHECK(cq == server->queue);
     LIST_REMOVE(server, entry);
     (void)close(server->listener);
     server->listener = -1;
