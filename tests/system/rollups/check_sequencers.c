@@ -145,8 +145,9 @@ static void compare_with_record(const struct server *sequencer,
 
 static void add(json_t *balances, const char *account, uint64_t mutez)
 {
-    json_object_set_new(balances, account,
-                        json_integer((json_int_t)(field_number(balances, account) + mutez)));
+    json_object_set_new(
+        balances, account,
+        json_integer((json_int_t)field_number(balances, account) + (json_int_t)mutez));
 }
 
 static void book(json_t *balances, const json_t *outcome)
