@@ -146,7 +146,7 @@ static void the_header_is_that_of_version_1(void **state)
 {
     const struct bytes guest = assemble(KERNEL(""));
     const struct bytes wrapped = wrap_or_fail(
-        guest, &(struct wrap_request){WRAPPED_NEW_COMMITTEE, WRAPPED_STEPS, 6, {NULL, 0}});
+        guest, &(struct wrap_request){WRAPPED_NEW_COMMITTEE, 5000000000, 6, {NULL, 0}});
     uint8_t golden[WRAPPED_HEADER_BYTES + 1];
     size_t len;
 
