@@ -22,7 +22,8 @@
  *   steps           are counted, and a callback that exceeds the limit fails like one that traps (docs/build/kernel.md#work-limits).
  *                   INT_MIN / -1 stops every node of the rollup: divide unsigned numbers
  *
- * calls.h adds wallet calls, failures with a reason, and events. tokens.h adds FA2 tokens and tickets. */
+ * calls.h adds wallet calls, failures with a reason, and events. tokens.h adds FA2 tokens and tickets, and tables.h ordered
+ * tables. */
 #ifndef ROLLUP_KERNEL_APPLICATION_APPLICATION_H
 #define ROLLUP_KERNEL_APPLICATION_APPLICATION_H
 
@@ -43,6 +44,7 @@ struct dsn_call;
 struct dsn_deposit;
 struct dsn_fees;
 struct dsn_surcharges;
+struct dsn_table;
 
 /* What is NULL is not called. */
 struct application {
@@ -82,6 +84,12 @@ struct application {
                           const struct application_context *context);
 
     const struct dsn_surcharges *surcharges; /* NULL: none. They need `call`, `charge` and `fees` */
+
+    const struct dsn_table *const *tables; /* TABLES(...) of tables.h. NULL: none */
+
+    /* One of `tables` whose key is an address, and in which most calls change their sender's row. The kernel then keeps the ids of
+     * calls in the same pages, which saves a rollup node much of its work. The rows stay the application's own. Can be NULL. */
+    const struct dsn_table *accounts;
 };
 
 /* The one that a kernel is built for (application.mk). */

@@ -1,5 +1,5 @@
 # What applications are written against; ../kernel is below it, or is built for one: application.mk.
-application_headers = files('application.h', 'calls.h', 'tokens.h')
+application_headers = files('application.h', 'calls.h', 'tables.h', 'tokens.h')
 
 sdk_directory = 'lib/dsn/sdk'
 

@@ -208,6 +208,8 @@ pub struct Functions {
     admit: Option<unsafe extern "C" fn(Passed, &Context)>,
     deposit_token: unsafe extern "C" fn(&token::RawDeposit, &Context),
     surcharges: Option<&'static wallet::Surcharges>,
+    tables: Option<&'static u8>,
+    accounts: Option<&'static u8>,
 }
 
 impl Functions {
@@ -224,6 +226,8 @@ impl Functions {
             admit: Some(admit::<T>),
             deposit_token: deposit_token::<T>,
             surcharges: None,
+            tables: None,
+            accounts: None,
         }
     }
 }
