@@ -175,6 +175,11 @@ fire-drill: build ## every alert is caused with real processes, under a real Pro
 mutations: build ## every bug of tests/sim/mutations.ini must be detected; prints the seeds needed
 	@python3 tests/sim/mutations.py --programs $(BUILD)/tests/sim $(ARGS)
 
+.PHONY: system-mutations
+system-mutations: setup ## seeds of the whole-system simulation must find each earlier fault in five minutes (ARGS="--seed 7 NAME")
+	@TARGETS=system_simulation ./scripts/build.sh $(BUILD)
+	@./tests/system/mutations/mutations.py --build $(BUILD) $(ARGS)
+
 soak: build ## SEEDS=10000 more seeds of the core's simulator, then soak-system; minimizes a failure
 	@python3 tests/sim/soak.py --seeds $(or $(SEEDS),10000) $(ARGS)
 	@$(MAKE) --no-print-directory soak-system

@@ -16,6 +16,7 @@ system_dep = declare_dependency(link_whole: [system_machine, system_disk, system
 subdir('programs')
 subdir('selftest')
 subdir('regressions')
+subdir('mutations')
 subdir('world/runner')
 
 alias_target('system_simulation', system, system_programs)
