@@ -1,4 +1,4 @@
-// Members sign DAG headers and votes in two epochs, crash, and lose their data directories
+// Members sign DAG headers and votes in two epochs, crash, start from checkpoints, and lose their data directories
 // (docs/spec/certification.md#safety, docs/spec/recovery.md#rejoining, docs/spec/epochs.md#safety-and-liveness).
 //
 // `init` chooses one round of one epoch. In it, some author offers two different headers to every member. Of all other
@@ -14,6 +14,7 @@ module signing {
   type Store = {
     isMade: bool,
     highest: Round,   // of its durable certificates
+    collected: Round, // by a start from a checkpoint
     isRejoining: bool,
     answered: Set[Member],
     highestAnswer: Round,
@@ -40,7 +41,7 @@ module signing {
   var s: State
 
   pure val NO_STORE: Store =
-    { isMade: false, highest: 0, isRejoining: false, answered: Set(), highestAnswer: 0, watermark: 0 }
+    { isMade: false, highest: 0, collected: 0, isRejoining: false, answered: Set(), highestAnswer: 0, watermark: 0 }
 
   // A directory whose first epoch is `first`.
   pure def directory(first: Epoch, rejoins: bool): Node = {
@@ -60,18 +61,19 @@ module signing {
     s.nodes.setBy(m, node => { ...node, stores: node.stores.set(e, store) })
   def takesPart(m: Member, e: Epoch): bool = storeOf(m, e).isMade and not(storeOf(m, e).isRejoining)
 
+  // The store does not know what its member signed up to this round.
+  pure def forgotten(store: Store): Round = max(store.watermark, store.collected)
+
   // A header or a vote leaves only when the certificates of the parents are durable.
   def maySign(m: Member, e: Epoch, r: Round): bool =
-    takesPart(m, e) and r > storeOf(m, e).watermark and hasQuorum(e, r - 1) and storeOf(m, e).highest >= r - 1
+    takesPart(m, e) and r > forgotten(storeOf(m, e)) and hasQuorum(e, r - 1) and storeOf(m, e).highest >= r - 1
 
-  // It runs the newest epoch, and has reached its watermark in each epoch that it runs.
-  def isReady(m: Member): bool = storeOf(m, newest).isMade and
-    EPOCHS.forall(e => not(storeOf(m, e).isRejoining) and storeOf(m, e).highest >= storeOf(m, e).watermark)
+  def mayAnswer(m: Member, e: Epoch): bool = takesPart(m, e) and storeOf(m, e).highest >= forgotten(storeOf(m, e))
 
   // ---- Signing ----
 
   action fetch(m: Member, e: Epoch, r: Round): bool = all {
-    storeOf(m, e).isMade and r > storeOf(m, e).highest and hasQuorum(e, r - 1),
+    storeOf(m, e).isMade and r > max(storeOf(m, e).highest, storeOf(m, e).collected) and hasQuorum(e, r - 1),
     s' = { ...s, nodes: withStore(m, e, { ...storeOf(m, e), highest: r }) },
   }
 
@@ -112,10 +114,19 @@ module signing {
     vote: if (node.isSynced) node.vote else 0,
     stores: EPOCHS.mapBy(e => { ...node.stores.get(e), answered: Set(), highestAnswer: 0 }) }) }
 
-  // The operator starts it with --rejoin, and with the committee file of any epoch.
+  // It discards its certificates and votes up to round r, and has no later ones.
+  action startFromCheckpoint(m: Member, e: Epoch, r: Round): bool = {
+    val store = storeOf(m, e)
+    val nodes = withStore(m, e, { ...store, highest: 0, collected: r, answered: Set(), highestAnswer: 0 })
+    all {
+      store.isMade and r > store.collected and r >= store.highest and hasQuorum(e, r),
+      s' = { ...s, nodes: nodes.setBy(m, node => if (s.slot._1 == e and s.slot._2 <= r) { ...node, vote: 0 } else node) },
+    }
+  }
+
+  // At any time. The operator starts it with --rejoin, and with the committee file of any epoch.
   action loseDirectory(m: Member, first: Epoch): bool = all {
     first <= newest,
-    HONEST.exclude(Set(m)).forall(isReady),
     s' = { ...s, nodes: s.nodes.set(m, directory(first, true)) },
   }
 
@@ -126,7 +137,7 @@ module signing {
     val highestAnswer = max(store.highestAnswer, r)
     all {
       store.isRejoining and peer != m and not(store.answered.contains(peer)),
-      HONEST.forall(h => h == peer implies takesPart(h, e) and r >= storeOf(h, e).highest),
+      HONEST.forall(h => h == peer implies mayAnswer(h, e) and r >= storeOf(h, e).highest),
       r == 0 or hasQuorum(e, r - 1),
       s' = { ...s, nodes: withStore(m, e,
         if (isQuorum(answered)) { ...store, isRejoining: false, answered: Set(), highestAnswer: 0, watermark: highestAnswer + 2 }
@@ -158,7 +169,7 @@ module signing {
     nondet header = HEADERS.oneOf()
     any {
       fetch(m, e, r), propose(m, e, r), vote(m, header), sync(m), send(m, header), attest(m), beginNext(m),
-      crash(m), loseDirectory(m, e), answer(m, e, peer, r),
+      crash(m), startFromCheckpoint(m, e, r), loseDirectory(m, e), answer(m, e, peer, r),
     }
   }
 
@@ -189,19 +200,20 @@ module signing {
       storeOf(m, 0).isMade or storeOf(m, 1).isMade,
       (storeOf(m, 1).isMade or signedIn(m, 1) > 0) implies newest == 1,
       hasLostLater(m) implies node.marks.forgot and (storeOf(m, 0).isRejoining or storeOf(m, 0).watermark >= s.ended),
-      node.vote != 0 implies maySign(m, s.slot._1, s.slot._2),
+      node.vote != 0 implies takesPart(m, s.slot._1) and hasQuorum(s.slot._1, s.slot._2 - 1) and
+        s.slot._2 > forgotten(atSlot) and s.slot._2 <= max(atSlot.highest, atSlot.collected) + 1,
       HEADERS.forall(header => (s.votes.contains((m, header)) and takesPart(m, s.slot._1)) implies
-        s.slot._2 <= atSlot.watermark or (node.vote == header and node.isSynced)),
+        s.slot._2 <= forgotten(atSlot) or (node.vote == header and node.isSynced)),
       EPOCHS.forall(e => {
         val store = storeOf(m, e)
         and {
           store.isMade or store == NO_STORE,
           store.isRejoining implies store.watermark == 0 and not(store.answered.contains(m)),
           hasQuorum(e, store.highest - 1) and hasQuorum(e, toCover(m, e) - 1),
-          takesPart(m, e) implies toCover(m, e) <= max(store.watermark, store.highest + 1),
-          // An honest peer has a certificate of at most two rounds less, or will never answer.
+          takesPart(m, e) implies toCover(m, e) <= max(store.watermark, max(store.highest, store.collected) + 1),
+          // An honest peer has proposed in the round before, so its answer is at most two rounds lower.
           (store.isRejoining or (e == 1 and hasLostLater(m))) implies HONEST.exclude(Set(m)).exists(peer => and {
-            storeOf(peer, e).highest + 2 >= toCover(m, e) or (e == 0 and not(storeOf(peer, e).isMade)),
+            s.proposed.get((e, peer)) + 1 >= toCover(m, e),
             store.answered.contains(peer) implies store.highestAnswer + 2 >= toCover(m, e),
           }),
         }
@@ -213,6 +225,8 @@ module signing {
 
   val certifiedAfterRejoin = isCertified(1) and HONEST.exists(m =>
     storeOf(m, s.slot._1).watermark > 0 and s.nodes.get(m).vote == 1)
+  val answeredAfterRejoin = EPOCHS.exists(e => HONEST.exists(m => HONEST.exists(peer =>
+    storeOf(m, e).answered.contains(peer) and takesPart(peer, e) and storeOf(peer, e).watermark > 0)))
   val trustsNewStoreAgain = HONEST.exists(m =>
     storeOf(m, 0).watermark > 0 and takesPart(m, 1) and storeOf(m, 1).watermark == 0)
 }

@@ -56,7 +56,8 @@ sim_link = declare_dependency(link_with: [sim_parts, sim_crypto_fast], include_d
 # name: [sources, further dependencies]
 sim_mains = {
   'sim': ['main.c', []],
-  'scenario_regressions': [files('regressions/main.c', 'regressions/core.c', 'regressions/false_alarms.c'), []],
+  'scenario_regressions': [files('regressions/main.c', 'regressions/core.c', 'regressions/false_alarms.c',
+    'regressions/rejoin.c'), []],
   'scenario_sparse': [['scenario_sparse.c', crypto_fast_source], consensus_history_dep],
 }
 foreach name : ['blows', 'closing', 'cost', 'fast_commit', 'handover', 'heal', 'hole', 'idle', 'latency', 'orphan', 'phantom',

@@ -6,7 +6,8 @@
  * highest of them; the floor R* + 2 becomes durable before anything above it is signed.
  *
  * Why it is enough: whoever signed at round r had Q parents of r - 1, and any Q other answers
- * include a durable honest author of one of them, so r <= R* + 1. */
+ * include an honest author of one of them. That author proves round r - 2 at least (may_answer),
+ * so r <= R* + 2. */
 
 void core_rejoin_start(struct core *core)
 {
@@ -38,6 +39,19 @@ void core_rejoin_query(struct core *core, authority_t peer)
     core_send_or_broadcast(core, peer, core_written(core, &writer));
 }
 
+/* An answer must be at most one round below every header that this member has ever proposed. The store has the parents
+ * of its headers, except of those that a rejoin or a start from a checkpoint made it forget. These are at or below the
+ * signing watermark, or at most one above gc_round.
+ *
+ * Silence cannot halt the network. A member that may propose in the next round also answers, so if too few answer, too
+ * few propose. The asker could not replace one of them, because its watermark would be at or above that round. */
+static bool may_answer(const struct core *core)
+{
+    const round_t proved = u64_max(core->proof.header.round, core->options.genesis_round);
+
+    return !core->rejoin.active && proved >= core->floor && proved >= dag_gc_round(core->dag);
+}
+
 void core_recv_rejoin_query(struct core *core, authority_t peer, struct reader *reader)
 {
     uint64_t nonce = reader_u64(reader);
@@ -47,8 +61,8 @@ void core_recv_rejoin_query(struct core *core, authority_t peer, struct reader *
         core_refuse(core, REFUSED_MALFORMED, peer);
         return;
     }
-    if (core->rejoin.active) return; /* one without memory proves nothing */
-    proposer_wake(&core->proposer);  /* it signs two rounds from here */
+    if (!may_answer(core)) return;  /* the asker repeats its query */
+    proposer_wake(&core->proposer); /* it signs two rounds from here */
     writer = core_writer(core, CERTIFICATE_BYTES_MAX + 16);
     wire_write_rejoin_answer(&writer, nonce, core->proof.header.round == 0 ? NULL : &core->proof);
     core_send(core, peer, core_written(core, &writer));

@@ -8,19 +8,6 @@ static void isolate(struct world *world, bool isolated)
         world->network.links[0][peer].blocked = world->network.links[peer][0].blocked = isolated;
 }
 
-/* At once, before the core's timer can fire. */
-static void deliver(struct sim_node *node, authority_t peer, struct bytes body)
-{
-    const struct sim_event event = {.kind = SIM_CONTROL,
-                                    .peer = (uint8_t)peer,
-                                    .life = node->life,
-                                    .value = node->world->network.links[node->index][peer].seen,
-                                    .packet = packet_new(body.data, body.len)};
-
-    node_handle(node, &event);
-    packet_unref(event.packet);
-}
-
 /* A Byzantine member's long answer omits the first certificate. The honest answer with it arrives
  * while the core still works on the long one. */
 static void answer_behind_another(struct world *world)

@@ -42,12 +42,24 @@ struct bytes answer_of(const struct sim_node *node, size_t first, size_t end)
     return wire_answer_finish(&answer, true);
 }
 
-static void play(const struct regression *test)
+void deliver(struct sim_node *node, authority_t peer, struct bytes body)
+{
+    const struct sim_event event = {.kind = SIM_CONTROL,
+                                    .peer = (uint8_t)peer,
+                                    .life = node->life,
+                                    .value = node->world->network.links[node->index][peer].seen,
+                                    .packet = packet_new(body.data, body.len)};
+
+    node_handle(node, &event);
+    packet_unref(event.packet);
+}
+
+static void play(const struct regression *test, uint32_t nodes)
 {
     static struct world world;
     struct sim_options options = sim_options_steady(DELAY_US);
 
-    options.nodes = 4;
+    options.nodes = nodes;
     options.heal_seconds = 20;
     world_open(&world, &options, NULL);
     test->play(&world);
@@ -56,16 +68,19 @@ static void play(const struct regression *test)
 
 int main(int count, char **words)
 {
-    const struct regression *const tables[] = {core_regressions, false_alarms};
+    const struct {
+        const struct regression *tests;
+        uint32_t nodes;
+    } tables[] = {{core_regressions, 4}, {false_alarms, 4}, {rejoin_regressions, 7}};
     const bool lists = count > 1 && strcmp(words[1], "--list") == 0;
     bool found = false;
 
     for (size_t i = 0; i < sizeof tables / sizeof tables[0]; i++) {
-        for (const struct regression *test = tables[i]; test->name != NULL; test++) {
+        for (const struct regression *test = tables[i].tests; test->name != NULL; test++) {
             if (count > 1 && !lists && strcmp(words[1], test->name) != 0) continue;
             found = true;
             puts(test->name);
-            if (!lists) play(test);
+            if (!lists) play(test, tables[i].nodes);
         }
     }
     if (!found) fprintf(stderr, "%s: expected a name that --list prints\n", words[1]);

@@ -2,7 +2,7 @@
  * still meets the bug after the core's timing changes. Each needs an entry in mutations.ini that
  * puts the bug back; lint_seeds.py checks that.
  *
- * A test starts at time 0 with four honest members, fixed delays and steady load. */
+ * A test starts at time 0 with four or seven honest members, fixed delays and steady load. */
 #ifndef TESTS_SIM_REGRESSIONS_REGRESSIONS_H
 #define TESTS_SIM_REGRESSIONS_REGRESSIONS_H
 
@@ -15,9 +15,10 @@ struct regression {
     void (*play)(struct world *world);
 };
 
-/* Both end with a NULL name. */
+/* Each ends with a NULL name. */
 extern const struct regression core_regressions[];
 extern const struct regression false_alarms[];
+extern const struct regression rejoin_regressions[]; /* with seven members */
 
 /* Ends the process unless `holds`. */
 void expect(const struct world *world, bool holds, const char *what);
@@ -29,5 +30,8 @@ void run_to_round(const struct sim_node *node, round_t round);
 
 /* A CERTIFICATES message with the node's stored rows [first, end). Valid until the next call. */
 struct bytes answer_of(const struct sim_node *node, size_t first, size_t end);
+
+/* Gives the node a message of `peer` at once, before the core's timer can fire. */
+void deliver(struct sim_node *node, authority_t peer, struct bytes body);
 
 #endif
