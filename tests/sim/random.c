@@ -68,10 +68,10 @@ static uint64_t minus_log_fixed(uint32_t uniform)
 
     for (int bit = 15; bit >= 0; bit--) {
         mantissa = mantissa * mantissa >> 31;
-        if (mantissa >> 32) {
-            mantissa >>= 1;
-            log2_fixed |= (uint64_t)1 << bit;
-        }
+        const uint64_t carry = mantissa >> 32;
+
+        mantissa >>= carry;
+        log2_fixed |= carry << bit;
     }
     uint64_t minus_log2 = ((uint64_t)32 << 16) - log2_fixed;
     return minus_log2 * 45426 >> 16; /* ln 2 = 45426 / 65536 */

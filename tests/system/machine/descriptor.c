@@ -96,12 +96,13 @@ static int is_terminal(int fd)
 
 /* ---- waiting --------------------------------------------------------------------------------- */
 
-int descriptor_watch(struct sim_file *file)
+int descriptor_watch(struct sim_file *file, int wanted)
 {
     struct sim_task *task = task_current();
     size_t i = 0;
 
-    if (file->kind->ready == NULL) return POLLIN | POLLOUT;
+    if (file->watchers[0] == task && (file->ready & wanted) == 0) return 0;
+    if (file->kind->ready == NULL) return (POLLIN | POLLOUT) & wanted;
     while (i < FILE_WATCHERS_MAX && file->watchers[i] != NULL && file->watchers[i] != task)
         i++;
     if (i == FILE_WATCHERS_MAX) {
@@ -109,7 +110,8 @@ int descriptor_watch(struct sim_file *file)
         i = 0;
     }
     file->watchers[i] = task;
-    return file->kind->ready(file);
+    file->ready = file->kind->ready(file);
+    return file->ready & wanted;
 }
 
 void descriptor_wait(uint64_t deadline)
@@ -131,7 +133,7 @@ static short events_of(const struct pollfd *entry)
     struct sim_file *file = descriptor_find(entry->fd, NULL);
 
     if (file == NULL) return POLLNVAL;
-    return (short)(descriptor_watch(file) & (entry->events | POLLERR | POLLHUP));
+    return (short)descriptor_watch(file, entry->events | POLLERR | POLLHUP);
 }
 
 static int poll_descriptors(struct pollfd *entries, nfds_t count, int timeout_ms)
@@ -161,7 +163,7 @@ ssize_t descriptor_read_file(struct sim_file *file, void *ret_data, size_t len, 
 
     if (file->kind->read == NULL) return fail_with(EINVAL);
     while ((got = file->kind->read(file, ret_data, len)) < 0 && errno == EAGAIN && blocks) {
-        (void)descriptor_watch(file);
+        (void)descriptor_watch(file, POLLIN);
         descriptor_wait(SIM_NEVER);
     }
     return got;
@@ -179,7 +181,7 @@ ssize_t descriptor_write_file(struct sim_file *file, const void *data, size_t le
         if (written >= 0) {
             done += (size_t)written;
         } else if (errno == EAGAIN) {
-            (void)descriptor_watch(file);
+            (void)descriptor_watch(file, POLLOUT);
             descriptor_wait(SIM_NEVER);
         } else {
             return done > 0 ? (ssize_t)done : -1;

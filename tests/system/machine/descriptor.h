@@ -29,6 +29,7 @@ struct sim_file {
     const struct file_kind *kind;
     struct sim_process *process;
     int flags; /* as of F_GETFL */
+    int ready; /* at the last watch; while it has a watcher, it has gained no event since */
     struct sim_task *watchers[FILE_WATCHERS_MAX];
 };
 
@@ -57,9 +58,9 @@ void descriptor_close_all(struct sim_process *process);
 ssize_t descriptor_read_file(struct sim_file *file, void *ret_data, size_t len, bool blocks);
 ssize_t descriptor_write_file(struct sim_file *file, const void *data, size_t len, bool blocks);
 
-/* Returns the poll events of the file, and has its next change end the current task's
- * descriptor_wait. */
-int descriptor_watch(struct sim_file *file);
+/* Returns those of the `wanted` poll events that the file has, and has its next change end the
+ * current task's descriptor_wait. */
+int descriptor_watch(struct sim_file *file, int wanted);
 void descriptor_wait(uint64_t deadline);
 
 /* A kind calls this when `ready` may have gained an event. */

@@ -254,9 +254,11 @@ static void activate_ready(struct event_base *base)
     TAILQ_FOREACH(event, &base->descriptors, watching)
     {
         struct sim_file *file = descriptor_find(event->fd, NULL);
-        const int ready = file != NULL ? descriptor_watch(file) : 0;
-        const int result = event->what & (((ready & POLLIN) != 0 ? EV_READ : 0) |
-                                          ((ready & POLLOUT) != 0 ? EV_WRITE : 0));
+        const int wanted = ((event->what & EV_READ) != 0 ? POLLIN : 0) |
+                           ((event->what & EV_WRITE) != 0 ? POLLOUT : 0);
+        const int ready = file != NULL ? descriptor_watch(file, wanted) : 0;
+        const int result =
+            ((ready & POLLIN) != 0 ? EV_READ : 0) | ((ready & POLLOUT) != 0 ? EV_WRITE : 0);
 
         if (result != 0) event_active(event, result, 1);
     }

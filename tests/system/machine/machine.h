@@ -47,6 +47,10 @@ void sim_load_programs(const char *directory);
 /* Sets the seed. Call it once, before anything below. */
 void sim_init(uint64_t seed);
 
+/* Promises that no kernel will check a pre-block, so its signatures may be cheap too. Call it
+ * before the first is signed. */
+void sim_run_without_kernels(void);
+
 /* Runs `main` as a task, and the machine with it, until `main` returns. */
 void sim_run(sim_callback *main, void *argument);
 

@@ -18,6 +18,7 @@ system_machine = static_library('system_machine',
   'threads.c',
   'timer.c',
   '../../sim/random.c',
+  get_option('b_sanitize') == 'none' ? ['memory.c'] : [],
   c_args: '-DSIM_PROGRAMS_DIRECTORY="@0@"'.format(meson.project_build_root() / 'tests/system/programs'),
   include_directories: root, dependencies: [common_sodium_dep, libevent])
 system_shim = static_library('system_shim', 'shim.c', include_directories: root)

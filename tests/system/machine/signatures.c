@@ -12,10 +12,17 @@
 /* Real signatures that are valid, so that the other members need not check them again. */
 static struct crypto_claim known[KNOWN_CLAIMS];
 
+static bool has_kernels = true;
+
+void sim_run_without_kernels(void)
+{
+    has_kernels = false;
+}
+
 static bool is_cheap(enum crypto_scope scope)
 {
     return scope == SCOPE_HEADER || scope == SCOPE_VOTES || scope == SCOPE_CHECKPOINT ||
-           scope == SCOPE_RECEIPT;
+           scope == SCOPE_RECEIPT || (scope == SCOPE_PREBLOCK && !has_kernels);
 }
 
 /* Sets the claim's signature to a repeated hash of the rest. */

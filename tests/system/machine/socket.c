@@ -2,6 +2,7 @@
 #include <fcntl.h>
 #include <linux/sockios.h>
 #include <netdb.h>
+#include <poll.h>
 #include <stdarg.h>
 #include <sys/ioctl.h>
 #include <sys/socket.h>
@@ -152,7 +153,7 @@ static int socket_accept(int fd, __SOCKADDR_ARG ret_address, socklen_t *len, int
     if (listener == NULL) return -1;
     while (listener->backlog == NULL) {
         if (!blocks(listener, 0)) return fail_with(EAGAIN);
-        (void)descriptor_watch(&listener->file);
+        (void)descriptor_watch(&listener->file, POLLIN);
         descriptor_wait(SIM_NEVER);
     }
     struct socket *socket = listener->backlog;
@@ -189,7 +190,7 @@ static int socket_connect(int fd, __CONST_SOCKADDR_ARG any, socklen_t len)
     socket->address.sin_port = take_free_port(socket->host);
     stream_connect(socket, host, address);
     if (!blocks(socket, 0)) return fail_with(EINPROGRESS);
-    while (descriptor_watch(&socket->file) == 0)
+    while (descriptor_watch(&socket->file, POLLIN | POLLOUT) == 0)
         descriptor_wait(SIM_NEVER);
     return socket->error != 0 ? fail_with(socket->error) : 0;
 }

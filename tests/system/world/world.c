@@ -104,6 +104,7 @@ static void run_plan(char *plan)
 {
     world.host = sim_process_host(sim_process_current());
     settings_set_defaults();
+    if (strstr(plan, "payments") == NULL) sim_run_without_kernels();
     while (plan != NULL) {
         struct step *step = sim_allocate(sizeof *step);
 

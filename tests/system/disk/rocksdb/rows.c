@@ -48,17 +48,16 @@ static struct rows *unshare(struct rows *node)
     return copy;
 }
 
-/* A row with exactly that key goes to the lower part if `is_key_lower`. */
+/* A row with exactly that key goes to the higher part. */
 static void split(struct rows **ret_lower,
                   struct rows **ret_higher,
                   struct rows *rows,
-                  struct bytes key,
-                  bool is_key_lower)
+                  struct bytes key)
 {
     while (rows != NULL) {
         struct rows *node = unshare(rows);
 
-        if (rows_compare(node->row->key, key) < (int)is_key_lower) {
+        if (rows_compare(node->row->key, key) < 0) {
             *ret_lower = node;
             ret_lower = &node->higher;
             rows = node->higher;
@@ -84,19 +83,27 @@ static struct rows *join(struct rows *lower, struct rows *higher)
     return higher;
 }
 
-/* Replaces the rows from `from` to `to` with `middle`. */
-static void splice(struct rows **rows,
-                   struct bytes from,
-                   struct bytes to,
-                   bool includes_to,
-                   struct rows *middle)
+/* The link to the row with this key, or to the first node on the way to it whose priority is below
+ * `priority`. The nodes above it may be changed. */
+static struct rows **descend(struct rows **link, struct bytes key, uint32_t priority)
 {
-    struct rows *lower, *rest, *replaced, *higher;
+    while (*link != NULL && (*link)->priority >= priority) {
+        const int order = rows_compare((*link)->row->key, key);
 
-    split(&lower, &rest, *rows, from, false);
-    split(&replaced, &higher, rest, to, includes_to);
-    rows_free(replaced);
-    *rows = join(join(lower, middle), higher);
+        if (order == 0) break;
+        *link = unshare(*link);
+        link = order < 0 ? &(*link)->higher : &(*link)->lower;
+    }
+    return link;
+}
+
+static void remove_node(struct rows **link)
+{
+    struct rows *node = unshare(*link);
+
+    *link = join(node->lower, node->higher);
+    node->lower = node->higher = NULL;
+    rows_free(node);
 }
 
 void rows_put(struct rows **rows, struct bytes key, struct bytes value)
@@ -111,17 +118,30 @@ void rows_put(struct rows **rows, struct bytes key, struct bytes value)
     if (value.len > 0) memcpy(row->data + key.len, value.data, value.len);
     priorities = priorities * UINT64_C(6364136223846793005) + 1; /* Knuth's generator for MMIX */
     *node = (struct rows){.references = 1, .priority = (uint32_t)(priorities >> 32), .row = row};
-    splice(rows, key, key, true, node);
+    struct rows **link = descend(rows, key, node->priority);
+    if (*link != NULL && (*link)->priority >= node->priority) node->priority = (*link)->priority;
+    rows_delete(link, key);
+    split(&node->lower, &node->higher, *link, key);
+    *link = node;
 }
 
 void rows_delete(struct rows **rows, struct bytes key)
 {
-    splice(rows, key, key, true, NULL);
+    struct rows **link = descend(rows, key, 0);
+
+    if (*link != NULL) remove_node(link);
 }
 
 void rows_delete_range(struct rows **rows, struct bytes from, struct bytes before)
 {
-    splice(rows, from, before, false, NULL);
+    const struct row *first = rows_search(*rows, ROW_FROM, from);
+    struct rows *lower, *rest, *deleted, *higher;
+
+    if (first == NULL || rows_compare(first->key, before) >= 0) return;
+    split(&lower, &rest, *rows, from);
+    split(&deleted, &higher, rest, before);
+    rows_free(deleted);
+    *rows = join(lower, higher);
 }
 
 const struct row *rows_search(const struct rows *rows, enum row_search search, struct bytes key)

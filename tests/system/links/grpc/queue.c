@@ -120,6 +120,7 @@ static void poll_once(grpc_completion_queue *queue, uint64_t deadline_us)
 {
     struct pollfd watched[WATCHED_MAX];
     void *owners[WATCHED_MAX];
+    uint64_t due_us[WATCHED_MAX];
     struct connection *connection;
     grpc_server *server;
     nfds_t count = 1;
@@ -135,7 +136,8 @@ static void poll_once(grpc_completion_queue *queue, uint64_t deadline_us)
     {
         CHECK(count < WATCHED_MAX);
         link_socket_flush(&connection->link);
-        deadline_us = u64_min(deadline_us, connection_deadline_us(connection));
+        due_us[count] = connection_deadline_us(connection);
+        deadline_us = u64_min(deadline_us, due_us[count]);
         owners[count] = connection;
         watched[count++] = (struct pollfd){.fd = connection->link.fd,
                                            .events = link_socket_events(&connection->link)};
@@ -144,12 +146,12 @@ static void poll_once(grpc_completion_queue *queue, uint64_t deadline_us)
     (void)poll(watched, count, queue->is_polling ? timeout_ms(deadline_us) : 0);
     queue->is_polling = false;
     if (watched[0].revents != 0) (void)eventfd_read(queue->wake_fd, &(eventfd_t){0});
-    for (nfds_t i = 1; i < count; i++) {
-        if (i >= first_connection)
+    for (nfds_t i = 1; i < first_connection; i++)
+        if (watched[i].revents != 0) server_accept(owners[i]);
+    const uint64_t now_us = clock_now_us();
+    for (nfds_t i = first_connection; i < count; i++)
+        if (watched[i].revents != 0 || now_us >= due_us[i])
             connection_turn(owners[i], watched[i].revents);
-        else if (watched[i].revents != 0)
-            server_accept(owners[i]);
-    }
 }
 
 grpc_event grpc_completion_queue_next(grpc_completion_queue *cq,
