@@ -107,17 +107,17 @@ static void do_appends(struct storage *storage)
         storage_complete(storage, requests[i], status);
 }
 
-/* Deletes at most one segment that nothing kept needs. */
+/* Deletes at most one segment that nothing kept needs, or moves one group out of it. */
 static void retain_segments(struct storage *storage)
 {
-    bool deleted = false;
+    bool goes_on = false;
 
     if (!storage->retain_segments) return;
-    if (!storage->failed && batch_log_retain(storage->log, &deleted, storage->segments_round,
+    if (!storage->failed && batch_log_retain(storage->log, &goes_on, storage->segments_round,
                                              storage->segments_round) != OK) {
         storage->failed = true;
     }
-    storage->retain_segments = deleted;
+    storage->retain_segments = goes_on;
     storage_publish_appends(storage);
 }
 

@@ -4,16 +4,13 @@
 
 #define CAPACITY_MIN 1024u
 
-struct slot {
-    uint64_t tag;
-    struct batch_place place; /* segment 0: empty; below `oldest` or DEAD: dead */
-};
-_Static_assert(sizeof(struct slot) == 16, "a batch costs 16 bytes of index");
+_Static_assert(sizeof(struct batch_slot) == 24, "a batch costs 24 bytes of index");
 
+/* The segment of a slot that was removed. */
 #define PLACE_DEAD UINT32_MAX
 
 struct batch_index {
-    struct slot *slots;
+    struct batch_slot *slots;
     size_t capacity; /* power of two */
     size_t live;
     size_t dead;
@@ -22,9 +19,9 @@ struct batch_index {
     uint32_t oldest; /* slots of lower segments are dead */
 };
 
-static struct slot *slots_new(size_t capacity)
+static struct batch_slot *slots_new(size_t capacity)
 {
-    struct slot *slots = calloc(capacity, sizeof *slots);
+    struct batch_slot *slots = calloc(capacity, sizeof *slots);
     CHECK(slots != NULL);
     return slots;
 }
@@ -67,18 +64,18 @@ static size_t bucket_of(const struct batch_index *index, uint64_t tag)
     return (size_t)mixed & (index->capacity - 1);
 }
 
-static bool slot_is_empty(const struct slot *slot)
+static bool slot_is_empty(const struct batch_slot *slot)
 {
     return slot->place.segment == 0;
 }
 
-static bool slot_is_live(const struct batch_index *index, const struct slot *slot)
+static bool slot_is_live(const struct batch_index *index, const struct batch_slot *slot)
 {
     return slot->place.segment >= index->oldest && slot->place.segment != PLACE_DEAD;
 }
 
 /* Puts an entry into the first empty slot of its chain. */
-static void slots_put(struct batch_index *index, struct slot entry)
+static void slots_put(struct batch_index *index, struct batch_slot entry)
 {
     size_t at = bucket_of(index, entry.tag);
 
@@ -95,7 +92,7 @@ static void slots_put(struct batch_index *index, struct slot entry)
 /* Rebuilds without dead slots, larger when the live ones need it. */
 static void batch_index_rebuild(struct batch_index *index)
 {
-    struct slot *old = index->slots;
+    struct batch_slot *old = index->slots;
     const size_t old_capacity = index->capacity;
 
     while (index->live >= index->capacity / 2)
@@ -118,7 +115,7 @@ bool batch_index_next(const struct batch_index *index,
     const size_t begin = bucket_of(index, tag);
 
     while (*cursor < index->capacity) {
-        const struct slot *slot = &index->slots[(begin + *cursor) & (index->capacity - 1)];
+        const struct batch_slot *slot = &index->slots[(begin + *cursor) & (index->capacity - 1)];
         if (slot_is_empty(slot)) return false;
         (*cursor)++;
         if (slot->tag == tag && slot_is_live(index, slot)) {
@@ -137,30 +134,46 @@ bool batch_index_add(struct batch_index *index,
     CHECK(place.segment != PLACE_DEAD);
     if (index->live >= index->entries_max) return false;
     if ((index->live + index->dead + 1) * 4 > index->capacity * 3) batch_index_rebuild(index);
-    slots_put(index, (struct slot){.tag = tag_of(digest), .place = place});
+    slots_put(index, (struct batch_slot){.tag = tag_of(digest), .place = place});
     index->live++;
     return true;
+}
+
+struct batch_slot *batch_index_entry(struct batch_index *index,
+                                     const struct digest *digest,
+                                     struct batch_place place)
+{
+    const size_t begin = bucket_of(index, tag_of(digest));
+    struct batch_place found;
+
+    for (uint64_t cursor = 0; batch_index_next(index, &found, &cursor, digest);) {
+        if (found.segment == place.segment && found.page == place.page)
+            return &index->slots[(begin + cursor - 1) & (index->capacity - 1)];
+    }
+    return NULL;
 }
 
 void batch_index_remove(struct batch_index *index,
                         const struct digest *digest,
                         struct batch_place place)
 {
-    const uint64_t tag = tag_of(digest);
-    const size_t begin = bucket_of(index, tag);
+    struct batch_slot *slot = batch_index_entry(index, digest, place);
 
-    for (size_t i = 0; i < index->capacity; i++) {
-        struct slot *slot = &index->slots[(begin + i) & (index->capacity - 1)];
-        if (slot_is_empty(slot)) return;
-        if (slot->tag == tag && slot_is_live(index, slot) && slot->place.segment == place.segment &&
-            slot->place.page == place.page) {
-            slot->place.segment = PLACE_DEAD;
-            CHECK(index->live > 0);
-            index->live--;
-            index->dead++;
-            return;
-        }
+    if (slot == NULL) return;
+    slot->place.segment = PLACE_DEAD;
+    CHECK(index->live > 0);
+    index->live--;
+    index->dead++;
+}
+
+const struct batch_slot *batch_index_scan(const struct batch_index *index, size_t *cursor)
+{
+    while (*cursor < index->capacity) {
+        const struct batch_slot *slot = &index->slots[(*cursor)++];
+
+        if (slot_is_live(index, slot)) return slot;
     }
+    return NULL;
 }
 
 void batch_index_drop_below(struct batch_index *index, uint32_t oldest, size_t count)

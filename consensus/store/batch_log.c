@@ -64,13 +64,22 @@ void batch_log_note_executed(struct batch_log *log,
                              round_t round)
 {
     struct batch_place place;
-    uint64_t cursor = 0;
+    uint64_t cursor = 0, count = 0;
 
     pthread_mutex_lock(&log->lock);
     /* All candidates, without looking which is the one: keeping a segment too long does no harm. */
     while (batch_index_next(log->index, &place, &cursor, digest)) {
         struct segment *segment = batch_log_segment(log, place);
         segment->executed_index = u64_max(segment->executed_index, index);
+        struct batch_slot *slot = batch_index_entry(log->index, digest, place);
+        if (slot->executed > 0) slot->executed = u64_max(slot->executed, round);
+        count++;
+    }
+    /* This lets a record go, so it must be the right one. A peer can make two batches with one tag. */
+    if (count == 1) {
+        struct batch_slot *slot = batch_index_entry(log->index, digest, place);
+        slot->executed = u64_max(slot->executed, round);
+        batch_log_count_late(log, place, round);
     }
     log->newest_round = u64_max(log->newest_round, round);
     pthread_mutex_unlock(&log->lock);
@@ -136,7 +145,7 @@ bool batch_log_vouch(struct batch_log *log, struct batch_place place)
 {
     pthread_mutex_lock(&log->lock);
     struct segment *segment = batch_log_segment(log, place);
-    const bool stays = segment != NULL && !is_due(log, segment);
+    const bool stays = segment != NULL && !is_due(log, segment) && !segment->is_leaving;
     if (stays) batch_log_touch(log, segment, false);
     pthread_mutex_unlock(&log->lock);
     return stays;
@@ -168,22 +177,30 @@ static void drop_oldest(struct batch_log *log)
 }
 
 enum status batch_log_retain(struct batch_log *log,
-                             bool *ret_deleted,
+                             bool *ret_goes_on,
                              uint64_t oldest_index,
                              round_t oldest_round)
 {
-    *ret_deleted = false;
     pthread_mutex_lock(&log->lock);
     const uint32_t number = log->segments[0].number;
-    const bool spent = oldest_is_spent(log, oldest_index, oldest_round);
+    bool spent = oldest_is_spent(log, oldest_index, oldest_round);
     if (spent) drop_oldest(log);
     pthread_mutex_unlock(&log->lock);
-    if (!spent) return OK;
+    if (!spent) {
+        const enum status status = batch_log_move(log, &spent);
+
+        *ret_goes_on = status == OK;
+        if (!spent) return status == ERR_IO ? ERR_IO : OK;
+        pthread_mutex_lock(&log->lock);
+        drop_oldest(log);
+        pthread_mutex_unlock(&log->lock);
+    }
 
     char *path = segment_path(log->directory, number);
-    *ret_deleted = unlink(path) == 0;
+    batch_files_close(&log->append_files);
+    *ret_goes_on = unlink(path) == 0;
     free(path);
-    return *ret_deleted ? OK : ERR_IO;
+    return *ret_goes_on ? OK : ERR_IO;
 }
 
 /* ---- life ------------------------------------------------------------------------------------ */

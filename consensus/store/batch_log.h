@@ -16,7 +16,7 @@
  * salt, number and offset, so neither batch content nor the remains of a torn write can pose as a
  * record.
  *
- * The index holds 16 bytes per batch (digest tag, segment, offset); the rest is read from the
+ * The index holds 24 bytes per batch (digest tag, segment, offset, round); the rest is read from the
  * record. Every batch read is checked against its digest. A ring of the most recently appended
  * buffers answers most reads without the disk.
  *
@@ -28,6 +28,7 @@
 #define CONSENSUS_STORE_BATCH_LOG_H
 
 #include "common/buffer.h"
+#include "consensus/order/orderer.h"
 #include "consensus/store/meta.h"
 
 #define BATCH_LOG_SEGMENT_BYTES (128u * 1024u * 1024u)
@@ -38,7 +39,7 @@
 /* Records written by one call at the most. */
 #define BATCH_LOG_GROUP_MAX 64u
 
-/* Batches in the index at the most: 16 bytes each and half as much again of slack. A log that is
+/* Batches in the index at the most: 24 bytes each and half as much again of slack. A log that is
  * full refuses appends (ERR_FULL) until retention has deleted a segment. */
 #define BATCH_LOG_ENTRIES_MAX (1u << 22)
 
@@ -59,9 +60,14 @@ struct batch_log_options {
     uint64_t segment_bytes; /* 0: BATCH_LOG_SEGMENT_BYTES */
     size_t ring_bytes;      /* memory for recent buffers; 0: none */
     bool buffered;          /* do not try O_DIRECT (tests) */
-    /* Called for every record found at opening, in append order; may be NULL. */
+    /* Called for every record found at opening, in append order; may be NULL. A batch that was moved comes late,
+     * and after a crash maybe twice. */
     void (*found)(void *context, const struct batch_record *record);
     void *context;
+    /* Each member's numbers at a round up to which the store builds no pre-block any more. A batch with a closed number is
+     * needed only if batch_log_note_executed says so before the first batch_log_retain. */
+    const struct executed *executed;
+    uint32_t executed_count;
 };
 
 struct batch_log;
@@ -111,6 +117,9 @@ enum status batch_log_read_ahead(struct batch_log *log,
                                  struct batch_record *ret_record,
                                  const struct digest *digest);
 
+/* For the reading thread, before it sleeps: an open file keeps its space even when it is deleted. */
+void batch_log_close_files(struct batch_log *log);
+
 /* Empties the ring. Any thread. */
 void batch_log_drop_ring(struct batch_log *log);
 
@@ -128,15 +137,21 @@ void batch_log_note_executed(struct batch_log *log,
                              uint64_t index,
                              round_t round);
 
+/* After the kept pre-blocks were told at a start, of which the oldest has this round: the other closed batches were
+ * pruned, or skipped by a start from a checkpoint. */
+void batch_log_note_start(struct batch_log *log, round_t oldest_round);
+
 /* Pre-blocks below `oldest_index` are gone; `oldest_round` is the leader round of the oldest kept
  * one. Deletes at most one segment: the oldest, when it is not being written, none of its batches
  * is executed by a kept pre-block, and it was not appended to nor looked up since round
  * `oldest_round` - 4 GC_DEPTH: batches in it that were not executed by then can not be ordered any
  * more. A segment that was last written before that round is *due*: what is in it is
  * still read, but no longer found, or a peer could keep it and all behind it by naming one batch.
- * `ret_deleted` says whether one was deleted: call again then. ERR_IO. */
+ * If that segment keeps many batches that were written long after their rounds and are pruned now,
+ * its other batches are appended again, a group in each call, and then it is deleted too.
+ * `ret_goes_on` says whether anything was deleted or moved: call again then. ERR_IO. */
 enum status batch_log_retain(struct batch_log *log,
-                             bool *ret_deleted,
+                             bool *ret_goes_on,
                              uint64_t oldest_index,
                              round_t oldest_round);
 

@@ -1,4 +1,5 @@
-/* The inside of struct batch_log: batch_log.c (life, retention), batch_append.c, batch_read.c, batch_recover.c. */
+/* The inside of struct batch_log: batch_log.c (life, retention), batch_append.c, batch_move.c, batch_read.c,
+ * batch_recover.c. */
 #ifndef CONSENSUS_STORE_BATCH_LOG_INTERNAL_H
 #define CONSENSUS_STORE_BATCH_LOG_INTERNAL_H
 
@@ -12,6 +13,9 @@
 
 /* A segment's rounds after opening, until batch_log_set_rounds: taken for the newest round once that is. */
 #define ROUND_UNKNOWN UINT64_MAX
+
+/* Stands for the round that executed a batch whose number was closed at opening. */
+#define ROUND_CLOSED 1u
 
 /* Two threads: one appends and retains, one finds and reads. The lock is over what both touch; it is
  * held for look-ups, never over I/O.
@@ -32,6 +36,7 @@ struct batch_log {
     round_t newest_round; /* that was noted */
     round_t oldest_round; /* of those kept, as batch_log_retain was told */
     bool has_new_rounds;  /* one of the finished segments may have */
+    size_t scanned;       /* where batch_log_move goes on in the index */
     struct batch_ring ring;
     struct batch_log_stats stats;
     bool direct;
@@ -60,6 +65,21 @@ void batch_log_touch(struct batch_log *log, struct segment *segment, bool is_wri
 
 /* Takes a place of a digest out of the index, if it is in. Under the lock. */
 void batch_log_remove(struct batch_log *log, const struct digest *digest, struct batch_place place);
+
+/* The same, but takes the lock. */
+void batch_log_forget(struct batch_log *log, const struct digest *digest, struct batch_place place);
+
+/* The record at a place of the index, checked against its digest, in a new buffer. For the appender. */
+enum status batch_log_read_place(struct batch_log *log,
+                                 struct batch_log_item *ret_item,
+                                 struct batch_place place);
+
+/* A pre-block of this round executes the record at this place. Under the lock. */
+void batch_log_count_late(struct batch_log *log, struct batch_place place, round_t round);
+
+/* Appends some needed records of the oldest segment again, if that pays. `ret_is_empty`: it had none. ERR_IO: the log has
+ * failed. Any other error: nothing was moved. */
+enum status batch_log_move(struct batch_log *log, bool *ret_is_empty);
 
 /* Finds the place of a digest, reading through the calling thread's files: OK and the place and record, or ERR_NOT_FOUND, or the last error
  * met. */

@@ -47,8 +47,7 @@ static void free_candidates(struct candidates *candidates)
         buffer_unref(candidates->items[i].buffer);
 }
 
-/* The record at this place has rotted: the batch is not here any more. */
-static void forget(struct batch_log *log, const struct digest *digest, struct batch_place place)
+void batch_log_forget(struct batch_log *log, const struct digest *digest, struct batch_place place)
 {
     pthread_mutex_lock(&log->lock);
     batch_log_remove(log, digest, place);
@@ -100,8 +99,8 @@ static enum status read_record(struct batch_files *files,
                : ERR_CORRUPT;
 }
 
-/* Reads one whole record and checks it: ERR_NOT_FOUND when it is of another digest. */
-static enum status read_whole(struct batch_log *log,
+/* Reads one whole record and checks it: ERR_NOT_FOUND when it is of another digest. NULL stands for any. */
+static enum status read_whole(struct batch_files *files,
                               struct batch_ahead *ahead,
                               struct buffer **ret_buffer,
                               struct batch_record *ret_record,
@@ -110,9 +109,10 @@ static enum status read_whole(struct batch_log *log,
 {
     struct buffer *buffer = buffer_new((size_t)candidate->place.pages * SEGMENT_PAGE);
     struct digest root;
-    enum status status = read_record(&log->read_files, ahead, buffer->data, ret_record, candidate,
-                                     candidate->place.pages);
+    enum status status =
+        read_record(files, ahead, buffer->data, ret_record, candidate, candidate->place.pages);
 
+    if (digest == NULL) digest = &ret_record->digest;
     if (status == OK && !digest_equal(&ret_record->digest, digest)) status = ERR_NOT_FOUND;
     if (status == OK) {
         hash_pages_root(&root, buffer->data + BUFFER_BATCH, ret_record->bytes);
@@ -159,7 +159,7 @@ enum status batch_log_locate(struct batch_log *log,
             count_reads(log, 0, 1);
         }
         if (status == OK && !digest_equal(&candidate->record.digest, digest)) continue;
-        if (status == ERR_CORRUPT) forget(log, digest, candidate->place);
+        if (status == ERR_CORRUPT) batch_log_forget(log, digest, candidate->place);
         if (status != ERR_NOT_FOUND) result = status;
         if (status != OK) continue;
         *ret_place = candidate->place;
@@ -204,15 +204,27 @@ static enum status read_candidates(struct batch_log *log,
         }
         const uint64_t before = ahead == NULL ? 0 : ahead->reads;
         const enum status status =
-            read_whole(log, ahead, ret_buffer, ret_record, digest, candidate);
+            read_whole(&log->read_files, ahead, ret_buffer, ret_record, digest, candidate);
         count_reads(log, 0, ahead == NULL ? 1 : ahead->reads - before);
         if (status == OK) return OK;
-        if (status == ERR_CORRUPT) forget(log, digest, candidate->place);
+        if (status == ERR_CORRUPT) batch_log_forget(log, digest, candidate->place);
         if (status != ERR_NOT_FOUND) result = status;
     }
     return result;
 }
 
+static bool is_deleted(struct batch_log *log, const struct candidates *candidates)
+{
+    bool is_any = false;
+
+    pthread_mutex_lock(&log->lock);
+    for (size_t i = 0; i < candidates->count; i++)
+        is_any |= batch_log_segment(log, candidates->items[i].place) == NULL;
+    pthread_mutex_unlock(&log->lock);
+    return is_any;
+}
+
+/* If a segment is deleted meanwhile, the batch may have moved. */
 static enum status read_by(struct batch_log *log,
                            struct batch_ahead *ahead,
                            struct buffer **ret_buffer,
@@ -220,12 +232,25 @@ static enum status read_by(struct batch_log *log,
                            const struct digest *digest)
 {
     struct candidates candidates;
+    enum status status;
 
-    find_candidates(log, &candidates, digest);
-    const enum status status =
-        read_candidates(log, ahead, ret_buffer, ret_record, digest, &candidates);
-    free_candidates(&candidates);
+    do {
+        find_candidates(log, &candidates, digest);
+        status = read_candidates(log, ahead, ret_buffer, ret_record, digest, &candidates);
+        free_candidates(&candidates);
+    } while (status == ERR_NOT_FOUND && is_deleted(log, &candidates));
     return status;
+}
+
+enum status batch_log_read_place(struct batch_log *log,
+                                 struct batch_log_item *ret_item,
+                                 struct batch_place place)
+{
+    pthread_mutex_lock(&log->lock);
+    const struct candidate candidate = {.place = place, .segment = *batch_log_segment(log, place)};
+    pthread_mutex_unlock(&log->lock);
+    return read_whole(&log->append_files, NULL, &ret_item->buffer, &ret_item->record, NULL,
+                      &candidate);
 }
 
 enum status batch_log_read(struct batch_log *log,
@@ -242,4 +267,9 @@ enum status batch_log_read_ahead(struct batch_log *log,
                                  const struct digest *digest)
 {
     return read_by(log, &log->ahead, ret_buffer, ret_record, digest);
+}
+
+void batch_log_close_files(struct batch_log *log)
+{
+    batch_files_close(&log->read_files);
 }

@@ -220,6 +220,10 @@ static enum status recover_index(struct batch_log *log,
             break;
         }
         segment->batches++;
+        const authority_t member = batch_member(&record.id);
+        if (member < options->executed_count &&
+            !executed_is_open(&options->executed[member], record.id.number))
+            batch_index_entry(log->index, &record.digest, place)->executed = ROUND_CLOSED;
         if (options->found != NULL) options->found(options->context, &record);
     }
     const enum status walk_status = walk.status;

@@ -39,6 +39,9 @@ struct segment {
     round_t written_round;   /* the node's round when a record was written last */
     round_t used_round;      /* and when one was vouched for last; see batch_log_retain */
     bool has_new_rounds;     /* for batch_log_take_rounds */
+    uint64_t late_bytes;     /* of records that were written long after their pre-blocks' rounds, */
+    round_t late_round;      /* and the highest of those rounds */
+    bool is_leaving;         /* its needed records are being moved */
 };
 
 /* Bytes of a whole record. */

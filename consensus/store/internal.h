@@ -127,6 +127,9 @@ void storage_tell(struct storage *storage, struct store_batch *batch);
  * log what they execute. Before the threads run. */
 enum status storage_retain_start(struct storage *storage, char *ret_error);
 
+/* Each member's executed numbers at the oldest final checkpoint. Returns how many: one for each member, or none. */
+uint32_t storage_read_executed(struct storage *storage, struct executed *ret_executed);
+
 /* Notes pre-blocks that a commit made; true when there are any. */
 bool storage_retain_note(struct storage *storage, const struct store_batch *batch);
 

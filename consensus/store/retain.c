@@ -122,13 +122,17 @@ static void note_found(struct storage *storage, const struct preblock_record *re
 static void note_ends(struct storage *storage)
 {
     uint8_t key[CORE_KEY_BYTES_MAX];
+    round_t oldest = UINT64_MAX;
 
     for (namespace_t ns = 0; ns < NAMESPACES_MAX; ns++) {
+        const struct stored_chain *chain = &storage->now.chains[ns];
         const uint64_t made = store_number(storage->store, meta_key_of(key, META_PREBLOCK, ns));
 
+        if (!stored_chain_is_empty(chain)) oldest = u64_min(oldest, chain->oldest_round);
         note_hole(storage, tagged(ns, made + 1));
     }
     batch_log_note_round(storage->log, store_number(storage->store, META_ORDERING));
+    batch_log_note_start(storage->log, oldest == UINT64_MAX ? 0 : oldest);
 }
 
 enum status storage_retain_start(struct storage *storage, char *ret_error)
@@ -250,6 +254,27 @@ static round_t checkpoint_round(struct storage *storage)
         proof.quorum.count > 0)
         round = proof.checkpoint.round;
     return store_cursor_close(cursor) == OK ? round : 0;
+}
+
+uint32_t storage_read_executed(struct storage *storage, struct executed *ret_executed)
+{
+    uint8_t key[CORE_KEY_BYTES_MAX];
+    struct ordering_record record;
+    uint8_t *bytes = NULL;
+    size_t len = 0;
+    uint32_t count = 0;
+
+    if (store_get(storage->store, &bytes, &len, TABLE_ORDERING,
+                  number_key(key, checkpoint_round(storage))) == OK &&
+        ordering_record_open(&record, (struct bytes){bytes, len}) == OK &&
+        record.executed_count == storage->committee->count) {
+        struct reader reader = reader_make(record.executed.data, record.executed.len);
+
+        while (count < record.executed_count)
+            executed_decode(&ret_executed[count++], &reader);
+    }
+    free(bytes);
+    return count;
 }
 
 /* Pre-blocks from here on stay, and with them certificates and batches of their time: for who starts from a

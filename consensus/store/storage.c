@@ -246,8 +246,10 @@ static enum status storage_open_log(struct storage *storage,
                                     char *ret_error,
                                     const struct storage_options *options)
 {
+    struct executed *executed = calloc(storage->committee->count, sizeof *executed);
     char *directory = NULL;
 
+    CHECK(executed != NULL);
     CHECK(asprintf(&directory, "%s/batches", options->store.directory) > 0);
     const struct batch_log_options log_options = {
         .directory = directory,
@@ -258,9 +260,12 @@ static enum status storage_open_log(struct storage *storage,
         .ring_bytes = options->ring_bytes == 0 ? STORAGE_RING_BYTES : options->ring_bytes,
         .found = options->found,
         .context = options->context,
+        .executed = executed,
+        .executed_count = storage_read_executed(storage, executed),
     };
     const enum status status = batch_log_open(&storage->log, ret_error, &log_options);
     free(directory);
+    free(executed);
     return status;
 }
 
@@ -369,11 +374,11 @@ enum status storage_open(struct storage **ret_storage,
 
     enum status status = store_open(&storage->store, ret_error, &options->store);
     if (status == OK) status = storage_open_log(storage, ret_error, options);
+    if (status == OK) storage_load_segment_rows(storage);
     if (status == OK) status = storage_retain_start(storage, ret_error);
     if (status == OK)
         status = store_note_holes(storage->store, ret_error, storage->holes.count > 0);
     if (status == OK) {
-        storage_load_segment_rows(storage);
         storage_publish_commits(storage);
         storage_publish_appends(storage);
         status = storage_start(storage, ret_error, options->store.directory);

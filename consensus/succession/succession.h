@@ -57,7 +57,7 @@ struct carry {
 /* An epoch that has ended. */
 struct carry_source {
     size_t count;                                         /* own batches in its log */
-    uint64_t (*number_at)(const void *log, size_t place); /* in the order of the log */
+    uint64_t (*number_at)(const void *log, size_t place); /* in ascending order */
     const void *log;
     bool is_appending;               /* more are on their way into it */
     const struct executed *executed; /* the member's numbers at the end; NULL: not known yet */

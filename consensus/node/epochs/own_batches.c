@@ -7,6 +7,11 @@
  * millisecond). */
 #define OWN_BATCHES_MAX 65536u
 
+static struct batch_record *slot_at(const struct own_batches *own, size_t place)
+{
+    return &own->ring[(own->next + OWN_BATCHES_MAX - own->count + place) % OWN_BATCHES_MAX];
+}
+
 void own_batches_add(struct own_batches *own, const struct batch_record *record)
 {
     if (!record->own) return;
@@ -15,15 +20,25 @@ void own_batches_add(struct own_batches *own, const struct batch_record *record)
         own->ring = calloc(OWN_BATCHES_MAX, sizeof *own->ring);
         CHECK(own->ring != NULL);
     }
-    own->ring[own->next] = *record;
+    size_t later = 0;
+    while (later < own->count &&
+           slot_at(own, own->count - later - 1)->id.number > record->id.number)
+        later++;
+    if (later == OWN_BATCHES_MAX ||
+        (later < own->count &&
+         digest_equal(&slot_at(own, own->count - later - 1)->digest, &record->digest)))
+        return;
     own->next = (own->next + 1) % OWN_BATCHES_MAX;
     if (own->count < OWN_BATCHES_MAX) own->count++;
+    for (size_t i = 1; i <= later; i++)
+        *slot_at(own, own->count - i) = *slot_at(own, own->count - i - 1);
+    *slot_at(own, own->count - later - 1) = *record;
 }
 
 const struct batch_record *own_batches_at(const struct own_batches *own, size_t place)
 {
     CHECK(place < own->count);
-    return &own->ring[(own->next + OWN_BATCHES_MAX - own->count + place) % OWN_BATCHES_MAX];
+    return slot_at(own, place);
 }
 
 void own_batches_close(struct own_batches *own)

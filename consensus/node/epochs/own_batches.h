@@ -1,4 +1,5 @@
-/* This member's newest batches in one epoch's log, in the order of the log. */
+/* This member's newest batches in one epoch's log, each once and in the order of their numbers. The log may move a batch,
+ * but carry-over needs the same order after every start. */
 #ifndef CONSENSUS_NODE_EPOCHS_OWN_BATCHES_H
 #define CONSENSUS_NODE_EPOCHS_OWN_BATCHES_H
 

@@ -1,8 +1,11 @@
 /* Goal: a pre-block comes out as the message that protobuf reads, with nothing unverified in it; forgetting takes
  * what it should and no more. Method: a real storage thread with a small made-up history, decoded by generated
  * code. */
+#include <glob.h>
+#include <limits.h>
 #include <stdlib.h>
 #include <time.h>
+#include <unistd.h>
 
 #include "common/config/config.h"
 #include "common/format/codec.h"
@@ -602,6 +605,47 @@ static void a_renewed_batch_keeps_its_segment(void **state)
     fixture_close(&fixture);
 }
 
+static bool has_deleted_segment_open(void)
+{
+    bool has = false;
+    glob_t found;
+
+    assert_int_equal(glob("/proc/self/fd/*", 0, NULL, &found), 0);
+    for (size_t i = 0; i < found.gl_pathc; i++) {
+        char path[PATH_MAX] = "";
+
+        has |= readlink(found.gl_pathv[i], path, sizeof path - 1) > 0 &&
+               strstr(path, "/batches/") != NULL && strstr(path, "(deleted)") != NULL;
+    }
+    globfree(&found);
+    return has;
+}
+
+/* After the restart, the batch comes from its file. */
+static void a_segment_that_was_read_frees_its_space(void **state)
+{
+    (void)state;
+    struct fixture fixture = fixture_open();
+    struct batch_log_item read = world_batch(0, fixture_batch_bytes(0));
+    struct storage_stats stats;
+
+    for (uint64_t i = 0; i < 60; i++)
+        fixture_append(&fixture, i);
+    reach_round(&fixture, 1000);
+    fixture_restart(&fixture);
+    assert_true(storage_submit_read(fixture.client, &read.record.digest, NULL));
+    assert_int_equal(fixture_take_status(fixture.client), OK);
+    storage_get_stats(fixture.storage, &stats);
+    sweep(&fixture, 1);
+    wait_for_segments(&fixture, stats.log.segments);
+    for (int waited_ms = 0; has_deleted_segment_open(); waited_ms++) {
+        assert_true(waited_ms < 30000);
+        (void)nanosleep(&(struct timespec){.tv_nsec = 1000000}, NULL);
+    }
+    buffer_unref(read.buffer);
+    fixture_close(&fixture);
+}
+
 static void a_clean_stop_without_syncs_survives_a_reboot(void **state)
 {
     (void)state;
@@ -634,6 +678,7 @@ int main(void)
         cmocka_unit_test(empty_rounds_leave_no_certificates),
         cmocka_unit_test(a_restart_does_not_postpone_freeing),
         cmocka_unit_test(a_renewed_batch_keeps_its_segment),
+        cmocka_unit_test(a_segment_that_was_read_frees_its_space),
         cmocka_unit_test(a_clean_stop_without_syncs_survives_a_reboot),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
