@@ -18,6 +18,9 @@
 #define META_BYTES_PER_ROUND     (MEMBERS_MAX * KIB)
 #define META_ROUNDS_PER_PREBLOCK 16u
 
+/* Not counted: it is at most 0.2 % of a real segment, but up to 6 % of a simulated one. */
+#define SEGMENT_HEADER_BYTES (4 * KIB)
+
 static uint64_t fullest_percent;
 
 /* ---- what is held for a rollup --------------------------------------------------------------- */
@@ -127,15 +130,39 @@ static void count_file(void *argument, const char *path, uint64_t size)
 
     if (strstr(path, "/meta") != NULL)
         usage->meta += size;
+    else if (strstr(path, "/batches/") != NULL)
+        usage->payload += u64_minus(size, SEGMENT_HEADER_BYTES);
     else if (strcmp(path, DATA_DIRECTORY "/reserve") != 0)
         usage->payload += size;
+}
+
+struct named_files {
+    struct sim_host *host;
+    uint64_t bytes;
+};
+
+static void add_named(void *argument, const char *path, uint64_t size)
+{
+    struct named_files *files = argument;
+
+    (void)size;
+    files->bytes += sim_disk_used(files->host, path);
+}
+
+/* Of files that are deleted but still open. */
+static uint64_t nameless_bytes(struct sim_host *host)
+{
+    struct named_files files = {host, 0};
+
+    sim_disk_walk(host, "/", add_named, &files);
+    return sim_disk_used(host, "/") - files.bytes;
 }
 
 static uint64_t percent_of_bound(struct usage *ret_used, const struct machine *machine)
 {
     const struct usage bound = bound_of(machine);
 
-    *ret_used = (struct usage){0};
+    *ret_used = (struct usage){.payload = nameless_bytes(machine->host)};
     sim_disk_walk(machine->host, DATA_DIRECTORY, count_file, ret_used);
     return u64_max(100 * ret_used->payload / bound.payload, 100 * ret_used->meta / bound.meta);
 }
@@ -156,6 +183,7 @@ static void check_directory(const struct machine *machine, uint64_t since)
     fullest_percent = u64_max(fullest_percent, percent);
     if (percent <= 100) return;
     sim_disk_walk(machine->host, DATA_DIRECTORY, note_file, NULL);
+    note_file(NULL, "deleted but open", nameless_bytes(machine->host));
     sim_fail("disk: %s has %" PRIu64 " KiB of payload and %" PRIu64
              " KiB of metadata, and its flags allow %" PRIu64 " and %" PRIu64,
              machine->name, used.payload / KIB, used.meta / KIB, bound_of(machine).payload / KIB,
