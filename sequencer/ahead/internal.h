@@ -44,7 +44,9 @@ struct ahead_recording {
     bool is_asked; /* for this run */
     uint64_t index_before;
     struct log_change malformed_logged;
-    bool is_anchored; /* the stored outcomes were compared with the rollup */
+    struct log_change fault_minute;
+    uint32_t faults_logged; /* in that minute */
+    bool is_anchored;       /* the stored outcomes were compared with the rollup */
     struct consensus_stream *anchor_stream;
     struct digest anchor;
     uint64_t anchor_us; /* no state is served before the members answer, or before this; else 0 */

@@ -1,5 +1,9 @@
 /* Moves the outcomes of each run into the history, and answers queries. docs/operate/sequencer.md#the-data-directory. */
+#include <inttypes.h>
+
 #include "sequencer/ahead/internal.h"
+
+#define FAULT_LINES_MAX 20u /* in a minute */
 
 static uint64_t read_number(const struct durable *durable, const char *path)
 {
@@ -112,12 +116,35 @@ static void add_call(const struct run *run, const struct outcome *outcome)
                                      admitted_ms);
 }
 
+/* For the application's author. Any user may be able to cause a fault, so the lines have a limit. */
+static void log_fault(struct ahead_recording *recording, const struct outcome *outcome)
+{
+    struct bytes entries = outcome->entries, reason = text_view("");
+    struct outcome_entry entry;
+
+    if (outcome->status != OUTCOME_FAILED || outcome->cause < OUTCOME_CAUSE_TRAP ||
+        outcome->cause > OUTCOME_CAUSE_STACK_LIMIT)
+        return;
+    if (log_changed(&recording->fault_minute, local_time_now().monotonic / 60000))
+        recording->faults_logged = 0;
+    if (recording->faults_logged == FAULT_LINES_MAX) return;
+    while (outcome_next_entry(&entry, &entries))
+        if (entry.tag == OUTCOME_REASON) reason = entry.bytes;
+    log_info("application: %s in pre-block %" PRIu64 " (%s)%s%.*s",
+             outcome_cause_name(outcome->cause), outcome->preblock,
+             outcome_kind_name(outcome->kind), reason.len > 0 ? ": " : "", (int)reason.len,
+             reason.data);
+    if (++recording->faults_logged == FAULT_LINES_MAX)
+        log_info("application: further faults of this minute are only in their outcomes");
+}
+
 static void add_outcome(void *context, const struct outcome *outcome, bool is_forced)
 {
     const struct run *run = context;
     struct ahead_recording *recording = run->recording;
 
     if (takes_calls(recording)) add_call(run, outcome);
+    log_fault(recording, outcome);
     outcomes_add(recording->outcomes, outcome, is_forced);
     verified_remove(&recording->verified, &outcome->hash);
 }
