@@ -109,7 +109,7 @@ if [ -z "$kernel_file$wrapper" ]; then
     done
 fi
 [ -z "$application" ] || rm -f "$kept"/runtime_*.o # STEP_LIMIT may have changed
-for name in ${application:+calls entry fees journal records report runtime sandbox spent}; do
+for name in ${application:+calls entry fault fees heap journal records report runtime sandbox spent}; do
     compile "$kernel/runtime/$name.c" "runtime_$name.o" $warnings "$@"
 done
 inner=
@@ -127,7 +127,7 @@ if [ -n "$application" ]; then
     compile "$kernel/runtime/variables.c" variables_begin.o -fno-lto
     if [ "${application%.a}" = "$application" ]; then
         rm -f "$kept/application.o"
-        compile "$application" application.o -fno-lto -Wall -Wextra "$@"
+        compile "$application" application.o -fno-lto -Wall -Wextra "-fmacro-prefix-map=${application%/*}/=" "$@"
     elif [ "$(llvm-ar p "$application" 2>&- | head -c 2)" = BC ]; then
         wasm-ld --relocatable --whole-archive "$application" -o "$work/application.o"
         objects="$objects $work/application.o"
@@ -211,7 +211,8 @@ WAT
 
 # The stack comes first, so that running out of it traps instead of eating data; so no object is in the lowest
 # KiB, which wasm-opt is told (it may then fold small offsets).
-wasm-ld --no-entry --gc-sections --stack-first --strip-all --lto-O2 $small_link $memory $objects -o "$work/linked.wasm"
+link() { wasm-ld --no-entry --gc-sections --stack-first --lto-O2 $small_link $memory $objects "$@"; }
+link --strip-all -o "$work/linked.wasm"
 is_mvp "$work/linked.wasm" 2>/dev/null || lower_to_mvp "$work/linked.wasm"
 # Conversions of floats pass here, so that the check below can name the problem.
 wasm-opt -Oz --mvp-features --enable-nontrapping-float-to-int --low-memory-unused --converge $small_passes \
@@ -223,11 +224,14 @@ if [ -n "$application" ]; then
         --dce --vacuum "$work/kernel.wasm" -o "$work/kernel.wasm"
 fi
 # What an application may bring: engines refuse the one, and INT_MIN / -1 stops every node of the rollup.
-wasm-objdump -d "$work/kernel.wasm" | awk '
-    /\| .*f(32|64)/ { problem = "floating point" }
-    /div_s/ && last !~ /const/ { problem = "a signed division by a variable: divide unsigned numbers" }
+if ! wasm-objdump -d "$work/kernel.wasm" | awk '
+    /\| .*f(32|64)/ || /div_s/ && last !~ /const/ { found = 1 }
     { last = $0 }
-    END { if (problem) print "the kernel has " problem; exit problem != "" }' >&2
+    END { exit found }'; then
+    link --no-demangle -o "$work/named.wasm"
+    python3 scripts/kernel_refusal.py "$work/named.wasm" >&2
+    exit 1
+fi
 is_mvp "$work/kernel.wasm"
 mv "$work/kernel.wasm" "$output"
 keep_built

@@ -6,6 +6,8 @@ sandbox.entry can reach, except the other exports named sandbox.*, and changes t
 
 - A run of instructions subtracts its length from $steps. Function entries and loop heads stop if $steps is negative.
 - `unreachable`, a division by zero and a call through a null pointer stop instead of trapping.
+- The instructions that lead straight to `unreachable` are free. So the message of a check costs nothing while it holds.
+- `memory.grow` and `memory.size` become calls of the exports sandbox.memory_grow and sandbox.memory_size.
 - A call that can recurse adds the size of the caller's frame to $depth. That, and the stack pointer, have a limit.
 - To stop, a function sets $cause and returns. Every caller tests $cause, and returns too.
 - They have a stack of their own, which is cleared after each callback. Boundary functions run on the kernel's stack.
@@ -15,10 +17,12 @@ It works on the output of wasm2wat, which has one instruction on a line."""
 import re
 import subprocess
 import sys
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 
-# enum outcome_cause
-CAUSES = {"trap": 2, "step_limit": 3, "stack_limit": 4}
+# enum outcome_cause, and STOP_* of sandbox.c
+CAUSES = {"trap": 2, "step_limit": 3, "stack_limit": 4, "division": 5, "null_call": 6}
+
+CONTROL = ("block", "loop", "if", "else", "end", "br", "br_if", "br_table", "return", "unreachable")
 
 # enum journal_access
 NO_STORAGE, READS, WRITES = range(3)
@@ -55,6 +59,26 @@ class Function:
 
     def calls_indirectly(self) -> bool:
         return any(line.startswith("call_indirect") for line in self.body)
+
+    def failing_lines(self) -> set[int]:
+        """Those from which no branch leads past the next `unreachable`. Each runs at most once in a frame."""
+        found = set()
+        is_failing = False
+        for index, line in reversed(list(enumerate(self.body))):
+            if line.split()[0] in CONTROL:
+                is_failing = line == "unreachable"
+            elif is_failing:
+                found.add(index)
+        return found
+
+    def without_failing_lines(self) -> "Function":
+        failing = self.failing_lines()
+        kept = [line for index, line in enumerate(self.body) if index not in failing]
+        return Function(self.signature, self.locals, kept)
+
+    def frame_bytes(self) -> int:
+        values = len(re.findall(r"i(?:32|64)", self.signature + self.locals))
+        return FRAME_BYTES + LOCAL_BYTES * values + INSTRUCTION_BYTES * len(self.body)
 
 
 @dataclass
@@ -154,6 +178,13 @@ class Meter:
         self.copied = reach(module, {module.boundary["entry"]}, module.table)
         self.reached = {name: reach(module, {name}, module.table) for name in self.copied}
 
+        # A panic formats through the table, so every function that can panic would seem to recurse.
+        usual = replace(module, functions={name: function.without_failing_lines()
+                                           for name, function in module.functions.items()})
+        self.usually_reached = {name: reach(usual, {name}, module.table) for name in self.copied}
+        self.usual_callees = {name: usual.functions[name].callees(module.table) for name in self.copied}
+        self.chains: dict[str, int] = {}
+
         # The copies get the second half of the table, unless only they use it.
         exported = set(re.findall(r"\$f\d+", " ".join(line for line in module.rest if line.startswith("(export"))))
         exported |= {callee for export, name in module.boundary.items() if export != "entry"
@@ -169,34 +200,44 @@ class Meter:
         access = READS if name in READING else WRITES if "store_" in name else NO_STORAGE
         return [f"i32.const {access}", f"call {outside(self.module.boundary['host_call'])}"]
 
-    def call(self, caller: str, targets: list[str], instruction: list[str]) -> list[str]:
-        if not any(caller in self.reached.get(target, ()) for target in targets):
+    def chain_bytes(self, name: str) -> int:
+        """Of the function's frame, and of the longest chain of callers that have added nothing to $depth."""
+        if name not in self.chains:
+            callers = [caller for caller in self.copied
+                       if name in self.usual_callees[caller] and caller not in self.usually_reached[name]]
+            longest = max(map(self.chain_bytes, callers), default=0)
+            self.chains[name] = self.module.functions[name].frame_bytes() + longest
+        return self.chains[name]
+
+    def call(self, caller: str, targets: list[str], instruction: list[str], is_failing: bool) -> list[str]:
+        reached = self.reached if is_failing else self.usually_reached
+        if not any(caller in reached.get(target, ()) for target in targets):
             return instruction + CHECK_CAUSE
-        function = self.module.functions[caller]
-        frame = FRAME_BYTES + LOCAL_BYTES * len(re.findall(r"i(?:32|64)", function.signature + function.locals))
-        frame += INSTRUCTION_BYTES * len(function.body)
+        frame = self.chain_bytes(caller) if is_failing else self.module.functions[caller].frame_bytes()
         before, after = add_to("$depth", "i32", frame), add_to("$depth", "i32", -frame)
         return before + CHECK_DEPTH + instruction + CHECK_CAUSE + after
 
-    def instruction(self, name: str, line: str, previous: str) -> list[str]:
+    def instruction(self, name: str, line: str, previous: str, is_failing: bool) -> list[str]:
         word, _, operand = line.partition(" ")
+        if word in ("memory.grow", "memory.size"):
+            return ["call " + outside(self.module.boundary[word.replace(".", "_")])]
         if word == "call" and operand in self.module.imports:
             called = self.module.imports[operand][1]
             return self.host_call(called) + ["call " + reported(operand) if called in WRITING else line]
         if word == "call" and operand in self.boundary:
             return ["call " + outside(operand)]
         if word == "call" and operand in self.copied:
-            return self.call(name, [operand], ["call " + metered(operand)])
+            return self.call(name, [operand], ["call " + metered(operand)], is_failing)
         if word == "call_indirect":
             check = ["local.tee $i32", "i32.const 1", "i32.sub", f"i32.const {len(self.module.table)}", "i32.ge_u",
-                     "br_if $trap"]
+                     "br_if $null_call"]
             index = ["local.get $i32", f"i32.const {self.table_offset}", "i32.add"]
-            return self.call(name, self.module.table, check + index + [line])
+            return self.call(name, self.module.table, check + index + [line], is_failing)
         if word == "unreachable":
             return ["br $trap"]
         if re.fullmatch(r"i\d+\.(div|rem)_[su]", word) and not re.fullmatch(r"i\d+\.const -?[1-9]\d*", previous):
             kind = word[:3]
-            return [f"local.tee ${kind}", f"{kind}.eqz", "br_if $trap", f"local.get ${kind}", line]
+            return [f"local.tee ${kind}", f"{kind}.eqz", "br_if $division", f"local.get ${kind}", line]
         if line == f"global.set {STACK_POINTER}":
             return [line] + check_stack(self.stack_top)
         return [line]
@@ -205,16 +246,18 @@ class Meter:
         """A run begins where a branch can arrive. One that is left early still costs its whole length."""
         output: list[str] = []
         run: list[str] = []
-        check = CHECK_STEPS
-        lines = self.module.functions[name].body
+        check, price = CHECK_STEPS, 0
+        lines, failing = self.module.functions[name].body, self.module.functions[name].failing_lines()
         for index, line in enumerate(lines):
-            run += self.instruction(name, line, lines[index - 1])
+            written = self.instruction(name, line, lines[index - 1], index in failing)
+            run += written
+            price += 0 if index in failing else len(written)
             word = line.split()[0]
             if word in ("loop", "else", "end") or index == len(lines) - 1:
-                if len(run) > 1 or check:
-                    output += add_to("$steps", "i64", -len(run) - COUNTING_STEPS) + check
+                if price > 1 or check:
+                    output += add_to("$steps", "i64", -price - COUNTING_STEPS) + check
                 output += run
-                run, check = [], CHECK_STEPS if word == "loop" else []
+                run, check, price = [], CHECK_STEPS if word == "loop" else [], 0
         return output
 
     def copy(self, name: str) -> str:
@@ -284,7 +327,9 @@ def write(module: Module) -> str:
     table, pages = meter.table(), meter.stack_top // PAGE_BYTES + 1
     fields = [f'(import "{source}" "{name}" (func {function} {kind}))'
               for function, (source, name, kind) in module.imports.items() if source != "sandbox"]
-    fields += [f"(memory {pages} {pages})", f"(table {len(table) + 1} {len(table) + 1} funcref)", *module.rest]
+    grows = any(line == "memory.grow" for name in meter.copied for line in module.functions[name].body)
+    fields += [f"(memory {pages})" if grows else f"(memory {pages} {pages})"]
+    fields += [f"(table {len(table) + 1} {len(table) + 1} funcref)", *module.rest]
     fields += [f"(elem (i32.const 1) func {' '.join(table)})", "(global $steps (mut i64) (i64.const 0))"]
     fields += [f"(global ${name} (mut i32) (i32.const 0))" for name in ("cause", "depth", "stack_low", "kernel_stack")]
     fields += [define(function, meter.generated(name))

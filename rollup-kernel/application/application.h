@@ -18,7 +18,7 @@
  *   variables       static ones, and 64 KiB of stack. Every callback finds them as `init` left them: what is to last goes
  *                   into the state
  *   a trap          (a failed CHECK, memory out of bounds, a division by 0, too deep a stack) undoes the transaction, which
- *                   is counted in /fault/skipped, and costs no other one
+ *                   is counted in /fault/skipped, and costs no other one. The outcome's reason says what happened
  *   steps           are counted, and a callback that exceeds the limit fails like one that traps (docs/build/kernel.md#work-limits).
  *                   INT_MIN / -1 stops every node of the rollup: divide unsigned numbers
  *

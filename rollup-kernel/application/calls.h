@@ -28,7 +28,11 @@ _Noreturn static inline void dsn_fail(const char *reason)
     const struct bytes text = text_view(reason);
 
     dsn_set_failure(text.data, (uint32_t)text.len);
+#ifdef __wasm__
+    __builtin_trap(); /* the caller would pay for a second text */
+#else
     check_failed(__FILE__, __LINE__, reason);
+#endif
 }
 
 static inline void dsn_require(bool condition, const char *reason)

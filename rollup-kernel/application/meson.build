@@ -6,7 +6,7 @@ sdk_directory = 'lib/dsn/sdk'
 # What kernel/runtime needs natively: all of it except the sandbox, and wallets without cryptography.
 runtime_native_sources = files('../kernel/runtime/calls.c', '../kernel/runtime/entry.c', '../kernel/runtime/fees.c',
   '../kernel/runtime/journal.c', '../kernel/runtime/report.c', '../kernel/runtime/runtime.c', '../kernel/runtime/spent.c',
-  '../../tests/application/sandbox.c', '../../tests/application/wallets.c')
+  '../../tests/application/sandbox.c', '../../tests/application/wallets.c', '../kernel/runtime/fault.c')
 
 # Authors link this into their applications' tests, so it is built without DSN's own tests too.
 application_testing = static_library('application_testing', '../../tests/application/testing.c',

@@ -8,6 +8,7 @@
 #include "rollup-kernel/kernel/host.h"
 #include "rollup-kernel/kernel/inbox.h"
 #include "rollup-kernel/kernel/results.h"
+#include "rollup-kernel/kernel/runtime/fault.h"
 #include "rollup-kernel/kernel/storage.h"
 #include "rollup-kernel/kernel/upgrade.h"
 #include "rollup-kernel/kernel/work.h"
@@ -22,9 +23,13 @@ static bool is_applying;
 
 _Noreturn void check_failed(const char *file, int line, const char *condition)
 {
+#ifdef APPLICATION_SANDBOX
+    fault_set_at(file, line, condition);
+#else
     (void)file;
     (void)line;
     (void)condition;
+#endif
     __builtin_trap();
 }
 

@@ -3,6 +3,7 @@
 #include <setjmp.h>
 #include <stdlib.h>
 
+#include "rollup-kernel/kernel/runtime/fault.h"
 #include "rollup-kernel/kernel/runtime/journal.h"
 #include "rollup-kernel/kernel/runtime/sandbox.h"
 
@@ -44,6 +45,7 @@ struct sandbox_result sandbox_run(const struct callback *callback, uint32_t step
 {
     (void)steps_max;
     dsn_journal_host_call(JOURNAL_WRITES); /* native code does not announce its host calls */
+    fault_clear();
     reset_variables();
     if (setjmp(trap) != 0) return (struct sandbox_result){.cause = OUTCOME_CAUSE_TRAP};
     is_running = true;

@@ -6,6 +6,7 @@
 #include "rollup-kernel/host/durable.h"
 #include "rollup-kernel/kernel/apps/outbox.h"
 #include "rollup-kernel/kernel/host.h"
+#include "rollup-kernel/kernel/runtime/fault.h"
 #include "rollup-kernel/kernel/runtime/runtime.h"
 #include "rollup-kernel/kernel/storage.h"
 #include "rollup-kernel/kernel/withdrawals.h"
@@ -145,6 +146,7 @@ void check_failed(const char *file, int line, const char *condition)
 
     memcpy(earlier, trapped, sizeof earlier);
     snprintf(trapped, sizeof trapped, "%s:%d: the last trap: %s\n", file, line, condition);
+    fault_set_at(file, line, condition);
     sandbox_trap();
     fprintf(stderr, "%s%s:%d: check failed: %s\n", earlier, file, line, condition);
     exit(EXIT_FAILURE);

@@ -141,6 +141,26 @@ static void use_secret(uint32_t number)
         i = i + 1;
 }
 
+/* Each new page must be zeros, although every call leaves something there. */
+static void use_heap(uint32_t pages)
+{
+#ifdef __wasm__
+    const size_t size = __builtin_wasm_memory_size(0), first = __builtin_wasm_memory_grow(0, pages);
+
+    if (first == SIZE_MAX) __builtin_trap();
+    CHECK(first == size && __builtin_wasm_memory_size(0) == size + pages);
+    for (uintptr_t at = first << 16; at < (first + pages) << 16; at += 4369) {
+        volatile uint8_t *byte = (uint8_t *)at; /* NOLINT(performance-no-int-to-ptr) */
+
+        CHECK(*byte == 0);
+        *byte = 1;
+    }
+    state_put_u64("heap", NO_KEY, first);
+#else
+    (void)pages;
+#endif
+}
+
 static void act(struct bytes *action, const struct dsn_call *call)
 {
     static const char raw[] = "/stage/app/runs";
@@ -162,6 +182,7 @@ static void act(struct bytes *action, const struct dsn_call *call)
     if (dsn_take(&is, "fail")) dsn_fail("on purpose");
     if (dsn_take(&is, "check")) CHECK(number == 1);
     if (dsn_take(&is, "divide")) sink = 100 / number;
+    if (dsn_take(&is, "heap")) use_heap(number);
     if (dsn_take(&is, "null")) indirect = NULL;
     if (dsn_take(&is, "recurse")) sink = recurse(number);
     if (dsn_take(&is, "nest")) nest(number);

@@ -1,6 +1,7 @@
 /* Goal: the rules of docs/build/calls.md, and the limits of docs/build/kernel.md#work-limits. Method: the compiled
  * kernel of calls_application.c. Each test ends by comparing a sequencer's state with that of L1. */
 #include <stdio.h>
+#include <stdlib.h>
 
 #include "tests/kernel/calls_rig.h"
 #include "tests/kernel/native.h"
@@ -135,6 +136,46 @@ static void every_failure_undoes_all_writes_and_pays(void **state)
     assert_outcome(outcome, "applied", "none");
     assert_int_equal(count_entries(outcome, OUTCOME_WITHDRAWAL, NULL), 1);
     assert_int_equal(calls_number("/state/app/many/27"), 1);
+    calls_end();
+}
+
+static void a_trap_says_what_happened(void **state)
+{
+    static const char *const cases[][2] = {
+        {"divide 0", "division by zero"},
+        {"null 0 recurse 1", "a call through a null or invalid pointer"},
+        {"heap 200 heap 57", "the heap is full: a callback has 16 MiB"},
+        {"read 4000000000", "an access out of bounds, a call through a pointer of the wrong type, "
+                            "or an invalid state name"},
+    };
+    struct outcome_entry entry;
+    char reason[OUTCOME_REASON_BYTES_MAX + 1] = "";
+
+    (void)state;
+    calls_begin();
+    struct bytes entries = calls_run("check 0")->entries;
+    while (outcome_next_entry(&entry, &entries))
+        if (entry.tag == OUTCOME_REASON) memcpy(reason, entry.bytes.data, entry.bytes.len);
+    char *rest = reason + strlen("calls_application.c:");
+    assert_memory_equal(reason, "calls_application.c:", (size_t)(rest - reason));
+    assert_true(strtoul(rest, &rest, 10) > 100);
+    assert_string_equal(rest, ": number == 1");
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++)
+        assert_int_equal(count_entries(calls_run(cases[i][0]), OUTCOME_REASON, cases[i][1]), 1);
+    calls_end();
+}
+
+/* calls_end compares with a rollup that runs all of these in one run. */
+static void a_callback_finds_an_empty_heap(void **state)
+{
+    (void)state;
+    calls_begin();
+    const uint64_t steps = calls_run("heap 2 heap 1")->steps;
+    assert_outcome(calls_outcome(0), "applied", "none");
+    assert_outcome(calls_run("heap 256"), "applied", "none");
+    assert_outcome(calls_run("heap 5 fail 0"), "failed", "application");
+    assert_int_equal(calls_run("heap 2 heap 1")->steps, steps);
+    assert_in_range(calls_run("heap 2 heap 2")->steps - steps, 40000, 45000);
     calls_end();
 }
 
@@ -577,6 +618,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_call_runs_reports_and_pays),
         cmocka_unit_test(every_failure_undoes_all_writes_and_pays),
+        cmocka_unit_test(a_trap_says_what_happened),
+        cmocka_unit_test(a_callback_finds_an_empty_heap),
         cmocka_unit_test(a_trap_of_the_engine_spends_the_call_and_costs_no_other),
         cmocka_unit_test(a_failed_call_of_the_earlier_format_spends_its_nonce),
         cmocka_unit_test(stored_calls_and_records_match_the_golden_file),

@@ -1,12 +1,18 @@
 #include "rollup-kernel/kernel/runtime/report.h"
 
 #include "rollup-kernel/kernel/dsn_kernel.h"
+#include "rollup-kernel/kernel/runtime/fault.h"
 
 #define ENTRY_HEAD_BYTES 3u
 #define NAME_BYTES_MAX   32u
 
 /* The reason and the mark of truncation always fit. */
 #define RESERVED_BYTES (2 * ENTRY_HEAD_BYTES + OUTCOME_REASON_BYTES_MAX)
+
+/* The sandbox explains every other trap. */
+#define ENGINE_TRAP                                                                             \
+    "an access out of bounds, a call through a pointer of the wrong type, or an invalid state " \
+    "name"
 
 static struct outcome outcome;
 static uint8_t entries[OUTCOME_BYTES_MAX - OUTCOME_HEAD_BYTES];
@@ -67,6 +73,8 @@ struct sandbox_result report_run(const struct callback *callback, uint32_t steps
     if (has_failed && (result.cause == OUTCOME_CAUSE_TRAP || result.cause == OUTCOME_CAUSE_NONE))
         result.cause = OUTCOME_CAUSE_APPLICATION;
     if (result.cause != OUTCOME_CAUSE_APPLICATION) failure_len = 0;
+    if (result.cause == OUTCOME_CAUSE_TRAP)
+        dsn_set_failure(fault_text().data, (uint32_t)fault_text().len);
     return result;
 }
 
@@ -111,6 +119,7 @@ void report_end(enum outcome_status status, enum outcome_cause cause, struct byt
 {
     outcome.status = status;
     outcome.cause = cause;
+    if (cause == OUTCOME_CAUSE_TRAP && reason.len == 0) reason = text_view(ENGINE_TRAP);
     if (reason.len > 0) append(OUTCOME_REASON, reason, NO_KEY);
 }
 

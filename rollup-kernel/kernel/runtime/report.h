@@ -18,7 +18,7 @@ void report_add(enum outcome_tag tag, struct bytes first, struct bytes second);
 /* sandbox_run, with the cause `application` if the callback called dsn_fail. */
 struct sandbox_result report_run(const struct callback *callback, uint32_t steps_max);
 
-/* Of the last callback; empty unless it called dsn_fail. */
+/* Of the last callback; empty unless it called dsn_fail or trapped. */
 struct bytes report_reason(void);
 
 /* Removes the entries that callbacks added: all of them, or all except debug lines. */

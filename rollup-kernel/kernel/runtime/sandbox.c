@@ -1,8 +1,12 @@
 #include "rollup-kernel/kernel/runtime/sandbox.h"
 
+#include "rollup-kernel/kernel/runtime/fault.h"
+#include "rollup-kernel/kernel/runtime/heap.h"
 #include "rollup-kernel/kernel/work.h"
 
-/* Calls the metered copy of dsn_sandbox_entry, and returns an enum outcome_cause. */
+/* Calls the metered copy of dsn_sandbox_entry, and returns an enum outcome_cause or one of the two traps. */
+#define STOP_DIVISION  5u
+#define STOP_NULL_CALL 6u
 uint32_t enter(const struct callback *callback, uint32_t steps_max) SANDBOX_GENERATED(enter);
 
 /* Negative if the callback went beyond its limit. */
@@ -54,10 +58,23 @@ static void restore_variables(void)
     copy_words(zeros_begin, heap_base + data, words_between(zeros_begin, zeros_end));
 }
 
+static enum outcome_cause explain(uint32_t stop)
+{
+    if (stop == STOP_DIVISION)
+        fault_set("division by zero");
+    else if (stop == STOP_NULL_CALL)
+        fault_set("a call through a null or invalid pointer");
+    else if (stop != OUTCOME_CAUSE_TRAP)
+        return stop;
+    else if (fault_text().len == 0)
+        fault_set("the application aborted without a message");
+    return OUTCOME_CAUSE_TRAP;
+}
+
 static struct sandbox_result run_metered(const struct callback *callback, uint32_t steps_max)
 {
     const uint64_t work_before = work_used();
-    const enum outcome_cause cause = enter(callback, steps_max);
+    const enum outcome_cause cause = explain(enter(callback, steps_max));
     const int64_t left = steps_left();
     const struct sandbox_result result = {left < 0 ? OUTCOME_CAUSE_STEP_LIMIT : cause,
                                           steps_max - (left < 0 ? 0 : (uint32_t)left)};
@@ -71,13 +88,17 @@ void sandbox_open(struct bytes parameters)
 {
     const struct callback init = {.kind = CALLBACK_INIT, .data = parameters};
 
+    heap_open();
     if (application.init != NULL) init_failure = run_metered(&init, SANDBOX_STEPS_MAX).cause;
     save_variables();
+    heap_save();
 }
 
 struct sandbox_result sandbox_run(const struct callback *callback, uint32_t steps_max)
 {
     if (init_failure != OUTCOME_CAUSE_NONE) return (struct sandbox_result){init_failure, 0};
+    fault_clear();
     restore_variables();
+    heap_restore();
     return run_metered(callback, steps_max);
 }

@@ -5,8 +5,8 @@
  * sees no trap, and the run goes on. An access out of bounds still traps the engine (apply.h).
  *
  * Results and steps must not depend on where runs end, or on what a sequencer records or skips. Three rules ensure that. Every
- * callback starts with the variables that `init` left. It has a stack of its own, which starts as zeros. Code that reads other
- * state of the run is a SANDBOX_BOUNDARY, which has fixed prices and runs on the kernel's stack.
+ * callback starts with the variables and the heap (heap.h) that `init` left. It has a stack of its own, which starts as zeros. Code
+ * that reads other state of the run is a SANDBOX_BOUNDARY, which has fixed prices and runs on the kernel's stack.
  *
  * tests/application/sandbox.c implements this header natively, without steps. */
 #ifndef KERNEL_RUNTIME_SANDBOX_H
@@ -43,7 +43,7 @@ struct callback {
 };
 
 struct sandbox_result {
-    enum outcome_cause cause; /* NONE, TRAP, STEP_LIMIT or STACK_LIMIT */
+    enum outcome_cause cause; /* NONE, TRAP (fault.h has its text), STEP_LIMIT or STACK_LIMIT */
     uint32_t steps;
 };
 
