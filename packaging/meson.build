@@ -8,6 +8,7 @@ install_data('../clients/python/dsn/proof.py', rename: 'verify_proof.py', instal
 # The manual links to these files beside the code.
 foreach folder : ['clients/grpc', 'common/format', 'consensus', 'consensus/compat', 'consensus/core', 'consensus/store', 'devnet',
     'packaging/helm/dsn-node', 'rollup-kernel', 'rollup-kernel/host/wrap', 'rollup-kernel/kernel', 'rollup-kernel/kernel/wrapper',
+    'rollup-kernel/rust',
     'scripts', 'sequencer/ahead', 'sequencer/plan', 'tests', 'tests/bench', 'tests/cluster', 'tests/compat', 'tests/fuzz',
     'tests/kernel/wrap', 'tests/octez', 'tests/sim', 'tests/system', 'tests/system/rollups', 'tests/system/world', 'model']
   install_data('..' / folder / 'README.md', install_dir: get_option('datadir') / 'doc/dsn' / folder)

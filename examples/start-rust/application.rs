@@ -1,5 +1,4 @@
 //! Counts transactions, and adds up their bytes.
-#![cfg_attr(target_arch = "wasm32", no_std)]
 
 use dsn::{state, Application, Context};
 

@@ -8,7 +8,8 @@ foreach folder : ['common/format', 'common/wallet', 'common/wrapped', 'rollup-ke
     exclude_directories: ['build', 'target', 'page/node_modules'])
 endforeach
 install_data('../../scripts/build_kernel.sh', '../../scripts/kernel_curves.sh', '../../scripts/kernel_meter.py',
-  '../../scripts/kernel_multiples.py', install_dir: sdk_directory / 'scripts')
+  '../../scripts/kernel_multiples.py', '../../scripts/kernel_refusal.py', '../../scripts/kernel_rustc.sh',
+  install_dir: sdk_directory / 'scripts')
 install_data('../../tests/application/calls.h', '../../tests/application/testing.h', '../../tests/application/variables.h',
   install_dir: sdk_directory / 'tests/application')
 # The include paths of release 5b4c319.

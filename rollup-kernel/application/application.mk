@@ -67,12 +67,19 @@ require_wasm = $(error no Rust with the wasm32 target; run `rustup target add wa
 	the packages cargo and libstd-rust-dev-wasm32)
 endif
 endif
+wrapper := $(abspath $(DSN)/scripts/kernel_rustc.sh)
 built := build/cargo/wasm32-unknown-unknown/release/libapplication.a
 build/kernel.wasm: Cargo.toml $(shell find . -name build -prune -o -name '*.rs' -print) $(headers) $(kernel) \
-		$(wildcard $(DSN)/rollup-kernel/rust/*)
+		$(wildcard $(DSN)/rollup-kernel/rust/*) build/cargo/wrapped
 	@mkdir -p build/objects
-	@$(require_wasm)$(cargo) build --quiet --release --target wasm32-unknown-unknown --target-dir build/cargo
+	@$(require_wasm)RUSTC_WRAPPER=$(wrapper) $(cargo) build --quiet --release --target wasm32-unknown-unknown --target-dir build/cargo
 	@APPLICATION=$(built) $(build_kernel)
+
+# Cargo would keep what it has compiled without this wrapper.
+build/cargo/wrapped: $(wrapper) $(sdk_stamp)
+	@rm -rf build/cargo/wasm32-unknown-unknown
+	@mkdir -p build/cargo
+	@touch $@
 
 # One rollup at a time.
 test: $(sdk_stamp)

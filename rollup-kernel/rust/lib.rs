@@ -12,20 +12,29 @@
 //! dsn::application!(Counter);
 //! ```
 //!
-//! An application for wallets has the trait of [`wallet`] instead. A kernel of your own gets certified transactions from [`network`].
+//! An application for wallets has the trait of [`wallet`] instead. A kernel of your own gets certified transactions from `network`.
+//!
+//! [`state`] keeps values, [`outcome`] tells users what happened, [`token`] handles FA2 tokens and tickets, and [`test`](mod@test) runs an
+//! application natively. A search for the name of a C function finds its counterpart. The crate's README explains the heap and panics.
 #![no_std]
 
-#[cfg(not(target_arch = "wasm32"))]
+#[cfg(any(feature = "std", not(target_arch = "wasm32")))]
 extern crate std;
 
 #[cfg(target_arch = "wasm32")]
 pub mod network;
 pub mod outcome;
+mod panic;
 pub mod state;
 #[cfg(not(target_arch = "wasm32"))]
 pub mod test;
+#[cfg(not(target_arch = "wasm32"))]
+mod test_outcome;
 pub mod token;
 pub mod wallet;
+mod words;
+
+use panic::trapping;
 
 /// The header of a pre-block (common/format/preblock.h).
 #[repr(C)]
@@ -55,6 +64,7 @@ pub struct Context<'a> {
     pub source: Option<&'a [u8; 21]>,
 }
 
+/// The callbacks of an application with its own format of transactions. Each finds statics and the heap as `init` left them.
 pub trait Application {
     /// At the beginning of a run, without the state: the bytes that the kernel was packed with.
     fn init(_parameters: &[u8]) {}
@@ -69,9 +79,12 @@ pub trait Application {
     /// After the last transaction of a pre-block.
     fn end_block(_preblock: &Preblock) {}
 
+    /// After each of the other callbacks except `init`, as part of it: writes the changes that it has gathered in statics.
+    fn save() {}
+
     /// Tez have come through the bridge. Here they go back, as they do after a panic.
     fn deposit(_receiver: &[u8], mutez: u64, _context: &Context) {
-        assert!(withdraw(&refund_address(), mutez));
+        refund(mutez)
     }
 
     /// An FA2 token or a ticket has come through the bridge. If this fails, it goes back.
@@ -91,7 +104,8 @@ macro_rules! application {
 }
 
 /// Declares computation of your own, in WebAssembly instructions, so that the kernel ends its run in time. Only kernels that
-/// use [`network`] need it; see docs/build/kernel.md#work-limits.
+/// use `network` need it; see docs/build/kernel.md#work-limits.
+#[doc(alias = "dsn_charge")]
 pub fn charge(instructions: u32) {
     extern "C" {
         fn dsn_charge(instructions: u32);
@@ -121,6 +135,22 @@ pub fn refund_address() -> [u8; 22] {
         fn dsn_refund_address() -> *const [u8; 22];
     }
     unsafe { *dsn_refund_address() }
+}
+
+/// During a deposit of tez: sends so many to the [`refund_address`], or panics.
+pub fn refund(mutez: u64) {
+    assert!(withdraw(&refund_address(), mutez));
+}
+
+/// BLAKE2b-256, as Tezos uses it.
+#[doc(alias = "crypto_hash_one")]
+pub fn hash(data: &[u8]) -> [u8; 32] {
+    extern "C" {
+        fn crypto_hash_one(ret_digest: &mut [u8; 32], data: *const u8, len: usize);
+    }
+    let mut digest = [0; 32];
+    unsafe { crypto_hash_one(&mut digest, data.as_ptr(), data.len()) };
+    digest
 }
 
 /// What somebody has signed for this rollup.
@@ -194,7 +224,8 @@ impl Bytes {
     }
 }
 
-/// `struct application`.
+/// `struct application`. Its `save` stays empty, because each callback here calls that of the trait.
+#[doc(hidden)]
 #[repr(C)]
 pub struct Functions {
     init: unsafe extern "C" fn(Passed),
@@ -232,49 +263,34 @@ impl Functions {
     }
 }
 
+fn saving(save: impl FnOnce(), callback: impl FnOnce()) {
+    trapping(|| {
+        callback();
+        save()
+    })
+}
+
 unsafe extern "C" fn init<T: Application>(parameters: Passed) {
+    panic::install();
     trapping(|| T::init(passed(&parameters).view()))
 }
 
 unsafe extern "C" fn apply<T: Application>(transaction: Passed, context: &Context) {
-    trapping(|| T::apply(passed(&transaction).view(), context))
+    saving(T::save, || T::apply(passed(&transaction).view(), context))
 }
 
 unsafe extern "C" fn admit<T: Application>(transaction: Passed, context: &Context) {
-    trapping(|| T::admit(passed(&transaction).view(), context))
+    saving(T::save, || T::admit(passed(&transaction).view(), context))
 }
 
 unsafe extern "C" fn deposit<T: Application>(receiver: Passed, mutez: u64, context: &Context) {
-    trapping(|| T::deposit(passed(&receiver).view(), mutez, context))
+    saving(T::save, || T::deposit(passed(&receiver).view(), mutez, context))
 }
 
 unsafe extern "C" fn deposit_token<T: Application>(deposit: &token::RawDeposit, context: &Context) {
-    trapping(|| T::deposit_token(deposit.receiver.view(), &deposit.token, u128::from_le_bytes(deposit.amount), context))
+    saving(T::save, || T::deposit_token(deposit.receiver.view(), &deposit.token, u128::from_le_bytes(deposit.amount), context))
 }
 
 unsafe extern "C" fn end_block<T: Application>(preblock: &Preblock) {
-    trapping(|| T::end_block(preblock))
-}
-
-/// A panic is a trap, which fails the transaction:
-#[cfg(target_arch = "wasm32")]
-fn trapping(work: impl FnOnce()) {
-    work()
-}
-
-#[cfg(all(target_arch = "wasm32", feature = "panic-handler"))]
-#[panic_handler]
-fn panic(_: &core::panic::PanicInfo) -> ! {
-    core::arch::wasm32::unreachable()
-}
-
-/// in tests too.
-#[cfg(not(target_arch = "wasm32"))]
-fn trapping(work: impl FnOnce()) {
-    extern "C" {
-        fn check_failed(file: *const u8, line: i32, condition: *const u8) -> !;
-    }
-    if std::panic::catch_unwind(std::panic::AssertUnwindSafe(work)).is_err() {
-        unsafe { check_failed(b"application\0".as_ptr(), 0, b"a panic\0".as_ptr()) }
-    }
+    saving(T::save, || T::end_block(preblock))
 }

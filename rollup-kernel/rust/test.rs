@@ -1,10 +1,15 @@
 //! An application's tests, natively (tests/application/testing.h). There is one rollup at a time.
+//!
+//! These tests check no signatures of wallets and count no steps. Unlike a kernel, they do not reset statics between callbacks.
 use crate::token::{RawDeposit, Token};
 use crate::wallet::Address;
 use crate::{pass, Bytes, Passed};
 use std::ffi::{CStr, CString};
 use std::os::raw::c_char;
 use std::string::String;
+use std::vec::Vec;
+
+pub use crate::test_outcome::{emitted, outcome, EmittedEvent, Outcome};
 
 #[repr(C)]
 struct PublicKey([u8; 32]);
@@ -13,6 +18,7 @@ struct PublicKey([u8; 32]);
 struct Amount([u8; 16]);
 
 extern "C" {
+    static mut test_preblock: crate::Preblock;
     fn test_begin(parameters: Passed);
     fn test_apply(transaction: *const u8, len: usize) -> bool;
     fn test_end_block() -> bool;
@@ -25,40 +31,68 @@ extern "C" {
     fn test_wallet_call(user: u8, action: *const u8) -> bool;
     fn test_reason() -> *const c_char;
     fn test_call(user: u8, data: *const u8, len: usize) -> bool;
+    fn test_sign(ret_transaction: *mut u8, user: u8, nonce: u64, data: *const u8, len: usize) -> usize;
+    fn test_message(number: u64, ret_message: *mut u8, capacity: usize) -> usize;
 }
 
 /// A new rollup, with nothing in its state.
+#[doc(alias = "test_begin")]
 pub fn begin(parameters: &[u8]) {
     unsafe { test_begin(pass(&Bytes::of(parameters))) }
 }
 
 /// False when the application panicked, and so did nothing.
+#[doc(alias = "test_apply")]
 pub fn apply(transaction: &[u8]) -> bool {
     unsafe { test_apply(transaction.as_ptr(), transaction.len()) }
 }
 
 /// The same for the end of the pre-block. The next one is a second later.
+#[doc(alias = "test_end_block")]
 pub fn end_block() -> bool {
     unsafe { test_end_block() }
 }
 
-/// The same for a deposit.
+/// The timestamp of the pre-block at hand, in ms since 1970.
+pub fn time() -> u64 {
+    unsafe { test_preblock.timestamp }
+}
+
+/// Changes that timestamp.
+#[doc(alias = "test_preblock")]
+pub fn set_time(ms: u64) {
+    unsafe { test_preblock.timestamp = ms }
+}
+
+/// Message `number` to L1, from 1 on, of the pre-blocks that have ended.
+#[doc(alias = "test_message")]
+pub fn message(number: u64) -> Option<Vec<u8>> {
+    let mut message = [0; 4096];
+    let len = unsafe { test_message(number, message.as_mut_ptr(), message.len()) };
+    (len > 0).then(|| message[..len].to_vec())
+}
+
+/// [`apply`] for a deposit.
+#[doc(alias = "test_deposit")]
 pub fn deposit(receiver: &[u8], mutez: u64) -> bool {
     unsafe { test_deposit(pass(&Bytes::of(receiver)), mutez) }
 }
 
 /// Mutez that were withdrawn to an address so far.
+#[doc(alias = "test_withdrawn")]
 pub fn withdrawn(address: &[u8; 22]) -> u64 {
     unsafe { test_withdrawn(address.as_ptr()) }
 }
 
 /// [`deposit`] for a token.
+#[doc(alias = "test_deposit_token")]
 pub fn deposit_token(receiver: &[u8], token: &Token, amount: u128) -> bool {
     let deposit = RawDeposit { amount: amount.to_le_bytes(), receiver: Bytes::of(receiver), token: *token };
     unsafe { test_deposit_token(&deposit) }
 }
 
 /// [`withdrawn`] for a token.
+#[doc(alias = "test_withdrawn_token")]
 pub fn withdrawn_token(address: &[u8; 22], token: &Token) -> u128 {
     let mut amount = Amount([0; 16]);
     unsafe { test_withdrawn_token(&mut amount, address.as_ptr(), token) };
@@ -66,27 +100,42 @@ pub fn withdrawn_token(address: &[u8; 22], token: &Token) -> u128 {
 }
 
 /// Users 0 to 255 have keys,
+#[doc(alias = "test_key")]
 pub fn key(user: u8) -> [u8; 32] {
     unsafe { test_key(user).0 }
 }
 
 /// and sign calls.
+#[doc(alias = "test_call")]
 pub fn call(user: u8, data: &[u8]) -> bool {
     unsafe { test_call(user, data.as_ptr(), data.len()) }
 }
 
+/// The transaction of such a call with any nonce, for [`apply`].
+#[doc(alias = "test_sign")]
+pub fn sign(user: u8, nonce: u64, data: &[u8]) -> Vec<u8> {
+    const OVERHEAD_BYTES_MAX: usize = 256;
+    let mut transaction = std::vec![0; OVERHEAD_BYTES_MAX + data.len()];
+    let len = unsafe { test_sign(transaction.as_mut_ptr(), user, nonce, data.as_ptr(), data.len()) };
+    transaction.truncate(len);
+    transaction
+}
+
 /// Each user also has a tz1 account,
+#[doc(alias("test_address", "test_address_text"))]
 pub fn address(user: u8) -> Address {
     unsafe { test_address(user) }
 }
 
 /// which makes wallet calls. False when the call was not applied.
+#[doc(alias("test_wallet_call", "test_wallet_callf"))]
 pub fn wallet_call(user: u8, action: &str) -> bool {
     let action = CString::new(action).expect("an action has no zero byte");
     unsafe { test_wallet_call(user, action.as_ptr().cast()) }
 }
 
 /// Why the last transaction or deposit was not applied.
+#[doc(alias = "test_reason")]
 pub fn reason() -> String {
     unsafe { CStr::from_ptr(test_reason()) }.to_string_lossy().into_owned()
 }

@@ -5,13 +5,14 @@ use crate::{pass, state, Bytes, Passed};
 
 extern "C" {
     fn token_parse(ret_token: &mut Token, text: Passed) -> bool;
+    fn token_text(ret_text: &mut [u8; 96], token: &Token) -> bool;
     fn dsn_deposited_token(ret_token: &mut Token, ret_amount: &mut [u8; 16]) -> bool;
     fn dsn_withdraw_token(address: &[u8; 22], token: &Token, amount: &[u8; 16]) -> bool;
 }
 
 /// The 41 bytes of `common/wallet/token.h`.
 #[repr(C)]
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Token(pub [u8; 41]);
 
 impl Token {
@@ -22,12 +23,21 @@ impl Token {
     }
 }
 
+impl core::fmt::Display for Token {
+    fn fmt(&self, formatter: &mut core::fmt::Formatter) -> core::fmt::Result {
+        let mut bytes = [0; 96];
+        let is_token = unsafe { token_text(&mut bytes, self) };
+        formatter.write_str(if is_token { unsafe { crate::outcome::c_text(bytes.as_ptr()) } } else { "no token" })
+    }
+}
+
 /// An amount in digits. Anything else fails the call with the cause.
 pub fn require_amount(text: &str) -> u128 {
     text.parse().ok().filter(|_| !text.starts_with('+')).unwrap_or_else(|| fail_on_number(text, 0))
 }
 
 /// As [`crate::withdraw`] does for tez. A token may be worthless, so charge for its withdrawal in tez.
+#[doc(alias("withdraw_token", "dsn_withdraw_token"))]
 pub fn withdraw(address: &[u8; 22], token: &Token, amount: u128) -> bool {
     unsafe { dsn_withdraw_token(address, token, &amount.to_le_bytes()) }
 }
@@ -40,12 +50,15 @@ pub fn deposited() -> Option<(Token, u128)> {
 }
 
 /// An amount in the state, as 16 bytes big-endian; 0 when there is none.
+#[doc(alias = "state_get_amount")]
 pub fn get_amount(name: &str, key: &[u8]) -> u128 {
     let mut value = [0; 16];
     state::get(name, key, &mut value);
     u128::from_be_bytes(value)
 }
 
+/// Writes what [`get_amount`] reads.
+#[doc(alias = "state_put_amount")]
 pub fn put_amount(name: &str, key: &[u8], amount: u128) {
     state::put(name, key, &amount.to_be_bytes())
 }

@@ -1,4 +1,5 @@
-//! Applications that take calls from wallets: docs/build/calls.md. They refuse all other transactions.
+//! Applications that take calls from wallets: docs/build/calls.md. They refuse all other transactions, unless they have
+//! [`Application::APPLY`].
 //!
 //! ```ignore
 //! struct Payments;
@@ -8,10 +9,12 @@
 //! }
 //! dsn::wallet_application!(Payments);
 //! ```
-use crate::outcome::{fail, fail_if_problem, fail_with};
+use crate::outcome::{c_text, fail, fail_if_problem, fail_with};
 use crate::token::Token;
-use crate::{pass, trapping, Bytes, Context, Functions, Passed, Preblock};
+use crate::{pass, saving, Bytes, Context, Functions, Passed, Preblock};
 use core::marker::PhantomData;
+
+pub use crate::words::Words;
 
 extern "C" {
     fn dsn_can_sign(address: &Address) -> bool;
@@ -27,7 +30,7 @@ extern "C" {
 
 /// An account or contract, in the 22 bytes of `common/wallet/address.h`.
 #[repr(C)]
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Address(pub [u8; 22]);
 
 impl Address {
@@ -43,16 +46,26 @@ impl Address {
     }
 
     /// True for the kinds of accounts in WALLETS, except burn addresses. What any other address receives can never be moved again.
+    #[doc(alias = "dsn_can_sign")]
     pub fn can_sign(&self) -> bool {
         unsafe { dsn_can_sign(self) }
     }
 
+    /// None if the account can sign, or else the cause.
+    #[doc(alias = "dsn_signer_problem")]
+    pub fn signer_problem(&self) -> Option<&'static str> {
+        let problem = unsafe { dsn_signer_problem(self) };
+        (!problem.is_null()).then(|| unsafe { c_text(problem) })
+    }
+
     /// Fails the call with the cause unless the account can sign. Call it before you credit an account.
+    #[doc(alias = "dsn_require_signer")]
     pub fn require_signer(&self) {
         unsafe { fail_if_problem(dsn_signer_problem(self)) }
     }
 
     /// Fails the call with the cause if a withdrawal to this address would be lost. `token` is None for tez.
+    #[doc(alias = "dsn_require_payable")]
     pub fn require_payable(&self, token: Option<&Token>) {
         unsafe { fail_if_problem(wallet_payout_problem(self, token)) }
     }
@@ -89,6 +102,13 @@ pub struct Call<'a> {
     pub action: &'a str,
 }
 
+impl<'a> Call<'a> {
+    /// For reading the action.
+    pub fn words(&self) -> Words<'a> {
+        Words(self.action)
+    }
+}
+
 /// What a call costs, in the application's own unit.
 #[repr(C)]
 pub struct Fees {
@@ -110,16 +130,24 @@ pub struct Surcharges {
 }
 
 /// The sum of all fees that were charged before this transaction, modulo 2^64.
+#[doc(alias = "dsn_fees_total")]
 pub fn fees_total() -> u64 {
     unsafe { dsn_fees_total() }
 }
 
+/// The callbacks of an application that takes wallet calls. Each finds statics and the heap as `init` left them.
 pub trait Application {
     /// None: calls are free.
     const FEES: Option<&'static Fees> = None;
 
     /// They count only with `FEES`.
     const SURCHARGES: Option<&'static Surcharges> = None;
+
+    /// Gets the transactions that are no wallet calls, as [`crate::Application::apply`] does. They pay no fee. None: they are refused.
+    const APPLY: Option<fn(&[u8], &Context)> = None;
+
+    /// [`crate::Application::admit`] for the transactions of `APPLY`.
+    const ADMIT: Option<fn(&[u8], &Context)> = None;
 
     /// Without the state: the bytes that the kernel was packed with.
     fn init(_parameters: &[u8]) {}
@@ -134,6 +162,9 @@ pub trait Application {
 
     /// After the last transaction of a pre-block.
     fn end_block(_preblock: &Preblock) {}
+
+    /// After each of the other callbacks except `init`, as part of it: writes the changes that it has gathered in statics.
+    fn save() {}
 
     /// Tez have come through the bridge. If this fails, they go back.
     fn deposit(_receiver: &[u8], _mutez: u64, _context: &Context) {
@@ -178,7 +209,21 @@ impl<T: Application> crate::Application for Shared<T> {
         T::init(parameters)
     }
 
-    fn apply(_transaction: &[u8], _context: &Context) {}
+    fn apply(transaction: &[u8], context: &Context) {
+        if let Some(apply) = T::APPLY {
+            apply(transaction, context)
+        }
+    }
+
+    fn admit(transaction: &[u8], context: &Context) {
+        if let Some(admit) = T::ADMIT {
+            admit(transaction, context)
+        }
+    }
+
+    fn save() {
+        T::save()
+    }
 
     fn end_block(preblock: &Preblock) {
         T::end_block(preblock)
@@ -195,22 +240,23 @@ impl<T: Application> crate::Application for Shared<T> {
 
 impl Functions {
     pub const fn for_wallets<T: Application>() -> Functions {
+        let shared = Functions::of::<Shared<T>>();
         Functions {
-            apply: None,
-            admit: None,
+            apply: if T::APPLY.is_some() { shared.apply } else { None },
+            admit: if T::ADMIT.is_some() { shared.admit } else { None },
             call: Some(call::<T>),
             charge: Some(charge::<T>),
             fees: T::FEES,
             surcharges: T::SURCHARGES,
-            ..Functions::of::<Shared<T>>()
+            ..shared
         }
     }
 }
 
 unsafe extern "C" fn call<T: Application>(call: &RawCall, context: &Context) {
-    trapping(|| T::call(&call.view(), context))
+    saving(T::save, || T::call(&call.view(), context))
 }
 
 unsafe extern "C" fn charge<T: Application>(call: &RawCall, fee: u64) {
-    trapping(|| T::charge(&call.view(), fee))
+    saving(T::save, || T::charge(&call.view(), fee))
 }
