@@ -44,7 +44,8 @@ static struct ahead_piece *oldest_piece(struct batch_ahead *ahead)
 /* The longest unused piece holds what begins at `offset`, as far as the segment is written. */
 static enum status load_piece(struct batch_ahead *ahead,
                               struct ahead_piece **ret_piece,
-                              struct segment *segment,
+                              const char *directory,
+                              const struct segment *segment,
                               uint64_t offset)
 {
     struct ahead_piece *piece = oldest_piece(ahead);
@@ -55,7 +56,8 @@ static enum status load_piece(struct batch_ahead *ahead,
     piece->len = 0;
     size_t got = 0;
     const size_t len = (size_t)u64_min(AHEAD_BYTES, segment->bytes - offset);
-    const enum status status = segment_read(segment, piece->data, &got, offset, len);
+    const enum status status =
+        segment_read_file(directory, segment, piece->data, &got, offset, len);
     if (status != OK) return status;
     piece->segment = segment->number;
     piece->offset = offset;
@@ -67,7 +69,8 @@ static enum status load_piece(struct batch_ahead *ahead,
 
 enum status batch_ahead_read(struct batch_ahead *ahead,
                              uint8_t *ret_data,
-                             struct segment *segment,
+                             const char *directory,
+                             const struct segment *segment,
                              uint64_t offset,
                              size_t len)
 {
@@ -75,7 +78,7 @@ enum status batch_ahead_read(struct batch_ahead *ahead,
     enum status status = OK;
 
     CHECK(len <= AHEAD_BYTES);
-    if (piece == NULL) status = load_piece(ahead, &piece, segment, offset);
+    if (piece == NULL) status = load_piece(ahead, &piece, directory, segment, offset);
     if (status != OK) return status;
     if (!piece_covers(piece, segment->number, offset, len)) return ERR_CORRUPT;
     piece->used = ++ahead->clock;

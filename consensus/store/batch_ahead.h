@@ -32,12 +32,13 @@ struct batch_ahead {
 
 void batch_ahead_close(struct batch_ahead *ahead);
 
-/* Fills `ret_data` with the `len` bytes of the segment (open, written at least so far) at `offset`,
- * both whole pages; reads ahead of them when they are not held. ERR_IO, ERR_CORRUPT: the file ends
- * before. */
+/* Fills `ret_data` with the `len` bytes of the segment (written at least so far) at `offset`,
+ * both whole pages; reads ahead of them when they are not held. Errors as of segment_read_file; ERR_CORRUPT:
+ * the file ends before. */
 enum status batch_ahead_read(struct batch_ahead *ahead,
                              uint8_t *ret_data,
-                             struct segment *segment,
+                             const char *directory,
+                             const struct segment *segment,
                              uint64_t offset,
                              size_t len);
 

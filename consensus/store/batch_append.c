@@ -120,7 +120,7 @@ static bool find_held(struct batch_log *log,
         *ret_own = placed->own;
         return true;
     }
-    if (batch_log_locate(log, &log->append_files, ret_place, &record, digest) != OK) return false;
+    if (batch_log_locate(log, ret_place, &record, digest) != OK) return false;
     *ret_own = record.own;
     return batch_log_vouch(log, *ret_place);
 }

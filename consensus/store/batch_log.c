@@ -197,7 +197,6 @@ enum status batch_log_retain(struct batch_log *log,
     }
 
     char *path = segment_path(log->directory, number);
-    batch_files_close(&log->append_files);
     *ret_goes_on = unlink(path) == 0;
     free(path);
     return *ret_goes_on ? OK : ERR_IO;
@@ -236,8 +235,6 @@ enum status batch_log_open(struct batch_log **ret_log,
     batch_ring_init(&log->ring, options->ring_bytes);
     CHECK(log->directory != NULL);
     CHECK(pthread_mutex_init(&log->lock, NULL) == 0);
-    batch_files_init(&log->append_files, log->directory);
-    batch_files_init(&log->read_files, log->directory);
     (void)getrandom(&key, sizeof key, 0);
     log->index = batch_index_new(BATCH_LOG_ENTRIES_MAX, key);
 
@@ -266,8 +263,6 @@ void batch_log_close(struct batch_log *log)
     }
     batch_ring_close(&log->ring);
     batch_ahead_close(&log->ahead);
-    batch_files_close(&log->append_files);
-    batch_files_close(&log->read_files);
     for (size_t i = 0; i < log->segments_count; i++)
         segment_close(&log->segments[i]);
     batch_index_free(log->index);

@@ -117,9 +117,6 @@ enum status batch_log_read_ahead(struct batch_log *log,
                                  struct batch_record *ret_record,
                                  const struct digest *digest);
 
-/* For the reading thread, before it sleeps: an open file keeps its space even when it is deleted. */
-void batch_log_close_files(struct batch_log *log);
-
 /* Empties the ring. Any thread. */
 void batch_log_drop_ring(struct batch_log *log);
 

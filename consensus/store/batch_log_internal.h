@@ -6,7 +6,6 @@
 #include <pthread.h>
 
 #include "consensus/store/batch_ahead.h"
-#include "consensus/store/batch_files.h"
 #include "consensus/store/batch_ring.h"
 #include "consensus/store/batch_segment.h"
 #include "consensus/store/error.h"
@@ -41,11 +40,9 @@ struct batch_log {
     struct batch_log_stats stats;
     bool direct;
 
-    bool cut;    /* recovery cut off a torn tail */
-    bool failed; /* a write failed: nothing more is written; the appender's own */
-    struct batch_files append_files;
-    struct batch_files read_files; /* the reader's own, and `ahead` */
-    struct batch_ahead ahead;
+    bool cut;                 /* recovery cut off a torn tail */
+    bool failed;              /* a write failed: nothing more is written; the appender's own */
+    struct batch_ahead ahead; /* the reader's own */
 };
 
 /* The segment at the end of the array is new. */
@@ -69,7 +66,7 @@ void batch_log_remove(struct batch_log *log, const struct digest *digest, struct
 /* The same, but takes the lock. */
 void batch_log_forget(struct batch_log *log, const struct digest *digest, struct batch_place place);
 
-/* The record at a place of the index, checked against its digest, in a new buffer. For the appender. */
+/* The record at a place of the index, checked against its digest, in a new buffer. */
 enum status batch_log_read_place(struct batch_log *log,
                                  struct batch_log_item *ret_item,
                                  struct batch_place place);
@@ -81,10 +78,9 @@ void batch_log_count_late(struct batch_log *log, struct batch_place place, round
  * failed. Any other error: nothing was moved. */
 enum status batch_log_move(struct batch_log *log, bool *ret_is_empty);
 
-/* Finds the place of a digest, reading through the calling thread's files: OK and the place and record, or ERR_NOT_FOUND, or the last error
+/* Finds the place of a digest: OK and the place and record, or ERR_NOT_FOUND, or the last error
  * met. */
 enum status batch_log_locate(struct batch_log *log,
-                             struct batch_files *files,
                              struct batch_place *ret_place,
                              struct batch_record *ret_record,
                              const struct digest *digest);

@@ -57,28 +57,26 @@ void batch_log_forget(struct batch_log *log, const struct digest *digest, struct
 /* ---- the disk -------------------------------------------------------------------------------- */
 
 /* The bytes of the file, from the disk or, with `ahead`, from what was read ahead. */
-static enum status read_pages(struct batch_files *files,
+static enum status read_pages(const struct batch_log *log,
                               struct batch_ahead *ahead,
                               uint8_t *data,
                               const struct segment *known,
                               uint64_t offset,
                               size_t len)
 {
-    struct segment *segment = NULL;
     size_t got = 0;
-    enum status status = batch_files_get(files, &segment, known);
+    enum status status = OK;
 
-    if (status != OK) return status;
     /* What was read ahead may lack a sector that this record does not need. */
-    if (ahead != NULL) status = batch_ahead_read(ahead, data, segment, offset, len);
+    if (ahead != NULL) status = batch_ahead_read(ahead, data, log->directory, known, offset, len);
     if (ahead != NULL && status != ERR_CORRUPT) return status;
-    status = segment_read(segment, data, &got, offset, len);
+    status = segment_read_file(log->directory, known, data, &got, offset, len);
     if (status == OK && got != len) status = ERR_CORRUPT;
     return status;
 }
 
 /* Reads the first `pages` pages of the candidate's record into `data` and decodes its log header. */
-static enum status read_record(struct batch_files *files,
+static enum status read_record(const struct batch_log *log,
                                struct batch_ahead *ahead,
                                uint8_t *data,
                                struct batch_record *ret_record,
@@ -90,7 +88,7 @@ static enum status read_record(struct batch_files *files,
     uint64_t synced = 0;
 
     const enum status status =
-        read_pages(files, ahead, data, &candidate->segment, offset, (size_t)pages * SEGMENT_PAGE);
+        read_pages(log, ahead, data, &candidate->segment, offset, (size_t)pages * SEGMENT_PAGE);
     if (status != OK) return status;
     if (!segment_record_decode(ret_record, &synced, &candidate->segment, offset, data))
         return ERR_CORRUPT;
@@ -100,7 +98,7 @@ static enum status read_record(struct batch_files *files,
 }
 
 /* Reads one whole record and checks it: ERR_NOT_FOUND when it is of another digest. NULL stands for any. */
-static enum status read_whole(struct batch_files *files,
+static enum status read_whole(const struct batch_log *log,
                               struct batch_ahead *ahead,
                               struct buffer **ret_buffer,
                               struct batch_record *ret_record,
@@ -110,7 +108,7 @@ static enum status read_whole(struct batch_files *files,
     struct buffer *buffer = buffer_new((size_t)candidate->place.pages * SEGMENT_PAGE);
     struct digest root;
     enum status status =
-        read_record(files, ahead, buffer->data, ret_record, candidate, candidate->place.pages);
+        read_record(log, ahead, buffer->data, ret_record, candidate, candidate->place.pages);
 
     if (digest == NULL) digest = &ret_record->digest;
     if (status == OK && !digest_equal(&ret_record->digest, digest)) status = ERR_NOT_FOUND;
@@ -139,7 +137,6 @@ static void count_reads(struct batch_log *log, uint64_t memory, uint64_t disk)
 /* ---- looking up ------------------------------------------------------------------------------ */
 
 enum status batch_log_locate(struct batch_log *log,
-                             struct batch_files *files,
                              struct batch_place *ret_place,
                              struct batch_record *ret_record,
                              const struct digest *digest)
@@ -155,7 +152,7 @@ enum status batch_log_locate(struct batch_log *log,
         if (candidate->buffer == NULL) {
             if (page == NULL)
                 CHECK(posix_memalign((void **)&page, SEGMENT_PAGE, SEGMENT_PAGE) == 0);
-            status = read_record(files, NULL, page, &candidate->record, candidate, 1);
+            status = read_record(log, NULL, page, &candidate->record, candidate, 1);
             count_reads(log, 0, 1);
         }
         if (status == OK && !digest_equal(&candidate->record.digest, digest)) continue;
@@ -176,7 +173,7 @@ enum status batch_log_find(struct batch_log *log,
                            const struct digest *digest)
 {
     struct batch_place place;
-    const enum status status = batch_log_locate(log, &log->read_files, &place, ret_record, digest);
+    const enum status status = batch_log_locate(log, &place, ret_record, digest);
 
     if (status != OK) return status;
     return batch_log_vouch(log, place) ? OK : ERR_NOT_FOUND;
@@ -204,7 +201,7 @@ static enum status read_candidates(struct batch_log *log,
         }
         const uint64_t before = ahead == NULL ? 0 : ahead->reads;
         const enum status status =
-            read_whole(&log->read_files, ahead, ret_buffer, ret_record, digest, candidate);
+            read_whole(log, ahead, ret_buffer, ret_record, digest, candidate);
         count_reads(log, 0, ahead == NULL ? 1 : ahead->reads - before);
         if (status == OK) return OK;
         if (status == ERR_CORRUPT) batch_log_forget(log, digest, candidate->place);
@@ -249,8 +246,7 @@ enum status batch_log_read_place(struct batch_log *log,
     pthread_mutex_lock(&log->lock);
     const struct candidate candidate = {.place = place, .segment = *batch_log_segment(log, place)};
     pthread_mutex_unlock(&log->lock);
-    return read_whole(&log->append_files, NULL, &ret_item->buffer, &ret_item->record, NULL,
-                      &candidate);
+    return read_whole(log, NULL, &ret_item->buffer, &ret_item->record, NULL, &candidate);
 }
 
 enum status batch_log_read(struct batch_log *log,
@@ -267,9 +263,4 @@ enum status batch_log_read_ahead(struct batch_log *log,
                                  const struct digest *digest)
 {
     return read_by(log, &log->ahead, ret_buffer, ret_record, digest);
-}
-
-void batch_log_close_files(struct batch_log *log)
-{
-    batch_files_close(&log->read_files);
 }

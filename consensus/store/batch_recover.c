@@ -210,7 +210,7 @@ static enum status recover_index(struct batch_log *log,
                                           .pages = (uint8_t)(walk.last_bytes / SEGMENT_PAGE)};
         struct batch_place earlier;
         struct batch_record other;
-        if (batch_log_locate(log, &log->append_files, &earlier, &other, &record.digest) == OK) {
+        if (batch_log_locate(log, &earlier, &other, &record.digest) == OK) {
             batch_index_remove(log->index, &record.digest, earlier);
             log->segments[earlier.segment - log->segments[0].number].batches--;
         }

@@ -238,6 +238,22 @@ enum status segment_reopen(struct segment *segment, const char *directory)
     return segment->fd < 0 ? ERR_IO : OK;
 }
 
+enum status segment_read_file(const char *directory,
+                              const struct segment *known,
+                              uint8_t *ret_data,
+                              size_t *ret_got,
+                              uint64_t offset,
+                              size_t len)
+{
+    struct segment segment = *known;
+
+    segment.fd = -1;
+    if (segment_reopen(&segment, directory) != OK) return errno == ENOENT ? ERR_NOT_FOUND : ERR_IO;
+    const enum status status = segment_read(&segment, ret_data, ret_got, offset, len);
+    segment_close(&segment);
+    return status;
+}
+
 void segment_close(struct segment *segment)
 {
     if (segment->fd >= 0) (void)close(segment->fd);

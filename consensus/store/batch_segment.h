@@ -90,6 +90,15 @@ enum status segment_read(struct segment *segment,
                          uint64_t offset,
                          size_t len);
 
+/* The same for any thread. It opens the file only for this read, because an open file keeps its space after its deletion.
+ * ERR_NOT_FOUND: it is deleted. */
+enum status segment_read_file(const char *directory,
+                              const struct segment *known,
+                              uint8_t *ret_data,
+                              size_t *ret_got,
+                              uint64_t offset,
+                              size_t len);
+
 struct iovec;
 
 /* Writes all of `parts` (aligned, whole pages; changed by the call) at `offset`, through the page cache when

@@ -303,7 +303,6 @@ void *storage_reads_main(void *argument)
         } else if (storage->reads.stopping) {
             return NULL;
         } else {
-            batch_log_close_files(storage->log);
             wait_for_work(storage);
         }
     }
