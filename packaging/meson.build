@@ -10,7 +10,8 @@ foreach folder : ['clients/grpc', 'common/format', 'consensus', 'consensus/compa
     'packaging/helm/dsn-node', 'rollup-kernel', 'rollup-kernel/host/wrap', 'rollup-kernel/kernel', 'rollup-kernel/kernel/wrapper',
     'rollup-kernel/rust',
     'scripts', 'sequencer/ahead', 'sequencer/plan', 'tests', 'tests/bench', 'tests/cluster', 'tests/compat', 'tests/fuzz',
-    'tests/kernel/wrap', 'tests/octez', 'tests/sim', 'tests/system', 'tests/system/rollups', 'tests/system/world', 'model']
+    'tests/kernel/wrap', 'tests/octez', 'tests/sim', 'tests/system', 'tests/system/rollups', 'tests/system/world', 'model',
+    'common/tables']
   install_data('..' / folder / 'README.md', install_dir: get_option('datadir') / 'doc/dsn' / folder)
 endforeach
 install_data('../observer/screenshot.png', install_dir: get_option('datadir') / 'doc/dsn/observer')

@@ -32,7 +32,7 @@ kernel=rollup-kernel/kernel
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 kept=${kept:-$work}
-newest=$(ls -td scripts/build_kernel.sh scripts/kernel_* common/format/* common/wallet/* common/wrapped/* $kernel/* $kernel/*/* rollup-kernel/application/* | head -n 1)
+newest=$(ls -td scripts/build_kernel.sh scripts/kernel_* common/format/* common/tables/* common/wallet/* common/wrapped/* $kernel/* $kernel/*/* rollup-kernel/application/* | head -n 1)
 
 built=
 if [ -n "${BUILT_KERNELS:-}" ]; then
@@ -112,6 +112,13 @@ fi
 for name in ${application:+calls entry fault fees heap journal records report runtime sandbox spent}; do
     compile "$kernel/runtime/$name.c" "runtime_$name.o" $warnings "$@"
 done
+if [ -n "$application" ]; then
+    compile common/tables/page.c common_page.o $warnings -O2 "$@" # every lookup scans hundreds of entries
+    for name in common/tables/reader common/tables/schema $kernel/apps/tables $kernel/tables/ids $kernel/tables/requests \
+        $kernel/tables/tables $kernel/tables/tree; do
+        compile "$name.c" "$(echo "$name" | tr / _).o" $warnings "$@"
+    done
+fi
 inner=
 if [ -n "${KERNEL_WRAPPER:-}" ]; then
     inner="-Dapplication_log=inner_application_log -Dapplication_counter=inner_application_counter"
@@ -144,6 +151,14 @@ elif [ -z "$kernel_file" ]; then
     for name in counter log; do
         compile "$kernel/apps/$name.c" "apps_$name.o" $warnings $inner "$@"
     done
+fi
+
+# An application without tables needs little memory for their pages.
+if [ -n "$application" ]; then
+    small=$(llvm-nm --quiet --undefined-only $objects 2>/dev/null | grep -q ' dsn_table_' || echo -DTABLES_SMALL_CACHE)
+    theirs=$objects objects=$ours
+    compile "$kernel/tables/cache.c" runtime_cache.o $warnings $small "$@"
+    ours=$objects objects=$theirs
 fi
 
 # The arena is linked last, so that all other addresses are below 1 MiB and take a byte less in the code.

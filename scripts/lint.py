@@ -27,6 +27,7 @@ CHECKS_PER_1000 = 30
 ROOMS = [
     ("agreed", "common/format", "format.h", ""),
     ("agreed", "common/wallet", "wallet.h", "common/format"),
+    ("agreed", "common/tables", "tables.h", "common/format common/wallet"),
     ("agreed", "common/wrapped", "wrapped.h", "common/format"),
     ("shared", "common", "*.h", "agreed"),
     ("shared", "common/crypto", "hash_pages.h", "agreed"),
@@ -82,7 +83,7 @@ ROOMS = [
     ("programs", "sequencer", "-", "agreed shared clients/grpc/members rollup-kernel/host devnet/l1 devnet/committee sequencer/source sequencer/rollup sequencer/posting sequencer/ahead"),
 ]
 FREESTANDING_ROOMS = ("common/format", "common/wallet", "common/wrapped", "consensus/order", "consensus/core", "consensus/succession",
-                      "rollup-kernel/application", "rollup-kernel/kernel")
+                      "common/tables", "rollup-kernel/application", "rollup-kernel/kernel")
 FREESTANDING_HEADERS = ("stdint.h", "stddef.h", "stdbool.h", "string.h")
 
 BANNED = {

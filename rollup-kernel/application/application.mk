@@ -26,7 +26,7 @@ PORT ?= 8080
 ROLLUP_PORT ?= 8932
 PARAMETERS ?=
 WALLETS ?= tz1
-headers := Makefile $(wildcard *.h $(DSN)/common/format/*.h $(DSN)/common/wallet/* $(DSN)/rollup-kernel/application/*) $(sdk_stamp)
+headers := Makefile $(wildcard *.h $(DSN)/common/format/*.h $(DSN)/common/tables/* $(DSN)/common/wallet/* $(DSN)/rollup-kernel/application/*) $(sdk_stamp)
 kernel := $(wildcard $(DSN)/rollup-kernel/kernel/* $(DSN)/rollup-kernel/kernel/*/* $(DSN)/scripts/kernel_*)
 testing := $(BUILD)/rollup-kernel/application/libapplication_testing.a
 build_kernel = WALLETS="$(WALLETS)" STEP_LIMIT=$(STEP_LIMIT) OBJECTS=build/objects $(DSN)/scripts/build_kernel.sh $@ $(BUILD)/rollup-kernel/libsodium

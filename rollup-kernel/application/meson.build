@@ -7,6 +7,8 @@ sdk_directory = 'lib/dsn/sdk'
 runtime_native_sources = files('../kernel/runtime/calls.c', '../kernel/runtime/entry.c', '../kernel/runtime/fees.c',
   '../kernel/runtime/journal.c', '../kernel/runtime/report.c', '../kernel/runtime/runtime.c', '../kernel/runtime/spent.c',
   '../../tests/application/sandbox.c', '../../tests/application/wallets.c', '../kernel/runtime/fault.c')
+runtime_native_sources += common_tables_sources + files('../kernel/apps/tables.c', '../kernel/tables/cache.c',
+  '../kernel/tables/ids.c', '../kernel/tables/requests.c', '../kernel/tables/tables.c', '../kernel/tables/tree.c')
 
 # Authors link this into their applications' tests, so it is built without DSN's own tests too.
 application_testing = static_library('application_testing', '../../tests/application/testing.c',

@@ -3,6 +3,7 @@ rollup_host_sources = files(
   'calls.c',
   'durable.c',
   'durable_node.c',
+  'durable_table.c',
   'engine.c',
   'kernel_compile.c',
   'kernel_file.c',

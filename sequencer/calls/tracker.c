@@ -7,12 +7,12 @@
 #include "common/clock.h"
 #include "common/db/db.h"
 #include "common/log.h"
+#include "common/tables/tables.h"
 #include "sequencer/calls/inputs.h"
 #include "sequencer/calls/spent_log.h"
 
-/* rollup-kernel/kernel/runtime/spent.h. The clock is the first field of the summary. */
+/* rollup-kernel/kernel/runtime/spent.h. */
 #define IDS_PATH       "/state/spent"
-#define SUMMARY_PATH   "/state/calls"
 #define FORGOTTEN_PATH "/state/forgotten"
 
 /* Below what the outcome of a payment takes, so that a stored outcome can be found by its call. */
@@ -73,11 +73,17 @@ static struct reader read_value(const struct durable *state, const char *path)
     return reader_make(value.data, value.len);
 }
 
+static struct calls_summary read_summary(const struct durable *state)
+{
+    struct bytes value;
+
+    (void)durable_value(&value, state, durable_path(CALLS_SUMMARY_PATH));
+    return calls_summary_decode(value);
+}
+
 uint64_t call_kernel_clock(const struct durable *state)
 {
-    struct reader summary = read_value(state, SUMMARY_PATH);
-
-    return reader_u64(&summary);
+    return read_summary(state).paged.clock;
 }
 
 static struct spent_progress progress_of(const struct durable *state)
@@ -142,16 +148,47 @@ static bool is_open(struct call_tracker *tracker)
     return status == OK;
 }
 
+/* The ids in the pages of the application's accounts, from minute `first` on. False if the table cannot be read. */
+static bool take_paged_ids(struct call_tracker *tracker,
+                           const struct durable *state,
+                           const char *name,
+                           uint64_t first)
+{
+    struct durable_table table = {state, name};
+    const struct table_source source = durable_table_source(&table);
+    struct table_reader reader;
+    struct table_cursor cursor = {0};
+    struct call_key key;
+
+    if (table_reader_open(&reader, source) != OK || reader.head.version == 0) return false;
+    for (uint32_t i = 0; i < reader.head.pages[TABLE_LEAF] && !cursor.failed; i++) {
+        table_cursor_open(&cursor, source.read(source.context, (struct table_place){TABLE_LEAF, i}),
+                          TABLE_LEAF);
+        while (table_cursor_next(&cursor)) {
+            if (!table_cursor_id(&key.minute, &cursor, &reader.head) || key.minute < first)
+                continue;
+            memcpy(key.name, cursor.key + L1_ADDRESS_BYTES, sizeof key.name);
+            spent_log_add(tracker->log, &key, &(struct digest){0}, NULL);
+        }
+    }
+    return !cursor.failed;
+}
+
 static void take_kernel_ids(struct call_tracker *tracker, const struct durable *state)
 {
     struct spent_header *header = spent_log_header(tracker->log);
-    const uint64_t forgotten = durable_number(state, durable_path(FORGOTTEN_PATH));
+    const struct calls_paged paged = read_summary(state).paged;
+    const uint64_t forgotten =
+        u64_max(durable_number(state, durable_path(FORGOTTEN_PATH)), paged.forgotten);
     /* The two differ only after a new kernel has set the clock back. */
-    const uint64_t now = u64_min(
-        u64_max(call_kernel_clock(state) / 60, forgotten + (forgotten > 0)), CALL_MINUTE_NEVER);
+    uint64_t now =
+        u64_min(u64_max(paged.clock / 60, forgotten + (forgotten > 0)), CALL_MINUTE_NEVER);
     struct bytes name;
     uint64_t minute;
 
+    if (paged.version != 0 && now <= paged.horizon / 60 &&
+        !take_paged_ids(tracker, state, paged.table, now))
+        now = paged.horizon / 60 + 1;
     for (size_t i = 0; durable_nth_key(&name, state, durable_path(IDS_PATH), i); i++) {
         if (!text_read_decimal(&minute, name, 0) || minute == 0 || minute < now) continue;
         struct call_key key = {.minute = (uint32_t)minute};
@@ -342,20 +379,18 @@ bool call_tracker_find_id(struct outcome_row *ret_row,
     return outcomes_find(ret_row, view, id, (struct place){0});
 }
 
-/* Has the kernel check the call just before its expiry, in a state without ids. The one id that it then stores is this call's. */
+/* Has the kernel check the call just before its expiry, in a state without ids or a clock. The one id that it then stores is this
+ * call's, and a kernel with pages stores it under IDS_PATH too. */
 static const struct outcome *ask_for_id(struct call_key *ret_id,
                                         bool *ret_has_id,
                                         const struct call_question *question,
                                         uint32_t expires)
 {
-    static const uint8_t no_clock[sizeof(uint64_t)];
     struct durable *state = durable_snapshot(question->state);
 
     durable_delete(state, durable_path(IDS_PATH));
     durable_delete(state, durable_path(FORGOTTEN_PATH));
-    if (call_kernel_clock(state) > 0)
-        CHECK(durable_write(state, durable_path(SUMMARY_PATH), 0,
-                            (struct bytes){no_clock, sizeof no_clock}) == 0);
+    durable_delete(state, durable_path(CALLS_SUMMARY_PATH));
     const struct outcome *outcome =
         question->runner.run(question->runner.context, state, OUTCOME_MODE_ADMIT,
                              (uint64_t)(expires - 1) * 1000, question->transaction);

@@ -109,7 +109,8 @@ static bool is_list(const struct rollup_copy *copy, const char *path)
     }
     return is_child_of(path, "/pages/") ||
            (copy->prefix[0] == '\0' &&
-            (is_child_of(path, "/state/app/") || is_child_of(path, "/state/spent/")));
+            (is_child_of(path, "/state/app/") || is_child_of(path, "/state/spent/") ||
+             is_child_of(path, "/state/tables/")));
 }
 
 static bool has_value(const struct rollup_copy *copy, const char *path)

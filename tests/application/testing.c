@@ -7,8 +7,10 @@
 #include "rollup-kernel/kernel/apps/outbox.h"
 #include "rollup-kernel/kernel/host.h"
 #include "rollup-kernel/kernel/runtime/fault.h"
+#include "rollup-kernel/kernel/runtime/journal.h"
 #include "rollup-kernel/kernel/runtime/runtime.h"
 #include "rollup-kernel/kernel/storage.h"
+#include "rollup-kernel/kernel/tables/tables.h"
 #include "rollup-kernel/kernel/withdrawals.h"
 #include "tests/application/calls.h"
 #include "tests/application/sandbox.h"
@@ -155,6 +157,7 @@ void check_failed(const char *file, int line, const char *condition)
 /* What is under /stage between the steps is what the last one committed: there tests read. */
 static bool step(struct runtime_item item)
 {
+    journal_save(); /* what the test itself has put into tables */
     runtime_open(parameters);
     const bool done = runtime_apply(&item)->status == OUTCOME_APPLIED;
     runtime_save();
@@ -177,6 +180,8 @@ void test_begin(struct bytes given)
     storage = durable_new();
     storage_write("/stage/cursor", NULL, 0);
     storage_copy("/stage", "/state");
+    journal_open();
+    tables_publish();
 }
 
 bool test_apply(const void *transaction, size_t len)

@@ -8,6 +8,7 @@
 #include "rollup-kernel/kernel/host.h"
 #include "rollup-kernel/kernel/runtime/records.h"
 #include "rollup-kernel/kernel/storage.h"
+#include "rollup-kernel/kernel/tables/tables.h"
 #include "rollup-kernel/kernel/wallets/wallets.h"
 
 #define REBOOT_PATH "/kernel/env/reboot"
@@ -80,6 +81,7 @@ static bool run(void)
         outbox_send();
     else
         runtime_close();
+    if (is_first) tables_publish();
     if (is_first && application.call != NULL)
         storage_write("/wallets", &(uint8_t){wallets_schemes()}, 1);
     return event == DSN_AGAIN;

@@ -8,8 +8,6 @@
 #include "rollup-kernel/kernel/wallets/wallets.h"
 #include "rollup-kernel/kernel/work.h"
 
-#define LIFETIME_SECONDS_MAX (24u * 3600u)
-
 /* Nobody pays for these, and a call can charge three times. */
 #define CHARGE_STEPS_MAX 10000000u
 
@@ -19,7 +17,7 @@ struct pending {
     struct wallet_call signed_call;
     struct dsn_call call;
     struct digest digest;
-    struct path id;
+    struct spent_id id;
     struct dsn_fees fees;
 
     uint8_t reason[OUTCOME_REASON_BYTES_MAX]; /* of the last callback that failed */
@@ -104,7 +102,8 @@ static bool check_expiry(const struct pending *pending)
 
     if (!never && (expires <= clock || spent_may_have_forgotten(expires)))
         return refuse(OUTCOME_CAUSE_EXPIRED, "the call has expired");
-    if (pending->item->kind != OUTCOME_FORCED && (never || expires - clock > LIFETIME_SECONDS_MAX))
+    if (pending->item->kind != OUTCOME_FORCED &&
+        (never || expires - clock > SPENT_LIFETIME_SECONDS_MAX))
         return refuse(OUTCOME_CAUSE_LIFETIME,
                       "the call must expire within 24 hours, unless it is forced through L1");
     return true;
@@ -149,13 +148,15 @@ static bool check_signature(struct pending *pending)
 
 static bool spend(struct pending *pending)
 {
+    const enum runtime_mode mode = pending->item->mode;
+    const struct spent_call call = {&pending->call.sender, &pending->digest,
+                                    pending->signed_call.expires,
+                                    .is_query = mode == RUNTIME_ADMIT || mode == RUNTIME_DRY_RUN};
     struct spent_result earlier;
 
-    if (spent_add(&pending->id, &pending->call.sender, &pending->digest,
-                  pending->signed_call.expires))
-        return true;
-    const struct bytes reason = spent_read_result(&earlier, &pending->id);
-    report_end(OUTCOME_DUPLICATE, earlier.cause, reason);
+    if (spent_add(&pending->id, &earlier, &call)) return true;
+    report_end(OUTCOME_DUPLICATE, earlier.len == 0 ? OUTCOME_CAUSE_NONE : earlier.bytes[0],
+               (struct bytes){earlier.bytes + 1, (size_t)u64_minus(earlier.len, 1)});
     return false;
 }
 

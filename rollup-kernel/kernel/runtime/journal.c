@@ -2,6 +2,7 @@
 
 #include "rollup-kernel/kernel/dsn_kernel.h"
 #include "rollup-kernel/kernel/runtime/sandbox.h"
+#include "rollup-kernel/kernel/tables/tables.h"
 
 /* That one item uses. As many again can be left from earlier items. */
 #define ITEM_ENTRIES_MAX 16u
@@ -41,7 +42,7 @@ static bool has_writes(void)
     return false;
 }
 
-void journal_save(void)
+static void save_values(void)
 {
     for (struct entry *entry = entries; entry < entries + count; entry++) {
         if (entry->is_dirty)
@@ -50,21 +51,29 @@ void journal_save(void)
     }
 }
 
+void journal_save(void)
+{
+    save_values();
+    tables_save();
+}
+
 void journal_open(void)
 {
     count = used_count = 0;
+    tables_open();
 }
 
 void journal_begin(void)
 {
     if (count > ITEM_ENTRIES_MAX) {
-        journal_save();
+        save_values();
         count = 0;
     }
     for (uint32_t i = 0; i < count; i++)
         entries[i].is_used = false;
     used_count = 0;
     is_spilled = false;
+    tables_begin();
 }
 
 void journal_undo(void)
@@ -73,10 +82,12 @@ void journal_undo(void)
 
     for (uint32_t i = 0; i < count; i++)
         entries[i].is_written = false;
-    if (!is_spilled) return;
-    path_set(&stage, "/stage");
-    storage_move("/undo", &stage);
+    if (is_spilled) {
+        path_set(&stage, "/stage");
+        storage_move("/undo", &stage);
+    }
     is_spilled = false;
+    tables_undo();
 }
 
 static void set_value(struct value *value, const void *data, uint32_t len)
@@ -109,7 +120,7 @@ void dsn_journal_wrote(enum journal_write kind,
 }
 
 /* The order of `entries` depends on earlier items of the run, so the digest must not follow it. */
-void journal_commit(void)
+static void commit_values(void)
 {
     for (uint32_t i = 0; i < used_count; i++) {
         struct entry *entry = used[i];
@@ -124,20 +135,32 @@ void journal_commit(void)
     }
 }
 
+void journal_commit(void)
+{
+    commit_values();
+    tables_commit();
+}
+
+void journal_end(void)
+{
+    tables_commit();
+}
+
 void journal_close(void)
 {
     storage_delete_at("/undo");
+    tables_close();
 }
 
 void dsn_journal_host_call(enum journal_access access)
 {
     sandbox_spend(STEPS_OF_HOST_CALL);
     if (is_spilled || access == JOURNAL_NO_STORAGE) return;
-    journal_save();
+    save_values();
     if (access == JOURNAL_READS && !has_writes()) return;
     storage_copy("/stage", "/undo");
-    journal_commit();
-    journal_save();
+    commit_values();
+    save_values();
     count = used_count = 0;
     is_spilled = true;
 }

@@ -1,7 +1,9 @@
 /* Makes the writes of one item undoable, without a host call in the usual case.
  *
  * Small values of the application's state stay in a cache until the step is committed. Any other write first *spills*: the
- * journal copies /stage to /undo, writes the cache out, and is bypassed for the rest of the item. Undoing then moves /undo back. */
+ * journal copies /stage to /undo, writes the cache out, and is bypassed for the rest of the item. Undoing then moves /undo back.
+ *
+ * Tables have a cache of their own (tables/cache.h), which these functions drive too. */
 #ifndef KERNEL_RUNTIME_JOURNAL_H
 #define KERNEL_RUNTIME_JOURNAL_H
 
@@ -17,6 +19,9 @@ void journal_begin(void);
 /* Undoes all callbacks since journal_begin. More may follow. */
 void journal_undo(void);
 void journal_commit(void);
+
+/* Last in each item, also in one that was undone or never began. */
+void journal_end(void);
 
 /* Before each step is committed: writes what committed items have left in the cache. */
 void journal_save(void);

@@ -142,6 +142,7 @@ struct outcome *runtime_apply(const struct runtime_item *item)
     struct outcome *outcome = report_outcome();
     if (item->mode == RUNTIME_ADMIT && outcome->status == OUTCOME_FAILED)
         outcome->status = OUTCOME_REFUSED;
+    journal_end();
     add_result(outcome);
     return outcome;
 }

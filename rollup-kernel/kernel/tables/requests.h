@@ -1,0 +1,32 @@
+/* How the functions of application/tables.h leave the sandbox. A request is checked, converted between C structs and the stored form,
+ * and charged a fixed number of steps. */
+#ifndef KERNEL_TABLES_REQUESTS_H
+#define KERNEL_TABLES_REQUESTS_H
+
+#include "rollup-kernel/application/tables.h"
+#include "rollup-kernel/kernel/runtime/boundary.h"
+
+enum table_request_kind { TABLE_GET, TABLE_PUT, TABLE_DELETE, TABLE_SEEK, TABLE_COUNT };
+
+/* The pointers are the application's variables. */
+struct table_request {
+    enum table_request_kind kind;
+    const struct dsn_table *table;
+    enum table_seek where;
+
+    const void *key;
+    const void *last; /* a seek finds no key above this one. Can be NULL */
+    void *ret_key;
+    uint32_t key_size;
+
+    const void *value;
+    void *ret_value;
+    uint32_t value_size;
+
+    uint64_t answer; /* the count, or 1 if the row was found */
+};
+
+/* NULL, or why the callback must fail. */
+SANDBOX_BOUNDARY(table) const char *dsn_tables_request(struct table_request *request);
+
+#endif
