@@ -267,6 +267,7 @@ test('kernel_crypto',
   suite: 'kernel')
 
 subdir('merger')
+subdir('tables')
 subdir('wallets')
 subdir('wrap')
 
