@@ -14,7 +14,7 @@
 //!
 //! An application for wallets has the trait of [`wallet`] instead. A kernel of your own gets certified transactions from `network`.
 //!
-//! [`state`] keeps values, [`outcome`] tells users what happened, [`token`] handles FA2 tokens and tickets, and [`test`](mod@test) runs an
+//! [`table`] and [`state`] keep data, [`outcome`] tells users what happened, [`token`] handles FA2 tokens and tickets, and [`test`](mod@test) runs an
 //! application natively. A search for the name of a C function finds its counterpart. The crate's README explains the heap and panics.
 #![no_std]
 
@@ -25,7 +25,9 @@ extern crate std;
 pub mod network;
 pub mod outcome;
 mod panic;
+mod record;
 pub mod state;
+pub mod table;
 #[cfg(not(target_arch = "wasm32"))]
 pub mod test;
 #[cfg(not(target_arch = "wasm32"))]
@@ -93,13 +95,14 @@ pub trait Application {
     }
 }
 
-/// Makes a type the application of the kernel.
+/// Makes a type the application of the kernel. One with [tables](table) lists them: `application!(Game, tables = [SCORES])`.
 #[macro_export]
 macro_rules! application {
-    ($type:ty) => {
+    ($type:ty $(, tables = [$($table:path),+ $(,)?])?) => {
         #[no_mangle]
         #[allow(non_upper_case_globals)]
-        pub static application: $crate::Functions = $crate::Functions::of::<$type>();
+        pub static application: $crate::Functions =
+            $crate::Functions::of::<$type>()$(.with_tables(&[$(Some($table.declaration()),)+ None]))?;
     };
 }
 
@@ -239,8 +242,8 @@ pub struct Functions {
     admit: Option<unsafe extern "C" fn(Passed, &Context)>,
     deposit_token: unsafe extern "C" fn(&token::RawDeposit, &Context),
     surcharges: Option<&'static wallet::Surcharges>,
-    tables: Option<&'static u8>,
-    accounts: Option<&'static u8>,
+    tables: Option<&'static Option<&'static table::Declaration>>,
+    accounts: Option<&'static table::Declaration>,
 }
 
 impl Functions {
@@ -260,6 +263,17 @@ impl Functions {
             tables: None,
             accounts: None,
         }
+    }
+
+    /// The list ends with None.
+    pub const fn with_tables(self, tables: &'static [Option<&'static table::Declaration>]) -> Functions {
+        assert!(tables[tables.len() - 1].is_none());
+        assert!(tables.len() <= 32 + 1, "an application has at most 32 tables");
+        Functions { tables: Some(&tables[0]), ..self }
+    }
+
+    pub const fn with_accounts<V: table::Record>(self, table: &'static table::Table<wallet::Address, V>) -> Functions {
+        Functions { accounts: Some(table.declaration()), ..self }
     }
 }
 

@@ -178,12 +178,17 @@ pub trait Application {
 }
 
 /// Makes a type with [`wallet::Application`](crate::wallet::Application) the application of the kernel.
+///
+/// One with [tables](crate::table) lists them: `wallet_application!(Exchange, tables = [BALANCES, ORDERS], accounts = BALANCES)`.
+/// `accounts` is optional. It names a table by address in which most calls change their sender's row. The kernel then keeps the ids
+/// of calls in the same pages, which saves a rollup node much of its work.
 #[macro_export]
 macro_rules! wallet_application {
-    ($type:ty) => {
+    ($type:ty $(, tables = [$($table:path),+ $(,)?] $(, accounts = $accounts:path)?)?) => {
         #[no_mangle]
         #[allow(non_upper_case_globals)]
-        pub static application: $crate::Functions = $crate::Functions::for_wallets::<$type>();
+        pub static application: $crate::Functions = $crate::Functions::for_wallets::<$type>()
+            $(.with_tables(&[$(Some($table.declaration()),)+ None])$(.with_accounts(&$accounts))?)?;
     };
 }
 

@@ -9,8 +9,7 @@ use crate::wallet::{require_decimal, Address};
 /// let mut words = call.words();
 /// if words.take("pay") {
 ///     let mutez = words.number(6);
-///     words.expect("tez to");
-///     let receiver = words.address();
+///     let receiver = words.expect("tez to").address();
 ///     words.end();
 /// }
 /// ```
@@ -35,10 +34,11 @@ impl<'a> Words<'a> {
     }
 
     /// Takes these words, which must come next.
-    pub fn expect(&mut self, words: &str) {
+    pub fn expect(&mut self, words: &str) -> &mut Self {
         if !self.take(words) {
             crate::outcome::fail_with_parts(&["expected \"", words, "\""])
         }
+        self
     }
 
     /// "1.5" with 6 decimals is 1,500,000.
