@@ -24,6 +24,8 @@ bool check_rot_is_repaired(const struct sim_node *node)
 {
     if (!node->rotten) return true;
     for (uint64_t batch = 0; batch < node->disk.batches_capacity; batch++)
-        if (disk_batch_is_lost(&node->disk, batch) && is_held_elsewhere(node, batch)) return false;
+        if (disk_batch_is_lost(&node->disk, batch) && is_held_elsewhere(node, batch) &&
+            !registry_batch(&node->world->registry, batch)->is_given_up)
+            return false;
     return true;
 }

@@ -133,7 +133,8 @@ void check_rot_batch(const struct sim_node *node, uint64_t batch);
 /* A control message leaves the machine of an honest member. */
 void check_shown_message(const struct sim_node *node, const struct packet *packet);
 
-/* No batch that was seen to have rotted is missing while an honest member that lives has it. */
+/* No batch that was seen to have rotted is missing while an honest member that lives has it, unless a quorum
+ * has denied having it (consensus/worker/repairs.h). */
 bool check_rot_is_repaired(const struct sim_node *node);
 
 /* To stderr: which headers name the batch, and what became of them. */

@@ -38,6 +38,7 @@ sim_sources = files(
   'votes.c',
   'world.c',
   '../../common/quota.c',
+  '../../consensus/worker/repairs.c',
 )
 sim_parts = static_library('sim_parts', sim_sources, proto_bond_rule, include_directories: root)
 sim_crypto_fast = static_library('sim_crypto_fast', crypto_fast_source, include_directories: root)

@@ -353,6 +353,7 @@ void node_start(struct sim_node *node)
         .interval_us_min = node->parameters.beat_us,
     };
     node->written = node->syncing = (struct sim_write){0};
+    rot_start(node);
     node->life++;
     node->up = true;
     node->ready = false;
@@ -376,6 +377,8 @@ void node_start(struct sim_node *node)
 static void drop_held(struct sim_node *node)
 {
     pacer_close(&node->pacer);
+    repairs_close(node->repairs);
+    node->repairs = NULL;
 }
 
 void node_crash(struct sim_node *node)
@@ -466,9 +469,12 @@ static void on_no_batch(struct sim_node *node, const struct sim_event *event)
     uint8_t body[33] = {WIRE_NO_BATCH};
     struct core_event step = {
         .kind = CORE_EVENT_MESSAGE, .peer = event->peer, .message = {body, sizeof body}};
+    struct digest digest;
 
     CHECK(event->packet->len == 34);
     memcpy(body + 1, event->packet->data + 2, 32);
+    memcpy(digest.bytes, body + 1, 32);
+    repairs_note_absent(node->repairs, event->peer, &digest);
     node_step(node, &step);
 }
 
@@ -557,7 +563,7 @@ void node_handle(struct sim_node *node, const struct sim_event *event)
         on_stop(node, event);
         return;
     case SIM_REPAIR:
-        rot_repair(node, event);
+        rot_repair(node);
         return;
     case SIM_CLIENT:
     case SIM_FAULT:

@@ -5,6 +5,7 @@
 #include "consensus/core/core.h"
 #include "consensus/order/executed.h"
 #include "consensus/pacing/pacing.h"
+#include "consensus/worker/repairs.h"
 #include "tests/sim/disk.h"
 #include "tests/sim/options.h"
 #include "tests/sim/queue.h"
@@ -47,6 +48,8 @@ struct sim_node {
     struct disk disk;
     struct old_copy old_copy;
     struct pacer pacer;
+    struct repairs *repairs; /* NULL while it is down */
+    bool has_repair_timer;
     struct sim_write written; /* the newest one */
     struct sim_write syncing; /* the newest one of the running sync; number 0: none runs */
     uint64_t timer_us;        /* earliest timer event queued; UINT64_MAX: none */

@@ -260,7 +260,8 @@ void node_batch_synced(struct sim_node *node, const struct sim_event *event)
 {
     struct world *world = node->world;
 
-    world->faults.repaired += disk_batch_is_lost(&node->disk, event->value);
+    world->faults.repaired +=
+        repairs_end(node->repairs, &registry_batch(&world->registry, event->value)->digest);
     disk_put_batch(&node->disk, event->value, event->peer, node->index);
     if (event->peer == node->index) registry_batch(&world->registry, event->value)->accepted = true;
     if (world->options.bug != BUG_LOG)
@@ -282,7 +283,7 @@ static bool may_store(const struct sim_node *node, uint64_t number, bool streame
 {
     const struct sim_batch *batch = registry_batch(&node->world->registry, number);
 
-    if (disk_batch_is_lost(&node->disk, number)) return true; /* a repair */
+    if (repairs_have(node->repairs, &batch->digest)) return true;
     return core_may_store(node->core, &(struct batch_info){batch->digest, batch->id}, batch->bytes,
                           streamed);
 }

@@ -23,7 +23,7 @@ enum sim_event_kind {
     SIM_STORE_FAULT, /* the turn of what strikes stores */
     SIM_STOP,        /* node stops: for good after an alarm (flag), or with a corrupt store */
     SIM_SIGNED,      /* packet from node's signer: signature | what was asked */
-    SIM_REPAIR,      /* node asks peer for the rotten batch `value` again */
+    SIM_REPAIR,      /* node asks again for its rotten batches */
     SIM_MODEL,       /* an event of the world's model; value: which */
 };
 

@@ -21,14 +21,6 @@ static void forget_batches(struct sim_node *node, struct bytes value)
     }
 }
 
-static void erase_below(struct sim_node *node, enum core_table table, uint64_t number)
-{
-    uint8_t key[CORE_KEY_BYTES_MAX];
-
-    disk_write(&node->disk, DISK_ERASE_BELOW, table,
-               (struct bytes){key, key_of_number(key, number)}, (struct bytes){NULL, 0});
-}
-
 /* The oldest final checkpoint that stays, once the rows of this step are written; false: none. */
 static bool oldest_kept(const struct sim_node *node, struct checkpoint *ret_checkpoint)
 {
@@ -54,7 +46,7 @@ static bool is_owed_above(const struct sim_node *node, round_t round)
     return reader_u64(&reader) >= round && !reader.failed;
 }
 
-static void prune_chain(struct sim_node *node, namespace_t ns, uint64_t checkpointed)
+static void forget_chain(struct sim_node *node, namespace_t ns, uint64_t checkpointed)
 {
     const struct table *preblocks = &node->disk.tables[TABLE_PREBLOCKS];
     const uint64_t certified = core_chain_status(node->core, ns).certified;
@@ -67,23 +59,23 @@ static void prune_chain(struct sim_node *node, namespace_t ns, uint64_t checkpoi
         if (number > index) break;
         if (tagged_namespace(number) == ns) forget_batches(node, table_value(preblocks, i));
     }
-    erase_below(node, TABLE_PREBLOCKS, index + 1);
-    erase_below(node, TABLE_PREBLOCK_CERTIFICATES, index + 1);
-    erase_below(node, TABLE_ATTESTATIONS, index + 1);
 }
 
 void node_prune(struct sim_node *node, struct bytes value)
 {
     struct checkpoint_proof written;
     struct checkpoint oldest;
+    uint8_t key[CORE_KEY_BYTES_MAX];
 
     CHECK(checkpoint_row_read(&written, value) == OK);
     /* The durable one of before is the older of two now. */
     if (written.quorum.count == 0 || !oldest_kept(node, &oldest)) return;
     if (!is_owed_above(node, oldest.round)) return;
     for (namespace_t ns = 0; ns <= world_last_namespace(node->world); ns++)
-        prune_chain(node, ns, oldest.heads[ns].index);
-    erase_below(node, TABLE_CERTIFICATES, u64_minus(oldest.round, GC_DEPTH) + 1);
+        forget_chain(node, ns, oldest.heads[ns].index);
+    const size_t len = key_of_number(key, u64_minus(oldest.round, GC_DEPTH) + 1);
+    disk_write(&node->disk, DISK_ERASE_BELOW, TABLE_CERTIFICATES, (struct bytes){key, len},
+               (struct bytes){NULL, 0});
 }
 
 /* ---- starting again -------------------------------------------------------------------------- */

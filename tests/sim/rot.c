@@ -4,13 +4,11 @@
 #include "tests/sim/world.h"
 
 /* Half of the strikes hit something this young: what others may still ask for. */
-#define YOUNG_BATCHES   40u
-#define YOUNG_ROUNDS    20u
+#define YOUNG_BATCHES  40u
+#define YOUNG_ROUNDS   20u
 
-#define REPAIR_EVERY_US 300000u
-#define REPAIR_CIRCLES  3u /* after which the core hears of it; the asking goes on */
-#define ASKED_SHIFT     48 /* how often, above the batch's number in the event */
-#define REJOIN_US_MAX   1000000u
+#define REPAIR_TURN_US 1000000u
+#define REJOIN_US_MAX  1000000u
 
 /* ---- strikes --------------------------------------------------------------------------------- */
 
@@ -69,43 +67,54 @@ void rot_strike(struct sim_node *node)
 
 /* ---- batches --------------------------------------------------------------------------------- */
 
-/* `after` had its turn before. */
-static void ask_later(struct sim_node *node,
-                      uint64_t batch,
-                      uint64_t asked,
-                      authority_t after,
-                      uint64_t delay_us)
+static void on_ask(void *context, authority_t peer, const struct digest *digest)
 {
-    uint32_t count = node->world->options.nodes;
-    authority_t peer = (authority_t)((after + 1u) % count);
+    node_want_batch(context, peer, digest);
+}
 
-    if (peer == node->index) peer = (authority_t)((peer + 1u) % count);
-    queue_push(&node->world->queue, (struct sim_event){.time_us = node->world->now_us + delay_us,
-                                                       .kind = SIM_REPAIR,
-                                                       .node = (uint8_t)node->index,
-                                                       .peer = (uint8_t)peer,
-                                                       .life = node->life,
-                                                       .value = asked << ASKED_SHIFT | batch});
+static void on_give_up(void *context, const struct digest *digest)
+{
+    struct sim_node *node = context;
+    struct registry *registry = &node->world->registry;
+
+    registry_batch(registry, registry_find_batch(registry, digest))->is_given_up = true;
+    node_lose_batch(node, digest);
+}
+
+void rot_start(struct sim_node *node)
+{
+    node->repairs = repairs_open(&(struct repairs_options){.committee = &node->world->committee,
+                                                           .self = node->index,
+                                                           .ask = on_ask,
+                                                           .give_up = on_give_up,
+                                                           .context = node});
+    node->has_repair_timer = false;
+}
+
+static void arm_repair_timer(struct sim_node *node)
+{
+    if (node->has_repair_timer || repairs_count(node->repairs) == 0) return;
+    node->has_repair_timer = true;
+    queue_push(&node->world->queue,
+               (struct sim_event){.time_us = node->world->now_us + REPAIR_TURN_US,
+                                  .kind = SIM_REPAIR,
+                                  .node = (uint8_t)node->index,
+                                  .life = node->life});
 }
 
 void rot_notice(struct sim_node *node, uint64_t batch)
 {
     disk_lose_batch(&node->disk, batch);
     node->world->faults.noticed++;
-    ask_later(node, batch, 0, node->index, 0);
+    (void)repairs_begin(node->repairs, &registry_batch(&node->world->registry, batch)->digest);
+    arm_repair_timer(node);
 }
 
-void rot_repair(struct sim_node *node, const struct sim_event *event)
+void rot_repair(struct sim_node *node)
 {
-    const uint64_t number = event->value & ((UINT64_C(1) << ASKED_SHIFT) - 1);
-    const uint64_t asked = event->value >> ASKED_SHIFT;
-    const struct sim_batch *batch = registry_batch(&node->world->registry, number);
-
-    if (!disk_batch_is_lost(&node->disk, number)) return;
-    if (asked == REPAIR_CIRCLES * (node->world->options.nodes - 1u))
-        node_lose_batch(node, &batch->digest);
-    node_want_batch(node, event->peer, &batch->digest);
-    ask_later(node, number, asked + 1, event->peer, REPAIR_EVERY_US);
+    node->has_repair_timer = false;
+    repairs_turn(node->repairs);
+    arm_repair_timer(node);
 }
 
 /* ---- rows ------------------------------------------------------------------------------------ */
