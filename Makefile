@@ -34,6 +34,7 @@ test: setup ## every feature once, mostly under ASan + UBSan; ends with "N passe
 test-full: build ## also the long searches and live earlier releases, and each test whole, with and without sanitizers (TESTS)
 	@./scripts/setup.sh lint
 	@./scripts/test.sh --full $(TESTS)
+	@$(if $(TESTS),:,$(MAKE) --no-print-directory model)
 
 test-quick: build ## unit, golden and lint tests only
 	@./scripts/setup.sh lint

@@ -70,7 +70,17 @@ function refute(name, variant, checks) {
   const model = load(folderOf('variant', name), check, check.small, variant);
   const found = new Search(model, check.search, [variant.fails]).violate([variant.fails]);
   if (found === null) throw new Error(`${variant.fails} holds, but this variant must violate it`);
-  return `violates ${found.name} in ${found.steps} steps`;
+  const isInductive = variant.induction && refuteInduction(model, words(check.holds)) === null;
+  if (isInductive) throw new Error(`${variant.fails} is violated, but the induction proves it`);
+  return `violates ${found.name} in ${found.steps} steps${variant.induction ? ', and the induction fails' : ''}`;
+}
+
+// A property that no variant violates might be true of any model.
+function coverProperties(checks, variants) {
+  const properties = new Set([...checks.values()].flatMap(check => words(check.holds)).filter(name => !/lemmas$/i.test(name)));
+  const missing = [...properties].find(name => ![...variants.values()].some(variant => variant.fails === name));
+  if (missing) throw new Error(`model/variants.ini has no variant that violates ${missing}`);
+  return `each of ${properties.size} properties has a variant`;
 }
 
 function coverSpecification(variants) {
@@ -114,6 +124,7 @@ function* jobs(options) {
     yield [`reachable: ${name}`, () => reach(name, check)];
   }
   yield ['variants of the specification', () => coverSpecification(variants)];
+  yield ['variants of the properties', () => coverProperties(checks, variants)];
   for (const [name, variant] of variants) yield [`variant of ${variant.check}: ${name}`, () => refute(name, variant, checks)];
   for (const [name, entry] of readTable('model/traces.ini')) yield* traceJobs(name, entry, options.build);
 }

@@ -51,11 +51,23 @@ function save(model, frames, title, expected) {
   fs.writeFileSync(model.file, text.replace(/}\s*$/, () => `\n  run ${title}Test = ${steps}\n    .expect(${expected})\n}\n`));
 }
 
+// Random steps from the end of each run that ABC finds. Those from the start seldom reach the states that matter.
+const STEPS_AFTER_RUN = 40;
+
 export class Search {
+  #seed = 1;
+
   // `names` are the formulas that the other methods ask about.
   constructor(model, method, names) {
     Object.assign(this, {model, names, isSequential: method !== 'unrolling', folder: path.dirname(model.file)});
     this.machine = (this.isSequential ? latched : unrolled)(model, names);
+  }
+
+  // Pseudorandom inputs for so many cycles. `share` percent of them are true.
+  #randomInputs(cycles, share) {
+    const count = inputCount();
+    const chance = () => (this.#seed = this.#seed * 48271 % 2147483647) % 100 < share;
+    return Array.from({length: cycles}, () => Array.from({length: count}, chance));
   }
 
   // The frames of a run that ends where `wanted` holds, or null if no reachable state has that.
@@ -63,6 +75,8 @@ export class Search {
     for (const goal of this.machine.goals(wanted)) {
       const inputs = solve(goal.bit, this.isSequential, this.folder);
       if (inputs === null) continue;
+      if (this.isSequential)
+        repeat(this.model, this.machine.frames([...inputs.slice(0, -1), ...this.#randomInputs(STEPS_AFTER_RUN, 50)]), this.names);
       const frames = this.machine.frames(inputs).slice(0, goal.frames);
       repeat(this.model, frames, this.names);
       return frames.filter(frame => frame.isEnabled);
@@ -92,13 +106,10 @@ export class Search {
   // Compares Quint and the circuit on pseudorandom inputs, which also reach disabled actions. Returns the number of steps.
   // An unrolled run goes far only if the nodes receive most messages, so there most inputs are true.
   compare() {
-    let seed = 1;
-    const chance = share => (seed = seed * 48271 % 2147483647) % 100 < share;
     const [runs, cycles, share] = this.isSequential ? [1, 150, 50] : [8, 1, 90];
     let steps = 0;
     for (let run = 0; run < runs; run++) {
-      const count = inputCount();
-      const frames = this.machine.frames(Array.from({length: cycles}, () => Array.from({length: count}, () => chance(share))));
+      const frames = this.machine.frames(this.#randomInputs(cycles, share));
       repeat(this.model, frames, this.names);
       steps += frames.length;
     }
