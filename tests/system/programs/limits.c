@@ -1,10 +1,15 @@
-/* Limits that the product fixes too high for rare paths to run in a short simulation. The world sets them. */
 #include "tests/system/programs/limits.h"
 
+#include "consensus/compat/gaps/backfill_frame.h"
+#include "consensus/compat/gaps/span.h"
+#include "consensus/history/ranges.h"
 #include "consensus/node/disk.h"
 #include "tests/system/machine/machine.h"
 
 uint64_t limits_segment_bytes = 2u * 1024u * 1024u;
+uint32_t limits_gc_depth = GC_DEPTH;
+uint32_t limits_ranges = RANGES_MAX;
+uint32_t limits_span = GAP_SPAN;
 
 static uint64_t segment_bytes(const struct node_options *options)
 {
@@ -13,3 +18,11 @@ static uint64_t segment_bytes(const struct node_options *options)
 }
 
 SIM_SEAM(disk_segment_bytes, segment_bytes);
+
+static uint32_t span(const struct committee *committee)
+{
+    (void)committee;
+    return limits_span;
+}
+
+SIM_SEAM(span_of, span);

@@ -18,6 +18,22 @@ system_program_settings = {
   'link_whole': [system_links, system_shim],
 }
 
+# These are compiled again, with limits that a seed draws. Their objects take the place of the libraries' own.
+variable_sources = []
+foreach file : ['core/accounts.c', 'core/batch_table.c', 'core/checkpoint.c', 'core/checkpointer.c', 'core/proposer.c',
+    'core/step/batches.c', 'core/step/checkpoints.c', 'core/step/epoch.c', 'core/step/ordering.c',
+    'core/step/recovery.c', 'core/step/restore.c', 'history/ranges.c', 'order/orderer.c', 'store/batch_log.c',
+    'store/batch_move.c', 'store/retain.c', 'store/sweep.c']
+  variable_sources += files('../../../consensus' / file)
+endforeach
+variable_limits = static_library('variable_limits', variable_sources, include_directories: root,
+  c_args: ['-include', 'tests/system/programs/variable_limits.h'], dependencies: consensus_node_dep)
+variable_objects = {
+  'dsn-node': variable_limits.extract_all_objects(recursive: false),
+  'dsn-signer': variable_limits.extract_objects(files('../../../consensus/core/checkpoint.c')),
+}
+test('system_limits', find_program('check_limits.py'), args: variable_sources, suite: 'sim')
+
 # name: [source of main, dependencies]
 system_program_table = {
   'dsn-node': [files('../../../consensus/node/main.c'), consensus_node_dep],
@@ -30,5 +46,6 @@ system_program_table = {
 system_programs = [shared_module('dsn', objects: dsn_tool.extract_all_objects(recursive: false),
   dependencies: dsn_tool_needs, kwargs: system_program_settings)]
 foreach name, program : system_program_table
-  system_programs += shared_module(name, commit_source, program[0], dependencies: program[1], kwargs: system_program_settings)
+  system_programs += shared_module(name, commit_source, program[0], objects: variable_objects.get(name, []),
+    dependencies: program[1], kwargs: system_program_settings)
 endforeach

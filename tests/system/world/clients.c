@@ -34,7 +34,7 @@ static struct namespace_client clients[NAMESPACES_MAX];
 static struct transaction *transactions[TRANSACTIONS_MAX];
 static uint64_t transactions_count;
 static struct random random_choices;
-static uint64_t traffic_interval, traffic_bytes;
+static uint64_t traffic_interval, traffic_bytes, busy_namespace, busy_percent, busy_bytes;
 static bool is_traffic_paused;
 
 /* ---- connections ----------------------------------------------------------------------------- */
@@ -242,7 +242,7 @@ static void submit_somewhere(uint64_t ns, uint64_t bytes)
                          u64_min(len, limit > 0 ? limit : TRANSACTION_BYTES_MAX));
 }
 
-/* Half of it goes to namespace 0, so that its chain is long also when there are many. */
+/* Of what the busy namespace leaves, half goes to namespace 0, so that its chain is long also when there are many. */
 static void run_traffic(void *unused)
 {
     (void)unused;
@@ -250,7 +250,10 @@ static void run_traffic(void *unused)
         const bool runs = traffic_interval > 0 && !is_traffic_paused;
         const uint64_t choice = random_u64(&random_choices);
 
-        if (runs) submit_somewhere(choice % 2 == 0 ? 0 : choice / 2, traffic_bytes);
+        if (runs && choice % 100 < busy_percent)
+            submit_somewhere(busy_namespace, busy_bytes > 0 ? busy_bytes : traffic_bytes);
+        else if (runs)
+            submit_somewhere(choice / 100 % 2 == 0 ? 0 : choice / 200, traffic_bytes);
         sim_sleep(runs ? random_exponential(&random_choices, traffic_interval) : REOPEN_DELAY);
     }
 }
@@ -283,6 +286,9 @@ void clients_set_traffic(const struct step *step)
 {
     traffic_interval = step_value(step, "every_ms") * SIM_MS;
     traffic_bytes = step_value(step, "bytes");
+    busy_namespace = step_value(step, "namespace");
+    busy_percent = step_value(step, "percent");
+    busy_bytes = step_value(step, "busy_bytes");
 }
 
 void clients_burst(const struct step *step)

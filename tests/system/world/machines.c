@@ -3,7 +3,10 @@
 #include <signal.h>
 #include <stdlib.h>
 
+#include "consensus/history/ranges.h"
+#include "tests/system/programs/limits.h"
 #include "tests/system/world/checkers/checkers.h"
+#include "tests/system/world/stand_in.h"
 
 #define PORT_BASE      64010u
 #define CONFIG_PATH    KEYS_DIRECTORY "/node.json"
@@ -11,6 +14,12 @@
 #define RESTART_DELAY  SIM_SECOND
 #define SERVICE_PERIOD (100 * SIM_MS)
 #define MONITOR_PERIOD (500 * SIM_MS)
+
+/* A member is not complete while a halted rollup needs pre-blocks that no peer has. The operator notices that so late. */
+#define REPAIR_DELAY (10 * SIM_SECOND)
+
+/* With slower reads, the members could prune a pre-block before the world has read it. */
+#define PRUNING_READ_US_MAX 500u
 
 /* As the runbook asks, the operator adds space to a disk that has less than this free. */
 #define FREE_BYTES_MIN (64 * MIB)
@@ -27,6 +36,18 @@ void machine_set_link_delay(struct machine *machine, uint64_t delay)
     }
 }
 
+/* A signer starts with thousands of small reads, which a real page cache answers at once. */
+void machine_set_retention(struct machine *machine, struct retention retention)
+{
+    const bool prunes = retention.count > 0 || retention.bytes > 0;
+
+    machine->retention = retention;
+    sim_disk_faults(machine->host)->read_us =
+        machine->has_signer
+            ? 0
+            : u64_min(world.settings.read_us, prunes ? PRUNING_READ_US_MAX : UINT64_MAX);
+}
+
 struct machine *machine_create(void)
 {
     const struct settings *settings = &world.settings;
@@ -40,15 +61,14 @@ struct machine *machine_create(void)
         .name = text("m%u", number),
         .port_base = PORT_BASE,
         .has_signer = number < settings->signers,
-        .retention =
-            number + 1 == settings->exception_member ? settings->exception : settings->retention,
         .start_flag = "--init",
     };
     machine->host =
         sim_host_create(machine->name, text("10.0.0.%u", number + 1), settings->disk_bytes);
-    /* A signer starts with thousands of small reads, which a real page cache answers at once. */
-    *sim_disk_faults(machine->host) = (struct sim_disk_faults){
-        .sync_us = settings->sync_us, .read_us = machine->has_signer ? 0 : settings->read_us};
+    sim_disk_faults(machine->host)->sync_us = settings->sync_us;
+    machine_set_retention(machine, (settings->exceptions >> number & 1) != 0
+                                       ? settings->exception[number]
+                                       : settings->retention);
     sim_disk_make_directory(machine->host, "/run");
     sim_disk_make_directory(machine->host, "/var/lib");
     machine_set_link_delay(machine, settings->link_us);
@@ -111,6 +131,15 @@ static const char *signer_command(void)
                 SIGNER_DIRECTORY, SIGNER_SOCKET, world.settings.is_bonded ? " --bonded" : "");
 }
 
+/* Each can leave a hole. The product's limit of ranges is meant to exceed the holes of one namespace, so a lowered one must
+ * too. */
+static void count_checkpoint_start(struct machine *machine)
+{
+    machine->checkpoint_starts++;
+    limits_ranges =
+        (uint32_t)u64_min(u64_max(limits_ranges, machine->checkpoint_starts + 3), RANGES_MAX);
+}
+
 static void read_log(struct machine *machine, struct service *service)
 {
     const char *log = sim_process_log(service->process), *end;
@@ -119,7 +148,7 @@ static void read_log(struct machine *machine, struct service *service)
         char *line = strndup(log + service->log_read, (size_t)(end - log) - service->log_read);
 
         service->log_read = (size_t)(end - log) + 1;
-        if (strstr(line, "starting again from it") != NULL) machine->checkpoint_starts++;
+        if (strstr(line, "starting again from it") != NULL) count_checkpoint_start(machine);
         checkers_on_log(machine, line);
         free(line);
     }
@@ -270,6 +299,7 @@ void members_wait_complete(void)
         const struct node_status *status = &machine->status;
         uint64_t *missing = &fewest[machine->number];
 
+        if (sim_now() > since + REPAIR_DELAY) stand_ins_resume();
         /* A long history takes long to fetch from slow disks. */
         if (status->missing_preblocks > 0 &&
             (*missing == 0 || status->missing_preblocks < *missing)) {

@@ -6,8 +6,6 @@
 #include "tests/system/world/world.h"
 
 #define MACHINES_MAX     16u
-#define MEMBERS_MIN      4u
-#define MEMBERS_MAX      7u
 
 #define KEYS_DIRECTORY   "/etc/dsn"
 #define SIGNER_DIRECTORY "/etc/dsn/signer"
@@ -70,6 +68,9 @@ void machine_configure(struct machine *machine);
 
 /* Sends the signal, and keeps the service down for `duration`. */
 void machine_stop(struct machine *machine, struct service *service, int signal, uint64_t duration);
+
+/* For its next start. */
+void machine_set_retention(struct machine *machine, struct retention retention);
 
 void machine_set_link_delay(struct machine *machine, uint64_t delay);
 

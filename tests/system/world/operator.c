@@ -311,6 +311,6 @@ void operator_change_retention(const struct step *step)
     if (machine->start_flag != NULL) return;
     machine_stop(machine, &machine->node, SIGKILL, 0);
     checkers_on_status(machine);
-    machine->retention =
-        (struct retention){step_value(step, "count"), step_value(step, "kib") * KIB};
+    machine_set_retention(
+        machine, (struct retention){step_value(step, "count"), step_value(step, "kib") * KIB});
 }

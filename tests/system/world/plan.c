@@ -5,29 +5,30 @@
 
 #include "tests/system/machine/machine.h"
 
-#define KINDS_MAX   64u
+#define KINDS_MAX   128u
 #define STEPS_MIN   3u
 #define PERCENT_PPM 10000u
 
 /* Each seed leaves out this share of the kinds of step, so that the others come often enough to combine. */
 #define UNUSED_KINDS_PERCENT 50u
 
-/* One seed in so many has real rollups, which cost more than the rest of the world. */
-#define ROLLUP_SEEDS 4u
+/* How often a number is at one end of its range. */
+#define END_PERCENT 15u
 
-/* Returns how many there are. */
-static size_t list_kinds(const struct step_kind *ret_kinds[KINDS_MAX], bool has_rollups)
+/* How often a step takes the seed's favourite `member` or `namespace`, so that faults and flags meet there. */
+#define FAVOURITE_PERCENT 60u
+
+struct kinds {
+    const struct step_kind *items[KINDS_MAX];
+    size_t count;
+};
+
+static void add_kinds(struct kinds *kinds, const struct step_kind *table)
 {
-    const struct step_kind *const tables[] = {rollup_step_kinds, step_kinds};
-    size_t count = 0;
-
-    for (size_t i = has_rollups ? 0 : 1; i < 2; i++) {
-        for (const struct step_kind *kind = tables[i]; kind->name != NULL; kind++) {
-            CHECK(count < KINDS_MAX);
-            ret_kinds[count++] = kind;
-        }
+    for (; table->name != NULL; table++) {
+        CHECK(kinds->count < KINDS_MAX);
+        kinds->items[kinds->count++] = table;
     }
-    return count;
 }
 
 static bool is_word(const char *text, size_t len, const char *word)
@@ -53,15 +54,16 @@ uint64_t step_value(const struct step *step, const char *name)
 
 bool step_parse(struct step *ret, const char *line)
 {
-    const struct step_kind *kinds[KINDS_MAX];
-    const size_t count = list_kinds(kinds, true);
+    struct kinds kinds = {0};
     size_t len = strcspn(line, " "), i = 0;
 
     if (len == 0 || line[0] == '#' || is_word(line, len, "seed")) return false;
-    while (i < count && !is_word(line, len, kinds[i]->name))
+    add_kinds(&kinds, rollup_step_kinds);
+    add_kinds(&kinds, step_kinds);
+    while (i < kinds.count && !is_word(line, len, kinds.items[i]->name))
         i++;
-    if (i == count) sim_fail("plan: %s: no such step", line);
-    *ret = (struct step){.kind = kinds[i], .line = line};
+    if (i == kinds.count) sim_fail("plan: %s: no such step", line);
+    *ret = (struct step){.kind = kinds.items[i], .line = line};
     for (const char *word = line + len; *word == ' '; word += len) {
         const size_t name_len = strcspn(++word, "= ");
         char *end = NULL;
@@ -82,54 +84,108 @@ static uint32_t bit_count(uint64_t value)
     return value == 0 ? 0 : 64u - (uint32_t)__builtin_clzll(value);
 }
 
-static uint64_t draw_value(struct random *random, const struct parameter *parameter)
-{
-    const uint64_t low = parameter->low, high = parameter->high;
+struct drawing {
+    FILE *out;
+    struct random random;
+    uint64_t favourite;
+    struct kinds kinds;
+};
 
+static bool happens(struct drawing *drawing, uint32_t percent)
+{
+    return random_chance(&drawing->random, percent * PERCENT_PPM);
+}
+
+static uint64_t draw_value(struct drawing *drawing, const struct parameter *parameter)
+{
+    struct random *random = &drawing->random;
+    const uint64_t low = parameter->low, high = parameter->high;
+    const bool is_target =
+        strcmp(parameter->name, "member") == 0 || strcmp(parameter->name, "namespace") == 0;
+
+    if (happens(drawing, parameter->off_percent)) return 0;
+    if (is_target && happens(drawing, FAVOURITE_PERCENT))
+        return low + drawing->favourite % (high - low + 1);
     if (low == 0 || high / low < 8) return random_between(random, low, high);
+    if (happens(drawing, END_PERCENT)) return happens(drawing, 50) ? low : high;
     const uint64_t bits = random_between(random, bit_count(low), bit_count(high));
     const uint64_t least = UINT64_C(1) << (bits - 1);
     return random_between(random, u64_max(low, least), u64_min(high, 2 * least - 1));
 }
 
-static void draw_step(FILE *out, struct random *random, const struct step_kind *kind)
+static void draw_step(struct drawing *drawing, const struct step_kind *kind)
 {
-    (void)fputs(kind->name, out);
+    (void)fputs(kind->name, drawing->out);
     for (size_t i = 0; i < STEP_PARAMETERS_MAX && kind->parameters[i].name != NULL; i++) {
-        const struct parameter *parameter = &kind->parameters[i];
-        const uint64_t value = draw_value(random, parameter);
+        const uint64_t value = draw_value(drawing, &kind->parameters[i]);
 
-        if (!random_chance(random, parameter->off_percent * PERCENT_PPM) && value > 0)
-            (void)fprintf(out, " %s=%" PRIu64, parameter->name, value);
+        if (value > 0) (void)fprintf(drawing->out, " %s=%" PRIu64, kind->parameters[i].name, value);
     }
-    (void)fputc('\n', out);
+    (void)fputc('\n', drawing->out);
 }
 
-void plan_draw(FILE *out, uint64_t seed, uint64_t steps_max)
+static void draw_by_chance(struct drawing *drawing, enum step_mode mode)
 {
-    struct random random = random_make(seed, 0);
-    uint32_t weights[KINDS_MAX] = {0}, total = 0;
-    const struct step_kind *kinds[KINDS_MAX];
-    const size_t count = list_kinds(kinds, seed % ROLLUP_SEEDS == ROLLUP_SEEDS - 1);
+    for (size_t i = 0; i < drawing->kinds.count; i++) {
+        const struct step_kind *kind = drawing->kinds.items[i];
 
-    (void)fprintf(out, "seed %" PRIu64 "\n", seed);
-    for (size_t i = 0; i < count; i++) {
-        const struct step_kind *kind = kinds[i];
-
-        if (kind->mode == STEP_SETTING || kind->mode == STEP_OPENING) {
-            if (random_chance(&random, kind->weight * PERCENT_PPM)) draw_step(out, &random, kind);
-        } else if (!random_chance(&random, UNUSED_KINDS_PERCENT * PERCENT_PPM) ||
-                   strcmp(kind->name, "wait") == 0) {
-            total += weights[i] = kind->weight;
-        }
+        if (kind->mode == mode && happens(drawing, kind->weight)) draw_step(drawing, kind);
     }
-    for (uint64_t left = random_between(&random, u64_min(STEPS_MIN, steps_max), steps_max);
-         left > 0; left--) {
-        uint64_t ticket = random_below(&random, total);
+}
+
+static void draw_by_weight(struct drawing *drawing, uint64_t count)
+{
+    uint32_t weights[KINDS_MAX] = {0}, total = 0;
+
+    for (size_t i = 0; i < drawing->kinds.count; i++) {
+        const struct step_kind *kind = drawing->kinds.items[i];
+
+        if ((kind->mode == STEP_BLOCKING || kind->mode == STEP_BACKGROUND) &&
+            (!happens(drawing, UNUSED_KINDS_PERCENT) || strcmp(kind->name, "wait") == 0))
+            total += weights[i] = kind->weight;
+    }
+    for (; count > 0; count--) {
+        uint64_t ticket = random_below(&drawing->random, total);
         size_t i = 0;
 
         while (ticket >= weights[i])
             ticket -= weights[i++];
-        draw_step(out, &random, kinds[i]);
+        draw_step(drawing, drawing->kinds.items[i]);
     }
+}
+
+/* The rows of `table` take the place of all that have their name and mode. */
+static void override_kinds(struct kinds *kinds, const struct step_kind *table)
+{
+    size_t kept = 0;
+
+    for (size_t i = 0; i < kinds->count; i++) {
+        const struct step_kind *kind = kinds->items[i], *row = table;
+
+        while (row->name != NULL && (row->mode != kind->mode || strcmp(row->name, kind->name) != 0))
+            row++;
+        if (row->name == NULL) kinds->items[kept++] = kind;
+    }
+    kinds->count = kept;
+    add_kinds(kinds, table);
+}
+
+void plan_draw(FILE *out, uint64_t seed, uint64_t steps_max)
+{
+    struct drawing drawing = {.out = out, .random = random_make(seed, 0)};
+
+    drawing.favourite = random_u64(&drawing.random);
+    /* Real rollups cost more than the rest of the world. */
+    if (seed % 4 == 3) add_kinds(&drawing.kinds, rollup_step_kinds);
+    add_kinds(&drawing.kinds, step_kinds);
+    if (seed % 4 != 3 && seed % 8 != 1) {
+        override_kinds(&drawing.kinds, storage_step_kinds);
+        steps_max = (steps_max + 1) / 2;
+    }
+    (void)fprintf(out, "seed %" PRIu64 "\n", seed);
+    draw_by_chance(&drawing, STEP_SETTING);
+    draw_by_chance(&drawing, STEP_OPENING);
+    draw_by_weight(&drawing,
+                   random_between(&drawing.random, u64_min(STEPS_MIN, steps_max), steps_max));
+    draw_by_chance(&drawing, STEP_CLOSING);
 }

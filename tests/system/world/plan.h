@@ -19,7 +19,7 @@
 
 struct step;
 
-/* A seed draws it from `low` to `high`, with each order of magnitude equally likely. */
+/* A seed draws it from `low` to `high`, with each order of magnitude equally likely, and the two ends more often. */
 struct parameter {
     const char *name;
     uint64_t low, high;
@@ -30,6 +30,7 @@ struct parameter {
 enum step_mode {
     STEP_SETTING,    /* comes before the network starts; `weight` is its chance in percent */
     STEP_OPENING,    /* comes first after the start; `weight` is its chance in percent */
+    STEP_CLOSING,    /* comes last; `weight` is its chance in percent */
     STEP_BLOCKING,   /* the next step waits for it */
     STEP_BACKGROUND, /* runs beside the next steps, after its parameter `after_ms` */
 };
@@ -49,7 +50,7 @@ struct step {
 };
 
 /* steps.c and ../rollups/steps.c. The last of each has no name. */
-extern const struct step_kind step_kinds[], rollup_step_kinds[];
+extern const struct step_kind step_kinds[], storage_step_kinds[], rollup_step_kinds[];
 
 uint64_t step_value(const struct step *step, const char *name);
 

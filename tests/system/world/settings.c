@@ -1,4 +1,5 @@
 /* The steps that come before the network starts. */
+#include "tests/system/programs/limits.h"
 #include "tests/system/world/operator.h"
 #include "tests/system/world/stand_in.h"
 #include "tests/system/world/steps.h"
@@ -18,6 +19,18 @@ void setting_committee(const struct step *step)
     world.settings.members = (uint32_t)u64_min(step_value(step, "members"), MEMBERS_MAX);
     world.settings.signers = (uint32_t)step_value(step, "signers");
     world.settings.is_bonded = step_value(step, "bonded") > 0;
+}
+
+static void lower_limit(uint32_t *limit, uint64_t value)
+{
+    if (value > 0) *limit = (uint32_t)u64_min(*limit, value);
+}
+
+void setting_limits(const struct step *step)
+{
+    lower_limit(&limits_gc_depth, step_value(step, "gc_depth"));
+    lower_limit(&limits_ranges, step_value(step, "ranges"));
+    lower_limit(&limits_span, step_value(step, "span"));
 }
 
 void setting_pace(const struct step *step)
@@ -44,8 +57,11 @@ void setting_retain(const struct step *step)
 
 void setting_retain_one(const struct step *step)
 {
-    world.settings.exception_member = step_value(step, "member") % world.settings.members + 1;
-    world.settings.exception = (struct retention){.count = step_value(step, "count")};
+    const uint64_t member = step_value(step, "member") % world.settings.members;
+
+    world.settings.exceptions |= 1u << member;
+    world.settings.exception[member] =
+        (struct retention){step_value(step, "count"), step_value(step, "kib") * KIB};
 }
 
 void setting_first_rollup(const struct step *step)

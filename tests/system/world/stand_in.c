@@ -13,7 +13,7 @@
 
 struct stand_in {
     namespace_t ns;
-    bool runs;
+    bool runs, is_halted;
     uint64_t lag;
     uint64_t stalled_until, down_until;
     uint64_t deposits;
@@ -26,7 +26,7 @@ static uint64_t applied(struct stand_in *stand_in)
     uint64_t *finalized = &world.namespaces[stand_in->ns].rollup.finalized;
     const struct recorded *next;
 
-    while (sim_now() >= stand_in->stalled_until &&
+    while (!stand_in->is_halted && sim_now() >= stand_in->stalled_until &&
            (next = record_at(stand_in->ns, *finalized + 1)) != NULL &&
            next->seen + stand_in->lag <= sim_now())
         (*finalized)++;
@@ -146,6 +146,22 @@ void stand_in_stall(const struct step *step)
     const uint64_t end = world_fault_lasts(step_value(step, "for_ms") * SIM_MS);
     stand_in->stalled_until = u64_max(stand_in->stalled_until, end);
     if (step_value(step, "is_down") > 0) stand_in->down_until = stand_in->stalled_until;
+}
+
+/* Unlike a stall, this lasts until somebody needs the rollup. */
+void stand_in_halt(const struct step *step)
+{
+    struct stand_in *stand_in = stand_in_of(step);
+
+    if (stand_in != NULL) stand_in->is_halted = true;
+}
+
+void stand_ins_resume(void)
+{
+    for (namespace_t ns = 0; ns < NAMESPACES_MAX; ns++) {
+        if (stand_ins[ns].is_halted) world_note("the rollup of namespace %u resumes", ns);
+        stand_ins[ns].is_halted = false;
+    }
 }
 
 /* A rollup's own kernel writes this count, so it can be any number. */

@@ -8,4 +8,7 @@
 /* Does nothing if the namespace has a rollup. `unaware` as in struct rollup. */
 void stand_in_start(namespace_t ns, uint64_t lag, uint64_t unaware);
 
+/* Repairs the rollups that the step `rollup_halts` has stopped. */
+void stand_ins_resume(void);
+
 #endif

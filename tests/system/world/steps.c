@@ -5,30 +5,33 @@
 #define MEMBER    MAYBE("member", 0, 6, 0)
 #define NAMESPACE MAYBE("namespace", 0, 31, 30)
 #define LIMITS    MAYBE("count", 1, 200, 40), MAYBE("kib", 64, 16384, 60)
+#define BUSY      NAMESPACE, MAYBE("percent", 0, 100, 50), MAYBE("busy_bytes", 16, 60000, 80)
 #define QUOTAS    MAYBE("held_kib", 64, 4096, 60), MAYBE("daily_mib", 1024, 65536, 80)
 
 /* clang-format off */
 const struct step_kind step_kinds[] = {
     {"committee", STEP_SETTING, 100, setting_committee,
      {OFTEN_LOW("members", 4, 7, 75), MAYBE("signers", 1, 4, 60), MAYBE("bonded", 1, 1, 50)}},
+    {"limits", STEP_SETTING, 50, setting_limits,
+     {MAYBE("gc_depth", 6, 49, 20), MAYBE("ranges", 4, 63, 50), MAYBE("span", 1, 19, 50)}},
     {"pace", STEP_SETTING, 100, setting_pace,
      {AT_LEAST("round_ms", 6, 60), AT_LEAST("link_us", 100, 20000), MAYBE("batch_bytes", 1000, 100000, 70)}},
     {"disks", STEP_SETTING, 100, setting_disks,
      {AT_LEAST("segment_kib", 64, 2048), AT_LEAST("mib", 128, 32768), AT_LEAST("sync_us", 100, 5000),
       MAYBE("read_us", 100, 30000, 70)}},
-    {"retain", STEP_SETTING, 80, setting_retain, {LIMITS, MAYBE("early_kib", 256, 65536, 50)}},
-    {"retain_one", STEP_SETTING, 60, setting_retain_one, {MEMBER, MAYBE("count", 1, 2000, 70)}},
+    {"retain", STEP_SETTING, 80, setting_retain, {LIMITS, MAYBE("early_kib", 4, 65536, 50)}},
+    {"retain_one", STEP_SETTING, 60, setting_retain_one, {MEMBER, MAYBE("count", 1, 2000, 70), MAYBE("kib", 64, 16384, 80)}},
     {"first_rollup", STEP_SETTING, 50, setting_first_rollup,
      {MAYBE("lag_ms", 100, 10000, 20), MAYBE("unaware", 1, 15, 60), MAYBE("backlog_levels", 2, 30, 60)}},
 
     {"namespaces", STEP_OPENING, 60, operator_add_namespaces, {AT_LEAST("more", 1, 33), QUOTAS}},
     {"traffic", STEP_OPENING, 90, clients_set_traffic,
-     {MAYBE("every_ms", 15, 500, 0), AT_LEAST("bytes", 16, 20000)}},
+     {MAYBE("every_ms", 15, 500, 0), AT_LEAST("bytes", 16, 20000), BUSY}},
 
     {"wait", STEP_BLOCKING, 40, world_wait, {AT_LEAST("ms", 100, 30000)}},
     {"rest", STEP_BLOCKING, 3, world_rest, {{NULL}}},
     {"traffic", STEP_BLOCKING, 3, clients_set_traffic,
-     {MAYBE("every_ms", 15, 500, 30), AT_LEAST("bytes", 16, 20000)}},
+     {MAYBE("every_ms", 15, 500, 30), AT_LEAST("bytes", 16, 20000), BUSY}},
     {"burst", STEP_BACKGROUND, 10, clients_burst,
      {AFTER, NAMESPACE, AT_LEAST("count", 10, 300), AT_LEAST("bytes", 16, 60000), MAYBE("every_ms", 1, 100, 20)}},
 
@@ -36,7 +39,7 @@ const struct step_kind step_kinds[] = {
     {"kill", STEP_BACKGROUND, 10, fault_kill, {AFTER, MEMBER, DOWN}},
     {"power_cut", STEP_BACKGROUND, 10, fault_power_cut, {AFTER, MEMBER, DOWN}},
     {"blackout", STEP_BACKGROUND, 5, fault_blackout, {AFTER, MAYBE("down_ms", 10, 3000, 10)}},
-    {"absence", STEP_BLOCKING, 6, fault_absence, {MEMBER, AT_LEAST("rounds", 200, 1200)}},
+    {"absence", STEP_BLOCKING, 6, fault_absence, {MEMBER, AT_LEAST("rounds", 20, 1200)}},
     {"kill_signer", STEP_BACKGROUND, 4, fault_kill_signer, {AFTER, MEMBER, DOWN}},
     {"pause", STEP_BACKGROUND, 5, fault_pause, {AFTER, MEMBER, LASTS}},
     {"partition", STEP_BACKGROUND, 10, fault_partition,
@@ -64,7 +67,58 @@ const struct step_kind step_kinds[] = {
      {NAMESPACE, MAYBE("lag_ms", 100, 10000, 20), MAYBE("unaware", 1, 15, 70)}},
     {"rollup_stalls", STEP_BACKGROUND, 5, stand_in_stall,
      {AFTER, NAMESPACE, MAYBE("is_down", 1, 1, 50), AT_LEAST("for_ms", 2000, 60000)}},
+    {"rollup_halts", STEP_BLOCKING, 3, stand_in_halt, {NAMESPACE}},
     {"deposits", STEP_BLOCKING, 3, stand_in_deposit, {NAMESPACE, AT_LEAST("count", 1, UINT64_MAX / 2)}},
+    {NULL, STEP_SETTING, 0, NULL, {{NULL}}},
+};
+
+#define FEW        AT_LEAST("count", 1, 11), MAYBE("kib", 64, 1024, 90)
+#define MORE       MAYBE("count", 10, 500, 80), MAYBE("kib", 256, 4096, 55)
+#define HEAVY      AT_LEAST("every_ms", 25, 60), AT_LEAST("bytes", 16, 4000), MAYBE("namespace", 0, 31, 10), \
+                   AT_LEAST("percent", 40, 70), MAYBE("busy_bytes", 30000, 100000, 15)
+#define OUTAGE(key) AT_LEAST(key, 1000, 10000)
+
+/* For short runs in which members prune, compact and fall behind all the time. */
+const struct step_kind storage_step_kinds[] = {
+    {"committee", STEP_SETTING, 100, setting_committee,
+     {OFTEN_LOW("members", 4, 7, 90), MAYBE("signers", 1, 4, 80), MAYBE("bonded", 1, 1, 50)}},
+    {"limits", STEP_SETTING, 100, setting_limits,
+     {AT_LEAST("gc_depth", 6, 10), MAYBE("ranges", 4, 6, 10), MAYBE("span", 1, 1, 15)}},
+    {"pace", STEP_SETTING, 100, setting_pace,
+     {AT_LEAST("round_ms", 20, 60), AT_LEAST("link_us", 100, 5000), MAYBE("batch_bytes", 1000, 100000, 70)}},
+    {"disks", STEP_SETTING, 100, setting_disks,
+     {AT_LEAST("segment_kib", 64, 256), AT_LEAST("mib", 512, 32768), AT_LEAST("sync_us", 100, 5000),
+      MAYBE("read_us", 100, 30000, 70)}},
+    {"retain", STEP_SETTING, 100, setting_retain, {FEW, MAYBE("early_kib", 4, 127, 5)}},
+    {"retain_one", STEP_SETTING, 90, setting_retain_one, {MEMBER, MORE}},
+    {"retain_one", STEP_SETTING, 20, setting_retain_one, {MAYBE("member", 0, 3, 0), MORE}},
+    {"first_rollup", STEP_SETTING, 85, setting_first_rollup,
+     {MAYBE("lag_ms", 100, 3000, 20), MAYBE("unaware", 0, 15, 20), MAYBE("backlog_levels", 2, 30, 60)}},
+
+    {"namespaces", STEP_OPENING, 90, operator_add_namespaces,
+     {AT_LEAST("more", 3, 12), MAYBE("held_kib", 64, 1024, 80)}},
+    {"rollup_halts", STEP_OPENING, 65, stand_in_halt, {{NULL}}},
+    {"rollup", STEP_OPENING, 30, stand_in_originate, {NAMESPACE, MAYBE("lag_ms", 100, 3000, 20)}},
+    {"traffic", STEP_OPENING, 100, clients_set_traffic, {HEAVY}},
+
+    {"wait", STEP_BLOCKING, 100, world_wait, {AT_LEAST("ms", 300, 5000)}},
+    {"traffic", STEP_BLOCKING, 10, clients_set_traffic, {HEAVY}},
+    {"restart", STEP_BACKGROUND, 30, fault_restart, {AFTER, MEMBER, OUTAGE("down_ms")}},
+    {"kill", STEP_BACKGROUND, 40, fault_kill, {AFTER, MEMBER, OUTAGE("down_ms")}},
+    {"power_cut", STEP_BACKGROUND, 40, fault_power_cut, {AFTER, MEMBER, OUTAGE("down_ms")}},
+    {"pause", STEP_BACKGROUND, 20, fault_pause, {AFTER, MEMBER, OUTAGE("for_ms")}},
+    {"partition", STEP_BACKGROUND, 30, fault_partition,
+     {AFTER, MAYBE("side", 0, 127, 0), MAYBE("one_way", 1, 1, 70), AT_LEAST("for_ms", 500, 15000)}},
+    {"absence", STEP_BLOCKING, 30, fault_absence, {MEMBER, AT_LEAST("rounds", 40, 200)}},
+    {"rollup_stalls", STEP_BACKGROUND, 5, stand_in_stall,
+     {AFTER, NAMESPACE, MAYBE("is_down", 1, 1, 50), AT_LEAST("for_ms", 2000, 15000)}},
+
+    /* A handover or further traffic can repair what a step has left behind, so these steps often come last. */
+    {"absence", STEP_CLOSING, 70, fault_absence, {MEMBER, AT_LEAST("rounds", 30, 120)}},
+    {"wait", STEP_CLOSING, 100, world_wait, {AT_LEAST("ms", 6000, 16000)}},
+    {"traffic", STEP_CLOSING, 80, clients_set_traffic, {{NULL}}},
+    {"deposits", STEP_CLOSING, 60, stand_in_deposit, {NAMESPACE, AT_LEAST("count", 1, UINT64_MAX / 2)}},
+    {"change_retention", STEP_CLOSING, 50, operator_change_retention, {MEMBER, FEW}},
     {NULL, STEP_SETTING, 0, NULL, {{NULL}}},
 };
 /* clang-format on */

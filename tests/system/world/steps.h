@@ -28,8 +28,8 @@ typedef void step_function(const struct step *step);
 step_function world_wait, world_rest;
 
 /* settings.c */
-step_function setting_committee, setting_pace, setting_disks, setting_retain, setting_retain_one,
-    setting_first_rollup;
+step_function setting_committee, setting_limits, setting_pace, setting_disks, setting_retain,
+    setting_retain_one, setting_first_rollup;
 
 /* clients.c */
 step_function clients_set_traffic, clients_burst;
@@ -45,6 +45,6 @@ step_function operator_add_namespaces, operator_hand_over, operator_rekey, opera
     operator_rot, operator_change_retention;
 
 /* stand_in.c */
-step_function stand_in_originate, stand_in_stall, stand_in_deposit;
+step_function stand_in_originate, stand_in_stall, stand_in_halt, stand_in_deposit;
 
 #endif

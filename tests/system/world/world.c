@@ -8,6 +8,7 @@
 #include "tests/system/world/checkers/checkers.h"
 #include "tests/system/world/clients.h"
 #include "tests/system/world/operator.h"
+#include "tests/system/world/stand_in.h"
 #include "tests/system/world/steps.h"
 
 #define POLL       (100 * SIM_MS)
@@ -63,6 +64,8 @@ void world_rest(const struct step *step)
     while (world.background_steps > 0 || sim_now() < world.faults_end)
         sim_sleep(POLL);
     clients_pause_traffic(true);
+    checkers_at_pause();
+    stand_ins_resume();
     checkers_at_rest();
     clients_pause_traffic(false);
 }

@@ -16,6 +16,9 @@
 
 #define WORLD_ADDRESS "10.0.1.1"
 
+#define MEMBERS_MIN   4u
+#define MEMBERS_MAX   7u
+
 /* How long anything may take once the faults have ended. */
 #define PATIENCE (120 * SIM_SECOND)
 
@@ -33,8 +36,8 @@ struct settings {
     uint64_t segment_bytes, disk_bytes, sync_us, read_us;
     struct retention retention;
     uint64_t early_bytes;
-    uint64_t exception_member; /* from 1; it has `exception` as its retention */
-    struct retention exception;
+    uint32_t exceptions; /* a bit for each machine that has its `exception` as its retention */
+    struct retention exception[MEMBERS_MAX];
     uint64_t backlog_levels;
 };
 

@@ -45,6 +45,11 @@ void checkers_on_status(const struct machine *machine)
     CALL_EACH(on_status, machine);
 }
 
+void checkers_at_pause(void)
+{
+    CALL_EACH(at_pause, );
+}
+
 void checkers_at_rest(void)
 {
     CALL_EACH(at_rest, );

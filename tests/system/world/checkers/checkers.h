@@ -8,7 +8,7 @@
 #include "tests/system/world/clients.h"
 #include "tests/system/world/record.h"
 
-/* Any function may be NULL. Only `at_rest` may block. */
+/* Any function may be NULL. Only `at_pause` and `at_rest` may block. */
 struct checker {
     /* A pre-block was added to the record. */
     void (*on_recorded)(const struct recorded *item);
@@ -21,7 +21,9 @@ struct checker {
     void (*on_exit)(const struct machine *machine, const struct service *service);
     /* Twice a second, and always before the machine's `status`, `follows` or `retention` changes. */
     void (*on_status)(const struct machine *machine);
-    /* The faults have ended, the traffic has stopped, and the checkers above this one are satisfied. */
+    /* The faults have ended and the traffic has stopped, but rollups may still be halted. */
+    void (*at_pause)(void);
+    /* After that, the rollups run again, and the checkers above this one are satisfied. */
     void (*at_rest)(void);
     /* Prints what it has checked, as "NAME COUNT, ". */
     void (*report)(FILE *out);
@@ -44,6 +46,7 @@ void checkers_on_receipt(const struct transaction *transaction);
 void checkers_on_log(const struct machine *machine, const char *line);
 void checkers_on_exit(const struct machine *machine, const struct service *service);
 void checkers_on_status(const struct machine *machine);
+void checkers_at_pause(void);
 void checkers_at_rest(void);
 void checkers_report(FILE *out);
 

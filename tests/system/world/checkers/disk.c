@@ -1,5 +1,6 @@
 /* A member's disk is bounded by its flags. It refuses the transactions of a namespace for whose rollup it holds too much, and
  * at rest its data directory shrinks to what docs/operate/node.md says. */
+#include "tests/system/programs/limits.h"
 #include "tests/system/world/checkers/checkers.h"
 
 #define HELD_BYTES_MIN   (4 * MIB)
@@ -9,7 +10,7 @@
 #define MEASURE_DELAY (5 * SIM_SECOND)
 
 /* Whatever its flags say, a node keeps the batches of so many rounds in each of the epochs that it still runs. */
-#define KEPT_ROUNDS    400u
+#define KEPT_ROUNDS    (8 * (uint64_t)limits_gc_depth)
 #define RUNNING_EPOCHS 3u
 
 /* The manual's 130 MiB are mostly RocksDB's write buffers and segments of 128 MiB. These take their place. */
@@ -69,6 +70,8 @@ static uint64_t recent_bytes(void)
         for (namespace_t ns = 0; ns < world.namespaces_count; ns++) {
             for (uint64_t index = record_tip(ns); index > 0; index--) {
                 const struct recorded *item = record_at(ns, index);
+
+                if (item == NULL) continue;
                 const uint64_t age = world.epoch - item->header.epoch;
 
                 if (age >= RUNNING_EPOCHS) break;
@@ -205,5 +208,6 @@ static void report(FILE *out)
 }
 
 const struct checker disk_checker = {.on_receipt = on_receipt,
+                                     .at_pause = at_rest,
                                      .at_rest = at_rest,
                                      .report = report};

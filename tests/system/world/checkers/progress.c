@@ -10,6 +10,9 @@
 #define IDLE_TIME       (5 * SIM_SECOND)
 #define IDLE_ROUNDS_MAX 10u
 
+/* A network that has made so many rounds without traffic is not just finishing its work. */
+#define BUSY_ROUNDS_MAX 1000u
+
 /* A namespace without a rollup stays full for good, and so does one whose rollup some members do not know. */
 static bool may_stay_full(namespace_t ns, const struct transaction *refused)
 {
@@ -37,12 +40,16 @@ static void commit_probe(const struct machine *machine, namespace_t ns, uint64_t
 static void wait_until_idle(void)
 {
     const struct node_status *status = &member_at(0)->status;
+    const uint64_t first = status->round;
 
     for (const uint64_t since = sim_now();;) {
         const uint64_t before = status->round;
 
         sim_sleep(IDLE_TIME);
         if (status->round <= before + IDLE_ROUNDS_MAX) return;
+        if (status->round > first + BUSY_ROUNDS_MAX)
+            sim_fail("progress: the network has made %" PRIu64 " rounds without traffic",
+                     status->round - first);
         world_keep_waiting(since, "the idle network still made %" PRIu64 " rounds in %" PRIu64 " s",
                            status->round - before, IDLE_TIME / SIM_SECOND);
     }

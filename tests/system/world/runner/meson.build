@@ -1,7 +1,7 @@
 system = executable('system', commit_source, 'child.c', 'main.c', 'shrink.c', dependencies: [system_dep, common_dep],
   link_depends: kernel_payments_library)
 
-test('system_seeds', system, args: ['--seed', '2', '--count', '2', '--steps', '5', '--shrink', '0us'],
+test('system_seeds', system, args: ['--seed', '14', '--count', '2', '--steps', '5', '--shrink', '0us'],
   depends: system_programs, suite: 'sim', timeout: 300)
 foreach first : ['1', '7']
   test('system_seeds_from_' + first, system, args: ['--seed', first, '--count', '6'], depends: system_programs,

@@ -1,0 +1,22 @@
+/* The compiler reads this before each of the product's files whose behaviour depends on a constant of limits.h, and so turns
+ * that constant into a variable. The headers come first, so that arrays and static assertions keep the product's values. */
+#ifndef TESTS_SYSTEM_PROGRAMS_VARIABLE_LIMITS_H
+#define TESTS_SYSTEM_PROGRAMS_VARIABLE_LIMITS_H
+
+#include "consensus/core/certifier.h"
+#include "consensus/core/checkpoint.h"
+#include "consensus/history/ranges.h"
+#include "consensus/order/dag.h"
+#include "consensus/order/schedule.h"
+#include "tests/system/programs/limits.h"
+
+#undef GC_DEPTH
+#define GC_DEPTH limits_gc_depth
+
+#undef SCHEDULE_WINDOW
+#define SCHEDULE_WINDOW (2u * limits_gc_depth)
+
+#undef RANGES_MAX
+#define RANGES_MAX limits_ranges
+
+#endif
