@@ -109,7 +109,7 @@ if [ -z "$kernel_file$wrapper" ]; then
     done
 fi
 [ -z "$application" ] || rm -f "$kept"/runtime_*.o # STEP_LIMIT may have changed
-for name in ${application:+calls entry fault fees heap journal records report runtime sandbox spent}; do
+for name in ${application:+calls entry fault fees heap journal records report runtime sandbox spent timers}; do
     compile "$kernel/runtime/$name.c" "runtime_$name.o" $warnings "$@"
 done
 if [ -n "$application" ]; then

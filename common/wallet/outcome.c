@@ -1,8 +1,13 @@
 #include "common/wallet/outcome.h"
 
+static uint8_t version_of(enum outcome_kind kind)
+{
+    return kind == OUTCOME_TIMER ? OUTCOME_VERSION_TIMERS : OUTCOME_VERSION;
+}
+
 void outcome_encode(struct writer *writer, const struct outcome *outcome)
 {
-    writer_u8(writer, OUTCOME_VERSION);
+    writer_u8(writer, version_of(outcome->kind));
     writer_u8(writer, (uint8_t)outcome->kind);
     writer_u8(writer, (uint8_t)outcome->status);
     writer_u8(writer, (uint8_t)outcome->cause);
@@ -30,8 +35,9 @@ bool outcome_decode(struct outcome *ret_outcome, struct bytes record)
     struct outcome_entry entry;
     struct outcome outcome;
 
-    if (record.len > OUTCOME_BYTES_MAX || reader_u8(&reader) != OUTCOME_VERSION) return false;
+    const uint8_t version = reader_u8(&reader);
     outcome.kind = read_below(&reader, OUTCOME_KINDS);
+    if (record.len > OUTCOME_BYTES_MAX || version != version_of(outcome.kind)) return false;
     outcome.status = read_below(&reader, OUTCOME_STATUSES);
     outcome.cause = read_below(&reader, OUTCOME_CAUSES);
     outcome.preblock = reader_u64(&reader);
@@ -91,7 +97,7 @@ bool outcome_decode_features(struct outcome_features *ret_features, struct bytes
 const char *outcome_kind_name(enum outcome_kind kind)
 {
     static const char *const names[OUTCOME_KINDS] = {"transaction", "forced", "deposit",
-                                                     "end_block"};
+                                                     "end_block", "timer"};
 
     CHECK(kind < OUTCOME_KINDS);
     return names[kind];

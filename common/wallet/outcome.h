@@ -5,6 +5,7 @@
  * little-endian.
  *
  *   OUTCOME_REQUEST_PATH     mode u8; for a query also: timestamp in ms u64 | transaction
+ *                            OUTCOME_MODE_RECORD may add the highest version of records that the sequencer reads, u8; default 1
  *   OUTCOME_FEATURES_PATH    version u8 | flags u8 | schemes u8 | struct dsn_fees       a kernel without outcomes writes none
  *   OUTCOME_SURCHARGES_PATH  struct dsn_surcharges; absent if there are none
  *   OUTCOME_VERIFIED_PATH/H  empty; the kernel has admitted the call whose hash is H, in hex
@@ -12,13 +13,16 @@
  *
  *   record   version u8 | kind u8 | status u8 | cause u8 | pre-block u64 | position u32 | item u64 | hash 32 | fee u64 |
  *            steps u64 | entries
- *   entry    tag u8 | length u16 | bytes */
+ *   entry    tag u8 | length u16 | bytes
+ *
+ * Version 2 adds the kind OUTCOME_TIMER, and only such records have it. A sequencer that reads version 1 gets none of them. */
 #ifndef COMMON_WALLET_OUTCOME_H
 #define COMMON_WALLET_OUTCOME_H
 
 #include "common/format/format.h"
 
 #define OUTCOME_VERSION         1u
+#define OUTCOME_VERSION_TIMERS  2u
 
 #define OUTCOME_REQUEST_PATH    "/host"
 #define OUTCOME_FEATURES_PATH   "/host/features"
@@ -57,6 +61,7 @@ struct dsn_surcharges {
 };
 
 #define OUTCOME_HAS_ADMISSION 1u /* OUTCOME_MODE_ADMIT can refuse something */
+#define OUTCOME_HAS_TIMERS    2u /* the kernel runs timers, and knows a wake-up (timers.h) */
 
 struct outcome_features {
     uint8_t flags;
@@ -71,6 +76,7 @@ enum outcome_kind {
     OUTCOME_FORCED,
     OUTCOME_DEPOSIT,
     OUTCOME_END_BLOCK, /* recorded only if it has entries */
+    OUTCOME_TIMER,     /* its `position` counts the timers of the pre-block */
     OUTCOME_KINDS,
 };
 
@@ -117,6 +123,7 @@ enum outcome_tag {
     OUTCOME_DEPOSITED_TOKEN, /* token 41 | amount u128 | receiver */
     OUTCOME_AMOUNT,          /* a field with a u128 */
     OUTCOME_TOKEN,           /* a field with a token 41 */
+    OUTCOME_TIMER_SET,       /* what a timer was set with: id u64 | time u64 | data */
 };
 
 struct outcome {

@@ -4,7 +4,7 @@
  *   call.h     a signed call, and the message that its wallet shows
  *   outcome.h  what a kernel tells a sequencer about each transaction
  *   receiver.h who can receive a transfer                         keccak.h  Ethereum's hash
- *   text.h     numbers and times as text
+ *   text.h     numbers and times as text                          timers.h  wake-ups, and the earliest timer
  *   token.h    FA2 tokens, tickets, their amounts, and withdrawals
  *
  * Freestanding, like common/format. */
@@ -18,6 +18,7 @@
 #include "common/wallet/outcome.h"
 #include "common/wallet/receiver.h"
 #include "common/wallet/text.h"
+#include "common/wallet/timers.h"
 #include "common/wallet/token.h"
 
 #endif

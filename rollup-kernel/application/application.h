@@ -22,8 +22,8 @@
  *   steps           are counted, and a callback that exceeds the limit fails like one that traps (docs/build/kernel.md#work-limits).
  *                   INT_MIN / -1 stops every node of the rollup: divide unsigned numbers
  *
- * calls.h adds wallet calls, failures with a reason, and events. tokens.h adds FA2 tokens and tickets, and tables.h ordered
- * tables. */
+ * calls.h adds wallet calls, failures with a reason, and events. tokens.h adds FA2 tokens and tickets, tables.h ordered
+ * tables, and timers.h timers. */
 #ifndef ROLLUP_KERNEL_APPLICATION_APPLICATION_H
 #define ROLLUP_KERNEL_APPLICATION_APPLICATION_H
 
@@ -45,6 +45,7 @@ struct dsn_deposit;
 struct dsn_fees;
 struct dsn_surcharges;
 struct dsn_table;
+struct dsn_timer;
 
 /* What is NULL is not called. */
 struct application {
@@ -90,6 +91,9 @@ struct application {
     /* One of `tables` whose key is an address, and in which most calls change their sender's row. The kernel then keeps the ids of
      * calls in the same pages, which saves a rollup node much of its work. The rows stay the application's own. Can be NULL. */
     const struct dsn_table *accounts;
+
+    /* A time has come for which the application has set a timer (timers.h). */
+    void (*timer)(const struct dsn_timer *timer, const struct application_context *context);
 };
 
 /* The one that a kernel is built for (application.mk). */

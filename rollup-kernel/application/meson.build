@@ -1,12 +1,13 @@
 # What applications are written against; ../kernel is below it, or is built for one: application.mk.
-application_headers = files('application.h', 'calls.h', 'tables.h', 'tokens.h')
+application_headers = files('application.h', 'calls.h', 'tables.h', 'timers.h', 'tokens.h')
 
 sdk_directory = 'lib/dsn/sdk'
 
 # What kernel/runtime needs natively: all of it except the sandbox, and wallets without cryptography.
 runtime_native_sources = files('../kernel/runtime/calls.c', '../kernel/runtime/entry.c', '../kernel/runtime/fees.c',
   '../kernel/runtime/journal.c', '../kernel/runtime/report.c', '../kernel/runtime/runtime.c', '../kernel/runtime/spent.c',
-  '../../tests/application/sandbox.c', '../../tests/application/wallets.c', '../kernel/runtime/fault.c')
+  '../../tests/application/sandbox.c', '../../tests/application/wallets.c', '../kernel/runtime/fault.c',
+  '../kernel/runtime/timers.c')
 runtime_native_sources += common_tables_sources + files('../kernel/apps/tables.c', '../kernel/tables/cache.c',
   '../kernel/tables/ids.c', '../kernel/tables/requests.c', '../kernel/tables/tables.c', '../kernel/tables/tree.c')
 

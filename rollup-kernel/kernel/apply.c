@@ -8,6 +8,7 @@
 #include "rollup-kernel/kernel/handover.h"
 #include "rollup-kernel/kernel/pages.h"
 #include "rollup-kernel/kernel/results.h"
+#include "rollup-kernel/kernel/runtime/timers.h"
 #include "rollup-kernel/kernel/storage.h"
 #include "rollup-kernel/kernel/upgrade.h"
 #include "rollup-kernel/kernel/work.h"
@@ -30,8 +31,10 @@ enum run_marker { RUN_NORMAL = 0, RUN_ALONE = 1, RUN_FAILING = 2 };
 
 #ifdef APPLICATION_SANDBOX
 #define FAILS_TRAPPED_ITEMS true
+#define HAS_TIMERS          (application.timer != NULL)
 #else
 #define FAILS_TRAPPED_ITEMS false
+#define HAS_TIMERS          false
 #endif
 
 /* One run. */
@@ -47,6 +50,7 @@ struct applier {
     bool skip;       /* the transaction at the cursor trapped alone */
     bool fail;       /* the same, and it is given once more */
     bool is_failing; /* that is the current item */
+    bool in_timers;  /* a timer has left its step open for the next one */
 
     /* The pre-block after cursor.index, and its manifest once that is `loaded`. */
     uint64_t loaded;
@@ -140,14 +144,26 @@ bool apply_wanted(void)
            storage_has_at("/run") || (HAS_BRIDGE && bridge_has_forcing());
 }
 
+/* The `transaction` of a forcing that lies so many transactions behind the cursor. */
+static uint32_t forcing_position(const struct cursor *cursor, uint32_t ahead)
+{
+    const uint32_t transaction = cursor->transaction + ahead;
+
+    return HAS_TIMERS && cursor->batch == 0 && transaction == 0 &&
+                   timers_have_begun(cursor->index + 1)
+               ? FORCING_AFTER_TIMERS
+               : transaction;
+}
+
 void apply_force(int32_t level)
 {
     struct preblock last;
     struct cursor cursor;
 
     cursor_read(&cursor);
+    if (HAS_TIMERS) timers_open();
     struct forcing here = {
-        .index = cursor.index, .batch = cursor.batch, .transaction = cursor.transaction};
+        .index = cursor.index, .batch = cursor.batch, .transaction = forcing_position(&cursor, 0)};
     const bool any = chain_read(&last, &cursor.digest, chain_accepted.index);
     bridge_force(&here, any ? last.delayed : 0, level);
 }
@@ -361,9 +377,14 @@ static enum dsn_event end_run(void)
     return DSN_IDLE;
 }
 
+static bool is_timer(enum dsn_event event)
+{
+    return HAS_TIMERS && event == APPLY_TIMER;
+}
+
 static bool is_item(enum dsn_event event)
 {
-    return HAS_BRIDGE && event >= DSN_DEPOSIT;
+    return HAS_BRIDGE && event >= DSN_DEPOSIT && !is_timer(event);
 }
 
 /* True when an item is forced so many transactions behind the cursor. */
@@ -372,7 +393,20 @@ static bool is_forced(uint32_t ahead)
     const struct cursor *cursor = &applier.cursor;
 
     return HAS_BRIDGE &&
-           bridge_is_forced(cursor->index, cursor->batch, cursor->transaction + ahead);
+           bridge_is_forced(cursor->index, cursor->batch, forcing_position(cursor, ahead));
+}
+
+bool apply_timer_follows(void)
+{
+    return HAS_TIMERS && !applier.careful && !applier.ending && timers_are_due(&applier.preblock);
+}
+
+/* Once a timer has run, a forced item sees the time of that pre-block. So the other due timers come before it. */
+static enum dsn_event forced_event(void)
+{
+    if (!HAS_TIMERS || !timers_have_begun(applier.cursor.index + 1)) return DSN_FORCED;
+    load_header();
+    return HAS_TIMERS && timers_are_due(&applier.preblock) ? APPLY_TIMER : DSN_FORCED;
 }
 
 /* Commits what is done of it; it will be read again. */
@@ -401,6 +435,9 @@ static void finish_event(void)
         exits_end_item();
         if (is_between) mark_results();
         step_commit();
+    } else if (is_timer(applier.event)) {
+        applier.in_timers = apply_timer_follows();
+        if (!applier.in_timers) step_commit();
     }
     applier.event = DSN_IDLE;
 }
@@ -412,10 +449,11 @@ static enum dsn_event find_event(void)
     const struct cursor *cursor = &applier.cursor;
     struct slots *slots = &applier.slots;
 
+    if (HAS_TIMERS && applier.in_timers) return APPLY_TIMER;
     for (;;) {
         if (is_forced(0)) {
             leave_batch();
-            return applier.ending ? DSN_IDLE : DSN_FORCED;
+            return applier.ending ? DSN_IDLE : forced_event();
         }
         if (applier.in_batch) {
             if (applier.transaction.len == 0)
@@ -429,8 +467,10 @@ static enum dsn_event find_event(void)
         if (applier.ending) return DSN_IDLE;
         if (cursor->index < chain_accepted.index) {
             load_header();
-            if (HAS_BRIDGE && bridge_done() < applier.preblock.delayed) return DSN_FORCED;
-            if (HAS_BRIDGE && applier.is_paused) return DSN_IDLE;
+            const bool has_item = HAS_BRIDGE && bridge_done() < applier.preblock.delayed;
+            if (HAS_BRIDGE && applier.is_paused && !has_item) return DSN_IDLE;
+            if (HAS_TIMERS && timers_are_due(&applier.preblock)) return APPLY_TIMER;
+            if (has_item) return DSN_FORCED;
             if (IS_WRAPPER && wrapper_holds(&applier.preblock)) return DSN_IDLE;
             if (load_manifest()) {
                 if (cursor->batch >= applier.batches) return DSN_END_PREBLOCK;
@@ -477,7 +517,8 @@ static bool begin_event(struct dsn_item *ret_item)
     applier.skip = false;
     applier.is_failing = FAILS_TRAPPED_ITEMS && applier.fail;
     applier.fail = false;
-    if (applier.careful || applier.event != DSN_TRANSACTION) step_begin();
+    if (applier.careful || (applier.event != DSN_TRANSACTION && !(HAS_TIMERS && applier.in_timers)))
+        step_begin();
     if (HAS_BRIDGE && !is_forced(0)) bridge_set_header(&applier.preblock);
     dsn_charge(is_item(applier.event)
                    ? WORK_BRIDGE_ITEM
@@ -499,6 +540,7 @@ static bool begin_event(struct dsn_item *ret_item)
         return is_item(kind);
     }
     if (skip) apply_count_trap();
+    if (HAS_TIMERS && skip && is_timer(applier.event)) timers_give_up(applier.preblock.index);
     return !skip;
 }
 

@@ -19,6 +19,8 @@
  *
  * An item of the bridge's log is a step of its own, and else like a transaction (bridge.h).
  *
+ * The timers that are due at a pre-block come before all its items, and are a step like a batch (runtime/timers.h).
+ *
  * 1 is there only while a lone transaction runs, so a trap elsewhere costs nobody anything.
  *
  * After each pre-block its pages go and /fault/... is brought up to date; a run that comes after a trap begins with that.
@@ -53,6 +55,12 @@ enum dsn_event apply_next(struct dsn_item *ret_item);
 void apply_stop(void);
 
 /* ---- about the current item, for APPLICATION_SANDBOX ------------------------------------------ */
+
+/* Of apply_next: the first timer is due. Only a kernel for an application with timers gets it, so the library's enum lacks it. */
+#define APPLY_TIMER ((enum dsn_event)(DSN_FORCED + 1))
+
+/* After a timer has run, in place of `is_last`: false if the step is committed next. */
+bool apply_timer_follows(void);
 
 /* True if the engine trapped in it. It is counted already, and the application must not run. */
 bool apply_has_trapped(void);

@@ -32,6 +32,9 @@ struct forcing {
     uint64_t until;
 };
 
+/* In place of transaction 0 of batch 0, if timers of the next pre-block had begun to run. The items then follow all of those. */
+#define FORCING_AFTER_TIMERS UINT32_MAX
+
 /* What /bridge holds. */
 extern struct config_bridge bridge;
 extern bool bridge_is_set;

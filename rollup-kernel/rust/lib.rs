@@ -244,6 +244,7 @@ pub struct Functions {
     surcharges: Option<&'static wallet::Surcharges>,
     tables: Option<&'static Option<&'static table::Declaration>>,
     accounts: Option<&'static table::Declaration>,
+    timer: Option<unsafe extern "C" fn()>,
 }
 
 impl Functions {
@@ -262,6 +263,7 @@ impl Functions {
             surcharges: None,
             tables: None,
             accounts: None,
+            timer: None,
         }
     }
 

@@ -24,7 +24,7 @@ void test_withdrawn_token(dsn_amount *ret_amount,
                           const uint8_t address[L1_ADDRESS_BYTES],
                           const struct dsn_token *token);
 
-/* Of the last transaction, deposit or end of a pre-block. */
+/* Of the last transaction, deposit, timer or end of a pre-block. */
 const struct outcome *test_outcome(void);
 const char *test_reason(void);
 bool test_emitted(const char *event);

@@ -9,6 +9,7 @@
 #include "rollup-kernel/kernel/runtime/fault.h"
 #include "rollup-kernel/kernel/runtime/journal.h"
 #include "rollup-kernel/kernel/runtime/runtime.h"
+#include "rollup-kernel/kernel/runtime/timers.h"
 #include "rollup-kernel/kernel/storage.h"
 #include "rollup-kernel/kernel/tables/tables.h"
 #include "rollup-kernel/kernel/withdrawals.h"
@@ -23,6 +24,7 @@ static struct durable *storage;
 static struct bytes parameters;
 static struct application_context context;
 static uint64_t nonce;
+static uint32_t timers_run;
 
 /* ---- the machine: storage of the host library, as the kernel sees it ------------------------- */
 
@@ -155,7 +157,7 @@ void check_failed(const char *file, int line, const char *condition)
 }
 
 /* What is under /stage between the steps is what the last one committed: there tests read. */
-static bool step(struct runtime_item item)
+static bool run_item(struct runtime_item item)
 {
     journal_save(); /* what the test itself has put into tables */
     runtime_open(parameters);
@@ -164,6 +166,20 @@ static bool step(struct runtime_item item)
     runtime_close();
     storage_copy("/stage", "/state");
     return done;
+}
+
+static void run_due_timers(void)
+{
+    if (application.timer == NULL) return;
+    for (timers_open(); timers_are_due(&test_preblock); timers_run++)
+        (void)run_item(
+            (struct runtime_item){.kind = OUTCOME_TIMER, .context.preblock = &test_preblock});
+}
+
+static bool step(struct runtime_item item)
+{
+    run_due_timers();
+    return run_item(item);
 }
 
 void test_begin(struct bytes given)
@@ -204,6 +220,7 @@ static bool deposit_funds(struct bytes receiver, struct funds funds)
     struct runtime_item item = {OUTCOME_DEPOSIT, RUNTIME_APPLY, receiver, &funds, context};
 
     item.context.source = source;
+    run_due_timers(); /* which must not find these funds */
     withdrawals_fund(&funds);
     return step(item);
 }
@@ -255,6 +272,17 @@ bool test_end_block(void)
     test_preblock.timestamp += 1000;
     context.transaction = 0;
     return done;
+}
+
+uint32_t test_pass_time(uint64_t ms)
+{
+    const uint64_t timestamp = test_preblock.timestamp + ms;
+
+    timers_run = 0;
+    (void)test_end_block();
+    test_preblock.timestamp = timestamp;
+    run_due_timers();
+    return timers_run;
 }
 
 const struct durable *test_storage(void)

@@ -29,6 +29,10 @@ bool test_apply(const void *transaction, size_t len);
 /* The same for the end of the pre-block. The next one is a second later. */
 bool test_end_block(void);
 
+/* Ends the pre-block, begins one that is `ms` later, and runs the timers that are due then. Returns how many ran. Due timers also
+ * run before each transaction, deposit and end of a pre-block. */
+uint32_t test_pass_time(uint64_t ms);
+
 /* The same for a deposit, of the account whose bytes are all 0, which gets the refund; and what was withdrawn to an address so far, in mutez. */
 bool test_deposit(struct bytes receiver, uint64_t mutez);
 uint64_t test_withdrawn(const uint8_t address[L1_ADDRESS_BYTES]);

@@ -174,6 +174,22 @@ test('kernel_calls',
       '-DGOLDEN_CALLS="' + meson.project_source_root() / 'tests/golden/calls_v1.bin' + '"']),
   depends: kernel_calls_library, suite: 'kernel', timeout: 600)
 
+# Timers, in runs and levels as short as the test wants.
+kernel_timers = custom_target('kernel_timers.wasm',
+  output: 'kernel_timers.wasm',
+  depends: libsodium_source,
+  depend_files: [kernel_sources, kernel_headers, common_format_sources, files('timers_application.c', 'timers_script.h', 'budget.h')],
+  env: {'APPLICATION': meson.current_source_dir() / 'timers_application.c', 'STEP_LIMIT': '20000000'},
+  command: [build_kernel, '@OUTPUT@', libsodium_directory, '-include', 'tests/kernel/budget.h'])
+kernel_timers_library = custom_target('kernel_timers.so', output: 'kernel_timers.so', input: kernel_timers,
+  command: [dsn_tool, 'kernel-compile', '--output', '@OUTPUT@', '@INPUT@'])
+test_timers = executable('test_kernel_timers', 'test_timers.c', 'timers_application.c', 'timers_model.c', 'bridge_model.c', 'trap.c',
+  link_with: application_testing, dependencies: kernel_rig_dep,
+  c_args: ['-DKERNEL_TIMERS="' + kernel_timers.full_path() + '"', '-DKERNEL_TIMERS_LIBRARY="' + kernel_timers_library.full_path() + '"',
+    '-DGOLDEN_TIMERS="' + meson.project_source_root() / 'tests/golden/timers_v1.bin' + '"'])
+test('kernel_timers', test_timers, depends: kernel_timers_library, suite: 'kernel', timeout: 300)
+test('kernel_timers_long', test_timers, args: '300', depends: kernel_timers_library, suite: 'full', timeout: 900)
+
 # The end of an epoch.
 kernel_other = custom_target('kernel_other.wasm',
   output: 'kernel_other.wasm',

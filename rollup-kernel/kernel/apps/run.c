@@ -40,6 +40,7 @@ static struct bytes read_parameters(void)
 
 static enum outcome_kind kind_of(enum dsn_event event)
 {
+    if (event == APPLY_TIMER) return OUTCOME_TIMER;
     if (event == DSN_DEPOSIT) return OUTCOME_DEPOSIT;
     if (event == DSN_FORCED) return OUTCOME_FORCED;
     return event == DSN_TRANSACTION ? OUTCOME_TRANSACTION : OUTCOME_END_BLOCK;
@@ -57,7 +58,7 @@ static void apply(enum dsn_event event, const struct dsn_item *item)
     const struct records_place place = {apply_next_index(), apply_position(), item->number};
 
     if (runtime_is_fault(records_apply(&given, place)) && !apply_has_trapped()) apply_count_trap();
-    if (item->is_last) runtime_save();
+    if (event == APPLY_TIMER ? !apply_timer_follows() : item->is_last) runtime_save();
 }
 
 /* True when there is more to do in this level. */

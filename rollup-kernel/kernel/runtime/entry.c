@@ -10,6 +10,11 @@ void dsn_sandbox_entry(const struct callback *callback)
         application.init(callback->data);
         return;
     case CALLBACK_SPEND:
+    case CALLBACK_TIMER: /* a branch of its own would add a step to every callback, and so change fees and digests */
+        if (callback->timer != NULL) {
+            application.timer(callback->timer, context);
+            break;
+        }
         signed_call_spend();
         return;
     case CALLBACK_APPLY:

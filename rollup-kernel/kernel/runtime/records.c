@@ -4,19 +4,22 @@
 #include "rollup-kernel/kernel/runtime/calls.h"
 #include "rollup-kernel/kernel/runtime/journal.h"
 #include "rollup-kernel/kernel/runtime/report.h"
+#include "rollup-kernel/kernel/runtime/timers.h"
 #include "rollup-kernel/kernel/storage.h"
 #include "rollup-kernel/kernel/wallets/wallets.h"
 
 #define QUERY_HEAD_BYTES 9u
 
 static uint8_t mode; /* enum outcome_mode; 0: no request */
+static bool wants_timers;
 static uint64_t count;
 
 static void write_features(void)
 {
     const bool has_calls = application.call != NULL;
     const struct outcome_features features = {
-        .flags = has_calls || application.admit != NULL ? OUTCOME_HAS_ADMISSION : 0,
+        .flags = (uint8_t)((has_calls || application.admit != NULL ? OUTCOME_HAS_ADMISSION : 0) |
+                           (application.timer != NULL ? OUTCOME_HAS_TIMERS : 0)),
         .schemes = has_calls ? wallets_schemes() : 0,
         .fees = calls_fees(),
     };
@@ -32,10 +35,12 @@ static void write_features(void)
 
 bool records_open(void)
 {
+    uint8_t request[2] = {0};
     struct path path;
 
-    mode = 0;
-    storage_read(OUTCOME_REQUEST_PATH, &mode, sizeof mode);
+    storage_read(OUTCOME_REQUEST_PATH, request, sizeof request);
+    mode = request[0];
+    wants_timers = request[1] >= OUTCOME_VERSION_TIMERS;
     if (mode == 0) return false;
     write_features();
     for (count = 0;; count++) { /* behind those that the sequencer has not taken */
@@ -73,6 +78,15 @@ static void write_record(struct outcome outcome)
     if (entries.len > 0) storage_write_at(&path, sizeof head, entries.data, (uint32_t)entries.len);
 }
 
+static bool has_record(const struct runtime_item *item, const struct outcome *outcome)
+{
+    if (item->kind == OUTCOME_TIMER) return wants_timers;
+    if (item->kind == OUTCOME_END_BLOCK)
+        return outcome->entries.len > 0 || outcome->status != OUTCOME_APPLIED;
+    return item->kind != OUTCOME_TRANSACTION || mode != OUTCOME_MODE_RECORD ||
+           !timers_is_wakeup(item->data);
+}
+
 const struct outcome *records_apply(const struct runtime_item *item, struct records_place place)
 {
     if (mode == 0) return runtime_apply(item);
@@ -82,13 +96,11 @@ const struct outcome *records_apply(const struct runtime_item *item, struct reco
     add_withdrawals(withdrawals);
     struct outcome *outcome = report_outcome();
     outcome->preblock = place.preblock;
-    outcome->position = place.position;
+    outcome->position = item->kind == OUTCOME_TIMER ? timers_count() - 1 : place.position;
     outcome->item = place.item;
     if (item->kind == OUTCOME_TRANSACTION || item->kind == OUTCOME_FORCED)
         crypto_hash_one(&outcome->hash, item->data.data, item->data.len);
-    if (item->kind != OUTCOME_END_BLOCK || outcome->entries.len > 0 ||
-        outcome->status != OUTCOME_APPLIED)
-        write_record(*outcome);
+    if (has_record(item, outcome)) write_record(*outcome);
     return outcome;
 }
 
@@ -112,6 +124,7 @@ void records_answer_query(uint64_t index, uint8_t *memory)
 
     storage_copy("/state", "/stage");
     records_apply(&item, (struct records_place){.preblock = index});
+    timers_save();
     journal_save(); /* a sequencer tries a sender's next call on this state */
     path_set(&state, "/state");
     storage_move("/stage", &state);

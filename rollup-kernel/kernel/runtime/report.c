@@ -102,7 +102,7 @@ static void keep_only(uint32_t tags)
 
 #define KERNEL_TAGS                                                          \
     (1u << OUTCOME_SENDER | 1u << OUTCOME_ACTION | 1u << OUTCOME_DEPOSITED | \
-     1u << OUTCOME_DEPOSITED_TOKEN)
+     1u << OUTCOME_DEPOSITED_TOKEN | 1u << OUTCOME_TIMER_SET)
 
 void report_drop_all(void)
 {

@@ -7,6 +7,7 @@
 #include "rollup-kernel/kernel/runtime/journal.h"
 #include "rollup-kernel/kernel/runtime/report.h"
 #include "rollup-kernel/kernel/runtime/spent.h"
+#include "rollup-kernel/kernel/runtime/timers.h"
 #include "rollup-kernel/kernel/withdrawals.h"
 
 void runtime_open(struct bytes parameters)
@@ -15,10 +16,12 @@ void runtime_open(struct bytes parameters)
     report_begin(OUTCOME_END_BLOCK); /* takes what `init` reports, for nobody */
     sandbox_open(parameters);
     journal_open(); /* after `init`, which runs outside a step */
+    if (application.timer != NULL) timers_open();
 }
 
 void runtime_save(void)
 {
+    timers_save();
     journal_save();
     spent_save();
 }
@@ -104,9 +107,22 @@ static void apply_deposit(const struct runtime_item *item)
     if (!is_taken) refund_deposit(*item->funds);
 }
 
+static void apply_timer(const struct runtime_item *item)
+{
+    const struct dsn_timer *timer = timers_take(item->context.preblock);
+    const uint64_t head[] = {timer->id, timer->time};
+
+    report_add(OUTCOME_TIMER_SET, KEY(head), timer->data);
+    run(item, (struct callback){.kind = CALLBACK_TIMER, .timer = timer});
+    timers_end();
+}
+
 static void apply_transaction(const struct runtime_item *item)
 {
-    if (application.call != NULL && wallet_is_call(item->data))
+    if (timers_is_wakeup(item->data))
+        report_end(OUTCOME_REFUSED, OUTCOME_CAUSE_MALFORMED,
+                   text_view("these bytes are a sequencer's wake-up for timers"));
+    else if (application.call != NULL && wallet_is_call(item->data))
         calls_apply(item);
     else if (application.apply == NULL)
         report_end(OUTCOME_REFUSED, OUTCOME_CAUSE_MALFORMED, text_view("expected a wallet call"));
@@ -131,8 +147,11 @@ struct outcome *runtime_apply(const struct runtime_item *item)
     report_begin(item->kind);
     signed_call_begin(item->data);
     outbox_item_source = item->context.source;
+    timers_begin_item(item->context.preblock);
     if (item->kind == OUTCOME_DEPOSIT)
         apply_deposit(item);
+    else if (item->kind == OUTCOME_TIMER)
+        apply_timer(item);
     else if (item->kind != OUTCOME_END_BLOCK)
         apply_transaction(item);
     else if (application.end_block != NULL)

@@ -3,7 +3,8 @@
  *   runtime.c   transactions, deposits and ends of pre-blocks     sandbox.h  runs a callback, and counts its steps
  *   calls.h     checks and runs a wallet call                      journal.h  undoes the writes of a failed item
  *   spent.h     the ids of calls that ran, and the clock           report.h   collects the item's outcome
- *   fees.h      the price of a call                                records.h  gives outcomes to a sequencer */
+ *   fees.h      the price of a call                                records.h  gives outcomes to a sequencer
+ *   timers.h    the application's timers */
 #ifndef KERNEL_RUNTIME_RUNTIME_H
 #define KERNEL_RUNTIME_RUNTIME_H
 
@@ -23,7 +24,8 @@ enum runtime_mode {
 struct runtime_item {
     enum outcome_kind kind;
     enum runtime_mode mode;
-    struct bytes data;         /* transaction or receiver */
+    struct bytes
+        data; /* transaction or receiver; OUTCOME_TIMER runs the first timer, which is due */
     const struct funds *funds; /* of a deposit */
     struct application_context context;
 };

@@ -12,6 +12,7 @@
 #ifndef KERNEL_RUNTIME_SANDBOX_H
 #define KERNEL_RUNTIME_SANDBOX_H
 
+#include "rollup-kernel/application/timers.h"
 #include "rollup-kernel/application/tokens.h"
 #include "rollup-kernel/kernel/runtime/boundary.h"
 
@@ -30,6 +31,7 @@ enum callback_kind {
     CALLBACK_CALL,
     CALLBACK_CHARGE,
     CALLBACK_SPEND, /* signed_call_spend */
+    CALLBACK_TIMER,
 };
 
 /* A callback with its arguments. */
@@ -40,6 +42,7 @@ struct callback {
     const struct dsn_call *call;
     const struct application_context *context;
     const struct dsn_deposit *deposit; /* of a token */
+    const struct dsn_timer *timer;
 };
 
 struct sandbox_result {
