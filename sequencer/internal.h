@@ -16,6 +16,7 @@ struct sequencer {
     struct posting *posting;
     struct ahead *ahead;
     struct held *held;
+    struct wakeups *wakeups;
     uint64_t checks[CHECK_RESULTS];
     uint64_t next_clock_us; /* sequencer_advance_clock does nothing before */
     uint64_t lag_since_us;  /* 0: it does not lag */
@@ -30,6 +31,11 @@ struct sequencer {
     struct log_change read_logged;
     bool was_behind; /* at the previous head, for the log */
 };
+
+/* Submits a transaction of the sequencer's own, without the admission check. */
+void sequencer_forward_own(void *sequencer,
+                           struct bytes transaction,
+                           const struct submission *submission);
 
 /* Why the sequencer is not ready; NULL when it is. */
 const char *sequencer_unready(const struct rollup_view *rollup,

@@ -374,6 +374,22 @@ static enum status open_access(struct program *program,
                               "--node-token-file", settings->node_token_file, error);
 }
 
+static enum status open_wakeups(struct wakeups_settings *wakeups,
+                                const struct settings *settings,
+                                struct error_line *error)
+{
+    uint8_t seed[KEY_SEED_BYTES];
+    struct error_line unread;
+
+    wakeups->interval_us = settings->wakeup_interval;
+    wakeups->has_key = is_set(settings->wakeup_key);
+    if (!wakeups->has_key) return OK;
+    if (key_file_read(seed, settings->wakeup_key, &unread) != OK)
+        return error_line_set(error, ERR_CONFIG, "--wakeup-key: %s", unread.text);
+    crypto_key_pair(&wakeups->key, &wakeups->secret, seed);
+    return OK;
+}
+
 static enum status open_program(void *context, struct event_base *base, struct error_line *error)
 {
     struct program *program = context;
@@ -400,6 +416,7 @@ static enum status open_program(void *context, struct event_base *base, struct e
     enum status status =
         service_read_address(&address, "--rpc-addr", settings->rpc_addr, settings->rpc_port, error);
     if (status == OK) status = open_access(program, &address, error);
+    if (status == OK) status = open_wakeups(&options.wakeups, settings, error);
     if (status == OK) status = open_directory(program, error);
     if (status == OK && is_set(settings->preimages))
         status = preimages_open(&program->preimages, settings->preimages, NULL, error);

@@ -240,6 +240,7 @@ static void on_preblock(void *context, const struct preblock *header)
     const struct sequencer *sequencer = context;
 
     backpressure_note_preblock(sequencer->backpressure, header);
+    wakeups_note_preblock(sequencer->wakeups, header);
 }
 
 static bool publishes_through_batcher(const struct sequencer_options *options)
@@ -294,6 +295,15 @@ static void open_modules(struct sequencer *sequencer)
         .outcome_bytes_max = options->outcome_bytes_max,
     });
     sequencer->held = held_open(sequencer->base, sequencer->ahead, sequencer->checks);
+    sequencer->wakeups = wakeups_open(&(struct wakeups_options){
+        .base = sequencer->base,
+        .ahead = sequencer->ahead,
+        .settings = options->wakeups,
+        .rank = options->self,
+        .chain_id = namespace_chain_id(&options->committee->digest, options->namespace),
+        .forward = sequencer_forward_own,
+        .context = sequencer,
+    });
 }
 
 struct sequencer *sequencer_open(struct event_base *base, const struct sequencer_options *options)
@@ -337,6 +347,7 @@ void sequencer_close(struct sequencer *sequencer)
     rollup_constants_close(sequencer->constants);
     posting_close(sequencer->posting);
     ahead_close(sequencer->ahead);
+    wakeups_close(sequencer->wakeups);
     chain_free(sequencer->chain);
     backpressure_release(sequencer->backpressure);
     free(sequencer);

@@ -16,6 +16,7 @@
 #include "sequencer/balance.h"
 #include "sequencer/held.h"
 #include "sequencer/posting/posting.h"
+#include "sequencer/wakeups.h"
 
 struct event_base;
 struct durable;
@@ -48,6 +49,7 @@ struct sequencer_options {
     const char *outcome_directory; /* NULL: outcomes are kept in memory */
     const char *calls_directory;   /* the same for spent calls */
     uint64_t outcome_bytes_max;
+    struct wakeups_settings wakeups;
 };
 
 /* Begins to work. Never NULL. */
@@ -135,6 +137,7 @@ struct sequencer_status {
     struct posting_figures posting;
     struct ahead_figures ahead;
     struct backpressure_figures backpressure;
+    struct wakeups_figures wakeups;
     struct rollup_health health;
     struct rollup_monitor_figures monitor;
     struct rollup_constants_figures constants;

@@ -115,6 +115,11 @@ static const struct config_field fields[] = {
      "PEM file of the certificate authorities to trust for https; empty: the system's", 0},
     {"node_token_file", CONFIG_STRING, FIELD(node_token_file), "", 0, 0, NULL,
      "file (mode 0600) with the bearer token to send to members; empty: none", 0},
+    {"wakeup_interval", CONFIG_DURATION, FIELD(wakeup_interval), "500ms", 0, 3600000000, NULL,
+     "least time from a pre-block to the transaction that makes a due timer run; 0us: send none",
+     0},
+    {"wakeup_key", CONFIG_STRING, FIELD(wakeup_key), "", 0, 0, NULL,
+     "key file that signs those transactions, for members with --allow-file", 0},
 };
 
 const struct config_program settings_program = {

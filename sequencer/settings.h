@@ -44,6 +44,8 @@ struct settings {
     bool trust_retired_keys;
     char *tls_ca;
     char *node_token_file;
+    uint64_t wakeup_interval;
+    char *wakeup_key;
 };
 
 extern const struct config_program settings_program;

@@ -141,6 +141,7 @@ void sequencer_get_status(struct sequencer *sequencer, struct sequencer_status *
         .ahead = ahead_figures(sequencer->ahead),
         .balance_tez = balance_least(sequencer->options.balance),
         .backpressure = backpressure_figures(sequencer->backpressure),
+        .wakeups = wakeups_figures(sequencer->wakeups),
         .health = sequencer->rollup.health,
         .monitor = rollup_monitor_figures(sequencer->monitor, sequencer->rollup.head_level),
         .constants = rollup_constants_figures(sequencer->constants),

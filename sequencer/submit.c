@@ -148,6 +148,13 @@ void sequencer_submit(struct sequencer *sequencer,
     sequencer_check(sequencer, (struct bytes){transaction, len}, on_checked, checked);
 }
 
+void sequencer_forward_own(void *sequencer,
+                           struct bytes transaction,
+                           const struct submission *submission)
+{
+    forward(sequencer, transaction, submission);
+}
+
 static void ignore_answer(void *context,
                           enum submitted result,
                           const struct receipt *receipt,

@@ -402,7 +402,7 @@ export function wasApplied(outcome: Outcome): boolean;
  * `debug`, so never show it as HTML. */
 export interface Outcome {
   id: string;
-  kind: "transaction" | "forced" | "deposit" | "end_block";
+  kind: "transaction" | "forced" | "deposit" | "end_block" | "timer";
   status: "applied" | "failed" | "refused" | "duplicate";
   cause: "none" | "application" | "trap" | "step_limit" | "stack_limit" | "fee" | "malformed" | "signature" | "expired" | "lifetime";
   reason: string | null;
@@ -421,6 +421,8 @@ export interface Outcome {
   deposit: { amount: string; token: string | null; receiver: string } | null;
   withdrawals: { id: string; amount: string; token: string | null; to: string }[];
   truncated: boolean;
+  /** Only of a timer that ran. `time` is in ms since 1970, and `data` is hex. */
+  timer?: { id: string; time: string; data: string };
 }
 
 export interface State {

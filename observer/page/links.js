@@ -9,7 +9,7 @@ import {make, whole} from './text.js';
 export const HASH = /^[0-9a-f]{64}$/;
 export const ACCOUNT = /^((tz[1-5]|KT1)[1-9A-HJ-NP-Za-km-z]{33}|0x[0-9a-fA-F]{40})$/;
 export const TOKEN = /^KT1[1-9A-HJ-NP-Za-km-z]{33}:(\d{1,37}|ticket:[0-9a-f]{40})$/;
-export const OUTCOME_ID = /^(item|withdrawal|end)-\d{1,18}$/;
+export const OUTCOME_ID = /^(item|withdrawal|end|timer-\d{1,18})-\d{1,18}$/;
 
 /** @typedef {{view: string, id: string, query: URLSearchParams}} Route */
 /** @typedef {Record<string, string | number | null | undefined>} Query */

@@ -7,13 +7,20 @@ import {make, whole} from './text.js';
 /** @typedef {import('./rollup.js').Outcome} Outcome */
 /** @typedef {import('./parts.js').Part} Part */
 
-export const KINDS = {transaction: 'Transaction', forced: 'Forced transaction', deposit: 'Deposit', end_block: 'End of a block'};
+export const KINDS = {transaction: 'Transaction', forced: 'Forced transaction', deposit: 'Deposit', end_block: 'End of a block',
+  timer: 'Timer'};
 
 const STATUSES = {
   applied: {word: '✓ Applied', tone: 'good', effect: 'The application ran, and its writes hold.'},
   failed: {word: '✕ Failed', tone: 'bad', effect: 'Its writes, events and withdrawals were undone.'},
   refused: {word: '✕ Refused', tone: 'bad', effect: 'It is no valid call, and changed nothing.'},
   duplicate: {word: 'Duplicate', tone: 'plain', effect: 'The same call ran before. This copy changed nothing.'},
+};
+
+/** @type {Record<string, string>} */
+const SPECIAL_EFFECTS = {
+  'deposit failed': 'The deposit is refunded on L1.',
+  'timer refused': 'After a forced transaction or deposit, this pre-block has fewer timers.',
 };
 
 /** @type {Record<string, string>} */
@@ -54,9 +61,9 @@ export const noVerdict = why => make('div', {id: 'verdict', className: 'plain'},
 /** @type {(outcome: Outcome) => HTMLElement} */
 export function verdict(outcome) {
   const {tone, effect} = STATUSES[outcome.status];
-  const isRefunded = outcome.kind === 'deposit' && outcome.status === 'failed';
+  const special = SPECIAL_EFFECTS[`${outcome.kind} ${outcome.status}`];
   return make('div', {id: 'verdict', className: tone}, make('p', {}, ...result(outcome)),
-    note(isRefunded ? 'The deposit is refunded on L1.' : effect), note(FINALITIES[outcome.finality]));
+    note(special ?? effect), note(FINALITIES[outcome.finality]));
 }
 
 /** @type {(transfer: {amount: string, token: ?string, to: string}, isShort?: boolean) => Part[]} */
@@ -68,7 +75,7 @@ const payout = (transfer, isShort = false) => [...funds(transfer, isShort), ' to
  * @returns {Part[]}
  */
 export function details(outcome) {
-  const {sender, action, deposit, item, hash, events, debug, withdrawals} = outcome;
+  const {sender, action, deposit, item, hash, events, debug, withdrawals, timer} = outcome;
   const event = (/** @type {Outcome['events'][0]} */ {name, fields: values}) => make('li', {}, make('h3', {}, untrusted(name)),
     fields(Object.entries(values).map(([field, value]) => [untrusted(field), TOKEN.test(value) ? tokenLink(value) : accountLink(value)])));
   return [
@@ -76,10 +83,11 @@ export function details(outcome) {
       ['Action', action && untrusted(action)],
       ['Sender', sender && accountLink(sender)],
       ['Deposit', deposit && payout({...deposit, to: deposit.receiver})],
+      ['Timer', timer ? `${timer.id}, set for ${new Date(Number(timer.time)).toLocaleString()}` : null],
       ['Bridge item', item === null ? null : link('outcome/' + outcome.id, outcome.id)],
       ['Hash', item !== null && hash ? link('tx/' + hash, hash, 'mono') : null],
       ['Pre-block', [preblockLink(outcome.preblock), outcome.position === null ? '' : `, position ${whole(outcome.position)}`]],
-      ['Fee', deposit ? null : BigInt(outcome.fee).toLocaleString('en') + ' in the application’s unit'],
+      ['Fee', deposit || timer ? null : BigInt(outcome.fee).toLocaleString('en') + ' in the application’s unit'],
       ['Steps', whole(outcome.steps)],
     ]),
     events.length ? section('Events', make('ol', {id: 'events'}, ...events.map(event))) : '',

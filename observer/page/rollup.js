@@ -26,6 +26,7 @@ import {ask} from './observer.js';
  * @property {?{amount: string, token: ?string, receiver: string}} deposit
  * @property {{id: string, amount: string, token: ?string, to: string}[]} withdrawals
  * @property {boolean} truncated
+ * @property {{id: string, time: string, data: string}} [timer]
  */
 
 /**

@@ -95,7 +95,7 @@ export async function tokenView({id, query}) {
 
 /** @type {View} */
 export async function outcomeView({id}) {
-  if (!OUTCOME_ID.test(id)) throw new Error('An id is item-N, withdrawal-N or end-N.');
+  if (!OUTCOME_ID.test(id)) throw new Error('An id is item-N, withdrawal-N, end-N or timer-N-K.');
   const {trouble} = await askRollup();
   /** @type {?Outcome} */
   const outcome = trouble ? null : await askIfKnown('outcomes/' + id);

@@ -67,6 +67,10 @@ const struct outcome *ahead_query(struct ahead *ahead,
 /* The time by which calls are checked: committee_clock_read. */
 uint64_t ahead_time_ms(const struct ahead *ahead);
 
+/* Of the served state's kernel. The time is 0 if it has no timer, or runs none. */
+bool ahead_runs_timers(const struct ahead *ahead);
+uint64_t ahead_earliest_timer(const struct ahead *ahead);
+
 struct in_flight *ahead_in_flight(const struct ahead *ahead);
 
 /* These need features. They are in_flight_add, and call_tracker_find, _find_id and _judge, on the served state. */

@@ -43,6 +43,7 @@ struct ahead_recording {
     struct outcome_features features;
     bool is_asked; /* for this run */
     uint64_t index_before;
+    struct timers_summary timers_before;
     struct log_change malformed_logged;
     struct log_change fault_minute;
     uint32_t faults_logged; /* in that minute */
@@ -82,6 +83,7 @@ struct ahead_replay {
     bool is_interrupted;    /* and that was logged */
     bool is_asked;
     uint64_t index_before;
+    struct timers_summary timers_before;
 };
 
 /* How finality.c, replay.c and anchor.c report to the files that call them. */

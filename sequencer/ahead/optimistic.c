@@ -5,6 +5,7 @@
 #include <stdlib.h>
 
 #include "common/format/format.h"
+#include "common/wallet/wallet.h"
 #include "rollup-kernel/host/host.h"
 
 /* Messages of one local level: fewer bytes than L1 takes, so that the kernel reads a level in one piece. */
@@ -121,7 +122,7 @@ static uint64_t machine_index(const struct optimistic *optimistic)
 static struct digest machine_place(const struct optimistic *optimistic)
 {
     const uint64_t steps = is_wrapped(optimistic) ? guest_steps(machine_state(optimistic)) : 0;
-    struct bytes parts[3];
+    struct bytes parts[4];
     struct digest place;
 
     (void)read_value(&parts[0], machine_state(optimistic), optimistic->options.prefix,
@@ -129,7 +130,8 @@ static struct digest machine_place(const struct optimistic *optimistic)
     (void)read_value(&parts[1], machine_state(optimistic), optimistic->options.prefix,
                      "/state/bridge");
     parts[2] = (struct bytes){(const uint8_t *)&steps, sizeof steps};
-    crypto_hash(&place, parts, 3);
+    (void)read_value(&parts[3], machine_state(optimistic), optimistic->options.prefix, TIMERS_PATH);
+    crypto_hash(&place, parts, 4);
     return place;
 }
 

@@ -95,6 +95,7 @@ void ahead_before_run(void *context, struct durable *durable)
     ahead->recording.is_asked = may_ask(ahead) && reports_ask(durable);
     if (ahead->recording.is_asked) verified_offer(&ahead->recording.verified, durable);
     ahead->recording.index_before = read_number(durable, "/index");
+    ahead->recording.timers_before = reports_timers(durable);
 }
 
 struct run {
@@ -169,14 +170,16 @@ void ahead_after_run(void *context, struct durable *durable)
     }
     outcomes_begin_run(recording->outcomes, read_number(durable, "/forced"),
                        recording->index_before);
+    outcomes_note_timers(recording->outcomes, &recording->timers_before);
     struct run run = {recording, optimistic_current(ahead->optimistic), durable};
     const uint32_t malformed = reports_drain(durable, add_outcome, &run);
     if (malformed > 0) call_tracker_miss(recording->tracker);
     if (takes_calls(recording)) call_tracker_end_run(recording->tracker, durable);
     outcomes_end_run(recording->outcomes, read_number(durable, "/index"));
     if (log_changed(&recording->malformed_logged, malformed > 0) && malformed > 0)
-        log_error("outcomes: the kernel's records do not decode as version %u, and are dropped",
-                  OUTCOME_VERSION);
+        log_error("outcomes: the kernel's records do not decode as version %u or %u, and are "
+                  "dropped",
+                  OUTCOME_VERSION, OUTCOME_VERSION_TIMERS);
 }
 
 bool ahead_has_applied(const struct ahead *ahead, uint64_t index)
@@ -208,6 +211,20 @@ const struct outcome_features *ahead_features(const struct ahead *ahead)
 {
     return ahead_serves_state(ahead) && ahead->recording.is_reported ? &ahead->recording.features
                                                                      : NULL;
+}
+
+bool ahead_runs_timers(const struct ahead *ahead)
+{
+    const struct outcome_features *features = ahead_features(ahead);
+
+    return features != NULL && (features->flags & OUTCOME_HAS_TIMERS) != 0;
+}
+
+/* An upgrade can leave timers to a kernel that runs none, and that would give a wake-up to its application. */
+uint64_t ahead_earliest_timer(const struct ahead *ahead)
+{
+    return ahead_runs_timers(ahead) ? reports_timers(optimistic_view(ahead->optimistic)).earliest
+                                    : 0;
 }
 
 struct outcomes_view ahead_outcomes(const struct ahead *ahead)

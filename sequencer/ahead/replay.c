@@ -92,6 +92,7 @@ static void before_run(void *context, struct durable *durable)
 
     replay->is_asked = reports_ask(durable);
     replay->index_before = read_number(durable, "/index");
+    replay->timers_before = reports_timers(durable);
 }
 
 struct run {
@@ -116,6 +117,7 @@ static void after_run(void *context, struct durable *durable)
 
     if (!ahead->replay.is_asked) return;
     outcomes_begin_replay_run(outcomes, ahead->replay.index_before);
+    outcomes_note_timers(outcomes, &ahead->replay.timers_before);
     (void)reports_drain(durable, add_outcome, &(struct run){ahead, durable});
     outcomes_end_run(outcomes, read_number(durable, "/index"));
 }

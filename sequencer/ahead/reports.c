@@ -15,7 +15,25 @@ static bool write_request(struct durable *durable, struct bytes request)
 
 bool reports_ask(struct durable *durable)
 {
-    return write_request(durable, (struct bytes){&(uint8_t){OUTCOME_MODE_RECORD}, 1});
+    static const uint8_t request[] = {OUTCOME_MODE_RECORD, OUTCOME_VERSION_TIMERS};
+
+    return write_request(durable, (struct bytes){request, sizeof request});
+}
+
+struct timers_summary reports_timers(const struct durable *durable)
+{
+    struct timers_summary summary;
+    struct bytes value;
+
+    (void)durable_value(&value, durable, durable_path(TIMERS_PATH));
+    struct reader reader = reader_make(value.data, value.len);
+    summary.earliest = reader_u64(&reader);
+    summary.last_id = reader_u64(&reader);
+    summary.preblock = reader_u64(&reader);
+    summary.count = reader_u64(&reader);
+    summary.caught_up = reader_u64(&reader);
+    summary.has_given_up = reader_u64(&reader);
+    return summary;
 }
 
 bool reports_features(struct outcome_features *ret_features, const struct durable *durable)

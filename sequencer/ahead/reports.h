@@ -11,6 +11,9 @@ bool reports_ask(struct durable *durable);
 /* After that run. False if the kernel reports no outcomes. */
 bool reports_features(struct outcome_features *ret_features, const struct durable *durable);
 
+/* Of a kernel that reports outcomes. Zeros if no timer was ever set. */
+struct timers_summary reports_timers(const struct durable *durable);
+
 /* Gives the run's records in order, and removes them and the request. `take` NULL drops them. Returns how many did not decode. */
 typedef void reports_take(void *context, const struct outcome *outcome, bool is_forced);
 uint32_t reports_drain(struct durable *durable, reports_take *take, void *context);

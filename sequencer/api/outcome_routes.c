@@ -32,7 +32,7 @@ static bool answer_outcome(void *owner, void *context, bool is_last)
 
     if (!outcome_id_parse(&id, strrchr(request->path, '/') + 1)) {
         http_fail(request, 400, "bad_request",
-                  "id: expected a hash of 64 hex digits, item-N, withdrawal-N or end-N");
+                  "id: expected a hash of 64 hex digits, item-N, withdrawal-N, end-N or timer-N-K");
         return true;
     }
     if (!request_choice(&wants_final, request, "wait", "optimistic", "final")) return true;
@@ -92,7 +92,7 @@ static bool read_filter(struct outcome_filter *filter, struct http_request *requ
            strcmp(kind, outcome_kind_name(filter->kind)) != 0)
         filter->kind++;
     if (filter->kind == OUTCOME_KINDS)
-        problem = "kind: expected transaction, forced, deposit or end_block";
+        problem = "kind: expected transaction, forced, deposit, end_block or timer";
     if (problem != NULL) http_fail(request, 400, "bad_request", "%s", problem);
     return problem == NULL;
 }
@@ -122,7 +122,7 @@ static enum request_progress read_cursor(struct outcome_cursor *cursor,
             return REQUEST_FAILED;
         }
         *cursor = outcomes_cursor_after(&view, index);
-        if (is_descending) cursor->final = cursor->seen = (struct place){.preblock = index};
+        if (is_descending) cursor->final = cursor->seen = place_before(index);
     }
     /* A descending list can begin at any index, and its cursor stays there until it finds an outcome. */
     const bool is_bound =
@@ -168,7 +168,7 @@ static void reply_list(const struct http_api *api,
         !request_number(&preblock, request, "preblock", 0, INT64_MAX))
         return;
     if (preblock != UINT64_MAX) {
-        after = (struct place){.preblock = preblock};
+        after = place_before(preblock);
         until = place_last(preblock);
         cursor->seen =
             is_descending ? place_min(cursor->seen, until) : place_max(cursor->seen, after);

@@ -5,4 +5,5 @@ sequencer_calls_sources = files(
   'key.c',
   'spent_log.c',
   'tracker.c',
+  'wakeup_plan.c',
 )

@@ -29,8 +29,9 @@ struct outcomes {
 
     bool ignores_run; /* it knows fewer forcings than the store, so a rewind will follow */
     bool is_replay_run;
-    uint64_t ended;    /* the last pre-block whose end this run has passed */
-    uint32_t removals; /* in this write */
+    uint64_t ended;          /* the last pre-block whose end this run has passed */
+    struct place next_timer; /* after the last one that its machine has run */
+    uint32_t removals;       /* in this write */
     struct tags earlier;
 };
 
@@ -208,7 +209,7 @@ static bool prune_row(void *context, const struct outcome_row *row)
     struct outcome_header *header = &outcomes->header;
 
     header->floor = row->place;
-    header->complete_from = u64_max(header->complete_from, row->place.preblock + 1);
+    header->complete_from = u64_max(header->complete_from, place_preblock(row->place) + 1);
     return remove_row(outcomes, row) && is_too_large(outcomes);
 }
 
@@ -289,7 +290,7 @@ bool outcomes_start(struct outcomes *outcomes, const struct outcomes_start *star
                                   .after = first, .until = header->last, .visit = remove_if_moved});
     } else if (!start->is_resumed || header->through < start->index) {
         if (skips) header->complete_from = u64_max(header->complete_from, start->index + 1);
-        header->stale_until = header->last.preblock;
+        header->stale_until = place_preblock(header->last);
         remove_optimistic(outcomes, place_last(UINT64_MAX));
         header->through = start->index;
     }
@@ -324,7 +325,7 @@ void outcomes_begin_run(struct outcomes *outcomes, uint64_t forcings, uint64_t i
     outcomes->ignores_run = forcings < header->forcings;
     if (forcings <= header->forcings) return;
     header->forcings = forcings;
-    header->stale_until = u64_max(header->stale_until, header->last.preblock);
+    header->stale_until = u64_max(header->stale_until, place_preblock(header->last));
     outcomes->is_settled = false;
 }
 
@@ -333,6 +334,13 @@ void outcomes_begin_replay_run(struct outcomes *outcomes, uint64_t index)
     CHECK(outcomes->is_replaying);
     outcomes->ended = index;
     outcomes->is_replay_run = true;
+}
+
+void outcomes_note_timers(struct outcomes *outcomes, const struct timers_summary *before)
+{
+    outcomes->next_timer = before->preblock == 0
+                               ? (struct place){0}
+                               : place_timer(before->preblock, (uint32_t)before->count);
 }
 
 static bool ignores_run(const struct outcomes *outcomes)
@@ -372,13 +380,32 @@ static void put_row(struct outcomes *outcomes,
         outcome_store_put(outcomes->store, &outcomes->header, &row);
 }
 
+/* A forced item can leave a pre-block fewer timers than it had. Readers see each of the others change to `refused`. */
+static void pass_timers(struct outcomes *outcomes, uint64_t preblock)
+{
+    struct place place = place_preblock(outcomes->next_timer) == preblock
+                             ? outcomes->next_timer
+                             : place_timer(preblock, 0);
+    struct outcome_row old;
+
+    for (; outcome_store_get(&old, outcomes->store, place); place.item++) {
+        const struct outcome empty = {.kind = OUTCOME_TIMER,
+                                      .status = OUTCOME_REFUSED,
+                                      .preblock = preblock,
+                                      .position = old.outcome.position,
+                                      .entries = text_view("")};
+        put_row(outcomes, (struct outcome_row){.place = place, .outcome = empty}, &old);
+    }
+}
+
 /* The run has passed these ends without a record. One that had a record before becomes empty, which readers see as a change. */
 static void pass_ends(struct outcomes *outcomes, uint64_t index)
 {
-    const uint64_t last = u64_min(index, outcomes->header.last.preblock);
+    const uint64_t last = u64_min(index, place_preblock(outcomes->header.last));
     struct outcome_row old;
 
     for (uint64_t preblock = outcomes->ended + 1; preblock <= last; preblock++) {
+        pass_timers(outcomes, preblock);
         if (place_compare(place_end(preblock), outcomes->header.last) > 0 ||
             !outcome_store_get(&old, outcomes->store, place_end(preblock)))
             continue;
@@ -399,7 +426,12 @@ void outcomes_add(struct outcomes *outcomes, const struct outcome *outcome, bool
 
     if (ignores_run(outcomes)) return;
     pass_ends(outcomes, u64_minus(outcome->preblock, 1));
-    if (outcome->kind == OUTCOME_END_BLOCK) outcomes->ended = outcome->preblock;
+    if (outcome->kind == OUTCOME_TIMER)
+        outcomes->next_timer = place_timer(outcome->preblock, outcome->position + 1);
+    if (outcome->kind == OUTCOME_END_BLOCK) {
+        pass_timers(outcomes, outcome->preblock);
+        outcomes->ended = outcome->preblock;
+    }
     if (outcome->item > 0) { /* forcing moves an item to an earlier place */
         const struct tag tag = tag_of_number(TAG_ITEM, outcome->item);
         has_old = outcome_store_find(&old, outcomes->store, &tag, outcomes->header.floor);

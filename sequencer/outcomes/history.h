@@ -53,6 +53,9 @@ void outcomes_begin_replay_run(struct outcomes *outcomes, uint64_t index);
 void outcomes_add(struct outcomes *outcomes, const struct outcome *outcome, bool is_forced);
 void outcomes_end_run(struct outcomes *outcomes, uint64_t index);
 
+/* Right after the beginning of a run: the kernel's summary before it, which counts the timers that earlier runs have reported. */
+void outcomes_note_timers(struct outcomes *outcomes, const struct timers_summary *before);
+
 /* A point at which a finalized block has the machine's results. */
 struct outcomes_final {
     uint64_t index;

@@ -126,6 +126,17 @@ static void add_transfer(json_t *json, const struct outcome_entry *entry)
             json_pack("{s:o, s:o, s:o}", "amount", amount, "token", token, "receiver", to));
 }
 
+static void add_timer(json_t *json, struct bytes bytes)
+{
+    struct reader reader = reader_make(bytes.data, bytes.len);
+    const uint64_t id = reader_u64(&reader), time = reader_u64(&reader);
+
+    if (reader.failed) return;
+    json_object_set_new(json, "timer",
+                        json_pack("{s:o, s:o, s:o}", "id", json_amount(id), "time",
+                                  json_amount(time), "data", json_hex(reader.next, reader.left)));
+}
+
 static void add_entry(json_t *json, const struct outcome_entry *entry)
 {
     switch (entry->tag) {
@@ -163,6 +174,8 @@ static json_t *id_json(const struct outcome *outcome)
     if (outcome->kind == OUTCOME_TRANSACTION)
         return json_hex(outcome->hash.bytes, sizeof outcome->hash.bytes);
     if (outcome->kind == OUTCOME_END_BLOCK) return json_sprintf("end-%" PRIu64, outcome->preblock);
+    if (outcome->kind == OUTCOME_TIMER)
+        return json_sprintf("timer-%" PRIu64 "-%" PRIu32, outcome->preblock, outcome->position);
     return json_sprintf("item-%" PRIu64, outcome->item);
 }
 
@@ -187,15 +200,19 @@ static json_t *make_json(const struct outcome *outcome,
         "debug", "deposit", "withdrawals", "truncated", false);
 
     CHECK(json != NULL);
-    while (outcome_next_entry(&entry, &entries))
-        add_entry(json, &entry);
+    while (outcome_next_entry(&entry, &entries)) {
+        if (entry.tag == OUTCOME_TIMER_SET && outcome->kind == OUTCOME_TIMER)
+            add_timer(json, entry.bytes);
+        else
+            add_entry(json, &entry);
+    }
     return json;
 }
 
 json_t *outcome_json(const struct outcome_row *row, const struct outcomes_view *view)
 {
-    return make_json(&row->outcome, row->place.preblock, row->place.position != PLACE_BETWEEN,
-                     outcomes_is_final(view, row->place));
+    return make_json(&row->outcome, place_preblock(row->place),
+                     row->place.position != PLACE_BETWEEN, outcomes_is_final(view, row->place));
 }
 
 json_t *outcome_query_json(const struct outcome *outcome, uint64_t preblock)

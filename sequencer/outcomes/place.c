@@ -8,6 +8,7 @@
 struct place place_of(const struct outcome *outcome, bool is_forced)
 {
     if (outcome->kind == OUTCOME_END_BLOCK) return place_end(outcome->preblock);
+    if (outcome->kind == OUTCOME_TIMER) return place_timer(outcome->preblock, outcome->position);
     if (outcome->kind == OUTCOME_TRANSACTION)
         return (struct place){outcome->preblock, outcome->position, PLACE_NO_ITEM};
     /* The next pre-block may never exist, so a reader could not wait for it. */
@@ -23,7 +24,23 @@ struct place place_end(uint64_t preblock)
 
 struct place place_last(uint64_t preblock)
 {
-    return (struct place){preblock, PLACE_BETWEEN, PLACE_NO_ITEM};
+    return (struct place){preblock, PLACE_BETWEEN, PLACE_TIMERS - 1};
+}
+
+struct place place_before(uint64_t preblock)
+{
+    return preblock == 0 ? (struct place){0} : place_last(preblock - 1);
+}
+
+struct place place_timer(uint64_t preblock, uint32_t position)
+{
+    return (struct place){u64_minus(preblock, 1), PLACE_BETWEEN, PLACE_TIMERS + position};
+}
+
+uint64_t place_preblock(struct place place)
+{
+    return place.preblock + (place.position == PLACE_BETWEEN && place.item >= PLACE_TIMERS &&
+                             place.item - PLACE_TIMERS <= UINT32_MAX);
 }
 
 int place_compare(struct place a, struct place b)

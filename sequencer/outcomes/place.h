@@ -11,6 +11,9 @@
 /* A transaction follows the items of its position. */
 #define PLACE_NO_ITEM UINT64_MAX
 
+/* The timers of a pre-block precede all its items, so their places are at PLACE_BETWEEN of the one before, from this item on. */
+#define PLACE_TIMERS (UINT64_C(1) << 63)
+
 /* The fields, big-endian, so that keys sort like places. */
 #define PLACE_BYTES 20u
 
@@ -26,6 +29,14 @@ struct place place_of(const struct outcome *outcome, bool is_forced);
 /* The place of a pre-block's `end_block`; and the last one that belongs to that pre-block. */
 struct place place_end(uint64_t preblock);
 struct place place_last(uint64_t preblock);
+
+/* A place that follows all of earlier pre-blocks, and precedes all of this one. */
+struct place place_before(uint64_t preblock);
+
+struct place place_timer(uint64_t preblock, uint32_t position);
+
+/* The pre-block that a place belongs to. */
+uint64_t place_preblock(struct place place);
 
 int place_compare(struct place a, struct place b);
 struct place place_max(struct place a, struct place b);

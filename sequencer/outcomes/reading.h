@@ -9,9 +9,16 @@
 #define OUTCOMES_BYTES_MAX ((size_t)1 << 20)
 
 struct outcome_id {
-    enum { OUTCOME_ID_HASH, OUTCOME_ID_ITEM, OUTCOME_ID_WITHDRAWAL, OUTCOME_ID_END } type;
+    enum {
+        OUTCOME_ID_HASH,
+        OUTCOME_ID_ITEM,
+        OUTCOME_ID_WITHDRAWAL,
+        OUTCOME_ID_END,
+        OUTCOME_ID_TIMER
+    } type;
     struct digest hash;
     uint64_t number;
+    uint32_t position; /* of a timer, whose pre-block is `number` */
 };
 
 bool outcome_id_parse(struct outcome_id *ret_id, const char *text);

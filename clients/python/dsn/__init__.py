@@ -10,7 +10,7 @@ from dsn.errors import Error, Refused, Unreachable, Unsure
 from dsn.follow import PreBlock
 from dsn.network import Level, Network, Place, Receipt, Transaction
 from dsn.origination import Origination
-from dsn.outcome import Announcement, Deposit, Event, Fees, Info, Outcome, Page, State, Withdrawal
+from dsn.outcome import Announcement, Deposit, Event, Fees, Info, Outcome, Page, State, Timer, Withdrawal
 from dsn.proof import ProofError, Proven, verify_proof
 from dsn.rollup import Rollup
 from dsn.signers import EthereumSigner, TezosSigner
@@ -47,6 +47,7 @@ __all__ = [
     "Stream",
     "TezosSigner",
     "Ticket",
+    "Timer",
     "Transaction",
     "Unreachable",
     "Unsure",

@@ -28,9 +28,16 @@ class Withdrawal:
 
 
 @dataclass(frozen=True)
+class Timer:
+    id: int
+    time: int  # for which it was set, in ms since 1970
+    data: bytes
+
+
+@dataclass(frozen=True)
 class Outcome:
     id: str
-    kind: str  # transaction, forced, deposit or end_block
+    kind: str  # transaction, forced, deposit, end_block or timer
     status: str  # applied, failed, refused or duplicate
     cause: str  # "none" without a failure
     reason: str | None
@@ -48,6 +55,7 @@ class Outcome:
     deposit: Deposit | None
     withdrawals: list[Withdrawal]
     truncated: bool
+    timer: Timer | None = None  # of a timer that ran
 
     @property
     def ok(self) -> bool:
@@ -134,7 +142,7 @@ def read_deposit(said: Any) -> Deposit:
 
 
 def read_outcome(said: Any) -> Outcome:
-    deposit = said["deposit"]
+    deposit, timer = said["deposit"], said.get("timer")
     return Outcome(
         id=str(said["id"]), kind=str(said["kind"]), status=str(said["status"]), cause=str(said["cause"]),
         reason=optional(str, said["reason"]), finality=str(said["finality"]), preblock=int(said["preblock"]),
@@ -145,6 +153,7 @@ def read_outcome(said: Any) -> Outcome:
         deposit=None if deposit is None else read_deposit(deposit),
         withdrawals=[Withdrawal(str(item["id"]), int(item["amount"]), str(item["to"]), optional(str, item.get("token")))
                      for item in said["withdrawals"]],
+        timer=None if timer is None else Timer(int(timer["id"]), int(timer["time"]), bytes.fromhex(timer["data"])),
     )
 
 

@@ -100,7 +100,7 @@ static uint64_t preblock_of(struct outcome_id id)
     return outcomes_find(&row, &view, &id, (struct place){0}) ? row.place.preblock : 0;
 }
 
-static const struct outcome_id seven = {OUTCOME_ID_HASH, {{7}}, 0};
+static const struct outcome_id seven = {.type = OUTCOME_ID_HASH, .hash = {{7}}};
 
 static void test_a_hash_finds_the_copy_that_ran(void **unused)
 {

@@ -1,0 +1,115 @@
+/* Goal: the outcomes of timers begin their pre-block, become final with it, and follow forcings that change their number. Method:
+ * runs that the test reports to a history in memory, and what a stream tells of them. */
+#include "tests/unit/unit.h"
+
+#include <stdio.h>
+
+#include "sequencer/outcomes/outcomes.h"
+
+static struct outcomes *outcomes;
+static struct outcomes_view view;
+
+static void add(enum outcome_kind kind, uint64_t preblock, uint32_t position)
+{
+    const struct outcome outcome = {.kind = kind,
+                                    .preblock = preblock,
+                                    .position = position,
+                                    .item = kind == OUTCOME_DEPOSIT ? preblock : 0,
+                                    .entries = text_view("")};
+
+    outcomes_add(outcomes, &outcome, false);
+}
+
+static void end_run(uint64_t index, uint64_t finalized)
+{
+    outcomes_end_run(outcomes, index);
+    outcomes_settle(outcomes, index, &(struct outcomes_final){.index = finalized});
+    view = outcomes_view(outcomes);
+}
+
+static char told[512];
+
+static bool take_text(void *context, const struct outcome_row *row, enum outcome_news news)
+{
+    json_t *json = outcome_json(row, &view);
+
+    (void)context;
+    (void)snprintf(told + strlen(told), sizeof told - strlen(told), "%s %c%c%d ",
+                   json_string_value(json_object_get(json, "id")), "ocf"[news],
+                   outcome_status_name(row->outcome.status)[0],
+                   (int)json_integer_value(json_object_get(json, "preblock")));
+    json_decref(json);
+    return true;
+}
+
+/* Each outcome as its id, the first letters of the news and the status, and its pre-block. */
+static const char *follow_text(struct outcome_reader *reader)
+{
+    told[0] = '\0';
+    assert_false(outcomes_follow(reader, &view));
+    return told;
+}
+
+/* Pre-block 2 begins with so many timers, in a run each. */
+static void run_timers(uint64_t forcings, uint32_t count)
+{
+    for (uint32_t i = 0; i <= count; i++) {
+        outcomes_begin_run(outcomes, forcings, 1);
+        outcomes_note_timers(outcomes,
+                             &(struct timers_summary){.preblock = i > 0 ? 2 : 0, .count = i});
+        if (i == count) break;
+        add(OUTCOME_TIMER, 2, i);
+        outcomes_end_run(outcomes, 1);
+    }
+    add(OUTCOME_DEPOSIT, 2, 0);
+    end_run(2, 1);
+}
+
+static void test_timers_begin_their_pre_block(void **unused)
+{
+    struct outcome_reader stream = {.take = take_text}, list = stream;
+    struct outcome_row row;
+    struct outcome_id id;
+
+    (void)unused;
+    outcomes_begin_run(outcomes, 0, 0);
+    add(OUTCOME_DEPOSIT, 1, 0);
+    end_run(1, 1);
+    run_timers(0, 3);
+    assert_string_equal(follow_text(&stream),
+                        "item-1 fa1 timer-2-0 oa2 timer-2-1 oa2 timer-2-2 oa2 item-2 oa2 ");
+    run_timers(0, 3); /* as after a restart */
+    assert_string_equal(follow_text(&stream), "");
+    run_timers(1, 1);
+    assert_string_equal(follow_text(&stream), "timer-2-1 cr2 timer-2-2 cr2 ");
+    run_timers(2, 0);
+    assert_string_equal(follow_text(&stream), "timer-2-0 cr2 ");
+    run_timers(3, 2);
+    end_run(2, 2);
+    assert_string_equal(follow_text(&stream), "timer-2-0 ca2 timer-2-1 ca2 timer-2-0 fa2 "
+                                              "timer-2-1 fa2 timer-2-2 fr2 item-2 fa2 ");
+
+    told[0] = '\0';
+    assert_false(outcomes_list(&list, &view, place_last(1)));
+    assert_string_equal(told, "item-1 fa1 ");
+    assert_true(place_compare(place_before(2), place_timer(2, 0)) < 0);
+    assert_true(outcome_id_parse(&id, "timer-2-1"));
+    assert_true(outcomes_find(&row, &view, &id, (struct place){0}));
+    assert_int_equal(row.outcome.position, 1);
+    for (const char *const *text =
+             (const char *const[]){"timer-2", "timer-2-", "timer--1", "timer-0-1", "timer-2-1-1",
+                                   "timer-2-4294967296", NULL};
+         *text != NULL; text++)
+        assert_false(outcome_id_parse(&id, *text));
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {cmocka_unit_test(test_timers_begin_their_pre_block)};
+
+    outcomes = outcomes_new(NULL, OUTCOMES_MEMORY_BYTES_MAX);
+    CHECK(!outcomes_start(outcomes, &(struct outcomes_start){.identity = {{1}}}));
+    const int failures = cmocka_run_group_tests(tests, NULL, NULL);
+    outcomes_close(outcomes);
+    return failures;
+}
