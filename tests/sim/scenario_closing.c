@@ -4,7 +4,8 @@
  *   unsigned  three of seven decide a change that has no motion: the others go on ordering, at a low idle rate
  *   attested  five of seven end the epoch with it: the other two sign the handover only once they hold a motion
  *   distant   one member is far away, and another never reports `drained`: the epoch ends
- *   rejoin    a member makes the handover while it rejoins, and a quorum needs its attestation */
+ *   rejoin    a member makes the handover while it rejoins, and a quorum needs its attestation
+ *   late      two members rejoin in turn after the last round: the second gets no watermark, but every handover */
 #include <stdio.h>
 
 #include "tests/sim/world.h"
@@ -45,7 +46,7 @@ static uint64_t route(struct world *of,
     return drops_handover ? ROUTE_DROP : ROUTE_USUAL;
 }
 
-static void open_world(uint32_t nodes, uint32_t holding, int signer)
+static void open_world(uint32_t nodes, uint32_t holding, int signer, uint32_t namespaces)
 {
     struct sim_options options = sim_options_steady(DELAY_US);
 
@@ -54,6 +55,7 @@ static void open_world(uint32_t nodes, uint32_t holding, int signer)
     options.delay_us_mean = DELAY_US + DELAY_US / 20;
     options.handover = options.bridge = 1;
     options.signer = signer;
+    options.namespaces = namespaces;
     holders = holding;
     attesters = 0;
     drops_handover = drops_answers = false;
@@ -88,7 +90,7 @@ static void finish(void)
 
 static void play_unsigned(void)
 {
-    open_world(7, 0x07, 0);
+    open_world(7, 0x07, 0, 1);
     run_for(3000000);
     const uint64_t preblocks = world.checkers.chains[0].last.index;
     CHECK(world.checkers.closing.decided > 0);
@@ -107,7 +109,7 @@ static void play_unsigned(void)
 
 static void play_attested(int signer)
 {
-    open_world(7, 0x1f, signer);
+    open_world(7, 0x1f, signer, 1);
     drops_handover = true;
     run_until_made(6);
     run_for(1000000);
@@ -122,7 +124,7 @@ static void play_attested(int signer)
 
 static void play_distant(uint32_t nodes, uint32_t faulty, uint32_t delay_ms)
 {
-    open_world(nodes, UINT32_MAX << faulty, 0);
+    open_world(nodes, UINT32_MAX << faulty, 0, 1);
     for (uint32_t i = 0; i < nodes; i++)
         world.network.links[nodes - 1][i].slow = world.network.links[i][nodes - 1].slow = delay_ms;
     world.wish_us = 1500000;
@@ -138,7 +140,7 @@ static void play_distant(uint32_t nodes, uint32_t faulty, uint32_t delay_ms)
 
 static void play_rejoin(int signer)
 {
-    open_world(4, UINT32_MAX, signer);
+    open_world(4, UINT32_MAX, signer, 1);
     drops_handover = drops_answers = true;
     run_for(200000);
     node_wipe(&world.nodes[3]);
@@ -150,6 +152,35 @@ static void play_rejoin(int signer)
     if (attesters != 0x0f)
         world_fail(&world, FAILURE_LIVENESS, "the member that rejoined does not attest");
     finish();
+}
+
+static round_t rejoin_for_a_while(struct sim_node *node)
+{
+    struct core_status status;
+
+    node_wipe(node);
+    node_start(node);
+    run_for(15000000);
+    core_get_status(node->core, &status);
+    return status.floor;
+}
+
+/* No round reaches the first member's watermark, so it never answers the second. */
+static void play_late(void)
+{
+    struct preblock last;
+    struct quorum quorum;
+
+    open_world(4, UINT32_MAX, 0, 2);
+    run_until_made(0);
+    world.clients.stopped = true;
+    run_for(3000000);
+    CHECK(rejoin_for_a_while(&world.nodes[3]) > 0);
+    CHECK(rejoin_for_a_while(&world.nodes[2]) == 0);
+    for (namespace_t ns = 0; ns <= world_last_namespace(&world); ns++)
+        if (!core_get_handover(world.nodes[2].core, ns, &last, &quorum))
+            world_fail(&world, FAILURE_LIVENESS, "no certified handover in namespace %u", ns);
+    world_close(&world);
 }
 
 static bool is_chosen(int count, char **words, const char *name)
@@ -164,6 +195,7 @@ int main(int count, char **words)
         if (is_chosen(count, words, "attested")) play_attested(signer);
         if (is_chosen(count, words, "rejoin")) play_rejoin(signer);
     }
+    if (is_chosen(count, words, "late")) play_late();
     if (is_chosen(count, words, "distant")) {
         play_distant(4, 1, 20);
         play_distant(4, 1, 100);

@@ -72,13 +72,15 @@ static uint64_t retransmit(struct core *core)
 
 /* The newest attestation has a timer of its own: rounds go on while a pre-block waits for its
  * certificate, and each one would put the other timer off. A peer that has the certificate answers the
- * position with it. A position names only namespace 0. */
+ * position with it. A position names only namespace 0. A rejoining member still asks for the certificates
+ * of the other namespaces, because in an epoch that has ended it may never get a watermark. */
 static uint64_t repeat_attestation(struct core *core, struct chain *chain)
 {
     const struct attestor *attestor = &chain->attestor;
 
     CHECK(attestor->certified <= attestor->made);
-    if (core->committee->count == 1 || core->rejoin.active) return UINT64_MAX;
+    if (core->committee->count == 1) return UINT64_MAX;
+    if (core->rejoin.active && chain == &core->chains[0]) return UINT64_MAX;
     if (attestor->certified == attestor->made) return UINT64_MAX;
     if (chain->attest_index != attestor->made) {
         chain->attest_index = attestor->made;
