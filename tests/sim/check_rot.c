@@ -9,6 +9,17 @@ void check_rot_batch(const struct sim_node *node, uint64_t batch)
                    node->index, (unsigned long long)batch);
 }
 
+void check_rot_given_up(const struct sim_node *node, uint64_t batch)
+{
+    struct world *world = node->world;
+    struct authority_set lacking = registry_batch(&world->registry, batch)->deniers;
+
+    authority_set_add(&lacking, node->index);
+    if (committee_stake(&world->committee, &lacking) < world->quorum)
+        world_fail(world, FAILURE_LIVENESS, "node %u gives up batch %llu, which no quorum denied",
+                   node->index, (unsigned long long)batch);
+}
+
 static bool is_held_elsewhere(const struct sim_node *node, uint64_t batch)
 {
     for (authority_t i = 0; i < node->world->options.nodes; i++) {
@@ -25,7 +36,8 @@ bool check_rot_is_repaired(const struct sim_node *node)
     if (!node->rotten) return true;
     for (uint64_t batch = 0; batch < node->disk.batches_capacity; batch++)
         if (disk_batch_is_lost(&node->disk, batch) && is_held_elsewhere(node, batch) &&
-            !registry_batch(&node->world->registry, batch)->is_given_up)
+            !authority_set_has(&registry_batch(&node->world->registry, batch)->given_up_by,
+                               node->index))
             return false;
     return true;
 }

@@ -130,11 +130,14 @@ void check_clients_end(struct world *world);
 /* The batch leaves the machine of an honest member. */
 void check_rot_batch(const struct sim_node *node, uint64_t batch);
 
+/* The node stops repairing a batch. A quorum, including itself, must have denied having it. */
+void check_rot_given_up(const struct sim_node *node, uint64_t batch);
+
 /* A control message leaves the machine of an honest member. */
 void check_shown_message(const struct sim_node *node, const struct packet *packet);
 
-/* No batch that was seen to have rotted is missing while an honest member that lives has it, unless a quorum
- * has denied having it (consensus/worker/repairs.h). */
+/* No batch that was seen to have rotted is missing while an honest member that lives has it, unless this node has
+ * given it up. */
 bool check_rot_is_repaired(const struct sim_node *node);
 
 /* To stderr: which headers name the batch, and what became of them. */

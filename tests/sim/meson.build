@@ -89,6 +89,7 @@ mutated_files = [
   'consensus/pacing/pacing.c', 'consensus/core/step/attesting.c',
   'consensus/succession/carry.c', 'consensus/succession/marks.c', 'consensus/succession/outcome.c',
   'consensus/succession/retirement.c', 'consensus/core/wire.c', 'consensus/core/synchronizer.c',
+  'consensus/worker/repairs.c',
   'tests/sim/check_order.c', 'tests/sim/check_progress.c', 'tests/sim/check_signing.c', 'tests/sim/disk.c',
   'tests/sim/node.c', 'tests/sim/world.c',
 ]

@@ -474,7 +474,7 @@ static void on_no_batch(struct sim_node *node, const struct sim_event *event)
     CHECK(event->packet->len == 34);
     memcpy(body + 1, event->packet->data + 2, 32);
     memcpy(digest.bytes, body + 1, 32);
-    repairs_note_absent(node->repairs, event->peer, &digest);
+    rot_note_absent(node, event->peer, &digest);
     node_step(node, &step);
 }
 

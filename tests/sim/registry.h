@@ -38,9 +38,11 @@ struct sim_batch {
     uint64_t sealed_us;
     const struct known_header *named_by; /* a header of the member in `id`; NULL: none */
     bool certified;    /* acknowledged as certified by a node that told its client */
-    bool is_given_up;  /* it has rotted somewhere, and a quorum denied having it */
     bool accepted;     /* acknowledged as accepted */
     uint64_t executed; /* index of the pre-block that holds it; 0: none yet */
+
+    struct authority_set deniers;     /* sent NO_BATCH to a member that was repairing it */
+    struct authority_set given_up_by; /* stopped their latest repair of it */
 };
 
 #define REGISTRY_BUCKETS 65536u

@@ -76,8 +76,10 @@ static void on_give_up(void *context, const struct digest *digest)
 {
     struct sim_node *node = context;
     struct registry *registry = &node->world->registry;
+    const uint64_t batch = registry_find_batch(registry, digest);
 
-    registry_batch(registry, registry_find_batch(registry, digest))->is_given_up = true;
+    check_rot_given_up(node, batch);
+    authority_set_add(&registry_batch(registry, batch)->given_up_by, node->index);
     node_lose_batch(node, digest);
 }
 
@@ -104,10 +106,24 @@ static void arm_repair_timer(struct sim_node *node)
 
 void rot_notice(struct sim_node *node, uint64_t batch)
 {
+    struct sim_batch *content = registry_batch(&node->world->registry, batch);
+
+    authority_set_remove(&content->given_up_by, node->index);
     disk_lose_batch(&node->disk, batch);
     node->world->faults.noticed++;
-    (void)repairs_begin(node->repairs, &registry_batch(&node->world->registry, batch)->digest);
+    (void)repairs_begin(node->repairs, &content->digest);
     arm_repair_timer(node);
+}
+
+void rot_note_absent(struct sim_node *node, authority_t peer, const struct digest *digest)
+{
+    struct registry *registry = &node->world->registry;
+
+    if (!repairs_have(node->repairs, digest)) return;
+    const uint64_t batch = registry_find_batch(registry, digest);
+
+    authority_set_add(&registry_batch(registry, batch)->deniers, peer);
+    repairs_note_absent(node->repairs, peer, digest);
 }
 
 void rot_repair(struct sim_node *node)

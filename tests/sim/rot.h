@@ -19,6 +19,9 @@ void rot_strike(struct sim_node *node);
 /* A rotten batch was read. */
 void rot_notice(struct sim_node *node, uint64_t batch);
 
+/* The peer sent NO_BATCH. */
+void rot_note_absent(struct sim_node *node, authority_t peer, const struct digest *digest);
+
 /* SIM_REPAIR: the timer of the repairs. */
 void rot_repair(struct sim_node *node);
 
