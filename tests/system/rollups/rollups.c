@@ -136,6 +136,8 @@ static struct payments *reserve(namespace_t ns, const struct step *step)
                                 .mode = (enum mode)(step_value(step, "mode") % MODES),
                                 .chain.final = durable_new()};
     rollup->has_bridge = rollup->mode != MODE_REVEAL;
+    if (rollup->mode == MODE_REVEAL)
+        world.cementing_delay = CEMENTED_DEPTH * rollup_settings.block_us;
     base58_encode(rollup->address, BASE58_ROLLUP, (uint8_t[20]){'R', ns});
     world.namespaces[ns].rollup.transaction_bytes_max = step_value(step, "junk_bytes");
     return rollup;

@@ -19,6 +19,9 @@
 /* Blocks between L1's head and its finalized block. */
 #define FINALITY 2u
 
+/* And its cemented block, for which dsn-rollup gives the oldest one that it keeps. */
+#define CEMENTED_DEPTH 100u
+
 enum mode { MODE_INBOX, MODE_DAL, MODE_REVEAL, MODES };
 
 struct rollup_settings {

@@ -18,8 +18,9 @@
 /* A member is not complete while a halted rollup needs pre-blocks that no peer has. The operator notices that so late. */
 #define REPAIR_DELAY (10 * SIM_SECOND)
 
-/* With slower reads, the members could prune a pre-block before the world has read it. */
-#define PRUNING_READ_US_MAX 500u
+/* With slower reads, the members could prune a pre-block before the world has read it. They also serve history more
+ * slowly than they make it, so a sequencer that has to read it again never catches up. */
+#define FAST_READ_US_MAX 500u
 
 /* As the runbook asks, the operator adds space to a disk that has less than this free. */
 #define FREE_BYTES_MIN (64 * MIB)
@@ -39,13 +40,13 @@ void machine_set_link_delay(struct machine *machine, uint64_t delay)
 /* A signer starts with thousands of small reads, which a real page cache answers at once. */
 void machine_set_retention(struct machine *machine, struct retention retention)
 {
-    const bool prunes = retention.count > 0 || retention.bytes > 0;
+    const bool must_be_fast = retention.count > 0 || retention.bytes > 0 || world.has_sequencers;
 
     machine->retention = retention;
     sim_disk_faults(machine->host)->read_us =
         machine->has_signer
             ? 0
-            : u64_min(world.settings.read_us, prunes ? PRUNING_READ_US_MAX : UINT64_MAX);
+            : u64_min(world.settings.read_us, must_be_fast ? FAST_READ_US_MAX : UINT64_MAX);
 }
 
 struct machine *machine_create(void)

@@ -107,7 +107,8 @@ static void run_plan(char *plan)
 {
     world.host = sim_process_host(sim_process_current());
     settings_set_defaults();
-    if (strstr(plan, "payments") == NULL) sim_run_without_kernels();
+    world.has_sequencers = strstr(plan, "payments") != NULL;
+    if (!world.has_sequencers) sim_run_without_kernels();
     while (plan != NULL) {
         struct step *step = sim_allocate(sizeof *step);
 

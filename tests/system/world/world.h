@@ -64,6 +64,9 @@ struct world {
     struct namespace namespaces[NAMESPACES_MAX];
     uint64_t faults_end; /* when the last of the faults that have begun will end */
     uint32_t background_steps;
+    bool has_sequencers; /* the plan has real rollups */
+    uint64_t
+        cementing_delay; /* how long members keep what a rollup in mode `reveal` has finalized */
 };
 
 extern struct world world;

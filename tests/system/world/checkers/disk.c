@@ -195,7 +195,7 @@ static void check_directory(const struct machine *machine, uint64_t since)
 
 static void at_rest(void)
 {
-    const uint64_t since = sim_now();
+    const uint64_t since = sim_now() + world.cementing_delay;
 
     for (uint32_t i = 0; i < members_count(); i++)
         if (member_at(i)->retention.count > 0 || member_at(i)->retention.bytes > 0)
