@@ -14,7 +14,7 @@
 //!
 //! An application for wallets has the trait of [`wallet`] instead. A kernel of your own gets certified transactions from `network`.
 //!
-//! [`table`] and [`state`] keep data, [`outcome`] tells users what happened, [`token`] handles FA2 tokens and tickets, and [`test`](mod@test) runs an
+//! [`table`] and [`state`] keep data, [`timer`] wakes the application, [`outcome`] tells users what happened, [`token`] handles FA2 tokens and tickets, and [`test`](mod@test) runs an
 //! application natively. A search for the name of a C function finds its counterpart. The crate's README explains the heap and panics.
 #![no_std]
 
@@ -32,6 +32,7 @@ pub mod table;
 pub mod test;
 #[cfg(not(target_arch = "wasm32"))]
 mod test_outcome;
+pub mod timer;
 pub mod token;
 pub mod wallet;
 mod words;
@@ -68,6 +69,9 @@ pub struct Context<'a> {
 
 /// The callbacks of an application with its own format of transactions. Each finds statics and the heap as `init` left them.
 pub trait Application {
+    /// Gets each [timer](crate::timer) whose time has come. None: the application can set no timers.
+    const TIMER: Option<fn(&timer::Timer, &Context)> = None;
+
     /// At the beginning of a run, without the state: the bytes that the kernel was packed with.
     fn init(_parameters: &[u8]) {}
 
@@ -244,7 +248,7 @@ pub struct Functions {
     surcharges: Option<&'static wallet::Surcharges>,
     tables: Option<&'static Option<&'static table::Declaration>>,
     accounts: Option<&'static table::Declaration>,
-    timer: Option<unsafe extern "C" fn()>,
+    timer: Option<unsafe extern "C" fn(&timer::RawTimer, &Context)>,
 }
 
 impl Functions {
@@ -263,7 +267,7 @@ impl Functions {
             surcharges: None,
             tables: None,
             accounts: None,
-            timer: None,
+            timer: if T::TIMER.is_some() { Some(wake::<T>) } else { None },
         }
     }
 
@@ -305,6 +309,12 @@ unsafe extern "C" fn deposit<T: Application>(receiver: Passed, mutez: u64, conte
 
 unsafe extern "C" fn deposit_token<T: Application>(deposit: &token::RawDeposit, context: &Context) {
     saving(T::save, || T::deposit_token(deposit.receiver.view(), &deposit.token, u128::from_le_bytes(deposit.amount), context))
+}
+
+unsafe extern "C" fn wake<T: Application>(timer: &timer::RawTimer, context: &Context) {
+    if let Some(callback) = T::TIMER {
+        saving(T::save, || callback(&timer.view(), context))
+    }
 }
 
 unsafe extern "C" fn end_block<T: Application>(preblock: &Preblock) {

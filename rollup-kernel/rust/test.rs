@@ -22,6 +22,7 @@ extern "C" {
     fn test_begin(parameters: Passed);
     fn test_apply(transaction: *const u8, len: usize) -> bool;
     fn test_end_block() -> bool;
+    fn test_pass_time(ms: u64) -> u32;
     fn test_deposit(receiver: Passed, mutez: u64) -> bool;
     fn test_withdrawn(address: *const u8) -> u64;
     fn test_deposit_token(deposit: &RawDeposit) -> bool;
@@ -62,6 +63,12 @@ pub fn time() -> u64 {
 #[doc(alias = "test_preblock")]
 pub fn set_time(ms: u64) {
     unsafe { test_preblock.timestamp = ms }
+}
+
+/// Ends the pre-block, begins one that is `ms` later, and runs the timers that are due then. Returns how many ran.
+#[doc(alias = "test_pass_time")]
+pub fn pass_time(ms: u64) -> u32 {
+    unsafe { test_pass_time(ms) }
 }
 
 /// Message `number` to L1, from 1 on, of the pre-blocks that have ended.

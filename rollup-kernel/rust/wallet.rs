@@ -10,6 +10,7 @@
 //! dsn::wallet_application!(Payments);
 //! ```
 use crate::outcome::{c_text, fail, fail_if_problem, fail_with};
+use crate::timer::Timer;
 use crate::token::Token;
 use crate::{pass, saving, Bytes, Context, Functions, Passed, Preblock};
 use core::marker::PhantomData;
@@ -149,6 +150,9 @@ pub trait Application {
     /// [`crate::Application::admit`] for the transactions of `APPLY`.
     const ADMIT: Option<fn(&[u8], &Context)> = None;
 
+    /// Gets each [timer](crate::timer) whose time has come. None: the application can set no timers.
+    const TIMER: Option<fn(&Timer, &Context)> = None;
+
     /// Without the state: the bytes that the kernel was packed with.
     fn init(_parameters: &[u8]) {}
 
@@ -210,6 +214,8 @@ impl RawCall {
 struct Shared<T>(PhantomData<T>);
 
 impl<T: Application> crate::Application for Shared<T> {
+    const TIMER: Option<fn(&Timer, &Context)> = T::TIMER;
+
     fn init(parameters: &[u8]) {
         T::init(parameters)
     }
