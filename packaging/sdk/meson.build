@@ -2,7 +2,7 @@
 # rollup-kernel/application/application.mk and `dsn new-app` know where it is installed.
 foreach folder : ['common/format', 'common/tables', 'common/wallet', 'common/wrapped', 'rollup-kernel/application', 'rollup-kernel/kernel', 'rollup-kernel/rust',
     'examples/start', 'examples/start-rust', 'examples/token-rust', 'examples/epochs', 'examples/payments',
-    'examples/payments-rust', 'examples/guest']
+    'examples/payments-rust', 'examples/order-book', 'examples/guest']
   install_subdir('../..' / folder, install_dir: sdk_directory / folder, strip_directory: true,
     exclude_files: ['meson.build', 'wallets/meson.build', 'Cargo.lock'],
     exclude_directories: ['build', 'target', 'page/node_modules'])
