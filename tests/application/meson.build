@@ -20,3 +20,5 @@ if get_option('b_sanitize') == 'none'
       depends: [application_testing, dsn_tool, dsn_node, dsn_observer, dsn_sequencer, libsodium_source])
   endforeach
 endif
+
+test('application_rust_parity', find_program('rust_parity.py'), suite: 'lint')
