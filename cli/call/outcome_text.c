@@ -135,7 +135,8 @@ void outcome_text_print(const json_t *outcome, const char *note, bool as_json)
     if (note == NULL) {
         print_row(outcome, "id");
         print_member("\npre-block   ", outcome, "preblock");
-        print_member(", position ", outcome, "position");
+        if (json_is_integer(json_object_get(outcome, "position")))
+            print_member(", position ", outcome, "position");
     }
     print_row(outcome, "sender");
     print_row(outcome, "action");
