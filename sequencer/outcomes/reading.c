@@ -185,7 +185,7 @@ bool outcomes_list(struct outcome_reader *reader,
     const struct outcome_header *header = view->header;
 
     /* The cursor must not pass outcomes that a replay will add. */
-    if (header->has_gap && reader->cursor.seen.preblock <= header->gap_until)
+    if (header->has_gap && place_compare(reader->cursor.seen, place_last(header->gap_until)) < 0)
         until = place_min(until, outcome_header_final(header));
     if (!scan(&pass, (struct outcome_scan){
                          .after = reader->cursor.seen, .until = until, .visit = visit_listed}))
