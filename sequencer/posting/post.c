@@ -27,6 +27,7 @@ struct post {
     struct consensus_stream *stream;
     uint64_t next;     /* index that it gives next */
     char reason[200];  /* why it last ended; "" once pre-blocks come */
+    uint64_t lacking;  /* `reason` holds until the rollup has this pre-block */
     uint64_t retry_us; /* it is not opened before */
     int32_t gap_level; /* at which it was last reopened for a missing certificate */
 
@@ -195,10 +196,10 @@ static void on_post_ended(void *context, const char *reason, uint64_t oldest)
 {
     struct post *post = context;
 
-    (void)oldest;
     log_error("consensus: pre-blocks that the rollup needs cannot be had: %s; trying again in %u s",
               reason, RETRY_US / 1000000u);
     post->retry_us = clock_now_us() + RETRY_US;
+    post->lacking = oldest > 0 ? oldest - 1 : UINT64_MAX;
     snprintf(post->reason, sizeof post->reason,
              "pre-blocks that the rollup needs cannot be had: %.150s", reason);
     consensus_close_stream(post->options.consensus, post->stream);
@@ -291,9 +292,12 @@ struct da_poster *post_window(const struct post *post)
     return post->poster;
 }
 
+/* Another sequencer may have posted the pruned pre-blocks, and on an idle network no new one comes to clear the reason. */
 const char *post_blocked(const struct post *post)
 {
-    return post->reason[0] != '\0' ? post->reason : NULL;
+    const bool is_needed = rollup_state_consumed(&post->rollup->state) < post->lacking;
+
+    return post->reason[0] != '\0' && is_needed ? post->reason : NULL;
 }
 
 void post_measure(const struct post *post, struct posting_figures *figures)
