@@ -26,7 +26,7 @@ PARTS = {
     "Kernel and runtime": ["rollup-kernel/kernel"],
 }
 LEFT_OUT = [
-    "*/settings.c",
+    "consensus/node/settings.c", "sequencer/settings.c",  # flags
     "sequencer/api/*",  # HTTP routes
     "rollup-kernel/kernel/apps/*", "rollup-kernel/kernel/wallets/*",  # applications, and wallets' signatures
     *(f"consensus/api/{name}.c" for name in ("accept", "proxy", "reflection", "tls", "window")),  # TLS, gRPC's inside
