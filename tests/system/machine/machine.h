@@ -43,6 +43,7 @@ typedef void sim_callback(void *argument);
 /* Loads the programs, NAME.so, of a directory. Call it once, before any fork. NULL: the directory
  * `programs` of the build. */
 void sim_load_programs(const char *directory);
+const char *sim_programs_directory(void);
 
 /* Sets the seed. Call it once, before anything below. */
 void sim_init(uint64_t seed);

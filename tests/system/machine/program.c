@@ -47,6 +47,11 @@ void sim_load_programs(const char *directory)
     globfree(&found);
 }
 
+const char *sim_programs_directory(void)
+{
+    return programs_directory;
+}
+
 /* In memory, unless SIM_COPIES names a directory: perf finds symbols only in files that stay. */
 static int create_file(struct program_copy *copy)
 {

@@ -4,6 +4,7 @@ import argparse
 import configparser
 import itertools
 import json
+import os
 import re
 import shlex
 import shutil
@@ -42,10 +43,27 @@ def edited_files(fault: Fault) -> dict[str, str]:
     return texts
 
 
+def build_kernel(build: Path, folder: Path, fault: Fault) -> None:
+    """The kernel of examples/payments, from a copy of its sources."""
+    tree = folder / "tree"
+    for name in ("scripts", "common", "rollup-kernel", "examples/payments"):
+        shutil.copytree(ROOT / name, tree / name, ignore=shutil.ignore_patterns("build", "target"), dirs_exist_ok=True)
+    for file, text in edited_files(fault).items():
+        (tree / file).write_text(text)
+    subprocess.run([tree / "scripts/build_kernel.sh", folder / "kernel.wasm", build / "rollup-kernel/libsodium", "-w"],
+                   env=os.environ | {"APPLICATION": str(tree / "examples/payments/application.c")}, check=True,
+                   stdout=subprocess.DEVNULL)
+    subprocess.run([build / "consensus/tools/dsn", "kernel-compile", "--output", folder / "kernel.code",
+                    folder / "kernel.wasm"], check=True, stdout=subprocess.DEVNULL)
+
+
 def build_programs(build: Path, folder: Path, fault: Fault) -> None:
     """Copies the programs, and links one again. The changed objects come first, so they replace the others."""
     for program in (build / PROGRAMS).glob("*.so"):
         shutil.copy(program, folder)
+    if fault["program"] == "kernel":
+        build_kernel(build, folder, fault)
+        return
     name = fault["program"] + ".so"
     link = shlex.split(subprocess.run(["ninja", "-t", "commands", "-s", f"{PROGRAMS}/{name}"], cwd=build, check=True,
                                       capture_output=True, text=True).stdout)

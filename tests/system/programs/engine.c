@@ -2,6 +2,7 @@
 
 #include <stdio.h>
 #include <stdlib.h>
+#include <unistd.h>
 
 #include "rollup-kernel/host/kernel_compile.h"
 #include "rollup-kernel/host/kernel_module.h"
@@ -15,17 +16,28 @@ static struct bytes wasm;
 static struct kernel_module *compiled;
 static void (*on_run)(int32_t level, const struct durable *state);
 
+/* A file beside the programs replaces the build's. */
+static const char *kernel_file(const char *name, const char *built)
+{
+    char *path;
+
+    CHECK(asprintf(&path, "%s/%s", sim_programs_directory(), name) > 0);
+    return access(path, F_OK) == 0 ? path : built;
+}
+
 struct bytes sim_kernel_wasm(void)
 {
     if (compiled != NULL) return wasm;
-    FILE *file = fopen(SIM_KERNEL_WASM, "rb");
+    const char *source = kernel_file("kernel.wasm", SIM_KERNEL_WASM);
+    const char *code = kernel_file("kernel.code", SIM_KERNEL_CODE);
+    FILE *file = fopen(source, "rb");
     uint8_t *data = sim_allocate(WASM_BYTES_MAX);
 
-    if (file == NULL) sim_fail("%s: cannot be read", SIM_KERNEL_WASM);
+    if (file == NULL) sim_fail("%s: cannot be read", source);
     wasm = (struct bytes){data, fread(data, 1, WASM_BYTES_MAX, file)};
     CHECK(fclose(file) == 0);
-    compiled = kernel_compile_load(SIM_KERNEL_CODE, wasm);
-    if (compiled == NULL) sim_fail("%s: cannot be loaded", SIM_KERNEL_CODE);
+    compiled = kernel_compile_load(code, wasm);
+    if (compiled == NULL) sim_fail("%s: cannot be loaded", code);
     return wasm;
 }
 

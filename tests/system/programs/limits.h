@@ -17,4 +17,7 @@ extern uint32_t limits_ranges;
 /* The greatest distance between certificates. The product's is so small only in large committees. */
 extern uint32_t limits_span;
 
+/* SHORT_REFS_MEMBERS_MIN. */
+extern uint32_t limits_short_refs_members;
+
 #endif

@@ -23,7 +23,7 @@ variable_sources = []
 foreach file : ['core/accounts.c', 'core/batch_table.c', 'core/checkpoint.c', 'core/checkpointer.c', 'core/proposer.c',
     'core/step/batches.c', 'core/step/checkpoints.c', 'core/step/epoch.c', 'core/step/ordering.c',
     'core/step/recovery.c', 'core/step/restore.c', 'history/ranges.c', 'order/orderer.c', 'store/batch_log.c',
-    'store/batch_move.c', 'store/retain.c', 'store/sweep.c']
+    'store/batch_move.c', 'store/retain.c', 'store/sweep.c', 'mesh/mesh.c']
   variable_sources += files('../../../consensus' / file)
 endforeach
 variable_limits = static_library('variable_limits', variable_sources, include_directories: root,
@@ -36,7 +36,8 @@ test('system_limits', find_program('check_limits.py'), args: variable_sources, s
 
 # name: [source of main, dependencies]
 system_program_table = {
-  'dsn-node': [files('../../../consensus/node/main.c'), consensus_node_dep],
+  'dsn-node': [files('../../../consensus/node/main.c', 'invariants.c'),
+    [consensus_node_dep, declare_dependency(link_args: '-Wl,--wrap=core_step')]],
   'dsn-signer': [files('../../../consensus/signer/main.c'), consensus_signer_dep],
   'dsn-sequencer': [files('../../../sequencer/main.c'), [mock_committee_dep, rollup_node_dep, sequencer_dep]],
   'dsn-feeder': [feeder_main, sequencer_dep],

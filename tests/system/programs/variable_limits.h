@@ -5,6 +5,7 @@
 
 #include "consensus/core/certifier.h"
 #include "consensus/core/checkpoint.h"
+#include "consensus/core/short_refs.h"
 #include "consensus/history/ranges.h"
 #include "consensus/order/dag.h"
 #include "consensus/order/schedule.h"
@@ -18,5 +19,8 @@
 
 #undef RANGES_MAX
 #define RANGES_MAX limits_ranges
+
+#undef SHORT_REFS_MEMBERS_MIN
+#define SHORT_REFS_MEMBERS_MIN limits_short_refs_members
 
 #endif

@@ -21,6 +21,7 @@ void answers_check_outcome(const struct server *sequencer, struct call *call, js
     if (!is_applied && !field_is(outcome, "status", "failed")) return;
     if (is_applied != (call->applications > 0))
         fail(sequencer, call, outcome, "L1's final state differs");
+    if (call->is_never) fail(sequencer, call, outcome, "it had the status `never`");
     if (call->outcome == NULL) call->outcome = json_incref(outcome);
     if (json_equal(call->outcome, outcome)) return;
     world_note("%s", json_dumps(call->outcome, JSON_COMPACT));
@@ -37,6 +38,7 @@ void answers_check_status(const struct server *sequencer, struct call *call, con
     if (!is_never && !field_is(answer, "status", "failed")) return;
     if (call->applications > 0) fail(sequencer, call, answer, "L1 has applied it");
     if (is_never && call->outcome != NULL) fail(sequencer, call, answer, "it has run");
+    call->is_never |= is_never;
     call->cleared_by = sim_host_name(sequencer->host);
 }
 

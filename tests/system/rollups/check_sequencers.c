@@ -1,22 +1,24 @@
 /* At rest, each sequencer is ready and serves L1's state. Its outcomes are final, name each ordered transaction once and in
- * its place, and add up to L1's balances. */
+ * its place, and add up to L1's balances. A stream has delivered the same. */
 #include <stdlib.h>
 
 #include "tests/system/rollups/checks.h"
 #include "tests/system/world/checkers/checkers.h"
+
+#define NEWEST_COUNT 50u
 
 static uint64_t outcomes_count;
 
 /* Repeats the request until it succeeds. */
 static json_t *insist(const struct server *sequencer, const char *path)
 {
-    for (const uint64_t since = sim_now();; sim_sleep(SIM_SECOND)) {
+    for (struct patience patience = l1_patience(sequencer->rollup);; sim_sleep(SIM_SECOND)) {
         const struct reply reply = request_get(sequencer, path);
 
         if (reply.code == 200) return reply.json;
-        world_keep_waiting(since, "%s answers %d to %s: %s%s", sim_host_name(sequencer->host),
-                           reply.code, path, field_text(reply.json, "message"),
-                           field_text(reply.json, "reason"));
+        world_keep_waiting(l1_last_progress(&patience), "%s answers %d to %s: %s%s",
+                           sim_host_name(sequencer->host), reply.code, path,
+                           field_text(reply.json, "message"), field_text(reply.json, "reason"));
         json_decref(reply.json);
     }
 }
@@ -54,16 +56,14 @@ static void compare_value(const struct server *sequencer, const char *path)
 
 static void compare_state(const struct server *sequencer)
 {
-    const struct durable *final = sequencer->rollup->chain.final;
+    const struct l1_chain *chain = &sequencer->rollup->chain;
     struct bytes name;
 
     compare_value(sequencer, "/state/calls");
     compare_value(sequencer, "/state/locked");
     compare_value(sequencer, "/state/withdrawals");
-    for (size_t i = 0; durable_nth_key(&name, final, durable_path(BALANCES_PATH), i); i++) {
+    for (size_t i = 0; durable_nth_key(&name, chain->final, durable_path(BALANCES_PATH), i); i++)
         compare_value(sequencer, text(BALANCES_PATH "/%.*s", (int)name.len, name.data));
-        final = sequencer->rollup->chain.final;
-    }
 }
 
 /* ---- the outcomes ---------------------------------------------------------------------------- */
@@ -98,7 +98,7 @@ static const json_t *next_ordered(size_t *next, const json_t *outcomes, uint64_t
 }
 
 static void compare_preblock(size_t *next,
-                             const struct server *sequencer,
+                             const char *source,
                              const json_t *outcomes,
                              const struct recorded *item,
                              uint64_t from)
@@ -119,28 +119,40 @@ static void compare_preblock(size_t *next,
                 field_number(outcome, "preblock") != item->header.index)
                 sim_fail("once: pre-block %" PRIu64 " has transaction %.8s, where %s lists the "
                          "%s outcome of %.8s in pre-block %" PRIu64,
-                         item->header.index, hex, sim_host_name(sequencer->host),
-                         field_text(outcome, "finality"), field_text(outcome, "hash"),
-                         field_number(outcome, "preblock"));
+                         item->header.index, hex, source, field_text(outcome, "finality"),
+                         field_text(outcome, "hash"), field_number(outcome, "preblock"));
         }
     }
 }
 
-static void compare_with_record(const struct server *sequencer,
+static void compare_with_record(const char *source,
+                                namespace_t ns,
                                 const json_t *outcomes,
                                 uint64_t from)
 {
-    const namespace_t ns = sequencer->rollup->ns;
     size_t next = 0;
 
     for (uint64_t index = from; index <= record_tip(ns); index++) {
         if (record_at(ns, index) == NULL)
             from = index + 1;
         else
-            compare_preblock(&next, sequencer, outcomes, record_at(ns, index), from);
+            compare_preblock(&next, source, outcomes, record_at(ns, index), from);
     }
     if (next_ordered(&next, outcomes, from) != NULL)
-        sim_fail("once: %s lists more outcomes than were ordered", sim_host_name(sequencer->host));
+        sim_fail("once: %s lists more outcomes than were ordered", source);
+}
+
+static void compare_descending(const struct server *sequencer, const json_t *outcomes)
+{
+    const size_t count = json_array_size(outcomes);
+    json_t *page = insist(sequencer, text("/v1/outcomes?order=desc&limit=%u", NEWEST_COUNT));
+
+    for (size_t i = 0; i < u64_min(count, NEWEST_COUNT); i++)
+        if (!json_equal(json_array_get(json_object_get(page, "outcomes"), i),
+                        json_array_get(outcomes, count - 1 - i)))
+            sim_fail("once: %s lists other outcomes in descending order",
+                     sim_host_name(sequencer->host));
+    json_decref(page);
 }
 
 static void add(json_t *balances, const char *account, uint64_t mutez)
@@ -208,7 +220,8 @@ static void check_sequencer(const struct server *sequencer)
     wait_until_final(sequencer);
     compare_state(sequencer);
     json_t *outcomes = list_outcomes(&from, sequencer);
-    compare_with_record(sequencer, outcomes, from);
+    compare_with_record(sim_host_name(sequencer->host), sequencer->rollup->ns, outcomes, from);
+    compare_descending(sequencer, outcomes);
     if (from <= 1) compare_balances(sequencer, outcomes);
     json_decref(outcomes);
     look_up_calls(sequencer);
@@ -216,9 +229,12 @@ static void check_sequencer(const struct server *sequencer)
 
 static void at_rest(void)
 {
-    for (uint32_t i = 0; i < rollups_count; i++)
-        for (uint32_t j = 0; j < rollup_settings.sequencers; j++)
-            check_sequencer(&rollups[i].sequencers[j]);
+    for (const struct payments *rollup = rollups; rollup < rollups + rollups_count; rollup++) {
+        for (uint32_t i = 0; i < rollup_settings.sequencers; i++)
+            check_sequencer(&rollup->sequencers[i]);
+        const struct subscription *seen = subscriber_catch_up(rollup);
+        compare_with_record("the stream", rollup->ns, seen->outcomes, seen->from);
+    }
 }
 
 static void report(FILE *out)

@@ -22,4 +22,16 @@ void answers_check_status(const struct server *sequencer, struct call *call, con
 /* An answer with status 200 to GET /v1/outcomes/HASH. */
 void answers_check_lookup(const struct server *sequencer, struct call *call, json_t *outcome);
 
+/* ---- subscribers.c ---- */
+
+struct subscription {
+    json_t *outcomes; /* of every event `final` */
+    uint64_t from;    /* the pre-block from which no event `gap` excuses a missing one */
+};
+
+void subscriber_start(struct payments *rollup);
+
+/* Waits until the stream has reached L1's final state. */
+const struct subscription *subscriber_catch_up(const struct payments *rollup);
+
 #endif

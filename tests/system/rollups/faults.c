@@ -9,14 +9,6 @@
 
 enum stop { STOP_KILL, STOP_POWER_CUT, STOP_ORDERLY, STOPS };
 
-/* NULL unless it runs. */
-static struct payments *rollup_of(const struct step *step)
-{
-    struct payments *rollup = &rollups[step_value(step, "rollup") % u64_max(rollups_count, 1)];
-
-    return rollup->chain.highest > 0 ? rollup : NULL;
-}
-
 static struct server *sequencer_of(const struct step *step)
 {
     struct payments *rollup = rollup_of(step);
@@ -76,6 +68,20 @@ void fault_lose_folder(const struct step *step)
     server_stop(server, SIGKILL, down_time(step));
     (void)sim_disk_remove(server->host,
                           text(SEQUENCER_DIRECTORY "%s", folders[step_value(step, "folder") % 4]));
+}
+
+/* As the manual sets up another sequencer. */
+void fault_copy_folders(const struct step *step)
+{
+    struct server *from = sequencer_of(step);
+
+    if (from == NULL || rollup_settings.sequencers == 1) return;
+    struct server *all = from->rollup->sequencers;
+    struct server *to = &all[(uint64_t)(from - all + 1) % rollup_settings.sequencers];
+
+    server_stop(from, SIGKILL, 0);
+    server_stop(to, SIGKILL, down_time(step));
+    (void)sim_disk_copy(to->host, SEQUENCER_DIRECTORY, from->host, SEQUENCER_DIRECTORY);
 }
 
 static void set_cut_off(struct server *server, const struct step *step, bool is_cut)
@@ -148,7 +154,32 @@ void fault_stop_feeder(const struct step *step)
 {
     struct payments *rollup = rollup_of(step);
 
-    if (rollup != NULL) server_stop(&rollup->feeder, SIGKILL, down_time(step));
+    if (rollup != NULL)
+        server_stop(&rollup->feeder, step_value(step, "orderly") > 0 ? SIGTERM : SIGKILL,
+                    down_time(step));
+}
+
+static void note_path(void *paths, const char *path, uint64_t size)
+{
+    (void)size;
+    if (strchr(path, '.') == NULL) json_array_append_new(paths, json_string(path));
+}
+
+/* The rollup node must then ask the feeder, which fetches the pages again. Temporary files have a dot, and stay. */
+void fault_lose_pages(const struct step *step)
+{
+    const struct payments *rollup = rollup_of(step);
+
+    if (rollup == NULL || rollup->feeder.host == NULL) return;
+    json_t *paths = json_array();
+    for (const uint64_t end = world_fault_lasts(step_value(step, "for_ms") * SIM_MS);
+         sim_now() < end; sim_sleep(rollup_settings.block_us)) {
+        sim_disk_walk(rollup->l1.host, PAGES_DIRECTORY, note_path, paths);
+        for (size_t i = 0; i < json_array_size(paths); i++)
+            (void)sim_disk_remove(rollup->l1.host, json_string_value(json_array_get(paths, i)));
+        json_array_clear(paths);
+    }
+    json_decref(paths);
 }
 
 void fault_cut_off_l1(const struct step *step)

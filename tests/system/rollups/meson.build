@@ -1,4 +1,5 @@
 system_world_sources += files(
+  'changes.c',
   'check_answers.c',
   'check_ledger.c',
   'check_sequencers.c',
@@ -8,4 +9,5 @@ system_world_sources += files(
   'rollups.c',
   'servers.c',
   'steps.c',
+  'subscribers.c',
   'wallets.c')

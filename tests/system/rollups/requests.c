@@ -25,7 +25,7 @@ static struct reply request(const char *host, uint16_t port, const char *path, s
                                         .method = body.data != NULL ? "POST" : "GET",
                                         .path = path,
                                         .body = body,
-                                        .is_binary = port == SEQUENCER_PORT,
+                                        .is_binary = strncmp(path, "/v1/", strlen("/v1/")) == 0,
                                         .timeout_ms = REPLY_MS_MAX,
                                         .response_bytes_max = REPLY_BYTES_MAX,
                                         .on_done = on_reply,

@@ -2,13 +2,12 @@
 #include "tests/system/rollups/rollups.h"
 
 #include "tests/system/programs/engine.h"
+#include "tests/system/rollups/checks.h"
 #include "tests/system/rollups/steps.h"
-#include "tests/system/rollups/wallets.h"
 #include "tests/system/world/operator.h"
 
-#define L1_DIRECTORY "/var/lib/rollup"
-#define COMMITTEE    KEYS_DIRECTORY "/committee.json"
-#define BRIDGE       "KT1BEqzn5Wx8uJrZNvuS9DVHmLvG9td3fDLi"
+#define COMMITTEE KEYS_DIRECTORY "/committee.json"
+#define BRIDGE    "KT1BEqzn5Wx8uJrZNvuS9DVHmLvG9td3fDLi"
 
 struct rollup_settings rollup_settings = {.block_us = SIM_SECOND,
                                           .batching_keys = 1,
@@ -48,8 +47,8 @@ static const char *feeder_command(const struct server *server)
                        member_at(i)->port_base + PORT_EXPORT);
     operator_copy_committee(server->host, KEYS_DIRECTORY);
     return text("dsn-feeder --rpc-addr 0.0.0.0 --committee %s --namespace %u --primary-node-url %s "
-                "--pages-dir %s/preimages --data-dir /var/lib/feeder --keep 20s",
-                COMMITTEE, server->rollup->ns, members + 1, L1_DIRECTORY);
+                "--pages-dir %s --data-dir /var/lib/feeder --keep 20s",
+                COMMITTEE, server->rollup->ns, members + 1, PAGES_DIRECTORY);
 }
 
 static const char *sequencer_command(const struct server *server)
@@ -124,6 +123,7 @@ static void originate(struct payments *rollup)
     for (uint32_t i = 0; i < SEQUENCERS_MAX; i++)
         server_start(&rollup->sequencers[i]);
     wallets_start(rollup);
+    subscriber_start(rollup);
 }
 
 /* L1 carries far less than the world's other clients can send, so their transactions become small. */
@@ -154,6 +154,13 @@ static void tell_members(const struct payments *rollup)
 }
 
 /* ---- steps ----------------------------------------------------------------------------------- */
+
+struct payments *rollup_of(const struct step *step)
+{
+    struct payments *rollup = &rollups[step_value(step, "rollup") % u64_max(rollups_count, 1)];
+
+    return rollup->chain.highest > 0 ? rollup : NULL;
+}
 
 void setting_l1(const struct step *step)
 {

@@ -5,6 +5,7 @@
 #include "common/wallet/wallet.h"
 #include "rollup-kernel/host/durable.h"
 #include "tests/system/world/machines.h"
+#include "tests/system/world/plan.h"
 
 #define ROLLUPS_MAX         3u
 #define SEQUENCERS_MAX      3u
@@ -13,6 +14,8 @@
 #define FEEDER_PORT         8090u
 #define SEQUENCER_PORT      8080u
 
+#define L1_DIRECTORY        "/var/lib/rollup"
+#define PAGES_DIRECTORY     L1_DIRECTORY "/preimages"
 #define SEQUENCER_DIRECTORY "/var/lib/sequencer"
 #define SERVER_DISK_BYTES   (4096 * MIB)
 
@@ -40,6 +43,7 @@ struct server {
     const char *(*command)(const struct server *server);
     struct service service;
     uint64_t may_fail_until; /* a fault allows it to exit with an error */
+    uint64_t highest_index;  /* that its kernel has applied */
     uint64_t run_delay;      /* that each run of the kernel takes */
 };
 
@@ -60,12 +64,16 @@ struct payments {
     struct l1_chain chain;
     uint64_t deposited;   /* mutez that wallets have sent, of which L1 may lose any */
     uint64_t withdrawals; /* in the final state */
+    uint64_t changes;     /* of its settings */
     uint64_t burnt;       /* mutez, by those withdrawals */
 };
 
 extern struct rollup_settings rollup_settings;
 extern struct payments rollups[ROLLUPS_MAX];
 extern uint32_t rollups_count;
+
+/* The rollup of the step's parameter `rollup`. NULL unless it runs. */
+struct payments *rollup_of(const struct step *step);
 
 /* ---- servers.c ---- */
 
@@ -84,6 +92,16 @@ uint64_t l1_field(const struct payments *rollup, const char *path, size_t n);
 
 /* A value of the final state that is one big-endian u64; 0 if it is absent. */
 uint64_t l1_number(const struct payments *rollup, const char *path);
+
+/* A backlog can take longer than the world's patience, so a wait counts only the time in which neither L1 nor a sequencer
+ * applies more of the pre-blocks that existed at its start. */
+struct patience {
+    const struct payments *rollup;
+    uint64_t backlog_end, applied, since;
+};
+
+struct patience l1_patience(const struct payments *rollup);
+uint64_t l1_last_progress(struct patience *patience);
 
 /* ---- requests.c ---- */
 

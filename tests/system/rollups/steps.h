@@ -10,6 +10,9 @@ step_function setting_l1, setting_sequencers, setting_wallets, setting_payments,
 /* faults.c */
 step_function fault_stop_sequencer, fault_lose_folder, fault_cut_off_sequencer,
     fault_slow_sequencer, fault_sequencer_disk, fault_sequencer_clock, fault_stop_l1,
-    fault_cut_off_l1, fault_l1, fault_stop_feeder;
+    fault_cut_off_l1, fault_l1, fault_stop_feeder, fault_copy_folders, fault_lose_pages;
+
+/* changes.c */
+step_function change_mode;
 
 #endif

@@ -99,6 +99,23 @@ static struct call *sign(struct order *order)
     return call;
 }
 
+/* These routes give no outcome. */
+static void send_by_json(const struct call *call)
+{
+    struct wallet *wallet = call->order->wallet;
+    const char *hex = hex_text(call->bytes.data, call->bytes.len);
+    const bool is_rpc = sometimes(wallet, 50);
+    const char *body =
+        is_rpc ? text("{\"jsonrpc\": \"2.0\", \"id\": 1, \"method\": \"sequencer_append\", "
+                      "\"params\": [\"%s\"]}",
+                      hex)
+               : text("{\"data\": \"%s\"}", hex);
+    const struct reply reply =
+        request_post(any_sequencer(wallet), is_rpc ? "/" : "/broadcast", text_view(body));
+
+    json_decref(reply.json);
+}
+
 /* The manual allows sending the same bytes at any time, through any endpoint or through L1. */
 static void send_call(struct call *call)
 {
@@ -111,6 +128,8 @@ static void send_call(struct call *call)
                               hex_text(call->bytes.data, call->bytes.len)));
     } else if (sometimes(wallet, 30)) {
         clients_send(member_at(random_u64(&wallet->random)), wallet->rollup->ns, call->bytes);
+    } else if (sometimes(wallet, 15)) {
+        send_by_json(call);
     } else {
         const struct server *sequencer = any_sequencer(wallet);
         const struct reply reply = request_post(sequencer, "/v1/transactions", call->bytes);
@@ -204,16 +223,37 @@ static void deposit(struct wallet *wallet)
                           address_text(&wallet->address), hex_text(&wallet->address, len), mutez));
 }
 
-/* Asks again about any of the rollup's recent calls, or sends it once more. */
+/* Asks again about one of the rollup's earlier calls, or sends it once more. */
 static void revisit(struct wallet *wallet)
 {
-    const uint64_t age = random_exponential(&wallet->random, 8);
+    const uint64_t age = random_exponential(&wallet->random, sometimes(wallet, 50) ? 8 : 40);
     struct call *call = wallets_call(u64_minus(calls_count, age + 1));
 
     if (call == NULL || call->order->wallet->rollup != wallet->rollup) return;
     if (sometimes(wallet, 20)) send_call(call);
-    if (sometimes(wallet, 20)) (void)ask_status(call);
+    if (sometimes(wallet, 40)) (void)ask_status(call);
     look_up(call);
+}
+
+/* None of these requests may change anything, which the checkers at rest would show. */
+static void browse(struct wallet *wallet)
+{
+    const char *balance =
+        text(BALANCES_PATH "/%s", hex_text(&wallet->address, sizeof wallet->address));
+    const char *const paths[] = {
+        text("/v1/state?path=%s", balance),
+        text("/state/final?path=%s", balance),
+        text("/v1/outcomes?order=desc&limit=5&account=%s", address_text(&wallet->address)),
+        "/v1/outcomes?limit=5&event=withdrawal",
+        "/metrics",
+        "/status"};
+    const struct call *call = wallets_call(u64_minus(calls_count, 1));
+
+    json_decref(request_get(any_sequencer(wallet),
+                            paths[random_below(&wallet->random, sizeof paths / sizeof paths[0])])
+                    .json);
+    if (call != NULL)
+        json_decref(request_post(any_sequencer(wallet), "/v1/dry-run", call->bytes).json);
 }
 
 static void run_wallet(void *argument)
@@ -227,6 +267,7 @@ static void run_wallet(void *argument)
         if (wallet->rollup->has_bridge && (is_first || sometimes(wallet, 15))) deposit(wallet);
         if (wallet->open_orders <= OPEN_ORDERS_MAX) place_order(wallet);
         revisit(wallet);
+        if (sometimes(wallet, 30)) browse(wallet);
         wallet->open_orders--;
     }
 }
@@ -249,20 +290,12 @@ void wallets_start(struct payments *rollup)
 
 /* ---- progress: once the faults end, every user gets an answer -------------------------------- */
 
-/* A backlog can take longer than the world's patience, so only time in which L1 applies nothing counts. */
 static void at_rest(void)
 {
-    for (const struct wallet *wallet = wallets; wallet < wallets + wallets_count; wallet++) {
-        const uint64_t *finalized = &world.namespaces[wallet->rollup->ns].rollup.finalized;
-        const uint64_t backlog_end = record_tip(wallet->rollup->ns);
-
-        for (uint64_t since = sim_now(); wallet->open_orders > 0;) {
-            const uint64_t before = *finalized;
-
-            world_keep_waiting(since, "a call stays pending; %s", last_pending);
-            if (*finalized > before && before < backlog_end) since = sim_now();
-        }
-    }
+    for (const struct wallet *wallet = wallets; wallet < wallets + wallets_count; wallet++)
+        for (struct patience patience = l1_patience(wallet->rollup); wallet->open_orders > 0;)
+            world_keep_waiting(l1_last_progress(&patience), "a call stays pending; %s",
+                               last_pending);
 }
 
 static void report(FILE *out)

@@ -37,6 +37,7 @@ struct call {
     struct bytes bytes;
     const char *hash;
     const char *cleared_by; /* the sequencer whose status allowed a new signature; or NULL */
+    bool is_never;          /* that status was `never` */
     json_t *outcome;        /* the first final one; or NULL */
     uint64_t applications;  /* in L1's final state */
 };

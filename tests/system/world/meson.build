@@ -10,6 +10,7 @@ system_world_sources = files(
   'settings.c',
   'stand_in.c',
   'steps.c',
+  'tools.c',
   'world.c',
   'checkers/agreement.c',
   'checkers/checkers.c',

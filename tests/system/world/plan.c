@@ -58,8 +58,8 @@ bool step_parse(struct step *ret, const char *line)
     size_t len = strcspn(line, " "), i = 0;
 
     if (len == 0 || line[0] == '#' || is_word(line, len, "seed")) return false;
-    add_kinds(&kinds, rollup_step_kinds);
     add_kinds(&kinds, step_kinds);
+    add_kinds(&kinds, rollup_step_kinds);
     while (i < kinds.count && !is_word(line, len, kinds.items[i]->name))
         i++;
     if (i == kinds.count) sim_fail("plan: %s: no such step", line);
@@ -175,9 +175,8 @@ void plan_draw(FILE *out, uint64_t seed, uint64_t steps_max)
     struct drawing drawing = {.out = out, .random = random_make(seed, 0)};
 
     drawing.favourite = random_u64(&drawing.random);
-    /* Real rollups cost more than the rest of the world. */
-    if (seed % 4 == 3) add_kinds(&drawing.kinds, rollup_step_kinds);
     add_kinds(&drawing.kinds, step_kinds);
+    if (seed % 4 == 3) override_kinds(&drawing.kinds, rollup_step_kinds);
     if (seed % 4 != 3 && seed % 8 != 1) {
         override_kinds(&drawing.kinds, storage_step_kinds);
         steps_max = (steps_max + 1) / 2;

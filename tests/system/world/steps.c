@@ -13,7 +13,8 @@ const struct step_kind step_kinds[] = {
     {"committee", STEP_SETTING, 100, setting_committee,
      {OFTEN_LOW("members", 4, 7, 75), MAYBE("signers", 1, 4, 60), MAYBE("bonded", 1, 1, 50)}},
     {"limits", STEP_SETTING, 50, setting_limits,
-     {MAYBE("gc_depth", 6, 49, 20), MAYBE("ranges", 4, 63, 50), MAYBE("span", 1, 19, 50)}},
+     {MAYBE("gc_depth", 6, 49, 20), MAYBE("ranges", 4, 63, 50), MAYBE("span", 1, 19, 50),
+      MAYBE("short_refs_members", 4, 4, 40)}},
     {"pace", STEP_SETTING, 100, setting_pace,
      {AT_LEAST("round_ms", 6, 60), AT_LEAST("link_us", 100, 20000), MAYBE("batch_bytes", 1000, 100000, 70)}},
     {"disks", STEP_SETTING, 100, setting_disks,
@@ -62,6 +63,10 @@ const struct step_kind step_kinds[] = {
     {"rejoin", STEP_BLOCKING, 5, operator_rejoin, {MEMBER}},
     {"rot", STEP_BLOCKING, 4, operator_rot, {MEMBER, AT_LEAST("bytes", 1, 30), MAYBE("restart", 1, 1, 50)}},
     {"change_retention", STEP_BLOCKING, 5, operator_change_retention, {MEMBER, LIMITS}},
+
+    {"inspect", STEP_BACKGROUND, 4, tools_inspect, {AFTER, MEMBER}},
+    {"stream", STEP_BACKGROUND, 4, tools_stream, {AFTER, MEMBER, MAYBE("batched", 1, 1, 50), AT_LEAST("count", 1, 100)}},
+    {"destroy_old_keys", STEP_BLOCKING, 3, tools_destroy_old_keys, {MEMBER}},
 
     {"rollup", STEP_BLOCKING, 5, stand_in_originate,
      {NAMESPACE, MAYBE("lag_ms", 100, 10000, 20), MAYBE("unaware", 1, 15, 70)}},

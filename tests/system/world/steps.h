@@ -44,6 +44,9 @@ step_function operator_add_namespaces, operator_hand_over, operator_rekey, opera
     operator_move_machine, operator_add_member, operator_remove_member, operator_rejoin,
     operator_rot, operator_change_retention;
 
+/* tools.c */
+step_function tools_inspect, tools_stream, tools_destroy_old_keys;
+
 /* stand_in.c */
 step_function stand_in_originate, stand_in_stall, stand_in_halt, stand_in_deposit;
 
