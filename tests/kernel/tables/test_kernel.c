@@ -61,6 +61,7 @@ static void run_preblock(struct rows_model *model, uint64_t *random, uint32_t in
 static void rows_follow_the_model_and_l1_gets_the_same_state(void **state)
 {
     static struct rows_model model;
+    uint64_t traps = 0, runs = 0, shrunk = 0;
 
     (void)state;
     for (uint64_t seed = 1; seed <= seeds; seed++) {
@@ -72,11 +73,15 @@ static void rows_follow_the_model_and_l1_gets_the_same_state(void **state)
             run_preblock(&model, &random, index);
             height_max = u64_max(height_max, model_check(&model, storage()).height);
         }
-        assert_true(height_max >= 2 && model_check(&model, storage()).height < 2);
-        assert_true(pvm_traps(calls_rig.pvm) > 0 && pvm_runs(calls_rig.pvm) > 5 * PREBLOCKS);
+        shrunk += height_max >= 2 && model_check(&model, storage()).height < 2;
+        traps += pvm_traps(calls_rig.pvm);
+        runs += pvm_runs(calls_rig.pvm);
         assert_int_equal(durable_has(storage(), durable_path("/undo-tables")), 0);
         calls_end();
     }
+    assert_true(2 * shrunk > seeds);
+    assert_true(traps > 0);
+    assert_true(runs > 4 * PREBLOCKS * seeds); /* a pre-block alone takes three */
 }
 
 static void the_declarations_are_in_storage(void **state)

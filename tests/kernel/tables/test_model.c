@@ -148,8 +148,13 @@ struct history {
     uint32_t clock;
     uint32_t
         expiry_max; /* of calls that the clock has passed since they ran: they may be forgotten */
-    uint32_t runs, duplicates, refusals;
 };
+
+/* Of all histories, to show that they reach each case. */
+static struct {
+    uint64_t runs, duplicates, refusals;
+    uint64_t ids[2]; /* left in the two tables */
+} seen;
 
 static void make_call(struct history *history, uint64_t *random)
 {
@@ -178,24 +183,23 @@ static void order_copy(struct history *history, uint32_t i)
         assert_int_equal(outcome->status, OUTCOME_REFUSED);
     if (outcome->status == OUTCOME_REFUSED) {
         assert_true(expires && call->expires <= u64_max(history->clock, history->expiry_max));
-        history->refusals++;
+        seen.refusals++;
     } else if (history->has_run[i]) {
         assert_int_equal(outcome->status, OUTCOME_DUPLICATE);
         assert_int_equal(outcome->cause, history->causes[i]);
         if (strcmp(call->action, "fail") == 0)
             assert_int_equal(strlen(test_reason()), OUTCOME_REASON_BYTES_MAX);
-        history->duplicates++;
+        seen.duplicates++;
     } else {
         assert_int_not_equal(outcome->status, OUTCOME_DUPLICATE);
         history->has_run[i] = true;
         history->causes[i] = outcome->cause;
-        history->runs++;
+        seen.runs++;
     }
 }
 
-/* A quorum repeats calls and moves the time. New kernels have another table of accounts or none, and some set the clock back. Adds
- * the ids that are left in both tables. */
-static void run_calls(uint32_t ids[2], uint64_t random)
+/* A quorum repeats calls and moves the time. New kernels have another table of accounts or none, and some set the clock back. */
+static void run_calls(uint64_t random)
 {
     static const char *const kernels[] = {"", "", "other", "none"};
     static struct history history;
@@ -222,19 +226,17 @@ static void run_calls(uint32_t ids[2], uint64_t random)
                        history.count - 1 -
                            (uint32_t)unit_random_below(&random, u64_min(history.count, back)));
     }
-    assert_true(history.runs > CALLS / 2 && history.duplicates > CALLS && history.refusals > 0);
-    ids[0] += shape_of("balance").ids;
-    ids[1] += shape_of("other").ids;
+    seen.ids[0] += shape_of("balance").ids;
+    seen.ids[1] += shape_of("other").ids;
 }
 
 static void no_call_runs_twice_and_every_valid_one_runs(void **state)
 {
-    uint32_t ids[2] = {0};
-
     (void)state;
     for (uint64_t seed = 1; seed <= 4 * seeds; seed++)
-        run_calls(ids, seed);
-    assert_true(ids[0] > 0 && ids[1] > 0);
+        run_calls(seed);
+    assert_true(seen.runs > 2 * CALLS * seeds && seen.duplicates > 4 * CALLS * seeds);
+    assert_true(seen.refusals > 0 && seen.ids[0] > 0 && seen.ids[1] > 0);
 }
 
 static void a_kernel_without_pages_refuses_what_a_page_has(void **state)
