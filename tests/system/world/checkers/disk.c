@@ -35,6 +35,20 @@ static uint64_t held_limit(const struct machine *machine, namespace_t ns)
     return u64_max(machine->retention.bytes, HELD_BYTES_MIN);
 }
 
+/* A member that is behind gets pre-blocks long after they were first seen, and holds them only from then on. */
+static struct {
+    uint64_t newest;  /* index that it has served */
+    uint64_t late_at; /* when it last served a new one that was late */
+} chains[MACHINES_MAX][NAMESPACES_MAX];
+
+static void on_preblock(const struct machine *machine, namespace_t ns, const struct subdag *subdag)
+{
+    if (subdag->id <= chains[machine->number][ns].newest) return;
+    chains[machine->number][ns].newest = subdag->id;
+    if (record_at(ns, subdag->id)->seen + SIM_SECOND < sim_now())
+        chains[machine->number][ns].late_at = sim_now();
+}
+
 /* After a restart a node estimates what it holds from the mean size of a pre-block, so it may take twice the limit. */
 static void on_receipt(const struct transaction *transaction)
 {
@@ -44,6 +58,7 @@ static void on_receipt(const struct transaction *transaction)
     uint64_t held = 0;
 
     if (limit == UINT64_MAX || machine->wipes > 0 || machine->may_fail_until > 0) return;
+    if (transaction->submitted < chains[machine->number][ns].late_at + MEASURE_DELAY) return;
     for (uint64_t index = world.namespaces[ns].rollup.finalized + 1; index <= record_tip(ns);
          index++) {
         const struct recorded *item = record_at(ns, index);
@@ -207,7 +222,8 @@ static void report(FILE *out)
     fprintf(out, "disk at %" PRIu64 " %% of its bound, ", fullest_percent);
 }
 
-const struct checker disk_checker = {.on_receipt = on_receipt,
+const struct checker disk_checker = {.on_preblock = on_preblock,
+                                     .on_receipt = on_receipt,
                                      .at_pause = at_rest,
                                      .at_rest = at_rest,
                                      .report = report};
