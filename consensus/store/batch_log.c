@@ -11,10 +11,6 @@
 #include "common/directory.h"
 #include "consensus/store/batch_log_internal.h"
 
-/* A batch that nobody ordered within this many rounds after it was last stored or asked for can not
- * be ordered any more: once to be named, once to be ordered, and both again for a second naming. */
-#define RETAIN_ROUNDS (4u * GC_DEPTH)
-
 /* ---- segments -------------------------------------------------------------------------------- */
 
 struct segment *batch_log_add_segment(struct batch_log *log, const struct segment *segment)
@@ -54,33 +50,6 @@ void batch_log_remove(struct batch_log *log, const struct digest *digest, struct
 void batch_log_note_round(struct batch_log *log, round_t round)
 {
     pthread_mutex_lock(&log->lock);
-    log->newest_round = u64_max(log->newest_round, round);
-    pthread_mutex_unlock(&log->lock);
-}
-
-void batch_log_note_executed(struct batch_log *log,
-                             const struct digest *digest,
-                             uint64_t index,
-                             round_t round)
-{
-    struct batch_place place;
-    uint64_t cursor = 0, count = 0;
-
-    pthread_mutex_lock(&log->lock);
-    /* All candidates, without looking which is the one: keeping a segment too long does no harm. */
-    while (batch_index_next(log->index, &place, &cursor, digest)) {
-        struct segment *segment = batch_log_segment(log, place);
-        segment->executed_index = u64_max(segment->executed_index, index);
-        struct batch_slot *slot = batch_index_entry(log->index, digest, place);
-        if (slot->executed > 0) slot->executed = u64_max(slot->executed, round);
-        count++;
-    }
-    /* This lets a record go, so it must be the right one. A peer can make two batches with one tag. */
-    if (count == 1) {
-        struct batch_slot *slot = batch_index_entry(log->index, digest, place);
-        slot->executed = u64_max(slot->executed, round);
-        batch_log_count_late(log, place, round);
-    }
     log->newest_round = u64_max(log->newest_round, round);
     pthread_mutex_unlock(&log->lock);
 }
@@ -149,57 +118,6 @@ bool batch_log_vouch(struct batch_log *log, struct batch_place place)
     if (stays) batch_log_touch(log, segment, false);
     pthread_mutex_unlock(&log->lock);
     return stays;
-}
-
-/* True when the oldest segment may be deleted (under the lock). */
-static bool oldest_is_spent(struct batch_log *log, uint64_t oldest_index, round_t oldest_round)
-{
-    for (size_t i = 0; i < log->segments_count; i++) {
-        struct segment *segment = &log->segments[i];
-        if (segment->used_round == ROUND_UNKNOWN) batch_log_touch(log, segment, true);
-    }
-    log->oldest_round = oldest_round;
-    const struct segment *oldest = &log->segments[0];
-    return log->segments_count >= 2 && oldest->executed_index < oldest_index &&
-           oldest->used_round + RETAIN_ROUNDS < oldest_round;
-}
-
-/* Takes the oldest segment out of everything (under the lock). */
-static void drop_oldest(struct batch_log *log)
-{
-    struct segment *oldest = &log->segments[0];
-
-    segment_close(oldest);
-    batch_ring_drop_segment(&log->ring, oldest->number);
-    batch_index_drop_below(log->index, oldest->number + 1, oldest->batches);
-    log->segments_count--;
-    memmove(log->segments, log->segments + 1, log->segments_count * sizeof *log->segments);
-}
-
-enum status batch_log_retain(struct batch_log *log,
-                             bool *ret_goes_on,
-                             uint64_t oldest_index,
-                             round_t oldest_round)
-{
-    pthread_mutex_lock(&log->lock);
-    const uint32_t number = log->segments[0].number;
-    bool spent = oldest_is_spent(log, oldest_index, oldest_round);
-    if (spent) drop_oldest(log);
-    pthread_mutex_unlock(&log->lock);
-    if (!spent) {
-        const enum status status = batch_log_move(log, &spent);
-
-        *ret_goes_on = status == OK;
-        if (!spent) return status == ERR_IO ? ERR_IO : OK;
-        pthread_mutex_lock(&log->lock);
-        drop_oldest(log);
-        pthread_mutex_unlock(&log->lock);
-    }
-
-    char *path = segment_path(log->directory, number);
-    *ret_goes_on = unlink(path) == 0;
-    free(path);
-    return *ret_goes_on ? OK : ERR_IO;
 }
 
 /* ---- life ------------------------------------------------------------------------------------ */

@@ -1,5 +1,5 @@
-/* The inside of struct batch_log: batch_log.c (life, retention), batch_append.c, batch_move.c, batch_read.c,
- * batch_recover.c. */
+/* The inside of struct batch_log: batch_log.c (life, rounds), batch_append.c, batch_read.c, batch_recover.c and
+ * batch_retain.c. */
 #ifndef CONSENSUS_STORE_BATCH_LOG_INTERNAL_H
 #define CONSENSUS_STORE_BATCH_LOG_INTERNAL_H
 
@@ -12,6 +12,10 @@
 
 /* A segment's rounds after opening, until batch_log_set_rounds: taken for the newest round once that is. */
 #define ROUND_UNKNOWN UINT64_MAX
+
+/* A batch that nobody ordered within this many rounds after it was last stored or asked for can not
+ * be ordered any more: once to be named, once to be ordered, and both again for a second naming. */
+#define RETAIN_ROUNDS (4u * GC_DEPTH)
 
 /* Stands for the round that executed a batch whose number was closed at opening. */
 #define ROUND_CLOSED 1u
@@ -35,7 +39,7 @@ struct batch_log {
     round_t newest_round; /* that was noted */
     round_t oldest_round; /* of those kept, as batch_log_retain was told */
     bool has_new_rounds;  /* one of the finished segments may have */
-    size_t scanned;       /* where batch_log_move goes on in the index */
+    size_t scanned;       /* where batch_log_retain goes on in the index */
     struct batch_ring ring;
     struct batch_log_stats stats;
     bool direct;
@@ -70,13 +74,6 @@ void batch_log_forget(struct batch_log *log, const struct digest *digest, struct
 enum status batch_log_read_place(struct batch_log *log,
                                  struct batch_log_item *ret_item,
                                  struct batch_place place);
-
-/* A pre-block of this round executes the record at this place. Under the lock. */
-void batch_log_count_late(struct batch_log *log, struct batch_place place, round_t round);
-
-/* Appends some needed records of the oldest segment again, if that pays. `ret_is_empty`: it had none. ERR_IO: the log has
- * failed. Any other error: nothing was moved. */
-enum status batch_log_move(struct batch_log *log, bool *ret_is_empty);
 
 /* Finds the place of a digest: OK and the place and record, or ERR_NOT_FOUND, or the last error
  * met. */
