@@ -149,7 +149,7 @@ static uint32_t forcing_position(const struct cursor *cursor, uint32_t ahead)
 {
     const uint32_t transaction = cursor->transaction + ahead;
 
-    return HAS_TIMERS && cursor->batch == 0 && transaction == 0 &&
+    return HAS_TIMERS && cursor->count == 0 && transaction == 0 &&
                    timers_have_begun(cursor->index + 1)
                ? FORCING_AFTER_TIMERS
                : transaction;

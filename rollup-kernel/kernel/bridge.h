@@ -32,7 +32,7 @@ struct forcing {
     uint64_t until;
 };
 
-/* In place of transaction 0 of batch 0, if timers of the next pre-block had begun to run. The items then follow all of those. */
+/* In place of 0, if timers of the next pre-block had begun to run, but none of its transactions. The items follow all those timers. */
 #define FORCING_AFTER_TIMERS UINT32_MAX
 
 /* What /bridge holds. */

@@ -416,6 +416,38 @@ static void the_last_timestamp_leaves_a_later_time(void **unused)
     end();
 }
 
+static void force_script(struct bytes script)
+{
+    struct bridge_item *item = &history.items[history.items_count++];
+    struct blob message = {0};
+
+    blob_add(&item->data, script.data, script.len);
+    bridge_model_transfer(&message, &history.chain, item);
+    rig_internal(&l1, &message);
+    while (number_of(&l1, "/forced") < history.items_count)
+        run_level(&l1);
+}
+
+/* No item has seen the pre-block yet, so the first forced one sets a timer that is due in it. The second follows that timer. */
+static void timers_can_begin_behind_an_empty_batch(void **unused)
+{
+    struct chain_batch batches[2] = {0};
+
+    (void)unused;
+    begin();
+    batch_add(&batches[1], (uint8_t[]){SCRIPT_CANCEL, 0}, 2);
+    const struct chain_preblock *preblock = chain_append(&history.chain, batches, 2, 0);
+    rig_segment(&l1, 1, 1);
+    for (int page = 0; page < preblock->pages_count; page++)
+        if (page != preblock->batches[1].root_page) rig_page(&l1, 1, page, 0);
+    force_script(SCRIPT(SCRIPT_SET, SCRIPT_NOW, 0));
+    assert_int_equal(summary_of(&l1).count, 1);
+    force_script(SCRIPT(SCRIPT_CANCEL, 1));
+    post_all(&l1, 1);
+    run_sequencer(OUTCOME_VERSION_TIMERS);
+    end();
+}
+
 /* Three timers, of which one fails, and a wake-up. */
 static void begin_small(void)
 {
@@ -542,6 +574,7 @@ int main(int argc, char **argv)
         cmocka_unit_test(random_histories_follow_the_model),
         cmocka_unit_test(a_timer_that_repeats_cannot_stop_calls),
         cmocka_unit_test(the_last_timestamp_leaves_a_later_time),
+        cmocka_unit_test(timers_can_begin_behind_an_empty_batch),
         cmocka_unit_test(one_trap_at_any_host_call_changes_nothing),
         cmocka_unit_test(a_sequencer_of_version_1_gets_no_record_of_a_timer),
         cmocka_unit_test(damaged_timers_do_not_stop_the_rollup),
