@@ -103,9 +103,46 @@ static void test_timers_begin_their_pre_block(void **unused)
         assert_false(outcome_id_parse(&id, *text));
 }
 
+/* A run that traps does not write /index, so the next one seems to begin before the pre-blocks that it has applied. */
+static void test_a_trap_keeps_the_timers_of_earlier_pre_blocks(void **unused)
+{
+    struct outcome_reader stream = {.cursor = outcomes_cursor_after(&view, 2), .take = take_text};
+
+    (void)unused;
+    outcomes_begin_run(outcomes, 3, 2);
+    outcomes_note_timers(outcomes, &(struct timers_summary){.preblock = 2, .count = 2});
+    add(OUTCOME_TIMER, 3, 0);
+    add(OUTCOME_TIMER, 4, 0);
+    outcomes_end_run(outcomes, 2);
+    outcomes_begin_run(outcomes, 3, 2);
+    outcomes_note_timers(outcomes, &(struct timers_summary){.preblock = 4, .count = 1});
+    end_run(4, 2);
+    assert_string_equal(follow_text(&stream), "timer-3-0 oa3 timer-4-0 oa4 ");
+}
+
+static void test_one_run_displaces_a_timer_before_a_recorded_end(void **unused)
+{
+    struct outcome_reader stream = {.cursor = outcomes_cursor_after(&view, 4), .take = take_text};
+
+    (void)unused;
+    for (uint32_t count = 2; count > 0; count--) {
+        outcomes_begin_run(outcomes, 5 - count, 4);
+        outcomes_note_timers(outcomes, &(struct timers_summary){.preblock = 4, .count = 1});
+        for (uint32_t i = 0; i < count; i++)
+            add(OUTCOME_TIMER, 5, i);
+        add(OUTCOME_END_BLOCK, 5, 0);
+        end_run(5, 2);
+    }
+    assert_string_equal(follow_text(&stream), "timer-5-0 oa5 timer-5-1 or5 end-5 oa5 ");
+}
+
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(test_timers_begin_their_pre_block)};
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_timers_begin_their_pre_block),
+        cmocka_unit_test(test_a_trap_keeps_the_timers_of_earlier_pre_blocks),
+        cmocka_unit_test(test_one_run_displaces_a_timer_before_a_recorded_end),
+    };
 
     outcomes = outcomes_new(NULL, OUTCOMES_MEMORY_BYTES_MAX);
     CHECK(!outcomes_start(outcomes, &(struct outcomes_start){.identity = {{1}}}));
