@@ -36,6 +36,7 @@ static void on_answer(void *context,
     const bool has_failed = result != SUBMITTED_OK;
 
     (void)receipt;
+    if (has_failed) wakeup_plan_note_failed(&wakeups->plan);
     if (wakeups->poll != NULL && log_changed(&wakeups->failure_logged, has_failed) && has_failed)
         log_warn("timers: one is due, and its wake-up was not ordered: %s; trying again%s", text,
                  result == SUBMITTED_REFUSED ? "; give --wakeup-key if, and only if, members have "

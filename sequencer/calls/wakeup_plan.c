@@ -18,6 +18,11 @@ void wakeup_plan_note_sent(struct wakeup_plan *plan, struct local_time now)
     plan->sent = now;
 }
 
+void wakeup_plan_note_failed(struct wakeup_plan *plan)
+{
+    plan->sent.wall = 0;
+}
+
 static uint64_t sum(uint64_t a, uint64_t b)
 {
     return a + u64_min(b, UINT64_MAX - a);

@@ -34,6 +34,9 @@ void wakeup_plan_note_preblock(struct wakeup_plan *plan,
                                struct local_time now);
 void wakeup_plan_note_sent(struct wakeup_plan *plan, struct local_time now);
 
+/* No member has taken the last wake-up, so the pre-blocks that follow it do not show how far the members' clocks are behind. */
+void wakeup_plan_note_failed(struct wakeup_plan *plan);
+
 /* The time until a wake-up is due, in ms; 0: now. `timer` is the earliest one in a state that has the newest pre-block. */
 uint64_t wakeup_plan_wait_ms(const struct wakeup_plan *plan, uint64_t timer, struct local_time now);
 

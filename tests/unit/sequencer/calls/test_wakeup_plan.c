@@ -124,6 +124,19 @@ static void test_a_lost_wakeup_is_repeated_slowly(void **unused)
     assert_in_range(result.late_ms, 1, WAKEUP_RETRY_MS);
 }
 
+/* After a restart, a sequencer can try a wake-up before it has read the pre-blocks of an hour ago. */
+static void test_an_old_pre_block_does_not_answer_a_failed_wakeup(void **unused)
+{
+    const struct local_time now = {START_MS + 3600000, 77};
+    struct wakeup_plan plan = {.interval_ms = INTERVAL_MS};
+
+    (void)unused;
+    wakeup_plan_note_sent(&plan, now);
+    wakeup_plan_note_failed(&plan);
+    wakeup_plan_note_preblock(&plan, &(struct preblock){.index = 1, .timestamp = START_MS}, now);
+    assert_int_equal(wakeup_plan_wait_ms(&plan, START_MS + 50000, now), INTERVAL_MS);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -133,6 +146,7 @@ int main(void)
         cmocka_unit_test(test_traffic_replaces_wakeups),
         cmocka_unit_test(test_wrong_clocks),
         cmocka_unit_test(test_a_lost_wakeup_is_repeated_slowly),
+        cmocka_unit_test(test_an_old_pre_block_does_not_answer_a_failed_wakeup),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
