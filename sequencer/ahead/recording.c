@@ -94,7 +94,7 @@ void ahead_before_run(void *context, struct durable *durable)
 
     ahead->recording.is_asked = may_ask(ahead) && reports_ask(durable);
     if (ahead->recording.is_asked) verified_offer(&ahead->recording.verified, durable);
-    ahead->recording.index_before = read_number(durable, "/index");
+    ahead->recording.index_before = reports_index(durable);
     ahead->recording.timers_before = reports_timers(durable);
 }
 
@@ -175,7 +175,7 @@ void ahead_after_run(void *context, struct durable *durable)
     const uint32_t malformed = reports_drain(durable, add_outcome, &run);
     if (malformed > 0) call_tracker_miss(recording->tracker);
     if (takes_calls(recording)) call_tracker_end_run(recording->tracker, durable);
-    outcomes_end_run(recording->outcomes, read_number(durable, "/index"));
+    outcomes_end_run(recording->outcomes, reports_index(durable));
     if (log_changed(&recording->malformed_logged, malformed > 0) && malformed > 0)
         log_error("outcomes: the kernel's records do not decode as version %u or %u, and are "
                   "dropped",

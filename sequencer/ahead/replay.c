@@ -91,7 +91,7 @@ static void before_run(void *context, struct durable *durable)
     struct ahead_replay *replay = &((struct ahead *)context)->replay;
 
     replay->is_asked = reports_ask(durable);
-    replay->index_before = read_number(durable, "/index");
+    replay->index_before = reports_index(durable);
     replay->timers_before = reports_timers(durable);
 }
 
@@ -119,7 +119,7 @@ static void after_run(void *context, struct durable *durable)
     outcomes_begin_replay_run(outcomes, ahead->replay.index_before);
     outcomes_note_timers(outcomes, &ahead->replay.timers_before);
     (void)reports_drain(durable, add_outcome, &(struct run){ahead, durable});
-    outcomes_end_run(outcomes, read_number(durable, "/index"));
+    outcomes_end_run(outcomes, reports_index(durable));
 }
 
 static void pace(struct ahead *ahead)

@@ -20,6 +20,15 @@ bool reports_ask(struct durable *durable)
     return write_request(durable, (struct bytes){request, sizeof request});
 }
 
+uint64_t reports_index(const struct durable *durable)
+{
+    struct bytes value;
+
+    (void)durable_value(&value, durable, durable_path("/state/cursor"));
+    struct reader reader = reader_make(value.data, value.len);
+    return reader_u64_be(&reader);
+}
+
 struct timers_summary reports_timers(const struct durable *durable)
 {
     struct timers_summary summary;

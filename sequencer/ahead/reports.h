@@ -11,6 +11,9 @@ bool reports_ask(struct durable *durable);
 /* After that run. False if the kernel reports no outcomes. */
 bool reports_features(struct outcome_features *ret_features, const struct durable *durable);
 
+/* The last pre-block whose end such a kernel has recorded. /index is no substitute, because a run that traps does not write it. */
+uint64_t reports_index(const struct durable *durable);
+
 /* Of a kernel that reports outcomes. Zeros if no timer was ever set. */
 struct timers_summary reports_timers(const struct durable *durable);
 

@@ -341,8 +341,6 @@ void outcomes_note_timers(struct outcomes *outcomes, const struct timers_summary
     outcomes->next_timer = before->preblock == 0
                                ? (struct place){0}
                                : place_timer(before->preblock, (uint32_t)before->count);
-    /* A run that traps leaves /index behind. Passing its pre-blocks again would refuse their timers. */
-    outcomes->ended = u64_max(outcomes->ended, u64_minus(before->preblock, 1));
 }
 
 static bool ignores_run(const struct outcomes *outcomes)

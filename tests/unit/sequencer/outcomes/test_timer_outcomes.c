@@ -4,6 +4,7 @@
 
 #include <stdio.h>
 
+#include "sequencer/ahead/reports.h"
 #include "sequencer/outcomes/outcomes.h"
 
 static struct outcomes *outcomes;
@@ -103,21 +104,27 @@ static void test_timers_begin_their_pre_block(void **unused)
         assert_false(outcome_id_parse(&id, *text));
 }
 
-/* A run that traps does not write /index, so the next one seems to begin before the pre-blocks that it has applied. */
-static void test_a_trap_keeps_the_timers_of_earlier_pre_blocks(void **unused)
+/* The first run traps in pre-block 4, after it has applied pre-block 3. */
+static void test_a_trap_keeps_the_outcomes_of_earlier_pre_blocks(void **unused)
 {
     struct outcome_reader stream = {.cursor = outcomes_cursor_after(&view, 2), .take = take_text};
+    struct durable *state = durable_new();
+    const uint8_t cursor[60] = {[7] = 3};
 
     (void)unused;
     outcomes_begin_run(outcomes, 3, 2);
     outcomes_note_timers(outcomes, &(struct timers_summary){.preblock = 2, .count = 2});
     add(OUTCOME_TIMER, 3, 0);
+    add(OUTCOME_END_BLOCK, 3, 0);
     add(OUTCOME_TIMER, 4, 0);
-    outcomes_end_run(outcomes, 2);
-    outcomes_begin_run(outcomes, 3, 2);
+    durable_set_number(state, durable_path("/index"), 2);
+    durable_set(state, durable_path("/state/cursor"), (struct bytes){cursor, sizeof cursor});
+    outcomes_end_run(outcomes, reports_index(state));
+    outcomes_begin_run(outcomes, 3, reports_index(state));
     outcomes_note_timers(outcomes, &(struct timers_summary){.preblock = 4, .count = 1});
     end_run(4, 2);
-    assert_string_equal(follow_text(&stream), "timer-3-0 oa3 timer-4-0 oa4 ");
+    assert_string_equal(follow_text(&stream), "timer-3-0 oa3 end-3 oa3 timer-4-0 oa4 ");
+    durable_close(state);
 }
 
 static void test_one_run_displaces_a_timer_before_a_recorded_end(void **unused)
@@ -140,7 +147,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_timers_begin_their_pre_block),
-        cmocka_unit_test(test_a_trap_keeps_the_timers_of_earlier_pre_blocks),
+        cmocka_unit_test(test_a_trap_keeps_the_outcomes_of_earlier_pre_blocks),
         cmocka_unit_test(test_one_run_displaces_a_timer_before_a_recorded_end),
     };
 
