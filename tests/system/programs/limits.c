@@ -3,6 +3,7 @@
 #include "consensus/compat/gaps/backfill_frame.h"
 #include "consensus/compat/gaps/span.h"
 #include "consensus/core/short_refs.h"
+#include "consensus/history/fetch.h"
 #include "consensus/history/ranges.h"
 #include "consensus/node/disk.h"
 #include "tests/system/machine/machine.h"
@@ -10,6 +11,7 @@
 uint64_t limits_segment_bytes = 2u * 1024u * 1024u;
 uint32_t limits_gc_depth = GC_DEPTH;
 uint32_t limits_ranges = RANGES_MAX;
+uint32_t limits_fetch_us = FETCH_TIMEOUT_US;
 uint32_t limits_span = GAP_SPAN;
 uint32_t limits_short_refs_members = SHORT_REFS_MEMBERS_MIN;
 

@@ -14,6 +14,9 @@ extern uint32_t limits_gc_depth;
 /* RANGES_MAX. */
 extern uint32_t limits_ranges;
 
+/* FETCH_TIMEOUT_US. A supplier's time for one run shrinks with it. */
+extern uint32_t limits_fetch_us;
+
 /* The greatest distance between certificates. The product's is so small only in large committees. */
 extern uint32_t limits_span;
 

@@ -6,7 +6,9 @@
 #include "consensus/core/certifier.h"
 #include "consensus/core/checkpoint.h"
 #include "consensus/core/short_refs.h"
+#include "consensus/history/fetch.h"
 #include "consensus/history/ranges.h"
+#include "consensus/history/supply.h"
 #include "consensus/order/dag.h"
 #include "consensus/order/schedule.h"
 #include "tests/system/programs/limits.h"
@@ -22,5 +24,13 @@
 
 #undef SHORT_REFS_MEMBERS_MIN
 #define SHORT_REFS_MEMBERS_MIN limits_short_refs_members
+
+enum { SUPPLY_RUNS_PER_TIMEOUT = FETCH_TIMEOUT_US / SUPPLY_RUN_US };
+
+#undef FETCH_TIMEOUT_US
+#define FETCH_TIMEOUT_US limits_fetch_us
+
+#undef SUPPLY_RUN_US
+#define SUPPLY_RUN_US (limits_fetch_us / SUPPLY_RUNS_PER_TIMEOUT)
 
 #endif

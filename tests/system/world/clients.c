@@ -36,6 +36,7 @@ static uint64_t transactions_count;
 static struct random random_choices;
 static uint64_t traffic_interval, traffic_bytes, busy_namespace, busy_percent, busy_bytes;
 static bool is_traffic_paused;
+static uint64_t traffic_held_until;
 
 /* ---- connections ----------------------------------------------------------------------------- */
 
@@ -125,7 +126,7 @@ static void take_export_event(namespace_t ns, const struct client_event *event)
         reader->position = u64_max(reader->position, u64_minus(event->oldest_id, 1));
     } else if (event->kind == CLIENT_EVENT_EXPORT_DOWN || !counts) {
         if (event->code == CLIENT_INTERNAL)
-            world_note("%s: %s", reader->machine->name, event->text);
+            world_note("  %s: %s", reader->machine->name, event->text);
         close_export(reader);
     }
 }
@@ -247,7 +248,8 @@ static void run_traffic(void *unused)
 {
     (void)unused;
     for (;;) {
-        const bool runs = traffic_interval > 0 && !is_traffic_paused;
+        const bool runs =
+            traffic_interval > 0 && !is_traffic_paused && sim_now() >= traffic_held_until;
         const uint64_t choice = random_u64(&random_choices);
 
         if (runs && choice % 100 < busy_percent)
@@ -275,6 +277,11 @@ void clients_start(void)
 void clients_pause_traffic(bool is_paused)
 {
     is_traffic_paused = is_paused;
+}
+
+void clients_hold_traffic(uint64_t duration)
+{
+    traffic_held_until = sim_now() + duration;
 }
 
 bool clients_are_paused(void)

@@ -22,6 +22,9 @@ void clients_start(void);
 void clients_pause_traffic(bool is_paused);
 bool clients_are_paused(void);
 
+/* Stops only the step `traffic`, and only for this time. */
+void clients_hold_traffic(uint64_t duration);
+
 /* `level` as in enum client_level. */
 const struct transaction *clients_submit(const struct machine *machine,
                                          namespace_t ns,

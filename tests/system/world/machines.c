@@ -18,6 +18,9 @@
 /* A member is not complete while a halted rollup needs pre-blocks that no peer has. The operator notices that so late. */
 #define REPAIR_DELAY (10 * SIM_SECOND)
 
+/* The traffic stops during a longer fetch of history. Otherwise each such step could make the next one's history longer. */
+#define LONG_FETCH (10 * SIM_SECOND)
+
 /* With slower reads, the members could prune a pre-block before the world has read it. They also serve history more
  * slowly than they make it, so a sequencer that has to read it again never catches up. */
 #define FAST_READ_US_MAX 500u
@@ -136,6 +139,7 @@ static const char *signer_command(void)
  * too. */
 static void count_checkpoint_start(struct machine *machine)
 {
+    world_note("%s starts from a checkpoint", machine->name);
     machine->checkpoint_starts++;
     limits_ranges =
         (uint32_t)u64_min(u64_max(limits_ranges, machine->checkpoint_starts + 3), RANGES_MAX);
@@ -161,6 +165,8 @@ static void manage(struct machine *machine, struct service *service)
         read_log(machine, service);
         if (sim_process_status(service->process) == SIM_RUNNING) return;
         checkers_on_exit(machine, service);
+        world_note("%s on %s has ended with status %d", sim_process_name(service->process),
+                   machine->name, sim_process_status(service->process));
         service->process = NULL;
         service->down_until = u64_max(service->down_until, sim_now() + RESTART_DELAY / 10);
         if (sim_now() < machine->may_fail_until)
@@ -168,6 +174,8 @@ static void manage(struct machine *machine, struct service *service)
     }
     if (machine->is_retired || sim_now() < service->down_until) return;
     const bool is_node = service == &machine->node;
+    if (service->down_until > 0)
+        world_note("%s starts its %s again", machine->name, is_node ? "node" : "signer");
     *service =
         (struct service){.process = command_start(machine->host, is_node ? node_command(machine)
                                                                          : signer_command())};
@@ -306,6 +314,7 @@ void members_wait_complete(void)
             (*missing == 0 || status->missing_preblocks < *missing)) {
             *missing = status->missing_preblocks;
             progressed = sim_now();
+            if (progressed > since + LONG_FETCH) clients_hold_traffic(LONG_FETCH / 2);
         }
         world_keep_waiting(progressed,
                            "%s is not complete: %s; epoch %" PRIu64 " of %" PRIu64 ", %" PRIu64

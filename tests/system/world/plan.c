@@ -77,6 +77,24 @@ bool step_parse(struct step *ret, const char *line)
     return true;
 }
 
+void plan_normalize(FILE *out, char *plan)
+{
+    for (const char *line; (line = strsep(&plan, "\n")) != NULL;) {
+        struct step step;
+
+        if (is_word(line, strcspn(line, " "), "seed")) (void)fprintf(out, "%s\n", line);
+        if (!step_parse(&step, line)) continue;
+        (void)fputs(step.kind->name, out);
+        for (size_t i = 0; i < STEP_PARAMETERS_MAX; i++) {
+            const char *name = step.kind->parameters[i].name;
+
+            if (step.values[i] > 0)
+                (void)fprintf(out, " %s=%" PRIu64, name, step_value(&step, name));
+        }
+        (void)fputc('\n', out);
+    }
+}
+
 /* ---- drawing --------------------------------------------------------------------------------- */
 
 static uint32_t bit_count(uint64_t value)
@@ -177,8 +195,8 @@ void plan_draw(FILE *out, uint64_t seed, uint64_t steps_max)
     drawing.favourite = random_u64(&drawing.random);
     add_kinds(&drawing.kinds, step_kinds);
     if (seed % 4 == 3) override_kinds(&drawing.kinds, rollup_step_kinds);
-    if (seed % 4 != 3 && seed % 8 != 1) {
-        override_kinds(&drawing.kinds, storage_step_kinds);
+    if (seed % 2 == 0 || seed % 8 == 5) {
+        override_kinds(&drawing.kinds, seed % 2 == 0 ? storage_step_kinds : history_step_kinds);
         steps_max = (steps_max + 1) / 2;
     }
     (void)fprintf(out, "seed %" PRIu64 "\n", seed);

@@ -50,12 +50,16 @@ struct step {
 };
 
 /* steps.c and ../rollups/steps.c. The last of each has no name. */
-extern const struct step_kind step_kinds[], storage_step_kinds[], rollup_step_kinds[];
+extern const struct step_kind step_kinds[], storage_step_kinds[], history_step_kinds[],
+    rollup_step_kinds[];
 
 uint64_t step_value(const struct step *step, const char *name);
 
 /* False for a line without a step. Fails the run if the line is malformed. `line` must outlive the step. */
 bool step_parse(struct step *ret, const char *line);
+
+/* Writes the same plan without comments, and with the numbers that take effect. It changes `plan`. */
+void plan_normalize(FILE *out, char *plan);
 
 /* Writes the plan of a seed, with at most `steps_max` steps after the opening. */
 void plan_draw(FILE *out, uint64_t seed, uint64_t steps_max);

@@ -14,7 +14,7 @@ const struct step_kind step_kinds[] = {
      {OFTEN_LOW("members", 4, 7, 75), MAYBE("signers", 1, 4, 60), MAYBE("bonded", 1, 1, 50)}},
     {"limits", STEP_SETTING, 50, setting_limits,
      {MAYBE("gc_depth", 6, 49, 20), MAYBE("ranges", 4, 63, 50), MAYBE("span", 1, 19, 50),
-      MAYBE("short_refs_members", 4, 4, 40)}},
+      MAYBE("short_refs_members", 4, 4, 40), MAYBE("fetch_ms", 1000, 9999, 50)}},
     {"pace", STEP_SETTING, 100, setting_pace,
      {AT_LEAST("round_ms", 6, 60), AT_LEAST("link_us", 100, 20000), MAYBE("batch_bytes", 1000, 100000, 70)}},
     {"disks", STEP_SETTING, 100, setting_disks,
@@ -88,7 +88,7 @@ const struct step_kind storage_step_kinds[] = {
     {"committee", STEP_SETTING, 100, setting_committee,
      {OFTEN_LOW("members", 4, 7, 90), MAYBE("signers", 1, 4, 80), MAYBE("bonded", 1, 1, 50)}},
     {"limits", STEP_SETTING, 100, setting_limits,
-     {AT_LEAST("gc_depth", 6, 10), MAYBE("ranges", 4, 6, 10), MAYBE("span", 1, 1, 15)}},
+     {AT_LEAST("gc_depth", 6, 10), MAYBE("ranges", 4, 4, 10), MAYBE("span", 1, 1, 15)}},
     {"pace", STEP_SETTING, 100, setting_pace,
      {AT_LEAST("round_ms", 20, 60), AT_LEAST("link_us", 100, 5000), MAYBE("batch_bytes", 1000, 100000, 70)}},
     {"disks", STEP_SETTING, 100, setting_disks,
@@ -101,7 +101,7 @@ const struct step_kind storage_step_kinds[] = {
      {MAYBE("lag_ms", 100, 3000, 20), MAYBE("unaware", 0, 15, 20), MAYBE("backlog_levels", 2, 30, 60)}},
 
     {"namespaces", STEP_OPENING, 90, operator_add_namespaces,
-     {AT_LEAST("more", 3, 12), MAYBE("held_kib", 64, 1024, 80)}},
+     {AT_LEAST("more", 4, 12), MAYBE("held_kib", 64, 1024, 80)}},
     {"rollup_halts", STEP_OPENING, 65, stand_in_halt, {{NULL}}},
     {"rollup", STEP_OPENING, 30, stand_in_originate, {NAMESPACE, MAYBE("lag_ms", 100, 3000, 20)}},
     {"traffic", STEP_OPENING, 100, clients_set_traffic, {HEAVY}},
@@ -124,6 +124,30 @@ const struct step_kind storage_step_kinds[] = {
     {"traffic", STEP_CLOSING, 80, clients_set_traffic, {{NULL}}},
     {"deposits", STEP_CLOSING, 60, stand_in_deposit, {NAMESPACE, AT_LEAST("count", 1, UINT64_MAX / 2)}},
     {"change_retention", STEP_CLOSING, 50, operator_change_retention, {MEMBER, FEW}},
+    {NULL, STEP_SETTING, 0, NULL, {{NULL}}},
+};
+
+/* For runs in which members keep everything on slow disks, and new or wiped members fetch it. */
+const struct step_kind history_step_kinds[] = {
+    {"limits", STEP_SETTING, 100, setting_limits, {MAYBE("gc_depth", 6, 49, 20), MAYBE("fetch_ms", 1000, 2000, 15)}},
+    {"committee", STEP_SETTING, 100, setting_committee, {OFTEN_LOW("members", 4, 7, 90), MAYBE("signers", 1, 4, 85)}},
+    {"pace", STEP_SETTING, 100, setting_pace, {AT_LEAST("round_ms", 15, 60), AT_LEAST("link_us", 100, 20000)}},
+    {"disks", STEP_SETTING, 100, setting_disks,
+     {AT_LEAST("segment_kib", 64, 2048), AT_LEAST("mib", 512, 32768), AT_LEAST("sync_us", 100, 5000),
+      AT_LEAST("read_us", 5000, 20000)}},
+    {"retain", STEP_SETTING, 0, setting_retain, {{NULL}}},
+
+    {"namespaces", STEP_OPENING, 30, operator_add_namespaces, {AT_LEAST("more", 1, 4)}},
+    {"traffic", STEP_OPENING, 100, clients_set_traffic, {AT_LEAST("every_ms", 50, 150), AT_LEAST("bytes", 16, 20000)}},
+    {"wait", STEP_OPENING, 100, world_wait, {AT_LEAST("ms", 4000, 12000)}},
+
+    {"wait", STEP_BLOCKING, 40, world_wait, {AT_LEAST("ms", 100, 5000)}},
+    {"move_machine", STEP_BLOCKING, 30, operator_move_machine, {MEMBER}},
+    {"add_member", STEP_BLOCKING, 30, operator_add_member, {{NULL}}},
+    {"rejoin", STEP_BLOCKING, 30, operator_rejoin, {MEMBER}},
+
+    {"traffic", STEP_CLOSING, 80, clients_set_traffic, {{NULL}}},
+    {"move_machine", STEP_CLOSING, 50, operator_move_machine, {MEMBER}},
     {NULL, STEP_SETTING, 0, NULL, {{NULL}}},
 };
 /* clang-format on */

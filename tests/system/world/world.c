@@ -1,4 +1,4 @@
-/* The world's main: `world draw SEED STEPS` prints a plan, and `world run PLAN` runs one. */
+/* The world's main: `world draw SEED STEPS` and `world normalize PLAN` print a plan, and `world run PLAN` runs one. */
 #include "tests/system/world/world.h"
 
 #include <stdarg.h>
@@ -99,7 +99,7 @@ static void run_step(struct step *step)
         world_start(run_in_background, step);
         return;
     }
-    world_note("%s", step->line);
+    if (step->kind->mode != STEP_SETTING) world_note("%s", step->line);
     step->kind->run(step);
 }
 
@@ -125,6 +125,10 @@ int main(int argc, char **argv)
 {
     if (argc == 4 && strcmp(argv[1], "draw") == 0) {
         plan_draw(stdout, strtoull(argv[2], NULL, 10), strtoull(argv[3], NULL, 10));
+        return EXIT_SUCCESS;
+    }
+    if (argc == 3 && strcmp(argv[1], "normalize") == 0) {
+        plan_normalize(stdout, argv[2]);
         return EXIT_SUCCESS;
     }
     CHECK(argc == 3 && strcmp(argv[1], "run") == 0);

@@ -71,7 +71,7 @@ struct world {
 
 extern struct world world;
 
-/* Adds a line to the run's trace. */
+/* Adds a line to the run's trace. One that begins with a space is a detail, and is shown only with the programs' logs. */
 void world_note(const char *format, ...) __attribute__((format(printf, 1, 2)));
 
 /* Starts a task of the world. */

@@ -188,7 +188,7 @@ static uint64_t percent_of_bound(struct usage *ret_used, const struct machine *m
 static void note_file(void *unused, const char *path, uint64_t size)
 {
     (void)unused;
-    world_note("%8" PRIu64 " KiB %s", size / KIB, path);
+    world_note("  %8" PRIu64 " KiB %s", size / KIB, path);
 }
 
 static void check_directory(const struct machine *machine, uint64_t since)

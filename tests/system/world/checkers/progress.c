@@ -57,11 +57,15 @@ static void wait_until_idle(void)
 
 static void wait_until_served(const struct machine *machine, namespace_t ns)
 {
-    const uint64_t since = sim_now();
+    uint64_t since = sim_now(), at;
 
-    while (clients_read_position(machine, ns) < u64_max(record_tip(ns), machine->status.made[ns]))
+    while ((at = clients_read_position(machine, ns)) <
+           u64_max(record_tip(ns), machine->status.made[ns])) {
         world_keep_waiting(since, "%s does not serve pre-block %" PRIu64 " of namespace %u",
-                           machine->name, clients_read_position(machine, ns) + 1, ns);
+                           machine->name, at + 1, ns);
+        /* A long history takes long to read from a slow disk. */
+        if (clients_read_position(machine, ns) > at) since = sim_now();
+    }
 }
 
 static void at_rest(void)

@@ -123,7 +123,7 @@ static void on_pruned(const struct machine *machine, namespace_t ns, uint64_t in
                               machine};
 
     refusals_count++;
-    world_note("%s says that pre-blocks %" PRIu64 " to %" PRIu64 " of namespace %u are gone",
+    world_note("  %s says that pre-blocks %" PRIu64 " to %" PRIu64 " of namespace %u are gone",
                machine->name, index, refusal.last, ns);
     while (refusal.last >= index && !retention_has_served(machine, ns, refusal.last))
         refusal.last--;

@@ -13,21 +13,20 @@
 /* A program that loops without blocking never lets simulated time pass. */
 #define CPU_SECONDS_MAX 600u
 
-/* Far more than the longest plan needs. */
-#define SIMULATED_TIME_MAX (3600 * SIM_SECOND)
-
 static struct outcome *shared; /* with the parent */
 static enum trace trace_level;
+static uint64_t time_max;
 
 static void on_log(struct sim_process *process, const char *line)
 {
     const bool is_world = strcmp(sim_process_name(process), "world") == 0;
 
-    if (trace_level < (is_world ? TRACE_STEPS : TRACE_LOGS)) return;
+    if (trace_level < (is_world && line[0] != ' ' ? TRACE_STEPS : TRACE_LOGS)) return;
     printf("%9.3f  ", (double)sim_now() / SIM_SECOND);
     if (!is_world)
         printf("  %s %s: ", sim_host_name(sim_process_host(process)), sim_process_name(process));
     puts(line);
+    (void)fflush(stdout); /* a signal may end the run */
 }
 
 static void note_end(const char *text)
@@ -41,7 +40,7 @@ static void run_world(void *arguments)
 {
     struct sim_process *process =
         sim_spawn(sim_host_create("world", WORLD_ADDRESS, 1024 * MIB), arguments);
-    const int status = sim_process_wait(process, SIMULATED_TIME_MAX);
+    const int status = sim_process_wait(process, time_max);
 
     if (status == SIM_RUNNING) sim_fail("endless: the plan has not ended");
     if (status != EXIT_SUCCESS) sim_fail("the world has failed");
@@ -50,7 +49,8 @@ static void run_world(void *arguments)
 
 static _Noreturn void be_child(uint64_t seed, const char **arguments)
 {
-    CHECK(setrlimit(RLIMIT_CPU, &(struct rlimit){CPU_SECONDS_MAX, CPU_SECONDS_MAX}) == 0);
+    /* This fails only under a lower limit. */
+    (void)setrlimit(RLIMIT_CPU, &(struct rlimit){CPU_SECONDS_MAX, CPU_SECONDS_MAX});
     if (trace_level == TRACE_NOTHING) CHECK(freopen("/dev/null", "w", stderr) != NULL);
     sim_init(seed);
     sim_on_log(on_log);
@@ -86,16 +86,30 @@ char *child_draw(uint64_t seed, uint64_t steps_max)
     (void)snprintf(seed_text, sizeof seed_text, "%" PRIu64, seed);
     (void)snprintf(steps_text, sizeof steps_text, "%" PRIu64, steps_max);
     trace_level = TRACE_STEPS;
+    time_max = RUN_TIME_MAX;
     run(&outcome, seed, (const char *[]){"world", "draw", seed_text, steps_text, NULL});
     CHECK(!outcome.has_failed && strlen(outcome.text) + 1 < sizeof outcome.text);
     return strdup(outcome.text);
 }
 
-void child_run(struct outcome *ret, const char *plan, enum trace trace)
+char *child_normalize(const char *plan)
+{
+    struct outcome outcome;
+
+    trace_level = TRACE_NOTHING;
+    time_max = RUN_TIME_MAX;
+    run(&outcome, 0, (const char *[]){"world", "normalize", plan, NULL});
+    return strdup(outcome.has_failed || strlen(outcome.text) + 1 == sizeof outcome.text
+                      ? plan
+                      : outcome.text);
+}
+
+void child_run(struct outcome *ret, const char *plan, enum trace trace, uint64_t simulated_us_max)
 {
     const bool has_seed = strncmp(plan, "seed ", strlen("seed ")) == 0;
 
     trace_level = trace;
+    time_max = simulated_us_max;
     run(ret, has_seed ? strtoull(plan + strlen("seed "), NULL, 10) : 0,
         (const char *[]){"world", "run", plan, NULL});
 }

@@ -60,7 +60,7 @@ static void show_shrunk(const char *plan, const struct outcome *failure, uint64_
 
     printf("\nThis plan fails too. Save it, and run it with --plan FILE --trace logs.\n\n%s\n",
            small);
-    child_run(&outcome, small, TRACE_STEPS);
+    child_run(&outcome, small, TRACE_STEPS, RUN_TIME_MAX);
     free(small);
 }
 
@@ -68,9 +68,9 @@ static void run_plan(struct totals *totals, const char *plan, const struct optio
 {
     struct outcome outcome, again;
 
-    child_run(&outcome, plan, (enum trace)options->trace);
+    child_run(&outcome, plan, (enum trace)options->trace, RUN_TIME_MAX);
     if (options->twice && !outcome.has_failed) {
-        child_run(&again, plan, TRACE_NOTHING);
+        child_run(&again, plan, TRACE_NOTHING, RUN_TIME_MAX);
         outcome.has_failed = again.hash != outcome.hash;
         if (outcome.has_failed)
             (void)snprintf(outcome.text, sizeof outcome.text, "two runs differ");

@@ -15,3 +15,8 @@ foreach name : ['catch_up_exceeds_disk', 'catch_up_under_traffic', 'pruned_while
   test('system_' + name, system, args: ['--plan', files('../../regressions/' + name + '.plan'), '--shrink', '0us'],
     depends: system_programs, suite: ['sim', 'full'], timeout: 900)
 endforeach
+test('system_shrink', find_program('test_shrink.py'), args: system, depends: system_programs, suite: 'sim', timeout: 120)
+if get_option('b_sanitize') == 'none'
+  test('system_shrink_mutation', find_program('test_shrink.py'), args: [system, meson.project_build_root()],
+    depends: system_programs, suite: ['sim', 'full'], timeout: 900)
+endif

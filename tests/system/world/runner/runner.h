@@ -4,6 +4,9 @@
 
 #include "tests/system/machine/machine.h"
 
+/* Far more than the longest plan needs. */
+#define RUN_TIME_MAX (3600 * SIM_SECOND)
+
 enum trace { TRACE_NOTHING, TRACE_STEPS, TRACE_LOGS };
 
 struct outcome {
@@ -17,7 +20,10 @@ struct outcome {
 /* The caller frees it. */
 char *child_draw(uint64_t seed, uint64_t steps_max);
 
-void child_run(struct outcome *ret, const char *plan, enum trace trace);
+/* As plan_normalize. A plan that is malformed or too long stays as it is. The caller frees it. */
+char *child_normalize(const char *plan);
+
+void child_run(struct outcome *ret, const char *plan, enum trace trace, uint64_t simulated_us_max);
 
 /* ---- shrink.c ---- */
 

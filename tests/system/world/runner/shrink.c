@@ -5,6 +5,7 @@
 #include <stdlib.h>
 
 #include "tests/system/world/runner/runner.h"
+#include "tests/system/world/world.h"
 
 #define KIND_BYTES 64u
 
@@ -12,6 +13,7 @@ struct search {
     char *plan;
     char kind[KIND_BYTES];
     uint64_t cpu_left_us;
+    uint64_t simulated_us_max; /* so that one endless run does not take all the time */
 };
 
 /* What stands before the first colon, without the numbers of machines. */
@@ -28,12 +30,19 @@ static void kind_of(char ret[KIND_BYTES], const char *failure)
 static bool try_edit(struct search *search, size_t begin, size_t end, const char *replacement)
 {
     struct outcome outcome;
-    char kind[KIND_BYTES], *plan;
+    char kind[KIND_BYTES], *edited;
 
     if (search->cpu_left_us == 0) return false;
-    CHECK(asprintf(&plan, "%.*s%s%s", (int)begin, search->plan, replacement, search->plan + end) >
+    CHECK(asprintf(&edited, "%.*s%s%s", (int)begin, search->plan, replacement, search->plan + end) >
           0);
-    child_run(&outcome, plan, TRACE_NOTHING);
+    /* A number that is already at its lowest stays as it is. */
+    char *plan = replacement[0] != '\0' ? child_normalize(edited) : strdup(edited);
+    free(edited);
+    if (strcmp(plan, search->plan) == 0) {
+        free(plan);
+        return false;
+    }
+    child_run(&outcome, plan, TRACE_NOTHING, search->simulated_us_max);
     search->cpu_left_us = u64_minus(search->cpu_left_us, outcome.cpu_us);
     kind_of(kind, outcome.text);
     const bool is_kept = outcome.has_failed && strcmp(kind, search->kind) == 0;
@@ -42,26 +51,23 @@ static bool try_edit(struct search *search, size_t begin, size_t end, const char
     return is_kept;
 }
 
-static size_t skip_lines(const char *plan, size_t at, size_t count)
+/* The beginning of the line `count` lines before the one at `at`. The first line has the seed, and does not count. */
+static size_t lines_before(const char *plan, size_t at, size_t count)
 {
-    for (; count > 0 && plan[at] != '\0'; at++)
-        count -= plan[at] == '\n';
+    for (const char *newline;
+         count > 0 && at > 0 && (newline = memrchr(plan, '\n', at - 1)) != NULL; count--)
+        at = (size_t)(newline - plan) + 1;
     return at;
 }
 
-/* The first line has the seed, and stays. */
+/* From the end, because a plan fails most often without its last steps, and is then cheaper to run. */
 static bool delete_lines(struct search *search, size_t count)
 {
     bool has_shrunk = false;
 
-    for (size_t at = skip_lines(search->plan, 0, 1); search->plan[at] != '\0';) {
-        const size_t end = skip_lines(search->plan, at, count);
-
-        if (try_edit(search, at, end, ""))
-            has_shrunk = true;
-        else
-            at = end;
-    }
+    for (size_t end = strlen(search->plan), begin;
+         (begin = lines_before(search->plan, end, count)) < end; end = begin)
+        has_shrunk |= try_edit(search, begin, end, "");
     return has_shrunk;
 }
 
@@ -71,7 +77,8 @@ static bool lower_numbers(struct search *search)
 
     for (size_t at = strlen(search->plan); at-- > 0;) {
         if (search->plan[at] != '=') continue;
-        const size_t word = (size_t)((const char *)memrchr(search->plan, ' ', at) - search->plan);
+        const char *space = memrchr(search->plan, ' ', at);
+        const size_t word = space != NULL ? (size_t)(space - search->plan) : 0;
         const size_t end = at + strcspn(search->plan + at, " \n");
         char half[24];
 
@@ -86,10 +93,13 @@ static bool lower_numbers(struct search *search)
 
 char *shrink(const char *plan, const struct outcome *failure, uint64_t cpu_us)
 {
-    struct search search = {.plan = strdup(plan), .cpu_left_us = cpu_us};
+    struct search search = {.plan = child_normalize(plan),
+                            .cpu_left_us = cpu_us,
+                            .simulated_us_max =
+                                u64_min(failure->simulated_us + 2 * PATIENCE, RUN_TIME_MAX)};
 
     kind_of(search.kind, failure->text);
-    for (size_t count = 8; count > 1; count /= 2)
+    for (size_t count = 4; count > 1; count /= 2)
         (void)delete_lines(&search, count);
     for (bool has_shrunk = true; has_shrunk;)
         has_shrunk = delete_lines(&search, 1) | lower_numbers(&search);
