@@ -15,6 +15,11 @@ void withdrawals_set_refund_address(const uint8_t address[L1_ADDRESS_BYTES])
     if (bridge_is_tz5(address)) storage_write_u64("/stage/tz5", 1);
 }
 
+void withdrawals_clear_refund_address(void)
+{
+    memset(refund_address, 0xff, sizeof refund_address);
+}
+
 const uint8_t *dsn_refund_address(void)
 {
     return refund_address;

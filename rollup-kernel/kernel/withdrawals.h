@@ -36,6 +36,9 @@ struct withdrawals_message {
 /* In the step of each item of the log, with an address that L1 has validated. */
 void withdrawals_set_refund_address(const uint8_t address[L1_ADDRESS_BYTES]);
 
+/* Leaves bytes that are no address, so that an item cannot see whether its run had a deposit before it. */
+void withdrawals_clear_refund_address(void);
+
 /* In the first run of a level: the contract has paid the message that begins with `first`. */
 void withdrawals_acknowledge(uint64_t first);
 

@@ -69,7 +69,7 @@ pub struct Context<'a> {
 
 /// The callbacks of an application with its own format of transactions. Each finds statics and the heap as `init` left them.
 pub trait Application {
-    /// Gets each [timer](crate::timer) whose time has come. None: the application can set no timers.
+    /// Gets each [timer] whose time has come. None: the application can set no timers.
     const TIMER: Option<fn(&timer::Timer, &Context)> = None;
 
     /// At the beginning of a run, without the state: the bytes that the kernel was packed with.
@@ -136,7 +136,7 @@ pub fn withdraw(address: &[u8; 22], mutez: u64) -> bool {
     unsafe { dsn_withdraw(address.as_ptr(), &mutez) }
 }
 
-/// During a deposit: where a refund goes. Undefined at other times.
+/// During a deposit: where a refund goes. In an ordered transaction or a timer it is no address.
 pub fn refund_address() -> [u8; 22] {
     extern "C" {
         fn dsn_refund_address() -> *const [u8; 22];

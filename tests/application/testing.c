@@ -162,6 +162,7 @@ static bool run_item(struct runtime_item item)
     journal_save(); /* what the test itself has put into tables */
     runtime_open(parameters);
     const bool done = runtime_apply(&item)->status == OUTCOME_APPLIED;
+    withdrawals_set_refund_address((const uint8_t[L1_ADDRESS_BYTES]){0}); /* of all deposits */
     runtime_save();
     runtime_close();
     storage_copy("/stage", "/state");

@@ -1,6 +1,7 @@
 /* The application of test_calls.c. Every account may pay fees from one pool, which deposits fill. Each action first adds 1 to
  * `runs` and emits an event, and then does what its word says. */
 #include "rollup-kernel/application/tokens.h"
+#include "rollup-kernel/kernel/dsn_kernel.h"
 #include "rollup-kernel/kernel/host.h"
 
 static uint32_t initialized = 7;
@@ -8,9 +9,20 @@ static uint32_t zero;
 static uint32_t from_init;
 static const uint8_t payee[L1_ADDRESS_BYTES] = {0, 0, 3};
 
+static volatile uint8_t *kept; /* in the heap of `init` */
+
+/* Its parameter is a number of pages to keep. */
 static void init(struct bytes parameters)
 {
-    from_init = 1 + (uint32_t)parameters.len;
+    from_init = 1;
+    if (parameters.len == 0) return;
+    dsn_require(parameters.data[0] > 0, "expected at least one page");
+#ifdef __wasm__
+    const uintptr_t end = __builtin_wasm_memory_grow(0, parameters.data[0]) + parameters.data[0];
+
+    kept = (uint8_t *)(end << 16) - 1; /* NOLINT(performance-no-int-to-ptr) */
+    *kept = 9;
+#endif
 }
 
 static void add(const char *name, struct bytes key, uint64_t amount)
@@ -148,6 +160,7 @@ static void use_heap(uint32_t pages)
     const size_t size = __builtin_wasm_memory_size(0), first = __builtin_wasm_memory_grow(0, pages);
 
     if (first == SIZE_MAX) __builtin_trap();
+    if (kept != NULL) CHECK((*kept)++ == 9);
     CHECK(first == size && __builtin_wasm_memory_size(0) == size + pages);
     for (uintptr_t at = first << 16; at < (first + pages) << 16; at += 4369) {
         volatile uint8_t *byte = (uint8_t *)at; /* NOLINT(performance-no-int-to-ptr) */
@@ -178,6 +191,7 @@ static void act(struct bytes *action, const struct dsn_call *call)
     if (dsn_take(&is, "secret")) use_secret(number);
     if (dsn_take(&is, "token")) CHECK(send_token(number));
     if (dsn_take(&is, "tez")) CHECK(withdraw(payee, number));
+    if (dsn_take(&is, "refund")) CHECK(withdraw(dsn_refund_address(), number));
     if (dsn_take(&is, "bridge")) CHECK(!withdraw_to_bridge());
     if (dsn_take(&is, "fail")) dsn_fail("on purpose");
     if (dsn_take(&is, "check")) CHECK(number == 1);

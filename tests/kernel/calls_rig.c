@@ -14,6 +14,8 @@ struct rig calls_rig;
 
 static struct chain chain;
 static struct rig_kernel kernel;
+static uint8_t settings[2] = {MODEL_OWN}; /* of the application */
+static size_t settings_len;
 static struct chain_batch batch;
 static struct blob items[64]; /* inbox messages */
 static size_t items_count, items_sent;
@@ -32,10 +34,8 @@ static void run_level(struct rig *rig)
 
 static void open_rig(struct rig *rig)
 {
-    static const uint8_t own = MODEL_OWN;
-
     if (kernel.entry == NULL) rig_kernel_load(&kernel, KERNEL_CALLS, KERNEL_CALLS_LIBRARY);
-    rig_open_own(rig, &chain, NULL, &own, 1, &kernel);
+    rig_open_own(rig, &chain, NULL, settings, settings_len, &kernel);
     run_level(rig);
 }
 
@@ -80,13 +80,26 @@ static void take_records(struct durable *durable)
     durable_delete(durable, durable_path(OUTCOME_REQUEST_PATH));
 }
 
-void calls_begin(void)
+static void begin(void)
 {
     chain_open(&chain, 1, 1);
     chain.timeout = 1000;
     open_rig(&calls_rig);
     calls_bridge("", 0, CALLS_POOL);
     assert_int_equal(calls_apply(CALLS_START), 1);
+}
+
+void calls_begin(void)
+{
+    settings_len = 1;
+    begin();
+}
+
+void calls_begin_with(uint8_t parameter)
+{
+    settings[1] = parameter;
+    settings_len = 2;
+    begin();
 }
 
 static void close_all(void)

@@ -15,6 +15,7 @@ extern struct rig calls_rig;
 
 /* A new rollup, whose pool has CALLS_POOL. */
 void calls_begin(void);
+void calls_begin_with(uint8_t parameter); /* for `init` */
 
 /* Applies the whole chain again as L1 does, in one level and without outcomes. Both states must be equal. */
 void calls_end(void);

@@ -179,6 +179,58 @@ static void a_callback_finds_an_empty_heap(void **state)
     calls_end();
 }
 
+/* The sizes are around those at which the kernel keeps its copy elsewhere. */
+static void a_callback_finds_the_heap_of_init(void **state)
+{
+    static const char *const actions[] = {"heap 0", "heap 4", "heap 7", "heap 8", "heap 251"};
+    static const uint8_t kept_pages[] = {1, 4, 5};
+
+    (void)state;
+    for (size_t kept = 0; kept < sizeof kept_pages; kept++) {
+        calls_begin_with(kept_pages[kept]);
+        for (size_t i = 0; i < 2 * (sizeof actions / sizeof *actions); i++)
+            assert_outcome(calls_run(actions[i / 2]), "applied", "none");
+        calls_end();
+    }
+}
+
+/* An engine clears the whole memory after each run, and a sequencer has a run for each call that it admits. */
+static void a_small_heap_of_init_keeps_the_memory_small(void **state)
+{
+    char action[32];
+
+    (void)state;
+    calls_begin_with(1);
+    calls_run("heap 0");
+    const uint64_t page = calls_number("/state/app/heap");
+    assert_true(page > 0);
+    snprintf(action, sizeof action, "read %u", (unsigned)(page + 16) << 16);
+    assert_outcome(calls_run(action), "failed", "trap");
+    (void)calls_end_with_results();
+}
+
+static void a_failure_of_init_gives_its_reason(void **state)
+{
+    (void)state;
+    calls_begin_with(0);
+    assert_int_equal(
+        count_entries(calls_outcome(0), OUTCOME_REASON, "init: expected at least one page"), 1);
+    calls_end();
+}
+
+/* A call after a deposit shares its run on L1, but not in a sequencer. */
+static void only_the_bridge_gives_a_refund_address(void **state)
+{
+    (void)state;
+    calls_begin();
+    calls_bridge("refund 5", 8, 5);
+    assert_int_equal(calls_apply(CALLS_START), 1);
+    assert_outcome(calls_outcome(0), "applied", "none");
+    const enum outcome_status status = calls_run("refund 5")->status;
+    calls_end();
+    assert_int_equal(status, OUTCOME_FAILED);
+}
+
 static void a_trap_of_the_engine_spends_the_call_and_costs_no_other(void **state)
 {
     (void)state;
@@ -620,6 +672,10 @@ int main(void)
         cmocka_unit_test(every_failure_undoes_all_writes_and_pays),
         cmocka_unit_test(a_trap_says_what_happened),
         cmocka_unit_test(a_callback_finds_an_empty_heap),
+        cmocka_unit_test(a_callback_finds_the_heap_of_init),
+        cmocka_unit_test(a_small_heap_of_init_keeps_the_memory_small),
+        cmocka_unit_test(a_failure_of_init_gives_its_reason),
+        cmocka_unit_test(only_the_bridge_gives_a_refund_address),
         cmocka_unit_test(a_trap_of_the_engine_spends_the_call_and_costs_no_other),
         cmocka_unit_test(a_failed_call_of_the_earlier_format_spends_its_nonce),
         cmocka_unit_test(stored_calls_and_records_match_the_golden_file),

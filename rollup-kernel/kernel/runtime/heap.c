@@ -11,6 +11,9 @@
 #define STEPS_OF_NEW_PAGE   40000u
 #define WORK_OF_COPIED_PAGE 80000u
 
+/* A small copy stays here until the heap reaches it, so that most runs need little memory. */
+#define NEAR_COPY_PAGE 8u
+
 /* The linter reads this file as native code, which lacks these two. */
 #ifdef __wasm__
 #define MEMORY_SIZE()      __builtin_wasm_memory_size(0)
@@ -24,6 +27,7 @@ struct line {
 static uint32_t first_page;
 static uint32_t pages;
 static uint32_t saved_pages;
+static uint32_t copy_page; /* where those are saved */
 
 /* Volatile, so that the compiler does not call memset or memcpy, which take several times the instructions. */
 static volatile struct line *page_at(uint32_t page)
@@ -57,18 +61,23 @@ void heap_open(void)
     first_page = (uint32_t)MEMORY_SIZE();
 }
 
+static void save_at(uint32_t to_page, uint32_t from_page)
+{
+    reserve(to_page + saved_pages);
+    copy_saved(to_page, from_page);
+    copy_page = to_page;
+}
+
 void heap_save(void)
 {
     saved_pages = pages;
-    if (saved_pages == 0) return;
-    reserve(HEAP_PAGES_MAX + saved_pages);
-    copy_saved(HEAP_PAGES_MAX, 0);
+    if (saved_pages > 0) save_at(2 * pages <= NEAR_COPY_PAGE ? NEAR_COPY_PAGE : HEAP_PAGES_MAX, 0);
 }
 
 void heap_restore(void)
 {
     pages = saved_pages;
-    if (saved_pages > 0) copy_saved(0, HEAP_PAGES_MAX);
+    if (saved_pages > 0) copy_saved(0, copy_page);
 }
 
 uint32_t dsn_heap_grow(uint32_t more)
@@ -85,6 +94,7 @@ uint32_t dsn_heap_grow(uint32_t more)
     sandbox_spend(more * STEPS_OF_NEW_PAGE);
     dsn_charge(more * STEPS_OF_NEW_PAGE); /* also beyond the step limit */
     pages += more;
+    if (saved_pages > 0 && pages > copy_page) save_at(HEAP_PAGES_MAX, copy_page);
     reserve(pages);
     for (volatile struct line *line = page_at(before), *end = page_at(pages); line != end; line++) {
 #pragma clang loop unroll(full)

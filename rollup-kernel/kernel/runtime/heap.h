@@ -4,9 +4,10 @@
  * callback then starts with the pages that `init` left, and each further page is zeros at a fixed price. So a callback cannot tell
  * what earlier ones did, and the work for it does not depend on the heap's limit.
  *
- *     kernel and variables | heap, HEAP_PAGES_MAX | copy of the pages of `init`
+ *     kernel and variables | heap, up to HEAP_PAGES_MAX | copy of the pages of `init`
  *
- * The real memory grows only when a page is needed, because an engine clears all of it after each run. */
+ * The real memory grows only when a page is needed, because an engine clears all of it after each run. An access behind the
+ * callback's own pages is out of bounds: whether it traps depends on the run. */
 #ifndef KERNEL_RUNTIME_HEAP_H
 #define KERNEL_RUNTIME_HEAP_H
 

@@ -4,17 +4,28 @@
 #include "rollup-kernel/kernel/apps/outbox.h"
 #include "rollup-kernel/kernel/dsn_kernel.h"
 #include "rollup-kernel/kernel/runtime/calls.h"
+#include "rollup-kernel/kernel/runtime/fault.h"
 #include "rollup-kernel/kernel/runtime/journal.h"
 #include "rollup-kernel/kernel/runtime/report.h"
 #include "rollup-kernel/kernel/runtime/spent.h"
 #include "rollup-kernel/kernel/runtime/timers.h"
 #include "rollup-kernel/kernel/withdrawals.h"
 
+/* If `init` fails, every callback traps with its text. The sandbox knows only that of a trap. */
+static void keep_failure_of_init(struct bytes reason)
+{
+    char text[sizeof "init: " + OUTCOME_REASON_BYTES_MAX] = "init: ";
+
+    memcpy(text + sizeof "init: " - 1, reason.data, reason.len);
+    fault_set(text);
+}
+
 void runtime_open(struct bytes parameters)
 {
     if (application.call != NULL) calls_open();
     report_begin(OUTCOME_END_BLOCK); /* takes what `init` reports, for nobody */
     sandbox_open(parameters);
+    if (report_reason().len > 0) keep_failure_of_init(report_reason());
     journal_open(); /* after `init`, which runs outside a step */
     if (application.timer != NULL) timers_open();
 }
@@ -148,6 +159,8 @@ struct outcome *runtime_apply(const struct runtime_item *item)
     signed_call_begin(item->data);
     outbox_item_source = item->context.source;
     timers_begin_item(item->context.preblock);
+    if (item->kind != OUTCOME_DEPOSIT && item->kind != OUTCOME_FORCED)
+        withdrawals_clear_refund_address();
     if (item->kind == OUTCOME_DEPOSIT)
         apply_deposit(item);
     else if (item->kind == OUTCOME_TIMER)
