@@ -8,8 +8,12 @@
 //! withdraw 5 of TOKEN to ADDRESS
 //! ```
 //!
+//! An amount counts the token's smallest units, and a price is for one of them. Users bring tez and tokens with
+//! `dsn bridge deposit`, and every call costs a fee in tez.
+//!
 //! An order trades with the best prices first, and at one price with the oldest order first. The waiting order sets the price.
 //! What is left then waits in the book, with its funds locked, until it is filled, is cancelled or expires.
+//! An order that would need more than 16 trades makes those, and its rest is dropped.
 use dsn::outcome::{emit, fail, require};
 use dsn::timer::{self, Timer};
 use dsn::token::Token;
