@@ -467,6 +467,7 @@ static void request_close(struct synchronizer *synchronizer,
     if (!mark) return;
     peer->marked_until_us = now_us + SYNC_MARK_US;
     peer->claimed = 0;
+    peer->heard = false; /* or the node would take itself to be in step with this peer */
 }
 
 /* The peer to ask: up, not marked, not asked already, ahead of us. Everybody in turn: one that claims most and

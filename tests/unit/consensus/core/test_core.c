@@ -242,6 +242,41 @@ static void wiped_node_rejoins(void **state)
     world_close(world);
 }
 
+/* Its peers say how far they are, but its requests for the rounds between bring nothing. */
+static void node_that_cannot_catch_up_is_not_ready(void **state)
+{
+    struct world_options options = world_options_default(4);
+    struct world *world = world_open(&options);
+    struct core_status status;
+    struct digest batches[4];
+
+    (void)state;
+    world_start_all(world);
+    world_run(world, 100000);
+    world_stop(world, 1);
+    for (uint32_t i = 0; i < 20; i++) {
+        batches[i % 4] = world_submit(world, 0, 100);
+        world_run(world, 100000);
+    }
+    world_lose(world, WIRE_CERTIFICATES);
+    world_start(world, 1, false);
+    world_run(world, 100000);
+    for (uint32_t i = 0; i < 4; i++)
+        if (i != 1) world_cut(world, 1, i, true);
+    world_run(world, 20000000);
+    core_get_status(world_core(world, 1), &status);
+    assert_false(status.ready);
+
+    world_lose(world, 0);
+    for (uint32_t i = 0; i < 4; i++)
+        if (i != 1) world_cut(world, 1, i, false);
+    world_run(world, 10000000);
+    core_get_status(world_core(world, 1), &status);
+    assert_true(status.ready);
+    assert_executed(world, 1, batches, 4);
+    world_close(world);
+}
+
 /* Two halves without a quorum make nothing; healed, they go on where they were. */
 static void partition_heals(void **state)
 {
@@ -389,6 +424,7 @@ int main(void)
         cmocka_unit_test(hidden_batch_is_fetched),
         cmocka_unit_test(stopped_node_catches_up),
         cmocka_unit_test(node_that_is_behind_knows_how_far),
+        cmocka_unit_test(node_that_cannot_catch_up_is_not_ready),
         cmocka_unit_test(all_restart_at_once),
         cmocka_unit_test(wiped_node_rejoins),
         cmocka_unit_test(partition_heals),
