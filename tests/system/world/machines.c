@@ -215,7 +215,7 @@ static void take_status(struct machine *machine, const json_t *json)
     *status = (struct node_status){.taken = sim_now(),
                                    .is_ready = json_is_true(json_object_get(json, "ready")),
                                    .epoch = number_of(json, "epoch"),
-                                   .round = number_of(json, "round"),
+                                   .round = number_of(json, "quorum_round"),
                                    .missing_preblocks = number_of(json, "missing_preblocks"),
                                    .missing_batches = number_of(json, "missing_batches"),
                                    .lag_preblocks = number_of(json, "lag_preblocks"),
