@@ -45,10 +45,10 @@ cluster_tests = {
   'cluster_bonds_rules': ['bonds/rules.py', 'cluster release', 800],
   'cluster_bonds_signatures': ['bonds/signatures.py', 'full release', 800],
 
-  'cluster_faults': ['chaos/faults.py', 'cluster plain', 800],
+  'cluster_faults': ['chaos/faults.py', 'full plain', 800],
   'cluster_netns': ['chaos/netns.py --short', 'full release', 800],
   'cluster_power': ['chaos/power.py', 'cluster release', 800],
-  'cluster_power_handovers': ['chaos/power_handovers.py', 'cluster release', 800],
+  'cluster_power_handovers': ['chaos/power_handovers.py', 'full release', 800],
   'cluster_power_steps': ['chaos/power_steps.py', 'cluster release', 400],
 
   'cluster_absence': ['epochs/absence.py', 'full plain', 400],
@@ -57,7 +57,7 @@ cluster_tests = {
   'cluster_followers': ['epochs/followers.py', 'cluster plain', 400, libdsn_probe],
   'cluster_gaps': ['epochs/gaps.py', 'cluster release waits', 1200, libdsn_probe],
   'cluster_handovers': ['epochs/handovers.py', 'cluster plain', 800],
-  'cluster_history': ['epochs/history.py', 'cluster plain', 800],
+  'cluster_history': ['epochs/history.py', 'full plain', 800],
   'cluster_large_headers': ['epochs/large_headers.py', 'full release', 800],
   'cluster_moves': ['epochs/moves.py', 'cluster', 400],
   'cluster_operations': ['epochs/operations.py', 'full release', 800],

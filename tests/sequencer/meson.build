@@ -6,7 +6,7 @@ foreach name : ['api', 'kernels', 'restarts'] + sequencer_long
   test('sequencer_' + name, find_program(name + '.py'),
     args: ['--build', meson.project_build_root(), '--slow', sequencer_slow],
     depends: [dsn_sequencer, dsn_rollup, dsn_node, dsn_listener, dsn_tool, cluster_submit, held_compiler],
-    suite: {'api': 'cluster', 'rollup_faults': 'full'}.get(name, ['cluster', 'plain']), timeout: 300)
+    suite: {'api': 'cluster', 'restarts': ['full', 'plain'], 'rollup_faults': 'full'}.get(name, ['cluster', 'plain']), timeout: 300)
 endforeach
 
 kernel_table = custom_target('kernel_table.wasm',
