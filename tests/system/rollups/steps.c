@@ -22,9 +22,9 @@ const struct step_kind rollup_step_kinds[] = {
       AT_LEAST("cement_levels", 2, 8)}},
     {"sequencers", STEP_SETTING, 100, setting_sequencers,
      {AT_LEAST("count", 1, 3), MAYBE("outcome_kib", 64, 512, 70), MAYBE("backlog_levels", 2, 30, 30)}},
-    {"wallets", STEP_SETTING, 97, setting_wallets,
+    {"wallets", STEP_SETTING, 100, setting_wallets,
      {AT_LEAST("count", 1, 4), AT_LEAST("every_ms", 500, 5000), AT_LEAST("life_s", 32, 40)}},
-    {"payments", STEP_SETTING, 97, setting_payments, {MODE}},
+    {"payments", STEP_SETTING, 100, setting_payments, {MODE}},
 
     {"more_payments", STEP_BLOCKING, 8, rollups_add, {MODE, AT_LEAST("held_kib", 256, 4096)}},
     {"change_mode", STEP_BLOCKING, 20, change_mode, {ROLLUP}},

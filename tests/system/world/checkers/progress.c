@@ -37,21 +37,31 @@ static void commit_probe(const struct machine *machine, namespace_t ns, uint64_t
     }
 }
 
+/* Of all members, because one that has just started may not know yet how far behind it is. */
+static uint64_t highest_round(void)
+{
+    uint64_t round = 0;
+
+    for (uint32_t i = 0; i < members_count(); i++)
+        round = u64_max(round, member_at(i)->status.round);
+    return round;
+}
+
 static void wait_until_idle(void)
 {
-    const struct node_status *status = &member_at(0)->status;
-    const uint64_t first = status->round;
+    const uint64_t first = highest_round();
 
     for (const uint64_t since = sim_now();;) {
-        const uint64_t before = status->round;
+        const uint64_t before = highest_round();
 
         sim_sleep(IDLE_TIME);
-        if (status->round <= before + IDLE_ROUNDS_MAX) return;
-        if (status->round > first + BUSY_ROUNDS_MAX)
+        const uint64_t round = highest_round();
+        if (round <= before + IDLE_ROUNDS_MAX) return;
+        if (round > first + BUSY_ROUNDS_MAX)
             sim_fail("progress: the network has made %" PRIu64 " rounds without traffic",
-                     status->round - first);
+                     round - first);
         world_keep_waiting(since, "the idle network still made %" PRIu64 " rounds in %" PRIu64 " s",
-                           status->round - before, IDLE_TIME / SIM_SECOND);
+                           round - before, IDLE_TIME / SIM_SECOND);
     }
 }
 
