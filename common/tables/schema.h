@@ -8,6 +8,7 @@
 #define TABLE_LIST_PATH      "/tables"
 #define TABLE_LIST_HEAD      "dsn-tables 1\n"
 
+#define TABLE_LIST_MAX       32u
 #define TABLE_NAME_BYTES_MAX 24u
 #define TABLE_FIELDS_MAX     16u
 #define TABLE_KEY_BYTES_MAX  64u

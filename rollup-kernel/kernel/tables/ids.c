@@ -8,8 +8,7 @@ _Static_assert(TABLE_ENTRY_HEAD_BYTES_MAX + TABLE_ID_KEY_BYTES + VALUE_BYTES_MAX
 
 const char *ids_table(void)
 {
-    struct known_table *table =
-        application.accounts == NULL ? NULL : tables_find(application.accounts->name);
+    struct known_table *table = tables_accounts();
     struct table_reader reader;
 
     if (table == NULL || tables_read(&reader, table) != NULL || tree_is_full(&reader.head))

@@ -5,13 +5,12 @@
 #include "rollup-kernel/kernel/host.h"
 #include "rollup-kernel/kernel/storage.h"
 
-#define DECLARED_MAX 32u
-
 /* Parsing a declaration, in instructions. */
 #define WORK_DECLARATION 100000u
 
 static struct known_table known[CACHE_TABLES_MAX];
 static uint32_t known_count;
+static struct known_table *known_accounts;
 
 /* The changes of the current item, which reach the digest of results when it is committed. */
 static struct blake2b changes;
@@ -74,25 +73,31 @@ static void declare(const struct dsn_table *declared)
         table->problem = "a name has 1 to 24 letters, digits, _ and -";
 }
 
-static void declare_accounts(const struct dsn_table *accounts)
+static struct known_table *declare_accounts(const struct dsn_table *accounts)
 {
-    if (tables_find(accounts->name) == NULL && known_count < DECLARED_MAX) declare(accounts);
+    if (tables_find(accounts->name) == NULL && known_count < TABLE_LIST_MAX) declare(accounts);
     struct known_table *table = tables_find(accounts->name);
 
     if (table != NULL && table->problem == NULL &&
         (table->schema.key.count != 1 || table->schema.key.items[0].type != TABLE_TYPE_ADDRESS))
         table->problem = "the key of application.accounts must be one address";
+    return table;
 }
 
 /* All at once, because a callback could change a declaration that is not constant. */
 static void declare_all(void)
 {
     known_count = 0;
-    for (uint32_t i = 0; application.tables != NULL && i < DECLARED_MAX; i++) {
+    for (uint32_t i = 0; application.tables != NULL && i < TABLE_LIST_MAX; i++) {
         if (application.tables[i] == NULL) break;
         declare(application.tables[i]);
     }
-    if (application.accounts != NULL) declare_accounts(application.accounts);
+    known_accounts = application.accounts == NULL ? NULL : declare_accounts(application.accounts);
+}
+
+struct known_table *tables_accounts(void)
+{
+    return known_accounts;
 }
 
 struct known_table *tables_find_stored(const char *name)

@@ -38,6 +38,9 @@ struct known_table *tables_find(const char *name);
 /* The same, but a table that only an earlier kernel declared is added, to look at its entries. */
 struct known_table *tables_find_stored(const char *name);
 
+/* The table of application.accounts as `init` left it, or NULL. */
+struct known_table *tables_accounts(void);
+
 /* tree_open. Returns NULL, or why the table cannot be used. */
 const char *tables_read(struct table_reader *ret_reader, struct known_table *table);
 

@@ -4,6 +4,7 @@
  *   open FIRST COUNT                                     gives accounts a balance; account 0 is the sender
  *   pay ACCOUNT                                          1 mutez, and the fee from the sender's row
  *   close                                                deletes the sender's row
+ *   rename                                               changes the variable that application.accounts points to
  *   fail                                                 with the longest reason
  *
  * The parameters choose the table of accounts: none for `balance`, "other" for `other`, and anything else for no table. */
@@ -187,6 +188,8 @@ static void act(struct bytes action, const struct dsn_address *sender)
         add(&receiver, 1, false);
     } else if (dsn_take(&action, "close")) {
         table_delete(&balances, sender);
+    } else if (dsn_take(&action, "rename")) {
+        accounts.name = "other";
     } else if (dsn_take(&action, "fail")) {
         char reason[OUTCOME_REASON_BYTES_MAX + 1] = {0};
 

@@ -256,6 +256,18 @@ static void a_kernel_without_pages_refuses_what_a_page_has(void **state)
     expect(call, OUTCOME_DUPLICATE, OUTCOME_CAUSE_NONE);
 }
 
+/* A kernel restores the application's variables only before the next callback, or with a new run. */
+static void a_callback_cannot_change_where_ids_go(void **state)
+{
+    (void)state;
+    native_begin();
+    assert_int_equal(native_apply("rename")->status, OUTCOME_APPLIED);
+    expect((struct native_call){"nothing", script_account(1), 1, NATIVE_START + 600, false},
+           OUTCOME_APPLIED, OUTCOME_CAUSE_NONE);
+    assert_int_equal(shape_of("balance").ids, 1);
+    assert_false(storage_has_at("/state/spent"));
+}
+
 static void a_clock_that_was_far_ahead_bars_only_old_calls(void **state)
 {
     struct native_call call = {"nothing", script_account(1), 1, NATIVE_START + 600, false};
@@ -329,6 +341,7 @@ int main(int argc, char **argv)
         cmocka_unit_test(the_digest_of_results_shows_a_different_row),
         cmocka_unit_test(no_call_runs_twice_and_every_valid_one_runs),
         cmocka_unit_test(a_kernel_without_pages_refuses_what_a_page_has),
+        cmocka_unit_test(a_callback_cannot_change_where_ids_go),
         cmocka_unit_test(a_clock_that_was_far_ahead_bars_only_old_calls),
         cmocka_unit_test(ids_of_senders_who_left_do_not_pile_up),
         cmocka_unit_test(a_seek_passes_over_any_number_of_ids),
