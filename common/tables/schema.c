@@ -134,9 +134,10 @@ const char *table_schema_parse(struct table_schema *ret_schema,
 enum status table_list_at(struct table_schema *ret_schema, struct bytes list, uint32_t index)
 {
     if (list.len > 0 && !take_prefix(&list, TABLE_LIST_HEAD)) return ERR_VERSION;
-    for (; index > 0 && list.len > 0; index--)
+    for (uint32_t i = 0; i < index && list.len > 0; i++)
         (void)take_until(&list, '\n');
     if (list.len == 0) return ERR_MISSING;
+    if (index >= TABLE_LIST_MAX) return ERR_CORRUPT;
 
     struct bytes line = take_until(&list, '\n');
     const struct bytes name = take_until(&line, '|');

@@ -1,6 +1,7 @@
 /* Writes the starting corpora into FOLDER/<driver>/: small, valid and nearly valid inputs, the same
  * each time. Not here: corpus/inbox (tests/kernel/inbox_corpus.c), corpus/wallet_call (from
- * tests/kernel/wallets/vectors.txt), corpus/outcome, and the certificates of corpus/tls_files, which openssl made.
+ * tests/kernel/wallets/vectors.txt), corpus/outcome, corpus/tables (tests/golden/tables_v1.bin), and the certificates
+ * of corpus/tls_files, which openssl made.
  *
  *     make_corpus FOLDER */
 #include <stdio.h>

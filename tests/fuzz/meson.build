@@ -56,6 +56,7 @@ fuzz_drivers = {
   'store_row': consensus_store_dep,
   'store_tail': consensus_store_dep,
   'subdag': [proto_wire, common_dep],
+  'tables': common_dep,
   'text': common_dep,
   'tls_files': common_dep,
   'vote': common_dep,

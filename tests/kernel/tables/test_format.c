@@ -224,6 +224,22 @@ static void a_reader_refuses_other_versions(void **state)
     assert_int_equal(table_list_at(&schema, NO_KEY, 0), ERR_MISSING);
 }
 
+static void a_list_has_a_limit(void **state)
+{
+    char text[1024];
+    struct writer list = writer_make(text, sizeof text);
+    struct table_schema schema;
+
+    (void)state;
+    text_write(&list, TABLE_LIST_HEAD);
+    for (uint32_t i = 0; i < TABLE_LIST_MAX; i++)
+        text_write(&list, "a|b:u8|\n");
+    assert_int_equal(table_list_at(&schema, writer_view(&list), TABLE_LIST_MAX - 1), OK);
+    assert_int_equal(table_list_find(&schema, writer_view(&list), text_view("z")), ERR_MISSING);
+    text_write(&list, "z|b:u8|\n");
+    assert_int_equal(table_list_find(&schema, writer_view(&list), text_view("z")), ERR_CORRUPT);
+}
+
 /* The sanitizers see a read beyond a page. */
 static void a_reader_survives_damaged_pages(void **state)
 {
@@ -268,6 +284,7 @@ int main(int argc, char **argv)
         cmocka_unit_test(rows_are_structs_in_the_order_of_their_fields),
         cmocka_unit_test(a_mistake_fails_the_callback_with_its_reason),
         cmocka_unit_test(a_reader_refuses_other_versions),
+        cmocka_unit_test(a_list_has_a_limit),
         cmocka_unit_test(a_reader_survives_damaged_pages),
     };
 
