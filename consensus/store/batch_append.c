@@ -122,7 +122,7 @@ static bool find_held(struct batch_log *log,
     }
     if (batch_log_locate(log, ret_place, &record, digest) != OK) return false;
     *ret_own = record.own;
-    return batch_log_vouch(log, *ret_place);
+    return batch_log_vouch(log, digest, *ret_place);
 }
 
 /* The run ends where the segment is full, and the next segment begins. */

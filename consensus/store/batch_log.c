@@ -101,21 +101,27 @@ void batch_log_set_rounds(struct batch_log *log, const struct segment_rounds *ro
     if (rounds->number < first || rounds->number - first >= log->segments_count - 1) return;
     log->segments[rounds->number - first].written_round = rounds->written;
     log->segments[rounds->number - first].used_round = rounds->used;
+    /* Which records were looked up is not stored. */
+    log->segments[rounds->number - first].asked = rounds->used > rounds->written;
 }
 
-/* Its last write does not keep it any more (under the lock). */
-static bool is_due(const struct batch_log *log, const struct segment *segment)
+bool batch_log_is_due(const struct batch_log *log, const struct segment *segment)
 {
     return segment != &log->segments[log->segments_count - 1] &&
            segment->written_round < u64_minus(log->oldest_round, RETAIN_ROUNDS);
 }
 
-bool batch_log_vouch(struct batch_log *log, struct batch_place place)
+bool batch_log_vouch(struct batch_log *log, const struct digest *digest, struct batch_place place)
 {
     pthread_mutex_lock(&log->lock);
     struct segment *segment = batch_log_segment(log, place);
-    const bool stays = segment != NULL && !is_due(log, segment) && !segment->is_leaving;
+    struct batch_slot *slot = batch_index_entry(log->index, digest, place);
+    const bool stays = slot != NULL && !batch_log_is_due(log, segment) && !segment->is_leaving;
     if (stays) batch_log_touch(log, segment, false);
+    if (stays && slot->executed == 0 && log->newest_round > segment->written_round) {
+        slot->executed = ROUND_ASKED;
+        segment->asked++;
+    }
     pthread_mutex_unlock(&log->lock);
     return stays;
 }

@@ -145,7 +145,8 @@ void batch_log_note_start(struct batch_log *log, round_t oldest_round);
  * more. A segment that was last written before that round is *due*: what is in it is
  * still read, but no longer found, or a peer could keep it and all behind it by naming one batch.
  * If that segment keeps many batches that were written long after their rounds and are pruned now,
- * its other batches are appended again, a group in each call, and then it is deleted too.
+ * or is due and every batch that was looked up in it is executed,
+ * the batches that it still needs are appended again, a group in each call, and then it is deleted too.
  * `ret_goes_on` says whether anything was deleted or moved: call again then. ERR_IO. */
 enum status batch_log_retain(struct batch_log *log,
                              bool *ret_goes_on,

@@ -20,6 +20,9 @@
 /* Stands for the round that executed a batch whose number was closed at opening. */
 #define ROUND_CLOSED 1u
 
+/* And for that of an unexecuted batch that its segment counts in `asked`. */
+#define ROUND_ASKED UINT64_MAX
+
 /* Two threads: one appends and retains, one finds and reads. The lock is over what both touch; it is
  * held for look-ups, never over I/O.
  *
@@ -59,7 +62,10 @@ enum status batch_log_roll(struct batch_log *log);
 struct segment *batch_log_segment(struct batch_log *log, struct batch_place place);
 
 /* Keeps the record at this place as long as one that is written now. False: its segment is gone, or due. Takes the lock. */
-bool batch_log_vouch(struct batch_log *log, struct batch_place place);
+bool batch_log_vouch(struct batch_log *log, const struct digest *digest, struct batch_place place);
+
+/* Its last write does not keep it any more. Under the lock. */
+bool batch_log_is_due(const struct batch_log *log, const struct segment *segment);
 
 /* Counts the segment as used now, and as written now if `is_written`. Under the lock. */
 void batch_log_touch(struct batch_log *log, struct segment *segment, bool is_written);

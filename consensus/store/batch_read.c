@@ -176,7 +176,7 @@ enum status batch_log_find(struct batch_log *log,
     const enum status status = batch_log_locate(log, &place, ret_record, digest);
 
     if (status != OK) return status;
-    return batch_log_vouch(log, place) ? OK : ERR_NOT_FOUND;
+    return batch_log_vouch(log, digest, place) ? OK : ERR_NOT_FOUND;
 }
 
 /* ---- reading --------------------------------------------------------------------------------- */

@@ -21,6 +21,7 @@ static void count_late(struct batch_log *log, struct batch_place place, round_t 
     struct segment *segment = batch_log_segment(log, place);
 
     if (segment == log->segments || round + LATE_ROUNDS >= segment[-1].written_round) return;
+    segment->all_late_bytes += (uint64_t)place.pages * SEGMENT_PAGE;
     /* One much newer batch must not keep the others from counting as pruned. */
     if (segment->late_bytes > 0 && round > segment->late_round + GC_DEPTH) return;
     segment->late_bytes += (uint64_t)place.pages * SEGMENT_PAGE;
@@ -33,22 +34,21 @@ void batch_log_note_executed(struct batch_log *log,
                              round_t round)
 {
     struct batch_place place;
-    uint64_t cursor = 0, count = 0;
+    size_t count = 0;
 
     pthread_mutex_lock(&log->lock);
-    /* All candidates, without looking which is the one: keeping a segment too long does no harm. */
-    while (batch_index_next(log->index, &place, &cursor, digest)) {
-        struct segment *segment = batch_log_segment(log, place);
-        segment->executed_index = u64_max(segment->executed_index, index);
-        struct batch_slot *slot = batch_index_entry(log->index, digest, place);
-        if (slot->executed > 0) slot->executed = u64_max(slot->executed, round);
+    for (uint64_t cursor = 0; batch_index_next(log->index, &place, &cursor, digest);)
         count++;
-    }
-    /* This lets a record go, so it must be the right one. A peer can make two batches with one tag. */
-    if (count == 1) {
+    /* A peer can make two batches with one tag. Then both are kept, because the index does not say which is the one. */
+    for (uint64_t cursor = 0; batch_index_next(log->index, &place, &cursor, digest);) {
+        struct segment *segment = batch_log_segment(log, place);
         struct batch_slot *slot = batch_index_entry(log->index, digest, place);
-        slot->executed = u64_max(slot->executed, round);
-        count_late(log, place, round);
+
+        segment->executed_index = u64_max(segment->executed_index, index);
+        segment->asked -= slot->executed == ROUND_ASKED;
+        slot->executed = count == 1 ? round : ROUND_ASKED;
+        segment->asked += count > 1;
+        if (count == 1) count_late(log, place, round);
     }
     log->newest_round = u64_max(log->newest_round, round);
     pthread_mutex_unlock(&log->lock);
@@ -71,10 +71,20 @@ static bool is_worth_emptying(const struct batch_log *log)
         const struct segment *segment = &log->segments[i];
 
         bytes += segment->bytes;
-        if (segment->late_round < log->oldest_round) freed += segment->late_bytes;
+        if (segment->executed_index < log->oldest_round && segment->late_round < log->oldest_round)
+            freed += segment->all_late_bytes;
+        else if (segment->late_round < log->oldest_round)
+            freed += segment->late_bytes;
         if (freed * FREED_SHARE >= bytes) return true;
     }
     return false;
+}
+
+/* No unexecuted batch of the oldest segment can be ordered any more. At most batches that were executed long after their
+ * write keep it (under the lock). */
+static bool has_expired(const struct batch_log *log)
+{
+    return batch_log_is_due(log, log->segments) && log->segments[0].asked == 0;
 }
 
 /* Goes on through the index, until it has a group of the oldest segment's needed records (under the lock). */
@@ -86,7 +96,7 @@ static size_t find_needed(struct batch_log *log, struct batch_slot *ret_entries)
     while (count < BATCH_LOG_GROUP_MAX &&
            (slot = batch_index_scan(log->index, &log->scanned)) != NULL) {
         if (slot->place.segment == log->segments[0].number &&
-            (slot->executed == 0 || slot->executed >= log->oldest_round))
+            (slot->executed == 0 ? !has_expired(log) : slot->executed >= log->oldest_round))
             ret_entries[count++] = *slot;
     }
     return count;
@@ -96,7 +106,8 @@ static size_t find_needed(struct batch_log *log, struct batch_slot *ret_entries)
 static bool choose(struct batch_log *log, struct batch_slot *ret_entries, size_t *ret_count)
 {
     pthread_mutex_lock(&log->lock);
-    const bool is_leaving = log->segments[0].is_leaving || is_worth_emptying(log);
+    const bool is_leaving =
+        log->segments[0].is_leaving || has_expired(log) || is_worth_emptying(log);
 
     log->segments[0].is_leaving = is_leaving;
     if (is_leaving && (*ret_count = find_needed(log, ret_entries)) == 0) {
@@ -127,7 +138,7 @@ static enum status move_some(struct batch_log *log, bool *ret_is_empty)
         buffer_unref(items[i].buffer);
         if (status != OK) continue;
         batch_log_forget(log, &items[i].record.digest, entries[i].place);
-        if (entries[i].executed > 0)
+        if (entries[i].executed > 0 && entries[i].executed != ROUND_ASKED)
             batch_log_note_executed(log, &items[i].record.digest, log->segments[0].executed_index,
                                     entries[i].executed);
     }

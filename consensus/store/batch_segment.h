@@ -41,7 +41,9 @@ struct segment {
     bool has_new_rounds;     /* for batch_log_take_rounds */
     uint64_t late_bytes;     /* of records that were written long after their pre-blocks' rounds, */
     round_t late_round;      /* and the highest of those rounds */
-    bool is_leaving;         /* its needed records are being moved */
+    uint64_t all_late_bytes; /* with the much newer ones that those two leave out */
+    size_t asked;    /* at least its unexecuted records that were looked up after its last write */
+    bool is_leaving; /* its needed records are being moved */
 };
 
 /* Bytes of a whole record. */

@@ -239,9 +239,9 @@ static void forget_below(struct storage *storage, uint64_t index, round_t round)
     storage->swept_round = u64_max(storage->swept_round, round);
 }
 
-/* Round of the oldest final checkpoint; 0 when there is none. A node that starts from it needs
+/* Rounds of the oldest and the newest final checkpoint; 0 when there is none. A node that starts from it needs
  * what came after. */
-static round_t checkpoint_round(struct storage *storage)
+static round_t checkpoint_round(struct storage *storage, round_t *ret_newest)
 {
     struct store_cursor *cursor =
         store_cursor_open(storage->store, TABLE_CHECKPOINTS, (struct bytes){NULL, 0});
@@ -250,9 +250,12 @@ static round_t checkpoint_round(struct storage *storage)
     struct bytes value;
     round_t round = 0;
 
-    if (store_cursor_next(cursor, &key, &value) && checkpoint_row_read(&proof, value) == OK &&
-        proof.quorum.count > 0)
-        round = proof.checkpoint.round;
+    *ret_newest = 0;
+    while (store_cursor_next(cursor, &key, &value) && checkpoint_row_read(&proof, value) == OK) {
+        if (proof.quorum.count == 0 && round == 0) break;
+        if (round == 0) round = proof.checkpoint.round;
+        if (proof.quorum.count > 0) *ret_newest = proof.checkpoint.round;
+    }
     return store_cursor_close(cursor) == OK ? round : 0;
 }
 
@@ -263,9 +266,10 @@ uint32_t storage_read_executed(struct storage *storage, struct executed *ret_exe
     uint8_t *bytes = NULL;
     size_t len = 0;
     uint32_t count = 0;
+    round_t unused;
 
     if (store_get(storage->store, &bytes, &len, TABLE_ORDERING,
-                  number_key(key, checkpoint_round(storage))) == OK &&
+                  number_key(key, checkpoint_round(storage, &unused))) == OK &&
         ordering_record_open(&record, (struct bytes){bytes, len}) == OK &&
         record.executed_count == storage->committee->count) {
         struct reader reader = reader_make(record.executed.data, record.executed.len);
@@ -281,7 +285,12 @@ uint32_t storage_read_executed(struct storage *storage, struct executed *ret_exe
  * checkpoint, and for what is owed. */
 static round_t needed_round(struct storage *storage)
 {
-    return u64_min(checkpoint_round(storage), store_number(storage->store, META_OWED));
+    round_t newest;
+    const round_t oldest = checkpoint_round(storage, &newest);
+
+    /* A node that was away has missed checkpoints. Its older one is then of no use to a peer. */
+    return u64_min(u64_max(oldest, u64_minus(newest, CHECKPOINT_INTERVAL)),
+                   store_number(storage->store, META_OWED));
 }
 
 /* Moves past the chain's oldest pre-block, which is `record`. `next` follows it; NULL: none does. An idle chain must not

@@ -253,7 +253,7 @@ static void segments_go_when_nothing_kept_needs_them(void **state)
     }
     assert_int_equal(segments_of(log), 4);
     /* Pre-block 7 is in segment 1 and kept. */
-    assert_int_equal(batch_log_retain(log, &deleted, 7, 2000), OK);
+    assert_int_equal(batch_log_retain(log, &deleted, 7, 70), OK);
     assert_false(deleted);
     /* Nothing kept needs segment 1, but it was last used at round 60: its other batches may come
      * yet. */
@@ -440,6 +440,27 @@ static void late_batches_go_with_their_preblocks(void **state)
         batch_log_close(log);
         log = batch_world_open(world);
     }
+    batch_log_close(log);
+    world_close(world);
+}
+
+/* Batches 0 and 1 are named again in round 1000, but only the first is executed in time. */
+static void a_batch_that_is_ordered_late_keeps_only_itself(void **state)
+{
+    (void)state;
+    struct world *world = world_open();
+    struct batch_log *log = batch_world_open(world);
+
+    batch_world_append(log, 0, 28, 30000);
+    batch_log_note_round(log, 1000);
+    batch_world_append(log, 0, 2, 30000);
+    note(log, 0, 1001, 1001);
+    retain_all(log, 900);
+    batch_world_holds(log, 0, 28, 30000);
+    note(log, 1, 1100, 1100);
+    retain_all(log, 901);
+    for (uint64_t i = 0; i < 21; i++)
+        assert_int_equal(batch_world_read(log, i, 30000), i < 2 ? OK : ERR_NOT_FOUND);
     batch_log_close(log);
     world_close(world);
 }
@@ -660,6 +681,7 @@ int main(void)
         cmocka_unit_test(a_batch_counts_as_of_the_round_of_the_node),
         cmocka_unit_test(after_a_start_segments_wait_for_a_whole_retention),
         cmocka_unit_test(late_batches_go_with_their_preblocks),
+        cmocka_unit_test(a_batch_that_is_ordered_late_keeps_only_itself),
         cmocka_unit_test(skipped_batches_go_after_a_start),
         cmocka_unit_test(a_shared_tag_does_not_free_a_batch),
         cmocka_unit_test(a_segment_with_a_damaged_batch_is_not_emptied),
