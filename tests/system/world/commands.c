@@ -67,28 +67,36 @@ struct sim_process *command_insist(struct sim_host *host, const char *line)
 
 static void on_reply(void *context, const struct http_response *response)
 {
-    json_t **ret_json = context;
+    char **ret_body = context;
 
     if (response->code == 200)
-        *ret_json = json_loadb((const char *)response->body.data, response->body.len,
-                               JSON_DECODE_ANY, NULL);
+        *ret_body = text("%.*s", (int)response->body.len, (const char *)response->body.data);
 }
 
-json_t *http_get_json(const char *host, uint16_t port, const char *path)
+char *http_get_text(const char *host, uint16_t port, const char *path)
 {
     struct event_base *base = event_base_new();
-    json_t *json = NULL;
+    char *body = NULL;
     struct http_call_options options = {.address.port = port,
                                         .method = "GET",
                                         .path = path,
                                         .timeout_ms = REPLY_MS_MAX,
                                         .response_bytes_max = REPLY_BYTES_MAX,
                                         .on_done = on_reply,
-                                        .context = &json};
+                                        .context = &body};
 
     (void)snprintf(options.address.host, sizeof options.address.host, "%s", host);
     (void)http_call_start(base, &options);
     (void)event_base_dispatch(base);
     event_base_free(base);
+    return body;
+}
+
+json_t *http_get_json(const char *host, uint16_t port, const char *path)
+{
+    char *body = http_get_text(host, port, path);
+    json_t *json = body != NULL ? json_loads(body, JSON_DECODE_ANY, NULL) : NULL;
+
+    free(body);
     return json;
 }

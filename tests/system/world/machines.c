@@ -14,6 +14,7 @@
 #define RESTART_DELAY  SIM_SECOND
 #define SERVICE_PERIOD (100 * SIM_MS)
 #define MONITOR_PERIOD (500 * SIM_MS)
+#define SCRAPE_PERIOD  (4 * SIM_SECOND)
 
 /* A member is not complete while a halted rollup needs pre-blocks that no peer has. The operator notices that so late. */
 #define REPAIR_DELAY (10 * SIM_SECOND)
@@ -252,6 +253,21 @@ static void run_monitor(void *argument)
     }
 }
 
+static void run_scraper(void *argument)
+{
+    const struct machine *machine = argument;
+
+    for (; !machine->is_retired; sim_sleep(SCRAPE_PERIOD)) {
+        char *metrics = machine->status.is_ready
+                            ? http_get_text(sim_host_address(machine->host),
+                                            machine->port_base + PORT_HTTP, "/metrics")
+                            : NULL;
+
+        if (metrics != NULL) checkers_on_metrics(machine, metrics);
+        free(metrics);
+    }
+}
+
 void machine_boot(struct machine *machine)
 {
     if (machine->has_signer) {
@@ -264,6 +280,7 @@ void machine_boot(struct machine *machine)
     machine_configure(machine);
     world_start(run_service_manager, machine);
     world_start(run_monitor, machine);
+    world_start(run_scraper, machine);
 }
 
 /* ---- members --------------------------------------------------------------------------------- */

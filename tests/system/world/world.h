@@ -101,7 +101,8 @@ struct sim_process *command_insist(struct sim_host *host, const char *line);
 
 const char *command_last_line(const struct sim_process *process);
 
-/* Blocks. NULL unless the answer has status 200. The caller frees it. */
+/* These block. NULL unless the answer has status 200. The caller frees it. */
+char *http_get_text(const char *host, uint16_t port, const char *path);
 json_t *http_get_json(const char *host, uint16_t port, const char *path);
 
 #endif

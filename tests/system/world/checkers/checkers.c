@@ -35,6 +35,11 @@ void checkers_on_log(const struct machine *machine, const char *line)
     CALL_EACH(on_log, machine, line);
 }
 
+void checkers_on_metrics(const struct machine *machine, const char *metrics)
+{
+    CALL_EACH(on_metrics, machine, metrics);
+}
+
 void checkers_on_exit(const struct machine *machine, const struct service *service)
 {
     CALL_EACH(on_exit, machine, service);

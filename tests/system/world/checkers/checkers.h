@@ -18,6 +18,8 @@ struct checker {
     void (*on_pruned)(const struct machine *machine, namespace_t ns, uint64_t index, uint64_t next);
     void (*on_receipt)(const struct transaction *transaction);
     void (*on_log)(const struct machine *machine, const char *line);
+    /* A node has answered /metrics. */
+    void (*on_metrics)(const struct machine *machine, const char *metrics);
     void (*on_exit)(const struct machine *machine, const struct service *service);
     /* Twice a second, and always before the machine's `status`, `follows` or `retention` changes. */
     void (*on_status)(const struct machine *machine);
@@ -44,6 +46,7 @@ void checkers_on_pruned(const struct machine *machine,
                         uint64_t next);
 void checkers_on_receipt(const struct transaction *transaction);
 void checkers_on_log(const struct machine *machine, const char *line);
+void checkers_on_metrics(const struct machine *machine, const char *metrics);
 void checkers_on_exit(const struct machine *machine, const struct service *service);
 void checkers_on_status(const struct machine *machine);
 void checkers_at_pause(void);

@@ -7,15 +7,25 @@
 
 static void on_log(const struct machine *machine, const char *line)
 {
-    static const char *const alarms[] = {"ALARM",
-                                         "EQUIVOCATION",
-                                         "SIGNATURE",
-                                         "another pre-block than ours",
-                                         "signed with our key",
-                                         "two certificates"};
+    static const char *const alarms[] = {"than ours", "signed with our key", "two certificates",
+                                         "ordering record", "the last pre-block is missing"};
 
     for (size_t i = 0; i < sizeof alarms / sizeof alarms[0]; i++)
         if (strstr(line, alarms[i]) != NULL) sim_fail("alarm: %s: %s", machine->name, line);
+}
+
+/* A node does not log that another member has signed twice or wrongly. It only counts that, for monitoring/alerts.yml. */
+static void on_metrics(const struct machine *machine, const char *metrics)
+{
+    static const char *const counters[] = {"dsn_refused_total{reason=\"EQUIVOCATION\"}",
+                                           "dsn_refused_total{reason=\"SIGNATURE\"}"};
+
+    for (size_t i = 0; i < sizeof counters / sizeof counters[0]; i++) {
+        const char *line = strstr(metrics, counters[i]);
+
+        if (line == NULL || strtod(line + strlen(counters[i]), NULL) > 0)
+            sim_fail("alarm: %s: %s is not 0", machine->name, counters[i]);
+    }
 }
 
 static void on_service_exit(const struct machine *machine, const struct service *service)
@@ -44,5 +54,6 @@ static void report(FILE *out)
 }
 
 const struct checker health_checker = {.on_log = on_log,
+                                       .on_metrics = on_metrics,
                                        .on_exit = on_service_exit,
                                        .report = report};
