@@ -278,7 +278,9 @@ bool outcomes_start(struct outcomes *outcomes, const struct outcomes_start *star
     const bool is_new = digest_is_zero(&header->identity);
     const bool can_replay = !is_new && start->has_replay && start->replay_index <= header->through;
     const bool skips = place_compare(first, outcome_header_final(header)) > 0;
-    if (is_new) header->complete_from = start->index + 1;
+    /* 1 promises every outcome, also of items that L1 forced before the first pre-block. */
+    const uint64_t complete_from = u64_max(start->index, start->items > 0) + 1;
+    if (is_new) header->complete_from = complete_from;
     header->identity = start->identity;
     outcomes->machine_through = start->index;
     outcomes->is_replaying = !start->is_resumed && skips && can_replay;
@@ -289,7 +291,7 @@ bool outcomes_start(struct outcomes *outcomes, const struct outcomes_start *star
         remove_rows(outcomes, (struct outcome_scan){
                                   .after = first, .until = header->last, .visit = remove_if_moved});
     } else if (!start->is_resumed || header->through < start->index) {
-        if (skips) header->complete_from = u64_max(header->complete_from, start->index + 1);
+        if (skips) header->complete_from = u64_max(header->complete_from, complete_from);
         header->stale_until = place_preblock(header->last);
         remove_optimistic(outcomes, place_last(UINT64_MAX));
         header->through = start->index;
