@@ -113,8 +113,11 @@ static void retain_segments(struct storage *storage)
     bool goes_on = false;
 
     if (!storage->retain_segments) return;
+    errno = 0;
     if (!storage->failed && batch_log_retain(storage->log, &goes_on, storage->segments_round,
                                              storage->segments_round) != OK) {
+        log_error("store: old batches cannot be moved or deleted: %s",
+                  errno == 0 ? "a short write" : strerrordesc_np(errno));
         storage->failed = true;
     }
     storage->retain_segments = goes_on;

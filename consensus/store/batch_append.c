@@ -39,7 +39,7 @@ enum status batch_log_roll(struct batch_log *log)
 /* One group on its way: what is in the run goes to the segment now written, as parts of one write; what is
  * placed enters index and ring when all of it is durable. */
 struct group {
-    const struct batch_log_item *items;
+    struct batch_log_item items[BATCH_LOG_GROUP_MAX];
     struct iovec parts[BATCH_LOG_GROUP_MAX];
     int parts_count;
     uint64_t run_bytes;
@@ -151,6 +151,8 @@ static enum status write_group(struct batch_log *log, struct group *group, size_
         /* An own one that a peer sent back before it was stored here is written again: only the record says after
          * a restart that we owe it. */
         if (find_held(log, &held, &own, group, i) && (own || !group->items[i].record.own)) continue;
+        /* A peer's copy may replace our own record, if that one will not stay. */
+        group->items[i].record.own |= own;
         status = roll_when_full(log, group, bytes);
         if (status == OK) place_item(log, group, i, held);
     }
@@ -185,9 +187,11 @@ enum status batch_log_append(struct batch_log *log,
                              const struct batch_log_item *items,
                              size_t count)
 {
-    struct group group = {.items = items};
+    struct group group = {0};
 
     CHECK(count <= BATCH_LOG_GROUP_MAX);
+    for (size_t i = 0; i < count; i++)
+        group.items[i] = items[i];
     if (log->failed) return ERR_IO;
     pthread_mutex_lock(&log->lock);
     const bool full = batch_index_count(log->index) + count > BATCH_LOG_ENTRIES_MAX;

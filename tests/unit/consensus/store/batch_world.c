@@ -70,6 +70,20 @@ void batch_world_holds(struct batch_log *log, uint64_t first, size_t count, size
         assert_int_equal(batch_world_read(log, first + i, bytes), OK);
 }
 
+uint64_t batch_world_segments(struct batch_log *log)
+{
+    struct batch_log_stats stats;
+    batch_log_get_stats(log, &stats);
+    return stats.segments;
+}
+
+void batch_world_note(struct batch_log *log, uint64_t number, uint64_t index, round_t round)
+{
+    struct batch_log_item item = world_batch(number, 30000);
+    batch_log_note_executed(log, &item.record.digest, index, round);
+    buffer_unref(item.buffer);
+}
+
 void batch_world_is_corrupt(struct world *world, const char *file, uint64_t offset)
 {
     struct batch_log *log = NULL;

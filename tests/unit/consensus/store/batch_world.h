@@ -28,6 +28,11 @@ enum status batch_world_read(struct batch_log *log, uint64_t number, size_t byte
 /* All of these can be read. */
 void batch_world_holds(struct batch_log *log, uint64_t first, size_t count, size_t bytes);
 
+uint64_t batch_world_segments(struct batch_log *log);
+
+/* A pre-block executes batch `number` of 30,000 bytes. */
+void batch_world_note(struct batch_log *log, uint64_t number, uint64_t index, round_t round);
+
 /* Opening says that this file is corrupt at this offset, in exactly one line. */
 void batch_world_is_corrupt(struct world *world, const char *file, uint64_t offset);
 

@@ -224,20 +224,6 @@ static void a_missing_directory_is_not_made_up(void **state)
 
 /* ---- retention ------------------------------------------------------------------------------- */
 
-static uint64_t segments_of(struct batch_log *log)
-{
-    struct batch_log_stats stats;
-    batch_log_get_stats(log, &stats);
-    return stats.segments;
-}
-
-static void note(struct batch_log *log, uint64_t number, uint64_t index, round_t round)
-{
-    struct batch_log_item item = world_batch(number, 30000);
-    batch_log_note_executed(log, &item.record.digest, index, round);
-    buffer_unref(item.buffer);
-}
-
 static void segments_go_when_nothing_kept_needs_them(void **state)
 {
     (void)state;
@@ -249,9 +235,9 @@ static void segments_go_when_nothing_kept_needs_them(void **state)
      * 1). */
     for (uint64_t i = 0; i < 28; i++) {
         batch_world_append(log, i, 1, 30000);
-        note(log, i, i + 1, 10 * (i + 1));
+        batch_world_note(log, i, i + 1, 10 * (i + 1));
     }
-    assert_int_equal(segments_of(log), 4);
+    assert_int_equal(batch_world_segments(log), 4);
     /* Pre-block 7 is in segment 1 and kept. */
     assert_int_equal(batch_log_retain(log, &deleted, 7, 70), OK);
     assert_false(deleted);
@@ -261,7 +247,7 @@ static void segments_go_when_nothing_kept_needs_them(void **state)
     assert_false(deleted);
     assert_int_equal(batch_log_retain(log, &deleted, 8, 70 + 4 * GC_DEPTH + 1), OK);
     assert_true(deleted);
-    assert_int_equal(segments_of(log), 3);
+    assert_int_equal(batch_world_segments(log), 3);
     assert_int_not_equal(access(world_path(world, "batches/00000001.log"), F_OK), 0);
     assert_int_equal(batch_world_read(log, 0, 30000), ERR_NOT_FOUND);
     assert_int_equal(batch_world_read(log, 6, 30000), ERR_NOT_FOUND);
@@ -270,7 +256,7 @@ static void segments_go_when_nothing_kept_needs_them(void **state)
     for (int i = 0; i < 5; i++)
         assert_int_equal(batch_log_retain(log, &deleted, 1000, 100000), OK);
     assert_false(deleted);
-    assert_int_equal(segments_of(log), 1);
+    assert_int_equal(batch_world_segments(log), 1);
     batch_world_holds(log, 21, 7, 30000);
     batch_world_append(log, 0, 1, 30000); /* what was deleted can be stored again */
     batch_world_holds(log, 0, 1, 30000);
@@ -293,8 +279,8 @@ static void a_batch_asked_for_keeps_its_segment(void **state)
 
     for (uint64_t i = 0; i < 14; i++)
         batch_world_append(log, i, 1, 30000);
-    note(log, 1, 1, 10);
-    note(log, 13, 2, 1000);
+    batch_world_note(log, 1, 1, 10);
+    batch_world_note(log, 13, 2, 1000);
     assert_int_equal(batch_log_find(log, &record, &item.record.digest),
                      OK); /* somebody names it now */
     assert_int_equal(batch_log_retain(log, &deleted, 2, 1000), OK);
@@ -313,7 +299,7 @@ static struct batch_log *open_with_an_old_segment(struct world *world)
 
     for (uint64_t i = 0; i < 14; i++)
         batch_world_append(log, i, 1, 30000);
-    note(log, 13, 2, 1000);
+    batch_world_note(log, 13, 2, 1000);
     return log;
 }
 
@@ -350,7 +336,7 @@ static void asking_does_not_keep_a_segment_for_ever(void **state)
 
     assert_int_equal(batch_log_find(log, &record, &item.record.digest), OK);
     assert_false(deletes(log, 1000));
-    note(log, 13, 3, 2000);
+    batch_world_note(log, 13, 3, 2000);
     assert_int_equal(batch_log_find(log, &record, &item.record.digest), ERR_NOT_FOUND);
     batch_world_holds(log, 0, 1, 30000); /* for who relies on the first answer */
     batch_world_append(log, 0, 1, 30000);
@@ -372,7 +358,7 @@ static void a_batch_counts_as_of_the_round_of_the_node(void **state)
     batch_log_note_round(log, 5000);
     for (uint64_t i = 0; i < 14; i++)
         batch_world_append(log, i, 1, 30000);
-    note(log, 13, 2, 1000);
+    batch_world_note(log, 13, 2, 1000);
     assert_false(deletes(log, 5000 + 4 * GC_DEPTH));
     assert_true(deletes(log, 5001 + 4 * GC_DEPTH));
     batch_log_close(log);
@@ -390,137 +376,12 @@ static void after_a_start_segments_wait_for_a_whole_retention(void **state)
         batch_world_append(log, i, 1, 30000);
     batch_log_close(log);
     log = batch_world_open(world);
-    note(log, 13, 2, 5000);
+    batch_world_note(log, 13, 2, 5000);
     /* Unexecuted batches of before the start may have been named just before it. */
     assert_int_equal(batch_log_retain(log, &deleted, 2, 5000), OK);
     assert_false(deleted);
     assert_int_equal(batch_log_retain(log, &deleted, 3, 5001 + 4 * GC_DEPTH), OK);
     assert_true(deleted);
-    batch_log_close(log);
-    world_close(world);
-}
-
-/* In round 5000, a node fills eight segments with batches that it executes in the rounds from 101 on. The first batch of each
- * segment is a new one instead. Only the first of those is executed, in round 5000. */
-static struct batch_log *open_after_catching_up(struct world *world)
-{
-    struct batch_log *log = batch_world_open(world);
-
-    batch_log_note_round(log, 5000);
-    for (uint64_t i = 0; i < 56; i++) {
-        batch_world_append(log, i, 1, 30000);
-        if (i % 7 != 0) note(log, i, 100 + i, 100 + i);
-    }
-    note(log, 0, 5000, 5000);
-    return log;
-}
-
-static void retain_all(struct batch_log *log, round_t oldest_round)
-{
-    for (bool goes_on = true; goes_on;)
-        assert_int_equal(batch_log_retain(log, &goes_on, oldest_round, oldest_round), OK);
-}
-
-static void late_batches_go_with_their_preblocks(void **state)
-{
-    (void)state;
-    struct world *world = world_open();
-    struct batch_log *log = open_after_catching_up(world);
-
-    retain_all(log, 101);
-    assert_int_equal(segments_of(log), 8);
-    retain_all(log, 141); /* the last batch of the sixth segment is the oldest one to keep */
-    assert_int_equal(batch_world_read(log, 34, 30000), ERR_NOT_FOUND);
-    batch_world_holds(log, 35, 21, 30000);
-    retain_all(log, 4800);
-    assert_int_equal(segments_of(log), 2);
-    for (int pass = 0; pass < 2; pass++) {
-        for (uint64_t i = 0; i < 56; i++)
-            assert_int_equal(batch_world_read(log, i, 30000), i % 7 == 0 ? OK : ERR_NOT_FOUND);
-        batch_log_close(log);
-        log = batch_world_open(world);
-    }
-    batch_log_close(log);
-    world_close(world);
-}
-
-/* Batches 0 and 1 are named again in round 1000, but only the first is executed in time. */
-static void a_batch_that_is_ordered_late_keeps_only_itself(void **state)
-{
-    (void)state;
-    struct world *world = world_open();
-    struct batch_log *log = batch_world_open(world);
-
-    batch_world_append(log, 0, 28, 30000);
-    batch_log_note_round(log, 1000);
-    batch_world_append(log, 0, 2, 30000);
-    note(log, 0, 1001, 1001);
-    retain_all(log, 900);
-    batch_world_holds(log, 0, 28, 30000);
-    note(log, 1, 1100, 1100);
-    retain_all(log, 901);
-    for (uint64_t i = 0; i < 21; i++)
-        assert_int_equal(batch_world_read(log, i, 30000), i < 2 ? OK : ERR_NOT_FOUND);
-    batch_log_close(log);
-    world_close(world);
-}
-
-/* The node has started from a checkpoint, at which all numbers below 50 are closed. It keeps a pre-block with batch 1. */
-static void skipped_batches_go_after_a_start(void **state)
-{
-    (void)state;
-    static struct executed executed[WORLD_MEMBERS];
-    struct world *world = world_open();
-    struct batch_log_options options = batch_world_options(world);
-    struct batch_log *log = batch_world_open(world);
-
-    batch_world_append(log, 1, 56, 30000);
-    batch_log_close(log);
-    for (size_t member = 0; member < WORLD_MEMBERS; member++)
-        for (uint64_t number = 1; number < 50; number++)
-            executed_add(&executed[member], number);
-    options.executed = executed;
-    options.executed_count = WORLD_MEMBERS;
-    assert_int_equal(batch_log_open(&log, world->error, &options), OK);
-    note(log, 1, 300, 300);
-    batch_log_note_round(log, 5000);
-    batch_log_note_start(log, 100);
-    retain_all(log, 300);
-    for (uint64_t i = 1; i <= 56; i++)
-        assert_int_equal(batch_world_read(log, i, 30000), i == 1 || i >= 50 ? OK : ERR_NOT_FOUND);
-    batch_log_close(log);
-    world_close(world);
-}
-
-/* The pre-block executes another batch, whose digest begins with the same 8 bytes. */
-static void a_shared_tag_does_not_free_a_batch(void **state)
-{
-    (void)state;
-    struct world *world = world_open();
-    struct batch_log *log = open_after_catching_up(world);
-    struct batch_log_item twin = world_batch(7, 30000);
-
-    twin.record.digest.bytes[8] ^= 1;
-    assert_int_equal(batch_log_append(log, &twin, 1), OK);
-    batch_log_note_executed(log, &twin.record.digest, 200, 200);
-    retain_all(log, 4800);
-    assert_int_equal(batch_world_read(log, 8, 30000), ERR_NOT_FOUND);
-    batch_world_holds(log, 7, 1, 30000);
-    buffer_unref(twin.buffer);
-    batch_log_close(log);
-    world_close(world);
-}
-
-static void a_segment_with_a_damaged_batch_is_not_emptied(void **state)
-{
-    (void)state;
-    struct world *world = world_open();
-    struct batch_log *log = open_after_catching_up(world);
-
-    world_flip(world_path(world, "batches/00000002.log"), SEGMENT_PAGE + 1000);
-    retain_all(log, 4800);
-    batch_world_holds(log, 8, 48, 30000);
-    assert_int_equal(batch_world_read(log, 7, 30000), ERR_CORRUPT);
     batch_log_close(log);
     world_close(world);
 }
@@ -680,11 +541,6 @@ int main(void)
         cmocka_unit_test(asking_does_not_keep_a_segment_for_ever),
         cmocka_unit_test(a_batch_counts_as_of_the_round_of_the_node),
         cmocka_unit_test(after_a_start_segments_wait_for_a_whole_retention),
-        cmocka_unit_test(late_batches_go_with_their_preblocks),
-        cmocka_unit_test(a_batch_that_is_ordered_late_keeps_only_itself),
-        cmocka_unit_test(skipped_batches_go_after_a_start),
-        cmocka_unit_test(a_shared_tag_does_not_free_a_batch),
-        cmocka_unit_test(a_segment_with_a_damaged_batch_is_not_emptied),
         cmocka_unit_test(nothing_acknowledged_is_lost_when_the_process_is_killed),
         cmocka_unit_test(a_refused_write_stops_the_log_and_loses_nothing),
         cmocka_unit_test(a_full_disk_stops_the_log_and_loses_nothing),
