@@ -16,7 +16,7 @@
 #define END_PERCENT 15u
 
 /* How often a step takes the seed's favourite `member` or `namespace`, so that faults and flags meet there. */
-#define FAVOURITE_PERCENT 60u
+#define FAVOURITE_PERCENT 80u
 
 struct kinds {
     const struct step_kind *items[KINDS_MAX];

@@ -96,7 +96,7 @@ const struct step_kind storage_step_kinds[] = {
       MAYBE("read_us", 100, 30000, 70)}},
     {"retain", STEP_SETTING, 100, setting_retain, {FEW, MAYBE("early_kib", 4, 127, 5)}},
     {"retain_one", STEP_SETTING, 90, setting_retain_one, {MEMBER, MORE}},
-    {"retain_one", STEP_SETTING, 20, setting_retain_one, {MAYBE("member", 0, 3, 0), MORE}},
+    {"retain_one", STEP_SETTING, 10, setting_retain_one, {MAYBE("member", 0, 3, 0), MORE}},
     {"first_rollup", STEP_SETTING, 85, setting_first_rollup,
      {MAYBE("lag_ms", 100, 3000, 20), MAYBE("unaware", 0, 15, 20), MAYBE("backlog_levels", 2, 30, 60)}},
 
@@ -119,7 +119,7 @@ const struct step_kind storage_step_kinds[] = {
      {AFTER, NAMESPACE, MAYBE("is_down", 1, 1, 50), AT_LEAST("for_ms", 2000, 15000)}},
 
     /* A handover or further traffic can repair what a step has left behind, so these steps often come last. */
-    {"absence", STEP_CLOSING, 70, fault_absence, {MEMBER, AT_LEAST("rounds", 30, 120)}},
+    {"absence", STEP_CLOSING, 85, fault_absence, {MEMBER, AT_LEAST("rounds", 40, 200)}},
     {"wait", STEP_CLOSING, 100, world_wait, {AT_LEAST("ms", 6000, 16000)}},
     {"traffic", STEP_CLOSING, 80, clients_set_traffic, {{NULL}}},
     {"deposits", STEP_CLOSING, 60, stand_in_deposit, {NAMESPACE, AT_LEAST("count", 1, UINT64_MAX / 2)}},

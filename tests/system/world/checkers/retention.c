@@ -137,18 +137,29 @@ static void on_pruned(const struct machine *machine, namespace_t ns, uint64_t in
     world_start(judge, memcpy(sim_allocate(sizeof refusal), &refusal, sizeof refusal));
 }
 
-/* Reads again all that each member must keep. */
+/* Reads again all that the machine must keep. */
+static void read_again(void *argument)
+{
+    const struct machine *machine = argument;
+
+    for (namespace_t ns = 0; ns < world.namespaces_count; ns++)
+        if (first_kept(machine, ns) <= clients_read_position(machine, ns))
+            clients_read_again(machine, ns, first_kept(machine, ns));
+}
+
+/* By the next rest, a rollup's progress or lower flags could excuse what a recovery has lost. */
+static void on_log(const struct machine *machine, const char *line)
+{
+    if (strstr(line, "node: recovered ") != NULL)
+        world_start(read_again, &machines[machine->number]);
+}
+
 static void at_rest(void)
 {
     const uint32_t count = members_count() * world.namespaces_count;
 
-    for (uint32_t i = 0; i < count; i++) {
-        const struct machine *machine = member_at(i);
-        const namespace_t ns = (namespace_t)(i / members_count());
-
-        if (first_kept(machine, ns) <= record_tip(ns))
-            clients_read_again(machine, ns, first_kept(machine, ns));
-    }
+    for (uint32_t i = 0; i < members_count(); i++)
+        read_again(member_at(i));
     for (uint32_t i = 0; i < count; i++) {
         const struct machine *machine = member_at(i);
         const namespace_t ns = (namespace_t)(i / members_count());
@@ -172,6 +183,7 @@ static void report(FILE *out)
 
 const struct checker retention_checker = {.on_preblock = on_preblock,
                                           .on_pruned = on_pruned,
+                                          .on_log = on_log,
                                           .on_status = on_status,
                                           .at_rest = at_rest,
                                           .report = report};
