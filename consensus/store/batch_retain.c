@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
+#include "common/metrics.h"
 #include "consensus/store/batch_log_internal.h"
 
 /* A batch is late if it was written more than so many rounds after the round that executes it. A node that keeps up
@@ -105,15 +106,19 @@ static size_t find_needed(struct batch_log *log, struct batch_slot *ret_entries)
 /* False: the oldest segment is not to be emptied. Only a scan of the whole index shows that it has no needed record. */
 static bool choose(struct batch_log *log, struct batch_slot *ret_entries, size_t *ret_count)
 {
-    pthread_mutex_lock(&log->lock);
-    const bool is_leaving =
-        log->segments[0].is_leaving || has_expired(log) || is_worth_emptying(log);
+    const uint64_t free_bytes = metrics_disk_free(log->directory);
 
-    log->segments[0].is_leaving = is_leaving;
+    pthread_mutex_lock(&log->lock);
+    struct segment *oldest = &log->segments[0];
+    bool is_leaving = oldest->is_leaving || has_expired(log) || is_worth_emptying(log);
+
     if (is_leaving && (*ret_count = find_needed(log, ret_entries)) == 0) {
         log->scanned = 0;
         *ret_count = find_needed(log, ret_entries);
     }
+    /* A move that fills the disk would stop the node, and again at each start. */
+    if (!oldest->is_leaving && *ret_count > 0 && free_bytes < 2 * oldest->bytes) is_leaving = false;
+    oldest->is_leaving = is_leaving;
     pthread_mutex_unlock(&log->lock);
     return is_leaving;
 }

@@ -2,6 +2,18 @@
  * Method: real segment files of small size. */
 #include "tests/unit/consensus/store/batch_world.h"
 
+#include <sys/statvfs.h>
+
+static uint64_t free_bytes = UINT32_MAX;
+
+/* NOLINTNEXTLINE(readability-inconsistent-declaration-parameter-name): glibc's names are reserved */
+int statvfs(const char *path, struct statvfs *ret_disk)
+{
+    (void)path;
+    *ret_disk = (struct statvfs){.f_frsize = 1, .f_bavail = free_bytes};
+    return 0;
+}
+
 /* In round 5000, a node fills eight segments with batches that it executes in the rounds from 101 on. The first batch of each
  * segment is a new one instead. Only the first of those is executed, in round 5000. */
 static struct batch_log *open_after_catching_up(struct world *world)
@@ -169,6 +181,24 @@ static void a_segment_with_a_damaged_batch_is_not_emptied(void **state)
     world_close(world);
 }
 
+static void a_move_waits_for_room_on_the_disk(void **state)
+{
+    (void)state;
+    struct world *world = world_open();
+    struct batch_log *log = open_after_catching_up(world);
+
+    free_bytes = 100000;
+    retain_all(log, 4800);
+    assert_int_equal(batch_world_segments(log), 8);
+    free_bytes = UINT32_MAX;
+    retain_all(log, 4800);
+    assert_int_equal(batch_world_segments(log), 2);
+    for (uint64_t i = 0; i < 56; i += 7)
+        batch_world_holds(log, i, 1, 30000);
+    batch_log_close(log);
+    world_close(world);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -178,6 +208,7 @@ int main(void)
         cmocka_unit_test(a_shared_tag_does_not_free_a_batch),
         cmocka_unit_test(a_batch_that_is_fetched_during_a_move_stays_our_own),
         cmocka_unit_test(a_segment_with_a_damaged_batch_is_not_emptied),
+        cmocka_unit_test(a_move_waits_for_room_on_the_disk),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
