@@ -218,7 +218,7 @@ static void calls_of_a_kernel_without_pages_stay_spent(void **state)
 {
     const struct call_fields before = {.action = "mark 1", .nonce = 1},
                              after = {.action = "mark 1", .nonce = 2};
-    struct rig_kernel earlier;
+    static struct rig_kernel earlier; /* a loaded kernel lasts as long as the process */
 
     (void)state;
     rig_kernel_load(&earlier, KERNEL_EARLIER, KERNEL_EARLIER_LIBRARY);
