@@ -151,6 +151,16 @@ static uint64_t local_limit_bytes(const struct quotas *quotas, uint64_t others_b
     return u64_max(share, u64_minus(limit, others_bytes));
 }
 
+/* A member that is late in a handover gets the next epoch's pre-blocks before the last ones of the ended epoch. So pre-block 1
+ * can still be to come. */
+static bool has_beginning(const struct quotas *quotas, namespace_t ns)
+{
+    for (const struct epoch *epoch = epochs_of(quotas)->oldest; epoch != NULL; epoch = epoch->next)
+        if (ns <= epoch->file.last_namespace && epoch->preblocks[ns].first <= tagged(ns, 1))
+            return true;
+    return first_stored(quotas, ns) <= tagged(ns, 1);
+}
+
 /* A kernel must start at pre-block 1, and its rollup can only be originated after the namespace has begun. */
 static void keep_beginning(struct quotas *quotas,
                            namespace_t ns,
@@ -162,8 +172,7 @@ static void keep_beginning(struct quotas *quotas,
     const bool is_small =
         retained_bytes < u64_min(limit_bytes, runtime_of(quotas)->options.retain_early_bytes);
     const bool keeps =
-        holds->of[ns] == NULL &&
-        (is_held(quotas, ns) || (is_small && first_stored(quotas, ns) <= tagged(ns, 1)));
+        holds->of[ns] == NULL && (is_held(quotas, ns) || (is_small && has_beginning(quotas, ns)));
 
     holds->awaited = (holds->awaited & ~(1u << ns)) | (uint32_t)keeps << ns;
     if (was_kept && !keeps && holds->of[ns] == NULL && !is_small)
