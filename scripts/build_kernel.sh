@@ -114,8 +114,8 @@ for name in ${application:+calls entry fault fees heap journal records report ru
 done
 if [ -n "$application" ]; then
     compile common/tables/page.c common_page.o $warnings -O2 "$@" # every lookup scans hundreds of entries
-    for name in common/tables/reader common/tables/schema $kernel/apps/tables $kernel/tables/ids $kernel/tables/requests \
-        $kernel/tables/tables $kernel/tables/tree; do
+    for name in common/tables/reader common/tables/schema $kernel/apps/tables $kernel/tables/ids $kernel/tables/moved \
+        $kernel/tables/requests $kernel/tables/tables $kernel/tables/tree; do
         compile "$name.c" "$(echo "$name" | tr / _).o" $warnings "$@"
     done
 fi

@@ -56,15 +56,26 @@ static struct bytes take_until(struct bytes *text, char separator)
     return part;
 }
 
-bool table_is_name(struct bytes name)
+static bool is_name(struct bytes name, bool allows_dots)
 {
     for (size_t i = 0; i < name.len; i++) {
         const uint8_t c = name.data[i];
         const bool is_letter = (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z');
 
+        if (allows_dots && c == '.') continue;
         if (!is_letter && (c < '0' || c > '9') && c != '_' && c != '-') return false;
     }
     return name.len > 0 && name.len <= TABLE_NAME_BYTES_MAX;
+}
+
+bool table_is_name(struct bytes name)
+{
+    return is_name(name, false);
+}
+
+bool table_is_old_name(struct bytes name)
+{
+    return is_name(name, true);
 }
 
 static bool read_count(uint8_t *ret_count, struct bytes text, uint32_t count_max)
@@ -124,6 +135,7 @@ const char *table_schema_parse(struct table_schema *ret_schema,
     const char *problem = parse_fields(&ret_schema->key, key);
 
     ret_schema->name = name;
+    ret_schema->moved_from = (struct bytes){0};
     if (problem == NULL) problem = parse_fields(&ret_schema->value, value);
     if (problem != NULL) return problem;
     if (ret_schema->key.bytes == 0 || ret_schema->key.bytes > TABLE_KEY_BYTES_MAX)
@@ -142,9 +154,12 @@ enum status table_list_at(struct table_schema *ret_schema, struct bytes list, ui
     struct bytes line = take_until(&list, '\n');
     const struct bytes name = take_until(&line, '|');
     const struct bytes key = take_until(&line, '|');
-    return table_is_name(name) && table_schema_parse(ret_schema, name, key, line) == NULL
-               ? OK
-               : ERR_CORRUPT;
+    const struct bytes value = take_until(&line, '|');
+    if (!table_is_name(name) || table_schema_parse(ret_schema, name, key, value) != NULL ||
+        (line.len > 0 && !table_is_old_name(line)))
+        return ERR_CORRUPT;
+    ret_schema->moved_from = line;
+    return OK;
 }
 
 enum status table_list_find(struct table_schema *ret_schema, struct bytes list, struct bytes name)

@@ -4,9 +4,12 @@
 
 #include "common/format/format.h"
 
-/* The value that lists the application's tables: TABLE_LIST_HEAD, then a line "NAME|KEY|VALUE" for each. */
-#define TABLE_LIST_PATH      "/tables"
-#define TABLE_LIST_HEAD      "dsn-tables 1\n"
+/* The value that lists the application's tables: TABLE_LIST_HEAD, then a line "NAME|KEY|VALUE" or "NAME|KEY|VALUE|OLD" for each. */
+#define TABLE_LIST_PATH "/tables"
+#define TABLE_LIST_HEAD "dsn-tables 1\n"
+
+/* Rows that have not moved yet are the values OLD/HEX below this directory (README.md#rows-that-move). */
+#define TABLE_OLD_ROOT_PATH  "/state/app"
 
 #define TABLE_LIST_MAX       32u
 #define TABLE_NAME_BYTES_MAX 24u
@@ -46,6 +49,7 @@ struct table_schema {
     struct bytes name; /* a view, as the fields' names are */
     struct table_fields key;
     struct table_fields value;
+    struct bytes moved_from; /* OLD of a list's line, or empty */
 };
 
 static inline bool table_type_is_number(uint8_t type)
@@ -59,6 +63,9 @@ const char *table_schema_parse(struct table_schema *ret_schema,
                                struct bytes key,
                                struct bytes value);
 bool table_is_name(struct bytes name);
+
+/* One part of a name of state_put. Unlike a table's name, it can have dots. */
+bool table_is_old_name(struct bytes name);
 
 /* Finds a table in the value of TABLE_LIST_PATH, which must outlive the schema. ERR_MISSING, ERR_VERSION or ERR_CORRUPT. */
 enum status table_list_find(struct table_schema *ret_schema, struct bytes list, struct bytes name);

@@ -9,7 +9,8 @@ runtime_native_sources = files('../kernel/runtime/calls.c', '../kernel/runtime/e
   '../../tests/application/sandbox.c', '../../tests/application/wallets.c', '../kernel/runtime/fault.c',
   '../kernel/runtime/timers.c')
 runtime_native_sources += common_tables_sources + files('../kernel/apps/tables.c', '../kernel/tables/cache.c',
-  '../kernel/tables/ids.c', '../kernel/tables/requests.c', '../kernel/tables/tables.c', '../kernel/tables/tree.c')
+  '../kernel/tables/ids.c', '../kernel/tables/moved.c', '../kernel/tables/requests.c', '../kernel/tables/tables.c',
+  '../kernel/tables/tree.c')
 
 # Authors link this into their applications' tests, so it is built without DSN's own tests too.
 application_testing = static_library('application_testing', '../../tests/application/testing.c',
@@ -17,6 +18,6 @@ application_testing = static_library('application_testing', '../../tests/applica
   '../kernel/apps/calls.c', '../kernel/apps/outbox.c', '../kernel/apps/state.c', '../kernel/storage.c',
   '../kernel/bridge.c', '../kernel/withdrawal_message.c', '../kernel/withdrawals.c', '../kernel/work.c',
   '../kernel/blake2b.c', '../kernel/results.c', '../host/durable.c', '../host/durable_node.c',
-  '../../common/crypto/sodium.c', common_format_sources,
+  '../../common/crypto/sodium.c', common_format_sources, c_args: '-DAPPLICATION_TESTING',
   include_directories: root, dependencies: [sodium, rhash_source], override_options: 'b_sanitize=none',
   install: true, install_dir: sdk_directory / 'rollup-kernel/application')

@@ -51,6 +51,13 @@ struct dsn_table {
     /* For bindings of other languages: variables have the stored form. It has no padding, numbers are big-endian, and an i64 has its
      * top bit inverted. */
     bool is_packed;
+
+    /* The name under which an earlier kernel kept these rows with state_put, or NULL. Its keys and values must have the stored form,
+     * as those of state_put_u64 and state_put_amount do. Such a value is the row until table_put or table_delete removes it.
+     *
+     * Nothing can list the old values, so seeks, ranges and table_count fail while any remains. table_get fails for one of the wrong
+     * size. state_put and state_append fail for this name, and state_get sees only what has not moved. */
+    const char *moved_from;
 };
 
 /* For `application.tables`: at most 32. */

@@ -49,6 +49,7 @@ pub struct Declaration {
     key: *const u8,
     value: *const u8,
     is_packed: bool,
+    moved_from: *const u8,
 }
 
 // The pointers are to constants.
@@ -61,15 +62,19 @@ pub struct Table<K, V> {
 }
 
 /// Declares tables. A name has 1 to 24 letters, digits, `_` and `-`. The application's macro must list each table.
+///
+/// With `= "balance", moved_from = "balance";` the values that an earlier kernel wrote under that name with
+/// [`state::put`](crate::state::put) are the table's rows, and each moves when it is first written. Until all have moved,
+/// `count` and the iterators fail. `state::put` fails for that name.
 #[macro_export]
 macro_rules! tables {
-    ($($(#[$meta:meta])* $vis:vis static $table:ident : Table<$key:ty, $value:ty> = $name:literal;)+) => {$(
+    ($($(#[$meta:meta])* $vis:vis static $table:ident : Table<$key:ty, $value:ty> = $name:literal $(, moved_from = $old:literal)?;)+) => {$(
         $(#[$meta])*
         $vis static $table: $crate::table::Table<$key, $value> = $crate::table::Table::new(
             concat!($name, "\0").as_bytes(),
             $crate::tables!(@fields $key, "key"),
             $crate::tables!(@fields $value, "value"),
-        );
+        )$(.moved_from(concat!($old, "\0").as_bytes()))?;
     )+};
     (@fields $type:ty, $lone:literal) => {{
         const DSN_FIELDS: &[$crate::table::Field] = <$type as $crate::table::Record>::FIELDS;
@@ -94,8 +99,16 @@ impl<K: Record, V: Record> Table<K, V> {
         assert!(name[name.len() - 1] == 0 && key[key.len() - 1] == 0 && value[value.len() - 1] == 0);
         assert!(K::BYTES > 0 && K::BYTES <= KEY_BYTES_MAX, "the key of a table has 1 to 64 bytes");
         assert!(V::BYTES <= VALUE_BYTES_MAX, "the value of a table has at most 160 bytes");
-        let declaration = Declaration { name: name.as_ptr(), key: key.as_ptr(), value: value.as_ptr(), is_packed: true };
-        Table { declaration, types: PhantomData }
+        let (name, key, value) = (name.as_ptr(), key.as_ptr(), value.as_ptr());
+        Table { declaration: Declaration { name, key, value, is_packed: true, moved_from: core::ptr::null() }, types: PhantomData }
+    }
+
+    /// The name is a C string.
+    #[doc(hidden)]
+    pub const fn moved_from(mut self, name: &'static [u8]) -> Self {
+        assert!(name[name.len() - 1] == 0);
+        self.declaration.moved_from = name.as_ptr();
+        self
     }
 
     #[doc(hidden)]

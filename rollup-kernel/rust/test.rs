@@ -20,6 +20,7 @@ struct Amount([u8; 16]);
 extern "C" {
     static mut test_preblock: crate::Preblock;
     fn test_begin(parameters: Passed);
+    fn test_put_earlier(name: *const u8, key: *const u8, key_len: usize, value: *const u8, len: usize);
     fn test_apply(transaction: *const u8, len: usize) -> bool;
     fn test_end_block() -> bool;
     fn test_pass_time(ms: u64) -> u32;
@@ -40,6 +41,13 @@ extern "C" {
 #[doc(alias = "test_begin")]
 pub fn begin(parameters: &[u8]) {
     unsafe { test_begin(pass(&Bytes::of(parameters))) }
+}
+
+/// Writes a value as `state::put` of an earlier kernel did, for a table with `moved_from`.
+#[doc(alias = "test_put_earlier")]
+pub fn put_earlier(name: &str, key: &[u8], value: &[u8]) {
+    let name = CString::new(name).expect("a name has no zero byte");
+    unsafe { test_put_earlier(name.as_ptr().cast(), key.as_ptr(), key.len(), value.as_ptr(), value.len()) }
 }
 
 /// False when the application panicked, and so did nothing.

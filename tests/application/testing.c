@@ -201,6 +201,26 @@ void test_begin(struct bytes given)
     tables_publish();
 }
 
+void test_put_earlier(const char *name,
+                      const void *key,
+                      size_t key_len,
+                      const void *value,
+                      size_t len)
+{
+    char digits[1 + 2 * STATE_KEY_BYTES_MAX + 1] = "/";
+    struct path path;
+
+    CHECK(key_len > 0 && key_len <= STATE_KEY_BYTES_MAX);
+    hex_encode(digits + 1, key, key_len);
+    path_set(&path, "/stage/app/");
+    path_add(&path, name);
+    path_add(&path, digits);
+    journal_save();
+    storage_replace(&path, value, (uint32_t)len);
+    storage_copy("/stage", "/state");
+    journal_open();
+}
+
 bool test_apply(const void *transaction, size_t len)
 {
     uint8_t *copy = malloc(len); /* of its own, so that reading behind it is seen */

@@ -23,6 +23,13 @@ extern struct preblock test_preblock;
 /* A new rollup, with nothing in its state. */
 void test_begin(struct bytes parameters);
 
+/* Writes a value as state_put of an earlier kernel did, for a table with `moved_from`. */
+void test_put_earlier(const char *name,
+                      const void *key,
+                      size_t key_len,
+                      const void *value,
+                      size_t len);
+
 /* False when the application trapped or failed, and so did nothing. calls.h has wallet calls and outcomes. */
 bool test_apply(const void *transaction, size_t len);
 

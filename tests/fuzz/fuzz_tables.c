@@ -95,6 +95,7 @@ static void read_list(struct bytes list)
     for (uint32_t i = 0; table_list_at(&schema, list, i) == OK; i++) {
         CHECK(schema.key.bytes > 0 && schema.key.bytes <= TABLE_KEY_BYTES_MAX);
         CHECK(schema.value.bytes <= TABLE_VALUE_BYTES_MAX);
+        CHECK(schema.moved_from.len <= TABLE_NAME_BYTES_MAX);
         CHECK(table_list_find(&found, list, schema.name) == OK);
     }
 }

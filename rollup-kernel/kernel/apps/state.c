@@ -3,6 +3,7 @@
 #include "rollup-kernel/kernel/byte_order.h"
 #include "rollup-kernel/kernel/runtime/journal.h"
 #include "rollup-kernel/kernel/storage.h"
+#include "rollup-kernel/kernel/tables/requests.h"
 
 #define STATE_ROOT "/stage/app/"
 _Static_assert(sizeof STATE_ROOT + STATE_NAME_BYTES_MAX + 2 * STATE_KEY_BYTES_MAX <= PATH_BYTES_MAX,
@@ -19,6 +20,17 @@ static void state_path(struct path *ret_path, const char *name, struct bytes key
     digits[0] = '/';
     hex_encode(digits + 1, key.data, key.len);
     path_add(ret_path, digits);
+}
+
+/* A row would hide the value. The plain kernel has no tables. */
+static void require_not_moved(const struct path *path)
+{
+#if defined(APPLICATION_SANDBOX) || defined(APPLICATION_TESTING)
+    dsn_require(!dsn_tables_have_taken(path),
+                "a table has this name as its moved_from: write with table_put");
+#else
+    (void)path;
+#endif
 }
 
 uint32_t state_size(const char *name, struct bytes key)
@@ -55,6 +67,7 @@ void state_put(const char *name, struct bytes key, const void *value, uint32_t l
     struct path path;
 
     state_path(&path, name, key);
+    require_not_moved(&path);
 #ifdef APPLICATION_SANDBOX
     if (dsn_journal_write(&path, value, len)) return;
 #endif
@@ -67,6 +80,7 @@ void state_append(const char *name, struct bytes key, const void *value, uint32_
     struct path path;
 
     state_path(&path, name, key);
+    require_not_moved(&path);
     storage_write_at(&path, storage_size(&path), value, len);
 }
 

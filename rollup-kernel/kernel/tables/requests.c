@@ -1,7 +1,7 @@
 #include "rollup-kernel/kernel/tables/requests.h"
 
 #include "rollup-kernel/kernel/runtime/sandbox.h"
-#include "rollup-kernel/kernel/tables/tables.h"
+#include "rollup-kernel/kernel/tables/moved.h"
 
 /* About the instructions in a table of millions of rows. A new or deleted row can make the kernel build a branch anew. */
 #define STEPS_OF_REQUEST 5000u
@@ -132,17 +132,26 @@ static bool find(struct bytes *ret_value, const struct work *work)
     return status == OK;
 }
 
-static bool get(const struct work *work)
+static const char *get(const struct work *work)
 {
-    const struct table_request *request = work->request;
+    struct table_request *request = work->request;
+    uint8_t old[TABLE_VALUE_BYTES_MAX + 1];
     struct bytes value;
 
-    if (find(&value, work)) {
-        unpack(request->ret_value, value.data, work->table, &work->table->schema.value);
-        return true;
+    request->answer = find(&value, work);
+    if (!request->answer) {
+        const enum moved_value moved = moved_get(old, work->table, work->key);
+
+        if (moved == MOVED_WRONG_SIZE)
+            return "the value under moved_from does not have the size of the declared fields";
+        request->answer = moved == MOVED_FOUND;
+        value.data = old;
     }
-    if (request->ret_value != NULL) memset(request->ret_value, 0, request->value_size);
-    return false;
+    if (request->answer)
+        unpack(request->ret_value, value.data, work->table, &work->table->schema.value);
+    else if (request->ret_value != NULL)
+        memset(request->ret_value, 0, request->value_size);
+    return NULL;
 }
 
 static const char *put(struct work *work)
@@ -154,6 +163,7 @@ static const char *put(struct work *work)
     pack(value, work->request->value, work->table, &work->table->schema.value);
     const bool existed = tables_put_row(&work->reader, work->key, value);
     sandbox_spend(existed ? STEPS_OF_WRITE : STEPS_OF_RESIZE);
+    if (!existed) (void)moved_delete(work->table, work->key);
     return NULL;
 }
 
@@ -162,7 +172,7 @@ static bool remove_row(struct work *work)
     const bool existed = tables_delete_row(&work->reader, work->key);
 
     sandbox_spend(existed ? STEPS_OF_RESIZE : STEPS_OF_WRITE);
-    return existed;
+    return moved_delete(work->table, work->key) || existed;
 }
 
 static bool seek(struct work *work)
@@ -198,6 +208,8 @@ const char *dsn_tables_request(struct table_request *request)
 
     const char *problem = tables_read(&work.reader, work.table);
     if (problem != NULL) return problem;
+    if ((request->kind == TABLE_SEEK || request->kind == TABLE_COUNT) && moved_has_any(work.table))
+        return "it has no order or count while values remain under moved_from";
     request->answer = work.reader.head.rows;
     if (request->kind == TABLE_COUNT) return NULL;
     problem = check_variables(request, work.table);
@@ -206,9 +218,12 @@ const char *dsn_tables_request(struct table_request *request)
     sandbox_spend(STEPS_OF_SEARCH);
     if (has_key(request)) pack(work.key, request->key, work.table, &work.table->schema.key);
     if (request->kind == TABLE_PUT) return put(&work);
-    if (request->kind == TABLE_GET)
-        request->answer = get(&work);
-    else
-        request->answer = request->kind == TABLE_DELETE ? remove_row(&work) : seek(&work);
+    if (request->kind == TABLE_GET) return get(&work);
+    request->answer = request->kind == TABLE_DELETE ? remove_row(&work) : seek(&work);
     return NULL;
+}
+
+bool dsn_tables_have_taken(const struct path *path)
+{
+    return moved_is_old_path(path);
 }

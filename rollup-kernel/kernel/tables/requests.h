@@ -5,6 +5,7 @@
 
 #include "rollup-kernel/application/tables.h"
 #include "rollup-kernel/kernel/runtime/boundary.h"
+#include "rollup-kernel/kernel/storage.h"
 
 enum table_request_kind { TABLE_GET, TABLE_PUT, TABLE_DELETE, TABLE_SEEK, TABLE_COUNT };
 
@@ -28,5 +29,8 @@ struct table_request {
 
 /* NULL, or why the callback must fail. */
 SANDBOX_BOUNDARY(table) const char *dsn_tables_request(struct table_request *request);
+
+/* True if this path of the application's state is under a table's `moved_from`. */
+SANDBOX_BOUNDARY(taken) bool dsn_tables_have_taken(const struct path *path);
 
 #endif

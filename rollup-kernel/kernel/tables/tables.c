@@ -41,6 +41,11 @@ struct known_table *tables_find(const char *name)
     return NULL;
 }
 
+const struct known_table *tables_at(uint32_t index)
+{
+    return index < known_count ? &known[index] : NULL;
+}
+
 static struct known_table *add(const struct dsn_table *declared)
 {
     const struct bytes name = view_of(declared->name);
@@ -51,11 +56,23 @@ static struct known_table *add(const struct dsn_table *declared)
     table->problem =
         table_schema_parse(&table->schema, name, view_of(declared->key), view_of(declared->value));
     table->declared = *declared;
+    memset(table->moved_from, 0, sizeof table->moved_from);
+    table->had_old_values = false;
     table->tree = (struct tree){.table.index = known_count++,
                                 .key_bytes = (uint8_t)table->schema.key.bytes,
                                 .value_bytes = (uint8_t)table->schema.value.bytes};
     memcpy(table->tree.table.name, name.data, (size_t)u64_min(name.len, TABLE_NAME_BYTES_MAX));
     return table;
+}
+
+static const char *declare_moved_from(struct known_table *table, struct bytes name)
+{
+    if (!table_is_old_name(name)) return "moved_from has 1 to 24 letters, digits, ., _ and -";
+    memcpy(table->moved_from, name.data, name.len);
+    for (struct known_table *other = known; other < table; other++)
+        if (memcmp(other->moved_from, table->moved_from, sizeof table->moved_from) == 0)
+            return other->problem = "two tables have this moved_from";
+    return NULL;
 }
 
 /* A declaration with a name of the kernel's is left out. */
@@ -71,6 +88,8 @@ static void declare(const struct dsn_table *declared)
     table = add(declared);
     if (!table_is_name(table->schema.name))
         table->problem = "a name has 1 to 24 letters, digits, _ and -";
+    if (table->problem == NULL && declared->moved_from != NULL)
+        table->problem = declare_moved_from(table, text_view(declared->moved_from));
 }
 
 static struct known_table *declare_accounts(const struct dsn_table *accounts)
@@ -133,20 +152,20 @@ static void append(struct list *list, const char *text)
     }
 }
 
-void tables_publish(void)
+static void write_list(void)
 {
     struct list list;
     struct path path;
 
-    if (application.tables == NULL && application.accounts == NULL) return;
-    declare_all();
     list.written = list.len = 0;
     path_set(&list.path, "/incoming");
     storage_delete(&list.path);
     append(&list, TABLE_LIST_HEAD);
     for (const struct known_table *table = known; table < known + known_count; table++) {
-        const char *const line[] = {table->declared.name,  "|", table->declared.key, "|",
-                                    table->declared.value, "\n"};
+        const struct dsn_table *declared = &table->declared;
+        const char *const before_old = table->moved_from[0] == '\0' ? "" : "|";
+        const char *const line[] = {declared->name,  "|",        declared->key,     "|",
+                                    declared->value, before_old, table->moved_from, "\n"};
 
         for (size_t i = 0; table->problem == NULL && i < sizeof line / sizeof line[0]; i++)
             append(&list, line[i]);
@@ -156,12 +175,36 @@ void tables_publish(void)
     storage_move("/incoming", &path);
 }
 
+void tables_publish(void)
+{
+    if (application.tables == NULL && application.accounts == NULL) return;
+    declare_all();
+    write_list();
+}
+
+/* A new kernel can take over inside a level. Readers must find its tables before it deletes an old value. */
+static void find_old_values(void)
+{
+    bool has_any = false;
+    struct path path;
+
+    for (struct known_table *table = known; table < known + known_count; table++) {
+        if (table->moved_from[0] == '\0') continue;
+        path_set(&path, TABLE_OLD_ROOT_PATH "/");
+        path_add(&path, table->moved_from);
+        table->had_old_values = storage_has(&path);
+        has_any = has_any || table->had_old_values;
+    }
+    if (has_any) write_list();
+}
+
 /* ---- items ----------------------------------------------------------------------------------- */
 
 void tables_open(void)
 {
     cache_open();
     declare_all();
+    find_old_values();
     is_in_item = has_changes = false;
 }
 

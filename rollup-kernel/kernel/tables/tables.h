@@ -2,13 +2,14 @@
  *
  *   tables.c     declarations, rows and the digest of results    tree.h   changes a table's B+ tree
  *   requests.h   what metered code asks for, and its steps       cache.h  keeps pages in memory, and undoes an item
- *   ids.h        the ids of calls, in their senders' pages
+ *   ids.h        the ids of calls, in their senders' pages       moved.h  rows that state_put has written
  *
  * Steps and the digest depend only on rows, and never on pages or on the cache. The run pays for the work that really happens. */
 #ifndef KERNEL_TABLES_TABLES_H
 #define KERNEL_TABLES_TABLES_H
 
 #include "rollup-kernel/application/tables.h"
+#include "rollup-kernel/kernel/storage.h"
 #include "rollup-kernel/kernel/tables/tree.h"
 
 #define TABLES_UNDECLARED "it is not among the first 32 of application.tables"
@@ -19,6 +20,9 @@ struct known_table {
     struct dsn_table declared;
     struct table_schema schema;
     const char *problem; /* of the declaration; NULL: none */
+
+    char moved_from[TABLE_NAME_BYTES_MAX + 1]; /* empty: none */
+    bool had_old_values;                       /* when the run began */
 };
 
 /* In the first run of a level: writes the application's declarations to TABLE_LIST_PATH. */
@@ -35,7 +39,10 @@ void tables_close(void);
 /* A table of the application or of the kernel. NULL if this run has none of that name. */
 struct known_table *tables_find(const char *name);
 
-/* The same, but a table that only an earlier kernel declared is added, to look at its entries. */
+/* The same by position, from 0. */
+const struct known_table *tables_at(uint32_t index);
+
+/* As tables_find, but a table that only an earlier kernel declared is added, to look at its entries. */
 struct known_table *tables_find_stored(const char *name);
 
 /* The table of application.accounts as `init` left it, or NULL. */

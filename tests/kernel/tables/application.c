@@ -1,6 +1,7 @@
 /* The application of this folder's tests, natively and as a kernel. The actions, also as plain transactions:
  *
- *   run SEED OPERATIONS GROWTH [fail | check | wild]     script.h; its checksum is a debug line
+ *   run SEED OPERATIONS GROWTH [keys] [fail | check | wild]   script.h; its checksum is a debug line
+ *   move                                                 writes each row of the script's tables again
  *   open FIRST COUNT                                     gives accounts a balance; account 0 is the sender
  *   pay ACCOUNT                                          1 mutez, and the fee from the sender's row
  *   close                                                deletes the sender's row
@@ -25,18 +26,22 @@ struct wide_value {
 
 static const struct dsn_table wide = {.name = "wide",
                                       .key = "group: u16, filler: bytes61, member: u8",
-                                      .value = "stamp: u32, filler: bytes156"};
-static const struct dsn_table set = {.name = "set", .key = "number: u32"};
+                                      .value = "stamp: u32, filler: bytes156",
+                                      .moved_from = "old.wide"};
+static const struct dsn_table set = {.name = "set", .key = "number: u32", .moved_from = "old.set"};
 static const struct dsn_table balances = {.name = "balance",
                                           .key = "account: address",
-                                          .value = "balance: tez"};
+                                          .value = "balance: tez",
+                                          .moved_from = "old.balance"};
 static const struct dsn_table charged = {.name = "charged", .key = "key: u8", .value = "sum: u64"};
 static struct dsn_table accounts = {.name = "balance"};
 
 static void init(struct bytes parameters)
 {
     accounts = balances;
-    if (parameters.len > 0) accounts.name = dsn_take(&parameters, "other") ? "other" : ".none";
+    if (parameters.len == 0) return;
+    accounts.name = dsn_take(&parameters, "other") ? "other" : ".none";
+    accounts.moved_from = NULL;
 }
 
 /* ---- the script's store ---- */
@@ -146,10 +151,22 @@ static void run(struct bytes action)
     script.seed = dsn_take_number(&action, 0);
     script.operations = (uint32_t)dsn_take_number(&action, 0);
     script.growth = (uint32_t)dsn_take_number(&action, 0);
+    script.is_by_key = dsn_take(&action, "keys");
     dsn_debug_number("checksum", script_run(&store, script));
     dsn_require(!dsn_take(&action, "fail"), "on purpose");
     CHECK(!dsn_take(&action, "check"));
     if (dsn_take(&action, "wild")) *(volatile uint8_t *)(uintptr_t)dsn_take_number(&action, 0) = 1;
+}
+
+static void move_all(void)
+{
+    for (enum script_table table = 0; table < SCRIPT_TABLES; table++) {
+        for (uint32_t number = 0; number < SCRIPT_ROWS; number++) {
+            const struct script_row row = {number, get(table, number)};
+
+            if (row.stamp != 0) put(table, row);
+        }
+    }
 }
 
 /* ---- payments ---- */
@@ -173,6 +190,8 @@ static void act(struct bytes action, const struct dsn_address *sender)
 {
     if (dsn_take(&action, "run")) {
         run(action);
+    } else if (dsn_take(&action, "move")) {
+        move_all();
     } else if (dsn_take(&action, "open")) {
         const uint64_t first = dsn_take_number(&action, 0);
 

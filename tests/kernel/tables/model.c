@@ -56,8 +56,9 @@ struct scripted model_script(struct rows_model *model, struct script script, enu
 
     changed = *model;
     current = &changed;
-    (void)snprintf(scripted.action, sizeof scripted.action, "run %" PRIu64 " %u %u%s", script.seed,
-                   script.operations, script.growth, endings[end]);
+    (void)snprintf(scripted.action, sizeof scripted.action, "run %" PRIu64 " %u %u%s%s",
+                   script.seed, script.operations, script.growth, script.is_by_key ? " keys" : "",
+                   endings[end]);
     (void)snprintf(scripted.line, sizeof scripted.line, "checksum %" PRIu64,
                    script_run(&store, script));
     if (end == SCRIPT_APPLIED) *model = changed;

@@ -28,6 +28,7 @@ struct script {
     uint64_t seed;
     uint32_t operations;
     uint32_t growth; /* in percent: the share of writes that put a row */
+    bool is_by_key;  /* no seek and no count, as while old values remain */
 };
 
 static inline uint32_t script_random(uint64_t *state, uint32_t bound)
@@ -55,12 +56,15 @@ static inline struct dsn_address script_account(uint64_t number)
 static inline uint64_t script_write(const struct script_store *store,
                                     enum script_table table,
                                     struct script_row row,
-                                    bool is_put)
+                                    bool is_put,
+                                    bool is_by_key)
 {
     if (is_put) {
         store->put(table, row);
         return 0;
     }
+    if (is_by_key) return store->remove(table, row.number);
+
     /* Half of the deletions find a row, so that a table can become empty. */
     if (row.number % 2 == 0) row = store->seek(table, TABLE_AT_LEAST, row.number);
     if (row.stamp == 0) row = store->seek(table, TABLE_LAST, 0);
@@ -82,8 +86,8 @@ static inline uint64_t script_run(const struct script_store *store, struct scrip
         number = is_sequential ? (number + 1) % SCRIPT_ROWS : script_random(&state, SCRIPT_ROWS);
         if (kind < 70) {
             answer = script_write(store, table, (struct script_row){number, stamp},
-                                  script_random(&state, 100) < script.growth);
-        } else if (kind < 78) {
+                                  script_random(&state, 100) < script.growth, script.is_by_key);
+        } else if (kind < 78 || (script.is_by_key && kind < 99)) {
             answer = store->get(table, number);
         } else if (kind < 96) {
             const struct script_row row = store->seek(table, (enum table_seek)(kind % 6), number);

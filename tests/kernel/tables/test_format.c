@@ -170,12 +170,92 @@ static void a_mistake_fails_the_callback_with_its_reason(void **state)
                    "table \"orders\": it is not among the first 32 of application.tables");
     expect_failure(get_into_small_value, "the value's variable does not have the size");
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
-        changing = (struct dsn_table){cases[i][0], cases[i][1], cases[i][2], false};
+        changing =
+            (struct dsn_table){.name = cases[i][0], .key = cases[i][1], .value = cases[i][2]};
         expect_failure(put_changing, cases[i][3]);
     }
     changing = (struct dsn_table){.name = "changing", .key = " renamed : u32 "};
     assert_true(test_apply("x", 1));
     assert_int_equal(table_count(&changing), 1);
+}
+
+/* ---- rows that move -------------------------------------------------------------------------- */
+
+static void get_changing(void)
+{
+    uint16_t value;
+
+    CHECK(table_get(&changing, &(uint8_t){1}, &value) && value == 0x0203);
+}
+
+static void replace_changing(void)
+{
+    table_put(&changing, &(uint8_t){1}, &(uint16_t){0x0203});
+}
+
+static void count_changing(void)
+{
+    CHECK(table_count(&changing) == 1);
+}
+
+static void seek_changing(void)
+{
+    CHECK(table_first(&changing, &(uint8_t){0}, NULL));
+}
+
+static void put_old_value(void)
+{
+    state_put("old", KEY((uint8_t){2}), "ab", 2);
+}
+
+static void append_old_value(void)
+{
+    state_append("old/02", NO_KEY, "ab", 2);
+}
+
+static void put_other_value(void)
+{
+    state_put("older", NO_KEY, "ab", 2);
+}
+
+static void expect_success(void (*callback)(void))
+{
+    action = callback;
+    if (!test_apply("x", 1)) fail_msg("%s", test_reason());
+}
+
+static void an_old_value_is_the_row_until_it_is_written(void **state)
+{
+    struct table_schema schema;
+    struct bytes list;
+
+    (void)state;
+    begin_with_orders();
+    changing = (struct dsn_table){"changing", "a: u8", "b: u16", .moved_from = "old"};
+    for (size_t len = 0; len <= 3; len++) {
+        test_put_earlier("old", "\1", 1, "\2\3\4", len);
+        len == 2
+            ? expect_success(get_changing)
+            : expect_failure(get_changing, "the value under moved_from does not have the size");
+    }
+    assert_true(durable_value(&list, test_storage(), durable_path(TABLE_LIST_PATH)));
+    assert_int_equal(table_list_find(&schema, list, text_view("changing")), OK);
+    assert_int_equal(schema.moved_from.len, 3);
+    assert_memory_equal(schema.moved_from.data, "old", 3);
+    expect_failure(count_changing, "no order or count while values remain");
+    expect_failure(seek_changing, "no order or count while values remain");
+
+    expect_success(replace_changing);
+    assert_false(storage_has_at("/state/app/old"));
+    expect_success(get_changing);
+    expect_success(count_changing);
+    expect_success(seek_changing);
+
+    expect_failure(put_old_value, "write with table_put");
+    expect_failure(append_old_value, "write with table_put");
+    expect_success(put_other_value);
+    changing.moved_from = "a/b";
+    expect_failure(get_changing, "moved_from has 1 to 24");
 }
 
 /* ---- the stored bytes ------------------------------------------------------------------------ */
@@ -221,6 +301,8 @@ static void a_reader_refuses_other_versions(void **state)
                      ERR_VERSION);
     assert_int_equal(table_list_at(&schema, text_view("dsn-tables 2\n"), 0), ERR_VERSION);
     assert_int_equal(table_list_at(&schema, text_view(TABLE_LIST_HEAD "a|b|\n"), 0), ERR_CORRUPT);
+    assert_int_equal(table_list_at(&schema, text_view(TABLE_LIST_HEAD "a|b:u8||c/d\n"), 0),
+                     ERR_CORRUPT);
     assert_int_equal(table_list_at(&schema, NO_KEY, 0), ERR_MISSING);
 }
 
@@ -283,6 +365,7 @@ int main(int argc, char **argv)
         cmocka_unit_test(the_stored_tables_match_the_golden_file),
         cmocka_unit_test(rows_are_structs_in_the_order_of_their_fields),
         cmocka_unit_test(a_mistake_fails_the_callback_with_its_reason),
+        cmocka_unit_test(an_old_value_is_the_row_until_it_is_written),
         cmocka_unit_test(a_reader_refuses_other_versions),
         cmocka_unit_test(a_list_has_a_limit),
         cmocka_unit_test(a_reader_survives_damaged_pages),

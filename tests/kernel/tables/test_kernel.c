@@ -46,7 +46,7 @@ static void run_preblock(struct rows_model *model, uint64_t *random, uint32_t in
         const uint64_t end = unit_random_below(random, 12);
         const struct script script = {unit_random(random) % 1000000000,
                                       (uint32_t)unit_random_below(random, i % 4 == 0 ? 400 : 20),
-                                      index < PREBLOCKS * 2 / 5 ? 95 : 0};
+                                      index < PREBLOCKS * 2 / 5 ? 95 : 0, false};
 
         scripts[i] = model_script(model, script,
                                   end <= SCRIPT_TRAPS ? (enum script_end)end : SCRIPT_APPLIED);

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "common/tables/tables.h"
+#include "rollup-kernel/host/durable_table.h"
 #include "rollup-kernel/kernel/storage.h"
 #include "tests/kernel/tables/model.h"
 #include "tests/kernel/tables/native.h"
@@ -32,6 +33,37 @@ static struct table_shape shape_of(const char *name)
 
 #define ITEMS 600u
 
+/* Old values remain until the last of these items moves them. */
+#define MOVING_ITEMS 40u
+
+/* Fills the tables, and then turns their rows into old values. */
+static void begin_with_old_values(struct rows_model *model, uint64_t seed)
+{
+    static const char *const names[][2] = {
+        {"wide", "old.wide"}, {"set", "old.set"}, {"balance", "old.balance"}};
+    const struct scripted scripted =
+        model_script(model, (struct script){seed, 3000, 100, true}, SCRIPT_APPLIED);
+
+    native_begin();
+    model_check_outcome(&scripted, native_apply(scripted.action));
+    native_next_step();
+    struct durable *filled = durable_snapshot(test_storage());
+    native_begin();
+    for (enum script_table i = 0; i < SCRIPT_TABLES; i++) {
+        struct durable_table table = {filled, names[i][0]};
+        struct table_search search = {0};
+        struct table_reader reader;
+        struct table_row row;
+
+        assert_int_equal(table_reader_open(&reader, durable_table_source(&table)), OK);
+        for (; table_reader_seek(&row, &reader, search) == OK; search.key = row.key)
+            test_put_earlier(names[i][1], row.key, reader.head.key_bytes, row.value.data,
+                             row.value.len);
+    }
+    durable_close(filled);
+    native_abandon_step();
+}
+
 /* The tables grow and become empty twice. A few senders without rows leave whole leaves of ids among the accounts. */
 static void run_item(struct rows_model *model, uint64_t seed, uint32_t item)
 {
@@ -39,7 +71,10 @@ static void run_item(struct rows_model *model, uint64_t seed, uint32_t item)
     const bool is_growing = item % (ITEMS / 2) < ITEMS / 6;
     const struct script script = {unit_random(&random) % 1000000000,
                                   (uint32_t)unit_random_below(&random, item % 8 == 0 ? 700 : 20),
-                                  is_growing ? 90 : 0};
+                                  item < MOVING_ITEMS ? 60
+                                  : is_growing        ? 90
+                                                      : 0,
+                                  item < MOVING_ITEMS};
     const uint64_t end = unit_random_below(&random, 8);
     const struct scripted scripted =
         model_script(model, script, end <= SCRIPT_CHECKS ? (enum script_end)end : SCRIPT_APPLIED);
@@ -50,6 +85,7 @@ static void run_item(struct rows_model *model, uint64_t seed, uint32_t item)
                                  : native_call((struct native_call){scripted.action,
                                                                     script_account(1 + item % 3),
                                                                     item, now() + 200, false}));
+    if (item + 1 == MOVING_ITEMS) assert_int_equal(native_apply("move")->status, OUTCOME_APPLIED);
 }
 
 /* `schedule` decides where steps and runs end, and which steps are lost and repeated. Returns the hash of the state. */
@@ -60,8 +96,8 @@ static struct digest run_history(uint64_t seed, uint64_t schedule)
     struct digest hash;
 
     memset(&model, 0, sizeof model);
+    begin_with_old_values(&model, seed);
     committed = model;
-    native_begin();
     for (uint32_t item = 0; item < ITEMS;) {
         run_item(&model, seed, item++);
         const uint64_t choice = item % 50 == 0 ? 0 : unit_random_below(&schedule, 24);
