@@ -36,6 +36,8 @@ struct frame {
     uint8_t *bytes;
     uint16_t len;
     uint16_t stored_len;
+    uint16_t changed_from; /* of a dirty page: other bytes are as in storage */
+    uint16_t changed_end;
     bool is_dirty;
     uint8_t logged; /* its position in the log plus one; 0: the item has not changed it */
 };
@@ -126,7 +128,10 @@ static void write_page(struct frame *frame, struct bytes page)
     const struct table_location location = locate(&path, frame);
 
     if (page.len < frame->stored_len) storage_delete(&path); /* a branch: writing never shortens */
-    storage_write_at(&path, location.offset, page.data, (uint32_t)page.len);
+    const bool is_patch = frame->place.part == TABLE_LEAF && frame->stored_len > 0;
+    const uint32_t from = is_patch ? frame->changed_from : 0;
+    const uint32_t end = is_patch ? frame->changed_end : (uint32_t)page.len;
+    storage_write_at(&path, location.offset + from, page.data + from, end - from);
     frame->stored_len = (uint16_t)page.len;
 }
 
@@ -294,15 +299,44 @@ static void add_to_log(struct frame *frame)
     frame->logged = (uint8_t)item.count;
 }
 
-uint8_t *cache_edit(const struct cache_table *table, struct table_place place, uint32_t len)
+/* Before the bytes from `from` to before `end` change. */
+static void begin_edit(struct frame *frame, size_t from, size_t end)
+{
+    CHECK(end <= pools[frame->place.part].frame_bytes);
+    if (item.is_open && !item.is_spilled && frame->logged == 0) add_to_log(frame);
+    if (frame->is_dirty) {
+        from = (size_t)u64_min(from, frame->changed_from);
+        end = (size_t)u64_max(end, frame->changed_end);
+    } else {
+        dirty[dirty_count++] = frame;
+    }
+    frame->is_dirty = true;
+    frame->changed_from = (uint16_t)from;
+    frame->changed_end = (uint16_t)end;
+}
+
+void cache_write(const struct cache_table *table, struct table_place place, struct bytes page)
 {
     bool is_new;
     struct frame *frame = find(&is_new, table, place);
+    const size_t len = place.part == TABLE_LEAF ? TABLE_LEAF_BYTES : page.len;
+    size_t end = len;
 
-    CHECK(len <= pools[place.part].frame_bytes);
-    if (item.is_open && !item.is_spilled && frame->logged == 0) add_to_log(frame);
-    if (!frame->is_dirty) dirty[dirty_count++] = frame;
-    frame->is_dirty = true;
+    while (frame->len > 0 && end > page.len && frame->bytes[end - 1] == 0)
+        end--;
+    CHECK(page.len <= end);
+    begin_edit(frame, 0, end);
+    memcpy(frame->bytes, page.data, page.len);
+    memset(frame->bytes + page.len, 0, end - page.len);
     frame->len = (uint16_t)len;
-    return frame->bytes;
+}
+
+void cache_patch(const struct cache_table *table, uint32_t leaf, uint32_t offset, struct bytes data)
+{
+    bool is_new;
+    struct frame *frame = find(&is_new, table, (struct table_place){TABLE_LEAF, leaf});
+
+    CHECK(frame->len == TABLE_LEAF_BYTES);
+    begin_edit(frame, offset, offset + data.len);
+    memcpy(frame->bytes + offset, data.data, data.len);
 }

@@ -1,6 +1,7 @@
 /* Keeps the pages of tables in memory during a run, and makes one item's changes to them undoable.
  *
- * A changed page is written once, when its step is committed. For each page that an item changes, a log keeps the bytes from before.
+ * A changed page is written once, when its step is committed. Of a leaf, only the changed bytes are
+ * written, because Octez copies them one by one. For each page that an item changes, a log keeps the bytes from before.
  * If that log or the cache is full, the item *spills*: the cache writes what earlier items changed, copies /stage/tables to
  * /undo-tables, and may then write any page. Undoing moves that copy back.
  *
@@ -28,9 +29,15 @@ void cache_make_room(void);
 
 struct bytes cache_read(const struct cache_table *table, struct table_place place);
 
-/* The bytes of a page that this operation has read, or of a new one. The caller changes them, and the page then has `len`. New leaves
- * must come in the order of their numbers, because a value cannot have holes. */
-uint8_t *cache_edit(const struct cache_table *table, struct table_place place, uint32_t len);
+/* Replaces a page that this operation has read, or adds a new one. A leaf is padded with zeros. New leaves must come in the order of
+ * their numbers, because a value cannot have holes. */
+void cache_write(const struct cache_table *table, struct table_place place, struct bytes page);
+
+/* Replaces some bytes of a leaf that this operation has read. */
+void cache_patch(const struct cache_table *table,
+                 uint32_t leaf,
+                 uint32_t offset,
+                 struct bytes data);
 
 /* As those of runtime/journal.h. cache_undo must come after the journal has restored /stage. */
 void cache_begin(void);

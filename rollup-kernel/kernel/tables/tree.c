@@ -84,12 +84,7 @@ static void write_page(const struct table_reader *reader,
                        struct table_place place,
                        struct bytes page)
 {
-    const uint32_t len = place.part == TABLE_LEAF ? TABLE_LEAF_BYTES : (uint32_t)page.len;
-    uint8_t *bytes = cache_edit(table_of(reader), place, len);
-
-    CHECK(page.len <= len);
-    memcpy(bytes, page.data, page.len);
-    memset(bytes + page.len, 0, len - page.len);
+    cache_write(table_of(reader), place, page);
 }
 
 static void write_head(const struct table_reader *reader)
@@ -444,9 +439,7 @@ bool tree_put(struct table_reader *reader, struct bytes key, struct bytes value)
 
     if (old.data != NULL && old.len == value.len) {
         if (old.len == 0 || memcmp(old.data, value.data, old.len) == 0) return true;
-        uint8_t *bytes = cache_edit(
-            table_of(reader), (struct table_place){TABLE_LEAF, leaf->number}, TABLE_LEAF_BYTES);
-        memcpy(bytes + (old.data - leaf->page.data), value.data, value.len);
+        cache_patch(table_of(reader), leaf->number, (uint32_t)(old.data - leaf->page.data), value);
         return true;
     }
     const bool is_row = key.len == reader->head.key_bytes;

@@ -54,6 +54,7 @@ int32_t counted_store_write(const char *path,
                             uint32_t data_len)
 {
     ++*counter(native_counts.writes, path, len);
+    native_counts.bytes_written += data_len;
     return real_store_write(path, len, offset, data, data_len);
 }
 

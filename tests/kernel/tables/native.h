@@ -12,6 +12,7 @@ struct native_counts {
     uint64_t reads[3]; /* by enum table_part */
     uint64_t writes[3];
     uint64_t bytes_read;
+    uint64_t bytes_written;
     uint64_t others; /* all host calls outside the tables' values */
 };
 

@@ -60,15 +60,16 @@ static void a_transfer_uses_two_leaves(void **state)
     print_message(
         "%u accounts, %u ids, %u leaves, %u branches, height %u\n"
         "for each transfer: leaves %.3f read, %.3f written; branches %.3f read, %.3f written; "
-        "heads %.3f; other calls %.3f; %.0f bytes read\n",
+        "heads %.3f; other calls %.3f; %.0f bytes read, %.0f written\n",
         accounts, shape.ids, shape.leaves, shape.branches, shape.height,
         each(counts->reads[TABLE_LEAF]), each(counts->writes[TABLE_LEAF]),
         each(counts->reads[TABLE_BRANCH]), each(counts->writes[TABLE_BRANCH]),
         each(counts->reads[TABLE_HEAD] + counts->writes[TABLE_HEAD]), each(counts->others),
-        each(counts->bytes_read));
+        each(counts->bytes_read), each(counts->bytes_written));
 
     assert_true(each(counts->reads[TABLE_LEAF]) < 2.05);
     assert_true(each(counts->writes[TABLE_LEAF]) < 2.15);
+    assert_true(each(counts->bytes_written) < 600);
     assert_true(counts->reads[TABLE_BRANCH] <=
                 (uint64_t)shape.branches * (transfers / RUN_TRANSFERS + 1));
     assert_true(shape.branches <= 4 + accounts / 2000);
