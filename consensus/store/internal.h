@@ -79,6 +79,7 @@ struct storage {
     uint64_t swept_index;            /* and the first pre-block that may list that round */
     uint32_t sweep_slices;           /* done for the first of `retains` */
     uint32_t first_segment_row;      /* the lowest number that may have a row; 0: none has */
+    bool owes_nothing;               /* a request has said so */
     bool retain_done;                /* the first of `retains` is, once retain_batch is committed */
     struct storage_news *news_first; /* not posted yet, the oldest first */
     struct storage_news *news_last;

@@ -287,10 +287,11 @@ static round_t needed_round(struct storage *storage)
 {
     round_t newest;
     const round_t oldest = checkpoint_round(storage, &newest);
+    const round_t owed =
+        storage->owes_nothing ? UINT64_MAX : store_number(storage->store, META_OWED);
 
     /* A node that was away has missed checkpoints. Its older one is then of no use to a peer. */
-    return u64_min(u64_max(oldest, u64_minus(newest, CHECKPOINT_INTERVAL)),
-                   store_number(storage->store, META_OWED));
+    return u64_min(u64_max(oldest, u64_minus(newest, CHECKPOINT_INTERVAL)), owed);
 }
 
 /* Moves past the chain's oldest pre-block, which is `record`. `next` follows it; NULL: none does. An idle chain must not
@@ -361,6 +362,7 @@ void storage_retain_slice(struct storage *storage)
     const struct stored_chain *chain = chain_of(storage, request->index);
     const uint64_t before = chain->oldest;
 
+    storage->owes_nothing |= request->owes_nothing;
     storage->newest_round = u64_max(storage->newest_round, store_number(storage->store, META_CUT));
     storage->now.prunable_round =
         u64_min(needed_round(storage), u64_minus(storage->newest_round, RETAIN_ROUNDS_MIN));

@@ -146,11 +146,12 @@ bool storage_submit_retain(struct storage_client *client, uint64_t index)
     return false;
 }
 
-bool storage_submit_sweep(struct storage_client *client, uint64_t rounds)
+bool storage_submit_sweep(struct storage_client *client, uint64_t rounds, bool owes_nothing)
 {
     struct storage_request *request = storage_request_new(STORAGE_RETAIN);
 
     request->rounds = rounds;
+    request->owes_nothing = owes_nothing;
     if (storage_submit(client, request)) return true;
     storage_request_free(request);
     return false;

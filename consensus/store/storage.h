@@ -161,6 +161,7 @@ struct storage_request {
     uint64_t index; /* EXPORT, RETAIN: tagged; RETAIN out: the oldest kept, 0 when there is none */
     uint64_t
         rounds; /* RETAIN: of earlier rounds than so many, keep only the DAG certificates that pre-blocks list; 0: all */
+    bool owes_nothing; /* RETAIN: from now on, the row `owed` keeps nothing */
     bool certified; /* EXPORT: include the pre-block certificate when it is stored; out: it is in */
     bool
         lacks_batch; /* EXPORT, ERR_MISSING: `record` has the digest of a batch that is gone or rotten */
@@ -210,7 +211,7 @@ bool storage_submit_export(struct storage_client *client,
 bool storage_submit_retain(struct storage_client *client, uint64_t index);
 
 /* A RETAIN that prunes no pre-block. It deletes a bounded part of what `rounds` allows, so repeat it. */
-bool storage_submit_sweep(struct storage_client *client, uint64_t rounds);
+bool storage_submit_sweep(struct storage_client *client, uint64_t rounds, bool owes_nothing);
 
 /* ---- looking in ------------------------------------------------------------------------------ */
 

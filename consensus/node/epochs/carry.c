@@ -25,6 +25,11 @@ void carry_open(struct epoch *epoch)
         epoch->number < marks->next && !marks_is_open(marks, epoch->number);
 }
 
+bool carry_is_over(const struct epoch *epoch)
+{
+    return epoch->carry.progress.is_done && !marks_is_open(&epoch->list->marks, epoch->number);
+}
+
 void carry_close(struct epoch *epoch)
 {
     free(epoch->carry.outcome);

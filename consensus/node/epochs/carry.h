@@ -33,6 +33,9 @@ enum status carry_completed(struct epoch *epoch, struct storage_request *request
 /* True when the epoch that takes this one's batches runs. */
 bool carry_has_successor(const struct epoch *epoch);
 
+/* True when carrying has ended, and no later start will resume it. */
+bool carry_is_over(const struct epoch *epoch);
+
 /* What is not carried yet never will be. Clients that still wait for a batch of this epoch are told. */
 void carry_give_up(struct epoch *epoch);
 

@@ -127,6 +127,18 @@ static uint64_t whole_rounds(const struct epoch *epoch, const struct storage_sta
     return options->retain_preblocks == 0 ? by_bytes : u64_min(by_bytes, by_count);
 }
 
+/* The core raises `owed` only at a checkpoint, and an ended epoch makes none. Once its last pre-blocks are durable, it executes
+ * no further batch, so only carry-over still needs unexecuted ones. */
+static bool owes_nothing(const struct epoch *epoch, const struct storage_stats *stats)
+{
+    for (namespace_t ns = 0; ns <= epoch->file.last_namespace; ns++) {
+        const uint64_t last = epoch->preblocks[ns].last;
+
+        if (last == 0 || stats->chains[ns].newest < last) return false;
+    }
+    return carry_is_over(epoch);
+}
+
 static void prune_store(struct epoch *epoch,
                         const struct past_view *past,
                         const struct chain_marks *marks)
@@ -147,7 +159,8 @@ static void prune_store(struct epoch *epoch,
         if (epoch_is_whole(epoch) || uncopied > first)
             epoch_forget_below(epoch, u64_min(uncopied, chain->made + 1));
     }
-    (void)storage_submit_sweep(epoch->client, 1 + whole_rounds(epoch, &stats));
+    (void)storage_submit_sweep(epoch->client, 1 + whole_rounds(epoch, &stats),
+                               owes_nothing(epoch, &stats));
 }
 
 bool retention_has_limit(const struct node_options *options)

@@ -475,7 +475,7 @@ static bool has_certificate(struct fixture *fixture, round_t round, authority_t 
 
 static void sweep(struct fixture *fixture, uint64_t rounds)
 {
-    assert_true(storage_submit_sweep(fixture->client, rounds));
+    assert_true(storage_submit_sweep(fixture->client, rounds, false));
     assert_int_equal(fixture_take_status(fixture->client), OK);
 }
 
