@@ -3,6 +3,7 @@
  * start needs. */
 #include <signal.h>
 
+#include "tests/system/world/checkers/checkers.h"
 #include "tests/system/world/machines.h"
 #include "tests/system/world/steps.h"
 
@@ -191,7 +192,9 @@ void fault_full_disk(const struct step *step)
     allow_failure(machine, step_value(step, "for_ms") * SIM_MS);
     sim_disk_resize(machine->host,
                     sim_disk_used(machine->host, "/") + step_value(step, "free_kib") * KIB);
+    checkers_on_status(machine);
     last(step);
+    checkers_on_status(machine);
     sim_disk_resize(machine->host, sim_disk_used(machine->host, "/") + world.settings.disk_bytes);
 }
 

@@ -21,7 +21,7 @@ struct checker {
     /* A node has answered /metrics. */
     void (*on_metrics)(const struct machine *machine, const char *metrics);
     void (*on_exit)(const struct machine *machine, const struct service *service);
-    /* Twice a second, and always before the machine's `status`, `follows` or `retention` changes. */
+    /* Twice a second, and always before the machine's `status`, `follows`, `retention` or full disk changes. */
     void (*on_status)(const struct machine *machine);
     /* The faults have ended and the traffic has stopped, but rollups may still be halted. */
     void (*at_pause)(void);

@@ -13,6 +13,8 @@ struct holding {
     uint32_t wipes;
     struct ranges served;
     uint64_t first_kept; /* only rises, because what was pruned stays pruned under later flags */
+    bool
+        may_lack_beginning; /* then the rest is of no use to a rollup to come, even if the disk has room again */
 };
 
 struct refusal {
@@ -60,6 +62,7 @@ uint64_t retention_first_kept(const struct machine *machine, namespace_t ns)
 {
     const struct retention *retention = &machine->retention;
     const struct rollup *rollup = &world.namespaces[ns].rollup;
+    struct holding *holding = holding_of(machine, ns);
     const bool may_follow = rollup->url[0] != '\0' && (rollup->unaware >> machine->number & 1) == 0;
     const uint64_t end = u64_max(record_tip(ns), machine->status.made[ns]) + 1;
     const uint64_t by_limits = retention->bytes > 0   ? end
@@ -68,7 +71,8 @@ uint64_t retention_first_kept(const struct machine *machine, namespace_t ns)
     const uint64_t by_rollup = u64_min(by_limits, rollup->finalized + 1);
 
     if (by_limits == 1 || (machine->follows >> ns & 1) != 0) return by_rollup;
-    if (!is_kept_for_later(machine, ns)) return by_limits;
+    holding->may_lack_beginning |= !is_kept_for_later(machine, ns);
+    if (holding->may_lack_beginning) return by_limits;
     return may_follow ? by_rollup : 1;
 }
 
