@@ -9,13 +9,17 @@ import argparse
 import asyncio
 import bisect
 import collections
+import contextlib
 import hashlib
+import http.client
 import json
 import os
 import pathlib
 import re
+import resource
 import shutil
 import signal
+import statistics
 import subprocess
 import sys
 import threading
@@ -24,21 +28,29 @@ import urllib.request
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2]))
 from scripts.bench import transfers
-from scripts.bench.ordering import cpu_seconds
+from scripts.bench.cpu import CpuMeter, by_program
+from scripts.bench.load import Load
 from scripts.bench.plot import plot
-from scripts.localnet.layout import EXPORT, ROOT, TRANSACTIONS, LaunchError
+from scripts.localnet.layout import EXPORT, HTTP, ROOT, TRANSACTIONS, LaunchError
 from scripts.localnet.network import Network
 
 BASE58 = "123456789ABCDEFGHJKLMNPQRSTUVWXYZabcdefghijkmnopqrstuvwxyz"
 BRIDGE = "KT18amZmM5W7qDWVt2pH6uj7sCEd3kbzLrHT"
 FUNDING_BLOCK_TIME = 0.25
+PAYMENTS = "tests/kernel/wallets/payments.wasm"
+CONNECTIONS_MAX = 10_000
+# A sequencer that does not state its limit takes 256, and the benchmark also asks for its status.
+CONNECTIONS_UNSTATED = 240
+# A median above this means that transfers queue up.
+SUSTAINED_OUTCOME_MS = 500
+THREADS_SHOWN = 8
 
 
 def arguments():
     parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
     parser.add_argument("--mode", choices=("inbox", "dal", "reveal"), default=os.environ.get("MODE", "inbox"))
     parser.add_argument("--rate", type=int, default=0, help="tx/s offered; 0: 10, 2000 or 5000, by mode")
-    parser.add_argument("--step", type=int, default=0,
+    parser.add_argument("--step", default="0", metavar="N|N%",
                         help="transfers: raise the rate by so much after each sustained run, and report the last of those")
     parser.add_argument("--size", type=int, default=0,
                         help="bytes of a random transaction; 0: transfers, or 512 in mode reveal or with --group")
@@ -51,14 +63,26 @@ def arguments():
     parser.add_argument("--port-base", type=int, default=61000)
     parser.add_argument("--build", default="build/release")
     parser.add_argument("--output", default="", help="default: build/bench/rollup-MODE.json")
+    parser.add_argument("--against", default="", metavar="BUILD",
+                        help="transfers: another build with its own kernel, in turn with --build; prints ratios")
+    parser.add_argument("--against-rate", type=int, default=0, help="where that build's steps begin; 0: at --rate")
+    parser.add_argument("--runs", type=int, default=3, help="of each build, with --against")
     args = parser.parse_args()
+    if not re.fullmatch(r"[0-9]+%?", args.step):
+        parser.error(f"--step {args.step}: expected a number of tx/s, or a percentage such as 10%")
+    args.step_is_percent, args.step = args.step.endswith("%"), int(args.step.removesuffix("%"))
     args.rate = args.rate or {"inbox": 10, "dal": 2000, "reveal": 5000}[args.mode]
     args.size = args.size or (512 if args.mode == "reveal" or args.group > 1 else 0)
     args.transfers = args.size == 0
     if args.transfers and args.accounts < 2:
         parser.error("transfers need at least 2 --accounts")
-    if args.step < 0 or (args.step and not args.transfers):
-        parser.error("--step: expected a positive number, and a load of transfers")
+    if (args.step or args.against) and not args.transfers:
+        parser.error("--step and --against: expected a load of transfers")
+    if args.runs < 1:
+        parser.error("--runs: expected at least 1")
+    for build in filter(None, (args.build, args.against)):
+        if args.transfers and not (ROOT / build / PAYMENTS).is_file():
+            parser.error(f"{build} has no {PAYMENTS}: expected a build directory, as `make build` makes it")
     args.group = 1 if args.transfers else args.group or max(1, args.rate // 200)
     args.output = args.output or f"build/bench/rollup-{args.mode}.json"
     return args
@@ -95,27 +119,48 @@ class World(Network):
     def pack_arguments(self):
         command = super().pack_arguments()
         if self.args.transfers:
-            command[command.index("--kernel") + 1] = self.build / "tests/kernel/wallets/payments.wasm"
+            command[command.index("--kernel") + 1] = self.build / PAYMENTS
             command += ["--application", "own", "--bridge", BRIDGE]
         return command
 
     def rollup_arguments(self):
-        """Each deposit is tried after all that wait for a level, so levels are short until the accounts are funded."""
+        """A level takes a limited number of deposits, so levels are short until the accounts are funded."""
         command = super().rollup_arguments()
         if self.is_funding:
             command[command.index("--block-time") + 1] = f"{min(FUNDING_BLOCK_TIME, self.args.block_time) * 1000:.0f}ms"
         return command
 
-    def prepare_transfers(self):
-        """Funds the accounts."""
-        self.accounts = transfers.make_accounts(self.args.accounts)
-        self.address = asyncio.run(transfers.fund(self.accounts, self.ports["rollup"], self.ports["sequencer"]))
+    def start_funded(self):
+        """Starts a copy of the stopped network in which the accounts were funded. Each build and kernel has its own."""
+        args = self.args
+        key = repr((str(self.build.resolve()), args.accounts, args.mode, args.publishers, args.port_base))
+        name = hashlib.sha256(key.encode() + (self.build / PAYMENTS).read_bytes()).hexdigest()[:16]
+        funded = ROOT / "build/bench/funded" / name
+        self.processes.stop()
+        if not funded.is_dir():
+            self.start()
+            self.start_services()
+            asyncio.run(transfers.fund(args.accounts, self.ports["rollup"], self.ports["sequencer"]))
+            for pattern in ("sequencer*", "*"):
+                if not self.processes.end(pattern, signal.SIGTERM, transfers.PATIENCE_SECONDS):
+                    raise LaunchError(f"the programs in {self.directory} do not stop")
+            self.processes.stop()
+            funded.parent.mkdir(exist_ok=True)
+            self.directory.rename(funded)
         self.is_funding = False
-        if not self.processes.end("rollup", signal.SIGTERM, transfers.PATIENCE_SECONDS):
-            raise LaunchError("the rollup node does not stop")
-        self.processes.spawn("rollup", self.rollup_arguments())
-        self.wait_ready("rollup")
-        self.wait_ready("sequencer")
+        shutil.rmtree(self.directory, ignore_errors=True)
+        subprocess.run(["cp", "-a", funded, self.directory], check=True)
+        for n in self.members:
+            self.start_node(n)
+        for n in self.members:
+            self.wait_ready(f"node-{n}", f"{self.url(n, HTTP)}/readyz")
+        self.start_services()
+        self.address = asyncio.run(transfers.wait_for_deposits(args.accounts, self.ports["sequencer"]))
+
+    def connections(self):
+        """How many the load may use."""
+        stated = next(self.statuses()).get("waiting_requests_limit", CONNECTIONS_UNSTATED)
+        return min(CONNECTIONS_MAX, stated, resource.getrlimit(resource.RLIMIT_NOFILE)[0] - 64)
 
     def sequencer_flags(self, number):
         turns = ["--sequencers", self.args.publishers, "--node-id", number] if self.mode == "dal" else []
@@ -165,6 +210,10 @@ class Heads(threading.Thread):
         self.waits = collections.Counter()
 
     def run(self):
+        with contextlib.suppress(OSError, http.client.HTTPException):  # the network stops
+            self.follow()
+
+    def follow(self):
         with urllib.request.urlopen(f"http://127.0.0.1:{self.port}/global/monitor_blocks", timeout=600) as stream:
             for line in stream:
                 now = time.time()
@@ -205,20 +254,22 @@ def load(world):
     return begun, json.loads(sent.splitlines()[-1]), preblocks, stamps
 
 
-def load_transfers(world):
+def load_transfers(world, calls):
     """The same as `load`. A pre-block's time is that of its last submission."""
-    calls = transfers.sign(world.accounts, world.address, world.args.rate * world.args.duration)
     world.args.size = len(calls[0])
-    answers = asyncio.run(transfers.send(calls, world.ports["sequencer"], world.args.rate, world.args.duration))
+    answers = Load(calls, world.ports["sequencer"], world.args.rate, world.connections()).run(world.args.duration)
     if set(answers.statuses) != {"applied"}:
         raise LaunchError(f"expected only applied transfers, got {dict(answers.statuses)}")
     rows = sorted(answers.sent_by_preblock.items())
     preblocks = [{"id": index, "txs": len(sent), "timestamp": 1000 * max(sent)} for index, sent in rows]
+    seconds = [taken for _, taken in sorted(answers.seconds.items())]
     summary = {"acknowledged": len(answers.seconds), "transfers": {
         "accounts": world.args.accounts,
         "unsent": len(calls) - len(answers.seconds),
-        "outcome_p50_ms": round(1000 * percentile(answers.seconds, 0.5)),
-        "outcome_p99_ms": round(1000 * percentile(answers.seconds, 0.99))}}
+        "connections": answers.connections, "retries": answers.retries,
+        "outcome_p50_ms": round(1000 * percentile(seconds, 0.5), 1),
+        "outcome_p99_ms": round(1000 * percentile(seconds, 0.99), 1),
+        "outcome_p50_ms_last_third": round(1000 * percentile(seconds[len(seconds) * 2 // 3:], 0.5), 1)}}
     return answers.begun, summary, preblocks, [at for _, sent in rows for at in sent]
 
 
@@ -282,21 +333,21 @@ def curves(begun, found, heads, preblocks):
 
 def measure(world, heads):
     args = world.args
+    calls = transfers.sign(args.accounts, world.address, args.rate * args.duration) if args.transfers else None
     heads.waits.clear()
     (log := world.directory / "rollup.log").write_text("")
     while heads.applied() is not None and len(heads.seen) < 3:
         time.sleep(0.1)
-    pids = world.processes.running()
-    cpu = {name: cpu_seconds([pid]) for name, pid in pids.items()}
     fees = world.status()
-    begun, sent, preblocks, stamps = (load_transfers if args.transfers else load)(world)
+    meter = CpuMeter(world.processes.running(), "sequencer")
+    begun, sent, preblocks, stamps = load_transfers(world, calls) if args.transfers else load(world)
     last = preblocks[-1]["id"]
     behind = last - heads.applied()
     deadline = time.monotonic() + 40 * args.block_time
     while heads.applied() < last and time.monotonic() < deadline:
         time.sleep(0.1)
     world.check_running(*world.processes.names())
-    cpu = {name: cpu_seconds([pid]) - cpu[name] for name, pid in pids.items()}
+    cpu, threads = meter.seconds(), list(meter.thread_seconds().items())[:THREADS_SHOWN]
     status = world.status()
     rows = list(heads.seen)
     found = delays(preblocks, stamps, rows)
@@ -318,16 +369,18 @@ def measure(world, heads):
         "behind_at_end_preblocks": behind, "levels_waiting_for": dict(heads.waits.most_common()),
         "kernel_ms_per_level_p50": percentile(kernel, 0.5), "kernel_ms_per_level_max": max(kernel, default=0),
         "tez_per_mb": round(tez / max(megabytes, 1e-9), 5), "tez_per_day": round(tez / args.duration * 86400, 1),
-        "cpu_s": {name: round(value, 1) for name, value in sorted(cpu.items())},
+        "cpu_s": {name: round(value, 1) for name, value in cpu.items()},
+        "cpu_us_per_tx": {name: round(1e6 * value / len(stamps), 1) for name, value in by_program(cpu).items()},
+        "sequencer_threads_us_per_tx": {name: round(1e6 * value / len(stamps), 1) for name, value in threads},
     }
     return result, curves(begun, found, rows, preblocks)
 
 
 def is_sustained(result):
-    """The clients kept up within 1 %, and the delay to the rollup grew by less than a level."""
+    """The clients kept up within 1 %, outcomes did not queue up, and the delay to the rollup grew by less than a level."""
     first, _, last = result["p50_s_by_third"]
     return (result["unsent"] * 100 <= result["acknowledged"] and result["applied"] == result["ordered"]
-            and last - first < result["block_time_s"])
+            and result["outcome_p50_ms_last_third"] < SUSTAINED_OUTCOME_MS and last - first < result["block_time_s"])
 
 
 def measure_steps(world):
@@ -339,38 +392,92 @@ def measure_steps(world):
         result, series = measure(world, heads)
         if world.args.transfers:
             result["sustained"] = is_sustained(result)
-            print(f"bench: {world.args.rate:,} tx/s offered, {result['acknowledged'] / world.args.duration:,.0f} sent, "
+            print(f"bench: {world.args.build}: {world.args.rate:,} tx/s offered, {result['acknowledged'] / world.args.duration:,.0f} sent, "
                   f"outcome p50 {result['outcome_p50_ms']:,} ms: {'' if result['sustained'] else 'not '}sustained",
                   file=sys.stderr)
         if not world.args.step or not result["sustained"]:
             return best or (result, series)
         best = result, series
-        world.args.rate += world.args.step
+        step = world.args.step
+        world.args.rate += max(1, world.args.rate * step // 100) if world.args.step_is_percent else step
+
+
+def run(args, **changes):
+    """On a network of its own."""
+    world = World(argparse.Namespace(**(vars(args) | changes)))
+    try:
+        if args.transfers:
+            world.start_funded()
+        else:
+            world.start()
+            world.start_services()
+        measured = measure_steps(world)
+    finally:
+        world.processes.stop()
+    if not os.environ.get("KEEP"):
+        shutil.rmtree(world.directory, ignore_errors=True)
+    return measured
+
+
+def compared(result):
+    """The figures of which --against prints ratios."""
+    rate = {"sustained tx/s": result["offered_tps"]} if result["sustained"] else {}
+    return {**rate, "outcome p50, ms": result["outcome_p50_ms"], "outcome p99, ms": result["outcome_p99_ms"],
+            **{f"CPU us/tx, {name}": value for name, value in result["cpu_us_per_tx"].items()},
+            "CPU us/tx, busiest thread": max(result["sequencer_threads_us_per_tx"].values(), default=0)}
+
+
+def ratios_of(pairs):
+    """For each figure that all runs have: the medians of both builds, and the median and range of the pairs' ratios."""
+    figures = [[compared(result) for result in pair] for pair in pairs]
+    ratios = {}
+    for name in figures[0][0]:
+        values = [(ours.get(name), theirs.get(name)) for ours, theirs in figures]
+        if all(ours is not None and theirs for ours, theirs in values):
+            found = sorted(ours / theirs for ours, theirs in values)
+            ratios[name] = {"build": statistics.median(ours for ours, _ in values),
+                            "against": statistics.median(theirs for _, theirs in values),
+                            "median": round(statistics.median(found), 3), "least": round(found[0], 3),
+                            "most": round(found[-1], 3)}
+    return ratios
+
+
+def compare(args):
+    """Each build is the first of every other pair, so that a machine that gets slower favours neither."""
+    sides = [{"build": args.build}, {"build": args.against, "rate": args.against_rate or args.rate}]
+    pairs = []
+    for number in range(args.runs):
+        order = -1 if number % 2 else 1
+        pairs.append([run(args, **side)[0] for side in sides[::order]][::order])
+    ratios = ratios_of(pairs)
+    print(f"{'':28}{'--build':>10}{'--against':>10}  median ratio")
+    for name, row in ratios.items():
+        print(f"{name:28}{row['build']:10,.1f}{row['against']:10,.1f}  {row['median']:.2f} "
+              f"({row['least']:.2f} to {row['most']:.2f})")
+    if "sustained tx/s" not in ratios:
+        print("a run did not sustain its first rate: lower --rate or --against-rate")
+    (ROOT / args.output).write_text(json.dumps({"against": args.against, "ratios": ratios, "runs": pairs}, indent=2) + "\n",
+                                    encoding="ascii")
+    print(f"written: {args.output}")
+    return 0 if all(result["applied"] == result["ordered"] for pair in pairs for result in pair) else 1
 
 
 def main():
     args = arguments()
     os.chdir(ROOT)
-    world = World(args)
     (ROOT / "build/bench").mkdir(parents=True, exist_ok=True)
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))
-    world.start()
-    try:
-        world.start_services()
-        if args.transfers:
-            world.prepare_transfers()
-        result, series = measure_steps(world)
-    finally:
-        world.processes.stop()
+    resource.setrlimit(resource.RLIMIT_NOFILE, (resource.getrlimit(resource.RLIMIT_NOFILE)[1],) * 2)
+    if args.against:
+        return compare(args)
+    result, series = run(args)
     output = ROOT / args.output
     output.write_text(json.dumps(result, indent=2) + "\n", encoding="ascii")
-    title = f"mode {args.mode}: {result['offered_tps']:,} tx/s of {args.size} bytes offered, a level each {args.block_time:g} s"
+    title = f"mode {args.mode}: {result['offered_tps']:,} tx/s of {result['tx_bytes']} bytes offered, a level each {args.block_time:g} s"
     plot(output.with_suffix(".svg"), title, series, max(second for _, points in series for second, _ in points))
     for name, value in result.items():
-        print(f"{name:26} {value}")
+        print(f"{name:28} {value}")
     print(f"written: {args.output} and {pathlib.Path(args.output).with_suffix('.svg')}")
-    if not os.environ.get("KEEP"):
-        shutil.rmtree(world.directory, ignore_errors=True)
     return 0 if result["applied"] == result["ordered"] else 1
 
 

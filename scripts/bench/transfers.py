@@ -1,16 +1,12 @@
-"""The default load of rollup.py: signed tz1 transfers between the accounts of examples/payments.
-
-Each goes through a sequencer's public route, with its admission check, and is answered with its outcome."""
+"""Funds the accounts of examples/payments, and signs tz1 transfers between them, for rollup.py."""
 
 import asyncio
-import collections
+import functools
 import hashlib
 import json
 import random
 import sys
 import time
-from collections.abc import Iterable, Iterator
-from dataclasses import dataclass, field
 from typing import Any
 
 from scripts.localnet.layout import ROOT, LaunchError
@@ -24,8 +20,6 @@ from dsn.signers import TezosSigner
 BALANCE_MUTEZ = 10**9
 MAX_FEE = 2000
 LIFETIME_SECONDS = 12 * 3600
-# A sequencer takes 256 from its trusted proxy, and the benchmark also asks for its status.
-CONNECTIONS = 240
 # dsn-rollup holds 20,000 operations that are not final.
 DEPOSITS_AT_ONCE = 5000
 DEPOSIT_CONNECTIONS = 32
@@ -67,81 +61,47 @@ class Connection:
         return answer
 
 
-def make_accounts(count: int) -> list[TezosSigner]:
-    return [TezosSigner(hashlib.sha256(str(number).encode()).digest()) for number in range(count)]
+@functools.cache
+def account(number: int) -> TezosSigner:
+    return TezosSigner(hashlib.sha256(str(number).encode()).digest())
 
 
-async def fund(accounts: list[TezosSigner], rollup_port: int, sequencer_port: int) -> str:
-    """Deposits for each account, and waits until the sequencer has all. Returns the rollup's address."""
-    sequencer = Connection(sequencer_port)
+async def wait_for_deposits(count: int, sequencer_port: int) -> str:
+    """Until the sequencer has applied so many. Returns the rollup's address."""
+    sequencer, applied, deadline = Connection(sequencer_port), -1, 0.0
+    while (rollup := (await sequencer.insist("/v1/rollup"))[1])["bridge"]["applied"] < count:
+        if rollup["bridge"]["applied"] > applied:
+            applied, deadline = rollup["bridge"]["applied"], time.monotonic() + PATIENCE_SECONDS
+        if time.monotonic() > deadline:
+            raise LaunchError(f"the sequencer stays at {applied} of {count} deposits")
+        await asyncio.sleep(0.2)
+    sequencer.close()
+    return str(rollup["address"])
 
-    async def wait_for(count: int) -> str:
-        applied, deadline = -1, 0.0
-        while (rollup := (await sequencer.insist("/v1/rollup"))[1])["bridge"]["applied"] < count:
-            if rollup["bridge"]["applied"] > applied:
-                applied, deadline = rollup["bridge"]["applied"], time.monotonic() + PATIENCE_SECONDS
-            if time.monotonic() > deadline:
-                raise LaunchError(f"the sequencer stays at {applied} of {len(accounts)} deposits")
-            await asyncio.sleep(0.2)
-        return str(rollup["address"])
 
-    async def deposit(l1: Connection, receivers: list[TezosSigner]) -> None:
-        for receiver in receivers:
+async def fund(accounts: int, rollup_port: int, sequencer_port: int) -> None:
+    """Deposits for each account, and waits until the sequencer has all."""
+
+    async def deposit(l1: Connection, receivers: range) -> None:
+        for receiver in map(account, receivers):
             fields = {"source": LOCAL_SOURCE, "data": address_bytes(receiver.address).hex(), "mutez": BALANCE_MUTEZ}
             status, answer = await l1.ask("/l1/deposit", json.dumps(fields).encode())
             if status != 200:
                 raise LaunchError(f"the deposit for {receiver.address}: {answer}")
         l1.close()
 
-    for first in range(0, len(accounts), DEPOSITS_AT_ONCE):
-        await wait_for(first - DEPOSITS_AT_ONCE)
-        print(f"bench: {first:,} of {len(accounts):,} deposits sent", file=sys.stderr, flush=True)
-        receivers = accounts[first:first + DEPOSITS_AT_ONCE]
+    for first in range(0, accounts, DEPOSITS_AT_ONCE):
+        await wait_for_deposits(first - DEPOSITS_AT_ONCE, sequencer_port)
+        print(f"bench: {first:,} of {accounts:,} deposits sent", file=sys.stderr, flush=True)
+        receivers = range(accounts)[first:first + DEPOSITS_AT_ONCE]
         await asyncio.gather(*(deposit(Connection(rollup_port), receivers[i::DEPOSIT_CONNECTIONS])
                                for i in range(DEPOSIT_CONNECTIONS)))
-    address = await wait_for(len(accounts))
-    sequencer.close()
-    return address
+    await wait_for_deposits(accounts, sequencer_port)
 
 
-def sign(accounts: list[TezosSigner], rollup: str, count: int) -> list[bytes]:
+def sign(accounts: int, rollup: str, count: int) -> list[bytes]:
     """Sender and receiver are uniformly random."""
     chance, expires = random.Random(count), int(time.time()) + LIFETIME_SECONDS
-    pairs = (chance.sample(accounts, 2) for _ in range(count))
+    pairs = (map(account, chance.sample(range(accounts), 2)) for _ in range(count))
     return [Call(rollup, f"pay 1.5 tez to {to.address}", chance.getrandbits(64), expires, MAX_FEE).signed_by(sender)
             for sender, to in pairs]
-
-
-@dataclass
-class Answers:
-    begun: float
-    sent_by_preblock: dict[int, list[float]] = field(default_factory=lambda: collections.defaultdict(list))
-    seconds: list[float] = field(default_factory=list)  # to the outcome
-    statuses: collections.Counter[str] = field(default_factory=collections.Counter)
-
-
-async def send(calls: Iterable[bytes], port: int, rate: int, duration: int) -> Answers:
-    """At the rate, or as fast as the connections are answered. Calls that are left after the duration are not sent.
-
-    Times count from when a call is due, so they include its wait for a connection."""
-    answers = Answers(time.time())
-
-    async def serve(queue: Iterator[tuple[int, bytes]]) -> None:
-        connection = Connection(port)
-        for number, call in queue:
-            due = answers.begun + number / rate
-            await asyncio.sleep(due - time.time())
-            if time.time() > answers.begun + duration:
-                break
-            status, answer = await connection.insist("/v1/transactions", call)
-            if status == 200 and answer["outcome"] is None:
-                status, answer["outcome"] = await connection.insist(f"/v1/outcomes/{answer['hash']}?wait=optimistic")
-            answers.statuses[answer["outcome"]["status"] if status == 200 else f"http {status}"] += 1
-            if status == 200:
-                answers.seconds.append(time.time() - due)
-                answers.sent_by_preblock[answer["outcome"]["preblock"]].append(due)
-        connection.close()
-
-    queue = enumerate(calls)
-    await asyncio.gather(*(serve(queue) for _ in range(min(CONNECTIONS, 2 * rate))))
-    return answers
