@@ -175,6 +175,12 @@ export class Rollup {
   /** The same for an amount of a token, which has 16 bytes. */
   stateAmount(name: string, key?: string | Uint8Array, options?: StateOptions): Promise<bigint>;
 
+  /** The application's tables, with their fields and numbers of rows. */
+  tables(options?: StateOptions): Promise<TableInfo[]>;
+
+  /** Sends no request. A read throws `Refused` (404 no_table) if the application has no such table. */
+  table<Key = Fields, Value = Fields>(name: string): Table<Key, Value>;
+
   /** A page of the outcomes that name an account, newest first. */
   history(account: string, options?: HistoryOptions): Promise<Page>;
 
@@ -202,6 +208,84 @@ export class Rollup {
 
   /** Has the contract pay an address all its executed withdrawals of tez, or of this token. */
   claim(owner: string, token?: string | null): Promise<void>;
+}
+
+/** The reads of `Rollup`, at the URLs of Octez rollup nodes or dsn-rollup. They give the state at L1's head, or with `final` that
+ * of the finalized block. It also finds a value of `state_put` that has moved to a table. */
+export class NodeReader {
+  constructor(urls: string | string[], options?: Pick<RollupOptions, "address" | "token" | "timeoutMs">);
+  state: Rollup["state"];
+  stateU64: Rollup["stateU64"];
+  stateAmount: Rollup["stateAmount"];
+  tables: Rollup["tables"];
+  table: Rollup["table"];
+}
+
+/** An unknown option, and a key that does not fit the table, are a `TypeError`. */
+export interface Table<Key = Fields, Value = Fields> {
+  readonly name: string;
+
+  /** Null if there is no such row. */
+  get(key: KeyArgument<Key>, options?: StateOptions): Promise<Row<Key, Value> | null>;
+
+  /** Rows of one state. For the next ones, pass the page's `cursor` with the same other options. `limit` is 1 to 1,000, and by
+   * default 100. */
+  page(options?: RangeOptions<Key> & { limit?: number; cursor?: string | null }): Promise<RowPage<Key, Value>>;
+
+  /** Each key of the range once, in order. Later rows can be of a later state. `waitMs` is for each page. */
+  scan(options?: RangeOptions<Key> & { pageSize?: number }): AsyncGenerator<Row<Key, Value>, void, void>;
+
+  /** Reads every row if their number is unknown, because some have not moved yet. */
+  count(options?: StateOptions): Promise<number>;
+}
+
+/** Whole numbers, mutez and times in ms are a bigint. A number with decimals is a string, such as "1.500000". */
+export type FieldValue = bigint | string | boolean | Uint8Array;
+
+/** Reading a field that the table lacks is a `TypeError`. `{ ...fields }` is a plain object. */
+export type Fields = Record<string, FieldValue>;
+
+/** One field, a list of fields, or fields by name. A number must be a safe integer. */
+export type KeyArgument<Key = Fields> = FieldValue | number | (FieldValue | number)[] | { [Name in keyof Key]?: FieldValue | number };
+
+/** Each of the first three has the first fields of a key. Both bounds are included. */
+export interface RangeOptions<Key = Fields> extends StateOptions {
+  prefix?: KeyArgument<Key>;
+  low?: KeyArgument<Key>;
+  high?: KeyArgument<Key>;
+  descending?: boolean;
+}
+
+export interface Row<Key = Fields, Value = Fields> {
+  key: Key;
+  value: Value;
+}
+
+export interface RowPage<Key = Fields, Value = Fields> {
+  rows: Row<Key, Value>[];
+  /** Of the next page; null after the last one. A page before that can be short or empty. */
+  cursor: string | null;
+  preblock: number;
+  finality: "optimistic" | "final";
+}
+
+export interface TableInfo {
+  name: string;
+  key: Field[];
+  value: Field[];
+  /** Null while rows may still be at the paths of `state_put`. */
+  rows: number | null;
+}
+
+export interface Field {
+  name: string;
+  /** As declared: "u64.6". */
+  type: string;
+  /** The type without decimals or size: "u64", "text". */
+  kind: string;
+  /** In bytes. */
+  size: number;
+  decimals: number;
 }
 
 /** The signer's account, as outcomes name it. An Ethereum address is in lower case. Throws if the wallet shows code there. */

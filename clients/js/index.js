@@ -2,6 +2,7 @@ export { addressBytes } from "./address.js";
 export { DsnError, Refused, Unreachable, Unsure } from "./errors.js";
 export { secretKeyOf } from "./keys.js";
 export { Network } from "./network.js";
+export { NodeReader } from "./node_reader.js";
 export { wasApplied } from "./outcome.js";
 export { ProofError, verifyProof } from "./proof.js";
 export { Rollup } from "./rollup.js";

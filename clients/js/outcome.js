@@ -6,7 +6,7 @@ import { readBase58 } from "./address.js";
 const ROLLUP_PREFIX = "067c75";
 
 /** @param {unknown} condition @param {string} what */
-function expect(condition, what) {
+export function expect(condition, what) {
   if (!condition) throw new Error(`expected ${what}`);
 }
 
@@ -33,11 +33,8 @@ export function readInfo(said) {
   return said;
 }
 
-/** A proxy may drop the query, so this checks what was asked for.
- * @param {any} said @param {number} after @param {boolean} final @returns {import("./index.js").State} */
-export function readState({ preblock, finality, value }, after, final) {
-  expect(preblock >= after, `the state of pre-block ${after} or later, got that of ${preblock}`);
-  expect(!final || finality === "final", "a final state");
+/** @param {any} said @returns {import("./index.js").State} */
+export function readState({ preblock, finality, value }) {
   return { preblock, finality, value: value === null ? null : hexToBytes(value) };
 }
 

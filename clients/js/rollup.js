@@ -14,10 +14,13 @@ import { Originations, requireEmpty } from "./origination.js";
 import { readInfo, readOutcome, readPage, readState } from "./outcome.js";
 import { digestOf } from "./proof.js";
 import { checkAccount, checkAction } from "./receivers.js";
+import { RollupServer } from "./rollup_server.js";
 import { accountOf, addressOf } from "./signers.js";
 import { Stream } from "./stream.js";
 import { Submission, isUntaken } from "./submission.js";
-import { AMOUNT_MAX, numberOf, ticketToken, tokenBytes } from "./tokens.js";
+import { TableRoutes, askState, checkNotMoved } from "./table_routes.js";
+import { Table, freshnessArgument, isLasting, stateNumber } from "./tables.js";
+import { AMOUNT_MAX, ticketToken, tokenBytes } from "./tokens.js";
 import { readWithdrawal, viewOf } from "./withdrawals.js";
 
 /** @import { CallOptions, EventOptions, HistoryOptions, Info, Outcome, RollupOptions, Signer, StateOptions, Ticket, Wait } from "./index.js" */
@@ -76,6 +79,7 @@ export class Rollup {
   #matched = new Set();
   #searches = 0;
   #originations = new Originations();
+  #tables = new TableRoutes((attempt, freshness) => this.#readState(attempt, freshness));
 
   /** @param {string | string[]} urls @param {RollupOptions} options */
   constructor(urls, options = {}) {
@@ -159,21 +163,36 @@ export class Rollup {
   }
 
   /** @param {string} path @param {StateOptions} options */
-  async state(path, { final = false, after: given, waitMs = WAIT_MS } = {}) {
-    const [after, item] = given === undefined ? [this.#seen, final ? 0 : this.#seenItem] : [given, 0];
+  async state(path, options = {}) {
     textArgument("path", path, /^\//, "a path such as /state/app/NAME");
-    integerArgument("after", after, 0n, SAFE_MAX);
-    return this.#ask("/v1/state", { path, after, final: final || undefined }, (said) => readState(said, after, final), waitMs, { item });
+    const freshness = freshnessArgument(options);
+    return this.#readState(async (server, ms, after) => {
+      const state = await askState(server, ms, after, freshness.final)("/v1/state", { path }, readState);
+      if (state.value === null && server instanceof RollupServer && server.isReleased) {
+        await checkNotMoved(askState(server, ms, state.preblock, freshness.final), server.url, path);
+      }
+      return state;
+    }, freshness);
+  }
+
+  /** @param {StateOptions} options */
+  async tables(options = {}) {
+    return this.#tables.tables(freshnessArgument(options));
+  }
+
+  /** @param {string} name */
+  table(name) {
+    return new Table(this.#tables, name);
   }
 
   /** @param {string} name @param {string | Uint8Array} key @param {StateOptions} options */
   stateU64(name, key = new Uint8Array(), options = {}) {
-    return this.#stateNumber(name, key, 8, options);
+    return stateNumber(this, name, key, 8, options);
   }
 
   /** @param {string} name @param {string | Uint8Array} key @param {StateOptions} options */
   stateAmount(name, key = new Uint8Array(), options = {}) {
-    return this.#stateNumber(name, key, 16, options);
+    return stateNumber(this, name, key, 16, options);
   }
 
   /** @param {string} account @param {HistoryOptions} options */
@@ -280,6 +299,17 @@ export class Rollup {
     }, durationArgument("waitMs", waitMs), givesUp);
   }
 
+  /** @template T
+   * @param {(server: import("./server.js").Server, ms: number, after: number) => Promise<T>} attempt
+   * @param {import("./tables.js").Freshness} freshness @returns {Promise<T>} */
+  #readState(attempt, { final, after: given, waitMs }) {
+    const [after, item] = given === undefined ? [this.#seen, final ? 0 : this.#seenItem] : [given, 0];
+    return this.#endpoints.retry(async (server, ms) => {
+      await this.#checkItem(server, item, ms);
+      return attempt(server, ms, after);
+    }, waitMs, isLasting);
+  }
+
   /** An item can run between two pre-blocks, so `after` does not show that another sequencer has applied it.
    * @param {import("./server.js").Server} server @param {number} item @param {number} ms */
   async #checkItem(server, item, ms) {
@@ -287,15 +317,6 @@ export class Rollup {
     const applied = await server.call("/v1/rollup", (/** @type {any} */ said) => said.bridge.applied, ms);
     if (!(applied >= item)) throw new Unreachable(`${server.url}: it has not applied item-${item} yet`);
     this.#itemsApplied.set(server, applied);
-  }
-
-  /** @param {string} name @param {string | Uint8Array} key @param {number} size @param {StateOptions} options */
-  async #stateNumber(name, key, size, options) {
-    const hex = bytesToHex(key instanceof Uint8Array ? key : addressBytes(key, "key"));
-    const path = `/state/app/${textArgument("name", name, /^[\w.-]+(\/[\w.-]+)*$/, "a name in the application's state")}${hex && `/${hex}`}`;
-    const { value } = await this.state(path, options);
-    if (value && value.length !== size) throw new DsnError(`${path}: expected ${size} bytes, got ${value.length}`);
-    return value ? numberOf(value) : 0n;
   }
 
   /** @param {Outcome} outcome */

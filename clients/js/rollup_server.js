@@ -7,13 +7,14 @@ export const INFO_PATH = "/v1/rollup";
 const ROLLUP_STATUSES = [200, 404, 409, 410, 422]; // the others say nothing about a rollup's state
 
 /** @param {unknown} said */
-function readAddress(said) {
+export function readAddress(said) {
   if (typeof said !== "string" || !/^sr1[0-9A-Za-z]{33}$/.test(said)) throw new Error("expected an sr1 address");
   return said;
 }
 
 export class RollupServer extends Server {
   #rollup;
+  isReleased = false; // the last answer about the state came from a sequencer of 0.2.0
 
   /** @param {string} url @param {string | undefined} token @param {import("./server.js").Origin} rollup */
   constructor(url, token, rollup) {
@@ -37,8 +38,13 @@ export class RollupServer extends Server {
       throw new Refused(this.url + path, 503, { code: "not_ready", message: "the observer's sequencer is not ready", outcome: undefined });
     }
     const named = headers.get("DSN-Rollup");
-    if (named !== null) this.#rollup.check(this.url + path, readAddress(named));
-    else if (![INFO_PATH, "/readyz"].includes(path) && ROLLUP_STATUSES.includes(status)) await this.#checkReleased(status, path, ms);
+    if (named !== null) {
+      this.isReleased = false;
+      this.#rollup.check(this.url + path, readAddress(named));
+    } else if (![INFO_PATH, "/readyz"].includes(path) && ROLLUP_STATUSES.includes(status)) {
+      this.isReleased = true;
+      await this.#checkReleased(status, path, ms);
+    }
   }
 
   /** A server of 0.2.0 names its rollup only when asked. That comes after each answer, because another server can take over the

@@ -70,7 +70,7 @@ async function* readText(response, signal) {
   }
 }
 
-async function readJson(pieces, limit = ANSWER_CHARS_MAX) {
+export async function readJson(pieces, limit = ANSWER_CHARS_MAX) {
   let text = "";
   for await (const piece of pieces) {
     text += piece;

@@ -18,11 +18,11 @@ const TICKET_TYPE = { prim: "pair", args: [{ prim: "nat" }, { prim: "option", ar
  * @param {Uint8Array} bytes */
 export const numberOf = (bytes) => BigInt(`0x0${bytesToHex(bytes)}`);
 
-/** @param {string} token */
-export function tokenBytes(token) {
+/** @param {string} token @param {string} name of the argument */
+export function tokenBytes(token, name = "token") {
   const [, address, id, hash] = (typeof token === "string" && token.match(/^(\w+):(?:(0|[1-9]\d{0,36})|ticket:([0-9a-f]{40}))$/)) || [];
   const contract = readBase58(address, CONTRACT_PREFIX, 20);
-  if (!contract || BigInt(id ?? 0) > AMOUNT_MAX) throw badArgument("token", "KT1...:ID with an id below 2^120, or KT1...:ticket:HEX", token);
+  if (!contract || BigInt(id ?? 0) > AMOUNT_MAX) throw badArgument(name, "KT1...:ID with an id below 2^120, or KT1...:ticket:HEX", token);
   return hexToBytes((hash ? TICKET : FA2) + bytesToHex(contract) + (hash ?? BigInt(id).toString(16).padStart(40, "0")));
 }
 

@@ -7,8 +7,10 @@ from dsn.bridge import WithdrawalStatus
 from dsn.call import NEVER, Call, Signer, address_of, transaction_hash
 from dsn.call_status import CallStatus
 from dsn.errors import Error, Refused, Unreachable, Unsure
+from dsn.fields import Field
 from dsn.follow import PreBlock
 from dsn.network import Level, Network, Place, Receipt, Transaction
+from dsn.node_reader import NodeReader
 from dsn.origination import Origination
 from dsn.outcome import Announcement, Deposit, Event, Fees, Info, Outcome, Page, State, Timer, Withdrawal
 from dsn.proof import ProofError, Proven, verify_proof
@@ -16,6 +18,7 @@ from dsn.rollup import Rollup
 from dsn.signers import EthereumSigner, TezosSigner
 from dsn.stream import Stream, Update
 from dsn.submission import Rejected
+from dsn.tables import Row, RowPage, Table, TableInfo
 from dsn.tokens import Ticket, fa2_token, token_bytes, token_text
 
 __all__ = [
@@ -27,10 +30,12 @@ __all__ = [
     "EthereumSigner",
     "Event",
     "Fees",
+    "Field",
     "Info",
     "Level",
     "NEVER",
     "Network",
+    "NodeReader",
     "Origination",
     "Outcome",
     "Page",
@@ -42,9 +47,13 @@ __all__ = [
     "Refused",
     "Rejected",
     "Rollup",
+    "Row",
+    "RowPage",
     "Signer",
     "State",
     "Stream",
+    "Table",
+    "TableInfo",
     "TezosSigner",
     "Ticket",
     "Timer",

@@ -20,13 +20,16 @@ from dsn.call_status import CallStatus, ask_call_status
 from dsn.endpoints import RollupEndpoints, is_permanent, server_wait_ms
 from dsn.errors import Error, Refused, Unreachable, Unsure
 from dsn.items import ItemSearch
-from dsn.network import check_index, check_seconds, check_type
+from dsn.network import check_seconds, check_type
 from dsn.origination import Origination, Originations
 from dsn.outcome import BridgeInfo, Deposit, Info, Outcome, Page, State, read_info, read_outcome, read_page, read_state
 from dsn.receivers import Receivers
+from dsn.rollup_server import RollupServer
 from dsn.server import Server
 from dsn.stream import Stream
 from dsn.submission import Submission, is_untaken
+from dsn.table_routes import TableRoutes, ask_state, check_not_moved
+from dsn.tables import Freshness, Table, TableInfo, is_lasting
 from dsn.tokens import Ticket
 
 T = TypeVar("T")
@@ -59,6 +62,7 @@ class Rollup:
         self._tezos = Server(tezos_url) if tezos_url else None
         self._originations = Originations(self._tezos, timeout)
         self._receivers = Receivers(any_receiver, self._tezos, ethereum_url, timeout, self._endpoints)
+        self._tables = TableRoutes(self._read_state)
         self._contract = bridge
         self._lock = threading.Lock()
         self._seen = 0  # the highest pre-block of an outcome
@@ -155,17 +159,22 @@ class Rollup:
     def state(self, path: str, *, final: bool = False, after: int | None = None, wait: float = 60.0) -> State:
         """The value after pre-block `after` or a later one. The default is that of the newest outcome returned."""
         check_type("path", path, str)
-        index = self._seen if after is None else after
-        check_index("after", index)
 
-        def read(said: Any) -> State:
-            state = read_state(said)
-            if state.preblock < index or (final and state.finality != "final"):
-                raise ValueError(f"the {state.finality} state of pre-block {state.preblock} is stale")
+        def attempt(server: Server, seconds: float, index: int) -> State:
+            state = ask_state(server, seconds, index, final, "/v1/state", {"path": path}, read_state)
+            if state.value is None and isinstance(server, RollupServer) and server.is_released:
+                check_not_moved(partial(ask_state, server, seconds, state.preblock, final), server.url, path)
             return state
 
-        query = {"path": path, "after": index, **({"final": "true"} if final else {})}
-        return self._ask("/v1/state", query, read, wait, is_optimistic=not final and after is None)
+        return self._read_state(attempt, Freshness(final, after, wait))
+
+    def tables(self, *, final: bool = False, after: int | None = None, wait: float = 60.0) -> list[TableInfo]:
+        """The application's tables, with their fields and numbers of rows."""
+        return self._tables.tables(Freshness(final, after, wait))
+
+    def table(self, name: str) -> Table:
+        """Sends no request. A read raises Refused (404 no_table) if the application has no such table."""
+        return Table(self._tables, name)
 
     def history(self, account: str, *, limit: int = 100, before: str | None = None, wait: float = 60.0) -> Page:
         """A page of the outcomes that name an account, newest first. `before` is the `cursor` of the previous page."""
@@ -293,6 +302,17 @@ class Rollup:
 
         check_seconds("wait", wait)
         return self._endpoints.retry(attempt, wait, gives_up)
+
+    def _read_state(self, attempt: Callable[[Server, float, int], T], freshness: Freshness) -> T:
+        """`attempt` gets a server, its seconds, and the least pre-block to accept."""
+        index = self._seen if freshness.after is None else freshness.after
+
+        def attempt_fresh(server: Server, seconds: float) -> T:
+            if not freshness.final and freshness.after is None:
+                self._check_items(server, seconds)
+            return attempt(server, seconds, index)
+
+        return self._endpoints.retry(attempt_fresh, freshness.wait, is_lasting)
 
     def _check_items(self, server: Server, seconds: float) -> None:
         """An item can run between two pre-blocks, so `after` does not show that another sequencer has applied it."""
