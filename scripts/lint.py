@@ -76,11 +76,12 @@ ROOMS = [
     ("programs", "sequencer/chain", "chain.h", "agreed shared sequencer/plan sequencer/rollup"),
     ("programs", "sequencer/posting", "posting.h", "agreed shared sequencer/source sequencer/rollup sequencer/chain"),
     ("programs", "sequencer/outcomes", "outcomes.h", "agreed shared"),
+    ("programs", "sequencer/rows", "rows.h", "agreed shared rollup-kernel/host sequencer/outcomes"),
     ("programs", "sequencer/calls", "calls.h", "agreed shared rollup-kernel/host sequencer/plan sequencer/outcomes"),
     ("programs", "sequencer/ahead", "ahead.h", "agreed shared rollup-kernel/host sequencer/plan sequencer/source sequencer/rollup sequencer/chain sequencer/outcomes sequencer/calls"),
     ("programs", "sequencer/feeder", "feeder.h", "agreed shared rollup-kernel/host sequencer/source sequencer/rollup"),
     ("programs", "devnet/committee", "*.h", "agreed shared rollup-kernel/host sequencer/plan sequencer/source"),
-    ("programs", "sequencer", "-", "agreed shared clients/grpc/members rollup-kernel/host devnet/l1 devnet/committee sequencer/source sequencer/rollup sequencer/posting sequencer/ahead"),
+    ("programs", "sequencer", "-", "agreed shared clients/grpc/members rollup-kernel/host devnet/l1 devnet/committee sequencer/source sequencer/rollup sequencer/posting sequencer/ahead sequencer/rows"),
 ]
 FREESTANDING_ROOMS = ("common/format", "common/wallet", "common/wrapped", "consensus/order", "consensus/core", "consensus/succession",
                       "common/tables", "rollup-kernel/application", "rollup-kernel/kernel")

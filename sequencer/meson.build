@@ -4,6 +4,7 @@ subdir('rollup')
 subdir('chain')
 subdir('posting')
 subdir('outcomes')
+subdir('rows')
 subdir('calls')
 subdir('ahead')
 subdir('feeder')
@@ -25,7 +26,9 @@ sequencer_lib = static_library('sequencer',
   'api/outcome_routes.c',
   'api/outcome_streams.c',
   'api/requests.c',
+  'api/state_read.c',
   'api/state_routes.c',
+  'api/table_routes.c',
   'api/transaction_routes.c',
   'backpressure.c',
   'balance.c',
@@ -40,6 +43,7 @@ sequencer_lib = static_library('sequencer',
   sequencer_chain_sources,
   sequencer_posting_sources,
   sequencer_outcomes_sources,
+  sequencer_rows_sources,
   sequencer_calls_sources,
   sequencer_ahead_sources,
   sequencer_feeder_sources,

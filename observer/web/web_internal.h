@@ -91,6 +91,7 @@ void web_get_proof(void *context, struct http_request *request);
 
 void web_get_rollup(void *context, struct http_request *request);
 void web_get_outcome(void *context, struct http_request *request);
+void web_get_rows(void *context, struct http_request *request);
 void web_get_outcomes(void *context, struct http_request *request);
 void web_post_transaction(void *context, struct http_request *request);
 

@@ -1,15 +1,19 @@
 /* The routes that the sequencer answers, and the choice of a submission's path. */
 #include <stdlib.h>
 
+#include "common/tables/tables.h"
 #include "observer/web/web_internal.h"
 
 #define OUTCOME_ID_BYTES_MAX 80u
+
+#define TABLES_PATH          "/v1/tables"
 
 static bool reads_optimistic_state(const struct http_request *request)
 {
     const char *final = http_query(request, "final");
 
-    if (strcmp(request->path, "/v1/state") == 0)
+    if (strcmp(request->path, "/v1/state") == 0 ||
+        strncmp(request->path, TABLES_PATH, strlen(TABLES_PATH)) == 0)
         return final == NULL || strcmp(final, "false") == 0;
     return strcmp(request->path, "/state/value") == 0 ||
            strcmp(request->path, "/state/subkeys") == 0 ||
@@ -65,6 +69,20 @@ void web_get_outcome(void *context, struct http_request *request)
                   "expected a transaction's hash, item-N or withdrawal-N");
     else
         web_forward(context, request);
+}
+
+/* The same holds for the name. */
+void web_get_rows(void *context, struct http_request *request)
+{
+    const char *name = request->path + strlen(TABLES_PATH "/");
+
+    if (table_is_name((struct bytes){(const uint8_t *)name, strlen(name)}))
+        web_forward(context, request);
+    else
+        http_fail(request, 404, "no_table",
+                  "expected a table's name, of 1 to %u letters, digits, _ and -; " TABLES_PATH
+                  " lists them",
+                  TABLE_NAME_BYTES_MAX);
 }
 
 void web_get_outcomes(void *context, struct http_request *request)

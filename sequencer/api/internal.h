@@ -5,6 +5,7 @@
 #include "common/http/http.h"
 #include "sequencer/api/http_api.h"
 #include "sequencer/api/outcome_streams.h"
+#include "sequencer/rows/rows.h"
 
 struct http_api {
     struct sequencer *sequencer;
@@ -51,6 +52,38 @@ enum request_progress request_after(const struct http_api *api,
                                     bool is_final,
                                     bool is_last);
 
+/* ---- state_read.c ---------------------------------------------------------------------------- */
+
+struct state_read {
+    const struct http_api *api;
+    struct http_request *request;
+    uint64_t index; /* the state's last pre-block */
+    struct rows_storage storage;
+    struct rows_page page; /* begins as zeros */
+};
+
+/* Replies, or returns false because the storage has a need. It is called again when that is met. */
+typedef bool state_answer(struct state_read *read);
+
+/* Each is the rest of a waiter_answer, and waits for the query's `after`. The last one obeys its `final`. */
+bool state_read_optimistic(struct http_api *api,
+                           struct http_request *request,
+                           state_answer *answer,
+                           bool is_last);
+bool state_read_final(struct http_api *api,
+                      struct http_request *request,
+                      state_answer *answer,
+                      bool is_last);
+bool state_read_either(struct http_api *api,
+                       struct http_request *request,
+                       state_answer *answer,
+                       bool is_last);
+
+/* Replies with "preblock", "finality" and the fields of this object, which it takes over. */
+void state_read_reply(const struct state_read *read, json_t *fields);
+void state_read_name_preblock(const struct state_read *read);            /* for another reply */
+void state_read_fail(const struct state_read *read, enum status status); /* of sequencer/rows */
+
 /* ---- handlers; the context is the API -------------------------------------------------------- */
 
 /* gate.c: the server's intercept. */
@@ -61,6 +94,10 @@ void api_get_state(void *context, struct http_request *request);
 void api_get_optimistic(void *context, struct http_request *request);
 void api_get_final(void *context, struct http_request *request);
 void api_get_rollup(void *context, struct http_request *request);
+
+/* table_routes.c */
+void api_get_tables(void *context, struct http_request *request);
+void api_get_rows(void *context, struct http_request *request);
 
 /* transaction_routes.c */
 void api_post_transaction(void *context, struct http_request *request);

@@ -1,7 +1,5 @@
 /* Reads of the optimistic and the final state. Each answer names its pre-block. */
-#include <inttypes.h>
 #include <stdio.h>
-#include <stdlib.h>
 
 #include "common/json_hex.h"
 #include "sequencer/api/internal.h"
@@ -9,248 +7,125 @@
 #define TOKENS_PATH       "/state/tokens"
 #define TOKENS_LISTED_MAX 32u
 
-static void name_preblock(struct http_request *request, uint64_t index)
-{
-    char text[24];
+/* ---- values and names ------------------------------------------------------------------------ */
 
-    (void)snprintf(text, sizeof text, "%" PRIu64, index);
-    http_set_header(request, "DSN-Preblock", text);
-}
-
-/* `hex` is a string or null, and is taken over. */
-static void reply_value(struct http_request *request, json_t *hex, uint64_t index, bool is_final)
-{
-    name_preblock(request, index);
-    if (strcmp(request->path, "/v1/state") == 0) {
-        http_reply_json(request, 200,
-                        json_pack("{s:I, s:s, s:O}", "preblock", (json_int_t)index, "finality",
-                                  is_final ? "final" : "optimistic", "value", hex));
-    } else if (json_is_null(hex)) {
-        http_fail(request, 404, "not_found",
-                  is_final ? "the rollup has no such value" : "there is no value at this path");
-    } else {
-        http_reply_value(request, json_string_value(hex));
-    }
-    json_decref(hex);
-}
-
-/* ---- the optimistic state -------------------------------------------------------------------- */
-
-/* False with the reply made. The root is "/". */
-static bool read_path(struct bytes *ret_path, struct http_request *request)
+/* The query's path, which is valid. The root is "". */
+static const char *path_of(const struct http_request *request)
 {
     const char *path = http_query(request, "path");
 
-    if (path == NULL) {
-        http_fail(request, 400, "bad_request", "path: required, as in ?path=/a/b");
-        return false;
+    return strcmp(path, "/") == 0 ? "" : path;
+}
+
+static bool answer_value(struct state_read *read)
+{
+    struct http_request *request = read->request;
+    struct bytes value;
+    const enum status status = path_of(request)[0] == '\0'
+                                   ? ERR_MISSING
+                                   : rows_path_value(&value, &read->storage, path_of(request));
+
+    if (read->storage.need != ROWS_NEED_NOTHING) return false;
+    if (status != OK && status != ERR_MISSING) {
+        state_read_fail(read, status);
+        return true;
     }
-    *ret_path = durable_path(path);
-    if (strcmp(path, "/") == 0) {
-        ret_path->len = 0;
-    } else if (durable_check_path(*ret_path) != 0) {
-        http_fail(request, 400, "bad_path", "not a path of durable storage");
-        return false;
+    json_t *hex = status == OK ? json_hex(value.data, value.len) : json_null();
+    if (strcmp(request->path, "/v1/state") == 0) {
+        state_read_reply(read, json_pack("{s:o}", "value", hex));
+        return true;
     }
+    state_read_name_preblock(read);
+    if (status == OK)
+        http_reply_value(request, json_string_value(hex));
+    else
+        http_fail(request, 404, "not_found",
+                  read->storage.whole == NULL ? "the rollup has no such value"
+                                              : "there is no value at this path");
+    json_decref(hex);
     return true;
 }
 
-/* The number of subkeys that sort before `last` or equal it. */
-static size_t keys_until(const struct durable *view, struct bytes path, struct bytes last)
+/* `limit` is 0 if the query has none. */
+static void reply_subkeys(const struct state_read *read, const struct durable *tree, uint64_t limit)
 {
-    size_t low = 0, high = durable_list_size(view, path);
+    const char *after = http_query(read->request, "after_key");
+    const struct bytes path = durable_path(path_of(read->request));
+    const size_t first = after == NULL ? 0 : rows_names_until(tree, path, text_view(after));
+    const uint32_t max = read->api->max_subkeys;
     struct bytes name;
 
-    while (low < high) {
-        const size_t middle = low + (high - low) / 2;
-
-        CHECK(durable_nth_key(&name, view, path, middle));
-        const size_t common = name.len < last.len ? name.len : last.len;
-        const int order = common == 0 ? 0 : memcmp(name.data, last.data, common);
-        if (order < 0 || (order == 0 && name.len <= last.len))
-            low = middle + 1;
-        else
-            high = middle;
-    }
-    return low;
-}
-
-static void reply_subkeys(struct http_request *request,
-                          const struct durable *view,
-                          struct bytes path,
-                          uint32_t max)
-{
-    const char *after = http_query(request, "after_key");
-    const size_t first = after == NULL ? 0 : keys_until(view, path, text_view(after));
-    const size_t left = durable_list_size(view, path) - first;
-    uint64_t limit = left;
-    struct bytes name;
-
-    if (!request_number(&limit, request, "limit", 1, max)) return;
-    if (limit > max) { /* a list that was cut unasked would look complete */
-        http_fail(request, 400, "too_many_keys",
-                  "path: has %zu more subkeys; expected pages with limit and after_key, or at most "
-                  "%u (--max-subkeys)",
-                  left, max);
+    state_read_name_preblock(read);
+    /* A list that was cut unasked would look complete. */
+    if (limit == 0 && durable_list_size(tree, path) - first > max) {
+        http_fail(read->request, 400, "too_many_keys",
+                  "path: has more than %u subkeys (--max-subkeys); expected pages with limit and "
+                  "after_key",
+                  max);
         return;
     }
     json_t *names = json_array();
-    for (size_t i = 0; i < limit && durable_nth_key(&name, view, path, first + i); i++)
+    for (size_t i = 0; (limit == 0 || i < limit) && durable_nth_key(&name, tree, path, first + i);
+         i++)
         json_array_append_new(names,
                               json_stringn(name.len == 0 ? "" : (const char *)name.data, name.len));
-    http_reply_json(request, 200, names);
+    http_reply_json(read->request, 200, names);
 }
 
-static bool answer_optimistic(void *owner, void *context, bool is_last)
+static bool answer_subkeys(struct state_read *read)
 {
-    struct http_api *api = owner;
-    struct http_request *request = context;
-    struct bytes path, value;
+    const char *after = http_query(read->request, "after_key");
+    const uint64_t max = read->api->max_subkeys;
+    uint64_t limit = 0;
 
-    if (!read_path(&path, request)) return true;
-    const enum request_progress progress = request_after(api, request, false, is_last);
-    if (progress != REQUEST_READY) return progress == REQUEST_FAILED;
-    const struct durable *view = request_state(api, request);
-    if (view == NULL) return true;
-    const uint64_t index = ahead_figures(api->ahead).optimistic;
-    if (strcmp(request->path, "/state/subkeys") == 0) {
-        name_preblock(request, index);
-        reply_subkeys(request, view, path, api->max_subkeys);
-    } else {
-        const bool has_value = path.len > 0 && durable_value(&value, view, path);
-        reply_value(request, has_value ? json_hex(value.data, value.len) : json_null(), index,
-                    false);
-    }
+    if (!request_number(&limit, read->request, "limit", 1, max)) return true;
+    struct durable *tree = durable_snapshot(read->storage.whole);
+    const enum status status =
+        rows_path_add_names(tree, &read->storage, path_of(read->request),
+                            after != NULL ? after : "", limit > 0 ? limit : max + 1);
+    if (status == OK)
+        reply_subkeys(read, tree, limit);
+    else
+        state_read_fail(read, status);
+    durable_close(tree);
+    return true;
+}
+
+static bool try_optimistic(void *api, void *context, bool is_last)
+{
+    struct http_request *request = context;
+    const char *path = http_query(request, "path");
+
+    if (path == NULL)
+        http_fail(request, 400, "bad_request", "path: required, as in ?path=/a/b");
+    else if (strcmp(path, "/") != 0 && durable_check_path(durable_path(path)) != 0)
+        http_fail(request, 400, "bad_path", "not a path of durable storage");
+    else
+        return state_read_optimistic(
+            api, request,
+            strcmp(request->path, "/state/subkeys") == 0 ? answer_subkeys : answer_value, is_last);
+    return true;
+}
+
+static bool try_final(void *api, void *context, bool is_last)
+{
+    struct http_request *request = context;
+    const char *path = http_query(request, "path");
+
+    if (path != NULL && durable_check_path(durable_path(path)) == 0)
+        return state_read_final(api, request, answer_value, is_last);
+    http_fail(request, 400, "bad_path", "path: expected one of durable storage, as in ?path=/a/b");
     return true;
 }
 
 void api_get_optimistic(void *context, struct http_request *request)
 {
-    request_wait(context, request, answer_optimistic);
-}
-
-/* ---- the final state ------------------------------------------------------------------------- */
-
-/* Four requests to the rollup node: the finalized block's hash, the address, the block's index, and the value. The address is
- * asked again because another node may have taken the URL since the last head. */
-struct final_read {
-    struct rollup_client *client;
-    struct http_request *request;
-    const uint8_t *address;
-    uint64_t after;
-    uint64_t index;
-    char block[ROLLUP_HASH_BYTES];
-    char index_path[ROLLUP_PATH_BYTES];
-    char path[ROLLUP_PATH_BYTES];
-};
-
-static void fail_final(struct final_read *read, const char *failure, const char *otherwise)
-{
-    http_fail(read->request, 502, "rollup_failed", "%s", failure != NULL ? failure : otherwise);
-    free(read);
-}
-
-static bool is_hex(const json_t *json)
-{
-    const size_t len = json_string_length(json);
-
-    return json_is_string(json) && len % 2 == 0 && len / 2 <= ROLLUP_BLOCK_BYTES_MAX &&
-           strspn(json_string_value(json), "0123456789abcdefABCDEF") == len;
-}
-
-static void on_final_value(void *context, const json_t *json, const char *failure)
-{
-    struct final_read *read = context;
-
-    if (failure != NULL || (!json_is_null(json) && !is_hex(json))) {
-        fail_final(read, failure, "the rollup's value is not bytes in hex");
-        return;
-    }
-    reply_value(read->request, json_deep_copy(json), read->index, true);
-    free(read);
-}
-
-static void on_final_index(void *context, const json_t *json, const char *failure)
-{
-    struct final_read *read = context;
-    uint8_t bytes[sizeof read->index] = {0};
-    struct reader reader = reader_make(bytes, sizeof bytes);
-    size_t len;
-
-    if (failure != NULL ||
-        (!json_is_null(json) && !rollup_read_hex(bytes, &len, sizeof bytes, json))) {
-        fail_final(read, failure, "the rollup's index is no number");
-        return;
-    }
-    read->index = reader_u64_be(&reader);
-    if (read->index < read->after)
-        fail_final(read, NULL, "the rollup node's finalized block went back");
-    else
-        rollup_get_value_for_guest(read->client, on_final_value, read, read->block, read->path);
-}
-
-static void on_final_address(void *context, const json_t *json, const char *failure)
-{
-    struct final_read *read = context;
-    uint8_t address[L1_HASH_BYTES];
-
-    if (failure != NULL || read->address == NULL || !rollup_read_address(address, json) ||
-        memcmp(address, read->address, sizeof address) != 0)
-        fail_final(read, failure, "the rollup node is not known to serve this sequencer's rollup");
-    else
-        rollup_get_value_for_guest(read->client, on_final_index, read, read->block,
-                                   read->index_path);
-}
-
-static void on_final_block(void *context, const json_t *json, const char *failure)
-{
-    struct final_read *read = context;
-
-    if (failure != NULL || !rollup_read_hash(read->block, json))
-        fail_final(read, failure, "the rollup node does not name its finalized block");
-    else
-        rollup_get_for_guest(read->client, on_final_address, read, "/global/smart_rollup_address");
-}
-
-/* As L1 has it for good: nothing can be forced in before that. */
-static bool answer_final(void *owner, void *context, bool is_last)
-{
-    struct http_api *api = owner;
-    struct http_request *request = context;
-    const char *path = http_query(request, "path");
-    const struct rollup_state *head = sequencer_state(api->sequencer);
-
-    if (path == NULL || durable_check_path(durable_path(path)) != 0) {
-        http_fail(request, 400, "bad_path",
-                  "path: expected one of durable storage, as in ?path=/a/b");
-        return true;
-    }
-    /* The pre-block that an answer names would be one of another chain, or a number of the guest. */
-    const char *closed = sequencer_closed(api->sequencer);
-    if ((closed != NULL || sequencer_is_wrapped(api->sequencer)) &&
-        (head == NULL || !head->is_final_ours)) {
-        if (closed == NULL && !is_last) return false;
-        http_fail(request, 503, "no_state", "%s", closed != NULL ? closed : AHEAD_NOT_FINAL_TEXT);
-        return true;
-    }
-    const enum request_progress progress = request_after(api, request, true, is_last);
-    if (progress != REQUEST_READY) return progress == REQUEST_FAILED;
-    struct final_read *read = calloc(1, sizeof *read);
-    CHECK(read != NULL);
-    read->client = sequencer_rollup(api->sequencer);
-    read->request = request;
-    read->address = sequencer_address(api->sequencer);
-    CHECK(request_number(&read->after, request, "after", 0, INT64_MAX));
-    (void)snprintf(read->index_path, sizeof read->index_path, "%s/index",
-                   sequencer_prefix(api->sequencer));
-    (void)snprintf(read->path, sizeof read->path, "%s", path);
-    rollup_get_for_guest(read->client, on_final_block, read, "/global/block/finalized/hash");
-    return true;
+    request_wait(context, request, try_optimistic);
 }
 
 void api_get_final(void *context, struct http_request *request)
 {
-    request_wait(context, request, answer_final);
+    request_wait(context, request, try_final);
 }
 
 void api_get_state(void *context, struct http_request *request)
@@ -258,7 +133,7 @@ void api_get_state(void *context, struct http_request *request)
     int is_final = 0;
 
     if (request_choice(&is_final, request, "final", "false", "true"))
-        request_wait(context, request, is_final ? answer_final : answer_optimistic);
+        request_wait(context, request, is_final ? try_final : try_optimistic);
 }
 
 /* ---- the rollup ------------------------------------------------------------------------------ */

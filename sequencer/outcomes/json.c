@@ -37,7 +37,7 @@ static size_t character_len(struct bytes text)
     return len;
 }
 
-static json_t *text_json(struct bytes text)
+json_t *json_text(struct bytes text)
 {
     static const char replacement[3] = {'\xef', '\xbf', '\xbd'};
     const size_t capacity = sizeof replacement * text.len + 1;
@@ -60,8 +60,7 @@ static json_t *text_json(struct bytes text)
     return json;
 }
 
-/* Hex if the bytes are no address. */
-static json_t *address_json(struct bytes bytes)
+json_t *json_address(struct bytes bytes)
 {
     char text[WALLET_ADDRESS_TEXT_MAX];
     struct dsn_address address;
@@ -80,8 +79,8 @@ static json_t *field_json(uint8_t tag, struct bytes value)
 
     if (tag == OUTCOME_NUMBER) return json_amount(reader_u64(&reader));
     if (tag == OUTCOME_AMOUNT) return json_amount(amount_read(&reader));
-    if (tag == OUTCOME_ADDRESS) return address_json(value);
-    if (tag != OUTCOME_TOKEN) return text_json(value);
+    if (tag == OUTCOME_ADDRESS) return json_address(value);
+    if (tag != OUTCOME_TOKEN) return json_text(value);
     reader_copy(&reader, &token, sizeof token);
     return json_token(&token);
 }
@@ -94,7 +93,7 @@ static void add_field(json_t *json, const struct outcome_entry *entry)
     struct bytes name, value;
 
     if (fields == NULL || !outcome_read_field(&name, &value, entry)) return;
-    json_t *key = text_json(name);
+    json_t *key = json_text(name);
     if (json_object_get(fields, json_string_value(key)) != NULL) {
         json_object_set_new(json, "truncated", json_true());
         json_array_append_new(
@@ -113,7 +112,7 @@ static void add_transfer(json_t *json, const struct outcome_entry *entry)
     struct funds funds;
 
     if (!outcome_read_transfer(&funds, &receiver, entry)) return;
-    json_t *amount = json_amount(funds.amount), *to = address_json(receiver);
+    json_t *amount = json_amount(funds.amount), *to = json_address(receiver);
     json_t *token = funds.is_token ? json_token(&funds.token) : json_null();
     if (entry->tag == OUTCOME_WITHDRAWAL)
         json_array_append_new(json_object_get(json, "withdrawals"),
@@ -141,20 +140,20 @@ static void add_entry(json_t *json, const struct outcome_entry *entry)
 {
     switch (entry->tag) {
     case OUTCOME_SENDER:
-        json_object_set_new(json, "sender", address_json(entry->bytes));
+        json_object_set_new(json, "sender", json_address(entry->bytes));
         break;
     case OUTCOME_ACTION:
-        json_object_set_new(json, "action", text_json(entry->bytes));
+        json_object_set_new(json, "action", json_text(entry->bytes));
         break;
     case OUTCOME_REASON:
-        json_object_set_new(json, "reason", text_json(entry->bytes));
+        json_object_set_new(json, "reason", json_text(entry->bytes));
         break;
     case OUTCOME_DEBUG:
-        json_array_append_new(json_object_get(json, "debug"), text_json(entry->bytes));
+        json_array_append_new(json_object_get(json, "debug"), json_text(entry->bytes));
         break;
     case OUTCOME_EVENT:
         json_array_append_new(json_object_get(json, "events"),
-                              json_pack("{s:o, s:{}}", "name", text_json(entry->bytes), "fields"));
+                              json_pack("{s:o, s:{}}", "name", json_text(entry->bytes), "fields"));
         break;
     case OUTCOME_DEPOSITED:
     case OUTCOME_DEPOSITED_TOKEN:

@@ -17,5 +17,9 @@ json_t *json_amount(dsn_amount amount);
 
 /* Its text, or hex if the bytes are no token. */
 json_t *json_token(const struct dsn_token *token);
+json_t *json_address(struct bytes bytes); /* likewise */
+
+/* Each byte that is zero or not part of valid UTF-8 becomes U+FFFD. */
+json_t *json_text(struct bytes text);
 
 #endif

@@ -220,6 +220,28 @@ void rollup_get_value_for_guest(struct rollup_client *client,
     call_get(call, NODE);
 }
 
+void rollup_get_subkeys_for_guest(struct rollup_client *client,
+                                  rollup_done *done,
+                                  void *context,
+                                  const char *block,
+                                  const char *path)
+{
+    struct call *call = call_new(client, done, context);
+
+    tezos_durable_path(call->path, TEZOS_SUBKEYS, block, "%s", path);
+    call->is_guest = true;
+    call_get(call, NODE);
+}
+
+uint32_t rollup_client_guests(const struct rollup_client *client)
+{
+    uint32_t count = 0;
+
+    for (const struct call *call = client->calls.next; call != &client->calls; call = call->next)
+        count += call->is_guest;
+    return count;
+}
+
 void rollup_get_for_guest(struct rollup_client *client,
                           rollup_done *done,
                           void *context,

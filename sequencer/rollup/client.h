@@ -61,12 +61,20 @@ void rollup_get_subkeys(struct rollup_client *client,
                         const char *block,
                         const char *path);
 
-/* rollup_get_value on behalf of a client of the API. However many of these wait, no other call waits for them. */
+/* The same on behalf of a client of the API. However many of these wait, no other call waits for them. */
 void rollup_get_value_for_guest(struct rollup_client *client,
                                 rollup_done *done,
                                 void *context,
                                 const char *block,
                                 const char *path);
+void rollup_get_subkeys_for_guest(struct rollup_client *client,
+                                  rollup_done *done,
+                                  void *context,
+                                  const char *block,
+                                  const char *path);
+
+/* How many calls on behalf of clients have not ended. */
+uint32_t rollup_client_guests(const struct rollup_client *client);
 
 /* The hash of the finalized block, likewise. */
 void rollup_get_for_guest(struct rollup_client *client,

@@ -26,7 +26,7 @@ static const char *const roots[] = {
     "/kernel", "/accepted",    "/index",   "/digest",   "/head",      "/pending",
     "/pages",  "/authorities", "/epoch",   "/settings", "/state",     "/application",
     "/run",    "/blocks",      "/counter", "/fault",    "/bridge",    "/log",
-    "/forced", "/boot",        "/format",  "/mode",     "/namespace",
+    "/forced", "/boot",        "/format",  "/mode",     "/namespace", TABLE_LIST_PATH,
 };
 
 /* Below these every name is a value without children. */

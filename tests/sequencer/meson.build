@@ -35,3 +35,10 @@ test('sequencer_endpoints', find_program('endpoints.py'),
 test('sequencer_results', find_program('results.py'),
   args: ['--build', meson.project_build_root(), '--slow', sequencer_slow],
   depends: [dsn_sequencer, dsn_rollup, dsn_node, dsn_tool, kernel_outcomes, kernel_calls], suite: 'full', timeout: 900)
+
+kernel_any_state = custom_target(output: 'kernel_any_state.wasm', depends: libsodium_source,
+  depend_files: [kernel_sources, kernel_headers, common_format_sources, 'any_state.c'],
+  env: {'KERNEL': meson.current_source_dir() / 'any_state.c'},
+  command: [build_kernel, '@OUTPUT@', libsodium_directory, '-DAPPLICATION_OWN'])
+test('sequencer_tables', find_program('tables.py'), args: ['--build', meson.project_build_root()],
+  depends: [dsn_sequencer, dsn_observer, dsn_node, dsn_tool, kernel_any_state], suite: 'cluster', timeout: 600)

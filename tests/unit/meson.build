@@ -93,6 +93,11 @@ test('cursor_name',
     include_directories: root, dependencies: [sequencer_dep, cmocka]),
   args: files('../golden/cursors_v2.txt'), suite: 'unit')
 
+test('row_fields',
+  executable('test_row_fields', 'sequencer/rows/test_row_fields.c',
+    include_directories: root, dependencies: [sequencer_dep, cmocka]),
+  args: files('../golden/table_rows_v1.json'), suite: 'unit')
+
 test('outcome_history',
   executable('test_outcome_history', 'sequencer/outcomes/test_outcome_history.c',
     include_directories: root, dependencies: [sequencer_dep, cmocka]),

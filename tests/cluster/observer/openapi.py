@@ -14,7 +14,7 @@ from tests.lib.pypi import install
 from tests.lib.short import short_or_full
 
 PACKAGE = "schemathesis==4.32.5"
-EXCLUDED = "events|outcomes|state|rollup|dry-run|call-status|evidence"  # streams, and the routes of answers.py
+EXCLUDED = "events|outcomes|state|tables|rollup|dry-run|call-status|evidence"  # streams, and the routes of answers.py
 
 
 def test(args, directory, clusters):

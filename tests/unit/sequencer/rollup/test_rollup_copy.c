@@ -104,6 +104,7 @@ static bool copy(uint32_t keys, const struct config_list *paths)
     char path[128];
 
     storage = durable_new();
+    if (paths->count == 0) durable_set_number(storage, durable_path(TABLE_LIST_PATH), 4);
     durable_set_number(storage, durable_path("/state/both"), 1);
     durable_set_number(storage, durable_path("/state/both/below"), 2);
     for (uint32_t i = 1; i <= keys; i++) {

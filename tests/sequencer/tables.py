@@ -1,0 +1,262 @@
+#!/usr/bin/env python3
+"""/v1/tables and the old paths of rows that have moved, through the observer of `dsn dev`, optimistic and final.
+The test writes the stored pages itself, and compares each answer with a sorted list."""
+
+import argparse
+import json
+import pathlib
+import random
+import struct
+import sys
+import threading
+import urllib.parse
+from typing import Any
+
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2]))
+from tests.lib.dev_network import Dev
+from tests.lib.harness import check, main, step, until
+from tests.lib.short import short_or_full
+from tests.lib.table_pages import table_values
+from tests.lib.web import request
+
+Json = dict[str, Any]
+Key = tuple[str, int]
+Writes = dict[str, bytes | None]
+
+LIST = b"dsn-tables 1\nscore|team: text4, rank: i64|points: u16|old.score\nflags|id: u16||flag\nnone|id: u8|\n"
+OLD = "/state/app/old.score"
+TEAMS = ["", "a", "a,b", "[", "a&=+", "ë", "zzzz"]
+RANKS = [-2**63, *range(-40, 41), 2**63 - 1]
+TRANSACTION_BYTES = 100_000
+FINALITIES = {"false": "optimistic", "true": "final"}
+
+
+def stored(key: Key) -> bytes:
+    return key[0].encode().ljust(4, b"\0") + (key[1] + 2**63).to_bytes(8, "big")
+
+
+class Rollup:
+    def __init__(self, url: str) -> None:
+        self.url, self.index = url, 0
+
+    def write(self, writes: Writes) -> None:
+        """None deletes. Later reads wait for it."""
+        transactions = [b""]
+        for path, value in writes.items():
+            staged = path.replace("/state/", "/stage/").encode()
+            if len(transactions[-1]) > TRANSACTION_BYTES:
+                transactions.append(b"")
+            transactions[-1] += bytes([len(staged)]) + staged
+            transactions[-1] += struct.pack("<I", 0) if value is None else struct.pack("<I", len(value) + 1) + value
+        for transaction in transactions:
+            status, text, _ = request(self.url + "/v1/transactions", transaction)
+            check(status == 200, f"a write: {status} {text}")
+            self.index = json.loads(text)["preblock"]
+
+    def ask(self, path: str, /, **query: object) -> tuple[int, Any]:
+        def answer() -> tuple[int, Any] | None:
+            status, text, kind = request(f"{self.url}{path}?{urllib.parse.urlencode({'after': self.index, **query})}")
+            return None if status == 503 else (status, json.loads(text) if kind == "application/json" else text)
+        found: tuple[int, Any] = until(answer, 120, f"{path} reaches pre-block {self.index}")
+        return found
+
+    def get(self, path: str, /, **query: object) -> Any:
+        status, answer = self.ask(path, **query)
+        check(status == 200, f"{path} {query}: {status} {answer}")
+        return answer
+
+    def refuses(self, path: str, query: Json, status: int, code: str, text: str = "") -> None:
+        found, answer = self.ask(path, **query)
+        check(found == status and answer["code"] == code and text in answer["message"],
+              f"{path} {query}: expected {status} {code} {text!r}, got {found} {answer}")
+
+    def pages(self, name: str, **query: object) -> list[list[Json]]:
+        pages: list[list[Json]] = []
+        while True:
+            page = self.get(f"/v1/tables/{name}", **query)
+            check(page["finality"] == FINALITIES[str(query["final"])] and page["preblock"] >= self.index, f"{page}")
+            pages.append(page["rows"])
+            if page["next"] is None:
+                return pages
+            check(page["rows"] and len(pages) < 2000, f"{query} does not advance: {page}")
+            query["cursor"] = page["next"]
+
+
+def table_writes(name: str, values: dict[str, bytes]) -> Writes:
+    return {f"/state/tables/{name}": None, **{f"/state/tables/{name}/{part}": value for part, value in values.items()}}
+
+
+def fill(rollup: Rollup, rng: random.Random, paged: int, old: int) -> dict[Key, int]:
+    """So many rows in pages, among ids, and so many at their old paths."""
+    keys = rng.sample([(team, rank) for team in TEAMS for rank in RANKS], paged + old)
+    model = {key: rng.randrange(2**16) for key in keys}
+    entries = {stored(key): model[key].to_bytes(2, "big") for key in keys[:paged]}
+    entries |= {stored(key) + bytes([n]): b"id" for key in keys[:4] + keys[-4:] for n in range(12)}
+    rollup.write({"/tables": LIST, OLD: None, **table_writes("score", table_values(entries, 12, 2, rng)),
+                  **{f"{OLD}/{stored(key).hex()}": model[key].to_bytes(2, "big") for key in keys[paged:]}})
+    return dict(sorted(model.items(), key=lambda row: stored(row[0])))
+
+
+def text_of(fields: tuple[object, ...], rng: random.Random) -> str:
+    is_plain = fields and fields[0] not in ("a,b", "[") and rng.random() < 0.5
+    return ",".join(map(str, fields)) if is_plain else json.dumps(fields)
+
+
+def compare_range(rollup: Rollup, rng: random.Random, model: dict[Key, int], final: str) -> None:
+    query: Json = {"order": rng.choice(["asc", "desc"]), "limit": rng.choice([2, 30, 100, 1000]), "final": final}
+    keys = list(model)
+    for name in rng.choice([["key"], ["prefix"], ["from"], ["to"], ["from", "to"], ["prefix", "from", "to"]]):
+        whole = rng.choice(keys) if keys and rng.random() < 0.5 else (rng.choice(TEAMS), rng.choice(RANKS))
+        bound = whole[:2 if name == "key" else rng.choice([0, 1, 1, 2, 2])]
+        query[name] = text_of(bound, rng)
+        keys = [key for key in keys if (name == "to" or key[:len(bound)] >= bound)
+                and (name == "from" or key[:len(bound)] <= bound)]
+    query["limit"] = max(query["limit"], len(keys) // 4)
+    pages = rollup.pages("score", **query)
+    expected = [{"key": {"team": team, "rank": str(rank)}, "value": {"points": model[team, rank]}}
+                for team, rank in (keys if query["order"] == "asc" else keys[::-1])]
+    check([row for page in pages for row in page] == expected, f"{query}: {pages}, expected {expected}")
+    check(all(len(page) <= query["limit"] for page in pages), f"{query}: a page is too long")
+    if final == "false":
+        check(len(pages) == max(1, -(-len(keys) // query["limit"])), f"{query}: {[len(page) for page in pages]}")
+
+
+def compare_old_paths(rollup: Rollup, rng: random.Random, model: dict[Key, int]) -> None:
+    names = [stored(key).hex() for key in model]
+    for key in [*rng.sample(list(model), min(6, len(model))), ("none", 0)]:
+        path, value = f"{OLD}/{stored(key).hex()}", f"{model[key]:04x}" if key in model else None
+        for final, route in ("false", "/state/value"), ("true", "/state/final"):
+            check(rollup.get("/v1/state", path=path, final=final)["value"] == value, f"{path}, final={final}")
+            status, text = rollup.ask(route, path=path)
+            check((status, text) == (200, value) if value else status == 404, f"{route} {path}: {status} {text}")
+        check(rollup.get("/state/subkeys", path=path) == ([""] if value else []), f"the names of {path}")
+    check(rollup.get("/state/subkeys", path=OLD) == names, "the old directory has every key")
+    check(("old.score" in rollup.get("/state/subkeys", path="/state/app")) == bool(model), "the old directory exists")
+    for name in rng.sample(names, min(3, len(names))):
+        for after in name, name[:5], name + "0", name[:3] + "-", name[:2] + "A", name[:3] + "g", "z", "":
+            found = rollup.get("/state/subkeys", path=OLD, after_key=after, limit=3)
+            check(found == [one for one in names if one > after][:3], f"after {after}: {found}")
+        check(rollup.get("/v1/state", path=f"{OLD}/{name}00")["value"] is None, "an id is no row")
+
+
+def against_the_model(rollup: Rollup, seed: int, paged: int, old: int) -> None:
+    rng = random.Random(seed)
+    model = fill(rollup, rng, paged, old)
+    for final in FINALITIES:
+        listed = rollup.get("/v1/tables", final=final)["tables"]
+        check([table["rows"] for table in listed] == [None if old else paged, 0, 0], f"{listed}")
+        check(listed[0]["key"] == [{"name": "team", "type": "text4"}, {"name": "rank", "type": "i64"}], f"{listed}")
+        check(len(rollup.get("/v1/tables/score", final=final)["rows"]) <= 100, "the default limit")
+        for _ in range(60 if final == "false" else 8):
+            compare_range(rollup, rng, model, final)
+    compare_old_paths(rollup, rng, model)
+    step(f"seed {seed}: {paged} rows in pages, and {old} at their old paths")
+
+
+def bad_requests(rollup: Rollup) -> None:
+    for final in FINALITIES:
+        rollup.refuses("/v1/tables/scores", {"final": final}, 404, "no_table", "one of: score, flags, none")
+        check(rollup.pages("none", final=final) == [[]], "a table that was never written is empty")
+        for query, text in (({"key": "a"}, "key: field rank (i64)"), ({"prefix": "abcde"}, "prefix: field team"),
+                            ({"from": "a,1.5"}, "from: field rank"), ({"to": "a,1,2"}, "after the field rank"),
+                            ({"key": b"\xff,1"}, "field team"), ({"key": "[1"}, "JSON array"),
+                            ({"cursor": "00"}, "cursor"), ({"limit": 0}, "limit"), ({"limit": 1001}, "limit"),
+                            ({"order": "up"}, "order"), ({"offset": 1}, "offset"), ({"timeout_ms": 20001}, "timeout")):
+            rollup.refuses("/v1/tables/score", {"final": final, **query}, 400, "bad_request", text)
+    rollup.refuses("/v1/tables", {"final": "1"}, 400, "bad_request", "final")
+    rollup.refuses("/v1/tables", {"limit": 1}, 400, "bad_request", "limit")
+    rollup.refuses("/v1/tables/.timers", {}, 404, "no_table")
+    status, text, _ = request(f"{rollup.url}/v1/tables/score?after=99999&timeout_ms=1")
+    check(status == 503 and "behind" in text, f"a pre-block that does not come: {status} {text}")
+    step("bad requests say what was expected")
+
+
+def final_reads_are_bounded(rollup: Rollup) -> None:
+    rollup.write({f"/state/app/flag/{n:04x}": b"" for n in range(200)} | {"/state/app/flag/0007.note": b"x"})
+    pages = rollup.pages("flags", final="true", limit=1000)
+    check(len(pages) == 2 and sum(pages, []) == [{"key": {"id": n}, "value": {}} for n in range(200)], f"{pages}")
+    rollup.write({f"/state/app/flag/{n:04x}": b"" for n in range(200, 10_001)})
+    rollup.refuses("/v1/tables/flags", {"final": "true"}, 400, "too_many_keys", "expected a whole key")
+    check(len(rollup.get("/v1/tables/flags", final="true", key=9999)["rows"]) == 1, "one key needs no list")
+    check(rollup.get("/v1/tables", final="true")["tables"][1]["rows"] is None, "nor does the count")
+    check(len(rollup.get("/v1/tables/flags", limit=1000)["rows"]) == 1000, "the optimistic state has no such limit")
+    rollup.write({"/state/app/flag": None})
+    step("a final read asks the rollup node for a bounded part")
+
+
+def a_final_page_has_one_block(rollup: Rollup) -> None:
+    def write(points: int) -> None:
+        writer.write({f"{OLD}/{stored(('a', rank)).hex()}": points.to_bytes(2, "big") for rank in range(100)})
+
+    def keep_writing() -> None:
+        for points in range(1, 2**16):
+            if is_done.wait(0.1):
+                return
+            write(points)
+
+    writer, is_done, seen = Rollup(rollup.url), threading.Event(), set()
+    writer.write({OLD: None, "/state/tables/score": None})
+    write(0)
+    rollup.index = writer.index
+    thread = threading.Thread(target=keep_writing)
+    thread.start()
+
+    def has_seen_changes() -> bool:
+        points = {row["value"]["points"] for row in rollup.get("/v1/tables/score", final="true")["rows"]}
+        check(len(points) == 1, f"one page has the values {points}")
+        seen.update(points)
+        return len(seen) > 4
+
+    try:
+        until(has_seen_changes, 120, "the final state changes")
+    finally:
+        is_done.set()
+        thread.join()
+    step("a final page comes from one block, while every block changes every row")
+
+
+def damage_is_an_error(rollup: Rollup) -> None:
+    key = stored(("a", 1))
+    good = table_values({stored(("a", rank)): b"ok" for rank in range(40)}, 12, 2, random.Random(0))
+    head, root = good["head"], f"b{good['head'][4]}"
+    damages: list[Writes] = [
+        *({f"/state/tables/score/{name}": value} for name, value in (
+            ("l0", None), ("l0", b"\xff" * len(good["l0"])), (root, good[root][:-1]), ("head", head[:-1]),
+            ("head", b"\2" + head[1:]), ("head", head[:2] + b"\3" + head[3:]), ("head", head[:3] + b"\12" + head[4:]))),
+        {"/tables": LIST.replace(b" 1", b" 2")}, {"/tables": LIST.replace(b"text4", b"float")}]
+    for damage in damages:
+        rollup.write({"/tables": LIST, OLD: None, **table_writes("score", good), **damage})
+        for final in FINALITIES:
+            rollup.refuses("/v1/tables/score", {"final": final}, 500, "bad_table")
+            rollup.refuses("/v1/state", {"final": final, "path": f"{OLD}/{key.hex()}"}, 500, "bad_table")
+        rollup.refuses("/state/subkeys", {"path": OLD}, 500, "bad_table")
+    for damage in {f"{OLD}/{key.hex()}": b"three"}, {f"{OLD}/{n}": b"" for n in range(70)}:
+        rollup.write({"/tables": LIST, OLD: None, "/state/tables/score": None, **damage})
+        for final in FINALITIES:
+            rollup.refuses("/v1/tables/score", {"final": final}, 500, "bad_table")
+    step("damaged pages and old values are errors, and never a missing row")
+
+    rollup.write({"/tables": b"what a kernel of another kind keeps here"})
+    for final in FINALITIES:
+        check(rollup.get("/v1/tables", final=final)["tables"] == [], "it has no tables")
+        check(rollup.get("/v1/state", path=f"{OLD}/{key.hex()}", final=final)["value"] is None, "and no moved rows")
+        rollup.refuses("/v1/tables/score", {"final": final}, 404, "no_table", "has no tables")
+
+
+def test(args: argparse.Namespace, directory: pathlib.Path, clusters: list[Any]) -> None:
+    dev = Dev([args.build / "consensus/tools/dsn"], directory / "dev.log", "--data-dir", directory / "dev",
+              "--block-time", "100ms", "--kernel", args.build / "tests/sequencer/kernel_any_state.wasm")
+    clusters.append(dev)
+    rollup = Rollup(dev.ready().url)
+    sizes = [(300, 150), (200, 0), (0, 60), (0, 0), (3, 2), (500, 10)]
+    for seed, (paged, old) in enumerate(short_or_full(sizes[:2], sizes * 2)):
+        against_the_model(rollup, seed, paged, old)
+    bad_requests(rollup)
+    final_reads_are_bounded(rollup)
+    a_final_page_has_one_block(rollup)
+    damage_is_an_error(rollup)
+    dev.stop()
+
+
+if __name__ == "__main__":
+    main(__doc__, test)
