@@ -18,6 +18,14 @@ if get_option('b_sanitize') == 'none'
     args: ['--build', meson.project_build_root(), '--packages', meson.current_build_dir() / 'cluster'],
     depends: [dsn_node, dsn_listener, dsn_tool, cluster_submit, dsn_rollup, dsn_sequencer, dsn_observer],
     suite: 'cluster', timeout: 600)
+  test('clients_tables', find_program('tables/test_stubs.py'), args: [meson.current_build_dir() / 'tables_stubs'],
+    suite: 'interop', timeout: 600)
+  kernel_client_tables = custom_target(output: 'kernel_tables.wasm', depends: libsodium_source,
+    depend_files: [kernel_sources, kernel_headers, common_format_sources, files('tables/application.c')],
+    env: {'APPLICATION': meson.current_source_dir() / 'tables/application.c'},
+    command: [build_kernel, '@OUTPUT@', libsodium_directory])
+  test('clients_tables_live', find_program('tables/test_live.py'), args: ['--build', meson.project_build_root()],
+    depends: [kernel_client_tables, dsn_node, dsn_tool, dsn_rollup, dsn_sequencer, dsn_observer], suite: 'cluster', timeout: 900)
 endif
 test('clients_endpoints', find_program('test_endpoints.py'), args: [dsn_tool], suite: 'interop', timeout: 300)
 test('clients_python_rollup', find_program('test_rollup.py'), args: [dsn_tool], suite: 'interop', timeout: 300)
