@@ -14,7 +14,6 @@ import { Originations, requireEmpty } from "./origination.js";
 import { readInfo, readOutcome, readPage, readState } from "./outcome.js";
 import { digestOf } from "./proof.js";
 import { checkAccount, checkAction } from "./receivers.js";
-import { RollupServer } from "./rollup_server.js";
 import { accountOf, addressOf } from "./signers.js";
 import { Stream } from "./stream.js";
 import { Submission, isUntaken } from "./submission.js";
@@ -167,8 +166,10 @@ export class Rollup {
     textArgument("path", path, /^\//, "a path such as /state/app/NAME");
     const freshness = freshnessArgument(options);
     return this.#readState(async (server, ms, after) => {
+      const countUnnamed = () => /** @type {import("./rollup_server.js").RollupServer} */ (server).unnamedAnswers;
+      const unnamed = countUnnamed();
       const state = await askState(server, ms, after, freshness.final)("/v1/state", { path }, readState);
-      if (state.value === null && server instanceof RollupServer && server.isReleased) {
+      if (state.value === null && countUnnamed() !== unnamed) {
         await checkNotMoved(askState(server, ms, state.preblock, freshness.final), server.url, path);
       }
       return state;

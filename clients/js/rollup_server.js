@@ -14,7 +14,7 @@ export function readAddress(said) {
 
 export class RollupServer extends Server {
   #rollup;
-  isReleased = false; // the last answer about the state came from a sequencer of 0.2.0
+  unnamedAnswers = 0; // without the header DSN-Rollup, as from a sequencer of 0.2.0
 
   /** @param {string} url @param {string | undefined} token @param {import("./server.js").Origin} rollup */
   constructor(url, token, rollup) {
@@ -39,10 +39,9 @@ export class RollupServer extends Server {
     }
     const named = headers.get("DSN-Rollup");
     if (named !== null) {
-      this.isReleased = false;
       this.#rollup.check(this.url + path, readAddress(named));
     } else if (![INFO_PATH, "/readyz"].includes(path) && ROLLUP_STATUSES.includes(status)) {
-      this.isReleased = true;
+      this.unnamedAnswers++;
       await this.#checkReleased(status, path, ms);
     }
   }

@@ -32,14 +32,19 @@ export const askState = (server, ms, after, final) => (path, parameters, read) =
     return read(said);
   }, ms, undefined);
 
-/** @param {string} url @param {string} problem */
-const tooOld = (url, problem) => refusal(url, 501, "too_old", `this server or its sequencer ${problem}; upgrade it, or use a NodeReader`);
+/** Explains the failure if it says that a route is missing.
+ * @param {unknown} failure @param {string} url @param {string} problem @returns {never} */
+function rethrow(failure, url, problem) {
+  if (!(failure instanceof Refused && failure.status === 404 && failure.code === "not_found")) throw failure;
+  throw refusal(url, 501, "too_old", `this server or its sequencer ${problem}; upgrade it, or use a NodeReader`);
+}
 
-/** For a path at which a server of 0.2.0 has found no value. It does not look for the row that the value became.
+/** For a path without a value. Only a server with routes for tables looks for the row that the value became.
  * @param {Ask} ask @param {string} url @param {string} path */
 export async function checkNotMoved(ask, url, path) {
   const readList = async () => (await ask("/v1/state", { path: LIST_PATH }, readState)).value;
-  if (await findMoved(path, readList)) throw tooOld(url, `cannot read ${path}, which has moved to a table`);
+  if (!(await findMoved(path, readList))) return;
+  await ask("/v1/tables", {}, Object).catch((failure) => rethrow(failure, url, `cannot read ${path}, which has moved to a table`));
 }
 
 /** @param {any} said @returns {TableInfo} */
@@ -101,8 +106,7 @@ export class TableRoutes {
         return await use({ ask: askState(server, ms, Math.max(after, preblock), freshness.final), url: server.url, id });
       } catch (failure) {
         if (failure instanceof DsnError) this.#known.delete(id);
-        const lacksRoute = failure instanceof Refused && failure.status === 404 && failure.code === "not_found";
-        throw lacksRoute ? tooOld(server.url, "has no routes for tables") : failure;
+        return rethrow(failure, server.url, "has no routes for tables");
       }
     }, freshness);
   }

@@ -161,8 +161,10 @@ class Rollup:
         check_type("path", path, str)
 
         def attempt(server: Server, seconds: float, index: int) -> State:
+            assert isinstance(server, RollupServer)
+            unnamed = server.unnamed_answers
             state = ask_state(server, seconds, index, final, "/v1/state", {"path": path}, read_state)
-            if state.value is None and isinstance(server, RollupServer) and server.is_released:
+            if state.value is None and server.unnamed_answers != unnamed:
                 check_not_moved(partial(ask_state, server, seconds, state.preblock, final), server.url, path)
             return state
 

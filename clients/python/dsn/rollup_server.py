@@ -26,7 +26,7 @@ class RollupServer(Server):
     def __init__(self, url: str, token: str | None, rollup: Origin) -> None:
         super().__init__(url, token)
         self.rollup = rollup
-        self.is_released = False  # the last answer about the state came from a sequencer of 0.2.0
+        self.unnamed_answers = 0  # without the header DSN-Rollup, as from a sequencer of 0.2.0
 
     def call(self, path: str, read: Callable[[Any], T], seconds: float, body: bytes | None = None) -> T:
         def read_info(said: Any) -> T:
@@ -39,10 +39,9 @@ class RollupServer(Server):
         if path == "/readyz" and response.getheader("DSN-Sequencer") == "unready":
             raise Refused(self.url + path, 503, "not_ready", "the observer's sequencer is not ready")
         if (named := response.getheader("DSN-Rollup")) is not None:
-            self.is_released = False
             self.rollup.check(self.url + path, read_address(named))
         elif path not in (INFO_PATH, "/readyz") and response.status in ROLLUP_STATUSES:
-            self.is_released = True
+            self.unnamed_answers += 1
             self._check_released(response.status, path, seconds)
 
     def _check_released(self, status: int, path: str, seconds: float) -> None:

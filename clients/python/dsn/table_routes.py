@@ -47,13 +47,21 @@ def ask_state(server: Server, seconds: float, after: int, final: bool, path: str
 
 
 def check_not_moved(ask: Ask, url: str, path: str) -> None:
-    """For a path at which a server of 0.2.0 has found no value. It does not look for the row that the value became."""
+    """For a path without a value. Only a server with routes for tables looks for the row that the value became."""
     if find_moved(path, lambda: ask("/v1/state", {"path": LIST_PATH}, read_state).value):
-        raise too_old(url, f"cannot read {path}, which has moved to a table")
+        with needs_routes(url, f"cannot read {path}, which has moved to a table"):
+            ask("/v1/tables", {}, dict)
 
 
-def too_old(url: str, problem: str) -> Refused:
-    return Refused(url, 501, "too_old", f"this server or its sequencer {problem}; upgrade it, or use a NodeReader")
+@contextlib.contextmanager
+def needs_routes(url: str, problem: str) -> Iterator[None]:
+    try:
+        yield
+    except Refused as refusal:
+        if (refusal.status, refusal.code) != (404, "not_found"):
+            raise
+        message = f"this server or its sequencer {problem}; upgrade it, or use a NodeReader"
+        raise Refused(url, 501, "too_old", message) from None
 
 
 def read_tables(said: Any) -> list[TableInfo]:
@@ -100,11 +108,10 @@ class TableRoutes:
     def _run(self, use: Callable[[Server, Ask], T], freshness: Freshness, preblock: int) -> T:
         def attempt(server: Server, seconds: float, after: int) -> T:
             try:
-                return use(server, partial(ask_state, server, seconds, max(after, preblock), freshness.final))
-            except Error as failure:
+                with needs_routes(server.url, "has no routes for tables"):
+                    return use(server, partial(ask_state, server, seconds, max(after, preblock), freshness.final))
+            except Error:
                 self._known.pop((server, freshness.final), None)
-                if isinstance(failure, Refused) and (failure.status, failure.code) == (404, "not_found"):
-                    raise too_old(server.url, "has no routes for tables") from None
                 raise
 
         result: T = self._retry(attempt, freshness)
