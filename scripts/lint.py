@@ -63,7 +63,7 @@ ROOMS = [
     ("services", "consensus/compat/migration", "migration.h", "agreed shared consensus/history"),
     ("driver", "consensus/node", "node.h", "agreed shared services consensus/core consensus/pacing consensus/succession consensus/mesh consensus/store consensus/api consensus/signer"),
     ("programs", "rollup-kernel/application", "*.h", "agreed"),
-    ("programs", "rollup-kernel/kernel", "config.h", "agreed rollup-kernel/application"),
+    ("programs", "rollup-kernel/kernel", "config.h wallets/wallets.h", "agreed rollup-kernel/application"),
     ("programs", "rollup-kernel/host", "host.h", "agreed shared rollup-kernel/kernel"),
     ("programs", "devnet/l1", "local_rollup.h", "agreed shared rollup-kernel/kernel rollup-kernel/host"),
     ("programs", "cli", "-", "agreed shared clients/grpc clients/grpc/members consensus/signer observer/archive rollup-kernel/host"),
@@ -155,7 +155,7 @@ def check_rooms(sources):
         for name in set(below.split()) - (above - {floor}):
             report("scripts/lint.py", 1, f"{room} may not include {name}, which is not below it")
         above |= {floor, room}
-        if door not in ("-", "*.h") and not os.path.exists(f"{room}/{door}"):
+        if door not in ("-", "*.h") and not all(os.path.exists(f"{room}/{name}") for name in door.split()):
             report(room, 1, f"its door {door} does not exist")
         if not os.path.exists(f"{room}/meson.build"):
             report(room, 1, "a room without a meson.build")
@@ -168,7 +168,7 @@ def check_rooms(sources):
 
 def check_file(path, room, lines):
     _, folder, door, below = room
-    if os.path.basename(path).startswith((os.path.basename(folder) + "_", door.removesuffix(".h") + "_")):
+    if os.path.basename(path).startswith((os.path.basename(folder) + "_", door.split()[0].removesuffix(".h") + "_")):
         report(path, 1, f"its name repeats that of its room, {folder}")
     own = path[:-2] + ".h"
     first = path.endswith(".c") and os.path.exists(own)
@@ -191,7 +191,7 @@ def check_file(path, room, lines):
                 report(path, number, f'{folder} may not include {other[1]} ("{included}")')
             elif included.startswith("devnet/") and not path.startswith("devnet/") and path != "sequencer/main.c":
                 report(path, number, f'only sequencer/main.c may include an imitation ("{included}")')
-            elif other != room and other[2] not in ("*.h", included[len(other[1]) + 1:]):
+            elif other != room and not {"*.h", included[len(other[1]) + 1:]} & set(other[2].split()):
                 report(path, number, f'"{included}" is inside {other[1]}, whose door is {other[2]}')
 
 

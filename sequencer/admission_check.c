@@ -1,6 +1,52 @@
 #include "sequencer/admission_check.h"
 
 #include <stdio.h>
+#include <stdlib.h>
+
+/* Checks that have taken a state. Enough to keep all threads busy for a long turn of the loop, and few enough that those states
+ * are recent and hold little memory. */
+#define STARTED_MAX 256u
+
+struct pending {
+    STAILQ_ENTRY(pending) link;
+    struct admission *admission;
+    admission_done *done;
+    void *context;
+
+    /* From its start on. */
+    struct query *query; /* NULL: the kernel is not asked */
+    bool is_running;
+    bool is_call;
+    bool has_fees;
+    struct wallet_call call; /* a view of `transaction` */
+    const char *obstacle;    /* that the call had then */
+    uint64_t settled;        /* in_flight_settled then */
+    struct trial *trial;
+
+    size_t len;
+    uint8_t transaction[];
+};
+
+STAILQ_HEAD(queue, pending);
+
+struct admission {
+    struct ahead *ahead;
+    struct queue started;
+    struct queue waiting;
+    uint32_t started_count;
+    uint32_t count;
+    size_t bytes;
+    bool is_advancing;
+};
+
+static void on_ran(void *context, bool is_cancelled);
+
+static struct bytes transaction_of(const struct pending *pending)
+{
+    return (struct bytes){pending->transaction, pending->len};
+}
+
+/* ---- the result of one check ----------------------------------------------------------------- */
 
 /* The kernel forgets a call when it expires, but the history does not. */
 static bool find_earlier_run(struct check *check, const struct ahead *ahead, struct bytes call)
@@ -17,12 +63,12 @@ static bool find_earlier_run(struct check *check, const struct ahead *ahead, str
 
 /* `own_reason` replaces the kernel's, unless it is NULL. */
 static void refuse(struct check *check,
-                   const struct ahead *ahead,
+                   const struct query *query,
                    const struct outcome *outcome,
                    const char *own_reason)
 {
     check->result = outcome->status == OUTCOME_DUPLICATE ? CHECK_REPEATED : CHECK_REFUSED;
-    check->preblock = ahead_figures(ahead).optimistic;
+    check->preblock = query_index(query);
     check->outcome = outcome_query_json(outcome, check->preblock);
     if (own_reason != NULL) json_object_set_new(check->outcome, "reason", json_string(own_reason));
     const char *reason = json_string_value(json_object_get(check->outcome, "reason"));
@@ -39,20 +85,25 @@ static void make_busy(struct check *check, const char *obstacle)
     (void)snprintf(check->text, sizeof check->text, "%s", obstacle);
 }
 
-/* The kernel would run the call now. It must still do so, and take its fee, when the call is ordered. */
-static void admit_call(struct check *check,
-                       struct ahead *ahead,
-                       const struct wallet_call *call,
-                       struct outcome outcome)
+/* The kernel would run the call now. It must still do so, and take its fee, when the call is ordered. That can take a trial. */
+static void admit_call(struct check *check, struct pending *pending, struct outcome outcome)
 {
-    if (call->expires < ahead_time_ms(ahead) / 1000 + CHECK_SECONDS_LEFT_MIN) {
+    const struct ahead *ahead = pending->admission->ahead;
+    struct in_flight *in_flight = ahead_in_flight(ahead);
+
+    if (pending->call.expires < ahead_time_ms(ahead) / 1000 + CHECK_SECONDS_LEFT_MIN) {
         outcome.status = OUTCOME_REFUSED;
         outcome.cause = OUTCOME_CAUSE_EXPIRED;
-        refuse(check, ahead, &outcome, "the call expires in less than 30 seconds");
-    } else if (!ahead_reserve_call(ahead, call)) {
-        make_busy(check, IN_FLIGHT_SENDER_WAITS);
-    } else {
+        refuse(check, pending->query, &outcome, "the call expires in less than 30 seconds");
+    } else if (pending->has_fees && pending->trial == NULL &&
+               (pending->trial = in_flight_new_trial(in_flight, &pending->call)) != NULL) {
+        pending->is_running = true;
+        query_try(pending->query, pending->trial, on_ran, pending);
+    } else if (in_flight_add(in_flight, &pending->call, pending->has_fees, pending->trial,
+                             local_time_now())) {
         check->is_in_flight = true;
+    } else {
+        make_busy(check, IN_FLIGHT_SENDER_WAITS);
     }
 }
 
@@ -62,34 +113,168 @@ static bool may_be_in_gap(const struct ahead *ahead, const struct outcome *outco
            (outcome->status == OUTCOME_DUPLICATE || outcome->cause == OUTCOME_CAUSE_EXPIRED);
 }
 
-void check_transaction(struct check *ret_check, struct ahead *ahead, struct bytes transaction)
+static const char *find_obstacle(const struct pending *pending)
 {
-    const struct outcome_features *features = ahead_features(ahead);
-    struct wallet_call call;
+    struct in_flight *in_flight = ahead_in_flight(pending->admission->ahead);
+
+    return pending->is_call ? in_flight_obstacle(in_flight, &pending->call, local_time_now())
+                            : NULL;
+}
+
+/* For the oldest check. There is no result yet if that is running afterwards. */
+static void judge(struct check *ret_check, struct pending *pending)
+{
+    const struct ahead *ahead = pending->admission->ahead;
+    const struct bytes transaction = transaction_of(pending);
 
     *ret_check = (struct check){.result = CHECK_SKIPPED};
-    if (features == NULL || (features->flags & OUTCOME_HAS_ADMISSION) == 0) return;
-    const bool is_call = features->schemes != 0 && wallet_call_decode(&call, transaction);
-    const char *obstacle =
-        is_call ? in_flight_obstacle(ahead_in_flight(ahead), &call, local_time_now()) : NULL;
+    if (ahead_features(ahead) == NULL) return;
+    const char *obstacle = pending->obstacle != NULL ? pending->obstacle : find_obstacle(pending);
     if (obstacle != NULL) {
         if (!find_earlier_run(ret_check, ahead, transaction)) make_busy(ret_check, obstacle);
         return;
     }
 
-    const struct outcome *outcome = ahead_query(ahead, OUTCOME_MODE_ADMIT, transaction);
+    const struct outcome *outcome = pending->query == NULL ? NULL : query_outcome(pending->query);
     if (outcome == NULL) return;
     if (outcome->status == OUTCOME_APPLIED) {
         ret_check->result = CHECK_ADMITTED;
-        if (is_call) admit_call(ret_check, ahead, &call, *outcome);
-    } else if (!is_call || outcome->cause == OUTCOME_CAUSE_SIGNATURE ||
+        if (pending->is_call) admit_call(ret_check, pending, *outcome);
+    } else if (!pending->is_call || outcome->cause == OUTCOME_CAUSE_SIGNATURE ||
                !find_earlier_run(ret_check, ahead, transaction)) {
         if (may_be_in_gap(ahead, outcome))
             make_busy(ret_check, "this sequencer's history is incomplete, and it is replaying the "
                                  "range in which the call may have run");
         else
-            refuse(ret_check, ahead, outcome, NULL);
+            refuse(ret_check, pending->query, outcome, NULL);
     }
+}
+
+/* ---- the queue ------------------------------------------------------------------------------- */
+
+static const struct outcome_features *features_with_check(const struct ahead *ahead)
+{
+    const struct outcome_features *features = ahead_features(ahead);
+
+    return features != NULL && (features->flags & OUTCOME_HAS_ADMISSION) != 0 ? features : NULL;
+}
+
+static void start(struct pending *pending)
+{
+    struct ahead *ahead = pending->admission->ahead;
+    const struct outcome_features *features = features_with_check(ahead);
+
+    pending->settled = in_flight_settled(ahead_in_flight(ahead));
+    if (features == NULL) return;
+    const struct dsn_fees *fees = &features->fees;
+    pending->has_fees = fees->call > 0 || fees->byte > 0 || fees->million_steps > 0;
+    pending->is_call =
+        features->schemes != 0 && wallet_call_decode(&pending->call, transaction_of(pending));
+    pending->obstacle = find_obstacle(pending);
+    if (pending->obstacle == NULL) pending->query = ahead_query(ahead, transaction_of(pending));
+    pending->is_running = pending->query != NULL;
+    if (pending->is_running) query_run(pending->query, OUTCOME_MODE_ADMIT, on_ran, pending);
+}
+
+static void end_first(struct admission *admission, struct queue *queue, struct check *check)
+{
+    struct pending *pending = STAILQ_FIRST(queue);
+
+    STAILQ_REMOVE_HEAD(queue, link);
+    admission->started_count -= queue == &admission->started;
+    admission->count--;
+    admission->bytes -= pending->len;
+    pending->done(pending->context, check, transaction_of(pending));
+    trial_free(pending->trial);
+    query_close(pending->query);
+    free(pending);
+}
+
+/* A `done` can add a check, which the outer call then handles. */
+static void advance(struct admission *admission)
+{
+    struct check check;
+
+    if (admission->is_advancing) return;
+    admission->is_advancing = true;
+    for (;;) {
+        struct pending *first = STAILQ_FIRST(&admission->started);
+        struct pending *next = STAILQ_FIRST(&admission->waiting);
+
+        in_flight_hold(ahead_in_flight(admission->ahead),
+                       first != NULL ? first->settled : UINT64_MAX);
+        if (first != NULL && !first->is_running) {
+            judge(&check, first);
+            check.may_wait = check.result == CHECK_BUSY && first->is_call;
+            if (!first->is_running) end_first(admission, &admission->started, &check);
+        } else if (next != NULL && admission->started_count < STARTED_MAX) {
+            STAILQ_REMOVE_HEAD(&admission->waiting, link);
+            STAILQ_INSERT_TAIL(&admission->started, next, link);
+            admission->started_count++;
+            start(next);
+        } else {
+            break;
+        }
+    }
+    admission->is_advancing = false;
+}
+
+static void on_ran(void *context, bool is_cancelled)
+{
+    struct pending *pending = context;
+
+    pending->is_running = false;
+    if (!is_cancelled) advance(pending->admission);
+}
+
+struct admission *admission_open(struct ahead *ahead)
+{
+    struct admission *admission = calloc(1, sizeof *admission);
+
+    CHECK(admission != NULL);
+    admission->ahead = ahead;
+    STAILQ_INIT(&admission->started);
+    STAILQ_INIT(&admission->waiting);
+    return admission;
+}
+
+void admission_close(struct admission *admission)
+{
+    admission->is_advancing = true;
+    ahead_cancel_queries(admission->ahead);
+    while (admission->count > 0)
+        end_first(admission,
+                  admission->started_count > 0 ? &admission->started : &admission->waiting,
+                  &CHECK_STOPPING);
+    free(admission);
+}
+
+void admission_check(struct admission *admission,
+                     struct bytes transaction,
+                     admission_done *done,
+                     void *context)
+{
+    if (admission->count == 0 && features_with_check(admission->ahead) == NULL) {
+        done(context, &(struct check){.result = CHECK_SKIPPED}, transaction);
+        return;
+    }
+    if (admission->count == CHECKS_OPEN_MAX ||
+        admission->bytes + transaction.len > CHECKS_OPEN_BYTES_MAX) {
+        done(context,
+             &(struct check){.result = CHECK_BUSY,
+                             .text = "too many transactions wait for the admission check"},
+             transaction);
+        return;
+    }
+    struct pending *pending = malloc(sizeof *pending + transaction.len);
+    CHECK(pending != NULL);
+    *pending = (struct pending){
+        .admission = admission, .done = done, .context = context, .len = transaction.len};
+    memcpy(pending->transaction, transaction.data, transaction.len);
+    STAILQ_INSERT_TAIL(&admission->waiting, pending, link);
+    admission->count++;
+    admission->bytes += transaction.len;
+    advance(admission);
 }
 
 const char *check_result_name(enum check_result result)

@@ -6,7 +6,7 @@
 
 #include "common/clock.h"
 
-/* Each holds one of the server's 256 connections. */
+/* Every poll looks at each of them. */
 #define CHECKS_MAX 128u
 
 /* With the wait for the outcome that follows, this stays near the clients' timeout of one exchange. */
@@ -15,51 +15,96 @@
 
 struct waiting {
     TAILQ_ENTRY(waiting) link;
+    struct held *held;
     held_done *done;
     void *context;
+
+    /* Once it waits. */
     uint64_t deadline_us;
-    struct wallet_call call; /* a view of `transaction` */
+    uint8_t *copy;
     size_t len;
-    uint8_t transaction[];
+    struct wallet_call call; /* a view of `copy` */
 };
 
+/* Each poll goes through the list, with one check at a time, because a check that ends can give the next calls an obstacle. */
 struct held {
     struct ahead *ahead;
+    struct admission *admission;
     uint64_t *counts;
     struct event *poll;
     TAILQ_HEAD(, waiting) list;
     uint32_t count;
+    struct waiting *next; /* in this pass */
 };
 
-static void check_again(struct held *held, struct waiting *waiting, bool is_last)
+static void finish(void *context, struct check *check, struct bytes transaction)
 {
-    const struct bytes transaction = {waiting->transaction, waiting->len};
-    struct check check;
+    struct waiting *waiting = context;
 
-    if (!is_last &&
-        in_flight_obstacle(ahead_in_flight(held->ahead), &waiting->call, local_time_now()) != NULL)
-        return;
-    check_transaction(&check, held->ahead, transaction);
-    if (check.result == CHECK_BUSY && !is_last) return;
-    TAILQ_REMOVE(&held->list, waiting, link);
-    held->count--;
-    held->counts[check.result]++;
-    waiting->done(waiting->context, &check, transaction);
+    waiting->held->counts[check->result]++;
+    waiting->done(waiting->context, check, transaction);
+    free(waiting->copy);
     free(waiting);
+}
+
+static struct bytes take_out(struct waiting *waiting)
+{
+    TAILQ_REMOVE(&waiting->held->list, waiting, link);
+    waiting->held->count--;
+    return (struct bytes){waiting->copy, waiting->len};
+}
+
+static void on_checked_again(void *context, struct check *check, struct bytes transaction)
+{
+    struct waiting *waiting = context;
+    struct held *held = waiting->held;
+
+    (void)transaction;
+    held->next = TAILQ_NEXT(waiting, link);
+    if (!check->may_wait) finish(waiting, check, take_out(waiting));
+    event_add(held->poll, &(struct timeval){0, held->next != NULL ? 0 : POLL_US});
 }
 
 static void on_poll(evutil_socket_t fd, short what, void *context)
 {
     struct held *held = context;
+    struct waiting *waiting;
 
     (void)fd;
     (void)what;
-    for (struct waiting *waiting = TAILQ_FIRST(&held->list), *next; waiting != NULL;
-         waiting = next) {
-        next = TAILQ_NEXT(waiting, link);
-        check_again(held, waiting, clock_now_us() >= waiting->deadline_us);
+    while ((waiting = TAILQ_FIRST(&held->list)) != NULL && clock_now_us() >= waiting->deadline_us) {
+        if (held->next == waiting) held->next = NULL;
+        admission_check(held->admission, take_out(waiting), finish, waiting);
     }
-    if (held->count == 0) event_del(held->poll);
+    waiting = held->next != NULL ? held->next : TAILQ_FIRST(&held->list);
+    held->next = NULL;
+    while (waiting != NULL && in_flight_obstacle(ahead_in_flight(held->ahead), &waiting->call,
+                                                 local_time_now()) != NULL)
+        waiting = TAILQ_NEXT(waiting, link);
+    if (waiting != NULL)
+        admission_check(held->admission, (struct bytes){waiting->copy, waiting->len},
+                        on_checked_again, waiting);
+    else if (held->count > 0)
+        event_add(held->poll, &(struct timeval){0, POLL_US});
+}
+
+static void on_checked(void *context, struct check *check, struct bytes transaction)
+{
+    struct waiting *waiting = context;
+    struct held *held = waiting->held;
+
+    if (!check->may_wait || held->count == CHECKS_MAX) {
+        finish(waiting, check, transaction);
+        return;
+    }
+    waiting->deadline_us = clock_now_us() + WAIT_US_MAX;
+    waiting->len = transaction.len;
+    waiting->copy = malloc(transaction.len);
+    CHECK(waiting->copy != NULL);
+    memcpy(waiting->copy, transaction.data, transaction.len);
+    CHECK(wallet_call_decode(&waiting->call, (struct bytes){waiting->copy, waiting->len}));
+    TAILQ_INSERT_TAIL(&held->list, waiting, link);
+    if (held->count++ == 0) event_add(held->poll, &(struct timeval){0, POLL_US});
 }
 
 struct held *held_open(struct event_base *base, struct ahead *ahead, uint64_t counts[CHECK_RESULTS])
@@ -68,8 +113,9 @@ struct held *held_open(struct event_base *base, struct ahead *ahead, uint64_t co
 
     CHECK(held != NULL);
     held->ahead = ahead;
+    held->admission = admission_open(ahead);
     held->counts = counts;
-    held->poll = event_new(base, -1, EV_PERSIST, on_poll, held);
+    held->poll = event_new(base, -1, 0, on_poll, held);
     CHECK(held->poll != NULL);
     TAILQ_INIT(&held->list);
     return held;
@@ -77,36 +123,18 @@ struct held *held_open(struct event_base *base, struct ahead *ahead, uint64_t co
 
 void held_close(struct held *held)
 {
-    for (struct waiting *waiting = TAILQ_FIRST(&held->list), *next; waiting != NULL;
-         waiting = next) {
-        struct check check = {.result = CHECK_BUSY, .text = "the sequencer is stopping"};
-
-        next = TAILQ_NEXT(waiting, link);
-        waiting->done(waiting->context, &check, (struct bytes){waiting->transaction, waiting->len});
-        free(waiting);
-    }
+    admission_close(held->admission);
+    for (struct waiting *waiting; (waiting = TAILQ_FIRST(&held->list)) != NULL;)
+        finish(waiting, &CHECK_STOPPING, take_out(waiting));
     event_free(held->poll);
     free(held);
 }
 
 void held_check(struct held *held, struct bytes transaction, held_done *done, void *context)
 {
-    struct check check;
+    struct waiting *waiting = malloc(sizeof *waiting);
 
-    check_transaction(&check, held->ahead, transaction);
-    if (check.result != CHECK_BUSY || held->count == CHECKS_MAX) {
-        held->counts[check.result]++;
-        done(context, &check, transaction);
-        return;
-    }
-    struct waiting *waiting = malloc(sizeof *waiting + transaction.len);
     CHECK(waiting != NULL);
-    waiting->done = done;
-    waiting->context = context;
-    waiting->deadline_us = clock_now_us() + WAIT_US_MAX;
-    waiting->len = transaction.len;
-    memcpy(waiting->transaction, transaction.data, transaction.len);
-    CHECK(wallet_call_decode(&waiting->call, (struct bytes){waiting->transaction, waiting->len}));
-    TAILQ_INSERT_TAIL(&held->list, waiting, link);
-    if (held->count++ == 0) event_add(held->poll, &(struct timeval){0, POLL_US});
+    *waiting = (struct waiting){.held = held, .done = done, .context = context};
+    admission_check(held->admission, transaction, on_checked, waiting);
 }

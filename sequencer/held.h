@@ -7,8 +7,7 @@
 struct event_base;
 struct held;
 
-/* The transaction is valid during the call. The check's outcome is the callee's. */
-typedef void held_done(void *context, struct check *check, struct bytes transaction);
+typedef admission_done held_done;
 
 /* `counts` gets one for each result. It and `ahead` outlive the object. Never NULL. */
 struct held *held_open(struct event_base *base,

@@ -8,7 +8,7 @@
  *                            OUTCOME_MODE_RECORD may add the highest version of records that the sequencer reads, u8; default 1
  *   OUTCOME_FEATURES_PATH    version u8 | flags u8 | schemes u8 | struct dsn_fees       a kernel without outcomes writes none
  *   OUTCOME_SURCHARGES_PATH  struct dsn_surcharges; absent if there are none
- *   OUTCOME_VERIFIED_PATH/H  empty; the kernel has admitted the call whose hash is H, in hex
+ *   OUTCOME_VERIFIED_PATH/H  empty; the signature of the call whose hash is H, in hex, needs no check
  *   OUTCOME_RECORDS_PATH/N   the N-th record of the run, from 0
  *
  *   record   version u8 | kind u8 | status u8 | cause u8 | pre-block u64 | position u32 | item u64 | hash 32 | fee u64 |
@@ -62,6 +62,11 @@ struct dsn_surcharges {
 
 #define OUTCOME_HAS_ADMISSION 1u /* OUTCOME_MODE_ADMIT can refuse something */
 #define OUTCOME_HAS_TIMERS    2u /* the kernel runs timers, and knows a wake-up (timers.h) */
+
+/* The kernel gives every signature the verdict of docs/spec/formats.md#wallet-calls, so a sequencer may list any call that is valid by
+ * those rules. Without this flag, it lists only calls that this kernel has admitted. A kernel that changes a verdict or the signed
+ * text of an existing version of the call must not set it. */
+#define OUTCOME_HAS_STANDARD_VERDICTS 4u
 
 struct outcome_features {
     uint8_t flags;

@@ -3,7 +3,8 @@
  *   pvm.h      levels, runs, inbox, outbox, reveals          durable.h         the storage that a kernel sees
  *   engine.h   which native code runs it                     kernel_compile.h  how that is made from its wasm
  *   pack.h     kernel.wasm and its configuration             preimages.h       pages by their hash, in a directory
- *   wrap/      any other kernel, merged with DSN's             durable_table.h   an application's table in that storage */
+ *   wrap/      any other kernel, merged with DSN's             durable_table.h   an application's table in that storage
+ *   signature.h  the kernel's check of a call's signature, in native code */
 #ifndef ROLLUP_KERNEL_HOST_HOST_H
 #define ROLLUP_KERNEL_HOST_HOST_H
 
@@ -15,6 +16,7 @@
 #include "rollup-kernel/host/pack.h"
 #include "rollup-kernel/host/preimages.h"
 #include "rollup-kernel/host/pvm.h"
+#include "rollup-kernel/host/signature.h"
 #include "rollup-kernel/host/wrap/sample.h"
 #include "rollup-kernel/host/wrap/wrap.h"
 

@@ -12,6 +12,9 @@
 
 #define CHUNK_BYTES    4096u /* divides a page of WebAssembly */
 
+/* Further threads share these. */
+#define SPARES_MAX 32u
+
 /* Invariants: size <= accessible <= capacity, and all bytes from `size` on are zero. */
 struct memory {
     uint8_t *data;
@@ -21,8 +24,17 @@ struct memory {
     bool has_moved;
 };
 
-static _Atomic(struct memory *) spare;
+static _Atomic(struct memory *) spares[SPARES_MAX];
 static _Thread_local int failure;
+
+static _Atomic(struct memory *) *spare_of_thread(void)
+{
+    static atomic_uint threads;
+    static _Thread_local _Atomic(struct memory *) *spare;
+
+    if (spare == NULL) spare = &spares[atomic_fetch_add(&threads, 1) % SPARES_MAX];
+    return spare;
+}
 
 static void memory_free(struct memory *memory)
 {
@@ -102,7 +114,7 @@ static void on_release(void *context)
 
     if (!memory->has_moved && trim(memory)) {
         clear(memory);
-        memory = atomic_exchange(&spare, memory);
+        memory = atomic_exchange(spare_of_thread(), memory);
     }
     memory_free(memory);
 }
@@ -113,7 +125,7 @@ static wasmtime_error_t *on_new(void *context,
                                 wasmtime_linear_memory_t *ret_memory)
 {
     const size_t reserved = request->reserved_size_in_bytes;
-    struct memory *memory = atomic_exchange(&spare, NULL);
+    struct memory *memory = atomic_exchange(spare_of_thread(), NULL);
 
     (void)context;
     CHECK(request->guard_size_in_bytes == 0);

@@ -1,5 +1,5 @@
 /* The linear memories of kernels. Each run has a new instance, and mapping its memory anew costs as much as a short run. So the
- * start of one memory is cleared and kept for the next run of any thread. */
+ * start of a memory is cleared and kept for the next run of the same thread. */
 #ifndef HOST_KERNEL_MEMORY_H
 #define HOST_KERNEL_MEMORY_H
 

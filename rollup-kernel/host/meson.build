@@ -15,6 +15,7 @@ rollup_host_sources = files(
   'pack.c', 'first_layout.c',
   'preimages.c',
   'pvm.c',
+  'signature.c',
   'wasm_reader.c',
   'wrap/code.c',
   'wrap/emit.c',

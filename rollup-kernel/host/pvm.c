@@ -149,19 +149,23 @@ static void fail_fast_engine(struct pvm *pvm, const char *reason)
     pvm->error = pvm->failure;
 }
 
+static bool has_fallback(const struct pvm *pvm)
+{
+    struct digest broken, fallback;
+
+    durable_hash(&broken, pvm->durable, durable_path(KERNEL_PATH));
+    durable_hash(&fallback, pvm->durable, durable_path(FALLBACK_PATH));
+    return durable_has(pvm->durable, durable_path(FALLBACK_PATH)) != 0 &&
+           !digest_equal(&fallback, &broken);
+}
+
 /* The last kernel that ran comes back, and the run that should have been ends: messages of its level
  * are lost. */
 static enum kernel replace_kernel(struct pvm *pvm)
 {
     static const char text[] = "kernel cannot run, and the one before is back: ";
-    struct digest broken, fallback;
 
-    durable_hash(&broken, pvm->durable, durable_path(KERNEL_PATH));
-    durable_hash(&fallback, pvm->durable, durable_path(FALLBACK_PATH));
-    if (durable_has(pvm->durable, durable_path(FALLBACK_PATH)) == 0 ||
-        digest_equal(&fallback, &broken)) {
-        return KERNEL_BROKEN;
-    }
+    if (!has_fallback(pvm)) return KERNEL_BROKEN;
     if (!pvm->options.slow_vm_fallback) {
         fail_fast_engine(pvm, pvm->error);
         return KERNEL_BROKEN;
@@ -190,6 +194,8 @@ static enum status find_kernel(struct pvm *pvm)
     struct bytes wasm;
 
     if (pvm_is_loaded(pvm)) return OK;
+    pvm->error = "a branch runs only the kernel of its model";
+    if (pvm->engine == NULL) return ERR_IO;
 
     bool present = durable_value(&wasm, pvm->durable, durable_path(KERNEL_PATH));
     enum status status = ERR_MALFORMED;
@@ -208,7 +214,32 @@ enum pvm_result pvm_load(struct pvm *pvm)
 {
     const enum status status = find_kernel(pvm);
 
+    pvm->is_kernel_refused = status == ERR_MALFORMED;
     return status == OK ? PVM_AGAIN : status == ENGINE_COMPILING ? PVM_COMPILING : PVM_BROKEN;
+}
+
+bool pvm_would_fall_back(const struct pvm *pvm)
+{
+    return pvm->is_kernel_refused && has_fallback(pvm);
+}
+
+struct pvm *pvm_branch(struct pvm *model, const struct durable *durable)
+{
+    struct pvm *branch = pvm_new(&model->options, NULL, durable_snapshot(durable));
+    struct durable *own = model->durable;
+
+    CHECK(!model->in_level);
+    model->durable = branch->durable;
+    const enum status status = find_kernel(model);
+    model->durable = own;
+    if (status != OK) {
+        pvm_close(branch);
+        return NULL;
+    }
+    branch->entry = model->entry;
+    branch->module = kernel_module_retain(model->entry);
+    branch->kernel_hash = model->kernel_hash;
+    return branch;
 }
 
 static enum kernel prepare_kernel(struct pvm *pvm)

@@ -109,6 +109,13 @@ enum pvm_result pvm_step(struct pvm *pvm);
 enum pvm_result pvm_load(struct pvm *pvm);
 bool pvm_is_loaded(const struct pvm *pvm);
 
+/* After PVM_BROKEN from pvm_load: the kernel is at fault and not this host, and there is one before it to fall back to. */
+bool pvm_would_fall_back(const struct pvm *pvm);
+
+/* A loaded machine over a snapshot of `durable`, with the options of `model`; NULL if the kernel is not loaded now. It has no engine,
+ * so any thread may use it, and it runs no other kernel. `model` is between levels, and keeps the code for the next call. */
+struct pvm *pvm_branch(struct pvm *model, const struct durable *durable);
+
 /* Steps to the end of the level; any result but PVM_AGAIN. */
 enum pvm_result pvm_finish(struct pvm *pvm);
 

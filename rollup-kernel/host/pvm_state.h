@@ -19,7 +19,7 @@ void message_list_close(struct message_list *list);
  * false. */
 struct pvm {
     struct pvm_options options;
-    struct engine *engine;
+    struct engine *engine; /* NULL in a branch */
     struct durable *durable;
 
     bool in_level;
@@ -33,6 +33,8 @@ struct pvm {
     engine_entry *entry;
     struct digest kernel_hash;
     struct kernel_module *module; /* keeps the entry loaded; or NULL */
+
+    bool is_kernel_refused; /* by the last pvm_load */
 
     /* Only within pvm_step. */
     bool needs_large_stack;

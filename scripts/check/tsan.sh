@@ -1,14 +1,15 @@
 #!/usr/bin/env bash
 # The thread sanitizer over everything whose threads meet: it must see a race put in on purpose, then the tests of
-# mailbox, storage, HTTP, mesh, gRPC and a guest's thread, then a cluster of four with a listener under load. Fails on
-# any report.
+# mailbox, storage, HTTP, mesh, gRPC and the sequencer's threads, then a cluster of four with a listener under load. Fails
+# on any report.
 # Libraries are not instrumented: what they synchronise for us is told in proto/tsan.h.
 set -uo pipefail
 cd "$(dirname "$0")/../.." || exit 1
 build=build/tsan
 export LOCAL=build/tsan-local BUILD=$build NODES=4 PORT_BASE=63000
 tests=(test_mailbox test_buffer test_log test_errand test_storage test_history test_http_server test_http_client
-    test_http_access test_mesh test_mesh_hostile test_intake test_api test_api_export test_api_access test_runner)
+    test_http_access test_mesh test_mesh_hostile test_intake test_api test_api_export test_api_access test_runner
+    test_admission)
 seconds=${1:-20}
 failed=0
 

@@ -158,6 +158,10 @@ void ahead_start_machine(struct ahead *ahead, struct durable *durable, const str
         .engine = ahead->engine,
         .prefix = ahead->rollup->prefix,
         .saved_base = base,
+        .runner = ahead->runner,
+        .verified = ahead->recording.verified,
+        .is_wrapped = ahead->rollup->is_wrapped,
+        .preimages = ahead->options.preimages,
         .on_applied = on_applied,
         .on_failed = on_optimistic_failed,
         .before_run = ahead_before_run,
@@ -166,11 +170,6 @@ void ahead_start_machine(struct ahead *ahead, struct durable *durable, const str
         .context = ahead,
     };
 
-    if (ahead->rollup->is_wrapped) {
-        if (ahead->runner == NULL) ahead->runner = runner_open(ahead->options.base);
-        options.runner = ahead->runner;
-        options.preimages = ahead->options.preimages;
-    }
     memcpy(options.address, ahead->rollup->address, sizeof options.address);
     ahead->optimistic = optimistic_open(&options, durable);
 }
@@ -247,7 +246,7 @@ static void check(struct ahead *ahead)
     const struct optimistic *optimistic = ahead->optimistic;
     const uint64_t forcings = optimistic_log(optimistic).forcings;
     const bool waits = ahead_serves_state(ahead) && optimistic_is_redoing(optimistic) &&
-                       !optimistic_is_in_guest(optimistic);
+                       !optimistic_is_in_kernel(optimistic);
     const uint64_t at = optimistic_progress(optimistic);
     const uint64_t border = optimistic_border(optimistic);
 

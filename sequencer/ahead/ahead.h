@@ -3,6 +3,7 @@
 #ifndef SEQUENCER_AHEAD_AHEAD_H
 #define SEQUENCER_AHEAD_AHEAD_H
 
+#include "sequencer/ahead/query.h"
 #include "sequencer/calls/calls.h"
 #include "sequencer/chain/chain.h"
 #include "sequencer/outcomes/outcomes.h"
@@ -59,10 +60,11 @@ bool ahead_has_applied(const struct ahead *ahead, uint64_t index);
 const struct outcome_features *ahead_features(const struct ahead *ahead);
 struct outcomes_view ahead_outcomes(const struct ahead *ahead);
 
-/* Runs a transaction on a copy of the state. NULL as above. The outcome is valid until the next query. */
-const struct outcome *ahead_query(struct ahead *ahead,
-                                  enum outcome_mode mode,
-                                  struct bytes transaction);
+/* On the served state. NULL as above, and as for query_open. */
+struct query *ahead_query(struct ahead *ahead, struct bytes transaction);
+
+/* Ends the jobs of all queries, which must then be closed before ahead_close. */
+void ahead_cancel_queries(struct ahead *ahead);
 
 /* The time by which calls are checked: committee_clock_read. */
 uint64_t ahead_time_ms(const struct ahead *ahead);
@@ -73,15 +75,14 @@ uint64_t ahead_earliest_timer(const struct ahead *ahead);
 
 struct in_flight *ahead_in_flight(const struct ahead *ahead);
 
-/* These need features. They are in_flight_add, and call_tracker_find, _find_id and _judge, on the served state. */
-bool ahead_reserve_call(struct ahead *ahead, const struct wallet_call *call);
+/* These need features. They are call_tracker_find, _find_id and _judge, on the served state. */
 bool ahead_find_call(struct outcome_row *ret_row, const struct ahead *ahead, struct bytes call);
 bool ahead_find_outcome(struct outcome_row *ret_row,
                         const struct ahead *ahead,
                         const struct outcome_id *id);
-enum call_fate ahead_judge_call(const struct outcome **ret_refusal,
-                                struct ahead *ahead,
-                                struct bytes call);
+enum call_fate ahead_judge_call(struct ahead *ahead,
+                                struct bytes call,
+                                const struct call_probe *probe);
 
 /* `on_progress` is called when the state, the outcomes or finality may have changed. It must not close anything. NULL: nobody. */
 void ahead_watch(struct ahead *ahead, void (*on_progress)(void *context), void *context);

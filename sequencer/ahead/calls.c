@@ -1,18 +1,23 @@
 /* What the admission check and the API ask about wallet calls, answered on the served state. */
 #include "sequencer/ahead/internal.h"
 
-static const struct outcome *run_call(void *context,
-                                      struct durable *state,
-                                      enum outcome_mode mode,
-                                      uint64_t timestamp_ms,
-                                      struct bytes transaction)
+struct query *ahead_query(struct ahead *ahead, struct bytes transaction)
 {
-    struct ahead_recording *recording = context;
-    const struct report_query query = {mode, timestamp_ms, transaction};
-    const bool is_reported = reports_run(&recording->report, recording->queries, state, &query);
+    if (ahead_features(ahead) == NULL) return NULL;
+    return query_open(&(struct query_options){
+        .runner = ahead->workers,
+        .verified = ahead->recording.verified,
+        .model = ahead->recording.queries,
+        .state = optimistic_view(ahead->optimistic),
+        .index = optimistic_index(ahead->optimistic),
+        .timestamp_ms = ahead_time_ms(ahead),
+        .transaction = transaction,
+    });
+}
 
-    (void)reports_drain(state, NULL, NULL);
-    return is_reported ? &recording->report.outcome : NULL;
+void ahead_cancel_queries(struct ahead *ahead)
+{
+    runner_cancel(ahead->workers);
 }
 
 uint64_t ahead_time_ms(const struct ahead *ahead)
@@ -23,19 +28,6 @@ uint64_t ahead_time_ms(const struct ahead *ahead)
 struct in_flight *ahead_in_flight(const struct ahead *ahead)
 {
     return ahead->recording.in_flight;
-}
-
-bool ahead_reserve_call(struct ahead *ahead, const struct wallet_call *call)
-{
-    const struct dsn_fees *fees = &ahead_features(ahead)->fees;
-    const struct in_flight_check check = {
-        .state = optimistic_view(ahead->optimistic),
-        .timestamp_ms = ahead_time_ms(ahead),
-        .has_fees = fees->call > 0 || fees->byte > 0 || fees->million_steps > 0,
-        .runner = {run_call, &ahead->recording},
-    };
-
-    return in_flight_add(ahead->recording.in_flight, call, &check, local_time_now());
 }
 
 bool ahead_find_call(struct outcome_row *ret_row, const struct ahead *ahead, struct bytes call)
@@ -55,19 +47,18 @@ bool ahead_find_outcome(struct outcome_row *ret_row,
     return call_tracker_find_id(ret_row, ahead->recording.tracker, &view, id);
 }
 
-enum call_fate ahead_judge_call(const struct outcome **ret_refusal,
-                                struct ahead *ahead,
-                                struct bytes call)
+enum call_fate ahead_judge_call(struct ahead *ahead,
+                                struct bytes call,
+                                const struct call_probe *probe)
 {
     const uint64_t finalized =
         u64_min(ahead->finality.verified.index, ahead_outcomes(ahead).header->finalized);
     const struct call_question question = {
         .transaction = call,
-        .state = optimistic_view(ahead->optimistic),
+        .probe = *probe,
         .finalized = ahead_has_applied(ahead, finalized) ? finalized : 0,
         .wall_seconds = local_time_now().wall / 1000,
-        .runner = {run_call, &ahead->recording},
     };
 
-    return call_tracker_judge(ret_refusal, ahead->recording.tracker, &question);
+    return call_tracker_judge(ahead->recording.tracker, &question);
 }

@@ -63,26 +63,6 @@ void guest_start(struct guest *guest, struct pvm_options *machine, struct durabl
                       (struct bytes){&(uint8_t){CONFIG_MODE_INBOX}, 1});
 }
 
-void guest_begin_run(struct guest *guest, struct pvm *pvm, runner_done *done, void *context)
-{
-    CHECK(guest->shadow == NULL);
-    guest->shadow = durable_snapshot(pvm_durable(pvm));
-    guest->additions = durable_new();
-    runner_start(guest->runner, pvm, done, context);
-}
-
-static void drop_shadow(struct guest *guest)
-{
-    durable_close(guest->shadow);
-    durable_close(guest->additions);
-    guest->shadow = guest->additions = NULL;
-}
-
-static void set_value(void *state, struct bytes path, struct bytes value)
-{
-    durable_set(state, path, value);
-}
-
 static const char *find_closure(const struct guest *guest, const struct durable *state)
 {
     if ((read_progress(state).flags & WRAPPED_HAS_COMMITTEE) == 0)
@@ -95,9 +75,6 @@ bool guest_end_run(struct guest *guest, struct pvm *pvm, enum pvm_result result)
     struct durable *state = pvm_durable(pvm);
     char line[sizeof guest->obstacle] = "", hex[2 * sizeof(struct digest) + 1];
 
-    durable_compare(NULL, guest->additions,
-                    &(struct durable_diff){.set = set_value, .context = state});
-    drop_shadow(guest);
     (void)snprintf(line, sizeof line, "%s", find_closure(guest, state));
     guest->is_closed = line[0] != '\0';
     if (!guest->is_closed && result == PVM_WAITING) {
@@ -107,15 +84,6 @@ bool guest_end_run(struct guest *guest, struct pvm *pvm, enum pvm_result result)
     if (line[0] != '\0' && strcmp(line, guest->obstacle) != 0) log_warn("optimistic: %s", line);
     memcpy(guest->obstacle, line, sizeof line);
     return line[0] == '\0';
-}
-
-void guest_close_machine(struct guest *guest, struct pvm *pvm)
-{
-    if (guest->shadow != NULL)
-        runner_abandon(guest->runner);
-    else
-        pvm_close(pvm);
-    drop_shadow(guest);
 }
 
 /* ---- reading a state ------------------------------------------------------------------------- */

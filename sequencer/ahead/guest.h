@@ -5,15 +5,10 @@
 #ifndef SEQUENCER_AHEAD_GUEST_H
 #define SEQUENCER_AHEAD_GUEST_H
 
-#include "sequencer/ahead/runner.h"
+#include "rollup-kernel/host/host.h"
 
 struct guest {
-    struct runner *runner;
     struct preimages *preimages; /* or NULL */
-
-    /* While the runner has the machine: the loop's copy of its state, and the values that the loop has set there. Else NULL. */
-    struct durable *shadow;
-    struct durable *additions;
 
     size_t chains;  /* that the rollup had followed at the start */
     bool is_closed; /* it has left DSN or installed another committee; only a rewind undoes that */
@@ -23,12 +18,8 @@ struct guest {
 /* Makes the options and the state of a new machine fit to run the guest ahead of L1. */
 void guest_start(struct guest *guest, struct pvm_options *machine, struct durable *state);
 
-/* Gives a loaded machine to the runner. `done` must first call guest_end_run, which returns false if there is an obstacle. */
-void guest_begin_run(struct guest *guest, struct pvm *pvm, runner_done *done, void *context);
+/* After each job of the stepper. False if there is an obstacle. */
 bool guest_end_run(struct guest *guest, struct pvm *pvm, enum pvm_result result);
-
-/* pvm_close, also during a run. */
-void guest_close_machine(struct guest *guest, struct pvm *pvm);
 
 /* Rises with each run of the guest, and with each entry that leaves the queue. */
 uint64_t guest_steps(const struct durable *state);

@@ -31,9 +31,8 @@ struct ahead_start {
 
 struct ahead_recording {
     struct outcomes *outcomes;
-    struct pvm *queries; /* runs them; NULL before the first machine */
-    struct report report;
-    struct verified verified;
+    struct pvm *queries; /* the model for their machines; NULL before the first machine */
+    struct verified *verified;
     struct call_tracker *tracker;
     struct in_flight *in_flight;
     struct committee_clock clock;
@@ -42,6 +41,7 @@ struct ahead_recording {
     bool is_reported; /* its kernel reports outcomes, */
     struct outcome_features features;
     bool is_asked; /* for this run */
+    struct digest kernel;
     uint64_t index_before;
     struct timers_summary timers_before;
     struct log_change malformed_logged;
@@ -98,7 +98,8 @@ struct ahead {
     struct ahead_options options;
     const struct rollup_view *rollup;
     struct engine *engine;
-    struct runner *runner; /* NULL until a wrapped kernel needs it */
+    struct runner *runner;  /* one thread, for the machines */
+    struct runner *workers; /* for queries and signatures */
     struct optimistic *optimistic;
     struct consensus_stream *follow_stream;
     struct ahead_start start;

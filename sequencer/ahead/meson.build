@@ -6,6 +6,7 @@ sequencer_ahead_sources = files(
   'guest.c',
   'marks.c',
   'optimistic.c',
+  'query.c',
   'recording.c',
   'replay.c',
   'reports.c',
@@ -14,5 +15,6 @@ sequencer_ahead_sources = files(
   'start.c',
   'state_saver.c',
   'state_store.c',
+  'stepper.c',
   'verified.c',
 )

@@ -6,7 +6,7 @@
 
 #include "common/format/format.h"
 #include "common/wallet/wallet.h"
-#include "rollup-kernel/host/host.h"
+#include "sequencer/ahead/stepper.h"
 
 /* Messages of one local level: fewer bytes than L1 takes, so that the kernel reads a level in one piece. */
 #define LEVEL_MESSAGES_MAX 110u
@@ -14,7 +14,7 @@
 /* Cursors remembered for comparing with the rollup, which is some levels behind. */
 #define CURSORS_KEPT 4096u
 
-/* The machine could not load a new kernel, and has put the one before back. */
+/* L1 could not load a new kernel, and has put the one before back. */
 #define FALLBACK_PATH "/readonly/kernel/env/upgrade_error"
 
 /* Each try repeats the guest's run up to the missing file. */
@@ -25,9 +25,14 @@ struct cursor {
     uint8_t bytes[ROLLUP_CURSOR_BYTES];
 };
 
+struct queued {
+    struct da_preblock *preblock;
+    struct verified_list *calls; /* or NULL */
+};
+
 struct optimistic {
     struct optimistic_options options;
-    struct pvm *pvm;
+    struct stepper stepper;
     struct marks *marks;
     struct durable *view;
     struct durable *base; /* with a bridge: nothing that is still to be forced lies before it */
@@ -39,7 +44,7 @@ struct optimistic {
     uint64_t given;   /* last pre-block taken */
     uint64_t applied; /* in the view */
     int32_t level;
-    struct da_preblock *queue[OPTIMISTIC_QUEUE_MAX + 32u];
+    struct queued queue[OPTIMISTIC_QUEUE_MAX + 32u];
     uint32_t count;
     uint32_t page;   /* of the first in the queue: next to feed */
     bool begun;      /* the first is accepted */
@@ -104,13 +109,12 @@ static void remember(struct optimistic *optimistic)
 
 static bool is_wrapped(const struct optimistic *optimistic)
 {
-    return optimistic->options.runner != NULL;
+    return optimistic->options.is_wrapped;
 }
 
 static struct durable *machine_state(const struct optimistic *optimistic)
 {
-    return optimistic->guest.shadow != NULL ? optimistic->guest.shadow
-                                            : pvm_durable(optimistic->pvm);
+    return stepper_state(&optimistic->stepper);
 }
 
 static uint64_t machine_index(const struct optimistic *optimistic)
@@ -153,16 +157,19 @@ static void take_view(struct optimistic *optimistic)
 /* The kernel would accept the first of the queue. */
 static bool has_preblock(const struct optimistic *optimistic)
 {
+    const struct queued *first = &optimistic->queue[0];
+
     return optimistic->count > 0 && optimistic->border == 0 &&
+           (first->calls == NULL || verified_list_is_ready(first->calls)) &&
            (optimistic->base == NULL ||
-            optimistic->queue[0]->header.delayed <= optimistic_log(optimistic).items);
+            first->preblock->header.delayed <= optimistic_log(optimistic).items);
 }
 
 /* Writes what the kernel writes when it has verified a certificate; the stream has verified it already. All earlier pre-blocks
  * are applied, so no header passes a pending handover. False when the pre-block does not extend the accepted chain. */
 static bool accept_first(struct optimistic *optimistic)
 {
-    const struct da_preblock *preblock = optimistic->queue[0];
+    const struct da_preblock *preblock = optimistic->queue[0].preblock;
     const uint64_t index = preblock->header.index;
     const char *prefix = optimistic->options.prefix;
     struct durable *durable = machine_state(optimistic);
@@ -189,7 +196,7 @@ static bool accept_first(struct optimistic *optimistic)
 /* A level with the next pages of the first pre-block of the queue, or an empty one. */
 static void begin_level(struct optimistic *optimistic)
 {
-    struct da_preblock *preblock = optimistic->queue[0];
+    struct da_preblock *preblock = optimistic->queue[0].preblock;
     struct bytes messages[LEVEL_MESSAGES_MAX];
     uint32_t count = 0;
 
@@ -207,7 +214,7 @@ static void begin_level(struct optimistic *optimistic)
         .predecessor_timestamp =
             optimistic->begun ? (int64_t)(preblock->header.timestamp / 1000) : 0,
     };
-    pvm_begin(optimistic->pvm, &level, messages, count);
+    pvm_begin(optimistic->stepper.pvm, &level, messages, count);
     optimistic->in_level = true;
 }
 
@@ -257,10 +264,17 @@ static void take_next_base(struct optimistic *optimistic)
     optimistic->next_base = durable_snapshot(machine_state(optimistic));
 }
 
+static void drop_first(struct optimistic *optimistic)
+{
+    da_preblock_free(optimistic->queue[0].preblock);
+    verified_list_close(optimistic->queue[0].calls);
+    memmove(optimistic->queue, optimistic->queue + 1, --optimistic->count * sizeof(struct queued));
+}
+
 /* A level is done; with the pre-block's last one, it must be applied. */
 static void end_level(struct optimistic *optimistic)
 {
-    struct da_preblock *preblock = optimistic->queue[0];
+    struct da_preblock *preblock = optimistic->queue[0].preblock;
     const struct digest place = machine_place(optimistic);
     const bool moved = !digest_equal(&place, &optimistic->before);
     char reason[160];
@@ -290,106 +304,86 @@ static void end_level(struct optimistic *optimistic)
     if (names_kernel(optimistic, &preblock->upgrade))
         forget_upgrade(machine_state(optimistic), optimistic->options.prefix);
     show_view(optimistic);
-    da_preblock_free(preblock);
-    optimistic->count--;
-    memmove(optimistic->queue, optimistic->queue + 1,
-            optimistic->count * sizeof(struct da_preblock *));
+    drop_first(optimistic);
     optimistic->page = 0;
     optimistic->begun = false;
     take_next_base(optimistic);
     optimistic->options.on_applied(optimistic->options.context, index);
 }
 
-static enum pvm_result run_kernel(struct optimistic *optimistic)
+static void wake(void *optimistic)
 {
-    const struct optimistic_options *options = &optimistic->options;
-
-    if (options->before_run != NULL)
-        options->before_run(options->context, machine_state(optimistic));
-    const enum pvm_result result = pvm_step(optimistic->pvm);
-    if (options->after_run != NULL) options->after_run(options->context, machine_state(optimistic));
-    return result;
+    event_add(((struct optimistic *)optimistic)->step, &at_once);
 }
 
-static void end_run(struct optimistic *optimistic, enum pvm_result result)
+static void prepare_runs(void *context, struct durable *state)
 {
-    /* L1 may well run the new one. */
-    if (durable_has(machine_state(optimistic), durable_path(FALLBACK_PATH)) > 0) {
-        fail(optimistic, "it cannot run the kernel's upgrade, and fell back to the kernel before");
-        return;
-    }
-    switch (result) {
-    case PVM_LEVEL_DONE:
-        end_level(optimistic);
-        break;
-    case PVM_AGAIN:
-        break;
-    case PVM_WAITING:
-        fail(optimistic, "the kernel waits for a preimage");
-        break;
-    case PVM_COMPILING:
-        event_add(optimistic->step, &(struct timeval){0, ENGINE_POLL_US});
-        break;
-    case PVM_BROKEN:
-        optimistic->is_broken = true;
-        fail(optimistic, pvm_error(optimistic->pvm));
-        break;
-    }
+    const struct optimistic_options *options = &((struct optimistic *)context)->options;
+
+    if (!options->is_wrapped && options->before_run != NULL)
+        options->before_run(options->context, state);
 }
 
-static void on_guest_ran(void *context, enum pvm_result result)
+static void on_ran(void *context, enum pvm_result result, const struct durable *before)
 {
     struct optimistic *optimistic = context;
-    const bool is_lacking =
-        rollup_copy_is_lacking(optimistic->guest.shadow, pvm_durable(optimistic->pvm));
-    const bool goes_on = guest_end_run(&optimistic->guest, optimistic->pvm, result);
+    const struct optimistic_options *options = &optimistic->options;
+    struct pvm *pvm = optimistic->stepper.pvm;
 
+    /* First, because a callback may close this. */
     event_add(optimistic->step, result == PVM_WAITING ? &preimage_poll : &at_once);
-    if (is_lacking)
+    if (!options->is_wrapped && options->after_run != NULL)
+        options->after_run(options->context, pvm_durable(pvm));
+    const bool goes_on = !options->is_wrapped || guest_end_run(&optimistic->guest, pvm, result);
+
+    if (options->is_wrapped && rollup_copy_is_lacking(before, pvm_durable(pvm))) {
         fail(optimistic, "the guest has moved back a path that was too long to copy");
-    else if (goes_on)
-        end_run(optimistic, result);
-    else
+    } else if (!goes_on) {
         announce(optimistic);
+    } else if (result == PVM_LEVEL_DONE) {
+        end_level(optimistic);
+    } else if (result != PVM_AGAIN) {
+        optimistic->is_broken = result == PVM_BROKEN;
+        fail(optimistic,
+             optimistic->is_broken ? pvm_error(pvm) : "the kernel waits for a preimage");
+    }
 }
 
-static void run_guest(struct optimistic *optimistic)
+/* L1 may well run a new kernel that this host refuses, so the machine never falls back to the one before. */
+static void start_runs(struct optimistic *optimistic)
 {
-    const enum pvm_result result = pvm_load(optimistic->pvm);
+    struct pvm *pvm = optimistic->stepper.pvm;
+    const enum pvm_result result = pvm_load(pvm);
     char reason[200];
 
     if (result == PVM_AGAIN) {
-        guest_begin_run(&optimistic->guest, optimistic->pvm, on_guest_ran, optimistic);
+        stepper_start(&optimistic->stepper);
     } else if (result == PVM_COMPILING) {
-        end_run(optimistic, result);
+        event_add(optimistic->step, &(struct timeval){0, ENGINE_POLL_US});
     } else {
-        (void)snprintf(reason, sizeof reason, "it cannot run the guest's upgrade: %s",
-                       pvm_error(optimistic->pvm));
+        optimistic->is_broken = !pvm_would_fall_back(pvm);
+        (void)snprintf(reason, sizeof reason, "it cannot run the %s's upgrade: %s",
+                       is_wrapped(optimistic) ? "guest" : "kernel", pvm_error(pvm));
         fail(optimistic, reason);
     }
 }
 
-/* One run of the kernel, or one level begun. */
 static void on_step(evutil_socket_t fd, short what, void *context)
 {
     struct optimistic *optimistic = context;
 
     (void)fd;
     (void)what;
-    if (optimistic->failed || optimistic->guest.is_closed || optimistic->guest.shadow != NULL ||
+    if (optimistic->failed || optimistic->guest.is_closed || optimistic->stepper.job != NULL ||
         (!optimistic->in_level && !optimistic->has_news && !has_preblock(optimistic)))
         return;
-    event_add(optimistic->step, &at_once); /* first: a callback may close this */
     if (!optimistic->in_level && !optimistic->begun && has_preblock(optimistic) &&
         !accept_first(optimistic)) {
         fail(optimistic, "the members' pre-blocks do not extend the chain in this state");
         return;
     }
     if (!optimistic->in_level) begin_level(optimistic);
-    if (is_wrapped(optimistic))
-        run_guest(optimistic);
-    else
-        end_run(optimistic, run_kernel(optimistic));
+    start_runs(optimistic);
 }
 
 /* ---- life ------------------------------------------------------------------------------------ */
@@ -413,7 +407,7 @@ static void start_machine(struct optimistic *optimistic, struct durable *durable
     const struct prefixed run = path_of(optimistic->options.prefix, "/run");
 
     while (optimistic->count > 0)
-        da_preblock_free(optimistic->queue[--optimistic->count]);
+        drop_first(optimistic);
     optimistic->page = 0;
     optimistic->border = 0;
     optimistic->begun = optimistic->in_level = false;
@@ -425,11 +419,10 @@ static void start_machine(struct optimistic *optimistic, struct durable *durable
     if (durable_has(durable, durable_path(run.text)) > 0)
         durable_set(durable, durable_path(run.text), (struct bytes){(const uint8_t *)"", 1});
     marks_start(optimistic->marks, durable);
-    guest_close_machine(&optimistic->guest, optimistic->pvm);
-    optimistic->pvm = pvm_new(&machine, optimistic->options.engine, durable);
+    stepper_replace(&optimistic->stepper, pvm_new(&machine, optimistic->options.engine, durable));
     optimistic->given = machine_index(optimistic);
     optimistic->has_news = optimistic->base != NULL;
-    event_add(optimistic->step, &at_once);
+    wake(optimistic);
 }
 
 struct optimistic *optimistic_open(const struct optimistic_options *options,
@@ -441,7 +434,9 @@ struct optimistic *optimistic_open(const struct optimistic_options *options,
 
     CHECK(optimistic != NULL);
     optimistic->options = *options;
-    optimistic->guest = (struct guest){.runner = options->runner, .preimages = options->preimages};
+    optimistic->guest = (struct guest){.preimages = options->preimages};
+    optimistic->stepper = (struct stepper){
+        .runner = options->runner, .prepare = prepare_runs, .done = on_ran, .context = optimistic};
     optimistic->marks = marks_new(options->prefix);
     optimistic->step = event_new(options->base, -1, 0, on_step, optimistic);
     CHECK(optimistic->step != NULL);
@@ -460,23 +455,27 @@ void optimistic_close(struct optimistic *optimistic)
 {
     if (optimistic == NULL) return;
     event_free(optimistic->step);
-    for (uint32_t i = 0; i < optimistic->count; i++)
-        da_preblock_free(optimistic->queue[i]);
+    while (optimistic->count > 0)
+        drop_first(optimistic);
     durable_close(optimistic->view);
     durable_close(optimistic->base);
     durable_close(optimistic->next_base);
-    guest_close_machine(&optimistic->guest, optimistic->pvm);
+    stepper_replace(&optimistic->stepper, NULL);
     marks_close(optimistic->marks);
     free(optimistic);
 }
 
 void optimistic_add(struct optimistic *optimistic, struct da_preblock *preblock)
 {
+    struct verified *verified = optimistic->options.verified;
+
     CHECK(preblock->header.index == optimistic->given + 1);
     CHECK(optimistic->count < sizeof optimistic->queue / sizeof optimistic->queue[0]);
     optimistic->given++;
-    optimistic->queue[optimistic->count++] = preblock;
-    event_add(optimistic->step, &at_once);
+    optimistic->queue[optimistic->count++] = (struct queued){
+        preblock,
+        verified == NULL ? NULL : verified_list_open(verified, preblock, wake, optimistic)};
+    wake(optimistic);
 }
 
 bool optimistic_is_full(const struct optimistic *optimistic)
@@ -519,9 +518,9 @@ const struct guest *optimistic_guest(const struct optimistic *optimistic)
     return &optimistic->guest;
 }
 
-bool optimistic_is_in_guest(const struct optimistic *optimistic)
+bool optimistic_is_in_kernel(const struct optimistic *optimistic)
 {
-    return is_wrapped(optimistic) && optimistic->in_level;
+    return is_wrapped(optimistic) ? optimistic->in_level : optimistic->stepper.job != NULL;
 }
 
 uint64_t optimistic_border(const struct optimistic *optimistic)
@@ -551,16 +550,17 @@ bool optimistic_upgrade(struct optimistic *optimistic, struct bytes wasm)
     struct durable *durable = machine_state(optimistic);
     struct announcement announced = {0};
 
-    CHECK(optimistic->border > 0);
+    CHECK(optimistic->border > 0 && optimistic->stepper.job == NULL);
     if (wasm.len == 0 || wasm.len > UPGRADE_BYTES_MAX ||
         durable_has(durable, durable_path(path.text)) > 0)
         return false;
     page_tree(&announced.root, wasm.data, wasm.len, store_kernel_page, optimistic);
-    if (!digest_equal(&announced.root, &optimistic->queue[0]->upgrade.kernel)) return false;
+    if (!digest_equal(&announced.root, &optimistic->queue[0].preblock->upgrade.kernel))
+        return false;
     durable_set(durable, durable_path(path.text),
                 (struct bytes){(const uint8_t *)&announced, sizeof announced});
     optimistic->border = 0;
-    event_add(optimistic->step, &at_once);
+    wake(optimistic);
     return true;
 }
 
@@ -617,8 +617,7 @@ static void set_everywhere(void *context, struct bytes path, struct bytes value)
 {
     struct optimistic *optimistic = context;
 
-    durable_set(machine_state(optimistic), path, value);
-    if (optimistic->guest.additions != NULL) durable_set(optimistic->guest.additions, path, value);
+    stepper_set(&optimistic->stepper, path, value);
     durable_set(optimistic->base, path, value);
     if (optimistic->next_base != NULL) durable_set(optimistic->next_base, path, value);
 }
@@ -630,7 +629,7 @@ bool optimistic_add_log(struct optimistic *optimistic, const struct durable *new
     if (optimistic->base == NULL) return false;
     durable_compare(NULL, news,
                     &(struct durable_diff){.set = set_everywhere, .context = optimistic});
-    event_add(optimistic->step, &at_once);
+    wake(optimistic);
     if (optimistic_log(optimistic).forcings == forcings) return false;
     durable_close(optimistic->next_base);
     optimistic->next_base = NULL;
@@ -645,7 +644,13 @@ uint64_t optimistic_given(const struct optimistic *optimistic)
 
 const struct da_preblock *optimistic_current(const struct optimistic *optimistic)
 {
-    return optimistic->begun ? optimistic->queue[0] : NULL;
+    return optimistic->begun ? optimistic->queue[0].preblock : NULL;
+}
+
+void optimistic_offer_calls(const struct optimistic *optimistic, struct durable *durable)
+{
+    if (optimistic->begun && optimistic->queue[0].calls != NULL)
+        verified_list_offer(optimistic->queue[0].calls, durable);
 }
 
 bool optimistic_is_redoing(const struct optimistic *optimistic)

@@ -13,12 +13,13 @@
  * Whether another kernel is ripe depends on L1. So none is announced here, and a handover that names one waits until a
  * finalized block has applied it: optimistic_upgrade.
  *
- * A wrapped kernel runs on the thread of runner.h. guest.h has what else differs for it. */
+ * The kernel runs on another thread (stepper.h). guest.h has what differs for a wrapped kernel. */
 #ifndef SEQUENCER_AHEAD_OPTIMISTIC_H
 #define SEQUENCER_AHEAD_OPTIMISTIC_H
 
 #include "sequencer/ahead/guest.h"
 #include "sequencer/ahead/marks.h"
+#include "sequencer/ahead/verified.h"
 #include "sequencer/plan/plan.h"
 #include "sequencer/rollup/rollup.h"
 
@@ -40,9 +41,10 @@ struct optimistic_options {
     const struct durable
         *saved_base; /* with a saved view, its optimistic_base; read by the open only */
 
-    /* Only for a wrapped kernel, which needs the first. Its runs have no before_run and after_run. */
     struct runner *runner;
-    struct preimages *preimages;
+    struct verified *verified; /* NULL: the kernel verifies all signatures */
+    bool is_wrapped;
+    struct preimages *preimages; /* for the guest, or NULL */
 
     /* From the loop, when a pre-block was applied and there is room again. */
     void (*on_applied)(void *context, uint64_t index);
@@ -50,7 +52,8 @@ struct optimistic_options {
     /* The kernel did not do with a pre-block what it must; the machine stops. */
     void (*on_failed)(void *context, const char *reason);
 
-    /* Optional. Around each run of the kernel, with its storage; and when the view may be new. */
+    /* Optional. Before and after a series of runs of one kernel that is not wrapped, with its storage; and when the view may be
+     * new. A rewind or the close can leave out `after_run`, and then those runs have no effect. */
     void (*before_run)(void *context, struct durable *durable);
     void (*after_run)(void *context, struct durable *durable);
     void (*on_view)(void *context);
@@ -84,8 +87,8 @@ bool optimistic_has_view(const struct optimistic *optimistic);
 /* All zeros unless the kernel is wrapped. */
 const struct guest *optimistic_guest(const struct optimistic *optimistic);
 
-/* The guest runs, or waits for its code or for a preimage. */
-bool optimistic_is_in_guest(const struct optimistic *optimistic);
+/* The kernel runs, or a guest waits for its code or for a preimage. */
+bool optimistic_is_in_kernel(const struct optimistic *optimistic);
 
 /* The handover that waits for another kernel; 0: none. */
 uint64_t optimistic_border(const struct optimistic *optimistic);
@@ -106,6 +109,9 @@ uint64_t optimistic_given(const struct optimistic *optimistic);
 
 /* The pre-block whose pages the kernel is being given; NULL: none. */
 const struct da_preblock *optimistic_current(const struct optimistic *optimistic);
+
+/* For before_run: verified_list_offer with the calls of that pre-block. */
+void optimistic_offer_calls(const struct optimistic *optimistic, struct durable *durable);
 
 /* True until the view has what was forced; and a number that rises as long as the machine comes nearer to that. */
 bool optimistic_is_redoing(const struct optimistic *optimistic);

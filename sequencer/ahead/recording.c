@@ -62,12 +62,31 @@ static void start_tracker(struct ahead *ahead)
                                       local_time_now());
 }
 
-static bool run_query(struct ahead *ahead, enum outcome_mode mode, struct bytes transaction)
+/* After a run of `recording.kernel`. */
+static void note_kernel(struct ahead *ahead)
 {
-    const struct report_query query = {mode, ahead_time_ms(ahead), transaction};
+    struct ahead_recording *recording = &ahead->recording;
 
-    return reports_query(&ahead->recording.report, ahead->recording.queries,
-                         optimistic_view(ahead->optimistic), &query);
+    verified_note_kernel(recording->verified, &recording->kernel,
+                         recording->is_reported ? &recording->features : NULL,
+                         ahead->rollup->address);
+}
+
+/* An idle machine may not run for a long time, so a query finds out what the kernel reports. It has no transaction, so it is short
+ * enough for the loop. */
+static void ask_for_features(struct ahead *ahead)
+{
+    const struct report_query query = {OUTCOME_MODE_ADMIT, ahead_time_ms(ahead), text_view(""),
+                                       false};
+    const struct durable *view = optimistic_view(ahead->optimistic);
+    struct ahead_recording *recording = &ahead->recording;
+    struct report report = {0};
+
+    recording->is_reported =
+        may_ask(ahead) && reports_query(&report, recording->queries, view, &query);
+    recording->features = report.features;
+    recording->kernel = verified_kernel_of(view);
+    note_kernel(ahead);
 }
 
 void ahead_start_recording(struct ahead *ahead, bool is_resumed)
@@ -80,9 +99,7 @@ void ahead_start_recording(struct ahead *ahead, bool is_resumed)
     recording->queries = pvm_new(&machine, ahead->engine, durable_new());
     recording->is_resumed = is_resumed;
     recording->is_started = false;
-    /* An idle machine may not run for a long time, so a query finds out what the kernel reports. */
-    recording->is_reported = may_ask(ahead) && run_query(ahead, OUTCOME_MODE_ADMIT, text_view(""));
-    recording->features = recording->report.features;
+    ask_for_features(ahead);
     start_tracker(ahead);
     if (!recording->is_reported) return;
     start_history(ahead);
@@ -93,7 +110,8 @@ void ahead_before_run(void *context, struct durable *durable)
     struct ahead *ahead = context;
 
     ahead->recording.is_asked = may_ask(ahead) && reports_ask(durable);
-    if (ahead->recording.is_asked) verified_offer(&ahead->recording.verified, durable);
+    if (ahead->recording.is_asked) optimistic_offer_calls(ahead->optimistic, durable);
+    ahead->recording.kernel = verified_kernel_of(durable);
     ahead->recording.index_before = reports_index(durable);
     ahead->recording.timers_before = reports_timers(durable);
 }
@@ -147,7 +165,6 @@ static void add_outcome(void *context, const struct outcome *outcome, bool is_fo
     if (takes_calls(recording)) add_call(run, outcome);
     log_fault(recording, outcome);
     outcomes_add(recording->outcomes, outcome, is_forced);
-    verified_remove(&recording->verified, &outcome->hash);
 }
 
 void ahead_after_run(void *context, struct durable *durable)
@@ -160,6 +177,7 @@ void ahead_after_run(void *context, struct durable *durable)
         return;
     }
     recording->is_reported = reports_features(&recording->features, durable);
+    note_kernel(ahead);
     if (!takes_calls(recording)) call_tracker_miss(recording->tracker);
     if (recording->is_reported && !recording->is_started &&
         !outcomes_is_closed(recording->outcomes))
@@ -233,19 +251,4 @@ struct outcomes_view ahead_outcomes(const struct ahead *ahead)
 
     view.is_settled &= ahead_serves_state(ahead);
     return view;
-}
-
-const struct outcome *ahead_query(struct ahead *ahead,
-                                  enum outcome_mode mode,
-                                  struct bytes transaction)
-{
-    const struct outcome *outcome = &ahead->recording.report.outcome;
-
-    if (ahead_features(ahead) == NULL || !run_query(ahead, mode, transaction)) return NULL;
-    /* A dry run takes a signature of zeros. */
-    if (mode == OUTCOME_MODE_ADMIT && outcome->status == OUTCOME_APPLIED &&
-        wallet_is_call(transaction))
-        verified_add(&ahead->recording.verified, optimistic_view(ahead->optimistic),
-                     &outcome->hash);
-    return outcome;
 }

@@ -91,6 +91,7 @@ static void before_run(void *context, struct durable *durable)
     struct ahead_replay *replay = &((struct ahead *)context)->replay;
 
     replay->is_asked = reports_ask(durable);
+    if (replay->is_asked) optimistic_offer_calls(replay->machine, durable);
     replay->index_before = reports_index(durable);
     replay->timers_before = reports_timers(durable);
 }
@@ -246,6 +247,8 @@ static void start_machine(struct ahead *ahead)
         .base = ahead->options.base,
         .engine = ahead->engine,
         .prefix = ahead->rollup->prefix,
+        .runner = ahead->runner,
+        .verified = ahead->recording.verified,
         .on_applied = on_applied,
         .on_failed = on_failed,
         .before_run = before_run,

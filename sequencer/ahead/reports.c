@@ -20,6 +20,14 @@ bool reports_ask(struct durable *durable)
     return write_request(durable, (struct bytes){request, sizeof request});
 }
 
+void reports_list_call(struct durable *list, const struct digest *hash)
+{
+    char path[2 + 2 * sizeof *hash] = "/";
+
+    hex_encode(path + 1, hash->bytes, sizeof hash->bytes);
+    durable_set(list, durable_path(path), text_view(""));
+}
+
 uint64_t reports_index(const struct durable *durable)
 {
     struct bytes value;
@@ -125,6 +133,17 @@ static void read_answer(struct report *report,
     crypto_hash(&report->outcome.hash, &transaction, 1);
 }
 
+static void list_as_verified(struct durable *state, struct bytes call)
+{
+    struct durable *list = durable_new();
+    struct digest hash;
+
+    crypto_hash(&hash, &call, 1);
+    reports_list_call(list, &hash);
+    durable_set_tree(state, durable_path(OUTCOME_VERIFIED_PATH), list);
+    durable_close(list);
+}
+
 bool reports_run(struct report *ret_report,
                  struct pvm *pvm,
                  struct durable *state,
@@ -135,8 +154,9 @@ bool reports_run(struct report *ret_report,
 
     writer_u8(&writer, (uint8_t)query->mode);
     writer_u64(&writer, query->timestamp_ms);
-    const bool is_reported = write_request(state, writer_view(&writer)) &&
-                             durable_write(state, durable_path(OUTCOME_REQUEST_PATH), sizeof head,
+    if (!write_request(state, writer_view(&writer))) return false;
+    if (query->is_verified) list_as_verified(state, query->transaction);
+    const bool is_reported = durable_write(state, durable_path(OUTCOME_REQUEST_PATH), sizeof head,
                                            query->transaction) == 0 &&
                              pvm_run_alone(pvm, state) &&
                              reports_features(&ret_report->features, state);

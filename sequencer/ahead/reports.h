@@ -8,6 +8,9 @@
 /* Before a run. False, and no change, if the kernel uses the request's path for something else. */
 bool reports_ask(struct durable *durable);
 
+/* Adds a call to a tree that goes to OUTCOME_VERIFIED_PATH. */
+void reports_list_call(struct durable *list, const struct digest *hash);
+
 /* After that run. False if the kernel reports no outcomes. */
 bool reports_features(struct outcome_features *ret_features, const struct durable *durable);
 
@@ -25,6 +28,7 @@ struct report_query {
     enum outcome_mode mode;
     uint64_t timestamp_ms;
     struct bytes transaction;
+    bool is_verified; /* a call whose signature the kernel need not verify */
 };
 
 struct report {

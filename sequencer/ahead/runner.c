@@ -1,10 +1,9 @@
 #include "sequencer/ahead/runner.h"
 
 #include <event2/event.h>
-#include <poll.h>
 #include <pthread.h>
+#include <sched.h>
 #include <semaphore.h>
-#include <stdatomic.h>
 #include <stdlib.h>
 
 #include "common/mailbox.h"
@@ -12,119 +11,183 @@
 /* The engine needs 896 KiB, and a walk of the deepest tree more. The default follows a limit that an operator can lower. */
 #define STACK_BYTES ((size_t)8 << 20)
 
-struct runner {
+STAILQ_HEAD(jobs, job);
+
+struct worker {
+    struct runner *runner;
     pthread_t thread;
     sem_t wake;
-    struct mailbox *mailbox; /* the thread posts when its job is done */
-    struct event *ended;
-
-    /* The job that somebody waits for. It is also `running`, unless an abandoned one still is. */
-    struct pvm *wanted;
-    runner_done *done;
-    void *context;
-
-    /* The thread's from the post to `wake` until its post to the mailbox. Without a machine the thread ends. */
-    struct pvm *running;
-    enum pvm_result result;
-    atomic_bool is_abandoned;
 };
+
+struct runner {
+    const char *name;
+    uint32_t threads_max;
+    uint32_t threads;
+    struct worker workers[RUNNER_THREADS_MAX];
+    uint32_t jobs;           /* whose `done` is still to come */
+    struct mailbox *mailbox; /* holds a token when `ended` may have jobs */
+    struct event *on_ended;  /* pending while there are jobs */
+
+    pthread_mutex_t lock; /* of all below */
+    struct jobs urgent;
+    struct jobs usual;
+    struct jobs ended;
+    bool is_stopping;
+
+    /* A stack, so that under a light load one thread does all the work, with warm caches. */
+    struct worker *idle[RUNNER_THREADS_MAX];
+    uint32_t idle_count;
+};
+
+static void lock(struct runner *runner)
+{
+    CHECK(pthread_mutex_lock(&runner->lock) == 0);
+}
+
+static void unlock(struct runner *runner)
+{
+    CHECK(pthread_mutex_unlock(&runner->lock) == 0);
+}
+
+static struct job *take_first(struct jobs *jobs)
+{
+    struct job *job = STAILQ_FIRST(jobs);
+
+    if (job != NULL) STAILQ_REMOVE_HEAD(jobs, link);
+    return job;
+}
 
 static void *work(void *context)
 {
-    struct runner *runner = context;
+    struct worker *worker = context;
+    struct runner *runner = worker->runner;
 
-    for (;;) {
-        if (sem_wait(&runner->wake) != 0) continue; /* a signal */
-        if (runner->running == NULL) return NULL;
-        do {
-            runner->result = pvm_step(runner->running);
-        } while (runner->result == PVM_AGAIN && pvm_is_loaded(runner->running) &&
-                 !atomic_load(&runner->is_abandoned));
-        CHECK(mailbox_post(runner->mailbox, runner));
+    for (struct job *job = NULL;;) {
+        const bool has_ended = job != NULL;
+
+        lock(runner);
+        if (has_ended) STAILQ_INSERT_TAIL(&runner->ended, job, link);
+        const bool is_stopping = runner->is_stopping;
+        job = is_stopping
+                  ? NULL
+                  : take_first(STAILQ_EMPTY(&runner->urgent) ? &runner->usual : &runner->urgent);
+        if (job == NULL && !is_stopping) runner->idle[runner->idle_count++] = worker;
+        unlock(runner);
+
+        if (is_stopping) return NULL;
+        if (has_ended) (void)mailbox_post(runner->mailbox, runner); /* if full, it has a token */
+        if (job != NULL) job->run(job->context);
+        while (job == NULL && sem_wait(&worker->wake) != 0) /* a signal */
+            ;
     }
 }
 
-static void hand_over(struct runner *runner)
+static void start_thread(struct runner *runner)
 {
-    if (runner->running != NULL || runner->wanted == NULL) return;
-    runner->running = runner->wanted;
-    atomic_store(&runner->is_abandoned, false);
-    CHECK(sem_post(&runner->wake) == 0);
+    struct worker *worker = &runner->workers[runner->threads++];
+    pthread_attr_t attributes;
+
+    worker->runner = runner;
+    CHECK(sem_init(&worker->wake, 0, 0) == 0);
+    CHECK(pthread_attr_init(&attributes) == 0);
+    CHECK(pthread_attr_setstacksize(&attributes, STACK_BYTES) == 0);
+    CHECK(pthread_create(&worker->thread, &attributes, work, worker) == 0);
+    CHECK(pthread_attr_destroy(&attributes) == 0);
+    (void)pthread_setname_np(worker->thread, runner->name);
 }
 
-/* False if the thread is still at work. */
-static bool take_back(struct runner *runner)
+static void end_jobs(struct runner *runner, struct jobs *jobs, bool is_cancelled)
 {
-    mailbox_drain_fd(runner->mailbox);
-    if (mailbox_take(runner->mailbox) == NULL) return false;
-    if (atomic_load(&runner->is_abandoned)) pvm_close(runner->running);
-    runner->running = NULL;
-    return true;
+    for (struct job *job; (job = take_first(jobs)) != NULL;) {
+        runner->jobs--;
+        job->done(job->context, is_cancelled);
+    }
+    if (runner->jobs == 0) event_del(runner->on_ended);
 }
 
 static void on_ended(evutil_socket_t fd, short what, void *context)
 {
     struct runner *runner = context;
+    struct jobs ended = STAILQ_HEAD_INITIALIZER(ended);
 
     (void)fd;
     (void)what;
-    if (!take_back(runner)) return;
-    if (atomic_load(&runner->is_abandoned)) {
-        hand_over(runner);
-        return;
-    }
-    runner->wanted = NULL;
-    runner->done(runner->context, runner->result);
+    mailbox_drain_fd(runner->mailbox);
+    (void)mailbox_take(runner->mailbox);
+    lock(runner);
+    STAILQ_CONCAT(&ended, &runner->ended);
+    unlock(runner);
+    end_jobs(runner, &ended, false);
 }
 
-struct runner *runner_open(struct event_base *base)
+static uint32_t count_cores(void)
+{
+    cpu_set_t cores;
+
+    /* It fails only on a machine with more cores than the set has. */
+    return sched_getaffinity(0, sizeof cores, &cores) == 0 ? (uint32_t)CPU_COUNT(&cores)
+                                                           : CPU_SETSIZE;
+}
+
+struct runner *runner_open(struct event_base *base, const char *name, uint32_t threads_max)
 {
     struct runner *runner = calloc(1, sizeof *runner);
-    pthread_attr_t attributes;
 
     CHECK(runner != NULL && mailbox_open(&runner->mailbox, 1) == OK);
-    CHECK(sem_init(&runner->wake, 0, 0) == 0);
-    runner->ended =
+    CHECK(pthread_mutex_init(&runner->lock, NULL) == 0);
+    runner->name = name;
+    runner->threads_max =
+        (uint32_t)u64_min(threads_max > 0 ? threads_max : count_cores(), RUNNER_THREADS_MAX);
+    STAILQ_INIT(&runner->urgent);
+    STAILQ_INIT(&runner->usual);
+    STAILQ_INIT(&runner->ended);
+    runner->on_ended =
         event_new(base, mailbox_fd(runner->mailbox), EV_READ | EV_PERSIST, on_ended, runner);
-    CHECK(runner->ended != NULL);
-    event_add(runner->ended, NULL);
-    CHECK(pthread_attr_init(&attributes) == 0);
-    CHECK(pthread_attr_setstacksize(&attributes, STACK_BYTES) == 0);
-    CHECK(pthread_create(&runner->thread, &attributes, work, runner) == 0);
-    CHECK(pthread_attr_destroy(&attributes) == 0);
+    CHECK(runner->on_ended != NULL);
     return runner;
 }
 
 void runner_close(struct runner *runner)
 {
     if (runner == NULL) return;
-    CHECK(runner->wanted == NULL);
-    while (runner->running != NULL && !take_back(runner))
-        (void)poll(&(struct pollfd){.fd = mailbox_fd(runner->mailbox), .events = POLLIN}, 1, -1);
-    CHECK(sem_post(&runner->wake) == 0);
-    CHECK(pthread_join(runner->thread, NULL) == 0);
-    CHECK(sem_destroy(&runner->wake) == 0);
-    event_free(runner->ended);
+    runner_cancel(runner);
+    event_free(runner->on_ended);
     mailbox_close(runner->mailbox);
+    CHECK(pthread_mutex_destroy(&runner->lock) == 0);
     free(runner);
 }
 
-void runner_start(struct runner *runner, struct pvm *pvm, runner_done *done, void *context)
+void runner_add(struct runner *runner, struct job *job)
 {
-    CHECK(runner->wanted == NULL);
-    CHECK(pvm_is_loaded(pvm));
-    runner->wanted = pvm;
-    runner->done = done;
-    runner->context = context;
-    hand_over(runner);
+    struct jobs *queue = job->is_urgent ? &runner->urgent : &runner->usual;
+
+    if (runner->jobs++ == 0) event_add(runner->on_ended, NULL);
+    lock(runner);
+    CHECK(!runner->is_stopping);
+    STAILQ_INSERT_TAIL(queue, job, link);
+    struct worker *worker = runner->idle_count > 0 ? runner->idle[--runner->idle_count] : NULL;
+    unlock(runner);
+    if (worker != NULL)
+        CHECK(sem_post(&worker->wake) == 0);
+    else if (runner->threads < runner->threads_max)
+        start_thread(runner);
 }
 
-void runner_abandon(struct runner *runner)
+void runner_cancel(struct runner *runner)
 {
-    CHECK(runner->wanted != NULL);
-    if (runner->wanted == runner->running)
-        atomic_store(&runner->is_abandoned, true);
-    else
-        pvm_close(runner->wanted);
-    runner->wanted = NULL;
+    lock(runner);
+    runner->is_stopping = true;
+    runner->idle_count = 0;
+    unlock(runner);
+    while (runner->threads > 0) {
+        struct worker *worker = &runner->workers[--runner->threads];
+
+        CHECK(sem_post(&worker->wake) == 0);
+        CHECK(pthread_join(worker->thread, NULL) == 0);
+        CHECK(sem_destroy(&worker->wake) == 0);
+    }
+    STAILQ_CONCAT(&runner->ended, &runner->urgent);
+    STAILQ_CONCAT(&runner->ended, &runner->usual);
+    end_jobs(runner, &runner->ended, true);
+    runner->is_stopping = false;
 }

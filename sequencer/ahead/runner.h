@@ -1,26 +1,38 @@
-/* A thread that runs a wrapped kernel, because one run of a guest can take seconds and cannot be interrupted.
+/* Threads that do the event loop's long work: they run kernels and verify signatures.
  *
- * Between runner_start and `done` the machine and its tree are the thread's. The loop may use snapshots of that tree meanwhile
- * (rollup-kernel/host/durable.h). The engine stays the loop's: the thread ends its job when the kernel changes. */
+ * From runner_add until `done`, a job and all that it uses belong to the runner. The loop may use snapshots of the job's trees
+ * meanwhile (rollup-kernel/host/durable.h). A job cannot be interrupted. */
 #ifndef SEQUENCER_AHEAD_RUNNER_H
 #define SEQUENCER_AHEAD_RUNNER_H
 
-#include "rollup-kernel/host/host.h"
+#include <stdbool.h>
+#include <stdint.h>
+#include <sys/queue.h>
+
+/* The loop cannot keep more threads busy, and each holds the memory of a kernel. */
+#define RUNNER_THREADS_MAX 16u
 
 struct event_base;
 struct runner;
 
-struct runner *runner_open(struct event_base *base); /* never NULL */
+struct job {
+    void (*run)(void *context);                     /* on a thread */
+    void (*done)(void *context, bool is_cancelled); /* from the loop; it may add or free jobs */
+    void *context;
+    bool is_urgent; /* it starts before all jobs that are not */
+    STAILQ_ENTRY(job) link;
+};
 
-/* Waits for the end of a run, so call it before the engine is closed. No job may be left that is not abandoned. NULL is fine. */
+/* Starts a thread when a job finds none idle, up to `threads_max`; 0: one for each core. `name` outlives it. Never NULL. */
+struct runner *runner_open(struct event_base *base, const char *name, uint32_t threads_max);
+
+/* Cancels all jobs, so call it before the engine is closed. NULL is fine. */
 void runner_close(struct runner *runner);
 
-/* Steps a loaded machine until its level ends, it waits or breaks, or its kernel changes. `done` is then called from the loop,
- * with the last result. One job at a time. */
-typedef void runner_done(void *context, enum pvm_result result);
-void runner_start(struct runner *runner, struct pvm *pvm, runner_done *done, void *context);
+/* Jobs start in the order in which they are added, and can end in any order. */
+void runner_add(struct runner *runner, struct job *job);
 
-/* Ends the job without `done`, and does not wait. The runner closes the machine when the current run has ended. */
-void runner_abandon(struct runner *runner);
+/* Waits for the jobs that have started. Then it calls `done` of every job as cancelled, which must add no other. */
+void runner_cancel(struct runner *runner);
 
 #endif

@@ -404,6 +404,9 @@ struct ahead *ahead_open(const struct ahead_options *options)
     ahead->recording.tracker =
         call_tracker_new(options->calls_directory, options->outcome_bytes_max);
     ahead->recording.in_flight = in_flight_new();
+    ahead->runner = runner_open(options->base, "machine", 1);
+    ahead->workers = runner_open(options->base, "worker", 0);
+    ahead->recording.verified = verified_new(ahead->workers);
     ahead->engine = engine_new(options->kernel_cache);
     if (options->kernel_is_pinned)
         engine_stop_compiling(ahead->engine);
@@ -439,6 +442,7 @@ void ahead_close(struct ahead *ahead)
     ahead_drop_replay(ahead);
     ahead_stop_anchor(ahead);
     runner_close(ahead->runner);
+    runner_close(ahead->workers);
     event_free(ahead->finality.step);
     event_free(ahead->start.poll);
     event_free(ahead->start.compiler_poll);
@@ -446,7 +450,7 @@ void ahead_close(struct ahead *ahead)
     call_tracker_close(ahead->recording.tracker);
     in_flight_release(ahead->recording.in_flight);
     pvm_close(ahead->recording.queries);
-    verified_clear(&ahead->recording.verified);
+    verified_free(ahead->recording.verified);
     engine_close(ahead->engine);
     free(ahead);
 }

@@ -54,27 +54,34 @@ static void reply_pending(const struct http_api *api,
           json_null());
 }
 
-void api_post_call_status(void *context, struct http_request *request)
+/* False if that takes the kernel. */
+static bool reply_if_known(struct wallet_call *ret_call,
+                           const struct http_api *api,
+                           struct http_request *request)
 {
-    const struct http_api *api = context;
-    const struct outcome *refusal;
-    struct wallet_call call;
     struct outcome_row row;
 
-    if (!request_outcomes(api, request)) return;
-    if (!wallet_call_decode(&call, request->body)) {
+    if (!request_outcomes(api, request)) return true;
+    if (!wallet_call_decode(ret_call, request->body))
         http_fail(request, 400, "bad_transaction", "expected the bytes of a signed wallet call");
-        return;
-    }
-    if (ahead_features(api->ahead)->schemes == 0) {
+    else if (ahead_features(api->ahead)->schemes == 0)
         http_fail(request, 400, "bad_transaction", "this rollup takes no wallet calls");
-        return;
-    }
-    if (ahead_find_call(&row, api->ahead, request->body)) {
+    else if (ahead_find_call(&row, api->ahead, request->body))
         reply_outcome(api, request, &row);
-        return;
-    }
-    switch (ahead_judge_call(&refusal, api->ahead, request->body)) {
+    else
+        return false;
+    return true;
+}
+
+static void reply_fate(const struct http_api *api,
+                       struct http_request *request,
+                       const struct call_probe *probe)
+{
+    struct wallet_call call;
+
+    /* The call may have run during the probe. */
+    if (reply_if_known(&call, api, request)) return;
+    switch (ahead_judge_call(api->ahead, request->body, probe)) {
     case CALL_PENDING:
         reply_pending(api, request, &call);
         break;
@@ -93,7 +100,25 @@ void api_post_call_status(void *context, struct http_request *request)
     case CALL_INVALID:
         http_fail(request, 400, "bad_transaction",
                   "expected a call of this rollup; the kernel refuses it (%s)",
-                  outcome_cause_name(refusal->cause));
+                  outcome_cause_name(probe->invalid));
         break;
     }
+}
+
+static void on_probed(void *context, bool is_cancelled)
+{
+    struct api_query *asked = context;
+
+    if (!request_end_query(asked, is_cancelled)) return;
+    reply_fate(asked->api, asked->request, &asked->probe);
+    request_free_query(asked);
+}
+
+void api_post_call_status(void *context, struct http_request *request)
+{
+    struct wallet_call call;
+
+    if (reply_if_known(&call, context, request)) return;
+    struct api_query *asked = request_open_query(context, request);
+    if (asked != NULL) query_probe(asked->query, &asked->probe, on_probed, asked);
 }

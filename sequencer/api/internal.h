@@ -15,6 +15,7 @@ struct http_api {
     struct access_guard *guard;
     struct waiters *waiters;
     struct outcome_streams *streams;
+    uint32_t queries; /* of dry runs and statuses */
     bool legacy_replies;
     uint32_t max_subkeys;
 };
@@ -37,6 +38,21 @@ bool request_choice(int *choice,
 
 const struct durable *request_state(const struct http_api *api, struct http_request *request);
 bool request_outcomes(const struct http_api *api, struct http_request *request);
+
+#define REQUEST_NO_KERNEL_TEXT "the kernel of the optimistic state is being replaced"
+
+/* A query of the request's body, and the request that waits for it. */
+struct api_query {
+    struct http_api *api;
+    struct http_request *request;
+    struct query *query;
+    struct call_probe probe;
+};
+struct api_query *request_open_query(struct http_api *api, struct http_request *request);
+
+/* First in the query's `done`. After false, `api` may be gone, and `asked` is freed. Otherwise request_free_query does that. */
+bool request_end_query(struct api_query *asked, bool is_cancelled);
+void request_free_query(struct api_query *asked);
 
 /* Calls `answer` with the request until it has replied, or until the query's `timeout_ms`. */
 void request_wait(struct http_api *api, struct http_request *request, waiter_answer *answer);

@@ -1,5 +1,6 @@
 /* Parameters and conditions that several routes have in common. */
 #include <inttypes.h>
+#include <stdlib.h>
 
 #include "sequencer/api/internal.h"
 
@@ -9,6 +10,9 @@
 
 /* Each holds one of the server's 256 connections. */
 #define WAITING_MAX 192u
+
+/* Each holds a state, and admission checks wait behind them. */
+#define QUERIES_MAX 256u
 
 bool request_number(uint64_t *number,
                     struct http_request *request,
@@ -59,6 +63,41 @@ bool request_outcomes(const struct http_api *api, struct http_request *request)
                   ? ", because it is wrapped; read its results at /v1/state"
                   : "");
     return false;
+}
+
+struct api_query *request_open_query(struct http_api *api, struct http_request *request)
+{
+    if (api->queries == QUERIES_MAX) {
+        http_fail_busy(request, "too many requests wait for the kernel", 200);
+        return NULL;
+    }
+    struct query *query = ahead_query(api->ahead, request->body);
+    if (query == NULL) {
+        http_fail(request, 503, "no_state", REQUEST_NO_KERNEL_TEXT);
+        return NULL;
+    }
+    struct api_query *asked = malloc(sizeof *asked);
+    CHECK(asked != NULL);
+    *asked = (struct api_query){.api = api, .request = request, .query = query};
+    api->queries++;
+    return asked;
+}
+
+bool request_end_query(struct api_query *asked, bool is_cancelled)
+{
+    if (is_cancelled) {
+        http_fail(asked->request, 503, "no_state", "the sequencer is stopping");
+        request_free_query(asked);
+    } else {
+        asked->api->queries--;
+    }
+    return !is_cancelled;
+}
+
+void request_free_query(struct api_query *asked)
+{
+    query_close(asked->query);
+    free(asked);
 }
 
 void request_wait_for(struct http_api *api,

@@ -141,6 +141,22 @@ void api_post_transaction(void *context, struct http_request *request)
     sequencer_check(api->sequencer, request->body, on_checked, posted);
 }
 
+static void on_dry_run(void *context, bool is_cancelled)
+{
+    struct api_query *asked = context;
+
+    if (!request_end_query(asked, is_cancelled)) return;
+    const struct outcome *outcome = query_outcome(asked->query);
+    const uint64_t index = query_index(asked->query);
+    if (outcome == NULL)
+        http_fail(asked->request, 503, "no_state", REQUEST_NO_KERNEL_TEXT);
+    else
+        http_reply_json(asked->request, 200,
+                        json_pack("{s:I, s:o}", "preblock", (json_int_t)index, "outcome",
+                                  outcome_query_json(outcome, index)));
+    request_free_query(asked);
+}
+
 static bool answer_dry_run(void *owner, void *context, bool is_last)
 {
     struct http_api *api = owner;
@@ -149,14 +165,8 @@ static bool answer_dry_run(void *owner, void *context, bool is_last)
 
     if (progress != REQUEST_READY) return progress == REQUEST_FAILED;
     if (!request_outcomes(api, request)) return true;
-    const struct outcome *outcome = ahead_query(api->ahead, OUTCOME_MODE_DRY_RUN, request->body);
-    const uint64_t index = ahead_figures(api->ahead).optimistic;
-    if (outcome == NULL)
-        http_fail(request, 503, "no_state", "the kernel of the optimistic state is being replaced");
-    else
-        http_reply_json(request, 200,
-                        json_pack("{s:I, s:o}", "preblock", (json_int_t)index, "outcome",
-                                  outcome_query_json(outcome, index)));
+    struct api_query *asked = request_open_query(api, request);
+    if (asked != NULL) query_run(asked->query, OUTCOME_MODE_DRY_RUN, on_dry_run, asked);
     return true;
 }
 

@@ -5,6 +5,7 @@
  *   inputs.h           the bytes that an outcome belongs to
  *   tracker.h          follows the kernel's runs, and tells whether a call can still run
  *   in_flight.h        the calls that were admitted and have not run, with their fees
+ *   trial.h            whether a sender can pay for one more of them
  *   committee_clock.h  the time by which the committee will order a call
  *   wakeup_plan.h      when to order a transaction, so that a timer runs */
 #ifndef SEQUENCER_CALLS_CALLS_H
@@ -12,6 +13,7 @@
 
 #include "sequencer/calls/committee_clock.h"
 #include "sequencer/calls/in_flight.h"
+#include "sequencer/calls/inputs.h"
 #include "sequencer/calls/tracker.h"
 #include "sequencer/calls/wakeup_plan.h"
 

@@ -51,6 +51,8 @@ struct in_flight {
     size_t risked_bytes; /* in flight, of risky senders */
     size_t unpaid_bytes; /* of risky senders, in this period */
     uint64_t period;
+    uint64_t settled;
+    uint64_t held;
 };
 
 static int compare_keys(const void *a, const void *b)
@@ -119,6 +121,7 @@ struct in_flight *in_flight_new(void)
     struct in_flight *in_flight = calloc(1, sizeof *in_flight);
 
     CHECK(in_flight != NULL);
+    in_flight->held = UINT64_MAX;
     TAILQ_INIT(&in_flight->sent);
     TAILQ_INIT(&in_flight->ordered);
     return in_flight_retain(in_flight);
@@ -162,79 +165,35 @@ const char *in_flight_obstacle(struct in_flight *in_flight,
     return in_flight->count == IN_FLIGHT_CALLS_MAX ? "too many calls are being ordered" : NULL;
 }
 
-/* NULL if the kernel gives no answer. */
-static const struct outcome *run_on(struct durable *state,
-                                    const struct in_flight_check *check,
-                                    struct bytes call)
+struct trial *in_flight_new_trial(const struct in_flight *in_flight, const struct wallet_call *call)
 {
-    return check->runner.run(check->runner.context, state, OUTCOME_MODE_DRY_RUN,
-                             check->timestamp_ms, call);
+    const struct sender *sender = find_sender(in_flight, call);
+
+    if (sender == NULL) return NULL;
+    const struct call_key key = call_key_of(call);
+    if (find_flight(in_flight, &key) != NULL) return NULL;
+    struct trial *trial = malloc(sizeof *trial);
+    CHECK(trial != NULL && sender->first_len <= sizeof trial->first);
+    *trial = (struct trial){.call = *call,
+                            .reserved = sender->reserved,
+                            .state = sender->state == NULL ? NULL : durable_snapshot(sender->state),
+                            .first_len = sender->first_len};
+    memcpy(trial->first, sender->first, sender->first_len);
+    return trial;
 }
 
-static bool has_status(const struct outcome *outcome, enum outcome_status status)
+/* Calls that the sender has lost since the trial began only make its verdict stricter. */
+static bool take_trial(struct in_flight *in_flight,
+                       struct sender *sender,
+                       const struct trial *trial,
+                       size_t call_bytes)
 {
-    return outcome != NULL && outcome->status == status;
-}
-
-static bool fails_alone(const struct in_flight_check *check, struct bytes call)
-{
-    struct durable *copy = durable_snapshot(check->state);
-    const bool fails = has_status(run_on(copy, check, call), OUTCOME_FAILED);
-
-    durable_close(copy);
-    return fails;
-}
-
-/* Runs a call after the sender's others. False if its result depends on the order, because it could then spend any amount. */
-static bool try_call(bool *is_risky,
-                     struct sender *sender,
-                     const struct in_flight_check *check,
-                     struct bytes call)
-{
-    if (has_status(run_on(sender->state, check, call), OUTCOME_APPLIED)) return true;
-    *is_risky = true;
-    return fails_alone(check, call);
-}
-
-/* The kernel tests a maximum fee before it runs a call, so a call with a meaningless action asks just that. */
-static bool can_pay(const struct durable *state,
-                    struct wallet_call probe,
-                    const struct in_flight_check *check)
-{
-    uint8_t memory[WALLET_CALL_BYTES_MAX];
-    struct durable *copy = durable_snapshot(state);
-
-    probe.action = text_view("?");
-    const struct outcome *outcome = run_on(copy, check, call_without_signature(memory, probe));
-    durable_close(copy);
-    return outcome != NULL && outcome->status != OUTCOME_REFUSED &&
-           (outcome->cause != OUTCOME_CAUSE_FEE || outcome->fee > 0);
-}
-
-/* The committee can order this call first or last, so the fees of all must be there after all have run. */
-static bool can_pay_all(struct in_flight *in_flight,
-                        struct sender *sender,
-                        const struct wallet_call *call,
-                        struct bytes unsigned_call,
-                        const struct in_flight_check *check)
-{
-    struct wallet_call probe = *call;
-    bool is_risky = sender->is_risky;
-
-    if (__builtin_add_overflow(call->max_fee, sender->reserved, &probe.max_fee) ||
-        ++sender->trials > TRIALS_MAX)
-        return false;
-    if (sender->state == NULL) {
-        sender->state = durable_snapshot(check->state);
-        if (!try_call(&is_risky, sender, check, (struct bytes){sender->first, sender->first_len}))
-            return false;
-    }
-    if (!try_call(&is_risky, sender, check, unsigned_call) || !can_pay(sender->state, probe, check))
-        return false;
-    if (!is_risky) return true;
+    if (trial == NULL || !trial->has_passed || ++sender->trials > TRIALS_MAX) return false;
+    durable_close(sender->state);
+    sender->state = durable_snapshot(trial->state);
+    if (!sender->is_risky && !trial->is_risky) return true;
     const size_t risked = in_flight->risked_bytes + (sender->is_risky ? 0 : sender->bytes);
-    if (risked + unsigned_call.len + in_flight->unpaid_bytes > IN_FLIGHT_RISK_BYTES_MAX)
-        return false;
+    if (risked + call_bytes + in_flight->unpaid_bytes > IN_FLIGHT_RISK_BYTES_MAX) return false;
     in_flight->risked_bytes = risked;
     sender->is_risky = true;
     return true;
@@ -256,7 +215,8 @@ static struct sender *add_sender(struct in_flight *in_flight,
 
 bool in_flight_add(struct in_flight *in_flight,
                    const struct wallet_call *call,
-                   const struct in_flight_check *check,
+                   bool has_fees,
+                   const struct trial *trial,
                    struct local_time now)
 {
     uint8_t memory[WALLET_CALL_BYTES_MAX];
@@ -269,8 +229,7 @@ bool in_flight_add(struct in_flight *in_flight,
         CHECK(flight->preblock == 0);
         TAILQ_REMOVE(&in_flight->sent, flight, link);
         flight->is_resent = true;
-    } else if (sender != NULL && check->has_fees &&
-               !can_pay_all(in_flight, sender, call, bytes, check)) {
+    } else if (sender != NULL && has_fees && !take_trial(in_flight, sender, trial, bytes.len)) {
         sender->is_full = true;
         return false;
     } else {
@@ -279,7 +238,7 @@ bool in_flight_add(struct in_flight *in_flight,
         CHECK(flight != NULL && in_flight->count < IN_FLIGHT_CALLS_MAX);
         *flight = (struct flight){.key = key,
                                   .sender = sender,
-                                  .reserved = check->has_fees ? call->max_fee : 0,
+                                  .reserved = has_fees ? call->max_fee : 0,
                                   .bytes = bytes.len,
                                   .admitted_ms = now.wall};
         CHECK(tsearch(flight, &in_flight->by_key, compare_keys) != NULL);
@@ -324,11 +283,32 @@ uint64_t in_flight_note_ordered(struct in_flight *in_flight,
     return flight->admitted_ms;
 }
 
-void in_flight_settle(struct in_flight *in_flight, uint64_t preblock)
+static void remove_settled(struct in_flight *in_flight)
 {
+    const uint64_t preblock = u64_min(in_flight->settled, in_flight->held);
+
     for (struct flight *flight = TAILQ_FIRST(&in_flight->ordered), *next; flight != NULL;
          flight = next) {
         next = TAILQ_NEXT(flight, link);
         if (flight->preblock <= preblock) remove_flight(in_flight, &in_flight->ordered, flight);
     }
+}
+
+void in_flight_settle(struct in_flight *in_flight, uint64_t preblock)
+{
+    in_flight->settled = preblock;
+    remove_settled(in_flight);
+}
+
+uint64_t in_flight_settled(const struct in_flight *in_flight)
+{
+    return in_flight->settled;
+}
+
+void in_flight_hold(struct in_flight *in_flight, uint64_t preblock)
+{
+    const bool frees_calls = in_flight->held < u64_min(in_flight->settled, preblock);
+
+    in_flight->held = preblock;
+    if (frees_calls) remove_settled(in_flight);
 }

@@ -7,7 +7,7 @@
 #define SEQUENCER_CALLS_IN_FLIGHT_H
 
 #include "sequencer/calls/committee_clock.h"
-#include "sequencer/calls/key.h"
+#include "sequencer/calls/trial.h"
 
 #define IN_FLIGHT_CALLS_MAX        16384u
 #define IN_FLIGHT_SENDER_CALLS_MAX 1024u
@@ -36,17 +36,16 @@ const char *in_flight_obstacle(struct in_flight *in_flight,
                                const struct wallet_call *call,
                                struct local_time now);
 
-struct in_flight_check {
-    const struct durable *state;
-    uint64_t timestamp_ms;
-    bool has_fees;
-    struct call_runner runner;
-};
+/* The trial that a call with fees and without an obstacle must pass; NULL if it needs none. No other call may be added before this
+ * one is, or is given up. */
+struct trial *in_flight_new_trial(const struct in_flight *in_flight,
+                                  const struct wallet_call *call);
 
-/* Adds a call that has no obstacle, and that the kernel admits on the state. False: it has an obstacle now. */
+/* Adds a call that has no obstacle, that the kernel admits, and whose trial has run. False: it has an obstacle now. */
 bool in_flight_add(struct in_flight *in_flight,
                    const struct wallet_call *call,
-                   const struct in_flight_check *check,
+                   bool has_fees,
+                   const struct trial *trial,
                    struct local_time now);
 
 /* No member confirmed the call, so a copy may follow at once. `may_run`: one may have taken it all the same. */
@@ -58,7 +57,11 @@ uint64_t in_flight_note_ordered(struct in_flight *in_flight,
                                 uint64_t preblock,
                                 bool has_paid);
 
-/* The state of the admission check has this pre-block. */
+/* The served state has this pre-block, so its calls are in flight no more. */
 void in_flight_settle(struct in_flight *in_flight, uint64_t preblock);
+uint64_t in_flight_settled(const struct in_flight *in_flight);
+
+/* Keeps the calls after this pre-block in flight, for a check whose state lacks them. UINT64_MAX: none. */
+void in_flight_hold(struct in_flight *in_flight, uint64_t preblock);
 
 #endif

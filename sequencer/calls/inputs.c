@@ -25,10 +25,10 @@ static bool read_batch(struct inputs *inputs, const struct da_preblock *preblock
     return true;
 }
 
-static bool find_ordered(struct bytes *ret_transaction,
-                         struct inputs *inputs,
-                         const struct da_preblock *preblock,
-                         uint32_t position)
+bool inputs_find_at(struct bytes *ret_transaction,
+                    struct inputs *inputs,
+                    const struct da_preblock *preblock,
+                    uint32_t position)
 {
     if (!digest_equal(&inputs->preblock, &preblock->digest) || position < inputs->position) {
         inputs->preblock = preblock->digest;
@@ -70,7 +70,7 @@ bool inputs_find(struct bytes *ret_transaction,
         outcome->kind == OUTCOME_FORCED
             ? find_forced(ret_transaction, state, outcome->item)
             : preblock != NULL && preblock->header.index == outcome->preblock &&
-                  find_ordered(ret_transaction, inputs, preblock, outcome->position);
+                  inputs_find_at(ret_transaction, inputs, preblock, outcome->position);
 
     if (!is_found) return false;
     crypto_hash(&hash, ret_transaction, 1);

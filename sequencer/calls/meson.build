@@ -5,5 +5,6 @@ sequencer_calls_sources = files(
   'key.c',
   'spent_log.c',
   'tracker.c',
+  'trial.c',
   'wakeup_plan.c',
 )

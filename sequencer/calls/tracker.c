@@ -381,47 +381,47 @@ bool call_tracker_find_id(struct outcome_row *ret_row,
 
 /* Has the kernel check the call just before its expiry, in a state without ids or a clock. The one id that it then stores is this
  * call's, and a kernel with pages stores it under IDS_PATH too. */
-static const struct outcome *ask_for_id(struct call_key *ret_id,
-                                        bool *ret_has_id,
-                                        const struct call_question *question,
-                                        uint32_t expires)
+struct call_probe call_tracker_probe(struct bytes transaction,
+                                     const struct durable *state,
+                                     struct call_runner runner)
 {
-    struct durable *state = durable_snapshot(question->state);
+    struct call_probe probe = {.invalid = OUTCOME_CAUSE_NONE};
+    struct wallet_call call;
 
-    durable_delete(state, durable_path(IDS_PATH));
-    durable_delete(state, durable_path(FORGOTTEN_PATH));
-    durable_delete(state, durable_path(CALLS_SUMMARY_PATH));
-    const struct outcome *outcome =
-        question->runner.run(question->runner.context, state, OUTCOME_MODE_ADMIT,
-                             (uint64_t)(expires - 1) * 1000, question->transaction);
-    ret_id->minute = expires / 60;
-    *ret_has_id = outcome != NULL && has_sender(outcome) && read_id(ret_id, state, 0);
-    durable_close(state);
-    return outcome;
+    CHECK(wallet_call_decode(&call, transaction));
+    if (call.expires == WALLET_NEVER_EXPIRES) return probe;
+    struct durable *copy = durable_snapshot(state);
+    durable_delete(copy, durable_path(IDS_PATH));
+    durable_delete(copy, durable_path(FORGOTTEN_PATH));
+    durable_delete(copy, durable_path(CALLS_SUMMARY_PATH));
+    const struct outcome *outcome = runner.run(runner.context, copy, OUTCOME_MODE_ADMIT,
+                                               (uint64_t)(call.expires - 1) * 1000, transaction);
+    if (outcome != NULL &&
+        (outcome->cause == OUTCOME_CAUSE_SIGNATURE || outcome->cause == OUTCOME_CAUSE_MALFORMED))
+        probe.invalid = outcome->cause;
+    probe.id.minute = call.expires / 60;
+    probe.has_id = outcome != NULL && has_sender(outcome) && read_id(&probe.id, copy, 0);
+    durable_close(copy);
+    return probe;
 }
 
-enum call_fate call_tracker_judge(const struct outcome **ret_refusal,
-                                  struct call_tracker *tracker,
+enum call_fate call_tracker_judge(struct call_tracker *tracker,
                                   const struct call_question *question)
 {
+    const struct call_probe *probe = &question->probe;
     struct wallet_call call;
-    struct call_key id;
     struct digest hash;
-    bool has_id;
 
     CHECK(wallet_call_decode(&call, question->transaction));
     if (call.expires == WALLET_NEVER_EXPIRES) return CALL_PENDING;
-    const struct outcome *outcome = ask_for_id(&id, &has_id, question, call.expires);
-    *ret_refusal = outcome;
-    if (outcome != NULL &&
-        (outcome->cause == OUTCOME_CAUSE_SIGNATURE || outcome->cause == OUTCOME_CAUSE_MALFORMED))
-        return CALL_INVALID;
+    if (probe->invalid != OUTCOME_CAUSE_NONE) return CALL_INVALID;
     if (u64_min(final_clock(tracker, question->finalized), question->wall_seconds) < call.expires)
         return CALL_PENDING;
-    if (!has_id || tracker->log == NULL) return CALL_UNKNOWN;
+    if (!probe->has_id || tracker->log == NULL) return CALL_UNKNOWN;
 
     const struct call_key key = call_key_of(&call);
-    if (spent_log_find(&hash, 1, tracker->log, &key) + spent_log_find(&hash, 1, tracker->log, &id))
+    if (spent_log_find(&hash, 1, tracker->log, &key) > 0 ||
+        spent_log_find(&hash, 1, tracker->log, &probe->id) > 0)
         return CALL_SPENT;
     const bool is_sure = tracker->is_complete && spent_log_failure(tracker->log) == NULL &&
                          key.minute >= spent_log_header(tracker->log)->from_minute;

@@ -60,17 +60,26 @@ enum call_fate {
     CALL_INVALID, /* the kernel does not take it for a call of this rollup */
 };
 
-struct call_question {
-    struct bytes transaction;    /* a call that decodes */
-    const struct durable *state; /* has pre-block `finalized`, and every forcing up to it */
-    uint64_t finalized;
-    uint64_t wall_seconds; /* a new kernel can set a clock back that is in the future */
-    struct call_runner runner;
+/* What the kernel says of a call in itself, whatever has run. */
+struct call_probe {
+    enum outcome_cause invalid; /* the cause for CALL_INVALID; else OUTCOME_CAUSE_NONE */
+    bool has_id;
+    struct call_key id;
 };
 
-/* `*ret_refusal` is the kernel's for CALL_INVALID. */
-enum call_fate call_tracker_judge(const struct outcome **ret_refusal,
-                                  struct call_tracker *tracker,
+/* Of a call that decodes. Any thread may call this. */
+struct call_probe call_tracker_probe(struct bytes transaction,
+                                     const struct durable *state,
+                                     struct call_runner runner);
+
+struct call_question {
+    struct bytes transaction;
+    struct call_probe probe;
+    uint64_t finalized;    /* the served state has this pre-block, and every forcing up to it */
+    uint64_t wall_seconds; /* a new kernel can set a clock back that is in the future */
+};
+
+enum call_fate call_tracker_judge(struct call_tracker *tracker,
                                   const struct call_question *question);
 
 /* The kernel's clock in a state, in seconds. */

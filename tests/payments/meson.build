@@ -10,6 +10,11 @@ kernel_payments = custom_target('kernel_payments.wasm',
 payments_programs = [kernel_payments, dsn_node, dsn_tool, dsn_rollup, dsn_sequencer, dsn_observer]
 payments_args = ['--build', meson.project_build_root(), '--slow', cluster_slow]
 
+test('verified',
+  executable('test_verified', '../unit/sequencer/ahead/test_verified.c', include_directories: root,
+    dependencies: [sequencer_dep, kernel_rig_dep, cmocka]),
+  args: [wallets_vectors, kernel_payments], suite: 'kernel', timeout: 300)
+
 test('payments_flow', find_program('flow.py'), args: payments_args, depends: payments_programs, suite: 'cluster', timeout: 600)
 test('payments_seeded', find_program('seeded.py'), args: payments_args + ['--payments', '1000', '--kills-only'],
   depends: payments_programs, suite: ['full', 'plain'], timeout: 900)

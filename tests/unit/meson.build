@@ -36,7 +36,7 @@ unit_tests = {
   'cli': [['connect'], [tools_dep, jansson], 30],
   'observer/archive': [['archive'], [observer_archive_dep, verify_world_dep], 120],
   'sequencer': [['sequencer_status'], sequencer_dep, 30],
-  'sequencer/ahead': [['outcome_reports', 'verified'], sequencer_dep, 30],
+  'sequencer/ahead': [['outcome_reports'], sequencer_dep, 30],
   'sequencer/calls': [['in_flight', 'wakeup_plan'], sequencer_dep, 30],
   'sequencer/feeder': [['feeder'], sequencer_dep, 30],
   'sequencer/outcomes': [['outcome_json', 'timer_outcomes'], sequencer_dep, 120],
@@ -70,6 +70,12 @@ foreach name : ['optimistic', 'replay', 'state_store']
     args: name == 'state_store' ? files('../golden/state_store_v1.records') : [],
     suite: 'unit', timeout: 120)
 endforeach
+
+test('admission',
+  executable('test_admission', 'sequencer/test_admission.c', '../kernel/calls_rig.c', '../kernel/bridge_model.c',
+    c_args: kernel_calls_args, link_depends: kernel_calls_library,
+    include_directories: root, dependencies: [sequencer_dep, kernel_rig_dep, cmocka]),
+  suite: 'unit', timeout: 300)
 
 test('sequencer_runner',
   executable('test_runner', 'sequencer/ahead/test_runner.c', link_depends: wrapped_guest,

@@ -116,7 +116,7 @@ static bool is_zeros(struct bytes bytes)
     return true;
 }
 
-/* By this kernel, in a sequencer's admission check. */
+/* By a sequencer: sequencer/ahead/README.md#signatures. */
 static bool was_verified(struct bytes call)
 {
     struct digest hash;

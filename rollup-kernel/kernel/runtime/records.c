@@ -19,7 +19,8 @@ static void write_features(void)
     const bool has_calls = application.call != NULL;
     const struct outcome_features features = {
         .flags = (uint8_t)((has_calls || application.admit != NULL ? OUTCOME_HAS_ADMISSION : 0) |
-                           (application.timer != NULL ? OUTCOME_HAS_TIMERS : 0)),
+                           (application.timer != NULL ? OUTCOME_HAS_TIMERS : 0) |
+                           (has_calls ? OUTCOME_HAS_STANDARD_VERDICTS : 0)),
         .schemes = has_calls ? wallets_schemes() : 0,
         .fees = calls_fees(),
     };

@@ -1,4 +1,5 @@
-/* Verifies the signatures of wallet calls. A kernel has code only for the schemes that it was built with. */
+/* Verifies the signatures of wallet calls. A kernel has code only for the schemes that it was built with.
+ * Sequencers run this code natively. If you change a verdict or a digest, see OUTCOME_HAS_STANDARD_VERDICTS. */
 #ifndef KERNEL_WALLETS_WALLETS_H
 #define KERNEL_WALLETS_WALLETS_H
 

@@ -271,13 +271,11 @@ static enum call_fate judge(struct call_tracker *tracker, struct call_fields fie
 {
     struct blob call = calls_sign(fields);
     struct outcome outcome;
-    const struct outcome *refusal;
-    const struct call_question question = {{call.data, call.len},
-                                           storage(),
-                                           calls_number("/index"),
-                                           UINT64_MAX,
-                                           {run_query, &outcome}};
-    const enum call_fate fate = call_tracker_judge(&refusal, tracker, &question);
+    const struct bytes bytes = {call.data, call.len};
+    const struct call_question question = {
+        bytes, call_tracker_probe(bytes, storage(), (struct call_runner){run_query, &outcome}),
+        calls_number("/index"), UINT64_MAX};
+    const enum call_fate fate = call_tracker_judge(tracker, &question);
 
     blob_free(&call);
     return fate;

@@ -1,6 +1,7 @@
 /* What else a program asks of the system: random bytes, limits, memory, and what the machine lacks. */
 #include <dlfcn.h>
 #include <malloc.h>
+#include <sched.h>
 #include <sodium/crypto_shorthash.h>
 #include <sodium/randombytes.h>
 #include <spawn.h>
@@ -60,6 +61,15 @@ static long get_setting(int name)
 {
     CHECK(name == _SC_PAGESIZE);
     return 4096;
+}
+
+static int get_cores(pid_t id, size_t len, cpu_set_t *ret_cores)
+{
+    CHECK(id == 0);
+    CPU_ZERO_S(len, ret_cores);
+    for (size_t core = 0; core < 3; core++)
+        CPU_SET_S(core, len, ret_cores);
+    return 0;
 }
 
 static int set_priority(__priority_which_t which, id_t who, int priority)
@@ -153,6 +163,7 @@ SIM_SEAM(mmap64, map_memory);
 SIM_SEAM(posix_spawnp, refuse_spawn);
 SIM_SEAM(randombytes_buf, fill_randomly);
 SIM_SEAM(randombytes_uniform, draw_below);
+SIM_SEAM(sched_getaffinity, get_cores);
 SIM_SEAM(setpriority, set_priority);
 SIM_SEAM(setrlimit64, set_limit);
 SIM_SEAM(sysconf, get_setting);

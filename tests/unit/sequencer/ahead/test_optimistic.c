@@ -13,6 +13,7 @@
 static struct chain chain;
 static struct rig rig;
 static struct event_base *base;
+static struct runner *runner;
 static struct optimistic *optimistic;
 static uint32_t failures;
 static bool installs_junk;
@@ -69,8 +70,10 @@ static void open_world(enum config_mode mode)
                     (struct bytes){(const uint8_t[sizeof(struct config_bridge)]){0},
                                    sizeof(struct config_bridge)});
     base = event_base_new();
+    runner = runner_open(base, "machine", 1);
     struct optimistic_options options = {.base = base,
                                          .engine = rig.engine,
+                                         .runner = runner,
                                          .prefix = "",
                                          .on_applied = on_applied,
                                          .on_failed = on_failed,
@@ -83,6 +86,7 @@ static void open_world(enum config_mode mode)
 static void close_world(void)
 {
     optimistic_close(optimistic);
+    runner_close(runner);
     event_base_free(base);
     rig_close(&rig);
     chain_close(&chain);
@@ -162,8 +166,11 @@ static void test_a_fallback_to_the_kernel_before_stops_the_machine(void **state)
     open_world(CONFIG_MODE_INBOX);
     installs_junk = true;
     give(1);
+    give(2);
     event_base_dispatch(base);
     assert_int_equal(failures, 1);
+    assert_false(optimistic_is_broken(optimistic));
+    assert_int_equal(optimistic_index(optimistic), 1);
     close_world();
 }
 

@@ -78,6 +78,7 @@ static int set_up(void **unused)
     ahead->reports.on_news = on_news;
     ahead->rollup = &world.rollup;
     ahead->engine = world.rig.engine;
+    ahead->runner = runner_open(ahead->options.base, "machine", 1);
     ahead->optimistic =
         optimistic_open(&(struct optimistic_options){.base = ahead->options.base, .prefix = ""},
                         durable_snapshot(pvm_durable(world.rig.pvm)));
@@ -96,6 +97,7 @@ static int tear_down(void **unused)
     ahead_drop_replay(&world.ahead);
     outcomes_close(world.ahead.recording.outcomes);
     optimistic_close(world.ahead.optimistic);
+    runner_close(world.ahead.runner);
     event_base_free(world.ahead.options.base);
     if (world.ahead.engine != world.rig.engine) engine_close(world.ahead.engine);
     rig_close(&world.rig);

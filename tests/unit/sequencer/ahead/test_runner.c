@@ -6,13 +6,14 @@
 #include <semaphore.h>
 #include <stdlib.h>
 
-#include "sequencer/ahead/runner.h"
+#include "sequencer/ahead/stepper.h"
 
 #define WRITES 2000u
 
 static struct engine *engine;
 static struct event_base *base;
 static struct runner *runner;
+static struct stepper stepper;
 static sem_t entered, released;
 static uint32_t prints; /* the thread's, while it has a job */
 static uint32_t ended;
@@ -25,21 +26,30 @@ static void on_print(void *context, struct bytes text)
     CHECK(sem_post(&entered) == 0 && sem_wait(&released) == 0);
 }
 
-static void on_done(void *context, enum pvm_result result)
+static void prepare(void *context, struct durable *state)
+{
+    (void)context;
+    durable_set(state, durable_path("/prepared"), text_view(""));
+}
+
+static void on_done(void *context, enum pvm_result result, const struct durable *before)
 {
     assert_int_equal(result, PVM_LEVEL_DONE);
     assert_int_equal(prints, 1);
+    assert_int_equal(durable_has(before, durable_path("/count")), 0);
     ended++;
     event_base_loopbreak(context);
 }
 
-static struct pvm *open_machine(struct durable *state, const struct bytes *messages, size_t count)
+static void start(const struct durable *state, const struct bytes *messages, size_t count)
 {
-    struct pvm *pvm = pvm_new(&(struct pvm_options){.debug = on_print}, engine, state);
+    struct pvm *pvm =
+        pvm_new(&(struct pvm_options){.debug = on_print}, engine, durable_snapshot(state));
 
     pvm_begin(pvm, &(struct pvm_level){.level = 1}, messages, count);
     assert_int_equal(pvm_load(pvm), PVM_AGAIN);
-    return pvm;
+    stepper_replace(&stepper, pvm);
+    stepper_start(&stepper);
 }
 
 static uint32_t read_count(const struct durable *state)
@@ -65,13 +75,16 @@ static int set_up(void **state)
     engine = engine_new(NULL);
     engine_compile_in_memory(engine);
     base = event_base_new();
-    runner = runner_open(base);
+    runner = runner_open(base, "machine", 1);
+    stepper =
+        (struct stepper){.runner = runner, .prepare = prepare, .done = on_done, .context = base};
     prints = ended = 0;
     return sem_init(&entered, 0, 0) + sem_init(&released, 0, 0);
 }
 
 static int tear_down(void **state)
 {
+    stepper_replace(&stepper, NULL);
     runner_close(runner);
     event_base_free(base);
     engine_close(engine);
@@ -86,9 +99,11 @@ static void test_the_loop_changes_snapshots_during_a_run(void **state)
 
     for (size_t i = 0; i < WRITES; i++)
         messages[i] = text_view(i == 0 ? "p" : i % 10 == 0 ? "b" : "x");
-    struct pvm *pvm = open_machine(durable_snapshot(*state), messages, WRITES);
     durable_hash(&before, *state, durable_path(""));
-    runner_start(runner, pvm, on_done, base);
+    start(*state, messages, WRITES);
+    stepper_set(&stepper, durable_path("/added"), text_view(""));
+    assert_int_equal(durable_has(stepper_state(&stepper), durable_path("/added")), 1);
+    assert_int_equal(durable_has(stepper_state(&stepper), durable_path("/prepared")), 0);
     CHECK(sem_wait(&entered) == 0 && sem_post(&released) == 0);
     for (size_t i = 0; i < WRITES; i++) {
         struct durable *copy = durable_snapshot(*state);
@@ -101,23 +116,21 @@ static void test_the_loop_changes_snapshots_during_a_run(void **state)
     }
     event_base_dispatch(base);
     assert_int_equal(ended, 1);
-    assert_int_equal(read_count(pvm_durable(pvm)), WRITES);
+    assert_int_equal(read_count(stepper_state(&stepper)), WRITES);
+    assert_int_equal(durable_has(stepper_state(&stepper), durable_path("/added")), 1);
+    assert_int_equal(durable_has(stepper_state(&stepper), durable_path("/prepared")), 1);
     durable_hash(&after, *state, durable_path(""));
     assert_memory_equal(&before, &after, sizeof before);
-    pvm_close(pvm);
 }
 
 static void test_an_abandoned_job_ends_after_its_run(void **state)
 {
     const struct bytes messages[] = {text_view("p"), text_view("b"), text_view("p")};
 
-    runner_start(runner, open_machine(durable_snapshot(*state), messages, 3), on_done, base);
+    start(*state, messages, 3);
     CHECK(sem_wait(&entered) == 0);
-    runner_abandon(runner);
-    runner_start(runner, open_machine(durable_snapshot(*state), messages, 3), on_done, base);
-    runner_abandon(runner); /* before the thread has seen it */
-    struct pvm *pvm = open_machine(durable_snapshot(*state), messages + 1, 1);
-    runner_start(runner, pvm, on_done, base);
+    start(*state, messages, 3);
+    start(*state, messages + 1, 1); /* before the thread has seen the second */
     event_base_loop(base, EVLOOP_NONBLOCK);
     assert_int_equal(ended, 0);
 
@@ -125,11 +138,48 @@ static void test_an_abandoned_job_ends_after_its_run(void **state)
         CHECK(sem_post(&released) == 0);
     event_base_dispatch(base);
     assert_int_equal(ended, 1);
-    assert_int_equal(read_count(pvm_durable(pvm)), 1);
-    pvm_close(pvm);
+    assert_int_equal(read_count(stepper_state(&stepper)), 1);
 
-    runner_start(runner, open_machine(durable_snapshot(*state), messages, 1), on_done, base);
-    runner_abandon(runner); /* tear_down waits for it */
+    start(*state, messages, 1); /* tear_down waits for it */
+}
+
+static uint32_t started[4], started_count, cancelled;
+
+static void run_job(void *number)
+{
+    started[started_count++] = *(uint32_t *)number;
+    CHECK(sem_post(&entered) == 0 && sem_wait(&released) == 0);
+}
+
+static void end_job(void *number, bool is_cancelled)
+{
+    (void)number;
+    ended++;
+    cancelled += is_cancelled;
+}
+
+static void test_urgent_jobs_start_first_and_every_job_ends(void **state)
+{
+    uint32_t numbers[] = {0, 1, 2, 3};
+    struct job jobs[4];
+
+    (void)state;
+    for (uint32_t i = 0; i < 4; i++) {
+        jobs[i] = (struct job){run_job, end_job, &numbers[i], .is_urgent = i == 3};
+        runner_add(runner, &jobs[i]);
+        if (i == 0) CHECK(sem_wait(&entered) == 0);
+    }
+    for (uint32_t i = 0; i < 6; i++)
+        CHECK(sem_post(&released) == 0);
+    event_base_dispatch(base);
+    assert_memory_equal(started, ((uint32_t[]){0, 3, 1, 2}), sizeof started);
+    assert_true(ended == 4 && cancelled == 0);
+
+    started_count = 0;
+    runner_add(runner, &jobs[0]);
+    runner_add(runner, &jobs[1]);
+    runner_cancel(runner);
+    assert_true(ended == 6 && cancelled == 2);
 }
 
 int main(void)
@@ -138,6 +188,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_the_loop_changes_snapshots_during_a_run, set_up,
                                         tear_down),
         cmocka_unit_test_setup_teardown(test_an_abandoned_job_ends_after_its_run, set_up,
+                                        tear_down),
+        cmocka_unit_test_setup_teardown(test_urgent_jobs_start_first_and_every_job_ends, set_up,
                                         tear_down),
     };
 

@@ -182,10 +182,11 @@ static void lose_log(void)
 static enum call_fate judge_at(const struct call *call, uint64_t finalized, uint64_t wall_seconds)
 {
     const struct call_question question = {
-        bytes_of(call), state, finalized, wall_seconds, {query, NULL}};
-    const struct outcome *refusal;
+        bytes_of(call),
+        call_tracker_probe(bytes_of(call), state, (struct call_runner){query, NULL}), finalized,
+        wall_seconds};
 
-    return call_tracker_judge(&refusal, tracker, &question);
+    return call_tracker_judge(tracker, &question);
 }
 
 static enum call_fate judge(const struct call *call)

@@ -54,10 +54,12 @@ static struct wallet_call call_of(uint8_t sender, uint64_t nonce, const char *ac
 
 static bool admit_call(struct wallet_call call, bool has_fees)
 {
-    const struct in_flight_check check = {state, 0, has_fees, {run, NULL}};
-
-    return in_flight_obstacle(in_flight, &call, now) == NULL &&
-           in_flight_add(in_flight, &call, &check, now);
+    if (in_flight_obstacle(in_flight, &call, now) != NULL) return false;
+    struct trial *trial = has_fees ? in_flight_new_trial(in_flight, &call) : NULL;
+    if (trial != NULL) trial_run(trial, state, 0, (struct call_runner){run, NULL});
+    const bool is_added = in_flight_add(in_flight, &call, has_fees, trial, now);
+    trial_free(trial);
+    return is_added;
 }
 
 static bool admit(uint8_t sender, uint64_t nonce, const char *action)

@@ -1,0 +1,29 @@
+/* Runs a call after its sender's calls in flight, on a private state, to see whether all can pay in any order (in_flight.h). A
+ * trial shares nothing that changes, so any thread may run it. */
+#ifndef SEQUENCER_CALLS_TRIAL_H
+#define SEQUENCER_CALLS_TRIAL_H
+
+#include "sequencer/calls/key.h"
+
+struct trial {
+    struct wallet_call call; /* its views must outlive the trial */
+    uint64_t reserved;       /* the maximum fees of the sender's other calls */
+
+    /* After those calls, and then after this one. NULL at first if there is only one, which is `first`, without its signature. */
+    struct durable *state;
+    size_t first_len;
+    uint8_t first[WALLET_CALL_BYTES_MAX];
+
+    bool has_passed;
+    bool is_risky; /* a call has failed, as it does on its own too */
+};
+
+/* `served` is the state on which the kernel has admitted the call. */
+void trial_run(struct trial *trial,
+               const struct durable *served,
+               uint64_t timestamp_ms,
+               struct call_runner runner);
+
+void trial_free(struct trial *trial); /* NULL is fine */
+
+#endif
