@@ -11,34 +11,49 @@
 use dsn::outcome::{emit, fail, require};
 use dsn::token::{self, Token};
 use dsn::wallet::{require_decimal, Address, Application, Call, Fees, Surcharges};
-use dsn::{state, Context};
+use dsn::Context;
 
 const DECIMALS: u32 = 6;
 const WITHDRAWAL_MIN: u64 = 1_000_000; // room in the outbox is scarce
 const WITHDRAWAL_FEE: u64 = 100_000; // nobody gets it, so nobody can fill the outbox for free
 const NOT_PAYABLE: &str = "the receiver is the bridge, or of a kind that L1 may not accept yet";
 
+dsn::record! {
+    struct Account { account: Address }
+    struct Balance { balance: u64 as "tez" }
+    struct Holding { account: Address, token: Token }
+    struct Amount { amount: u128 }
+}
+
+// Only a rollup that began with the example of release 0.2.0 needs `moved_from`.
+dsn::tables! {
+    static BALANCES: Table<Account, Balance> = "balance", moved_from = "balance";
+    static HOLDINGS: Table<Holding, Amount> = "token", moved_from = "token";
+}
+
 struct Payments;
+
+fn balance_of(&account: &Address) -> u64 {
+    BALANCES.get(&Account { account }).map_or(0, |row| row.balance)
+}
 
 /// All balances together are tez that exist, so none overflows.
 fn credit(account: &Address, mutez: u64) {
     account.require_signer();
-    state::put_u64("balance", &account.0, state::get_u64("balance", &account.0) + mutez);
+    BALANCES.put(&Account { account: *account }, &Balance { balance: balance_of(account) + mutez });
 }
 
 fn debit(account: &Address, mutez: u64, reason: &str) {
-    let left = state::get_u64("balance", &account.0).checked_sub(mutez).unwrap_or_else(|| fail(reason));
-    state::put_u64("balance", &account.0, left);
+    let balance = balance_of(account).checked_sub(mutez).unwrap_or_else(|| fail(reason));
+    BALANCES.put(&Account { account: *account }, &Balance { balance });
 }
 
 /// Stores what `change` makes of the account's balance of the token.
 fn update(account: &Address, token: &Token, change: impl FnOnce(u128) -> Option<u128>) {
-    let mut key = [0; 63];
-    key[..22].copy_from_slice(&account.0);
-    key[22..].copy_from_slice(&token.0);
+    let key = Holding { account: *account, token: *token };
     account.require_signer();
-    let balance = change(token::get_amount("token", &key)).unwrap_or_else(|| fail("the balance is too low"));
-    token::put_amount("token", &key, balance);
+    let amount = change(HOLDINGS.get(&key).map_or(0, |row| row.amount)).unwrap_or_else(|| fail("the balance is too low"));
+    HOLDINGS.put(&key, &Amount { amount });
 }
 
 fn send_tez(from: &Address, to: &Address, mutez: u64, is_payment: bool) {
@@ -120,12 +135,13 @@ impl Application for Payments {
     }
 }
 
-dsn::wallet_application!(Payments);
+dsn::wallet_application!(Payments, tables = [BALANCES, HOLDINGS], accounts = BALANCES);
 
 #[cfg(test)]
 mod tests {
+    use super::balance_of;
+    use dsn::test;
     use dsn::token::Token;
-    use dsn::{state, test};
 
     const ALICE: u8 = 0;
     const BOB: u8 = 1;
@@ -137,12 +153,12 @@ mod tests {
         test::begin(&[]);
         assert!(test::deposit(&alice.0, 5_000_000));
         assert!(test::wallet_call(ALICE, &format!("pay 1.5 tez to {bob}")));
-        assert_eq!(state::get_u64("balance", &bob.0), 1_500_000);
+        assert_eq!(balance_of(&bob), 1_500_000);
         assert!(!test::wallet_call(BOB, &format!("pay 2 tez to {alice}")));
         assert_eq!(test::reason(), "the balance is too low");
         assert!(test::wallet_call(ALICE, &format!("withdraw 2 tez to {alice}")));
         assert_eq!(test::withdrawn(&alice.0), 2_000_000);
-        assert_eq!(state::get_u64("balance", &alice.0) / 1000, 1399); // less 0.1 tez and the fees of two calls
+        assert_eq!(balance_of(&alice) / 1000, 1399); // less 0.1 tez and the fees of two calls
 
         let name = "KT1XnTn74bUtxHfDtBmm2bGZAQfhPbvKWR8o:0";
         let (token, amount) = (Token::parse(name).unwrap(), 7 << 100);
@@ -151,5 +167,15 @@ mod tests {
         assert!(!test::wallet_call(ALICE, &format!("withdraw 1 of {name} to {alice}")));
         assert!(test::wallet_call(BOB, &format!("withdraw {amount} of {name} to {bob}")));
         assert_eq!(test::withdrawn_token(&bob.0, &token), amount);
+    }
+
+    #[test]
+    fn keeps_the_balances_of_an_earlier_kernel() {
+        let (alice, bob) = (test::address(ALICE), test::address(BOB));
+
+        test::begin(&[]);
+        test::put_earlier("balance", &alice.0, &5_000_000u64.to_be_bytes());
+        assert!(test::wallet_call(ALICE, &format!("pay 4 tez to {bob}")));
+        assert_eq!((balance_of(&alice) / 1000, balance_of(&bob)), (999, 4_000_000));
     }
 }

@@ -3,7 +3,7 @@
  *   pay 1.5 tez to ADDRESS        pay 500 of TOKEN to ADDRESS
  *   withdraw 2 tez to ADDRESS     withdraw 500 of TOKEN to ADDRESS
  *   collect fees                  credits them to the owner, whose 22 bytes are the parameters */
-#include "rollup-kernel/application/tokens.h"
+#include "rollup-kernel/application/tables.h"
 
 #define DECIMALS 6
 
@@ -14,21 +14,29 @@
 
 #define NOT_PAYABLE    "the receiver is the bridge, or of a kind that L1 may not accept yet"
 
-static struct bytes owner;
+/* Only a rollup that began with the example of release 0.2.0 needs `moved_from`. */
+static const struct dsn_table balances = {.name = "balance",
+                                          .key = "account: address",
+                                          .value = "balance: tez",
+                                          .moved_from = "balance"};
+static const struct dsn_table holdings = {.name = "token",
+                                          .key = "account: address, token: token",
+                                          .value = "amount: u128",
+                                          .moved_from = "token"};
+
+static struct dsn_address owner;
+static bool is_owner_given;
 
 static void init(struct bytes parameters)
 {
-    owner = parameters;
+    is_owner_given = parameters.len == sizeof owner;
+    if (is_owner_given) memcpy(&owner, parameters.data, sizeof owner);
 }
 
 /* Fees stay uncollected unless the owner could spend them. */
 static bool has_owner(void)
 {
-    struct dsn_address address;
-
-    if (owner.len != sizeof address) return false;
-    memcpy(&address, owner.data, sizeof address);
-    return dsn_can_sign(&address);
+    return is_owner_given && dsn_can_sign(&owner);
 }
 
 static struct dsn_address begin_deposit(struct bytes receiver)
@@ -60,24 +68,30 @@ static struct dsn_address begin_transfer(const struct dsn_address *from,
 /* ---- tez ---- */
 
 /* All balances together are tez that exist, so none overflows. */
-static void credit(struct bytes account, uint64_t mutez)
+static void credit(const struct dsn_address *account, uint64_t mutez)
 {
-    state_put_u64("balance", account, state_get_u64("balance", account) + mutez);
+    uint64_t balance;
+
+    table_get(&balances, account, &balance); /* 0 if there is no row */
+    balance += mutez;
+    table_put(&balances, account, &balance);
 }
 
-static void debit(struct bytes account, uint64_t mutez, const char *reason)
+static void debit(const struct dsn_address *account, uint64_t mutez, const char *reason)
 {
-    const uint64_t balance = state_get_u64("balance", account);
+    uint64_t balance;
 
+    table_get(&balances, account, &balance);
     dsn_require(mutez <= balance, reason);
-    state_put_u64("balance", account, balance - mutez);
+    balance -= mutez;
+    table_put(&balances, account, &balance);
 }
 
 /* The owner gets what the execution costs. Nobody gets the rest, so that the owner too pays for room in the outbox. */
 static void pay_for_withdrawal(const struct dsn_address *from)
 {
-    debit(KEY(*from), WITHDRAWAL_FEE, "a withdrawal costs 0.1 tez");
-    if (has_owner()) credit(owner, EXECUTION_COST);
+    debit(from, WITHDRAWAL_FEE, "a withdrawal costs 0.1 tez");
+    if (has_owner()) credit(&owner, EXECUTION_COST);
 }
 
 static void deposit(struct bytes receiver,
@@ -87,7 +101,7 @@ static void deposit(struct bytes receiver,
     const struct dsn_address to = begin_deposit(receiver);
 
     (void)context;
-    credit(KEY(to), mutez);
+    credit(&to, mutez);
     dsn_emit_number("amount", mutez);
 }
 
@@ -97,10 +111,10 @@ static void send_tez(const struct dsn_address *from, struct bytes action, bool i
     dsn_require(dsn_take(&action, "tez"), "expected \"tez\" or \"of\" after the amount");
     const struct dsn_address to = begin_transfer(from, action, is_payment);
 
-    debit(KEY(*from), mutez, "the balance is too low");
+    debit(from, mutez, "the balance is too low");
     if (is_payment) {
         dsn_require_signer(&to);
-        credit(KEY(to), mutez);
+        credit(&to, mutez);
     } else {
         dsn_require(mutez >= WITHDRAWAL_MIN, "a withdrawal is at least 1 tez");
         dsn_require_payable(&to, NULL);
@@ -119,16 +133,22 @@ struct holding {
 
 static void credit_token(struct holding holding, dsn_amount amount)
 {
-    state_put_amount("token", KEY(holding), state_get_amount("token", KEY(holding)) + amount);
+    dsn_amount balance;
+
+    table_get(&holdings, &holding, &balance);
+    balance += amount;
+    table_put(&holdings, &holding, &balance);
 }
 
 static void debit_token(struct holding holding, dsn_amount amount)
 {
-    const dsn_amount balance = state_get_amount("token", KEY(holding));
+    dsn_amount balance;
 
+    table_get(&holdings, &holding, &balance);
     dsn_require(amount > 0, "the amount is at least 1");
     dsn_require(amount <= balance, "the balance is too low");
-    state_put_amount("token", KEY(holding), balance - amount);
+    balance -= amount;
+    table_put(&holdings, &holding, &balance);
 }
 
 static void deposit_token(const struct dsn_deposit *given,
@@ -164,13 +184,13 @@ static void send_token(const struct dsn_address *from, struct bytes action, bool
 
 static void charge(const struct dsn_call *call, uint64_t fee)
 {
-    debit(KEY(call->sender), fee, "the balance does not cover the fee");
+    debit(&call->sender, fee, "the balance does not cover the fee");
 }
 
 static void collect_fees(void)
 {
     dsn_require(has_owner(), "this rollup has no owner that can sign calls");
-    credit(owner, dsn_fees_total() - state_get_u64("collected", NO_KEY));
+    credit(&owner, dsn_fees_total() - state_get_u64("collected", NO_KEY));
     state_put_u64("collected", NO_KEY, dsn_fees_total());
 }
 
@@ -211,4 +231,6 @@ const struct application application = {
     .charge = charge,
     .fees = &fees,
     .surcharges = &surcharges,
+    .tables = TABLES(&balances, &holdings),
+    .accounts = &balances,
 };

@@ -1,3 +1,4 @@
+#include "rollup-kernel/application/tables.h"
 #include "tests/application/calls.h"
 
 #define TOKEN "KT1XnTn74bUtxHfDtBmm2bGZAQfhPbvKWR8o:0"
@@ -7,8 +8,10 @@ enum { ALICE, BOB, OWNER };
 static uint64_t balance(uint8_t user)
 {
     const struct dsn_address address = test_address(user);
+    uint64_t mutez;
 
-    return state_get_u64("balance", KEY(address));
+    table_get(application.accounts, &address, &mutez);
+    return mutez;
 }
 
 int main(void)

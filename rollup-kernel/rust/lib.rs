@@ -278,7 +278,8 @@ impl Functions {
         Functions { tables: Some(&tables[0]), ..self }
     }
 
-    pub const fn with_accounts<V: table::Record>(self, table: &'static table::Table<wallet::Address, V>) -> Functions {
+    pub const fn with_accounts<K: table::Record, V: table::Record>(self, table: &'static table::Table<K, V>) -> Functions {
+        assert!(matches!(K::FIELDS, [field] if field.is_address()), "the key of `accounts` must be one address");
         Functions { accounts: Some(table.declaration()), ..self }
     }
 }

@@ -87,6 +87,10 @@ impl Field {
         value
     }
 
+    pub(crate) const fn is_address(&self) -> bool {
+        matches!(self.kind.as_bytes(), b"address")
+    }
+
     /// "NAME:KIND,..." as a C string, and its length with the zero. With N = 0 it only measures. A lone field is called `lone`.
     pub const fn declare<const N: usize>(fields: &[Field], lone: &'static str) -> ([u8; N], usize) {
         let (mut text, mut at) = (([0; N], 0), 0);

@@ -8,6 +8,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "rollup-kernel/host/durable_table.h"
 #include "rollup-kernel/kernel/bridge_format.h"
 #include "tests/kernel/calls_rig.h"
 #include "tests/kernel/changes.h"
@@ -298,16 +299,17 @@ static void run_sequencer(const struct durable *l1)
 static uint64_t held(const struct durable *l1, uint32_t asset)
 {
     const struct dsn_token token = token_of(asset);
-    char path[200], account[2 * L1_ADDRESS_BYTES + 1], name[2 * sizeof token + 1] = "";
+    struct durable_table table = {l1, asset > 0 ? "token" : "balance"};
+    struct table_search search = {0};
+    struct table_reader rows;
+    struct table_row row;
     uint64_t sum = 0;
 
-    if (asset > 0) hex_encode(name, (const uint8_t *)&token, sizeof token);
-    for (uint32_t i = 0; i < ACCOUNTS; i++) {
-        hex_encode(account, story.accounts[i].bytes, L1_ADDRESS_BYTES);
-        snprintf(path, sizeof path, "/state/app/%s/%s%s", asset > 0 ? "token" : "balance", account,
-                 name);
-        const struct bytes value = value_at(l1, path);
-        struct reader reader = reader_make(value.data, value.len);
+    assert_int_equal(table_reader_open(&rows, durable_table_source(&table)), OK);
+    for (; table_reader_seek(&row, &rows, search) == OK; search.key = row.key) {
+        struct reader reader = reader_make(row.value.data, row.value.len);
+
+        if (asset > 0 && memcmp(row.key + L1_ADDRESS_BYTES, &token, sizeof token) != 0) continue;
         if (asset > 0) assert_int_equal(reader_u64_be(&reader), 0);
         sum += reader_u64_be(&reader);
     }

@@ -2,6 +2,7 @@
  * pays for withdrawals too. Method: the application and the kernel's runtime, natively, where calls have no steps. */
 #include <stdlib.h>
 
+#include "rollup-kernel/application/tables.h"
 #include "tests/application/calls.h"
 #include "tests/unit/unit.h"
 
@@ -13,8 +14,10 @@ enum { OWNER, USER };
 static uint64_t balance(uint8_t user)
 {
     const struct dsn_address address = test_address(user);
+    uint64_t mutez;
 
-    return state_get_u64("balance", KEY(address));
+    table_get(application.accounts, &address, &mutez);
+    return mutez;
 }
 
 static void begin(const char *scheme)

@@ -108,9 +108,8 @@ def pay(world, rollup, signer):
     outcome = rollup.send(rollup.sign(signer, f"pay 1 tez to {world.l1.user}", max_fee=1000), WAIT)
     final = rollup.outcome(outcome.id, final=True, wait=WAIT)
     check(final.ok and final.finality == "final", f"the payment: {final}")
-    for path, value in (balances := world.node.tree("/state/app/balance")).items():
-        check(rollup.state(path).value == bytes.fromhex(value), f"{path} is {value} on Octez")
-    check(len(balances) >= 2, f"Octez has the balances {balances}")
+    balances = list(dsn.NodeReader(world.url).table("balance").scan())
+    check(len(balances) >= 2 and balances == list(rollup.table("balance").scan()), f"Octez has the balances {balances}")
     step("a wallet's payment is final")
     return world.l1.level()
 

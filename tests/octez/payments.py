@@ -63,13 +63,13 @@ def new_signer(l1, curve):
 def compare(world, rollup, last):
     """Octez has computed every value that the sequencer has, and so the same steps and fees."""
     check(rollup.outcome(last.id, final=True, wait=WAIT).status == last.status, f"{last} changed")
-    real = world.node.tree("/state/app") | world.node.tree("/state/spent") | world.node.tree("/state/calls")
+    real = {path: value for root in ("app", "tables", "spent", "calls")
+            for path, value in world.node.tree(f"/state/{root}").items()}
     for path, value in real.items():
         check(rollup.state(path).value == bytes.fromhex(value), f"{path} is {value} on Octez")
     for url in world.sequencers:
         check(get(url + "/status")["divergences_total"] == 0, f"{url}: the optimistic state diverged")
     step(f"{len(real)} values equal the sequencer's")
-    return real
 
 
 def payments(world):
@@ -99,8 +99,8 @@ def payments(world):
     send(rollup.force_operation(paid))
     copy = rollup.outcome(f"item-{refused.item + 1}", wait=WAIT)
     check(copy.status == "duplicate", f"the forced copy: {copy}")
-    state = compare(world, rollup, copy)
-    balances = sum(int(value, 16) for path, value in state.items() if "/balance/" in path)
+    compare(world, rollup, copy)
+    balances = sum(row.value["balance"] for row in dsn.NodeReader(world.url).table("balance").scan())
     fees = sum(outcome.fee for outcome in outcomes) + len(signers) * 100_000  # with those of the withdrawals
     check(balances + fees == world.node.number("/state/locked") == 9 * 10**6,
           f"the balances on Octez add up to {balances}")

@@ -90,10 +90,10 @@ def transfers(world):
          f"and at most {peak_mib(node)} MiB")
 
     rollup = dsn.Rollup(*world.sequencers)
+    on_octez = dsn.NodeReader(world.url).table("balance")
     for call, pair in chance.sample(list(zip(signed, pairs, strict=True)), 100):
         check(rollup.outcome(dsn.transaction_hash(call), wait=300).ok, "a transfer failed")
         for account in pair:
-            path = f"/state/app/balance/{dsn.address_bytes(account.address).hex()}"
-            ahead = rollup.state(path, after=max(indexes), wait=300).number
-            check(ahead == world.node.number(path), f"{path} differs on Octez")
+            ahead = rollup.table("balance").get(account.address, after=max(indexes), wait=300)
+            check(ahead and ahead == on_octez.get(account.address), f"{ahead} differs on Octez")
     step("100 sampled transfers were applied, and their balances equal the sequencer's")

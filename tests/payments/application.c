@@ -5,7 +5,7 @@
  * A call with a NUMBER adds 1 to /state/app/runs/NUMBER. A fault strikes after the example has moved the funds. The
  * action "fail" fails with control characters in its reason. A deposit of 13 units of a token traps after it is credited.
  * "mint ADDRESS..." is free, and gives each address 1,000 tez, for rollups without a bridge. */
-#include "rollup-kernel/application/tokens.h"
+#include "rollup-kernel/application/tables.h"
 
 /* The example's `const struct application application` gets this type and name. */
 struct example {
@@ -19,6 +19,8 @@ struct example {
     void (*charge)(const struct dsn_call *call, uint64_t fee);
     const struct dsn_fees *fees;
     const struct dsn_surcharges *surcharges;
+    const struct dsn_table *const *tables;
+    const struct dsn_table *accounts;
 };
 
 #define application example
@@ -46,7 +48,7 @@ static void mint(struct bytes addresses)
     while (addresses.len > 0) {
         const struct dsn_address address = dsn_take_address(&addresses);
 
-        credit(KEY(address), 1000000000);
+        credit(&address, 1000000000);
     }
 }
 
@@ -91,4 +93,6 @@ const struct application application = {
     .call = counted_call,
     .charge = charge_unless_minting,
     .fees = &fees,
+    .tables = TABLES(&balances, &holdings),
+    .accounts = &balances,
 };

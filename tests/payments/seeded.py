@@ -142,10 +142,10 @@ def check_state(network, model):
     runs = {int(key, 16): count for key, count in network.table_on_l1("/state/app/runs").items()}
     check(runs == {number: 1 for (number, _), outcome in model.results.items() if outcome.ok}, "the runs on L1 differ")
     balances = collections.Counter()
-    for table in "balance", "token":
-        for text, amount in network.table_on_l1(f"/state/app/{table}").items():
-            key = bytes.fromhex(text)
-            balances[dsn.address_text(key[:22]), dsn.token_text(key[22:]) if key[22:] else None] = amount
+    node = dsn.NodeReader(network.urls["rollup"])
+    for table, field in ("balance", "balance"), ("token", "amount"):
+        for row in node.table(table).scan(final=True, wait=WAIT):
+            balances[row.key["account"], row.key.get("token")] = row.value[field]
     check(balances == model.balances, f"balances {balances}; the model has {model.balances}")
     fees = int.from_bytes(bytes.fromhex(network.on_l1("/state/calls"))[8:16], "little")
     check(fees == model.fees, f"fees {fees}; the model has {model.fees}")

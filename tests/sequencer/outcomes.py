@@ -143,6 +143,8 @@ def optimistic(user: User, path: str) -> dict[str, str | None]:
 
 def same_state(world: StateWorld, user: User, what: str) -> None:
     ours, theirs = optimistic(user, "/state"), stored(world, "/state")
+    for path in [path for path in ours if path.startswith("/state/app/balance/")]:
+        del ours[path]  # a row, which the sequencer also serves at its old path
     check(ours == theirs and "" in ours.values(), f"{what}: {ours} against L1's {theirs}")
     check("host" not in user.get("/state/subkeys?path=/"), f"{what}: the request is removed")
 

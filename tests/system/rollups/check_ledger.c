@@ -1,6 +1,7 @@
 /* In each final state of L1, no call is applied twice, no order is paid twice, and funds are conserved. At rest, L1 has
  * applied every pre-block and paid every withdrawal. */
 #include "devnet/l1/contract.h"
+#include "rollup-kernel/host/durable_table.h"
 #include "tests/system/rollups/checks.h"
 #include "tests/system/world/checkers/checkers.h"
 
@@ -8,6 +9,41 @@
 #define CREDITS_PATH CONTRACT_ROOT "/credits"
 
 typedef void account_visitor(const uint8_t address[L1_ADDRESS_BYTES], uint64_t mutez);
+
+static bool find_balance(struct balance_row *ret_row,
+                         const struct payments *rollup,
+                         struct table_search search)
+{
+    struct durable_table table = {rollup->chain.final, "balance"};
+    struct table_reader reader;
+    struct table_row found;
+
+    CHECK(table_reader_open(&reader, durable_table_source(&table)) == OK);
+    const enum status status = table_reader_seek(&found, &reader, search);
+    if (status == ERR_MISSING) return false;
+    CHECK(status == OK);
+    struct reader value = reader_make(found.value.data, found.value.len);
+    *ret_row = (struct balance_row){.is_read = true, .mutez = reader_u64_be(&value)};
+    memcpy(ret_row->address, found.key, sizeof ret_row->address);
+    return true;
+}
+
+bool ledger_next_balance(struct balance_row *row, const struct payments *rollup)
+{
+    return find_balance(row, rollup,
+                        (struct table_search){.key = row->is_read ? row->address : NULL});
+}
+
+uint64_t ledger_balance(const struct payments *rollup, const struct dsn_address *account)
+{
+    struct balance_row row;
+
+    return find_balance(&row, rollup,
+                        (struct table_search){.key = account->bytes, .is_inclusive = true}) &&
+                   memcmp(row.address, account->bytes, sizeof row.address) == 0
+               ? row.mutez
+               : 0;
+}
 
 /* Returns the sum of the accounts below the path. */
 static uint64_t visit_accounts(const struct payments *rollup,
@@ -76,8 +112,11 @@ static void check_new_withdrawals(struct payments *rollup)
 
 void ledger_check_final(struct payments *rollup)
 {
+    uint64_t balances = 0;
+
     check_new_withdrawals(rollup);
-    const uint64_t balances = visit_accounts(rollup, BALANCES_PATH, check_receiver);
+    for (struct balance_row row = {0}; ledger_next_balance(&row, rollup); balances += row.mutez)
+        check_receiver(row.address, row.mutez);
     const uint64_t credits = visit_accounts(rollup, CREDITS_PATH, check_receiver);
     const uint64_t fees = l1_field(rollup, "/state/calls", 1) + rollup->burnt;
     const uint64_t locked = l1_number(rollup, "/state/locked");

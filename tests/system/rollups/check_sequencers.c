@@ -42,28 +42,39 @@ static void wait_until_final(const struct server *sequencer)
     }
 }
 
-static void compare_value(const struct server *sequencer, const char *path)
+static void expect_value(const struct server *sequencer, const char *path, struct bytes value)
 {
     json_t *answer = insist(sequencer, text("/v1/state?path=%s", path));
-    struct bytes value;
 
-    (void)durable_value(&value, sequencer->rollup->chain.final, durable_path(path));
     if (!field_is(answer, "value", hex_text(value.data, value.len)))
         sim_fail("state: %s has `%s` at %s, and L1 has `%s`", sim_host_name(sequencer->host),
                  field_text(answer, "value"), path, hex_text(value.data, value.len));
     json_decref(answer);
 }
 
+static void compare_value(const struct server *sequencer, const char *path)
+{
+    struct bytes value;
+
+    (void)durable_value(&value, sequencer->rollup->chain.final, durable_path(path));
+    expect_value(sequencer, path, value);
+}
+
 static void compare_state(const struct server *sequencer)
 {
-    const struct l1_chain *chain = &sequencer->rollup->chain;
-    struct bytes name;
-
     compare_value(sequencer, "/state/calls");
     compare_value(sequencer, "/state/locked");
     compare_value(sequencer, "/state/withdrawals");
-    for (size_t i = 0; durable_nth_key(&name, chain->final, durable_path(BALANCES_PATH), i); i++)
-        compare_value(sequencer, text(BALANCES_PATH "/%.*s", (int)name.len, name.data));
+    for (struct balance_row row = {0}; ledger_next_balance(&row, sequencer->rollup);) {
+        char path[sizeof BALANCES_PATH "/" + 2 * sizeof row.address];
+        uint8_t stored[sizeof row.mutez];
+        struct writer value = writer_make(stored, sizeof stored);
+
+        (void)snprintf(path, sizeof path, BALANCES_PATH "/%s",
+                       hex_text(row.address, sizeof row.address));
+        writer_u64_be(&value, row.mutez);
+        expect_value(sequencer, path, writer_view(&value));
+    }
 }
 
 /* ---- the outcomes ---------------------------------------------------------------------------- */
@@ -190,8 +201,7 @@ static void compare_balances(const struct server *sequencer, const json_t *outco
         struct dsn_address address;
 
         CHECK(wallet_address_parse(&address, text_view(account)));
-        const uint64_t mutez = l1_number(
-            sequencer->rollup, text(BALANCES_PATH "/%s", hex_text(&address, sizeof address)));
+        const uint64_t mutez = ledger_balance(sequencer->rollup, &address);
         if (field_number(balances, account) != mutez)
             sim_fail("funds: the outcomes of %s give %s %" PRIu64 " mutez, and L1 %" PRIu64,
                      sim_host_name(sequencer->host), account, field_number(balances, account),

@@ -4,9 +4,20 @@
 
 #include "tests/system/rollups/wallets.h"
 
+/* A sequencer answers these paths of release 0.2.0 with the rows of the table. */
 #define BALANCES_PATH "/state/app/balance"
 
 /* ---- check_ledger.c ---- */
+
+/* The rows of the table of balances in L1's final state. */
+struct balance_row {
+    bool is_read; /* false: before the first row */
+    uint8_t address[L1_ADDRESS_BYTES];
+    uint64_t mutez;
+};
+
+bool ledger_next_balance(struct balance_row *row, const struct payments *rollup);
+uint64_t ledger_balance(const struct payments *rollup, const struct dsn_address *account);
 
 /* L1 has a new final state. */
 void ledger_check_final(struct payments *rollup);
