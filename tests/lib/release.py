@@ -90,14 +90,15 @@ exec {real} "$@"
     return dict(os.environ, PATH=f"{wrapper.parent}:{os.environ['PATH']}")
 
 
-def kernel(current, commit=SECOND):
-    """Builds only the release's kernel.wasm, and returns its path."""
+def kernel(current, commit=SECOND, application=None):
+    """Builds only the release's kernel.wasm, or the kernel of an application's folder in it. Returns its path."""
     tree = source(current, commit)
-    wasm = tree / "kernel.wasm"
+    wasm = tree / (application or "") / "kernel.wasm"
+    chosen = {"APPLICATION": str(wasm.with_name("application.c"))} if application else {}
     with locked(tree):
         if not wasm.exists():
             command = [tree / "scripts/build_kernel.sh", wasm, current / "rollup-kernel/libsodium", "-Wno-error"]
-            done = subprocess.run(command, env=kernel_environment(tree), check=False)
+            done = subprocess.run(command, env=kernel_environment(tree) | chosen, check=False)
             check(done.returncode == 0, f"the kernel of {commit} does not build in {tree}")
     return wasm
 

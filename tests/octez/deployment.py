@@ -105,11 +105,11 @@ class Deployment:
         self.address = self.operator.run("deploy_rollup").split()[-1]
         step(f"originated {self.address} in mode {self.mode}: a kernel of {self.kernel.stat().st_size} bytes")
 
-    def start(self, sequencers=1, member_flags=(), sequencer_flags=()):
+    def start(self, sequencers=1, member_flags=(), sequencer_flags=(), node_flags=()):
         flags = [*sequencer_flags, "--batching-keys", self.keys, "--sequencers", sequencers]
         if self.mode == "reveal":
             flags += "--publisher-url", self.start_feeder()
-        self.operator.start("run_node")
+        self.operator.start("run_node", *node_flags)
         if self.mode == "dal":
             self.operator.start("run_publisher")
             flags += "--publisher-url", self.for_clients(self.operator.publisher)

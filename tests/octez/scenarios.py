@@ -2,7 +2,7 @@
 
 import time
 
-from tests.lib import release
+from tests.lib import payments_upgrade, release
 from bonds import bonds
 from contracts import contracts
 from deployment import RollupNode
@@ -13,10 +13,10 @@ from large_slots import ignored_slots, large_slots
 from liar import Liar
 from manual import manual
 from namespace import namespace
-from payments import payments
+from payments import dsn, payments, sender
 from planted import planted
 from tests.lib.sandbox import get, request
-from tokens import tokens
+from tokens import Assets, tokens
 from transfers import transfers
 from wrapped import wrapped
 from wrapped_hostile import wrapped_hostile, wrapped_key_order, wrapped_refutation
@@ -264,6 +264,24 @@ def bridge_0c1eeabe(world):
     released_bridge(world, release.THIRD)
 
 
+def payments_0c1eeabe(world):
+    """The payments of release 0.2.0 upgrade to today's example under traffic. Balances stay, and no call runs again."""
+    old = release.kernel(world.build, release.THIRD, payments_upgrade.APPLICATION)
+    new = world.build / payments_upgrade.KERNEL
+    world.prepare("inbox", contracts=release.source(world.build, release.THIRD))
+    contract = world.operator.run("deploy_bridge").split()[-1]
+    world.originate("--application", "own", "--bridge", contract, "--bridge-timeout", 1, installer=True, kernel=old)
+    world.start(member_flags=("--bridge-node-url", world.url), sequencer_flags=("--next-kernel", new))
+    rollup = dsn.Rollup(*world.sequencers, rollup_node_url=world.url, tezos_url=world.l1.url)
+    users = payments_upgrade.Users(rollup, world.url, Assets(world.l1).fa2, sender(world))
+    users.begin(world.l1.user)
+    users.trade_during(lambda: upgrade_to(world, new))
+    check(world.node.value("/kernel/boot.wasm") == new.read_bytes().hex(), "the new kernel is not installed")
+    users.repeat_calls(world.cluster)
+    for url in world.sequencers:
+        check(get(url + "/status")["divergences_total"] == 0, f"{url}: the optimistic state diverged")
+
+
 def refutation(world):
     """A second staker disputes a step inside the kernel's code, and loses its bond by a proof of that step."""
     world.prepare("inbox")
@@ -279,7 +297,7 @@ def refutation(world):
 
 SCENARIOS = {each.__name__: each
              for each in (inbox, sustained, reveal, ipfs, dal, bridge, contracts, payments, tokens, transfers, upgrade,
-                          bridge_74df9e1, bridge_0c1eeabe, namespace, refutation, bonds, planted,
+                          bridge_74df9e1, bridge_0c1eeabe, payments_0c1eeabe, namespace, refutation, bonds, planted,
                           large_slots, ignored_slots, manual, wrapped, wrapped_pace,
                           wrapped_hostile, wrapped_key_order, wrapped_refutation,
                           wrapped_life, wrapped_dal)}
