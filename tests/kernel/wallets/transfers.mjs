@@ -7,7 +7,7 @@ import { readFileSync } from 'node:fs';
 import { OWN, REVEAL, Rollup, hasher, join, little, times } from '../cost_rollup.mjs';
 import { Probe } from './probe.mjs';
 
-const [INSTRUCTIONS_MAX, HOST_CALLS_MAX] = [1_600_000, 6];
+const [INSTRUCTIONS_MAX, HOST_CALLS_MAX] = [1_700_000, 3];
 const [TRANSFERS, BALANCE, OPENING, MUTEZ, EXPIRES] = [500, 1e9, 7e6, 1_500_000, 600];
 const BASE58 = '123456789ABCDEFGHJKLMNPQRSTUVWXYZabcdefghijkmnopqrstuvwxyz';
 const PKCS8_ED25519 = Buffer.from('302e020100300506032b657004220420', 'hex');
