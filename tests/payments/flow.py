@@ -13,7 +13,7 @@ import unittest.mock
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2]))
 from tests.lib.package import PYTHON
 from tests.lib.dev_network import Dev
-from tests.lib.harness import ROOT, check, main, step
+from tests.lib.harness import ROOT, check, main, step, until
 from tests.lib.web import ask
 
 import dsn  # isort: skip
@@ -116,6 +116,22 @@ def mistyped_receiver(rollup):
     step("a mistyped Ethereum address")
 
 
+def exit_with_a_rollup_node(shell, dev, rollup):
+    """Neither the reader nor the command gets the URL of a sequencer."""
+    signer = dsn.TezosSigner(seed := os.urandom(32))
+    (shell.directory / "leaving.key").write_text(seed.hex())
+    (shell.directory / "leaving.key").chmod(0o600)
+    deposit = rollup.deposit(signer.address, 3_000_000)
+    rollup.outcome(deposit.id, final=True)
+    balances = dsn.NodeReader(f"http://127.0.0.1:{dev.base + 3}").table("balance")
+    mutez = balances.get(signer.address).value["balance"] - 101_000  # less both fees
+    shell.run(f"env -u DSN_SEQUENCER_URL dsn bridge force --sign-key leaving.key --max-fee 1000 --source {BOB} "
+              f"--action 'withdraw {mutez / 10**6} tez to {BOB}'")
+    until(lambda: balances.get(signer.address).value["balance"] < 1000, 60, "the balance is withdrawn")
+    shell.run("env -u DSN_SEQUENCER_URL dsn bridge withdrawals", f"2.899 tez to {BOB}")
+    step("a balance is found and withdrawn with a rollup node alone")
+
+
 def wrong_filters(dev, rollup):
     sequencer = f"http://127.0.0.1:{dev.base + 2}"
     for url in dev.url, sequencer:
@@ -144,6 +160,7 @@ def test(args, directory, clusters):
     python_example(shell, dev)
     other_curves(rollup)
     mistyped_receiver(rollup)
+    exit_with_a_rollup_node(shell, dev, rollup)
     wrong_filters(dev, rollup)
 
 
