@@ -26,6 +26,9 @@ const SECONDS_MAX: u64 = 30 * 24 * 3600;
 const WITHDRAWAL_FEE: u64 = 100_000; // nobody gets it, so nobody can fill the outbox for free
 
 dsn::record! {
+    /// The type `tez` tells the API and the explorer that the number is mutez.
+    struct Balance { free: u64 as "tez" }
+
     struct Holding { owner: Address, token: Token }
 
     /// The price is for one unit of the token.
@@ -36,7 +39,7 @@ dsn::record! {
 }
 
 dsn::tables! {
-    static TEZ: Table<Address, u64> = "tez";
+    static TEZ: Table<Address, Balance> = "tez";
     static TOKENS: Table<Holding, u128> = "tokens";
     static ORDERS: Table<u64, Order> = "orders";
     static BOOK: Table<Place, ()> = "book";
@@ -53,7 +56,7 @@ enum Funds {
 /// All balances together are funds that exist, so none overflows.
 fn credit(owner: Address, funds: Funds) {
     match funds {
-        Funds::Tez(mutez) => TEZ.put(&owner, &(TEZ.get(&owner).unwrap_or(0) + mutez)),
+        Funds::Tez(mutez) => TEZ.put(&owner, &Balance { free: TEZ.get(&owner).map_or(0, |balance| balance.free) + mutez }),
         Funds::Tokens(token, amount) => {
             let holding = Holding { owner, token };
             TOKENS.put(&holding, &(TOKENS.get(&holding).unwrap_or(0) + amount))
@@ -64,8 +67,8 @@ fn credit(owner: Address, funds: Funds) {
 fn debit(owner: Address, funds: Funds) {
     match funds {
         Funds::Tez(mutez) => {
-            let left = TEZ.get(&owner).and_then(|balance| balance.checked_sub(mutez));
-            TEZ.put(&owner, &left.unwrap_or_else(|| fail("too few tez")))
+            let left = TEZ.get(&owner).and_then(|balance| balance.free.checked_sub(mutez));
+            TEZ.put(&owner, &Balance { free: left.unwrap_or_else(|| fail("too few tez")) })
         }
         Funds::Tokens(token, amount) => {
             let holding = Holding { owner, token };

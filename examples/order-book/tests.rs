@@ -82,7 +82,7 @@ fn check_funds(fees: u64) {
     let users = || (0..USERS).map(test::address);
     let orders = || ORDERS.iter().map(|(_, order)| order);
 
-    let free: u64 = TEZ.iter().map(|(_, mutez)| mutez).sum();
+    let free: u64 = TEZ.iter().map(|(_, balance)| balance.free).sum();
     let locked: u64 = orders().filter(|order| order.is_buy).map(|order| order.left as u64 * order.price).sum();
     let withdrawn: u64 = users().map(|user| test::withdrawn(&user.0)).sum();
     assert_eq!(free + locked + withdrawn + fees, u64::from(USERS) * START_MUTEZ);
