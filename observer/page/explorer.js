@@ -1,18 +1,20 @@
 /* Shows the view that the URL names, and keeps it up to date. It polls, because a browser allows few streams to one server. */
 
 import {net} from './facts.js';
-import {ACCOUNT, HASH, OUTCOME_ID, TOKEN, currentRoute} from './links.js';
-import {heading, note} from './parts.js';
+import {ACCOUNT, HASH, OUTCOME_ID, TOKEN, currentRoute, withQuery} from './links.js';
+import {heading, note, problem} from './parts.js';
 import {askIfKnown, messageOf} from './rollup.js';
 import {make} from './text.js';
 import {preblockView} from './view_preblock.js';
 import {accountView, bridgeView, latestView, outcomeView, outcomesView, tokenView} from './view_rollup.js';
+import {stateView, tableView} from './view_state.js';
 import {transactionView} from './view_transaction.js';
 
 const REFRESH_MS = 2000;
 const REST = 5;                    // a view that is slow to get rests this many times as long
 const VIEWS = new Map([['', latestView], ['tx', transactionView], ['preblock', preblockView], ['account', accountView],
-  ['outcome', outcomeView], ['outcomes', outcomesView], ['bridge', bridgeView], ['token', tokenView]]);
+  ['outcome', outcomeView], ['outcomes', outcomesView], ['bridge', bridgeView], ['token', tokenView], ['state', stateView],
+  ['table', tableView]]);
 
 const [network, explorer, latest] = ['live', 'view', 'latest'].map(id => /** @type {HTMLElement} */ (document.getElementById(id)));
 let visit = 0;                     // counts changes of the URL; the answers for an earlier one are dropped
@@ -29,8 +31,7 @@ async function build(route) {
   try {
     return await view(route);
   } catch (error) {
-    const problem = make('p', {className: 'note look', textContent: messageOf(error)});
-    return route.view ? [heading('Cannot show this page'), problem] : [problem];
+    return [route.view ? heading('Cannot show this page') : '', problem(messageOf(error))];
   }
 }
 
@@ -53,7 +54,7 @@ async function show() {
   network.hidden = Boolean(route.view);
   explorer.replaceChildren(route.view ? note('Asking the observer.') : '');
   for (const tab of document.querySelectorAll('nav a')) {
-    tab.setAttribute('aria-current', String(tab.getAttribute('href') === '#/' + route.view));
+    tab.setAttribute('aria-current', String(tab.getAttribute('href') === '#/' + (route.view === 'table' ? 'state' : route.view)));
   }
   while (mine === visit) {
     const isReady = net.network.epoch >= 0 && !document.hidden, began = performance.now();
@@ -78,6 +79,7 @@ export function openExplorer() {
 export async function pathFor(text) {
   const lower = text.toLowerCase(), hex = lower.replace(/^0x/, '');
   if (ACCOUNT.test(text)) return 'account/' + text;
+  if (text.startsWith('/')) return withQuery('state', {path: text});
   if (TOKEN.test(text)) return 'token/' + text;
   if (OUTCOME_ID.test(lower)) return 'outcome/' + lower;
   if (/^sr1\w{33}$/.test(text)) return 'outcomes';

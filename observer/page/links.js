@@ -2,7 +2,7 @@
  *
  *   #/tx/HASH[?preblock=&position=]     #/preblock/INDEX[?position=]     #/account/ADDRESS[?after=]
  *   #/outcome/ID                        #/outcomes[?kind=&after=]        #/bridge[?before=]
- *   #/token/TOKEN[?after=] */
+ *   #/token/TOKEN[?after=]              #/state[?path=&after=]           #/table/NAME[?prefix=&start=&order=&final=&cursor=] */
 
 import {make, whole} from './text.js';
 

@@ -1,11 +1,15 @@
 /* Outcomes as a verdict, in detail and in a table. Only the status `applied` may look like a success. */
 
-import {TOKEN, accountLink, link, preblockLink, shorten, tokenLink, withQuery} from './links.js';
+import {ACCOUNT, TOKEN, accountLink, link, preblockLink, shorten, tokenLink, withQuery} from './links.js';
 import {fields, funds, note, section, table, untrusted} from './parts.js';
-import {make, whole} from './text.js';
+import {brief, make, whole} from './text.js';
+import {learnTimes, timeOf} from './times.js';
 
 /** @typedef {import('./rollup.js').Outcome} Outcome */
+/** @typedef {Outcome['events'][0]} Event */
 /** @typedef {import('./parts.js').Part} Part */
+
+const EFFECTS_SHOWN = 4;           // in one row
 
 export const KINDS = {transaction: 'Transaction', forced: 'Forced transaction', deposit: 'Deposit', end_block: 'End of a block',
   timer: 'Timer'};
@@ -76,7 +80,7 @@ const payout = (transfer, isShort = false) => [...funds(transfer, isShort), ' to
  */
 export function details(outcome) {
   const {sender, action, deposit, item, hash, events, debug, withdrawals, timer} = outcome;
-  const event = (/** @type {Outcome['events'][0]} */ {name, fields: values}) => make('li', {}, make('h3', {}, untrusted(name)),
+  const event = (/** @type {Event} */ {name, fields: values}) => make('li', {}, make('h3', {}, untrusted(name)),
     fields(Object.entries(values).map(([field, value]) => [untrusted(field), TOKEN.test(value) ? tokenLink(value) : accountLink(value)])));
   return [
     fields([
@@ -108,20 +112,88 @@ export function outcomeLink({id, kind, status, sender, preblock, position}) {
   return link(withQuery('tx/' + id, isTheRun ? {} : {preblock, position}), shorten(id), 'mono');
 }
 
+/**
+ * A visitor can type an Ethereum address with capitals.
+ * @type {(value: ?string, subject?: string) => boolean}
+ */
+const isSubject = (value, subject) => value === (subject?.startsWith('0x') ? subject.toLowerCase() : subject);
+
+/**
+ * A field's type is not known, so only its text shows that it is an account or a token.
+ * @param {Event} event
+ * @param {string} [subject] the page's account or token
+ * @returns {Part[]}
+ */
+function eventLine({name, fields: values}, subject) {
+  /** @param {string} value */
+  const show = value => isSubject(value, subject) ? (TOKEN.test(value) ? 'this token' : 'this account') :
+    TOKEN.test(value) ? tokenLink(value, true) : ACCOUNT.test(value) ? accountLink(value, true) : untrusted(brief(value));
+  return [make('b', {}, untrusted(name)), ...Object.entries(values).flatMap(([field, value], i) =>
+    [i ? ', ' : ' ', make('span', {className: 'soft'}, untrusted(field)), ' ', show(value)])];
+}
+
 /** @type {(outcome: Outcome) => Part[]} */
-export function summary({kind, action, deposit}) {
+function title({kind, action, deposit}) {
   if (deposit) return ['Deposit of ', ...payout({...deposit, to: deposit.receiver}, true)];
   if (!action) return [KINDS[kind]];
   return [kind === 'forced' ? 'Forced: ' : '', untrusted(action.length > 120 ? action.slice(0, 119) + '…' : action)];
 }
 
-/** @param {Outcome[]} outcomes */
-export const outcomeTable = outcomes => table(['Id', 'Outcome', 'Content', 'Sender', 'Pre-block', 'Finality'],
-  outcomes.map(outcome => [outcomeLink(outcome), result(outcome), summary(outcome),
-    outcome.sender ? accountLink(outcome.sender, true) : '', preblockLink(outcome.preblock), outcome.finality]));
+/**
+ * One line. Without an action or a deposit, it tells the first thing that happened.
+ * @param {Outcome} outcome
+ * @returns {Part[]}
+ */
+export function summary(outcome) {
+  if (outcome.action || outcome.deposit) return title(outcome);
+  const [first, ...others] = [...effects(outcome), ...outcome.debug.map(line => [untrusted(brief(line))])];
+  return [...title(outcome), ...first ? [': ', ...first] : [], others.length ? `, and ${whole(others.length)} more` : ''];
+}
+
+/**
+ * A line for each event and withdrawal. With a subject, only for those that name it, unless it is the sender.
+ * @param {Outcome} outcome
+ * @param {string} [subject]
+ * @returns {Part[][]}
+ */
+function effects({sender, events, withdrawals}, subject) {
+  /** @param {(?string)[]} values */
+  const concerns = values => !subject || [sender, ...values].some(value => isSubject(value, subject));
+  return [...events.filter(event => concerns(Object.values(event.fields))).map(event => eventLine(event, subject)),
+    ...withdrawals.filter(({to, token}) => concerns([to, token])).map(one => [link('outcome/' + one.id, one.id), ': ', ...payout(one, true)])];
+}
+
+/**
+ * What an outcome did to an account or a token. Another account's action is only the occasion, so it is grey.
+ * @param {Outcome} outcome
+ * @param {string} subject
+ * @returns {Part[]}
+ */
+function story(outcome, subject) {
+  const lines = effects(outcome, subject), more = lines.length - EFFECTS_SHOWN;
+  const isOccasion = lines.length > 0 && !outcome.deposit && !isSubject(outcome.sender, subject);
+  return [make('p', {className: isOccasion ? 'soft' : ''}, ...title(outcome)),
+    ...lines.slice(0, EFFECTS_SHOWN).map(line => make('p', {className: 'effect'}, ...line)),
+    more > 0 ? make('p', {className: 'effect soft', textContent: `and ${whole(more)} more`}) : ''];
+}
+
+/**
+ * @param {Outcome[]} outcomes
+ * @param {string} [subject] the page's account or token
+ */
+export async function outcomeTable(outcomes, subject) {
+  await learnTimes(outcomes.map(({preblock}) => preblock));
+  return table(['Time', 'Id', 'Outcome', 'Content', 'Sender', 'Pre-block', 'Finality'],
+    outcomes.map(outcome => [timeOf(outcome.preblock), outcomeLink(outcome), result(outcome),
+      subject ? story(outcome, subject) : summary(outcome), outcome.sender ? accountLink(outcome.sender, true) : '',
+      preblockLink(outcome.preblock), outcome.finality]));
+}
 
 /** @param {{outcome: Outcome, withdrawal: Outcome['withdrawals'][0]}[]} rows */
-export const withdrawalTable = rows => table(['Id', 'Payout', 'Made by', 'Pre-block', 'Finality'],
-  rows.map(({outcome, withdrawal}) => [link('outcome/' + withdrawal.id, withdrawal.id, 'mono'), payout(withdrawal, true),
-    [outcome.kind === 'deposit' && outcome.status === 'failed' ? 'Refund of ' : '', outcomeLink(outcome)],
-    preblockLink(outcome.preblock), outcome.finality]));
+export async function withdrawalTable(rows) {
+  await learnTimes(rows.map(({outcome}) => outcome.preblock));
+  return table(['Time', 'Id', 'Payout', 'Made by', 'Pre-block', 'Finality'],
+    rows.map(({outcome, withdrawal}) => [timeOf(outcome.preblock), link('outcome/' + withdrawal.id, withdrawal.id, 'mono'),
+      payout(withdrawal, true), [outcome.kind === 'deposit' && outcome.status === 'failed' ? 'Refund of ' : '', outcomeLink(outcome)],
+      preblockLink(outcome.preblock), outcome.finality]));
+}

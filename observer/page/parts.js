@@ -23,6 +23,12 @@ export const heading = (kind, name) =>
 /** @type {(...parts: Part[]) => HTMLElement} */
 export const note = (...parts) => make('p', {className: 'soft note'}, ...parts);
 
+/** @type {(text: string) => HTMLElement} */
+export const problem = text => make('p', {className: 'note look', textContent: text});
+
+/** @type {(text: string) => HTMLElement} */
+export const mono = text => make('span', {className: 'mono', textContent: text});
+
 /**
  * Text that a user or an application wrote. `bdi` keeps its direction marks from reordering ours.
  * @type {(text: string) => HTMLElement}
@@ -63,6 +69,17 @@ export function table(columns, rows) {
  */
 export const buttons = paths => make('p', {className: 'buttons'},
   ...Object.entries(paths).flatMap(([label, path]) => path ? [link(path, label, 'button')] : []));
+
+/**
+ * Buttons, of which the one with the path `chosen` is marked.
+ * @param {Record<string, string>} paths by label
+ * @param {string} chosen
+ */
+export function choices(paths, chosen) {
+  const all = buttons(paths);
+  all.querySelectorAll('a')[Object.values(paths).indexOf(chosen)]?.setAttribute('aria-current', 'true');
+  return all;
+}
 
 /** @param {string} mutez in decimal */
 export function tez(mutez) {

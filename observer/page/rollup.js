@@ -8,7 +8,7 @@ import {ask} from './observer.js';
  * The types are schemas of /openapi.json.
  * @typedef {object} Outcome
  * @property {string} id
- * @property {'transaction' | 'forced' | 'deposit' | 'end_block'} kind
+ * @property {'transaction' | 'forced' | 'deposit' | 'end_block' | 'timer'} kind
  * @property {'applied' | 'failed' | 'refused' | 'duplicate'} status
  * @property {string} cause
  * @property {?string} reason

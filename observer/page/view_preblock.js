@@ -24,11 +24,11 @@ async function transactions(block, from, outcomes) {
   /** @type {{items: {position: number, hash: string, size: number, data?: string}[], next: ?number}} */
   const {items, next} = await ask(withQuery(`preblocks/${index}/transactions`, {position: from, limit: PAGE, data}));
   const rows = items.map(({position, hash, size, data: bytes}) => {
-    const outcome = outcomes.find(one => one.id === hash && one.position === position);
+    const outcome = outcomes.find(one => one.id === hash && one.position === position), text = readable(bytes);
     return [whole(position),
       outcome ? outcomeLink(outcome) : link(withQuery('tx/' + hash, {preblock: index, position}), shorten(hash), 'mono'),
       outcome ? result(outcome) : make('span', {className: 'soft', textContent: 'unknown'}),
-      outcome?.action ? summary(outcome) : untrusted(readable(bytes) ?? ''), whole(size), outcome?.finality ?? ''];
+      outcome && (outcome.action || !text) ? summary(outcome) : untrusted(text ?? ''), whole(size), outcome?.finality ?? ''];
   });
   return section('Transactions', table(['Position', 'Hash', 'Outcome', 'Content', 'Bytes', 'Finality'], rows), buttons({
     'Earlier transactions': from > 0 && `preblock/${index}?position=${Math.max(0, from - PAGE)}`,
@@ -75,7 +75,7 @@ export async function preblockView({id, query}) {
       'Next': `preblock/${block.index + 1}`,
       'Show in the graph': `?preblock=${block.index}`,
     }),
-    items.length ? section('Deposits, forced transactions and other items', outcomeTable(items.slice(0, 200))) : '',
+    items.length ? section('Deposits, forced transactions and other items', await outcomeTable(items.slice(0, 200))) : '',
     block.transactions ? await transactions(block, Math.max(0, Number(query.get('position')) || 0), outcomes) : '',
     trouble ? note(trouble) : '',
     next !== null || items.length > 200 ? note('This pre-block has more outcomes than the page shows. The API lists them all.') : '',

@@ -2,8 +2,9 @@
 
 import {ACCOUNT, OUTCOME_ID, TOKEN, link, withQuery} from './links.js';
 import {KINDS, details, outcomeTable, verdict, withdrawalTable} from './outcomes.js';
-import {buttons, fields, funds, heading, note, section, tez} from './parts.js';
+import {buttons, choices, fields, funds, heading, mono, note, section, tez} from './parts.js';
 import {askIfKnown, askOutcomes, askRollup} from './rollup.js';
+import {balances} from './rows.js';
 import {make, whole} from './text.js';
 
 /** @typedef {import('./rollup.js').Outcome} Outcome */
@@ -17,9 +18,6 @@ const PAYOUT = 'L1 pays a withdrawal after the rollup’s commitment is cemented
 const WRAPPED_BRIDGE = 'This rollup’s kernel is wrapped, and has its own contracts on L1. It gets their transfers, and direct ' +
   'messages, even if the committee ignores them. The command “dsn bridge withdrawals” lists its outbox.';
 
-/** @param {string} text */
-const mono = text => make('span', {className: 'mono', textContent: text});
-
 /**
  * The newest outcomes that pass the filter, and links to more at `path`.
  * @param {string} path
@@ -30,7 +28,8 @@ const mono = text => make('span', {className: 'mono', textContent: text});
 async function newest(path, filter, count) {
   const {outcomes, next} = await askOutcomes({...filter, order: 'desc'}, count), {kind, after} = filter;
   return [
-    outcomes.length ? outcomeTable(outcomes) : note(next ? 'None among the outcomes that were examined so far.' : 'None.'),
+    outcomes.length ? await outcomeTable(outcomes, filter.account ?? filter.token) :
+      note(next ? 'None among the outcomes that were examined so far.' : 'None.'),
     buttons({Newest: Boolean(after) && withQuery(path, {kind}), Older: next && withQuery(path, {kind, after: next})}),
   ];
 }
@@ -63,11 +62,8 @@ export async function outcomesView({query}) {
       `new ${kind}: ${state === 'notice' ? `exits are safe before level ${whole(level ?? 0)}` : 'the notice has ended'}`).join('; ') || null],
   ]);
   if (trouble) return [heading('Rollup', rollup.address), facts, note(trouble)];
-  const filters = buttons({'All': 'outcomes', 'Transactions': 'outcomes?kind=transaction', 'Deposits': 'outcomes?kind=deposit',
-    'Forced transactions': 'outcomes?kind=forced'});
-  filters.querySelectorAll('a').forEach(one => {
-    if (one.hash === withQuery('#/outcomes', {kind})) one.setAttribute('aria-current', 'true');
-  });
+  const filters = choices({'All': 'outcomes', 'Transactions': 'outcomes?kind=transaction', 'Deposits': 'outcomes?kind=deposit',
+    'Forced transactions': 'outcomes?kind=forced'}, withQuery('outcomes', {kind}));
   return [heading('Rollup', rollup.address), facts,
     section('Outcomes', filters, ...await newest('outcomes', {kind, after: query.get('after')}, PAGE), horizon(rollup))];
 }
@@ -76,10 +72,10 @@ export async function outcomesView({query}) {
 export async function accountView({id, query}) {
   if (!ACCOUNT.test(id)) throw new Error('An account is an address: tz1, tz2, tz3, KT1 or 0x, and its digits.');
   const {rollup, trouble} = await askRollup();
-  if (!rollup || trouble) return [heading('Account', id), note(trouble)];
-  return [heading('Account', id), section('Outcomes',
-    note('Calls that it sent, deposits and withdrawals to it, and events that name it. Only the application knows its balance.'),
-    ...await newest('account/' + id, {account: id, after: query.get('after')}, PAGE), horizon(rollup))];
+  if (!rollup || trouble) return [heading('Account', id), rollup ? await balances(id) : '', note(trouble)];
+  const [held, outcomes] = await Promise.all([balances(id), newest('account/' + id, {account: id, after: query.get('after')}, PAGE)]);
+  return [heading('Account', id), held, section('Outcomes',
+    note('Calls that it sent, deposits and withdrawals to it, and events that name it.'), ...outcomes, horizon(rollup))];
 }
 
 /** @type {View} */
@@ -105,7 +101,7 @@ export async function outcomeView({id}) {
   }
   const withdrawal = outcome.withdrawals.find(one => one.id === id);
   if (!withdrawal) return [heading(KINDS[outcome.kind], id), verdict(outcome), ...details(outcome)];
-  return [heading('Withdrawal', id), withdrawalTable([{outcome, withdrawal}]), note(PAYOUT),
+  return [heading('Withdrawal', id), await withdrawalTable([{outcome, withdrawal}]), note(PAYOUT),
     section('The outcome that made it', verdict(outcome), ...details(outcome))];
 }
 
@@ -121,7 +117,7 @@ async function withdrawals(last, total) {
   const outcomes = await Promise.all(ids.map(id => askIfKnown('outcomes/' + id)));
   const rows = outcomes.flatMap((outcome, i) =>
     outcome?.withdrawals.filter(({id}) => id === ids[i]).map(withdrawal => ({outcome, withdrawal})) ?? []);
-  return [rows.length ? withdrawalTable(rows) : '', ids.length ? note(PAYOUT) : note('None.'),
+  return [rows.length ? await withdrawalTable(rows) : '', ids.length ? note(PAYOUT) : note('None.'),
     rows.length < ids.length ? note('The sequencer lacks the outcomes of some of them.') : '',
     buttons({Newest: last < total && 'bridge', Older: last > EXCERPT && `bridge?before=${last - EXCERPT + 1}`})];
 }

@@ -52,11 +52,12 @@ function writeMember(row, {up, ready, since, rtt_us: trip}, present, t) {
 function writeRate(t, away) {
   const end = lastAt(seconds, t + LATE), last = seconds[end] ?? {transactions: 0};
   const recent = seconds.slice(Math.max(0, end - 9), end + 1), sum = recent.reduce((n, s) => n + s.transactions, 0);
-  const filled = recent.findLast(({transactions}) => transactions), members = `${spelled(net.members.length)} members`;
+  const filled = recent.findLast(({transactions}) => transactions), isAlone = net.members.length === 1;
+  const members = `${spelled(net.members.length)} member${isAlone ? '' : 's'}`, s = isAlone ? 's' : '';
   const many = sum < 30 ? (sum / 10).toFixed(1) : whole(rough(last.transactions || sum / 10));
   say('rate', away ? `Nothing can be ordered: ${listed(away.map(({name}) => name))} ${away.length > 1 ? 'are' : 'is'} away` :
-    !sum ? `Quiet: ${members} wait for transactions ${net.network.namespace ? `of namespace ${net.network.namespace}` : 'to order'}` :
-    `${members[0].toUpperCase()}${members.slice(1)} order ${many} transactions a second, each in ${
+    !sum ? `Quiet: ${members} wait${s} for transactions ${net.network.namespace ? `of namespace ${net.network.namespace}` : 'to order'}` :
+    `${members[0].toUpperCase()}${members.slice(1)} order${s} ${many} transactions a second, each in ${
       (filled.p50_ms / 1000).toFixed(2)}\u00a0s`);
   $('rate').classList.toggle('look', Boolean(away));
   say('throughput', whole(last.transactions) + ' a second');
@@ -76,6 +77,7 @@ function health({members, up}, away, present, isStuck) {
   if (members.every(({up}) => !up)) return ['Members do not say how they are.', false];
   const starting = members.filter(({ready}) => !ready);
   if (starting.length) return [`${names(starting)} catching up.`, false];
+  if (members.length === 1) return ['The only member takes part.', false];
   const late = members.filter((_, a) => present[a] !== null && present[a] < OFTEN);
   return [late.length ? `All take part, ${names(late)} often late.` : 'All take part.', false];
 }

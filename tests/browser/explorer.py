@@ -8,6 +8,7 @@ import argparse
 import hashlib
 import json
 import pathlib
+import re
 import sys
 import urllib.parse
 from typing import Any
@@ -43,6 +44,27 @@ def markup(where: str) -> str:
     return f"<img src=x onerror=alert(1)><a href=javascript:1>{where}</a>" + "W" * 80
 
 
+def table(name: str, key: dict[str, str], value: dict[str, str], *rows: tuple[object, ...]) -> dict[str, Any]:
+    def declared(fields: dict[str, str]) -> list[dict[str, str]]:
+        return [{"name": field, "type": kind} for field, kind in fields.items()]
+
+    return {"name": name, "key": declared(key), "value": declared(value), "rows": len(rows), "all": [
+        {"key": dict(zip(key, row, strict=False)), "value": dict(zip(value, row[len(key):], strict=True))}
+        for row in rows]}
+
+
+TABLES = [
+    table("balance", {"account": "address"}, {"balance": "tez"}, (ALICE, "4000000"), (BOB, "1500000")),
+    table("token", {"account": "address", "token": "token"}, {"amount": "u128"}, (ALICE, FA2, str(2**120 - 1))),
+    table("orders", {"price": "tez", "id": "u32"}, {"owner": "address", "size": "i64.2", "until": "time"},
+          *((str(250_000 * n), n, BOB, "-1234.50", 1798718400000) for n in range(1, 31))),
+    table("W" * 24, {"account": "address", markup("column"): "text160"}, {"note": "text36", "until": "time"},
+          (ALICE, markup("cell"), BOB, str(2**64 - 1))),
+]
+VALUES = {"/index": "0000000000000004", "/state/app/motto": markup("value").encode().hex(),
+          **{f"/state/app/many/{n:02}": "" for n in range(60)}}
+
+
 def order(observer: Observer, transaction: bytes, **values: object) -> Outcome:
     digest = hashlib.blake2b(transaction, digest_size=32).hexdigest()
     preblock = observer.ask("/v1/transactions", transaction)[1]["preblock"]
@@ -71,16 +93,41 @@ def make_outcomes(observer: Observer) -> dict[str, Outcome]:
         "copy": order(observer, b"paid", status="duplicate", action=paid["action"]),
         "overdraft": order(observer, b"overdraft", status="failed", cause="application",
                            reason="the balance is too low", action=f"pay 99 tez to {BOB}"),
+        "trade": order(observer, b"trade", action="buy 5 at 9", events=[
+            {"name": "trade", "fields": {"seller": BOB, "left": "3"}}, {"name": "filled", "fields": {"by": ALICE}}]),
+        "expiry": {**item, "id": "timer-4-0", "kind": "timer", "sender": None,
+                   "events": [{"name": "expired", "fields": {"order": "7", "owner": BOB}}]},
         "hostile": order(observer, markup("bytes").encode(), status="failed", cause="application",
                          reason=markup("reason"), action=markup("action"), debug=[markup("debug")],
                          events=[{"name": markup("event"), "fields": {markup("field"): markup("value")}}]),
     }
 
 
+def state_answer(path: str, query: dict[str, str]) -> object:
+    """Compares a key's fields as texts, and takes a cursor for a position."""
+    if path == "/v1/state":
+        return {"preblock": 4, "value": VALUES.get(query["path"])}
+    if path == "/state/subkeys":
+        above = query["path"].rstrip("/") + "/"
+        names = {(one + "/").removeprefix(above).split("/")[0] for one in VALUES if (one + "/").startswith(above)}
+        return sorted(name for name in names if "after_key" not in query or name > query["after_key"])
+    if path == "/v1/tables":
+        return {"tables": [{**one, "all": None} for one in TABLES]}
+    [rows] = [one["all"] for one in TABLES if path == "/v1/tables/" + one["name"]]
+    text, at, limit = query.get("prefix", "[]"), int(query.get("cursor", 0)), int(query["limit"])
+    prefix = [field.lstrip("0") for field in json.loads(text)] if text.startswith("[") else [text]
+    rows = [row for row in rows if [str(field) for field in row["key"].values()][:len(prefix)] == prefix]
+    rows = rows[::-1] if query.get("order") == "desc" else rows
+    return {"preblock": 4, "rows": rows[at:at + limit], "next": str(at + limit) if at + limit < len(rows) else None}
+
+
 def serve(exchange: Exchange, outcomes: list[Outcome]) -> None:
     """Lists have one outcome a page, so that the page has to follow cursors."""
     url = urllib.parse.urlsplit(exchange.path)
     query, name = dict(urllib.parse.parse_qsl(url.query)), url.path.removeprefix("/v1/outcomes").strip("/")
+    if not url.path.startswith("/v1/outcomes"):
+        exchange.reply(200, state_answer(url.path, query))
+        return
     if name:
         found = [one for one in outcomes if name in (one["id"], *(paid["id"] for paid in one["withdrawals"]))]
         exchange.reply(*((200, found[0]) if found else (404, {"code": "not_found", "message": "unknown"})))
@@ -137,7 +184,8 @@ def links_lead_on(visit: Visit, outcomes: dict[str, Outcome]) -> None:
     browser.ask("POST", "/back")
     visit.sees("#verdict", "Applied")
     browser.write("#query", str(paid["preblock"]))
-    visit.sees("#view", "1 transaction and 4 other items", "Deposit of 5.5 tez", "Forced: withdraw 2 tez")
+    visit.sees("#view", "1 transaction and 5 other items", "Timer: expired order 7", "Deposit of 5.5 tez",
+               "Forced: withdraw 2 tez")
     visit.keep("preblock")
     browser.click("nav a[href='#/bridge']")
     visit.sees("#view", "3.5 tez", "4 executed, 1 waiting", "item-1", "item-2", "withdrawal-1")
@@ -164,15 +212,75 @@ def tokens_are_not_tez(visit: Visit) -> None:
     step("tokens in deposits, withdrawals and events lead to the token's outcomes")
 
 
+def an_account_has_balances_and_events(visit: Visit, observer: Observer, trade: Outcome) -> None:
+    visit.open(f"account/{BOB}", "balance\n1.5 tez", "no row in the tables token, WWW",
+               "trade seller this account, left 3", "expired order 7, owner this account")
+    check("filled" not in visit.sees("#view"), "an event of another account is shown")
+    ms = observer.get(f"/v1/preblocks/{trade['preblock']}")["timestamp"]
+    clock = visit.browser.run("return new Date(arguments[0]).toLocaleTimeString('en-GB')", ms)
+    visit.sees(f"tr:has(a[href='#/tx/{trade['id']}']) time", clock)
+    visit.open(f"account/{ALICE}", "balance\n4 tez", f"{2**120 - 1:,}", "filled by this account", "trade seller tz2")
+    visit.keep("balances")
+    step("an account shows its rows, and each outcome its time and the events that concern the account")
+
+
+def the_state_can_be_browsed(visit: Visit, sequencer: ScriptedSequencer) -> None:
+    def prices() -> list[str]:
+        return re.findall(r"([\d.]+) tez", visit.sees(".rows"))
+
+    def asks(*parts: str) -> None:
+        until(lambda: any(all(part in urllib.parse.unquote(one.target) for part in parts) for one in sequencer.asked),
+              60, f"the page asks for {parts}")
+
+    browser = visit.browser
+    browser.click("nav a[href='#/state']")
+    visit.sees("#view", "price: tez, id: u32", "30", "index")
+    visit.keep("state")
+    browser.click("#tables a[href='#/table/orders']")
+    visit.sees(".rows", "0.25 tez", "-1,234.50", "2026")
+    check(len(prices()) == 25, f"the first page: {prices()}")
+    visit.keep("table")
+    browser.click("#view a[href*='cursor=']")
+    visit.sees(".rows", "7.5 tez")
+    check(prices() == ["6.5", "6.75", "7", "7.25", "7.5"], f"the second page: {prices()}")
+    browser.write("#key input", "0.75")
+    until(lambda: prices() == ["0.75"], 60, prices)
+    browser.ask("POST", "/refresh")
+    until(lambda: prices() == ["0.75"], 60, prices)
+    browser.click("#key button[name=start]")
+    asks('from=["0750000"]')
+    visit.sees(".rows", "0.25 tez")
+    browser.click("#view a[href*='order=desc']")
+    visit.sees(".rows", "7.5 tez")
+    browser.click("#view a[href*='final=true']")
+    asks('to=["0750000"]', "order=desc", "final=true")
+    visit.sees("#view", "The final state")
+    browser.write("#key input", "x")
+    visit.sees("#view", "field price: expected tez")
+    visit.open("table/absent", "No such table")
+
+    browser.write("#query", "/state/app/many")
+    check("50" not in visit.sees("#paths", "00", "49"), "a page has 50 names")
+    browser.click("#view a[href*='after=49']")
+    check("49" not in visit.sees("#paths", "50", "59"), "the second page repeats a name")
+    visit.open("state?path=/index", "8 bytes", "4, if it is big-endian")
+    visit.open("state?path=/absent", "nothing at this path")
+    step("tables have pages and a search by key, and paths lead to values")
+
+
 def untrusted_text_stays_text(visit: Visit, hostile: Outcome) -> None:
     everything = [markup(where) for where in ("reason", "action", "debug", "event", "field", "value")]
-    for path, texts in ((f"preblock/{hostile['preblock']}", everything[:1]), (f"account/{ALICE}", everything[:1]),
+    for path, texts in ((f"preblock/{hostile['preblock']}", everything[:1]),
+                        (f"account/{ALICE}", [*everything[:1], *everything[3:5], markup("column"), markup("cell")]),
+                        ("state", [markup("column")]), ("table/" + "W" * 24, [markup("cell"), str(2**64 - 1)]),
+                        ("state?path=/state/app/motto", ["“<img src=x"]),
                         ("outcomes", everything[:1]), ("", everything[:1]), ("tx/<img src=x>", ["64 hex digits"]),
                         (f"tx/{hostile['id']}", [*everything, "“<img src=x"])):
         visit.open(path, *texts)
         check(not visit.browser.run("return document.querySelector('img, a[href^=java]')"), f"{path} made markup")
+        check(not visit.browser.run(f"return document.querySelector('.rows a[href$={BOB}]')"), "a text is a link")
     visit.keep("hostile")
-    step("reasons, actions, events and debug lines stay text")
+    step("reasons, actions, events, debug lines, rows and values stay text")
 
 
 def on_a_dark_phone(visit: Visit, outcomes: dict[str, Outcome]) -> None:
@@ -181,6 +289,8 @@ def on_a_dark_phone(visit: Visit, outcomes: dict[str, Outcome]) -> None:
     visit.keep("phone-hostile")
     for name, path, text in (("overdraft", f"tx/{outcomes['overdraft']['id']}", "too low"),
                              ("refund", "outcome/withdrawal-2", TICKET),
+                             ("account", f"account/{ALICE}", "4 tez"), ("state", "state", "orders"),
+                             ("table", "table/orders", "0.25 tez"), ("text", "table/" + "W" * 24, "cell"),
                              ("bridge", "bridge", "withdrawal-1"), ("network", "", "too low")):
         visit.open(path, text)
         visit.keep(f"phone-{name}")
@@ -204,6 +314,8 @@ def test(args: argparse.Namespace, directory: pathlib.Path, clusters: list[Any])
     an_overdraft_is_no_success(visit, outcomes["overdraft"])
     links_lead_on(visit, outcomes)
     tokens_are_not_tez(visit)
+    an_account_has_balances_and_events(visit, observer, outcomes["trade"])
+    the_state_can_be_browsed(visit, sequencer)
     untrusted_text_stays_text(visit, outcomes["hostile"])
     on_a_dark_phone(visit, outcomes)
     errors = [line for line in browser.log() if line["level"] == "SEVERE"]
