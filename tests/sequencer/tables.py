@@ -245,7 +245,8 @@ def damage_is_an_error(rollup: Rollup) -> None:
 
 def test(args: argparse.Namespace, directory: pathlib.Path, clusters: list[Any]) -> None:
     dev = Dev([args.build / "consensus/tools/dsn"], directory / "dev.log", "--data-dir", directory / "dev",
-              "--block-time", "100ms", "--kernel", args.build / "tests/sequencer/kernel_any_state.wasm")
+              "--nodes", "1", "--block-time", "100ms",
+              "--kernel", args.build / "tests/sequencer/kernel_any_state.wasm")
     clusters.append(dev)
     rollup = Rollup(dev.ready().url)
     sizes = [(300, 150), (200, 0), (0, 60), (0, 0), (3, 2), (500, 10)]

@@ -87,6 +87,8 @@ def read_everything(user: RecordingUser, paid: Json) -> None:
         user.get(path)
     for table in user.get("/v1/tables")["tables"]:
         user.get(f"/v1/tables/{table['name']}?limit=1&final=true")
+    rows = user.get(f"/v1/tables/balance?key={BOB.address}&final=true")["rows"]
+    check(rows == [{"key": {"account": BOB.address}, "value": {"balance": "1500000"}}], f"the payment's row: {rows}")
     check(int(user.get(f"/state/value?path={balance}&after={index}"), 16) == 1.5 * TEZ, "the value as text")
     for path, status in (("/v1/outcomes/item-9", 404), ("/v1/outcomes?kind=x", 400), ("/state/value?path=/none", 404),
                          ("/v1/tables/none", 404),
@@ -119,12 +121,10 @@ def test(args: argparse.Namespace, directory: pathlib.Path, clusters: list[Any])
     read_everything(user, paid)
     a_page_may_read(user, paid["preblock"])
     recorded = {"description": json.loads(request(dev.url + "/openapi.json")[1]), "answers": user.answers}
-    has_tables = bool(user.get("/v1/tables")["tables"])
     dev.stop()
     done = subprocess.run([python, pathlib.Path(__file__).with_name("validate_answers.py")], input=json.dumps(recorded),
                           capture_output=True, text=True, check=False)
-    untried = "" if has_tables else "get /v1/tables/{table}: no answer with status 200 was recorded\n"
-    check(done.returncode == 0 and done.stdout == untried, f"against /openapi.json:\n{done.stdout}{done.stderr}")
+    check(done.returncode == 0 and not done.stdout, f"against /openapi.json:\n{done.stdout}{done.stderr}")
     step(f"{len(user.answers)} answers match the description")
 
 

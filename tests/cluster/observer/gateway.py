@@ -20,7 +20,7 @@ from tests.lib.observer import Observer
 from tests.lib.scripted_sequencer import ROLLUP, Exchange, ScriptedSequencer
 
 STREAM = {"Accept": "text/event-stream"}
-READS = ("/v1/rollup", "/v1/outcomes", "/v1/outcomes/item-1", "/v1/state?path=/a")
+READS = ("/v1/rollup", "/v1/outcomes", "/v1/outcomes/item-1", "/v1/state?path=/a", "/v1/tables", "/v1/tables/a")
 TOKEN = "0123456789abcdef0123456789abcdef"
 
 

@@ -27,7 +27,7 @@ def test(args, directory, clusters):
     chain, index = token.split(".")
     check(int(index) == receipt["preblock"], f"{token} for {receipt}")
     answer_to(f"/v1/state?path=/state&seen={token}")
-    for path in "/v1/state?path=/state&after=0", "/state/subkeys?path=/":
+    for path in "/v1/state?path=/state&after=0", "/state/subkeys?path=/", "/v1/tables?final=false":
         seen = answer_to(f"{path}&seen={chain}.0")[1]
         check(int(seen.split(".")[1]) >= int(index), f"{path}: the token {seen} after {token}")
         code, _, answer = request(port, f"{path}&timeout_ms=50&seen={chain}.1000000")
