@@ -145,6 +145,12 @@ static enum status get_row(struct table_row *ret_row,
     return status == ERR_MISSING ? get_old(&ret_row->value, table, key) : status;
 }
 
+/* As memcmp, in the order of the scan. */
+static int compare(const struct rows_range *range, const uint8_t *a, const uint8_t *b, size_t len)
+{
+    return range->is_backward ? memcmp(b, a, len) : memcmp(a, b, len);
+}
+
 /* The first row of the range beyond the page's cursor. */
 static enum status next_row(struct table_row *ret_row,
                             const struct rows_table *table,
@@ -152,20 +158,19 @@ static enum status next_row(struct table_row *ret_row,
                             const struct rows_page *page)
 {
     const uint32_t key_bytes = table->schema->key.bytes;
-    const int direction = range->is_backward ? -1 : 1;
     const uint8_t *end = range->is_backward ? range->low : range->high;
     struct table_search search = {range->is_backward ? range->high : range->low, range->is_backward,
                                   true};
     struct table_row old;
 
-    if (page->has_cursor && memcmp(page->cursor, search.key, key_bytes) * direction >= 0)
+    if (page->has_cursor && compare(range, page->cursor, search.key, key_bytes) >= 0)
         search = (struct table_search){page->cursor, range->is_backward, false};
-    const int order = memcmp(search.key, end, key_bytes) * direction;
+    const int order = compare(range, search.key, end, key_bytes);
     if (order > 0 || (order == 0 && !search.is_inclusive)) return ERR_MISSING;
     if (order == 0) return get_row(ret_row, table, end); /* needs no list of the old names */
 
     enum status status = table_reader_seek(ret_row, &table->reader, search);
-    if (status == OK && memcmp(ret_row->key, end, key_bytes) * direction > 0) status = ERR_MISSING;
+    if (status == OK && compare(range, ret_row->key, end, key_bytes) > 0) status = ERR_MISSING;
     if (status != OK && status != ERR_MISSING) return status;
 
     const enum status old_status = seek_old(&old, table, search, status == OK ? ret_row->key : end);
