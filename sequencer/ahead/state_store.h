@@ -1,9 +1,15 @@
 /* The optimistic state in a RocksDB database. Every call blocks; state_saver.h makes them on a thread.
  *
- *   "H"        "DSNSTATE" | version u32 | struct state_identity | has base u8 | checksum u64      little-endian
- *   "S" path   the value in the view
- *   "U" path   the value in the base, where the view has another one or none
- *   "X" path   empty: the view has a value here and the base has none
+ *   "H"         "DSNSTATE" | version u32 | struct state_identity | has base u8 | checksum u64      little-endian
+ *   "S" piece   that piece of the value in the view
+ *   "U" piece   that of the base, where the view has another one or none
+ *   "X" piece   empty: the view has this piece and the base has none
+ *
+ *   piece       path                        the value's first STATE_STORE_PIECE_BYTES, or fewer
+ *               path | 00 | N u32 BE        the N-th further ones, at least one byte
+ *
+ * A table changes a few bytes in each of many large values, and pieces keep a save as small as those changes. In version 1 the first
+ * piece is the whole value. The first save converts such a store, in the same atomic write.
  *
  * The checksum is the sum, modulo 2^64, of a SipHash-2-4 of every other record. It detects lost records, which RocksDB's block
  * checksums do not. A database without "H" holds no state. */
@@ -13,7 +19,8 @@
 #include "common/config/config.h"
 #include "sequencer/plan/plan.h"
 
-#define STATE_STORE_VERSION 1u
+#define STATE_STORE_VERSION     2u
+#define STATE_STORE_PIECE_BYTES 512u
 
 struct durable;
 struct state_store;

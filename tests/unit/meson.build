@@ -67,7 +67,8 @@ foreach name : ['optimistic', 'replay', 'state_store']
   test(name,
     executable('test_' + name, 'sequencer/ahead/test_' + name + '.c',
       include_directories: root, dependencies: [sequencer_dep, kernel_rig_dep, cmocka]),
-    args: name == 'state_store' ? files('../golden/state_store_v1.records') : [],
+    args: name == 'state_store' ? files('../golden/state_store_v1.records', '../golden/state_store_v1_large.records',
+      '../golden/state_store_v2.records') : [],
     suite: 'unit', timeout: 120)
 endforeach
 

@@ -18,9 +18,13 @@
 #include "tests/kernel/chain.h"
 #include "tests/unit/full_disk.h"
 
-#define GOLDEN_RECORDS 8
+#define LARGE_BYTES (4 * STATE_STORE_PIECE_BYTES)
 
-static const char *golden_path;
+/* Version 1, the same with large values, and those in version 2. */
+enum golden { GOLDEN_SMALL, GOLDEN_WHOLE, GOLDEN_PIECES };
+static const int golden_records[] = {8, 13, 16};
+static char **golden_paths;
+
 static char directory[] = "state-store-XXXXXX";
 static struct state_store *store;
 static struct saved_state saved;
@@ -67,6 +71,23 @@ static void assert_loads(const struct saved_state *state)
     assert_same_tree(saved.base, state->base);
 }
 
+/* Sets a length near the end of a piece, or changes one byte. */
+static void change_large(struct durable *tree, struct bytes path, uint64_t *random)
+{
+    static const uint8_t zeros[LARGE_BYTES + 1];
+    const size_t len =
+        u64_minus(random_below(random, 5) * STATE_STORE_PIECE_BYTES + random_below(random, 3), 1);
+    const uint8_t byte = (uint8_t)random_next(random);
+    const uint32_t what = random_below(random, 8);
+
+    if (what == 0)
+        durable_delete_value(tree, path);
+    else if (what < 4)
+        durable_set(tree, path, (struct bytes){zeros, len});
+    else
+        (void)durable_write(tree, path, len, (struct bytes){&byte, 1});
+}
+
 static void change(struct durable *tree, uint64_t *random)
 {
     for (int i = 0; i < 30; i++) {
@@ -77,6 +98,8 @@ static void change(struct durable *tree, uint64_t *random)
         if (key < 8) path[2] = '\0';
         if (what == 3)
             durable_delete(tree, durable_path(path));
+        else if (key % 16 == 1)
+            change_large(tree, durable_path(key < 100 ? "/large" : "/large/more"), random);
         else
             durable_set(tree, durable_path(path), (struct bytes){(const uint8_t *)"ab", what});
     }
@@ -97,7 +120,7 @@ static void test_random_histories(void **unused)
         if (what % 2 == 0 && state.base != NULL) change(state.base, &random);
         if (what != 1) change(state.view, &random);
         save(&state);
-        if (round % 5 == 0) assert_loads(&state);
+        if (round % 2 == 0) assert_loads(&state);
     }
     saved_state_clear(&state);
     save(&state);
@@ -121,14 +144,29 @@ static struct saved_state golden_state(void)
     return state;
 }
 
-/* Compares the database with the golden file, or fills it from there. Record `damaged` is left out, or with `byte` >= 0 changed. */
-static void use_golden(bool fill, int damaged, int byte)
+static struct saved_state large_golden_state(void)
+{
+    static const uint8_t zeros[LARGE_BYTES];
+    struct saved_state state = golden_state();
+
+    durable_set(state.base, durable_path("/grown"), (struct bytes){zeros, 512});
+    durable_set(state.view, durable_path("/grown"), (struct bytes){zeros, 600});
+    durable_write(state.view, durable_path("/grown"), 0, text_view("first"));
+    durable_set(state.base, durable_path("/lost"), (struct bytes){zeros, 513});
+    durable_set(state.base, durable_path("/shrunk"), (struct bytes){zeros, 520});
+    durable_set(state.view, durable_path("/shrunk"), (struct bytes){zeros, 512});
+    return state;
+}
+
+/* Compares the database with the golden file, or fills it from there. Record `damaged` is left out, or with `byte` >= 0 changed.
+ * A key has `#N` for a further piece. */
+static void use_golden(enum golden golden, bool fill, int damaged, int byte)
 {
     rocksdb_options_t *options = rocksdb_options_create();
     rocksdb_writeoptions_t *writes = rocksdb_writeoptions_create();
     rocksdb_readoptions_t *reads = rocksdb_readoptions_create();
-    FILE *file = fopen(golden_path, "r");
-    char *reason = NULL, key[64], hex[256], value[128];
+    FILE *file = fopen(golden_paths[golden], "r");
+    char *reason = NULL, key[64], hex[2048], value[1024];
     int count = 0;
 
     if (fill) save(&(struct saved_state){0});
@@ -136,19 +174,23 @@ static void use_golden(bool fill, int damaged, int byte)
     rocksdb_options_set_create_if_missing(options, 1);
     rocksdb_t *db = rocksdb_open(options, directory, &reason);
     assert_true(file != NULL && db != NULL);
-    for (; fscanf(file, "%63s %255s", key, hex) == 2; count++) {
-        size_t len = strlen(hex) / 2 - 1, stored_len;
+    for (; fscanf(file, "%63s %2047s", key, hex) == 2; count++) {
+        size_t len = strlen(hex) / 2 - 1, stored_len, key_len = strcspn(key, "#");
+        if (key[key_len] == '#') {
+            memcpy(key + key_len, (char[]){0, 0, 0, 0, (char)(key[key_len + 1] - '0')}, 5);
+            key_len += 5;
+        }
         for (size_t i = 0; i < len; i++)
             value[i] = (char)strtol((char[]){hex[2 + 2 * i], hex[3 + 2 * i], 0}, NULL, 16);
         if (count == damaged && byte < 0) continue;
         if (count == damaged) value[byte] = 0x7f;
-        if (fill) rocksdb_put(db, writes, key, strlen(key), value, len, &reason);
-        char *stored = rocksdb_get(db, reads, key, strlen(key), &stored_len, &reason);
+        if (fill) rocksdb_put(db, writes, key, key_len, value, len, &reason);
+        char *stored = rocksdb_get(db, reads, key, key_len, &stored_len, &reason);
         assert_true(stored != NULL && stored_len == len);
         assert_memory_equal(stored, value, len);
         rocksdb_free(stored);
     }
-    assert_int_equal(count, GOLDEN_RECORDS);
+    assert_int_equal(count, golden_records[golden]);
     (void)fclose(file);
     rocksdb_close(db);
     rocksdb_readoptions_destroy(reads);
@@ -158,29 +200,39 @@ static void use_golden(bool fill, int damaged, int byte)
 
 static void test_golden(void **unused)
 {
-    struct saved_state state = golden_state();
+    struct saved_state small = golden_state(), state = large_golden_state();
 
     (void)unused;
     save(&state);
-    use_golden(false, -1, 0);
-    use_golden(true, -1, 0);
+    use_golden(GOLDEN_PIECES, false, -1, 0);
+    use_golden(GOLDEN_PIECES, true, -1, 0);
     assert_loads(&state);
+    use_golden(GOLDEN_SMALL, true, -1, 0);
+    assert_loads(&small);
+    for (int changes = 0; changes < 2; changes++) { /* in the save that converts */
+        use_golden(GOLDEN_WHOLE, true, -1, 0);
+        assert_loads(&state);
+        save(changes ? &small : &state);
+        if (!changes) use_golden(GOLDEN_PIECES, false, -1, 0);
+        assert_loads(changes ? &small : &state);
+    }
+    saved_state_clear(&small);
     saved_state_clear(&state);
 }
 
 static void test_damage(void **unused)
 {
     (void)unused;
-    for (int record = 0; record < GOLDEN_RECORDS; record++) {
-        use_golden(true, record, -1);
+    for (int record = 0; record < golden_records[GOLDEN_PIECES]; record++) {
+        use_golden(GOLDEN_PIECES, true, record, -1);
         assert_int_equal(reload(), record == 0 ? OK : ERR_CORRUPT);
         assert_null(saved.view);
     }
-    use_golden(true, 1, 0);
+    use_golden(GOLDEN_PIECES, true, 1, 0);
     assert_int_equal(reload(), ERR_CORRUPT);
-    use_golden(true, 0, 8);
+    use_golden(GOLDEN_PIECES, true, 0, 8);
     assert_int_equal(reload(), ERR_VERSION);
-    assert_non_null(strstr(error.text, "format version 127, expected 1"));
+    assert_non_null(strstr(error.text, "format version 127, expected 1 to 2"));
 }
 
 static void test_a_torn_save_leaves_the_one_before(void **unused)
@@ -338,8 +390,8 @@ int main(int argc, char **argv)
         cmocka_unit_test(test_no_state_is_not_waited_for),
     };
 
-    CHECK(argc == 2 && mkdtemp(directory) != NULL);
-    golden_path = argv[1];
+    CHECK(argc == 4 && mkdtemp(directory) != NULL);
+    golden_paths = argv + 1;
     store = state_store_new(directory);
     const int failed = cmocka_run_group_tests(tests, NULL, NULL);
     save(&(struct saved_state){0});
