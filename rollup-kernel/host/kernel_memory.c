@@ -7,10 +7,14 @@
 
 #include "common/format/format.h"
 
-/* Clearing reads every page, used or not. Beyond this size it is cheaper to give the used ones back to the system. */
+/* Beyond this size a memory is given back to the system. */
 #define KEPT_BYTES_MAX ((size_t)16 << 20)
 
-#define CHUNK_BYTES    4096u /* divides a page of WebAssembly */
+#define BLOCK_BYTES    ((size_t)65536) /* a page of WebAssembly */
+#define CHUNK_BYTES    4096u
+
+/* In so many runs, two look at every block, because a level has two kinds of runs. */
+#define SURVEY_PERIOD 512u
 
 /* Further threads share these. */
 #define SPARES_MAX 32u
@@ -22,6 +26,8 @@ struct memory {
     size_t accessible;
     size_t capacity;
     bool has_moved;
+    uint32_t runs;
+    bool is_used[KEPT_BYTES_MAX / BLOCK_BYTES]; /* a survey has found the block changed */
 };
 
 static _Atomic(struct memory *) spares[SPARES_MAX];
@@ -60,7 +66,11 @@ static bool move(struct memory *memory, size_t capacity)
     }
     memcpy(data, memory->data, memory->size);
     CHECK(munmap(memory->data, memory->capacity) == 0);
-    *memory = (struct memory){data, memory->size, memory->size, capacity, true};
+    *memory = (struct memory){.data = data,
+                              .size = memory->size,
+                              .accessible = memory->size,
+                              .capacity = capacity,
+                              .has_moved = true};
     return true;
 }
 
@@ -87,13 +97,38 @@ static uint8_t *on_get(void *context, size_t *ret_size, size_t *ret_capacity)
     return memory->data;
 }
 
-/* A page that was only read is the system's page of zeros, and takes no memory. */
-static void clear(struct memory *memory)
+/* False if all was zero. A page that was only read is the system's page of zeros, and takes no memory. */
+static bool clear_block(uint8_t *block)
 {
     static const uint8_t zeros[CHUNK_BYTES];
+    bool was_changed = false;
 
-    for (uint8_t *chunk = memory->data; chunk < memory->data + memory->size; chunk += CHUNK_BYTES)
-        if (memcmp(chunk, zeros, CHUNK_BYTES) != 0) memset(chunk, 0, CHUNK_BYTES);
+    for (uint8_t *chunk = block; chunk < block + BLOCK_BYTES; chunk += CHUNK_BYTES) {
+        if (memcmp(chunk, zeros, CHUNK_BYTES) == 0) continue;
+        memset(chunk, 0, CHUNK_BYTES);
+        was_changed = true;
+    }
+    return was_changed;
+}
+
+/* A short run touches a small part of the memory, and reading the rest would take longer than the run. So the system drops the blocks
+ * that runs do not usually change. That costs little if they were not touched, and is right in any case. */
+static void clear(struct memory *memory)
+{
+    const bool is_survey = memory->runs++ % SURVEY_PERIOD < 2;
+    const size_t blocks = memory->size / BLOCK_BYTES;
+
+    CHECK(memory->size % BLOCK_BYTES == 0 && memory->size <= KEPT_BYTES_MAX);
+    for (size_t block = 0, end; block < blocks; block = end) {
+        for (end = block + 1; end < blocks && memory->is_used[end] == memory->is_used[block];)
+            end++;
+        if (!is_survey && !memory->is_used[block] &&
+            madvise(memory->data + block * BLOCK_BYTES, (end - block) * BLOCK_BYTES,
+                    MADV_DONTNEED) == 0)
+            continue;
+        for (size_t i = block; i < end; i++)
+            memory->is_used[i] |= clear_block(memory->data + i * BLOCK_BYTES);
+    }
     memory->size = 0;
 }
 

@@ -139,6 +139,15 @@ static void calls_memory_and_tables_are_limited(void **state)
 static void each_run_has_a_fresh_memory(void **state)
 {
     (void)state;
+    for (unsigned page = 0; page < 40; page += 3) { /* where no earlier run has written */
+        char text[512];
+
+        (void)snprintf(text, sizeof text,
+                       "(memory (export \"m\") 40)" RUN(
+                           "i32.const %u i32.load" EXPECT(0) "i32.const %u i32.const 7 i32.store"),
+                       page * 65536 + 5000, page * 65536 + 5000);
+        expect_end(ENGINE_RETURNED, text);
+    }
     expect_end(ENGINE_RETURNED, KERNEL(USE(0) USE(65535) GROW(2) USE(65536) USE(196607)));
     expect_end(ENGINE_RETURNED, KERNEL("memory.size" EXPECT(1)));
     expect_end(ENGINE_TRAPPED, KERNEL(USE(4096) "i32.const 65536 i32.load8_u drop"));
