@@ -22,7 +22,7 @@ def add(first: Point, second: Point) -> Point:
 
 def limbs(element: int) -> str:
     """Limb i begins at bit 25.5 i, rounded up."""
-    return "{" + ", ".join(str((element % P >> (51 * i + 1) // 2) % 2 ** (26 - i % 2)) for i in range(10)) + "}"
+    return "ELEMENT(" + ", ".join(str((element % P >> (51 * i + 1) // 2) % 2 ** (26 - i % 2)) for i in range(10)) + ")"
 
 
 def odd_multiples(point: Point) -> str:

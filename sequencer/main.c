@@ -11,6 +11,7 @@
 #include "common/config/config.h"
 #include "common/directory.h"
 #include "common/http/http.h"
+#include "common/key_tables/key_tables.h"
 #include "common/log.h"
 #include "common/service/service.h"
 #include "devnet/committee/mock_consensus.h"
@@ -513,6 +514,8 @@ int main(int argc, char **argv)
     int code = config_start(&settings, NULL, &settings_program, argc, argv);
 
     if (code != CONFIG_RUN) return code;
+    crypto_set_recall(key_tables_recall,
+                      NULL); /* the loop checks a certificate for each pre-block */
     do {
         memset(&program, 0, sizeof program);
         program.settings = settings;

@@ -49,7 +49,7 @@ sequencer_lib = static_library('sequencer',
   sequencer_feeder_sources,
   include_directories: root,
   dependencies: [proto_members, common_dep, libevent, jansson, common_db_dep])
-sequencer_dep = declare_dependency(link_with: sequencer_lib, include_directories: root,
+sequencer_dep = declare_dependency(link_with: [sequencer_lib, common_key_tables], include_directories: root,
   dependencies: [sequencer_pure_dep, proto_members, rollup_host_dep, libevent, jansson, common_db_dep])
 
 # Only main.c uses the imitations of devnet/.

@@ -23,9 +23,21 @@
 #endif
 #include "crypto_hash_sha512.h"
 #include "ed25519_ref10.h"
+#ifdef HAVE_TI_MODE /* in a sequencer: libsodium's five limbs of 51 bits, which need 128-bit products */
+#define LIMB(low, high) ((low) + ((uint64_t)(high) << 26))
+#define ELEMENT(a, b, c, d, e, f, g, h, i, j)                      \
+    {                                                              \
+        LIMB(a, b), LIMB(c, d), LIMB(e, f), LIMB(g, h), LIMB(i, j) \
+    }
+#else
+#define ELEMENT(...) \
+    {                \
+        __VA_ARGS__  \
+    }
 #define fe25519_mul field_multiply
 #define fe25519_sq  field_square
 #define fe25519_sq2 field_twice_square
+#endif
 #include "ed25519_ref10.c" /* NOLINT(bugprone-suspicious-include) */
 #ifdef __wasm__
 #pragma clang attribute pop

@@ -35,6 +35,7 @@ ed25519_tests = []
 foreach name, verifier : {
   'kernel': kernel_wallets_native,
   'tables': declare_dependency(link_with: common_key_tables, compile_args: '-DKEY_TABLES', dependencies: sodium),
+  'host': kernel_wallets_host,
 }
   ed25519_tests += executable('test_ed25519_' + name, 'test_ed25519.c', include_directories: root,
     link_args: '-Wl,--wrap=crypto_hash_sha512_final', dependencies: [verifier, common_dep, openssl])
@@ -44,4 +45,5 @@ ed25519_probe = custom_target(output: 'ed25519_probe.wasm', depends: libsodium_s
   env: {'KERNEL': meson.current_source_dir() / 'ed25519_probe.c', 'WALLETS': 'tz1'},
   depend_files: [kernel_sources, kernel_headers, common_format_sources, files('ed25519_probe.c')],
   command: [build_kernel, '@OUTPUT@', libsodium_directory])
-test('ed25519_long', wallets_node, args: [files('ed25519.mjs'), ed25519_tests, ed25519_probe], suite: 'full', timeout: 600)
+test('ed25519_long', wallets_node, args: [files('ed25519.mjs'), ed25519_tests[0], ed25519_tests[1], ed25519_probe],
+  suite: 'full', timeout: 600)
