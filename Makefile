@@ -138,7 +138,8 @@ tsan: setup ## the multi-threaded tests, and a cluster under load, under the thr
 bench-observer: build ## how fast an observer follows, serves history, and serves a thousand readers (ARGS)
 	@python3 scripts/bench/observer.py $(ARGS)
 
-bench-state: build ## restart time and memory of a sequencer with 1,000,000 keys (ARGS)
+bench-state: build ## restart time and memory of a sequencer with 1,000,000 keys, or accounts with ARGS=--payments
+	@ninja -C $(BUILD) tests/sequencer/many_accounts.wasm >/dev/null
 	@python3 scripts/bench/state.py $(ARGS)
 
 bench-outcomes: build ## submit to outcome against submit to receipt, at 200 payments a second (ARGS)

@@ -16,6 +16,10 @@ kernel_table = custom_target('kernel_table.wasm',
   depend_files: [kernel_sources, kernel_headers, common_format_sources, 'table.c'],
   env: {'APPLICATION': meson.current_source_dir() / 'table.c'},
   command: [build_kernel, '@OUTPUT@', libsodium_directory])
+custom_target(output: 'many_accounts.wasm', depends: libsodium_source, # for bench-state
+  depend_files: [kernel_sources, kernel_headers, common_format_sources, 'many_accounts.c', '../../examples/payments/application.c'],
+  env: {'APPLICATION': meson.current_source_dir() / 'many_accounts.c'},
+  command: [build_kernel, '@OUTPUT@', libsodium_directory])
 test('sequencer_saved_state', find_program('saved_state.py'),
   args: ['--build', meson.project_build_root(), '--slow', sequencer_slow],
   depends: [dsn_sequencer, dsn_rollup, dsn_node, dsn_tool, cluster_submit, kernel_table], suite: ['cluster', 'plain'], timeout: 600)
