@@ -40,25 +40,20 @@ static void checksum(uint8_t ret[CHECK_BYTES], const uint8_t *data, size_t len)
     memcpy(ret, twice, CHECK_BYTES);
 }
 
-/* Divides the big-endian number by 58 in place and returns the rest. */
-static unsigned divide(uint8_t *number, size_t len)
+/* Four digits at a time: 256 times this still fits into 32 bits. */
+#define DIVISOR (58u * 58u * 58u * 58u)
+
+/* Divides the big-endian number in place and returns the rest. */
+static uint32_t divide(uint8_t *number, size_t len)
 {
-    unsigned rest = 0;
+    uint32_t rest = 0;
 
     for (size_t i = 0; i < len; i++) {
-        unsigned value = rest * 256 + number[i];
-        number[i] = (uint8_t)(value / 58);
-        rest = value % 58;
+        const uint32_t value = rest * 256 + number[i];
+        number[i] = (uint8_t)(value / DIVISOR);
+        rest = value % DIVISOR;
     }
     return rest;
-}
-
-static bool is_zero(const uint8_t *number, size_t len)
-{
-    for (size_t i = 0; i < len; i++) {
-        if (number[i] != 0) return false;
-    }
-    return true;
 }
 
 void base58_encode(char ret[BASE58_TEXT_MAX], enum base58_kind kind, const uint8_t *payload)
@@ -74,9 +69,15 @@ void base58_encode(char ret[BASE58_TEXT_MAX], enum base58_kind kind, const uint8
     memcpy(number + is->prefix_len, payload, is->payload_len);
     checksum(number + len, number, len);
     len += CHECK_BYTES;
-    while (!is_zero(number, len)) {
-        CHECK(count < sizeof digits - 1);
-        digits[count++] = alphabet[divide(number, len)];
+    for (size_t first = 0; first < len;) {
+        uint32_t rest = divide(number + first, len - first);
+
+        while (first < len && number[first] == 0)
+            first++;
+        for (int i = 0; i < 4 && (first < len || rest > 0); i++, rest /= 58) {
+            CHECK(count < sizeof digits - 1);
+            digits[count++] = alphabet[rest % 58];
+        }
     }
     for (size_t i = 0; i < count; i++) {
         ret[i] = digits[count - 1 - i];

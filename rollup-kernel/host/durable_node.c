@@ -86,11 +86,15 @@ struct node *node_own(struct node **slot)
     return node;
 }
 
+/* Most names differ in their first bytes, and those take less time to compare than a call of memcmp. */
 static int name_compare(const struct name *name, struct bytes step)
 {
-    size_t len = name->len < step.len ? name->len : step.len;
-    int order = memcmp(name->text, step.data, len);
+    const size_t len = name->len < step.len ? name->len : step.len;
+    const size_t head = len < 8 ? len : 8;
 
+    for (size_t i = 0; i < head; i++)
+        if (name->text[i] != step.data[i]) return name->text[i] - step.data[i];
+    const int order = len > head ? memcmp(name->text + head, step.data + head, len - head) : 0;
     if (order != 0) return order;
     return name->len < step.len ? -1 : name->len > step.len;
 }

@@ -125,8 +125,10 @@ void records_answer_query(uint64_t index, uint8_t *memory)
 
     storage_copy("/state", "/stage");
     records_apply(&item, (struct records_place){.preblock = index});
-    timers_save();
-    journal_save(); /* a sequencer tries a sender's next call on this state */
+    if (item.mode == RUNTIME_DRY_RUN) { /* a sequencer tries a sender's next call on this state */
+        timers_save();
+        journal_save();
+    }
     path_set(&state, "/state");
     storage_move("/stage", &state);
 }
