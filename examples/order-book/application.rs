@@ -14,6 +14,9 @@
 //! An order trades with the best prices first, and at one price with the oldest order first. The waiting order sets the price.
 //! What is left then waits in the book, with its funds locked, until it is filled, is cancelled or expires.
 //! An order that would need more than 16 trades makes those, and its rest is dropped.
+//!
+//! At most 10,000 orders wait, which bounds the work of their timers. Each also locks 0.1 tez, so filling the book takes 1,000 tez.
+//! An order that would have to wait in a full book fails.
 use dsn::outcome::{emit, fail, require};
 use dsn::timer::{self, Timer};
 use dsn::token::Token;
@@ -22,6 +25,8 @@ use dsn::{state, Context};
 
 const DECIMALS: u32 = 6;
 const TRADES_MAX: usize = 16; // of one call, which bounds its work
+const ORDERS_MAX: u64 = 10_000;
+const ORDER_BOND: u64 = 100_000;
 const SECONDS_MAX: u64 = 30 * 24 * 3600;
 const WITHDRAWAL_FEE: u64 = 100_000; // nobody gets it, so nobody can fill the outbox for free
 
@@ -121,7 +126,9 @@ impl Order {
     }
 
     fn open(mut self, expiry: u64) {
+        require(ORDERS.count() < ORDERS_MAX, "the book is full");
         debit(self.owner, self.locked());
+        debit(self.owner, Funds::Tez(ORDER_BOND));
         self.timer = timer::set(expiry, &self.id.to_be_bytes());
         ORDERS.put(&self.id, &self);
         BOOK.put(&self.place(), &());
@@ -130,6 +137,7 @@ impl Order {
 
     fn close(self, event: &str) {
         credit(self.owner, self.locked());
+        credit(self.owner, Funds::Tez(ORDER_BOND));
         timer::cancel(self.timer);
         ORDERS.delete(&self.id);
         BOOK.delete(&self.place());

@@ -77,6 +77,19 @@ fn a_call_has_a_limited_number_of_trades() {
     assert_eq!((gold_of(1), ORDERS.count()), (116, 1));
 }
 
+#[test]
+fn a_full_book_still_trades_and_cancels() {
+    begin();
+    assert!(test::deposit(&test::address(0).0, ORDERS_MAX * 2 * ORDER_BOND));
+    let buy = format!("buy 1 of {GOLD} at 0.001 tez for 60 s");
+    assert!((0..ORDERS_MAX).all(|_| test::wallet_call(0, &buy)));
+    assert!(!test::wallet_call(1, &buy));
+    assert_eq!(test::reason(), "the book is full");
+    assert!(test::wallet_call(1, &format!("sell 1 of {GOLD} at 0.001 tez for 60 s")));
+    assert!(test::wallet_call(0, "cancel 2"));
+    assert!(test::wallet_call(1, &buy));
+}
+
 /// Each deposited unit is in a balance or an order, was withdrawn, or was paid as a fee.
 fn check_funds(fees: u64) {
     let users = || (0..USERS).map(test::address);
@@ -85,7 +98,7 @@ fn check_funds(fees: u64) {
     let free: u64 = TEZ.iter().map(|(_, balance)| balance.free).sum();
     let locked: u64 = orders().filter(|order| order.is_buy).map(|order| order.left as u64 * order.price).sum();
     let withdrawn: u64 = users().map(|user| test::withdrawn(&user.0)).sum();
-    assert_eq!(free + locked + withdrawn + fees, u64::from(USERS) * START_MUTEZ);
+    assert_eq!(free + locked + ORDERS.count() * ORDER_BOND + withdrawn + fees, u64::from(USERS) * START_MUTEZ);
 
     for token in [GOLD, SILVER].map(token) {
         let free: u128 = TOKENS.iter().filter(|(holding, _)| holding.token == token).map(|(_, amount)| amount).sum();
