@@ -14,6 +14,7 @@ foreach folder : ['clients/grpc', 'common/format', 'consensus', 'consensus/compa
     'tests/system/mutations', 'clients', 'common/tables']
   install_data('..' / folder / 'README.md', install_dir: get_option('datadir') / 'doc/dsn' / folder)
 endforeach
+install_data('../rollup-kernel/application/MIGRATION.md', install_dir: get_option('datadir') / 'doc/dsn/rollup-kernel/application')
 install_data('../observer/screenshot.png', install_dir: get_option('datadir') / 'doc/dsn/observer')
 install_data(proto_files, install_dir: get_option('datadir') / 'doc/dsn/proto')
 install_data('../docker/grpc-proxy.cfg', install_dir: get_option('datadir') / 'dsn')

@@ -109,13 +109,13 @@ if [ -z "$kernel_file$wrapper" ]; then
     done
 fi
 [ -z "$application" ] || rm -f "$kept"/runtime_*.o # STEP_LIMIT may have changed
-for name in ${application:+calls entry fault fees heap journal records report runtime sandbox spent timers}; do
+for name in ${application:+calls entry fault fees heap journal layout migration records report runtime sandbox spent timers}; do
     compile "$kernel/runtime/$name.c" "runtime_$name.o" $warnings "$@"
 done
 if [ -n "$application" ]; then
     compile common/tables/page.c common_page.o $warnings -O2 "$@" # every lookup scans hundreds of entries
     for name in common/tables/reader common/tables/schema $kernel/apps/tables $kernel/tables/ids $kernel/tables/moved \
-        $kernel/tables/requests $kernel/tables/tables $kernel/tables/tree; do
+        $kernel/tables/bulk $kernel/tables/requests $kernel/tables/tables $kernel/tables/tree; do
         compile "$name.c" "$(echo "$name" | tr / _).o" $warnings "$@"
     done
 fi

@@ -6,6 +6,7 @@
 #include "cli/ask.h"
 #include "cli/connect.h"
 #include "cli/kernel/kernel_pages.h"
+#include "cli/kernel/migration_status.h"
 #include "cli/output.h"
 #include "common/tezos/tezos.h"
 #include "rollup-kernel/host/host.h"
@@ -98,6 +99,18 @@ static void show_if_running(const struct announced_source *source, const struct 
     json_decref(json);
 }
 
+static void show_migration(const struct announced_source *source)
+{
+    const struct server node = node_of(source);
+    char block[ROLLUP_HASH_BYTES];
+    struct migration_status migration;
+    struct error_line unused;
+
+    if (source->prefix[0] == '\0' && migration_status_block(block, &node, &unused) == OK &&
+        migration_status_read(&migration, &node, block, &unused) == OK && migration.line[0] != '\0')
+        printf("%s\n", migration.line);
+}
+
 static enum status read_kernel(const struct announced_source *source,
                                const struct rollup_values *values,
                                const char *output,
@@ -164,6 +177,7 @@ enum status announced_show(struct digest *ret_root,
     if (status != OK) return status;
     const struct announcement announced = values.upgrade;
     *ret_root = announced.root;
+    show_migration(source);
     printf("announcement %" PRIu64 "\n", announced.number);
     if (digest_is_zero(&announced.root))
         return error_line_set(error, ERR_MISSING, "no kernel is announced%s",

@@ -5,6 +5,7 @@
  *   outcome.h  what a kernel tells a sequencer about each transaction
  *   receiver.h who can receive a transfer                         keccak.h  Ethereum's hash
  *   text.h     numbers and times as text                          timers.h  wake-ups, and the earliest timer
+ *   layout.h   the version of the state's layout, and the progress of a migration
  *   token.h    FA2 tokens, tickets, their amounts, and withdrawals
  *
  * Freestanding, like common/format. */
@@ -15,6 +16,7 @@
 #include "common/wallet/base58.h"
 #include "common/wallet/call.h"
 #include "common/wallet/keccak.h"
+#include "common/wallet/layout.h"
 #include "common/wallet/outcome.h"
 #include "common/wallet/receiver.h"
 #include "common/wallet/text.h"

@@ -23,7 +23,7 @@
  *                   INT_MIN / -1 stops every node of the rollup: divide unsigned numbers
  *
  * calls.h adds wallet calls, failures with a reason, and events. tokens.h adds FA2 tokens and tickets, tables.h ordered
- * tables, and timers.h timers. */
+ * tables, timers.h timers, and migration.h the conversion of the state at an upgrade. */
 #ifndef ROLLUP_KERNEL_APPLICATION_APPLICATION_H
 #define ROLLUP_KERNEL_APPLICATION_APPLICATION_H
 
@@ -43,6 +43,7 @@ struct application_context {
 struct dsn_call;
 struct dsn_deposit;
 struct dsn_fees;
+struct dsn_migration;
 struct dsn_surcharges;
 struct dsn_table;
 struct dsn_timer;
@@ -94,6 +95,10 @@ struct application {
 
     /* A time has come for which the application has set a timer (timers.h). */
     void (*timer)(const struct dsn_timer *timer, const struct application_context *context);
+
+    /* The version of the state's layout: 0, 1, 2 and so on. After an upgrade, `migrate` converts an older one (migration.h). */
+    uint32_t layout;
+    bool (*migrate)(struct dsn_migration *migration);
 };
 
 /* The one that a kernel is built for (application.mk). */

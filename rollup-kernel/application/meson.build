@@ -1,5 +1,5 @@
 # What applications are written against; ../kernel is below it, or is built for one: application.mk.
-application_headers = files('application.h', 'calls.h', 'tables.h', 'timers.h', 'tokens.h')
+application_headers = files('application.h', 'calls.h', 'migration.h', 'tables.h', 'timers.h', 'tokens.h')
 
 sdk_directory = 'lib/dsn/sdk'
 
@@ -7,7 +7,7 @@ sdk_directory = 'lib/dsn/sdk'
 runtime_native_sources = files('../kernel/runtime/calls.c', '../kernel/runtime/entry.c', '../kernel/runtime/fees.c',
   '../kernel/runtime/journal.c', '../kernel/runtime/report.c', '../kernel/runtime/runtime.c', '../kernel/runtime/spent.c',
   '../../tests/application/sandbox.c', '../../tests/application/wallets.c', '../kernel/runtime/fault.c',
-  '../kernel/runtime/timers.c')
+  '../kernel/runtime/layout.c', '../kernel/runtime/migration.c', '../kernel/runtime/timers.c', '../kernel/tables/bulk.c')
 runtime_native_sources += common_tables_sources + files('../kernel/apps/tables.c', '../kernel/tables/cache.c',
   '../kernel/tables/ids.c', '../kernel/tables/moved.c', '../kernel/tables/requests.c', '../kernel/tables/tables.c',
   '../kernel/tables/tree.c')

@@ -35,7 +35,7 @@
  *
  * A wrong declaration, a table that is not in `application.tables`, and a variable of the wrong size fail the callback with a reason.
  * Tables and the names of state_put are separate. The steps of each function are fixed (docs/build/kernel.md#work-limits), and no
- * choice of keys makes it slow. A later kernel may rename fields, but must keep the sizes of a stored table's key and value. */
+ * choice of keys makes it slow. A later kernel may rename fields. To change their sizes, it needs migration.h. */
 #ifndef ROLLUP_KERNEL_APPLICATION_TABLES_H
 #define ROLLUP_KERNEL_APPLICATION_TABLES_H
 

@@ -22,6 +22,9 @@
 
 #define DSN_TIMER_BYTES_MAX 64u
 
+/* That may be pending at once. With the next limit, it bounds how long due timers can delay a forced item. */
+#define DSN_TIMERS_MAX 100000u
+
 /* In one pre-block: see dsn_timer_set. */
 #define DSN_TIMER_CATCH_UP_MAX 1000u
 
@@ -32,7 +35,8 @@ struct dsn_timer {
 };
 
 /* Returns the timer's id, which is never 0 and never used again. Like any write, it is undone if the callback fails. It fails the
- * callback if the application has no `timer`, or for more than DSN_TIMER_BYTES_MAX bytes. `init` must not call it.
+ * callback if the application has no `timer`, for more than DSN_TIMER_BYTES_MAX bytes, and if DSN_TIMERS_MAX are pending, so let
+ * no user set that many. A running timer does not count, so it can set itself again. `init` must not call it.
  * It takes about 250,000 steps, as does a cancellation.
  *
  * A time that is not after the pre-block's timestamp becomes that timestamp + 1, which means the next pre-block. There is one

@@ -127,6 +127,11 @@ void bridge_set_header(const struct preblock *preblock)
     done.header = *preblock;
 }
 
+const struct preblock *bridge_header(void)
+{
+    return &done.header;
+}
+
 void dsn_allow_tokens(void)
 {
     allows_tokens = true;

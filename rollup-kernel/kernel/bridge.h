@@ -68,6 +68,7 @@ bool bridge_is_forced(uint64_t index, uint32_t batch, uint32_t transaction);
 /* The header that items are applied under: the last one that the application saw, all zero before the first. Time never goes
  * back that way, and does not depend on which headers happen to be accepted. */
 void bridge_set_header(const struct preblock *preblock);
+const struct preblock *bridge_header(void); /* all zero without a bridge */
 
 /* In a step: the next item, read into `memory` of an inbox message's size. DSN_DEPOSIT or DSN_FORCED.
  * DSN_AGAIN for a token that is refunded because the kernel allows none, and DSN_IDLE for anything else. */

@@ -9,6 +9,7 @@
 #include "rollup-kernel/kernel/inbox.h"
 #include "rollup-kernel/kernel/results.h"
 #include "rollup-kernel/kernel/runtime/fault.h"
+#include "rollup-kernel/kernel/runtime/layout.h"
 #include "rollup-kernel/kernel/storage.h"
 #include "rollup-kernel/kernel/upgrade.h"
 #include "rollup-kernel/kernel/work.h"
@@ -82,6 +83,9 @@ static bool install(uint32_t len)
         memcpy(&accepted.digest, config.namespace.data, sizeof accepted.digest);
     }
     apply_install(&accepted.digest);
+#ifdef APPLICATION_SANDBOX
+    layout_install();
+#endif
     accepted_write(&accepted); /* last: this says that all is there */
     return true;
 }

@@ -23,11 +23,16 @@ void dsn_keep_results(void)
     is_kept = true;
 }
 
-void results_open(void)
+void results_open_at(const char *path)
 {
     is_open = is_kept;
     results = (struct results){0};
-    if (is_open) storage_read(RESULTS_PATH, &results, sizeof results);
+    if (is_open) storage_read(path, &results, sizeof results);
+}
+
+void results_open(void)
+{
+    results_open_at(RESULTS_PATH);
 }
 
 void results_add(const struct digest *running, const void *data, uint32_t len)

@@ -37,6 +37,7 @@ struct results {
 /* First in each run; and first in a run that applies. Without dsn_keep_results between them, the rest does nothing. */
 void results_reset(void);
 void results_open(void);
+void results_open_at(const char *path); /* for a copy of the state */
 
 void results_end_item(void);
 

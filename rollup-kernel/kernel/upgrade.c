@@ -6,6 +6,7 @@
 #include "rollup-kernel/kernel/inbox.h"
 #include "rollup-kernel/kernel/module.h"
 #include "rollup-kernel/kernel/pages.h"
+#include "rollup-kernel/kernel/runtime/layout.h"
 #include "rollup-kernel/kernel/settings.h"
 #include "rollup-kernel/kernel/storage.h"
 #include "rollup-kernel/kernel/verify.h"
@@ -123,6 +124,9 @@ void upgrade_activate(uint64_t applied)
     struct path path;
 
     path_set_item(&path, "/boot", applied);
+#ifdef APPLICATION_SANDBOX
+    layout_forget_failure();
+#endif
     storage_delete_at("/format"); /* the next kernel states its own */
     store_move(path.text, path.len, HOST_KERNEL_PATH, sizeof HOST_KERNEL_PATH - 1);
 }

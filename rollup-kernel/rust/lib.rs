@@ -14,7 +14,8 @@
 //!
 //! An application for wallets has the trait of [`wallet`] instead. A kernel of your own gets certified transactions from `network`.
 //!
-//! [`table`] and [`state`] keep data, [`timer`] wakes the application, [`outcome`] tells users what happened, [`token`] handles FA2 tokens and tickets, and [`test`](mod@test) runs an
+//! [`table`] and [`state`] keep data, [`migration`] converts it at an upgrade, [`timer`] wakes the application,
+//! [`outcome`] tells users what happened, [`token`] handles FA2 tokens and tickets, and [`test`](mod@test) runs an
 //! application natively. A search for the name of a C function finds its counterpart. The crate's README explains the heap and panics.
 #![no_std]
 
@@ -23,6 +24,7 @@ extern crate std;
 
 #[cfg(target_arch = "wasm32")]
 pub mod network;
+pub mod migration;
 pub mod outcome;
 mod panic;
 mod record;
@@ -71,6 +73,12 @@ pub struct Context<'a> {
 pub trait Application {
     /// Gets each [timer] whose time has come. None: the application can set no timers.
     const TIMER: Option<fn(&timer::Timer, &Context)> = None;
+
+    /// The version of the state's layout: 0, 1, 2 and so on.
+    const LAYOUT: u32 = 0;
+
+    /// After an upgrade, converts a state whose layout is older. See [`migration`].
+    const MIGRATE: Option<fn(&mut migration::Migration) -> bool> = None;
 
     /// At the beginning of a run, without the state: the bytes that the kernel was packed with.
     fn init(_parameters: &[u8]) {}
@@ -249,6 +257,15 @@ pub struct Functions {
     tables: Option<&'static Option<&'static table::Declaration>>,
     accounts: Option<&'static table::Declaration>,
     timer: Option<unsafe extern "C" fn(&timer::RawTimer, &Context)>,
+    layout: u32,
+    migrate: Option<unsafe extern "C" fn(*mut migration::Migration) -> bool>,
+}
+
+/// In Rust 1.63, a `const fn` cannot mention a type with `&mut`.
+struct Migrates<T>(core::marker::PhantomData<T>);
+
+impl<T: Application> Migrates<T> {
+    const YES: bool = T::MIGRATE.is_some();
 }
 
 impl Functions {
@@ -268,6 +285,8 @@ impl Functions {
             tables: None,
             accounts: None,
             timer: if T::TIMER.is_some() { Some(wake::<T>) } else { None },
+            layout: T::LAYOUT,
+            migrate: if Migrates::<T>::YES { Some(migrate::<T>) } else { None },
         }
     }
 
@@ -316,6 +335,14 @@ unsafe extern "C" fn wake<T: Application>(timer: &timer::RawTimer, context: &Con
     if let Some(callback) = T::TIMER {
         saving(T::save, || callback(&timer.view(), context))
     }
+}
+
+unsafe extern "C" fn migrate<T: Application>(migration: *mut migration::Migration) -> bool {
+    let mut is_done = false;
+    if let Some(callback) = T::MIGRATE {
+        saving(T::save, || is_done = callback(&mut *migration))
+    }
+    is_done
 }
 
 unsafe extern "C" fn end_block<T: Application>(preblock: &Preblock) {

@@ -24,6 +24,7 @@ extern "C" {
     fn test_apply(transaction: *const u8, len: usize) -> bool;
     fn test_end_block() -> bool;
     fn test_pass_time(ms: u64) -> u32;
+    fn test_migrate(from: u32) -> u32;
     fn test_deposit(receiver: Passed, mutez: u64) -> bool;
     fn test_withdrawn(address: *const u8) -> u64;
     fn test_deposit_token(deposit: &RawDeposit) -> bool;
@@ -77,6 +78,16 @@ pub fn set_time(ms: u64) {
 #[doc(alias = "test_pass_time")]
 pub fn pass_time(ms: u64) -> u32 {
     unsafe { test_pass_time(ms) }
+}
+
+/// Takes the state for one of the layout `from`, and [migrates](crate::migration) it as an upgrade would. Returns how many calls
+/// that took, or why it failed. Before it, write the old state with the functions for states and tables.
+#[doc(alias = "test_migrate")]
+pub fn migrate(from: u32) -> Result<u32, String> {
+    match unsafe { test_migrate(from) } {
+        0 => Err(reason()),
+        calls => Ok(calls),
+    }
 }
 
 /// Message `number` to L1, from 1 on, of the pre-blocks that have ended.

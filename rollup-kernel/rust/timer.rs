@@ -18,6 +18,8 @@ pub struct Timer<'a> {
 }
 
 /// Sets a timer for `time`, in ms since 1970, with up to 64 bytes of data. Returns its id, which is never 0 and never used again.
+///
+/// It fails the callback if 100,000 timers are pending.
 #[doc(alias = "dsn_timer_set")]
 pub fn set(time: u64, data: &[u8]) -> u64 {
     unsafe { dsn_timer_set(time, data.as_ptr(), data.len() as u32) }

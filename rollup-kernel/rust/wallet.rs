@@ -9,6 +9,7 @@
 //! }
 //! dsn::wallet_application!(Payments);
 //! ```
+use crate::migration::Migration;
 use crate::outcome::{c_text, fail, fail_if_problem, fail_with};
 use crate::timer::Timer;
 use crate::token::Token;
@@ -153,6 +154,12 @@ pub trait Application {
     /// Gets each [timer](crate::timer) whose time has come. None: the application can set no timers.
     const TIMER: Option<fn(&Timer, &Context)> = None;
 
+    /// The version of the state's layout: 0, 1, 2 and so on.
+    const LAYOUT: u32 = 0;
+
+    /// After an upgrade, converts a state whose layout is older. See [`migration`](crate::migration).
+    const MIGRATE: Option<fn(&mut Migration) -> bool> = None;
+
     /// Without the state: the bytes that the kernel was packed with.
     fn init(_parameters: &[u8]) {}
 
@@ -215,6 +222,8 @@ struct Shared<T>(PhantomData<T>);
 
 impl<T: Application> crate::Application for Shared<T> {
     const TIMER: Option<fn(&Timer, &Context)> = T::TIMER;
+    const LAYOUT: u32 = T::LAYOUT;
+    const MIGRATE: Option<fn(&mut Migration) -> bool> = T::MIGRATE;
 
     fn init(parameters: &[u8]) {
         T::init(parameters)

@@ -76,6 +76,8 @@ static void on_view(void *context)
 {
     struct ahead *ahead = context;
 
+    if (ahead->recording.is_reported)
+        migration_log_note(&ahead->migration, optimistic_view(ahead->optimistic));
     if (ahead->finality.block != NULL) event_active(ahead->finality.step, 0, 0);
     ahead_announce(ahead);
 }

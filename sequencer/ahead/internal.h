@@ -7,6 +7,7 @@
 
 #include "common/log.h"
 #include "sequencer/ahead/ahead.h"
+#include "sequencer/ahead/migration.h"
 #include "sequencer/ahead/reports.h"
 #include "sequencer/ahead/resume.h"
 #include "sequencer/ahead/state_saver.h"
@@ -106,6 +107,7 @@ struct ahead {
     struct ahead_recording recording;
     struct ahead_finality finality;
     struct ahead_replay replay;
+    struct migration_log migration;
     void (*on_progress)(void *context);
     void *progress_context;
     bool log_is_stale; /* it is being read for a machine that has stopped */

@@ -5,6 +5,7 @@ sequencer_ahead_sources = files(
   'finality.c',
   'guest.c',
   'marks.c',
+  'migration.c',
   'optimistic.c',
   'query.c',
   'recording.c',

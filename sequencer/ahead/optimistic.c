@@ -6,6 +6,7 @@
 
 #include "common/format/format.h"
 #include "common/wallet/wallet.h"
+#include "sequencer/ahead/migration.h"
 #include "sequencer/ahead/stepper.h"
 
 /* Messages of one local level: fewer bytes than L1 takes, so that the kernel reads a level in one piece. */
@@ -126,16 +127,17 @@ static uint64_t machine_index(const struct optimistic *optimistic)
 static struct digest machine_place(const struct optimistic *optimistic)
 {
     const uint64_t steps = is_wrapped(optimistic) ? guest_steps(machine_state(optimistic)) : 0;
-    struct bytes parts[4];
+    const char *const names[] = {"/state/cursor", "/state/bridge",         TIMERS_PATH,
+                                 LAYOUT_PATH,     MIGRATION_PROGRESS_PATH, MIGRATION_FAULT_PATH};
+    const size_t count = sizeof names / sizeof names[0];
+    struct bytes parts[1 + sizeof names / sizeof names[0]] = {
+        {(const uint8_t *)&steps, sizeof steps}};
     struct digest place;
 
-    (void)read_value(&parts[0], machine_state(optimistic), optimistic->options.prefix,
-                     "/state/cursor");
-    (void)read_value(&parts[1], machine_state(optimistic), optimistic->options.prefix,
-                     "/state/bridge");
-    parts[2] = (struct bytes){(const uint8_t *)&steps, sizeof steps};
-    (void)read_value(&parts[3], machine_state(optimistic), optimistic->options.prefix, TIMERS_PATH);
-    crypto_hash(&place, parts, 4);
+    for (size_t i = 0; i < count; i++)
+        (void)read_value(&parts[1 + i], machine_state(optimistic), optimistic->options.prefix,
+                         names[i]);
+    crypto_hash(&place, parts, 1 + count);
     return place;
 }
 
@@ -283,7 +285,8 @@ static void end_level(struct optimistic *optimistic)
     marks_take(optimistic->marks, machine_state(optimistic));
     if (optimistic_log_done(optimistic).forcings < optimistic_log(optimistic).forcings)
         optimistic->has_news |= moved;
-    if (is_wrapped(optimistic) && guest_has_work(machine_state(optimistic)))
+    if (is_wrapped(optimistic) ? guest_has_work(machine_state(optimistic))
+                               : migration_is_running(machine_state(optimistic)))
         optimistic->has_news |= moved;
     if (!optimistic->begun) show_view(optimistic);
     if (!optimistic->begun || optimistic->page < preblock->pages_count) return;
@@ -421,7 +424,8 @@ static void start_machine(struct optimistic *optimistic, struct durable *durable
     marks_start(optimistic->marks, durable);
     stepper_replace(&optimistic->stepper, pvm_new(&machine, optimistic->options.engine, durable));
     optimistic->given = machine_index(optimistic);
-    optimistic->has_news = optimistic->base != NULL;
+    optimistic->has_news =
+        optimistic->base != NULL || migration_is_possible(machine_state(optimistic));
     wake(optimistic);
 }
 
@@ -671,7 +675,8 @@ uint64_t optimistic_progress(const struct optimistic *optimistic)
     struct reader place = reader_make(forcing.data, forcing.len);
     return forcing.len > 0 && machine_index(optimistic) > reader_u64(&place)
                ? 0
-               : machine_index(optimistic) + done.items;
+               : machine_index(optimistic) + done.items +
+                     migration_calls(machine_state(optimistic));
 }
 
 /* A copy has begun no pre-block above its /accepted. Between two runs it is as good as between two levels. */

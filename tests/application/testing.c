@@ -8,9 +8,13 @@
 #include "rollup-kernel/kernel/host.h"
 #include "rollup-kernel/kernel/runtime/fault.h"
 #include "rollup-kernel/kernel/runtime/journal.h"
+#include "rollup-kernel/kernel/runtime/layout.h"
+#include "rollup-kernel/kernel/runtime/migration.h"
+#include "rollup-kernel/kernel/runtime/report.h"
 #include "rollup-kernel/kernel/runtime/runtime.h"
 #include "rollup-kernel/kernel/runtime/timers.h"
 #include "rollup-kernel/kernel/storage.h"
+#include "rollup-kernel/kernel/tables/bulk.h"
 #include "rollup-kernel/kernel/tables/tables.h"
 #include "rollup-kernel/kernel/withdrawals.h"
 #include "tests/application/calls.h"
@@ -166,6 +170,7 @@ static bool run_item(struct runtime_item item)
     runtime_save();
     runtime_close();
     storage_copy("/stage", "/state");
+    bulk_allow(true);
     return done;
 }
 
@@ -183,6 +188,15 @@ static bool step(struct runtime_item item)
     return run_item(item);
 }
 
+/* Lets the test read and change what is under /state. */
+static void resume(void)
+{
+    storage_copy("/state", "/stage");
+    layout_open();
+    journal_open();
+    bulk_allow(true);
+}
+
 void test_begin(struct bytes given)
 {
     static uint8_t kept[PARAMETERS_MAX];
@@ -197,7 +211,8 @@ void test_begin(struct bytes given)
     storage = durable_new();
     storage_write("/stage/cursor", NULL, 0);
     storage_copy("/stage", "/state");
-    journal_open();
+    layout_install();
+    resume();
     tables_publish();
 }
 
@@ -221,6 +236,31 @@ void test_put_earlier(const char *name,
     journal_open();
 }
 
+uint32_t test_migrate(uint32_t from)
+{
+    struct layout_summary summary = {.layout = from};
+
+    CHECK(application.layout != 0 && from != application.layout);
+    journal_save();
+    storage_copy("/stage", "/state");
+    storage_write(LAYOUT_PATH, &summary, sizeof summary);
+    layout_forget_failure();
+    layout_open();
+    migration_open();
+    runtime_open(parameters);
+    while (migration_advance(test_preblock.index, &test_preblock))
+        continue;
+    runtime_close();
+    resume();
+    if (layout_status() == LAYOUT_FAILED) {
+        report_begin(OUTCOME_END_BLOCK);
+        report_end(OUTCOME_FAILED, OUTCOME_CAUSE_APPLICATION, layout_obstacle());
+        return 0;
+    }
+    storage_read(LAYOUT_PATH, &summary, sizeof summary);
+    return summary.calls;
+}
+
 bool test_apply(const void *transaction, size_t len)
 {
     uint8_t *copy = malloc(len); /* of its own, so that reading behind it is seen */
@@ -238,7 +278,7 @@ bool test_apply(const void *transaction, size_t len)
 static bool deposit_funds(struct bytes receiver, struct funds funds)
 {
     static const uint8_t source[L1_ACCOUNT_BYTES];
-    struct runtime_item item = {OUTCOME_DEPOSIT, RUNTIME_APPLY, receiver, &funds, context};
+    struct runtime_item item = {OUTCOME_DEPOSIT, RUNTIME_APPLY, receiver, &funds, context, NULL};
 
     item.context.source = source;
     run_due_timers(); /* which must not find these funds */

@@ -40,7 +40,11 @@ bool test_end_block(void);
  * run before each transaction, deposit and end of a pre-block. */
 uint32_t test_pass_time(uint64_t ms);
 
-/* The same for a deposit, of the account whose bytes are all 0, which gets the refund; and what was withdrawn to an address so far, in mutez. */
+/* Takes the state for one of the layout `from`, and migrates it as an upgrade would (migration.h). Returns how many calls of `migrate`
+ * that took, or 0 if it failed; test_reason then says why. Before it, write the old state with the functions for states and tables. */
+uint32_t test_migrate(uint32_t from);
+
+/* test_apply for a deposit, of the account whose bytes are all 0, which gets the refund; and what was withdrawn to an address so far, in mutez. */
 bool test_deposit(struct bytes receiver, uint64_t mutez);
 uint64_t test_withdrawn(const uint8_t address[L1_ADDRESS_BYTES]);
 

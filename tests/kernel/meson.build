@@ -214,6 +214,27 @@ test_exits = executable('test_kernel_exits', 'test_exits.c', link_whole: border,
   c_args: kernel_bank_args)
 test('kernel_exits', test_exits, depends: kernel_bank_library, suite: 'kernel', timeout: 300)
 
+# An upgrade that changes the layout of the state.
+kernel_migration = custom_target('kernel_migration.wasm',
+  output: 'kernel_migration.wasm',
+  depends: libsodium_source,
+  depend_files: [kernel_sources, kernel_headers, common_format_sources,
+    files('migration_application.c', 'migration_application.h', 'budget.h')],
+  env: {'APPLICATION': meson.current_source_dir() / 'migration_application.c', 'STEP_LIMIT': '20000000'},
+  command: [build_kernel, '@OUTPUT@', libsodium_directory, '-include', 'tests/kernel/budget.h'])
+kernel_migration_library = custom_target('kernel_migration.so', output: 'kernel_migration.so', input: kernel_migration,
+  command: [dsn_tool, 'kernel-compile', '--output', '@OUTPUT@', '@INPUT@'])
+test('kernel_migration',
+  executable('test_kernel_migration', 'test_migration.c', link_whole: border, dependencies: [kernel_rig_dep, sequencer_dep],
+    c_args: ['-DKERNEL_MIGRATION="' + kernel_migration.full_path() + '"',
+      '-DKERNEL_MIGRATION_LIBRARY="' + kernel_migration_library.full_path() + '"',
+      '-DGOLDEN_LAYOUT="' + meson.project_source_root() / 'tests/golden/layout_v1.bin' + '"']),
+  depends: [kernel_bank_library, kernel_migration_library], suite: 'kernel', timeout: 300)
+test('kernel_migration_helpers',
+  executable('test_kernel_migration_helpers', 'test_migration_helpers.c', 'migration_application.c', include_directories: root,
+    link_with: application_testing, dependencies: [sodium, cmocka]),
+  suite: 'kernel')
+
 # FA2 tokens and tickets.
 kernel_token_library = custom_target('kernel_token_library.wasm',
   output: 'kernel_token_library.wasm',

@@ -5,6 +5,8 @@
 #include <stdio.h>
 
 #include "rollup-kernel/kernel/bridge.h"
+#include "rollup-kernel/kernel/runtime/timers.h"
+#include "rollup-kernel/kernel/storage.h"
 #include "tests/application/calls.h"
 #include "tests/kernel/bridge_model.h"
 #include "tests/kernel/rig.h"
@@ -567,6 +569,25 @@ static void the_test_helpers_follow_the_model(void **unused)
         blob_free(&scripts[i]);
 }
 
+/* The test sets most of them itself, which is as if the last item did. */
+static void pending_timers_have_a_limit(void **unused)
+{
+    (void)unused;
+    test_begin(NO_PARAMETERS);
+    assert_true(
+        test_apply((uint8_t[]){SCRIPT_SET, SCRIPT_NOW + 1, 2, SCRIPT_REPEAT, SCRIPT_NOW + 9}, 5));
+    for (uint32_t i = 2; i < DSN_TIMERS_MAX; i++)
+        (void)dsn_timer_set(UINT64_MAX, NULL, 0);
+    timers_save();
+    storage_copy("/stage", "/state");
+    assert_true(test_apply((uint8_t[]){SCRIPT_SET, 255, 0}, 3));
+    assert_false(test_apply((uint8_t[]){SCRIPT_SET, 255, 0}, 3));
+    assert_string_equal(test_reason(), "dsn_timer_set: 100,000 timers are pending");
+    assert_int_equal(test_pass_time(1), 1);
+    assert_int_equal(test_outcome()->status, OUTCOME_APPLIED); /* it has set itself again */
+    assert_true(test_apply((uint8_t[]){SCRIPT_CANCEL, 2, SCRIPT_SET, 255, 0}, 5));
+}
+
 /* The argument is the number of seeds. */
 int main(int argc, char **argv)
 {
@@ -580,6 +601,7 @@ int main(int argc, char **argv)
         cmocka_unit_test(damaged_timers_do_not_stop_the_rollup),
         cmocka_unit_test(the_summary_and_a_record_match_the_golden_file),
         cmocka_unit_test(the_test_helpers_follow_the_model),
+        cmocka_unit_test(pending_timers_have_a_limit),
     };
 
     CHECK(argc == 1 || text_read_decimal(&seeds, text_view(argv[1]), 0));

@@ -6,10 +6,15 @@
 #include "rollup-kernel/kernel/bridge.h"
 #include "rollup-kernel/kernel/dsn_kernel.h"
 #include "rollup-kernel/kernel/host.h"
+#include "rollup-kernel/kernel/inbox.h"
+#include "rollup-kernel/kernel/runtime/layout.h"
+#include "rollup-kernel/kernel/runtime/migration.h"
 #include "rollup-kernel/kernel/runtime/records.h"
 #include "rollup-kernel/kernel/storage.h"
 #include "rollup-kernel/kernel/tables/tables.h"
+#include "rollup-kernel/kernel/upgrade.h"
 #include "rollup-kernel/kernel/wallets/wallets.h"
+#include "rollup-kernel/kernel/work.h"
 
 #define REBOOT_PATH "/kernel/env/reboot"
 
@@ -61,12 +66,34 @@ static void apply(enum dsn_event event, const struct dsn_item *item)
     if (event == APPLY_TIMER ? !apply_timer_follows() : item->is_last) runtime_save();
 }
 
+/* A trap can come between layout_forget_failure and the activation. The migration is then still the next kernel's. */
+static bool must_migrate(void)
+{
+    return layout_status() == LAYOUT_MIGRATING && !upgrade_is_due(apply_index());
+}
+
+/* In place of a run that applies. The copy is made even if the level has no work left, because a sequencer looks for it. */
+static bool migrate(void)
+{
+    const uint64_t applied = apply_index();
+
+    migration_open();
+    if (work_begin()) {
+        runtime_open(read_parameters());
+        while (migration_advance(applied, bridge_header()) && !work_is_used_up())
+            continue;
+        runtime_close();
+    }
+    return work_end();
+}
+
 /* True when there is more to do in this level. */
 static bool run(void)
 {
     enum dsn_event event;
     struct dsn_item item;
 
+    layout_open();
     if (records_open()) {
         runtime_open(read_parameters());
         records_answer_query(apply_index() + 1, kernel_arena);
@@ -75,6 +102,7 @@ static bool run(void)
     dsn_allow_tokens();
     dsn_keep_results();
     const bool is_first = read_inbox();
+    if (!is_first && !inbox_has_deferred() && must_migrate()) return migrate();
     if (!is_first) runtime_open(read_parameters());
     while ((event = dsn_next(&item)) >= DSN_TRANSACTION)
         apply(event, &item);
@@ -85,7 +113,7 @@ static bool run(void)
     if (is_first) tables_publish();
     if (is_first && application.call != NULL)
         storage_write("/wallets", &(uint8_t){wallets_schemes()}, 1);
-    return event == DSN_AGAIN;
+    return event == DSN_AGAIN || must_migrate();
 }
 
 #else /* the plain kernel, which has no bridge */

@@ -10,9 +10,14 @@ void dsn_sandbox_entry(const struct callback *callback)
         application.init(callback->data);
         return;
     case CALLBACK_SPEND:
+    case CALLBACK_MIGRATE:
     case CALLBACK_TIMER: /* a branch of its own would add a step to every callback, and so change fees and digests */
         if (callback->timer != NULL) {
             application.timer(callback->timer, context);
+            break;
+        }
+        if (callback->migration != NULL) {
+            callback->migration->is_done = application.migrate(&callback->migration->request);
             break;
         }
         signed_call_spend();

@@ -3,6 +3,7 @@
 #include "rollup-kernel/kernel/chain.h"
 #include "rollup-kernel/kernel/runtime/calls.h"
 #include "rollup-kernel/kernel/runtime/journal.h"
+#include "rollup-kernel/kernel/runtime/layout.h"
 #include "rollup-kernel/kernel/runtime/report.h"
 #include "rollup-kernel/kernel/runtime/timers.h"
 #include "rollup-kernel/kernel/storage.h"
@@ -17,9 +18,10 @@ static uint64_t count;
 static void write_features(void)
 {
     const bool has_calls = application.call != NULL;
+    const bool has_timers = application.timer != NULL && layout_status() != LAYOUT_FAILED;
     const struct outcome_features features = {
         .flags = (uint8_t)((has_calls || application.admit != NULL ? OUTCOME_HAS_ADMISSION : 0) |
-                           (application.timer != NULL ? OUTCOME_HAS_TIMERS : 0) |
+                           (has_timers ? OUTCOME_HAS_TIMERS : 0) |
                            (has_calls ? OUTCOME_HAS_STANDARD_VERDICTS : 0)),
         .schemes = has_calls ? wallets_schemes() : 0,
         .fees = calls_fees(),

@@ -6,9 +6,11 @@
 #include "rollup-kernel/kernel/runtime/calls.h"
 #include "rollup-kernel/kernel/runtime/fault.h"
 #include "rollup-kernel/kernel/runtime/journal.h"
+#include "rollup-kernel/kernel/runtime/layout.h"
 #include "rollup-kernel/kernel/runtime/report.h"
 #include "rollup-kernel/kernel/runtime/spent.h"
 #include "rollup-kernel/kernel/runtime/timers.h"
+#include "rollup-kernel/kernel/tables/bulk.h"
 #include "rollup-kernel/kernel/withdrawals.h"
 
 /* If `init` fails, every callback traps with its text. The sandbox knows only that of a trap. */
@@ -54,6 +56,10 @@ static bool run(const struct runtime_item *item, struct callback callback)
 {
     callback.data = item->data;
     callback.context = &item->context;
+    if (layout_status() != LAYOUT_CURRENT && item->migration == NULL) {
+        report_end(OUTCOME_FAILED, OUTCOME_CAUSE_APPLICATION, layout_obstacle());
+        return false;
+    }
     if (item->mode == RUNTIME_TRAPPED) {
         report_end(OUTCOME_FAILED, OUTCOME_CAUSE_TRAP, NO_KEY);
         return false;
@@ -133,6 +139,8 @@ static void apply_transaction(const struct runtime_item *item)
     if (timers_is_wakeup(item->data))
         report_end(OUTCOME_REFUSED, OUTCOME_CAUSE_MALFORMED,
                    text_view("these bytes are a sequencer's wake-up for timers"));
+    else if (layout_status() != LAYOUT_CURRENT)
+        report_end(OUTCOME_REFUSED, OUTCOME_CAUSE_APPLICATION, layout_obstacle());
     else if (application.call != NULL && wallet_is_call(item->data))
         calls_apply(item);
     else if (application.apply == NULL)
@@ -161,13 +169,16 @@ struct outcome *runtime_apply(const struct runtime_item *item)
     timers_begin_item(item->context.preblock);
     if (item->kind != OUTCOME_DEPOSIT && item->kind != OUTCOME_FORCED)
         withdrawals_clear_refund_address();
-    if (item->kind == OUTCOME_DEPOSIT)
+    bulk_allow(item->migration != NULL);
+    if (item->migration != NULL)
+        run(item, (struct callback){.kind = CALLBACK_MIGRATE, .migration = item->migration});
+    else if (item->kind == OUTCOME_DEPOSIT)
         apply_deposit(item);
     else if (item->kind == OUTCOME_TIMER)
         apply_timer(item);
     else if (item->kind != OUTCOME_END_BLOCK)
         apply_transaction(item);
-    else if (application.end_block != NULL)
+    else if (application.end_block != NULL && layout_status() == LAYOUT_CURRENT)
         run(item, (struct callback){.kind = CALLBACK_END_BLOCK});
 
     /* A transaction that is not admitted is not ordered, so it is not spent either. */

@@ -4,11 +4,11 @@
  *   calls.h     checks and runs a wallet call                      journal.h  undoes the writes of a failed item
  *   spent.h     the ids of calls that ran, and the clock           report.h   collects the item's outcome
  *   fees.h      the price of a call                                records.h  gives outcomes to a sequencer
- *   timers.h    the application's timers */
+ *   timers.h    the application's timers                          layout.h, migration.h  convert an older state */
 #ifndef KERNEL_RUNTIME_RUNTIME_H
 #define KERNEL_RUNTIME_RUNTIME_H
 
-#include "rollup-kernel/application/calls.h"
+#include "rollup-kernel/kernel/runtime/sandbox.h"
 
 enum runtime_mode {
     RUNTIME_APPLY,
@@ -28,6 +28,8 @@ struct runtime_item {
         data; /* transaction or receiver; OUTCOME_TIMER runs the first timer, which is due */
     const struct funds *funds; /* of a deposit */
     struct application_context context;
+    struct runtime_migration
+        *migration; /* not NULL: the item is a call of `migrate`, whatever its kind */
 };
 
 /* First in each run that has items. The parameters must stay valid. */

@@ -12,6 +12,7 @@
 #ifndef KERNEL_RUNTIME_SANDBOX_H
 #define KERNEL_RUNTIME_SANDBOX_H
 
+#include "rollup-kernel/application/migration.h"
 #include "rollup-kernel/application/timers.h"
 #include "rollup-kernel/application/tokens.h"
 #include "rollup-kernel/kernel/runtime/boundary.h"
@@ -32,6 +33,13 @@ enum callback_kind {
     CALLBACK_CHARGE,
     CALLBACK_SPEND, /* signed_call_spend */
     CALLBACK_TIMER,
+    CALLBACK_MIGRATE,
+};
+
+/* The argument of `migrate`, and its result. */
+struct runtime_migration {
+    struct dsn_migration request;
+    bool is_done;
 };
 
 /* A callback with its arguments. */
@@ -43,6 +51,7 @@ struct callback {
     const struct application_context *context;
     const struct dsn_deposit *deposit; /* of a token */
     const struct dsn_timer *timer;
+    struct runtime_migration *migration;
 };
 
 struct sandbox_result {

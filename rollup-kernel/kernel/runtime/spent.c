@@ -1,6 +1,7 @@
 #include "rollup-kernel/kernel/runtime/spent.h"
 
 #include "rollup-kernel/kernel/host.h"
+#include "rollup-kernel/kernel/tables/bulk.h"
 #include "rollup-kernel/kernel/work.h"
 
 #define SPENT_ROOT "/stage/spent"
@@ -159,6 +160,7 @@ static void add_to_page(const char *table, const struct paged_id *id, uint32_t e
 
     ids_put(table, id, NO_KEY);
     if (expires <= paged->horizon) return;
+    if (paged->table[0] == BULK_IDS_TABLE[0]) storage_delete_at("/stage/tables/" BULK_IDS_TABLE);
     paged->version = CALLS_PAGED_VERSION;
     paged->horizon = expires;
     memcpy(paged->table, table, TABLE_NAME_BYTES_MAX);

@@ -1,6 +1,7 @@
 #include "rollup-kernel/kernel/runtime/timers.h"
 
 #include "rollup-kernel/kernel/runtime/journal.h"
+#include "rollup-kernel/kernel/runtime/layout.h"
 #include "rollup-kernel/kernel/runtime/sandbox.h"
 #include "rollup-kernel/kernel/tables/tables.h"
 
@@ -40,12 +41,18 @@ static uint64_t time_of(const struct preblock *preblock)
     return u64_min(preblock->timestamp, UINT64_MAX - 1);
 }
 
-void timers_open(void)
+/* After a failed migration there seem to be none, so they wait for the next kernel. */
+void timers_open_at(const char *summary_path)
 {
     summary = (struct timers_summary){0};
-    storage_read(TIMERS_PATH, &summary, sizeof summary);
+    if (layout_status() != LAYOUT_FAILED) storage_read(summary_path, &summary, sizeof summary);
     is_changed = is_in_item = false;
     running.id = 0;
+}
+
+void timers_open(void)
+{
+    timers_open_at(TIMERS_PATH);
 }
 
 static void find_earliest(void)
@@ -146,30 +153,33 @@ static uint64_t allowed_time(uint64_t time)
     return time;
 }
 
-/* 0 during `init`. */
+/* NULL, or why the callback must fail. */
 SANDBOX_BOUNDARY(timer_add)
-uint64_t dsn_timers_add(uint64_t time, const struct timer_value *value);
-uint64_t dsn_timers_add(uint64_t time, const struct timer_value *value)
+const char *dsn_timers_add(uint64_t *ret_id, uint64_t time, const struct timer_value *value);
+const char *dsn_timers_add(uint64_t *ret_id, uint64_t time, const struct timer_value *value)
 {
-    if (!is_in_item) return 0;
+    if (!is_in_item) return "dsn_timer_set: init has no state";
     sandbox_spend(STEPS_OF_CHANGE);
+    if (tables_count(&queue) >= DSN_TIMERS_MAX) return "dsn_timer_set: 100,000 timers are pending";
     summary.last_id++;
     const struct timer_key key = {big_endian(allowed_time(time)), big_endian(summary.last_id)};
     tables_put(&queue, &key, value);
     tables_put(&times, &key.id, &key.time);
     is_changed = true;
-    return summary.last_id;
+    *ret_id = summary.last_id;
+    return NULL;
 }
 
 uint64_t dsn_timer_set(uint64_t time, const void *data, uint32_t len)
 {
     struct timer_value value = {.len = (uint8_t)len};
+    uint64_t id = 0;
 
     dsn_require(application.timer != NULL, "dsn_timer_set: the application has no callback timer");
     dsn_require(len <= sizeof value.data, "dsn_timer_set: a timer takes at most 64 bytes");
     if (len > 0) memcpy(value.data, data, len);
-    const uint64_t id = dsn_timers_add(time, &value);
-    dsn_require(id != 0, "dsn_timer_set: init has no state");
+    const char *problem = dsn_timers_add(&id, time, &value);
+    dsn_require(problem == NULL, problem);
     return id;
 }
 

@@ -10,6 +10,9 @@
 /* First in each run that uses the functions below, and only for an application that has `timer`. */
 void timers_open(void);
 
+/* The same for a copy of the state. */
+void timers_open_at(const char *summary_path);
+
 /* Before each step is committed. */
 void timers_save(void);
 

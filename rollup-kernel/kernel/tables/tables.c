@@ -3,6 +3,7 @@
 #include "rollup-kernel/kernel/blake2b.h"
 #include "rollup-kernel/kernel/dsn_kernel.h"
 #include "rollup-kernel/kernel/host.h"
+#include "rollup-kernel/kernel/runtime/layout.h"
 #include "rollup-kernel/kernel/storage.h"
 
 /* Parsing a declaration, in instructions. */
@@ -152,11 +153,13 @@ static void append(struct list *list, const char *text)
     }
 }
 
+/* Readers keep the old list for as long as the state has the old layout. */
 static void write_list(void)
 {
     struct list list;
     struct path path;
 
+    if (layout_status() != LAYOUT_CURRENT) return;
     list.written = list.len = 0;
     path_set(&list.path, "/incoming");
     storage_delete(&list.path);

@@ -3,6 +3,7 @@
  *   tables.c     declarations, rows and the digest of results    tree.h   changes a table's B+ tree
  *   requests.h   what metered code asks for, and its steps       cache.h  keeps pages in memory, and undoes an item
  *   ids.h        the ids of calls, in their senders' pages       moved.h  rows that state_put has written
+ *   bulk.h       moves and drops whole tables
  *
  * Steps and the digest depend only on rows, and never on pages or on the cache. The run pays for the work that really happens. */
 #ifndef KERNEL_TABLES_TABLES_H

@@ -1,0 +1,86 @@
+#include "cli/kernel/migration_status.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+
+#include "common/tezos/tezos.h"
+
+struct value {
+    size_t len; /* 0 if there is none, or it is too long to be the kernel's */
+    uint8_t bytes[OUTCOME_REASON_BYTES_MAX];
+};
+
+static enum status read_value(struct value *ret_value,
+                              const struct server *node,
+                              const char *block,
+                              const char *key,
+                              struct error_line *error)
+{
+    char path[TEZOS_PATH_BYTES];
+
+    tezos_durable_path(path, TEZOS_VALUE, block, "%s", key);
+    json_t *json = ask(node, path, NULL, error);
+    if (json == NULL) return ERR_IO;
+    if (!rollup_read_hex(ret_value->bytes, &ret_value->len, sizeof ret_value->bytes, json))
+        ret_value->len = 0;
+    json_decref(json);
+    return OK;
+}
+
+static void describe(struct migration_status *status, const struct value *fault)
+{
+    const struct layout_summary *summary = &status->summary;
+
+    if (status->stage == MIGRATION_FAILED) {
+        /* The application has written a part of it. */
+        for (size_t i = 0; i < fault->len; i++)
+            status->line[i] =
+                (char)(fault->bytes[i] < ' ' || fault->bytes[i] > '~' ? '?' : fault->bytes[i]);
+    } else if (status->stage == MIGRATION_RUNNING) {
+        (void)snprintf(status->line, sizeof status->line,
+                       "migrating from layout %u: %u calls and %" PRIu64 " steps so far",
+                       summary->layout, summary->calls, summary->steps);
+    } else if (summary->calls > 0) {
+        (void)snprintf(status->line, sizeof status->line,
+                       "the state has layout %u, after a migration of %u calls and %" PRIu64
+                       " steps; the longest call took %" PRIu64,
+                       summary->layout, summary->calls, summary->steps,
+                       summary->longest_call_steps);
+    } else if (summary->layout > 0) {
+        (void)snprintf(status->line, sizeof status->line, "the state has layout %u",
+                       summary->layout);
+    }
+}
+
+enum status migration_status_read(struct migration_status *ret_status,
+                                  const struct server *node,
+                                  const char *block,
+                                  struct error_line *error)
+{
+    struct value layout, progress, fault;
+    enum status status = read_value(&layout, node, block, LAYOUT_PATH, error);
+
+    if (status == OK) status = read_value(&progress, node, block, MIGRATION_PROGRESS_PATH, error);
+    if (status == OK) status = read_value(&fault, node, block, MIGRATION_FAULT_PATH, error);
+    if (status != OK) return status;
+    const struct value *summary = progress.len > 0 ? &progress : &layout;
+    *ret_status = (struct migration_status){
+        .stage = progress.len > 0 ? MIGRATION_RUNNING : MIGRATION_IDLE,
+        .summary = layout_summary_decode((struct bytes){summary->bytes, summary->len}),
+    };
+    if (fault.len > 0) ret_status->stage = MIGRATION_FAILED;
+    describe(ret_status, &fault);
+    return OK;
+}
+
+enum status migration_status_block(char ret_block[ROLLUP_HASH_BYTES],
+                                   const struct server *node,
+                                   struct error_line *error)
+{
+    json_t *json = ask(node, "/global/block/finalized/hash", NULL, error);
+
+    if (json == NULL) return ERR_IO;
+    const bool is_hash = rollup_read_hash(ret_block, json);
+    json_decref(json);
+    return is_hash ? OK : error_line_set(error, ERR_IO, "%s: names no finalized block", node->url);
+}

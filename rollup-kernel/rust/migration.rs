@@ -1,0 +1,55 @@
+//! A new kernel converts the state that an earlier one has left. It needs `LAYOUT` and `MIGRATE` in its trait.
+//!
+//! While the state's layout is below `LAYOUT`, the kernel calls `MIGRATE` again and again, and nothing else sees the state. Convert
+//! a few hundred rows in a call, and return true when the state has the layout `from + 1`. If a call fails or panics, the whole
+//! migration is undone, and the rollup is halted until another kernel comes. `rollup-kernel/application/MIGRATION.md` has a guide.
+use crate::table::{Declaration, Record, Table};
+use core::ops::Bound;
+
+extern "C" {
+    fn dsn_table_move(from: &Declaration, to: &Declaration);
+    fn dsn_table_drop(table: &Declaration);
+}
+
+/// `struct dsn_migration`.
+#[repr(C)]
+pub struct Migration {
+    /// The application's own, to note where the next call continues. It is all zeros when `call` is 0.
+    pub cursor: [u8; 64],
+    /// The layout to convert to the next one.
+    pub from: u32,
+    /// How many calls this conversion has had.
+    pub call: u32,
+}
+
+impl Migration {
+    /// Gives `convert` the next `rows` rows of the table, and returns true once it has had all of them.
+    ///
+    /// It keeps the last key in `cursor`. So use it for one table in each conversion, and in every call from the first on.
+    pub fn for_rows<K: Record, V: Record>(&mut self, table: &Table<K, V>, rows: usize, mut convert: impl FnMut(K, V)) -> bool {
+        assert!(rows > 0);
+        let first = if self.call == 0 { Bound::Unbounded } else { Bound::Excluded(K::read(&self.cursor)) };
+        let mut count = 0;
+        for (key, value) in table.range((first, Bound::Unbounded)).take(rows) {
+            key.write(&mut self.cursor);
+            convert(key, value);
+            count += 1;
+        }
+        count < rows
+    }
+}
+
+/// Gives the rows of `from` to `to`, which must have none. Only `MIGRATE` and tests may call it.
+///
+/// It looks only at the names, and takes the same time for a table of any size. So to change the types of a table, move its rows to
+/// a table that is declared with the old types, and then put each of them back in the new form.
+#[doc(alias = "dsn_table_move")]
+pub fn move_table<K: Record, V: Record, L: Record, W: Record>(from: &Table<K, V>, to: &Table<L, W>) {
+    unsafe { dsn_table_move(from.declaration(), to.declaration()) }
+}
+
+/// Deletes all rows at once. Only `MIGRATE` and tests may call it.
+#[doc(alias = "dsn_table_drop")]
+pub fn drop_table<K: Record, V: Record>(table: &Table<K, V>) {
+    unsafe { dsn_table_drop(table.declaration()) }
+}
